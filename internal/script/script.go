@@ -1,57 +1,86 @@
-// Package script runs test scripts. A script is a page of testdata that explains a behaviour, with commands and
-// their output.
-//
-//	All other lines are for the reader.
-//	> a command
-//	| what the machine does because of it
 package script
 
 import (
-	"os"
-	"path/filepath"
+	"fmt"
 	"strings"
-	"testing"
 )
 
-// Play runs the scripts in testdata/*.txt in parallel. For each of them, begin creates a new machine. It returns a
-// function that carries out a command, given as words, and returns the lines of output. With rewrite, Play writes
-// the output into the script instead of comparing it.
-func Play(t *testing.T, rewrite bool, begin func(t *testing.T) (do func(words []string) (lines string))) {
-	t.Helper()
-	pages, err := filepath.Glob("testdata/*.txt")
-	if err != nil || len(pages) == 0 {
-		t.Fatalf("no scripts: %v", err)
-	}
-	for _, page := range pages {
-		t.Run(strings.TrimSuffix(filepath.Base(page), ".txt"), func(t *testing.T) {
-			t.Parallel()
-			play(t, page, rewrite, begin(t))
-		})
-	}
+// The marks at the start of a line.
+const (
+	commandMark = ">"
+	outputMark  = "|"
+	errorMark   = "!"
+	codeMark    = "="
+
+	marks = commandMark + outputMark + errorMark + codeMark
+)
+
+// Script is a parsed script.
+type Script struct {
+	Steps []Step   // at least one
+	end   []string // the lines of prose after the last step
 }
 
-// play runs one script.
-func play(t *testing.T, page string, rewrite bool, do func([]string) string) {
-	text, err := os.ReadFile(page)
-	if err != nil {
-		t.Fatal(err)
-	}
-	var now strings.Builder
-	for line := range strings.Lines(string(text)) {
-		if strings.HasPrefix(line, "| ") {
+// Step is a command of a script.
+type Step struct {
+	Line    int      // the line of the command, from 1
+	Command string   // without its mark; never blank
+	Results []string // the lines that follow the command, with their marks
+	prose   []string // the lines before the command, since the previous step
+}
+
+// Parse parses a script. Lines end with LF or CRLF, and the last one needs no end. Errors begin with the name and the line.
+//
+// Parse refuses what would silently test nothing: a mark without its space, a result without its command, and a script
+// without commands.
+func Parse(name, text string) (*Script, error) {
+	var steps []Step
+	var prose []string
+	number := 0
+	for line := range strings.Lines(strings.TrimLeft(text, "\ufeff")) {
+		number++
+		line = strings.TrimRight(line, "\r\n")
+		if line == "" || !strings.Contains(marks, line[:1]) {
+			prose = append(prose, line)
 			continue
 		}
-		now.WriteString(line)
-		if command, ok := strings.CutPrefix(line, "> "); ok {
-			now.WriteString(do(strings.Fields(command)))
+		mark, rest := line[:1], line[1:]
+		switch {
+		case rest != "" && rest[0] != ' ':
+			return nil, fmt.Errorf("%s:%d: expected a space after %q", name, number, mark)
+		case mark == commandMark && strings.TrimSpace(rest) == "":
+			return nil, fmt.Errorf("%s:%d: expected a command after %q", name, number, mark)
+		case mark == commandMark:
+			steps = append(steps, Step{Line: number, Command: rest[1:], prose: prose})
+			prose = nil
+		case len(steps) == 0 || len(prose) > 0:
+			return nil, fmt.Errorf("%s:%d: a line that begins with %q must follow a command or its results", name, number, mark)
+		default:
+			last := &steps[len(steps)-1]
+			last.Results = append(last.Results, line)
 		}
 	}
-	switch {
-	case rewrite:
-		if err := os.WriteFile(page, []byte(now.String()), 0o666); err != nil {
-			t.Fatal(err)
-		}
-	case now.String() != string(text):
-		t.Errorf("something else happens now (see the change with -update):\n%s", now.String())
+	if len(steps) == 0 {
+		return nil, fmt.Errorf("%s:1: no commands: a command begins with %q", name, commandMark+" ")
 	}
+	return &Script{Steps: steps, end: prose}, nil
+}
+
+// String returns the text of the script. Each line ends with LF.
+func (s *Script) String() string {
+	var lines []string
+	for _, step := range s.Steps {
+		lines = append(lines, step.prose...)
+		lines = append(lines, marked(commandMark, step.Command))
+		lines = append(lines, step.Results...)
+	}
+	return strings.Join(append(lines, s.end...), "\n") + "\n"
+}
+
+// marked returns a line of a script. The mark of an empty line stands alone, because editors remove a space after it.
+func marked(mark, text string) string {
+	if text == "" {
+		return mark
+	}
+	return mark + " " + text
 }

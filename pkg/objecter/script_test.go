@@ -3,7 +3,6 @@ package objecter
 import (
 	"cmp"
 	"errors"
-	"flag"
 	"fmt"
 	"slices"
 	"strconv"
@@ -17,10 +16,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-var update = flag.Bool("update", false, "rewrite testdata/*.txt to what the client does now")
-
-// TestScripts plays testdata/*.txt. A line that starts with "> " is a command. The lines after it that start with "| " are what
-// the client does because of it. All other lines are comments.
+// TestScripts plays the scripts in testdata. Package script describes their notation. The output of a command shows what the
+// client does because of it.
 //
 // The cluster has the monitors a, b and c, the OSDs osd.0 to osd.3 on one host each, and pool 1, 'demo', with 3 copies and 4
 // PGs. The command change changes its map. The commands maps, hint and push let the client know.
@@ -41,12 +38,13 @@ var update = flag.Bool("update", false, "rewrite testdata/*.txt to what the clie
 //	reach OSD well|late|lost                   answer pings to an OSD (the default), answer them late as a busy machine would, or lose them
 func TestScripts(t *testing.T) {
 	t.Parallel()
-	script.Play(t, *update, func(t *testing.T) func([]string) string {
+	script.Play(t, func(t *testing.T) script.Machine {
+		t.Parallel()
 		p := newPlay(t)
-		return func(words []string) string {
+		return func(command string) script.Result {
 			p.trace.Reset()
-			p.do(words)
-			return p.trace.String()
+			p.do(strings.Fields(command))
+			return script.Result{Output: p.trace.String()}
 		}
 	})
 }
@@ -133,7 +131,7 @@ func (p *play) do(w []string) {
 		p.step(core.Received{From: core.Peer{Entity: entity("mon.b")}, Type: wire.TypeMapHint, Body: &wire.MapHint{Epoch: epoch, Leader: cmp.Or(word(1), "mon.b")}})
 	case "monitors":
 		if p.answers = w[1] == "answer"; !p.answers {
-			fmt.Fprintf(&p.trace, "| %6s  it has asked for maps %d times\n", p.now.Mono, p.asked)
+			fmt.Fprintf(&p.trace, "%6s  it has asked for maps %d times\n", p.now.Mono, p.asked)
 		}
 		p.asked = 0
 	case "push":
@@ -334,7 +332,7 @@ func (p *play) show(e core.Effect) {
 	default:
 		s = fmt.Sprintf("%T %+v", e, e)
 	}
-	fmt.Fprintf(&p.trace, "| %6s  %s\n", p.now.Mono, s)
+	fmt.Fprintf(&p.trace, "%6s  %s\n", p.now.Mono, s)
 }
 
 // ownRequest handles a request that belongs to no operation, and reports whether it is printed.

@@ -206,5 +206,5 @@ func (p *play) at(s string) {
 
 // show adds a line to the trace.
 func (p *play) show(format string, args ...any) {
-	fmt.Fprintf(&p.trace, "| %6v  %s\n", p.now, fmt.Sprintf(format, args...))
+	fmt.Fprintf(&p.trace, "%6v  %s\n", p.now, fmt.Sprintf(format, args...))
 }

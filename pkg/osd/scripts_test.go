@@ -1,7 +1,6 @@
 package osd
 
 import (
-	"flag"
 	"strconv"
 	"strings"
 	"testing"
@@ -13,10 +12,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-var update = flag.Bool("update", false, "rewrite testdata/*.txt to show what the OSD does now")
-
-// TestScripts runs testdata/*.txt. A line that starts with "> " is a command. The lines after it that start with "| " show what the OSD does then.
-// All other lines are for the reader.
+// TestScripts plays the scripts in testdata. Package script describes their notation. The output of a command shows what the OSD does then.
 //
 // The OSD is osd.0. The cluster has six OSDs, two on each host, and the monitors a, b and c. The test takes the part of all others. It answers
 // requests for osdmaps and pings at once. Other requests get a number, and wait until a command ends them. What PGs do is not shown, except new
@@ -56,12 +52,13 @@ var update = flag.Bool("update", false, "rewrite testdata/*.txt to show what the
 //	disk holds · disk goes on                 make nothing durable · make all that waits durable
 func TestScripts(t *testing.T) {
 	t.Parallel()
-	script.Play(t, *update, func(t *testing.T) func([]string) string {
+	script.Play(t, func(t *testing.T) script.Machine {
+		t.Parallel()
 		p := newPlay(t)
-		return func(words []string) string {
+		return func(command string) script.Result {
 			p.trace.Reset()
-			p.do(words)
-			return p.trace.String()
+			p.do(strings.Fields(command))
+			return script.Result{Output: p.trace.String()}
 		}
 	})
 }

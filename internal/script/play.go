@@ -1,0 +1,146 @@
+package script
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+)
+
+// Update is the flag -update. Tests that keep other expected results in files use it, too.
+var Update = flag.Bool("update", false, "write the present results into the files that tests compare them with")
+
+// Machine carries out the commands of one script, in order.
+type Machine func(command string) Result
+
+// Result is what a command did.
+type Result struct {
+	Output string // lines of text; the last one needs no newline
+	Errors string // the same, for the standard error of a program
+	Code   int    // the exit code of a program
+}
+
+// Lines returns a result that has these lines of output.
+func Lines(lines []string) Result {
+	var output strings.Builder
+	for _, line := range lines {
+		output.WriteString(line + "\n")
+	}
+	return Result{Output: output.String()}
+}
+
+// marked returns the result as lines of a script.
+func (r Result) marked() []string {
+	var lines []string
+	for line := range strings.Lines(r.Output) {
+		lines = append(lines, marked(outputMark, strings.TrimSuffix(line, "\n")))
+	}
+	for line := range strings.Lines(r.Errors) {
+		lines = append(lines, marked(errorMark, strings.TrimSuffix(line, "\n")))
+	}
+	if r.Code != 0 {
+		lines = append(lines, marked(codeMark, strconv.Itoa(r.Code)))
+	}
+	return lines
+}
+
+// Play plays each script in testdata/*.txt in a subtest, which has the name of the file without .txt. The subtest calls begin
+// for a new machine. Begin may call t.Parallel or t.Chdir.
+func Play(t *testing.T, begin func(t *testing.T) Machine) {
+	t.Helper()
+	files, err := filepath.Glob(filepath.Join("testdata", "*.txt"))
+	if err != nil || len(files) == 0 {
+		t.Fatalf("no scripts in testdata: %v", err)
+	}
+	dir, err := os.Getwd()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, file := range files {
+		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) {
+			play(t, file, filepath.Join(dir, file), begin(t), *Update)
+		})
+	}
+}
+
+// PlayFile plays one script.
+func PlayFile(t *testing.T, file string, m Machine) {
+	t.Helper()
+	play(t, file, file, m, *Update)
+}
+
+// play plays the script at path, which failures call name. It reports only the first difference, because later ones mostly
+// follow from it. With update, it writes the results into the file instead.
+func play(t testing.TB, name, path string, m Machine, update bool) {
+	t.Helper()
+	text, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, err := Parse(name, string(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	differs := false
+	for i, step := range s.Steps {
+		got := step.run(t, name, m)
+		if slices.Equal(got, step.Results) {
+			continue
+		}
+		if !differs && !update {
+			t.Error(step.difference(name, got))
+		}
+		differs, s.Steps[i].Results = true, got
+	}
+	if differs && update {
+		if err := os.WriteFile(path, []byte(s.String()), 0o666); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// run carries out the command, and returns its results. If the machine fails the test or panics, run logs the command.
+func (s Step) run(t testing.TB, name string, m Machine) []string {
+	failedBefore, returned := t.Failed(), false
+	defer func() {
+		if !returned || t.Failed() && !failedBefore {
+			t.Logf("%s:%d: in the command: %s", name, s.Line, s.Command)
+		}
+	}()
+	result := m(s.Command)
+	returned = true
+	return result.marked()
+}
+
+// difference describes how got differs from the step's results. It names the first line of the script that is wrong.
+func (s Step) difference(name string, got []string) string {
+	want := s.Results
+	first := 0
+	for first < min(len(want), len(got)) && want[first] == got[first] {
+		first++
+	}
+	last := 0 // the number of equal lines at the end
+	for first+last < min(len(want), len(got)) && want[len(want)-1-last] == got[len(got)-1-last] {
+		last++
+	}
+	var b strings.Builder
+	fmt.Fprintf(&b, "%s:%d: the results differ (-want +got); -update accepts them:\n", name, s.Line+1+first)
+	show := func(sign string, lines []string) {
+		for _, line := range lines {
+			if strings.TrimSpace(line) != line {
+				line = strconv.Quote(line) // white space at the end would be invisible
+			}
+			fmt.Fprintf(&b, "%s %s\n", sign, line)
+		}
+	}
+	show(" ", []string{marked(commandMark, s.Command)})
+	show(" ", want[:first])
+	show("-", want[first:len(want)-last])
+	show("+", got[first:len(got)-last])
+	show(" ", want[len(want)-last:])
+	return b.String()
+}
