@@ -6,7 +6,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
 	"time"
+	"zeph/internal/script"
 )
 
 const settingsPage = "../../docs/settings.md"
@@ -15,7 +17,7 @@ const settingsPage = "../../docs/settings.md"
 func TestSettingsPage(t *testing.T) {
 	t.Parallel()
 	want := settingsText()
-	if *update {
+	if *script.Update {
 		if err := os.WriteFile(settingsPage, []byte(want), 0o644); err != nil {
 			t.Fatal(err)
 		}

@@ -1,18 +1,12 @@
 package pg
 
 import (
-	"flag"
-	"fmt"
-	"os"
-	"path/filepath"
-	"strings"
 	"testing"
+
+	"zeph/internal/script"
 )
 
-var update = flag.Bool("update", false, "rewrite what the scripts in testdata expect")
-
-// TestScripts plays every script in testdata. A script is a lesson: commands, each followed by its expected output, which is
-// indented by a tab. Lines that begin with # are explanations.
+// TestScripts plays the scripts in testdata. Package script describes their notation.
 //
 // A script controls the copies of one PG (1.0), one on each OSD, with stores in memory, a network and a monitor. After each
 // command all messages are delivered and all transactions become durable, except those that are held, cut or stopped. This is
@@ -86,57 +80,8 @@ var update = flag.Bool("update", false, "rewrite what the scripts in testdata ex
 //	show 0 log|info|missing|objects|why|waits|leases|past|dups|reservations|scrub|scrubs
 //	ask COMMAND          sends a command to the primary: "ask pg unfound delete"
 func TestScripts(t *testing.T) {
-	files, err := filepath.Glob("testdata/*.txt")
-	if err != nil || len(files) == 0 {
-		t.Fatal("no scripts", err)
-	}
-	for _, file := range files {
-		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) { playFile(t, file) })
-	}
-}
-
-// playFile plays a script.
-func playFile(t *testing.T, file string) {
-	t.Helper()
-	text, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	got, diff := play(t, string(text))
-	switch {
-	case *update && got != string(text):
-		if err := os.WriteFile(file, []byte(got), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	case diff != "":
-		t.Errorf("%s: %s", file, diff)
-	}
-}
-
-// play runs a script. It returns the script with its real output, and the first difference.
-func play(t *testing.T, text string) (out, diff string) {
-	var b strings.Builder
-	w := &world{t: t}
-	lines := strings.Split(strings.TrimSuffix(text, "\n"), "\n")
-	for i := 0; i < len(lines); {
-		line := lines[i]
-		at := i + 1
-		i++
-		fmt.Fprintln(&b, line)
-		if strings.HasPrefix(line, "#") || strings.TrimSpace(line) == "" {
-			continue
-		}
-		var want []string
-		for ; i < len(lines) && strings.HasPrefix(lines[i], "\t"); i++ {
-			want = append(want, strings.TrimPrefix(lines[i], "\t"))
-		}
-		got := w.do(line)
-		for _, g := range got {
-			fmt.Fprintf(&b, "\t%s\n", g)
-		}
-		if diff == "" && strings.Join(got, "\n") != strings.Join(want, "\n") {
-			diff = fmt.Sprintf("line %d: %s\ngot:\n\t%s\nwant:\n\t%s", at, line, strings.Join(got, "\n\t"), strings.Join(want, "\n\t"))
-		}
-	}
-	return b.String(), diff
+	script.Play(t, func(t *testing.T) script.Machine {
+		w := &world{t: t}
+		return func(command string) script.Result { return script.Lines(w.do(command)) }
+	})
 }
