@@ -1,8 +1,6 @@
 package mon
 
 import (
-	"slices"
-
 	"zeph/pkg/osdmap"
 	"zeph/pkg/placement"
 )
@@ -66,13 +64,13 @@ func (p *pgMappings) advance(m *osdmap.Map) {
 	p.table = t
 	for pool := range m.Pools() {
 		was, known := old.Map().Pool(pool.ID)
-		if !known || !sameIntervalSettings(&was, &pool) {
+		if !known {
 			p.startIntervals(&pool, m.Epoch())
 			continue
 		}
 		before, after := old.Pool(pool.ID), t.Pool(pool.ID)
 		for seed := range after {
-			if !sameMapping(&before[seed], &after[seed]) {
+			if !placement.IntervalOf(&was, &before[seed]).Equal(placement.IntervalOf(&pool, &after[seed])) {
 				p.intervalStart[osdmap.PGID{Pool: pool.ID, Seed: uint32(seed)}] = m.Epoch()
 			}
 		}
@@ -84,15 +82,6 @@ func (p *pgMappings) advance(m *osdmap.Map) {
 			}
 		}
 	}
-}
-
-// sameIntervalSettings reports whether a change of the pool does not begin a new interval (protocol 4.1).
-func sameIntervalSettings(a, b *osdmap.Pool) bool {
-	return a.Size == b.Size && a.MinSize == b.MinSize && a.PGNum == b.PGNum && a.LeaseMS() == b.LeaseMS()
-}
-
-func sameMapping(a, b *placement.Mapping) bool {
-	return a.UpPrimary == b.UpPrimary && a.ActingPrimary == b.ActingPrimary && slices.Equal(a.Up, b.Up) && slices.Equal(a.Acting, b.Acting)
 }
 
 // isCurrentInterval reports whether the current interval of a PG began in epoch e, as far as that is known.

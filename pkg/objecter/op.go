@@ -245,7 +245,7 @@ func (o *Objecter) describe(op *op) string {
 	case op.sends > 0 && op.kind.forMons():
 		return fmt.Sprintf("no answer from %v", op.sentTo.Entity)
 	case op.sends > 0:
-		return fmt.Sprintf("no answer from %v, primary of pg %v, acting %v%s", op.sentTo.Entity, op.pg, op.interval.acting, o.unreachedText(op.sentTo))
+		return fmt.Sprintf("no answer from %v, primary of pg %v, acting %v%s", op.sentTo.Entity, op.pg, op.interval.Acting, o.unreachedText(op.sentTo))
 	}
 	return "it was not sent"
 }

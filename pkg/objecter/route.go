@@ -2,7 +2,6 @@ package objecter
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"zeph/pkg/core"
@@ -11,20 +10,16 @@ import (
 	"zeph/pkg/wire"
 )
 
-// pgInterval has those properties of a PG's interval that are in the map (protocol 4.1). Two intervals are the same if they are
-// equal.
+// pgInterval identifies the interval in which an operation was sent (protocol 4.1). A command for an OSD has only Primary and gid.
 type pgInterval struct {
-	up, acting         []osdmap.OSDID
-	upPrimary, primary osdmap.OSDID
-	gid                uint64 // the run of the primary
+	placement.Interval
 
-	size, minSize, pgCount, lease uint32
+	// gid is the run of the primary. The map of the last send may be many epochs old, so the primary may have restarted since.
+	gid uint64
 }
 
 func (iv *pgInterval) equal(other *pgInterval) bool {
-	return iv.primary == other.primary && iv.gid == other.gid && iv.upPrimary == other.upPrimary &&
-		iv.size == other.size && iv.minSize == other.minSize && iv.pgCount == other.pgCount && iv.lease == other.lease &&
-		slices.Equal(iv.up, other.up) && slices.Equal(iv.acting, other.acting)
+	return iv.gid == other.gid && iv.Interval.Equal(other.Interval)
 }
 
 // route is the daemon to which an operation has to be sent. If it cannot be sent, either waitsFor or err is set.
@@ -88,8 +83,7 @@ func (o *Objecter) route(op *op) route {
 		return waiting("pg %v of pool '%s' has no OSD that is up", op.pg, pool.Name)
 	}
 	r := o.routeToOSD(at.ActingPrimary)
-	r.interval.up, r.interval.acting, r.interval.upPrimary = at.Up, at.Acting, at.UpPrimary
-	r.interval.size, r.interval.minSize, r.interval.pgCount, r.interval.lease = pool.Size, pool.MinSize, pool.PGNum, pool.LeaseMS()
+	r.interval.Interval = placement.IntervalOf(pool, &at)
 	return r
 }
 
@@ -110,7 +104,7 @@ func (o *Objecter) routeToOSD(id osdmap.OSDID) route {
 	}
 	return route{
 		to:       core.Dest{Peer: core.Peer{Entity: e, GID: wire.GID(osd.GID)}, Addrs: osd.Addrs},
-		interval: pgInterval{primary: id, gid: osd.GID},
+		interval: pgInterval{Interval: placement.Interval{Primary: id}, gid: osd.GID},
 	}
 }
 

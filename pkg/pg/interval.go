@@ -6,6 +6,7 @@ import (
 
 	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
+	"zeph/pkg/placement"
 	"zeph/pkg/store"
 	"zeph/pkg/wire"
 )
@@ -140,11 +141,18 @@ func memberOf(m *osdmap.Map, id osdmap.OSDID) wire.PGMember {
 	return wire.PGMember{OSD: id, Store: o.Store, GID: wire.GID(o.GID)}
 }
 
-// sameInterval reports whether two maps belong to the same interval (4.1). It need not compare gids: no change marks an OSD
-// both down and up (3.2), so a member's run cannot change within an interval.
+// sameInterval reports whether two maps belong to the same interval (4.1). One side may come from the store, so the runs and
+// stores of the members are compared, too.
 func sameInterval(a, b *wire.PGInterval) bool {
-	return slices.Equal(a.Up, b.Up) && slices.Equal(a.Acting, b.Acting) && a.Primary == b.Primary &&
-		a.Size == b.Size && a.MinSize == b.MinSize && a.Lease == b.Lease
+	return placementOf(a).Equal(placementOf(b)) && slices.Equal(a.Acting, b.Acting)
+}
+
+// placementOf returns the values that define an interval.
+func placementOf(iv *wire.PGInterval) placement.Interval {
+	return placement.Interval{
+		Up: iv.Up, Acting: osdsOf(iv.Acting), Primary: iv.Primary, Size: iv.Size, MinSize: iv.MinSize,
+		LeaseMS: uint32(iv.Lease / 1000),
+	}
 }
 
 // closeInterval adds the present interval to the past ones, if it may have written. last is the newest map of the interval.

@@ -16,6 +16,7 @@
 //
 //	object.go      from an object's name to its PG, and from a PG to the input of CRUSH
 //	pg.go          from a PG to raw, up and acting
+//	interval.go    the changes of a PG that begin a new interval
 //	table.go       the mappings of all PGs of a map
 //	next.go        the table of the next map, computed from the one before
 //	atlas.go       a cache of maps and tables, for processes with many OSDs
