@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
 	"time"
+
 	"zeph/internal/script"
 )
 
