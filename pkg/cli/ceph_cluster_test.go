@@ -2,9 +2,11 @@ package cli
 
 import (
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
+	"zeph/internal/script"
 	"zeph/zephtest"
 )
 
@@ -12,7 +14,11 @@ import (
 // that the recorded cluster knows.
 func TestCephOnCluster(t *testing.T) {
 	t.Parallel()
-	script, err := os.ReadFile("testdata/ceph.txt")
+	text, err := os.ReadFile("testdata/ceph.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, err := script.Parse("testdata/ceph.txt", string(text))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -20,14 +26,13 @@ func TestCephOnCluster(t *testing.T) {
 	c.Pool("demo")
 	c.Pool("other")
 	cl := c.Client()
-	lines := strings.Split("\n"+string(script), "\n$ zeph ")[1:]
-	if len(lines) < 80 {
-		t.Errorf("there are only %d lines", len(lines))
+	if len(s.Steps) < 80 {
+		t.Errorf("there are only %d lines", len(s.Steps))
 	}
-	for _, line := range lines {
-		command, recorded, _ := strings.Cut(line, "\n")
+	for _, step := range s.Steps {
+		command := strings.TrimPrefix(step.Command, "zeph ")
 		code, said := runWith(t, c, cl, splitWords(command))
-		if refused := strings.Contains(recorded, "\n= 2"); (code == exitUsage) != refused {
+		if refused := slices.Contains(step.Results, "= 2"); (code == exitUsage) != refused {
 			t.Errorf("zeph %s: exit code %d: %s", command, code, said)
 		}
 		if command == "versions" && !strings.Contains(said, "zephtest        3  osd.0, osd.1, osd.2\n") {

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"zeph/internal/script"
 )
 
 // sample returns words that fit a pattern of cephCommand, with one word for each argument. Parts that may be missing are there only
@@ -77,7 +79,7 @@ func TestCephPage(t *testing.T) {
 	text += fmt.Sprintf("%s\n```\n%s\n```\n\nOf `rados`, with `-p POOL`:\n\n```\n%s\n```\n", mark, cephHelp(cephCommands), cephHelp(radosCommands))
 	switch {
 	case text == string(page):
-	case *update:
+	case *script.Update:
 		if err := os.WriteFile(path, []byte(text), 0o666); err != nil {
 			t.Fatal(err)
 		}

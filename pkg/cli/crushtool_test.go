@@ -151,3 +151,13 @@ func TestTryAllocations(t *testing.T) {
 		}
 	}
 }
+
+func firstDifference(want, got string) string {
+	wants, gots := strings.Split(want, "\n"), strings.Split(got, "\n")
+	for i := range min(len(wants), len(gots)) {
+		if wants[i] != gots[i] {
+			return fmt.Sprintf("line %d\nwant %s\ngot  %s", i+1, wants[i], gots[i])
+		}
+	}
+	return "one is longer"
+}

@@ -3,60 +3,29 @@ package cli
 import (
 	"bytes"
 	"context"
-	"flag"
-	"fmt"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
+
+	"zeph/internal/script"
 )
 
-var update = flag.Bool("update", false, "rewrite testdata/*.txt to what the commands print now")
-
-// TestScripts runs the commands in testdata/*.txt, in that folder. A line that starts with "$ zeph" is a command. The expected
-// results follow: "| " is a line on stdout, "! " a line on stderr, and "= " the exit code if it is not 0. All other lines are
-// text for the reader.
+// TestScripts plays the scripts in testdata, in that folder. Package script describes their notation. A command is a command line
+// of zeph. It may have single quotes, and end with "< FILE".
 func TestScripts(t *testing.T) {
-	scripts, err := filepath.Glob("testdata/*.txt")
-	if err != nil || len(scripts) == 0 {
-		t.Fatalf("no scripts: %v", err)
-	}
-	t.Chdir("testdata")
-	for _, path := range scripts {
-		name := filepath.Base(path)
-		t.Run(strings.TrimSuffix(name, ".txt"), func(t *testing.T) { runScript(t, name) })
-	}
+	script.Play(t, func(t *testing.T) script.Machine {
+		t.Chdir("testdata")
+		return func(command string) script.Result { return runLine(t, command) }
+	})
 }
 
-func runScript(t *testing.T, name string) {
-	script, err := os.ReadFile(name)
-	if err != nil {
-		t.Fatal(err)
+// runLine runs a command line of a script.
+func runLine(t *testing.T, command string) script.Result {
+	args, ok := strings.CutPrefix(command, "zeph ")
+	if !ok {
+		t.Fatal("expected a command line that begins with zeph")
 	}
-	var now strings.Builder
-	for line := range strings.Lines(string(script)) {
-		switch {
-		case strings.HasPrefix(line, "$ zeph "):
-			now.WriteString(line)
-			now.WriteString(transcript(t, strings.TrimPrefix(line, "$ zeph ")))
-		case line != "\n" && strings.ContainsRune("|!=", rune(line[0])):
-		default:
-			now.WriteString(line)
-		}
-	}
-	if *update {
-		if err := os.WriteFile(name, []byte(now.String()), 0o666); err != nil {
-			t.Fatal(err)
-		}
-	} else if now.String() != string(script) {
-		t.Errorf("%s: the commands print something else now (see the change with -update):\n%s",
-			name, firstDifference(string(script), now.String()))
-	}
-}
-
-// transcript runs a command, and returns its results in the notation of scripts.
-func transcript(t *testing.T, command string) string {
-	words := splitWords(command)
+	words := splitWords(args)
 	var stdin []byte
 	if n := len(words); n >= 2 && words[n-2] == "<" {
 		var err error
@@ -66,15 +35,14 @@ func transcript(t *testing.T, command string) string {
 		words = words[:n-2]
 	}
 	stdout, stderr, code := zephWith(stdin, words...)
+	return script.Result{Output: trimLines(stdout), Errors: trimLines(stderr), Code: code}
+}
+
+// trimLines removes the spaces at the end of each line.
+func trimLines(text string) string {
 	var s strings.Builder
-	for line := range strings.Lines(stdout) {
-		s.WriteString(strings.TrimRight("| "+line, " \n") + "\n")
-	}
-	for line := range strings.Lines(stderr) {
-		s.WriteString(strings.TrimRight("! "+line, " \n") + "\n")
-	}
-	if code != 0 {
-		fmt.Fprintf(&s, "= %d\n", code)
+	for line := range strings.Lines(text) {
+		s.WriteString(strings.TrimRight(line, " \n") + "\n")
 	}
 	return s.String()
 }
@@ -90,16 +58,6 @@ func splitWords(command string) []string {
 		}
 	}
 	return words
-}
-
-func firstDifference(want, got string) string {
-	wants, gots := strings.Split(want, "\n"), strings.Split(got, "\n")
-	for i := range min(len(wants), len(gots)) {
-		if wants[i] != gots[i] {
-			return fmt.Sprintf("line %d\nwant %s\ngot  %s", i+1, wants[i], gots[i])
-		}
-	}
-	return "one is longer"
 }
 
 // zeph runs a command.
