@@ -34,6 +34,7 @@ pkg/history          core  -                                                 por
 pkg/scenario         core  status,units                                      yaml
 pkg/sim              core  core,mon,osd,objecter,store/mem,history,scenario,view  -
 
+internal/script      io    -                                                 -
 pkg/buffers          io    -                                                 -
 pkg/auth             io    wire,caps                                         noise
 pkg/login            io    wire                                              oidc,oauth2
@@ -41,7 +42,7 @@ pkg/messenger        io    wire,buffers,auth                                 -
 pkg/messenger/zmq    io    messenger                                         zmq4
 pkg/messenger/inproc io    messenger                                         -
 pkg/messenger/backend       io  messenger/zmq,messenger/inproc               -
-pkg/messenger/messengertest/script io wire                                   -
+pkg/messenger/messengertest/script io wire,internal/script                   -
 pkg/messenger/messengertest io  messenger,messenger/messengertest/script     -
 pkg/durable          io    -                                                 -
 pkg/blockio          io    -                                                 -
@@ -66,7 +67,6 @@ pkg/learn            io    page,sim,lab                                      yam
 pkg/mondaemon        io    mon,daemon,consensus,salvage,login                cobra,pflag
 pkg/osddaemon        io    osd,daemon,client,store/disk,salvage              cobra,pflag
 pkg/cli              io    chaos,sim,view,play,serve,learn,trace,messenger/backend,mondaemon,osddaemon  cobra,pflag,yaml,progress
-internal/script      io    -                                                 -
 internal/idp         io    -                                                 -
 internal/programs    io    -                                                 -
 zephtest             io    world,consensus,mon,osd,client,store/mem,store/disk,messenger/inproc                    -

@@ -1,14 +1,18 @@
 // Package script runs short scripts that describe what messengers must do. Package messengertest runs them with
 // real messengers. A model of messengers can run them, too, if it implements World.
 //
-//	# A call that is open when its peer is killed ends with a reset.
-//	start a; start b
-//	a call b 1 hold          # b does not answer
-//	b sees request 1
-//	kill b
-//	a sees call 1 reset, reset b
+//	A call that is open when its peer is killed ends with a reset.
 //
-// A line has statements, separated by semicolons. # begins a comment. Each message has an id, which is used only
+//	> start a; start b
+//	> a call b 1 hold          # b does not answer
+//	> b sees request 1
+//	> kill b
+//	> a sees call 1 reset, reset b
+//
+// The notation is that of zeph/internal/script. But commands have no output, because real messengers run concurrently,
+// and their events have no fixed order. A script states what it waits for instead.
+//
+// A command has statements, separated by semicolons. # begins a comment. Each message has an id, which is used only
 // once in a script. A range such as 1..500 stands for one message after the other. The runs of node b are b@1, b@2
 // and so on, and b alone is the newest one. CLASS is control, data (the default), bulk or heartbeat. ENDPOINT is a
 // class, hints or reports.

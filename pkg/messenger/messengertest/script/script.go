@@ -3,6 +3,8 @@ package script
 import (
 	"fmt"
 	"strings"
+
+	notation "zeph/internal/script"
 )
 
 // Script is a parsed script.
@@ -23,16 +25,23 @@ type statement struct {
 
 // Parse parses a script. Its errors name the line.
 func Parse(name, text string) (*Script, error) {
+	lesson, err := notation.Parse(name, text)
+	if err != nil {
+		return nil, err
+	}
 	p := parser{script: &Script{Name: name}, runs: make(map[string]int), identity: make(map[string]string)}
-	for i, line := range strings.Split(text, "\n") {
-		line, _, _ = strings.Cut(line, "#")
+	for _, step := range lesson.Steps {
+		if len(step.Results) > 0 {
+			return nil, fmt.Errorf("%s:%d: commands have no output here: expect events with \"sees\"", name, step.Line+1)
+		}
+		line, _, _ := strings.Cut(step.Command, "#")
 		for _, text := range strings.Split(line, ";") {
 			text = strings.TrimSpace(text)
 			if text == "" {
 				continue
 			}
-			if err := p.statement(i+1, text); err != nil {
-				return nil, fmt.Errorf("%s:%d: %s: %w", name, i+1, text, err)
+			if err := p.statement(step.Line, text); err != nil {
+				return nil, fmt.Errorf("%s:%d: %s: %w", name, step.Line, text, err)
 			}
 		}
 	}

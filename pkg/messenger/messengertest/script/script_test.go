@@ -6,16 +6,16 @@ import (
 )
 
 const play = `
-# A short play.
-start a; start b
-a send b 1..3
-b sees notes 1..3
-a call b 4; a call b 5 hold
-b sees request 4, request 5
-a sees call 4 answered
-kill b
-a sees call 5 reset, reset b
-a idle
+A short play.
+> start a; start b
+> a send b 1..3
+> b sees notes 1..3
+> a call b 4; a call b 5 hold
+> b sees request 4, request 5
+> a sees call 4 answered
+> kill b
+> a sees call 5 reset, reset b
+> a idle
 `
 
 func TestPlay(t *testing.T) {
@@ -63,7 +63,7 @@ func TestEverythingMustBeExpected(t *testing.T) {
 		"start a; start b; a send b 1..2; b sees some notes 1..2": "never seen: note 2",
 		"start a; a holds 1":                                      "holds 0",
 	} {
-		if err := run(t, text, ""); err == nil || !strings.Contains(err.Error(), want) {
+		if err := run(t, "> "+text, ""); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v\nwant %q in it", text, err, want)
 		}
 	}
@@ -72,16 +72,16 @@ func TestEverythingMustBeExpected(t *testing.T) {
 func TestSomeAndAnyOrder(t *testing.T) {
 	t.Parallel()
 	err := run(t, `
-start a; start b
-a send b 3; a send b 5; a send b 9
-b sees some notes 1..9
-a call b 10 hold; a call b 11
-b sees requests 10..11
-a sees call 11 answered
-b answer 10
-a sees call 10 answered
-a send b 12; b send a 13
-b sees up a and note 12; a sees note 13
+> start a; start b
+> a send b 3; a send b 5; a send b 9
+> b sees some notes 1..9
+> a call b 10 hold; a call b 11
+> b sees requests 10..11
+> a sees call 11 answered
+> b answer 10
+> a sees call 10 answered
+> a send b 12; b send a 13
+> b sees up a and note 12; a sees note 13
 `, "")
 	if err != nil {
 		t.Error(err)
@@ -90,7 +90,7 @@ b sees up a and note 12; a sees note 13
 
 func TestNeeds(t *testing.T) {
 	t.Parallel()
-	s, err := Parse("play", "needs snow\nstart a")
+	s, err := Parse("play", "> needs snow\n> start a")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -127,16 +127,23 @@ func TestParseRefuses(t *testing.T) {
 		"limits window=x":                         "expected a number of bytes",
 		"limits hats=3":                           `unknown limit "hats"`,
 	} {
-		_, err := Parse("bad", text)
+		_, err := Parse("bad", "> "+text)
 		if err == nil || !strings.Contains(err.Error(), want) || !strings.HasPrefix(err.Error(), "bad:1: ") {
 			t.Errorf("%s: %v\nwant %q in it", text, err, want)
 		}
 	}
 }
 
+func TestParseRefusesOutput(t *testing.T) {
+	t.Parallel()
+	if _, err := Parse("bad", "> start a\n| a idle\n"); err == nil || !strings.HasPrefix(err.Error(), "bad:2: commands have no output") {
+		t.Errorf("got %v", err)
+	}
+}
+
 func FuzzParse(f *testing.F) {
 	f.Add(play)
-	f.Add("limits bulk window=64K redial=1h; start a client nohandler as=a")
+	f.Add("> limits bulk window=64K redial=1h; start a client nohandler as=a")
 	f.Fuzz(func(t *testing.T, text string) {
 		Parse("fuzz", text)
 	})
