@@ -23,13 +23,14 @@ pkg/store/mem        core  store                                             -
 pkg/store/storetest  core  store                                             -
 pkg/caps             pure  -                                                 -
 pkg/core             core  wire,store,caps                                   -
+pkg/mapsync          core  wire,placement                                    -
 pkg/consensus/logtest core core                                              -
 pkg/status           core  osdmap                                            -
 pkg/view             core  placement,status,units                            -
 pkg/pg               core  core,placement,status                             -
-pkg/mon              core  core,placement,status,units                       cbor
-pkg/objecter         core  core,placement                                    -
-pkg/osd              core  core,pg,units                                     -
+pkg/mon              core  core,mapsync,placement,status,units               cbor
+pkg/objecter         core  core,mapsync,placement                            -
+pkg/osd              core  core,mapsync,pg,units                             -
 pkg/history          core  -                                                 porcupine
 pkg/scenario         core  status,units                                      yaml
 pkg/sim              core  core,mon,osd,objecter,store/mem,history,scenario,view  -

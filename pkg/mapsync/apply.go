@@ -1,0 +1,66 @@
+package mapsync
+
+import (
+	"errors"
+	"fmt"
+	"iter"
+
+	"zeph/pkg/osdmap"
+	"zeph/pkg/placement"
+	"zeph/pkg/wire"
+)
+
+// Step is an encoded change, and the map that it leads to.
+type Step struct {
+	Change []byte
+	Map    *osdmap.Map
+}
+
+// ErrUnreadable means that a received change cannot be decoded.
+var ErrUnreadable = errors.New("unreadable change")
+
+// Apply applies received changes to a map, and yields each new epoch in order (protocol 3.1). It skips the changes that the map
+// contains already. It ends after the first error, which is one of these:
+//
+//   - ErrUnreadable;
+//   - osdmap.ErrEpochGap: an earlier change is missing, and has to be fetched;
+//   - any other: the change has the right epoch but does not apply, so its sender has another history of maps.
+func Apply(a *placement.Atlas, m *osdmap.Map, changes [][]byte) iter.Seq2[Step, error] {
+	return func(yield func(Step, error) bool) {
+		m := m
+		for _, b := range changes {
+			c, err := a.Change(b)
+			switch {
+			case err != nil:
+				err = fmt.Errorf("%w: %w", ErrUnreadable, err)
+			case c.Epoch() <= m.Epoch():
+				continue
+			case c.Base > m.Epoch():
+				err = fmt.Errorf("change follows epoch %d, the map is at %d: %w", c.Base, m.Epoch(), osdmap.ErrEpochGap)
+			default:
+				m, err = a.Apply(m, b)
+			}
+			if err != nil {
+				yield(Step{}, err)
+				return
+			}
+			if !yield(Step{b, m}, nil) {
+				return
+			}
+		}
+	}
+}
+
+// SameHistory reports whether two maps of one epoch can be the same map, by the times at which they were made (protocol 14.13).
+// theirs is the field Made of a message; 0: its sender does not know the time.
+func SameHistory(theirs, ours osdmap.UnixMilli) bool { return theirs == 0 || theirs == ours }
+
+// Continues reports whether pushed changes belong to the history of a map, as far as the message shows that. It does so only if
+// its first change follows the map's epoch.
+func Continues(a *placement.Atlas, m *osdmap.Map, push *wire.Maps) bool {
+	if SameHistory(push.Made, m.Modified()) || len(push.Changes) == 0 {
+		return true
+	}
+	first, err := a.Change(push.Changes[0])
+	return err != nil || first.Base != m.Epoch()
+}

@@ -1,0 +1,124 @@
+package mapsync
+
+import (
+	"fmt"
+
+	"zeph/pkg/osdmap"
+	"zeph/pkg/placement"
+)
+
+// History has the maps of consecutive epochs: the oldest one whole, the others as changes. It is a Source.
+type History struct {
+	atlas   *placement.Atlas // computes the maps
+	base    *osdmap.Map      // the oldest map
+	changes [][]byte         // encoded changes to the epochs after base, in order
+	marks   []*osdmap.Map    // maps of every 32nd epoch after base, at which Each can start
+}
+
+const markEvery = 32
+
+// NewHistory returns a history of one map.
+func NewHistory(a *placement.Atlas, base *osdmap.Map) *History { return &History{atlas: a, base: base} }
+
+// DecodeHistory returns the history of an encoded map and the changes that follow it.
+func DecodeHistory(a *placement.Atlas, base []byte, changes [][]byte) (*History, error) {
+	m, err := a.Decode(base)
+	if err != nil {
+		return nil, fmt.Errorf("read the oldest map: %w", err)
+	}
+	h := NewHistory(a, m)
+	for _, b := range changes {
+		if m, err = a.Apply(m, b); err != nil {
+			return nil, fmt.Errorf("read change %d: %w", h.Epoch()+1, err)
+		}
+		h.Add(Step{b, m})
+	}
+	return h, nil
+}
+
+// Base returns the oldest map.
+func (h *History) Base() *osdmap.Map { return h.base }
+
+// Oldest returns the oldest epoch whose change is kept. It is the one after that of Base.
+func (h *History) Oldest() osdmap.Epoch { return h.base.Epoch() + 1 }
+
+// Epoch returns the newest epoch.
+func (h *History) Epoch() osdmap.Epoch { return h.base.Epoch() + osdmap.Epoch(len(h.changes)) }
+
+// Add adds the next epoch.
+func (h *History) Add(s Step) {
+	h.changes = append(h.changes, s.Change)
+	if len(h.changes)%markEvery == 0 {
+		h.marks = append(h.marks, s.Map)
+	}
+}
+
+// Change returns the change that led to an epoch, if it is kept.
+func (h *History) Change(e osdmap.Epoch) ([]byte, bool) {
+	if e < h.Oldest() || e > h.Epoch() {
+		return nil, false
+	}
+	return h.changes[e-h.Oldest()], true
+}
+
+// MadeAt returns when the monitors made the map of an epoch, or 0 if it is not kept.
+func (h *History) MadeAt(e osdmap.Epoch) osdmap.UnixMilli {
+	if e == h.base.Epoch() {
+		return h.base.Modified()
+	}
+	b, ok := h.Change(e)
+	if !ok {
+		return 0
+	}
+	c, err := h.atlas.Change(b)
+	if err != nil {
+		return 0 // cannot happen: the change was applied before
+	}
+	return c.Modified
+}
+
+// Each calls yield for the maps from an epoch on, in order, until yield returns false.
+func (h *History) Each(from osdmap.Epoch, yield func(*osdmap.Map) bool) error {
+	m := h.base
+	if n := min(int(max(from, m.Epoch())-m.Epoch())/markEvery, len(h.marks)); n > 0 {
+		m = h.marks[n-1]
+	}
+	for i := int(m.Epoch() - h.base.Epoch()); ; i++ {
+		if m.Epoch() >= from && !yield(m) {
+			return nil
+		}
+		if i == len(h.changes) {
+			return nil
+		}
+		next, err := h.atlas.Apply(m, h.changes[i])
+		if err != nil {
+			return err
+		}
+		m = next
+	}
+}
+
+// MapAt returns the map of an epoch, if it is kept.
+func (h *History) MapAt(e osdmap.Epoch) (*osdmap.Map, bool) {
+	if e < h.base.Epoch() || e > h.Epoch() {
+		return nil, false
+	}
+	var found *osdmap.Map
+	err := h.Each(e, func(m *osdmap.Map) bool { found = m; return false })
+	return found, err == nil
+}
+
+// From returns the history from an epoch on. It does not modify h.
+func (h *History) From(e osdmap.Epoch) (*History, error) {
+	m, ok := h.MapAt(e)
+	if !ok {
+		return nil, fmt.Errorf("no map of epoch %d: there are %d to %d", e, h.base.Epoch(), h.Epoch())
+	}
+	short := NewHistory(h.atlas, m)
+	err := h.Each(e+1, func(m *osdmap.Map) bool {
+		change, _ := h.Change(m.Epoch())
+		short.Add(Step{change, m})
+		return true
+	})
+	return short, err
+}
