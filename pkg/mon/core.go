@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"zeph/pkg/core"
+	"zeph/pkg/mapsync"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
 )
@@ -28,7 +29,7 @@ type Core struct {
 	hintedEpoch osdmap.Epoch  // epoch in the last hint
 	nextLine    uint64        // number of the next line of the cluster log to publish
 	members     []core.Member // of the replicated log
-	encodedMap  encodedMap
+	mapServer   mapsync.Server
 	demanded    *core.Demand // the last one that the world got; nil: none
 	nextRecord  uint64       // number of the next record to archive
 	pinged      []*pingedMon // the other monitors, ascending by name
