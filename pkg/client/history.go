@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"zeph/pkg/core"
+	"zeph/pkg/mapsync"
 	"zeph/pkg/objecter"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
@@ -21,18 +22,17 @@ func (c *Client) MapAt(ctx context.Context, epoch osdmap.Epoch) (*osdmap.Map, er
 	if epoch == 0 {
 		return nil, wire.NotFound.Errorf("epoch 0: the first osdmap has epoch 1")
 	}
-	var b []byte
-	for {
-		r, part, err := c.getOldMaps(ctx, wire.GetMaps{Whole: true, Epoch: epoch, Offset: uint64(len(b))})
+	var f mapsync.Follower
+	for f.BeginWhole(epoch); ; {
+		r, part, err := c.getOldMaps(ctx, *f.Request(0, 0))
 		if err != nil {
 			return nil, err
 		}
-		b = append(b, part...)
-		switch have := uint64(len(b)); {
-		case r.Epoch != epoch || r.Size > osdmap.MaxEncodedBytes || have > r.Size || have < r.Size && len(part) == 0:
-			return nil, fmt.Errorf("osdmap of epoch %d: a monitor sent %d bytes of %d", epoch, have, r.Size)
-		case have == r.Size:
-			return osdmap.DecodeMap(b)
+		switch encoded, err := f.AddPart(r, part); {
+		case err != nil:
+			return nil, err
+		case encoded != nil:
+			return osdmap.DecodeMap(encoded)
 		}
 	}
 }
@@ -42,7 +42,7 @@ func (c *Client) MapAt(ctx context.Context, epoch osdmap.Epoch) (*osdmap.Map, er
 func (c *Client) Maps(ctx context.Context, first, last osdmap.Epoch) iter.Seq2[*osdmap.Map, error] {
 	return func(yield func(*osdmap.Map, error) bool) {
 		r, _, err := c.getOldMaps(ctx, wire.GetMaps{After: first})
-		if err == nil && r.Oldest > first+1 {
+		if err == nil && mapsync.Trimmed(r, first) {
 			first, r.Changes = r.Oldest-1, nil
 		}
 		var m *osdmap.Map

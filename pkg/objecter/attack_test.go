@@ -23,8 +23,8 @@ func TestAttack12_HintWithFalseEpoch(t *testing.T) {
 	if got := p.all("lookup l nothing", "at 5s"); !strings.Contains(got, "no such pool") {
 		t.Errorf("a false hint stops the client: %q", got)
 	}
-	if p.o.maps.newest != p.o.epoch() {
-		t.Errorf("it still looks for epoch %d", p.o.maps.newest)
+	if p.o.maps.follower.Mentioned() != p.o.epoch() {
+		t.Errorf("it still looks for epoch %d", p.o.maps.follower.Mentioned())
 	}
 }
 

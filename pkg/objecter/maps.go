@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"zeph/pkg/core"
+	"zeph/pkg/mapsync"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/placement"
 	"zeph/pkg/wire"
@@ -21,33 +22,25 @@ type maps struct {
 	scratch  placement.Scratch
 	mappings map[osdmap.PGID]placement.Mapping // mappings of PGs in m, as far as they were computed
 
-	newest   osdmap.Epoch  // the newest epoch known to exist
-	leader   string        // leading monitor, as in the last hint
-	hintedAt time.Duration // when that hint came
-	answered wire.Entity   // the monitor that has carried out the last command; zero: none
-	monmap   uint64        // version of the list of monitors; 0: still that of the configuration
-	newerOSD core.Dest     // an OSD that has a newer map than m
+	follower mapsync.Follower // the newest epoch that was mentioned, and the parts of a whole map
+	leader   string           // leading monitor, as in the last hint
+	hintedAt time.Duration    // when that hint came
+	answered wire.Entity      // the monitor that has carried out the last command; zero: none
+	monmap   uint64           // version of the list of monitors; 0: still that of the configuration
+	newerOSD core.Dest        // an OSD that has a newer map than m
 
 	mon         int    // index of the monitor to ask
 	call        uint64 // number of the call under way; 0: none
 	askedAt     time.Duration
 	processing  bool                  // an answer is being processed; the next request has to wait until that is done
 	askedMon    bool                  // the call under way is to a monitor, not to an OSD
-	part        *part                 // the part of a whole map that has arrived; nil: none is being fetched
 	askAgain    bool                  // a request has to follow, after the call under way and the pause
 	pauseEnd    time.Duration         // end of the pause after failures
 	failures    int                   // number of failed requests since the last success
 	timeouts    int                   // number of these failures that were timeouts
-	misses      int                   // number of answers, since the last progress, from monitors that do not have the newest epoch
 	monErrs     map[wire.Entity]error // the last error of each monitor since the last success
 	polls       int                   // number of periodic requests since m arrived, see pollMaps
 	confirmedAt time.Duration         // when a monitor last confirmed that m is the newest map; -1: never
-}
-
-// part is the beginning of a whole map that arrives in several answers.
-type part struct {
-	epoch osdmap.Epoch // 0: the newest
-	bytes []byte
 }
 
 // maxPart is the largest number of bytes of JSON, or of a whole map, in an answer of class control.
@@ -68,8 +61,8 @@ func (o *Objecter) epoch() osdmap.Epoch {
 
 // learnEpoch notes that an epoch exists, and requests its map.
 func (o *Objecter) learnEpoch(e osdmap.Epoch) {
-	o.maps.newest = max(o.maps.newest, e)
-	if o.maps.newest > o.epoch() {
+	o.maps.follower.Mention(e)
+	if o.maps.follower.Mentioned() > o.epoch() {
 		o.askMaps()
 	}
 }
@@ -122,14 +115,10 @@ func (o *Objecter) askMaps() {
 	if every := len(o.cfg.Mons) + 1; ms.failures%every == every-1 && len(ms.newerOSD.Addrs) > 0 {
 		s.To, s.Class, ms.askedMon = ms.newerOSD, wire.Data, false
 	}
-	ask := &wire.GetMaps{After: o.epoch(), Mons: ms.monmap}
-	if ms.m == nil && ms.part == nil {
-		ms.part = &part{}
+	if ms.m == nil && !ms.follower.FetchesWhole() {
+		ms.follower.BeginWhole(0)
 	}
-	if p := ms.part; p != nil {
-		ask = &wire.GetMaps{Whole: true, Epoch: p.epoch, Offset: uint64(len(p.bytes)), Mons: ms.monmap}
-	}
-	s.Body = ask
+	s.Body = ms.follower.Request(o.epoch(), ms.monmap)
 	o.lastID++
 	silence := mapTimeout
 	if ms.timeouts > 0 {
@@ -152,16 +141,16 @@ func (o *Objecter) mapsAnswered(c *call, ev core.Answered) {
 		err = o.takeReply(reply, ev.Bulk)
 		ms.processing = false
 	}
-	if err == nil && ms.askedMon && o.epoch() == had && reply.Newest < ms.newest {
+	if err == nil && ms.askedMon && o.epoch() == had && reply.Newest < ms.follower.Mentioned() {
 		o.missed()
 	} else if err == nil {
-		ms.misses = 0
+		ms.follower.Hit()
 	}
-	switch behind := o.epoch() < ms.newest; {
+	switch behind := o.epoch() < ms.follower.Mentioned(); {
 	case err != nil:
-		ms.part = nil
+		ms.follower.EndWhole()
 		o.mapsFailed(c, err)
-	case ms.part != nil, behind && o.epoch() > had:
+	case ms.follower.FetchesWhole(), behind && o.epoch() > had:
 		ms.failures, ms.timeouts = 0, 0
 		o.askMaps()
 	case behind:
@@ -176,13 +165,11 @@ func (o *Objecter) mapsAnswered(c *call, ev core.Answered) {
 }
 
 // missed handles that a monitor does not have the newest epoch that was mentioned. After several rounds of the monitors the epoch
-// is forgotten: it may never have existed, because hints prove nothing about their senders.
+// is forgotten, and no operation waits for it any more.
 func (o *Objecter) missed() {
-	ms := &o.maps
-	if ms.misses++; ms.misses < missedRounds*len(o.cfg.Mons) {
+	if !o.maps.follower.Miss(o.epoch(), missedRounds*len(o.cfg.Mons)) {
 		return
 	}
-	ms.misses, ms.newest = 0, o.epoch()
 	for op := o.ops.first; op != nil; op = op.next {
 		op.needEpoch = min(op.needEpoch, max(o.madeEpoch, o.epoch()))
 	}
@@ -193,13 +180,13 @@ const missedRounds = 4
 // takeReply handles the maps and the list of monitors in an answer.
 func (o *Objecter) takeReply(reply *wire.GetMapsReply, bulk []byte) error {
 	ms := &o.maps
-	ms.newest = max(ms.newest, reply.Newest)
+	ms.follower.Mention(reply.Newest)
 	o.newMonmap(&reply.Monmap)
 	switch {
-	case ms.part != nil:
+	case ms.follower.FetchesWhole():
 		return o.takePart(reply, bulk)
-	case len(reply.Changes) == 0 && reply.Oldest > o.epoch()+1:
-		ms.part = &part{} // the monitor no longer has the changes after the client's map
+	case mapsync.Trimmed(reply, o.epoch()):
+		ms.follower.BeginWhole(0)
 	default:
 		o.takeChanges(reply.Changes)
 	}
@@ -244,26 +231,17 @@ func (o *Objecter) refusedMaps(why *wire.Error) {
 
 // takePart adds an answer to a whole map. When the map is complete, takePart installs it.
 func (o *Objecter) takePart(reply *wire.GetMapsReply, bulk []byte) error {
-	p := o.maps.part
-	if p.epoch == 0 {
-		p.epoch = reply.Epoch
+	encoded, err := o.maps.follower.AddPart(reply, bulk)
+	if encoded == nil {
+		return err
 	}
-	p.bytes = append(p.bytes, bulk...)
-	have := uint64(len(p.bytes))
-	switch {
-	case reply.Epoch != p.epoch || reply.Size < have || reply.Size > osdmap.MaxEncodedBytes || len(bulk) == 0:
-		return fmt.Errorf("part of osdmap e%d does not fit: %d bytes of %d", reply.Epoch, have, reply.Size)
-	case have < reply.Size:
-		return nil
-	}
-	m, err := o.cfg.Atlas.Decode(p.bytes)
+	m, err := o.cfg.Atlas.Decode(encoded)
 	if err != nil {
-		return fmt.Errorf("osdmap e%d: %w", p.epoch, err)
+		return fmt.Errorf("osdmap e%d: %w", reply.Epoch, err)
 	}
 	if fsid := o.cfg.FSID; !fsid.IsZero() && m.FSID() != fsid {
 		return fmt.Errorf("osdmap is of cluster %v, not %v", m.FSID(), fsid)
 	}
-	o.maps.part = nil
 	if m.Epoch() <= o.epoch() {
 		return nil
 	}
@@ -275,20 +253,12 @@ func (o *Objecter) takePart(reply *wire.GetMapsReply, bulk []byte) error {
 
 // takeChanges applies the changes that follow the client's map, one by one.
 func (o *Objecter) takeChanges(changes [][]byte) {
-	for _, b := range changes {
-		if o.maps.m == nil {
-			return // a whole map is being fetched
-		}
-		c, err := o.cfg.Atlas.Change(b)
-		if err == nil && c.Epoch() <= o.epoch() {
-			continue
-		}
-		var m *osdmap.Map
+	if o.maps.m == nil {
+		return // a whole map is being fetched
+	}
+	for step, err := range mapsync.Apply(o.cfg.Atlas, o.maps.m, changes) {
 		if err == nil {
-			m, err = o.cfg.Atlas.Apply(o.maps.m, b)
-		}
-		if err == nil {
-			err = o.install(m)
+			err = o.install(step.Map)
 		}
 		if err != nil {
 			o.emit(core.Log{Level: core.Warn, Message: "change of the osdmap dropped", Args: []any{"epoch", o.epoch(), "err", err}})
