@@ -58,7 +58,7 @@ func (c *Core) beyondCaps(m *core.Received) string {
 		return "" // checkSender has admitted it
 	}
 	id, need, scope := needsOf(m.Body)
-	pool, ok := c.maps.cur.Map().Pool(id.Pool)
+	pool, ok := c.cur.Map().Pool(id.Pool)
 	if scope.Pool = pool.Name; !ok || m.Who.OSD.AllowsOSD(need, &scope) {
 		return "" // if there is no such pool, checkTarget refuses the operation
 	}
@@ -113,7 +113,7 @@ func (c *Core) commandBeyondCaps(m *core.Received, cmd *wire.Command) string {
 	case "osd stats", "config show":
 		return ""
 	case "osd ops": // it names objects of all pools
-		for pool := range c.maps.cur.Map().Pools() {
+		for pool := range c.cur.Map().Pools() {
 			if !m.Who.OSD.AllowsPool(caps.Read, pool.Name) {
 				return "read all of pool " + pool.Name
 			}
@@ -122,7 +122,7 @@ func (c *Core) commandBeyondCaps(m *core.Received, cmd *wire.Command) string {
 	case "pg query":
 		arg, _ := cmd.Arg("pg")
 		id, err := osdmap.ParsePGID(arg)
-		if pool, ok := c.maps.cur.Map().Pool(id.Pool); err == nil && ok && !m.Who.OSD.AllowsPool(caps.Read, pool.Name) {
+		if pool, ok := c.cur.Map().Pool(id.Pool); err == nil && ok && !m.Who.OSD.AllowsPool(caps.Read, pool.Name) {
 			return "read all of pool " + pool.Name
 		}
 		return "" // if there is no such PG, pgCommand refuses the command

@@ -25,7 +25,7 @@ func (c *Core) askUpThru() {
 	u.asked = u.want
 	u.want = 0
 	ask := &wire.UpThru{OSD: c.cfg.ID, GID: c.gid, Want: u.asked}
-	c.askMonitor(wire.TypeUpThru, ask, time.Second, func(a core.Answered) {
+	c.mons.ask(wire.TypeUpThru, ask, time.Second, func(a core.Answered) {
 		if u.want <= u.asked {
 			u.want = 0 // the PGs ask again if the next osdmap does not have it
 		}
@@ -64,7 +64,7 @@ func (c *Core) askTemps() {
 	asks := t.asks[:n:n]
 	t.asks = slices.Clone(t.asks[n:])
 	t.busy = true
-	c.askMonitor(wire.TypePGTemp, &wire.PGTemp{OSD: c.cfg.ID, GID: c.gid, Asks: asks}, 2*time.Second, func(a core.Answered) {
+	c.mons.ask(wire.TypePGTemp, &wire.PGTemp{OSD: c.cfg.ID, GID: c.gid, Asks: asks}, 2*time.Second, func(a core.Answered) {
 		t.busy = false
 		if done, ok := a.Body.(*wire.Done); ok {
 			c.noteEpoch(done.Epoch, nil)

@@ -64,7 +64,7 @@ func (c *Core) beacon() {
 		msg.Slowest = c.slowestOps(maxSlowest)
 	}
 	c.usage.fill(msg, c.now.Mono)
-	c.askMonitorFully(wire.TypeBeacon, msg, beaconTimeout, func(a core.Answered) {
+	c.mons.askFully(wire.TypeBeacon, msg, beaconTimeout, func(a core.Answered) {
 		b.busy = false
 		r, ok := a.Body.(*wire.BeaconReply)
 		c.usage.settle(ok)
@@ -80,10 +80,10 @@ func (c *Core) beacon() {
 
 func (c *Core) beaconAnswered(r *wire.BeaconReply, stats []wire.PGStat) {
 	b := &c.beacons
-	c.newMonmap(&r.Monmap)
+	c.mons.update(&r.Monmap)
 	c.learnKeys(&r.Auth)
 	if r.Epoch < c.epoch() {
-		c.noteOutdated(c.mons.now().Peer, r.Epoch)
+		c.noteOutdated(c.mons.selected().Peer, r.Epoch)
 	} else if !c.outdated.other {
 		c.outdated = outdated{}
 	}

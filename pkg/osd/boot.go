@@ -71,7 +71,7 @@ func (c *Core) loaded(l *loaded) {
 	}
 	c.log(core.Info, "osd starts", "epoch", c.epoch(), "pgs", len(l.pgs))
 	if c.moved != nil {
-		c.moved.noteLease(c.maps.cur.Map())
+		c.moved.noteLease(c.cur.Map())
 	}
 	c.phase = joining
 	c.askMaps()
@@ -84,7 +84,7 @@ func (c *Core) loaded(l *loaded) {
 // message is lost, nothing else changes.
 func (c *Core) announce() {
 	ask := &wire.Boot{OSD: c.cfg.ID, GID: c.gid, Store: c.super.Store, Waits: "it has just started"}
-	c.askMonitor(wire.TypeBoot, ask, time.Second, func(core.Answered) {})
+	c.mons.ask(wire.TypeBoot, ask, time.Second, func(core.Answered) {})
 }
 
 // checkStore returns an error if the store belongs to another OSD or cluster.
@@ -155,7 +155,7 @@ func (c *Core) boot() {
 		Location: c.cfg.Location, Weight: c.cfg.Weight, Class: c.cfg.Class, Size: c.stats.Size,
 		Epoch: c.epoch(), Software: c.cfg.Software, Host: c.cfg.Host,
 	}
-	c.askMonitor(wire.TypeBoot, ask, bootTimeout, func(a core.Answered) {
+	c.mons.ask(wire.TypeBoot, ask, bootTimeout, func(a core.Answered) {
 		c.booting = false
 		if c.phase != booting || c.gid != gid {
 			return

@@ -108,7 +108,7 @@ func (c *Core) fromClient(m core.Received, id osdmap.PGID, on *wire.Target, byte
 
 // checkTarget returns an error if an operation was sent to the wrong PG or OSD.
 func (c *Core) checkTarget(id osdmap.PGID, on *wire.Target) *wire.Error {
-	m := c.maps.cur.Map()
+	m := c.cur.Map()
 	pool, ok := m.Pool(id.Pool)
 	if !ok {
 		return wire.NoPool.Errorf("pool %d", id.Pool)
@@ -122,7 +122,7 @@ func (c *Core) checkTarget(id osdmap.PGID, on *wire.Target) *wire.Error {
 			return wire.Denied.Errorf("object %q belongs to pg %v, not %v", on.Object, at, id)
 		}
 	}
-	at, _ := c.maps.cur.PG(id)
+	at, _ := c.cur.PG(id)
 	if c.phase != up || at.ActingPrimary != c.cfg.ID || c.localPG(id) == nil {
 		return wire.WrongPrimary.Errorf("pg %v in epoch %d: its primary is %v", id, m.Epoch(), at.ActingPrimary)
 	}

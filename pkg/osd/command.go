@@ -27,9 +27,7 @@ func (c *Core) command(m core.Received, cmd *wire.Command) {
 	case "config show":
 		c.answer(m.Request, cmd, c.shown())
 	case "tap":
-		t := c.token()
-		c.answers[t] = func(ev core.Answered) { c.tapped(m.Request, ev) }
-		c.emit(core.Tap{Token: t, Args: cmd.Args})
+		c.tap(cmd.Args, func(ev core.Answered) { c.tapped(m.Request, ev) })
 	case "export maps":
 		c.exportMaps(m.Request, cmd)
 	default:
@@ -59,7 +57,7 @@ func (c *Core) pgCommand(m core.Received, cmd *wire.Command) {
 	}
 	s := c.localPG(id)
 	if s == nil {
-		at, _ := c.maps.cur.PG(id)
+		at, _ := c.cur.PG(id)
 		c.fail(m.Request, wire.WrongPrimary.Errorf("osd.%d has no pg %v, its primary is %v", int32(c.cfg.ID), id, at.ActingPrimary))
 		return
 	}
@@ -68,7 +66,7 @@ func (c *Core) pgCommand(m core.Received, cmd *wire.Command) {
 		return
 	}
 	if !s.primary() {
-		at, _ := c.maps.cur.PG(id)
+		at, _ := c.cur.PG(id)
 		c.fail(m.Request, wire.WrongPrimary.Errorf("pg %v: its primary is %v", id, at.ActingPrimary))
 		return
 	}

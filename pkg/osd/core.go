@@ -6,29 +6,22 @@ import (
 
 	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
-	"zeph/pkg/pg"
-	"zeph/pkg/store"
 	"zeph/pkg/wire"
 )
 
 // Core is the logic of one OSD. core.Core describes events and effects. The OSD starts with its first event.
 type Core struct {
-	cfg      Config
-	set      Settings
-	fromMons []wire.Setting // the settings from the monitors, which set contains
-	now      core.Time
-	out      []core.Effect
-	phase    phase
-	super    superblock
+	*env
+
+	// The parts. Each uses only parts above it in this list.
+	mons *monitors
+
+	// The PGs.
+	fromMons []wire.Setting                 // the settings from the monitors, which set contains
 	kept     []byte                         // the cluster's settings, as encoded in the store
 	exported []byte                         // the answer to "export maps", which is requested in parts
 	rand     struct{ gid, beat *core.Rand } // for new gids, and for the first ping to each peer
 
-	gid   wire.GID // of this run; used in messages after Rename
-	stats store.Stats
-	space *pg.SpaceTracker // free space in the stores of this OSD and of its peers
-
-	mons     monitors
 	maps     maps
 	waiting  waiting
 	informed map[core.Peer]osdmap.Epoch // by peer: newest epoch whose change was sent to it
@@ -75,38 +68,11 @@ type Core struct {
 	gather   time.Duration // when to choose the peers again, see gatherPeers
 	ticking  bool          // tickSome has not reached all PGs yet
 	commits  commits
-
-	// What to do when an effect without a PG has its result.
-	tokens   uint64 // number of the last token
-	answers  map[core.Token]func(core.Answered)
-	durables map[core.Token]func(error)
-	reads    map[core.Token]func(any)
-	slices   map[core.Token]func()
-}
-
-// phase is the state of an OSD between its start and its end.
-type phase uint8
-
-const (
-	created  phase = iota // before the first event
-	loading               // reading its store
-	joining               // fetching the newest osdmap
-	noting                // storing the gid of its next run
-	booting               // asking the monitors to be marked up
-	up                    // marked up in the osdmap
-	stopping              // not serving any more; waiting for the store and the monitors
-	gone                  // ended
-)
-
-// String returns the phase's name.
-func (p phase) String() string {
-	return [...]string{"created", "loading", "joining", "noting", "booting", "up", "stopping", "gone"}[p]
 }
 
 // New returns the core of an OSD. The configuration must be valid.
 func New(cfg Config) *Core {
-	c := &Core{cfg: cfg, set: cfg.Settings.filled(), space: pg.NewSpaceTracker()}
-	c.mons.all, c.mons.version = cfg.Mons, cfg.MonmapVersion
+	c := &Core{env: newEnv(cfg)}
 	c.keys = newKeys(cfg.HasKey)
 	if cfg.Moved {
 		c.moved = new(moved)
@@ -114,16 +80,13 @@ func New(cfg Config) *Core {
 	name := cfg.ID.String()
 	c.rand.gid = core.RandFor(cfg.Seed, name+"/gid")
 	c.rand.beat = core.RandFor(cfg.Seed, name+"/heartbeat")
-	c.answers = map[core.Token]func(core.Answered){}
-	c.durables = map[core.Token]func(error){}
-	c.reads = map[core.Token]func(any){}
-	c.slices = map[core.Token]func(){}
 	c.pgByID = map[osdmap.PGID]*localPG{}
 	c.informed = map[core.Peer]osdmap.Epoch{}
 	c.beacons.sent = map[osdmap.PGID]sentStat{}
 	c.ops.running = map[core.Request]op{}
 	c.remote.remote, c.scrubs.remote.remote = true, true
 	c.scrubs.local.scrub, c.scrubs.remote.scrub = true, true
+	c.mons = &monitors{env: c.env, all: cfg.Mons, version: cfg.MonmapVersion}
 	return c
 }
 
@@ -170,70 +133,4 @@ func (c *Core) handle(ev core.Event) {
 	default:
 		panic(fmt.Sprintf("osd: Step: unknown event %T", ev))
 	}
-}
-
-func (c *Core) emit(e core.Effect) { c.out = append(c.out, e) }
-
-func (c *Core) log(level core.Level, message string, args ...any) {
-	c.emit(core.Log{Level: level, Message: message, Args: args})
-}
-
-// exit ends the daemon.
-func (c *Core) exit(err error) {
-	if c.phase == gone {
-		return
-	}
-	c.phase = gone
-	c.emit(core.Exit{Err: err})
-}
-
-// token returns a new token without a PG. The PGs choose their own tokens.
-func (c *Core) token() core.Token {
-	c.tokens++
-	return core.Token{N: c.tokens}
-}
-
-// call sends a request, and calls then with the answer or error.
-func (c *Core) call(s core.Send, timeout time.Duration, then func(core.Answered)) {
-	t := c.token()
-	s.Epoch = c.epoch()
-	c.answers[t] = then
-	c.emit(core.Call{Send: s, Token: t, Timeout: timeout})
-}
-
-// submit passes a transaction to the store, and calls then when it is durable.
-func (c *Core) submit(t *store.Txn, then func()) {
-	tok := c.token()
-	c.durables[tok] = func(err error) {
-		if err != nil {
-			c.exit(fmt.Errorf("osd.%d: write superblock, maps or settings: %w", int32(c.cfg.ID), err))
-			return
-		}
-		then()
-	}
-	c.space.AddSubmitted(t)
-	c.emit(core.Submit{Token: tok, Txn: t})
-}
-
-// read runs do on the store, and calls then with its result.
-func (c *Core) read(do func(store.Reader) any, then func(any)) {
-	t := c.token()
-	c.reads[t] = then
-	c.emit(core.Read{Token: t, Do: do})
-}
-
-func (c *Core) epoch() osdmap.Epoch {
-	if c.maps.cur == nil {
-		return 0
-	}
-	return c.maps.cur.Map().Epoch()
-}
-
-// dest returns the gid and addresses of an OSD from the osdmap, and false if the osdmap does not have it.
-func (c *Core) dest(id osdmap.OSDID) (core.Dest, bool) {
-	o, ok := c.maps.cur.Map().OSD(id)
-	if !ok {
-		return core.Dest{}, false
-	}
-	return core.Dest{Peer: core.Peer{Entity: Entity(id), GID: wire.GID(o.GID)}, Addrs: o.Addrs}, true
 }

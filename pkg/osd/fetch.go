@@ -73,7 +73,7 @@ func (c *Core) askMaps() {
 	ours := c.maps.tip.Map().Modified()
 	then := func(a core.Answered) { f.busy = false; c.gotMaps(a, ours) }
 	if f.from == nil || f.epoch > 0 {
-		c.askMonitor(wire.TypeGetMaps, ask, fetchTimeout, then)
+		c.mons.ask(wire.TypeGetMaps, ask, fetchTimeout, then)
 		return
 	}
 	c.call(core.Send{To: *f.from, Class: wire.Control, Type: wire.TypeGetMaps, Body: ask, Reserved: true}, fetchTimeout, then)
@@ -95,7 +95,7 @@ func (c *Core) gotMaps(a core.Answered, ours osdmap.UnixMilli) {
 	}
 	if a.From.Entity.Kind() == wire.Mon {
 		c.noteMonitor(a.From, r, ours)
-		c.newMonmap(&r.Monmap)
+		c.mons.update(&r.Monmap)
 		if f.misses++; r.Newest >= c.maps.mentioned {
 			f.misses = 0
 		}
@@ -145,7 +145,7 @@ func (c *Core) gotPart(r *wire.GetMapsReply, part []byte) {
 	}
 	whole := f.whole
 	f.whole, f.epoch = nil, 0
-	m, err := c.atlas().Decode(whole)
+	m, err := c.cfg.Atlas.Decode(whole)
 	if err != nil {
 		c.log(core.Error, "bad map", "err", err)
 		return
@@ -206,7 +206,7 @@ func (c *Core) wholeMap(e osdmap.Epoch) ([]byte, error) {
 // mapOf returns the osdmap of an epoch, if it is stored and in force.
 func (c *Core) mapOf(e osdmap.Epoch) (*osdmap.Map, error) {
 	if e == c.epoch() {
-		return c.maps.cur.Map(), nil
+		return c.cur.Map(), nil
 	}
 	if e > c.epoch() {
 		e = c.epoch() + 1<<20 // not in force yet: return an error, as for an unknown epoch

@@ -64,7 +64,7 @@ func (c *Core) reportWait(why string) {
 	}
 	if f.sent == 0 || c.now.Mono-f.sent >= waitsEvery {
 		f.sent = max(c.now.Mono, 1)
-		c.askMonitor(wire.TypeBoot, &wire.Boot{OSD: c.cfg.ID, GID: c.gid, Store: c.super.Store, Waits: why}, time.Second, func(core.Answered) {})
+		c.mons.ask(wire.TypeBoot, &wire.Boot{OSD: c.cfg.ID, GID: c.gid, Store: c.super.Store, Waits: why}, time.Second, func(core.Answered) {})
 	}
 }
 

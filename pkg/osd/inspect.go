@@ -13,10 +13,10 @@ func (c *Core) Epoch() osdmap.Epoch { return c.epoch() }
 
 // Map returns the osdmap in force, or nil.
 func (c *Core) Map() *osdmap.Map {
-	if c.maps.cur == nil {
+	if c.cur == nil {
 		return nil
 	}
-	return c.maps.cur.Map()
+	return c.cur.Map()
 }
 
 // PG returns the machine of a PG, or nil if the PG is not here.

@@ -13,7 +13,7 @@ import (
 // An OSD remembers a change for as long as older tickets may be valid, and not longer.
 func TestKeysForgetChanges(t *testing.T) {
 	t.Parallel()
-	c := &Core{keys: newKeys(true)}
+	c := New(Config{HasKey: true})
 	old := whoWith(t, wire.Claims{Entity: "client.a", Version: 1, Until: 5 + wire.TicketLife})
 	c.learnKeys(&wire.AuthNews{Time: 5, Version: 2, Changed: []wire.AuthChanged{{Entity: "client.a", Version: 2}}})
 	for now := uint32(5); now < 3*wire.TicketLife; now++ {
@@ -30,7 +30,7 @@ func TestKeysForgetChanges(t *testing.T) {
 // After a recovery the monitors may have an older auth database. Then the OSD requests all changes again.
 func TestKeysOfRecoveredMonitors(t *testing.T) {
 	t.Parallel()
-	c := &Core{keys: newKeys(true)}
+	c := New(Config{HasKey: true})
 	c.learnKeys(&wire.AuthNews{Time: 5, Version: 20, Changed: []wire.AuthChanged{{Entity: "client.a", Version: 20}}})
 	c.learnKeys(&wire.AuthNews{Time: 1, Version: 3})
 	if c.keys.version != 0 {
@@ -91,8 +91,8 @@ func BenchmarkAdmit(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	c := &Core{keys: newKeys(true)}
-	c.maps.cur = table
+	c := New(Config{HasKey: true})
+	c.cur = table
 	c.learnKeys(&wire.AuthNews{Time: 5, Version: 20, Daemons: true, Clients: true, Changed: []wire.AuthChanged{{Entity: "client.a", Version: 20}}})
 	client, _ := wire.ParseEntity("client.app")
 	m := core.Received{

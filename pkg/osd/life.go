@@ -12,7 +12,7 @@ import (
 
 // begin restores the osdmaps and PGs that were read from the store. Each PG continues from the last epoch that it had processed.
 func (c *Core) begin(l *loaded) error {
-	hist, err := historyOf(c.atlas(), &l.maps, &l.super)
+	hist, err := historyOf(c.cfg.Atlas, &l.maps, &l.super)
 	if err != nil {
 		return err
 	}
@@ -30,7 +30,7 @@ func (c *Core) begin(l *loaded) error {
 	c.gid = c.newGID()
 	var damaged []osdmap.PGID
 	for _, s := range l.pgs {
-		switch _, known := c.maps.cur.Map().Pool(s.image.PG.Pool); {
+		switch _, known := c.cur.Map().Pool(s.image.PG.Pool); {
 		case s.image.Err == nil:
 			c.open(s.image)
 		case known:
@@ -40,7 +40,7 @@ func (c *Core) begin(l *loaded) error {
 			c.log(core.Error, "damaged pg of a deleted pool: its data stay in the store", "pg", s.image.PG, "epoch", c.epoch(), "err", s.image.Err)
 		}
 	}
-	c.create(damaged, c.maps.cur, true)
+	c.create(damaged, c.cur, true)
 	c.catchUpSome()
 	return nil
 }
@@ -51,14 +51,14 @@ func (c *Core) computeTables(from osdmap.Epoch) error {
 	var err error
 	walk := c.maps.hist.each(from, func(m *osdmap.Map) bool {
 		if table == nil {
-			table, err = c.atlas().Table(m)
+			table, err = c.cfg.Atlas.Table(m)
 		} else {
-			table, err = c.atlas().Next(table, m)
+			table, err = c.cfg.Atlas.Next(table, m)
 		}
 		c.maps.recent = append(c.maps.recent, table)
 		return err == nil
 	})
-	c.maps.tip, c.maps.cur = table, table
+	c.maps.tip, c.cur = table, table
 	return cmp.Or(walk, err)
 }
 
@@ -93,8 +93,8 @@ func (c *Core) enforce(upTo osdmap.Epoch) {
 
 // enter puts one osdmap into force.
 func (c *Core) enter(t *placement.Table) {
-	before := c.maps.cur
-	c.maps.cur = t
+	before := c.cur
+	c.cur = t
 	c.maps.recent = append(c.maps.recent, t)
 	if c.phase != stopping {
 		c.createPGs(before, t)
@@ -169,7 +169,7 @@ func (c *Core) views(ids []osdmap.PGID, t *placement.Table) ([][]pg.View, error)
 		if m.Epoch() >= to {
 			return false
 		}
-		mp, err := c.atlas().Mapper(m)
+		mp, err := c.cfg.Atlas.Mapper(m)
 		if err != nil {
 			failed = err
 			return false
@@ -200,7 +200,7 @@ func (c *Core) removed(id osdmap.PGID) {
 	c.remote.free(c, id)
 	c.scrubs.local.free(c, id)
 	c.scrubs.remote.free(c, id)
-	if m, ok := c.maps.cur.PG(id); ok && has(m, c.cfg.ID) && c.phase != stopping {
-		c.create([]osdmap.PGID{id}, c.maps.cur, false)
+	if m, ok := c.cur.PG(id); ok && has(m, c.cfg.ID) && c.phase != stopping {
+		c.create([]osdmap.PGID{id}, c.cur, false)
 	}
 }

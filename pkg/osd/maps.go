@@ -19,7 +19,6 @@ import (
 type maps struct {
 	hist history          // up to tip
 	tip  *placement.Table // newest received map
-	cur  *placement.Table // newest map in force
 
 	coming []*placement.Table // maps after cur up to tip, which are not durable yet
 	recent []*placement.Table // maps that some PG has not processed yet; the last one is cur
@@ -31,20 +30,12 @@ type maps struct {
 	trimming bool         // the last transaction of trim is not durable yet
 }
 
-// atlas returns the cache that computes osdmaps and placement tables.
-func (c *Core) atlas() *placement.Atlas {
-	if c.cfg.Atlas == nil {
-		c.cfg.Atlas = new(placement.Atlas)
-	}
-	return c.cfg.Atlas
-}
-
 // take applies received changes to the newest osdmap, and stores them. It skips changes that are here already, and stops at a gap. The missing
 // changes are fetched then.
 func (c *Core) take(changes [][]byte, who core.Peer) {
 	t := new(store.Txn)
 	for _, b := range changes {
-		change, err := c.atlas().Change(b)
+		change, err := c.cfg.Atlas.Change(b)
 		if err != nil {
 			c.log(core.Warn, "bad map", "peer", who.Entity, "err", err)
 			break
@@ -75,11 +66,11 @@ func (c *Core) take(changes [][]byte, who core.Peer) {
 
 // next returns the table of the next epoch.
 func (c *Core) next(t *placement.Table, change []byte) (*placement.Table, error) {
-	m, err := c.atlas().Apply(t.Map(), change)
+	m, err := c.cfg.Atlas.Apply(t.Map(), change)
 	if err != nil {
 		return nil, err
 	}
-	return c.atlas().Next(t, m)
+	return c.cfg.Atlas.Next(t, m)
 }
 
 // badChange handles a change that cannot be applied to the newest osdmap here. If a monitor sent it, the monitors have another history of osdmaps
@@ -102,7 +93,7 @@ func (c *Core) storeMaps(t *store.Txn) {
 
 // jump continues with a whole osdmap from a monitor, because the changes between the newest osdmap here and that one were deleted everywhere.
 func (c *Core) jump(m *osdmap.Map, encoded []byte) {
-	table, err := c.atlas().Table(m)
+	table, err := c.cfg.Atlas.Table(m)
 	if err != nil {
 		c.log(core.Error, "bad map", "err", err)
 		return
@@ -114,7 +105,7 @@ func (c *Core) jump(m *osdmap.Map, encoded []byte) {
 	putBytes(t, wholeKey(m.Epoch()), encoded)
 	forget(t, &c.maps.hist, c.maps.hist.newest()+1)
 	c.maps.tip = table
-	c.maps.hist = history{atlas: c.atlas(), base: m}
+	c.maps.hist = history{atlas: c.cfg.Atlas, base: m}
 	c.maps.coming = append(c.maps.coming, table)
 	c.storeMaps(t)
 }

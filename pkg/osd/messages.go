@@ -19,7 +19,7 @@ func (c *Core) received(m core.Received) {
 		c.drop(m.Request)
 		m.Request = 0
 	}
-	if c.maps.cur == nil || c.phase == stopping {
+	if c.cur == nil || c.phase == stopping {
 		c.fail(m.Request, wire.Closing.Errorf("osd.%d is %v", int32(c.cfg.ID), c.phase))
 		return
 	}
@@ -136,7 +136,7 @@ func (c *Core) toPG(id osdmap.PGID, m core.Received) {
 		c.give(s, m)
 		return
 	}
-	c.handlePGEffects(pg.AnswerWithoutCopy(c.pgConfig(id), view(c.maps.cur, id), m))
+	c.handlePGEffects(pg.AnswerWithoutCopy(c.pgConfig(id), view(c.cur, id), m))
 	if m.Request != 0 && c.ops.has(m.Request) {
 		c.ended(m.Request)
 		c.drop(m.Request)

@@ -63,7 +63,7 @@ func (c *Core) endEarlierRun() {
 	if w == nil {
 		return
 	}
-	o, known := c.maps.cur.Map().OSD(c.cfg.ID)
+	o, known := c.cur.Map().OSD(c.cfg.ID)
 	run := wire.GID(o.GID)
 	switch {
 	case !known || run == 0 || o.Store != c.super.Store:
@@ -87,7 +87,7 @@ func (c *Core) mayServeElsewhere() bool {
 	if w == nil {
 		return false
 	}
-	o, known := c.maps.cur.Map().OSD(c.cfg.ID)
+	o, known := c.cur.Map().OSD(c.cfg.ID)
 	switch {
 	case !known || o.GID == 0 || o.Store != c.super.Store:
 		return false
@@ -121,7 +121,7 @@ func (c *Core) waitUntilDown(o *osdmap.OSD) {
 	}
 	if w.asked == 0 || c.now.Mono-w.asked >= waitsEvery {
 		w.asked = max(c.now.Mono, 1)
-		c.askMonitor(wire.TypeBoot, &wire.Boot{OSD: c.cfg.ID, Store: c.super.Store, Waits: "its folder was moved"}, time.Second, func(core.Answered) {})
+		c.mons.ask(wire.TypeBoot, &wire.Boot{OSD: c.cfg.ID, Store: c.super.Store, Waits: "its folder was moved"}, time.Second, func(core.Answered) {})
 	}
 }
 
@@ -134,7 +134,7 @@ func (w *moved) isUninformed(other *osdmap.OSD, downAt osdmap.Epoch) bool {
 
 // mayGrantLease reports whether some OSD that is up may still grant the earlier run a lease.
 func (c *Core) mayGrantLease(o *osdmap.OSD) bool {
-	for _, other := range c.maps.cur.Map().OSDs() {
+	for _, other := range c.cur.Map().OSDs() {
 		if other.Up && c.moved.isUninformed(&other, o.DownAt) {
 			return true
 		}
@@ -152,7 +152,7 @@ func (c *Core) informOthers(o *osdmap.OSD) {
 		return
 	}
 	w.asked = max(c.now.Mono, 1)
-	for id, other := range c.maps.cur.Map().OSDs() {
+	for id, other := range c.cur.Map().OSDs() {
 		if !w.isUninformed(&other, o.DownAt) {
 			continue
 		}

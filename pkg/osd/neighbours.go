@@ -16,7 +16,7 @@ func (c *Core) gatherPeers() {
 		return
 	}
 	c.gather = c.nextDue(time.Second)
-	m := c.maps.cur.Map()
+	m := c.cur.Map()
 	wanted := make([]bool, m.MaxOSD())
 	want := func(id osdmap.OSDID) {
 		if id >= 0 && int(id) < len(wanted) && id != c.cfg.ID && m.IsUp(id) {
@@ -43,7 +43,7 @@ func (c *Core) gatherPeers() {
 
 // peerFor returns the peer for the run of an OSD that the osdmap has: the existing one, or a new one.
 func (c *Core) peerFor(id osdmap.OSDID) *peer {
-	o, _ := c.maps.cur.Map().OSD(id)
+	o, _ := c.cur.Map().OSD(id)
 	if p := c.peer(id); p != nil && p.gid == wire.GID(o.GID) {
 		return p
 	}

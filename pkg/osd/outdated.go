@@ -64,7 +64,7 @@ func (c *Core) continues(m *wire.Maps) bool {
 	if m.Made == 0 || len(m.Changes) == 0 || c.maps.tip == nil {
 		return true
 	}
-	first, err := c.atlas().Change(m.Changes[0])
+	first, err := c.cfg.Atlas.Change(m.Changes[0])
 	return err != nil || first.Base != c.maps.tip.Map().Epoch() || m.Made == c.maps.tip.Map().Modified()
 }
 
@@ -80,6 +80,6 @@ func (c *Core) reportOutdated() {
 	}
 	if c.phase != up && (o.sent == 0 || c.now.Mono-o.sent >= waitsEvery) {
 		o.sent = max(c.now.Mono, 1)
-		c.askMonitor(wire.TypeBoot, &wire.Boot{OSD: c.cfg.ID, Store: c.super.Store, Epoch: c.epoch(), Waits: "the monitors have an old state: " + o.why}, time.Second, func(core.Answered) {})
+		c.mons.ask(wire.TypeBoot, &wire.Boot{OSD: c.cfg.ID, Store: c.super.Store, Epoch: c.epoch(), Waits: "the monitors have an old state: " + o.why}, time.Second, func(core.Answered) {})
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"slices"
 
-	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/pg"
 	"zeph/pkg/placement"
@@ -173,11 +172,4 @@ func (c *Core) tickSome(from int) {
 		return
 	}
 	c.ticking = false
-}
-
-// goOnLater calls then after the events that are already waiting for the OSD.
-func (c *Core) goOnLater(then func()) {
-	t := c.token()
-	c.slices[t] = then
-	c.emit(core.Continue{Token: t})
 }

@@ -53,7 +53,7 @@ func (c *Core) reach(m core.Received, b *wire.Reach) {
 	case !ok || c.phase != up:
 		c.fail(m.Request, wire.NoHandler.Errorf("%v tries ports only for OSDs, and only while it is up itself", c.cfg.ID))
 		return
-	case c.maps.cur.Map().IsUp(id): // connections lead to the run that is up, not to the sender
+	case c.cur.Map().IsUp(id): // connections lead to the run that is up, not to the sender
 		c.fail(m.Request, wire.Busy.Errorf("%v is up in osdmap %d", id, c.epoch()))
 		return
 	case c.reaching >= maxReaches:

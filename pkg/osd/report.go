@@ -48,7 +48,7 @@ func (c *Core) failure(p *peer, withdraw bool) {
 	if !withdraw {
 		f.Reason, f.Class, f.For = p.fault.reason, p.fault.class, millis(c.now.Mono-p.fault.since)
 	}
-	c.askMonitorFully(wire.TypeFailure, f, time.Second, func(a core.Answered) {
+	c.mons.askFully(wire.TypeFailure, f, time.Second, func(a core.Answered) {
 		if withdraw && a.Err != nil && !refusal(a.Err) && p.reported == 0 && c.peer(p.id) == p {
 			p.reported = 1 // withdraw it again at the next check
 		}

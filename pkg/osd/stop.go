@@ -56,7 +56,7 @@ func (c *Core) endOps() {
 
 // goodbye informs the monitors that this run has stopped serving. It repeats the message until a monitor confirms it.
 func (c *Core) goodbye() {
-	c.askMonitor(wire.TypeGoodbye, &wire.Goodbye{OSD: c.cfg.ID, GID: c.gid}, goodbyeAgain, func(a core.Answered) {
+	c.mons.ask(wire.TypeGoodbye, &wire.Goodbye{OSD: c.cfg.ID, GID: c.gid}, goodbyeAgain, func(a core.Answered) {
 		if a.Err == nil || refusal(a.Err) {
 			c.exit(nil)
 			return

@@ -16,18 +16,6 @@ const (
 	pollEvery = 500 * time.Millisecond // interval of requests for osdmaps while the OSD is not up
 )
 
-// nextDue returns when periodic work is due again. OSDs with odd ids do theirs later than those with even ids. So a peer is pinged at two moments of each
-// interval, and its silence is noticed earlier. With more such moments, idle processes would wake up more often.
-func (c *Core) nextDue(every time.Duration) time.Duration {
-	shift := c.shift(every)
-	return core.Time{Mono: c.now.Mono - shift}.Next(every) + shift
-}
-
-// shift returns how much later than a multiple of an interval this OSD does its periodic work.
-func (c *Core) shift(every time.Duration) time.Duration {
-	return time.Duration(c.cfg.ID%2) * oddShift % every
-}
-
 func (c *Core) fired(ev core.Fired) {
 	switch key := ev.Key.(type) {
 	case ticker:
@@ -47,7 +35,7 @@ func (c *Core) fired(ev core.Fired) {
 // tick does all periodic work that is due. It finds out from the state what is due, and not from earlier events. So work continues even if an event
 // is lost.
 func (c *Core) tick() {
-	if c.maps.cur == nil || c.phase == stopping {
+	if c.cur == nil || c.phase == stopping {
 		return
 	}
 	if late := c.now.Mono - c.rest.tick; late > 5*tickEvery {

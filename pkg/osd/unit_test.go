@@ -148,7 +148,7 @@ func TestNoLeaseWhileTheDiskHangs(t *testing.T) {
 		{"the disk is slow", true, 8600 * time.Millisecond, true},
 		{"the disk hangs", true, 8400 * time.Millisecond, false},
 	} {
-		c := &Core{set: Settings{}.filled()}
+		c := New(Config{})
 		c.now.Mono = 10 * time.Second
 		c.commits = commits{last: tt.durable, asked: tt.waits}
 		c.handlePGEffects([]core.Effect{pg.SendLease{Lease: wire.PGLease{Number: 1}}, pg.SendLease{Lease: wire.PGLease{Number: 7, Ack: true}}})
@@ -192,7 +192,7 @@ func TestCrowdedDiskIsNotMeasured(t *testing.T) {
 		{crowded, 0, 0},
 		{0, crowded, 0},
 	} {
-		c := &Core{durables: map[core.Token]func(error){}, space: new(pg.SpaceTracker)}
+		c := New(Config{})
 		c.now.Mono, c.stats.InFlight = 10*time.Second, tt.before
 		c.proveDisk()
 		c.now.Mono, c.stats.InFlight = c.now.Mono+700*time.Millisecond, tt.after

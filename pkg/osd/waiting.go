@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"zeph/pkg/core"
-	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
 )
 
@@ -150,39 +149,4 @@ func (c *Core) unholdAll() {
 	for _, m := range list {
 		c.drop(m.Request)
 	}
-}
-
-func (c *Core) reply(to core.Request, body any, bulk []byte) {
-	if to != 0 {
-		c.emit(core.Reply{To: to, Epoch: c.epoch(), Body: body, Bulk: bulk})
-	}
-}
-
-func (c *Core) fail(to core.Request, err *wire.Error) {
-	if to != 0 {
-		c.emit(core.Fail{To: to, Epoch: c.epoch(), Err: err})
-	}
-}
-
-func (c *Core) drop(to core.Request) {
-	if to != 0 {
-		c.emit(core.Drop{To: to})
-	}
-}
-
-// sender returns the destination for messages to the sender of a message. For an OSD it has the addresses from the osdmap. Other senders are reached
-// by the session that they opened.
-func (c *Core) sender(from core.Peer) core.Dest {
-	if id, ok := osdOf(from.Entity); ok && c.maps.cur != nil {
-		if d, ok := c.dest(id); ok && d.GID == from.GID {
-			return d
-		}
-	}
-	return core.Dest{Peer: from}
-}
-
-// present reports whether the osdmap has this run of an OSD up. Messages from other runs are ignored (protocol 1.5).
-func (c *Core) present(id osdmap.OSDID, gid wire.GID) bool {
-	o, ok := c.maps.cur.Map().OSD(id)
-	return ok && o.Up && wire.GID(o.GID) == gid
 }
