@@ -153,7 +153,7 @@ func TestAttack22_OSDActsAsClientOrPrimary(t *testing.T) {
 	p.expect("osd.1 101 9 read", "no access")
 	for seed := range uint32(4) {
 		id := osdmap.PGID{Pool: 1, Seed: seed}
-		if s := p.core.localPG(id); s != nil && s.pg.History().Interval.Primary != 1 {
+		if s := p.core.pgs.get(id); s != nil && s.pg.History().Interval.Primary != 1 {
 			p.expect("osd.1 101 9 subwrite pg="+id.String(), "dropped")
 			return
 		}

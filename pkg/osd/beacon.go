@@ -20,7 +20,7 @@ type beacons struct {
 	term   uint64        // term of the leader that answered last; 0: none yet
 	config uint64        // version of the settings in force
 	sent   map[osdmap.PGID]sentStat
-	turn   int // index in Core.order at which the next beacon begins
+	turn   int // index in pgSet.order at which the next beacon begins
 	peer   int // index in Core.peers at which the next beacon begins
 }
 
@@ -55,7 +55,7 @@ func (c *Core) beacon() {
 	stats, complete := c.nextStats()
 	gid := c.gid
 	msg := &wire.Beacon{
-		OSD: c.cfg.ID, GID: gid, Size: c.stats.Size, Used: c.stats.Used, PGs: stats, Copies: uint32(len(c.order)),
+		OSD: c.cfg.ID, GID: gid, Size: c.stats.Size, Used: c.stats.Used, PGs: stats, Copies: uint32(len(c.pgs.order)),
 		Config: b.config, Unheard: c.unwellPeers(), Hears: c.nextHeard(), SlowOps: c.slowOps(), Complete: complete && b.term != 0, Term: b.term,
 		Drifts: c.drifts(), Damaged: c.stats.Damaged, Mons: c.mons.version,
 		Commit: uint32(min(c.commits.typical()/time.Microsecond, math.MaxUint32)), Auth: c.keys.version, Software: c.cfg.Software,
@@ -112,8 +112,8 @@ func (c *Core) nextStats() (stats []wire.PGStat, complete bool) {
 	b := &c.beacons
 	complete = true
 	var others []*wire.PGStat
-	for i := range c.order {
-		s := c.order[(b.turn+i)%len(c.order)]
+	for i := range c.pgs.order {
+		s := c.pgs.order[(b.turn+i)%len(c.pgs.order)]
 		if !s.primary() {
 			delete(b.sent, s.id)
 			continue
@@ -131,8 +131,8 @@ func (c *Core) nextStats() (stats []wire.PGStat, complete bool) {
 			complete = complete && known
 		}
 	}
-	if len(c.order) > 0 {
-		b.turn = (b.turn + maxOtherPGs) % len(c.order)
+	if len(c.pgs.order) > 0 {
+		b.turn = (b.turn + maxOtherPGs) % len(c.pgs.order)
 	}
 	stats = slices.Grow(stats, len(others))
 	for _, stat := range others {

@@ -229,7 +229,7 @@ func (c *Core) fall() {
 	c.phase = joining
 	c.maps.fetch.asked = false
 	c.gid = c.newGID()
-	for _, s := range c.order {
+	for _, s := range c.pgs.order {
 		c.feed(s, pg.NewGID{GID: c.gid})
 	}
 	c.peers, c.graces = nil, nil

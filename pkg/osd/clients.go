@@ -103,7 +103,7 @@ func (c *Core) fromClient(m core.Received, id osdmap.PGID, on *wire.Target, byte
 	}
 	c.countUse(&m, id.Pool)
 	c.ops.begin(m.Request, op{since: c.now.Mono, pg: id, from: m.From, typ: m.Type, on: on, bytes: bytes, client: true})
-	c.give(c.localPG(id), m)
+	c.give(c.pgs.get(id), m)
 }
 
 // checkTarget returns an error if an operation was sent to the wrong PG or OSD.
@@ -123,7 +123,7 @@ func (c *Core) checkTarget(id osdmap.PGID, on *wire.Target) *wire.Error {
 		}
 	}
 	at, _ := c.cur.PG(id)
-	if c.phase != up || at.ActingPrimary != c.cfg.ID || c.localPG(id) == nil {
+	if c.phase != up || at.ActingPrimary != c.cfg.ID || c.pgs.get(id) == nil {
 		return wire.WrongPrimary.Errorf("pg %v in epoch %d: its primary is %v", id, m.Epoch(), at.ActingPrimary)
 	}
 	return nil
@@ -159,7 +159,7 @@ func (c *Core) updateBusy() {
 
 // passBusy passes to all PGs whether clients are sending operations. Idle PGs need no event for that.
 func (c *Core) passBusy() {
-	for _, s := range slices.Clone(c.order) {
+	for _, s := range slices.Clone(c.pgs.order) {
 		idle := s.epoch == c.epoch() && s.pg.SetBusy(c.now, c.ops.busy)
 		if !idle && c.phase != stopping {
 			c.give(s, c.pgSettings())

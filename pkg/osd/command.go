@@ -55,7 +55,7 @@ func (c *Core) pgCommand(m core.Received, cmd *wire.Command) {
 		c.fail(m.Request, wire.Denied.Errorf("%v", err))
 		return
 	}
-	s := c.localPG(id)
+	s := c.pgs.get(id)
 	if s == nil {
 		at, _ := c.cur.PG(id)
 		c.fail(m.Request, wire.WrongPrimary.Errorf("osd.%d has no pg %v, its primary is %v", int32(c.cfg.ID), id, at.ActingPrimary))
@@ -190,12 +190,12 @@ type PeerState struct {
 
 func (c *Core) numbers() Numbers {
 	n := Numbers{
-		OSD: c.cfg.ID, Phase: c.phase.String(), Epoch: c.epoch(), Oldest: c.maps.hist.oldest(), PGs: len(c.order),
+		OSD: c.cfg.ID, Phase: c.phase.String(), Epoch: c.epoch(), Oldest: c.maps.hist.oldest(), PGs: len(c.pgs.order),
 		Ops: c.ops.clients, Bytes: c.ops.bytes, Done: c.ops.done, Refused: c.ops.refused, Slow: c.slowOps(),
 		Waiting: len(c.waiting.list), Local: len(c.local.held), Remote: len(c.remote.held),
 		Size: c.stats.Size, Used: c.stats.Used, Txns: c.stats.Txns, Damaged: c.stats.Damaged, Store: storeNumbers(c.stats), Served: c.ops.served.numbers(),
 	}
-	for _, s := range c.order {
+	for _, s := range c.pgs.order {
 		if s.primary() {
 			n.Leads++
 		}

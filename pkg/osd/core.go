@@ -15,6 +15,7 @@ type Core struct {
 
 	// The parts. Each uses only parts above it in this list.
 	mons *monitors
+	pgs  *pgSet
 
 	// The PGs.
 	fromMons []wire.Setting                 // the settings from the monitors, which set contains
@@ -38,10 +39,6 @@ type Core struct {
 	moved     *moved // nil: the store was not moved, or the OSD has been up since
 	ready     bool   // core.Ready was emitted
 
-	order   []*localPG               // all PGs here, in ascending order of their ids
-	pgByID  map[osdmap.PGID]*localPG // the same PGs, for look-ups only
-	given   uint64                   // number of events that PGs have handled, since the start
-	dropped uint64                   // number of PGs that were removed, since the start
 	ops     ops
 	todo    []todo        // events that PGs get at the end of this step
 	gonePGs []osdmap.PGID // PGs whose data were deleted in this step
@@ -80,13 +77,13 @@ func New(cfg Config) *Core {
 	name := cfg.ID.String()
 	c.rand.gid = core.RandFor(cfg.Seed, name+"/gid")
 	c.rand.beat = core.RandFor(cfg.Seed, name+"/heartbeat")
-	c.pgByID = map[osdmap.PGID]*localPG{}
 	c.informed = map[core.Peer]osdmap.Epoch{}
 	c.beacons.sent = map[osdmap.PGID]sentStat{}
 	c.ops.running = map[core.Request]op{}
 	c.remote.remote, c.scrubs.remote.remote = true, true
 	c.scrubs.local.scrub, c.scrubs.remote.scrub = true, true
 	c.mons = &monitors{env: c.env, all: cfg.Mons, version: cfg.MonmapVersion}
+	c.pgs = &pgSet{byID: map[osdmap.PGID]*localPG{}}
 	return c
 }
 

@@ -50,7 +50,7 @@ func TestDamagedPGsAreReplaced(t *testing.T) {
 // isReplaced reports whether the statistics of some PG say that its copy on an OSD is being replaced.
 func (m *mini) isReplaced(id osdmap.OSDID) bool {
 	for _, o := range m.osds {
-		for _, s := range o.core.order {
+		for _, s := range o.core.pgs.order {
 			if s.primary() && slices.Contains(s.pg.Stat().Anew, id) {
 				return true
 			}

@@ -73,7 +73,7 @@ func (c *Core) finish() {
 		}
 		t := c.todo[0]
 		c.todo = c.todo[1:]
-		if s := c.localPG(t.pg); s != nil && c.phase != stopping {
+		if s := c.pgs.get(t.pg); s != nil && c.phase != stopping {
 			c.give(s, t.ev)
 		}
 	}

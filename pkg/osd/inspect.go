@@ -21,7 +21,7 @@ func (c *Core) Map() *osdmap.Map {
 
 // PG returns the machine of a PG, or nil if the PG is not here.
 func (c *Core) PG(id osdmap.PGID) *pg.PG {
-	if s := c.localPG(id); s != nil {
+	if s := c.pgs.get(id); s != nil {
 		return s.pg
 	}
 	return nil
@@ -43,17 +43,17 @@ func (c *Core) Serves(id osdmap.PGID, now core.Time) bool {
 
 // Each calls yield for each PG here, in order.
 func (c *Core) Each(yield func(osdmap.PGID, *pg.PG)) {
-	for _, s := range c.order {
+	for _, s := range c.pgs.order {
 		yield(s.id, s.pg)
 	}
 }
 
 // Given returns the number of events that PGs here have handled. A PG changes only when it handles one.
-func (c *Core) Given() uint64 { return c.given }
+func (c *Core) Given() uint64 { return c.pgs.given }
 
 // EachSince calls yield, in order, for each PG that has handled an event since Given returned a number.
 func (c *Core) EachSince(given uint64, yield func(osdmap.PGID, *pg.PG)) {
-	for _, s := range c.order {
+	for _, s := range c.pgs.order {
 		if s.given > given {
 			yield(s.id, s.pg)
 		}
@@ -61,11 +61,11 @@ func (c *Core) EachSince(given uint64, yield func(osdmap.PGID, *pg.PG)) {
 }
 
 // Dropped returns the number of PGs that this OSD has removed since it started.
-func (c *Core) Dropped() uint64 { return c.dropped }
+func (c *Core) Dropped() uint64 { return c.pgs.dropped }
 
 // EachLed calls yield for each PG whose primary is this OSD, in order.
 func (c *Core) EachLed(yield func(osdmap.PGID, *pg.PG)) {
-	for _, s := range c.order {
+	for _, s := range c.pgs.order {
 		if s.pg.IsPrimary() {
 			yield(s.id, s.pg)
 		}

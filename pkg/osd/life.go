@@ -118,7 +118,7 @@ func (c *Core) createPGs(before, t *placement.Table) {
 		}
 		for seed, m := range list {
 			id := osdmap.PGID{Pool: pool.ID, Seed: uint32(seed)}
-			if has(m, c.cfg.ID) && c.localPG(id) == nil {
+			if has(m, c.cfg.ID) && c.pgs.get(id) == nil {
 				fresh = append(fresh, id)
 			}
 		}
@@ -195,7 +195,8 @@ func (c *Core) views(ids []osdmap.PGID, t *placement.Table) ([][]pg.View, error)
 // removed drops a PG whose data were deleted. If the osdmap maps it to this OSD again, it is created again.
 func (c *Core) removed(id osdmap.PGID) {
 	c.log(core.Info, "pg removed", "pg", id, "epoch", c.epoch())
-	c.dropPG(id)
+	c.pgs.remove(id)
+	delete(c.beacons.sent, id)
 	c.local.free(c, id)
 	c.remote.free(c, id)
 	c.scrubs.local.free(c, id)

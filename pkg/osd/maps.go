@@ -127,7 +127,7 @@ const trimAt = 64
 // trim deletes osdmaps that no OSD needs any more (protocol 3.4).
 func (c *Core) trim() {
 	h := &c.maps.hist
-	to := min(c.maps.oldest, c.epoch(), c.slowest())
+	to := min(c.maps.oldest, c.pgs.slowest(c.epoch()))
 	if c.maps.trimming || to < h.oldest()+trimAt {
 		return
 	}

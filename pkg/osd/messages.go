@@ -108,7 +108,7 @@ func (c *Core) fromOSD(id osdmap.OSDID, m core.Received) {
 		}
 		c.space.SetPeer(id, m.From.GID, pg.StoreSpace{Used: b.Used, Size: b.Size, Coming: b.Coming, At: b.At})
 		for _, l := range b.Leases {
-			if s := c.localPG(osdmap.PGID(l.PG)); s != nil {
+			if s := c.pgs.get(osdmap.PGID(l.PG)); s != nil {
 				c.give(s, pg.LeaseReceived{From: m.From, Lease: l})
 			}
 		}
@@ -132,7 +132,7 @@ func (c *Core) toPG(id osdmap.PGID, m core.Received) {
 	if m.Request != 0 {
 		c.ops.begin(m.Request, op{since: c.now.Mono, pg: id, from: m.From, typ: m.Type, on: targetOf(m.Body)})
 	}
-	if s := c.localPG(id); s != nil {
+	if s := c.pgs.get(id); s != nil {
 		c.give(s, m)
 		return
 	}
@@ -201,14 +201,14 @@ func takeOut[F any](m map[core.Token]F, t core.Token) F {
 
 // toOwner passes an event to the PG of its token, unless the OSD is stopping.
 func (c *Core) toOwner(t core.Token, ev any) {
-	if s := c.localPG(t.PG); s != nil && c.phase != stopping {
+	if s := c.pgs.get(t.PG); s != nil && c.phase != stopping {
 		c.give(s, ev)
 	}
 }
 
 // toAll passes an event to all PGs.
 func (c *Core) toAll(ev any) {
-	for _, s := range slices.Clone(c.order) {
+	for _, s := range slices.Clone(c.pgs.order) {
 		if c.phase != stopping {
 			c.give(s, ev)
 		}

@@ -391,7 +391,7 @@ func (m *mini) explain() string {
 			continue
 		}
 		fmt.Fprintf(&b, "osd.%d %v epoch %d exit %v\n", o.id, o.core.phase, o.core.epoch(), o.exit)
-		for _, s := range o.core.order {
+		for _, s := range o.core.pgs.order {
 			fmt.Fprintf(&b, "  pg %v epoch %d %s\n", s.id, s.epoch, s.pg.State())
 		}
 	}
@@ -407,7 +407,7 @@ func (m *mini) clean() bool {
 			if primary == nil {
 				return false
 			}
-			s := primary.core.localPG(id)
+			s := primary.core.pgs.get(id)
 			if s == nil || !s.primary() || s.pg.State() != "active+clean" {
 				return false
 			}

@@ -23,7 +23,7 @@ func (c *Core) gatherPeers() {
 			wanted[id] = true
 		}
 	}
-	for _, s := range c.order {
+	for _, s := range c.pgs.order {
 		s.pg.EachPeer(want)
 	}
 	if c.near.of != m {

@@ -9,29 +9,7 @@ import (
 	"zeph/pkg/pg"
 	"zeph/pkg/placement"
 	"zeph/pkg/store"
-	"zeph/pkg/wire"
 )
-
-// localPG is a PG as this OSD keeps it.
-type localPG struct {
-	id    osdmap.PGID
-	pg    *pg.PG
-	epoch osdmap.Epoch // last epoch that the PG has processed
-
-	stats  wire.PGStat // cache of the method stat
-	statOf uint64      // number of the PG's steps when stats was computed
-	given  uint64      // value of Core.given at the PG's newest event
-}
-
-// stat returns the PG's statistics. The caller must not modify them.
-func (s *localPG) stat() *wire.PGStat {
-	if steps := s.pg.Steps(); s.statOf != steps {
-		s.stats, s.statOf = s.pg.Stat(), steps
-	}
-	return &s.stats
-}
-
-func (s *localPG) primary() bool { return s.pg.IsPrimary() }
 
 // stored is a PG that was read from the store at the start.
 type stored struct {
@@ -55,28 +33,10 @@ func readPGs(r store.Reader) ([]stored, error) {
 	return list, nil
 }
 
-// find returns the index of a PG in order, or the index at which to insert it.
-func (c *Core) find(id osdmap.PGID) (int, bool) {
-	return slices.BinarySearchFunc(c.order, id, func(s *localPG, id osdmap.PGID) int { return s.id.Compare(id) })
-}
-
-func (c *Core) localPG(id osdmap.PGID) *localPG { return c.pgByID[id] }
-
 func (c *Core) addPG(id osdmap.PGID, at osdmap.Epoch) *localPG {
 	s := &localPG{id: id, pg: pg.New(c.pgConfig(id)), epoch: at}
-	i, _ := c.find(id)
-	c.order = slices.Insert(c.order, i, s)
-	c.pgByID[id] = s
+	c.pgs.add(s)
 	return s
-}
-
-func (c *Core) dropPG(id osdmap.PGID) {
-	if i, ok := c.find(id); ok {
-		c.order = slices.Delete(c.order, i, i+1)
-		c.dropped++
-		delete(c.pgByID, id)
-		delete(c.beacons.sent, id)
-	}
 }
 
 func (c *Core) pgConfig(id osdmap.PGID) pg.Config {
@@ -92,8 +52,8 @@ func (c *Core) give(s *localPG, ev any) {
 
 // feed passes an event to a PG, and handles the effects.
 func (c *Core) feed(s *localPG, ev any) {
-	c.given++
-	s.given = c.given
+	c.pgs.given++
+	s.given = c.pgs.given
 	c.handlePGEffects(s.pg.Step(c.now, ev))
 }
 
@@ -124,7 +84,7 @@ const slice = 128
 // catchUpSome calls catchUp for some of the PGs that are behind, and continues later with the rest.
 func (c *Core) catchUpSome() {
 	n := 0
-	for _, s := range c.order {
+	for _, s := range c.pgs.order {
 		if s.epoch >= c.epoch() {
 			continue
 		}
@@ -141,18 +101,9 @@ func (c *Core) catchUpSome() {
 
 // catchUpAll calls catchUp for all PGs. It is used when the OSD was marked down, because then no PG may stay in an old interval.
 func (c *Core) catchUpAll() {
-	for _, s := range c.order {
+	for _, s := range c.pgs.order {
 		c.catchUp(s)
 	}
-}
-
-// slowest returns the epoch of the PG that is furthest behind, or the current epoch.
-func (c *Core) slowest() osdmap.Epoch {
-	e := c.epoch()
-	for _, s := range c.order {
-		e = min(e, s.epoch)
-	}
-	return e
 }
 
 // tickSome passes a tick to the PGs that are due, from an index on. After each slice it lets other events pass.
@@ -160,14 +111,14 @@ func (c *Core) tickSome(from int) {
 	if !c.ticking {
 		c.ticking, c.rest.pgsDue = true, never
 	}
-	to := min(from+slice, len(c.order))
-	for _, s := range c.order[min(from, to):to] {
+	to := min(from+slice, len(c.pgs.order))
+	for _, s := range c.pgs.order[min(from, to):to] {
 		if s.epoch < c.epoch() || c.now.After(s.pg.Due()) {
 			c.give(s, pg.Tick{})
 		}
 		c.rest.pgsDue = min(c.rest.pgsDue, s.pg.Due())
 	}
-	if to < len(c.order) {
+	if to < len(c.pgs.order) {
 		c.goOnLater(func() { c.tickSome(to) })
 		return
 	}

@@ -12,7 +12,7 @@ import (
 // fail are reported as early as with all ticks.
 type rest struct {
 	tick   time.Duration // when the next tick is due
-	given  uint64        // value of Core.given after the last tick
+	given  uint64        // value of pgSet.given after the last tick
 	pgsDue time.Duration // when a PG needs a tick, unless it gets another event before that
 }
 
@@ -32,9 +32,9 @@ func (c *Core) ticked() {
 	if !c.now.After(c.rest.tick) {
 		return // endRest has replaced this timer by an earlier one
 	}
-	idle := c.given == c.rest.given
+	idle := c.pgs.given == c.rest.given
 	c.tick()
-	c.rest.given = c.given
+	c.rest.given = c.pgs.given
 	if next := c.now.Next(tickEvery); idle {
 		c.setTick(c.nextTick())
 	} else {
@@ -55,7 +55,7 @@ func (c *Core) endRest() {
 // nextTick returns the time of the next tick that has something to do.
 func (c *Core) nextTick() time.Duration {
 	soon := c.now.Next(tickEvery)
-	if c.phase != up || c.ticking || c.given != c.rest.given {
+	if c.phase != up || c.ticking || c.pgs.given != c.rest.given {
 		return soon
 	}
 	due := min(c.workDue(), c.now.Mono+maxRest)

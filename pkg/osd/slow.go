@@ -38,7 +38,7 @@ func (c *Core) oldest(n int, holds func(*op) bool) []core.Request {
 
 // waitsFor returns what a request in progress waits for.
 func (c *Core) waitsFor(r core.Request) pg.Waits {
-	if s := c.localPG(c.ops.running[r].pg); s != nil {
+	if s := c.pgs.get(c.ops.running[r].pg); s != nil {
 		return s.pg.WaitsFor(r, c.now)
 	}
 	return pg.Waits{}

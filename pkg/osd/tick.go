@@ -26,7 +26,7 @@ func (c *Core) fired(ev core.Fired) {
 	case goodbyeRepeat:
 		c.goodbye()
 	case pg.TimerKey:
-		if s := c.localPG(key.PG); s != nil && c.phase != stopping {
+		if s := c.pgs.get(key.PG); s != nil && c.phase != stopping {
 			c.give(s, ev)
 		}
 	}
