@@ -101,9 +101,9 @@ func (c *Core) beaconAnswered(r *wire.BeaconReply, stats []wire.PGStat) {
 		c.configure(r.Settings)
 	}
 	c.keepSettings(r)
-	c.maps.oldest = max(c.maps.oldest, r.Oldest)
+	c.maps.noteNeeded(r.Oldest)
 	c.noteEpoch(r.Epoch, nil)
-	c.trim()
+	c.maps.trim(c.pgs.slowest(c.epoch()))
 }
 
 // nextStats returns the statistics for the next beacon: of PGs that the leader does not know, of those that changed, and of a few others in turn.

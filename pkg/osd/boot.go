@@ -109,8 +109,8 @@ func (c *Core) newGID() wire.GID {
 
 // joinIfCurrent stores the gid and boots, once a monitor has confirmed that this OSD has the newest osdmap.
 func (c *Core) joinIfCurrent() {
-	f := &c.maps.fetch
-	if c.phase != joining || !f.asked || c.epoch() == 0 || c.epoch() < c.maps.mentioned {
+	f := &c.fetch
+	if c.phase != joining || !f.asked || c.epoch() == 0 || c.epoch() < c.fetch.mentioned {
 		return
 	}
 	c.endEarlierRun()
@@ -227,7 +227,7 @@ func (c *Core) fall() {
 	c.catchUpAll()
 	c.unholdAll()
 	c.phase = joining
-	c.maps.fetch.asked = false
+	c.fetch.asked = false
 	c.gid = c.newGID()
 	for _, s := range c.pgs.order {
 		c.feed(s, pg.NewGID{GID: c.gid})

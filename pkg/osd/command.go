@@ -190,7 +190,7 @@ type PeerState struct {
 
 func (c *Core) numbers() Numbers {
 	n := Numbers{
-		OSD: c.cfg.ID, Phase: c.phase.String(), Epoch: c.epoch(), Oldest: c.maps.hist.oldest(), PGs: len(c.pgs.order),
+		OSD: c.cfg.ID, Phase: c.phase.String(), Epoch: c.epoch(), Oldest: c.maps.oldest(), PGs: len(c.pgs.order),
 		Ops: c.ops.clients, Bytes: c.ops.bytes, Done: c.ops.done, Refused: c.ops.refused, Slow: c.slowOps(),
 		Waiting: len(c.waiting.list), Local: len(c.local.held), Remote: len(c.remote.held),
 		Size: c.stats.Size, Used: c.stats.Used, Txns: c.stats.Txns, Damaged: c.stats.Damaged, Store: storeNumbers(c.stats), Served: c.ops.served.numbers(),

@@ -14,8 +14,10 @@ type Core struct {
 	*env
 
 	// The parts. Each uses only parts above it in this list.
-	mons *monitors
-	pgs  *pgSet
+	mons   *monitors
+	pgs    *pgSet
+	maps   *maps
+	server *mapServer
 
 	// The PGs.
 	fromMons []wire.Setting                 // the settings from the monitors, which set contains
@@ -23,13 +25,8 @@ type Core struct {
 	exported []byte                         // the answer to "export maps", which is requested in parts
 	rand     struct{ gid, beat *core.Rand } // for new gids, and for the first ping to each peer
 
-	maps     maps
-	waiting  waiting
-	informed map[core.Peer]osdmap.Epoch // by peer: newest epoch whose change was sent to it
-	encoded  struct {                   // cache of wholeMap
-		epoch osdmap.Epoch
-		bytes []byte
-	}
+	fetch   fetching
+	waiting waiting
 
 	booting   bool          // a Boot request was sent, and not answered yet
 	bootAgain time.Duration // earliest time of the next Boot request
@@ -77,13 +74,14 @@ func New(cfg Config) *Core {
 	name := cfg.ID.String()
 	c.rand.gid = core.RandFor(cfg.Seed, name+"/gid")
 	c.rand.beat = core.RandFor(cfg.Seed, name+"/heartbeat")
-	c.informed = map[core.Peer]osdmap.Epoch{}
 	c.beacons.sent = map[osdmap.PGID]sentStat{}
 	c.ops.running = map[core.Request]op{}
 	c.remote.remote, c.scrubs.remote.remote = true, true
 	c.scrubs.local.scrub, c.scrubs.remote.scrub = true, true
 	c.mons = &monitors{env: c.env, all: cfg.Mons, version: cfg.MonmapVersion}
 	c.pgs = &pgSet{byID: map[osdmap.PGID]*localPG{}}
+	c.maps = &maps{env: c.env, onDurable: c.enforce}
+	c.server = newMapServer(c.env, c.maps)
 	return c
 }
 

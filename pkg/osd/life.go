@@ -1,7 +1,7 @@
 package osd
 
 import (
-	"cmp"
+	"math"
 	"slices"
 
 	"zeph/pkg/core"
@@ -12,19 +12,13 @@ import (
 
 // begin restores the osdmaps and PGs that were read from the store. Each PG continues from the last epoch that it had processed.
 func (c *Core) begin(l *loaded) error {
-	hist, err := historyOf(c.cfg.Atlas, &l.maps, &l.super)
-	if err != nil {
-		return err
-	}
-	c.maps.hist = hist
-	from := hist.newest()
+	slowest := osdmap.Epoch(math.MaxUint32)
 	for _, s := range l.pgs {
 		if s.image.Err == nil {
-			from = min(from, s.image.Info.Epoch)
+			slowest = min(slowest, s.image.Info.Epoch)
 		}
 	}
-	from = max(from, hist.oldest())
-	if err := c.computeTables(from); err != nil {
+	if err := c.maps.restore(&l.maps, slowest); err != nil {
 		return err
 	}
 	c.gid = c.newGID()
@@ -45,32 +39,13 @@ func (c *Core) begin(l *loaded) error {
 	return nil
 }
 
-// computeTables computes the placement tables of all stored osdmaps from an epoch on.
-func (c *Core) computeTables(from osdmap.Epoch) error {
-	var table *placement.Table
-	var err error
-	walk := c.maps.hist.each(from, func(m *osdmap.Map) bool {
-		if table == nil {
-			table, err = c.cfg.Atlas.Table(m)
-		} else {
-			table, err = c.cfg.Atlas.Next(table, m)
-		}
-		c.maps.recent = append(c.maps.recent, table)
-		return err == nil
-	})
-	c.maps.tip, c.cur = table, table
-	return cmp.Or(walk, err)
-}
-
 // open adds a PG that was read from the store.
 func (c *Core) open(image *pg.Image) {
 	at := image.Info.Epoch
 	s := c.addPG(image.PG, at)
 	base := pg.View{}
-	for _, t := range c.maps.recent {
-		if t.Map().Epoch() == at {
-			base = view(t, image.PG)
-		}
+	if tables := c.maps.since(at); len(tables) > 0 && tables[0].Map().Epoch() == at {
+		base = view(tables[0], image.PG)
 	}
 	c.feed(s, pg.Open{Image: image, Base: base})
 }
@@ -80,10 +55,8 @@ func (c *Core) enforce(upTo osdmap.Epoch) {
 	if c.phase == stopping {
 		return // its PGs have stopped
 	}
-	for len(c.maps.coming) > 0 && c.maps.coming[0].Map().Epoch() <= upTo && c.phase != gone {
-		t := c.maps.coming[0]
-		c.maps.coming = c.maps.coming[1:]
-		c.enter(t)
+	for before := c.cur; c.phase != gone && c.maps.advance(upTo); before = c.cur {
+		c.enter(before, c.cur)
 	}
 	c.catchUpSome()
 	c.admit()
@@ -91,11 +64,8 @@ func (c *Core) enforce(upTo osdmap.Epoch) {
 	c.fetchMaps()
 }
 
-// enter puts one osdmap into force.
-func (c *Core) enter(t *placement.Table) {
-	before := c.cur
-	c.cur = t
-	c.maps.recent = append(c.maps.recent, t)
+// enter acts on the osdmap t, which has just replaced the one before.
+func (c *Core) enter(before, t *placement.Table) {
 	if c.phase != stopping {
 		c.createPGs(before, t)
 	}
@@ -137,7 +107,7 @@ func (c *Core) create(ids []osdmap.PGID, t *placement.Table, damaged bool) {
 	if len(ids) == 0 {
 		return
 	}
-	views, err := c.views(ids, t)
+	views, err := c.maps.views(ids, t)
 	if err != nil {
 		c.exit(err)
 		return
@@ -147,49 +117,6 @@ func (c *Core) create(ids []osdmap.PGID, t *placement.Table, damaged bool) {
 		c.log(core.Debug, "pg created", "pg", id, "epoch", t.Map().Epoch())
 		c.feed(s, pg.Create{Views: views[i], Damaged: damaged})
 	}
-}
-
-// views returns the mappings of many PGs in all osdmaps up to that of a table. It computes each osdmap once for all PGs.
-func (c *Core) views(ids []osdmap.PGID, t *placement.Table) ([][]pg.View, error) {
-	views := make([][]pg.View, len(ids))
-	since := make([]osdmap.Epoch, len(ids))
-	from, to := t.Map().Epoch(), t.Map().Epoch()
-	for i, id := range ids {
-		pool, _ := t.Map().Pool(id.Pool)
-		since[i] = max(pool.Created, c.maps.hist.oldest())
-		from = min(from, since[i])
-	}
-	var failed error
-	var s placement.Scratch
-	walk := c.maps.hist.each
-	if from == to { // the usual case: the pool is new
-		walk = func(osdmap.Epoch, func(*osdmap.Map) bool) error { return nil }
-	}
-	err := walk(from, func(m *osdmap.Map) bool {
-		if m.Epoch() >= to {
-			return false
-		}
-		mp, err := c.cfg.Atlas.Mapper(m)
-		if err != nil {
-			failed = err
-			return false
-		}
-		for i, id := range ids {
-			if m.Epoch() < since[i] {
-				continue
-			}
-			v := pg.View{Map: m}
-			if pool, ok := m.Pool(id.Pool); ok {
-				v.Mapping = mp.Map(&s, &pool, id)
-			}
-			views[i] = append(views[i], v)
-		}
-		return true
-	})
-	for i, id := range ids {
-		views[i] = append(views[i], view(t, id))
-	}
-	return views, cmp.Or(err, failed)
 }
 
 // removed drops a PG whose data were deleted. If the osdmap maps it to this OSD again, it is created again.

@@ -1,153 +1,239 @@
 package osd
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
+	"slices"
 
 	"zeph/pkg/core"
+	"zeph/pkg/mapsync"
 	"zeph/pkg/osdmap"
+	"zeph/pkg/pg"
 	"zeph/pkg/placement"
 	"zeph/pkg/store"
 	"zeph/pkg/wire"
 )
 
-// maps has the osdmaps of the OSD. Each is received, stored, and then put into force:
+// maps keeps the osdmaps of the OSD. Each is received, stored, and then put into force:
 //
-//	received ──▶ tip ──store──▶ durable ──▶ cur ──▶ each PG, epoch by epoch
+//	received ──▶ tip ──store──▶ durable ──▶ env.cur ──▶ each PG, epoch by epoch
 //
 // The OSD does not act on an osdmap before it is durable here (protocol 3.1). Each PG processes every epoch, but may be a few epochs behind cur for a
-// moment, see catchUp.
+// moment, see Core.catchUp.
 type maps struct {
-	hist history          // up to tip
-	tip  *placement.Table // newest received map
+	*env
+	onDurable func(upTo osdmap.Epoch) // called when received maps are durable, so that advance can put them into force
 
+	hist   *mapsync.History   // up to tip
+	tip    *placement.Table   // newest received map
 	coming []*placement.Table // maps after cur up to tip, which are not durable yet
 	recent []*placement.Table // maps that some PG has not processed yet; the last one is cur
 
-	mentioned osdmap.Epoch // newest epoch that any message mentioned
-	fetch     fetching
-
-	oldest   osdmap.Epoch // oldest epoch that some OSD may still need, according to the leader
+	needed   osdmap.Epoch // oldest epoch that some OSD may still need, according to the leader
 	trimming bool         // the last transaction of trim is not durable yet
 }
 
+// newest returns the newest received map. It may not be in force yet.
+func (ms *maps) newest() *osdmap.Map { return ms.tip.Map() }
+
+// oldest returns the epoch of the oldest stored map.
+func (ms *maps) oldest() osdmap.Epoch { return ms.hist.Base().Epoch() }
+
+// restore takes over the osdmaps that were read from the store, and puts the newest one into force. slowest is the last epoch that all PGs have
+// processed.
+func (ms *maps) restore(w *written, slowest osdmap.Epoch) error {
+	hist, err := w.decode(ms.cfg.Atlas, ms.super.FSID)
+	if err != nil {
+		return err
+	}
+	ms.hist = hist
+	var table *placement.Table
+	walk := hist.Each(min(slowest, hist.Epoch()), func(m *osdmap.Map) bool {
+		if table == nil {
+			table, err = ms.cfg.Atlas.Table(m)
+		} else {
+			table, err = ms.cfg.Atlas.Next(table, m)
+		}
+		ms.recent = append(ms.recent, table)
+		return err == nil
+	})
+	ms.tip, ms.cur = table, table
+	return cmp.Or(walk, err)
+}
+
+const maxTakenOps = 256 // take stops when its transaction has this many operations
+
 // take applies received changes to the newest osdmap, and stores them. It skips changes that are here already, and stops at a gap. The missing
 // changes are fetched then.
-func (c *Core) take(changes [][]byte, who core.Peer) {
+func (ms *maps) take(changes [][]byte, who core.Peer) {
 	t := new(store.Txn)
-	for _, b := range changes {
-		change, err := c.cfg.Atlas.Change(b)
+	for step, err := range mapsync.Apply(ms.cfg.Atlas, ms.newest(), changes) {
+		var table *placement.Table
+		if err == nil {
+			table, err = ms.cfg.Atlas.Next(ms.tip, step.Map)
+		}
 		if err != nil {
-			c.log(core.Warn, "bad map", "peer", who.Entity, "err", err)
+			ms.badChange(who, err)
 			break
 		}
-		if change.Epoch() <= c.maps.tip.Map().Epoch() {
-			continue
-		}
-		if change.Epoch() > c.maps.tip.Map().Epoch()+1 {
-			break
-		}
-		table, err := c.next(c.maps.tip, b)
-		if err != nil {
-			c.badChange(who, err)
-			break
-		}
-		c.maps.tip = table
-		c.maps.hist.add(b, table.Map())
-		c.maps.coming = append(c.maps.coming, table)
-		putBytes(t, changeKey(change.Epoch()), b)
-		if len(t.Ops) >= 256 {
+		ms.tip, ms.coming = table, append(ms.coming, table)
+		ms.hist.Add(step)
+		putBytes(t, changeKey(step.Map.Epoch()), step.Change)
+		if len(t.Ops) >= maxTakenOps {
 			break
 		}
 	}
 	if len(t.Ops) > 0 {
-		c.storeMaps(t)
+		ms.store(t)
 	}
 }
 
-// next returns the table of the next epoch.
-func (c *Core) next(t *placement.Table, change []byte) (*placement.Table, error) {
-	m, err := c.cfg.Atlas.Apply(t.Map(), change)
-	if err != nil {
-		return nil, err
+// badChange handles an error of mapsync.Apply. If a monitor has sent a change that does not apply to the newest osdmap here, the monitors have another
+// history of osdmaps than this OSD. Then the OSD ends, because it could damage data.
+func (ms *maps) badChange(who core.Peer, err error) {
+	switch {
+	case errors.Is(err, osdmap.ErrEpochGap): // the missing changes are fetched
+	case errors.Is(err, mapsync.ErrUnreadable):
+		ms.log(core.Warn, "bad map", "peer", who.Entity, "err", err)
+	default:
+		ms.log(core.Error, "a change of the osdmap does not apply", "peer", who.Entity, "err", err)
+		if who.Entity.Kind() == wire.Mon {
+			ms.exit(fmt.Errorf("osd.%d: the change from %v does not apply to osdmap %d: %w", int32(ms.cfg.ID), who.Entity, ms.newest().Epoch(), err))
+		}
 	}
-	return c.cfg.Atlas.Next(t, m)
-}
-
-// badChange handles a change that cannot be applied to the newest osdmap here. If a monitor sent it, the monitors have another history of osdmaps
-// than this OSD. Then the OSD ends, because it could damage data.
-func (c *Core) badChange(who core.Peer, err error) {
-	c.log(core.Error, "a change of the osdmap does not apply", "peer", who.Entity, "err", err)
-	if who.Entity.Kind() == wire.Mon {
-		c.exit(fmt.Errorf("osd.%d: the change from %v does not apply to osdmap %d: %w",
-			int32(c.cfg.ID), who.Entity, c.maps.tip.Map().Epoch(), err))
-	}
-}
-
-// storeMaps adds the superblock to a transaction with new osdmaps, and submits it. When it is durable, the osdmaps come into force.
-func (c *Core) storeMaps(t *store.Txn) {
-	c.super.Base, c.super.Newest = c.maps.hist.oldest(), c.maps.hist.newest()
-	c.super.put(t)
-	upTo := c.super.Newest
-	c.submit(t, func() { c.enforce(upTo) })
 }
 
 // jump continues with a whole osdmap from a monitor, because the changes between the newest osdmap here and that one were deleted everywhere.
-func (c *Core) jump(m *osdmap.Map, encoded []byte) {
-	table, err := c.cfg.Atlas.Table(m)
+func (ms *maps) jump(m *osdmap.Map, encoded []byte) {
+	table, err := ms.cfg.Atlas.Table(m)
 	if err != nil {
-		c.log(core.Error, "bad map", "err", err)
+		ms.log(core.Error, "bad map", "err", err)
 		return
 	}
-	if c.maps.tip.Map().Epoch() > 0 {
-		c.log(core.Warn, "skips deleted osdmaps", "epoch", c.maps.tip.Map().Epoch(), "next", m.Epoch())
+	if ms.newest().Epoch() > 0 {
+		ms.log(core.Warn, "skips deleted osdmaps", "epoch", ms.newest().Epoch(), "next", m.Epoch())
 	}
 	t := new(store.Txn)
 	putBytes(t, wholeKey(m.Epoch()), encoded)
-	forget(t, &c.maps.hist, c.maps.hist.newest()+1)
-	c.maps.tip = table
-	c.maps.hist = history{atlas: c.cfg.Atlas, base: m}
-	c.maps.coming = append(c.maps.coming, table)
-	c.storeMaps(t)
+	forget(t, ms.hist, ms.hist.Epoch())
+	ms.tip, ms.coming = table, append(ms.coming, table)
+	ms.hist = mapsync.NewHistory(ms.cfg.Atlas, m)
+	ms.store(t)
 }
 
-// forget removes the stored osdmaps of a history up to an epoch, as far as they fit into half a transaction.
-func forget(t *store.Txn, h *history, upTo osdmap.Epoch) {
-	if h.newest() == 0 {
-		return
-	}
-	t.Remove(wholeKey(h.oldest()))
-	for e := h.oldest() + 1; e <= h.newest() && e <= upTo && len(t.Ops) < store.MaxTxnOps/2; e++ {
-		t.Remove(changeKey(e))
-	}
+// store submits a transaction with new osdmaps. When it is durable, the osdmaps come into force.
+func (ms *maps) store(t *store.Txn) {
+	ms.putSuper(t)
+	upTo := ms.hist.Epoch()
+	ms.submit(t, func() { ms.onDurable(upTo) })
 }
+
+// putSuper adds the superblock to a transaction, with the epochs of the history.
+func (ms *maps) putSuper(t *store.Txn) {
+	ms.super.Base, ms.super.Newest = ms.oldest(), ms.hist.Epoch()
+	ms.super.put(t)
+}
+
+// advance puts the next received osdmap into force, and reports whether there was one up to an epoch. That epoch must be durable.
+func (ms *maps) advance(upTo osdmap.Epoch) bool {
+	if len(ms.coming) == 0 || ms.coming[0].Map().Epoch() > upTo {
+		return false
+	}
+	ms.cur, ms.coming = ms.coming[0], ms.coming[1:]
+	ms.recent = append(ms.recent, ms.cur)
+	return true
+}
+
+// since returns the osdmaps from an epoch up to the one in force, as far as some PG has not processed them.
+func (ms *maps) since(e osdmap.Epoch) []*placement.Table {
+	i, _ := slices.BinarySearchFunc(ms.recent, e, func(t *placement.Table, e osdmap.Epoch) int { return cmp.Compare(t.Map().Epoch(), e) })
+	return ms.recent[i:]
+}
+
+// dropProcessed drops the tables of older osdmaps from memory. All PGs must have processed the one in force.
+func (ms *maps) dropProcessed() { ms.recent = ms.recent[max(0, len(ms.recent)-1):] }
+
+// views returns the mappings of many PGs in all osdmaps up to that of a table. It computes each osdmap once for all PGs.
+func (ms *maps) views(ids []osdmap.PGID, t *placement.Table) ([][]pg.View, error) {
+	views := make([][]pg.View, len(ids))
+	since := make([]osdmap.Epoch, len(ids))
+	from, to := t.Map().Epoch(), t.Map().Epoch()
+	for i, id := range ids {
+		pool, _ := t.Map().Pool(id.Pool)
+		since[i] = max(pool.Created, ms.oldest())
+		from = min(from, since[i])
+	}
+	var failed error
+	var s placement.Scratch
+	walk := ms.hist.Each
+	if from == to { // the usual case: the pool is new
+		walk = func(osdmap.Epoch, func(*osdmap.Map) bool) error { return nil }
+	}
+	err := walk(from, func(m *osdmap.Map) bool {
+		if m.Epoch() >= to {
+			return false
+		}
+		mp, err := ms.cfg.Atlas.Mapper(m)
+		if err != nil {
+			failed = err
+			return false
+		}
+		for i, id := range ids {
+			if m.Epoch() < since[i] {
+				continue
+			}
+			v := pg.View{Map: m}
+			if pool, ok := m.Pool(id.Pool); ok {
+				v.Mapping = mp.Map(&s, &pool, id)
+			}
+			views[i] = append(views[i], v)
+		}
+		return true
+	})
+	for i, id := range ids {
+		views[i] = append(views[i], view(t, id))
+	}
+	return views, cmp.Or(err, failed)
+}
+
+// noteNeeded records the oldest epoch that some OSD may still need, according to the leader.
+func (ms *maps) noteNeeded(e osdmap.Epoch) { ms.needed = max(ms.needed, e) }
 
 // trimAt is the number of unneeded osdmaps that trim waits for before it deletes them, because each time it has to write a whole map.
 const trimAt = 64
 
-// trim deletes osdmaps that no OSD needs any more (protocol 3.4).
-func (c *Core) trim() {
-	h := &c.maps.hist
-	to := min(c.maps.oldest, c.pgs.slowest(c.epoch()))
-	if c.maps.trimming || to < h.oldest()+trimAt {
+// trim deletes osdmaps that no OSD needs any more (protocol 3.4). slowest is the last epoch that all PGs here have processed.
+func (ms *maps) trim(slowest osdmap.Epoch) {
+	to := min(ms.needed, slowest)
+	if ms.trimming || to < ms.oldest()+trimAt {
 		return
 	}
-	to = min(to, h.oldest()+store.MaxTxnOps/4)
-	short, err := h.trimmed(to)
-	if err != nil {
-		c.exit(fmt.Errorf("osd.%d: trim maps: %w", int32(c.cfg.ID), err))
-		return
+	to = min(to, ms.oldest()+store.MaxTxnOps/4)
+	short, err := ms.hist.From(to)
+	var whole []byte
+	if err == nil {
+		whole, err = short.Base().Encode()
 	}
-	whole, err := short.base.Encode()
 	if err != nil {
-		c.exit(fmt.Errorf("osd.%d: trim maps: %w", int32(c.cfg.ID), err))
+		ms.exit(fmt.Errorf("osd.%d: trim maps: %w", int32(ms.cfg.ID), err))
 		return
 	}
 	t := new(store.Txn)
-	forget(t, h, to)
+	forget(t, ms.hist, to)
 	putBytes(t, wholeKey(to), whole)
-	c.maps.hist = short
-	c.super.Base, c.super.Newest = short.oldest(), short.newest()
-	c.super.put(t)
-	c.maps.trimming = true
-	c.submit(t, func() { c.maps.trimming = false })
+	ms.hist, ms.trimming = short, true
+	ms.putSuper(t)
+	ms.submit(t, func() { ms.trimming = false })
+}
+
+// forget removes the stored osdmaps of a history up to an epoch, as far as they fit into half a transaction.
+func forget(t *store.Txn, h *mapsync.History, upTo osdmap.Epoch) {
+	if h.Epoch() == 0 {
+		return
+	}
+	t.Remove(wholeKey(h.Base().Epoch()))
+	for e := h.Oldest(); e <= min(h.Epoch(), upTo) && len(t.Ops) < store.MaxTxnOps/2; e++ {
+		t.Remove(changeKey(e))
+	}
 }

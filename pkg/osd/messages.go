@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"zeph/pkg/core"
+	"zeph/pkg/mapsync"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/pg"
 	"zeph/pkg/wire"
@@ -39,13 +40,13 @@ func (c *Core) received(m core.Received) {
 		if m.From.Entity.Kind() == wire.Client {
 			return // clients make no maps
 		}
-		if c.continues(b) {
-			c.take(b.Changes, m.From)
+		if mapsync.Continues(c.cfg.Atlas, c.maps.newest(), b) {
+			c.maps.take(b.Changes, m.From)
 		}
 		c.noteEpochOf(m.From, b.Newest)
 		return
 	case *wire.GetMaps:
-		c.serveMaps(m, b)
+		c.server.answer(m.Request, b)
 		c.noteEpochOf(m.From, m.Epoch)
 		return
 	case *wire.Command:
@@ -69,9 +70,9 @@ func (c *Core) hinted(b *wire.MapHint) {
 	if b.Epoch >= c.epoch() { // otherwise the monitors have an old state, or the sender lags behind
 		c.mons.prefer(b.Leader)
 	}
-	c.maps.fetch.again = 0
+	c.fetch.again = 0
 	c.noteEpoch(b.Epoch, nil)
-	if b.Mons > c.mons.version && c.maps.tip != nil {
+	if b.Mons > c.mons.version && c.cur != nil {
 		c.askMaps() // the answer has the new monmap
 	}
 	c.fetchMaps()
@@ -79,7 +80,7 @@ func (c *Core) hinted(b *wire.MapHint) {
 
 // deliver dispatches a message. The osdmap here must be as new as the sender's.
 func (c *Core) deliver(m core.Received) {
-	c.inform(m.From, m.Epoch)
+	c.server.inform(m.From, m.Epoch)
 	if id, ok := osdOf(m.From.Entity); ok {
 		c.fromOSD(id, m)
 		return

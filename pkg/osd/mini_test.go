@@ -539,7 +539,7 @@ func TestMiniClusterForgetsMaps(t *testing.T) {
 	m.atlas.oldest = m.atlas.newest().Epoch()
 	m.run("trimmed", 10*time.Second, func() bool {
 		for _, o := range m.osds {
-			if o != away && o.core.maps.hist.oldest() != m.atlas.oldest {
+			if o != away && o.core.maps.oldest() != m.atlas.oldest {
 				return false
 			}
 		}

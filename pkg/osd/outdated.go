@@ -27,18 +27,18 @@ const outdatedAfter = 2 * time.Second
 // follows reports whether a monitor's osdmaps continue those here, according to its answer. ours is when the newest map here was made, at the time of
 // the request.
 func (c *Core) follows(r *wire.GetMapsReply, ours osdmap.UnixMilli) bool {
-	return r.Newest >= c.maps.tip.Map().Epoch() && (r.Made == 0 || r.Made == ours)
+	return r.Newest >= c.maps.newest().Epoch() && (r.Made == 0 || r.Made == ours)
 }
 
 // noteMonitor records whether a monitor's osdmaps continue those here. If they do not, the monitor lags behind, or has an old state. Then another
 // monitor is asked next.
 func (c *Core) noteMonitor(mon core.Peer, r *wire.GetMapsReply, ours osdmap.UnixMilli) {
 	if c.follows(r, ours) {
-		c.maps.fetch.asked = true
+		c.fetch.asked = true
 		c.outdated = outdated{}
 		return
 	}
-	if r.Newest < c.maps.tip.Map().Epoch() && !c.outdated.logged {
+	if r.Newest < c.maps.newest().Epoch() && !c.outdated.logged {
 		c.polled = min(c.polled, c.now.Mono-pollEvery+tickEvery) // ask soon: another monitor may have the maps
 	}
 	c.noteOutdated(mon, r.Newest)
@@ -46,7 +46,7 @@ func (c *Core) noteMonitor(mon core.Peer, r *wire.GetMapsReply, ours osdmap.Unix
 
 // noteOutdated records a monitor whose osdmaps do not continue those here.
 func (c *Core) noteOutdated(mon core.Peer, newest osdmap.Epoch) {
-	o, has := &c.outdated, c.maps.tip.Map().Epoch()
+	o, has := &c.outdated, c.maps.newest().Epoch()
 	if o.since == 0 {
 		o.since = max(c.now.Mono, 1)
 	}
@@ -57,15 +57,6 @@ func (c *Core) noteOutdated(mon core.Peer, newest osdmap.Epoch) {
 	if c.phase != up || c.now.Mono-o.since > outdatedAfter {
 		c.mons.failed(core.Dest{Peer: mon})
 	}
-}
-
-// continues reports whether changes from a peer apply to the newest osdmap here, as far as the message shows that.
-func (c *Core) continues(m *wire.Maps) bool {
-	if m.Made == 0 || len(m.Changes) == 0 || c.maps.tip == nil {
-		return true
-	}
-	first, err := c.cfg.Atlas.Change(m.Changes[0])
-	return err != nil || first.Base != c.maps.tip.Map().Epoch() || m.Made == c.maps.tip.Map().Modified()
 }
 
 // reportOutdated logs that the monitors have an old state, and informs them that the OSD waits.

@@ -1,9 +1,7 @@
 package osd
 
 import (
-	"cmp"
 	"errors"
-	"slices"
 
 	"zeph/pkg/osdmap"
 	"zeph/pkg/pg"
@@ -62,11 +60,7 @@ func (c *Core) catchUp(s *localPG) {
 	if s.epoch >= c.epoch() {
 		return
 	}
-	recent := c.maps.recent
-	i, _ := slices.BinarySearchFunc(recent, s.epoch+1, func(t *placement.Table, e osdmap.Epoch) int {
-		return cmp.Compare(t.Map().Epoch(), e)
-	})
-	for _, t := range recent[i:] {
+	for _, t := range c.maps.since(s.epoch + 1) {
 		s.epoch = t.Map().Epoch()
 		c.feed(s, pg.NewMap{View: view(t, s.id)})
 	}
@@ -94,9 +88,9 @@ func (c *Core) catchUpSome() {
 		}
 		c.catchUp(s)
 	}
-	c.maps.recent = c.maps.recent[max(0, len(c.maps.recent)-1):]
+	c.maps.dropProcessed()
 	c.gatherPeers()
-	c.trim()
+	c.maps.trim(c.pgs.slowest(c.epoch()))
 }
 
 // catchUpAll calls catchUp for all PGs. It is used when the OSD was marked down, because then no PG may stay in an old interval.

@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"math/bits"
 
+	"zeph/pkg/mapsync"
 	"zeph/pkg/osdmap"
+	"zeph/pkg/placement"
 	"zeph/pkg/store"
 	"zeph/pkg/wire"
 )
@@ -91,4 +93,36 @@ func readAll(r store.Reader, k store.Key) ([]byte, error) {
 			return b, nil
 		}
 	}
+}
+
+// written is an encoded history, as it is in the store.
+type written struct {
+	base    []byte // nil: no map is stored
+	changes [][]byte
+}
+
+// readHistory reads the osdmaps that a superblock lists.
+func readHistory(r store.Reader, s *superblock) (w written, err error) {
+	if s.Newest == 0 {
+		return w, nil
+	}
+	if w.base, err = readAll(r, wholeKey(s.Base)); err != nil {
+		return w, fmt.Errorf("read map %d: %w", s.Base, err)
+	}
+	for e := s.Base + 1; e <= s.Newest; e++ {
+		b, err := readAll(r, changeKey(e))
+		if err != nil {
+			return w, fmt.Errorf("read change %d: %w", e, err)
+		}
+		w.changes = append(w.changes, b)
+	}
+	return w, nil
+}
+
+// decode returns the stored history. If no map is stored, it has only the empty map of epoch 0.
+func (w *written) decode(a *placement.Atlas, fsid osdmap.UUID) (*mapsync.History, error) {
+	if w.base == nil {
+		return mapsync.NewHistory(a, osdmap.New(fsid, 0)), nil
+	}
+	return mapsync.DecodeHistory(a, w.base, w.changes)
 }

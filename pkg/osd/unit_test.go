@@ -9,7 +9,6 @@ import (
 	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/pg"
-	"zeph/pkg/placement"
 	"zeph/pkg/store/mem"
 	"zeph/pkg/wire"
 )
@@ -63,45 +62,6 @@ func TestDrift(t *testing.T) {
 		if diff := d.parts - tt.want; diff > 300 || diff < -300 {
 			t.Errorf("%d ppm at %v: %d", tt.ppm, tt.rtt, d.parts)
 		}
-	}
-}
-
-// A history returns the map of each of its epochs, also after trimming.
-func TestHistory(t *testing.T) {
-	t.Parallel()
-	a := newAtlas(t, 3, 1)
-	h := history{atlas: new(placement.Atlas), base: a.maps[1]}
-	for i := range 100 {
-		a.up(osdmap.OSDID(i%3), wire.GID(1000+i))
-		a.down(osdmap.OSDID(i % 3))
-	}
-	for e := 2; e < len(a.maps); e++ {
-		h.add(a.changes[e], a.maps[e])
-	}
-	same := func(h *history, from osdmap.Epoch) {
-		t.Helper()
-		for e := from; e <= a.newest().Epoch(); e++ {
-			m, err := h.at(e)
-			if err != nil {
-				t.Fatal(err)
-			}
-			got, _ := m.Encode()
-			want, _ := a.maps[e].Encode()
-			if !slices.Equal(got, want) {
-				t.Fatalf("epoch %d differs", e)
-			}
-		}
-		if _, err := h.at(from - 1); err == nil {
-			t.Errorf("epoch %d is still there", from-1)
-		}
-	}
-	same(&h, 1)
-	for _, e := range []osdmap.Epoch{1, 40, 65, 160, a.newest().Epoch()} {
-		short, err := h.trimmed(e)
-		if err != nil {
-			t.Fatal(err)
-		}
-		same(&short, e)
 	}
 }
 
