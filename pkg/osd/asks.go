@@ -30,9 +30,7 @@ func (c *Core) askUpThru() {
 			u.want = 0 // the PGs ask again if the next osdmap does not have it
 		}
 		u.asked = 0
-		if done, ok := a.Body.(*wire.Done); ok {
-			c.noteEpoch(done.Epoch, nil)
-		}
+		c.fetch.noteDone(a)
 	})
 }
 
@@ -66,8 +64,6 @@ func (c *Core) askTemps() {
 	t.busy = true
 	c.mons.ask(wire.TypePGTemp, &wire.PGTemp{OSD: c.cfg.ID, GID: c.gid, Asks: asks}, 2*time.Second, func(a core.Answered) {
 		t.busy = false
-		if done, ok := a.Body.(*wire.Done); ok {
-			c.noteEpoch(done.Epoch, nil)
-		}
+		c.fetch.noteDone(a)
 	})
 }

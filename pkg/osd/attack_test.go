@@ -53,8 +53,8 @@ func TestAttack12_MapsFromClientAndFalseEpoch(t *testing.T) {
 	}
 	p.step(core.Received{From: p.peer("mon.b", "0"), Type: wire.TypeMapHint, Body: &wire.MapHint{Epoch: 1<<32 - 1, Leader: "mon.b"}})
 	p.do(strings.Fields("at 10s"))
-	if e := p.core.epoch(); e != newest || p.core.fetch.mentioned != newest {
-		t.Errorf("epoch %d, and it still looks for %d; expected %d", e, p.core.fetch.mentioned, newest)
+	if e := p.core.epoch(); e != newest || p.core.fetch.follower.Mentioned() != newest {
+		t.Errorf("epoch %d, and it still looks for %d; expected %d", e, p.core.fetch.follower.Mentioned(), newest)
 	}
 }
 

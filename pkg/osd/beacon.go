@@ -82,11 +82,7 @@ func (c *Core) beaconAnswered(r *wire.BeaconReply, stats []wire.PGStat) {
 	b := &c.beacons
 	c.mons.update(&r.Monmap)
 	c.learnKeys(&r.Auth)
-	if r.Epoch < c.epoch() {
-		c.noteOutdated(c.mons.selected().Peer, r.Epoch)
-	} else if !c.outdated.other {
-		c.outdated = outdated{}
-	}
+	c.fetch.noteLeader(r.Epoch)
 	if r.Term != b.term {
 		b.term = r.Term
 		b.next = c.now.Mono // a new leader needs the statistics of all PGs soon
@@ -102,7 +98,7 @@ func (c *Core) beaconAnswered(r *wire.BeaconReply, stats []wire.PGStat) {
 	}
 	c.keepSettings(r)
 	c.maps.noteNeeded(r.Oldest)
-	c.noteEpoch(r.Epoch, nil)
+	c.fetch.noteEpoch(r.Epoch, nil)
 	c.maps.trim(c.pgs.slowest(c.epoch()))
 }
 

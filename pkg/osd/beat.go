@@ -104,7 +104,7 @@ func (c *Core) ping(p *peer) {
 				p.full = max(c.now.Mono, 1)
 			}
 			c.pong(p, sent, pong)
-			c.noteEpoch(a.Epoch, &to)
+			c.fetch.noteEpoch(a.Epoch, &to)
 		})
 }
 

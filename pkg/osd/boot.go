@@ -74,7 +74,7 @@ func (c *Core) loaded(l *loaded) {
 		c.moved.noteLease(c.cur.Map())
 	}
 	c.phase = joining
-	c.askMaps()
+	c.fetch.ask()
 	if c.epoch() == 0 {
 		c.announce()
 	}
@@ -109,8 +109,7 @@ func (c *Core) newGID() wire.GID {
 
 // joinIfCurrent stores the gid and boots, once a monitor has confirmed that this OSD has the newest osdmap.
 func (c *Core) joinIfCurrent() {
-	f := &c.fetch
-	if c.phase != joining || !f.asked || c.epoch() == 0 || c.epoch() < c.fetch.mentioned {
+	if c.phase != joining || !c.fetch.isCurrent() {
 		return
 	}
 	c.endEarlierRun()
@@ -165,9 +164,7 @@ func (c *Core) boot() {
 			return
 		}
 		c.bootAgain = c.now.Mono + time.Second
-		if done, ok := a.Body.(*wire.Done); ok {
-			c.noteEpoch(done.Epoch, nil)
-		}
+		c.fetch.noteDone(a)
 	})
 }
 
@@ -227,7 +224,7 @@ func (c *Core) fall() {
 	c.catchUpAll()
 	c.unholdAll()
 	c.phase = joining
-	c.fetch.asked = false
+	c.fetch.fall()
 	c.gid = c.newGID()
 	for _, s := range c.pgs.order {
 		c.feed(s, pg.NewGID{GID: c.gid})

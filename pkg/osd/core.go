@@ -18,6 +18,7 @@ type Core struct {
 	pgs    *pgSet
 	maps   *maps
 	server *mapServer
+	fetch  *fetcher
 
 	// The PGs.
 	fromMons []wire.Setting                 // the settings from the monitors, which set contains
@@ -25,14 +26,12 @@ type Core struct {
 	exported []byte                         // the answer to "export maps", which is requested in parts
 	rand     struct{ gid, beat *core.Rand } // for new gids, and for the first ping to each peer
 
-	fetch   fetching
 	waiting waiting
 
 	booting   bool          // a Boot request was sent, and not answered yet
 	bootAgain time.Duration // earliest time of the next Boot request
 	bootWhy   string        // last logged reason for which a Boot failed
 	falls     falls
-	outdated  outdated
 	moved     *moved // nil: the store was not moved, or the OSD has been up since
 	ready     bool   // core.Ready was emitted
 
@@ -58,7 +57,6 @@ type Core struct {
 	reaching int              // number of OSDs whose ports are being tried, see reach
 	beacons  beacons
 	rest     rest
-	polled   time.Duration // while the OSD is not up: when a monitor was last asked for osdmaps
 	gather   time.Duration // when to choose the peers again, see gatherPeers
 	ticking  bool          // tickSome has not reached all PGs yet
 	commits  commits
@@ -82,6 +80,7 @@ func New(cfg Config) *Core {
 	c.pgs = &pgSet{byID: map[osdmap.PGID]*localPG{}}
 	c.maps = &maps{env: c.env, onDurable: c.enforce}
 	c.server = newMapServer(c.env, c.maps)
+	c.fetch = &fetcher{env: c.env, mons: c.mons, maps: c.maps, onAnswer: c.joinIfCurrent}
 	return c
 }
 

@@ -5,158 +5,212 @@ import (
 	"time"
 
 	"zeph/pkg/core"
+	"zeph/pkg/mapsync"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
 )
 
-// fetching is the state of fetching newer osdmaps. Usually the OSD requests changes, from the peer that mentioned a newer epoch, or from a monitor.
+// fetcher fetches newer osdmaps, and passes them to maps. Usually it requests changes, from the peer that mentioned a newer epoch, or from a monitor.
 // If the changes were deleted, it requests a whole map from a monitor, in parts.
-type fetching struct {
-	mentioned osdmap.Epoch // newest epoch that any message mentioned
+type fetcher struct {
+	*env
+	mons     *monitors
+	maps     *maps
+	onAnswer func() // called after each answer that is not an error
 
-	busy  bool          // a request has no answer yet
-	from  *core.Dest    // peer that mentioned a newer epoch; nil: ask a monitor
-	again time.Duration // earliest time of the next request, after a failure
-	asked bool          // since the OSD began to join, a monitor has answered with its newest epoch
-	whole []byte        // received parts of the whole map
-	epoch osdmap.Epoch  // epoch of the whole map; 0: none is being fetched
+	follower mapsync.Follower
+	busy     bool          // a request has no answer yet
+	from     *core.Dest    // peer that mentioned a newer epoch; nil: ask a monitor
+	again    time.Duration // earliest time of the next request, after a failure
+	polled   time.Duration // when poll last asked a monitor
+	asked    bool          // since the OSD began to join, a monitor has answered with its newest epoch
+	outdated outdated
 
 	takeNewest bool // the oldest whole map was refused: fetch the newest one
 	refused    bool // the log says that the monitors refuse this OSD
-	misses     int  // number of answers in a row from monitors that do not have the mentioned epoch
 }
 
 // maxMisses is the number of misses after which the OSD assumes that the mentioned epoch does not exist.
 const maxMisses = 20
 
-const fetchTimeout = 2 * time.Second
+const (
+	fetchTimeout = 2 * time.Second
+	fetchPause   = 100 * time.Millisecond // after a request that brought no newer osdmap
+	pollEvery    = 500 * time.Millisecond // interval of requests for osdmaps while the OSD is not up
+)
+
+// isBehind reports whether an epoch was mentioned that has not been received.
+func (f *fetcher) isBehind() bool { return f.maps.newest().Epoch() < f.follower.Mentioned() }
+
+// isCurrent reports whether a monitor has confirmed that the newest osdmap is in force here.
+func (f *fetcher) isCurrent() bool {
+	return f.asked && f.epoch() > 0 && f.epoch() >= f.follower.Mentioned()
+}
+
+// needsTicks reports whether the fetcher has work at every tick.
+func (f *fetcher) needsTicks() bool { return f.outdated.since != 0 || f.isBehind() }
+
+// fall makes isCurrent false until a monitor has answered again. It is called when the OSD was marked down.
+func (f *fetcher) fall() { f.asked = false }
 
 // noteEpoch records that an epoch exists, and a peer that has it, and fetches newer osdmaps. from is nil if a monitor has it.
-func (c *Core) noteEpoch(e osdmap.Epoch, from *core.Dest) {
-	if c.cur == nil || e <= c.fetch.mentioned {
+func (f *fetcher) noteEpoch(e osdmap.Epoch, from *core.Dest) {
+	if f.cur == nil || e <= f.follower.Mentioned() {
 		return
 	}
-	c.fetch.mentioned = e
-	c.fetch.again = 0
+	f.follower.Mention(e)
+	f.again = 0
 	if from != nil && from.Entity.Kind() == wire.OSD {
-		c.fetch.from = from
+		f.from = from
 	}
-	c.fetchMaps()
+	f.askIfBehind()
 }
 
 // noteEpochOf calls noteEpoch with the epoch in a message and its sender.
-func (c *Core) noteEpochOf(who core.Peer, e osdmap.Epoch) {
-	if e > c.fetch.mentioned {
-		from := c.sender(who)
-		c.noteEpoch(e, &from)
+func (f *fetcher) noteEpochOf(who core.Peer, e osdmap.Epoch) {
+	if e > f.follower.Mentioned() {
+		from := f.sender(who)
+		f.noteEpoch(e, &from)
 	}
 }
 
-// fetchMaps requests missing osdmaps, one request at a time.
-func (c *Core) fetchMaps() {
-	f := &c.fetch
-	if f.busy || c.maps.newest().Epoch() >= c.fetch.mentioned || !c.now.After(f.again) {
+// noteDone calls noteEpoch if an answer from a monitor names the epoch that has carried out the request.
+func (f *fetcher) noteDone(a core.Answered) {
+	if done, ok := a.Body.(*wire.Done); ok {
+		f.noteEpoch(done.Epoch, nil)
+	}
+}
+
+// hinted handles a monitor's hint that there is a newer osdmap or monmap.
+func (f *fetcher) hinted(b *wire.MapHint) {
+	if b.Epoch >= f.epoch() { // otherwise the monitors have an old state, or the sender lags behind
+		f.mons.prefer(b.Leader)
+	}
+	f.again = 0
+	f.noteEpoch(b.Epoch, nil)
+	if b.Mons > f.mons.version && f.cur != nil {
+		f.ask() // the answer has the new monmap
+	}
+	f.askIfBehind()
+}
+
+// pushed handles changes that a peer has sent without a request.
+func (f *fetcher) pushed(from core.Peer, b *wire.Maps) {
+	if from.Entity.Kind() == wire.Client {
+		return // clients make no maps
+	}
+	if mapsync.Continues(f.cfg.Atlas, f.maps.newest(), b) {
+		f.maps.take(b.Changes, from)
+	}
+	f.noteEpochOf(from, b.Newest)
+}
+
+// poll requests osdmaps from time to time, even if no newer epoch was mentioned.
+func (f *fetcher) poll() {
+	if f.now.Mono-f.polled >= pollEvery {
+		f.polled = f.now.Mono
+		f.ask()
+	}
+}
+
+// askIfBehind requests missing osdmaps, one request at a time.
+func (f *fetcher) askIfBehind() {
+	if f.busy || !f.isBehind() || !f.now.After(f.again) {
 		return
 	}
-	c.askMaps()
+	f.ask()
 }
 
-// askMaps requests the osdmaps after the newest one here, even if no newer epoch was mentioned.
-func (c *Core) askMaps() {
-	f := &c.fetch
+// ask requests the osdmaps after the newest one here, even if no newer epoch was mentioned.
+func (f *fetcher) ask() {
 	if f.busy {
 		return
 	}
-	ask := &wire.GetMaps{After: c.maps.newest().Epoch(), Mons: c.mons.version}
-	if f.epoch > 0 {
-		ask = &wire.GetMaps{Whole: true, Epoch: f.epoch, Offset: uint64(len(f.whole)), Mons: c.mons.version}
-	}
+	ask := f.follower.Request(f.maps.newest().Epoch(), f.mons.version)
 	f.busy = true
-	ours := c.maps.newest().Modified()
-	then := func(a core.Answered) { f.busy = false; c.gotMaps(a, ours) }
-	if f.from == nil || f.epoch > 0 {
-		c.mons.ask(wire.TypeGetMaps, ask, fetchTimeout, then)
+	ours := f.maps.newest().Modified()
+	then := func(a core.Answered) { f.busy = false; f.answered(a, ours) }
+	if f.from == nil || ask.Whole {
+		f.mons.ask(wire.TypeGetMaps, ask, fetchTimeout, then)
 		return
 	}
-	c.call(core.Send{To: *f.from, Class: wire.Control, Type: wire.TypeGetMaps, Body: ask, Reserved: true}, fetchTimeout, then)
+	f.call(core.Send{To: *f.from, Class: wire.Control, Type: wire.TypeGetMaps, Body: ask, Reserved: true}, fetchTimeout, then)
 }
 
-// gotMaps handles the answer to askMaps. ours is when the newest map here was made, at the time of the request.
-func (c *Core) gotMaps(a core.Answered, ours osdmap.UnixMilli) {
-	f := &c.fetch
+// answered handles the answer to ask. ours is when the newest map here was made, at the time of the request.
+func (f *fetcher) answered(a core.Answered, ours osdmap.UnixMilli) {
 	r, ok := a.Body.(*wire.GetMapsReply)
 	if !ok {
-		if e := (*wire.Error)(nil); errors.As(a.Err, &e) && (e.Keys || e.Code == wire.NoAccess) && !f.refused {
-			f.refused = true
-			c.log(core.Warn, "refused, because this OSD has no valid key: see zeph-osd run --help", "peer", a.From.Entity, "err", e)
-		}
-		f.takeNewest = f.epoch > 0 && refusal(a.Err)
-		f.from, f.whole, f.epoch = nil, nil, 0
-		f.again = c.now.Mono + 100*time.Millisecond
+		f.failed(a)
 		return
 	}
 	if a.From.Entity.Kind() == wire.Mon {
-		c.noteMonitor(a.From, r, ours)
-		c.mons.update(&r.Monmap)
-		if f.misses++; r.Newest >= c.fetch.mentioned {
-			f.misses = 0
-		}
-		if f.misses >= maxMisses {
-			f.misses, c.fetch.mentioned = 0, c.maps.newest().Epoch()
+		f.noteMonitor(a.From, r, ours)
+		f.mons.update(&r.Monmap)
+		if r.Newest >= f.follower.Mentioned() {
+			f.follower.Hit()
+		} else {
+			f.follower.Miss(f.maps.newest().Epoch(), maxMisses)
 		}
 	}
-	c.fetch.mentioned = max(c.fetch.mentioned, r.Newest)
-	tip := c.maps.newest().Epoch()
+	f.follower.Mention(r.Newest)
+	tip := f.maps.newest().Epoch()
 	switch {
-	case f.epoch > 0:
-		c.gotPart(r, a.Bulk)
-	case tip == 0 && r.Newest > 0 || r.Oldest > tip+1:
+	case f.follower.FetchesWhole():
+		f.addPart(r, a.Bulk)
+	case tip == 0 && r.Newest > 0 || mapsync.Trimmed(r, tip):
 		// Start from the oldest map that others still have, because PGs compute their past intervals from old maps.
-		f.from, f.whole, f.epoch = nil, nil, max(1, r.Oldest-1)
+		first := max(1, r.Oldest-1)
 		if f.takeNewest {
-			f.epoch = r.Newest
+			first = r.Newest
 		}
-	case r.Made != 0 && r.Made != ours:
+		f.from = nil
+		f.follower.BeginWhole(first)
+	case !mapsync.SameHistory(r.Made, ours):
 		if a.From.Entity.Kind() != wire.Mon { // reportOutdated logs it for monitors
-			c.log(core.Warn, "changes do not follow our map: not taken", "peer", a.From.Entity, "epoch", tip)
+			f.log(core.Warn, "changes do not follow our map: not taken", "peer", a.From.Entity, "epoch", tip)
 		}
 	default:
-		c.maps.take(r.Changes, a.From)
+		f.maps.take(r.Changes, a.From)
 	}
-	if f.epoch == 0 && c.maps.newest().Epoch() == tip {
+	if !f.follower.FetchesWhole() && f.maps.newest().Epoch() == tip {
 		f.from = nil // the peer had no newer map
-		f.again = c.now.Mono + 100*time.Millisecond
-		if c.outdated.logged {
-			f.again = c.now.Mono + pollEvery // they may stay like this until an operator recovers them
+		f.again = f.now.Mono + fetchPause
+		if f.outdated.logged {
+			f.again = f.now.Mono + pollEvery // they may stay like this until an operator recovers them
 		}
 	}
-	c.fetchMaps()
-	c.joinIfCurrent()
+	f.askIfBehind()
+	f.onAnswer()
 }
 
-// gotPart adds a part to the whole map, and uses the map when it is complete.
-func (c *Core) gotPart(r *wire.GetMapsReply, part []byte) {
-	f := &c.fetch
-	if r.Epoch != f.epoch || len(part) == 0 {
-		f.whole, f.epoch = nil, 0
+// failed handles a request that has no osdmaps as its answer. The next one goes to a monitor, after a pause.
+func (f *fetcher) failed(a core.Answered) {
+	if e := (*wire.Error)(nil); errors.As(a.Err, &e) && (e.Keys || e.Code == wire.NoAccess) && !f.refused {
+		f.refused = true
+		f.log(core.Warn, "refused, because this OSD has no valid key: see zeph-osd run --help", "peer", a.From.Entity, "err", e)
+	}
+	f.takeNewest = f.follower.FetchesWhole() && refusal(a.Err)
+	f.follower.EndWhole()
+	f.from, f.again = nil, f.now.Mono+fetchPause
+}
+
+// addPart adds a part to the whole map, and uses the map when it is complete.
+func (f *fetcher) addPart(r *wire.GetMapsReply, part []byte) {
+	whole, _ := f.follower.AddPart(r, part) // after a part that does not fit, the next request starts again
+	if whole == nil {
 		return
 	}
-	f.whole = append(f.whole, part...)
-	if uint64(len(f.whole)) < r.Size && len(f.whole) < osdmap.MaxEncodedBytes {
-		return
-	}
-	whole := f.whole
-	f.whole, f.epoch = nil, 0
-	m, err := c.cfg.Atlas.Decode(whole)
+	m, err := f.cfg.Atlas.Decode(whole)
 	if err != nil {
-		c.log(core.Error, "bad map", "err", err)
+		f.log(core.Error, "bad map", "err", err)
 		return
 	}
-	if m.FSID() != c.super.FSID {
-		c.exit(wire.WrongCluster.Errorf("osd.%d belongs to cluster %v, the monitors' is %v", int32(c.cfg.ID), c.super.FSID, m.FSID()))
+	if m.FSID() != f.super.FSID {
+		f.exit(wire.WrongCluster.Errorf("osd.%d belongs to cluster %v, the monitors' is %v", int32(f.cfg.ID), f.super.FSID, m.FSID()))
 		return
 	}
-	if m.Epoch() > c.maps.newest().Epoch() {
-		c.maps.jump(m, whole)
+	if m.Epoch() > f.maps.newest().Epoch() {
+		f.maps.jump(m, whole)
 	}
 }

@@ -61,7 +61,7 @@ func (c *Core) enforce(upTo osdmap.Epoch) {
 	c.catchUpSome()
 	c.admit()
 	c.joinIfCurrent()
-	c.fetchMaps()
+	c.fetch.askIfBehind()
 }
 
 // enter acts on the osdmap t, which has just replaced the one before.

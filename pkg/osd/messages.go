@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"zeph/pkg/core"
-	"zeph/pkg/mapsync"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/pg"
 	"zeph/pkg/wire"
@@ -25,7 +24,7 @@ func (c *Core) received(m core.Received) {
 		return
 	}
 	if hint, ok := m.Body.(*wire.MapHint); ok { // hints prove nothing, and only cause questions to monitors
-		c.hinted(hint)
+		c.fetch.hinted(hint)
 		return
 	}
 	if err := c.checkSender(&m); err != nil {
@@ -37,45 +36,26 @@ func (c *Core) received(m core.Received) {
 	}
 	switch b := m.Body.(type) {
 	case *wire.Maps:
-		if m.From.Entity.Kind() == wire.Client {
-			return // clients make no maps
-		}
-		if mapsync.Continues(c.cfg.Atlas, c.maps.newest(), b) {
-			c.maps.take(b.Changes, m.From)
-		}
-		c.noteEpochOf(m.From, b.Newest)
+		c.fetch.pushed(m.From, b)
 		return
 	case *wire.GetMaps:
 		c.server.answer(m.Request, b)
-		c.noteEpochOf(m.From, m.Epoch)
+		c.fetch.noteEpochOf(m.From, m.Epoch)
 		return
 	case *wire.Command:
 		c.command(m, b)
 		return
 	case *wire.Reach:
-		c.noteEpochOf(m.From, m.Epoch)
+		c.fetch.noteEpochOf(m.From, m.Epoch)
 		c.reach(m, b)
 		return
 	}
-	c.noteEpochOf(m.From, m.Epoch)
+	c.fetch.noteEpochOf(m.From, m.Epoch)
 	if c.mustWait(&m) {
 		c.hold(m)
 		return
 	}
 	c.deliver(m)
-}
-
-// hinted handles a monitor's hint that there is a newer osdmap or monmap.
-func (c *Core) hinted(b *wire.MapHint) {
-	if b.Epoch >= c.epoch() { // otherwise the monitors have an old state, or the sender lags behind
-		c.mons.prefer(b.Leader)
-	}
-	c.fetch.again = 0
-	c.noteEpoch(b.Epoch, nil)
-	if b.Mons > c.mons.version && c.cur != nil {
-		c.askMaps() // the answer has the new monmap
-	}
-	c.fetchMaps()
 }
 
 // deliver dispatches a message. The osdmap here must be as new as the sender's.

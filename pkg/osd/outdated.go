@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"zeph/pkg/core"
+	"zeph/pkg/mapsync"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
 )
@@ -26,51 +27,60 @@ const outdatedAfter = 2 * time.Second
 
 // follows reports whether a monitor's osdmaps continue those here, according to its answer. ours is when the newest map here was made, at the time of
 // the request.
-func (c *Core) follows(r *wire.GetMapsReply, ours osdmap.UnixMilli) bool {
-	return r.Newest >= c.maps.newest().Epoch() && (r.Made == 0 || r.Made == ours)
+func (f *fetcher) follows(r *wire.GetMapsReply, ours osdmap.UnixMilli) bool {
+	return r.Newest >= f.maps.newest().Epoch() && mapsync.SameHistory(r.Made, ours)
 }
 
 // noteMonitor records whether a monitor's osdmaps continue those here. If they do not, the monitor lags behind, or has an old state. Then another
 // monitor is asked next.
-func (c *Core) noteMonitor(mon core.Peer, r *wire.GetMapsReply, ours osdmap.UnixMilli) {
-	if c.follows(r, ours) {
-		c.fetch.asked = true
-		c.outdated = outdated{}
+func (f *fetcher) noteMonitor(mon core.Peer, r *wire.GetMapsReply, ours osdmap.UnixMilli) {
+	if f.follows(r, ours) {
+		f.asked = true
+		f.outdated = outdated{}
 		return
 	}
-	if r.Newest < c.maps.newest().Epoch() && !c.outdated.logged {
-		c.polled = min(c.polled, c.now.Mono-pollEvery+tickEvery) // ask soon: another monitor may have the maps
+	if r.Newest < f.maps.newest().Epoch() && !f.outdated.logged {
+		f.polled = min(f.polled, f.now.Mono-pollEvery+tickEvery) // ask soon: another monitor may have the maps
 	}
-	c.noteOutdated(mon, r.Newest)
+	f.noteOutdated(mon, r.Newest)
+}
+
+// noteLeader records the epoch in the answer to a beacon. It shows whether the monitors lag behind, but not whether their maps differ.
+func (f *fetcher) noteLeader(e osdmap.Epoch) {
+	if e < f.epoch() {
+		f.noteOutdated(f.mons.selected().Peer, e)
+	} else if !f.outdated.other {
+		f.outdated = outdated{}
+	}
 }
 
 // noteOutdated records a monitor whose osdmaps do not continue those here.
-func (c *Core) noteOutdated(mon core.Peer, newest osdmap.Epoch) {
-	o, has := &c.outdated, c.maps.newest().Epoch()
+func (f *fetcher) noteOutdated(mon core.Peer, newest osdmap.Epoch) {
+	o, has := &f.outdated, f.maps.newest().Epoch()
 	if o.since == 0 {
-		o.since = max(c.now.Mono, 1)
+		o.since = max(f.now.Mono, 1)
 	}
 	o.why = fmt.Sprintf("their newest map is of epoch %d, and this osd has one of epoch %d", newest, has)
 	if o.other = newest >= has; o.other {
 		o.why = fmt.Sprintf("their map of epoch %d differs from that of this osd", has)
 	}
-	if c.phase != up || c.now.Mono-o.since > outdatedAfter {
-		c.mons.failed(core.Dest{Peer: mon})
+	if f.phase != up || f.now.Mono-o.since > outdatedAfter {
+		f.mons.failed(core.Dest{Peer: mon})
 	}
 }
 
 // reportOutdated logs that the monitors have an old state, and informs them that the OSD waits.
-func (c *Core) reportOutdated() {
-	o := &c.outdated
-	if o.since == 0 || c.now.Mono-o.since < outdatedAfter {
+func (f *fetcher) reportOutdated() {
+	o := &f.outdated
+	if o.since == 0 || f.now.Mono-o.since < outdatedAfter {
 		return
 	}
 	if !o.logged {
 		o.logged = true
-		c.log(core.Error, "the monitors have an old state: waits until they are recovered (zeph-mon recover --from-osds)", "why", o.why, "epoch", c.epoch())
+		f.log(core.Error, "the monitors have an old state: waits until they are recovered (zeph-mon recover --from-osds)", "why", o.why, "epoch", f.epoch())
 	}
-	if c.phase != up && (o.sent == 0 || c.now.Mono-o.sent >= waitsEvery) {
-		o.sent = max(c.now.Mono, 1)
-		c.mons.ask(wire.TypeBoot, &wire.Boot{OSD: c.cfg.ID, Store: c.super.Store, Epoch: c.epoch(), Waits: "the monitors have an old state: " + o.why}, time.Second, func(core.Answered) {})
+	if f.phase != up && (o.sent == 0 || f.now.Mono-o.sent >= waitsEvery) {
+		o.sent = max(f.now.Mono, 1)
+		f.mons.ask(wire.TypeBoot, &wire.Boot{OSD: f.cfg.ID, Store: f.super.Store, Epoch: f.epoch(), Waits: "the monitors have an old state: " + o.why}, time.Second, func(core.Answered) {})
 	}
 }

@@ -52,9 +52,7 @@ func (c *Core) failure(p *peer, withdraw bool) {
 		if withdraw && a.Err != nil && !refusal(a.Err) && p.reported == 0 && c.peer(p.id) == p {
 			p.reported = 1 // withdraw it again at the next check
 		}
-		if done, ok := a.Body.(*wire.Done); ok {
-			c.noteEpoch(done.Epoch, nil)
-		}
+		c.fetch.noteDone(a)
 	})
 }
 

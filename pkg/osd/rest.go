@@ -64,7 +64,7 @@ func (c *Core) nextTick() time.Duration {
 
 // workDue returns when tick has something to do; 0: always.
 func (c *Core) workDue() time.Duration {
-	if len(c.waiting.list) > 0 || c.outdated.since != 0 || c.maps.newest().Epoch() < c.fetch.mentioned {
+	if len(c.waiting.list) > 0 || c.fetch.needsTicks() {
 		return 0
 	}
 	due := min(c.rest.pgsDue, c.ops.look, c.gather, c.proofDue())

@@ -13,7 +13,6 @@ type ticker struct{}
 const (
 	tickEvery = 100 * time.Millisecond
 	oddShift  = 2 * tickEvery
-	pollEvery = 500 * time.Millisecond // interval of requests for osdmaps while the OSD is not up
 )
 
 func (c *Core) fired(ev core.Fired) {
@@ -42,8 +41,8 @@ func (c *Core) tick() {
 		c.awoken(late)
 	}
 	c.seek()
-	c.reportOutdated()
-	c.fetchMaps()
+	c.fetch.reportOutdated()
+	c.fetch.askIfBehind()
 	c.expire()
 	c.updateBusy()
 	if c.phase == up || c.listens() {
@@ -67,9 +66,6 @@ func (c *Core) seek() {
 	if c.phase == up {
 		return
 	}
-	if c.now.Mono-c.polled >= pollEvery {
-		c.polled = c.now.Mono
-		c.askMaps()
-	}
+	c.fetch.poll()
 	c.boot()
 }
