@@ -116,7 +116,7 @@ func targetsOf(t *testing.T, name string) (targets []string, ok bool) {
 		targets = append(targets, scenario.Sim)
 	}
 	for _, target := range chaos.Targets() {
-		if steps, faults := chaos.Unsupported(target, s); len(steps) == 0 && (len(s.Faults) == 0 || len(faults) < len(s.Faults)) {
+		if steps, faults := s.Unsupported(target); len(steps) == 0 && (len(s.Faults) == 0 || len(faults) < len(s.Faults)) {
 			targets = append(targets, target)
 		}
 	}

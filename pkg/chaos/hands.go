@@ -29,10 +29,20 @@ func NewHands(l *lab.Lab) *Hands {
 }
 
 // The verbs of hands.
-var (
-	operatorVerbs = []string{"in", "out", "repair", "reweight", "scrub"}
-	faultVerbs    = []string{"cut", "heal", "kill", "pause", "refuse", "resume", "slow", "start", "stick", "stop"}
-)
+var operatorVerbs, faultVerbs = verbsByHand()
+
+// verbsByHand returns the verbs that a person can take: operators' commands, and the others.
+func verbsByHand() (commands, others []string) {
+	for i := range scenario.Verbs {
+		switch v := &scenario.Verbs[i]; {
+		case v.ByHand && v.ByCommand:
+			commands = append(commands, v.Name)
+		case v.ByHand:
+			others = append(others, v.Name)
+		}
+	}
+	return commands, others
+}
 
 // OperatorVerbs returns the verbs that are possible on every cluster.
 func OperatorVerbs() []string { return slices.Clone(operatorVerbs) }

@@ -13,42 +13,15 @@ import (
 // Targets returns the names of all kinds of targets, sorted.
 func Targets() []string { return slices.Sorted(maps.Keys(openers)) }
 
-// Unsupported returns what a kind of target cannot do of a scenario. A scenario with unsupported steps is refused.
-// Unsupported random faults are left out, and so is a setting that only simulated OSDs have.
+// Unsupported returns the steps and random faults of a scenario that a kind of target cannot do.
 func Unsupported(target string, s *scenario.Scenario) (steps, faults []string) {
-	for i := range s.Steps {
-		verb := scenario.VerbNamed(s.Steps[i].Do)
-		if !slices.Contains(verb.Where, target) && !slices.Contains(steps, verb.Name) {
-			steps = append(steps, verb.Name)
-		}
-	}
-	for _, f := range s.Faults {
-		if kind, ok := randomKinds[f.Kind]; (!ok || !hasVerb(target, kind.needs)) && !slices.Contains(faults, f.Kind) {
-			faults = append(faults, f.Kind)
-		}
-	}
-	if s.MinLog != 0 && s.MinLog != defaultLogEntries {
-		faults = append(faults, "osd_min_pg_log_entries")
-	}
-	return steps, faults
-}
-
-// defaultLogEntries is how many entries real OSDs keep in a PG's log, whatever a scenario wants.
-const defaultLogEntries = 1000
-
-// hasVerb reports whether a kind of target has a verb. Verbs that scenario does not list are used by random faults
-// only, and need processes that this program starts itself.
-func hasVerb(target, verb string) bool {
-	if v := scenario.VerbNamed(verb); v != nil {
-		return slices.Contains(v.Where, target)
-	}
-	return target != scenario.Compose
+	return s.Unsupported(target)
 }
 
 // checkSupport returns an error if a target cannot run a scenario on this machine. Otherwise it returns what is left
 // out of the scenario.
 func checkSupport(name string, t Target, s *scenario.Scenario) (left []string, err error) {
-	steps, faults := Unsupported(name, s)
+	steps, faults := s.Unsupported(name)
 	if len(steps) > 0 {
 		return nil, fmt.Errorf("scenario %s: target %s does not support: %s", s.Name, name, strings.Join(steps, ", "))
 	}

@@ -3,46 +3,11 @@ package chaos
 import (
 	"errors"
 	"fmt"
-	"os"
-	"slices"
 	"strings"
 	"testing"
 
 	"zeph/pkg/scenario"
 )
-
-// docs/chaos.md lists the random faults that each target supports.
-func TestDocsListRandomFaults(t *testing.T) {
-	text, err := os.ReadFile("../../docs/chaos.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, listed, _ := strings.Cut(string(text), "\nRandom faults of all targets are ")
-	listed, _, _ = strings.Cut(listed, "The other")
-	listed = strings.Join(strings.Fields(listed), " ") // the page's lines may break anywhere
-	everywhere, more, _ := strings.Cut(listed, "`lab` and `netns` also have ")
-	for _, k := range scenario.Kinds {
-		_, lacks := Unsupported(scenario.Compose, &scenario.Scenario{Faults: []scenario.Fault{{Kind: k.Name}}})
-		_, never := Unsupported(scenario.Lab, &scenario.Scenario{Faults: []scenario.Fault{{Kind: k.Name}}})
-		name := "`" + k.Name + "`"
-		if strings.Contains(everywhere, name) != (len(lacks) == 0) || strings.Contains(more, name) != (len(lacks) > 0 && len(never) == 0) {
-			t.Errorf("%s: compose does not support %q, lab %q; docs/chaos.md says otherwise: %s", name, lacks, never, listed)
-		}
-	}
-}
-
-func TestUnsupported(t *testing.T) {
-	s, err := scenario.Parse("f", []byte("faults: [{kind: hles}, {kind: delay}]\nsteps:\n  - {do: kill, osd: 1}\n  - {do: hang, osd: 1}"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, target := range Targets() {
-		steps, faults := Unsupported(target, s)
-		if !slices.Equal(steps, []string{"hang"}) || !slices.Equal(faults, []string{"hles"}) {
-			t.Errorf("%s lacks %q, %q", target, steps, faults)
-		}
-	}
-}
 
 // Real OSDs have no setting for the length of their logs. A scenario that sets it runs without the setting, and the
 // report says so.

@@ -16,7 +16,7 @@ func (s *Scenario) Fill() {
 	s.Grace = cmp.Or(s.Grace, 2*time.Second)
 	s.Lease = cmp.Or(s.Lease, min(800*time.Millisecond, max(100*time.Millisecond, s.Grace*2/5)))
 	s.DownOut = cmp.Or(s.DownOut, 10*time.Minute)
-	s.MinLog = cmp.Or(s.MinLog, 1000)
+	s.MinLog = cmp.Or(s.MinLog, defaultMinLog)
 	s.MinMaps = cmp.Or(s.MinMaps, 500)
 	s.Workload.fill()
 	for i := range s.Faults {

@@ -66,11 +66,7 @@ func reference(t *testing.T) string {
 		if len(v.Takes) > 0 {
 			keys += " (" + strings.Join(v.Takes, ", ") + ")"
 		}
-		where := strings.Join(v.Where, ", ")
-		if len(v.Where) == len(allTargets) {
-			where = "all"
-		}
-		fmt.Fprintf(&b, "| `%s` | %s | %s | %s | %s |\n", v.Name, v.Doc, v.Undo, strings.TrimSpace(keys), where)
+		fmt.Fprintf(&b, "| `%s` | %s | %s | %s | %s |\n", v.Name, v.Doc, v.Undo, strings.TrimSpace(keys), targetsText(v.Where))
 	}
 	b.WriteString("\n#### What a step acts on: `on` and `from`\n\n")
 	var roles []string
@@ -80,12 +76,20 @@ func reference(t *testing.T) string {
 	fmt.Fprintf(&b, "%s. Write several as a list, or with commas between them. The step resolves them when it is taken.\n", strings.Join(roles, ", "))
 	fmt.Fprintf(&b, "\n#### Conditions: `when`, `until`, `that`\n\n```\n%s```\n", indented(docs["Condition"]))
 	fmt.Fprintf(&b, "\n#### Claims: `expect`\n\nEvery run must also satisfy all judges, for example lose no acknowledged write.\n\n```\n%s```\n", indented(docs["Claim"]))
-	b.WriteString("\n#### Kinds of random faults\n\n| kind | |\n|---|---|\n")
+	b.WriteString("\n#### Kinds of random faults\n\nA target leaves out the kinds that it does not support.\n\n| kind | what it does | targets |\n|---|---|---|\n")
 	for _, k := range Kinds {
-		fmt.Fprintf(&b, "| `%s` | %s |\n", k.Name, k.Doc)
+		fmt.Fprintf(&b, "| `%s` | %s | %s |\n", k.Name, k.Doc, targetsText(k.Where))
 	}
 	b.WriteString("\n")
 	return b.String()
+}
+
+// targetsText returns the cell of a table for some targets.
+func targetsText(where []string) string {
+	if len(where) == len(everywhere) {
+		return "all"
+	}
+	return strings.Join(where, ", ")
 }
 
 // indented returns the indented part of a comment.

@@ -82,7 +82,7 @@ func (s *Scenario) problems() []problem {
 	c.want(slices.Contains(Ends, s.End), "end", "end %q: expected one of %v", s.End, Ends)
 	for i, f := range s.Faults {
 		path := fmt.Sprintf("faults[%d]", i)
-		if !slices.Contains(KindNames(), f.Kind) {
+		if KindNamed(f.Kind) == nil {
 			c.want(false, path+".kind", "%v", unknownWord("fault", f.Kind, KindNames()))
 		}
 		c.want(f.Every > 0, path+".every", "fault %s: every %v: expected a duration above zero", f.Kind, f.Every)
@@ -184,7 +184,7 @@ func (s *Scenario) checkKeys(c *checker, path string, step *Step, verb *Verb) {
 	if verb.On != nil {
 		s.checkSelectors(c, path+".on", verb, step.Selectors(), verb.On)
 	}
-	s.checkSelectors(c, path+".from", verb, step.From, append(slices.Clone(onDaemons), Clients, Others))
+	s.checkSelectors(c, path+".from", verb, step.From, append(slices.Clone(onProcesses), Others))
 }
 
 // checkSelectors checks that what selectors name exists, and that a verb can act on it.
@@ -227,7 +227,7 @@ func (s *Scenario) checkPG(c *checker, path, id string) {
 
 // checkValues checks the values of a step's keys.
 func (s *Scenario) checkValues(c *checker, path string, step *Step) {
-	if step.Random != "" && !slices.Contains(KindNames(), step.Random) {
+	if step.Random != "" && KindNamed(step.Random) == nil {
 		c.want(false, path+".random", "%v", unknownWord("fault", step.Random, KindNames()))
 	}
 	c.want(slices.Contains([]string{"", "both", "in", "out"}, step.Way), path+".way", "way %q: expected both, in or out", step.Way)

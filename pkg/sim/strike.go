@@ -29,7 +29,7 @@ func (s *Strike) String() string { return eventName(s.Kind, s.Number, s.At) }
 // ParseStrike parses a strike that String formatted.
 func ParseStrike(text string) (Strike, error) {
 	kind, number, at, err := parseEvent(text)
-	if err == nil && !slices.Contains(scenario.KindNames(), kind) {
+	if err == nil && scenario.KindNamed(kind) == nil {
 		err = fmt.Errorf("strike %q: no kind of fault is named %q", text, kind)
 	}
 	return Strike{Kind: kind, Number: number, At: at}, err

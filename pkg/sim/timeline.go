@@ -2,7 +2,6 @@ package sim
 
 import (
 	"fmt"
-	"slices"
 	"strconv"
 	"time"
 
@@ -94,21 +93,21 @@ func (t *timeline) takeStep(s *scenario.Step) {
 		return
 	}
 	t.taken++
-	c := t.c
+	c, verb := t.c, scenario.VerbNamed(s.Do)
 	st := &striker{t.striker.strikeRun, core.RandFor(c.cfg.Seed, "step/"+strconv.Itoa(t.next)), nil}
 	t.lastTaken = c.w.now
 	selected := st.describeSelected(s)
 	if s.Do != "wait" {
 		c.narrate("step", s.String()+selected)
 	}
-	if !slices.Contains([]string{"wait", "check", "heal", "start", "resume", "scrub", "repair", "strike"}, s.Do) {
+	if !verb.NoFault {
 		c.faults++
 		c.countFault(s.Do)
 	}
 	back := st.takeStep(s)
 	undo := func() {
 		if back != nil && !t.striker.faultsEnded {
-			c.narrate("step", scenario.VerbNamed(s.Do).Undo+": "+s.Selectors().String()+s.Flag+selected)
+			c.narrate("step", verb.Undo+": "+s.Selectors().String()+s.Flag+selected)
 			back()
 		}
 	}

@@ -1,0 +1,89 @@
+package scenario
+
+// Kind describes a kind of random fault.
+type Kind struct {
+	Name          string
+	Doc           string
+	Where         []string // targets that can cause it
+	OnlyOnRequest bool     // never drawn by seed: it breaks an assumption on which the cluster relies, to test that the judges notice
+}
+
+// Kinds lists all kinds of random faults, by name. The simulator draws from this list, so its order decides what a seed does.
+var Kinds = []Kind{
+	{Name: "acklag", Where: onlySim, Doc: "acknowledgements of a primary's leases are delayed; then the primary is cut off and marked down"},
+	{Name: "all", Where: everywhere, Doc: "all OSDs crash at once, as in a power failure"},
+	{Name: "ask", Where: onlySim, Doc: "operators and clients look at the state of the cluster again and again"},
+	{Name: "atlas", Where: onlySim, Doc: "every copy of a placement group is damaged, each in another object"},
+	{Name: "away", Where: onlySim, Doc: "an OSD is down while the map goes through many epochs"},
+	{Name: "bereave", Where: onlySim, Doc: "an OSD gets an empty disk while all others with a copy are down"},
+	{Name: "block", Where: notInContainers, Doc: "a firewall blocks one port of an OSD: it gets no data from other OSDs, or from clients, but answers pings"},
+	{Name: "choke", Where: notInContainers, Doc: "the send queues of an OSD are full for a while"},
+	{Name: "churn", Where: everywhere, Doc: "operators move OSDs between hosts and change their CRUSH weights"},
+	{Name: "client", Where: everywhere, Doc: "a client crashes with open operations, and a new one takes its place"},
+	{Name: "crash", Where: everywhere, Doc: "an OSD crashes, and restarts sooner or later"},
+	{Name: "cut", Where: everywhere, Doc: "an OSD is cut off from others without notice, in one direction or both"},
+	{Name: "decay", Where: onlySim, Doc: "a record of a placement group is damaged in one store, and the OSD finds that at its next start"},
+	{Name: "deceive", Where: onlySim, OnlyOnRequest: true, Doc: "the power fails, and all disks have lost writes that they had reported as durable: data is lost, but none may be invented"},
+	{Name: "delay", Where: everywhere, Doc: "messages from one OSD to another take longer"},
+	{Name: "disk", Where: everywhere, Doc: "the disk of an OSD hangs, or is slow"},
+	{Name: "double", Where: everywhere, Doc: "two OSDs crash, one shortly after the other"},
+	{Name: "eio", Where: notInContainers, Doc: "a disk reports a write error, and the OSD exits"},
+	{Name: "flap", Where: everywhere, Doc: "an OSD restarts twice within a moment"},
+	{Name: "full", Where: onlySim, Doc: "the disk of an OSD is nearly full, or full, for a while"},
+	{Name: "garble", Where: onlySim, Doc: "messages of an OSD arrive truncated, and the receivers end the connections"},
+	{Name: "gone", Where: onlySim, Doc: "an OSD crashes and never comes back; operators mark it out"},
+	{Name: "grow", Where: onlySim, Doc: "an empty OSD joins"},
+	{Name: "hang", Where: onlySim, Doc: "the event loop of an OSD stands still, but pings are answered"},
+	{Name: "hles", Where: onlySim, Doc: "a primary activates, the next members learn of that, and then it is down for a long time"},
+	{Name: "isolate", Where: everywhere, Doc: "a primary is cut off from all except clients, and marked down; others restart while its lease runs"},
+	{Name: "late", Where: onlySim, Doc: "timers of an OSD or monitor are late"},
+	{Name: "lie", Where: onlySim, Doc: "a disk has lost writes that it had reported as durable, and returns to an older state after a crash"},
+	{Name: "link", Where: onlySim, Doc: "the link between two OSDs, or all links of one OSD, break and recover again and again"},
+	{Name: "load", Where: everywhere, Doc: "clients run more operations at a time"},
+	{Name: "moment", Where: onlySim, Doc: "an OSD crashes while it peers, activates, recovers, is filled, or writes"},
+	{Name: "mon", Where: everywhere, Doc: "a monitor crashes, is paused or cut off, or its disk hangs"},
+	{Name: "mute", Where: onlySim, Doc: "only heartbeats get from a primary to another member"},
+	{Name: "omap", Where: onlySim, Doc: "a row in the omap of one copy of an object is damaged"},
+	{Name: "out", Where: everywhere, Doc: "operators mark OSDs out and in, and change their weights"},
+	{Name: "pair", Where: onlySim, Doc: "a primary and one replica are cut off from the others, and marked down"},
+	{Name: "pause", Where: everywhere, Doc: "the process of an OSD is paused (SIGSTOP)"},
+	{Name: "pool", Where: everywhere, Doc: "operators change size, min_size and read_lease_interval of the pool"},
+	{Name: "purge", Where: everywhere, Doc: "operators try to destroy an OSD that may be needed"},
+	{Name: "rate", Where: onlySim, OnlyOnRequest: true, Doc: "the clock of an OSD runs up to a tenth faster or slower, which is more than the protocol allows for"},
+	{Name: "recreate", Where: everywhere, Doc: "a pool is removed, and another one with the same name is created"},
+	{Name: "refuse", Where: everywhere, Doc: "a firewall refuses connections between OSDs"},
+	{Name: "relay", Where: onlySim, Doc: "a primary is cut off and marked out; once newcomers are active, the old members crash and are marked out, too"},
+	{Name: "replace", Where: notInContainers, Doc: "an OSD loses its disk, and comes back with an empty one"},
+	{Name: "replay", Where: notInContainers, Doc: "messages of a daemon or client arrive a second time, soon or late"},
+	{Name: "reset", Where: everywhere, Doc: "connections end"},
+	{Name: "rot", Where: onlySim, Doc: "a block of one copy of an object is damaged"},
+	{Name: "rotate", Where: onlySim, Doc: "a primary is cut off; the next members activate and then crash, so that a newcomer leads"},
+	{Name: "scrub", Where: everywhere, Doc: "operators scrub and repair placement groups"},
+	{Name: "shrink", Where: notInContainers, Doc: "the links of an OSD or monitor lose large packets, but pass small ones"},
+	{Name: "stop", Where: everywhere, Doc: "an OSD is asked to exit (SIGTERM), says goodbye, and restarts"},
+	{Name: "straggle", Where: onlySim, Doc: "messages from a primary to its peers are delayed, and it is marked down meanwhile"},
+	{Name: "swizzle", Where: onlySim, Doc: "several OSDs are cut off one after the other, and connected again in another order"},
+	{Name: "transfer", Where: onlySim, Doc: "an operator hands the leadership of the monitors over"},
+	{Name: "turn", Where: onlySim, Doc: "a primary is cut off and the next one leads; then that one is cut off, and the first comes back"},
+	{Name: "twin", Where: notInContainers, Doc: "a second daemon runs from a copy of an OSD's folder, and must wait while the first one is up"},
+	{Name: "wall", Where: notInContainers, Doc: "the wall clock of a node is changed"},
+}
+
+// KindNames returns the names of all kinds.
+func KindNames() []string {
+	var names []string
+	for _, k := range Kinds {
+		names = append(names, k.Name)
+	}
+	return names
+}
+
+// KindNamed returns a kind of random fault, or nil if there is none with that name.
+func KindNamed(name string) *Kind {
+	for i := range Kinds {
+		if Kinds[i].Name == name {
+			return &Kinds[i]
+		}
+	}
+	return nil
+}

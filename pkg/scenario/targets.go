@@ -1,0 +1,41 @@
+package scenario
+
+import "slices"
+
+// These are the targets: the kinds of clusters that can run scenarios.
+const (
+	Sim     = "sim"     // the simulator, in virtual time
+	Lab     = "lab"     // processes on this machine
+	Compose = "compose" // containers
+	Netns   = "netns"   // processes in network namespaces
+)
+
+// These are the values of Verb.Where and Kind.Where.
+var (
+	everywhere      = []string{Sim, Lab, Compose, Netns}
+	notInContainers = []string{Sim, Lab, Netns} // the runner must start the processes itself
+	onlySim         = []string{Sim}
+)
+
+// defaultMinLog is how many entries a PG's log keeps by default. Real OSDs have no setting for it.
+const defaultMinLog = 1000
+
+// Unsupported returns what a target cannot do of a valid scenario. A scenario with unsupported steps is refused.
+// Unsupported random faults are left out, and so is a setting that only simulated OSDs have.
+func (s *Scenario) Unsupported(target string) (steps, faults []string) {
+	for i := range s.Steps {
+		verb := VerbNamed(s.Steps[i].Do)
+		if !slices.Contains(verb.Where, target) && !slices.Contains(steps, verb.Name) {
+			steps = append(steps, verb.Name)
+		}
+	}
+	for _, f := range s.Faults {
+		if !slices.Contains(KindNamed(f.Kind).Where, target) && !slices.Contains(faults, f.Kind) {
+			faults = append(faults, f.Kind)
+		}
+	}
+	if target != Sim && s.MinLog != 0 && s.MinLog != defaultMinLog {
+		faults = append(faults, "osd_min_pg_log_entries")
+	}
+	return steps, faults
+}

@@ -1,0 +1,103 @@
+package scenario
+
+import "slices"
+
+// Verb is an action that a step can take.
+type Verb struct {
+	Name string
+	Doc  string
+	Undo string // what `for` and `until` do to undo it; empty: it cannot be undone
+
+	Needs []string       // keys that it requires
+	Takes []string       // further keys that it accepts
+	On    []SelectorKind // what it can act on; nil: it has no key `on`
+
+	Where     []string // targets that can do it
+	ByHand    bool     // a person can also take it on real processes that run already
+	ByCommand bool     // it is an operator's command, so it needs no access to processes, disks or links
+	NoFault   bool     // the step does not count as a fault; strike leaves the counting to its random fault
+}
+
+var (
+	onOSDs      = []SelectorKind{OneOSD, Host, Rack, AllOSDs, AnyOSD, Primary, Replicas, Members}
+	onDaemons   = []SelectorKind{OneOSD, OneMon, Host, Rack, AllOSDs, AllMons, Leader, AnyOSD, Primary, Replicas, Members}
+	onProcesses = append(slices.Clone(onDaemons), Clients)
+	onPGs       = []SelectorKind{PG, AllPGs}
+)
+
+// Verbs lists all verbs, by name.
+var Verbs = []Verb{
+	{Name: "add", Doc: "empty OSDs join, on new hosts or on the given one",
+		Needs: []string{"count"}, On: []SelectorKind{Host}, Where: everywhere},
+	{Name: "check", Doc: "a condition must hold now, or the run fails",
+		Needs: []string{"that"}, Where: everywhere, NoFault: true},
+	{Name: "cut", Doc: "messages between two sides are lost, as with a firewall that drops packets", Undo: "heal",
+		Needs: []string{"on"}, Takes: []string{"from", "way"}, On: onProcesses, Where: everywhere, ByHand: true},
+	{Name: "delay", Doc: "messages between two sides take longer", Undo: "heal",
+		Needs: []string{"on", "by"}, Takes: []string{"from", "way"}, On: onProcesses, Where: everywhere},
+	{Name: "down", Doc: "OSDs are marked down; those that run come back by themselves",
+		Needs: []string{"on"}, On: onOSDs, Where: everywhere, ByCommand: true},
+	{Name: "fill", Doc: "the disks of OSDs are as full as `to` says", Undo: "make space again",
+		Needs: []string{"on", "to"}, On: onOSDs, Where: everywhere},
+	{Name: "flag", Doc: "a flag of the cluster is set", Undo: "unset it",
+		Needs: []string{"flag"}, Where: everywhere, ByCommand: true},
+	{Name: "hang", Doc: "the event loops of OSDs stand still, but pings are answered", Undo: "resume",
+		Needs: []string{"on"}, On: onOSDs, Where: onlySim},
+	{Name: "heal", Doc: "all links work again",
+		Where: everywhere, ByHand: true, NoFault: true},
+	{Name: "in", Doc: "OSDs are marked in", Undo: "out",
+		Needs: []string{"on"}, On: onOSDs, Where: everywhere, ByHand: true, ByCommand: true},
+	{Name: "kill", Doc: "processes are killed (SIGKILL), and lose what was not durable", Undo: "start",
+		Needs: []string{"on"}, Takes: []string{"power"}, On: onProcesses, Where: everywhere, ByHand: true},
+	{Name: "lose", Doc: "the disks of OSDs are destroyed; operators declare them lost, and the OSDs come back with empty ones",
+		Needs: []string{"on"}, On: onOSDs, Where: onlySim},
+	{Name: "out", Doc: "OSDs are marked out, so that their data moves elsewhere", Undo: "in",
+		Needs: []string{"on"}, On: onOSDs, Where: everywhere, ByHand: true, ByCommand: true},
+	{Name: "pause", Doc: "processes are paused (SIGSTOP)", Undo: "resume",
+		Needs: []string{"on"}, On: onDaemons, Where: everywhere, ByHand: true},
+	{Name: "pool", Doc: "size, min_size or read_lease_interval of a pool is changed",
+		Takes: []string{"pool", "size", "min_size", "read_lease_interval"}, Where: everywhere, ByCommand: true},
+	{Name: "refuse", Doc: "connections between two sides end, and new ones are refused, as with a firewall that rejects packets", Undo: "heal",
+		Needs: []string{"on"}, Takes: []string{"from"}, On: onDaemons, Where: everywhere, ByHand: true},
+	{Name: "repair", Doc: "damaged objects of placement groups are repaired",
+		Needs: []string{"on"}, On: onPGs, Where: everywhere, ByHand: true, ByCommand: true, NoFault: true},
+	{Name: "resume", Doc: "paused processes continue",
+		Needs: []string{"on"}, On: onDaemons, Where: everywhere, ByHand: true, NoFault: true},
+	{Name: "reweight", Doc: "OSDs get the weight `to`, from 0 to 1: with 0.5 they keep half of their data", Undo: "weight 1",
+		Needs: []string{"on", "to"}, On: onOSDs, Where: everywhere, ByHand: true, ByCommand: true},
+	{Name: "rot", Doc: "one block of one object is damaged on each OSD",
+		Needs: []string{"on"}, On: onOSDs, Where: everywhere},
+	{Name: "scrub", Doc: "the copies of placement groups are compared",
+		Needs: []string{"on"}, Takes: []string{"deep"}, On: onPGs, Where: everywhere, ByHand: true, ByCommand: true, NoFault: true},
+	{Name: "slow", Doc: "each commit on the disks of OSDs takes longer", Undo: "normal speed",
+		Needs: []string{"on", "by"}, On: onOSDs, Where: everywhere, ByHand: true},
+	{Name: "start", Doc: "processes start again, with their old disks",
+		Needs: []string{"on"}, On: onProcesses, Where: everywhere, ByHand: true, NoFault: true},
+	{Name: "stick", Doc: "disks hang: they commit nothing, and report no error", Undo: "works again",
+		Needs: []string{"on"}, On: onDaemons, Where: everywhere, ByHand: true},
+	{Name: "stop", Doc: "processes are asked to exit (SIGTERM), and say goodbye first", Undo: "start",
+		Needs: []string{"on"}, On: onDaemons, Where: everywhere, ByHand: true},
+	{Name: "strike", Doc: "one random fault of a given kind strikes",
+		Needs: []string{"random"}, Where: onlySim, NoFault: true},
+	{Name: "wait", Doc: "nothing happens until the time or condition of the step",
+		Where: everywhere, NoFault: true},
+}
+
+// VerbNames returns the names of all verbs.
+func VerbNames() []string {
+	var names []string
+	for i := range Verbs {
+		names = append(names, Verbs[i].Name)
+	}
+	return names
+}
+
+// VerbNamed returns a verb, or nil if there is none with that name.
+func VerbNamed(name string) *Verb {
+	for i := range Verbs {
+		if Verbs[i].Name == name {
+			return &Verbs[i]
+		}
+	}
+	return nil
+}
