@@ -10,13 +10,13 @@ import (
 
 // describeSelected returns the nodes that a step acts on, as text for the story. It returns "" if the selectors of the
 // step name the nodes themselves.
-func (st *striker) describeSelected(s *scenario.Step) string {
+func describeSelected(s *scenario.Step, nodes []*Node) string {
 	plain := []scenario.SelectorKind{scenario.OneOSD, scenario.OneMon, scenario.AllOSDs, scenario.AllMons, scenario.Clients, scenario.PG, scenario.AllPGs}
 	if !slices.ContainsFunc(s.Selectors(), func(t scenario.Selector) bool { return !slices.Contains(plain, t.Kind) }) {
 		return ""
 	}
 	var names []string
-	for _, o := range st.selectNodes(s.Selectors()) {
+	for _, o := range nodes {
 		names = append(names, o.name)
 	}
 	return ": " + strings.Join(names, ", ")
@@ -109,11 +109,11 @@ func (st *striker) allExcept(some ...*Node) []*Node {
 	return all
 }
 
-// selectOSDs returns the ids of the OSDs that the selectors name, for commands.
-func (st *striker) selectOSDs(ts scenario.Selectors) []string {
+// osdIDs returns the ids of the OSDs among some nodes, for commands.
+func (st *striker) osdIDs(nodes []*Node) []string {
 	var all []string
 	for id, o := range st.c.osds {
-		if slices.Contains(st.selectNodes(ts), o) {
+		if slices.Contains(nodes, o) {
 			all = append(all, strconv.Itoa(id))
 		}
 	}

@@ -13,10 +13,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// takeStep does what a step says. It returns a function that undoes it, or nil.
-func (st *striker) takeStep(s *scenario.Step) (back func()) {
+// takeStep does what a step says, to the nodes that it has selected. It returns a function that undoes it, or nil.
+func (st *striker) takeStep(s *scenario.Step, nodes []*Node) (back func()) {
 	c := st.c
-	nodes := st.selectNodes(s.Selectors())
 	each := func(do, undo func(*Node)) func() {
 		for _, o := range nodes {
 			do(o)
@@ -66,15 +65,15 @@ func (st *striker) takeStep(s *scenario.Step) (back func()) {
 	case "add":
 		st.addOSDs(s)
 	default:
-		return st.operate(s)
+		return st.operate(s, nodes)
 	}
 	return nil
 }
 
 // operate takes a step that an operator would take by a command. It returns a function that undoes it, or nil.
-func (st *striker) operate(s *scenario.Step) (back func()) {
+func (st *striker) operate(s *scenario.Step, nodes []*Node) (back func()) {
 	c := st.c
-	ids := st.selectOSDs(s.Selectors())
+	ids := st.osdIDs(nodes)
 	switch s.Do {
 	case "out":
 		c.commandEach("osd out", ids)

@@ -96,7 +96,8 @@ func (t *timeline) takeStep(s *scenario.Step) {
 	c, verb := t.c, scenario.VerbNamed(s.Do)
 	st := &striker{t.striker.strikeRun, core.RandFor(c.cfg.Seed, "step/"+strconv.Itoa(t.next)), nil}
 	t.lastTaken = c.w.now
-	selected := st.describeSelected(s)
+	nodes := st.selectNodes(s.Selectors()) // only once, because `any osd` draws
+	selected := describeSelected(s, nodes)
 	if s.Do != "wait" {
 		c.narrate("step", s.String()+selected)
 	}
@@ -104,7 +105,7 @@ func (t *timeline) takeStep(s *scenario.Step) {
 		c.faults++
 		c.countFault(s.Do)
 	}
-	back := st.takeStep(s)
+	back := st.takeStep(s, nodes)
 	undo := func() {
 		if back != nil && !t.striker.faultsEnded {
 			c.narrate("step", verb.Undo+": "+s.Selectors().String()+s.Flag+selected)
