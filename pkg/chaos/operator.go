@@ -17,7 +17,7 @@ import (
 // operate takes a step that an operator would take by a command: it changes OSDs, a flag or a pool, or starts scrubs.
 // It returns a function that undoes the step, or nil.
 func (b *breaker) operate(ctx context.Context, s *scenario.Step, daemons []string) (func(context.Context) error, error) {
-	each := func(command string, more client.Args) error {
+	each := func(ctx context.Context, command string, more client.Args) error {
 		return inParallel(daemons, func(name string) error {
 			args := client.Args{"id": strings.TrimPrefix(name, "osd.")}
 			for k, v := range more {
@@ -27,19 +27,19 @@ func (b *breaker) operate(ctx context.Context, s *scenario.Step, daemons []strin
 		})
 	}
 	undo := func(command string, more client.Args) func(context.Context) error {
-		return func(context.Context) error { return each(command, more) }
+		return func(ctx context.Context) error { return each(ctx, command, more) }
 	}
 	switch s.Do {
 	case "out":
 		b.restoreLater("in", daemons)
-		return undo("osd in", nil), each("osd out", nil)
+		return undo("osd in", nil), each(ctx, "osd out", nil)
 	case "in":
-		return undo("osd out", nil), each("osd in", nil)
+		return undo("osd out", nil), each(ctx, "osd in", nil)
 	case "down":
-		return nil, each("osd down", nil)
+		return nil, each(ctx, "osd down", nil)
 	case "reweight":
 		b.restoreLater("reweight", daemons)
-		return undo("osd reweight", client.Args{"weight": "1"}), each("osd reweight", client.Args{"weight": s.To})
+		return undo("osd reweight", client.Args{"weight": "1"}), each(ctx, "osd reweight", client.Args{"weight": s.To})
 	case "flag":
 		b.restoreLater("flag", []string{s.Flag})
 		return func(ctx context.Context) error { return b.command(ctx, "flag unset", client.Args{"flag": s.Flag}) },
