@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"strconv"
+	"strings"
 	"time"
 
 	"zeph/pkg/client"
@@ -19,25 +21,21 @@ import (
 // setting for the length of a PG's log, so it keeps its default.
 func settingsOf(s *scenario.Scenario) [][3]string {
 	return [][3]string{
-		{"osd", "osd_heartbeat_interval", millis(s.Heartbeat)},
-		{"osd", "osd_heartbeat_grace", millis(s.Grace)},
-		{"mon", "mon_osd_down_out_interval", millis(s.DownOut)},
+		{"osd", "osd_heartbeat_interval", scenario.Millis(s.Heartbeat)},
+		{"osd", "osd_heartbeat_grace", scenario.Millis(s.Grace)},
+		{"mon", "mon_osd_down_out_interval", scenario.Millis(s.DownOut)},
 		{"mon", "mon_min_osdmap_epochs", fmt.Sprint(s.MinMaps)},
 		{"osd", "osd_max_scrubs", "4"}, // more than the default, as the run ends by scrubbing all PGs, when no client waits for the disks
 	}
 }
 
-// millis formats a duration in milliseconds, the one unit that settings use.
-func millis(d time.Duration) string { return fmt.Sprint(d.Milliseconds(), "ms") }
+// locationOf returns the CRUSH location of one of a scenario's first OSDs, in the form of --crush-location.
+func locationOf(s *scenario.Scenario, id int) string { return scenario.Location(id%s.Hosts, s.Racks) }
 
-// locationOf returns an OSD's CRUSH location, in the form of --crush-location.
-func locationOf(s *scenario.Scenario, id int) string {
-	host := id % s.Hosts
-	at := fmt.Sprint("host=h", host)
-	if s.Racks > 0 {
-		at += fmt.Sprint(" rack=r", host%s.Racks)
-	}
-	return at
+// locationOn returns the CRUSH location of an OSD that is added on a host, such as h3.
+func locationOn(host string, racks int) string {
+	n, _ := strconv.Atoi(strings.TrimPrefix(host, "h"))
+	return scenario.Location(n, racks)
 }
 
 // createPools creates a scenario's pools in order, so that the first one gets id 1.
@@ -50,7 +48,7 @@ func createPools(ctx context.Context, c *client.Client, s *scenario.Scenario) er
 		}
 		_, err = c.MonCommand(ctx, "pool create", client.Args{
 			"name": p.Name, "size": fmt.Sprint(p.Size), "min_size": fmt.Sprint(p.MinSize), "pg_num": fmt.Sprint(p.PGs), "rule": rule,
-			"read_lease_interval": millis(s.Lease), "yes": "true", // confirms a long read_lease_interval
+			"read_lease_interval": scenario.Millis(s.Lease), "yes": "true", // confirms a long read_lease_interval
 		})
 		if err != nil {
 			return fmt.Errorf("pool %s: %w", p.Name, err)

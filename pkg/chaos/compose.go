@@ -372,12 +372,7 @@ func (c *composeState) location(host string) string {
 	if host == "" {
 		return ""
 	}
-	location := "host=" + host
-	if n := 0; c.Racks > 0 {
-		fmt.Sscanf(host, "h%d", &n)
-		location += fmt.Sprint(" rack=r", n%c.Racks)
-	}
-	return location
+	return locationOn(host, c.Racks)
 }
 
 // awaitName waits until an OSD that asked for its id is ready, and returns its name.

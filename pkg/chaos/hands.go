@@ -80,12 +80,12 @@ func (h *Hands) Take(ctx context.Context, step *scenario.Step, c *client.Client,
 	if err := step.Validate(); err != nil {
 		return nil, err
 	}
-	b, err := h.breaker(ctx, c, leader)
+	layoutWith, err := h.layout(ctx, c, leader)
 	if err != nil {
 		return nil, err
 	}
 	if slices.Contains(operatorVerbs, step.Do) {
-		return b.operate(ctx, step, osdNames(step.Selectors(), b))
+		return (&breaker{operator: c}).operate(ctx, step, layoutWith(nil))
 	}
 	if !slices.Contains(faultVerbs, step.Do) {
 		return nil, fmt.Errorf("%s: expected one of: %s", step.Do, strings.Join(slices.Concat(operatorVerbs, faultVerbs), ", "))
@@ -93,13 +93,17 @@ func (h *Hands) Take(ctx context.Context, step *scenario.Step, c *client.Client,
 	if err := h.can(step.Do); err != nil {
 		return nil, fmt.Errorf("%s: %w", step.Do, err)
 	}
-	if slices.ContainsFunc(step.Selectors(), func(t scenario.Selector) bool { return t.Kind == scenario.Clients }) {
+	if step.Selectors().Has(scenario.Clients) {
 		return nil, fmt.Errorf("%s: the clients of a lab are programs of their own: expected daemons", step.Do)
 	}
-	daemons, err := b.victims(ctx, step)
+	l, err := awaitVictims(ctx, step, func() *scenario.Layout {
+		daemons, _ := h.target.Daemons(ctx) // after an error no daemon matches, and the step waits
+		return layoutWith(daemons)
+	})
 	if err != nil {
 		return nil, err
 	}
+	daemons := l.Select(step.Selectors()...)
 	undoes := func(verb string) error {
 		return inParallel(daemons, func(name string) error { return h.target.Undo(ctx, Fault{Verb: verb, Daemon: name}) })
 	}
@@ -111,9 +115,11 @@ func (h *Hands) Take(ctx context.Context, step *scenario.Step, c *client.Client,
 	case "heal":
 		return nil, h.target.heal(ctx)
 	}
-	faults := b.faultsOf(step, daemons)
-	if len(faults) == 0 {
-		return nil, fmt.Errorf("%s: no daemon is on the other side: %v", step.Do, step.From)
+	faults := faultsOf(step, daemons)
+	if slices.Contains(networkVerbs, step.Do) {
+		if faults, err = linkFaultsOf(step, l, daemons); err != nil {
+			return nil, fmt.Errorf("%s: %w", step.Do, err)
+		}
 	}
 	err = inParallel(faults, func(f Fault) error { return h.target.Do(ctx, f) })
 	return func(ctx context.Context) error {
@@ -121,35 +127,22 @@ func (h *Hands) Take(ctx context.Context, step *scenario.Step, c *client.Client,
 	}, err
 }
 
-// osdNames returns the OSDs that selectors name, also if the cluster is no lab.
-func osdNames(selectors scenario.Selectors, b *breaker) []string {
-	var names []string
-	for _, t := range selectors {
-		switch t.Kind {
-		case scenario.OneOSD:
-			names = append(names, t.String())
-		case scenario.Primary, scenario.Replicas, scenario.Members:
-			names = append(names, b.actingMembers(t)...)
-		}
-	}
-	return names
-}
-
-// breaker returns what finds the daemons of a step, with the cluster's present map and leader.
-func (h *Hands) breaker(ctx context.Context, c *client.Client, leader string) (*breaker, error) {
+// layout returns a function that returns the cluster's layout with some daemons, its present map, and a leader.
+func (h *Hands) layout(ctx context.Context, c *client.Client, leader string) (func([]Daemon) *scenario.Layout, error) {
 	m, err := c.Map(ctx, client.MapOptions{})
 	if err != nil && h.target == nil {
 		return nil, err
 	}
-	w := &watcher{osdMap: m, last: Sample{Leader: leader}}
+	var pgs []osdmap.PGID
 	if m != nil {
 		for p := range m.Pools() {
 			for seed := range p.PGNum {
-				w.pgs = append(w.pgs, osdmap.PGID{Pool: p.ID, Seed: seed})
+				pgs = append(pgs, osdmap.PGID{Pool: p.ID, Seed: seed})
 			}
 		}
 	}
-	return &breaker{target: h.target, operator: c, watch: w, rand: rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64()))}, nil
+	r := rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64()))
+	return func(daemons []Daemon) *scenario.Layout { return newLayout(daemons, m, pgs, leader, r) }, nil
 }
 
 // heal removes all cuts.

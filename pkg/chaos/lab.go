@@ -252,12 +252,7 @@ func (t *labTarget) Add(ctx context.Context, host string) (string, error) {
 	if host == "" {
 		host = fmt.Sprint("h", id)
 	}
-	location := "host=" + host
-	if n := 0; t.scenario.Racks > 0 {
-		fmt.Sscanf(host, "h%d", &n)
-		location += fmt.Sprint(" rack=r", n%t.scenario.Racks)
-	}
-	return l.AddOSD(ctx, id, location)
+	return l.AddOSD(ctx, id, locationOn(host, t.scenario.Racks))
 }
 
 func (t *labTarget) Mend(ctx context.Context) error {

@@ -1,80 +1,51 @@
 package chaos
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"zeph/pkg/client"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/scenario"
 )
 
-// operate takes a step that an operator would take by a command: it changes OSDs, a flag or a pool, or starts scrubs.
-// It returns a function that undoes the step, or nil.
-func (b *breaker) operate(ctx context.Context, s *scenario.Step, daemons []string) (func(context.Context) error, error) {
-	each := func(ctx context.Context, command string, more client.Args) error {
-		return inParallel(daemons, func(name string) error {
-			args := client.Args{"id": strings.TrimPrefix(name, "osd.")}
-			for k, v := range more {
-				args[k] = v
-			}
-			return b.command(ctx, command, args)
-		})
-	}
-	undo := func(command string, more client.Args) func(context.Context) error {
-		return func(ctx context.Context) error { return each(ctx, command, more) }
-	}
+// operate takes a step that an operator would take by commands. It returns a function that undoes the step, or nil.
+func (b *breaker) operate(ctx context.Context, s *scenario.Step, l *scenario.Layout) (undoFunc, error) {
+	daemons := l.Select(s.Selectors()...)
 	switch s.Do {
 	case "out":
 		b.restoreLater("in", daemons)
-		return undo("osd in", nil), each(ctx, "osd out", nil)
-	case "in":
-		return undo("osd out", nil), each(ctx, "osd in", nil)
-	case "down":
-		return nil, each(ctx, "osd down", nil)
 	case "reweight":
 		b.restoreLater("reweight", daemons)
-		return undo("osd reweight", client.Args{"weight": "1"}), each(ctx, "osd reweight", client.Args{"weight": s.To})
 	case "flag":
 		b.restoreLater("flag", []string{s.Flag})
-		return func(ctx context.Context) error { return b.command(ctx, "flag unset", client.Args{"flag": s.Flag}) },
-			b.command(ctx, "flag set", client.Args{"flag": s.Flag})
-	case "pool":
-		return nil, b.setPool(ctx, cmp.Or(s.Pool, b.clients.pools[0]), s.Size, s.Min, s.Lease)
-	case "scrub", "repair":
-		command := "pg scrub"
-		if s.Deep {
-			command = "pg deep-scrub"
-		}
-		if s.Do == "repair" {
-			command = "pg repair"
-		}
-		return nil, inParallel(b.resolvePGs(s.Selectors()), func(id osdmap.PGID) error {
-			_, err := b.operator.PGCommand(ctx, id, command, nil)
-			return err
-		})
 	}
-	return nil, fmt.Errorf("%s: %w", s.Do, ErrCannot)
+	do, undo := s.Commands(l, daemons)
+	if undo == nil {
+		return nil, b.send(ctx, do...)
+	}
+	return func(ctx context.Context) error { return b.send(ctx, undo...) }, b.send(ctx, do...)
 }
 
-// setPool changes a pool's size, min_size and read_lease_interval. Those that are 0 stay as they are.
-func (b *breaker) setPool(ctx context.Context, name string, size, least int, lease time.Duration) error {
-	args := client.Args{"name": name, "yes": "true"}
-	if size > 0 {
-		args["size"] = fmt.Sprint(size)
-	}
-	if least > 0 {
-		args["min_size"] = fmt.Sprint(least)
-	}
-	if lease > 0 {
-		args["read_lease_interval"] = millis(lease)
-	}
-	return b.command(ctx, "pool set", args)
+// send sends commands in parallel.
+func (b *breaker) send(ctx context.Context, all ...scenario.Command) error {
+	return inParallel(all, func(c scenario.Command) error {
+		if c.PG != "" {
+			id, err := osdmap.ParsePGID(c.PG)
+			if err == nil {
+				_, err = b.operator.PGCommand(ctx, id, c.Name, nil)
+			}
+			return err
+		}
+		args := client.Args{}
+		for pair := range slices.Chunk(c.Args, 2) {
+			args[pair[0]] = pair[1]
+		}
+		return b.command(ctx, c.Name, args)
+	})
 }
 
 // restoreLater notes a setting of some daemons, flags or pools that restoreSettings has to restore.
@@ -124,7 +95,7 @@ func (b *breaker) restoreSettings(ctx context.Context) error {
 		case "pool":
 			for _, p := range b.scenario.AllPools() {
 				if p.Name == name {
-					err = errors.Join(err, b.setPool(ctx, name, p.Size, p.MinSize, b.scenario.Lease),
+					err = errors.Join(err, b.send(ctx, scenario.SetPool(name, p.Size, p.MinSize, b.scenario.Lease)),
 						b.command(ctx, "pool set", client.Args{"name": name, "rule": "spread-" + p.Domain, "yes": "true"}))
 				}
 			}

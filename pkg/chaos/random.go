@@ -244,12 +244,7 @@ func (b *breaker) strikeIsolate(ctx context.Context, r *rand.Rand) {
 	pg := b.watch.pgs[r.IntN(len(b.watch.pgs))]
 	f := Fault{Verb: []string{"cut", "cut", "refuse"}[r.IntN(3)]}
 	restart, duration := r.IntN(2) == 0, randomDuration(r, 1500, 5000)
-	var acting []string
-	if m := b.watch.newestMap(); m != nil {
-		for _, id := range actingOf(m, pg) {
-			acting = append(acting, id.String())
-		}
-	}
+	acting := actingNames(b.watch.newestMap(), pg)
 	names := b.pickHealthy(r, 1, true, acting[:min(1, len(acting))]...)
 	if len(names) == 0 {
 		return
@@ -291,7 +286,7 @@ func (b *breaker) strikeMon(ctx context.Context, r *rand.Rand) {
 	f := Fault{Verb: []string{"kill", "pause", "cut", "stick", "transfer"}[r.IntN(5)]}
 	var wanted []string
 	if r.IntN(2) == 0 {
-		wanted = b.resolve(scenario.Selector{Kind: scenario.Leader})
+		wanted = b.layout().Select(scenario.Selector{Kind: scenario.Leader})
 	}
 	duration := randomDuration(r, 300, 6000)
 	names := b.pickHealthy(r, 1, false, wanted...)

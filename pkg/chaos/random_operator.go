@@ -12,6 +12,7 @@ import (
 	"zeph/pkg/client"
 	"zeph/pkg/lab"
 	"zeph/pkg/osdmap"
+	"zeph/pkg/scenario"
 )
 
 // The random faults in this file are what an operator does by commands, rightly or wrongly.
@@ -62,7 +63,7 @@ func (b *breaker) strikePool(ctx context.Context, r *rand.Rand) {
 		return
 	}
 	b.log("set pool %s to size %d, min_size %d, read_lease_interval %v", p.Name, size, least, lease)
-	if err := b.setPool(ctx, p.Name, size, least, lease); err != nil && ctx.Err() == nil {
+	if err := b.send(ctx, scenario.SetPool(p.Name, size, least, lease)); err != nil && ctx.Err() == nil {
 		b.log("%v", err)
 	}
 }

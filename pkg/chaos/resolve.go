@@ -3,9 +3,11 @@ package chaos
 import (
 	"context"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"strings"
 
+	"zeph/pkg/lab"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/placement"
 	"zeph/pkg/scenario"
@@ -24,101 +26,73 @@ func (b *breaker) daemonNames() []string {
 	return names
 }
 
-// resolveAll returns the daemons that any of the selectors names at this moment, each once.
-func (b *breaker) resolveAll(selectors scenario.Selectors) []string {
-	var all []string
-	for _, t := range selectors {
-		for _, name := range b.resolve(t) {
-			if !slices.Contains(all, name) {
-				all = append(all, name)
-			}
-		}
-	}
-	return all
+// layout returns the cluster as the selectors of a step see it now. It has no clients: they are not the target's.
+func (b *breaker) layout() *scenario.Layout {
+	daemons, _ := b.target.Daemons(context.Background()) // after an error no daemon matches, and the step waits
+	l := newLayout(daemons, b.watch.newestMap(), b.watch.pgs, b.watch.lastSample().Leader, b.rand)
+	l.FirstPool = b.scenario.AllPools()[0].Name
+	return l
 }
 
-// resolve returns the daemons that a selector names at this moment.
-func (b *breaker) resolve(t scenario.Selector) []string {
-	daemons, err := b.target.Daemons(context.Background())
-	if err != nil {
-		return nil
-	}
-	fit := func(ok func(*Daemon) bool) []string {
-		var names []string
-		for i := range daemons {
-			if ok(&daemons[i]) {
-				names = append(names, daemons[i].Name)
-			}
+// newLayout returns the layout of a cluster. m may be nil. leader is the name of the leading monitor, such as a, or empty.
+func newLayout(daemons []Daemon, m *osdmap.Map, pgs []osdmap.PGID, leader string, r *rand.Rand) *scenario.Layout {
+	l := &scenario.Layout{Rand: r, Acting: func(pg string) []string {
+		id, err := osdmap.ParsePGID(pg)
+		if err != nil {
+			return nil
 		}
-		return names
-	}
-	at := func(place string) []string {
-		return fit(func(d *Daemon) bool { return slices.Contains(strings.Fields(d.Location), place) })
-	}
-	switch t.Kind {
-	case scenario.OneOSD, scenario.OneMon:
-		return []string{t.String()}
-	case scenario.Host:
-		return at(fmt.Sprint("host=h", t.N))
-	case scenario.Rack:
-		return at(fmt.Sprint("rack=r", t.N))
-	case scenario.AllOSDs:
-		return fit((*Daemon).IsOSD)
-	case scenario.AllMons:
-		return fit(func(d *Daemon) bool { return !d.IsOSD() })
-	case scenario.AnyOSD:
-		osds := fit((*Daemon).IsOSD)
-		return osds[b.rand.IntN(len(osds)):][:1]
-	case scenario.Leader:
-		b.watch.mu.Lock()
-		defer b.watch.mu.Unlock()
-		if leader := strings.TrimPrefix(b.watch.last.Leader, "mon."); leader != "" {
-			return []string{"mon." + leader}
+		return actingNames(m, id)
+	}}
+	for i := range daemons {
+		if d := &daemons[i]; d.IsOSD() {
+			l.OSDs = append(l.OSDs, scenario.OSD{Name: d.Name, Location: d.Location})
+		} else {
+			l.Mons = append(l.Mons, d.Name)
 		}
-	case scenario.Primary, scenario.Replicas, scenario.Members:
-		return b.actingMembers(t)
 	}
-	return nil
+	for _, id := range pgs {
+		l.PGs = append(l.PGs, id.String())
+	}
+	if leader != "" {
+		l.Leader = "mon." + strings.TrimPrefix(leader, "mon.")
+	}
+	return l
 }
 
-// actingMembers returns the OSDs of a PG's acting set that a selector names, such as its primary.
-func (b *breaker) actingMembers(t scenario.Selector) []string {
-	id, err := osdmap.ParsePGID(t.Name)
-	m := b.watch.newestMap()
-	if err != nil || m == nil {
+// actingNames returns the names of a PG's acting OSDs, the primary first; none if m is nil.
+func actingNames(m *osdmap.Map, pg osdmap.PGID) []string {
+	if m == nil {
 		return nil
-	}
-	acting := actingOf(m, id)
-	switch {
-	case len(acting) == 0:
-		return nil
-	case t.Kind == scenario.Primary:
-		acting = acting[:1]
-	case t.Kind == scenario.Replicas:
-		acting = acting[1:]
-	default:
-		acting = acting[:min(t.N, len(acting))]
 	}
 	var names []string
-	for _, id := range acting {
+	for _, id := range actingOf(m, pg) {
 		names = append(names, id.String())
 	}
 	return names
 }
 
-// resolvePGs returns the PGs that the selectors name.
-func (b *breaker) resolvePGs(selectors scenario.Selectors) []osdmap.PGID {
-	var all []osdmap.PGID
-	for _, t := range selectors {
-		if t.Kind == scenario.AllPGs {
-			return b.watch.pgs
+// awaitVictims returns a layout in which each selector of a step matches a daemon. There may be none for a moment, such
+// as no leader: then it waits for up to opTimeout, as long as a client would.
+func awaitVictims(ctx context.Context, s *scenario.Step, layout func() *scenario.Layout) (*scenario.Layout, error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, opTimeout, fmt.Errorf("for %v", opTimeout))
+	defer cancel()
+	all := slices.Concat(s.Selectors(), s.From)
+	for {
+		l := layout()
+		i := slices.IndexFunc(all, func(t scenario.Selector) bool {
+			return !slices.Contains(nonDaemonSelectors, t.Kind) && len(l.Select(t)) == 0
+		})
+		if i < 0 || s.Do == "add" { // add may name a host that does not exist yet
+			return l, nil
 		}
-		if id, err := osdmap.ParsePGID(t.Name); err == nil {
-			all = append(all, id)
+		if lab.Sleep(ctx, pollInterval) != nil {
+			return nil, fmt.Errorf("nothing was done: no daemon matched %q %w", all[i], context.Cause(ctx))
 		}
 	}
-	return all
 }
+
+// nonDaemonSelectors are the kinds of selectors that name no monitors or OSDs of their own.
+var nonDaemonSelectors = []scenario.SelectorKind{scenario.Others, scenario.Clients, scenario.PG, scenario.AllPGs}
 
 // textOnDisk returns a text that an OSD's disk contains, in an object that no client changes any more; empty if there
 // is none.

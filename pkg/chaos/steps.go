@@ -70,130 +70,130 @@ func (b *breaker) undoLater(ctx context.Context, step *scenario.Step, undo func(
 	}
 }
 
+// undoFunc undoes a fault or a step.
+type undoFunc = func(context.Context) error
+
 // takeStep carries out a step, and returns a function that undoes it; nil if there is nothing to undo.
-func (b *breaker) takeStep(ctx context.Context, s *scenario.Step) (undo func(context.Context) error, err error) {
-	daemons, err := b.victims(ctx, s)
+func (b *breaker) takeStep(ctx context.Context, s *scenario.Step) (undoFunc, error) {
+	l, err := awaitVictims(ctx, s, b.layout)
 	if err != nil {
 		return nil, err
 	}
-	switch s.Do {
-	case "kill", "stop", "pause", "slow", "stick", "rot", "fill":
-		if slices.ContainsFunc(s.Selectors(), func(t scenario.Selector) bool { return t.Kind == scenario.Clients }) {
-			return b.killClients(ctx), nil
-		}
-		return b.inject(ctx, b.faultsOf(s, daemons)), nil
-	case "cut", "refuse", "delay":
-		all := append(b.faultsOf(s, daemons), b.clientFaults(s)...)
-		if len(all) == 0 {
-			return nil, fmt.Errorf("no daemon is on the other side: %v", s.From)
-		}
-		return b.inject(ctx, all), nil
-	case "start":
-		return nil, b.undoVerbs(ctx, daemons, "kill", "stop")
-	case "resume":
-		return nil, b.undoVerbs(ctx, daemons, "pause")
-	case "heal":
-		return nil, b.undoVerbs(ctx, b.daemonNames(), networkVerbs...)
-	case "check":
-		sample, err := b.watch.nextSample(ctx)
-		if err == nil && !holds(s.That, &sample) {
-			err = fmt.Errorf("the condition does not hold: %s", sample.summary())
-		}
+	if scenario.VerbNamed(s.Do).ByCommand {
+		return b.operate(ctx, s, l)
+	}
+	return stepFuncs[s.Do](b, ctx, s, l)
+}
+
+// stepFuncs has a function for each verb of scenario.Verbs that real processes support, and that is not an operator's
+// command.
+var stepFuncs = map[string]func(*breaker, context.Context, *scenario.Step, *scenario.Layout) (undoFunc, error){
+	"add":    (*breaker).addOSDs,
+	"check":  (*breaker).check,
+	"cut":    (*breaker).breakLinks,
+	"delay":  (*breaker).breakLinks,
+	"fill":   (*breaker).breakDaemons,
+	"heal":   (*breaker).heal,
+	"kill":   (*breaker).breakDaemons,
+	"pause":  (*breaker).breakDaemons,
+	"refuse": (*breaker).breakLinks,
+	"resume": (*breaker).resume,
+	"rot":    (*breaker).rot,
+	"slow":   (*breaker).breakDaemons,
+	"start":  (*breaker).start,
+	"stick":  (*breaker).breakDaemons,
+	"stop":   (*breaker).breakDaemons,
+	"wait":   func(*breaker, context.Context, *scenario.Step, *scenario.Layout) (undoFunc, error) { return nil, nil },
+}
+
+// breakDaemons injects the fault with the step's verb into each daemon that it selects.
+func (b *breaker) breakDaemons(ctx context.Context, s *scenario.Step, l *scenario.Layout) (undoFunc, error) {
+	if s.Selectors().Has(scenario.Clients) {
+		return b.killClients(ctx), nil
+	}
+	return b.inject(ctx, faultsOf(s, l.Select(s.Selectors()...))), nil
+}
+
+func (b *breaker) breakLinks(ctx context.Context, s *scenario.Step, l *scenario.Layout) (undoFunc, error) {
+	all, err := linkFaultsOf(s, l, l.Select(s.Selectors()...))
+	if err != nil {
 		return nil, err
-	case "wait":
-		return nil, nil
-	case "add":
-		return nil, b.addOSDs(ctx, s)
 	}
-	return b.operate(ctx, s, daemons)
+	return b.inject(ctx, all), nil
 }
 
-// victims returns the daemons that a step is about. There may be none for a moment, such as no leader: then victims
-// waits for up to opTimeout, as long as a client would.
-func (b *breaker) victims(ctx context.Context, s *scenario.Step) ([]string, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, opTimeout, fmt.Errorf("for %v", opTimeout))
-	defer cancel()
-	for {
-		there := func(t scenario.Selector) bool {
-			return slices.Contains(nonDaemonSelectors, t.Kind) || len(b.resolve(t)) > 0
-		}
-		all := slices.Concat(s.Selectors(), s.From)
-		i := slices.IndexFunc(all, func(t scenario.Selector) bool { return !there(t) })
-		if i < 0 || s.Do == "add" { // add may name a host that does not exist yet
-			return b.resolveAll(s.Selectors()), nil
-		}
-		if lab.Sleep(ctx, pollInterval) != nil {
-			return nil, fmt.Errorf("nothing was done: no daemon matched %q %w", all[i], context.Cause(ctx))
-		}
+func (b *breaker) rot(ctx context.Context, s *scenario.Step, l *scenario.Layout) (undoFunc, error) {
+	all := faultsOf(s, l.Select(s.Selectors()...))
+	for i := range all {
+		all[i].Text = b.textOnDisk(all[i].Daemon)
 	}
+	return b.inject(ctx, all), nil
 }
 
-// nonDaemonSelectors are the kinds of selectors that name no monitors or OSDs of their own.
-var nonDaemonSelectors = []scenario.SelectorKind{scenario.Others, scenario.Clients, scenario.PG, scenario.AllPGs}
+func (b *breaker) start(ctx context.Context, s *scenario.Step, l *scenario.Layout) (undoFunc, error) {
+	return nil, b.undoVerbs(ctx, l.Select(s.Selectors()...), "kill", "stop")
+}
+
+func (b *breaker) resume(ctx context.Context, s *scenario.Step, l *scenario.Layout) (undoFunc, error) {
+	return nil, b.undoVerbs(ctx, l.Select(s.Selectors()...), "pause")
+}
+
+func (b *breaker) heal(ctx context.Context, _ *scenario.Step, _ *scenario.Layout) (undoFunc, error) {
+	return nil, b.undoVerbs(ctx, b.daemonNames(), networkVerbs...)
+}
+
+func (b *breaker) check(ctx context.Context, s *scenario.Step, _ *scenario.Layout) (undoFunc, error) {
+	sample, err := b.watch.nextSample(ctx)
+	if err == nil && !holds(s.That, &sample) {
+		err = fmt.Errorf("the condition does not hold: %s", sample.summary())
+	}
+	return nil, err
+}
 
 // faultsOf returns a step's faults, one for each daemon.
-func (b *breaker) faultsOf(s *scenario.Step, daemons []string) []Fault {
+func faultsOf(s *scenario.Step, daemons []string) []Fault {
 	var all []Fault
 	for _, name := range daemons {
-		f := Fault{Verb: s.Do, Daemon: name, By: s.By, Power: s.Power}
-		if s.Way == "in" || s.Way == "out" {
+		all = append(all, Fault{Verb: s.Do, Daemon: name, By: s.By, Power: s.Power, To: s.Share()})
+	}
+	return all
+}
+
+// linkFaultsOf returns the faults of a step on the links of some daemons, and on those of the clients if it selects them.
+func linkFaultsOf(s *scenario.Step, l *scenario.Layout, daemons []string) ([]Fault, error) {
+	var all []Fault
+	for _, f := range faultsOf(s, daemons) {
+		if s.Way != "both" {
 			f.Way = s.Way
 		}
-		_ = f.To.UnmarshalText([]byte(s.To)) // Validate has checked the form
-		if slices.Contains(networkVerbs, s.Do) {
-			if f.From = b.otherSide(s, daemons, name); f.From != nil && len(f.From) == 0 {
-				continue // the daemon is on both sides of the cut, and stays connected
-			}
-		}
-		if s.Do == "rot" {
-			f.Text = b.textOnDisk(name)
+		if f.From = otherSide(s, l, daemons, f.Daemon); f.From != nil && len(f.From) == 0 {
+			continue // the daemon is on both sides of the cut, and stays connected
 		}
 		all = append(all, f)
 	}
-	return all
-}
-
-// clientFaults returns the faults of a step that cuts or delays clients. Each is a fault of the daemon on the other
-// side, with the direction reversed.
-func (b *breaker) clientFaults(s *scenario.Step) []Fault {
-	if !slices.ContainsFunc(s.Selectors(), func(t scenario.Selector) bool { return t.Kind == scenario.Clients }) {
-		return nil
+	if s.Selectors().Has(scenario.Clients) { // each is a fault of the daemon on the other side, with the direction reversed
+		way := map[string]string{"in": "out", "out": "in"}[s.Way]
+		for _, name := range sortedSet(l.OtherSide(s, nil)) {
+			all = append(all, Fault{Verb: s.Do, Daemon: name, From: []string{lab.Clients}, Way: way, By: s.By})
+		}
 	}
-	daemons := b.resolveAll(s.From)
-	if s.From == nil || slices.ContainsFunc(s.From, func(t scenario.Selector) bool { return t.Kind == scenario.Others }) {
-		daemons = b.daemonNames()
+	if len(all) == 0 {
+		return nil, fmt.Errorf("no daemon is on the other side: %v", s.From)
 	}
-	way := map[string]string{"in": "out", "out": "in"}[s.Way]
-	var all []Fault
-	for _, name := range daemons {
-		all = append(all, Fault{Verb: s.Do, Daemon: name, From: []string{lab.Clients}, Way: way, By: s.By})
-	}
-	return all
+	return all, nil
 }
 
 // otherSide returns the names on the other side of a daemon's cut, lab.Clients among them. Nil means everything,
 // clients included.
-func (b *breaker) otherSide(s *scenario.Step, daemons []string, name string) []string {
-	from := []string{}
-	others := s.From == nil
-	clients := false
-	for _, t := range s.From {
-		others = others || t.Kind == scenario.Others
-		clients = clients || t.Kind == scenario.Clients
-	}
-	if others {
-		for _, d := range b.daemonNames() {
-			if !slices.Contains(daemons, d) {
-				from = append(from, d)
-			}
-		}
-	}
-	if others && clients {
+func otherSide(s *scenario.Step, l *scenario.Layout, daemons []string, name string) []string {
+	clients := s.From.Has(scenario.Clients)
+	if clients && s.IsFromOthers() {
 		return nil
 	}
-	for _, d := range b.resolveAll(s.From) {
-		if d != name && !slices.Contains(from, d) {
-			from = append(from, d)
+	from := []string{}
+	for _, other := range sortedSet(l.OtherSide(s, daemons)) {
+		if other != name {
+			from = append(from, other)
 		}
 	}
 	if clients {
@@ -202,13 +202,19 @@ func (b *breaker) otherSide(s *scenario.Step, daemons []string, name string) []s
 	return from
 }
 
+// sortedSet returns the names of daemons, each once, monitors first.
+func sortedSet(names []string) []string {
+	slices.SortFunc(names, func(a, b string) int { return byName(Daemon{Name: a}, Daemon{Name: b}) })
+	return slices.Compact(names)
+}
+
 // addOSDs adds OSDs in parallel where the target can. One after the other, each would make its PGs peer again.
-func (b *breaker) addOSDs(ctx context.Context, s *scenario.Step) error {
+func (b *breaker) addOSDs(ctx context.Context, s *scenario.Step, _ *scenario.Layout) (undoFunc, error) {
 	host := ""
 	for _, t := range s.Selectors() {
 		host = fmt.Sprint("h", t.N)
 	}
-	return inParallel(make([]struct{}, s.Count), func(struct{}) error {
+	return nil, inParallel(make([]struct{}, s.Count), func(struct{}) error {
 		name, err := b.target.Add(ctx, host)
 		if err == nil {
 			b.log("%s has joined", name)

@@ -25,9 +25,15 @@ func (s fakeDaemons) Daemons(context.Context) ([]Daemon, error) {
 	return all, nil
 }
 
+// layoutOf returns a layout with some daemons and without a map.
+func layoutOf(leader string, names ...string) *scenario.Layout {
+	daemons, _ := fakeDaemons{names: names}.Daemons(context.Background())
+	return newLayout(daemons, nil, nil, leader, nil)
+}
+
 // A cut, refusal or delay names the right daemons on each side.
 func TestCutSides(t *testing.T) {
-	b := &breaker{target: fakeDaemons{names: []string{"mon.a", "osd.0", "osd.1", "osd.2"}}}
+	l := layoutOf("", "mon.a", "osd.0", "osd.1", "osd.2")
 	for step, want := range map[string]string{
 		"{do: cut, osd: 1}":                              "[cut osd.1 from mon.a, osd.0, osd.2]",
 		"{do: cut, osd: 1, from: osd.2, way: in}":        "[cut osd.1 from osd.2 (in)]",
@@ -42,8 +48,8 @@ func TestCutSides(t *testing.T) {
 			t.Fatal(err)
 		}
 		one := &s.Steps[0]
-		if got := fmt.Sprint(append(b.faultsOf(one, b.resolveAll(one.Selectors())), b.clientFaults(one)...)); got != want {
-			t.Errorf("%s: %s, want %s", step, got, want)
+		if got, err := linkFaultsOf(one, l, l.Select(one.Selectors()...)); fmt.Sprint(got) != want {
+			t.Errorf("%s: %v, %v, want %s", step, got, err, want)
 		}
 	}
 }
@@ -53,17 +59,22 @@ func TestVictimsAreWaitedFor(t *testing.T) {
 	t.Parallel()
 	for _, comes := range []time.Duration{0, time.Second, time.Hour} {
 		synctest.Test(t, func(t *testing.T) {
-			b := &breaker{target: fakeDaemons{names: []string{"mon.a", "mon.b", "osd.0"}}, watch: &watcher{}}
-			time.AfterFunc(comes, func() {
-				b.watch.mu.Lock()
-				defer b.watch.mu.Unlock()
-				b.watch.last.Leader = "b"
-			})
+			began := time.Now()
+			layout := func() *scenario.Layout {
+				if time.Since(began) < comes {
+					return layoutOf("", "mon.a", "mon.b", "osd.0")
+				}
+				return layoutOf("b", "mon.a", "mon.b", "osd.0")
+			}
 			for _, s := range []scenario.Step{
 				{Do: "kill", On: scenario.Selectors{{Kind: scenario.Leader}}},
 				{Do: "cut", Mon: []string{"b"}, From: scenario.Selectors{{Kind: scenario.Leader}}},
 			} {
-				daemons, err := b.victims(t.Context(), &s)
+				var daemons []string
+				l, err := awaitVictims(t.Context(), &s, layout)
+				if err == nil {
+					daemons = l.Select(s.Selectors()...)
+				}
 				if comes < opTimeout && (err != nil || fmt.Sprint(daemons) != "[mon.b]") || comes > opTimeout && (err == nil || !strings.Contains(err.Error(), "no daemon matched \"the leader\" for 10s")) {
 					t.Errorf("a leader comes after %v: %v, %v", comes, daemons, err)
 				}
@@ -74,9 +85,8 @@ func TestVictimsAreWaitedFor(t *testing.T) {
 
 // A daemon that is on both sides of a cut stays connected.
 func TestDaemonOnBothSides(t *testing.T) {
-	b := &breaker{target: fakeDaemons{names: []string{"mon.a", "osd.0"}}}
 	one := scenario.Selectors{{Kind: scenario.OneOSD}}
-	if all := b.faultsOf(&scenario.Step{Do: "cut", On: one, From: one}, []string{"osd.0"}); len(all) > 0 {
+	if all, err := linkFaultsOf(&scenario.Step{Do: "cut", On: one, From: one}, layoutOf("", "mon.a", "osd.0"), []string{"osd.0"}); len(all) > 0 || err == nil {
 		t.Errorf("%v", all)
 	}
 }

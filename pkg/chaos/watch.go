@@ -258,6 +258,13 @@ func (w *watcher) longestGap() time.Duration {
 	return max(w.maxGap, w.now()-w.lastStart)
 }
 
+// lastSample returns the newest sample.
+func (w *watcher) lastSample() Sample {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.last
+}
+
 // newestMap returns the newest osdmap, or nil.
 func (w *watcher) newestMap() *osdmap.Map {
 	w.mu.Lock()

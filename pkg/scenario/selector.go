@@ -140,6 +140,11 @@ func (t Selector) String() string {
 // Selectors are several selectors. In a file they are a list, or are separated by commas.
 type Selectors []Selector
 
+// Has reports whether one of the selectors is of a kind.
+func (ts Selectors) Has(kind SelectorKind) bool {
+	return slices.ContainsFunc(ts, func(t Selector) bool { return t.Kind == kind })
+}
+
 // UnmarshalText appends selectors that are separated by commas.
 func (ts *Selectors) UnmarshalText(text []byte) error {
 	for one := range strings.SplitSeq(string(text), ",") {

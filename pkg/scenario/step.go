@@ -85,6 +85,16 @@ func (s *Step) Selectors() Selectors {
 	return all
 }
 
+// Share returns how full a valid step `fill` makes the disks; 0 if the step has no key `to`.
+func (s *Step) Share() Percent {
+	var p Percent
+	_ = p.UnmarshalText([]byte(s.To)) // Validate has checked it
+	return p
+}
+
+// IsFromOthers reports whether the other side of a step on links includes `others`, which is the default.
+func (s *Step) IsFromOthers() bool { return s.From == nil || s.From.Has(Others) }
+
 // String describes the step for people.
 func (s *Step) String() string {
 	text := s.Do

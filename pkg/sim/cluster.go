@@ -5,6 +5,7 @@ import (
 	"io"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"zeph/pkg/core"
@@ -242,9 +243,9 @@ func (c *Cluster) addMon(i int) {
 // monSettings returns the scenario's settings of the monitors.
 func (c *Cluster) monSettings() []wire.Setting {
 	list := []wire.Setting{
-		{Name: "osd_heartbeat_interval", Value: millis(c.cfg.Heartbeat)},
-		{Name: "osd_heartbeat_grace", Value: millis(c.cfg.Grace)},
-		{Name: "mon_osd_down_out_interval", Value: millis(c.cfg.DownOut)},
+		{Name: "osd_heartbeat_interval", Value: scenario.Millis(c.cfg.Heartbeat)},
+		{Name: "osd_heartbeat_grace", Value: scenario.Millis(c.cfg.Grace)},
+		{Name: "mon_osd_down_out_interval", Value: scenario.Millis(c.cfg.DownOut)},
 		{Name: "mon_min_osdmap_epochs", Value: strconv.Itoa(c.cfg.MinMaps)},
 	}
 	if c.hasKeys() {
@@ -276,7 +277,7 @@ func (c *Cluster) osdSpec(id int) Spec {
 		Make: func(s Start) (core.Core, []core.Event) {
 			return osd.New(osd.Config{
 				ID: osdmap.OSDID(id), FSID: c.fsid, Seed: s.Seed, Mons: c.dests, Addrs: addrs,
-				Location: c.location(id), Weight: 1 << 16,
+				Location: strings.Fields(c.location(id)), Weight: 1 << 16,
 				Settings: osd.Settings{HeartbeatInterval: c.cfg.Heartbeat, HeartbeatGrace: c.cfg.Grace, PG: c.cfg.PG},
 				Atlas:    c.atlas,
 				Rare:     c.countRareState,
@@ -409,11 +410,4 @@ func (c *Cluster) table() *placement.Table {
 func (c *Cluster) hostOf(id int) int { return c.hosts[id] }
 
 // location returns the location of an OSD in the CRUSH map.
-func (c *Cluster) location(id int) []string {
-	host := c.hostOf(id)
-	where := []string{"host=h" + strconv.Itoa(host)}
-	if c.cfg.Racks > 0 {
-		where = append(where, "rack=r"+strconv.Itoa(host%c.cfg.Racks))
-	}
-	return where
-}
+func (c *Cluster) location(id int) string { return scenario.Location(c.hostOf(id), c.cfg.Racks) }

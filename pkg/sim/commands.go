@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"zeph/pkg/objecter"
+	"zeph/pkg/scenario"
 )
 
 // runCommand sends a command to the monitors, and runs the world until it has an answer.
@@ -14,10 +15,14 @@ func (c *Cluster) runCommand(name string, args ...string) {
 	c.runUntil(20*time.Second, func() bool { return over })
 }
 
-// commandEach sends a command for each of some OSDs, and repeats it until it succeeds.
-func (c *Cluster) commandEach(name string, ids []string, args ...string) {
-	for _, id := range ids {
-		c.repeatCommand(name, append([]string{"id", id}, args...)...)
+// sendCommands sends the commands of a step.
+func (c *Cluster) sendCommands(all []scenario.Command) {
+	for _, one := range all {
+		if one.PG == "" {
+			c.repeatCommand(one.Name, one.Args...)
+		} else if id, ok := c.parsePG(one.PG); ok {
+			c.operator.commandPG(id, one.Name)
+		}
 	}
 }
 

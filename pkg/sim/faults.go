@@ -404,7 +404,7 @@ func (st *striker) pool() {
 func (st *striker) setPool(size, least int, lease time.Duration, command func(func(objecter.Done), string, ...string)) {
 	st.c.longestSetLease = max(st.c.longestSetLease, lease)
 	command(nil, "pool set", "name", st.c.pools[0].Name, "size", strconv.Itoa(size), "min_size", strconv.Itoa(least),
-		"read_lease_interval", millis(lease), "yes", "true")
+		"read_lease_interval", scenario.Millis(lease), "yes", "true")
 }
 
 // scrub scrubs or repairs a placement group, as operators do.

@@ -65,7 +65,7 @@ func (c *Cluster) makePools() bool {
 	for i := range c.pools {
 		p := &c.pools[i]
 		args := []string{"name", p.Name, "size", strconv.Itoa(p.Size), "min_size", strconv.Itoa(p.MinSize), "pg_num", strconv.Itoa(p.PGs),
-			"read_lease_interval", millis(c.cfg.Lease), "yes", "true"} // yes confirms that a long lease is intended
+			"read_lease_interval", scenario.Millis(c.cfg.Lease), "yes", "true"} // yes confirms that a long lease is intended
 		if p.Domain != "host" {
 			c.runCommand("crush rule create-replicated", "name", "by-"+p.Domain, "type", p.Domain)
 			args = append(args, "rule", "by-"+p.Domain)
@@ -80,9 +80,6 @@ func (c *Cluster) makePools() bool {
 	c.pool = c.pools[0].id
 	return true
 }
-
-// millis formats a duration for commands and settings.
-func millis(d time.Duration) string { return strconv.Itoa(int(d/time.Millisecond)) + "ms" }
 
 // longestLease returns the longest lease that any pool may have granted so far.
 func (c *Cluster) longestLease() time.Duration { return max(c.cfg.Lease, c.longestSetLease) }

@@ -214,19 +214,13 @@ func TestEncodingChangesNothing(t *testing.T) {
 	}
 }
 
-// TestDrawnScenariosMakeSense checks that all drawn scenarios are valid, and that each kind of fault has a
-// function.
+// TestDrawnScenariosMakeSense checks that all drawn scenarios are valid.
 func TestDrawnScenariosMakeSense(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(500) {
 		s := drawSettings(Options{Seed: seed})
 		if err := s.Validate(); err != nil {
 			t.Errorf("seed %d: %v", seed, err)
-		}
-	}
-	for _, k := range scenario.Kinds {
-		if strikeFuncs[k.Name] == nil {
-			t.Errorf("there is no function for the fault %s", k.Name)
 		}
 	}
 }

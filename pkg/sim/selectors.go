@@ -2,7 +2,6 @@ package sim
 
 import (
 	"slices"
-	"strconv"
 	"strings"
 
 	"zeph/pkg/scenario"
@@ -15,87 +14,49 @@ func describeSelected(s *scenario.Step, nodes []*Node) string {
 	if !slices.ContainsFunc(s.Selectors(), func(t scenario.Selector) bool { return !slices.Contains(plain, t.Kind) }) {
 		return ""
 	}
-	var names []string
-	for _, o := range nodes {
-		names = append(names, o.name)
-	}
-	return ": " + strings.Join(names, ", ")
+	return ": " + strings.Join(namesOf(nodes), ", ")
 }
 
-// selectNodes returns the nodes that any of the selectors names at the moment, each once.
-func (st *striker) selectNodes(ts scenario.Selectors) []*Node {
-	var all []*Node
-	for _, t := range ts {
-		for _, o := range st.nodesOf(t) {
-			if !slices.Contains(all, o) {
-				all = append(all, o)
-			}
-		}
-	}
-	return all
-}
-
-// nodesOf returns the nodes that one selector names at the moment.
-func (st *striker) nodesOf(t scenario.Selector) []*Node {
+// layout returns the cluster as the selectors of a step see it now.
+func (st *striker) layout() *scenario.Layout {
 	c := st.c
+	l := &scenario.Layout{Mons: namesOf(c.mons), Clients: namesOf(c.clientNodes()), FirstPool: c.pools[0].Name, Rand: st.rand}
+	for id, o := range c.osds {
+		l.OSDs = append(l.OSDs, scenario.OSD{Name: o.name, Location: c.location(id)})
+	}
+	if leader := c.log.Leader(); leader != nil {
+		l.Leader = leader.name
+	}
+	for _, id := range c.allPGs() {
+		l.PGs = append(l.PGs, c.pgName(id))
+	}
+	l.Acting = func(pg string) []string {
+		if id, ok := c.parsePG(pg); ok {
+			return namesOf(c.actingNodes(id))
+		}
+		return nil
+	}
+	return l
+}
+
+// nodesNamed returns the nodes of daemons and clients. It leaves out an OSD that has not been added yet.
+func (c *Cluster) nodesNamed(names []string) []*Node {
+	all := slices.Concat(c.osds, c.mons, c.clientNodes())
 	var some []*Node
-	switch t.Kind {
-	case scenario.OneOSD:
-		if t.N < len(c.osds) {
-			some = c.osds[t.N : t.N+1]
+	for _, name := range names {
+		if i := slices.IndexFunc(all, func(o *Node) bool { return o.name == name }); i >= 0 {
+			some = append(some, all[i])
 		}
-	case scenario.OneMon:
-		for _, m := range c.mons {
-			if m.name == "mon."+t.Name {
-				some = append(some, m)
-			}
-		}
-	case scenario.Host, scenario.Rack:
-		for id, o := range c.osds {
-			host := c.hostOf(id)
-			if t.Kind == scenario.Rack {
-				host %= max(1, c.cfg.Racks)
-			}
-			if host == t.N {
-				some = append(some, o)
-			}
-		}
-	case scenario.AllOSDs:
-		some = c.osds
-	case scenario.AllMons:
-		some = c.mons
-	case scenario.Leader:
-		if l := c.log.Leader(); l != nil {
-			some = append(some, l)
-		}
-	case scenario.AnyOSD:
-		some = append(some, st.drawOSD())
-	case scenario.Clients:
-		for _, cl := range c.clients {
-			some = append(some, cl.n)
-		}
-	case scenario.Primary, scenario.Replicas, scenario.Members:
-		some = st.actingPart(t)
 	}
 	return some
 }
 
-// actingPart returns the acting OSDs of a placement group that a selector names, such as its primary.
-func (st *striker) actingPart(t scenario.Selector) []*Node {
-	id, ok := st.c.parsePG(t.Name)
-	if !ok {
-		return nil
+func namesOf(nodes []*Node) []string {
+	var names []string
+	for _, o := range nodes {
+		names = append(names, o.name)
 	}
-	acting := st.c.actingNodes(id)
-	switch {
-	case len(acting) == 0:
-		return nil
-	case t.Kind == scenario.Primary:
-		return acting[:1]
-	case t.Kind == scenario.Replicas:
-		return acting[1:]
-	}
-	return acting[:min(t.N, len(acting))]
+	return names
 }
 
 // allExcept returns all OSDs and monitors except some.
@@ -104,17 +65,6 @@ func (st *striker) allExcept(some ...*Node) []*Node {
 	for _, o := range append(append([]*Node(nil), st.c.osds...), st.c.mons...) {
 		if !slices.Contains(some, o) {
 			all = append(all, o)
-		}
-	}
-	return all
-}
-
-// osdIDs returns the ids of the OSDs among some nodes, for commands.
-func (st *striker) osdIDs(nodes []*Node) []string {
-	var all []string
-	for id, o := range st.c.osds {
-		if slices.Contains(nodes, o) {
-			all = append(all, strconv.Itoa(id))
 		}
 	}
 	return all

@@ -3,7 +3,6 @@ package sim
 import (
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"zeph/pkg/core"
@@ -14,132 +13,128 @@ import (
 )
 
 // takeStep does what a step says, to the nodes that it has selected. It returns a function that undoes it, or nil.
-func (st *striker) takeStep(s *scenario.Step, nodes []*Node) (back func()) {
-	c := st.c
-	each := func(do, undo func(*Node)) func() {
+func (st *striker) takeStep(s *scenario.Step, nodes []*Node) (undo func()) {
+	if scenario.VerbNamed(s.Do).ByCommand {
+		return st.operate(s, nodes)
+	}
+	return stepFuncs[s.Do](st, s, nodes)
+}
+
+// stepFunc carries out a verb, as takeStep does.
+type stepFunc func(st *striker, s *scenario.Step, nodes []*Node) (undo func())
+
+// stepFuncs has a function for each verb of scenario.Verbs that is not an operator's command.
+var stepFuncs = map[string]stepFunc{
+	"add":    once((*striker).addOSDs),
+	"check":  once((*striker).check),
+	"cut":    onLinks(func(w *World, _ *scenario.Step, a, b *Node) { w.Cut(a, b, wire.AllClasses) }),
+	"delay":  onLinks(func(w *World, s *scenario.Step, a, b *Node) { w.Delay(a, b, s.By) }),
+	"fill":   (*striker).fill,
+	"hang":   onNodes(func(_ *striker, _ *scenario.Step, o *Node) { o.Hang() }, resumeNode),
+	"heal":   once(func(st *striker, _ *scenario.Step) { st.c.w.HealAll() }),
+	"kill":   onNodes(func(st *striker, s *scenario.Step, o *Node) { st.c.hold(o); st.c.crash(o, s.Power) }, releaseNode),
+	"lose":   onNodes(func(st *striker, _ *scenario.Step, o *Node) { st.c.loseDisk(o) }, nil),
+	"pause":  onNodes(func(_ *striker, _ *scenario.Step, o *Node) { o.Pause() }, resumeNode),
+	"refuse": onLinks(func(w *World, _ *scenario.Step, a, b *Node) { w.Refuse(a, b) }),
+	"resume": onNodes(resumeNode, nil),
+	"rot":    onNodes(func(st *striker, _ *scenario.Step, o *Node) { st.rotOn(o) }, nil),
+	"slow": onNodes(
+		func(_ *striker, s *scenario.Step, o *Node) { o.SlowDisk(s.By) },
+		func(_ *striker, _ *scenario.Step, o *Node) { o.SlowDisk(0) }),
+	"start": onNodes(releaseNode, nil),
+	"stick": onNodes(
+		func(_ *striker, _ *scenario.Step, o *Node) { o.setDiskStuck(true) },
+		func(_ *striker, _ *scenario.Step, o *Node) { o.setDiskStuck(false) }),
+	"stop":   onNodes(func(st *striker, _ *scenario.Step, o *Node) { st.c.hold(o); o.Put(core.Stop{}) }, releaseNode),
+	"strike": once((*striker).strikeOnce),
+	"wait":   once(func(*striker, *scenario.Step) {}),
+}
+
+func resumeNode(_ *striker, _ *scenario.Step, o *Node) { o.Resume() }
+
+func releaseNode(st *striker, _ *scenario.Step, o *Node) { st.c.release(o) }
+
+// once returns the function for a verb that selects no nodes, and cannot be undone.
+func once(do func(*striker, *scenario.Step)) stepFunc {
+	return func(st *striker, s *scenario.Step, _ []*Node) func() {
+		do(st, s)
+		return nil
+	}
+}
+
+// onNodes returns the function for a verb that does the same to each node. undo is nil if that cannot be undone.
+func onNodes(do, undo func(*striker, *scenario.Step, *Node)) stepFunc {
+	return func(st *striker, s *scenario.Step, nodes []*Node) func() {
 		for _, o := range nodes {
-			do(o)
+			do(st, s, o)
+		}
+		if undo == nil {
+			return nil
 		}
 		return func() {
 			for _, o := range nodes {
-				undo(o)
+				undo(st, s, o)
 			}
 		}
 	}
-	switch s.Do {
-	case "kill":
-		return each(func(o *Node) { c.hold(o); c.crash(o, s.Power) }, c.release)
-	case "stop":
-		return each(func(o *Node) { c.hold(o); o.Put(core.Stop{}) }, c.release)
-	case "start":
-		each(c.release, nil)
-	case "pause":
-		return each((*Node).Pause, (*Node).Resume)
-	case "hang":
-		return each((*Node).Hang, (*Node).Resume)
-	case "resume":
-		each((*Node).Resume, nil)
-	case "slow":
-		return each(func(o *Node) { o.SlowDisk(s.By) }, func(o *Node) { o.SlowDisk(0) })
-	case "stick":
-		return each(func(o *Node) { o.setDiskStuck(true) }, func(o *Node) { o.setDiskStuck(false) })
-	case "fill":
-		var p scenario.Percent
-		_ = p.UnmarshalText([]byte(s.To)) // Validate has checked it
-		return st.fill(nodes, uint64(p))
-	case "lose":
-		each(c.loseDisk, nil)
-	case "rot":
-		each(st.rotOn, nil)
-	case "cut", "refuse", "delay":
-		return st.disturb(s, nodes)
-	case "heal":
-		c.w.HealAll()
-	case "check":
-		if !c.holds(s.That) {
-			c.violation("not as expected", fmt.Sprintf("check that %s: it does not hold: %s", s.That, c.describeState(s.That)))
-		}
-	case "strike":
-		st.strike = &Strike{Kind: s.Random, Number: 1, At: c.w.now - c.began, fromScenario: true}
-		st.carryOut()
-	case "add":
-		st.addOSDs(s)
-	default:
-		return st.operate(s, nodes)
-	}
-	return nil
 }
 
-// operate takes a step that an operator would take by a command. It returns a function that undoes it, or nil.
-func (st *striker) operate(s *scenario.Step, nodes []*Node) (back func()) {
-	c := st.c
-	ids := st.osdIDs(nodes)
-	switch s.Do {
-	case "out":
-		c.commandEach("osd out", ids)
-		return func() { c.commandEach("osd in", ids) }
-	case "in":
-		c.commandEach("osd in", ids)
-		return func() { c.commandEach("osd out", ids) }
-	case "down":
-		c.commandEach("osd down", ids)
-	case "reweight":
-		c.commandEach("osd reweight", ids, "weight", s.To)
-		return func() { c.commandEach("osd reweight", ids, "weight", "1") }
-	case "flag":
-		c.repeatCommand("flag set", "flag", s.Flag)
-		return func() { c.repeatCommand("flag unset", "flag", s.Flag) }
-	case "pool":
-		st.changePool(s)
-	case "scrub", "repair":
-		st.scrubPGs(s)
-	case "wait":
-	default:
-		panic("sim: nothing does " + s.Do)
-	}
-	return nil
-}
-
-// disturb cuts, refuses or delays messages between two sides. It returns a function that heals the links.
-func (st *striker) disturb(s *scenario.Step, nodes []*Node) (back func()) {
-	w := st.c.w
-	from := st.selectNodes(s.From)
-	if s.From == nil || slices.ContainsFunc(s.From, func(t scenario.Selector) bool { return t.Kind == scenario.Others }) {
-		from = append(from, st.allExcept(nodes...)...)
-	}
-	do := func(a, b *Node) {
-		switch s.Do {
-		case "cut":
-			w.Cut(a, b, wire.AllClasses)
-		case "refuse":
-			w.Refuse(a, b)
-		default:
-			w.Delay(a, b, s.By)
-		}
-	}
-	pairs := func(do func(a, b *Node)) {
-		for _, a := range nodes {
-			for _, b := range from {
-				if a != b {
-					do(a, b)
-				}
+// onLinks returns the function for a verb that disturbs the links between two sides. do disturbs one direction of a link.
+func onLinks(do func(w *World, s *scenario.Step, from, to *Node)) stepFunc {
+	return func(st *striker, s *scenario.Step, nodes []*Node) func() {
+		w := st.c.w
+		from := st.c.nodesNamed(st.layout().OtherSide(s, namesOf(nodes)))
+		eachPair(nodes, from, func(a, b *Node) {
+			if s.Way != "in" {
+				do(w, s, a, b)
 			}
-		}
-	}
-	pairs(func(a, b *Node) {
-		if s.Way != "in" {
-			do(a, b)
-		}
-		if s.Way != "out" {
-			do(b, a)
-		}
-	})
-	return func() {
-		pairs(func(a, b *Node) {
-			w.Heal(a, b)
-			w.Heal(b, a)
+			if s.Way != "out" {
+				do(w, s, b, a)
+			}
 		})
+		return func() {
+			eachPair(nodes, from, func(a, b *Node) {
+				w.Heal(a, b)
+				w.Heal(b, a)
+			})
+		}
 	}
+}
+
+// eachPair calls do for each node of one side with each other node of the other side.
+func eachPair(side, other []*Node, do func(a, b *Node)) {
+	for _, a := range side {
+		for _, b := range other {
+			if a != b {
+				do(a, b)
+			}
+		}
+	}
+}
+
+// operate takes a step that an operator would take by commands. It sends them in the order of the OSDs' ids.
+func (st *striker) operate(s *scenario.Step, nodes []*Node) (undo func()) {
+	c := st.c
+	if s.Do == "pool" {
+		c.recordPoolChange(s)
+	}
+	osds := slices.DeleteFunc(slices.Clone(c.osds), func(o *Node) bool { return !slices.Contains(nodes, o) })
+	do, back := s.Commands(st.layout(), namesOf(osds))
+	c.sendCommands(do)
+	return func() { c.sendCommands(back) }
+}
+
+// check reports a violation unless the step's condition holds.
+func (st *striker) check(s *scenario.Step) {
+	if c := st.c; !c.holds(s.That) {
+		c.violation("not as expected", fmt.Sprintf("check that %s: it does not hold: %s", s.That, c.describeState(s.That)))
+	}
+}
+
+// strikeOnce carries out the random fault that a step names.
+func (st *striker) strikeOnce(s *scenario.Step) {
+	st.strike = &Strike{Kind: s.Random, Number: 1, At: st.c.w.now - st.c.began, fromScenario: true}
+	st.carryOut()
 }
 
 // hold keeps a node down until release, even if a fault would restart it.
@@ -184,9 +179,10 @@ func (n *Node) setDiskStuck(stuck bool) {
 	}
 }
 
-// fill makes disks so small that their data fills a share of them, given in hundredths of a percent. It adjusts the
-// sizes again and again, since a few writes would fill such a small disk. It returns a function that restores them.
-func (st *striker) fill(nodes []*Node, share uint64) (back func()) {
+// fill makes disks so small that their data fills the share of them that a step gives. It adjusts the sizes
+// again and again, since a few writes would fill such a small disk. It returns a function that restores them.
+func (st *striker) fill(s *scenario.Step, nodes []*Node) (undo func()) {
+	share := uint64(s.Share())
 	full := true
 	var keep func()
 	keep = func() {
@@ -270,46 +266,22 @@ func (st *striker) addOSDs(s *scenario.Step) {
 	}
 }
 
-// changePool changes a pool's size, min_size or leases.
-func (st *striker) changePool(s *scenario.Step) {
-	c := st.c
+// recordPoolChange records for the judges that a step changes a pool's size, min_size or leases.
+func (c *Cluster) recordPoolChange(s *scenario.Step) {
 	p := &c.pools[0]
 	for i := range c.pools {
 		if c.pools[i].Name == s.Pool {
 			p = &c.pools[i]
 		}
 	}
-	args := []string{"name", p.Name, "yes", "true"}
 	if s.Size > 0 {
-		args = append(args, "size", strconv.Itoa(s.Size))
 		p.Size = s.Size
 	}
 	if s.Min > 0 {
-		args = append(args, "min_size", strconv.Itoa(s.Min))
 		p.MinSize = min(p.MinSize, s.Min) // judges demand no more than this from now on
 	}
-	if s.Lease > 0 {
-		args = append(args, "read_lease_interval", millis(s.Lease))
-		c.longestSetLease = max(c.longestSetLease, s.Lease)
-	}
+	c.longestSetLease = max(c.longestSetLease, s.Lease)
 	if p == &c.pools[0] {
 		c.cfg.Size, c.cfg.MinSize = p.Size, p.MinSize
-	}
-	c.repeatCommand("pool set", args...)
-}
-
-// scrubPGs scrubs or repairs placement groups.
-func (st *striker) scrubPGs(s *scenario.Step) {
-	c := st.c
-	name := map[string]string{"scrub": "pg scrub", "repair": "pg repair"}[s.Do]
-	if s.Deep {
-		name = "pg deep-scrub"
-	}
-	for _, t := range s.Selectors() {
-		for _, id := range c.allPGs() {
-			if t.Kind == scenario.AllPGs || t.Name == c.pgName(id) {
-				c.operator.commandPG(id, name)
-			}
-		}
 	}
 }

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"maps"
 	"regexp"
 	"slices"
 	"testing"
@@ -26,5 +27,28 @@ func TestAnyOSDIsDrawnOnce(t *testing.T) {
 				t.Errorf("%s, seed %d: the step names %v, but the maps change %v", verb, seed, named["step"], named["map"])
 			}
 		}
+	}
+}
+
+// TestCatalogue checks that the simulator has a function for exactly those faults and verbs that pkg/scenario lists for
+// it. Operators' commands need none.
+func TestCatalogue(t *testing.T) {
+	t.Parallel()
+	var kinds, verbs []string
+	for _, k := range scenario.Kinds {
+		if slices.Contains(k.Where, scenario.Sim) {
+			kinds = append(kinds, k.Name)
+		}
+	}
+	for _, v := range scenario.Verbs {
+		if slices.Contains(v.Where, scenario.Sim) && !v.ByCommand {
+			verbs = append(verbs, v.Name)
+		}
+	}
+	if have := slices.Sorted(maps.Keys(strikeFuncs)); !slices.Equal(have, kinds) {
+		t.Errorf("strikeFuncs has\n%v, but scenario.Kinds has\n%v", have, kinds)
+	}
+	if have := slices.Sorted(maps.Keys(stepFuncs)); !slices.Equal(have, verbs) {
+		t.Errorf("stepFuncs has\n%v, but scenario.Verbs has\n%v", have, verbs)
 	}
 }

@@ -96,7 +96,7 @@ func (t *timeline) takeStep(s *scenario.Step) {
 	c, verb := t.c, scenario.VerbNamed(s.Do)
 	st := &striker{t.striker.strikeRun, core.RandFor(c.cfg.Seed, "step/"+strconv.Itoa(t.next)), nil}
 	t.lastTaken = c.w.now
-	nodes := st.selectNodes(s.Selectors()) // only once, because `any osd` draws
+	nodes := c.nodesNamed(st.layout().Select(s.Selectors()...)) // only once, because `any osd` draws
 	selected := describeSelected(s, nodes)
 	if s.Do != "wait" {
 		c.narrate("step", s.String()+selected)

@@ -1,0 +1,74 @@
+package scenario
+
+import (
+	"cmp"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// Command is an operator's command.
+type Command struct {
+	Name string   // such as osd out
+	Args []string // names and values in turn
+	PG   string   // the placement group whose primary receives the command; empty: the monitors receive it
+}
+
+// Commands returns the commands that take a step whose verb is ByCommand, and those that undo it. osds are the OSDs that
+// the step has selected.
+func (s *Step) Commands(l *Layout, osds []string) (do, undo []Command) {
+	toOSDs := func(name string, args ...string) (all []Command) {
+		for _, osd := range osds {
+			all = append(all, Command{Name: name, Args: append([]string{"id", strings.TrimPrefix(osd, "osd.")}, args...)})
+		}
+		return all
+	}
+	toPGs := func(name string) (all []Command) {
+		for _, pg := range l.selectPGs(s.Selectors()) {
+			all = append(all, Command{Name: name, PG: pg})
+		}
+		return all
+	}
+	switch s.Do {
+	case "out":
+		return toOSDs("osd out"), toOSDs("osd in")
+	case "in":
+		return toOSDs("osd in"), toOSDs("osd out")
+	case "down":
+		return toOSDs("osd down"), nil
+	case "reweight":
+		return toOSDs("osd reweight", "weight", s.To), toOSDs("osd reweight", "weight", "1")
+	case "flag":
+		flag := []string{"flag", s.Flag}
+		return []Command{{Name: "flag set", Args: flag}}, []Command{{Name: "flag unset", Args: flag}}
+	case "pool":
+		return []Command{SetPool(cmp.Or(s.Pool, l.FirstPool), s.Size, s.Min, s.Lease)}, nil
+	case "scrub":
+		if s.Deep {
+			return toPGs("pg deep-scrub"), nil
+		}
+		return toPGs("pg scrub"), nil
+	case "repair":
+		return toPGs("pg repair"), nil
+	}
+	return nil, nil
+}
+
+// SetPool returns the command that changes a pool's size, min_size and read_lease_interval. Those that are 0 stay as
+// they are.
+func SetPool(name string, size, minSize int, lease time.Duration) Command {
+	args := []string{"name", name, "yes", "true"}
+	if size > 0 {
+		args = append(args, "size", strconv.Itoa(size))
+	}
+	if minSize > 0 {
+		args = append(args, "min_size", strconv.Itoa(minSize))
+	}
+	if lease > 0 {
+		args = append(args, "read_lease_interval", Millis(lease))
+	}
+	return Command{Name: "pool set", Args: args}
+}
+
+// Millis formats a duration for commands and settings, in milliseconds.
+func Millis(d time.Duration) string { return strconv.FormatInt(d.Milliseconds(), 10) + "ms" }

@@ -1,0 +1,130 @@
+package scenario
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Layout is a cluster at one moment, as far as the selectors of a step refer to it. Each world fills it in; what a
+// selector means is decided here. Daemons and clients have names such as osd.3 and mon.a.
+type Layout struct {
+	OSDs    []OSD
+	Mons    []string
+	Leader  string   // the leading monitor; empty: none
+	Clients []string // empty in a world that treats its clients separately
+
+	FirstPool string                   // the name of pool 1
+	PGs       []string                 // ids of all placement groups, such as 1.0
+	Acting    func(pg string) []string // returns the acting set by the newest map, the primary first
+
+	Rand interface{ IntN(int) int } // draws `any osd`
+}
+
+// OSD is an OSD of a Layout.
+type OSD struct {
+	Name     string
+	Location string // such as host=h3 rack=r1
+}
+
+// Location returns the CRUSH location of an OSD on a host, in a cluster with a number of racks.
+func Location(host, racks int) string {
+	if racks == 0 {
+		return hostLocation(host)
+	}
+	return hostLocation(host) + " " + rackLocation(host%racks)
+}
+
+func hostLocation(n int) string { return "host=h" + strconv.Itoa(n) }
+
+func rackLocation(n int) string { return "rack=r" + strconv.Itoa(n) }
+
+// Select returns the daemons and clients that any of the selectors names, each once. It returns a daemon that is given
+// by name even if there is none.
+func (l *Layout) Select(ts ...Selector) []string {
+	var all []string
+	for _, t := range ts {
+		for _, name := range l.selectOne(t) {
+			if !slices.Contains(all, name) {
+				all = append(all, name)
+			}
+		}
+	}
+	return all
+}
+
+func (l *Layout) selectOne(t Selector) []string {
+	switch t.Kind {
+	case OneOSD, OneMon:
+		return []string{t.String()}
+	case Host:
+		return l.osdsIn(hostLocation(t.N))
+	case Rack:
+		return l.osdsIn(rackLocation(t.N))
+	case AllOSDs:
+		return l.osdsIn("")
+	case AllMons:
+		return l.Mons
+	case Clients:
+		return l.Clients
+	case Leader:
+		if l.Leader != "" {
+			return []string{l.Leader}
+		}
+	case AnyOSD:
+		if len(l.OSDs) > 0 {
+			return []string{l.OSDs[l.Rand.IntN(len(l.OSDs))].Name}
+		}
+	case Primary, Replicas, Members:
+		return partOf(l.Acting(t.Name), t)
+	}
+	return nil
+}
+
+// osdsIn returns the OSDs in a bucket, such as host=h3; all OSDs if bucket is empty.
+func (l *Layout) osdsIn(bucket string) []string {
+	var names []string
+	for _, o := range l.OSDs {
+		if bucket == "" || slices.Contains(strings.Fields(o.Location), bucket) {
+			names = append(names, o.Name)
+		}
+	}
+	return names
+}
+
+// partOf returns the members of an acting set that a selector names, such as its primary.
+func partOf(acting []string, t Selector) []string {
+	switch {
+	case len(acting) == 0:
+		return nil
+	case t.Kind == Primary:
+		return acting[:1]
+	case t.Kind == Replicas:
+		return acting[1:]
+	}
+	return acting[:min(t.N, len(acting))]
+}
+
+// OtherSide returns the other side of a step on links, such as cut. own is the side that the step's `on` has selected.
+// A daemon occurs twice if `from` names it and also has `others`.
+func (l *Layout) OtherSide(s *Step, own []string) []string {
+	from := l.Select(s.From...)
+	if s.IsFromOthers() {
+		others := append(l.osdsIn(""), l.Mons...)
+		from = append(from, slices.DeleteFunc(others, func(name string) bool { return slices.Contains(own, name) })...)
+	}
+	return from
+}
+
+// selectPGs returns the placement groups that the selectors name.
+func (l *Layout) selectPGs(ts Selectors) []string {
+	var all []string
+	for _, t := range ts {
+		if t.Kind == AllPGs {
+			all = append(all, l.PGs...)
+		} else {
+			all = append(all, t.Name)
+		}
+	}
+	return all
+}
