@@ -152,7 +152,7 @@ func (b *breaker) excludeIfHealthy(name string) (include func(), ok bool) {
 // may be down.
 func (b *breaker) isHealthy(s *Sample, lost string) bool {
 	for _, state := range s.PGs {
-		if !hasWord(state, "active") || !hasWord(state, "clean") {
+		if !scenario.HasWord(state, "active") || !scenario.HasWord(state, "clean") {
 			return false
 		}
 	}

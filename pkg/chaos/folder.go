@@ -8,6 +8,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -89,6 +91,21 @@ type Sample struct {
 	Health []string          `json:"health,omitempty"`
 	Leader string            `json:"leader,omitempty"` // the leading monitor; empty if no monitor answers
 }
+
+// PGState returns the state of a PG. With the methods below, it makes a sample a scenario.State.
+func (s *Sample) PGState(pg string) string { return s.PGs[pg] }
+
+// PGStates returns the states of all PGs.
+func (s *Sample) PGStates() iter.Seq[string] { return maps.Values(s.PGs) }
+
+// IsUp reports whether an OSD is up.
+func (s *Sample) IsUp(osd int) bool { return slices.Contains(s.Up, osd) }
+
+// IsIn reports whether an OSD is in.
+func (s *Sample) IsIn(osd int) bool { return slices.Contains(s.In, osd) }
+
+// HealthCodes returns the codes of the health, which is known if a monitor leads.
+func (s *Sample) HealthCodes() (codes []string, known bool) { return s.Health, s.Leader != "" }
 
 // equalExceptTime reports whether two samples are equal, apart from their times.
 func (s *Sample) equalExceptTime(o *Sample) bool {

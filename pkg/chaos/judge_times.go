@@ -142,7 +142,7 @@ func (v *Verdict) measureActive(r *Record) {
 		}
 		now := false
 		for _, state := range s.PGs {
-			now = now || !hasWord(state, "active")
+			now = now || !scenario.HasWord(state, "active")
 		}
 		if now != broken {
 			end(s.At)
@@ -264,7 +264,7 @@ func (r *Record) healTime(s faultGroup) Wait {
 		}
 		ok := len(sample.PGs) > 0
 		for _, state := range sample.PGs {
-			ok = ok && hasWord(state, "clean") && hasWord(state, "active")
+			ok = ok && scenario.HasWord(state, "clean") && scenario.HasWord(state, "active")
 		}
 		for _, name := range s.daemons {
 			if n, err := strconv.Atoi(strings.TrimPrefix(name, "osd.")); err == nil {
@@ -337,23 +337,19 @@ func (v *Verdict) checkClaims(r *Record) {
 		clients, active := scenario.Percent(v.Availability*100_00+0.5), scenario.Percent(v.Active*100_00+0.5)
 		shares := fmt.Sprintf("%v by the states of PGs; %v by the waits of clients", active, clients)
 		gaps := fmt.Sprintf("%s by the states of PGs; %s by the waits of clients", seconds(v.InactiveGap), seconds(v.ClientGap))
-		ok, actual := true, ""
+		o := scenario.Outcome{Healing: time.Duration(v.Heal), Active: active, Gap: v.InactiveGap}
+		actual := shares
 		switch c.Kind {
 		case scenario.Healthy:
-			ok, actual = v.Heal != never && v.Heal <= Wait(c.Span), seconds(v.Heal)
-		case scenario.AtLeast:
-			ok, actual = active >= c.Share, shares
-		case scenario.AtMost:
-			ok, actual = active <= c.Share, shares
-		case scenario.NoGapOver:
-			ok, actual = v.InactiveGap <= c.Span, gaps
-			if ok && r.Facts.SampleGap > c.Span {
-				v.Void = append(v.Void, fmt.Sprintf("%v: up to %s passed between two polls of the states of PGs, which is too long to judge this", c, seconds(r.Facts.SampleGap)))
-			}
-		case scenario.GapOver:
-			ok, actual = v.InactiveGap > c.Span, gaps
+			actual = seconds(v.Heal)
+		case scenario.NoGapOver, scenario.GapOver:
+			actual = gaps
 		case scenario.HealthSays:
-			ok, actual = r.hadWarning(c), "it did not"
+			o.Warned, actual = r.hadWarning(c), "it did not"
+		}
+		ok := c.Holds(o)
+		if ok && c.Kind == scenario.NoGapOver && r.Facts.SampleGap > c.Span {
+			v.Void = append(v.Void, fmt.Sprintf("%v: up to %s passed between two polls of the states of PGs, which is too long to judge this", c, seconds(r.Facts.SampleGap)))
 		}
 		if !ok {
 			v.addProblem(judgeExpected, "%v: %s", c, actual)
@@ -363,7 +359,7 @@ func (v *Verdict) checkClaims(r *Record) {
 
 // hadWarning reports whether the health had a warning while a condition held.
 func (r *Record) hadWarning(c *scenario.Claim) bool {
-	return slices.ContainsFunc(r.Samples, func(s Sample) bool { return slices.Contains(s.Health, c.Code) && holds(&c.While, &s) })
+	return slices.ContainsFunc(r.Samples, func(s Sample) bool { return slices.Contains(s.Health, c.Code) && c.While.Holds(&s) })
 }
 
 func seconds[T Wait | time.Duration](d T) string {

@@ -7,6 +7,7 @@ import (
 
 	"zeph/pkg/osdmap"
 	"zeph/pkg/placement"
+	"zeph/pkg/scenario"
 	"zeph/pkg/status"
 )
 
@@ -79,8 +80,8 @@ func (m *movedBytes) updatePGs(now time.Duration, list *status.PGList) {
 
 func (m *movedBytes) updatePG(now time.Duration, pg *status.PG) {
 	was := m.pgs[pg.PG]
-	clean := hasWord(pg.State, "clean") && pg.Epoch >= pg.Interval // otherwise the state is from an earlier interval
-	if was == nil {                                                // the first look: nothing has moved yet
+	clean := scenario.HasWord(pg.State, "clean") && pg.Epoch >= pg.Interval // otherwise the state is from an earlier interval
+	if was == nil {                                                         // the first look: nothing has moved yet
 		if clean {
 			m.pgs[pg.PG] = &pgCopies{map[osdmap.OSDID]uint64{pg.Primary: pg.Recovered}, pg.Up, map[osdmap.OSDID]time.Duration{}}
 		}

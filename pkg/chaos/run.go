@@ -389,7 +389,7 @@ func (r *run) deepScrub(ctx context.Context) error {
 		}
 		if list, err := queryMons[status.PGList](ctx, operator, "pg ls", nil); err == nil {
 			for i := range list.PGs {
-				if pg := &list.PGs[i]; pg.DeepMS > before[pg.PG] && !hasWord(pg.State, "scrubbing") {
+				if pg := &list.PGs[i]; pg.DeepMS > before[pg.PG] && !scenario.HasWord(pg.State, "scrubbing") {
 					id, _ := osdmap.ParsePGID(pg.PG)
 					if left[id] {
 						delete(left, id)
@@ -410,7 +410,7 @@ func (r *run) deepScrub(ctx context.Context) error {
 
 // recordInconsistent records the inconsistent objects that a scrub found in a PG.
 func (r *run) recordInconsistent(ctx context.Context, id osdmap.PGID, pg *status.PG) {
-	if pg.Damaged == 0 && !hasWord(pg.State, "inconsistent") {
+	if pg.Damaged == 0 && !scenario.HasWord(pg.State, "inconsistent") {
 		return
 	}
 	answer, err := r.breaker.operator.PGCommand(ctx, id, "pg list-inconsistent", nil)

@@ -144,7 +144,7 @@ func (b *breaker) heal(ctx context.Context, _ *scenario.Step, _ *scenario.Layout
 
 func (b *breaker) check(ctx context.Context, s *scenario.Step, _ *scenario.Layout) (undoFunc, error) {
 	sample, err := b.watch.nextSample(ctx)
-	if err == nil && !holds(s.That, &sample) {
+	if err == nil && !s.That.Holds(&sample) {
 		err = fmt.Errorf("the condition does not hold: %s", sample.summary())
 	}
 	return nil, err

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -245,7 +244,7 @@ func (w *watcher) awaitCondition(ctx context.Context, c *scenario.Condition) err
 		if err != nil {
 			return fmt.Errorf("%w: condition %q does not hold: %s", err, c, s.summary())
 		}
-		if holds(c, &s) {
+		if c.Holds(&s) {
 			return nil
 		}
 	}
@@ -284,32 +283,3 @@ func (s *Sample) summary() string {
 	}
 	return text + fmt.Sprintf(" health %v", s.Health)
 }
-
-// holds reports whether a condition holds in a sample.
-func holds(c *scenario.Condition, s *Sample) bool {
-	is := false
-	switch c.Of {
-	case "pg":
-		is = hasWord(s.PGs[c.PG], c.Is)
-	case "pgs":
-		is = len(s.PGs) > 0
-		for _, state := range s.PGs {
-			is = is && hasWord(state, c.Is)
-		}
-	case "osd":
-		list := s.Up
-		if c.Is == "in" {
-			list = s.In
-		}
-		is = slices.Contains(list, c.OSD)
-	case "health":
-		is = slices.Contains(s.Health, c.Is)
-		if c.Is == "ok" {
-			is = len(s.Health) == 0 && s.Leader != ""
-		}
-	}
-	return is != c.Not
-}
-
-// hasWord reports whether a PG's state contains a word. States are words joined by +, such as active+clean.
-func hasWord(state, word string) bool { return slices.Contains(strings.Split(state, "+"), word) }

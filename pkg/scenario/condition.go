@@ -2,6 +2,7 @@ package scenario
 
 import (
 	"fmt"
+	"iter"
 	"slices"
 	"strings"
 	"time"
@@ -77,6 +78,44 @@ func (c *Condition) String() string {
 
 // MarshalText returns the same as String.
 func (c Condition) MarshalText() ([]byte, error) { return []byte(c.String()), nil }
+
+// State is a cluster at one moment, as far as conditions refer to it.
+type State interface {
+	PGState(pg string) string // such as active+clean
+	PGStates() iter.Seq[string]
+	IsUp(osd int) bool
+	IsIn(osd int) bool
+	HealthCodes() (codes []string, known bool) // known is false while no monitor reports the health
+}
+
+// Holds reports whether the condition holds in a state.
+func (c *Condition) Holds(s State) bool { return c.holdsWithoutNot(s) != c.Not }
+
+func (c *Condition) holdsWithoutNot(s State) bool {
+	switch c.Of {
+	case "pg":
+		return HasWord(s.PGState(c.PG), c.Is)
+	case "pgs":
+		some := false
+		for state := range s.PGStates() {
+			if !HasWord(state, c.Is) {
+				return false
+			}
+			some = true
+		}
+		return some
+	case "osd":
+		return c.Is == "up" && s.IsUp(c.OSD) || c.Is == "in" && s.IsIn(c.OSD)
+	}
+	codes, known := s.HealthCodes()
+	if c.Is == "ok" {
+		return known && len(codes) == 0
+	}
+	return slices.Contains(codes, c.Is)
+}
+
+// HasWord reports whether a PG's state contains a word. States are words joined by +, such as active+clean.
+func HasWord(state, word string) bool { return slices.Contains(strings.Split(state, "+"), word) }
 
 // Claim is an expectation about a whole run.
 //
@@ -156,3 +195,28 @@ func (c *Claim) String() string {
 
 // MarshalText returns the same as String.
 func (c Claim) MarshalText() ([]byte, error) { return []byte(c.String()), nil }
+
+// Outcome is what a world has measured in a run, for claims.
+type Outcome struct {
+	Healing time.Duration // from the end of the faults until every placement group was active+clean; negative: never
+	Active  Percent       // share of the time of faults in which every placement group was active
+	Gap     time.Duration // longest time in which some placement group was not
+	Warned  bool          // the health had the claim's code while the claim's condition held
+}
+
+// Holds reports whether the claim holds for a run.
+func (c *Claim) Holds(o Outcome) bool {
+	switch c.Kind {
+	case Healthy:
+		return o.Healing >= 0 && o.Healing <= c.Span
+	case AtLeast:
+		return o.Active >= c.Share
+	case AtMost:
+		return o.Active <= c.Share
+	case NoGapOver:
+		return o.Gap <= c.Span
+	case GapOver:
+		return o.Gap > c.Span
+	}
+	return o.Warned
+}

@@ -1,5 +1,3 @@
-// Package scenario describes runs: a cluster, its clients, the faults that strike it, and what is expected. It is
-// plain data. The simulator (pkg/sim) carries scenarios out in virtual time, and pkg/chaos on real processes.
 package scenario
 
 import "time"
@@ -91,4 +89,3 @@ const (
 
 // Ends lists all ways in which a run can end.
 var Ends = []End{Healed, Lost, Few}
-

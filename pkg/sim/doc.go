@@ -30,6 +30,7 @@
 //	keys.go, tenants.go              how nodes prove who they are; clients with few permissions
 //	strike.go, faults.go, faults_*   random faults: when they strike, and what each kind does
 //	timeline.go, step.go             steps of scenarios; selectors.go finds the nodes that they act on
+//	conditions.go                    the state that conditions of scenarios see, and the check of claims
 //	budget.go, stale_disk.go         how much may be destroyed; excess.go handles the case that it was more
 //	lost.go                          disks that steps destroy, and the writes that only they had
 //	judge*.go, reached.go            judges, and rare states that runs should reach

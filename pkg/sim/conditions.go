@@ -1,0 +1,84 @@
+package sim
+
+import (
+	"fmt"
+	"iter"
+	"time"
+
+	"zeph/pkg/osdmap"
+	"zeph/pkg/scenario"
+)
+
+// holds reports whether a condition holds now.
+func (c *Cluster) holds(cond *scenario.Condition) bool { return cond.Holds(presentState{c}) }
+
+// presentState is a cluster as a scenario.State.
+type presentState struct{ c *Cluster }
+
+func (s presentState) PGState(pg string) string {
+	if id, ok := s.c.parsePG(pg); ok {
+		return s.c.pgState(id)
+	}
+	return ""
+}
+
+func (s presentState) PGStates() iter.Seq[string] {
+	return func(yield func(string) bool) {
+		for _, id := range s.c.allPGs() {
+			if !yield(s.c.pgState(id)) {
+				return
+			}
+		}
+	}
+}
+
+func (s presentState) IsUp(osd int) bool { return s.c.state().Map().IsUp(osdmap.OSDID(osd)) }
+
+func (s presentState) IsIn(osd int) bool { return s.c.state().Map().IsIn(osdmap.OSDID(osd)) }
+
+func (s presentState) HealthCodes() (codes []string, known bool) {
+	return s.c.story.health.codes, s.c.story.health.known
+}
+
+// describeState returns the present state of what a condition is about.
+func (c *Cluster) describeState(cond *scenario.Condition) string {
+	switch cond.Of {
+	case "pg":
+		id, _ := c.parsePG(cond.PG)
+		return "it is " + c.pgState(id)
+	case "pgs":
+		if text := c.uncleanPGs(); text != "" {
+			return text
+		}
+		return "all are active+clean"
+	case "osd":
+		o, _ := c.state().Map().OSD(osdmap.OSDID(cond.OSD))
+		return fmt.Sprintf("up %v, weight %v", o.Up, o.Weight)
+	}
+	return fmt.Sprintf("health says %v", c.story.health.codes)
+}
+
+// judgeExpectations compares the run with the claims of the scenario.
+func (c *Cluster) judgeExpectations() {
+	w := &c.observed
+	share := scenario.Percent(100_00)
+	if w.lookCount > 0 {
+		share = scenario.Percent(100_00 * w.activeLooks / w.lookCount)
+	}
+	for i := range c.cfg.Expect {
+		e := &c.cfg.Expect[i]
+		o := scenario.Outcome{Healing: c.healing, Active: share, Gap: w.gap}
+		was := "every PG was active for " + share.String() + " of the time of the faults"
+		switch e.Kind {
+		case scenario.Healthy:
+			was = "every PG was clean " + c.healing.Round(time.Millisecond).String() + " after the faults"
+		case scenario.NoGapOver, scenario.GapOver:
+			was = "the longest gap was " + w.gap.Round(time.Millisecond).String()
+		case scenario.HealthSays:
+			o.Warned, was = c.story.health.claimMet[i], "health did not have that code then"
+		}
+		if !e.Holds(o) {
+			c.violation("not as expected", e.String()+": "+was)
+		}
+	}
+}
