@@ -54,7 +54,7 @@ var Kinds = []Kind{
 	{Name: "refuse", Where: everywhere, Doc: "a firewall refuses connections between OSDs"},
 	{Name: "relay", Where: onlySim, Doc: "a primary is cut off and marked out; once newcomers are active, the old members crash and are marked out, too"},
 	{Name: "replace", Where: notInContainers, Doc: "an OSD loses its disk, and comes back with an empty one"},
-	{Name: "replay", Where: notInContainers, Doc: "messages of a daemon or client arrive a second time, soon or late"},
+	{Name: "replay", Where: []string{Sim, Lab}, Doc: "messages of a daemon or client arrive a second time, soon or late"},
 	{Name: "reset", Where: everywhere, Doc: "connections end"},
 	{Name: "rot", Where: onlySim, Doc: "a block of one copy of an object is damaged"},
 	{Name: "rotate", Where: onlySim, Doc: "a primary is cut off; the next members activate and then crash, so that a newcomer leads"},
