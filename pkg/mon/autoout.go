@@ -9,6 +9,7 @@ import (
 	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
+	"zeph/pkg/units"
 	"zeph/pkg/wire"
 )
 
@@ -124,6 +125,6 @@ func (w *autoOut) plan(l *leader, d *draft) verdict {
 	if err := d.editOSD(w.osd, func(c *osdmap.OSDChange) { c.AutoOut = true }); err != nil {
 		return done
 	}
-	d.note("warn", l.c.entity.String(), fmt.Sprintf("%v is out: down for %s", w.osd, formatSeconds(l.c.now.Mono-l.c.down[w.osd].since)))
+	d.note("warn", l.c.entity.String(), fmt.Sprintf("%v is out: down for %s", w.osd, units.TenthsText(l.c.now.Mono-l.c.down[w.osd].since)))
 	return planned
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"zeph/pkg/osdmap"
+	"zeph/pkg/status"
 	"zeph/pkg/wire"
 )
 
@@ -136,7 +137,7 @@ func (l *leader) pgStat(b *wire.Beacon, n *wire.PGStat) {
 // keepCounts keeps the last known numbers of objects if the new primary does not know them yet. It may even be an empty OSD,
 // until its objects are recovered or a pg_temp lets others serve.
 func (p *pgStatus) keepCounts(old *wire.PGStat) {
-	serves := hasState(p.State, "active") || hasState(p.State, "peered")
+	serves := status.HasState(p.State, "active") || status.HasState(p.State, "peered")
 	if p.Uncounted || !serves {
 		p.Objects, p.Bytes = old.Objects, old.Bytes
 	}

@@ -6,6 +6,7 @@ import (
 	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
+	"zeph/pkg/units"
 	"zeph/pkg/wire"
 )
 
@@ -38,7 +39,7 @@ func (l *leader) markSilentDown() {
 	}
 	for _, id := range silent {
 		s := l.osds[id]
-		why := "no beacon for " + formatSeconds(l.c.now.Mono-l.lastContact(s))
+		why := "no beacon for " + units.TenthsText(l.c.now.Mono-l.lastContact(s))
 		l.enqueue(&markDown{osd: id, gid: s.gid, why: why, how: wire.Silent}, gathered)
 	}
 }

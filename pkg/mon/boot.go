@@ -9,6 +9,7 @@ import (
 	"zeph/pkg/core"
 	"zeph/pkg/crush"
 	"zeph/pkg/osdmap"
+	"zeph/pkg/units"
 	"zeph/pkg/wire"
 )
 
@@ -103,7 +104,7 @@ func (l *leader) noteBootWaits(a asker, ask *wire.Boot) {
 	if !o.Up {
 		s.bootWaits, s.bootWaitsAt = ask.Waits, l.c.now.Mono
 	} else if slices.Contains(l.silentOSDs(), ask.OSD) && !l.c.st.m.Has(osdmap.FlagNoDown) {
-		l.enqueue(&markDown{osd: ask.OSD, gid: s.gid, why: "no beacon for " + formatSeconds(l.c.now.Mono-l.lastContact(s)) + ", and its store has been started again", how: wire.Silent}, gathered)
+		l.enqueue(&markDown{osd: ask.OSD, gid: s.gid, why: "no beacon for " + units.TenthsText(l.c.now.Mono-l.lastContact(s)) + ", and its store has been started again", how: wire.Silent}, gathered)
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"zeph/pkg/osdmap"
+	"zeph/pkg/units"
 	"zeph/pkg/wire"
 )
 
@@ -72,7 +73,7 @@ func (l *leader) writeNotes() {
 func (l *leader) useLines() []wire.LogLine {
 	var lines []wire.LogLine
 	for _, u := range slices.SortedFunc(maps.Keys(l.uses), compareUse) {
-		text := u.pool + ": " + plural(int(l.uses[u].reads), "read") + ", " + plural(int(l.uses[u].writes), "write")
+		text := u.pool + ": " + units.CountText(int(l.uses[u].reads), "read") + ", " + units.CountText(int(l.uses[u].writes), "write")
 		if n := len(lines); n > 0 && lines[n-1].Who == u.entity && lines[n-1].Login == u.login {
 			lines[n-1].Text += "; " + text
 			continue

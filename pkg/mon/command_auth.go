@@ -284,7 +284,7 @@ func authUntrust(_ *leader, d *draft, a args) (outcome, error) {
 	if len(kept) == len(e.Trust) {
 		return outcome{text: e.Name + " has no such rule", unchanged: true}, nil
 	}
-	text := fmt.Sprintf("%s: %s removed, and all logins ended", e.Name, plural(len(e.Trust)-len(kept), "rule"))
+	text := fmt.Sprintf("%s: %s removed, and all logins ended", e.Name, units.CountText(len(e.Trust)-len(kept), "rule"))
 	e.Trust = kept
 	return outcome{text: text}, d.editEntity(a, entityEdit{Entity: e, EndLogins: true})
 }

@@ -14,7 +14,7 @@ import (
 
 var clusterCommands = map[string]command{
 	"flag ls": {query: func(l *leader, _ args) (any, error) {
-		return &status.Flags{Flags: splitList(l.c.st.m.Flags().String())}, nil
+		return &status.Flags{Flags: status.List(l.c.st.m.Flags().String())}, nil
 	}},
 	"flag set":   {args: "flag", change: func(_ *leader, d *draft, a args) (outcome, error) { return setFlag(d, a, true) }},
 	"flag unset": {args: "flag", change: func(_ *leader, d *draft, a args) (outcome, error) { return setFlag(d, a, false) }},
@@ -203,16 +203,16 @@ func mapGet(l *leader, a args) (any, error) {
 	}
 	r := m.Ratios()
 	c := &status.ClusterMap{
-		Epoch: m.Epoch(), FSID: m.FSID().String(), CreatedMS: m.Created(), ModifiedMS: m.Modified(), Flags: splitList(m.Flags().String()),
+		Epoch: m.Epoch(), FSID: m.FSID().String(), CreatedMS: m.Created(), ModifiedMS: m.Modified(), Flags: status.List(m.Flags().String()),
 		NearFull: status.OfRatio(r.NearFull), BackfillFull: status.OfRatio(r.BackfillFull), Full: status.OfRatio(r.Full), MaxOSD: m.MaxOSD(),
 		Pools: pools(m, "").Pools, OSDs: l.describeOSDs(m), PGTemp: []status.PGOSDs{}, Upmap: []status.PGOSDs{}, UpmapItems: []status.PGMoves{},
 		OldestEpoch: st.base.Epoch(),
 	}
 	for pg, osds := range m.AllPGTemps() {
-		c.PGTemp = append(c.PGTemp, status.PGOSDs{PG: pg.String(), OSDs: osdList(osds)})
+		c.PGTemp = append(c.PGTemp, status.PGOSDs{PG: pg.String(), OSDs: status.IDs(osds)})
 	}
 	for pg, osds := range m.AllUpmaps() {
-		c.Upmap = append(c.Upmap, status.PGOSDs{PG: pg.String(), OSDs: osdList(osds)})
+		c.Upmap = append(c.Upmap, status.PGOSDs{PG: pg.String(), OSDs: status.IDs(osds)})
 	}
 	for pg, items := range m.AllUpmapItems() {
 		moves := status.PGMoves{PG: pg.String()}

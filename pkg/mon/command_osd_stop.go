@@ -3,10 +3,10 @@ package mon
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
+	"zeph/pkg/units"
 )
 
 // whyUnknown returns why the leader does not know the state of all PGs yet; empty if it does.
@@ -15,19 +15,7 @@ func (l *leader) whyUnknown() string {
 	if len(waiting) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%v became the leader %s ago, and has no complete report yet from %s", l.c.entity, formatSeconds(l.c.now.Mono-l.since.Mono), osdNames(waiting))
-}
-
-// osdNames lists OSDs, for people.
-func osdNames(ids []osdmap.OSDID) string {
-	var words []string
-	for i, id := range ids {
-		if i == 8 {
-			return strings.Join(words, ", ") + fmt.Sprintf(" and %d more", len(ids)-i)
-		}
-		words = append(words, id.String())
-	}
-	return strings.Join(words, ", ")
+	return fmt.Sprintf("%v became the leader %s ago, and has no complete report yet from %s", l.c.entity, units.TenthsText(l.c.now.Mono-l.since.Mono), status.OSDNames(waiting))
 }
 
 // okToStop returns whether all PGs would continue to serve without some OSDs.
@@ -69,10 +57,10 @@ func (l *leader) riskToStop(pool *osdmap.Pool, pg osdmap.PGID, live int) string 
 	state := l.pgState(pg)
 	switch {
 	case live < int(pool.MinSize):
-		return fmt.Sprintf("%s would be left, and pool %s needs %d to serve", copiesText(uint64(live)), pool.Name, pool.MinSize)
-	case state != "unknown" && !hasState(state, "active"):
+		return fmt.Sprintf("%s would be left, and pool %s needs %d to serve", status.CopiesText(uint64(live)), pool.Name, pool.MinSize)
+	case state != "unknown" && !status.HasState(state, "active"):
 		return "it is " + state + " now"
-	case hasState(state, "recovering") || hasState(state, "degraded"):
+	case status.HasState(state, "recovering") || status.HasState(state, "degraded"):
 		return "it is " + state + ": the remaining copies may lack objects"
 	}
 	return ""
@@ -95,7 +83,7 @@ func (l *leader) safety(ids []osdmap.OSDID) *status.SafeToDestroy {
 		s := l.osd(id)
 		down = down || !s.up
 		if s.up && s.beacon.Copies > 0 {
-			r.Bad = append(r.Bad, status.PGRisk{PG: "-", Why: fmt.Sprintf("%v still holds copies of %s", id, plural(int(s.beacon.Copies), "PG"))})
+			r.Bad = append(r.Bad, status.PGRisk{PG: "-", Why: fmt.Sprintf("%v still holds copies of %s", id, units.CountText(int(s.beacon.Copies), "PG"))})
 		}
 		if o, _ := l.c.st.m.OSD(id); o.GID == 0 {
 			down = down && len(ids) > 1 // it never had any data
@@ -111,7 +99,7 @@ func (l *leader) safety(ids []osdmap.OSDID) *status.SafeToDestroy {
 					why = fmt.Sprintf("%v serves it", id)
 				}
 			}
-			if why == "" && down && (!hasState(state, "active") || !hasState(state, "clean")) {
+			if why == "" && down && (!status.HasState(state, "active") || !status.HasState(state, "clean")) {
 				why = "it is " + state + ", and may need this data"
 			}
 			if why != "" {
@@ -141,14 +129,4 @@ func (l *leader) pgState(pg osdmap.PGID) string {
 		return "peering"
 	}
 	return p.State
-}
-
-// hasState reports whether a state, such as active+clean, contains a word.
-func hasState(state, word string) bool {
-	for w := range strings.SplitSeq(state, "+") {
-		if w == word {
-			return true
-		}
-	}
-	return false
 }

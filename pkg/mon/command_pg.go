@@ -64,7 +64,7 @@ func hasAnyState(state, words string) bool {
 // describePG returns what is known about a PG: its mapping from the map, and its status from its primary.
 func (l *leader) describePG(pool *osdmap.Pool, pg osdmap.PGID, mapping *placement.Mapping) status.PG {
 	s := status.PG{
-		PG: pg.String(), Pool: pool.Name, State: l.pgState(pg), Up: osdList(mapping.Up), Acting: osdList(mapping.Acting), Primary: idOrNone(mapping.ActingPrimary), MinSize: int(pool.MinSize),
+		PG: pg.String(), Pool: pool.Name, State: l.pgState(pg), Up: status.IDs(mapping.Up), Acting: status.IDs(mapping.Acting), Primary: status.ID(mapping.ActingPrimary), MinSize: int(pool.MinSize),
 		Interval: l.mappings.intervalStart[pg], Blocked: []osdmap.OSDID{}, Version: wire.PGVersion{}.String(),
 	}
 	p := l.pgs[pg]
@@ -73,26 +73,9 @@ func (l *leader) describePG(pool *osdmap.Pool, pg osdmap.PGID, mapping *placemen
 	}
 	s.Objects, s.Bytes, s.Degraded, s.Misplaced, s.Unfound, s.Damaged = p.Objects, p.Bytes, p.Degraded, p.Misplaced, p.Unfound, p.PGStat.Damaged
 	s.ToRecover, s.Recovered, s.Cause, s.Version, s.Log, s.Clean, s.Epoch = p.ToRecover, p.Recovered, p.Cause, p.Version.String(), p.Log, p.Clean, p.Epoch
-	s.Blocked, s.ScrubMS, s.DeepMS = osdList(p.Blocked), osdmap.UnixMilli(p.Scrubbed), osdmap.UnixMilli(p.DeepScrub)
+	s.Blocked, s.ScrubMS, s.DeepMS = status.IDs(p.Blocked), osdmap.UnixMilli(p.Scrubbed), osdmap.UnixMilli(p.DeepScrub)
 	s.Seconds = int64((l.c.now.Mono - p.since) / second)
 	return s
-}
-
-// osdList returns the ids for JSON. The result is never nil.
-func osdList(ids []osdmap.OSDID) []osdmap.OSDID {
-	out := make([]osdmap.OSDID, 0, len(ids))
-	for _, id := range ids {
-		out = append(out, idOrNone(id))
-	}
-	return out
-}
-
-// idOrNone returns -1 for an empty position. That is easier to read than 2147483647.
-func idOrNone(id osdmap.OSDID) osdmap.OSDID {
-	if id == osdmap.NoOSD {
-		return -1
-	}
-	return id
 }
 
 // pgMap returns where an object is stored, for clients that cannot compute it.
@@ -118,7 +101,7 @@ func pgMap(l *leader, a args) (any, error) {
 	}
 	r := &status.PGMap{
 		Epoch: m.Epoch(), Pool: pool.Name, PoolID: pool.ID, Object: object, Namespace: o.Namespace, Hash: o.Hash(&pool), PG: pg.String(), Seed: pg.Seed,
-		Up: osdList(mapping.Up), Acting: osdList(mapping.Acting), UpPrimary: idOrNone(mapping.UpPrimary), Primary: idOrNone(mapping.ActingPrimary),
+		Up: status.IDs(mapping.Up), Acting: status.IDs(mapping.Acting), UpPrimary: status.ID(mapping.UpPrimary), Primary: status.ID(mapping.ActingPrimary),
 		PrimaryAddr: map[string]string{},
 	}
 	if primary, ok := m.OSD(mapping.ActingPrimary); ok {

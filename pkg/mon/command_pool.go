@@ -326,15 +326,7 @@ func describePool(m *osdmap.Map, p *osdmap.Pool) status.Pool {
 	}
 	return status.Pool{
 		ID: p.ID, Name: p.Name, Type: p.Type.String(), Size: p.Size, MinSize: p.MinSize, PGNum: p.PGNum, PGPNum: p.PGPNum,
-		Rule: rule, RuleID: int32(p.Rule), Flags: splitList(p.Flags.String()), QuotaBytes: p.Quota.MaxBytes, QuotaCount: p.Quota.MaxObjects,
+		Rule: rule, RuleID: int32(p.Rule), Flags: status.List(p.Flags.String()), QuotaBytes: p.Quota.MaxBytes, QuotaCount: p.Quota.MaxObjects,
 		ReadLeaseMS: p.LeaseMS(), Application: p.Application, Created: p.Created, Changed: p.LastChange,
 	}
-}
-
-// splitList splits a list at its commas. An empty list has no parts.
-func splitList(list string) []string {
-	if list == "" {
-		return []string{}
-	}
-	return strings.Split(list, ",")
 }

@@ -2,7 +2,6 @@ package mon
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -38,7 +37,7 @@ func (l *leader) status() *status.Status {
 	m := l.c.st.m
 	s := &status.Status{
 		FSID: m.FSID().String(), Epoch: m.Epoch(), TimeMS: l.c.now.Wall, Changed: m.Modified(), Health: l.health(), Mons: l.monCounts(), OSDs: l.osdCounts(),
-		Flags: splitList(m.Flags().String()), Data: l.data(), PGs: l.pgCounts(), IO: l.clientIO(), Moving: l.moving(), Recovery: l.recovered.rate(), Waiting: l.unreported(), Auth: l.c.st.demands(),
+		Flags: status.List(m.Flags().String()), Data: l.data(), PGs: l.pgCounts(), IO: l.clientIO(), Moving: l.moving(), Recovery: l.recovered.rate(), Waiting: l.unreported(), Auth: l.c.st.demands(),
 	}
 	s.Known = len(s.Waiting) == 0
 	return s
@@ -381,12 +380,4 @@ func (l *leader) osdDF() *status.OSDDF {
 	}
 	r.All.ID, r.All.Used = -1, status.Share(r.All.UsedBytes, r.All.SizeBytes)
 	return r
-}
-
-// plural returns a number with its noun, such as "1 osd" or "2 osds".
-func plural(n int, what string) string {
-	if n == 1 {
-		return "1 " + what
-	}
-	return fmt.Sprintf("%d %ss", n, what)
 }

@@ -6,6 +6,7 @@ import (
 
 	"zeph/pkg/crush"
 	"zeph/pkg/osdmap"
+	"zeph/pkg/status"
 )
 
 func crushSetClass(_ *leader, d *draft, a args) (outcome, error) {
@@ -24,9 +25,9 @@ func setClass(d *draft, a args, class string) (outcome, error) {
 	if err != nil {
 		return outcome{}, err
 	}
-	text := "no device class is set for " + osdNames(ids)
+	text := "no device class is set for " + status.OSDNames(ids)
 	if class != "" {
-		text = fmt.Sprintf("device class %s is set for %s", class, osdNames(ids))
+		text = fmt.Sprintf("device class %s is set for %s", class, status.OSDNames(ids))
 	}
 	same := true
 	for _, id := range ids {

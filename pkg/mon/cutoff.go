@@ -8,6 +8,7 @@ import (
 
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
+	"zeph/pkg/units"
 	"zeph/pkg/wire"
 )
 
@@ -71,14 +72,14 @@ func checkUnreachable(l *leader) *status.Check {
 		}
 		ids = append(ids, id)
 		since := slices.MinFunc(reports, func(a, b cutOff) int { return int(a.since - b.since) }).since
-		d.add("%s at %s: no connection from %s for %s", l.withHost(id), l.publicAddr(id), plural(len(reports), "client"), durationText(l.c.now.Mono-since))
+		d.add("%s at %s: no connection from %s for %s", l.withHost(id), l.publicAddr(id), units.CountText(len(reports), "client"), durationText(l.c.now.Mono-since))
 	}
 	host, port := "HOST", "PORT"
 	if h, p, ok := cutLast(l.publicAddr(ids[0]), ":"); ok {
 		host, port = strings.Trim(h, "[]"), p
 	}
 	return &status.Check{
-		Code: "OSD_UNREACHABLE", Severity: status.Warn, Summary: "clients cannot reach " + osdNames(ids), Detail: d.list(),
+		Code: "OSD_UNREACHABLE", Severity: status.Warn, Summary: "clients cannot reach " + status.OSDNames(ids), Detail: d.list(),
 		Why: "other OSDs reach them, so they stay up; operations of the clients that cannot reach them wait, and time out",
 		Next: []string{
 			"zeph heartbeat matrix",

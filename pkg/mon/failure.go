@@ -9,6 +9,7 @@ import (
 
 	"zeph/pkg/crush"
 	"zeph/pkg/osdmap"
+	"zeph/pkg/units"
 	"zeph/pkg/wire"
 )
 
@@ -179,7 +180,7 @@ func (j *reportCheck) describe(s *osdStatus) string {
 		}
 		what := describeReason(r.reason, r.class)
 		if r.reason != wire.Refused {
-			what += " for " + formatSeconds(j.l.c.now.Mono-r.since)
+			what += " for " + units.TenthsText(j.l.c.now.Mono-r.since)
 		}
 		where := ""
 		if host := j.tree.name(r.from, j.level); host != "" {
@@ -196,12 +197,6 @@ func describeReason(r wire.Reason, c wire.Class) string {
 		return "answers pings, but receives nothing by class " + c.String()
 	}
 	return r.String()
-}
-
-// formatSeconds formats a duration for people, such as 2.1 s.
-func formatSeconds(d time.Duration) string {
-	n := d / (100 * time.Millisecond)
-	return fmt.Sprintf("%d.%d s", n/10, n%10)
 }
 
 // markDown marks an unreachable OSD down.

@@ -7,6 +7,7 @@ import (
 
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
+	"zeph/pkg/units"
 )
 
 // A disk counts as slow if a commit takes at least slowCommit, and slowTimes as long as the median of the others.
@@ -68,7 +69,7 @@ func checkDamagedReads(l *leader) *status.Check {
 	for _, id := range l.sortedOSDs() {
 		if n := l.osds[id].beacon.Damaged; n > 0 && l.osds[id].up {
 			ids = append(ids, id)
-			d.add("%s: %s since it started", l.withHost(id), plural(int(n), "damaged read"))
+			d.add("%s: %s since it started", l.withHost(id), units.CountText(int(n), "damaged read"))
 		}
 	}
 	if len(ids) == 0 {

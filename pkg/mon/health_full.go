@@ -67,7 +67,7 @@ func checkPoolFull(l *leader) *status.Check {
 			first = p
 		}
 		u := l.poolUse(&p)
-		d.add("pool %s holds %s in %s; its quota is %s", p.Name, units.SizeText(u.bytes), plural(int(u.objects), "object"), quotaText(&p.Quota))
+		d.add("pool %s holds %s in %s; its quota is %s", p.Name, units.SizeText(u.bytes), units.CountText(int(u.objects), "object"), quotaText(&p.Quota))
 	}
 	if d.all == 0 {
 		return nil
@@ -91,9 +91,9 @@ func checkPoolFull(l *leader) *status.Check {
 func quotaText(q *osdmap.Quota) string {
 	switch {
 	case q.MaxBytes > 0 && q.MaxObjects > 0:
-		return fmt.Sprintf("%s and %s", units.SizeText(q.MaxBytes), plural(int(q.MaxObjects), "object"))
+		return fmt.Sprintf("%s and %s", units.SizeText(q.MaxBytes), units.CountText(int(q.MaxObjects), "object"))
 	case q.MaxBytes > 0:
 		return units.SizeText(q.MaxBytes)
 	}
-	return plural(int(q.MaxObjects), "object")
+	return units.CountText(int(q.MaxObjects), "object")
 }

@@ -116,7 +116,7 @@ func checkFlags(l *leader) *status.Check {
 		Code: "OSDMAP_FLAGS", Severity: status.Warn, Summary: fmt.Sprintf("flags are set: %v", f),
 		Why: "an operator has switched off something that the cluster normally does", Next: []string{"zeph flag ls"},
 	}
-	words := splitList(f.String())
+	words := status.List(f.String())
 	if len(words) == 1 {
 		c.Summary = fmt.Sprintf("flag %v is set", f)
 	}
@@ -125,7 +125,7 @@ func checkFlags(l *leader) *status.Check {
 		c.Detail = append(c.Detail, fmt.Sprintf("%s: %s%s", w, flagMeanings[one], l.whoSetFlag(one)))
 	}
 	if f&osdmap.FlagPause == osdmap.FlagPause {
-		words = append(splitList((f &^ osdmap.FlagPause).String()), "pause")
+		words = append(status.List((f &^ osdmap.FlagPause).String()), "pause")
 	}
 	for _, w := range words {
 		c.Next = append(c.Next, "if that is no longer wanted: zeph flag unset "+w)
@@ -155,7 +155,7 @@ func checkTooFewOSDs(l *leader) *status.Check {
 		return nil
 	}
 	return &status.Check{
-		Code: "TOO_FEW_OSDS", Severity: status.Warn, Summary: fmt.Sprintf("the cluster has %s, and a new pool wants %d copies of each object", plural(n, "OSD"), size),
+		Code: "TOO_FEW_OSDS", Severity: status.Warn, Summary: fmt.Sprintf("the cluster has %s, and a new pool wants %d copies of each object", units.CountText(n, "OSD"), size),
 		Why: "each copy is on another OSD, so objects of such a pool lack copies",
 		Next: []string{
 			"zeph osd tree",

@@ -8,6 +8,7 @@ import (
 	"zeph/pkg/osdmap"
 	"zeph/pkg/placement"
 	"zeph/pkg/status"
+	"zeph/pkg/units"
 )
 
 // pgWithState is a PG with its state at the last health check.
@@ -44,16 +45,16 @@ func checkAvailability(l *leader) *status.Check {
 	var needed []osdmap.OSDID
 	var d details
 	l.eachPG(func(pool *osdmap.Pool, pg osdmap.PGID, state string) {
-		if hasState(state, "active") && !hasState(state, "stale") || waiting && state == "unknown" {
+		if status.HasState(state, "active") && !status.HasState(state, "stale") || waiting && state == "unknown" {
 			return
 		}
 		if l.hasTooFewDomains(pool.ID) {
 			tooFew++
 		}
-		if hasState(state, "peering") || hasState(state, "activating") {
+		if status.HasState(state, "peering") || status.HasState(state, "activating") {
 			agreeing++
 		}
-		if hasState(state, "down") || hasState(state, "incomplete") {
+		if status.HasState(state, "down") || status.HasState(state, "incomplete") {
 			c.Severity = status.Err
 		}
 		p := l.pgs[pg]
@@ -68,10 +69,10 @@ func checkAvailability(l *leader) *status.Check {
 		}
 		text, mapping := l.pgText(pool, pg, state)
 		if p != nil && len(p.Blocked) > 0 {
-			text += ", waits for " + osdNames(p.Blocked)
+			text += ", waits for " + status.OSDNames(p.Blocked)
 		}
-		if hasState(state, "peered") && len(mapping.Acting) < int(pool.MinSize) {
-			text += fmt.Sprintf(": it has %s, and min_size is %d", copiesText(uint64(len(mapping.Acting))), pool.MinSize)
+		if status.HasState(state, "peered") && len(mapping.Acting) < int(pool.MinSize) {
+			text += fmt.Sprintf(": it has %s, and min_size is %d", status.CopiesText(uint64(len(mapping.Acting))), pool.MinSize)
 		}
 		d.lines = append(d.lines, text)
 	})
@@ -88,7 +89,7 @@ func checkAvailability(l *leader) *status.Check {
 	case agreeing == d.all && len(needed) == 0:
 		c.Next = append(c.Next, "wait some seconds: the PGs agree on their copies")
 	case len(needed) > 0:
-		c.Next = append(c.Next, "start the OSDs that they wait for: "+osdNames(needed))
+		c.Next = append(c.Next, "start the OSDs that they wait for: "+status.OSDNames(needed))
 	default:
 		c.Next = append(c.Next, l.startDown(""))
 	}
@@ -106,7 +107,7 @@ func (l *leader) startDown(why string) string {
 	if len(ids) == 0 {
 		return "wait: all OSDs run"
 	}
-	return "start the OSDs that are down" + why + ": " + osdNames(ids)
+	return "start the OSDs that are down" + why + ": " + status.OSDNames(ids)
 }
 
 // answers reports whether the primary of a PG runs and has reported the PG, so that it answers commands about it.
@@ -119,7 +120,7 @@ func (l *leader) answers(pg osdmap.PGID) bool {
 // pgText describes a PG, for the details of a check. It also returns the PG's mapping.
 func (l *leader) pgText(pool *osdmap.Pool, pg osdmap.PGID, state string) (string, placement.Mapping) {
 	mapping, _ := l.mappings.table.PG(pg)
-	return fmt.Sprintf("pg %v of %s is %s, acting %v", pg, pool.Name, state, osdList(mapping.Acting)), mapping
+	return fmt.Sprintf("pg %v of %s is %s, acting %v", pg, pool.Name, state, status.IDs(mapping.Acting)), mapping
 }
 
 func checkDegraded(l *leader) *status.Check {
@@ -127,7 +128,7 @@ func checkDegraded(l *leader) *status.Check {
 	tooFew, noPlace, last, stopped, copies := 0, 0, 0, 0, uint64(0)
 	var d details
 	l.eachPG(func(pool *osdmap.Pool, pg osdmap.PGID, state string) {
-		if !hasState(state, "degraded") && !hasState(state, "undersized") {
+		if !status.HasState(state, "degraded") && !status.HasState(state, "undersized") {
 			return
 		}
 		lacking := uint64(0)
@@ -145,13 +146,13 @@ func checkDegraded(l *leader) *status.Check {
 		if isLastCopy(pool, &mapping) {
 			last++
 		}
-		if hasState(state, "peered") {
+		if status.HasState(state, "peered") {
 			stopped++
 		}
 		if d.next() {
 			text, _ := l.pgText(pool, pg, state)
 			if lacking > 0 {
-				text += ", " + copiesText(lacking) + " missing"
+				text += ", " + status.CopiesText(lacking) + " missing"
 			}
 			d.lines = append(d.lines, text)
 		}
@@ -178,7 +179,7 @@ func checkDegraded(l *leader) *status.Check {
 		c.Summary = aboutPGs(d.all, "has fewer copies than it should", "have fewer copies than they should")
 		return c
 	}
-	c.Summary = fmt.Sprintf("%d of %d copies of objects missing (%s %%), in %s", copies, all, status.Share(copies, all).Percent(), plural(d.all, "PG"))
+	c.Summary = fmt.Sprintf("%d of %d copies of objects missing (%s %%), in %s", copies, all, status.Share(copies, all).Percent(), units.CountText(d.all, "PG"))
 	return c
 }
 
@@ -186,18 +187,11 @@ func checkDegraded(l *leader) *status.Check {
 func whyDegraded(last, stopped int) string {
 	switch {
 	case last > 0:
-		return fmt.Sprintf("one copy is left in %s: if that disk fails before another OSD returns, data is lost", plural(last, "PG"))
+		return fmt.Sprintf("one copy is left in %s: if that disk fails before another OSD returns, data is lost", units.CountText(last, "PG"))
 	case stopped > 0:
-		return fmt.Sprintf("no data is lost, but clients wait for %s with fewer copies than min_size", plural(stopped, "PG"))
+		return fmt.Sprintf("no data is lost, but clients wait for %s with fewer copies than min_size", units.CountText(stopped, "PG"))
 	}
 	return "no data is lost, but after one more failure some PGs may stop serving"
-}
-
-func copiesText(n uint64) string {
-	if n == 1 {
-		return "1 copy"
-	}
-	return fmt.Sprintf("%d copies", n)
 }
 
 func checkUnfound(l *leader) *status.Check {
@@ -213,14 +207,14 @@ func checkUnfound(l *leader) *status.Check {
 				first = pg
 			}
 			total += p.Unfound
-			d.add("pg %v of %s: %s", pg, pool.Name, plural(int(p.Unfound), "unfound object"))
+			d.add("pg %v of %s: %s", pg, pool.Name, units.CountText(int(p.Unfound), "unfound object"))
 		}
 	})
 	if total == 0 {
 		return nil
 	}
 	c.Count = int(total)
-	c.Summary, c.Detail = fmt.Sprintf("%s unfound, in %s", plural(int(total), "object"), plural(d.all, "PG")), d.list()
+	c.Summary, c.Detail = fmt.Sprintf("%s unfound, in %s", units.CountText(int(total), "object"), units.CountText(d.all, "PG")), d.list()
 	c.Next = []string{
 		fmt.Sprintf("zeph pg unfound list %v", first),
 		l.startDown(", because one may have them"),
@@ -239,20 +233,20 @@ func checkDamaged(l *leader) *status.Check {
 	var d details
 	l.eachPG(func(pool *osdmap.Pool, pg osdmap.PGID, state string) {
 		p := l.pgs[pg]
-		if p == nil || p.PGStat.Damaged == 0 && !hasState(state, "inconsistent") {
+		if p == nil || p.PGStat.Damaged == 0 && !status.HasState(state, "inconsistent") {
 			return
 		}
 		if d.all == 0 {
 			first = pg
 		}
 		total += p.PGStat.Damaged
-		d.add("pg %v of %s is %s: %s", pg, pool.Name, state, plural(int(p.PGStat.Damaged), "inconsistent object"))
+		d.add("pg %v of %s is %s: %s", pg, pool.Name, state, units.CountText(int(p.PGStat.Damaged), "inconsistent object"))
 	})
 	if d.all == 0 {
 		return nil
 	}
 	c.Count = int(total)
-	c.Summary, c.Detail = fmt.Sprintf("%s inconsistent, in %s", plural(int(total), "object"), plural(d.all, "PG")), d.list()
+	c.Summary, c.Detail = fmt.Sprintf("%s inconsistent, in %s", units.CountText(int(total), "object"), units.CountText(d.all, "PG")), d.list()
 	c.Next = []string{
 		fmt.Sprintf("zeph pg list-inconsistent %v", first),
 		fmt.Sprintf("repair damaged copies from a correct one: zeph pg repair %v", first),
@@ -279,11 +273,11 @@ func checkDamagedCopies(l *leader) *status.Check {
 		if look == "" && l.answers(pg) {
 			look = fmt.Sprintf("zeph pg query %v", pg)
 		}
-		text := fmt.Sprintf("pg %v of %s is %s: the copy of %s is damaged", pg, pool.Name, state, osdNames(p.Anew))
+		text := fmt.Sprintf("pg %v of %s is %s: the copy of %s is damaged", pg, pool.Name, state, status.OSDNames(p.Anew))
 		switch {
-		case hasState(state, "active"):
+		case status.HasState(state, "active"):
 			text += ", and is being filled from the others"
-		case hasState(state, "down"), hasState(state, "incomplete"):
+		case status.HasState(state, "down"), status.HasState(state, "incomplete"):
 			stuck = p.Anew[0]
 			text += ", and may have had acknowledged writes that no reachable OSD has"
 		}

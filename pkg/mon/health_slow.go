@@ -10,6 +10,7 @@ import (
 	"zeph/pkg/caps"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
+	"zeph/pkg/units"
 	"zeph/pkg/wire"
 )
 
@@ -71,7 +72,7 @@ func (l *leader) describeSlowOps(mayName func(pool string) bool) *status.Check {
 	}
 	c := &status.Check{Code: "SLOW_OPS", Severity: status.Warn, Why: "clients wait for these operations"}
 	if len(named) == 0 { // OSDs of older releases only count them
-		c.Summary = fmt.Sprintf("%s on %s", plural(total, "slow operation"), osdNames(ids))
+		c.Summary = fmt.Sprintf("%s on %s", units.CountText(total, "slow operation"), status.OSDNames(ids))
 		c.Next = []string{fmt.Sprintf("zeph osd stats %d", int32(ids[0])), "look at the disks and the load of the machines with these OSDs"}
 		return c
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"zeph/pkg/osdmap"
+	"zeph/pkg/status"
 	"zeph/pkg/units"
 )
 
@@ -58,7 +59,7 @@ func aboutOSDs(ids []osdmap.OSDID, one, several string) string {
 	if len(ids) == 1 {
 		return ids[0].String() + " " + one
 	}
-	return fmt.Sprintf("%d OSDs %s: %s", len(ids), several, osdNames(ids))
+	return fmt.Sprintf("%d OSDs %s: %s", len(ids), several, status.OSDNames(ids))
 }
 
 // aboutPGs returns a sentence about a number of PGs, such as "1 PG lacks copies" or "2 PGs lack copies".
@@ -81,7 +82,7 @@ func idList(ids []osdmap.OSDID) string {
 // durationText formats a duration in at most two units. Below ten seconds it has tenths.
 func durationText(d time.Duration) string {
 	if d < 10*time.Second {
-		return formatSeconds(d)
+		return units.TenthsText(d)
 	}
 	return units.SecondsText(int64(d / second))
 }

@@ -5,6 +5,7 @@ import (
 
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
+	"zeph/pkg/units"
 )
 
 // checkUnmapped finds PGs with too few OSDs in their mapping, although no OSD that is in is down. The OSDs that could hold the
@@ -50,13 +51,13 @@ func checkUnmapped(l *leader) *status.Check {
 			}
 			if d.next() {
 				pg := osdmap.PGID{Pool: pool.ID, Seed: uint32(seed)}
-				d.lines = append(d.lines, fmt.Sprintf("pg %v of %s: CRUSH finds OSDs for %d of %d copies, up %v, acting %v", pg, pool.Name, up, pool.Size, osdList(mapping.Up), osdList(mapping.Acting)))
+				d.lines = append(d.lines, fmt.Sprintf("pg %v of %s: CRUSH finds OSDs for %d of %d copies, up %v, acting %v", pg, pool.Name, up, pool.Size, status.IDs(mapping.Up), status.IDs(mapping.Acting)))
 			}
 		}
 	}
 	if d.all == 0 {
 		return nil
 	}
-	c.Summary, c.Detail = fmt.Sprintf("CRUSH finds too few OSDs for the copies of %s", plural(d.all, "PG")), d.list()
+	c.Summary, c.Detail = fmt.Sprintf("CRUSH finds too few OSDs for the copies of %s", units.CountText(d.all, "PG")), d.list()
 	return c
 }

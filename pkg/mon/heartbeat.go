@@ -8,6 +8,7 @@ import (
 
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
+	"zeph/pkg/units"
 	"zeph/pkg/wire"
 )
 
@@ -82,10 +83,10 @@ func (l *leader) describeLost(list []lostHeartbeat) []string {
 	var words []string
 	now := l.c.now.Mono
 	for _, d := range list {
-		how := fmt.Sprintf("%v for %s", d.reason, formatSeconds(now-d.since))
+		how := fmt.Sprintf("%v for %s", d.reason, units.TenthsText(now-d.since))
 		if d.reason == wire.Blocked {
 			at := l.addr(d.peer, "cluster."+d.class.String())
-			words = append(words, fmt.Sprintf("nothing passes from %v to %v by class %v, at %s, for %s", d.osd, d.peer, d.class, at, formatSeconds(now-d.since)))
+			words = append(words, fmt.Sprintf("nothing passes from %v to %v by class %v, at %s, for %s", d.osd, d.peer, d.class, at, units.TenthsText(now-d.since)))
 			continue
 		}
 		i := slices.IndexFunc(list, func(o lostHeartbeat) bool { return o.osd == d.peer && o.peer == d.osd && o.reason != wire.Blocked })
@@ -94,7 +95,7 @@ func (l *leader) describeLost(list []lostHeartbeat) []string {
 		case i >= 0 && list[i].reason == d.reason:
 			words = append(words, fmt.Sprintf("%v and %v do not reach each other: %s", d.osd, d.peer, how))
 		case i >= 0:
-			words = append(words, fmt.Sprintf("%v and %v do not reach each other: %s, and %v for %s", d.osd, d.peer, how, list[i].reason, formatSeconds(now-list[i].since)))
+			words = append(words, fmt.Sprintf("%v and %v do not reach each other: %s, and %v for %s", d.osd, d.peer, how, list[i].reason, units.TenthsText(now-list[i].since)))
 		case l.receivedSince(d.peer, d.osd, d.since):
 			words = append(words, fmt.Sprintf("%v reaches %v, but %v does not reach %v: %s", d.peer, d.osd, d.osd, d.peer, how))
 		default:
@@ -120,7 +121,7 @@ func (l *leader) noContactText(id osdmap.OSDID) string {
 	if s == nil || !l.c.now.After(l.lastContact(s)+contactLifetime) {
 		return ""
 	}
-	return fmt.Sprintf(", and the leader has received nothing from it for %s", formatSeconds(l.c.now.Mono-l.lastContact(s)))
+	return fmt.Sprintf(", and the leader has received nothing from it for %s", units.TenthsText(l.c.now.Mono-l.lastContact(s)))
 }
 
 // slowPingLimit returns the round trip time from which a ping counts as slow; 0 means never.

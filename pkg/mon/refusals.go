@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"zeph/pkg/units"
 	"zeph/pkg/wire"
 )
 
@@ -41,7 +42,7 @@ func (r refusals) add(now time.Duration, line wire.LogLine, count uint64) []wire
 	if one.lines < refusalLines-1 {
 		one.lines++
 		if count > 1 {
-			line.Text += " (" + plural(int(count), "request") + ")"
+			line.Text += " (" + units.CountText(int(count), "request") + ")"
 		}
 		return []wire.LogLine{line}
 	}
@@ -69,7 +70,7 @@ func (r refusals) end(now time.Duration) []wire.LogLine {
 		if key == "" {
 			l.Who, l.Text = "client.?", "refused: requests without a known key, under any name"
 		}
-		l.Text += " (" + plural(int(one.more), "more request") + ")"
+		l.Text += " (" + units.CountText(int(one.more), "more request") + ")"
 		lines = append(lines, l)
 	}
 	slices.SortFunc(lines, func(a, b wire.LogLine) int { return cmp.Or(cmp.Compare(a.Who, b.Who), cmp.Compare(a.Text, b.Text)) })

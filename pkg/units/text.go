@@ -1,6 +1,9 @@
 package units
 
-import "fmt"
+import (
+	"fmt"
+	"time"
+)
 
 // SizeText formats a number of bytes for people, such as 1.5 GiB. ParseSize accepts the result.
 func SizeText(n uint64) string {
@@ -30,4 +33,18 @@ func SecondsText(n int64) string {
 		return fmt.Sprintf("%d h %d min", n/3600, n/60%60)
 	}
 	return fmt.Sprintf("%d d %d h", n/86400, n/3600%24)
+}
+
+// TenthsText formats a duration in seconds with one decimal, such as 2.1 s.
+func TenthsText(d time.Duration) string {
+	n := d / (100 * time.Millisecond)
+	return fmt.Sprintf("%d.%d s", n/10, n%10)
+}
+
+// CountText returns a number with its noun, such as "1 osd" or "2 osds".
+func CountText(n int, what string) string {
+	if n == 1 {
+		return "1 " + what
+	}
+	return fmt.Sprintf("%d %ss", n, what)
 }
