@@ -28,7 +28,8 @@ pkg/consensus/logtest core core                                              -
 pkg/status           core  osdmap                                            -
 pkg/view             core  placement,status,units                            -
 pkg/pg               core  core,placement,status                             -
-pkg/mon              core  core,mapsync,placement,status,units               cbor
+pkg/mon/soft         core  core,placement,status,units                       -
+pkg/mon              core  mapsync,mon/soft                                  cbor
 pkg/objecter         core  core,mapsync,placement                            -
 pkg/osd              core  core,mapsync,pg,units                             -
 pkg/history          core  -                                                 porcupine

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"zeph/pkg/core"
+	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
 )
@@ -58,7 +59,7 @@ func (c *Core) checkKeyring() {
 
 // checkAuthSetting checks a change of auth_cluster_required or auth_service_required. It refuses to lock out daemons and clients
 // that are at work, unless force is set.
-func (l *leader) checkAuthSetting(d *draft, edit configEdit, force bool) error {
+func (d *draft) checkAuthSetting(v *soft.View, edit configEdit, force bool) error {
 	if edit.Name != authCluster && edit.Name != authService {
 		return nil
 	}
@@ -83,9 +84,9 @@ func (l *leader) checkAuthSetting(d *draft, edit configEdit, force bool) error {
 	case edit.Value != cephx || force:
 		return nil
 	case edit.Name == authCluster:
-		return lockedOut("daemons that run without a key", l.unprovenOSDs(), l.unreported())
+		return lockedOut("daemons that run without a key", unprovenOSDs(v), v.Unreported())
 	}
-	return lockedOut("clients that were served without a key within the last hour", l.unprovenClients(), l.unreported())
+	return lockedOut("clients that were served without a key within the last hour", unprovenClients(v), v.Unreported())
 }
 
 // lockedOut returns an error if there are peers that would be locked out, or OSDs that have not reported any yet.
@@ -100,10 +101,10 @@ func lockedOut(who string, names []string, unknown []osdmap.OSDID) error {
 }
 
 // unprovenOSDs returns the OSDs that are up and have not proven who they are.
-func (l *leader) unprovenOSDs() []string {
+func unprovenOSDs(v *soft.View) []string {
 	var names []string
-	for _, id := range l.sortedOSDs() {
-		if s := l.osds[id]; s.up && s.complete && !s.proven {
+	for _, id := range v.SortedOSDs() {
+		if s := v.OSDs[id]; s.Up && s.Complete && !s.Proven {
 			names = append(names, id.String())
 		}
 	}
@@ -111,11 +112,11 @@ func (l *leader) unprovenOSDs() []string {
 }
 
 // unprovenClients returns clients without a key that OSDs have served within the last hour.
-func (l *leader) unprovenClients() []string {
+func unprovenClients(v *soft.View) []string {
 	var names []string
-	for _, s := range l.osds {
-		if s.up {
-			names = append(names, s.beacon.Unproven...)
+	for _, s := range v.OSDs {
+		if s.Up {
+			names = append(names, s.Beacon.Unproven...)
 		}
 	}
 	slices.Sort(names)

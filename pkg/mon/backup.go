@@ -13,16 +13,21 @@ import (
 // backupFormat is the version of the format of backups.
 const backupFormat = 1
 
-// monBackup returns the state that the monitors have agreed on, with the keys of all clients. The cluster log gets a line about it.
-func monBackup(l *leader, a args) (any, error) {
-	st := l.c.st
+// monBackup returns the state that the monitors have agreed on, with the keys of all clients.
+func monBackup(v *view, a args) (any, error) {
+	st := v.st
 	b, err := Machine().Encode(st)
 	if err != nil {
 		return nil, err
 	}
 	sum := sha256.Sum256(b)
+	return &status.MonBackup{Format: backupFormat, FSID: st.m.FSID().String(), Epoch: st.Epoch(), TimeMS: v.Now.Wall, SHA256: sum[:], State: b}, nil
+}
+
+// noteBackup gives the cluster log a line about a backup.
+func noteBackup(l *leader, a args, _ any) {
+	st := l.c.st
 	l.notes = append(l.notes, st.auditLine(a.from, fmt.Sprintf("mon backup: the state of epoch %d was read, with all keys", st.Epoch())))
-	return &status.MonBackup{Format: backupFormat, FSID: st.m.FSID().String(), Epoch: st.Epoch(), TimeMS: l.c.now.Wall, SHA256: sum[:], State: b}, nil
 }
 
 // ReadBackup returns the state in a backup of a cluster. It fails if the backup is damaged, or of another cluster.

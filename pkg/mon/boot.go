@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"zeph/pkg/core"
 	"zeph/pkg/crush"
+	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/units"
 	"zeph/pkg/wire"
@@ -78,7 +78,7 @@ func (l *leader) boot(a asker, ask *wire.Boot) {
 		return
 	}
 	b := &boot{asker: a, ask: ask}
-	if l.canWait(ask.OSD) {
+	if canWait(l.view(), ask.OSD) {
 		l.join(b)
 		return
 	}
@@ -89,7 +89,7 @@ func (l *leader) boot(a asker, ask *wire.Boot) {
 // noteBootWaits may mark that run down:
 //
 // A store that was moved to another host waits like this. If all OSDs were moved at once, no OSD reports the earlier runs. Nor
-// are they marked down for missing beacons, because they are too many (see whySilentStayUp). That limit protects OSDs that cannot
+// are they marked down for missing beacons, because they are too many (see soft.View.WhySilentStayUp). That limit protects OSDs that cannot
 // reach this monitor, but the new run has reached it.
 func (l *leader) noteBootWaits(a asker, ask *wire.Boot) {
 	l.c.reply(a, &wire.Done{Epoch: l.c.st.Epoch()}, nil)
@@ -100,20 +100,12 @@ func (l *leader) noteBootWaits(a asker, ask *wire.Boot) {
 	if !ok || o.Store != ask.Store {
 		return
 	}
-	s := l.osd(ask.OSD)
+	s := l.soft.OSD(ask.OSD)
 	if !o.Up {
-		s.bootWaits, s.bootWaitsAt = ask.Waits, l.c.now.Mono
-	} else if slices.Contains(l.silentOSDs(), ask.OSD) && !l.c.st.m.Has(osdmap.FlagNoDown) {
-		l.enqueue(&markDown{osd: ask.OSD, gid: s.gid, why: "no beacon for " + units.TenthsText(l.c.now.Mono-l.lastContact(s)) + ", and its store has been started again", how: wire.Silent}, gathered)
+		s.BootWaits, s.BootWaitsAt = ask.Waits, l.c.now.Mono
+	} else if v := l.view(); slices.Contains(v.SilentOSDs(), ask.OSD) && !l.c.st.m.Has(osdmap.FlagNoDown) {
+		l.enqueue(&markDown{osd: ask.OSD, gid: s.GID, why: "no beacon for " + units.TenthsText(l.c.now.Mono-v.LastContact(s)) + ", and its store has been started again", how: wire.Silent}, gathered)
 	}
-}
-
-// bootWaitReason returns why the OSD does not ask to be marked up; empty if it has not sent a reason recently.
-func (s *osdStatus) bootWaitReason(now time.Duration) string {
-	if s.bootWaits == "" || now-s.bootWaitsAt > 2*contactLifetime {
-		return ""
-	}
-	return s.bootWaits
 }
 
 // check refuses a store other than the one in the map. It also refuses an old state or a copy of that store, which does not
@@ -145,7 +137,7 @@ func (b *boot) check(o *osdmap.OSD, exists bool) *wire.Error {
 func (b *boot) markUp(l *leader, d *draft, o *osdmap.OSD, exists bool) (string, error) {
 	id, st := b.ask.OSD, d.st
 	text := fmt.Sprintf("%v is up", id)
-	crushMap, where, err := b.addToCrush(l, d.m.Crush())
+	crushMap, where, err := b.addToCrush(l.view().Tree, d.m.Crush())
 	if err != nil {
 		return "", err
 	}
@@ -182,9 +174,9 @@ func isFirstBoot(o *osdmap.OSD, exists bool) bool {
 
 // addToCrush returns a CRUSH map with the OSD, or nil if m has it already. An OSD in the map stays at its location, because an
 // operator may have moved it.
-func (b *boot) addToCrush(l *leader, m *crush.Map) (*crush.Map, string, error) {
+func (b *boot) addToCrush(t *soft.Tree, m *crush.Map) (*crush.Map, string, error) {
 	id := b.ask.OSD
-	if m == nil || l.tree.of(m).contains(id) {
+	if m == nil || t.Of(m).Contains(id) {
 		return nil, "", nil
 	}
 	at, err := parseLocation(b.ask.Location)

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"zeph/pkg/crush"
+	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
 )
@@ -18,12 +19,23 @@ import (
 type command struct {
 	args string // names of its arguments, separated by spaces
 
-	query  func(l *leader, a args) (any, error)
-	change func(l *leader, d *draft, a args) (outcome, error)
+	query  queryFunc
+	change func(v *view, d *draft, a args) (outcome, error)
 	member func(l *leader, a asker, args args)
+
+	// answered is called with the result of a query that succeeded, if the leader has to record something about it.
+	answered func(l *leader, a args, answer any)
 
 	secret bool // the answer describes an entity, and gets its key
 	open   bool // every sender may use it
+}
+
+// queryFunc returns the answer to a command that changes nothing: a value of package status.
+type queryFunc func(v *view, a args) (any, error)
+
+// answerWith returns a query without arguments that calls answer.
+func answerWith[T any](answer func(*soft.View) T) queryFunc {
+	return func(v *view, _ args) (any, error) { return answer(v.View), nil }
 }
 
 // commands has all commands by name. Package status has their answers.
@@ -146,8 +158,8 @@ func (l *leader) command(a asker, cmd *wire.Command) {
 		return
 	}
 	switch {
-	case c.query == nil && l.isOutdated():
-		l.refuse(a, commandError(cmd, l.outdatedError(wire.Denied)))
+	case c.query == nil && l.view().IsOutdated():
+		l.refuse(a, commandError(cmd, outdatedError(l.view(), wire.Denied)))
 	case c.member != nil:
 		l.afterBarrier(a, func() {
 			if !l.joinMemberChange(a) {
@@ -207,10 +219,13 @@ func (l *leader) answerQuery(a asker, c *command, cmd *wire.Command) {
 		l.c.fail(a, wire.NoQuorum.Errorf("the cluster has not been created yet"))
 		return
 	}
-	v, err := c.query(l, args{cmd, &a})
+	v, err := c.query(l.viewFor(&a, &l.checker), args{cmd, &a})
 	if err != nil {
 		l.c.fail(a, commandError(cmd, err))
 		return
+	}
+	if c.answered != nil {
+		c.answered(l, args{cmd, &a}, v)
 	}
 	b := jsonOf(v)
 	if len(b) > pageBytes {
@@ -287,7 +302,7 @@ func (w *change) plan(l *leader, d *draft) verdict {
 		return done
 	}
 	before := *d
-	o, err := w.command.change(l, d, args{w.cmd, &w.askers[0]})
+	o, err := w.command.change(l.viewFor(&w.askers[0], &l.checker), d, args{w.cmd, &w.askers[0]})
 	if err != nil {
 		clean := before.empty()
 		*d = before

@@ -51,20 +51,20 @@ func (e *authEntity) describe() status.AuthEntity {
 	return d
 }
 
-func authList(l *leader, _ args) (any, error) {
-	if l.c.st.auth == nil {
+func authList(v *view, _ args) (any, error) {
+	if v.st.auth == nil {
 		return nil, errNoAuth
 	}
 	r := &status.AuthList{Entities: []status.AuthEntity{}}
-	for i := range l.c.st.auth.Entities {
-		r.Entities = append(r.Entities, l.c.st.auth.Entities[i].describe())
+	for i := range v.st.auth.Entities {
+		r.Entities = append(r.Entities, v.st.auth.Entities[i].describe())
 	}
 	return r, nil
 }
 
 // whoami returns what the sender has proven, and what it may do.
-func whoami(l *leader, a args) (any, error) {
-	st := l.c.st
+func whoami(v *view, a args) (any, error) {
+	st := v.st
 	id := st.identify(a.from.entity, a.from.who)
 	r := &status.Identity{Entity: a.from.name(), Proof: id.proof, Login: id.login, Caps: map[string]string{}, Auth: st.demands()}
 	switch {
@@ -75,7 +75,7 @@ func whoami(l *leader, a args) (any, error) {
 	}
 	if id.until > 0 {
 		left := time.Duration(id.until-min(id.until, st.auth.Time)) * ticketPeriod
-		r.Until = int64(l.c.now.Wall) + int64(left/time.Millisecond)
+		r.Until = int64(v.Now.Wall) + int64(left/time.Millisecond)
 	}
 	return r, nil
 }
@@ -139,7 +139,7 @@ func (a *asker) signature(st *State) string {
 }
 
 // authGet returns an entity with its key. It changes nothing but the cluster log, which shows who has read the key.
-func authGet(_ *leader, d *draft, a args) (outcome, error) {
+func authGet(_ *view, d *draft, a args) (outcome, error) {
 	e, err := a.entity(d)
 	if err != nil {
 		return outcome{}, err
@@ -148,7 +148,7 @@ func authGet(_ *leader, d *draft, a args) (outcome, error) {
 }
 
 // authCreate creates an entity. If it exists with the same caps, its key stays.
-func authCreate(_ *leader, d *draft, a args) (outcome, error) {
+func authCreate(_ *view, d *draft, a args) (outcome, error) {
 	name, err := a.required("name")
 	if err != nil {
 		return outcome{}, err
@@ -179,7 +179,7 @@ func authCreate(_ *leader, d *draft, a args) (outcome, error) {
 }
 
 // authCaps replaces all caps of an entity, as in Ceph.
-func authCaps(_ *leader, d *draft, a args) (outcome, error) {
+func authCaps(_ *view, d *draft, a args) (outcome, error) {
 	e, err := a.entity(d)
 	if err != nil {
 		return outcome{}, err
@@ -193,7 +193,7 @@ func authCaps(_ *leader, d *draft, a args) (outcome, error) {
 	return outcome{text: text}, d.editEntity(a, entityEdit{Entity: e})
 }
 
-func authRotate(_ *leader, d *draft, a args) (outcome, error) {
+func authRotate(_ *view, d *draft, a args) (outcome, error) {
 	e, err := a.entity(d)
 	if err != nil {
 		return outcome{}, err
@@ -207,7 +207,7 @@ func authRotate(_ *leader, d *draft, a args) (outcome, error) {
 	return outcome{text: e.Name + " has a new key; the old one is refused", value: e.describe()}, d.editEntity(a, entityEdit{Entity: e})
 }
 
-func authRemove(_ *leader, d *draft, a args) (outcome, error) {
+func authRemove(_ *view, d *draft, a args) (outcome, error) {
 	e, err := a.entity(d)
 	if err != nil {
 		return outcome{}, err
@@ -220,7 +220,7 @@ func authRemove(_ *leader, d *draft, a args) (outcome, error) {
 
 // authTrust adds a rule for logins. A token must have all claims of the rule. These include the issuer, the audience, and at
 // least one that selects a person or role.
-func authTrust(_ *leader, d *draft, a args) (outcome, error) {
+func authTrust(_ *view, d *draft, a args) (outcome, error) {
 	e, err := a.entity(d)
 	if err != nil {
 		return outcome{}, err
@@ -274,7 +274,7 @@ func (r authRule) String() string {
 }
 
 // authUntrust removes the rules for an issuer, or all rules. It ends the logins as this entity.
-func authUntrust(_ *leader, d *draft, a args) (outcome, error) {
+func authUntrust(_ *view, d *draft, a args) (outcome, error) {
 	e, err := a.entity(d)
 	if err != nil {
 		return outcome{}, err
@@ -290,7 +290,7 @@ func authUntrust(_ *leader, d *draft, a args) (outcome, error) {
 }
 
 // osdEnroll registers the public key of an OSD. The key of an OSD that has one is only replaced if its store is lost.
-func osdEnroll(_ *leader, d *draft, a args) (outcome, error) {
+func osdEnroll(_ *view, d *draft, a args) (outcome, error) {
 	id, ok := osdNamed("osd." + strings.TrimPrefix(a.text("osd"), "osd."))
 	if !ok {
 		return outcome{}, fmt.Errorf("osd %q: expected an id such as 3 or osd.3", a.text("osd"))

@@ -13,11 +13,11 @@ import (
 )
 
 var clusterCommands = map[string]command{
-	"flag ls": {query: func(l *leader, _ args) (any, error) {
-		return &status.Flags{Flags: status.List(l.c.st.m.Flags().String())}, nil
+	"flag ls": {query: func(v *view, _ args) (any, error) {
+		return &status.Flags{Flags: status.List(v.Map.Flags().String())}, nil
 	}},
-	"flag set":   {args: "flag", change: func(_ *leader, d *draft, a args) (outcome, error) { return setFlag(d, a, true) }},
-	"flag unset": {args: "flag", change: func(_ *leader, d *draft, a args) (outcome, error) { return setFlag(d, a, false) }},
+	"flag set":   {args: "flag", change: func(_ *view, d *draft, a args) (outcome, error) { return setFlag(d, a, true) }},
+	"flag unset": {args: "flag", change: func(_ *view, d *draft, a args) (outcome, error) { return setFlag(d, a, false) }},
 	"config ls":  {args: "who", query: configList},
 	"config get": {args: "who name", query: configGet},
 	"config set": {args: "who name value force", change: configSet},
@@ -71,7 +71,7 @@ func (a args) settingTarget() (string, error) {
 	return "", fmt.Errorf("%q: expected global, osd, mon, or one daemon such as osd.3", who)
 }
 
-func configSet(l *leader, d *draft, a args) (outcome, error) {
+func configSet(v *view, d *draft, a args) (outcome, error) {
 	who, err := a.settingTarget()
 	if err != nil {
 		return outcome{}, err
@@ -92,14 +92,14 @@ func configSet(l *leader, d *draft, a args) (outcome, error) {
 		return outcome{text: fmt.Sprintf("%s is %s for %s already", name, value, who), unchanged: true}, nil
 	}
 	edit := configEdit{Who: who, Name: name, Value: value}
-	if err := errors.Join(d.checkGrace(edit), l.checkAuthSetting(d, edit, a.isTrue("force"))); err != nil {
+	if err := errors.Join(d.checkGrace(edit), d.checkAuthSetting(v.View, edit, a.isTrue("force"))); err != nil {
 		return outcome{}, err
 	}
 	d.config = append(d.config[:len(d.config):len(d.config)], edit)
 	return outcome{text: fmt.Sprintf("%s is %s for %s", name, value, who)}, nil
 }
 
-func configRemove(l *leader, d *draft, a args) (outcome, error) {
+func configRemove(v *view, d *draft, a args) (outcome, error) {
 	who, err := a.settingTarget()
 	if err != nil {
 		return outcome{}, err
@@ -115,7 +115,7 @@ func configRemove(l *leader, d *draft, a args) (outcome, error) {
 		return outcome{text: fmt.Sprintf("%s is not set for %s", name, who), unchanged: true}, nil
 	}
 	edit := configEdit{Who: who, Name: name, Remove: true}
-	if err := errors.Join(d.checkGrace(edit), l.checkAuthSetting(d, edit, true)); err != nil {
+	if err := errors.Join(d.checkGrace(edit), d.checkAuthSetting(v.View, edit, true)); err != nil {
 		return outcome{}, err
 	}
 	d.config = append(d.config[:len(d.config):len(d.config)], edit)
@@ -123,11 +123,11 @@ func configRemove(l *leader, d *draft, a args) (outcome, error) {
 }
 
 // configList returns the settings that were changed, and the default values of the others.
-func configList(l *leader, a args) (any, error) {
-	r := &status.Config{Version: l.c.st.configVersion, Settings: []status.Setting{}}
+func configList(v *view, a args) (any, error) {
+	r := &status.Config{Version: v.st.configVersion, Settings: []status.Setting{}}
 	for _, s := range settings {
 		set := false
-		for _, e := range l.c.st.config {
+		for _, e := range v.st.config {
 			if e.Name == s.Name && (a.text("who") == "" || a.text("who") == e.Who) {
 				r.Settings, set = append(r.Settings, status.Setting{Who: e.Who, Name: s.Name, Value: e.Value, Default: s.Default, Doc: s.Doc}), true
 			}
@@ -140,7 +140,7 @@ func configList(l *leader, a args) (any, error) {
 }
 
 // configGet returns the values that a daemon uses, and at which level each was set.
-func configGet(l *leader, a args) (any, error) {
+func configGet(v *view, a args) (any, error) {
 	who, err := a.settingTarget()
 	if err != nil {
 		return nil, err
@@ -151,15 +151,15 @@ func configGet(l *leader, a args) (any, error) {
 			return nil, notFound("setting %q does not exist; zeph config ls lists all", name)
 		}
 	}
-	r := &status.Config{Version: l.c.st.configVersion, Settings: []status.Setting{}}
+	r := &status.Config{Version: v.st.configVersion, Settings: []status.Setting{}}
 	for _, s := range settings {
 		if name := a.text("name"); name != "" && name != s.Name || name == "" && kind != global && kind != s.Reader {
 			continue
 		}
 		one := status.Setting{Who: "default", Name: s.Name, Value: s.Default, Default: s.Default, Doc: s.Doc}
 		for _, w := range []string{global, kind, who} {
-			if v := l.c.st.setFor(s.Name, w); v != "" {
-				one.Who, one.Value = w, v
+			if set := v.st.setFor(s.Name, w); set != "" {
+				one.Who, one.Value = w, set
 			}
 		}
 		r.Settings = append(r.Settings, one)
@@ -168,12 +168,12 @@ func configGet(l *leader, a args) (any, error) {
 }
 
 // logLines returns the last lines of the cluster log, or the lines after a given one.
-func logLines(l *leader, a args) (any, error) {
-	lines := l.c.st.lines
-	if v := a.text("after"); v != "" {
-		after, err := strconv.ParseUint(v, 10, 63)
+func logLines(v *view, a args) (any, error) {
+	lines := v.st.lines
+	if text := a.text("after"); text != "" {
+		after, err := strconv.ParseUint(text, 10, 63)
 		if err != nil {
-			return nil, fmt.Errorf("after %q: expected the number of a line", v)
+			return nil, fmt.Errorf("after %q: expected the number of a line", text)
 		}
 		lines = lines.from(after + 1)
 	} else {
@@ -191,8 +191,8 @@ func logLines(l *leader, a args) (any, error) {
 }
 
 // mapGet returns the map of an epoch, or the newest one.
-func mapGet(l *leader, a args) (any, error) {
-	st := l.c.st
+func mapGet(v *view, a args) (any, error) {
+	st := v.st
 	n, err := a.number("epoch", uint64(st.Epoch()))
 	if err != nil {
 		return nil, err
@@ -205,7 +205,7 @@ func mapGet(l *leader, a args) (any, error) {
 	c := &status.ClusterMap{
 		Epoch: m.Epoch(), FSID: m.FSID().String(), CreatedMS: m.Created(), ModifiedMS: m.Modified(), Flags: status.List(m.Flags().String()),
 		NearFull: status.OfRatio(r.NearFull), BackfillFull: status.OfRatio(r.BackfillFull), Full: status.OfRatio(r.Full), MaxOSD: m.MaxOSD(),
-		Pools: pools(m, "").Pools, OSDs: l.describeOSDs(m), PGTemp: []status.PGOSDs{}, Upmap: []status.PGOSDs{}, UpmapItems: []status.PGMoves{},
+		Pools: pools(m, "").Pools, OSDs: describeOSDs(m), PGTemp: []status.PGOSDs{}, Upmap: []status.PGOSDs{}, UpmapItems: []status.PGMoves{},
 		OldestEpoch: st.base.Epoch(),
 	}
 	for pg, osds := range m.AllPGTemps() {

@@ -8,13 +8,14 @@ import (
 	"strings"
 
 	"zeph/pkg/crush"
+	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 	"zeph/pkg/wire"
 )
 
 var crushCommands = map[string]command{
-	"crush dump":   {query: func(l *leader, _ args) (any, error) { return json.RawMessage(l.c.st.m.Crush().Dump()), nil }},
+	"crush dump":   {query: func(v *view, _ args) (any, error) { return json.RawMessage(v.Map.Crush().Dump()), nil }},
 	"crush add":    {args: "name weight location class", change: crushAdd},
 	"crush move":   {args: "name location", change: crushMove},
 	"crush weight": {args: "name weight", change: crushReweight},
@@ -24,7 +25,7 @@ var crushCommands = map[string]command{
 	"crush set-device-class": {args: "class ids", change: crushSetClass},
 	"crush rm-device-class":  {args: "ids", change: crushRemoveClass},
 
-	"crush rule ls":                {query: func(l *leader, _ args) (any, error) { return rules(l.c.st.m), nil }},
+	"crush rule ls":                {query: func(v *view, _ args) (any, error) { return rules(v.Map), nil }},
 	"crush rule create-replicated": {args: "name root type class", change: ruleCreate},
 	"crush rule rm":                {args: "name", change: ruleRemove},
 }
@@ -56,7 +57,7 @@ func (d *draft) setCrush(m *crush.Map) error {
 }
 
 // crushAdd adds an OSD to the CRUSH map, or moves it. It can also move a bucket, whose weight follows from its items.
-func crushAdd(l *leader, d *draft, a args) (outcome, error) {
+func crushAdd(v *view, d *draft, a args) (outcome, error) {
 	name, err := a.required("name")
 	if err != nil {
 		return outcome{}, err
@@ -68,7 +69,7 @@ func crushAdd(l *leader, d *draft, a args) (outcome, error) {
 	m := d.m.Crush()
 	id, isOSD := osdNamed(name)
 	if !isOSD {
-		return crushMove(l, d, a)
+		return crushMove(v, d, a)
 	}
 	if !d.m.Exists(id) {
 		return outcome{}, notFound("%v does not exist; zeph osd new creates it", id)
@@ -77,7 +78,7 @@ func crushAdd(l *leader, d *draft, a args) (outcome, error) {
 	if err != nil {
 		return outcome{}, err
 	}
-	if l.tree.of(m).contains(id) {
+	if v.Tree.Of(m).Contains(id) {
 		if m, err = m.Move(crush.ItemID(id), at); err == nil {
 			m, err = m.Reweight(crush.ItemID(id), w)
 		}
@@ -112,7 +113,7 @@ func osdNamed(name string) (osdmap.OSDID, bool) {
 	return osdmap.OSDID(n), digits != "" && n < osdmap.MaxOSDs
 }
 
-func crushMove(_ *leader, d *draft, a args) (outcome, error) {
+func crushMove(_ *view, d *draft, a args) (outcome, error) {
 	id, err := a.item(d.m.Crush())
 	if err != nil {
 		return outcome{}, err
@@ -128,7 +129,7 @@ func crushMove(_ *leader, d *draft, a args) (outcome, error) {
 	return outcome{text: a.text("name") + " is at " + a.text("location")}, d.setCrush(next)
 }
 
-func crushReweight(_ *leader, d *draft, a args) (outcome, error) {
+func crushReweight(_ *view, d *draft, a args) (outcome, error) {
 	id, err := a.item(d.m.Crush())
 	if err != nil {
 		return outcome{}, err
@@ -137,7 +138,7 @@ func crushReweight(_ *leader, d *draft, a args) (outcome, error) {
 	if err != nil {
 		return outcome{}, err
 	}
-	if was, ok := crushWeight(d.m.Crush(), osdmap.OSDID(id)); ok && was == w {
+	if was, ok := soft.CrushWeight(d.m.Crush(), osdmap.OSDID(id)); ok && was == w {
 		return outcome{text: fmt.Sprintf("%s has weight %v already", a.text("name"), w), unchanged: true}, nil
 	}
 	next, err := d.m.Crush().Reweight(id, w)
@@ -147,7 +148,7 @@ func crushReweight(_ *leader, d *draft, a args) (outcome, error) {
 	return outcome{text: fmt.Sprintf("%s has weight %v", a.text("name"), w)}, d.setCrush(next)
 }
 
-func crushRemove(_ *leader, d *draft, a args) (outcome, error) {
+func crushRemove(_ *view, d *draft, a args) (outcome, error) {
 	id, err := a.item(d.m.Crush())
 	if err != nil {
 		return outcome{}, err
@@ -162,7 +163,7 @@ func crushRemove(_ *leader, d *draft, a args) (outcome, error) {
 	return outcome{text: a.text("name") + " was removed from the crush map"}, d.setCrush(next)
 }
 
-func ruleCreate(_ *leader, d *draft, a args) (outcome, error) {
+func ruleCreate(_ *view, d *draft, a args) (outcome, error) {
 	name, err := a.required("name")
 	if err != nil {
 		return outcome{}, err
@@ -198,7 +199,7 @@ func ruleCreate(_ *leader, d *draft, a args) (outcome, error) {
 	return outcome{text: fmt.Sprintf("rule %s puts each copy on a different %s below %s", name, kind, root)}, d.setCrush(m)
 }
 
-func ruleRemove(_ *leader, d *draft, a args) (outcome, error) {
+func ruleRemove(_ *view, d *draft, a args) (outcome, error) {
 	name, err := a.required("name")
 	if err != nil {
 		return outcome{}, err

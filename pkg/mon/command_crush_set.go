@@ -12,7 +12,7 @@ import (
 
 // crushSet replaces the CRUSH map as a whole. The argument base is the fingerprint of the map that the new one was made from. If
 // another change came in between, the command is refused, because it would undo that change.
-func crushSet(_ *leader, d *draft, a args) (outcome, error) {
+func crushSet(_ *view, d *draft, a args) (outcome, error) {
 	text, err := a.required("map")
 	if err != nil {
 		return outcome{}, err

@@ -3,19 +3,22 @@ package mon
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"strings"
+	"time"
 
 	"zeph/pkg/core"
+	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 	"zeph/pkg/wire"
 )
 
 var monCommands = map[string]command{
-	"mon ls":         {query: func(l *leader, _ args) (any, error) { return l.monList(), nil }},
-	"mon dump":       {query: func(l *leader, _ args) (any, error) { return l.monList(), nil }},
-	"mon backup":     {query: monBackup},
-	"mon ok-to-stop": {args: "name claim", query: monOkToStop},
+	"mon ls":         {query: answerWith(monList)},
+	"mon dump":       {query: answerWith(monList)},
+	"mon backup":     {query: monBackup, answered: noteBackup},
+	"mon ok-to-stop": {args: "name claim", query: monOkToStop, answered: claimStopTurn},
 	"mon add":        {args: "name store control bulk hints", member: monAdd},
 	"mon rm":         {args: "name yes force", member: monRemove},
 	"mon transfer":   {args: "name", member: monTransfer},
@@ -92,7 +95,7 @@ func monRemove(l *leader, a asker, args args) {
 			member = m
 		} else if m.Voter {
 			voters++
-			if l.monResponds(m.Name) {
+			if l.view().MonResponds(m.Name) {
 				heard++
 			}
 		}
@@ -194,7 +197,7 @@ func (l *leader) joinMemberChange(a asker) bool {
 
 // recordMember enqueues the change of a monitor's record in the state, and answers the askers when it is done.
 func (l *leader) recordMember(askers []asker, cmd *wire.Command, edit monEdit, text string) {
-	note := &command{change: func(_ *leader, d *draft, _ args) (outcome, error) {
+	note := &command{change: func(_ *view, d *draft, _ args) (outcome, error) {
 		d.mons = append(d.mons[:len(d.mons):len(d.mons)], edit)
 		return outcome{text: text}, nil
 	}}
@@ -209,27 +212,37 @@ func outcomeError(cmd *wire.Command, p core.Proposed) *wire.Error {
 }
 
 // monList returns the monitors.
-func (l *leader) monList() *status.MonList {
-	r := &status.MonList{FSID: l.c.cfg.FSID.String(), Version: l.c.st.monsVersion, Leader: l.c.cfg.Name, Term: l.term, Mons: []status.Mon{}}
+func monList(v *soft.View) *status.MonList {
+	r := &status.MonList{FSID: v.Map.FSID().String(), Version: v.MonmapVersion, Leader: v.Self.Name, Term: v.Term, Mons: []status.Mon{}}
 	voters := make(map[string]bool)
-	for _, m := range l.c.members {
+	for _, m := range v.Members {
 		voters[m.Name] = m.Voter
 	}
-	for _, m := range l.c.mons() {
+	for _, m := range v.Monmap {
 		one := status.Mon{
-			Name: m.Name, Store: m.Store.String(), Addrs: map[string]string{}, Voter: voters[m.Name], Leader: m.Name == l.c.cfg.Name,
-			Heard: l.monResponds(m.Name), Seconds: -1,
+			Name: m.Name, Store: m.Store.String(), Addrs: map[string]string{"bulk": m.Bulk, "control": m.Control, "hints": m.Hints}, Voter: voters[m.Name], Leader: m.Name == v.Self.Name,
+			Heard: v.MonResponds(m.Name), Seconds: -1,
 		}
-		for _, ad := range destOf(&m).Addrs {
-			one.Addrs[ad.Name] = ad.Addr
-		}
-		if s := l.mons[m.Name]; s != nil {
-			one.Seconds, one.Epoch, one.SkewMS, one.Software = int64((l.c.now.Mono-s.lastContact)/second), s.epoch, s.skew, s.software
+		maps.DeleteFunc(one.Addrs, func(_, addr string) bool { return addr == "" })
+		if s := v.Mons[m.Name]; s != nil {
+			one.Seconds, one.Epoch, one.SkewMS, one.Software = int64((v.Now.Mono-s.LastContact)/time.Second), s.Epoch, s.Skew, s.Software
 		}
 		if one.Leader {
-			one.Seconds, one.Epoch, one.Software = 0, l.c.st.Epoch(), l.c.cfg.Software
+			one.Seconds, one.Epoch, one.Software = 0, v.Epoch(), v.Self.Software
 		}
 		r.Mons = append(r.Mons, one)
 	}
 	return r
+}
+
+// successor returns the monitor to which the leadership should be transferred: the one whose last message is the newest.
+func (l *leader) successor() (next core.Member, ok bool) {
+	v := l.view()
+	last := time.Duration(-1)
+	for _, m := range l.c.members {
+		if s := v.Mons[m.Name]; s != nil && m.Voter && m.Name != v.Self.Name && s.LastContact > last && v.MonResponds(m.Name) {
+			next, ok, last = m, true, s.LastContact
+		}
+	}
+	return next, ok
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
 )
 
@@ -20,11 +21,11 @@ const removalWait = 2 * time.Second
 
 // withOldMonmap returns the OSDs that respond and do not have the newest list of monitors. Just after the start of a leader,
 // these are all OSDs that have not sent it a beacon yet.
-func (l *leader) withOldMonmap() []osdmap.OSDID {
+func withOldMonmap(v *soft.View) []osdmap.OSDID {
 	var list []osdmap.OSDID
-	for _, id := range l.sortedOSDs() {
-		s := l.osds[id]
-		if s.up && s.beacon.Mons < l.c.st.monsVersion && !l.c.now.After(max(s.beaconAt, l.since.Mono, s.upAt)+contactLifetime) {
+	for _, id := range v.SortedOSDs() {
+		s := v.OSDs[id]
+		if s.Up && s.Beacon.Mons < v.MonmapVersion && !v.Now.After(v.LastContact(s)+soft.ContactLifetime) {
 			list = append(list, id)
 		}
 	}
@@ -34,7 +35,7 @@ func (l *leader) withOldMonmap() []osdmap.OSDID {
 // delayRemoval makes a removal wait if an OSD does not have the newest list of monitors. It reports whether the removal waits.
 // An OSD that knows only removed monitors could not find the cluster any more.
 func (l *leader) delayRemoval(a asker, args args) bool {
-	if args.isTrue("force") || len(l.withOldMonmap()) == 0 {
+	if args.isTrue("force") || len(withOldMonmap(l.view())) == 0 {
 		return false
 	}
 	l.removals = append(l.removals, monRemoval{a, args, l.c.now.Mono + removalWait})
@@ -46,7 +47,7 @@ func (l *leader) retryRemovals() {
 	list := l.removals
 	l.removals = nil
 	for _, r := range list {
-		switch unaware := l.withOldMonmap(); {
+		switch unaware := withOldMonmap(l.view()); {
 		case len(unaware) == 0:
 			monRemove(l, r.asker, r.args)
 		case l.c.now.After(r.until):

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"zeph/pkg/crush"
+	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 	"zeph/pkg/wire"
@@ -23,8 +24,19 @@ var osdCommands = map[string]command{
 	"osd destroy":          {args: "id ids yes force", change: osdDestroy},
 	"osd purge":            {args: "id ids yes force", change: osdPurge},
 	"osd new":              {args: "id store", change: osdNew},
-	"osd ok-to-stop":       {args: "id ids", query: func(l *leader, a args) (any, error) { return l.okToStop(a) }},
-	"osd safe-to-destroy":  {args: "id ids", query: func(l *leader, a args) (any, error) { return l.safeToDestroy(a) }},
+	"osd ok-to-stop":       {args: "id ids", query: answerAboutOSDs(okToStop)},
+	"osd safe-to-destroy":  {args: "id ids", query: answerAboutOSDs(safety)},
+}
+
+// answerAboutOSDs returns a query that calls answer with the OSDs in the arguments.
+func answerAboutOSDs[T any](answer func(*soft.View, []osdmap.OSDID) T) queryFunc {
+	return func(v *view, a args) (any, error) {
+		ids, err := a.existingOSDs(v.Map)
+		if err != nil {
+			return nil, err
+		}
+		return answer(v.View, ids), nil
+	}
 }
 
 // eachOSD calls change for each OSD in the arguments. change returns what it did, or an empty text if the OSD is already as it
@@ -50,7 +62,7 @@ func eachOSD(d *draft, a args, already string, change func(id osdmap.OSDID, o *o
 	return outcome{text: strings.Join(append(did, were...), "; "), unchanged: len(did) == 0}, nil
 }
 
-func osdOut(_ *leader, d *draft, a args) (outcome, error) {
+func osdOut(_ *view, d *draft, a args) (outcome, error) {
 	return eachOSD(d, a, "is out already", func(id osdmap.OSDID, o *osdmap.OSD) (string, error) {
 		if o.Weight == 0 && o.OldWeight == 0 {
 			return "", nil
@@ -60,7 +72,7 @@ func osdOut(_ *leader, d *draft, a args) (outcome, error) {
 	})
 }
 
-func osdIn(_ *leader, d *draft, a args) (outcome, error) {
+func osdIn(_ *view, d *draft, a args) (outcome, error) {
 	return eachOSD(d, a, "is in already", func(id osdmap.OSDID, o *osdmap.OSD) (string, error) {
 		if o.Weight != 0 {
 			return "", nil
@@ -73,7 +85,7 @@ func osdIn(_ *leader, d *draft, a args) (outcome, error) {
 	})
 }
 
-func osdDown(_ *leader, d *draft, a args) (outcome, error) {
+func osdDown(_ *view, d *draft, a args) (outcome, error) {
 	return eachOSD(d, a, "is down already", func(id osdmap.OSDID, o *osdmap.OSD) (string, error) {
 		if !o.Up {
 			return "", nil
@@ -84,9 +96,9 @@ func osdDown(_ *leader, d *draft, a args) (outcome, error) {
 
 // osdDrain sets the CRUSH weight of OSDs to 0. They stay up and in, and serve their PGs until the data has moved. Marking an
 // OSD out keeps the weight of its host, so data moves again when the OSD is removed. After a drain it moves only once.
-func osdDrain(_ *leader, d *draft, a args) (outcome, error) {
+func osdDrain(_ *view, d *draft, a args) (outcome, error) {
 	return eachOSD(d, a, "is being drained already", func(id osdmap.OSDID, _ *osdmap.OSD) (string, error) {
-		w, ok := crushWeight(d.m.Crush(), id)
+		w, ok := soft.CrushWeight(d.m.Crush(), id)
 		if !ok {
 			return "", fmt.Errorf("%v is not in the crush map, so it has no data", id)
 		}
@@ -103,19 +115,7 @@ func osdDrain(_ *leader, d *draft, a args) (outcome, error) {
 	})
 }
 
-// crushWeight returns the weight of an OSD in its bucket; false if it is in none.
-func crushWeight(m *crush.Map, id osdmap.OSDID) (crush.Weight, bool) {
-	for i := range m.Buckets {
-		for _, it := range m.Buckets[i].Items {
-			if it.ID == crush.ItemID(id) && !m.Buckets[i].IsShadow() {
-				return it.Weight, true
-			}
-		}
-	}
-	return 0, false
-}
-
-func osdReweight(_ *leader, d *draft, a args) (outcome, error) {
+func osdReweight(_ *view, d *draft, a args) (outcome, error) {
 	w, err := a.fraction("weight")
 	if err != nil {
 		return outcome{}, err
@@ -128,7 +128,7 @@ func osdReweight(_ *leader, d *draft, a args) (outcome, error) {
 	})
 }
 
-func osdAffinity(_ *leader, d *draft, a args) (outcome, error) {
+func osdAffinity(_ *view, d *draft, a args) (outcome, error) {
 	w, err := a.fraction("weight")
 	if err != nil {
 		return outcome{}, err
@@ -149,7 +149,7 @@ func mustBeDown(id osdmap.OSDID, o *osdmap.OSD) error {
 	return nil
 }
 
-func osdLost(_ *leader, d *draft, a args) (outcome, error) {
+func osdLost(_ *view, d *draft, a args) (outcome, error) {
 	return eachOSD(d, a, "", func(id osdmap.OSDID, o *osdmap.OSD) (string, error) {
 		if err := mustBeDown(id, o); err != nil {
 			return "", err
@@ -162,7 +162,7 @@ func osdLost(_ *leader, d *draft, a args) (outcome, error) {
 }
 
 // checkRemovable returns an error if an OSD may still have the only copy of something.
-func checkRemovable(l *leader, id osdmap.OSDID, o *osdmap.OSD, a args) error {
+func checkRemovable(v *view, id osdmap.OSDID, o *osdmap.OSD, a args) error {
 	if err := mustBeDown(id, o); err != nil {
 		return err
 	}
@@ -172,7 +172,7 @@ func checkRemovable(l *leader, id osdmap.OSDID, o *osdmap.OSD, a args) error {
 	if a.isTrue("force") {
 		return nil
 	}
-	s := l.safety([]osdmap.OSDID{id})
+	s := safety(v.View, []osdmap.OSDID{id})
 	switch {
 	case s.Unknown != "":
 		return fmt.Errorf("%v: not known yet whether its data is needed: %s (--force removes it anyway)", id, s.Unknown)
@@ -182,12 +182,12 @@ func checkRemovable(l *leader, id osdmap.OSDID, o *osdmap.OSD, a args) error {
 	return nil
 }
 
-func osdDestroy(l *leader, d *draft, a args) (outcome, error) {
+func osdDestroy(v *view, d *draft, a args) (outcome, error) {
 	return eachOSD(d, a, "is destroyed already", func(id osdmap.OSDID, o *osdmap.OSD) (string, error) {
 		if o.Destroyed {
 			return "", nil
 		}
-		if err := checkRemovable(l, id, o, a); err != nil {
+		if err := checkRemovable(v, id, o, a); err != nil {
 			return "", err
 		}
 		if err := d.forgetKey(a, id); err != nil {
@@ -198,13 +198,13 @@ func osdDestroy(l *leader, d *draft, a args) (outcome, error) {
 	})
 }
 
-func osdPurge(l *leader, d *draft, a args) (outcome, error) {
+func osdPurge(v *view, d *draft, a args) (outcome, error) {
 	ids, err := a.osds()
 	if err == nil && !slices.ContainsFunc(ids, d.m.Exists) {
 		return outcome{text: "this osd does not exist (any more)", unchanged: true}, nil
 	}
 	return eachOSD(d, a, "", func(id osdmap.OSDID, o *osdmap.OSD) (string, error) {
-		if err := checkRemovable(l, id, o, a); err != nil {
+		if err := checkRemovable(v, id, o, a); err != nil {
 			return "", err
 		}
 		return fmt.Sprintf("%v is purged", id), errors.Join(d.purge(id), d.forgetKey(a, id))
@@ -243,7 +243,7 @@ func (d *draft) purge(id osdmap.OSDID) error {
 }
 
 // osdNew creates an OSD with the given id, or with the lowest free one. Its first boot determines its store.
-func osdNew(_ *leader, d *draft, a args) (outcome, error) {
+func osdNew(_ *view, d *draft, a args) (outcome, error) {
 	id := osdmap.OSDID(0)
 	if a.text("id") != "" {
 		ids, err := a.osds()

@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
+	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/placement"
 	"zeph/pkg/status"
@@ -17,9 +19,9 @@ var pgCommands = map[string]command{
 	"pg map":  {args: "pool object namespace key", query: pgMap},
 }
 
-func pgList(l *leader, a args) (any, error) {
-	m := l.c.st.m
-	list := &status.PGList{PGs: []status.PG{}, Known: l.whyUnknown() == ""}
+func pgList(v *view, a args) (any, error) {
+	m := v.Map
+	list := &status.PGList{PGs: []status.PG{}, Known: v.WhyUnknown() == ""}
 	var only []osdmap.OSDID
 	if a.text("osd") != "" {
 		ids, err := args{cmd: &wire.Command{Args: []wire.Setting{{Name: "id", Value: a.text("osd")}}}}.existingOSDs(m)
@@ -37,8 +39,8 @@ func pgList(l *leader, a args) (any, error) {
 		if name := a.text("pool"); name != "" && name != pool.Name {
 			continue
 		}
-		for seed, mapping := range l.mappings.table.Pool(pool.ID) {
-			pg := l.describePG(&pool, osdmap.PGID{Pool: pool.ID, Seed: uint32(seed)}, &mapping)
+		for seed, mapping := range v.Mappings.Table.Pool(pool.ID) {
+			pg := describePG(v.View, &pool, osdmap.PGID{Pool: pool.ID, Seed: uint32(seed)}, &mapping)
 			if len(only) > 0 && !slices.ContainsFunc(only, func(id osdmap.OSDID) bool { return slices.Contains(pg.Up, id) || slices.Contains(pg.Acting, id) }) {
 				continue
 			}
@@ -62,25 +64,25 @@ func hasAnyState(state, words string) bool {
 }
 
 // describePG returns what is known about a PG: its mapping from the map, and its status from its primary.
-func (l *leader) describePG(pool *osdmap.Pool, pg osdmap.PGID, mapping *placement.Mapping) status.PG {
+func describePG(v *soft.View, pool *osdmap.Pool, pg osdmap.PGID, mapping *placement.Mapping) status.PG {
 	s := status.PG{
-		PG: pg.String(), Pool: pool.Name, State: l.pgState(pg), Up: status.IDs(mapping.Up), Acting: status.IDs(mapping.Acting), Primary: status.ID(mapping.ActingPrimary), MinSize: int(pool.MinSize),
-		Interval: l.mappings.intervalStart[pg], Blocked: []osdmap.OSDID{}, Version: wire.PGVersion{}.String(),
+		PG: pg.String(), Pool: pool.Name, State: v.PGState(pg), Up: status.IDs(mapping.Up), Acting: status.IDs(mapping.Acting), Primary: status.ID(mapping.ActingPrimary), MinSize: int(pool.MinSize),
+		Interval: v.Mappings.IntervalStart(pg), Blocked: []osdmap.OSDID{}, Version: wire.PGVersion{}.String(),
 	}
-	p := l.pgs[pg]
+	p := v.PGs[pg]
 	if p == nil {
 		return s
 	}
 	s.Objects, s.Bytes, s.Degraded, s.Misplaced, s.Unfound, s.Damaged = p.Objects, p.Bytes, p.Degraded, p.Misplaced, p.Unfound, p.PGStat.Damaged
 	s.ToRecover, s.Recovered, s.Cause, s.Version, s.Log, s.Clean, s.Epoch = p.ToRecover, p.Recovered, p.Cause, p.Version.String(), p.Log, p.Clean, p.Epoch
 	s.Blocked, s.ScrubMS, s.DeepMS = status.IDs(p.Blocked), osdmap.UnixMilli(p.Scrubbed), osdmap.UnixMilli(p.DeepScrub)
-	s.Seconds = int64((l.c.now.Mono - p.since) / second)
+	s.Seconds = int64((v.Now.Mono - p.Since) / time.Second)
 	return s
 }
 
 // pgMap returns where an object is stored, for clients that cannot compute it.
-func pgMap(l *leader, a args) (any, error) {
-	m := l.c.st.m
+func pgMap(v *view, a args) (any, error) {
+	m := v.Map
 	name, err := a.required("pool")
 	if err != nil {
 		return nil, err
@@ -95,7 +97,7 @@ func pgMap(l *leader, a args) (any, error) {
 	}
 	o := placement.Object{Name: object, Namespace: a.text("namespace"), Key: a.text("key")}
 	pg := o.PG(&pool)
-	mapping, ok := l.mappings.table.PG(pg)
+	mapping, ok := v.Mappings.Table.PG(pg)
 	if !ok {
 		return nil, fmt.Errorf("pg %v: not in the map of epoch %d", pg, m.Epoch())
 	}

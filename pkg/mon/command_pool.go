@@ -14,7 +14,7 @@ import (
 )
 
 var poolCommands = map[string]command{
-	"pool ls":     {query: func(l *leader, _ args) (any, error) { return pools(l.c.st.m, ""), nil }},
+	"pool ls":     {query: func(v *view, _ args) (any, error) { return pools(v.Map, ""), nil }},
 	"pool get":    {args: "name", query: poolGet},
 	"pool create": {args: "name size min_size pg_num rule application read_lease_interval yes", change: poolCreate},
 	"pool rm":     {args: "name name2 yes", change: poolRemove},
@@ -36,7 +36,7 @@ func (a args) pool(m *osdmap.Map) (osdmap.Pool, error) {
 	return p, nil
 }
 
-func poolCreate(_ *leader, d *draft, a args) (outcome, error) {
+func poolCreate(_ *view, d *draft, a args) (outcome, error) {
 	name, err := a.required("name")
 	if err != nil {
 		return outcome{}, err
@@ -88,8 +88,8 @@ func (o outcome) withPool(d *draft, p osdmap.Pool) (outcome, error) {
 	if err := d.editPool(p); err != nil {
 		return o, err
 	}
-	if c, yes := findTooFewDomains(d.m, &p); yes {
-		o.warning = fmt.Sprintf("; but %v; %s", &c, c.nextStep())
+	if warning := PoolWarning(d.m, &p); warning != "" {
+		o.warning = "; but " + warning
 	}
 	return o, nil
 }
@@ -142,7 +142,7 @@ func ruleNamed(m *crush.Map, name string) (*crush.Rule, error) {
 	return nil, notFound("rule %q does not exist; zeph crush rule ls lists all", name)
 }
 
-func poolRemove(_ *leader, d *draft, a args) (outcome, error) {
+func poolRemove(_ *view, d *draft, a args) (outcome, error) {
 	name, err := a.required("name")
 	if err != nil {
 		return outcome{}, err
@@ -167,7 +167,7 @@ func poolRemove(_ *leader, d *draft, a args) (outcome, error) {
 	})
 }
 
-func poolSet(_ *leader, d *draft, a args) (outcome, error) {
+func poolSet(_ *view, d *draft, a args) (outcome, error) {
 	p, err := a.pool(d.m)
 	if err != nil {
 		return outcome{}, err
@@ -271,7 +271,7 @@ func setPoolFlag(p *osdmap.Pool, key, value string) error {
 	return nil
 }
 
-func poolQuota(_ *leader, d *draft, a args) (outcome, error) {
+func poolQuota(_ *view, d *draft, a args) (outcome, error) {
 	p, err := a.pool(d.m)
 	if err != nil {
 		return outcome{}, err
@@ -300,12 +300,12 @@ func formatLimit(n uint64) string {
 	return strconv.FormatUint(n, 10)
 }
 
-func poolGet(l *leader, a args) (any, error) {
-	p, err := a.pool(l.c.st.m)
+func poolGet(v *view, a args) (any, error) {
+	p, err := a.pool(v.Map)
 	if err != nil {
 		return nil, err
 	}
-	return pools(l.c.st.m, p.Name), nil
+	return pools(v.Map, p.Name), nil
 }
 
 // pools returns the pool with a name, or all pools if the name is empty.

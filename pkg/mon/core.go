@@ -6,6 +6,7 @@ import (
 
 	"zeph/pkg/core"
 	"zeph/pkg/mapsync"
+	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
 )
@@ -37,8 +38,8 @@ type Core struct {
 	enrolment enrolment
 	transfers []transfer // transfers of leadership whose askers wait for the next leader
 
-	down     map[osdmap.OSDID]downTime // of all OSDs that are down
-	lastStep time.Duration             // when the last event was handled
+	down     map[osdmap.OSDID]soft.DownTime // of all OSDs that are down
+	lastStep time.Duration                  // when the last event was handled
 
 	tickAt time.Duration // when the next tick is due
 	second time.Duration // when the last tick came, in full seconds
@@ -53,7 +54,7 @@ type Core struct {
 func New(cfg Config) *Core {
 	return &Core{
 		cfg: cfg, entity: entityOf(cfg.Name), st: Machine().New().(*State),
-		down: make(map[osdmap.OSDID]downTime), calls: make(map[uint64]func(core.Answered)), proposals: make(map[uint64]func(core.Proposed)), logins: make(map[uint64]func(LoginChecked)),
+		down: make(map[osdmap.OSDID]soft.DownTime), calls: make(map[uint64]func(core.Answered)), proposals: make(map[uint64]func(core.Proposed)), logins: make(map[uint64]func(LoginChecked)),
 		enrolment: enrolment{changed: make(map[string]bool)},
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/status"
 )
 
-func crushSetClass(_ *leader, d *draft, a args) (outcome, error) {
+func crushSetClass(_ *view, d *draft, a args) (outcome, error) {
 	class, err := a.required("class")
 	if err != nil {
 		return outcome{}, err
@@ -17,7 +17,7 @@ func crushSetClass(_ *leader, d *draft, a args) (outcome, error) {
 	return setClass(d, a, class)
 }
 
-func crushRemoveClass(_ *leader, d *draft, a args) (outcome, error) { return setClass(d, a, "") }
+func crushRemoveClass(_ *view, d *draft, a args) (outcome, error) { return setClass(d, a, "") }
 
 // setClass gives OSDs a device class; "": none. Their data moves if a rule selects OSDs by class.
 func setClass(d *draft, a args, class string) (outcome, error) {

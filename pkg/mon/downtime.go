@@ -3,19 +3,12 @@ package mon
 import (
 	"time"
 
+	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
 )
 
-// downTime tells how long an OSD has been down. Every monitor keeps these times for all OSDs that are down, so a new leader continues
-// where the last one has stopped. They count by this monitor's monotonic clock: a wall clock that jumps later does not change them.
-type downTime struct {
-	epoch osdmap.Epoch  // which marked the OSD down
-	since time.Duration // when that was; may be before this monitor's start
-
-	// counted is like since, but later by the time in which no monitor led, or this one was suspended: the OSD could not come back
-	// then. The time until the OSD is marked out counts from here.
-	counted time.Duration
-}
+// Every monitor keeps a soft.DownTime for each OSD that is down, so a new leader continues where the last one has stopped. The times
+// count by this monitor's monotonic clock: a wall clock that jumps later does not change them.
 
 // noteDown brings the times up to date with the newest map.
 func (c *Core) noteDown(old *State) {
@@ -26,7 +19,7 @@ func (c *Core) noteDown(old *State) {
 	for id, o := range c.st.m.OSDs() {
 		if o.Up {
 			delete(c.down, id)
-		} else if d, ok := c.down[id]; !ok || d.epoch != o.DownAt || fromDisk {
+		} else if d, ok := c.down[id]; !ok || d.Epoch != o.DownAt || fromDisk {
 			c.down[id] = c.downSince(o.DownAt, fromDisk)
 		}
 	}
@@ -40,8 +33,8 @@ func (c *Core) noteDown(old *State) {
 // downSince returns the times for an OSD that an epoch has marked down. The log has the time of the epoch, and that of its last entry.
 // What came after that entry can only be read from the wall clock. A leader writes an entry at least each ticketPeriod, so none has
 // led for all of a longer time.
-func (c *Core) downSince(e osdmap.Epoch, fromDisk bool) downTime {
-	d := downTime{e, c.now.Mono, c.now.Mono}
+func (c *Core) downSince(e osdmap.Epoch, fromDisk bool) soft.DownTime {
+	d := soft.DownTime{Epoch: e, Since: c.now.Mono, Counted: c.now.Mono}
 	if e == 0 { // it has never been up
 		return d
 	}
@@ -49,12 +42,12 @@ func (c *Core) downSince(e osdmap.Epoch, fromDisk bool) downTime {
 	if made == 0 {
 		made = c.st.base.Modified() // the epoch is older than this
 	}
-	d.since -= millisBetween(made, c.st.time)
-	d.counted = d.since
+	d.Since -= millisBetween(made, c.st.time)
+	d.Counted = d.Since
 	if fromDisk {
 		quiet := millisBetween(c.st.time, c.now.Wall)
-		if d.since -= quiet; quiet <= ticketPeriod {
-			d.counted = d.since
+		if d.Since -= quiet; quiet <= ticketPeriod {
+			d.Counted = d.Since
 		}
 	}
 	return d
@@ -72,7 +65,7 @@ const suspendedAfter = 2 * time.Second
 func (c *Core) countDownTime(passed time.Duration) {
 	if passed > suspendedAfter || c.leader.IsZero() && c.hadLeader {
 		for id, d := range c.down {
-			d.counted += passed
+			d.Counted += passed
 			c.down[id] = d
 		}
 	}

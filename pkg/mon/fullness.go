@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
 )
@@ -19,7 +20,7 @@ func (*fullness) absorb(_ *leader, other intent) bool { _, same := other.(*fulln
 func (*fullness) cancel(*leader, *wire.Error)         {}
 
 func (f *fullness) plan(l *leader, d *draft) verdict {
-	now := l.fullness() // not f: the state may have changed since
+	now := wrongFullness(l.view()) // not f: the state may have changed since
 	if now == nil {
 		return done
 	}
@@ -42,53 +43,25 @@ func (f *fullness) plan(l *leader, d *draft) verdict {
 
 // updateFullness enqueues a change if a flag for fullness in the map is wrong.
 func (l *leader) updateFullness() {
-	if f := l.fullness(); f != nil {
+	if f := wrongFullness(l.view()); f != nil {
 		l.enqueue(f, gathered)
 	}
 }
 
-// Levels of fullness of an OSD.
-const (
-	notFull = iota
-	near
-	backfill
-	full
-)
-
-// level returns how full an OSD is, according to its last beacon.
-func (l *leader) level(s *osdStatus) int {
-	r, b := l.c.st.m.Ratios(), &s.beacon
-	if !s.up || b.Size == 0 {
-		return notFull
-	}
-	used := func(ratio osdmap.Ratio) bool {
-		return b.Used/100 >= b.Size/100*uint64(ratio)/uint64(osdmap.Whole) && b.Used > 0
-	}
-	switch {
-	case used(r.Full):
-		return full
-	case used(r.BackfillFull):
-		return backfill
-	case used(r.NearFull):
-		return near
-	}
-	return notFull
-}
-
-// fullness returns the changes that the flags need, or nil if they are right. It clears flags only after every OSD has sent a
+// wrongFullness returns the changes that the flags need, or nil if they are right. It clears flags only after every OSD has sent a
 // beacon.
-func (l *leader) fullness() *fullness {
+func wrongFullness(v *soft.View) *fullness {
 	f := &fullness{}
 	var texts []string
-	var count [full + 1]int
+	var count [soft.Full + 1]int
 	unreported := false
-	for _, id := range l.sortedOSDs() {
-		s := l.osds[id]
-		unreported = unreported || s.up && s.beaconAt == 0
-		count[l.level(s)]++
+	for _, id := range v.SortedOSDs() {
+		s := v.OSDs[id]
+		unreported = unreported || s.Up && s.BeaconAt == 0
+		count[v.Fullness(s)]++
 	}
-	m := l.c.st.m
-	for flag, n := range map[osdmap.Flags]int{osdmap.FlagFull: count[full], osdmap.FlagNearFull: count[near] + count[backfill] + count[full]} {
+	m := v.Map
+	for flag, n := range map[osdmap.Flags]int{osdmap.FlagFull: count[soft.Full], osdmap.FlagNearFull: count[soft.NearFull] + count[soft.BackfillFull] + count[soft.Full]} {
 		switch has := m.Has(flag); {
 		case n > 0 && !has:
 			f.set |= flag
@@ -97,13 +70,13 @@ func (l *leader) fullness() *fullness {
 		}
 	}
 	if f.set != 0 {
-		texts = append(texts, fmt.Sprintf("flags %v set: osds at nearfull %d, backfillfull %d, full %d", f.set, count[near], count[backfill], count[full]))
+		texts = append(texts, fmt.Sprintf("flags %v set: osds at nearfull %d, backfillfull %d, full %d", f.set, count[soft.NearFull], count[soft.BackfillFull], count[soft.Full]))
 	}
 	if f.clear != 0 {
 		texts = append(texts, fmt.Sprintf("flags %v cleared: there is space again", f.clear))
 	}
 	for pool := range m.Pools() {
-		if text := l.addPool(f, pool); text != "" {
+		if text := f.addPool(v, pool); text != "" {
 			texts = append(texts, text)
 		}
 	}
@@ -116,49 +89,24 @@ func (l *leader) fullness() *fullness {
 
 // addPool adds a pool to the change if its flag does not match its quota. It returns a text about that; empty if the flag is
 // right.
-func (l *leader) addPool(f *fullness, pool osdmap.Pool) string {
+func (f *fullness) addPool(v *soft.View, pool osdmap.Pool) string {
 	q, has := pool.Quota, pool.Flags&osdmap.PoolFullQuota != 0
 	if q == (osdmap.Quota{}) && !has {
 		return ""
 	}
-	u := l.poolUse(&pool)
-	over := q.MaxBytes > 0 && u.bytes >= q.MaxBytes || q.MaxObjects > 0 && u.objects >= q.MaxObjects
+	u := v.PoolUse(&pool)
+	over := q.MaxBytes > 0 && u.Bytes >= q.MaxBytes || q.MaxObjects > 0 && u.Objects >= q.MaxObjects
 	switch {
 	case over && !has:
 		pool.Flags |= osdmap.PoolFullQuota
-	case !over && has && u.known:
+	case !over && has && u.Known:
 		pool.Flags &^= osdmap.PoolFullQuota
 	default:
 		return ""
 	}
 	f.pools = append(f.pools, pool)
 	if over {
-		return fmt.Sprintf("pool %s has reached its quota: %d bytes, %d objects", pool.Name, u.bytes, u.objects)
+		return fmt.Sprintf("pool %s has reached its quota: %d bytes, %d objects", pool.Name, u.Bytes, u.Objects)
 	}
 	return fmt.Sprintf("pool %s is below its quota again", pool.Name)
-}
-
-// use is the content of a pool. Each object counts once, not once for each copy.
-type use struct {
-	objects, bytes                        uint64
-	degraded, misplaced, unfound, damaged uint64
-	known                                 bool // all PGs of the pool have been reported
-}
-
-func (l *leader) poolUse(pool *osdmap.Pool) use {
-	u := use{known: true}
-	for seed := range pool.PGNum {
-		p := l.pgs[osdmap.PGID{Pool: pool.ID, Seed: seed}]
-		if p == nil {
-			u.known = false
-			continue
-		}
-		u.objects += p.Objects
-		u.bytes += p.Bytes
-		u.degraded += p.Degraded
-		u.misplaced += p.Misplaced
-		u.unfound += p.Unfound
-		u.damaged += p.Damaged
-	}
-	return u
 }

@@ -42,7 +42,7 @@ func (g *goodbye) plan(l *leader, d *draft) verdict {
 	}
 	d.note("info", g.osd.String(), fmt.Sprintf("%v shut down", g.osd))
 	d.onCommit = append(d.onCommit, func(e osdmap.Epoch) {
-		l.osd(g.osd).whyDown = "it shut down"
+		l.soft.OSD(g.osd).WhyDown = "it shut down"
 		l.c.reply(g.asker, &wire.Done{Epoch: e}, nil)
 	})
 	return planned

@@ -5,68 +5,82 @@ import (
 	"slices"
 	"time"
 
-	"zeph/pkg/osdmap"
+	"zeph/pkg/core"
+	"zeph/pkg/mon/soft"
 	"zeph/pkg/status"
 )
 
-// firstFound is when a check first found a fault, as far as this leader knows.
-type firstFound struct {
-	mono time.Duration
-	wall osdmap.UnixMilli
+// Checker runs the checks. It remembers only when it first found each fault. The zero Checker is ready for use.
+type Checker struct {
+	foundAt map[string]core.Time // by code; replaced, not edited
+	pgs     []pgWithState        // memory for the next call
 }
 
-// findFaults runs all checks, and stores the faults that they find. Each fault comes with its meaning and with what to do.
-func (l *leader) findFaults() {
-	l.updatePGStates()
-	l.faults = []status.Check{}
-	for _, find := range []func(*leader) *status.Check{
-		checkOutdated, checkMonsDown, checkMonNetsplit, checkMonClocks, checkDown, checkSilent, checkHeartbeat, checkUnreachable, checkSlowPings, checkFlags, checkTooFewOSDs, checkFull, checkBackfillFull, checkNearFull,
-		checkPoolFull, checkAvailability, checkDegraded, checkUnfound, checkDamaged, checkDamagedCopies, checkDamagedReads, checkSlowOps, checkSlowDisks, checkClockDrift, checkRedundancy, checkTooFewDomains, checkUnmapped,
-	} {
-		if c := find(l); c != nil {
-			l.complete(c)
-			l.faults = append(l.faults, *c)
-		}
-	}
-	for code := range l.foundAt {
-		if !slices.ContainsFunc(l.faults, func(c status.Check) bool { return c.Code == code }) {
-			delete(l.foundAt, code)
-		}
-	}
-	slices.SortStableFunc(l.faults, func(a, b status.Check) int {
-		return cmp.Or(cmp.Compare(a.Severity, b.Severity), cmp.Compare(a.Code, b.Code)) // HEALTH_ERR before HEALTH_WARN
-	})
-	l.muteFaults()
-}
+// Clone returns a Checker that continues from the same findings, and does not change c.
+func (c *Checker) Clone() *Checker { return &Checker{foundAt: c.foundAt} }
 
-// health returns the faults that findFaults has stored, and how serious they are. Until every OSD has reported, the states of
-// some PGs are not known, so the result is Unknown unless a fault is an error (protocol 15.5).
-func (l *leader) health() status.Health {
-	h := status.Health{Status: status.OK, Checks: l.faults, Waiting: l.unreported(), Mutes: l.describeMutes()}
+// Health returns the faults of a cluster, and how serious they are. Until every OSD has reported, the states of some PGs are not
+// known, so the result is Unknown unless a fault is an error (protocol 15.5).
+//
+// The result names objects only of the pools for which mayName returns true.
+func (c *Checker) Health(v *soft.View, mutes []Mute, mayName func(pool string) bool) status.Health {
+	c.pgs = appendPGStates(c.pgs[:0], v)
+	faults := findFaults(v, c.pgs, mayName)
+	c.date(faults, v.Now)
+	applyMutes(faults, mutes, v.Now.Wall)
+	h := status.Health{Status: status.OK, Checks: faults, Waiting: v.Unreported(), Mutes: describeMutes(mutes, v.Now.Wall)}
 	switch {
-	case slices.ContainsFunc(h.Checks, func(c status.Check) bool { return c.Severity == status.Err && !c.Muted }):
+	case slices.ContainsFunc(faults, func(f status.Check) bool { return f.Severity == status.Err && !f.Muted }):
 		h.Status = status.Err
 	case len(h.Waiting) > 0:
 		h.Status = status.Unknown // there may be worse faults
-	case slices.ContainsFunc(h.Checks, func(c status.Check) bool { return !c.Muted }):
+	case slices.ContainsFunc(faults, func(f status.Check) bool { return !f.Muted }):
 		h.Status = status.Warn
 	}
 	return h
 }
 
-// complete adds the time at which a fault was first found, and replaces nil lists by empty ones.
-func (l *leader) complete(c *status.Check) {
-	then, known := l.foundAt[c.Code]
-	if !known {
-		then = firstFound{l.c.now.Mono, l.c.now.Wall}
-		l.foundAt[c.Code] = then
+// findFaults runs all checks, and returns their faults, the most severe first. A check returns nil if it finds none.
+func findFaults(v *soft.View, pgs []pgWithState, mayName func(pool string) bool) []status.Check {
+	faults := []status.Check{}
+	for _, c := range []*status.Check{
+		checkOutdated(v), checkMonsDown(v), checkMonNetsplit(v), checkMonClocks(v),
+		checkDown(v), checkSilent(v), checkFlags(v), checkTooFewOSDs(v), checkClockDrift(v),
+		checkHeartbeat(v), checkSlowPings(v), checkUnreachable(v),
+		checkFull(v), checkBackfillFull(v), checkNearFull(v), checkPoolFull(v),
+		checkDamagedReads(v), checkSlowDisks(v), checkSlowOps(v, mayName),
+		checkAvailability(v, pgs), checkDegraded(v, pgs), checkUnfound(v, pgs), checkDamaged(v, pgs), checkDamagedCopies(v, pgs),
+		checkRedundancy(v), checkTooFewDomains(v), checkUnmapped(v),
+	} {
+		if c == nil {
+			continue
+		}
+		c.Count = max(c.Count, countOf(c.Detail), 1)
+		if c.Detail == nil {
+			c.Detail = []string{}
+		}
+		if c.Next == nil {
+			c.Next = []string{}
+		}
+		faults = append(faults, *c)
 	}
-	c.SinceMS, c.Seconds = then.wall, int64((l.c.now.Mono-then.mono)/second)
-	c.Count = max(c.Count, countOf(c.Detail), 1)
-	if c.Detail == nil {
-		c.Detail = []string{}
+	slices.SortFunc(faults, func(a, b status.Check) int {
+		return cmp.Or(cmp.Compare(a.Severity, b.Severity), cmp.Compare(a.Code, b.Code)) // HEALTH_ERR before HEALTH_WARN
+	})
+	return faults
+}
+
+// date adds to each fault when it was first found, and forgets the faults that are over.
+func (c *Checker) date(faults []status.Check, now core.Time) {
+	foundAt := make(map[string]core.Time, len(faults))
+	for i := range faults {
+		f := &faults[i]
+		then, known := c.foundAt[f.Code]
+		if !known {
+			then = now
+		}
+		foundAt[f.Code] = then
+		f.SinceMS, f.Seconds = then.Wall, int64((now.Mono-then.Mono)/time.Second)
 	}
-	if c.Next == nil {
-		c.Next = []string{}
-	}
+	c.foundAt = foundAt
 }

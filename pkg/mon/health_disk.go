@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 	"zeph/pkg/units"
@@ -16,21 +17,12 @@ const (
 	slowTimes  = 4
 )
 
-// commitOf returns how long the disk of an OSD takes for a commit, by its last beacon; 0 if that is not known.
-func (l *leader) commitOf(id osdmap.OSDID) time.Duration {
-	s := l.osds[id]
-	if s == nil || !l.c.st.m.IsUp(id) {
-		return 0
-	}
-	return time.Duration(s.beacon.Commit) * time.Microsecond
-}
-
 // checkSlowDisks finds OSDs whose disk is much slower than the others. Each write waits for its slowest copy, so one such disk
 // slows down the whole cluster.
-func checkSlowDisks(l *leader) *status.Check {
+func checkSlowDisks(v *soft.View) *status.Check {
 	commits := map[osdmap.OSDID]time.Duration{}
-	for _, id := range l.sortedOSDs() {
-		if d := l.commitOf(id); d > 0 {
+	for _, id := range v.SortedOSDs() {
+		if d := v.CommitOf(id); d > 0 {
 			commits[id] = d
 		}
 	}
@@ -40,13 +32,13 @@ func checkSlowDisks(l *leader) *status.Check {
 	}
 	var slow []osdmap.OSDID
 	var d details
-	for _, id := range l.sortedOSDs() {
+	for _, id := range v.SortedOSDs() {
 		others := medianOfOthers(commits, id)
 		if commits[id] < slowCommit || others == 0 || commits[id] < slowTimes*others {
 			continue
 		}
 		slow = append(slow, id)
-		d.add("%s takes %s ms for a commit, the median of the others is %s ms", l.withHost(id), millis(commits[id]), millis(others))
+		d.add("%s takes %s ms for a commit, the median of the others is %s ms", withHost(v, id), millis(commits[id]), millis(others))
 	}
 	if len(slow) == 0 {
 		return nil
@@ -63,13 +55,13 @@ func checkSlowDisks(l *leader) *status.Check {
 }
 
 // checkDamagedReads finds OSDs that have read damaged data since they started.
-func checkDamagedReads(l *leader) *status.Check {
+func checkDamagedReads(v *soft.View) *status.Check {
 	var ids []osdmap.OSDID
 	var d details
-	for _, id := range l.sortedOSDs() {
-		if n := l.osds[id].beacon.Damaged; n > 0 && l.osds[id].up {
+	for _, id := range v.SortedOSDs() {
+		if n := v.OSDs[id].Beacon.Damaged; n > 0 && v.OSDs[id].Up {
 			ids = append(ids, id)
-			d.add("%s: %s since it started", l.withHost(id), units.CountText(int(n), "damaged read"))
+			d.add("%s: %s since it started", withHost(v, id), units.CountText(int(n), "damaged read"))
 		}
 	}
 	if len(ids) == 0 {

@@ -4,26 +4,27 @@ import (
 	"fmt"
 	"strings"
 
+	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 	"zeph/pkg/units"
 )
 
 // fullCheck completes a check with the OSDs that have a level of fullness. how is that level in words.
-func fullCheck(l *leader, level int, how string, c status.Check) *status.Check {
+func fullCheck(v *soft.View, level soft.Fullness, how string, c status.Check) *status.Check {
 	var ids []osdmap.OSDID
 	var d details
-	for _, id := range l.sortedOSDs() {
-		s := l.osds[id]
-		if l.level(s) == level {
+	for _, id := range v.SortedOSDs() {
+		s := v.OSDs[id]
+		if v.Fullness(s) == level {
 			ids = append(ids, id)
-			d.add("%s has used %s %% of %s", l.withHost(id), status.Share(s.beacon.Used, s.beacon.Size).Percent(), units.SizeText(s.beacon.Size))
+			d.add("%s has used %s %% of %s", withHost(v, id), status.Share(s.Beacon.Used, s.Beacon.Size).Percent(), units.SizeText(s.Beacon.Size))
 		}
 	}
 	if len(ids) == 0 {
 		return nil
 	}
-	first, _ := l.c.st.m.OSD(ids[0])
+	first, _ := v.Map.OSD(ids[0])
 	c.Summary, c.Detail = aboutOSDs(ids, "is "+how, "are "+how), d.list()
 	c.Next = []string{
 		"zeph osd df",
@@ -40,34 +41,34 @@ func lowered(w status.Decimal) status.Decimal {
 	return max(w*9/10/hundredth, 1) * hundredth
 }
 
-func checkFull(l *leader) *status.Check {
-	return fullCheck(l, full, "full", status.Check{Code: "OSD_FULL", Severity: status.Err,
+func checkFull(v *soft.View) *status.Check {
+	return fullCheck(v, soft.Full, "full", status.Check{Code: "OSD_FULL", Severity: status.Err,
 		Why: "writes that need space are refused in the whole cluster until there is some"})
 }
 
-func checkBackfillFull(l *leader) *status.Check {
-	return fullCheck(l, backfill, "too full for backfill", status.Check{Code: "OSD_BACKFILLFULL", Severity: status.Warn,
+func checkBackfillFull(v *soft.View) *status.Check {
+	return fullCheck(v, soft.BackfillFull, "too full for backfill", status.Check{Code: "OSD_BACKFILLFULL", Severity: status.Warn,
 		Why: "data that should move there waits; when an OSD is full, all writes that need space are refused"})
 }
 
-func checkNearFull(l *leader) *status.Check {
-	return fullCheck(l, near, "nearly full", status.Check{Code: "OSD_NEARFULL", Severity: status.Warn,
+func checkNearFull(v *soft.View) *status.Check {
+	return fullCheck(v, soft.NearFull, "nearly full", status.Check{Code: "OSD_NEARFULL", Severity: status.Warn,
 		Why: "when one OSD is full, all writes that need space are refused"})
 }
 
-func checkPoolFull(l *leader) *status.Check {
+func checkPoolFull(v *soft.View) *status.Check {
 	c := &status.Check{Code: "POOL_FULL", Severity: status.Warn, Why: "writes to a pool that has reached its quota are refused"}
 	var first osdmap.Pool
 	var d details
-	for p := range l.c.st.m.Pools() {
+	for p := range v.Map.Pools() {
 		if p.Flags&(osdmap.PoolFullQuota|osdmap.PoolFull) == 0 {
 			continue
 		}
 		if d.all == 0 {
 			first = p
 		}
-		u := l.poolUse(&p)
-		d.add("pool %s holds %s in %s; its quota is %s", p.Name, units.SizeText(u.bytes), units.CountText(int(u.objects), "object"), quotaText(&p.Quota))
+		u := v.PoolUse(&p)
+		d.add("pool %s holds %s in %s; its quota is %s", p.Name, units.SizeText(u.Bytes), units.CountText(int(u.Objects), "object"), quotaText(&p.Quota))
 	}
 	if d.all == 0 {
 		return nil

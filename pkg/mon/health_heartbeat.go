@@ -2,15 +2,19 @@ package mon
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
+	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
+	"zeph/pkg/units"
+	"zeph/pkg/wire"
 )
 
 // checkHeartbeat finds OSDs that get no answers from others that are up.
-func checkHeartbeat(l *leader) *status.Check {
-	list := l.lostHeartbeats()
+func checkHeartbeat(v *soft.View) *status.Check {
+	list := v.LostHeartbeats()
 	if len(list) == 0 {
 		return nil
 	}
@@ -21,12 +25,12 @@ func checkHeartbeat(l *leader) *status.Check {
 	}
 	var ids []osdmap.OSDID
 	for _, d := range list { // in the order of OSDs
-		if len(ids) == 0 || ids[len(ids)-1] != d.osd {
-			ids = append(ids, d.osd)
+		if len(ids) == 0 || ids[len(ids)-1] != d.OSD {
+			ids = append(ids, d.OSD)
 		}
 	}
 	var d details
-	for _, text := range l.describeLost(list) {
+	for _, text := range describeLost(v, list) {
 		d.add("%s", text)
 	}
 	c.Summary, c.Detail = aboutOSDs(ids, "cannot reach another OSD that is up", "cannot reach others that are up"), d.list()
@@ -37,8 +41,8 @@ func checkHeartbeat(l *leader) *status.Check {
 const fullPackets = "do full packets pass (ping -M do -s 1472 HOST)? Does a firewall block a port?"
 
 // checkSlowPings finds OSDs that answer pings slowly.
-func checkSlowPings(l *leader) *status.Check {
-	limit, now := l.slowPingLimit(), l.c.now.Mono
+func checkSlowPings(v *soft.View) *status.Check {
+	limit, now := v.SlowPingLimit(), v.Now.Mono
 	if limit == 0 {
 		return nil
 	}
@@ -49,12 +53,12 @@ func checkSlowPings(l *leader) *status.Check {
 	}
 	longest := time.Duration(0)
 	var d details
-	for _, id := range l.sortedOSDs() {
-		s := l.osds[id]
-		for i := range s.heartbeats {
-			h := &s.heartbeats[i]
+	for _, id := range v.SortedOSDs() {
+		s := v.OSDs[id]
+		for i := range s.Heartbeats {
+			h := &s.Heartbeats[i]
 			rtt := time.Duration(h.RTT) * time.Microsecond
-			if !s.up || !l.isUp(h.OSD, h.gid) || rtt < limit || now-h.reportedAt > 2*contactLifetime {
+			if !s.Up || !v.IsUp(h.OSD, h.GID) || rtt < limit || now-h.ReportedAt > 2*soft.ContactLifetime {
 				continue
 			}
 			longest = max(longest, rtt)
@@ -67,4 +71,62 @@ func checkSlowPings(l *leader) *status.Check {
 	c.Summary = fmt.Sprintf("pings between OSDs take up to %d ms", longest/time.Millisecond)
 	c.Detail = d.list()
 	return c
+}
+
+// describeLost describes lost heartbeats, for people. If a connection is cut in one direction, both OSDs soon miss each other,
+// because pings and answers need both directions. Only one of them misses the other if that one hangs, or refuses connections.
+func describeLost(v *soft.View, list []soft.LostHeartbeat) []string {
+	var words []string
+	now := v.Now.Mono
+	for _, d := range list {
+		how := fmt.Sprintf("%v for %s", d.Reason, units.TenthsText(now-d.Since))
+		if d.Reason == wire.Blocked {
+			at := addr(v, d.Peer, "cluster."+d.Class.String())
+			words = append(words, fmt.Sprintf("nothing passes from %v to %v by class %v, at %s, for %s", d.OSD, d.Peer, d.Class, at, units.TenthsText(now-d.Since)))
+			continue
+		}
+		i := slices.IndexFunc(list, func(o soft.LostHeartbeat) bool { return o.OSD == d.Peer && o.Peer == d.OSD && o.Reason != wire.Blocked })
+		switch {
+		case i >= 0 && d.OSD > d.Peer: // described together with the other direction
+		case i >= 0 && list[i].Reason == d.Reason:
+			words = append(words, fmt.Sprintf("%v and %v do not reach each other: %s", d.OSD, d.Peer, how))
+		case i >= 0:
+			words = append(words, fmt.Sprintf("%v and %v do not reach each other: %s, and %v for %s", d.OSD, d.Peer, how, list[i].Reason, units.TenthsText(now-list[i].Since)))
+		case receivedSince(v, d.Peer, d.OSD, d.Since):
+			words = append(words, fmt.Sprintf("%v reaches %v, but %v does not reach %v: %s", d.Peer, d.OSD, d.OSD, d.Peer, how))
+		default:
+			words = append(words, fmt.Sprintf("%v does not reach %v: %s%s", d.OSD, d.Peer, how, noContactText(v, d.Peer)))
+		}
+	}
+	return words
+}
+
+// receivedSince reports whether an OSD has had an answer from another one since a time.
+func receivedSince(v *soft.View, id, other osdmap.OSDID, since time.Duration) bool {
+	s := v.OSDs[id]
+	if s == nil {
+		return false
+	}
+	i, ok := s.FindHeartbeat(other)
+	return ok && v.IsUp(other, s.Heartbeats[i].GID) && v.Now.Mono-s.Heartbeats[i].AgeAt(v.Now.Mono) > since+time.Second
+}
+
+// noContactText returns an addition to the text about an OSD from which the leader receives nothing either; empty if it does.
+func noContactText(v *soft.View, id osdmap.OSDID) string {
+	s := v.OSDs[id]
+	if s == nil || !v.Now.After(v.LastContact(s)+soft.ContactLifetime) {
+		return ""
+	}
+	return fmt.Sprintf(", and the leader has received nothing from it for %s", units.TenthsText(v.Now.Mono-v.LastContact(s)))
+}
+
+// HeartbeatWords returns sentences about all that is wrong with the pings between daemons. The result is never nil.
+func HeartbeatWords(v *soft.View) []string {
+	words := append([]string{}, describeLost(v, v.LostHeartbeats())...)
+	for _, c := range []*status.Check{checkSlowPings(v), checkMonNetsplit(v)} {
+		if c != nil {
+			words = append(words, c.Detail...)
+		}
+	}
+	return words
 }

@@ -5,54 +5,46 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
+	"zeph/pkg/mon/soft"
 	"zeph/pkg/status"
 	"zeph/pkg/wire"
 )
 
-// healthLog writes the beginning and the end of each fault to the cluster log. It compares the health once a second, and
-// ignores a fault that is found only once.
-type healthLog struct {
-	lastSecond int64                   // second of the last comparison
-	started    bool                    // previous and logged are set
-	previous   map[string]status.Check // faults of the last comparison, by code
-	logged     map[string]string       // summaries of the faults whose beginning is in the log, by code
+// Watch follows the health from second to second. It finds the beginning and the end of each fault, for the cluster log, and the
+// mutes that end. It ignores a fault that is found only once. The zero Watch is ready for use.
+type Watch struct {
+	started   bool                     // previous and logged are set
+	previous  map[string]status.Check  // faults of the last comparison, by code
+	logged    map[string]string        // summaries of the faults whose beginning is in the log, by code
+	mutedGone map[string]time.Duration // by code: since when a muted problem is over
 }
 
-// logHealth compares the health with that of a second ago, once all OSDs have reported.
-func (l *leader) logHealth() {
-	w := &l.healthLog
-	now := int64(l.c.now.Mono / second)
-	if now == w.lastSecond {
-		return
-	}
-	w.lastSecond = now
-	l.forgetMoves()
-	l.findFaults()
-	h := l.health()
+// Compare compares the health with that of the last call, once all OSDs have reported. It returns lines for the cluster log, and
+// the mutes that end. Call it once a second.
+func (w *Watch) Compare(v *soft.View, h status.Health, mutes []Mute) ([]wire.LogLine, []EndedMute) {
 	if len(h.Waiting) > 0 {
-		return
+		return nil, nil
 	}
 	wrong := make(map[string]status.Check)
 	for _, c := range h.Checks {
 		wrong[c.Code] = c
 	}
 	if !w.started {
-		w.started, w.previous, w.logged = true, wrong, l.loggedFaults()
-		return
+		*w = Watch{true, wrong, loggedFaults(v.History), make(map[string]time.Duration)}
+		return nil, nil
 	}
-	l.endMutes(w.previous, wrong)
-	if lines := w.changes(wrong, l.c.entity.String()); len(lines) > 0 {
-		l.enqueue(&logMessages{lines}, gathered)
-	}
+	lines, ended := w.changes(wrong, "mon."+v.Self.Name), w.endMutes(v.Now, mutes, wrong)
 	w.previous = wrong
+	return lines, ended
 }
 
 // loggedFaults returns the summaries of the faults that earlier leaders logged as begun, and not as over. The result has the
 // faults by code.
-func (l *leader) loggedFaults() map[string]string {
+func loggedFaults(h soft.History) map[string]string {
 	logged := make(map[string]string)
-	for _, line := range l.c.st.lines.slice() {
+	for _, line := range slices.Backward(slices.Collect(h.Lines())) {
 		text, ok := strings.CutPrefix(line.Text, healthPrefix)
 		if !ok || line.Channel != "cluster" {
 			continue
@@ -66,11 +58,11 @@ func (l *leader) loggedFaults() map[string]string {
 	return logged
 }
 
-// healthPrefix is the beginning of all lines of the healthLog.
+// healthPrefix is the beginning of all lines of a Watch.
 const healthPrefix = "health: "
 
 // changes returns lines about faults that began or ended.
-func (w *healthLog) changes(now map[string]status.Check, who string) []wire.LogLine {
+func (w *Watch) changes(now map[string]status.Check, who string) []wire.LogLine {
 	var lines []wire.LogLine
 	line := func(level, text string) {
 		lines = append(lines, wire.LogLine{Level: level, Who: who, Channel: "cluster", Text: text})
@@ -99,27 +91,4 @@ func (w *healthLog) changes(now map[string]status.Check, who string) []wire.LogL
 		line("info", healthPrefix+"the cluster is well")
 	}
 	return lines
-}
-
-// logMessages adds lines to the cluster log, and changes nothing else.
-type logMessages struct {
-	lines []wire.LogLine
-}
-
-func (n *logMessages) absorb(_ *leader, other intent) bool {
-	o, ok := other.(*logMessages)
-	if ok {
-		n.lines = append(n.lines, o.lines...)
-	}
-	return ok
-}
-
-func (*logMessages) cancel(*leader, *wire.Error) {}
-
-func (n *logMessages) plan(_ *leader, d *draft) verdict {
-	if d.st.m == nil {
-		return done
-	}
-	d.lines = append(d.lines[:len(d.lines):len(d.lines)], n.lines...)
-	return planned
 }

@@ -6,11 +6,12 @@ import (
 	"strings"
 	"time"
 
+	"zeph/pkg/mon/soft"
 	"zeph/pkg/status"
 )
 
-func checkMonsDown(l *leader) *status.Check {
-	m := l.monCounts()
+func checkMonsDown(v *soft.View) *status.Check {
+	m := v.MonCounts()
 	if len(m.Missing) == 0 {
 		return nil
 	}
@@ -21,7 +22,7 @@ func checkMonsDown(l *leader) *status.Check {
 		Why:     fmt.Sprintf("%d monitors are needed to change anything, and %d respond", needed, len(m.Quorum)),
 		Next: []string{
 			"zeph mon ls",
-			fmt.Sprintf("start mon.%s again, or find out why mon.%s cannot reach it", m.Missing[0], l.c.cfg.Name),
+			fmt.Sprintf("start mon.%s again, or find out why mon.%s cannot reach it", m.Missing[0], v.Self.Name),
 			"if it is lost for good, remove it, and then add another one: zeph mon rm " + shellWord(m.Missing[0]),
 		},
 	}
@@ -33,11 +34,11 @@ func checkMonsDown(l *leader) *status.Check {
 	}
 	for _, name := range m.Missing {
 		heard := "has not responded to this leader"
-		if s := l.mons[name]; s != nil {
-			heard = "last responded " + durationText(l.c.now.Mono-s.lastContact) + " ago"
+		if s := v.Mons[name]; s != nil {
+			heard = "last responded " + durationText(v.Now.Mono-s.LastContact) + " ago"
 		}
-		for _, h := range l.monHeartbeats() {
-			if h.Peer == name && h.Heard && h.Mon != l.c.cfg.Name {
+		for _, h := range v.MonHeartbeats() {
+			if h.Peer == name && h.Heard && h.Mon != v.Self.Name {
 				heard += fmt.Sprintf("; mon.%s reaches it", h.Mon)
 			}
 		}
@@ -46,26 +47,26 @@ func checkMonsDown(l *leader) *status.Check {
 	return c
 }
 
-func checkMonClocks(l *leader) *status.Check {
-	allowed := l.c.st.duration("mon_clock_drift_allowed")
+func checkMonClocks(v *soft.View) *status.Check {
+	allowed := v.Settings.ClockDrift
 	c := &status.Check{
 		Code: "MON_CLOCK_SKEW", Severity: status.Warn,
 		Why:  "data is not at risk, but times in logs are hard to compare",
 		Next: []string{"zeph mon ls", "synchronize the clocks of all machines (NTP)"},
 	}
 	var names []string
-	for _, m := range l.c.mons() {
-		s := l.mons[m.Name]
-		if s == nil || !l.monResponds(m.Name) {
+	for _, m := range v.Monmap {
+		s := v.Mons[m.Name]
+		if s == nil || !v.MonResponds(m.Name) {
 			continue
 		}
-		skew, how := time.Duration(s.skew)*time.Millisecond, "ahead of"
+		skew, how := time.Duration(s.Skew)*time.Millisecond, "ahead of"
 		if skew < 0 {
 			skew, how = -skew, "behind"
 		}
 		if skew > allowed {
 			names = append(names, "mon."+m.Name)
-			c.Detail = append(c.Detail, fmt.Sprintf("the clock of mon.%s is %s %s that of mon.%s, which leads", m.Name, durationText(skew), how, l.c.cfg.Name))
+			c.Detail = append(c.Detail, fmt.Sprintf("the clock of mon.%s is %s %s that of mon.%s, which leads", m.Name, durationText(skew), how, v.Self.Name))
 		}
 	}
 	switch len(names) {
@@ -81,17 +82,17 @@ func checkMonClocks(l *leader) *status.Check {
 
 // apartFor is how long a monitor must get no answer from another one before the connection counts as broken. The leader notices
 // sooner that a monitor has stopped, so a stopped monitor is not reported as a broken connection.
-const apartFor = contactLifetime + 2*time.Second
+const apartFor = soft.ContactLifetime + 2*time.Second
 
 // checkMonNetsplit finds monitors that cannot reach each other, although the leader reaches both.
-func checkMonNetsplit(l *leader) *status.Check {
+func checkMonNetsplit(v *soft.View) *status.Check {
 	c := &status.Check{
 		Code: "MON_NETSPLIT", Severity: status.Warn,
 		Why: "the leader connects them; if it fails, they may be unable to elect another one",
 	}
 	var names []string
-	for _, h := range l.monHeartbeats() {
-		if h.AgeMS >= int64(apartFor/time.Millisecond) && l.monResponds(h.Mon) && l.monResponds(h.Peer) {
+	for _, h := range v.MonHeartbeats() {
+		if h.AgeMS >= int64(apartFor/time.Millisecond) && v.MonResponds(h.Mon) && v.MonResponds(h.Peer) {
 			names = append(names, "mon."+h.Mon, "mon."+h.Peer)
 			c.Detail = append(c.Detail, fmt.Sprintf("mon.%s does not reach mon.%s: no answer for %s", h.Mon, h.Peer, durationText(time.Duration(h.AgeMS)*time.Millisecond)))
 		}
@@ -107,4 +108,19 @@ func checkMonNetsplit(l *leader) *status.Check {
 	}
 	c.Next = []string{"zeph heartbeat matrix", "look at the network between the machines of " + strings.Join(names, " and ") + ": " + fullPackets}
 	return c
+}
+
+func checkOutdated(v *soft.View) *status.Check {
+	if !v.IsOutdated() {
+		return nil
+	}
+	return &status.Check{
+		Code: "MON_OLD_STATE", Severity: status.Err, Summary: v.OutdatedSummary(),
+		Why: "their folders come from a backup, or the monitors with the newest state are lost; until the state is recovered, the map does not change, and OSDs that start have to wait",
+		Next: []string{
+			"zeph log", // its last line shows when the state was current
+			"stop all monitors; the OSDs can continue to run",
+			"recover the state of one monitor from the OSDs, as docs/daemons.md describes: zeph-mon recover --from-osds",
+		},
+	}
 }

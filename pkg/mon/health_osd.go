@@ -5,16 +5,17 @@ import (
 	"fmt"
 	"strings"
 
+	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 	"zeph/pkg/units"
 	"zeph/pkg/wire"
 )
 
-func checkDown(l *leader) *status.Check {
+func checkDown(v *soft.View) *status.Check {
 	var in []status.Going
 	var ids []osdmap.OSDID
-	osds := l.osdCounts()
+	osds := v.OSDCounts()
 	for _, g := range osds.Down {
 		if g.In {
 			in, ids = append(in, g), append(ids, g.OSD)
@@ -36,7 +37,7 @@ func checkDown(l *leader) *status.Check {
 	c.Detail = d.list()
 	first := &in[0]
 	c.Why = "PGs with copies there continue with fewer copies, or wait if too few are left; "
-	c.Next = []string{"zeph osd tree", l.downAdvice(first)}
+	c.Next = []string{"zeph osd tree", downAdvice(v, first)}
 	switch {
 	case osds.NoPlace:
 		c.Why += "CRUSH finds no other OSDs for the missing copies"
@@ -69,13 +70,13 @@ func downText(g *status.Going) string {
 }
 
 // downAdvice returns what to do about an OSD that is down.
-func (l *leader) downAdvice(g *status.Going) string {
+func downAdvice(v *soft.View, g *status.Going) string {
 	id := int32(g.OSD)
 	start := fmt.Sprintf("start %v again: systemctl start zeph-osd@%d, or in a lab: zeph lab osd start %d", g.OSD, id, id)
 	if g.Host != "" {
 		start = fmt.Sprintf("start %v again on host %s: systemctl start zeph-osd@%d, or in a lab: zeph lab osd start %d", g.OSD, g.Host, id, id)
 	}
-	switch reason := l.osd(g.OSD).reason; {
+	switch reason := v.OSD(g.OSD).Reason; {
 	case reason == wire.NoProgress:
 		return fmt.Sprintf("look at the log and the disk of %v: its process answers pings, but makes no progress; when it does, it comes up by itself", g.OSD)
 	case g.Waits != "" && reason != 0:
@@ -107,8 +108,8 @@ var flagMeanings = map[osdmap.Flags]string{
 	osdmap.FlagNoRebalance: "data moves only if copies are missing, so new OSDs stay empty",
 }
 
-func checkFlags(l *leader) *status.Check {
-	f := l.c.st.m.Flags() &^ (osdmap.FlagFull | osdmap.FlagNearFull)
+func checkFlags(v *soft.View) *status.Check {
+	f := v.Map.Flags() &^ (osdmap.FlagFull | osdmap.FlagNearFull)
 	if f == 0 {
 		return nil
 	}
@@ -122,7 +123,7 @@ func checkFlags(l *leader) *status.Check {
 	}
 	for _, w := range words {
 		one, _ := osdmap.ParseFlag(w)
-		c.Detail = append(c.Detail, fmt.Sprintf("%s: %s%s", w, flagMeanings[one], l.whoSetFlag(one)))
+		c.Detail = append(c.Detail, fmt.Sprintf("%s: %s%s", w, flagMeanings[one], whoSetFlag(v, one)))
 	}
 	if f&osdmap.FlagPause == osdmap.FlagPause {
 		words = append(status.List((f &^ osdmap.FlagPause).String()), "pause")
@@ -134,23 +135,26 @@ func checkFlags(l *leader) *status.Check {
 }
 
 // whoSetFlag returns who set a flag and when, if the newest lines of the cluster log tell.
-func (l *leader) whoSetFlag(f osdmap.Flags) string {
-	lines := l.c.st.lines.last(1000).slice()
-	for i := len(lines) - 1; i >= 0; i-- {
-		name, ok := strings.CutPrefix(lines[i].Text, "flag set: flag ")
+func whoSetFlag(v *soft.View, f osdmap.Flags) string {
+	left := 1000
+	for line := range v.History.Lines() {
+		if left--; left < 0 {
+			break
+		}
+		name, ok := strings.CutPrefix(line.Text, "flag set: flag ")
 		name, set := strings.CutSuffix(name, " is set")
 		if !ok || !set {
 			continue
 		}
 		if one, err := osdmap.ParseFlag(name); err == nil && one&f != 0 {
-			return fmt.Sprintf("; set by %s %s ago", lines[i].Who, units.SecondsText(int64(l.c.now.Wall-min(l.c.now.Wall, lines[i].Time))/1000))
+			return fmt.Sprintf("; set by %s %s ago", line.Who, units.SecondsText(int64(v.Now.Wall-min(v.Now.Wall, line.Time))/1000))
 		}
 	}
 	return ""
 }
 
-func checkTooFewOSDs(l *leader) *status.Check {
-	n, size := l.osdCounts().Total, int(l.c.st.number("osd_pool_default_size"))
+func checkTooFewOSDs(v *soft.View) *status.Check {
+	n, size := v.OSDCounts().Total, v.Settings.DefaultSize
 	if n >= size {
 		return nil
 	}
@@ -168,7 +172,7 @@ func checkTooFewOSDs(l *leader) *status.Check {
 // promisedDrift is the largest difference between clock rates that leases allow, in parts per million (protocol 6.2).
 const promisedDrift = 10_000
 
-func checkClockDrift(l *leader) *status.Check {
+func checkClockDrift(v *soft.View) *status.Check {
 	c := &status.Check{
 		Code: "OSD_CLOCK_DRIFT", Severity: status.Err, Summary: "clocks of OSDs run at different rates",
 		Why: "clock rates may differ by at most 1 %; beyond that, an OSD that is cut off might serve old data for a moment",
@@ -176,9 +180,9 @@ func checkClockDrift(l *leader) *status.Check {
 	var d details
 	pairs := make(map[osdmap.OSDID]int)
 	suspect := osdmap.NoOSD // the OSD in most pairs
-	for _, id := range l.sortedOSDs() {
-		for _, other := range l.osds[id].beacon.Drifts {
-			if other.Parts <= promisedDrift && other.Parts >= -promisedDrift || !l.osds[id].up || !l.osd(other.OSD).up {
+	for _, id := range v.SortedOSDs() {
+		for _, other := range v.OSDs[id].Beacon.Drifts {
+			if other.Parts <= promisedDrift && other.Parts >= -promisedDrift || !v.OSDs[id].Up || !v.OSD(other.OSD).Up {
 				continue
 			}
 			parts, how := uint64(other.Parts), "faster"
@@ -204,7 +208,32 @@ func checkClockDrift(l *leader) *status.Check {
 	}
 	if pairs[suspect] > 1 {
 		c.Summary = fmt.Sprintf("the clock of %v runs at another rate than those of other OSDs", suspect)
-		c.Next[1] = fmt.Sprintf("stop %v until its clock is right", l.withHost(suspect))
+		c.Next[1] = fmt.Sprintf("stop %v until its clock is right", withHost(v, suspect))
 	}
+	return c
+}
+
+func checkSilent(v *soft.View) *status.Check {
+	silent := v.SilentOSDs()
+	held := v.WhySilentStayUp(silent)
+	if held == "" {
+		return nil
+	}
+	c := &status.Check{
+		Code: "OSD_SILENT", Severity: status.Warn,
+		Summary: aboutOSDs(silent, "sends no beacons, but stays up", "send no beacons, but stay up"),
+		Why:     "the leader, mon." + v.Self.Name + ", gets no beacons from there, but marks nothing down: " + held + ". More likely, the network to the leader is broken",
+		Next: []string{
+			"zeph heartbeat matrix",
+			"look at the network between these OSDs and mon." + v.Self.Name,
+			"let another monitor lead: zeph mon transfer",
+			"if they are really down, mark them down: zeph osd down " + idList(silent[:min(len(silent), maxDetails)]),
+		},
+	}
+	var d details
+	for _, id := range silent {
+		d.add("%s: no beacon for %s", withHost(v, id), durationText(v.Now.Mono-v.LastContact(v.OSDs[id])))
+	}
+	c.Detail = d.list()
 	return c
 }

@@ -5,50 +5,44 @@ import (
 	"fmt"
 	"slices"
 
+	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/placement"
 	"zeph/pkg/status"
 	"zeph/pkg/units"
 )
 
-// pgWithState is a PG with its state at the last health check.
+// pgWithState is a PG with its state. Several checks examine all PGs, so the states are computed once.
 type pgWithState struct {
 	pool  *osdmap.Pool
 	pg    osdmap.PGID
 	state string
 }
 
-// updatePGStates computes the states of all PGs, for the checks that examine them.
-func (l *leader) updatePGStates() {
-	l.pgsWithState = l.pgsWithState[:0]
-	for pool := range l.c.st.m.Pools() {
+// appendPGStates appends all PGs with their states to a list.
+func appendPGStates(pgs []pgWithState, v *soft.View) []pgWithState {
+	for pool := range v.Map.Pools() {
 		for seed := range pool.PGNum {
 			pg := osdmap.PGID{Pool: pool.ID, Seed: seed}
-			l.pgsWithState = append(l.pgsWithState, pgWithState{&pool, pg, l.pgState(pg)})
+			pgs = append(pgs, pgWithState{&pool, pg, v.PGState(pg)})
 		}
 	}
+	return pgs
 }
 
-// eachPG calls visit for each PG with its state.
-func (l *leader) eachPG(visit func(pool *osdmap.Pool, pg osdmap.PGID, state string)) {
-	for i := range l.pgsWithState {
-		now := &l.pgsWithState[i]
-		visit(now.pool, now.pg, now.state)
-	}
-}
-
-func checkAvailability(l *leader) *status.Check {
+func checkAvailability(v *soft.View, pgs []pgWithState) *status.Check {
 	c := &status.Check{Code: "PG_AVAILABILITY", Severity: status.Warn, Why: "clients wait until these PGs serve again"}
 	tooFew, agreeing := 0, 0
-	waiting := len(l.unreported()) > 0
+	waiting := len(v.Unreported()) > 0
 	look := ""
 	var needed []osdmap.OSDID
 	var d details
-	l.eachPG(func(pool *osdmap.Pool, pg osdmap.PGID, state string) {
+	for _, one := range pgs {
+		pool, pg, state := one.pool, one.pg, one.state
 		if status.HasState(state, "active") && !status.HasState(state, "stale") || waiting && state == "unknown" {
-			return
+			continue
 		}
-		if l.hasTooFewDomains(pool.ID) {
+		if v.Mappings.HasTooFewDomains(pool.ID) {
 			tooFew++
 		}
 		if status.HasState(state, "peering") || status.HasState(state, "activating") {
@@ -57,17 +51,17 @@ func checkAvailability(l *leader) *status.Check {
 		if status.HasState(state, "down") || status.HasState(state, "incomplete") {
 			c.Severity = status.Err
 		}
-		p := l.pgs[pg]
+		p := v.PGs[pg]
 		if p != nil {
 			needed = append(needed, p.Blocked...)
 		}
-		if look == "" && l.answers(pg) {
+		if look == "" && answers(v, pg) {
 			look = fmt.Sprintf("zeph pg query %v", pg)
 		}
 		if !d.next() {
-			return
+			continue
 		}
-		text, mapping := l.pgText(pool, pg, state)
+		text, mapping := pgText(v, pool, pg, state)
 		if p != nil && len(p.Blocked) > 0 {
 			text += ", waits for " + status.OSDNames(p.Blocked)
 		}
@@ -75,7 +69,7 @@ func checkAvailability(l *leader) *status.Check {
 			text += fmt.Sprintf(": it has %s, and min_size is %d", status.CopiesText(uint64(len(mapping.Acting))), pool.MinSize)
 		}
 		d.lines = append(d.lines, text)
-	})
+	}
 	if d.all == 0 {
 		return nil
 	}
@@ -91,15 +85,15 @@ func checkAvailability(l *leader) *status.Check {
 	case len(needed) > 0:
 		c.Next = append(c.Next, "start the OSDs that they wait for: "+status.OSDNames(needed))
 	default:
-		c.Next = append(c.Next, l.startDown(""))
+		c.Next = append(c.Next, startDown(v, ""))
 	}
 	return c
 }
 
 // startDown returns advice to start the OSDs that are down, with a reason.
-func (l *leader) startDown(why string) string {
+func startDown(v *soft.View, why string) string {
 	var ids []osdmap.OSDID
-	for id, o := range l.c.st.m.OSDs() {
+	for id, o := range v.Map.OSDs() {
 		if !o.Up {
 			ids = append(ids, id)
 		}
@@ -111,70 +105,71 @@ func (l *leader) startDown(why string) string {
 }
 
 // answers reports whether the primary of a PG runs and has reported the PG, so that it answers commands about it.
-func (l *leader) answers(pg osdmap.PGID) bool {
-	p := l.pgs[pg]
-	mapping, _ := l.mappings.table.PG(pg)
-	return p != nil && p.primary == mapping.ActingPrimary && l.isUp(p.primary, p.gid)
+func answers(v *soft.View, pg osdmap.PGID) bool {
+	p := v.PGs[pg]
+	mapping, _ := v.Mappings.Table.PG(pg)
+	return p != nil && p.Primary == mapping.ActingPrimary && v.IsUp(p.Primary, p.GID)
 }
 
 // pgText describes a PG, for the details of a check. It also returns the PG's mapping.
-func (l *leader) pgText(pool *osdmap.Pool, pg osdmap.PGID, state string) (string, placement.Mapping) {
-	mapping, _ := l.mappings.table.PG(pg)
+func pgText(v *soft.View, pool *osdmap.Pool, pg osdmap.PGID, state string) (string, placement.Mapping) {
+	mapping, _ := v.Mappings.Table.PG(pg)
 	return fmt.Sprintf("pg %v of %s is %s, acting %v", pg, pool.Name, state, status.IDs(mapping.Acting)), mapping
 }
 
-func checkDegraded(l *leader) *status.Check {
+func checkDegraded(v *soft.View, pgs []pgWithState) *status.Check {
 	c := &status.Check{Code: "PG_DEGRADED", Severity: status.Warn}
 	tooFew, noPlace, last, stopped, copies := 0, 0, 0, 0, uint64(0)
 	var d details
-	l.eachPG(func(pool *osdmap.Pool, pg osdmap.PGID, state string) {
+	for _, one := range pgs {
+		pool, pg, state := one.pool, one.pg, one.state
 		if !status.HasState(state, "degraded") && !status.HasState(state, "undersized") {
-			return
+			continue
 		}
 		lacking := uint64(0)
-		if p := l.pgs[pg]; p != nil {
+		if p := v.PGs[pg]; p != nil {
 			lacking = p.Degraded
 		}
 		copies += lacking
-		if l.hasTooFewDomains(pool.ID) {
+		if v.Mappings.HasTooFewDomains(pool.ID) {
 			tooFew++
 		}
-		mapping, _ := l.mappings.table.PG(pg)
+		mapping, _ := v.Mappings.Table.PG(pg)
 		if len(mapping.Up) < int(pool.Size) {
 			noPlace++
 		}
-		if isLastCopy(pool, &mapping) {
+		if soft.IsLastCopy(pool, &mapping) {
 			last++
 		}
 		if status.HasState(state, "peered") {
 			stopped++
 		}
 		if d.next() {
-			text, _ := l.pgText(pool, pg, state)
+			text, _ := pgText(v, pool, pg, state)
 			if lacking > 0 {
 				text += ", " + status.CopiesText(lacking) + " missing"
 			}
 			d.lines = append(d.lines, text)
 		}
-	})
+	}
 	if d.all == 0 {
 		return nil
 	}
 	c.Detail = d.list()
 	c.Why = whyDegraded(last, stopped) + "; missing copies are made automatically if there are OSDs for them"
-	osds := l.osdCounts()
+	osds := v.OSDCounts()
 	c.Next = []string{"zeph status"}
 	switch {
 	case tooFew == d.all:
 		c.Next = append(c.Next, "their pool has too few failure domains for its copies: see POOL_TOO_FEW_PLACES")
 	case osds.NoPlace && noPlace == d.all && len(osds.Down) > 0:
-		c.Next = append(c.Next, l.startDown(", because CRUSH finds no others for the missing copies"))
+		c.Next = append(c.Next, startDown(v, ", because CRUSH finds no others for the missing copies"))
 	case slices.ContainsFunc(osds.Down, func(g status.Going) bool { return g.In }):
-		c.Next = append(c.Next, l.startDown(", which is faster than copying their data"))
+		c.Next = append(c.Next, startDown(v, ", which is faster than copying their data"))
 	default:
 		c.Next = append(c.Next, "wait: the copies are being made")
 	}
-	all := l.pgCounts().Copies
+	all := v.PGCounts().Copies
 	if copies == 0 { // they have no objects, or their last copies are being made now
 		c.Summary = aboutPGs(d.all, "has fewer copies than it should", "have fewer copies than they should")
 		return c
@@ -194,22 +189,23 @@ func whyDegraded(last, stopped int) string {
 	return "no data is lost, but after one more failure some PGs may stop serving"
 }
 
-func checkUnfound(l *leader) *status.Check {
+func checkUnfound(v *soft.View, pgs []pgWithState) *status.Check {
 	c := &status.Check{
 		Code: "OBJECT_UNFOUND", Severity: status.Err,
 		Why: "no OSD that can be reached has the newest version of these objects; operations on them wait",
 	}
 	total, first := uint64(0), osdmap.PGID{}
 	var d details
-	l.eachPG(func(pool *osdmap.Pool, pg osdmap.PGID, _ string) {
-		if p := l.pgs[pg]; p != nil && p.Unfound > 0 {
+	for _, one := range pgs {
+		pool, pg := one.pool, one.pg
+		if p := v.PGs[pg]; p != nil && p.Unfound > 0 {
 			if d.all == 0 {
 				first = pg
 			}
 			total += p.Unfound
 			d.add("pg %v of %s: %s", pg, pool.Name, units.CountText(int(p.Unfound), "unfound object"))
 		}
-	})
+	}
 	if total == 0 {
 		return nil
 	}
@@ -217,31 +213,32 @@ func checkUnfound(l *leader) *status.Check {
 	c.Summary, c.Detail = fmt.Sprintf("%s unfound, in %s", units.CountText(int(total), "object"), units.CountText(d.all, "PG")), d.list()
 	c.Next = []string{
 		fmt.Sprintf("zeph pg unfound list %v", first),
-		l.startDown(", because one may have them"),
+		startDown(v, ", because one may have them"),
 		fmt.Sprintf("if they are lost for good, return to their older versions: zeph pg unfound revert %v", first),
 		fmt.Sprintf("or remove them: zeph pg unfound delete %v", first),
 	}
 	return c
 }
 
-func checkDamaged(l *leader) *status.Check {
+func checkDamaged(v *soft.View, pgs []pgWithState) *status.Check {
 	c := &status.Check{
 		Code: "PG_DAMAGED", Severity: status.Err,
 		Why: "a scrub found copies that are damaged or differ; reads are correct as long as one copy is",
 	}
 	total, first := uint64(0), osdmap.PGID{}
 	var d details
-	l.eachPG(func(pool *osdmap.Pool, pg osdmap.PGID, state string) {
-		p := l.pgs[pg]
+	for _, one := range pgs {
+		pool, pg, state := one.pool, one.pg, one.state
+		p := v.PGs[pg]
 		if p == nil || p.PGStat.Damaged == 0 && !status.HasState(state, "inconsistent") {
-			return
+			continue
 		}
 		if d.all == 0 {
 			first = pg
 		}
 		total += p.PGStat.Damaged
 		d.add("pg %v of %s is %s: %s", pg, pool.Name, state, units.CountText(int(p.PGStat.Damaged), "inconsistent object"))
-	})
+	}
 	if d.all == 0 {
 		return nil
 	}
@@ -255,22 +252,23 @@ func checkDamaged(l *leader) *status.Check {
 }
 
 // checkDamagedCopies finds copies of PGs that their OSD could not read when it started (protocol 5.11).
-func checkDamagedCopies(l *leader) *status.Check {
+func checkDamagedCopies(v *soft.View, pgs []pgWithState) *status.Check {
 	c := &status.Check{
 		Code: "PG_COPY_DAMAGED", Severity: status.Warn,
 		Why: "when an OSD started, it could not read these copies correctly: a disk, its cable or memory is failing. Until such a copy has been filled again, it counts as missing",
 	}
 	look, damaged, stuck := "", osdmap.NoOSD, osdmap.NoOSD
 	var d details
-	l.eachPG(func(pool *osdmap.Pool, pg osdmap.PGID, state string) {
-		p := l.pgs[pg]
+	for _, one := range pgs {
+		pool, pg, state := one.pool, one.pg, one.state
+		p := v.PGs[pg]
 		if p == nil || len(p.Anew) == 0 {
-			return
+			continue
 		}
 		if d.all == 0 {
 			damaged = p.Anew[0]
 		}
-		if look == "" && l.answers(pg) {
+		if look == "" && answers(v, pg) {
 			look = fmt.Sprintf("zeph pg query %v", pg)
 		}
 		text := fmt.Sprintf("pg %v of %s is %s: the copy of %s is damaged", pg, pool.Name, state, status.OSDNames(p.Anew))
@@ -282,7 +280,7 @@ func checkDamagedCopies(l *leader) *status.Check {
 			text += ", and may have had acknowledged writes that no reachable OSD has"
 		}
 		d.add("%s", text)
-	})
+	}
 	if d.all == 0 {
 		return nil
 	}
@@ -297,11 +295,11 @@ func checkDamagedCopies(l *leader) *status.Check {
 	return c
 }
 
-func checkRedundancy(l *leader) *status.Check {
+func checkRedundancy(v *soft.View) *status.Check {
 	c := &status.Check{Code: "POOL_NO_REDUNDANCY", Severity: status.Warn, Why: "if one disk fails, the only copy of some objects is lost"}
 	first := ""
 	var d details
-	for p := range l.c.st.m.Pools() {
+	for p := range v.Map.Pools() {
 		if p.Size == 1 {
 			first = cmp.Or(first, p.Name)
 			d.add("pool %s has size 1", p.Name)

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"time"
 
-	"zeph/pkg/caps"
+	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 	"zeph/pkg/units"
@@ -24,47 +24,21 @@ type slowOp struct {
 // maxSlowOps limits the operations that one OSD names.
 const maxSlowOps = 3
 
-// checkSlowOps finds slow operations. It names no objects, because all clients see the result: see healthFor.
-func checkSlowOps(l *leader) *status.Check {
-	return l.describeSlowOps(func(string) bool { return false })
-}
-
-// healthFor returns the health as a sender may see it. The names of objects are secret in pools that the sender may not list.
-func (l *leader) healthFor(a *asker) status.Health {
-	h := l.health()
-	c := l.describeSlowOps(func(pool string) bool {
-		if a == nil || !l.c.st.demandsClients() {
-			return true
-		}
-		id := l.c.st.identify(a.entity, a.who)
-		return id.osd.AllowsPool(caps.Read, pool)
-	})
-	i := slices.IndexFunc(h.Checks, func(c status.Check) bool { return c.Code == "SLOW_OPS" })
-	if c == nil || i < 0 {
-		return h
-	}
-	l.complete(c)
-	c.Muted = h.Checks[i].Muted
-	h.Checks = slices.Clone(h.Checks)
-	h.Checks[i] = *c
-	return h
-}
-
-// describeSlowOps returns the check for slow operations. It names the objects of the pools for which mayName returns true.
-func (l *leader) describeSlowOps(mayName func(pool string) bool) *status.Check {
+// checkSlowOps finds slow operations. It names the objects of the pools for which mayName returns true.
+func checkSlowOps(v *soft.View, mayName func(pool string) bool) *status.Check {
 	var ids []osdmap.OSDID // OSDs with slow operations
 	var named []slowOp
 	total := 0
-	for _, id := range l.sortedOSDs() {
-		s := l.osds[id]
-		if !s.up || s.beacon.SlowOps == 0 {
+	for _, id := range v.SortedOSDs() {
+		s := v.OSDs[id]
+		if !s.Up || s.Beacon.SlowOps == 0 {
 			continue
 		}
 		ids = append(ids, id)
-		total += int(s.beacon.SlowOps)
-		for i := range s.beacon.Slowest[:min(len(s.beacon.Slowest), maxSlowOps)] {
-			op := &s.beacon.Slowest[i]
-			named = append(named, slowOp{op, id, op.For.Duration() + l.c.now.Mono - s.beaconAt})
+		total += int(s.Beacon.SlowOps)
+		for i := range s.Beacon.Slowest[:min(len(s.Beacon.Slowest), maxSlowOps)] {
+			op := &s.Beacon.Slowest[i]
+			named = append(named, slowOp{op, id, op.For.Duration() + v.Now.Mono - s.BeaconAt})
 		}
 	}
 	if total == 0 {
@@ -80,7 +54,7 @@ func (l *leader) describeSlowOps(mayName func(pool string) bool) *status.Check {
 	var d details
 	for i := range named {
 		if d.next() {
-			d.lines = append(d.lines, l.slowText(&named[i], mayName))
+			d.lines = append(d.lines, slowText(v, &named[i], mayName))
 		}
 	}
 	d.all = total // with those that are only counted
@@ -92,14 +66,14 @@ func (l *leader) describeSlowOps(mayName func(pool string) bool) *status.Check {
 	}
 	c.Next = []string{
 		fmt.Sprintf("zeph osd ops %d", int32(named[0].osd)),
-		fmt.Sprintf("look at %s, which holds up %s: its disk, its network and the load of its machine", l.withHost(mostAwaited(named)), which),
+		fmt.Sprintf("look at %s, which holds up %s: its disk, its network and the load of its machine", withHost(v, mostAwaited(named)), which),
 	}
 	return c
 }
 
 // slowText describes a slow operation, such as "osd.3: write demo/cat.jpg waits 12 s for osd.5 to store it".
-func (l *leader) slowText(op *slowOp, mayName func(pool string) bool) string {
-	pool, _ := l.c.st.m.Pool(op.PG.Pool) // no name: it has just been removed
+func slowText(v *soft.View, op *slowOp, mayName func(pool string) bool) string {
+	pool, _ := v.Map.Pool(op.PG.Pool) // no name: it has just been removed
 	on := "in pool " + pool.Name
 	if op.Object != "" && mayName(pool.Name) {
 		on = pool.Name + "/" + printable(op.Object)

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 	"zeph/pkg/units"
@@ -84,12 +85,12 @@ func durationText(d time.Duration) string {
 	if d < 10*time.Second {
 		return units.TenthsText(d)
 	}
-	return units.SecondsText(int64(d / second))
+	return units.SecondsText(int64(d / time.Second))
 }
 
 // withHost returns the name of an OSD with its host, if that is known.
-func (l *leader) withHost(id osdmap.OSDID) string {
-	if host := l.tree.of(l.c.st.m.Crush()).name(id, "host"); host != "" {
+func withHost(v *soft.View, id osdmap.OSDID) string {
+	if host := v.Tree.Name(id, "host"); host != "" {
 		return fmt.Sprintf("%v (host %s)", id, host)
 	}
 	return id.String()

@@ -3,6 +3,7 @@ package mon
 import (
 	"testing"
 
+	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
 )
 
@@ -34,8 +35,8 @@ func TestShellWord(t *testing.T) {
 			t.Errorf("%q: got %s, want %s", name, got, want)
 		}
 	}
-	c := tooFewDomains{pool: osdmap.Pool{Name: "x;reboot"}, found: 2}
-	if got, want := c.fewerCopies(), "zeph pool set 'x;reboot' size 2"; got != want {
+	c := soft.ShortPool{Pool: osdmap.Pool{Name: "x;reboot"}, Found: 2}
+	if got, want := fewerCopies(&c), "zeph pool set 'x;reboot' size 2"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }

@@ -3,6 +3,7 @@ package mon
 import (
 	"fmt"
 
+	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 	"zeph/pkg/units"
@@ -11,14 +12,14 @@ import (
 // checkUnmapped finds PGs with too few OSDs in their mapping, although no OSD that is in is down. The OSDs that could hold the
 // other copies are out. Such an OSD keeps the copies that it has, for as long as it runs. (Ceph only shows such PGs as
 // remapped, for ever.)
-func checkUnmapped(l *leader) *status.Check {
-	m := l.c.st.m
+func checkUnmapped(v *soft.View) *status.Check {
+	m := v.Map
 	var out []osdmap.OSDID
 	for id, o := range m.OSDs() {
 		if o.Weight > 0 && o.Up {
 			continue
 		}
-		if w, held := crushWeight(m.Crush(), id); !held || w == 0 {
+		if w, held := soft.CrushWeight(m.Crush(), id); !held || w == 0 {
 			continue
 		}
 		if o.Weight > 0 {
@@ -36,10 +37,10 @@ func checkUnmapped(l *leader) *status.Check {
 	}
 	var d details
 	for pool := range m.Pools() {
-		if l.hasTooFewDomains(pool.ID) {
+		if v.Mappings.HasTooFewDomains(pool.ID) {
 			continue
 		}
-		for seed, mapping := range l.mappings.table.Pool(pool.ID) {
+		for seed, mapping := range v.Mappings.Table.Pool(pool.ID) {
 			up := 0
 			for _, id := range mapping.Up {
 				if id != osdmap.NoOSD {

@@ -98,7 +98,7 @@ func (l *leader) flush() {
 		return
 	}
 	l.gathering, l.continueSent = false, false
-	if l.isOutdated() {
+	if l.view().IsOutdated() {
 		l.cancelAll()
 		return
 	}

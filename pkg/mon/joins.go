@@ -3,6 +3,7 @@ package mon
 import (
 	"time"
 
+	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
 )
 
@@ -81,8 +82,8 @@ func (l *leader) joined() {
 
 // canWait reports whether the boot of an OSD can wait for others. It cannot if a PG may need the OSD: one that has too few
 // copies to serve, or, if the OSD was up before, too few copies.
-func (l *leader) canWait(id osdmap.OSDID) bool {
-	m := l.c.st.m
+func canWait(v *soft.View, id osdmap.OSDID) bool {
+	m := v.Map
 	o, exists := m.OSD(id)
 	if o.Up {
 		return false
@@ -93,7 +94,7 @@ func (l *leader) canWait(id osdmap.OSDID) bool {
 		if isFirstBoot(&o, exists) {
 			need = int(pool.MinSize)
 		}
-		for _, pg := range l.mappings.table.Pool(pool.ID) {
+		for _, pg := range v.Mappings.Table.Pool(pool.ID) {
 			if len(pg.Up) < need {
 				return false
 			}

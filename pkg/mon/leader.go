@@ -1,12 +1,11 @@
 package mon
 
 import (
-	"slices"
 	"time"
 
 	"zeph/pkg/core"
+	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
-	"zeph/pkg/status"
 	"zeph/pkg/wire"
 )
 
@@ -15,8 +14,7 @@ import (
 type leader struct {
 	c     *Core
 	term  uint64
-	ready bool      // the state contains all entries of earlier terms
-	since core.Time // when the leader started
+	ready bool // the state contains all entries of earlier terms
 
 	queue        []intent // intents for the next draft
 	inflight     *draft   // the draft that was proposed and has no outcome yet; nil: none
@@ -28,39 +26,22 @@ type leader struct {
 	questions       []question // requests that wait for a barrier
 	barrierUnderWay bool       // a barrier is under way
 
-	osds         map[osdmap.OSDID]*osdStatus
-	pgs          map[osdmap.PGID]*pgStatus
-	pgsWithState []pgWithState            // as of the last findFaults
-	faults       []status.Check           // as of the last findFaults
-	cleanEpochs  cleanEpochs              // last_epoch_clean of all PGs
-	mons         map[string]*monStatus    // the other monitors, by name
-	foundAt      map[string]firstFound    // by code: when the check first found the fault
-	mutedGone    map[string]time.Duration // by code: since when a muted problem is over
-	movedByCause map[string]*movedData    // by cause: data that has moved
-	recovered    average                  // bytes that recovery and backfill copied, for any cause
-	io           ioMeters
-	mappings     pgMappings // of all PGs
-	tree         tree       // of the newest CRUSH map
-	pages        []page     // long answers that askers fetch in parts
-	healthLog    healthLog
-	causes       map[osdmap.Epoch]string // by epoch: why data moved
+	soft     *soft.State   // what daemons and clients have reported
+	mappings soft.Mappings // of all PGs
+	viewed   *State        // the state to which settings and tree belong
+	settings soft.Settings
+	tree     *soft.Tree
+
+	checker       Checker
+	watch         Watch
+	watchedSecond time.Duration // when watch last compared the health, in full seconds
+
+	pages []page // long answers that askers fetch in parts
 
 	memberChanges map[wire.Asker][]asker // by request: the askers that wait for a change of the members
 	removals      []monRemoval           // removals of monitors, to be retried
-	stopTurn      stopTurn               // which monitor may stop now
 
-	withoutOSDs struct { // whether PGs find no other OSDs when some are marked out, computed for an epoch
-		epoch   osdmap.Epoch
-		out     []osdmap.OSDID
-		noPlace bool
-	}
-	shortPools struct { // pools with too few failure domains, computed for an epoch
-		epoch osdmap.Epoch
-		pools []tooFewDomains
-	}
-	cutOffs      []cutOff // reports of clients, in the order of their arrival
-	silentStayUp string   // why silent OSDs are not marked down; empty: they are
-	outdated     outdated // proof that the state is old
+	silentStayUp string // why silent OSDs are not marked down; empty: they are
 
 	nextPeriod time.Duration          // when the next period of ticket time begins
 	refusals   refusals               // lines about refused requests
@@ -72,9 +53,7 @@ type leader struct {
 
 func newLeader(c *Core, term uint64) *leader {
 	return &leader{
-		c: c, term: term, since: c.now,
-		osds: make(map[osdmap.OSDID]*osdStatus), pgs: make(map[osdmap.PGID]*pgStatus), mons: make(map[string]*monStatus),
-		foundAt: make(map[string]firstFound), mutedGone: make(map[string]time.Duration), movedByCause: make(map[string]*movedData), causes: make(map[osdmap.Epoch]string),
+		c: c, term: term, soft: soft.New(term, c.now.Mono),
 		memberChanges: make(map[wire.Asker][]asker), refusals: make(refusals), uses: make(map[clientUse]useCount), usesSince: c.now.Mono,
 	}
 }
@@ -101,7 +80,7 @@ func (l *leader) start() {
 	if l.ready {
 		return
 	}
-	l.ready, l.since = true, l.c.now
+	l.ready, l.soft.Since = true, l.c.now.Mono
 	l.applied()
 	if l.c.st.m == nil {
 		l.enqueue(&createCluster{}, urgent)
@@ -191,8 +170,17 @@ func (l *leader) carryOut(a asker, body any) {
 			l.beacon(a, body)
 		}
 	case *wire.CutOff:
-		l.cutOff(a, body)
+		l.c.reply(a, &wire.Done{Epoch: l.c.st.Epoch()}, nil)
+		l.soft.CutOff(l.c.st.m, l.c.now, a.key.GID, body)
 	}
+}
+
+// follow handles the periodic message of another monitor to its leader.
+func (l *leader) follow(a asker, f *wire.Follow) {
+	if a.entity == entityOf(f.Name) {
+		l.soft.Follow(l.c.now, f)
+	}
+	l.c.reply(a, &wire.Followed{Term: l.term, Epoch: l.c.st.Epoch()}, nil)
 }
 
 // checkSender refuses a message that one OSD sends in the name of another. It reports whether the message is all right.
@@ -209,9 +197,8 @@ func (l *leader) applied() {
 	if l.c.st.m == nil || !l.ready {
 		return
 	}
-	l.mappings.update(l.c.st)
-	l.updateOSDs()
-	l.forgetPGs()
+	updateMappings(&l.mappings, l.c.st)
+	l.soft.Update(l.c.st.m, l.c.now)
 }
 
 // tick does the periodic work of the leader.
@@ -225,20 +212,17 @@ func (l *leader) tick() {
 	l.markOut()
 	l.updateFullness()
 	l.trim()
-	l.logHealth()
+	l.watchHealth()
 	l.beginAuthWhenReady()
 	l.countTicketTime()
 	l.writeNotes()
 }
 
-// afterPause gives all OSDs and monitors more time if this core has handled no event for more than a second. Their beacons and
-// withdrawals may still be waiting in the inbox. passed is the time since the last event.
+// afterPause gives all OSDs and monitors more time if this core has handled no event for more than a second.
+// passed is the time since the last event.
 func (l *leader) afterPause(passed time.Duration) {
 	if passed > tickEvery+time.Second {
-		l.since.Mono = l.c.now.Mono
-		for _, o := range l.osds {
-			o.reports = nil
-		}
+		l.soft.Resume(l.c.now.Mono)
 	}
 }
 
@@ -281,14 +265,4 @@ func (l *leader) answerQuestions() {
 			l.answerQuestions()
 		}
 	})
-}
-
-// sortedOSDs returns the ids of the OSDs that have a status, in ascending order.
-func (l *leader) sortedOSDs() []osdmap.OSDID {
-	ids := make([]osdmap.OSDID, 0, len(l.osds))
-	for id := range l.osds {
-		ids = append(ids, id)
-	}
-	slices.Sort(ids)
-	return ids
 }

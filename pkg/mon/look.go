@@ -2,7 +2,6 @@ package mon
 
 import (
 	"fmt"
-	"maps"
 
 	"zeph/pkg/wire"
 )
@@ -18,7 +17,6 @@ func (c *Core) Look(name string, arguments ...wire.Setting) (any, error) {
 	case c.lead == nil || !c.lead.ready || c.st.m == nil:
 		return nil, fmt.Errorf("look: %v does not lead", c.entity)
 	}
-	l := *c.lead // queries that check the cluster's health store what they find
-	l.foundAt, l.pgsWithState = maps.Clone(l.foundAt), nil
-	return cmd.query(&l, args{cmd: &wire.Command{Name: name, Args: arguments}})
+	v := c.lead.viewFor(nil, c.lead.checker.Clone()) // a checker stores what it finds
+	return cmd.query(v, args{cmd: &wire.Command{Name: name, Args: arguments}})
 }

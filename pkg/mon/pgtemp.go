@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"zeph/pkg/core"
+	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/placement"
 	"zeph/pkg/wire"
@@ -36,7 +37,7 @@ func (p *pgTemp) cancel(l *leader, err *wire.Error) { l.c.fail(p.asker, err) }
 
 // plan adds the valid ones of the changes that the OSD asks for. The OSD gets an error if none is valid.
 func (p *pgTemp) plan(l *leader, d *draft) verdict {
-	if !l.isUp(p.ask.OSD, p.ask.GID) {
+	if !soft.IsUp(l.c.st.m, p.ask.OSD, p.ask.GID) {
 		p.cancel(l, wire.Overtaken.Errorf("%v: run %v is not up in epoch %d", p.ask.OSD, p.ask.GID, d.st.Epoch()))
 		return done
 	}
@@ -68,7 +69,7 @@ func (p *pgTemp) plan(l *leader, d *draft) verdict {
 // planPG adds the change for one PG to the draft, unless the map has it already.
 func (p *pgTemp) planPG(l *leader, d *draft, ask wire.TempAsk) (changed bool, _ *wire.Error) {
 	pg := osdmap.PGID(ask.PG)
-	mapping, ok := l.mappings.table.PG(pg)
+	mapping, ok := l.mappings.Table.PG(pg)
 	if !ok {
 		return false, wire.NoPool.Errorf("pg %v does not exist in epoch %d", pg, d.st.Epoch())
 	}
@@ -79,8 +80,8 @@ func (p *pgTemp) planPG(l *leader, d *draft, ask wire.TempAsk) (changed bool, _ 
 	switch {
 	case primary != p.ask.OSD:
 		return false, wire.Overtaken.Errorf("pg %v: its primary is %v, not %v, in epoch %d", pg, primary, p.ask.OSD, d.st.Epoch())
-	case !l.mappings.isCurrentInterval(pg, ask.Interval):
-		return false, wire.Overtaken.Errorf("pg %v: the request is for the interval of epoch %d, but the current one began in %d", pg, ask.Interval, l.mappings.intervalStart[pg])
+	case !l.mappings.IsCurrentInterval(pg, ask.Interval):
+		return false, wire.Overtaken.Errorf("pg %v: the request is for the interval of epoch %d, but the current one began in %d", pg, ask.Interval, l.mappings.IntervalStart(pg))
 	}
 	old, has := d.m.PGTemp(pg)
 	wanted := ask.OSDs

@@ -9,7 +9,7 @@ import (
 
 // poolRename gives a pool another name. Programs at work do not notice, because they use the pool by its id. Caps name pools, so
 // poolRename refuses to take a pool from entities by its new name, unless the operator confirms it.
-func poolRename(_ *leader, d *draft, a args) (outcome, error) {
+func poolRename(_ *view, d *draft, a args) (outcome, error) {
 	p, err := a.pool(d.m)
 	if err != nil {
 		return outcome{}, err

@@ -9,6 +9,7 @@ import (
 
 	"zeph/pkg/osdmap"
 	"zeph/pkg/units"
+	"zeph/pkg/wire"
 )
 
 // Setting describes a setting of the cluster. An operator changes it with zeph config set. Its name is Ceph's if Ceph has the
@@ -203,3 +204,41 @@ func (s *State) share(name string) osdmap.Ratio {
 func (s *State) isTrue(name string) bool { return s.value(name, "mon") == "true" }
 
 func (s *State) word(name string) string { return s.value(name, "mon") }
+
+// settingsOf returns the settings that were changed for a daemon: for all daemons, for its kind, or for it alone.
+func (s *State) settingsOf(kind, name string) []wire.Setting {
+	var list []wire.Setting
+	for i, e := range s.config {
+		if i > 0 && s.config[i-1].Name == e.Name {
+			continue
+		}
+		doc, _ := settingNamed(e.Name)
+		if doc.Reader != kind {
+			continue
+		}
+		if set := s.setFor(e.Name, name, kind, global); set != "" {
+			list = append(list, wire.Setting{Name: e.Name, Value: set})
+		}
+	}
+	return list
+}
+
+// allSettings returns all settings that were changed, for any daemon.
+func (s *State) allSettings() wire.AllSettings {
+	all := wire.AllSettings{Version: s.configVersion}
+	for _, e := range s.config {
+		all.Set = append(all.Set, wire.SetFor{Who: e.Who, Name: e.Name, Value: e.Value})
+	}
+	return all
+}
+
+// setFor returns the value of a setting. It tries the given daemons and kinds in order; the result is empty if nothing was set for
+// any of them.
+func (s *State) setFor(setting string, who ...string) string {
+	for _, w := range who {
+		if i, ok := slices.BinarySearchFunc(s.config, configEdit{Who: w, Name: setting}, compareConfig); ok {
+			return s.config[i].Value
+		}
+	}
+	return ""
+}

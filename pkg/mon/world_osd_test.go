@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"zeph/pkg/core"
+	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/placement"
 	"zeph/pkg/wire"
@@ -222,16 +223,16 @@ func (w *world) beacon(o *fakeOSD, what string, opts options) {
 
 // fill adds the PGs to a beacon, as an OSD with the newest map would report them.
 func (w *world) fill(b *wire.Beacon, st *State) {
-	var p pgMappings
-	p.update(st)
+	var p soft.Mappings
+	updateMappings(&p, st)
 	for pool := range st.m.Pools() {
-		for seed, place := range p.table.Pool(pool.ID) {
+		for seed, place := range p.Table.Pool(pool.ID) {
 			pg := osdmap.PGID{Pool: pool.ID, Seed: uint32(seed)}
 			if slices.Contains(place.Acting, b.OSD) {
 				b.Copies++
 			}
 			if place.ActingPrimary == b.OSD {
-				b.PGs = append(b.PGs, w.stat(st, pg, &place, p.intervalStart[pg]))
+				b.PGs = append(b.PGs, w.stat(st, pg, &place, p.IntervalStart(pg)))
 			}
 		}
 	}

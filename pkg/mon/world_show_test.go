@@ -116,8 +116,7 @@ func bodyText(body any, bulk []byte) string {
 func (w *world) health(opts options) {
 	l := w.mons[w.leader].core.lead
 	w.handleEvents()
-	l.findFaults()
-	h := l.health()
+	h := l.viewFor(nil, &l.checker).health()
 	w.printf("%s", h.Status)
 	for _, c := range h.Checks {
 		muted := map[bool]string{true: " (muted)"}[c.Muted]
@@ -137,7 +136,7 @@ func (w *world) health(opts options) {
 }
 
 func (w *world) matrix() {
-	h := w.mons[w.leader].core.lead.heartbeatMatrix()
+	h := heartbeatMatrix(w.mons[w.leader].core.lead.view())
 	for _, o := range h.OSDs {
 		if o.Heard {
 			w.printf("%v reaches %v: %d us, the last one %d us, %d ms ago", o.OSD, o.Peer, o.RoundTripUS, o.LastUS, o.AgeMS)
@@ -155,7 +154,7 @@ func (w *world) matrix() {
 
 // show prints parts of the status.
 func (w *world) show(parts []string) {
-	s := w.mons[w.leader].core.lead.status()
+	s := summary(w.mons[w.leader].core.lead.view(), status.Health{}, "")
 	for _, part := range parts {
 		v := map[string]any{"io": s.IO, "moving": s.Moving, "recovery": s.Recovery, "pgs": s.PGs, "osds": s.OSDs, "mons": s.Mons, "data": s.Data}[part]
 		w.printf("%s %s", part, must(json.Marshal(v)))
@@ -163,7 +162,7 @@ func (w *world) show(parts []string) {
 }
 
 func (w *world) showOSDs() {
-	list := w.mons[w.leader].core.lead.describeOSDs(w.mons[w.leader].state.(*State).m)
+	list := describeOSDs(w.mons[w.leader].state.(*State).m)
 	slices.SortFunc(list, func(a, b status.OSD) int { return cmp.Compare(a.ID, b.ID) })
 	for _, o := range list {
 		w.printf("%v %s weight %v up_from %d up_thru %d down_at %d at %s", o.ID, o.State, o.Reweight, o.UpFrom, o.UpThru, o.DownAt, strings.Join(o.Location, " "))

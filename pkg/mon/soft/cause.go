@@ -1,4 +1,4 @@
-package mon
+package soft
 
 import (
 	"cmp"
@@ -13,25 +13,25 @@ import (
 
 // cause returns why data moves, for people. Primaries report the epoch of the change that made the data move, and the leader
 // knows what that change was. So all PGs that move because of one change have the same cause.
-func (l *leader) cause(reported string) string {
+func (t *traffic) cause(h History, reported string) string {
 	epoch, ok := causeEpoch(reported)
 	if !ok {
 		return cmp.Or(reported, "unknown")
 	}
-	if text, known := l.causes[epoch]; known {
+	if text, known := t.causes[epoch]; known {
 		return text
 	}
-	return l.describeEpoch(epoch)
+	return describeEpoch(h, epoch)
 }
 
 // noteCause stores the text for a cause when a primary reports it. The change may be trimmed before all data has moved.
-func (l *leader) noteCause(reported string) {
+func (t *traffic) noteCause(h History, reported string) {
 	epoch, ok := causeEpoch(reported)
-	if _, known := l.causes[epoch]; !ok || known {
+	if _, known := t.causes[epoch]; !ok || known {
 		return
 	}
-	if _, kept := l.c.st.Change(epoch); kept {
-		l.causes[epoch] = l.describeEpoch(epoch)
+	if _, kept := h.Change(epoch); kept {
+		t.causes[epoch] = describeEpoch(h, epoch)
 	}
 }
 
@@ -44,9 +44,9 @@ func causeEpoch(reported string) (osdmap.Epoch, bool) {
 }
 
 // describeEpoch returns what changed in an epoch, for people; only its number if the change is not kept.
-func (l *leader) describeEpoch(e osdmap.Epoch) string {
+func describeEpoch(h History, e osdmap.Epoch) string {
 	number := fmt.Sprintf("epoch %d", e)
-	b, ok := l.c.st.Change(e)
+	b, ok := h.Change(e)
 	if !ok {
 		return number
 	}
@@ -54,13 +54,13 @@ func (l *leader) describeEpoch(e osdmap.Epoch) string {
 	if err != nil {
 		return number
 	}
-	return fmt.Sprintf("%s (%s)", cmp.Or(describeChange(c), l.logLineOf(e), "the map changed"), number)
+	return fmt.Sprintf("%s (%s)", cmp.Or(describeChange(c), logLineOf(h, e), "the map changed"), number)
 }
 
 // logLineOf returns the beginning of the cluster log's newest line about an epoch.
-func (l *leader) logLineOf(e osdmap.Epoch) string {
-	for n := l.c.st.lines.end(); n > l.c.st.lines.start; n-- {
-		if line, _ := l.c.st.lines.at(n - 1); line.Epoch == e {
+func logLineOf(h History, e osdmap.Epoch) string {
+	for line := range h.Lines() {
+		if line.Epoch == e {
 			parts := strings.SplitN(line.Text, ": ", 3)
 			return strings.Join(parts[:min(2, len(parts))], ": ")
 		}
@@ -100,15 +100,16 @@ func describeChange(c *osdmap.Change) string {
 	return strings.Join(words, ", ")
 }
 
-// forgetMoves removes causes that no PG names any more.
-func (l *leader) forgetMoves() {
-	if len(l.movedByCause)+len(l.causes) < 100 {
+// ForgetMoves removes causes that no PG names any more.
+func (s *State) ForgetMoves(h History) {
+	t := s.traffic
+	if len(t.movedByCause)+len(t.causes) < 100 {
 		return
 	}
 	current := make(map[string]bool)
-	for _, p := range l.pgs {
-		current[l.cause(p.Cause)] = true
+	for _, p := range s.PGs {
+		current[t.cause(h, p.Cause)] = true
 	}
-	maps.DeleteFunc(l.movedByCause, func(cause string, _ *movedData) bool { return !current[cause] })
-	maps.DeleteFunc(l.causes, func(_ osdmap.Epoch, cause string) bool { return !current[cause] })
+	maps.DeleteFunc(t.movedByCause, func(cause string, _ *movedData) bool { return !current[cause] })
+	maps.DeleteFunc(t.causes, func(_ osdmap.Epoch, cause string) bool { return !current[cause] })
 }

@@ -1,4 +1,4 @@
-package mon
+package soft
 
 import "zeph/pkg/osdmap"
 
@@ -11,7 +11,7 @@ type cleanEpochs struct {
 }
 
 // replace counts the new status of a PG instead of the old one. old is nil for a new PG, and next for a removed one.
-func (c *cleanEpochs) replace(old, next *pgStatus) {
+func (c *cleanEpochs) replace(old, next *PG) {
 	if c.count == nil {
 		c.count = make(map[osdmap.Epoch]int)
 	}

@@ -1,4 +1,4 @@
-package mon
+package soft
 
 import (
 	"testing"
@@ -14,10 +14,10 @@ func TestLowestCleanEpoch(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		var c cleanEpochs
-		pgs := map[int]*pgStatus{}
+		pgs := map[int]*PG{}
 		for range rapid.IntRange(1, 40).Draw(t, "steps") {
 			id := rapid.IntRange(0, 5).Draw(t, "pg")
-			next := &pgStatus{PGStat: wire.PGStat{Clean: osdmap.Epoch(rapid.IntRange(0, 12).Draw(t, "clean"))}}
+			next := &PG{PGStat: wire.PGStat{Clean: osdmap.Epoch(rapid.IntRange(0, 12).Draw(t, "clean"))}}
 			if rapid.Bool().Draw(t, "gone") {
 				next = nil
 			}

@@ -1,4 +1,4 @@
-package mon
+package soft
 
 import (
 	"slices"
@@ -7,18 +7,18 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// tree finds the buckets that contain an OSD, directly or not.
-type tree struct {
+// Tree finds the buckets that contain an OSD, directly or not.
+type Tree struct {
 	m       *crush.Map
 	parents map[crush.ItemID]crush.ItemID // by item: the first bucket that contains it, except shadow buckets
 }
 
-// of returns the tree of a CRUSH map. It rebuilds the tree if the map is not the same as before.
-func (t *tree) of(m *crush.Map) *tree {
-	if t.m == m {
+// Of returns the tree of a CRUSH map: t if it is that tree, and a new one otherwise. t may be nil.
+func (t *Tree) Of(m *crush.Map) *Tree {
+	if t != nil && t.m == m {
 		return t
 	}
-	t.m, t.parents = m, make(map[crush.ItemID]crush.ItemID)
+	t = &Tree{m, make(map[crush.ItemID]crush.ItemID)}
 	if m == nil {
 		return t
 	}
@@ -33,11 +33,11 @@ func (t *tree) of(m *crush.Map) *tree {
 	return t
 }
 
-// contains reports whether an OSD is in a bucket.
-func (t *tree) contains(id osdmap.OSDID) bool { _, ok := t.parents[crush.ItemID(id)]; return ok }
+// Contains reports whether an OSD is in a bucket.
+func (t *Tree) Contains(id osdmap.OSDID) bool { _, ok := t.parents[crush.ItemID(id)]; return ok }
 
 // ancestor returns the bucket of a type that contains an OSD, directly or not.
-func (t *tree) ancestor(id osdmap.OSDID, kind string) (crush.ItemID, bool) {
+func (t *Tree) ancestor(id osdmap.OSDID, kind string) (crush.ItemID, bool) {
 	typ, ok := crush.TypeID(0), false
 	if t.m != nil {
 		typ, ok = t.m.TypeNamed(kind)
@@ -55,24 +55,24 @@ func (t *tree) ancestor(id osdmap.OSDID, kind string) (crush.ItemID, bool) {
 	return 0, false
 }
 
-// domain returns the failure domain of an OSD: the bucket of a type that contains it, or the OSD itself if there is none.
-func (t *tree) domain(id osdmap.OSDID, kind string) crush.ItemID {
+// Domain returns the failure domain of an OSD: the bucket of a type that contains it, or the OSD itself if there is none.
+func (t *Tree) Domain(id osdmap.OSDID, kind string) crush.ItemID {
 	if b, ok := t.ancestor(id, kind); ok {
 		return b
 	}
 	return crush.ItemID(id)
 }
 
-// name returns the name of the bucket of a type that contains an OSD; empty if there is none.
-func (t *tree) name(id osdmap.OSDID, kind string) string {
+// Name returns the name of the bucket of a type that contains an OSD; empty if there is none.
+func (t *Tree) Name(id osdmap.OSDID, kind string) string {
 	if b, ok := t.ancestor(id, kind); ok {
 		return t.m.ItemName(b)
 	}
 	return ""
 }
 
-// location returns the buckets that contain an OSD, as type=name, beginning with the lowest.
-func (t *tree) location(id osdmap.OSDID) []string {
+// Location returns the buckets that contain an OSD, as type=name, beginning with the lowest.
+func (t *Tree) Location(id osdmap.OSDID) []string {
 	at := []string{}
 	for item := crush.ItemID(id); ; {
 		parent, held := t.parents[item]
@@ -86,7 +86,7 @@ func (t *tree) location(id osdmap.OSDID) []string {
 }
 
 // osdsBelow returns all OSDs in a bucket and in the buckets below it, in ascending order.
-func (t *tree) osdsBelow(bucket crush.ItemID) []osdmap.OSDID {
+func (t *Tree) osdsBelow(bucket crush.ItemID) []osdmap.OSDID {
 	var ids []osdmap.OSDID
 	b, ok := t.m.Bucket(bucket)
 	if !ok {
@@ -101,4 +101,16 @@ func (t *tree) osdsBelow(bucket crush.ItemID) []osdmap.OSDID {
 	}
 	slices.Sort(ids)
 	return slices.Compact(ids)
+}
+
+// CrushWeight returns the weight of an OSD in its bucket; false if it is in none.
+func CrushWeight(m *crush.Map, id osdmap.OSDID) (crush.Weight, bool) {
+	for i := range m.Buckets {
+		for _, it := range m.Buckets[i].Items {
+			if it.ID == crush.ItemID(id) && !m.Buckets[i].IsShadow() {
+				return it.Weight, true
+			}
+		}
+	}
+	return 0, false
 }

@@ -1,0 +1,78 @@
+package mon
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"zeph/pkg/mon/soft"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/status"
+	"zeph/pkg/units"
+	"zeph/pkg/wire"
+)
+
+// minCutOff is how long a client must be cut off from an OSD. Shorter interruptions cause no warning.
+const minCutOff = 3 * time.Second
+
+// checkUnreachable finds OSDs that clients cannot reach.
+func checkUnreachable(v *soft.View) *status.Check {
+	by := map[osdmap.OSDID][]soft.CutOff{}
+	for _, r := range v.CutOffs {
+		if !r.IsVoid(v.Map, v.Now) && v.Now.Mono-r.Since >= minCutOff {
+			by[r.OSD] = append(by[r.OSD], r)
+		}
+	}
+	if len(by) == 0 {
+		return nil
+	}
+	var ids []osdmap.OSDID
+	var d details
+	for _, id := range v.SortedOSDs() {
+		reports := by[id]
+		if len(reports) == 0 {
+			continue
+		}
+		ids = append(ids, id)
+		since := slices.MinFunc(reports, func(a, b soft.CutOff) int { return int(a.Since - b.Since) }).Since
+		d.add("%s at %s: no connection from %s for %s", withHost(v, id), publicAddr(v, id), units.CountText(len(reports), "client"), durationText(v.Now.Mono-since))
+	}
+	host, port := "HOST", "PORT"
+	if h, p, ok := cutLast(publicAddr(v, ids[0]), ":"); ok {
+		host, port = strings.Trim(h, "[]"), p
+	}
+	return &status.Check{
+		Code: "OSD_UNREACHABLE", Severity: status.Warn, Summary: "clients cannot reach " + status.OSDNames(ids), Detail: d.list(),
+		Why: "other OSDs reach them, so they stay up; operations of the clients that cannot reach them wait, and time out",
+		Next: []string{
+			"zeph heartbeat matrix",
+			fmt.Sprintf("try from a client whether a firewall blocks the port: nc -vz %s %s", host, port),
+			fmt.Sprintf("try from a client whether the network loses full packets: ping -M do -s 1472 %s", host),
+		},
+	}
+}
+
+// cutLast cuts a text around the last separator.
+func cutLast(s, sep string) (before, after string, found bool) {
+	if i := strings.LastIndex(s, sep); i >= 0 {
+		return s[:i], s[i+len(sep):], true
+	}
+	return s, "", false
+}
+
+// publicAddr returns the address at which an OSD receives data from clients, by the map.
+func publicAddr(v *soft.View, id osdmap.OSDID) string {
+	return addr(v, id, "public."+wire.Data.String())
+}
+
+// addr returns one of the addresses of an OSD in the map, for people.
+func addr(v *soft.View, id osdmap.OSDID, name string) string {
+	o, _ := v.Map.OSD(id)
+	for _, a := range o.Addrs {
+		if a.Name == name {
+			return strings.TrimPrefix(a.Addr, "tcp://")
+		}
+	}
+	return "an unknown address"
+}

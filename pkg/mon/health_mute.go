@@ -1,0 +1,94 @@
+package mon
+
+import (
+	"slices"
+	"time"
+
+	"zeph/pkg/core"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/status"
+)
+
+// Mute is a health check that an operator has muted. The check is still listed, but the health is as if it were not there. Monitors
+// store a Mute as JSON.
+type Mute struct {
+	Code     string           `json:"-"`
+	Until    osdmap.UnixMilli `json:"until,omitempty"` // 0: no limit
+	Sticky   bool             `json:"sticky,omitempty"`
+	Count    int              `json:"count"` // of the check when it was muted, like Severity
+	Severity string           `json:"severity"`
+}
+
+// isExceeded reports whether a problem is worse than when it was muted.
+func (m *Mute) isExceeded(c *status.Check) bool {
+	return !m.Sticky && (c.Count > m.Count || c.Severity == status.Err && m.Severity != status.Err)
+}
+
+func (m *Mute) hasExpired(now osdmap.UnixMilli) bool { return m.Until > 0 && now >= m.Until }
+
+// applyMutes marks the faults that are muted, and moves them behind the others.
+func applyMutes(faults []status.Check, mutes []Mute, now osdmap.UnixMilli) {
+	for i := range faults {
+		c := &faults[i]
+		c.Muted = slices.ContainsFunc(mutes, func(m Mute) bool { return m.Code == c.Code && !m.hasExpired(now) && !m.isExceeded(c) })
+	}
+	slices.SortStableFunc(faults, func(a, b status.Check) int {
+		switch {
+		case a.Muted == b.Muted:
+			return 0
+		case b.Muted:
+			return -1
+		}
+		return 1
+	})
+}
+
+// describeMutes returns the mutes that apply, also those of problems that are over.
+func describeMutes(mutes []Mute, now osdmap.UnixMilli) []status.Mute {
+	all := []status.Mute{}
+	for _, m := range mutes {
+		if !m.hasExpired(now) {
+			all = append(all, status.Mute{Code: m.Code, Sticky: m.Sticky, UntilMS: m.Until})
+		}
+	}
+	return all
+}
+
+// EndedMute is a mute that should be removed.
+type EndedMute struct {
+	Mute
+	Why string
+}
+
+// forgiveness is how long a muted problem must be over until its mute ends. A problem that comes and goes stays muted, and a new
+// leader gets time to find it again.
+const forgiveness = 10 * time.Second
+
+// endMutes returns the mutes of problems that are over, that got worse, or whose time is over. It compares the faults of the last two
+// seconds, because a fault that is found only once does not count. All OSDs must have reported.
+func (w *Watch) endMutes(now core.Time, mutes []Mute, faults map[string]status.Check) (ended []EndedMute) {
+	for _, m := range mutes {
+		c, found := faults[m.Code]
+		was, foundBefore := w.previous[m.Code]
+		if found {
+			delete(w.mutedGone, m.Code)
+		} else if _, known := w.mutedGone[m.Code]; !known {
+			w.mutedGone[m.Code] = now.Mono
+		}
+		why := ""
+		switch {
+		case m.hasExpired(now.Wall):
+			why = "its time is over"
+		case m.Sticky:
+		case !found && now.After(w.mutedGone[m.Code]+forgiveness):
+			why = "the problem is over"
+		case found && foundBefore && m.isExceeded(&c) && m.isExceeded(&was):
+			why = "it got worse: " + c.Summary
+		}
+		if why != "" {
+			delete(w.mutedGone, m.Code)
+			ended = append(ended, EndedMute{m, why})
+		}
+	}
+	return ended
+}

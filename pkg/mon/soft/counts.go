@@ -1,0 +1,125 @@
+package soft
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"zeph/pkg/osdmap"
+	"zeph/pkg/status"
+)
+
+// MonCounts returns which monitors respond.
+func (v *View) MonCounts() status.Mons {
+	r := status.Mons{Quorum: []string{}, Missing: []string{}, Leader: v.Self.Name, Term: v.Term}
+	for _, m := range v.Monmap {
+		r.Total++
+		if v.MonResponds(m.Name) {
+			r.Quorum = append(r.Quorum, m.Name)
+		} else {
+			r.Missing = append(r.Missing, m.Name)
+		}
+	}
+	return r
+}
+
+// OSDCounts counts the OSDs, and describes those that are down.
+func (v *View) OSDCounts() status.OSDCounts {
+	r := status.OSDCounts{Down: []status.Going{}}
+	t := v.Tree
+	hosts := make(map[string]struct{ up, down int })
+	for id, o := range v.Map.OSDs() {
+		r.Total++
+		host := t.Name(id, "host")
+		on := hosts[host]
+		if o.Up {
+			on.up++
+		} else {
+			on.down++
+		}
+		hosts[host] = on
+		if o.Weight > 0 {
+			r.In++
+		}
+		if o.Up {
+			r.Up++
+			continue
+		}
+		s := v.OSD(id)
+		left, held := v.UntilOut(id)
+		g := status.Going{
+			OSD: id, Host: host, In: o.Weight > 0, OutSeconds: int64((left + time.Second - 1) / time.Second), Held: held,
+			Seconds: int64((v.Now.Mono - v.Down[id].Since) / time.Second), Why: s.WhyDown, Waits: s.BootWaitReason(v.Now.Mono), Goodbye: o.Goodbye,
+		}
+		if held != "" {
+			g.OutSeconds = -1
+		}
+		if !g.In {
+			g.Held = ""
+		}
+		r.Down = append(r.Down, g)
+	}
+	out := v.foreseeLimits(r.Down)
+	if len(out) == 0 { // an operator may do it
+		for _, g := range r.Down {
+			if g.In {
+				out = append(out, g.OSD)
+			}
+		}
+	}
+	r.NoPlace = v.Mappings.hasNoPlaceWithout(out)
+	for _, host := range slices.Sorted(maps.Keys(hosts)) {
+		if on := hosts[host]; on.up == 0 && on.down > 1 && host != "" {
+			r.HostsDown = append(r.HostsDown, host)
+		}
+	}
+	return r
+}
+
+// Data returns how much is stored, and how much space the OSDs that are up have.
+func (v *View) Data() status.Data {
+	d := status.Data{}
+	for pool := range v.Map.Pools() {
+		u := v.PoolUse(&pool)
+		d.Pools++
+		d.Objects += u.Objects
+		d.StoredBytes += u.Bytes
+	}
+	for _, s := range v.OSDs {
+		if s.Up {
+			d.SizeBytes += s.Beacon.Size
+			d.UsedBytes += min(s.Beacon.Used, s.Beacon.Size)
+		}
+	}
+	d.AvailBytes = d.SizeBytes - d.UsedBytes
+	return d
+}
+
+// PGCounts counts the PGs by state, and the copies that need repair or a move.
+func (v *View) PGCounts() status.PGCounts {
+	r := status.PGCounts{States: []status.StateCount{}}
+	counts := make(map[string]int)
+	for pool := range v.Map.Pools() {
+		u := v.PoolUse(&pool)
+		r.Total += int(pool.PGNum)
+		r.Copies += u.Objects * uint64(pool.Size)
+		r.Degraded += u.Degraded
+		r.Misplaced += u.Misplaced
+		r.Unfound += u.Unfound
+		r.Damaged += u.Damaged
+		for seed, mapping := range v.Mappings.Table.Pool(pool.ID) {
+			counts[v.PGState(osdmap.PGID{Pool: pool.ID, Seed: uint32(seed)})]++
+			if IsLastCopy(&pool, &mapping) {
+				r.LastCopy++
+			}
+		}
+	}
+	for state, n := range counts {
+		r.States = append(r.States, status.StateCount{State: state, Count: n})
+	}
+	slices.SortFunc(r.States, func(a, b status.StateCount) int {
+		return cmp.Or(cmp.Compare(b.Count, a.Count), cmp.Compare(a.State, b.State))
+	})
+	return r
+}

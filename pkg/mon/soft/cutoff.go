@@ -1,0 +1,49 @@
+package soft
+
+import (
+	"slices"
+	"time"
+
+	"zeph/pkg/core"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/wire"
+)
+
+// Clients report OSDs that they cannot reach, although the map shows them as up. Other OSDs do not notice this, because they
+// use other ports, and perhaps another network. Clients are not trusted: their reports mark no OSD down, the addresses shown
+// are those in the map, and the number of stored reports is limited.
+
+// CutOff is a client's report that it cannot reach an OSD.
+type CutOff struct {
+	By    wire.GID // the run of the client
+	OSD   osdmap.OSDID
+	GID   wire.GID
+	Since time.Duration // when the OSD became unreachable
+	At    time.Duration // when the report last arrived
+}
+
+const (
+	cutOffFor  = 12 * time.Second // how long a report stays valid; clients repeat it every 5 s, so two may get lost
+	maxCutOffs = 1000             // how many reports are stored; further ones are ignored
+)
+
+// CutOff stores the report of a client's run.
+func (s *State) CutOff(m *osdmap.Map, now core.Time, by wire.GID, r *wire.CutOff) {
+	if !IsUp(m, r.OSD, r.GID) {
+		return // the client has an old map, and learns that from the epoch in the answer
+	}
+	s.CutOffs = slices.DeleteFunc(s.CutOffs, func(o CutOff) bool { return o.IsVoid(m, now) })
+	report := CutOff{By: by, OSD: r.OSD, GID: r.GID, Since: now.Mono - time.Duration(r.For)*time.Millisecond, At: now.Mono}
+	i := slices.IndexFunc(s.CutOffs, func(o CutOff) bool { return o.By == report.By && o.OSD == report.OSD })
+	switch {
+	case i >= 0:
+		s.CutOffs[i] = report
+	case len(s.CutOffs) < maxCutOffs:
+		s.CutOffs = append(s.CutOffs, report)
+	}
+}
+
+// IsVoid reports whether the report no longer counts.
+func (r *CutOff) IsVoid(m *osdmap.Map, now core.Time) bool {
+	return now.After(r.At+cutOffFor) || !IsUp(m, r.OSD, r.GID)
+}

@@ -1,0 +1,63 @@
+package soft
+
+import (
+	"time"
+
+	"zeph/pkg/core"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/status"
+	"zeph/pkg/wire"
+)
+
+// Mon is what the leader knows about another monitor.
+type Mon struct {
+	LastContact time.Duration
+	Epoch       osdmap.Epoch
+	Skew        int64 // milliseconds by which its clock is ahead of the leader's
+	Heartbeats  []wire.HeardMon
+	Software    string // name and version of its program; "": an old release does not report it
+}
+
+// StopTurn is the monitor that was last allowed to stop.
+type StopTurn struct {
+	Name string        // empty: none was
+	At   time.Duration // when it was allowed to
+}
+
+// Follow stores the periodic message of another monitor to its leader.
+func (s *State) Follow(now core.Time, f *wire.Follow) {
+	s.Mons[f.Name] = &Mon{now.Mono, f.Epoch, int64(f.Clock) - int64(now.Wall), f.Hears, f.Software}
+}
+
+// MonResponds reports whether a monitor has sent a message in the last seconds, or is this one. Just after the start of a
+// leader, all monitors count as responding.
+func (v *View) MonResponds(name string) bool {
+	if name == v.Self.Name {
+		return true
+	}
+	at := v.Since
+	if s := v.Mons[name]; s != nil {
+		at = max(at, s.LastContact)
+	}
+	return !v.Now.After(at + ContactLifetime)
+}
+
+// MonHeartbeats returns how monitors answer each other's pings: the leader's own pings, and those that the others reported.
+func (v *View) MonHeartbeats() []status.MonHeartbeat {
+	list := []status.MonHeartbeat{}
+	for _, m := range v.Monmap {
+		reports, at := v.Self.Heartbeats, v.Now.Mono
+		if m.Name != v.Self.Name {
+			s := v.Mons[m.Name]
+			if s == nil || !v.MonResponds(m.Name) {
+				continue // it has not reported recently
+			}
+			reports, at = s.Heartbeats, s.LastContact
+		}
+		for _, h := range reports {
+			age := time.Duration(h.Age)*time.Millisecond + v.Now.Mono - at
+			list = append(list, status.MonHeartbeat{Mon: m.Name, Peer: h.Name, Heard: age <= ContactLifetime, RoundTripUS: h.RTT, AgeMS: int64(age / time.Millisecond)})
+		}
+	}
+	return list
+}

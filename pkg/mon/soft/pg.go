@@ -1,0 +1,101 @@
+package soft
+
+import (
+	"time"
+
+	"zeph/pkg/osdmap"
+	"zeph/pkg/placement"
+	"zeph/pkg/status"
+	"zeph/pkg/wire"
+)
+
+// PG is the status of a PG, as its primary reported it to this leader.
+type PG struct {
+	wire.PGStat
+	Primary osdmap.OSDID
+	GID     wire.GID      // the run of the primary
+	Since   time.Duration // when it entered its current state
+}
+
+// storePG stores the statistics of a PG. It ignores late ones, which belong to an earlier interval than the known ones.
+func (s *State) storePG(h History, now time.Duration, b *wire.Beacon, n *wire.PGStat) {
+	pg := osdmap.PGID(n.PG)
+	old := s.PGs[pg]
+	if old != nil && n.Interval < old.Interval {
+		return
+	}
+	next := &PG{PGStat: *n, Primary: b.OSD, GID: b.GID, Since: now}
+	if old != nil && old.State == n.State {
+		next.Since = old.Since
+	}
+	if old != nil {
+		next.keepCounts(&old.PGStat)
+	}
+	s.cleanEpochs.replace(old, next)
+	s.PGs[pg] = next
+	s.traffic.noteCause(h, n.Cause)
+	if old != nil && old.GID == b.GID {
+		s.traffic.measure(h, now, &old.PGStat, n)
+	}
+}
+
+// keepCounts keeps the last known numbers of objects if the new primary does not know them yet. It may even be an empty OSD,
+// until its objects are recovered or a pg_temp lets others serve.
+func (p *PG) keepCounts(old *wire.PGStat) {
+	serves := status.HasState(p.State, "active") || status.HasState(p.State, "peered")
+	if p.Uncounted || !serves {
+		p.Objects, p.Bytes = old.Objects, old.Bytes
+	}
+	if !serves {
+		p.Degraded, p.Misplaced, p.Unfound, p.ToRecover, p.Cause = old.Degraded, old.Misplaced, old.Unfound, old.ToRecover, old.Cause
+	}
+}
+
+// forgetPGs removes the status of PGs whose pool was removed.
+func (s *State) forgetPGs(m *osdmap.Map) {
+	for pg, p := range s.PGs {
+		if !m.HasPG(pg) {
+			s.cleanEpochs.replace(p, nil)
+			delete(s.PGs, pg)
+		}
+	}
+	s.cleanEpochs.raise(m.Epoch())
+}
+
+// OldestNeeded returns the oldest epoch whose map may still be needed (protocol 3.4). That is the lowest last_epoch_clean of
+// all PGs. It returns 0 as long as a PG has not been reported to this leader.
+func (s *State) OldestNeeded(m *osdmap.Map) osdmap.Epoch {
+	all := 0
+	for pool := range m.Pools() {
+		all += int(pool.PGNum)
+	}
+	if s.cleanEpochs.total < all {
+		return 0
+	}
+	return min(m.Epoch(), s.cleanEpochs.lowerBound)
+}
+
+// PGState returns the state of a PG, as far as it is known. That is what its primary reported, unless the PG has moved since.
+func (v *View) PGState(pg osdmap.PGID) string {
+	p := v.PGs[pg]
+	mapping, _ := v.Mappings.Table.PG(pg)
+	switch {
+	case p == nil && mapping.ActingPrimary == osdmap.NoOSD:
+		return "stale+unknown"
+	case p == nil:
+		return "unknown"
+	case !v.IsUp(p.Primary, p.GID):
+		if mapping.ActingPrimary != osdmap.NoOSD {
+			return "peering" // the new primary has not reported yet
+		}
+		return "stale+" + p.State
+	case p.Primary != mapping.ActingPrimary || p.Interval < v.Mappings.IntervalStart(pg) && v.Mappings.IntervalStart(pg) > v.Mappings.firstEpoch:
+		return "peering"
+	}
+	return p.State
+}
+
+// IsLastCopy reports whether only one OSD of a PG is left.
+func IsLastCopy(pool *osdmap.Pool, mapping *placement.Mapping) bool {
+	return pool.Size > 1 && len(mapping.Acting) == 1
+}

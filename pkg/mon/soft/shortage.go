@@ -1,0 +1,112 @@
+package soft
+
+import (
+	"slices"
+
+	"zeph/pkg/crush"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/placement"
+)
+
+// ShortPool is a pool whose CRUSH rule cannot find an OSD for each copy, even if every OSD were up and in. Usually there
+// are fewer failure domains than copies.
+type ShortPool struct {
+	Pool  osdmap.Pool
+	Found int // number of OSDs that the rule finds
+}
+
+// FindShortPool reports whether a pool has too few failure domains for its copies. Without any OSDs it reports false,
+// because nothing can be said then.
+func FindShortPool(m *osdmap.Map, pool *osdmap.Pool) (ShortPool, bool) {
+	all, err := placement.AllUpIn(m)
+	if err != nil {
+		return ShortPool{}, false
+	}
+	mapper, err := placement.New(all)
+	if err != nil {
+		return ShortPool{}, false
+	}
+	const enough = 64 // PGs: for a single one, CRUSH may fail to find an OSD by chance
+	c := ShortPool{Pool: *pool}
+	var s placement.Scratch
+	for seed := range min(pool.PGNum, enough) {
+		c.Found = max(c.Found, len(mapper.Map(&s, pool, osdmap.PGID{Pool: pool.ID, Seed: seed}).Up))
+	}
+	return c, c.Found > 0 && c.Found < int(pool.Size)
+}
+
+// shortages keeps answers about one map. They need CRUSH, so each is computed when it is first asked for.
+type shortages struct {
+	hasPools bool // pools is known
+	pools    []ShortPool
+
+	hasNoPlace bool // noPlace is known for the OSDs in out
+	out        []osdmap.OSDID
+	noPlace    bool
+}
+
+// ShortPools returns the pools that have too few failure domains for their copies.
+func (p *Mappings) ShortPools() []ShortPool {
+	known, m := &p.shortages, p.Table.Map()
+	if known.hasPools {
+		return known.pools
+	}
+	known.hasPools = true
+	for pool := range m.Pools() {
+		if !slices.ContainsFunc(p.Table.Pool(pool.ID), func(at placement.Mapping) bool { return len(at.Up) < int(pool.Size) }) {
+			continue
+		}
+		if c, yes := FindShortPool(m, &pool); yes {
+			known.pools = append(known.pools, c)
+		}
+	}
+	return known.pools
+}
+
+// HasTooFewDomains reports whether a pool is one of ShortPools.
+func (p *Mappings) HasTooFewDomains(pool osdmap.PoolID) bool {
+	return slices.ContainsFunc(p.ShortPools(), func(c ShortPool) bool { return c.Pool.ID == pool })
+}
+
+// hasNoPlaceWithout reports whether PGs lack copies, and CRUSH finds no OSDs for them even when some OSDs that are down are marked out.
+func (p *Mappings) hasNoPlaceWithout(out []osdmap.OSDID) bool {
+	known := &p.shortages
+	if !known.hasNoPlace || !slices.Equal(known.out, out) {
+		known.hasNoPlace, known.out, known.noPlace = true, out, findNoPlace(p.Table, out)
+	}
+	return known.noPlace
+}
+
+// findNoPlace reports whether no PG that lacks copies gets more OSDs when some OSDs are marked out. If no PG lacks any, it reports false.
+func findNoPlace(now *placement.Table, out []osdmap.OSDID) bool {
+	m := now.Map()
+	if len(out) > 0 {
+		change, none := m.Next(m.Modified()), crush.Weight(0)
+		for _, id := range out {
+			change.OSDs[id] = osdmap.OSDChange{Weight: &none}
+		}
+		var err error
+		if m, err = m.Apply(change); err != nil {
+			return false
+		}
+	}
+	mapper, err := placement.New(m)
+	if err != nil {
+		return false
+	}
+	const enough = 64 // PGs: others would tell the same
+	looked := 0
+	var s placement.Scratch
+	for pool := range m.Pools() {
+		for seed, at := range now.Pool(pool.ID) {
+			if len(at.Up) >= int(pool.Size) || looked == enough {
+				continue
+			}
+			looked++
+			if len(mapper.Map(&s, &pool, osdmap.PGID{Pool: pool.ID, Seed: uint32(seed)}).Up) > len(at.Up) {
+				return false
+			}
+		}
+	}
+	return looked > 0
+}

@@ -1,0 +1,36 @@
+package soft
+
+import (
+	"fmt"
+
+	"zeph/pkg/osdmap"
+)
+
+// SilentOSDs returns the OSDs that are up, but have not sent a beacon for mon_osd_report_timeout.
+func (v *View) SilentOSDs() []osdmap.OSDID {
+	limit := v.Settings.ReportTimeout
+	var list []osdmap.OSDID
+	for _, id := range v.SortedOSDs() {
+		if s := v.OSDs[id]; s.Up && v.Now.After(v.LastContact(s)+limit) {
+			list = append(list, id)
+		}
+	}
+	return list
+}
+
+// WhySilentStayUp returns why silent OSDs are not marked down; empty if they are. The limit is that of Ceph's
+// OSDMonitor::can_mark_down.
+func (v *View) WhySilentStayUp(silent []osdmap.OSDID) string {
+	all, up := uint64(0), uint64(0)
+	for _, o := range v.Map.OSDs() {
+		all++
+		if o.Up {
+			up++
+		}
+	}
+	stay, least := up-uint64(len(silent)), v.Settings.MinUpRatio
+	if len(silent) == 0 || stay*uint64(osdmap.Whole) >= all*uint64(least) {
+		return ""
+	}
+	return fmt.Sprintf("only %d of %d osds would stay up, and mon_osd_min_up_ratio is %v", stay, all, least)
+}

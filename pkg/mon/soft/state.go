@@ -1,0 +1,69 @@
+package soft
+
+import (
+	"time"
+
+	"zeph/pkg/core"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/wire"
+)
+
+// Facts is what one leader has received in its term. State changes it, and View reads it.
+type Facts struct {
+	Term  uint64
+	Since time.Duration // when the leader started, or last resumed after a pause
+
+	OSDs     map[osdmap.OSDID]*OSD // all OSDs of the newest map
+	PGs      map[osdmap.PGID]*PG   // those that a primary has reported
+	Mons     map[string]*Mon       // the other monitors that have sent a message, by name
+	CutOffs  []CutOff              // reports of clients, in the order of their arrival
+	Outdated Outdated
+	StopTurn StopTurn
+
+	traffic *traffic
+}
+
+// State is the soft state of a leader. Its methods store what daemons and clients report.
+type State struct {
+	Facts
+	cleanEpochs cleanEpochs // last_epoch_clean of all PGs
+}
+
+// New returns the empty state of a term.
+func New(term uint64, now time.Duration) *State {
+	return &State{Facts: Facts{
+		Term: term, Since: now, traffic: newTraffic(),
+		OSDs: make(map[osdmap.OSDID]*OSD), PGs: make(map[osdmap.PGID]*PG), Mons: make(map[string]*Mon),
+	}}
+}
+
+// Update brings the state up to date with the newest map.
+func (s *State) Update(m *osdmap.Map, now core.Time) {
+	s.updateOSDs(m, now)
+	s.forgetPGs(m)
+}
+
+// Resume gives all OSDs and monitors more time after the leader has paused. Their beacons and withdrawals may still be waiting in
+// its inbox.
+func (s *State) Resume(now time.Duration) {
+	s.Since = now
+	for _, o := range s.OSDs {
+		o.Reports = nil
+	}
+}
+
+// Beacon stores the beacon of a run that is up in m. proven is whether the OSD has proven who it is.
+func (s *State) Beacon(m *osdmap.Map, h History, now time.Duration, b *wire.Beacon, proven bool) {
+	o := s.OSD(b.OSD)
+	o.BeaconAt, o.Proven = now, proven
+	o.Complete = o.Complete || b.Complete && b.Term == s.Term
+	for i := range b.PGs {
+		if m.HasPG(osdmap.PGID(b.PGs[i].PG)) {
+			s.storePG(h, now, b, &b.PGs[i])
+		}
+	}
+	s.cleanEpochs.raise(m.Epoch())
+	o.Beacon = *b
+	o.Beacon.PGs = nil
+	o.storeHeartbeats(m, now, b.Hears)
+}

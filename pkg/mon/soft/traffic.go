@@ -1,0 +1,105 @@
+package soft
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"zeph/pkg/osdmap"
+	"zeph/pkg/status"
+	"zeph/pkg/wire"
+)
+
+// traffic measures what clients and recovery do, from the counters in the reports about PGs.
+type traffic struct {
+	io           ioMeters
+	recovered    average                 // bytes that recovery and backfill copied, for any cause
+	movedByCause map[string]*movedData   // by cause: data that has moved
+	causes       map[osdmap.Epoch]string // by epoch: why data moved
+}
+
+func newTraffic() *traffic {
+	return &traffic{movedByCause: make(map[string]*movedData), causes: make(map[osdmap.Epoch]string)}
+}
+
+// ioMeters measure the operations of clients.
+type ioMeters struct {
+	readOps, readBytes, writeOps, writeBytes meter
+}
+
+// movedData is the data that has moved because of one cause.
+type movedData struct {
+	done  uint64
+	meter meter
+}
+
+// measure adds what clients and recovery did between two reports of a PG to their rates. Both reports are from the same run,
+// because each run starts its counters at 0.
+func (t *traffic) measure(h History, now time.Duration, old, n *wire.PGStat) {
+	more := func(a, b uint64) uint64 { return max(a, b) - a }
+	t.io.readOps.add(now, more(old.ReadOps, n.ReadOps))
+	t.io.readBytes.add(now, more(old.ReadBytes, n.ReadBytes))
+	t.io.writeOps.add(now, more(old.WriteOps, n.WriteOps))
+	t.io.writeBytes.add(now, more(old.WriteBytes, n.WriteBytes))
+	pushed := more(old.Recovered, n.Recovered)
+	t.recovered.add(now, pushed)
+	cause := n.Cause
+	if cause == "" {
+		cause = old.Cause // the data has just finished moving
+	}
+	cause = t.cause(h, cause)
+	if pushed > 0 || n.ToRecover > 0 {
+		mv := t.movedByCause[cause]
+		if mv == nil {
+			mv = &movedData{}
+			t.movedByCause[cause] = mv
+		}
+		mv.done += pushed
+		mv.meter.add(now, pushed)
+	}
+}
+
+// ClientIO returns the load by clients.
+func (v *View) ClientIO() status.IO {
+	now := v.Now.Mono
+	return status.IO{
+		ReadBytes: v.traffic.io.readBytes.rate(now, meterSpan), WriteBytes: v.traffic.io.writeBytes.rate(now, meterSpan),
+		ReadOps: v.traffic.io.readOps.rate(now, meterSpan), WriteOps: v.traffic.io.writeOps.rate(now, meterSpan),
+	}
+}
+
+// Moving returns why data is moving, how much of it has moved, and how long the rest will take.
+func (v *View) Moving() []status.Moving {
+	by := make(map[string]*status.Moving)
+	for _, p := range v.PGs {
+		if p.ToRecover == 0 {
+			continue
+		}
+		cause := v.traffic.cause(v.History, p.Cause)
+		mv := by[cause]
+		if mv == nil {
+			mv = &status.Moving{Cause: cause}
+			by[cause] = mv
+		}
+		mv.PGs++
+		mv.LeftBytes += p.ToRecover
+	}
+	list := []status.Moving{}
+	for cause, mv := range by {
+		mv.ETASeconds = -1
+		if known := v.traffic.movedByCause[cause]; known != nil {
+			mv.DoneBytes, mv.Rate = known.done, known.meter.rate(v.Now.Mono, etaSpan)
+		}
+		if mv.Rate > 0 && v.traffic.movedByCause[cause].meter.isCredible(v.Now.Mono) {
+			mv.ETASeconds = int64((mv.LeftBytes + mv.Rate - 1) / mv.Rate)
+		}
+		list = append(list, *mv)
+	}
+	slices.SortFunc(list, func(a, b status.Moving) int {
+		return cmp.Or(cmp.Compare(b.LeftBytes, a.LeftBytes), cmp.Compare(a.Cause, b.Cause))
+	})
+	return list
+}
+
+// RecoveryRate returns the bytes per second that recovery and backfill copied while they ran; 0 if that is not known.
+func (v *View) RecoveryRate() uint64 { return v.traffic.recovered.rate() }

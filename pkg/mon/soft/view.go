@@ -1,0 +1,102 @@
+package soft
+
+import (
+	"fmt"
+	"iter"
+	"time"
+
+	"zeph/pkg/core"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/status"
+	"zeph/pkg/units"
+	"zeph/pkg/wire"
+)
+
+// View is the cluster at one moment, as its leader knows it: the agreed state together with the soft state. Its methods answer
+// questions and change nothing. A View shares memory with the State, so it is valid only until that changes.
+type View struct {
+	Now  core.Time
+	Self Self
+
+	Map           *osdmap.Map // the newest one; nil before the cluster is created
+	Mappings      *Mappings
+	Tree          *Tree // of the CRUSH map in Map
+	Settings      Settings
+	History       History
+	Monmap        []wire.MonInfo
+	MonmapVersion uint64
+	Members       []core.Member             // of the replicated log
+	Down          map[osdmap.OSDID]DownTime // of all OSDs that are down
+
+	Facts
+}
+
+// Self is the monitor that leads.
+type Self struct {
+	Name       string          // such as a
+	Software   string          // name and version of its program
+	Heartbeats []wire.HeardMon // its pings to the other monitors
+}
+
+// Settings has the values of those settings of the cluster that answers depend on. docs/settings.md describes them.
+type Settings struct {
+	Grace           time.Duration // osd_heartbeat_grace, of an OSD that has not flapped
+	AdjustGrace     bool          // mon_osd_adjust_heartbeat_grace
+	ReportTimeout   time.Duration // mon_osd_report_timeout
+	MinUpRatio      osdmap.Ratio  // mon_osd_min_up_ratio
+	MinReporters    int           // mon_osd_min_down_reporters
+	ReporterLevel   string        // mon_osd_reporter_subtree_level
+	DownOutInterval time.Duration // mon_osd_down_out_interval
+	MaxAutoOutRatio osdmap.Ratio  // mon_osd_max_auto_out_ratio
+	SubtreeLimit    string        // mon_osd_down_out_subtree_limit
+	SlowPingRatio   osdmap.Ratio  // mon_warn_on_slow_ping_ratio
+	ClockDrift      time.Duration // mon_clock_drift_allowed
+	DefaultSize     int           // osd_pool_default_size
+}
+
+// History is the past that the monitors keep.
+type History interface {
+	// Change returns the encoded change that led to an epoch, if it is kept.
+	Change(osdmap.Epoch) ([]byte, bool)
+
+	// Lines returns the lines of the cluster log, the newest one first.
+	Lines() iter.Seq[wire.LogLine]
+}
+
+// Epoch returns the epoch of the newest map; 0 if there is none.
+func (v *View) Epoch() osdmap.Epoch {
+	if v.Map == nil {
+		return 0
+	}
+	return v.Map.Epoch()
+}
+
+// IsUp reports whether the newest map shows this run of an OSD as up.
+func (v *View) IsUp(id osdmap.OSDID, gid wire.GID) bool { return IsUp(v.Map, id, gid) }
+
+// IsUp reports whether a map shows this run of an OSD as up.
+func IsUp(m *osdmap.Map, id osdmap.OSDID, gid wire.GID) bool {
+	o, ok := m.OSD(id)
+	return ok && o.Up && wire.GID(o.GID) == gid
+}
+
+// Unreported returns the OSDs that are up and have not sent a complete report to this leader. As long as there are any, the
+// leader does not know the states of all PGs (protocol 15.5).
+func (v *View) Unreported() []osdmap.OSDID {
+	list := []osdmap.OSDID{}
+	for _, id := range v.SortedOSDs() {
+		if s := v.OSDs[id]; s.Up && !s.Complete {
+			list = append(list, id)
+		}
+	}
+	return list
+}
+
+// WhyUnknown returns why the leader does not know the state of all PGs yet; empty if it does.
+func (v *View) WhyUnknown() string {
+	waiting := v.Unreported()
+	if len(waiting) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("mon.%s became the leader %s ago, and has no complete report yet from %s", v.Self.Name, units.TenthsText(v.Now.Mono-v.Since), status.OSDNames(waiting))
+}

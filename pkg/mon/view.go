@@ -1,0 +1,98 @@
+package mon
+
+import (
+	"iter"
+
+	"zeph/pkg/caps"
+	"zeph/pkg/mon/soft"
+	"zeph/pkg/status"
+	"zeph/pkg/wire"
+)
+
+// view is all that a command may read: the cluster as the leader knows it, and the rest of the agreed state.
+type view struct {
+	*soft.View
+	st     *State
+	health func() status.Health // runs the checks; the result has only what the sender may see
+}
+
+// view returns the cluster as the leader knows it now. Plans, health checks and queries all read it.
+func (l *leader) view() *soft.View {
+	c, st := l.c, l.c.st
+	if l.viewed != st {
+		l.viewed, l.settings = st, st.softSettings()
+		if st.m != nil {
+			l.tree = l.tree.Of(st.m.Crush())
+		}
+	}
+	return &soft.View{
+		Now: c.now, Self: soft.Self{Name: c.cfg.Name, Software: c.cfg.Software, Heartbeats: c.ownHeartbeats()},
+		Map: st.m, Mappings: &l.mappings, Tree: l.tree, Settings: l.settings, History: history{st},
+		Monmap: c.mons(), MonmapVersion: st.monsVersion, Members: c.members, Down: c.down, Facts: l.soft.Facts,
+	}
+}
+
+// viewFor returns the view for the command of a sender. The names of objects are secret in pools that the sender may not list. A
+// nil sender may see all.
+func (l *leader) viewFor(from *asker, checker *Checker) *view {
+	v, st := l.view(), l.c.st
+	mayName := func(pool string) bool {
+		return from == nil || !st.demandsClients() || st.identify(from.entity, from.who).osd.AllowsPool(caps.Read, pool)
+	}
+	return &view{v, st, func() status.Health { return checker.Health(v, st.mutes(), mayName) }}
+}
+
+// softSettings returns the values of the settings that a soft.View has.
+func (s *State) softSettings() soft.Settings {
+	return soft.Settings{
+		Grace:           s.duration(graceSetting, "osd"),
+		AdjustGrace:     s.isTrue("mon_osd_adjust_heartbeat_grace"),
+		ReportTimeout:   s.duration("mon_osd_report_timeout"),
+		MinUpRatio:      s.share("mon_osd_min_up_ratio"),
+		DownOutInterval: s.duration("mon_osd_down_out_interval"),
+		MaxAutoOutRatio: s.share("mon_osd_max_auto_out_ratio"),
+		SubtreeLimit:    s.word("mon_osd_down_out_subtree_limit"),
+		ReporterLevel:   s.word("mon_osd_reporter_subtree_level"),
+		MinReporters:    int(s.number("mon_osd_min_down_reporters")),
+		SlowPingRatio:   s.share("mon_warn_on_slow_ping_ratio"),
+		ClockDrift:      s.duration("mon_clock_drift_allowed"),
+		DefaultSize:     int(s.number("osd_pool_default_size")),
+	}
+}
+
+// history is a State as a soft.History.
+type history struct{ *State }
+
+func (h history) Lines() iter.Seq[wire.LogLine] {
+	return func(yield func(wire.LogLine) bool) {
+		for n := h.lines.end(); n > h.lines.start; n-- {
+			if line, _ := h.lines.at(n - 1); !yield(line) {
+				return
+			}
+		}
+	}
+}
+
+// epochsToFollow is how many old maps a new leader examines to find when intervals began.
+const epochsToFollow = 100
+
+// updateMappings lets p examine all maps up to the newest one of the state.
+func updateMappings(p *soft.Mappings, st *State) {
+	m := st.m
+	if p.Table == nil || p.Table.Map().Epoch() < st.base.Epoch() {
+		back := st.base.Epoch()
+		if m.Epoch() > back+epochsToFollow {
+			back = m.Epoch() - epochsToFollow
+		}
+		m, _ = st.MapAt(back)
+		p.Reset(m)
+	}
+	for m = p.Table.Map(); m.Epoch() < st.Epoch(); {
+		if m.Epoch()+1 == st.Epoch() {
+			m = st.m // shared, not computed again
+		} else {
+			m = st.next(m)
+		}
+		p.Advance(m)
+	}
+}

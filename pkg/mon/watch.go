@@ -1,0 +1,49 @@
+package mon
+
+import (
+	"time"
+
+	"zeph/pkg/wire"
+)
+
+// watchHealth checks the health once a second. It writes the beginning and the end of faults to the cluster log, and ends mutes.
+func (l *leader) watchHealth() {
+	second := l.c.now.Mono / time.Second
+	if second == l.watchedSecond {
+		return
+	}
+	l.watchedSecond = second
+	v, mutes := l.view(), l.c.st.mutes()
+	l.soft.ForgetMoves(v.History)
+	h := l.checker.Health(v, mutes, func(string) bool { return false }) // all clients can read the log
+	lines, ended := l.watch.Compare(v, h, mutes)
+	for _, m := range ended {
+		l.enqueue(&endMute{muteEdit(&m.Mute), m.Why}, gathered)
+	}
+	if len(lines) > 0 {
+		l.enqueue(&logMessages{lines}, gathered)
+	}
+}
+
+// logMessages adds lines to the cluster log, and changes nothing else.
+type logMessages struct {
+	lines []wire.LogLine
+}
+
+func (n *logMessages) absorb(_ *leader, other intent) bool {
+	o, ok := other.(*logMessages)
+	if ok {
+		n.lines = append(n.lines, o.lines...)
+	}
+	return ok
+}
+
+func (*logMessages) cancel(*leader, *wire.Error) {}
+
+func (n *logMessages) plan(_ *leader, d *draft) verdict {
+	if d.st.m == nil {
+		return done
+	}
+	d.lines = append(d.lines[:len(d.lines):len(d.lines)], n.lines...)
+	return planned
+}
