@@ -1,7 +1,6 @@
 package osd
 
 import (
-	"cmp"
 	"math"
 	"slices"
 	"time"
@@ -21,7 +20,6 @@ type beacons struct {
 	config uint64        // version of the settings in force
 	sent   map[osdmap.PGID]sentStat
 	turn   int // index in pgSet.order at which the next beacon begins
-	peer   int // index in Core.peers at which the next beacon begins
 }
 
 // sentStat is the statistics of a PG that a leader last confirmed.
@@ -35,9 +33,6 @@ const (
 	maxOtherPGs   = 50   // limit for the other PGs in a beacon, which are sent in turn
 	maxSlowest    = 3    // limit for the operations in a beacon that are named because they take long
 	beaconTimeout = 3 * time.Second
-
-	maxSlowPeers  = 16 // limit for the peers in a beacon that answer slowly
-	maxOtherPeers = 16 // limit for the other peers in a beacon, which are sent in turn
 )
 
 // hurry sends the next beacon earlier, after a change that users want to see soon.
@@ -56,8 +51,8 @@ func (c *Core) beacon() {
 	gid := c.gid
 	msg := &wire.Beacon{
 		OSD: c.cfg.ID, GID: gid, Size: c.stats.Size, Used: c.stats.Used, PGs: stats, Copies: uint32(len(c.pgs.order)),
-		Config: b.config, Unheard: c.unwellPeers(), Hears: c.nextHeard(), SlowOps: c.slowOps(), Complete: complete && b.term != 0, Term: b.term,
-		Drifts: c.drifts(), Damaged: c.stats.Damaged, Mons: c.mons.version,
+		Config: b.config, Unheard: c.beats.unwellPeers(), Hears: c.beats.nextHeard(), SlowOps: c.slowOps(), Complete: complete && b.term != 0, Term: b.term,
+		Drifts: c.beats.drifts(), Damaged: c.stats.Damaged, Mons: c.mons.version,
 		Commit: uint32(min(c.commits.typical()/time.Microsecond, math.MaxUint32)), Auth: c.keys.version, Software: c.cfg.Software,
 	}
 	if msg.SlowOps > 0 {
@@ -90,8 +85,7 @@ func (c *Core) beaconAnswered(r *wire.BeaconReply, stats []wire.PGStat) {
 	for _, s := range stats {
 		b.sent[osdmap.PGID(s.PG)] = sentStat{s, r.Term}
 	}
-	c.graces = slices.Clone(r.Grace)
-	slices.SortFunc(c.graces, func(a, b wire.PeerGrace) int { return cmp.Compare(a.OSD, b.OSD) })
+	c.beats.setGraces(r.Grace)
 	if r.Config != b.config {
 		b.config = r.Config
 		c.configure(r.Settings)
@@ -135,54 +129,6 @@ func (c *Core) nextStats() (stats []wire.PGStat, complete bool) {
 		stats = append(stats, *stat)
 	}
 	return stats, complete
-}
-
-// nextHeard returns peers that answer pings, for the next beacon: those that answer slowly, and a few others in turn.
-func (c *Core) nextHeard() []wire.Heard {
-	var list []wire.Heard
-	slow, turn := 0, 0
-	b := &c.beacons
-	for i := range c.peers {
-		at := (b.peer + i) % len(c.peers)
-		p := c.peers[at]
-		switch {
-		case !p.answered || p.isReported():
-			continue
-		case p.rtt >= c.set.HeartbeatGrace/8 && slow < maxSlowPeers:
-			slow++
-		case turn < maxOtherPeers:
-			turn++
-		default:
-			continue
-		}
-		list = append(list, wire.Heard{OSD: p.id, RTT: micros(p.rtt), Last: micros(p.last), Age: millis(c.now.Mono - p.heard)})
-	}
-	if len(c.peers) > 0 {
-		b.peer = (b.peer + maxOtherPeers) % len(c.peers)
-	}
-	return list
-}
-
-// unwellPeers returns all reported peers, for the next beacon.
-func (c *Core) unwellPeers() []wire.Unheard {
-	var list []wire.Unheard
-	for _, p := range c.peers {
-		if p.isReported() {
-			list = append(list, wire.Unheard{OSD: p.id, Reason: p.fault.reason, Class: p.fault.class, For: millis(c.now.Mono - p.fault.since)})
-		}
-	}
-	return list
-}
-
-// drifts returns the peers whose clocks run at a clearly different rate, for the next beacon.
-func (c *Core) drifts() []wire.Drift {
-	var list []wire.Drift
-	for _, p := range c.peers {
-		if p.drift.parts != 0 {
-			list = append(list, wire.Drift{OSD: p.id, Parts: p.drift.parts})
-		}
-	}
-	return list
 }
 
 // configure applies settings from the monitors.

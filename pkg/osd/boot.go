@@ -101,7 +101,7 @@ func (c *Core) checkStore(s *superblock) error {
 // newGID returns a random gid for a new run.
 func (c *Core) newGID() wire.GID {
 	for {
-		if gid := wire.GID(c.rand.gid.Uint64()); gid != 0 {
+		if gid := wire.GID(c.rand.Uint64()); gid != 0 {
 			return gid
 		}
 	}
@@ -127,10 +127,7 @@ func (c *Core) joinIfCurrent() {
 		}
 		c.emit(core.Rename{GID: gid})
 		c.phase, c.bootAgain = booting, 0
-		if c.listens() {
-			c.gatherPeers()
-			c.beats()
-		}
+		c.beats.listen()
 		c.boot()
 	}
 	c.submit(t, announce)
@@ -213,8 +210,7 @@ func (c *Core) noteOwnState(m *osdmap.Map) {
 // rise starts pings and beacons after the OSD was marked up.
 func (c *Core) rise() {
 	c.beacons.next, c.bootWhy = c.now.Mono, ""
-	c.peers = nil
-	c.gatherPeers()
+	c.beats.rise()
 	c.beacon()
 }
 
@@ -229,7 +225,7 @@ func (c *Core) fall() {
 	for _, s := range c.pgs.order {
 		c.feed(s, pg.NewGID{GID: c.gid})
 	}
-	c.peers, c.graces = nil, nil
+	c.beats.fall()
 	c.falls.add(c.now.Mono)
 	c.beacons = beacons{sent: map[osdmap.PGID]sentStat{}, config: c.beacons.config}
 	c.upThru, c.temps.asks = upThru{asked: c.upThru.asked}, nil

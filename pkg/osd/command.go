@@ -178,16 +178,6 @@ func storeNumbers(s store.Stats) StoreNumbers {
 	}
 }
 
-// PeerState is the state of another OSD, as pings show it.
-type PeerState struct {
-	OSD     osdmap.OSDID `json:"osd"`
-	HeardMS uint64       `json:"heard_ms_ago"`     // time since it last answered
-	RTTUS   uint64       `json:"rtt_us"`           // average round trip
-	GraceMS uint64       `json:"grace_ms"`         // it is reported after this much silence
-	Drift   int32        `json:"drift_ppm"`        // how much faster its clock runs; 0: no clear difference
-	Unwell  string       `json:"unwell,omitempty"` // reason of the failure report; empty: it is well
-}
-
 func (c *Core) numbers() Numbers {
 	n := Numbers{
 		OSD: c.cfg.ID, Phase: c.phase.String(), Epoch: c.epoch(), Oldest: c.maps.oldest(), PGs: len(c.pgs.order),
@@ -200,15 +190,6 @@ func (c *Core) numbers() Numbers {
 			n.Leads++
 		}
 	}
-	for _, p := range c.peers {
-		state := PeerState{
-			OSD: p.id, HeardMS: uint64(millis(c.now.Mono - p.heard)), RTTUS: uint64(p.rtt.Microseconds()),
-			GraceMS: uint64(millis(c.grace(p))), Drift: p.drift.parts,
-		}
-		if p.isReported() {
-			state.Unwell = p.fault.reason.String()
-		}
-		n.Peers = append(n.Peers, state)
-	}
+	n.Peers = c.beats.states()
 	return n
 }

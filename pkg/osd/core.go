@@ -19,12 +19,14 @@ type Core struct {
 	maps   *maps
 	server *mapServer
 	fetch  *fetcher
+	beats  *heartbeats
+	ports  *portTester
 
 	// The PGs.
-	fromMons []wire.Setting                 // the settings from the monitors, which set contains
-	kept     []byte                         // the cluster's settings, as encoded in the store
-	exported []byte                         // the answer to "export maps", which is requested in parts
-	rand     struct{ gid, beat *core.Rand } // for new gids, and for the first ping to each peer
+	fromMons []wire.Setting // the settings from the monitors, which set contains
+	kept     []byte         // the cluster's settings, as encoded in the store
+	exported []byte         // the answer to "export maps", which is requested in parts
+	rand     *core.Rand     // for new gids
 
 	waiting waiting
 
@@ -47,19 +49,10 @@ type Core struct {
 	remote  reservations // to recover copies here for other primaries
 	scrubs  struct{ local, remote reservations }
 
-	peers []*peer // OSDs that this one pings, in ascending order of their ids
-	near  struct {
-		of   *osdmap.Map
-		osds []osdmap.OSDID // neighbours according to that osdmap
-	}
-	graces   []wire.PeerGrace // longer graces for peers that flap, from the leader
-	cutOff   bool             // data gets lost on the way to most peers, see isCutOff
-	reaching int              // number of OSDs whose ports are being tried, see reach
-	beacons  beacons
-	rest     rest
-	gather   time.Duration // when to choose the peers again, see gatherPeers
-	ticking  bool          // tickSome has not reached all PGs yet
-	commits  commits
+	beacons beacons
+	rest    rest
+	ticking bool // tickSome has not reached all PGs yet
+	commits commits
 }
 
 // New returns the core of an OSD. The configuration must be valid.
@@ -70,8 +63,7 @@ func New(cfg Config) *Core {
 		c.moved = new(moved)
 	}
 	name := cfg.ID.String()
-	c.rand.gid = core.RandFor(cfg.Seed, name+"/gid")
-	c.rand.beat = core.RandFor(cfg.Seed, name+"/heartbeat")
+	c.rand = core.RandFor(cfg.Seed, name+"/gid")
 	c.beacons.sent = map[osdmap.PGID]sentStat{}
 	c.ops.running = map[core.Request]op{}
 	c.remote.remote, c.scrubs.remote.remote = true, true
@@ -81,6 +73,8 @@ func New(cfg Config) *Core {
 	c.maps = &maps{env: c.env, onDurable: c.enforce}
 	c.server = newMapServer(c.env, c.maps)
 	c.fetch = &fetcher{env: c.env, mons: c.mons, maps: c.maps, onAnswer: c.joinIfCurrent}
+	c.beats = &heartbeats{env: c.env, mons: c.mons, fetch: c.fetch, pgs: c.pgs, onAnswer: c.boot, rand: core.RandFor(cfg.Seed, cfg.ID.String()+"/heartbeat")}
+	c.ports = &portTester{env: c.env}
 	return c
 }
 
@@ -108,7 +102,7 @@ func (c *Core) handle(ev core.Event) {
 	case core.SessionReset:
 		c.reset(ev)
 	case core.Unreachable:
-		c.unreachable(ev)
+		c.beats.unreachable(ev)
 	case core.Answered:
 		c.answered(ev)
 	case core.Durable:

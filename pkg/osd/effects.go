@@ -38,10 +38,10 @@ func (c *Core) handlePGEffects(effects []core.Effect) {
 		case pg.Removed:
 			c.gonePGs = append(c.gonePGs, e.PG)
 		case core.Call:
-			c.usePath(&e.Send)
+			c.beats.usePath(&e.Send)
 			c.emit(e)
 		case core.Send:
-			c.usePath(&e)
+			c.beats.usePath(&e)
 			c.emit(e)
 		default:
 			c.emit(e)

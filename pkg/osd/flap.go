@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"zeph/pkg/core"
-	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
 )
 
@@ -26,7 +25,6 @@ const (
 	unreachedWait = time.Minute      // after the first fall the OSD waits at most this long for peers: all that the osdmap has up may have ended
 	maxDoublings  = 4                // unreachedWait doubles with each fall, at most this many times
 	waitsEvery    = 2 * time.Second  // interval of messages to the monitors that the OSD waits
-	neededShare   = 3                // one of this many peers has to answer
 )
 
 // add records a fall.
@@ -80,26 +78,5 @@ func (c *Core) whyWait() string {
 	if since >= c.falls.maxWait() {
 		return ""
 	}
-	var silent, unreached []osdmap.OSDID
-	for _, p := range c.peers {
-		switch {
-		case !p.answered || c.now.Mono-p.heard > c.grace(p):
-			silent = append(silent, p.id)
-		case !p.wellReached():
-			unreached = append(unreached, p.id)
-		}
-	}
-	all := len(c.peers)
-	switch heard := all - len(silent); {
-	case heard*neededShare < all:
-		return fmt.Sprintf("only %d of %d OSDs that are up answer its pings (not %s)", heard, all, names(silent))
-	case (heard-len(unreached))*neededShare < all:
-		return fmt.Sprintf("data gets through between it and only %d of %d OSDs that are up (not %s): check its firewall, and the MTU on the way", heard-len(unreached), all, names(unreached))
-	}
-	return ""
-}
-
-// listens reports whether the OSD pings peers although it is not up, to find out whether it can boot again.
-func (c *Core) listens() bool {
-	return c.phase == booting && len(c.falls.at) > 0
+	return c.beats.whyUnreached()
 }

@@ -46,7 +46,7 @@ const (
 // shareSpace makes sure that each peer learns how full this OSD's store is, even if there are no leases to send. For example, a backfill target sends
 // none, but its primary must learn when there is space again.
 func (c *Core) shareSpace() {
-	for _, p := range c.peers {
+	for _, p := range c.beats.peers {
 		if !c.now.After(c.spaceDue(p)) {
 			continue
 		}
@@ -72,7 +72,7 @@ func (c *Core) sendLeases() {
 		c.emit(core.Send{To: to.dest, Class: wire.Control, Type: wire.TypePGLeases, Epoch: c.epoch(), Reserved: true,
 			Body: &wire.PGLeases{To: to.dest.GID, Leases: to.list, Used: s.Used, Size: s.Size, Coming: s.Coming, At: s.At}})
 		if id, ok := osdOf(to.dest.Entity); ok {
-			if p := c.peer(id); p != nil && p.gid == to.dest.GID {
+			if p := c.beats.peer(id); p != nil && p.gid == to.dest.GID {
 				p.spaceNext, p.spaceSent = c.nextDue(spaceEvery), s
 			}
 		}

@@ -47,7 +47,7 @@ func (c *Core) received(m core.Received) {
 		return
 	case *wire.Reach:
 		c.fetch.noteEpochOf(m.From, m.Epoch)
-		c.reach(m, b)
+		c.ports.answer(m, b)
 		return
 	}
 	c.fetch.noteEpochOf(m.From, m.Epoch)

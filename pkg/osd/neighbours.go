@@ -11,47 +11,47 @@ import (
 
 // gatherPeers chooses the OSDs to ping: those that share PGs with this one, and a few neighbours. Because of the neighbours, OSDs without PGs are
 // watched, too.
-func (c *Core) gatherPeers() {
-	if c.phase != up && !c.listens() {
+func (h *heartbeats) gatherPeers() {
+	if h.phase != up && !h.listens() {
 		return
 	}
-	c.gather = c.nextDue(time.Second)
-	m := c.cur.Map()
+	h.gather = h.nextDue(time.Second)
+	m := h.cur.Map()
 	wanted := make([]bool, m.MaxOSD())
 	want := func(id osdmap.OSDID) {
-		if id >= 0 && int(id) < len(wanted) && id != c.cfg.ID && m.IsUp(id) {
+		if id >= 0 && int(id) < len(wanted) && id != h.cfg.ID && m.IsUp(id) {
 			wanted[id] = true
 		}
 	}
-	for _, s := range c.pgs.order {
+	for _, s := range h.pgs.order {
 		s.pg.EachPeer(want)
 	}
-	if c.near.of != m {
-		c.near.of, c.near.osds = m, neighbours(m, c.cfg.ID)
+	if h.near.of != m {
+		h.near.of, h.near.osds = m, neighbours(m, h.cfg.ID)
 	}
-	for _, id := range c.near.osds {
+	for _, id := range h.near.osds {
 		want(id)
 	}
 	var peers []*peer
 	for id, yes := range wanted {
 		if yes {
-			peers = append(peers, c.peerFor(osdmap.OSDID(id)))
+			peers = append(peers, h.peerFor(osdmap.OSDID(id)))
 		}
 	}
-	c.peers = peers
+	h.peers = peers
 }
 
 // peerFor returns the peer for the run of an OSD that the osdmap has: the existing one, or a new one.
-func (c *Core) peerFor(id osdmap.OSDID) *peer {
-	o, _ := c.cur.Map().OSD(id)
-	if p := c.peer(id); p != nil && p.gid == wire.GID(o.GID) {
+func (h *heartbeats) peerFor(id osdmap.OSDID) *peer {
+	o, _ := h.cur.Map().OSD(id)
+	if p := h.peer(id); p != nil && p.gid == wire.GID(o.GID) {
 		return p
 	}
-	first := c.now.Mono + time.Duration(c.rand.beat.IntN(int(c.set.HeartbeatInterval)))
-	if c.listens() {
-		first = c.now.Mono
+	first := h.now.Mono + time.Duration(h.rand.IntN(int(h.set.HeartbeatInterval)))
+	if h.listens() {
+		first = h.now.Mono
 	}
-	return &peer{id: id, gid: wire.GID(o.GID), next: first, heard: c.now.Mono, progress: c.now.Mono}
+	return &peer{id: id, gid: wire.GID(o.GID), next: first, heard: h.now.Mono, progress: h.now.Mono}
 }
 
 // neighbours returns the OSDs that an OSD pings even if it shares no PG with them. The hosts form a ring, and each OSD pings its counterparts in the

@@ -30,57 +30,57 @@ const (
 var watched = []wire.Class{wire.Control, wire.Data, wire.Bulk}
 
 // usePath records that this OSD sends a message by a class of connections.
-func (c *Core) usePath(to *core.Send) {
+func (h *heartbeats) usePath(to *core.Send) {
 	if to.Class == wire.Control {
 		return
 	}
 	if id, ok := osdOf(to.To.Entity); ok {
-		if p := c.peer(id); p != nil {
-			p.paths[to.Class].used = c.now.Mono
+		if p := h.peer(id); p != nil {
+			p.paths[to.Class].used = h.now.Mono
 		}
 	}
 }
 
 // tryPaths sends pings to a peer by the classes that are in use, if they are due.
-func (c *Core) tryPaths(p *peer) {
+func (h *heartbeats) tryPaths(p *peer) {
 	for _, class := range watched {
 		w := &p.paths[class]
-		if c.inUse(w, class) && !w.busy && c.now.After(w.next) {
-			c.tryPath(p, class)
+		if h.inUse(w, class) && !w.busy && h.now.After(w.next) {
+			h.tryPath(p, class)
 		}
 	}
 }
 
 // inUse reports whether pings are sent by a class.
-func (c *Core) inUse(w *path, class wire.Class) bool {
-	return class == wire.Control || w.used != 0 && c.now.Mono-w.used < pathUsed || w.since != 0 || c.listens() && class == wire.Data
+func (h *heartbeats) inUse(w *path, class wire.Class) bool {
+	return class == wire.Control || w.used != 0 && h.now.Mono-w.used < pathUsed || w.since != 0 || h.listens() && class == wire.Data
 }
 
-func (c *Core) tryPath(p *peer, class wire.Class) {
-	to, ok := c.dest(p.id)
+func (h *heartbeats) tryPath(p *peer, class wire.Class) {
+	to, ok := h.dest(p.id)
 	if !ok {
 		return
 	}
-	w, sent, every := &p.paths[class], c.now.Mono, c.set.HeartbeatInterval
+	w, sent, every := &p.paths[class], h.now.Mono, h.set.HeartbeatInterval
 	to.GID = p.gid
-	w.busy, w.next = true, c.nextDue(every*c.pathPause(p))
+	w.busy, w.next = true, h.nextDue(every*h.pathPause(p))
 	ping := &wire.Ping{Sent: uint64(sent / time.Microsecond)}
-	c.call(core.Send{To: to, Class: class, Type: wire.TypePing, Body: ping, Reserved: true, Full: true}, 2*every, func(a core.Answered) {
+	h.call(core.Send{To: to, Class: class, Type: wire.TypePing, Body: ping, Reserved: true, Full: true}, 2*every, func(a core.Answered) {
 		w.busy = false
-		if c.peer(p.id) != p {
+		if h.peer(p.id) != p {
 			return
 		}
 		if w.record(sent, a.Err); w.since != 0 {
-			w.next = min(w.next, c.now.Mono+every/2)
+			w.next = min(w.next, h.now.Mono+every/2)
 		}
-		c.judge(p)
+		h.judge(p)
 	})
 }
 
 // pathPause returns the number of heartbeat intervals until the next ping by a class to a peer.
-func (c *Core) pathPause(p *peer) time.Duration {
+func (h *heartbeats) pathPause(p *peer) time.Duration {
 	for _, class := range watched {
-		if class != wire.Control && c.inUse(&p.paths[class], class) {
+		if class != wire.Control && h.inUse(&p.paths[class], class) {
 			return pathEvery
 		}
 	}
@@ -115,19 +115,19 @@ func (p *peer) restartPaths(now time.Duration) {
 
 // isCutOff reports whether pings by other classes than heartbeat get lost on the way to most peers. Then probably this OSD itself is cut off. So it
 // waits longer before it reports its peers, and they report it first.
-func (c *Core) isCutOff() bool {
+func (h *heartbeats) isCutOff() bool {
 	n := 0
-	for _, p := range c.peers {
+	for _, p := range h.peers {
 		if slices.ContainsFunc(p.paths[:], func(w path) bool { return w.since != 0 && w.lost }) {
 			n++
 		}
 	}
-	return n > 1 && 2*n > len(c.peers)
+	return n > 1 && 2*n > len(h.peers)
 }
 
 // blocked returns a class by which no ping has reached a peer for too long, and since when. If there is no such class, the time is 0.
-func (c *Core) blocked(p *peer, grace time.Duration) (wire.Class, time.Duration) {
-	if c.cutOff {
+func (h *heartbeats) blocked(p *peer, grace time.Duration) (wire.Class, time.Duration) {
+	if h.cutOff {
 		grace *= 2
 	}
 	for _, class := range watched {
@@ -136,7 +136,7 @@ func (c *Core) blocked(p *peer, grace time.Duration) (wire.Class, time.Duration)
 		if !w.lost {
 			patience = max(grace, maxUnread)
 		}
-		if w.since != 0 && c.now.Mono-w.since > patience {
+		if w.since != 0 && h.now.Mono-w.since > patience {
 			return class, w.since
 		}
 	}

@@ -89,7 +89,7 @@ func (c *Core) catchUpSome() {
 		c.catchUp(s)
 	}
 	c.maps.dropProcessed()
-	c.gatherPeers()
+	c.beats.gatherPeers()
 	c.maps.trim(c.pgs.slowest(c.epoch()))
 }
 

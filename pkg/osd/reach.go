@@ -2,6 +2,7 @@ package osd
 
 import (
 	"errors"
+	"fmt"
 	"time"
 
 	"zeph/pkg/core"
@@ -18,18 +19,18 @@ var mustReach = []wire.Class{wire.Control, wire.Data}
 const maxReaches = 32 // limit for the OSDs whose ports this one tries at the same time
 
 // askReach asks a peer to try this OSD's ports, if that is due. It is called until the peer has reached all of them.
-func (c *Core) askReach(p *peer) {
-	if !c.listens() || p.reaches || p.asked || !p.answered || !c.now.After(p.askAgain) {
+func (h *heartbeats) askReach(p *peer) {
+	if !h.listens() || p.reaches || p.asked || !p.answered || !h.now.After(p.askAgain) {
 		return
 	}
-	to, ok := c.dest(p.id)
+	to, ok := h.dest(p.id)
 	if !ok {
 		return
 	}
 	to.GID = p.gid
-	p.asked, p.askAgain = true, c.now.Mono+2*c.set.HeartbeatInterval
-	ask := core.Send{To: to, Class: wire.Control, Type: wire.TypeReach, Body: &wire.Reach{Addrs: c.cfg.Addrs}, Reserved: true}
-	c.call(ask, 2*c.set.HeartbeatGrace, func(a core.Answered) {
+	p.asked, p.askAgain = true, h.now.Mono+2*h.set.HeartbeatInterval
+	ask := core.Send{To: to, Class: wire.Control, Type: wire.TypeReach, Body: &wire.Reach{Addrs: h.cfg.Addrs}, Reserved: true}
+	h.call(ask, 2*h.set.HeartbeatGrace, func(a core.Answered) {
 		p.asked = false
 		switch b := a.Body.(type) {
 		case *wire.Reached:
@@ -40,46 +41,75 @@ func (c *Core) askReach(p *peer) {
 		default:
 			p.reaches = errors.Is(a.Err, wire.UnknownType) // an older release does not know the request: assume that it works
 		}
-		c.boot()
+		h.onAnswer()
 	})
 }
 
-// reach tries the ports of an OSD that asked for it, and answers with the classes that worked.
-func (c *Core) reach(m core.Received, b *wire.Reach) {
+// portTester tries the ports of other OSDs that ask for it.
+type portTester struct {
+	*env
+	reaching int // number of OSDs whose ports are being tried
+}
+
+// answer tries the ports of an OSD that asked for it, and answers with the classes that worked.
+func (t *portTester) answer(m core.Received, b *wire.Reach) {
 	id, ok := osdOf(m.From.Entity)
 	switch {
 	case m.Request == 0:
 		return
-	case !ok || c.phase != up:
-		c.fail(m.Request, wire.NoHandler.Errorf("%v tries ports only for OSDs, and only while it is up itself", c.cfg.ID))
+	case !ok || t.phase != up:
+		t.fail(m.Request, wire.NoHandler.Errorf("%v tries ports only for OSDs, and only while it is up itself", t.cfg.ID))
 		return
-	case c.cur.Map().IsUp(id): // connections lead to the run that is up, not to the sender
-		c.fail(m.Request, wire.Busy.Errorf("%v is up in osdmap %d", id, c.epoch()))
+	case t.cur.Map().IsUp(id): // connections lead to the run that is up, not to the sender
+		t.fail(m.Request, wire.Busy.Errorf("%v is up in osdmap %d", id, t.epoch()))
 		return
-	case c.reaching >= maxReaches:
-		c.fail(m.Request, wire.Busy.Errorf("the ports of %d other OSDs are being tried", c.reaching))
+	case t.reaching >= maxReaches:
+		t.fail(m.Request, wire.Busy.Errorf("the ports of %d other OSDs are being tried", t.reaching))
 		return
 	}
-	c.reaching++
+	t.reaching++
 	left, reached := len(mustReach), wire.Classes(0)
 	for _, class := range mustReach {
-		c.callPort(core.Dest{Peer: m.From, Addrs: b.Addrs}, class, func(err error) {
+		t.callPort(core.Dest{Peer: m.From, Addrs: b.Addrs}, class, func(err error) {
 			if left--; err == nil {
 				reached = reached.With(class)
 			}
 			if left == 0 {
-				c.reaching--
-				c.emit(core.Reply{To: m.Request, Epoch: c.epoch(), Body: &wire.Reached{Classes: reached}})
+				t.reaching--
+				t.emit(core.Reply{To: m.Request, Epoch: t.epoch(), Body: &wire.Reached{Classes: reached}})
 			}
 		})
 	}
 }
 
 // callPort sends an OSD a ping by a class, padded to a full packet, and calls then with the result.
-func (c *Core) callPort(to core.Dest, class wire.Class, then func(error)) {
-	ping := &wire.Ping{Sent: uint64(c.now.Mono / time.Microsecond)}
-	c.call(core.Send{To: to, Class: class, Type: wire.TypePing, Body: ping, Reserved: true, Full: true}, c.set.HeartbeatGrace,
+func (t *portTester) callPort(to core.Dest, class wire.Class, then func(error)) {
+	ping := &wire.Ping{Sent: uint64(t.now.Mono / time.Microsecond)}
+	t.call(core.Send{To: to, Class: class, Type: wire.TypePing, Body: ping, Reserved: true, Full: true}, t.set.HeartbeatGrace,
 		func(a core.Answered) { then(a.Err) })
+}
+
+const neededShare = 3 // one of this many peers has to answer
+
+// whyUnreached returns why too few peers are in contact with this OSD for it to boot again, or an empty string if enough are.
+func (h *heartbeats) whyUnreached() string {
+	var silent, unreached []osdmap.OSDID
+	for _, p := range h.peers {
+		switch {
+		case !p.answered || h.now.Mono-p.heard > h.grace(p):
+			silent = append(silent, p.id)
+		case !p.wellReached():
+			unreached = append(unreached, p.id)
+		}
+	}
+	all := len(h.peers)
+	switch heard := all - len(silent); {
+	case heard*neededShare < all:
+		return fmt.Sprintf("only %d of %d OSDs that are up answer its pings (not %s)", heard, all, names(silent))
+	case (heard-len(unreached))*neededShare < all:
+		return fmt.Sprintf("data gets through between it and only %d of %d OSDs that are up (not %s): check its firewall, and the MTU on the way", heard-len(unreached), all, names(unreached))
+	}
+	return ""
 }
 
 // wellReached reports whether data gets through in both directions between this OSD and a peer.

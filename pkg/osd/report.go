@@ -4,30 +4,31 @@ import (
 	"time"
 
 	"zeph/pkg/core"
+	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
 )
 
 // judge reports an unwell peer to the leader, each second until the osdmap has it down, and withdraws the report when the peer is well again
 // (protocol 15.2). There is at most one valid report for each run of a peer.
-func (c *Core) judge(p *peer) {
-	if c.phase != up {
+func (h *heartbeats) judge(p *peer) {
+	if h.phase != up {
 		return
 	}
-	now := c.faultOf(p)
+	now := h.faultOf(p)
 	isNew := p.reported == 0 || now.reason != p.fault.reason || now.class != p.fault.class
 	switch {
 	case now.reason == 0 && p.reported != 0:
 		if p.fault.reason != 0 {
-			c.log(core.Info, "peer is well again", "peer", p.id, "epoch", c.epoch())
+			h.log(core.Info, "peer is well again", "peer", p.id, "epoch", h.epoch())
 		}
 		p.reported, p.fault = 0, fault{}
-		c.failure(p, true)
-	case now.reason != 0 && (isNew || c.now.Mono-p.reported >= time.Second):
+		h.failure(p, true)
+	case now.reason != 0 && (isNew || h.now.Mono-p.reported >= time.Second):
 		if isNew {
-			c.log(core.Warn, "peer is unwell", "peer", p.id, "reason", now, "for", c.now.Mono-now.since, "epoch", c.epoch())
+			h.log(core.Warn, "peer is unwell", "peer", p.id, "reason", now, "for", h.now.Mono-now.since, "epoch", h.epoch())
 		}
-		p.reported, p.fault = max(c.now.Mono, 1), now
-		c.failure(p, false)
+		p.reported, p.fault = max(h.now.Mono, 1), now
+		h.failure(p, false)
 	}
 }
 
@@ -43,19 +44,95 @@ func (f fault) String() string {
 func (p *peer) isReported() bool { return p.reported != 0 && p.fault.reason != 0 }
 
 // failure sends a failure report, or withdraws it.
-func (c *Core) failure(p *peer, withdraw bool) {
-	f := &wire.Failure{OSD: c.cfg.ID, GID: c.gid, Target: p.id, TargetGID: p.gid, Withdraw: withdraw}
+func (h *heartbeats) failure(p *peer, withdraw bool) {
+	f := &wire.Failure{OSD: h.cfg.ID, GID: h.gid, Target: p.id, TargetGID: p.gid, Withdraw: withdraw}
 	if !withdraw {
-		f.Reason, f.Class, f.For = p.fault.reason, p.fault.class, millis(c.now.Mono-p.fault.since)
+		f.Reason, f.Class, f.For = p.fault.reason, p.fault.class, millis(h.now.Mono-p.fault.since)
 	}
-	c.mons.askFully(wire.TypeFailure, f, time.Second, func(a core.Answered) {
-		if withdraw && a.Err != nil && !refusal(a.Err) && p.reported == 0 && c.peer(p.id) == p {
+	h.mons.askFully(wire.TypeFailure, f, time.Second, func(a core.Answered) {
+		if withdraw && a.Err != nil && !refusal(a.Err) && p.reported == 0 && h.peer(p.id) == p {
 			p.reported = 1 // withdraw it again at the next check
 		}
-		c.fetch.noteDone(a)
+		h.fetch.noteDone(a)
 	})
 }
 
+const (
+	maxSlowPeers  = 16 // limit for the peers in a beacon that answer slowly
+	maxOtherPeers = 16 // limit for the other peers in a beacon, which are sent in turn
+)
+
+// nextHeard returns peers that answer pings, for the next beacon: those that answer slowly, and a few others in turn.
+func (h *heartbeats) nextHeard() []wire.Heard {
+	var list []wire.Heard
+	slow, turn := 0, 0
+	for i := range h.peers {
+		at := (h.turn + i) % len(h.peers)
+		p := h.peers[at]
+		switch {
+		case !p.answered || p.isReported():
+			continue
+		case p.rtt >= h.set.HeartbeatGrace/8 && slow < maxSlowPeers:
+			slow++
+		case turn < maxOtherPeers:
+			turn++
+		default:
+			continue
+		}
+		list = append(list, wire.Heard{OSD: p.id, RTT: micros(p.rtt), Last: micros(p.last), Age: millis(h.now.Mono - p.heard)})
+	}
+	if len(h.peers) > 0 {
+		h.turn = (h.turn + maxOtherPeers) % len(h.peers)
+	}
+	return list
+}
+
+// unwellPeers returns all reported peers, for the next beacon.
+func (h *heartbeats) unwellPeers() []wire.Unheard {
+	var list []wire.Unheard
+	for _, p := range h.peers {
+		if p.isReported() {
+			list = append(list, wire.Unheard{OSD: p.id, Reason: p.fault.reason, Class: p.fault.class, For: millis(h.now.Mono - p.fault.since)})
+		}
+	}
+	return list
+}
+
+// drifts returns the peers whose clocks run at a clearly different rate, for the next beacon.
+func (h *heartbeats) drifts() []wire.Drift {
+	var list []wire.Drift
+	for _, p := range h.peers {
+		if p.drift.parts != 0 {
+			list = append(list, wire.Drift{OSD: p.id, Parts: p.drift.parts})
+		}
+	}
+	return list
+}
+
+// PeerState is the state of another OSD, as pings show it.
+type PeerState struct {
+	OSD     osdmap.OSDID `json:"osd"`
+	HeardMS uint64       `json:"heard_ms_ago"`     // time since it last answered
+	RTTUS   uint64       `json:"rtt_us"`           // average round trip
+	GraceMS uint64       `json:"grace_ms"`         // it is reported after this much silence
+	Drift   int32        `json:"drift_ppm"`        // how much faster its clock runs; 0: no clear difference
+	Unwell  string       `json:"unwell,omitempty"` // reason of the failure report; empty: it is well
+}
+
+// states describes all peers, for operators.
+func (h *heartbeats) states() (list []PeerState) {
+	for _, p := range h.peers {
+		state := PeerState{
+			OSD: p.id, HeardMS: uint64(millis(h.now.Mono - p.heard)), RTTUS: uint64(p.rtt.Microseconds()),
+			GraceMS: uint64(millis(h.grace(p))), Drift: p.drift.parts,
+		}
+		if p.isReported() {
+			state.Unwell = p.fault.reason.String()
+		}
+		list = append(list, state)
+	}
+	return list
+}
 func millis(d time.Duration) wire.Millis {
 	return wire.Millis(min(d/time.Millisecond, 1<<32-1))
 }

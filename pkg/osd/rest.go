@@ -67,31 +67,12 @@ func (c *Core) workDue() time.Duration {
 	if len(c.waiting.list) > 0 || c.fetch.needsTicks() {
 		return 0
 	}
-	due := min(c.rest.pgsDue, c.ops.look, c.gather, c.proofDue())
+	due := min(c.rest.pgsDue, c.ops.look, c.beats.due(), c.proofDue())
 	if !c.beacons.busy {
 		due = min(due, c.beacons.next)
 	}
-	for _, p := range c.peers {
-		due = min(due, c.peerDue(p))
-	}
-	return due
-}
-
-// peerDue returns when tick has to send a peer something, or to report it; 0: always.
-func (c *Core) peerDue(p *peer) time.Duration {
-	if p.reported != 0 || p.refused != 0 {
-		return 0
-	}
-	grace := c.grace(p)
-	due := min(p.next, c.spaceDue(p), p.heard+grace, p.progress+grace+c.set.HeartbeatInterval)
-	for _, class := range watched {
-		w := &p.paths[class]
-		if w.since != 0 {
-			return 0
-		}
-		if !w.busy && c.inUse(w, class) {
-			due = min(due, w.next)
-		}
+	for _, p := range c.beats.peers {
+		due = min(due, c.spaceDue(p))
 	}
 	return due
 }

@@ -38,19 +38,14 @@ func (c *Core) tick() {
 		return
 	}
 	if late := c.now.Mono - c.rest.tick; late > 5*tickEvery {
-		c.awoken(late)
+		c.beats.awoken(late)
 	}
 	c.seek()
 	c.fetch.reportOutdated()
 	c.fetch.askIfBehind()
 	c.expire()
 	c.updateBusy()
-	if c.phase == up || c.listens() {
-		if c.now.After(c.gather) {
-			c.gatherPeers()
-		}
-		c.beats()
-	}
+	c.beats.tick()
 	if c.phase == up {
 		c.shareSpace()
 		c.beacon()
