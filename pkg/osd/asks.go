@@ -10,27 +10,49 @@ import (
 	"zeph/pkg/wire"
 )
 
+// asks combines what PGs want from the monitors into few requests: a higher up_thru, and pg_temps.
+type asks struct {
+	*env
+	mons  *monitors
+	fetch *fetcher
+
+	upThru upThru
+	temps  temps
+}
+
+// send sends what PGs want, as far as no such request is under way.
+func (q *asks) send() {
+	q.askUpThru()
+	q.askTemps()
+}
+
+// fall drops what PGs wanted before the OSD was marked down.
+func (q *asks) fall() { q.upThru.want, q.temps.asks = 0, nil }
+
 // upThru is the state of requests for a higher up_thru in the osdmap. One request serves all PGs (protocol 4.3).
 type upThru struct {
 	want  osdmap.Epoch // highest up_thru that PGs need; 0: none
 	asked osdmap.Epoch // requested from a monitor, without an answer yet; 0: none
 }
 
+// wantUpThru records that a PG needs an up_thru of at least an epoch.
+func (q *asks) wantUpThru(e osdmap.Epoch) { q.upThru.want = max(q.upThru.want, e) }
+
 // askUpThru requests the up_thru that PGs need, one request at a time.
-func (c *Core) askUpThru() {
-	u := &c.upThru
-	if u.asked != 0 || u.want == 0 || c.phase != up {
+func (q *asks) askUpThru() {
+	u := &q.upThru
+	if u.asked != 0 || u.want == 0 || q.phase != up {
 		return
 	}
 	u.asked = u.want
 	u.want = 0
-	ask := &wire.UpThru{OSD: c.cfg.ID, GID: c.gid, Want: u.asked}
-	c.mons.ask(wire.TypeUpThru, ask, time.Second, func(a core.Answered) {
+	ask := &wire.UpThru{OSD: q.cfg.ID, GID: q.gid, Want: u.asked}
+	q.mons.ask(wire.TypeUpThru, ask, time.Second, func(a core.Answered) {
 		if u.want <= u.asked {
 			u.want = 0 // the PGs ask again if the next osdmap does not have it
 		}
 		u.asked = 0
-		c.fetch.noteDone(a)
+		q.fetch.noteDone(a)
 	})
 }
 
@@ -40,7 +62,9 @@ type temps struct {
 	busy bool           // a request has no answer yet
 }
 
-func (t *temps) add(e pg.WantTemp) {
+// wantTemp records the pg_temp that a PG wants, instead of the one that it wanted before.
+func (q *asks) wantTemp(e pg.WantTemp) {
+	t := &q.temps
 	i, found := slices.BinarySearchFunc(t.asks, e.PG, func(a wire.TempAsk, id osdmap.PGID) int { return osdmap.PGID(a.PG).Compare(id) })
 	ask := wire.TempAsk{PG: wire.PG(e.PG), Interval: e.Interval, OSDs: e.OSDs}
 	if found {
@@ -53,17 +77,17 @@ func (t *temps) add(e pg.WantTemp) {
 const maxTemps = 1000 // limit for the pg_temps in one request
 
 // askTemps requests the pg_temps that PGs want, one request at a time. After an error the PGs ask again.
-func (c *Core) askTemps() {
-	t := &c.temps
-	if t.busy || len(t.asks) == 0 || c.phase != up {
+func (q *asks) askTemps() {
+	t := &q.temps
+	if t.busy || len(t.asks) == 0 || q.phase != up {
 		return
 	}
 	n := min(len(t.asks), maxTemps)
 	asks := t.asks[:n:n]
 	t.asks = slices.Clone(t.asks[n:])
 	t.busy = true
-	c.mons.ask(wire.TypePGTemp, &wire.PGTemp{OSD: c.cfg.ID, GID: c.gid, Asks: asks}, 2*time.Second, func(a core.Answered) {
+	q.mons.ask(wire.TypePGTemp, &wire.PGTemp{OSD: q.cfg.ID, GID: q.gid, Asks: asks}, 2*time.Second, func(a core.Answered) {
 		t.busy = false
-		c.fetch.noteDone(a)
+		q.fetch.noteDone(a)
 	})
 }

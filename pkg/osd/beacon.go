@@ -139,8 +139,5 @@ func (c *Core) configure(list []wire.Setting) {
 	}
 	c.set, c.fromMons = set, list
 	c.toAll(c.pgSettings())
-	c.local.grant(c)
-	c.remote.grant(c)
-	c.scrubs.local.grant(c)
-	c.scrubs.remote.grant(c)
+	c.reservations.grantAll()
 }

@@ -228,7 +228,7 @@ func (c *Core) fall() {
 	c.beats.fall()
 	c.falls.add(c.now.Mono)
 	c.beacons = beacons{sent: map[osdmap.PGID]sentStat{}, config: c.beacons.config}
-	c.upThru, c.temps.asks = upThru{asked: c.upThru.asked}, nil
+	c.asks.fall()
 }
 
 // forgetGIDs drops the gids before the one in the osdmap. The change is stored together with the next osdmap.

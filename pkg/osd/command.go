@@ -182,7 +182,7 @@ func (c *Core) numbers() Numbers {
 	n := Numbers{
 		OSD: c.cfg.ID, Phase: c.phase.String(), Epoch: c.epoch(), Oldest: c.maps.oldest(), PGs: len(c.pgs.order),
 		Ops: c.ops.clients, Bytes: c.ops.bytes, Done: c.ops.done, Refused: c.ops.refused, Slow: c.slowOps(),
-		Waiting: len(c.waiting.list), Local: len(c.local.held), Remote: len(c.remote.held),
+		Waiting: len(c.waiting.list), Local: c.reservations.held(reservationKind{}), Remote: c.reservations.held(reservationKind{Remote: true}),
 		Size: c.stats.Size, Used: c.stats.Used, Txns: c.stats.Txns, Damaged: c.stats.Damaged, Store: storeNumbers(c.stats), Served: c.ops.served.numbers(),
 	}
 	for _, s := range c.pgs.order {

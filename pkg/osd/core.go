@@ -14,13 +14,17 @@ type Core struct {
 	*env
 
 	// The parts. Each uses only parts above it in this list.
-	mons   *monitors
-	pgs    *pgSet
-	maps   *maps
-	server *mapServer
-	fetch  *fetcher
-	beats  *heartbeats
-	ports  *portTester
+	mons         *monitors
+	pgs          *pgSet
+	maps         *maps
+	server       *mapServer
+	fetch        *fetcher
+	beats        *heartbeats
+	ports        *portTester
+	commits      *commits
+	leases       *leases
+	asks         *asks
+	reservations *reservations
 
 	// The PGs.
 	fromMons []wire.Setting // the settings from the monitors, which set contains
@@ -42,17 +46,10 @@ type Core struct {
 	gonePGs []osdmap.PGID // PGs whose data were deleted in this step
 	keys    keys
 	usage   usage
-	leases  leases
-	upThru  upThru
-	temps   temps
-	local   reservations // to recover PGs whose primary is this OSD
-	remote  reservations // to recover copies here for other primaries
-	scrubs  struct{ local, remote reservations }
 
 	beacons beacons
 	rest    rest
 	ticking bool // tickSome has not reached all PGs yet
-	commits commits
 }
 
 // New returns the core of an OSD. The configuration must be valid.
@@ -66,8 +63,6 @@ func New(cfg Config) *Core {
 	c.rand = core.RandFor(cfg.Seed, name+"/gid")
 	c.beacons.sent = map[osdmap.PGID]sentStat{}
 	c.ops.running = map[core.Request]op{}
-	c.remote.remote, c.scrubs.remote.remote = true, true
-	c.scrubs.local.scrub, c.scrubs.remote.scrub = true, true
 	c.mons = &monitors{env: c.env, all: cfg.Mons, version: cfg.MonmapVersion}
 	c.pgs = &pgSet{byID: map[osdmap.PGID]*localPG{}}
 	c.maps = &maps{env: c.env, onDurable: c.enforce}
@@ -75,6 +70,10 @@ func New(cfg Config) *Core {
 	c.fetch = &fetcher{env: c.env, mons: c.mons, maps: c.maps, onAnswer: c.joinIfCurrent}
 	c.beats = &heartbeats{env: c.env, mons: c.mons, fetch: c.fetch, pgs: c.pgs, onAnswer: c.boot, rand: core.RandFor(cfg.Seed, cfg.ID.String()+"/heartbeat")}
 	c.ports = &portTester{env: c.env}
+	c.commits = &commits{env: c.env}
+	c.leases = &leases{env: c.env, beats: c.beats}
+	c.asks = &asks{env: c.env, mons: c.mons, fetch: c.fetch}
+	c.reservations = &reservations{env: c.env, onGrant: c.granted}
 	return c
 }
 

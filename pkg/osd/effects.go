@@ -22,17 +22,17 @@ func (c *Core) handlePGEffects(effects []core.Effect) {
 		case core.Exit:
 			c.exit(e.Err)
 		case pg.SendLease:
-			if e.Lease.Ack || !c.diskHangs() {
+			if e.Lease.Ack || !c.commits.diskHangs() {
 				c.leases.add(e)
 			}
 		case pg.WantUpThru:
-			c.upThru.want = max(c.upThru.want, e.Epoch)
+			c.asks.wantUpThru(e.Epoch)
 		case pg.WantTemp:
-			c.temps.add(e)
+			c.asks.wantTemp(e)
 		case pg.RequestReservation:
-			c.reservations(e.Remote, e.Scrub).ask(c, e.PG)
+			c.reservations.ask(reservationKind{Remote: e.Remote, Scrub: e.Scrub}, e.PG)
 		case pg.ReleaseReservation:
-			c.reservations(e.Remote, e.Scrub).free(c, e.PG)
+			c.reservations.free(reservationKind{Remote: e.Remote, Scrub: e.Scrub}, e.PG)
 		case pg.Changed:
 			c.beacons.hurry(c.now.Mono)
 		case pg.Removed:
@@ -49,17 +49,15 @@ func (c *Core) handlePGEffects(effects []core.Effect) {
 	}
 }
 
-// diskHangs reports whether the disk has hung for so long that the peers will report this OSD soon. Then this OSD requests no more leases, until the
-// disk works again. So its last lease ends at about the time at which the osdmap has it down, and the next primary hardly has to wait (protocol 6.5).
-func (c *Core) diskHangs() bool {
-	since := max(c.commits.last, c.commits.proved-proofAfter) // an idle store has nothing to write for a longer time
-	return c.commits.asked && c.now.Mono-since > c.set.HeartbeatGrace*3/4
-}
-
 // todo is an event that a PG gets at the end of the current step.
 type todo struct {
 	pg osdmap.PGID
 	ev any
+}
+
+// granted lets a PG know at the end of this step that it has a reservation.
+func (c *Core) granted(id osdmap.PGID, ev pg.ReservationGranted) {
+	c.todo = append(c.todo, todo{id, ev})
 }
 
 // finish ends a step. It passes the events in c.todo to the PGs, and sends the combined requests of all PGs.
@@ -77,7 +75,6 @@ func (c *Core) finish() {
 			c.give(s, t.ev)
 		}
 	}
-	c.sendLeases()
-	c.askUpThru()
-	c.askTemps()
+	c.leases.send()
+	c.asks.send()
 }

@@ -9,9 +9,12 @@ import (
 	"zeph/pkg/wire"
 )
 
-// leases collects the leases that PGs grant and acknowledge in one step, by receiver (protocol 6.1).
+// leases collects the leases that PGs grant and acknowledge in one step, and sends one message to each receiver (protocol 6.1). The messages also say
+// how full the store of this OSD is.
 type leases struct {
-	to []leasesTo
+	*env
+	beats *heartbeats // has the peers
+	to    []leasesTo
 }
 
 // leasesTo has the leases for one OSD.
@@ -45,37 +48,46 @@ const (
 
 // shareSpace makes sure that each peer learns how full this OSD's store is, even if there are no leases to send. For example, a backfill target sends
 // none, but its primary must learn when there is space again.
-func (c *Core) shareSpace() {
-	for _, p := range c.beats.peers {
-		if !c.now.After(c.spaceDue(p)) {
+func (l *leases) shareSpace() {
+	for _, p := range l.beats.peers {
+		if !l.now.After(l.spaceDue(p)) {
 			continue
 		}
-		if to, ok := c.dest(p.id); ok {
+		if to, ok := l.dest(p.id); ok {
 			to.GID = p.gid
-			c.leases.addReceiver(to)
+			l.addReceiver(to)
 		}
 	}
 }
 
+// due returns when shareSpace has something to do.
+func (l *leases) due() time.Duration {
+	due := never
+	for _, p := range l.beats.peers {
+		due = min(due, l.spaceDue(p))
+	}
+	return due
+}
+
 // spaceDue returns when to send a peer how full the store of this OSD is.
-func (c *Core) spaceDue(p *peer) time.Duration {
-	if p.spaceSent == c.space.Own(p.spaceSent.At) {
+func (l *leases) spaceDue(p *peer) time.Duration {
+	if p.spaceSent == l.space.Own(p.spaceSent.At) {
 		return p.spaceNext + repeatSpace
 	}
 	return p.spaceNext
 }
 
-// sendLeases sends each OSD one message with all its leases, and with the state of the store here.
-func (c *Core) sendLeases() {
-	s := c.space.Own(uint64(c.now.Mono / time.Microsecond))
-	for _, to := range c.leases.to {
-		c.emit(core.Send{To: to.dest, Class: wire.Control, Type: wire.TypePGLeases, Epoch: c.epoch(), Reserved: true,
+// send sends each OSD one message with all its leases, and with the state of the store here.
+func (l *leases) send() {
+	s := l.space.Own(uint64(l.now.Mono / time.Microsecond))
+	for _, to := range l.to {
+		l.emit(core.Send{To: to.dest, Class: wire.Control, Type: wire.TypePGLeases, Epoch: l.epoch(), Reserved: true,
 			Body: &wire.PGLeases{To: to.dest.GID, Leases: to.list, Used: s.Used, Size: s.Size, Coming: s.Coming, At: s.At}})
 		if id, ok := osdOf(to.dest.Entity); ok {
-			if p := c.beats.peer(id); p != nil && p.gid == to.dest.GID {
-				p.spaceNext, p.spaceSent = c.nextDue(spaceEvery), s
+			if p := l.beats.peer(id); p != nil && p.gid == to.dest.GID {
+				p.spaceNext, p.spaceSent = l.nextDue(spaceEvery), s
 			}
 		}
 	}
-	c.leases.to = nil
+	l.to = nil
 }

@@ -124,10 +124,7 @@ func (c *Core) removed(id osdmap.PGID) {
 	c.log(core.Info, "pg removed", "pg", id, "epoch", c.epoch())
 	c.pgs.remove(id)
 	delete(c.beacons.sent, id)
-	c.local.free(c, id)
-	c.remote.free(c, id)
-	c.scrubs.local.free(c, id)
-	c.scrubs.remote.free(c, id)
+	c.reservations.freeAll(id)
 	if m, ok := c.cur.PG(id); ok && has(m, c.cfg.ID) && c.phase != stopping {
 		c.create([]osdmap.PGID{id}, c.cur, false)
 	}

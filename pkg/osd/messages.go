@@ -142,7 +142,7 @@ func (c *Core) answered(ev core.Answered) {
 
 // durable handles a transaction that has become durable, or has failed.
 func (c *Core) durable(ev core.Durable) {
-	c.commits.last, c.commits.idle = c.now.Mono, false
+	c.commits.noteDurable()
 	if ev.Token.PG != (osdmap.PGID{}) {
 		c.toOwner(ev.Token, ev)
 		return

@@ -10,57 +10,78 @@ import (
 // reservations limits how many PGs recover, or are scrubbed, at the same time. There are separate limits for PGs whose primary is this OSD, and for
 // copies here of other PGs. So two OSDs never wait for each other (protocol 10.3, 12.3).
 type reservations struct {
-	remote bool          // for copies here whose primary is another OSD; false: for PGs whose primary is this one
-	scrub  bool          // to scrub; false: to recover
-	held   []osdmap.PGID // PGs with a reservation
-	queue  []osdmap.PGID // PGs that wait for one, in order
+	*env
+	onGrant func(osdmap.PGID, pg.ReservationGranted) // called for each PG that gets a reservation
+
+	queues [len(reservationKinds)]reservationQueue // in the order of reservationKinds
 }
 
-func (c *Core) reservations(remote, scrub bool) *reservations {
-	switch {
-	case scrub && remote:
-		return &c.scrubs.remote
-	case scrub:
-		return &c.scrubs.local
-	case remote:
-		return &c.remote
-	}
-	return &c.local
+// reservationKind is what a reservation is for. The PG that gets one receives this value as its event.
+type reservationKind = pg.ReservationGranted
+
+var reservationKinds = [...]reservationKind{{}, {Remote: true}, {Scrub: true}, {Remote: true, Scrub: true}}
+
+// reservationQueue has the PGs that have asked for one kind of reservation.
+type reservationQueue struct {
+	held    []osdmap.PGID // PGs with a reservation
+	waiting []osdmap.PGID // PGs that wait for one, in order
 }
 
-// limit returns how many reservations can be held.
-func (p *reservations) limit(c *Core) uint64 {
-	if p.scrub {
-		return c.set.MaxScrubs
+func (r *reservations) queue(kind reservationKind) *reservationQueue {
+	return &r.queues[slices.Index(reservationKinds[:], kind)]
+}
+
+// held returns how many reservations of a kind are granted.
+func (r *reservations) held(kind reservationKind) int { return len(r.queue(kind).held) }
+
+// limit returns how many reservations of a kind can be held.
+func (r *reservations) limit(kind reservationKind) uint64 {
+	if kind.Scrub {
+		return r.set.MaxScrubs
 	}
-	return c.set.MaxBackfills
+	return r.set.MaxBackfills
 }
 
 // ask grants a PG a reservation, or adds it to the queue.
-func (p *reservations) ask(c *Core, id osdmap.PGID) {
-	switch {
-	case slices.Contains(p.held, id):
-		c.todo = append(c.todo, todo{id, pg.ReservationGranted{Remote: p.remote, Scrub: p.scrub}})
-	case !slices.Contains(p.queue, id):
-		p.queue = append(p.queue, id)
-		p.grant(c)
+func (r *reservations) ask(kind reservationKind, id osdmap.PGID) {
+	switch q := r.queue(kind); {
+	case slices.Contains(q.held, id):
+		r.onGrant(id, kind)
+	case !slices.Contains(q.waiting, id):
+		q.waiting = append(q.waiting, id)
+		r.grant(kind)
 	}
 }
 
 // free releases a PG's reservation, or removes it from the queue.
-func (p *reservations) free(c *Core, id osdmap.PGID) {
-	is := func(other osdmap.PGID) bool { return other == id }
-	p.held = slices.DeleteFunc(p.held, is)
-	p.queue = slices.DeleteFunc(p.queue, is)
-	p.grant(c)
+func (r *reservations) free(kind reservationKind, id osdmap.PGID) {
+	q, is := r.queue(kind), func(other osdmap.PGID) bool { return other == id }
+	q.held = slices.DeleteFunc(q.held, is)
+	q.waiting = slices.DeleteFunc(q.waiting, is)
+	r.grant(kind)
 }
 
-// grant gives the free reservations to the PGs that wait longest.
-func (p *reservations) grant(c *Core) {
-	for uint64(len(p.held)) < p.limit(c) && len(p.queue) > 0 {
-		id := p.queue[0]
-		p.queue = slices.Clone(p.queue[1:])
-		p.held = append(p.held, id)
-		c.todo = append(c.todo, todo{id, pg.ReservationGranted{Remote: p.remote, Scrub: p.scrub}})
+// freeAll calls free for all kinds.
+func (r *reservations) freeAll(id osdmap.PGID) {
+	for _, kind := range reservationKinds {
+		r.free(kind, id)
+	}
+}
+
+// grant gives the free reservations of a kind to the PGs that wait longest.
+func (r *reservations) grant(kind reservationKind) {
+	q := r.queue(kind)
+	for uint64(len(q.held)) < r.limit(kind) && len(q.waiting) > 0 {
+		id := q.waiting[0]
+		q.waiting = slices.Clone(q.waiting[1:])
+		q.held = append(q.held, id)
+		r.onGrant(id, kind)
+	}
+}
+
+// grantAll calls grant for all kinds. It is needed after the limits have changed.
+func (r *reservations) grantAll() {
+	for _, kind := range reservationKinds {
+		r.grant(kind)
 	}
 }

@@ -67,12 +67,9 @@ func (c *Core) workDue() time.Duration {
 	if len(c.waiting.list) > 0 || c.fetch.needsTicks() {
 		return 0
 	}
-	due := min(c.rest.pgsDue, c.ops.look, c.beats.due(), c.proofDue())
+	due := min(c.rest.pgsDue, c.ops.look, c.beats.due(), c.leases.due(), c.commits.proofDue())
 	if !c.beacons.busy {
 		due = min(due, c.beacons.next)
-	}
-	for _, p := range c.beats.peers {
-		due = min(due, c.spaceDue(p))
 	}
 	return due
 }

@@ -47,10 +47,10 @@ func (c *Core) tick() {
 	c.updateBusy()
 	c.beats.tick()
 	if c.phase == up {
-		c.shareSpace()
+		c.leases.shareSpace()
 		c.beacon()
 	}
-	c.proveDisk()
+	c.commits.proveDisk()
 	if !c.ticking {
 		c.tickSome(0)
 	}

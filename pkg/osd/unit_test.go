@@ -110,7 +110,7 @@ func TestNoLeaseWhileTheDiskHangs(t *testing.T) {
 	} {
 		c := New(Config{})
 		c.now.Mono = 10 * time.Second
-		c.commits = commits{last: tt.durable, asked: tt.waits}
+		c.commits.last, c.commits.asked = tt.durable, tt.waits
 		c.handlePGEffects([]core.Effect{pg.SendLease{Lease: wire.PGLease{Number: 1}}, pg.SendLease{Lease: wire.PGLease{Number: 7, Ack: true}}})
 		var sent []uint64
 		for _, l := range c.leases.to[0].list {
@@ -154,7 +154,7 @@ func TestCrowdedDiskIsNotMeasured(t *testing.T) {
 	} {
 		c := New(Config{})
 		c.now.Mono, c.stats.InFlight = 10*time.Second, tt.before
-		c.proveDisk()
+		c.commits.proveDisk()
 		c.now.Mono, c.stats.InFlight = c.now.Mono+700*time.Millisecond, tt.after
 		for token := range c.durables {
 			c.durable(core.Durable{Token: token})
