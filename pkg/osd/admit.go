@@ -22,9 +22,29 @@ import (
 // checkSender decides by the columns, beyondCaps and commandBeyondCaps by the rows. A request that is refused has no other effect
 // than that the OSD asks for a newer osdmap, if the sender has one: a pool may have got another name.
 
+// gate decides which senders are served, and what they may do. It counts what clients did and were refused.
+type gate struct {
+	*env
+	keys  keys
+	usage usage
+}
+
+// admit reports whether the sender of a message is served. If not, it refuses the message.
+func (g *gate) admit(m *core.Received) bool {
+	err := g.checkSender(m)
+	if err == nil {
+		return true
+	}
+	if err.Keys {
+		g.usage.refusals.add(denial{reason: "must have a key"}, 1)
+	}
+	g.fail(m.Request, err)
+	return false
+}
+
 // checkSender returns an error if a sender must prove who it is and has not, or if its ticket is not valid any more.
-func (c *Core) checkSender(m *core.Received) *wire.Error {
-	k := &c.keys
+func (g *gate) checkSender(m *core.Received) *wire.Error {
+	k := &g.keys
 	if m.Who == nil && !k.inUse {
 		return nil
 	}
@@ -33,32 +53,24 @@ func (c *Core) checkSender(m *core.Received) *wire.Error {
 	switch {
 	case !m.Who.HasTicket() && !k.demands(kind):
 		return nil
-	case isOSD && m.Who.HasTicket() && c.present(id, m.From.GID):
+	case isOSD && m.Who.HasTicket() && g.present(id, m.From.GID):
 		return nil // its sessions may last longer than its ticket; if it loses its key, the monitors mark it down
 	case k.awaited:
-		return wire.Busy.Errorf("%v has just started, and waits for a monitor to tell which keys are valid", c.cfg.ID)
+		return wire.Busy.Errorf("%v has just started, and waits for a monitor to tell which keys are valid", g.cfg.ID)
 	case !m.Who.HasTicket():
 		return wire.WantsKey(m.From.Entity)
 	}
 	return k.check(m.Who)
 }
 
-// refuse refuses a message because of the error that checkSender has returned.
-func (c *Core) refuse(m *core.Received, err *wire.Error) {
-	if err.Keys {
-		c.usage.refusals.add(denial{reason: "must have a key"}, 1)
-	}
-	c.fail(m.Request, err)
-}
-
 // beyondCaps returns what a client's operation does that its caps do not permit; "" if they permit it. The answer is the same
 // whether the object exists or not (protocol 19.1).
-func (c *Core) beyondCaps(m *core.Received) string {
+func (g *gate) beyondCaps(m *core.Received) string {
 	if !m.Who.HasTicket() {
 		return "" // checkSender has admitted it
 	}
 	id, need, scope := needsOf(m.Body)
-	pool, ok := c.cur.Map().Pool(id.Pool)
+	pool, ok := g.cur.Map().Pool(id.Pool)
 	if scope.Pool = pool.Name; !ok || m.Who.OSD.AllowsOSD(need, &scope) {
 		return "" // if there is no such pool, checkTarget refuses the operation
 	}
@@ -105,7 +117,7 @@ func scopeOf(t *wire.Target) caps.Scope {
 }
 
 // commandBeyondCaps is like beyondCaps, for a command.
-func (c *Core) commandBeyondCaps(m *core.Received, cmd *wire.Command) string {
+func (g *gate) commandBeyondCaps(m *core.Received, cmd *wire.Command) string {
 	if !m.Who.HasTicket() || m.Who.OSD.IsAdmin() {
 		return ""
 	}
@@ -113,7 +125,7 @@ func (c *Core) commandBeyondCaps(m *core.Received, cmd *wire.Command) string {
 	case "osd stats", "config show":
 		return ""
 	case "osd ops": // it names objects of all pools
-		for pool := range c.cur.Map().Pools() {
+		for pool := range g.cur.Map().Pools() {
 			if !m.Who.OSD.AllowsPool(caps.Read, pool.Name) {
 				return "read all of pool " + pool.Name
 			}
@@ -122,7 +134,7 @@ func (c *Core) commandBeyondCaps(m *core.Received, cmd *wire.Command) string {
 	case "pg query":
 		arg, _ := cmd.Arg("pg")
 		id, err := osdmap.ParsePGID(arg)
-		if pool, ok := c.cur.Map().Pool(id.Pool); err == nil && ok && !m.Who.OSD.AllowsPool(caps.Read, pool.Name) {
+		if pool, ok := g.cur.Map().Pool(id.Pool); err == nil && ok && !m.Who.OSD.AllowsPool(caps.Read, pool.Name) {
 			return "read all of pool " + pool.Name
 		}
 		return "" // if there is no such PG, pgCommand refuses the command
@@ -131,11 +143,11 @@ func (c *Core) commandBeyondCaps(m *core.Received, cmd *wire.Command) string {
 }
 
 // noAccess refuses a request because of the sender's caps.
-func (c *Core) noAccess(m *core.Received, what string) {
+func (g *gate) noAccess(m *core.Received, what string) {
 	text := "it has no osd caps"
 	if has := m.Who.OSD.String(); has != "" {
 		text = fmt.Sprintf("its osd caps are %q", has)
 	}
-	c.usage.refusals.add(denial{m.Who.Claims.Entity, m.Who.Claims.Login, "may not " + what}, 1)
-	c.fail(m.Request, wire.NoAccess.Errorf("%v may not %s: %s", m.From.Entity, what, text))
+	g.usage.refusals.add(denial{m.Who.Claims.Entity, m.Who.Claims.Login, "may not " + what}, 1)
+	g.fail(m.Request, wire.NoAccess.Errorf("%v may not %s: %s", m.From.Entity, what, text))
 }

@@ -51,18 +51,18 @@ func (c *Core) beacon() {
 	gid := c.gid
 	msg := &wire.Beacon{
 		OSD: c.cfg.ID, GID: gid, Size: c.stats.Size, Used: c.stats.Used, PGs: stats, Copies: uint32(len(c.pgs.order)),
-		Config: b.config, Unheard: c.beats.unwellPeers(), Hears: c.beats.nextHeard(), SlowOps: c.slowOps(), Complete: complete && b.term != 0, Term: b.term,
+		Config: b.config, Unheard: c.beats.unwellPeers(), Hears: c.beats.nextHeard(), SlowOps: c.ops.countSlow(), Complete: complete && b.term != 0, Term: b.term,
 		Drifts: c.beats.drifts(), Damaged: c.stats.Damaged, Mons: c.mons.version,
-		Commit: uint32(min(c.commits.typical()/time.Microsecond, math.MaxUint32)), Auth: c.keys.version, Software: c.cfg.Software,
+		Commit: uint32(min(c.commits.typical()/time.Microsecond, math.MaxUint32)), Auth: c.gate.keys.version, Software: c.cfg.Software,
 	}
 	if msg.SlowOps > 0 {
-		msg.Slowest = c.slowestOps(maxSlowest)
+		msg.Slowest = c.ops.slowest(maxSlowest)
 	}
-	c.usage.fill(msg, c.now.Mono)
+	c.gate.usage.fill(msg, c.now.Mono)
 	c.mons.askFully(wire.TypeBeacon, msg, beaconTimeout, func(a core.Answered) {
 		b.busy = false
 		r, ok := a.Body.(*wire.BeaconReply)
-		c.usage.settle(ok)
+		c.gate.usage.settle(ok)
 		if !ok {
 			b.next = min(b.next, c.now.Mono+200*time.Millisecond)
 			return
@@ -76,7 +76,7 @@ func (c *Core) beacon() {
 func (c *Core) beaconAnswered(r *wire.BeaconReply, stats []wire.PGStat) {
 	b := &c.beacons
 	c.mons.update(&r.Monmap)
-	c.learnKeys(&r.Auth)
+	c.gate.learnKeys(&r.Auth)
 	c.fetch.noteLeader(r.Epoch)
 	if r.Term != b.term {
 		b.term = r.Term

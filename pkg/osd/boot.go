@@ -218,7 +218,7 @@ func (c *Core) rise() {
 // member. Then the OSD chooses a new gid, and joins again (protocol 1.4).
 func (c *Core) fall() {
 	c.catchUpAll()
-	c.unholdAll()
+	c.waiting.dropAll()
 	c.phase = joining
 	c.fetch.fall()
 	c.gid = c.newGID()

@@ -15,15 +15,15 @@ import (
 // command carries out a command of an operator. Only the primary of a PG answers commands about it. The exception is "pg query", which any OSD with a
 // copy answers.
 func (c *Core) command(m core.Received, cmd *wire.Command) {
-	if what := c.commandBeyondCaps(&m, cmd); what != "" {
-		c.noAccess(&m, what)
+	if what := c.gate.commandBeyondCaps(&m, cmd); what != "" {
+		c.gate.noAccess(&m, what)
 		return
 	}
 	switch cmd.Name {
 	case "osd stats":
 		c.answer(m.Request, cmd, c.numbers())
 	case "osd ops":
-		c.answer(m.Request, cmd, c.inProgress())
+		c.answer(m.Request, cmd, c.ops.inProgress())
 	case "config show":
 		c.answer(m.Request, cmd, c.shown())
 	case "tap":
@@ -181,7 +181,7 @@ func storeNumbers(s store.Stats) StoreNumbers {
 func (c *Core) numbers() Numbers {
 	n := Numbers{
 		OSD: c.cfg.ID, Phase: c.phase.String(), Epoch: c.epoch(), Oldest: c.maps.oldest(), PGs: len(c.pgs.order),
-		Ops: c.ops.clients, Bytes: c.ops.bytes, Done: c.ops.done, Refused: c.ops.refused, Slow: c.slowOps(),
+		Ops: c.ops.clients, Bytes: c.ops.bytes, Done: c.ops.done, Refused: c.ops.refused, Slow: c.ops.countSlow(),
 		Waiting: len(c.waiting.list), Local: c.reservations.held(reservationKind{}), Remote: c.reservations.held(reservationKind{Remote: true}),
 		Size: c.stats.Size, Used: c.stats.Used, Txns: c.stats.Txns, Damaged: c.stats.Damaged, Store: storeNumbers(c.stats), Served: c.ops.served.numbers(),
 	}

@@ -25,14 +25,15 @@ type Core struct {
 	leases       *leases
 	asks         *asks
 	reservations *reservations
+	gate         *gate
+	waiting      *waiting
+	ops          *ops
 
 	// The PGs.
 	fromMons []wire.Setting // the settings from the monitors, which set contains
 	kept     []byte         // the cluster's settings, as encoded in the store
 	exported []byte         // the answer to "export maps", which is requested in parts
 	rand     *core.Rand     // for new gids
-
-	waiting waiting
 
 	booting   bool          // a Boot request was sent, and not answered yet
 	bootAgain time.Duration // earliest time of the next Boot request
@@ -41,11 +42,8 @@ type Core struct {
 	moved     *moved // nil: the store was not moved, or the OSD has been up since
 	ready     bool   // core.Ready was emitted
 
-	ops     ops
 	todo    []todo        // events that PGs get at the end of this step
 	gonePGs []osdmap.PGID // PGs whose data were deleted in this step
-	keys    keys
-	usage   usage
 
 	beacons beacons
 	rest    rest
@@ -55,14 +53,12 @@ type Core struct {
 // New returns the core of an OSD. The configuration must be valid.
 func New(cfg Config) *Core {
 	c := &Core{env: newEnv(cfg)}
-	c.keys = newKeys(cfg.HasKey)
 	if cfg.Moved {
 		c.moved = new(moved)
 	}
 	name := cfg.ID.String()
 	c.rand = core.RandFor(cfg.Seed, name+"/gid")
 	c.beacons.sent = map[osdmap.PGID]sentStat{}
-	c.ops.running = map[core.Request]op{}
 	c.mons = &monitors{env: c.env, all: cfg.Mons, version: cfg.MonmapVersion}
 	c.pgs = &pgSet{byID: map[osdmap.PGID]*localPG{}}
 	c.maps = &maps{env: c.env, onDurable: c.enforce}
@@ -74,6 +70,9 @@ func New(cfg Config) *Core {
 	c.leases = &leases{env: c.env, beats: c.beats}
 	c.asks = &asks{env: c.env, mons: c.mons, fetch: c.fetch}
 	c.reservations = &reservations{env: c.env, onGrant: c.granted}
+	c.gate = &gate{env: c.env, keys: newKeys(cfg.HasKey)}
+	c.waiting = &waiting{env: c.env}
+	c.ops = &ops{env: c.env, pgs: c.pgs, running: map[core.Request]op{}}
 	return c
 }
 
@@ -99,7 +98,7 @@ func (c *Core) handle(ev core.Event) {
 	case core.Received:
 		c.received(ev)
 	case core.SessionReset:
-		c.reset(ev)
+		c.waiting.dropSession(ev.Session) // PGs need no event, because their calls return errors
 	case core.Unreachable:
 		c.beats.unreachable(ev)
 	case core.Answered:

@@ -11,13 +11,13 @@ func (c *Core) handlePGEffects(effects []core.Effect) {
 	for _, e := range effects {
 		switch e := e.(type) {
 		case core.Reply:
-			c.ops.served.answered(c.ended(e.To), e)
+			c.ops.replied(e)
 			c.emit(e)
 		case core.Fail:
-			c.ended(e.To)
+			c.ops.end(e.To)
 			c.emit(e)
 		case core.Drop:
-			c.ended(e.To)
+			c.ops.end(e.To)
 			c.emit(e)
 		case core.Exit:
 			c.exit(e.Err)

@@ -53,11 +53,11 @@ func (k *keys) check(who *core.Who) *wire.Error {
 }
 
 // learnKeys handles the news about keys in the answer to a beacon.
-func (c *Core) learnKeys(n *wire.AuthNews) {
-	k := &c.keys
+func (g *gate) learnKeys(n *wire.AuthNews) {
+	k := &g.keys
 	demand := core.Demand{Mons: n.Daemons, OSDs: n.Daemons, Clients: n.Clients}
 	if k.awaited || demand != k.demand {
-		c.emit(demand)
+		g.emit(demand)
 	}
 	k.awaited, k.inUse, k.demand = false, n.Version != 0, demand
 	if n.Version < k.version { // the monitors were recovered from an older state: the next beacon requests all changes

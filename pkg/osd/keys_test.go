@@ -15,15 +15,15 @@ func TestKeysForgetChanges(t *testing.T) {
 	t.Parallel()
 	c := New(Config{HasKey: true})
 	old := whoWith(t, wire.Claims{Entity: "client.a", Version: 1, Until: 5 + wire.TicketLife})
-	c.learnKeys(&wire.AuthNews{Time: 5, Version: 2, Changed: []wire.AuthChanged{{Entity: "client.a", Version: 2}}})
+	c.gate.learnKeys(&wire.AuthNews{Time: 5, Version: 2, Changed: []wire.AuthChanged{{Entity: "client.a", Version: 2}}})
 	for now := uint32(5); now < 3*wire.TicketLife; now++ {
-		c.learnKeys(&wire.AuthNews{Time: now, Version: 2})
-		if c.keys.check(old) == nil {
+		c.gate.learnKeys(&wire.AuthNews{Time: now, Version: 2})
+		if c.gate.keys.check(old) == nil {
 			t.Fatalf("at %d a ticket from before the change is valid", now)
 		}
 	}
-	if len(c.keys.changed) > 0 {
-		t.Errorf("still known: %v", c.keys.changed)
+	if len(c.gate.keys.changed) > 0 {
+		t.Errorf("still known: %v", c.gate.keys.changed)
 	}
 }
 
@@ -31,16 +31,16 @@ func TestKeysForgetChanges(t *testing.T) {
 func TestKeysOfRecoveredMonitors(t *testing.T) {
 	t.Parallel()
 	c := New(Config{HasKey: true})
-	c.learnKeys(&wire.AuthNews{Time: 5, Version: 20, Changed: []wire.AuthChanged{{Entity: "client.a", Version: 20}}})
-	c.learnKeys(&wire.AuthNews{Time: 1, Version: 3})
-	if c.keys.version != 0 {
-		t.Errorf("the next beacon reports version %d", c.keys.version)
+	c.gate.learnKeys(&wire.AuthNews{Time: 5, Version: 20, Changed: []wire.AuthChanged{{Entity: "client.a", Version: 20}}})
+	c.gate.learnKeys(&wire.AuthNews{Time: 1, Version: 3})
+	if c.gate.keys.version != 0 {
+		t.Errorf("the next beacon reports version %d", c.gate.keys.version)
 	}
-	c.learnKeys(&wire.AuthNews{Time: 1, Version: 3, Changed: []wire.AuthChanged{{Entity: "client.b", Version: 2}}})
-	if err := c.keys.check(whoWith(t, wire.Claims{Entity: "client.a", Version: 3, Until: 9})); err != nil {
+	c.gate.learnKeys(&wire.AuthNews{Time: 1, Version: 3, Changed: []wire.AuthChanged{{Entity: "client.b", Version: 2}}})
+	if err := c.gate.keys.check(whoWith(t, wire.Claims{Entity: "client.a", Version: 3, Until: 9})); err != nil {
 		t.Error(err)
 	}
-	if c.keys.check(whoWith(t, wire.Claims{Entity: "client.b", Version: 1, Until: 9})) == nil {
+	if c.gate.keys.check(whoWith(t, wire.Claims{Entity: "client.b", Version: 1, Until: 9})) == nil {
 		t.Error("a ticket from before a change is valid")
 	}
 }
@@ -93,7 +93,7 @@ func BenchmarkAdmit(b *testing.B) {
 	}
 	c := New(Config{HasKey: true})
 	c.cur = table
-	c.learnKeys(&wire.AuthNews{Time: 5, Version: 20, Daemons: true, Clients: true, Changed: []wire.AuthChanged{{Entity: "client.a", Version: 20}}})
+	c.gate.learnKeys(&wire.AuthNews{Time: 5, Version: 20, Daemons: true, Clients: true, Changed: []wire.AuthChanged{{Entity: "client.a", Version: 20}}})
 	client, _ := wire.ParseEntity("client.app")
 	m := core.Received{
 		From: core.Peer{Entity: client, GID: 1}, Type: wire.TypeWrite,
@@ -102,12 +102,12 @@ func BenchmarkAdmit(b *testing.B) {
 	}
 	b.ReportAllocs()
 	for b.Loop() {
-		if err := c.checkSender(&m); err != nil {
+		if err := c.gate.checkSender(&m); err != nil {
 			b.Fatal(err)
 		}
-		if what := c.beyondCaps(&m); what != "" {
+		if what := c.gate.beyondCaps(&m); what != "" {
 			b.Fatal(what)
 		}
-		c.countUse(&m, 1)
+		c.gate.countUse(&m, 1)
 	}
 }

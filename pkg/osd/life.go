@@ -59,7 +59,7 @@ func (c *Core) enforce(upTo osdmap.Epoch) {
 		c.enter(before, c.cur)
 	}
 	c.catchUpSome()
-	c.admit()
+	c.waiting.release(c.deliverHeld)
 	c.joinIfCurrent()
 	c.fetch.askIfBehind()
 }

@@ -27,13 +27,10 @@ func (c *Core) received(m core.Received) {
 		c.fetch.hinted(hint)
 		return
 	}
-	if err := c.checkSender(&m); err != nil {
-		c.refuse(&m, err)
+	if !c.gate.admit(&m) {
 		return
 	}
-	if c.keys.inUse && !m.Who.HasTicket() && m.From.Entity.Kind() == wire.Client {
-		c.usage.noteUnproven(m.From.Entity, c.now.Mono)
-	}
+	c.gate.noteSender(&m)
 	switch b := m.Body.(type) {
 	case *wire.Maps:
 		c.fetch.pushed(m.From, b)
@@ -51,11 +48,18 @@ func (c *Core) received(m core.Received) {
 		return
 	}
 	c.fetch.noteEpochOf(m.From, m.Epoch)
-	if c.mustWait(&m) {
-		c.hold(m)
+	if c.waiting.mustWait(&m) {
+		c.waiting.hold(m)
 		return
 	}
 	c.deliver(m)
+}
+
+// deliverHeld dispatches a message that has waited for an osdmap.
+func (c *Core) deliverHeld(m core.Received) {
+	if c.gate.admit(&m) { // its ticket may have been withdrawn meanwhile
+		c.deliver(m)
+	}
 }
 
 // deliver dispatches a message. The osdmap here must be as new as the sender's.
@@ -119,14 +123,9 @@ func (c *Core) toPG(id osdmap.PGID, m core.Received) {
 	}
 	c.handlePGEffects(pg.AnswerWithoutCopy(c.pgConfig(id), view(c.cur, id), m))
 	if m.Request != 0 && c.ops.has(m.Request) {
-		c.ended(m.Request)
+		c.ops.end(m.Request)
 		c.drop(m.Request)
 	}
-}
-
-// reset handles the end of a session. PGs need no event for it, because their calls return errors.
-func (c *Core) reset(ev core.SessionReset) {
-	c.unhold(ev.Session)
 }
 
 // answered passes the result of a call to the PG or the function that waits for it.

@@ -23,33 +23,33 @@ func targetOf(body any) *wire.Target {
 }
 
 // oldest returns the oldest requests for which a condition holds, at most n.
-func (c *Core) oldest(n int, holds func(*op) bool) []core.Request {
+func (o *ops) oldest(n int, holds func(*op) bool) []core.Request {
 	var all []core.Request
-	for r, op := range c.ops.running {
+	for r, op := range o.running {
 		if holds(&op) {
 			all = append(all, r)
 		}
 	}
 	slices.SortFunc(all, func(a, b core.Request) int {
-		return cmp.Or(cmp.Compare(c.ops.running[a].since, c.ops.running[b].since), cmp.Compare(a, b))
+		return cmp.Or(cmp.Compare(o.running[a].since, o.running[b].since), cmp.Compare(a, b))
 	})
 	return all[:min(n, len(all))]
 }
 
 // waitsFor returns what a request in progress waits for.
-func (c *Core) waitsFor(r core.Request) pg.Waits {
-	if s := c.pgs.get(c.ops.running[r].pg); s != nil {
-		return s.pg.WaitsFor(r, c.now)
+func (o *ops) waitsFor(r core.Request) pg.Waits {
+	if s := o.pgs.get(o.running[r].pg); s != nil {
+		return s.pg.WaitsFor(r, o.now)
 	}
 	return pg.Waits{}
 }
 
-// slowestOps describes the oldest operations that take too long, at most n.
-func (c *Core) slowestOps(n int) []wire.SlowOp {
+// slowest describes the oldest operations that take too long, at most n.
+func (o *ops) slowest(n int) []wire.SlowOp {
 	var list []wire.SlowOp
-	for _, r := range c.oldest(n, c.isSlow) {
-		op, waits := c.ops.running[r], c.waitsFor(r)
-		slow := wire.SlowOp{PG: wire.PG(op.pg), Type: op.typ, For: millis(c.now.Mono - op.since), Waits: waits.Text, OSDs: waits.OSDs}
+	for _, r := range o.oldest(n, o.isSlow) {
+		op, waits := o.running[r], o.waitsFor(r)
+		slow := wire.SlowOp{PG: wire.PG(op.pg), Type: op.typ, For: millis(o.now.Mono - op.since), Waits: waits.Text, OSDs: waits.OSDs}
 		if op.on != nil {
 			slow.Object = op.on.Object
 			if op.on.Namespace != "" {
@@ -100,13 +100,13 @@ type Request struct {
 const maxRequests = 50 // limit for the requests in an answer to "osd ops", which fits in one message even if all names are long
 
 // inProgress describes the oldest requests in progress.
-func (c *Core) inProgress() InProgress {
-	answer := InProgress{OSD: c.cfg.ID, All: len(c.ops.running), Slow: c.slowOps(), Requests: []Request{}}
-	for _, r := range c.oldest(maxRequests, func(*op) bool { return true }) {
-		op, waits := c.ops.running[r], c.waitsFor(r)
-		one := Request{Type: op.typ.String(), From: op.from.Entity.String(), PG: op.pg.String(), AgeMS: (c.now.Mono - op.since).Milliseconds(),
-			Slow: c.isSlow(&op), Waits: waits.Text, Blocked: waits.OSDs}
-		if pool, ok := c.Map().Pool(op.pg.Pool); ok {
+func (o *ops) inProgress() InProgress {
+	answer := InProgress{OSD: o.cfg.ID, All: len(o.running), Slow: o.countSlow(), Requests: []Request{}}
+	for _, r := range o.oldest(maxRequests, func(*op) bool { return true }) {
+		op, waits := o.running[r], o.waitsFor(r)
+		one := Request{Type: op.typ.String(), From: op.from.Entity.String(), PG: op.pg.String(), AgeMS: (o.now.Mono - op.since).Milliseconds(),
+			Slow: o.isSlow(&op), Waits: waits.Text, Blocked: waits.OSDs}
+		if pool, ok := o.cur.Map().Pool(op.pg.Pool); ok {
 			one.Pool = pool.Name
 		}
 		if op.on != nil {

@@ -1,7 +1,6 @@
 package osd
 
 import (
-	"slices"
 	"time"
 
 	"zeph/pkg/core"
@@ -27,31 +26,14 @@ func (c *Core) stop() {
 	was := c.phase
 	c.phase = stopping
 	c.log(core.Info, "osd stops", "epoch", c.epoch())
-	c.endOps()
-	c.unholdAll()
+	c.ops.endAll()
+	c.waiting.dropAll()
 	if was != up && was != booting {
 		c.exit(nil)
 		return
 	}
 	c.emit(core.SetTimer{Key: goodbyeTimeout{}, At: c.now.Mono + goodbyeFor})
 	c.submit(new(store.Txn), func() { c.goodbye() })
-}
-
-// endOps ends all requests in progress. Clients repeat them, and the next primary finds out whether a write was carried out.
-func (c *Core) endOps() {
-	var all []core.Request
-	for r := range c.ops.running {
-		all = append(all, r)
-	}
-	slices.Sort(all)
-	for _, r := range all {
-		if c.ops.running[r].client {
-			c.fail(r, wire.Interrupted.Errorf("osd.%d is stopping", int32(c.cfg.ID)))
-		} else {
-			c.drop(r)
-		}
-		c.ended(r)
-	}
 }
 
 // goodbye informs the monitors that this run has stopped serving. It repeats the message until a monitor confirms it.

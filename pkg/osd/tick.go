@@ -43,8 +43,8 @@ func (c *Core) tick() {
 	c.seek()
 	c.fetch.reportOutdated()
 	c.fetch.askIfBehind()
-	c.expire()
-	c.updateBusy()
+	c.waiting.expire()
+	c.ops.update(c.passBusy)
 	c.beats.tick()
 	if c.phase == up {
 		c.leases.shareSpace()

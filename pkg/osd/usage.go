@@ -46,10 +46,17 @@ const (
 	unprovenFor = time.Hour // how long after their last request they are reported
 )
 
+// noteSender records the sender of an admitted message, if it is a client without a key.
+func (g *gate) noteSender(m *core.Received) {
+	if g.keys.inUse && !m.Who.HasTicket() && m.From.Entity.Kind() == wire.Client {
+		g.usage.noteUnproven(m.From.Entity, g.now.Mono)
+	}
+}
+
 // countUse counts an operation of a client.
-func (c *Core) countUse(m *core.Received, pool osdmap.PoolID) {
+func (g *gate) countUse(m *core.Received, pool osdmap.PoolID) {
 	if m.Who.HasTicket() {
-		c.usage.uses.add(use{m.Who.Claims.Entity, m.Who.Claims.Login, pool, m.Type == wire.TypeWrite}, 1)
+		g.usage.uses.add(use{m.Who.Claims.Entity, m.Who.Claims.Login, pool, m.Type == wire.TypeWrite}, 1)
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 // waiting holds messages from peers with a newer osdmap, until the osdmap here is as new (protocol 3.3). Later messages of the same
 // session wait, too.
 type waiting struct {
+	*env
 	list     []held         // in order of arrival
 	bytes    int            // size of these messages in memory, roughly
 	sessions map[uint64]int // number of these messages by session
@@ -30,22 +31,21 @@ const (
 )
 
 // mustWait reports whether a message has to wait for a newer osdmap, or for an earlier message of its session.
-func (c *Core) mustWait(m *core.Received) bool {
-	return m.Epoch > c.epoch() || c.waiting.sessions[m.Session] > 0
+func (w *waiting) mustWait(m *core.Received) bool {
+	return m.Epoch > w.epoch() || w.sessions[m.Session] > 0
 }
 
 // hold keeps a message until the osdmap is new enough. If too many messages wait already, it refuses this one, and the sender repeats it.
-func (c *Core) hold(m core.Received) { c.holdSince(held{m, c.now.Mono}) }
+func (w *waiting) hold(m core.Received) { w.holdSince(held{m, w.now.Mono}) }
 
-func (c *Core) holdSince(m held) {
-	w := &c.waiting
+func (w *waiting) holdSince(m held) {
 	size := len(m.Bulk) + 512
 	share := 1
 	if m.From.Entity.Kind() == wire.Client { // a client can claim any epoch: its messages must not keep those of OSDs out
 		share = 2
 	}
 	if w.bytes+size > maxWaiting/share || len(w.list) >= maxWaitingCount/share {
-		c.fail(m.Request, wire.Busy.Errorf("osd.%d is waiting for osdmap %d", int32(c.cfg.ID), m.Epoch))
+		w.fail(m.Request, wire.Busy.Errorf("osd.%d is waiting for osdmap %d", int32(w.cfg.ID), m.Epoch))
 		return
 	}
 	w.list = append(w.list, m)
@@ -56,38 +56,34 @@ func (c *Core) holdSince(m held) {
 	w.sessions[m.Session]++
 }
 
-// admit delivers the messages that do not have to wait any more.
-func (c *Core) admit() {
-	w := &c.waiting
-	if len(w.list) == 0 {
-		return
-	}
+// takeAll removes all messages, and returns them.
+func (w *waiting) takeAll() []held {
 	list := w.list
-	*w = waiting{}
-	for _, m := range list {
-		if c.mustWait(&m.Received) {
-			c.holdSince(m)
-		} else if err := c.checkSender(&m.Received); err != nil { // its ticket may have been withdrawn meanwhile
-			c.refuse(&m.Received, err)
+	w.list, w.bytes, w.sessions = nil, 0, nil
+	return list
+}
+
+// release calls deliver for the messages that do not have to wait any more, in order.
+func (w *waiting) release(deliver func(core.Received)) {
+	for _, m := range w.takeAll() {
+		if w.mustWait(&m.Received) {
+			w.holdSince(m)
 		} else {
-			c.deliver(m.Received)
+			deliver(m.Received)
 		}
 	}
 }
 
-// unhold drops the waiting messages of a session that has ended.
-func (c *Core) unhold(session uint64) {
-	w := &c.waiting
+// dropSession drops the waiting messages of a session that has ended.
+func (w *waiting) dropSession(session uint64) {
 	if w.sessions[session] == 0 {
 		return
 	}
-	list := w.list
-	*w = waiting{}
-	for _, m := range list {
+	for _, m := range w.takeAll() {
 		if m.Session == session {
-			c.drop(m.Request)
+			w.drop(m.Request)
 		} else {
-			c.holdSince(m)
+			w.holdSince(m)
 		}
 	}
 }
@@ -95,28 +91,27 @@ func (c *Core) unhold(session uint64) {
 // expire ends operations that have waited longer than their timeout. They have not begun, and the error wire.Expired says so. But the first send of a
 // resent write may have been carried out elsewhere, unless it waits here, too. In that case both end together. Otherwise the resent write gets the
 // error wire.Interrupted, which leaves that open.
-func (c *Core) expire() {
-	if !slices.ContainsFunc(c.waiting.list, c.expired) {
+func (w *waiting) expire() {
+	if !slices.ContainsFunc(w.list, w.expired) {
 		return
 	}
-	list := c.waiting.list
-	c.waiting = waiting{}
+	list := w.takeAll()
 	first := map[wire.Asker]bool{} // operations whose first send has waited too long
 	for _, m := range list {
-		if c.expired(m) && !m.isResend() {
+		if w.expired(m) && !m.isResend() {
 			first[m.asker()] = true
 		}
 	}
 	for _, m := range list {
 		switch {
-		case !c.expired(m) && !first[m.asker()]:
-			c.holdSince(m)
+		case !w.expired(m) && !first[m.asker()]:
+			w.holdSince(m)
 		case m.From.Entity.Kind() != wire.Client:
-			c.drop(m.Request)
+			w.drop(m.Request)
 		case first[m.asker()]:
-			c.fail(m.Request, wire.Expired.Errorf("osd.%d is still waiting for osdmap %d", int32(c.cfg.ID), m.Epoch))
+			w.fail(m.Request, wire.Expired.Errorf("osd.%d is still waiting for osdmap %d", int32(w.cfg.ID), m.Epoch))
 		default:
-			c.fail(m.Request, wire.Interrupted.Errorf("osd.%d is still waiting for osdmap %d", int32(c.cfg.ID), m.Epoch))
+			w.fail(m.Request, wire.Interrupted.Errorf("osd.%d is still waiting for osdmap %d", int32(w.cfg.ID), m.Epoch))
 		}
 	}
 }
@@ -131,7 +126,7 @@ func (m *held) isResend() bool {
 }
 
 // expired reports whether a message has waited longer than its timeout.
-func (c *Core) expired(m held) bool {
+func (w *waiting) expired(m held) bool {
 	patience := wire.Millis(maxHeld / time.Millisecond)
 	switch b := m.Body.(type) {
 	case *wire.Write:
@@ -139,14 +134,12 @@ func (c *Core) expired(m held) bool {
 	case *wire.Read:
 		patience = cmp.Or(b.Timeout, patience)
 	}
-	return c.now.Mono-m.since > patience.Duration()
+	return w.now.Mono-m.since > patience.Duration()
 }
 
-// unholdAll drops all waiting messages. They were sent to a run that was marked down, or that stops.
-func (c *Core) unholdAll() {
-	list := c.waiting.list
-	c.waiting = waiting{}
-	for _, m := range list {
-		c.drop(m.Request)
+// dropAll drops all waiting messages. They were sent to a run that was marked down, or that stops.
+func (w *waiting) dropAll() {
+	for _, m := range w.takeAll() {
+		w.drop(m.Request)
 	}
 }

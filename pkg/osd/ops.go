@@ -1,0 +1,137 @@
+package osd
+
+import (
+	"slices"
+	"time"
+
+	"zeph/pkg/core"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/wire"
+)
+
+// op is a request that a PG has not answered yet.
+type op struct {
+	since  time.Duration // when it was passed to the PG
+	pg     osdmap.PGID
+	from   core.Peer
+	typ    wire.Type
+	on     *wire.Target // the object; nil: the request is not about one
+	bytes  uint64       // bytes that it writes
+	client bool         // a client sent it; otherwise an OSD or an operator
+}
+
+// ops has the requests in progress. Only those of clients are limited. The requests of another OSD are bounded by its own limit for clients (protocol
+// 16.4).
+type ops struct {
+	*env
+	pgs *pgSet
+
+	running map[core.Request]op
+	clients uint64 // operations of clients in running
+	bytes   uint64 // bytes that these operations write
+	done    uint64 // operations of clients that ended, since the start
+	refused uint64 // operations of clients that were refused, because too many were in progress
+	served  served
+
+	// Updated once a second by update.
+	look time.Duration // when the next update is due
+	seen uint64        // value of done at the last update
+	busy bool          // clients had operations in progress since the update before
+	slow uint32        // number of operations that take too long
+}
+
+func (o *ops) begin(r core.Request, op op) {
+	o.running[r] = op
+	if op.client {
+		o.clients++
+		o.bytes += op.bytes
+	}
+}
+
+func (o *ops) has(r core.Request) bool {
+	_, ok := o.running[r]
+	return ok
+}
+
+// checkLimits returns an error if a further operation of a client, which writes a number of bytes, would exceed the limits.
+func (o *ops) checkLimits(bytes uint64) *wire.Error {
+	if o.clients >= o.set.ClientOps || o.clients > 0 && o.bytes+bytes > o.set.ClientBytes {
+		return wire.Busy.Errorf("osd.%d has %d operations of %d bytes in progress", int32(o.cfg.ID), o.clients, o.bytes)
+	}
+	return nil
+}
+
+// refuse refuses an operation with the error of checkLimits.
+func (o *ops) refuse(r core.Request, err *wire.Error) {
+	o.refused++
+	o.fail(r, err)
+}
+
+// end removes a request that a PG has answered, and returns it. If the request is not in progress, the result is empty.
+func (o *ops) end(r core.Request) op {
+	op, ok := o.running[r]
+	if !ok {
+		return op
+	}
+	delete(o.running, r)
+	if op.client {
+		o.clients--
+		o.bytes -= op.bytes
+		o.done++
+		o.served.ended(o.now.Mono - op.since)
+	}
+	return op
+}
+
+// replied removes a request that a PG has answered without an error, and counts its data.
+func (o *ops) replied(answer core.Reply) { o.served.answered(o.end(answer.To), answer) }
+
+// endAll ends all requests in progress. Clients repeat them, and the next primary finds out whether a write was carried out.
+func (o *ops) endAll() {
+	var all []core.Request
+	for r := range o.running {
+		all = append(all, r)
+	}
+	slices.Sort(all)
+	for _, r := range all {
+		if o.running[r].client {
+			o.fail(r, wire.Interrupted.Errorf("osd.%d is stopping", int32(o.cfg.ID)))
+		} else {
+			o.drop(r)
+		}
+		o.end(r)
+	}
+}
+
+// isSlow reports whether an operation of a client takes too long.
+func (o *ops) isSlow(op *op) bool { return op.client && o.now.Mono-op.since > o.set.SlowOp }
+
+// countSlow returns the number of clients' operations that take too long.
+func (o *ops) countSlow() uint32 {
+	var n uint32
+	for _, op := range o.running {
+		if o.isSlow(&op) {
+			n++
+		}
+	}
+	return n
+}
+
+// update records once a second whether clients are sending operations, and logs slow ones. It calls onBusy if busy has changed.
+func (o *ops) update(onBusy func()) {
+	if !o.now.After(o.look) {
+		return
+	}
+	busy := o.done != o.seen || o.clients > 0
+	o.look, o.seen = o.nextDue(time.Second), o.done
+	if busy != o.busy {
+		o.busy = busy
+		onBusy()
+	}
+	slow := o.countSlow()
+	if slow > 0 && slow != o.slow {
+		oldest := o.slowest(1)[0]
+		o.log(core.Warn, "slow operations", "count", slow, "longer", o.set.SlowOp, "oldest", oldest.Type.String()+" "+oldest.Object, "waits", oldest.Waits)
+	}
+	o.slow = slow
+}
