@@ -29,7 +29,8 @@ pkg/status           core  osdmap                                            -
 pkg/view             core  placement,status,units                            -
 pkg/pg               core  core,placement,status                             -
 pkg/mon/soft         core  core,placement,status,units                       -
-pkg/mon              core  mapsync,mon/soft                                  cbor
+pkg/mon/health       core  mon/soft                                          -
+pkg/mon              core  mapsync,mon/health                                cbor
 pkg/objecter         core  core,mapsync,placement                            -
 pkg/osd              core  core,mapsync,pg,units                             -
 pkg/history          core  -                                                 porcupine

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"zeph/pkg/crush"
+	"zeph/pkg/mon/health"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 	"zeph/pkg/units"
@@ -88,7 +89,7 @@ func (o outcome) withPool(d *draft, p osdmap.Pool) (outcome, error) {
 	if err := d.editPool(p); err != nil {
 		return o, err
 	}
-	if warning := PoolWarning(d.m, &p); warning != "" {
+	if warning := health.PoolWarning(d.m, &p); warning != "" {
 		o.warning = "; but " + warning
 	}
 	return o, nil

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"zeph/pkg/crush"
+	"zeph/pkg/mon/health"
 	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
@@ -223,7 +224,7 @@ func osdDF(v *soft.View) *status.OSDDF {
 func heartbeatMatrix(v *soft.View) *status.Heartbeats {
 	now := v.Now.Mono
 	list := v.LostHeartbeats()
-	h := &status.Heartbeats{OSDs: []status.Heartbeat{}, Mons: v.MonHeartbeats(), Words: HeartbeatWords(v), Slow: uint32(v.SlowPingLimit() / time.Microsecond), Known: len(v.Unreported()) == 0}
+	h := &status.Heartbeats{OSDs: []status.Heartbeat{}, Mons: v.MonHeartbeats(), Words: health.HeartbeatWords(v), Slow: uint32(v.SlowPingLimit() / time.Microsecond), Known: len(v.Unreported()) == 0}
 	for _, d := range list {
 		h.OSDs = append(h.OSDs, status.Heartbeat{OSD: d.OSD, Peer: d.Peer, AgeMS: int64((now - d.Since) / time.Millisecond), Reason: soft.DescribeReason(d.Reason, d.Class)})
 	}

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"zeph/pkg/core"
+	"zeph/pkg/mon/health"
 	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
@@ -32,8 +33,8 @@ type leader struct {
 	settings soft.Settings
 	tree     *soft.Tree
 
-	checker       Checker
-	watch         Watch
+	checker       health.Checker
+	watch         health.Watch
 	watchedSecond time.Duration // when watch last compared the health, in full seconds
 
 	pages []page // long answers that askers fetch in parts

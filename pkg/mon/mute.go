@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"zeph/pkg/mon/health"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 	"zeph/pkg/wire"
@@ -18,13 +19,13 @@ import (
 const muteTarget = "health"
 
 // mutes returns the muted checks, by code.
-func (s *State) mutes() []Mute {
-	var all []Mute
+func (s *State) mutes() []health.Mute {
+	var all []health.Mute
 	for _, e := range s.config {
 		if e.Who != muteTarget {
 			continue
 		}
-		m := Mute{Code: e.Name}
+		m := health.Mute{Code: e.Name}
 		if json.Unmarshal([]byte(e.Value), &m) == nil {
 			all = append(all, m)
 		}
@@ -33,12 +34,12 @@ func (s *State) mutes() []Mute {
 }
 
 // muteEdit returns the setting that stores a mute.
-func muteEdit(m *Mute) configEdit {
+func muteEdit(m *health.Mute) configEdit {
 	return configEdit{Who: muteTarget, Name: m.Code, Value: string(jsonOf(m))}
 }
 
 func healthMute(v *view, d *draft, a args) (outcome, error) {
-	m := Mute{Sticky: a.isTrue("sticky"), Severity: status.Err}
+	m := health.Mute{Sticky: a.isTrue("sticky"), Severity: status.Err}
 	var err error
 	if m.Code, err = a.healthCode(); err != nil {
 		return outcome{}, err
@@ -73,7 +74,7 @@ func healthUnmute(_ *view, d *draft, a args) (outcome, error) {
 	if err != nil {
 		return outcome{}, err
 	}
-	if !slices.ContainsFunc(d.st.mutes(), func(m Mute) bool { return m.Code == code }) {
+	if !slices.ContainsFunc(d.st.mutes(), func(m health.Mute) bool { return m.Code == code }) {
 		return outcome{text: code + " is not muted", unchanged: true}, nil
 	}
 	d.config = append(d.config[:len(d.config):len(d.config)], configEdit{Who: muteTarget, Name: code, Remove: true})

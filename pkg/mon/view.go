@@ -4,6 +4,7 @@ import (
 	"iter"
 
 	"zeph/pkg/caps"
+	"zeph/pkg/mon/health"
 	"zeph/pkg/mon/soft"
 	"zeph/pkg/status"
 	"zeph/pkg/wire"
@@ -34,7 +35,7 @@ func (l *leader) view() *soft.View {
 
 // viewFor returns the view for the command of a sender. The names of objects are secret in pools that the sender may not list. A
 // nil sender may see all.
-func (l *leader) viewFor(from *asker, checker *Checker) *view {
+func (l *leader) viewFor(from *asker, checker *health.Checker) *view {
 	v, st := l.view(), l.c.st
 	mayName := func(pool string) bool {
 		return from == nil || !st.demandsClients() || st.identify(from.entity, from.who).osd.AllowsPool(caps.Read, pool)

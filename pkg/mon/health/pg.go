@@ -1,4 +1,4 @@
-package mon
+package health
 
 import (
 	"cmp"
@@ -292,26 +292,5 @@ func checkDamagedCopies(v *soft.View, pgs []pgWithState) *status.Check {
 			fmt.Sprintf("if there are none, give up that copy, and the writes that only it had: zeph osd lost %d", int32(stuck)))
 	}
 	c.Next = append(c.Next, fmt.Sprintf("look at the disk's own counters (smartctl -a DEVICE); if it is failing, move its data away, and then replace it: zeph osd drain %d", int32(damaged)))
-	return c
-}
-
-func checkRedundancy(v *soft.View) *status.Check {
-	c := &status.Check{Code: "POOL_NO_REDUNDANCY", Severity: status.Warn, Why: "if one disk fails, the only copy of some objects is lost"}
-	first := ""
-	var d details
-	for p := range v.Map.Pools() {
-		if p.Size == 1 {
-			first = cmp.Or(first, p.Name)
-			d.add("pool %s has size 1", p.Name)
-		}
-	}
-	if d.all == 0 {
-		return nil
-	}
-	c.Summary, c.Detail = fmt.Sprintf("pool %s has only one copy of each object", first), d.list()
-	if d.all > 1 {
-		c.Summary = fmt.Sprintf("%d pools have only one copy of each object", d.all)
-	}
-	c.Next = []string{"zeph pool ls", fmt.Sprintf("have more copies: zeph pool set %s size 3", shellWord(first))}
 	return c
 }

@@ -1,0 +1,132 @@
+package health
+
+import (
+	"cmp"
+	"fmt"
+
+	"zeph/pkg/mon/soft"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/status"
+	"zeph/pkg/units"
+)
+
+// shortPoolText describes what a pool lacks.
+func shortPoolText(c *soft.ShortPool) string {
+	text := fmt.Sprintf("its rule finds OSDs for only %d of its %d copies", c.Found, c.Pool.Size)
+	if c.Found < int(c.Pool.MinSize) {
+		text += fmt.Sprintf(", so it does not serve: min_size is %d", c.Pool.MinSize)
+	}
+	return text
+}
+
+// fewerCopies returns the command that lets the pool have as many copies as its rule finds OSDs for.
+func fewerCopies(c *soft.ShortPool) string {
+	return fmt.Sprintf("zeph pool set %s size %d", shellWord(c.Pool.Name), max(1, c.Found))
+}
+
+func checkTooFewDomains(v *soft.View) *status.Check {
+	pools := v.Mappings.ShortPools()
+	if len(pools) == 0 {
+		return nil
+	}
+	first := &pools[0]
+	c := &status.Check{
+		Code: "POOL_TOO_FEW_PLACES", Severity: status.Warn,
+		Summary: fmt.Sprintf("pool %s wants %d copies, and its rule finds OSDs for %d", first.Pool.Name, first.Pool.Size, first.Found),
+		Why:     "its PGs lack copies even when all OSDs run: the usual rule puts each copy on another host",
+		Next:    []string{"zeph osd tree", "add OSDs that the rule can choose, usually on another host", "or let the pool have fewer copies: " + fewerCopies(first)},
+	}
+	if len(pools) > 1 {
+		c.Summary = fmt.Sprintf("%d pools want more copies than their rules find OSDs for", len(pools))
+	}
+	var d details
+	for i := range pools {
+		d.add("pool %s: %s", pools[i].Pool.Name, shortPoolText(&pools[i]))
+	}
+	c.Detail = d.list()
+	return c
+}
+
+// PoolWarning returns what a pool lacks and what an operator can do, if it has too few failure domains; empty otherwise.
+func PoolWarning(m *osdmap.Map, pool *osdmap.Pool) string {
+	c, short := soft.FindShortPool(m, pool)
+	if !short {
+		return ""
+	}
+	return shortPoolText(&c) + "; " + fewerCopies(&c) + ", or add OSDs that its rule can choose: the usual rule needs a host for each copy"
+}
+
+func checkRedundancy(v *soft.View) *status.Check {
+	c := &status.Check{Code: "POOL_NO_REDUNDANCY", Severity: status.Warn, Why: "if one disk fails, the only copy of some objects is lost"}
+	first := ""
+	var d details
+	for p := range v.Map.Pools() {
+		if p.Size == 1 {
+			first = cmp.Or(first, p.Name)
+			d.add("pool %s has size 1", p.Name)
+		}
+	}
+	if d.all == 0 {
+		return nil
+	}
+	c.Summary, c.Detail = fmt.Sprintf("pool %s has only one copy of each object", first), d.list()
+	if d.all > 1 {
+		c.Summary = fmt.Sprintf("%d pools have only one copy of each object", d.all)
+	}
+	c.Next = []string{"zeph pool ls", fmt.Sprintf("have more copies: zeph pool set %s size 3", shellWord(first))}
+	return c
+}
+
+// checkUnmapped finds PGs with too few OSDs in their mapping, although no OSD that is in is down. The OSDs that could hold the
+// other copies are out. Such an OSD keeps the copies that it has, for as long as it runs. (Ceph only shows such PGs as
+// remapped, for ever.)
+func checkUnmapped(v *soft.View) *status.Check {
+	m := v.Map
+	var out []osdmap.OSDID
+	for id, o := range m.OSDs() {
+		if o.Weight > 0 && o.Up {
+			continue
+		}
+		if w, held := soft.CrushWeight(m.Crush(), id); !held || w == 0 {
+			continue
+		}
+		if o.Weight > 0 {
+			return nil // that OSD is still part of the mapping: see OSD_DOWN
+		}
+		out = append(out, id)
+	}
+	if len(out) == 0 {
+		return nil // the CRUSH hierarchy itself is too small: see POOL_TOO_FEW_PLACES
+	}
+	c := &status.Check{
+		Code: "PG_NO_PLACE", Severity: status.Warn,
+		Why:  "CRUSH finds too few OSDs that are in; an OSD that is out keeps the copies that it has, but if it stops, they are not replaced",
+		Next: []string{"zeph osd tree", "mark OSDs in again that are out: zeph osd in " + idList(out[:min(len(out), maxDetails)]), "or add OSDs that the rule can choose"},
+	}
+	var d details
+	for pool := range m.Pools() {
+		if v.Mappings.HasTooFewDomains(pool.ID) {
+			continue
+		}
+		for seed, mapping := range v.Mappings.Table.Pool(pool.ID) {
+			up := 0
+			for _, id := range mapping.Up {
+				if id != osdmap.NoOSD {
+					up++
+				}
+			}
+			if up >= int(pool.Size) {
+				continue
+			}
+			if d.next() {
+				pg := osdmap.PGID{Pool: pool.ID, Seed: uint32(seed)}
+				d.lines = append(d.lines, fmt.Sprintf("pg %v of %s: CRUSH finds OSDs for %d of %d copies, up %v, acting %v", pg, pool.Name, up, pool.Size, status.IDs(mapping.Up), status.IDs(mapping.Acting)))
+			}
+		}
+	}
+	if d.all == 0 {
+		return nil
+	}
+	c.Summary, c.Detail = fmt.Sprintf("CRUSH finds too few OSDs for the copies of %s", units.CountText(d.all, "PG")), d.list()
+	return c
+}
