@@ -30,7 +30,8 @@ pkg/view             core  placement,status,units                            -
 pkg/pg               core  core,placement,status                             -
 pkg/mon/soft         core  core,placement,status,units                       -
 pkg/mon/health       core  mon/soft                                          -
-pkg/mon              core  mapsync,mon/health                                cbor
+pkg/mon/query        core  mon/health                                        -
+pkg/mon              core  mapsync,mon/query                                 cbor
 pkg/objecter         core  core,mapsync,placement                            -
 pkg/osd              core  core,mapsync,pg,units                             -
 pkg/history          core  -                                                 porcupine

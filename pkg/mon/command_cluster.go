@@ -8,14 +8,13 @@ import (
 	"strconv"
 	"strings"
 
+	"zeph/pkg/mon/query"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 )
 
 var clusterCommands = map[string]command{
-	"flag ls": {query: func(v *view, _ args) (any, error) {
-		return &status.Flags{Flags: status.List(v.Map.Flags().String())}, nil
-	}},
+	"flag ls":    {query: answerWith(query.Flags)},
 	"flag set":   {args: "flag", change: func(_ *view, d *draft, a args) (outcome, error) { return setFlag(d, a, true) }},
 	"flag unset": {args: "flag", change: func(_ *view, d *draft, a args) (outcome, error) { return setFlag(d, a, false) }},
 	"config ls":  {args: "who", query: configList},
@@ -201,25 +200,5 @@ func mapGet(v *view, a args) (any, error) {
 	if !ok {
 		return nil, notFound("epoch %d: only the maps from %d to %d are kept", n, st.base.Epoch(), st.Epoch())
 	}
-	r := m.Ratios()
-	c := &status.ClusterMap{
-		Epoch: m.Epoch(), FSID: m.FSID().String(), CreatedMS: m.Created(), ModifiedMS: m.Modified(), Flags: status.List(m.Flags().String()),
-		NearFull: status.OfRatio(r.NearFull), BackfillFull: status.OfRatio(r.BackfillFull), Full: status.OfRatio(r.Full), MaxOSD: m.MaxOSD(),
-		Pools: pools(m, "").Pools, OSDs: describeOSDs(m), PGTemp: []status.PGOSDs{}, Upmap: []status.PGOSDs{}, UpmapItems: []status.PGMoves{},
-		OldestEpoch: st.base.Epoch(),
-	}
-	for pg, osds := range m.AllPGTemps() {
-		c.PGTemp = append(c.PGTemp, status.PGOSDs{PG: pg.String(), OSDs: status.IDs(osds)})
-	}
-	for pg, osds := range m.AllUpmaps() {
-		c.Upmap = append(c.Upmap, status.PGOSDs{PG: pg.String(), OSDs: status.IDs(osds)})
-	}
-	for pg, items := range m.AllUpmapItems() {
-		moves := status.PGMoves{PG: pg.String()}
-		for _, it := range items {
-			moves.Moves = append(moves.Moves, status.Move{From: it.From, To: it.To})
-		}
-		c.UpmapItems = append(c.UpmapItems, moves)
-	}
-	return c, nil
+	return query.Map(m, st.base.Epoch()), nil
 }

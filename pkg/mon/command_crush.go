@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"zeph/pkg/crush"
+	"zeph/pkg/mon/query"
 	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
-	"zeph/pkg/status"
 	"zeph/pkg/wire"
 )
 
@@ -25,7 +25,7 @@ var crushCommands = map[string]command{
 	"crush set-device-class": {args: "class ids", change: crushSetClass},
 	"crush rm-device-class":  {args: "ids", change: crushRemoveClass},
 
-	"crush rule ls":                {query: func(v *view, _ args) (any, error) { return rules(v.Map), nil }},
+	"crush rule ls":                {query: func(v *view, _ args) (any, error) { return query.Rules(v.Map), nil }},
 	"crush rule create-replicated": {args: "name root type class", change: ruleCreate},
 	"crush rule rm":                {args: "name", change: ruleRemove},
 }
@@ -221,34 +221,4 @@ func ruleRemove(_ *view, d *draft, a args) (outcome, error) {
 		}
 	}
 	return outcome{text: "rule " + name + " was removed"}, d.setCrush(m.RebuildShadows())
-}
-
-func rules(m *osdmap.Map) *status.Rules {
-	list := &status.Rules{Rules: []status.Rule{}}
-	c := m.Crush()
-	for _, r := range c.Rules {
-		one := status.Rule{ID: int32(r.ID), Name: r.Name, Type: r.Type.String(), Steps: []string{}, Pools: []string{}}
-		for _, s := range r.Steps {
-			one.Steps = append(one.Steps, stepText(c, s))
-		}
-		for p := range m.Pools() {
-			if p.Rule == r.ID {
-				one.Pools = append(one.Pools, p.Name)
-			}
-		}
-		list.Rules = append(list.Rules, one)
-	}
-	return list
-}
-
-func stepText(c *crush.Map, s crush.Step) string {
-	switch {
-	case s.Op == crush.OpTake:
-		return "take " + c.ItemName(crush.ItemID(s.Arg1))
-	case s.Op.IsChoose():
-		return fmt.Sprintf("%v %d type %s", s.Op, s.Arg1, c.TypeName(crush.TypeID(s.Arg2)))
-	case s.Op == crush.OpEmit || s.Op == crush.OpNoop:
-		return s.Op.String()
-	}
-	return fmt.Sprintf("%v %d", s.Op, s.Arg1)
 }

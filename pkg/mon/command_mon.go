@@ -3,11 +3,11 @@ package mon
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"strings"
 	"time"
 
 	"zeph/pkg/core"
+	"zeph/pkg/mon/query"
 	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
@@ -15,8 +15,8 @@ import (
 )
 
 var monCommands = map[string]command{
-	"mon ls":         {query: answerWith(monList)},
-	"mon dump":       {query: answerWith(monList)},
+	"mon ls":         {query: answerWith(query.MonList)},
+	"mon dump":       {query: answerWith(query.MonList)},
 	"mon backup":     {query: monBackup, answered: noteBackup},
 	"mon ok-to-stop": {args: "name claim", query: monOkToStop, answered: claimStopTurn},
 	"mon add":        {args: "name store control bulk hints", member: monAdd},
@@ -211,30 +211,6 @@ func outcomeError(cmd *wire.Command, p core.Proposed) *wire.Error {
 	return wire.Denied.Errorf("%s: nothing has changed: %v", cmd.Name, p.Err)
 }
 
-// monList returns the monitors.
-func monList(v *soft.View) *status.MonList {
-	r := &status.MonList{FSID: v.Map.FSID().String(), Version: v.MonmapVersion, Leader: v.Self.Name, Term: v.Term, Mons: []status.Mon{}}
-	voters := make(map[string]bool)
-	for _, m := range v.Members {
-		voters[m.Name] = m.Voter
-	}
-	for _, m := range v.Monmap {
-		one := status.Mon{
-			Name: m.Name, Store: m.Store.String(), Addrs: map[string]string{"bulk": m.Bulk, "control": m.Control, "hints": m.Hints}, Voter: voters[m.Name], Leader: m.Name == v.Self.Name,
-			Heard: v.MonResponds(m.Name), Seconds: -1,
-		}
-		maps.DeleteFunc(one.Addrs, func(_, addr string) bool { return addr == "" })
-		if s := v.Mons[m.Name]; s != nil {
-			one.Seconds, one.Epoch, one.SkewMS, one.Software = int64((v.Now.Mono-s.LastContact)/time.Second), s.Epoch, s.Skew, s.Software
-		}
-		if one.Leader {
-			one.Seconds, one.Epoch, one.Software = 0, v.Epoch(), v.Self.Software
-		}
-		r.Mons = append(r.Mons, one)
-	}
-	return r
-}
-
 // successor returns the monitor to which the leadership should be transferred: the one whose last message is the newest.
 func (l *leader) successor() (next core.Member, ok bool) {
 	v := l.view()
@@ -245,4 +221,25 @@ func (l *leader) successor() (next core.Member, ok bool) {
 		}
 	}
 	return next, ok
+}
+
+// monOkToStop answers whether a monitor may stop now.
+func monOkToStop(v *view, a args) (any, error) {
+	name, err := a.required("name")
+	if err != nil {
+		return nil, err
+	}
+	name = strings.TrimPrefix(name, "mon.")
+	if _, known := v.st.mon(name); !known {
+		return nil, wire.NotFound.Errorf("mon.%s is not a member", name)
+	}
+	return query.MonOkToStop(v.View, name), nil
+}
+
+// claimStopTurn gives a monitor that may stop its turn to do so, if the command has the argument claim. So if several monitors are
+// asked to stop at once, one does, and the next one follows when the first is back.
+func claimStopTurn(l *leader, a args, answer any) {
+	if r := answer.(*status.MonOkToStop); r.OK && a.isTrue("claim") {
+		l.soft.StopTurn = soft.StopTurn{Name: r.Mon, At: l.c.now.Mono}
+	}
 }

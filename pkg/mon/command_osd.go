@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"zeph/pkg/crush"
+	"zeph/pkg/mon/query"
 	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
@@ -24,8 +25,8 @@ var osdCommands = map[string]command{
 	"osd destroy":          {args: "id ids yes force", change: osdDestroy},
 	"osd purge":            {args: "id ids yes force", change: osdPurge},
 	"osd new":              {args: "id store", change: osdNew},
-	"osd ok-to-stop":       {args: "id ids", query: answerAboutOSDs(okToStop)},
-	"osd safe-to-destroy":  {args: "id ids", query: answerAboutOSDs(safety)},
+	"osd ok-to-stop":       {args: "id ids", query: answerAboutOSDs(query.OkToStop)},
+	"osd safe-to-destroy":  {args: "id ids", query: answerAboutOSDs(query.SafeToDestroy)},
 }
 
 // answerAboutOSDs returns a query that calls answer with the OSDs in the arguments.
@@ -172,7 +173,7 @@ func checkRemovable(v *view, id osdmap.OSDID, o *osdmap.OSD, a args) error {
 	if a.isTrue("force") {
 		return nil
 	}
-	s := safety(v.View, []osdmap.OSDID{id})
+	s := query.SafeToDestroy(v.View, []osdmap.OSDID{id})
 	switch {
 	case s.Unknown != "":
 		return fmt.Errorf("%v: not known yet whether its data is needed: %s (--force removes it anyway)", id, s.Unknown)

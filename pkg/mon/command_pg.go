@@ -1,15 +1,9 @@
 package mon
 
 import (
-	"fmt"
-	"slices"
-	"strings"
-	"time"
-
-	"zeph/pkg/mon/soft"
+	"zeph/pkg/mon/query"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/placement"
-	"zeph/pkg/status"
 	"zeph/pkg/wire"
 )
 
@@ -21,7 +15,6 @@ var pgCommands = map[string]command{
 
 func pgList(v *view, a args) (any, error) {
 	m := v.Map
-	list := &status.PGList{PGs: []status.PG{}, Known: v.WhyUnknown() == ""}
 	var only []osdmap.OSDID
 	if a.text("osd") != "" {
 		ids, err := args{cmd: &wire.Command{Args: []wire.Setting{{Name: "id", Value: a.text("osd")}}}}.existingOSDs(m)
@@ -35,49 +28,7 @@ func pgList(v *view, a args) (any, error) {
 			return nil, wire.NoPool.Errorf("pool %q does not exist; zeph pool ls lists all", name)
 		}
 	}
-	for pool := range m.Pools() {
-		if name := a.text("pool"); name != "" && name != pool.Name {
-			continue
-		}
-		for seed, mapping := range v.Mappings.Table.Pool(pool.ID) {
-			pg := describePG(v.View, &pool, osdmap.PGID{Pool: pool.ID, Seed: uint32(seed)}, &mapping)
-			if len(only) > 0 && !slices.ContainsFunc(only, func(id osdmap.OSDID) bool { return slices.Contains(pg.Up, id) || slices.Contains(pg.Acting, id) }) {
-				continue
-			}
-			if hasAnyState(pg.State, a.text("state")) {
-				list.PGs = append(list.PGs, pg)
-			}
-		}
-	}
-	return list, nil
-}
-
-// hasAnyState reports whether the state of a PG contains one of the words, which are separated by commas. A part of a word is
-// enough. Without words the result is true.
-func hasAnyState(state, words string) bool {
-	for word := range strings.SplitSeq(words, ",") {
-		if strings.Contains(state, strings.TrimSpace(word)) {
-			return true
-		}
-	}
-	return false
-}
-
-// describePG returns what is known about a PG: its mapping from the map, and its status from its primary.
-func describePG(v *soft.View, pool *osdmap.Pool, pg osdmap.PGID, mapping *placement.Mapping) status.PG {
-	s := status.PG{
-		PG: pg.String(), Pool: pool.Name, State: v.PGState(pg), Up: status.IDs(mapping.Up), Acting: status.IDs(mapping.Acting), Primary: status.ID(mapping.ActingPrimary), MinSize: int(pool.MinSize),
-		Interval: v.Mappings.IntervalStart(pg), Blocked: []osdmap.OSDID{}, Version: wire.PGVersion{}.String(),
-	}
-	p := v.PGs[pg]
-	if p == nil {
-		return s
-	}
-	s.Objects, s.Bytes, s.Degraded, s.Misplaced, s.Unfound, s.Damaged = p.Objects, p.Bytes, p.Degraded, p.Misplaced, p.Unfound, p.PGStat.Damaged
-	s.ToRecover, s.Recovered, s.Cause, s.Version, s.Log, s.Clean, s.Epoch = p.ToRecover, p.Recovered, p.Cause, p.Version.String(), p.Log, p.Clean, p.Epoch
-	s.Blocked, s.ScrubMS, s.DeepMS = status.IDs(p.Blocked), osdmap.UnixMilli(p.Scrubbed), osdmap.UnixMilli(p.DeepScrub)
-	s.Seconds = int64((v.Now.Mono - p.Since) / time.Second)
-	return s
+	return query.PGList(v.View, query.PGFilter{Pool: a.text("pool"), OSDs: only, States: a.text("state")}), nil
 }
 
 // pgMap returns where an object is stored, for clients that cannot compute it.
@@ -95,22 +46,5 @@ func pgMap(v *view, a args) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	o := placement.Object{Name: object, Namespace: a.text("namespace"), Key: a.text("key")}
-	pg := o.PG(&pool)
-	mapping, ok := v.Mappings.Table.PG(pg)
-	if !ok {
-		return nil, fmt.Errorf("pg %v: not in the map of epoch %d", pg, m.Epoch())
-	}
-	r := &status.PGMap{
-		Epoch: m.Epoch(), Pool: pool.Name, PoolID: pool.ID, Object: object, Namespace: o.Namespace, Hash: o.Hash(&pool), PG: pg.String(), Seed: pg.Seed,
-		Up: status.IDs(mapping.Up), Acting: status.IDs(mapping.Acting), UpPrimary: status.ID(mapping.UpPrimary), Primary: status.ID(mapping.ActingPrimary),
-		PrimaryAddr: map[string]string{},
-	}
-	if primary, ok := m.OSD(mapping.ActingPrimary); ok {
-		r.PrimaryGID = wire.GID(primary.GID).String()
-		for _, ad := range primary.Addrs {
-			r.PrimaryAddr[ad.Name] = ad.Addr
-		}
-	}
-	return r, nil
+	return query.PGMap(v.View, &pool, placement.Object{Name: object, Namespace: a.text("namespace"), Key: a.text("key")})
 }

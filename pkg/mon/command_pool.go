@@ -8,6 +8,7 @@ import (
 
 	"zeph/pkg/crush"
 	"zeph/pkg/mon/health"
+	"zeph/pkg/mon/query"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 	"zeph/pkg/units"
@@ -15,7 +16,7 @@ import (
 )
 
 var poolCommands = map[string]command{
-	"pool ls":     {query: func(v *view, _ args) (any, error) { return pools(v.Map, ""), nil }},
+	"pool ls":     {query: func(v *view, _ args) (any, error) { return query.Pools(v.Map, ""), nil }},
 	"pool get":    {args: "name", query: poolGet},
 	"pool create": {args: "name size min_size pg_num rule application read_lease_interval yes", change: poolCreate},
 	"pool rm":     {args: "name name2 yes", change: poolRemove},
@@ -81,7 +82,7 @@ func poolCreate(_ *view, d *draft, a args) (outcome, error) {
 		return outcome{}, err
 	}
 	text := fmt.Sprintf("pool %s was created: size %d, min_size %d, %d PGs, rule %s", name, p.Size, p.MinSize, p.PGNum, rule.Name)
-	return outcome{text: text, value: &status.Pools{Pools: []status.Pool{describePool(d.m, &p)}}}.withPool(d, p)
+	return outcome{text: text, value: &status.Pools{Pools: []status.Pool{query.Pool(d.m, &p)}}}.withPool(d, p)
 }
 
 // withPool sets the pool in the draft, and adds a warning to the outcome if there are too few failure domains for its copies.
@@ -306,28 +307,5 @@ func poolGet(v *view, a args) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return pools(v.Map, p.Name), nil
-}
-
-// pools returns the pool with a name, or all pools if the name is empty.
-func pools(m *osdmap.Map, only string) *status.Pools {
-	list := &status.Pools{Pools: []status.Pool{}}
-	for p := range m.Pools() {
-		if only == "" || p.Name == only {
-			list.Pools = append(list.Pools, describePool(m, &p))
-		}
-	}
-	return list
-}
-
-func describePool(m *osdmap.Map, p *osdmap.Pool) status.Pool {
-	rule := ""
-	if r, ok := m.Crush().Rule(p.Rule); ok {
-		rule = r.Name
-	}
-	return status.Pool{
-		ID: p.ID, Name: p.Name, Type: p.Type.String(), Size: p.Size, MinSize: p.MinSize, PGNum: p.PGNum, PGPNum: p.PGPNum,
-		Rule: rule, RuleID: int32(p.Rule), Flags: status.List(p.Flags.String()), QuotaBytes: p.Quota.MaxBytes, QuotaCount: p.Quota.MaxObjects,
-		ReadLeaseMS: p.LeaseMS(), Application: p.Application, Created: p.Created, Changed: p.LastChange,
-	}
+	return query.Pools(v.Map, p.Name), nil
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"zeph/pkg/mon/query"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 	"zeph/pkg/wire"
@@ -136,7 +137,7 @@ func (w *world) health(opts options) {
 }
 
 func (w *world) matrix() {
-	h := heartbeatMatrix(w.mons[w.leader].core.lead.view())
+	h := query.Heartbeats(w.mons[w.leader].core.lead.view())
 	for _, o := range h.OSDs {
 		if o.Heard {
 			w.printf("%v reaches %v: %d us, the last one %d us, %d ms ago", o.OSD, o.Peer, o.RoundTripUS, o.LastUS, o.AgeMS)
@@ -154,7 +155,7 @@ func (w *world) matrix() {
 
 // show prints parts of the status.
 func (w *world) show(parts []string) {
-	s := summary(w.mons[w.leader].core.lead.view(), status.Health{}, "")
+	s := query.Status(w.mons[w.leader].core.lead.view(), status.Health{}, "")
 	for _, part := range parts {
 		v := map[string]any{"io": s.IO, "moving": s.Moving, "recovery": s.Recovery, "pgs": s.PGs, "osds": s.OSDs, "mons": s.Mons, "data": s.Data}[part]
 		w.printf("%s %s", part, must(json.Marshal(v)))
@@ -162,7 +163,7 @@ func (w *world) show(parts []string) {
 }
 
 func (w *world) showOSDs() {
-	list := describeOSDs(w.mons[w.leader].state.(*State).m)
+	list := query.Map(w.mons[w.leader].state.(*State).m, 0).OSDs
 	slices.SortFunc(list, func(a, b status.OSD) int { return cmp.Compare(a.ID, b.ID) })
 	for _, o := range list {
 		w.printf("%v %s weight %v up_from %d up_thru %d down_at %d at %s", o.ID, o.State, o.Reweight, o.UpFrom, o.UpThru, o.DownAt, strings.Join(o.Location, " "))

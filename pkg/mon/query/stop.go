@@ -1,4 +1,4 @@
-package mon
+package query
 
 import (
 	"fmt"
@@ -10,8 +10,8 @@ import (
 	"zeph/pkg/units"
 )
 
-// okToStop returns whether all PGs would continue to serve without some OSDs.
-func okToStop(v *soft.View, ids []osdmap.OSDID) *status.OkToStop {
+// OkToStop returns whether all PGs would continue to serve without some OSDs.
+func OkToStop(v *soft.View, ids []osdmap.OSDID) *status.OkToStop {
 	r := &status.OkToStop{OSDs: ids, Bad: []status.PGRisk{}, Unknown: v.WhyUnknown()}
 	for pool := range v.Map.Pools() {
 		for seed, mapping := range v.Mappings.Table.Pool(pool.ID) {
@@ -54,9 +54,9 @@ func riskToStop(v *soft.View, pool *osdmap.Pool, pg osdmap.PGID, live int) strin
 	return ""
 }
 
-// safety returns whether the data of some OSDs is not needed any more. Three things must hold: no PG is mapped to them; no PG
+// SafeToDestroy returns whether the data of some OSDs is not needed any more. Three things must hold: no PG is mapped to them; no PG
 // that is not clean may need their data; and those that are up hold no copies.
-func safety(v *soft.View, ids []osdmap.OSDID) *status.SafeToDestroy {
+func SafeToDestroy(v *soft.View, ids []osdmap.OSDID) *status.SafeToDestroy {
 	r := &status.SafeToDestroy{OSDs: ids, Bad: []status.PGRisk{}, Unknown: v.WhyUnknown()}
 	down := false
 	for _, id := range ids {
@@ -89,4 +89,34 @@ func safety(v *soft.View, ids []osdmap.OSDID) *status.SafeToDestroy {
 	}
 	r.Safe = len(r.Bad) == 0 && r.Unknown == ""
 	return r
+}
+
+// MonOkToStop returns whether a monitor may stop now.
+func MonOkToStop(v *soft.View, name string) *status.MonOkToStop {
+	why := whyNeeded(v, name)
+	return &status.MonOkToStop{OK: why == "", Mon: name, Why: why}
+}
+
+// stopTurnLifetime is how long no other monitor may stop. By then the leader knows that the first one has stopped.
+const stopTurnLifetime = 2 * soft.ContactLifetime
+
+// whyNeeded returns why a monitor should not stop now; empty if it may. It may if all others respond, and none of them is about
+// to stop.
+func whyNeeded(v *soft.View, name string) string {
+	if t := v.StopTurn; t.Name != "" && t.Name != name && !v.Now.After(t.At+stopTurnLifetime) {
+		return fmt.Sprintf("mon.%s is about to stop", t.Name)
+	}
+	for _, m := range v.Monmap {
+		if m.Name == name || m.Name == v.Self.Name {
+			continue
+		}
+		// MonResponds is true for all monitors just after a leader has started. Here only a message counts.
+		if s := v.Mons[m.Name]; s == nil || v.Now.After(s.LastContact+soft.ContactLifetime) {
+			return fmt.Sprintf("mon.%s does not answer", m.Name)
+		}
+	}
+	if len(v.Monmap) == 1 {
+		return "it is the only monitor"
+	}
+	return ""
 }

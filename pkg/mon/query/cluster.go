@@ -1,0 +1,120 @@
+package query
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"zeph/pkg/mon/health"
+	"zeph/pkg/mon/soft"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/status"
+)
+
+// Status returns a summary of the cluster. auth names the peers that must have keys.
+func Status(v *soft.View, h status.Health, auth string) *status.Status {
+	m := v.Map
+	s := &status.Status{
+		FSID: m.FSID().String(), Epoch: m.Epoch(), TimeMS: v.Now.Wall, Changed: m.Modified(), Flags: status.List(m.Flags().String()), Auth: auth,
+		Health: h, Mons: v.MonCounts(), OSDs: v.OSDCounts(), Data: v.Data(), PGs: v.PGCounts(),
+		IO: v.ClientIO(), Moving: v.Moving(), Recovery: v.RecoveryRate(), Waiting: v.Unreported(),
+	}
+	s.Known = len(s.Waiting) == 0
+	return s
+}
+
+// DF returns how much space is used and free. A pool's free space is limited by the OSD that would be full first.
+func DF(v *soft.View) *status.DF {
+	d := v.Data()
+	r := &status.DF{
+		SizeBytes: d.SizeBytes, UsedBytes: d.UsedBytes, AvailBytes: d.AvailBytes, Used: status.Share(d.UsedBytes, d.SizeBytes),
+		StoredBytes: d.StoredBytes, Objects: d.Objects, Pools: []status.PoolUse{}, Known: v.WhyUnknown() == "",
+	}
+	for pool := range v.Map.Pools() {
+		u := v.PoolUse(&pool)
+		p := status.PoolUse{
+			ID: pool.ID, Name: pool.Name, PGs: pool.PGNum, StoredBytes: u.Bytes, UsedBytes: u.Bytes * uint64(pool.Size), Objects: u.Objects,
+			MaxAvail: maxAvail(v, &pool), QuotaBytes: pool.Quota.MaxBytes, QuotaCount: pool.Quota.MaxObjects,
+		}
+		p.Used = status.Share(p.StoredBytes, p.StoredBytes+p.MaxAvail)
+		r.Pools = append(r.Pools, p)
+	}
+	return r
+}
+
+// maxAvail returns how many bytes of objects a pool can store before one of its OSDs is full. An OSD that holds n of the pool's
+// copies of PGs gets n/pg_num of the written data.
+func maxAvail(v *soft.View, pool *osdmap.Pool) uint64 {
+	copies := make(map[osdmap.OSDID]uint64)
+	for _, mapping := range v.Mappings.Table.Pool(pool.ID) {
+		for _, id := range mapping.Up {
+			copies[id]++
+		}
+	}
+	least, known := ^uint64(0), false
+	for id, n := range copies {
+		s := v.OSDs[id]
+		if s == nil || s.Beacon.Size == 0 {
+			continue
+		}
+		limit := s.Beacon.Size / 100 * uint64(v.Map.Ratios().Full) / uint64(osdmap.Whole) * 100
+		space := limit - min(limit, s.Beacon.Used)
+		least, known = min(least, space/n*uint64(pool.PGNum)), true
+	}
+	if !known {
+		return 0
+	}
+	return least
+}
+
+// Flags returns the flags that are set for the whole cluster.
+func Flags(v *soft.View) *status.Flags {
+	return &status.Flags{Flags: status.List(v.Map.Flags().String())}
+}
+
+// Heartbeats returns which OSDs and monitors answer each other's pings.
+func Heartbeats(v *soft.View) *status.Heartbeats {
+	now := v.Now.Mono
+	list := v.LostHeartbeats()
+	h := &status.Heartbeats{OSDs: []status.Heartbeat{}, Mons: v.MonHeartbeats(), Words: health.HeartbeatWords(v), Slow: uint32(v.SlowPingLimit() / time.Microsecond), Known: len(v.Unreported()) == 0}
+	for _, d := range list {
+		h.OSDs = append(h.OSDs, status.Heartbeat{OSD: d.OSD, Peer: d.Peer, AgeMS: int64((now - d.Since) / time.Millisecond), Reason: soft.DescribeReason(d.Reason, d.Class)})
+	}
+	for _, id := range v.SortedOSDs() {
+		s := v.OSDs[id]
+		for i := range s.Heartbeats {
+			e := &s.Heartbeats[i]
+			isLost := slices.ContainsFunc(list, func(d soft.LostHeartbeat) bool { return d.OSD == id && d.Peer == e.OSD })
+			if !isLost && s.Up && v.IsUp(e.OSD, e.GID) && e.AgeAt(now) <= soft.HeartbeatLifetime {
+				h.OSDs = append(h.OSDs, status.Heartbeat{OSD: id, Peer: e.OSD, Heard: true, RoundTripUS: e.RTT, LastUS: e.Last, AgeMS: int64(e.AgeAt(now) / time.Millisecond)})
+			}
+		}
+	}
+	slices.SortFunc(h.OSDs, func(a, b status.Heartbeat) int { return cmp.Or(cmp.Compare(a.OSD, b.OSD), cmp.Compare(a.Peer, b.Peer)) })
+	return h
+}
+
+// MonList returns the monitors.
+func MonList(v *soft.View) *status.MonList {
+	r := &status.MonList{FSID: v.Map.FSID().String(), Version: v.MonmapVersion, Leader: v.Self.Name, Term: v.Term, Mons: []status.Mon{}}
+	voters := make(map[string]bool)
+	for _, m := range v.Members {
+		voters[m.Name] = m.Voter
+	}
+	for _, m := range v.Monmap {
+		one := status.Mon{
+			Name: m.Name, Store: m.Store.String(), Addrs: map[string]string{"bulk": m.Bulk, "control": m.Control, "hints": m.Hints}, Voter: voters[m.Name], Leader: m.Name == v.Self.Name,
+			Heard: v.MonResponds(m.Name), Seconds: -1,
+		}
+		maps.DeleteFunc(one.Addrs, func(_, addr string) bool { return addr == "" })
+		if s := v.Mons[m.Name]; s != nil {
+			one.Seconds, one.Epoch, one.SkewMS, one.Software = int64((v.Now.Mono-s.LastContact)/time.Second), s.Epoch, s.Skew, s.Software
+		}
+		if one.Leader {
+			one.Seconds, one.Epoch, one.Software = 0, v.Epoch(), v.Self.Software
+		}
+		r.Mons = append(r.Mons, one)
+	}
+	return r
+}

@@ -1,0 +1,91 @@
+package query
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"zeph/pkg/mon/soft"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/placement"
+	"zeph/pkg/status"
+	"zeph/pkg/wire"
+)
+
+// PGFilter selects PGs. An empty field selects all.
+type PGFilter struct {
+	Pool   string
+	OSDs   []osdmap.OSDID // one of them must be up or acting
+	States string         // words separated by commas; the state must contain one of them
+}
+
+// PGList returns the PGs that a filter selects, with their statistics.
+func PGList(v *soft.View, f PGFilter) *status.PGList {
+	list := &status.PGList{PGs: []status.PG{}, Known: v.WhyUnknown() == ""}
+	for pool := range v.Map.Pools() {
+		if f.Pool != "" && f.Pool != pool.Name {
+			continue
+		}
+		for seed, mapping := range v.Mappings.Table.Pool(pool.ID) {
+			pg := describePG(v, &pool, osdmap.PGID{Pool: pool.ID, Seed: uint32(seed)}, &mapping)
+			if len(f.OSDs) > 0 && !slices.ContainsFunc(f.OSDs, func(id osdmap.OSDID) bool { return slices.Contains(pg.Up, id) || slices.Contains(pg.Acting, id) }) {
+				continue
+			}
+			if hasAnyState(pg.State, f.States) {
+				list.PGs = append(list.PGs, pg)
+			}
+		}
+	}
+	return list
+}
+
+// hasAnyState reports whether the state of a PG contains one of the words, which are separated by commas. A part of a word is
+// enough. Without words the result is true.
+func hasAnyState(state, words string) bool {
+	for word := range strings.SplitSeq(words, ",") {
+		if strings.Contains(state, strings.TrimSpace(word)) {
+			return true
+		}
+	}
+	return false
+}
+
+// describePG returns what is known about a PG: its mapping from the map, and its status from its primary.
+func describePG(v *soft.View, pool *osdmap.Pool, pg osdmap.PGID, mapping *placement.Mapping) status.PG {
+	s := status.PG{
+		PG: pg.String(), Pool: pool.Name, State: v.PGState(pg), Up: status.IDs(mapping.Up), Acting: status.IDs(mapping.Acting), Primary: status.ID(mapping.ActingPrimary), MinSize: int(pool.MinSize),
+		Interval: v.Mappings.IntervalStart(pg), Blocked: []osdmap.OSDID{}, Version: wire.PGVersion{}.String(),
+	}
+	p := v.PGs[pg]
+	if p == nil {
+		return s
+	}
+	s.Objects, s.Bytes, s.Degraded, s.Misplaced, s.Unfound, s.Damaged = p.Objects, p.Bytes, p.Degraded, p.Misplaced, p.Unfound, p.PGStat.Damaged
+	s.ToRecover, s.Recovered, s.Cause, s.Version, s.Log, s.Clean, s.Epoch = p.ToRecover, p.Recovered, p.Cause, p.Version.String(), p.Log, p.Clean, p.Epoch
+	s.Blocked, s.ScrubMS, s.DeepMS = status.IDs(p.Blocked), osdmap.UnixMilli(p.Scrubbed), osdmap.UnixMilli(p.DeepScrub)
+	s.Seconds = int64((v.Now.Mono - p.Since) / time.Second)
+	return s
+}
+
+// PGMap returns where an object of a pool is stored.
+func PGMap(v *soft.View, pool *osdmap.Pool, o placement.Object) (*status.PGMap, error) {
+	m := v.Map
+	pg := o.PG(pool)
+	mapping, ok := v.Mappings.Table.PG(pg)
+	if !ok {
+		return nil, fmt.Errorf("pg %v: not in the map of epoch %d", pg, m.Epoch())
+	}
+	r := &status.PGMap{
+		Epoch: m.Epoch(), Pool: pool.Name, PoolID: pool.ID, Object: o.Name, Namespace: o.Namespace, Hash: o.Hash(pool), PG: pg.String(), Seed: pg.Seed,
+		Up: status.IDs(mapping.Up), Acting: status.IDs(mapping.Acting), UpPrimary: status.ID(mapping.UpPrimary), Primary: status.ID(mapping.ActingPrimary),
+		PrimaryAddr: map[string]string{},
+	}
+	if primary, ok := m.OSD(mapping.ActingPrimary); ok {
+		r.PrimaryGID = wire.GID(primary.GID).String()
+		for _, ad := range primary.Addrs {
+			r.PrimaryAddr[ad.Name] = ad.Addr
+		}
+	}
+	return r, nil
+}
