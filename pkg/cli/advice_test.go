@@ -6,7 +6,6 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
-	"io"
 	"io/fs"
 	"path/filepath"
 	"regexp"
@@ -74,8 +73,7 @@ func allAdvice(t *testing.T) []advice {
 // namesCommand reports whether words begin with a command. The command's arguments may be missing.
 func namesCommand(words []string) bool {
 	for n := len(words); n > 0; n-- {
-		a := &app{stdin: strings.NewReader(""), stdout: io.Discard, stderr: io.Discard, connect: fakeCluster}
-		root := a.rootCommand()
+		root := Command()
 		cmd, rest, err := root.Find(words[:n])
 		if err != nil || cmd == root {
 			continue

@@ -28,26 +28,49 @@ func calledAs(program string, args []string) []string {
 	return args
 }
 
-func (a *app) cephCommand() *cobra.Command {
-	return a.foreignCommand("ceph", "Run a command line of ceph, and answer as ceph does: zeph ceph osd tree -f json", cephCommands,
+// zephProgram is the program zeph, which runs the translations.
+type zephProgram interface {
+	// Root returns a new root command, with all commands below it and those in more.
+	Root(more ...*cobra.Command) *cobra.Command
+
+	// Execute runs a command line. The commands in more exist only for this line.
+	Execute(ctx context.Context, args []string, more ...*cobra.Command) error
+}
+
+// translator runs command lines of ceph and rados as those of zeph.
+type translator struct {
+	app  *app
+	zeph zephProgram
+}
+
+// newTranslator returns a translator for a program that runs with a.
+func newTranslator(a *app, zeph zephProgram) *translator { return &translator{a, zeph} }
+
+// commands returns "zeph ceph" and "zeph rados".
+func (tr *translator) commands() []*cobra.Command {
+	return []*cobra.Command{tr.cephCommand(), tr.radosCommand()}
+}
+
+func (tr *translator) cephCommand() *cobra.Command {
+	return tr.foreignCommand("ceph", "Run a command line of ceph, and answer as ceph does: zeph ceph osd tree -f json", cephCommands,
 		"Run a command line of Ceph's program ceph. With -f json, the answers that scripts read have Ceph's keys. A link called ceph\n"+
 			"to this program does the same. Without the word ceph these lines are understood, too, and the answers have the form of Zeph.")
 }
 
-func (a *app) radosCommand() *cobra.Command {
-	return a.foreignCommand("rados", "Run a command line of rados: zeph rados -p demo put cat.jpg FILE", radosCommands,
+func (tr *translator) radosCommand() *cobra.Command {
+	return tr.foreignCommand("rados", "Run a command line of rados: zeph rados -p demo put cat.jpg FILE", radosCommands,
 		"Run a command line of Ceph's program rados. A link called rados to this program does the same.")
 }
 
 // foreignCommand returns a command that runs command lines of another program. Its help has the table.
-func (a *app) foreignCommand(program, short string, table []cephCommand, long string) *cobra.Command {
+func (tr *translator) foreignCommand(program, short string, table []cephCommand, long string) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: program + " COMMAND...", Short: short, DisableFlagParsing: true,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 || args[0] == "--help" || args[0] == "-h" {
 				return cmd.Help()
 			}
-			return a.runCeph(cmd.Context(), args, program == "rados")
+			return tr.runCeph(cmd.Context(), args, program == "rados")
 		},
 		ValidArgsFunction: func(_ *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 			return nextWords(table, args), cobra.ShellCompDirectiveDefault
@@ -98,7 +121,7 @@ func nextWords(table []cephCommand, args []string) []string {
 }
 
 // runCeph runs a command line of ceph or rados. A line that neither has is one of Zeph's.
-func (a *app) runCeph(ctx context.Context, args []string, rados bool) error {
+func (tr *translator) runCeph(ctx context.Context, args []string, rados bool) error {
 	l, err := parseCeph(args, rados)
 	if err != nil {
 		return err
@@ -112,39 +135,39 @@ func (a *app) runCeph(ctx context.Context, args []string, rados bool) error {
 	case err != nil:
 		return err
 	case c == nil && l.odd != "":
-		return a.execute(ctx, args)
+		return tr.zeph.Execute(ctx, args)
 	}
 	l.strict = true
-	t, err := a.translate(l, c, given)
+	t, err := tr.translate(l, c, given)
 	if err != nil {
 		return err
 	}
 	if c != nil && strings.HasPrefix(c.ceph, "osd getcrushmap") && t.out != "" {
-		fmt.Fprintln(a.stderr, "zeph: the map is written as text: edit it without crushtool -d, and load it with osd setcrushmap -i FILE")
+		fmt.Fprintln(tr.app.stderr, "zeph: the map is written as text: edit it without crushtool -d, and load it with osd setcrushmap -i FILE")
 	}
 	if c != nil && c.answer.fits(t.format) && (len(given["OUT"]) == 0 || t.out != "") { // else the command itself writes the file
-		return a.runTranslation(ctx, t, a.answerCommand(c.answer, given, t))
+		return tr.runTranslation(ctx, t, tr.app.answerCommand(c.answer, given, t))
 	}
-	return a.runTranslation(ctx, t, nil)
+	return tr.runTranslation(ctx, t, nil)
 }
 
 // runTranslation runs a translation, with its output in a file if the line says so. If answer is not nil, it is run instead.
-func (a *app) runTranslation(ctx context.Context, t *translation, answer *cobra.Command) error {
+func (tr *translator) runTranslation(ctx context.Context, t *translation, answer *cobra.Command) error {
 	args, more := t.args, []*cobra.Command(nil)
 	if answer != nil {
 		args, more = append([]string{answer.Use}, t.common...), append(more, answer)
 	}
 	if t.out == "" || t.out == "-" {
-		return a.execute(ctx, args, more...)
+		return tr.zeph.Execute(ctx, args, more...)
 	}
 	f, err := createOutput(t.out)
 	if err != nil {
 		return unwritable(t.out, err)
 	}
 	defer f.discard()
-	defer func(was io.Writer) { a.stdout = was }(a.stdout)
-	a.stdout = f
-	if err := a.execute(ctx, args, more...); err != nil {
+	defer func(was io.Writer) { tr.app.stdout = was }(tr.app.stdout)
+	tr.app.stdout = f
+	if err := tr.zeph.Execute(ctx, args, more...); err != nil {
 		return err
 	}
 	if err := f.finish(); err != nil {
@@ -155,12 +178,12 @@ func (a *app) runTranslation(ctx context.Context, t *translation, answer *cobra.
 
 // understand runs a command line that Zeph does not have, if it is one of ceph or rados. It returns refused otherwise, which is
 // Zeph's own error.
-func (a *app) understand(ctx context.Context, args []string, refused error) error {
+func (tr *translator) understand(ctx context.Context, args []string, refused error) error {
 	l, err := parseCeph(args, false)
 	if err != nil || len(l.words) == 0 {
 		return refused
 	}
-	accepted := a.accepts(args) // then the error is about the values of arguments
+	accepted := accepts(tr.zeph.Root(), args) // then the error is about the values of arguments
 	tables := [][]cephCommand{cephCommands, radosCommands}
 	if len(l.given["POOL"]) > 0 {
 		slices.Reverse(tables)
@@ -176,30 +199,30 @@ func (a *app) understand(ctx context.Context, args []string, refused error) erro
 		if words, _, _, _ := expand(c.zeph, given); slices.Equal(words, l.words) && (accepted || l.odd != "") {
 			return refused
 		}
-		t, err := a.translate(l, c, given)
+		t, err := tr.translate(l, c, given)
 		if errors.Is(err, errNoPool) {
 			continue
 		}
 		if err != nil {
 			return err
 		}
-		return a.runHere(ctx, t)
+		return tr.runHere(ctx, t)
 	}
 	if accepted || l.odd != "" || len(l.given) == 0 {
 		return refused
 	}
-	if t, err := a.translate(l, nil, l.given); err == nil && t.out == "" && a.accepts(t.args) {
-		return a.runHere(ctx, t)
+	if t, err := tr.translate(l, nil, l.given); err == nil && t.out == "" && accepts(tr.zeph.Root(), t.args) {
+		return tr.runHere(ctx, t)
 	}
 	return refused
 }
 
 // runHere runs a translation, and first prints what the command is called here.
-func (a *app) runHere(ctx context.Context, t *translation) error {
-	if a.accepts(t.args) {
-		fmt.Fprintf(a.stderr, "zeph: here this is: zeph %s\n", quotedLine(t.args))
+func (tr *translator) runHere(ctx context.Context, t *translation) error {
+	if accepts(tr.zeph.Root(), t.args) {
+		fmt.Fprintf(tr.app.stderr, "zeph: here this is: zeph %s\n", quotedLine(t.args))
 	}
-	return a.runTranslation(ctx, t, nil)
+	return tr.runTranslation(ctx, t, nil)
 }
 
 func quotedLine(args []string) string {
@@ -211,7 +234,7 @@ func quotedLine(args []string) string {
 }
 
 // accepts reports whether a command line names a command, and has the flags and arguments that it expects.
-func (a *app) accepts(args []string) bool {
-	cmd, rest, err := a.rootCommand().Find(args)
+func accepts(root *cobra.Command, args []string) bool {
+	cmd, rest, err := root.Find(args)
 	return err == nil && cmd.ParseFlags(rest) == nil && cmd.ValidateArgs(cmd.Flags().Args()) == nil
 }

@@ -41,7 +41,6 @@ func sample(pattern string, full bool) []string {
 // it exists and accepts the arguments.
 func TestCephCommandsAreFound(t *testing.T) {
 	t.Parallel()
-	a := &app{}
 	for name, table := range map[string][]cephCommand{"ceph": cephCommands, "rados": radosCommands} {
 		for i := range table {
 			for _, full := range []bool{false, true} {
@@ -55,7 +54,7 @@ func TestCephCommandsAreFound(t *testing.T) {
 					t.Errorf("%s %s: refused, but there is a command", name, row.ceph)
 				case row.not == "":
 					words, flags, _, err := expand(row.zeph, given)
-					if args := joinFlags(words, flags); err != nil || !strings.HasSuffix(row.ceph, "TEXT...") && !a.accepts(args) {
+					if args := joinFlags(words, flags); err != nil || !strings.HasSuffix(row.ceph, "TEXT...") && !accepts(Command(), args) {
 						t.Errorf("%s %s: zeph %s does not accept that: %v", name, row.ceph, strings.Join(args, " "), err)
 					}
 				}

@@ -38,7 +38,7 @@ var cephRefused = map[string]string{
 
 // translate returns the command line of Zeph for a line that fits c. If c is nil, the words are Zeph's own, and only the flags are
 // Ceph's.
-func (a *app) translate(l *cephLine, c *cephCommand, given map[string][]string) (*translation, error) {
+func (tr *translator) translate(l *cephLine, c *cephCommand, given map[string][]string) (*translation, error) {
 	refuse := func(format string, args ...any) error {
 		return usageError{fmt.Errorf("%s: %w", strings.Join(l.words, " "), fmt.Errorf(format, args...))}
 	}
@@ -63,7 +63,7 @@ func (a *app) translate(l *cephLine, c *cephCommand, given map[string][]string) 
 		return nil, withAdvice(fmt.Errorf("%s: refused: %s", strings.Join(l.words, " "), cephHarm[c.ceph]), "to confirm, add --yes")
 	}
 	t := &translation{}
-	cmd, _, _ := a.rootCommand().Find(words)
+	cmd, _, _ := tr.zeph.Root().Find(words)
 	for _, name := range slices.Sorted(maps.Keys(l.given)) {
 		value := strings.Join(l.given[name], "")
 		switch {
@@ -203,4 +203,14 @@ func here(argument, value string) string {
 		return strings.ReplaceAll(value, "-", "_")
 	}
 	return value
+}
+
+// zephWords returns the words of Zeph for a command of ceph that needs no flags here. It returns other words unchanged.
+func zephWords(words []string) []string {
+	if c, given, err := (&cephLine{words: words}).find(cephCommands); c != nil && err == nil {
+		if ours, flags, _, err := expand(c.zeph, given); err == nil && len(flags) == 0 {
+			return ours
+		}
+	}
+	return words
 }

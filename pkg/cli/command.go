@@ -3,4 +3,4 @@ package cli
 import "github.com/spf13/cobra"
 
 // Command returns the program's command, with all below it, for a program that writes their manual. It cannot be run.
-func Command() *cobra.Command { return new(app).rootCommand() }
+func Command() *cobra.Command { return (&program{app: new(app)}).Root() }

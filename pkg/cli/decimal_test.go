@@ -22,7 +22,7 @@ func TestDecimalFlags(t *testing.T) {
 			t.Errorf("%q: GetInt says %d, %v", text, got, err)
 		}
 	}
-	cmd := new(app).rootCommand()
+	cmd := Command()
 	up, _, err := cmd.Find([]string{"lab", "up"})
 	if err != nil {
 		t.Fatal(err)

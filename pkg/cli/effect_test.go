@@ -15,7 +15,7 @@ import (
 // TestNearestVerb checks that a typing error in a command that looks does not lead to one that changes something.
 func TestNearestVerb(t *testing.T) {
 	t.Parallel()
-	root := (&app{}).rootCommand()
+	root := Command()
 	for line, want := range map[string]string{
 		"osd lst": "ls", "osd list": "ls", "osd los": "ls", "osd tre": "tree", "osd stat": "stats", "osd purg": "", "osd dwon": "down",
 		"pool st": "", "pool gte": "get", "flag lst": "ls", "config gt": "get", "pg qeury": "query", "mon rn": "", "crsh": "crush", "remove": "",
@@ -83,7 +83,7 @@ func TestLookingChangesNothing(t *testing.T) {
 			t.Errorf("zeph %s: %s", strings.Join(args, " "), said)
 		}
 	}
-	walk((&app{}).rootCommand())
+	walk(Command())
 	if nowAudited, nowVersion := state(); nowAudited != audited || nowVersion != version {
 		t.Errorf("a command that looks has changed something: %d changes are logged, were %d; the object has version %s, had %s", nowAudited, audited, nowVersion, version)
 	}

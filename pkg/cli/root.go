@@ -3,56 +3,39 @@ package cli
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"strings"
-	"sync/atomic"
-	"time"
 
 	"github.com/spf13/cobra"
-
-	"zeph/pkg/client"
 )
 
-// app is one run of the program, with its streams and the values of the global flags. Methods of app build the commands.
-type app struct {
-	stdin          io.Reader
-	stdout, stderr io.Writer
-	output         format
-	cluster        string        // the cluster file of --cluster; "": not given
-	name           string        // the client of --name, such as client.bob; "": not given
-	keyring        string        // the file or folder of --keyring; "": not given
-	timeout        time.Duration // limit for each request to a cluster
-	waitQuota      bool          // writes to a pool that has reached its quota wait for space
-
-	connect func(context.Context, *app) (commander, error)      // connects to a cluster, to send commands
-	open    func(context.Context, *app) (*client.Client, error) // connects to a cluster, to work on objects
-
-	cleansUp      atomic.Bool // the command cleans up when it is interrupted, so the process must not exit before it has ended
-	breaksCluster atomic.Bool // the command injects faults into a cluster, and undoes them when it is interrupted
-
+// program is the tree of all commands, for one run. A command line of Ceph executes it a second time, with the translation.
+type program struct {
+	app   *app
 	help  helpWriter
 	began bool // a command's own code has started; before that, all errors are about the command line
 }
 
+// run runs a command line, prints its error, and returns the exit code.
 func (a *app) run(ctx context.Context, args []string) int {
-	err := a.execute(ctx, args)
+	p := &program{app: a}
+	err := p.Execute(ctx, args)
 	if errors.As(err, new(usageError)) {
-		err = a.understand(ctx, args, err)
+		err = newTranslator(a, p).understand(ctx, args, err)
 	}
 	return a.report(err)
 }
 
-// execute runs a command line. The commands in more exist only for this line.
-func (a *app) execute(ctx context.Context, args []string, more ...*cobra.Command) error {
-	a.began, a.output = false, formatTable
-	root := a.rootCommand(more...)
+// Execute runs a command line. The commands in more exist only for this line.
+func (p *program) Execute(ctx context.Context, args []string, more ...*cobra.Command) error {
+	p.began, p.app.output = false, formatTable
+	root := p.Root(more...)
 	root.SetArgs(append([]string{}, args...)) // for nil, cobra would use the arguments of the process
 	cmd, err := root.ExecuteContextC(ctx)
 	if err == nil {
-		err = a.help.err
+		err = p.help.err
 	}
-	if err != nil && !a.began {
+	if err != nil && !p.began {
 		err = asUsage(cmd, err)
 	}
 	return err
@@ -72,46 +55,25 @@ func (w *helpWriter) Write(p []byte) (int, error) {
 	return n, err
 }
 
-func (a *app) rootCommand(more ...*cobra.Command) *cobra.Command {
+// Root returns a new root command, with all commands below it and those in more.
+func (p *program) Root(more ...*cobra.Command) *cobra.Command {
+	a := p.app
 	root := group("zeph", "A small Ceph over ZeroMQ, to run and to experiment with",
-		a.labCommand(),
-		a.s3Command(),
-		a.statusCommand(),
-		a.healthCommand(),
-		a.dfCommand(),
-		a.osdCommand(),
-		a.poolCommand(),
-		a.pgCommand(),
-		a.monCommand(),
-		a.heartbeatCommand(),
-		a.flagCommand(),
-		a.configCommand(),
-		a.authCommand(),
-		a.whoamiCommand(),
-		a.loginCommand(),
-		a.logoutCommand(),
-		a.serveCommand(),
-		a.logCommand(),
-		a.tapCommand(),
-		a.auditCommand(),
-		a.mapCommand(),
-		a.crushCommand(),
-		a.placeCommand(),
-		a.whatifCommand(),
-		a.simCommand(),
-		a.learnCommand(),
-		a.chaosCommand(),
+		a.whatifCommand(zephWords),
 		a.versionCommand(),
-		a.versionsCommand(),
-		a.cephCommand(),
-		a.radosCommand(),
 	)
+	root.AddCommand(a.clusterCommands()...)
+	root.AddCommand(a.authCommands()...)
 	root.AddCommand(a.objectCommands()...)
+	root.AddCommand(a.crushCommands()...)
+	root.AddCommand(a.simCommand())
+	root.AddCommand(a.labCommands()...)
+	root.AddCommand(newTranslator(a, p).commands()...)
 	root.AddCommand(more...)
 	var glance bool
 	root.RunE = func(cmd *cobra.Command, args []string) error {
 		if glance {
-			return a.showStatus(cmd, args)
+			return a.runStatus()(cmd, args)
 		}
 		return cmd.Help()
 	}
@@ -128,34 +90,29 @@ func (a *app) rootCommand(more ...*cobra.Command) *cobra.Command {
 	root.SilenceUsage = true
 	root.SetFlagErrorFunc(flagError)
 	root.SetIn(a.stdin)
-	a.help.Writer = a.stdout
-	root.SetOut(&a.help)
+	p.help.Writer = a.stdout
+	root.SetOut(&p.help)
 	root.SetErr(a.stderr)
-	root.PersistentFlags().VarP(&a.output, "output", "o", "output `FORMAT`: "+strings.Join(formatNames, ", "))
-	root.PersistentFlags().StringVar(&a.cluster, "cluster", "", "cluster `FILE` (default $ZEPH_CLUSTER, then ./zeph.yaml, then the one of the running lab, then /etc/zeph/zeph.yaml)")
-	root.PersistentFlags().StringVar(&a.name, "name", "", "`NAME` to connect as, such as client.bob (default client.admin)")
-	root.PersistentFlags().StringVar(&a.keyring, "keyring", "", "keyring `FILE` with the key, or a folder with such files (default $ZEPH_KEYRING, then beside the cluster file)")
-	root.PersistentFlags().DurationVar(&a.timeout, "timeout", 30*time.Second, "limit for each request to a cluster")
-	root.PersistentFlags().BoolVar(&a.waitQuota, "wait-quota", false, "if a pool has reached its quota, wait up to --timeout for space instead of failing")
+	a.addFlags(root)
 	root.InitDefaultCompletionCmd()
 	if completion, _, err := root.Find([]string{"completion"}); err == nil {
 		asGroup(completion)
 	}
 	readDecimals(root)
-	a.trackStart(root)
+	p.trackStart(root)
 	return root
 }
 
 // trackStart makes cmd and all its subcommands set began when their own code starts.
-func (a *app) trackStart(cmd *cobra.Command) {
+func (p *program) trackStart(cmd *cobra.Command) {
 	if inner := cmd.RunE; inner != nil {
 		cmd.RunE = func(cmd *cobra.Command, args []string) error {
-			a.began = true
+			p.began = true
 			return inner(cmd, args)
 		}
 	}
 	for _, sub := range cmd.Commands() {
-		a.trackStart(sub)
+		p.trackStart(sub)
 	}
 }
 
@@ -218,8 +175,4 @@ func require(cmd *cobra.Command, flags ...string) error {
 		}
 	}
 	return nil
-}
-
-func (a *app) warn(format string, args ...any) {
-	fmt.Fprintf(a.stderr, "zeph: warning: "+format+"\n", args...)
 }

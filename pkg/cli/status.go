@@ -14,12 +14,13 @@ import (
 )
 
 func (a *app) statusCommand() *cobra.Command {
-	cmd := verb("status", "Show a summary of the cluster (also: zeph -s)", exactArgs(), a.showStatus)
+	cmd := verb("status", "Show a summary of the cluster (also: zeph -s)", exactArgs(), a.runStatus())
 	return addWatch(cmd)
 }
 
-func (a *app) showStatus(cmd *cobra.Command, args []string) error {
-	return runQuery(a, "status", nil, showStatus)(cmd, args)
+// runStatus returns the function that runs "zeph status".
+func (a *app) runStatus() func(*cobra.Command, []string) error {
+	return runQuery(a, "status", nil, showStatus)
 }
 
 func showStatus(w *bufio.Writer, s *status.Status) {

@@ -16,7 +16,8 @@ import (
 	"zeph/pkg/status"
 )
 
-func (a *app) whatifCommand() *cobra.Command {
+// whatifCommand returns "zeph whatif". It passes the words of each change to translate, which may replace them by those of Zeph.
+func (a *app) whatifCommand(translate func(words []string) []string) *cobra.Command {
 	var maps mapFlags
 	var data dataFlags
 	cmd := &cobra.Command{
@@ -30,7 +31,7 @@ func (a *app) whatifCommand() *cobra.Command {
 			"  zeph whatif ceph osd crush reweight osd.3 0       the words of ceph are understood, too",
 		Args: atLeastOneArg("'CHANGE; ...'"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			plan := planOf(args)
+			plan := planOf(args, translate)
 			if maps.given(cmd) {
 				return a.whatifOfFiles(cmd, plan, &maps, &data)
 			}
@@ -49,19 +50,14 @@ func (a *app) whatifCommand() *cobra.Command {
 }
 
 // planOf returns the plan that a user typed, perhaps without quotes. Changes in the words of ceph become those of Zeph.
-func planOf(args []string) string {
+func planOf(args []string, translate func([]string) []string) string {
 	edits := strings.Split(strings.Join(args, " "), ";")
 	for i, edit := range edits {
 		words := strings.Fields(edit)
 		if len(words) > 0 && (words[0] == "ceph" || words[0] == "zeph") {
 			words = words[1:]
 		}
-		if c, given, err := (&cephLine{words: words}).find(cephCommands); c != nil && err == nil {
-			if ours, flags, _, err := expand(c.zeph, given); err == nil && len(flags) == 0 {
-				words = ours
-			}
-		}
-		edits[i] = strings.Join(words, " ")
+		edits[i] = strings.Join(translate(words), " ")
 	}
 	return strings.Join(edits, "; ")
 }
