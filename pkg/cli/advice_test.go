@@ -15,6 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/client"
 	"zeph/zephtest"
 )
@@ -121,20 +123,20 @@ func TestAdviceIsAnswered(t *testing.T) {
 			continue
 		}
 		done = append(done, words)
-		code, said := exitUsage, ""
+		code, said := cmdline.ExitUsage, ""
 		// The rest of the sentence may follow the command, so shorter and shorter parts are tried. A flag belongs to the command.
-		for n := len(words); n > 0 && code == exitUsage; n-- {
+		for n := len(words); n > 0 && code == cmdline.ExitUsage; n-- {
 			code, said = runOn(t, c, words[:n])
 			if strings.HasPrefix(words[n-1], "-") {
 				break
 			}
 		}
 		hasFlag := slices.ContainsFunc(words, func(w string) bool { return strings.HasPrefix(w, "-") })
-		if code == exitUsage && !hasFlag {
+		if code == cmdline.ExitUsage && !hasFlag {
 			continue // a command without its arguments, see TestAdviceParses
 		}
 		answered = append(answered, words)
-		if code == exitUsage || strings.Contains(said, "no such command") || strings.Contains(said, "argument \"") || said == "" {
+		if code == cmdline.ExitUsage || strings.Contains(said, "no such command") || strings.Contains(said, "argument \"") || said == "" {
 			t.Errorf("%s: %q: zeph %s: exit code %d: %s", advice.file, advice.text, strings.Join(words, " "), code, said)
 		}
 	}
@@ -151,14 +153,16 @@ func runOn(t *testing.T, c *zephtest.Cluster, words []string) (code int, said st
 // runWith is like runOn, and sends commands to daemons by an existing client.
 func runWith(t *testing.T, c *zephtest.Cluster, cl *client.Client, words []string) (code int, said string) {
 	var out bytes.Buffer
-	a := &app{stdin: strings.NewReader(""), stdout: &out, stderr: &out, timeout: time.Minute,
-		connect: func(context.Context, *app) (commander, error) { return shared{clusterConnection{cl}}, nil },
-		open:    func(context.Context, *app) (*client.Client, error) { return c.Client(), nil }}
-	code = a.run(t.Context(), words)
+	a := &app.App{Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Timeout: time.Minute,
+		Connect: func(context.Context, *app.App) (app.Commander, error) {
+			return shared{app.ClusterConnection{Client: cl}}, nil
+		},
+		Open: func(context.Context, *app.App) (*client.Client, error) { return c.Client(), nil }}
+	code = runApp(t.Context(), a, words)
 	return code, out.String()
 }
 
 // shared is a connection that several commands use, so Close leaves it open.
-type shared struct{ clusterConnection }
+type shared struct{ app.ClusterConnection }
 
 func (shared) Close() error { return nil }

@@ -5,15 +5,15 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
-	"github.com/spf13/cobra"
-
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/mon"
 )
 
@@ -61,7 +61,7 @@ func TestAttack36_ChangedAuditFiles(t *testing.T) {
 		{"two monitors", []string{write("a.jsonl", good[:6]...), write("b.jsonl", good[3:]...)}, "records 1 to 9 are unchanged"},
 	} {
 		stdout, stderr, code := zeph(append([]string{"audit", "verify", "--offline", "--head", head}, c.files...)...)
-		if code != exitDone || !strings.HasPrefix(stdout, c.want) || stderr != "" {
+		if code != cmdline.ExitDone || !strings.HasPrefix(stdout, c.want) || stderr != "" {
 			t.Errorf("%s: exit code %d, stdout %s, stderr %s", c.name, code, stdout, stderr)
 		}
 	}
@@ -83,7 +83,7 @@ func TestAttack36_ChangedAuditFiles(t *testing.T) {
 		{"all hashes made anew", func([]string) []string { return chain(9, 5) }, "record 9 has another hash than the noted one"},
 	} {
 		stdout, _, code := zeph("audit", "verify", "--offline", "--head", head, edit(c.change))
-		if code != exitFailed || !strings.Contains(stdout, c.want) {
+		if code != cmdline.ExitFailed || !strings.Contains(stdout, c.want) {
 			t.Errorf("%s: exit code %d, no %q in %s", c.name, code, c.want, stdout)
 		}
 	}
@@ -92,7 +92,7 @@ func TestAttack36_ChangedAuditFiles(t *testing.T) {
 		l[4] = strings.Replace(l[4], "created", "removed", 1)
 		return l
 	}))
-	if code != exitFailed || !strings.Contains(stdout, "edited.jsonl:5") || strings.Contains(stdout, "good.jsonl") {
+	if code != cmdline.ExitFailed || !strings.Contains(stdout, "edited.jsonl:5") || strings.Contains(stdout, "good.jsonl") {
 		t.Errorf("two monitors: exit code %d, %s", code, stdout)
 	}
 }
@@ -115,18 +115,14 @@ func TestAttack36_EndOfFileRemoved(t *testing.T) {
 	if err := os.WriteFile(file, []byte(strings.Join(good, "")), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	files := new(trail)
-	if err := files.read(file); err != nil {
-		t.Fatal(err)
+	var stdout, stderr bytes.Buffer
+	a := &app.App{Stdout: &stdout, Stderr: &stderr, Connect: func(context.Context, *app.App) (app.Commander, error) { return newerCluster{head: good[8][:64]}, nil }}
+	code := runApp(t.Context(), a, []string{"audit", "verify", file, "-o", "json"})
+	var v struct {
+		OK       bool
+		Compared int
 	}
-	var stderr bytes.Buffer
-	a := &app{stderr: &stderr, timeout: time.Minute, connect: func(context.Context, *app) (commander, error) { return newerCluster{head: good[8][:64]}, nil }}
-	cmd := new(cobra.Command)
-	cmd.SetContext(t.Context())
-	if err := a.addClusterHead(cmd, files); err != nil {
-		t.Fatal(err)
-	}
-	if v := files.verify(); !v.OK || v.Compared != 1 || !strings.Contains(stderr.String(), "up to 300") {
-		t.Errorf("%+v, stderr %s", v, &stderr)
+	if err := json.Unmarshal(stdout.Bytes(), &v); err != nil || code != cmdline.ExitDone || !v.OK || v.Compared != 1 || !strings.Contains(stderr.String(), "up to 300") {
+		t.Errorf("exit code %d, %+v, %v, stderr %s", code, v, err, &stderr)
 	}
 }

@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"zeph/pkg/auth"
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/client"
 	"zeph/pkg/world"
 	"zeph/zephtest"
@@ -22,7 +24,7 @@ func TestKeyringFile(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "app.keyring")
 	for _, command := range []string{"auth get-or-create client.app --out ", "auth rotate client.app --out "} {
 		stdout, stderr, code := zeph(strings.Fields(command + file)...)
-		if code != exitDone || stdout != "" || stderr != "keyring of client.app in "+file+"\n" {
+		if code != cmdline.ExitDone || stdout != "" || stderr != "keyring of client.app in "+file+"\n" {
 			t.Errorf("%s: exit code %d, stdout %q, stderr %q", command, code, stdout, stderr)
 		}
 		info, err := os.Stat(file)
@@ -43,7 +45,7 @@ func TestKeyringFile(t *testing.T) {
 func TestRotatedKeyIsNotLost(t *testing.T) {
 	t.Chdir("testdata")
 	stdout, stderr, code := zeph("auth", "rotate", "client.app", "--out", "/none/app.keyring")
-	if code != exitFailed || !strings.HasPrefix(stdout, "[client.app]\n\tkey = ") || !strings.Contains(stderr, "/none/app.keyring") {
+	if code != cmdline.ExitFailed || !strings.HasPrefix(stdout, "[client.app]\n\tkey = ") || !strings.Contains(stderr, "/none/app.keyring") {
 		t.Errorf("exit code %d, stdout %q, stderr %q", code, stdout, stderr)
 	}
 }
@@ -63,29 +65,29 @@ func TestAttack13_Refusals(t *testing.T) {
 		t.Fatal(err)
 	}
 	file.Keys = world.Keyrings{Ring: &auth.Keyring{Entries: []auth.Entry{{Name: "client.bob", Key: key, Cluster: admin.Cluster}}}}
-	open := func(ctx context.Context, a *app) (*client.Client, error) {
-		return client.Connect(ctx, client.Config{Cluster: &file, Transport: c.Transport(), Name: strings.TrimPrefix(cmp.Or(a.name, "client.bob"), "client.")})
+	open := func(ctx context.Context, a *app.App) (*client.Client, error) {
+		return client.Connect(ctx, client.Config{Cluster: &file, Transport: c.Transport(), Name: strings.TrimPrefix(cmp.Or(a.Name, "client.bob"), "client.")})
 	}
 	for _, test := range []struct {
 		command string
 		code    int
 		want    string
 	}{
-		{"put app/x -", exitDone, ""},
-		{"put other/x -", exitDenied, `allow rw pool=app, allow r pool=other`},
-		{"ls other", exitDone, ""},
-		{"osd out 1", exitDenied, `needs "allow w"`},
-		{"auth get client.admin", exitDenied, `mon caps are "allow r"`},
-		{"config set global auth_service_required none", exitDenied, `mon caps are "allow r"`},
-		{"status --name client.eve", exitDenied, "there is no key for client.eve"},
-		{"put app/x - --name client.eve", exitDenied, "there is no key for client.eve"},
+		{"put app/x -", cmdline.ExitDone, ""},
+		{"put other/x -", cmdline.ExitDenied, `allow rw pool=app, allow r pool=other`},
+		{"ls other", cmdline.ExitDone, ""},
+		{"osd out 1", cmdline.ExitDenied, `needs "allow w"`},
+		{"auth get client.admin", cmdline.ExitDenied, `mon caps are "allow r"`},
+		{"config set global auth_service_required none", cmdline.ExitDenied, `mon caps are "allow r"`},
+		{"status --name client.eve", cmdline.ExitDenied, "there is no key for client.eve"},
+		{"put app/x - --name client.eve", cmdline.ExitDenied, "there is no key for client.eve"},
 	} {
 		var out bytes.Buffer
-		a := &app{stdin: strings.NewReader("x"), stdout: &out, stderr: &out, open: open, connect: func(ctx context.Context, a *app) (commander, error) {
+		a := &app.App{Stdin: strings.NewReader("x"), Stdout: &out, Stderr: &out, Open: open, Connect: func(ctx context.Context, a *app.App) (app.Commander, error) {
 			cl, err := open(ctx, a)
-			return clusterConnection{cl}, err
+			return app.ClusterConnection{Client: cl}, err
 		}}
-		if code := a.run(t.Context(), strings.Fields(test.command)); code != test.code || !strings.Contains(out.String(), test.want) {
+		if code := runApp(t.Context(), a, strings.Fields(test.command)); code != test.code || !strings.Contains(out.String(), test.want) {
 			t.Errorf("zeph %s: exit code %d, want %d with %q: %s", test.command, code, test.code, test.want, out.String())
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"zeph/internal/script"
+	"zeph/pkg/cli/cmdline"
 	"zeph/zephtest"
 )
 
@@ -32,7 +33,7 @@ func TestCephOnCluster(t *testing.T) {
 	for _, step := range s.Steps {
 		command := strings.TrimPrefix(step.Command, "zeph ")
 		code, said := runWith(t, c, cl, splitWords(command))
-		if refused := slices.Contains(step.Results, "= 2"); (code == exitUsage) != refused {
+		if refused := slices.Contains(step.Results, "= 2"); (code == cmdline.ExitUsage) != refused {
 			t.Errorf("zeph %s: exit code %d: %s", command, code, said)
 		}
 		if command == "versions" && !strings.Contains(said, "zephtest        3  osd.0, osd.1, osd.2\n") {

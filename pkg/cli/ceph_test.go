@@ -4,88 +4,12 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 	"testing"
 
-	"zeph/internal/script"
+	"zeph/pkg/cli/cmdline"
 )
-
-// sample returns words that fit a pattern of cephCommand, with one word for each argument. Parts that may be missing are there only
-// if full is set.
-func sample(pattern string, full bool) []string {
-	values := map[string]string{
-		"PG": "1.0", "OSD": "osd.0", "MON": "a", "UUID": "0b2ad5f0-9a3e-4d0c-8a55-1e0f6d5d6c10", "FLAG": "noout", "KEY": "size", "VALUE": "2",
-		"PG_NUM": "8", "PGP_NUM": "8", "SECONDS": "1", "LINES": "3", "EPOCH": "1", "COUNT": "1000", "BYTES": "1G", "ITEM": "osd.0", "WEIGHT": "1",
-		"PLACE": "host=host0", "ENTITY": "client.app", "DAEMON": "osd.0", "SETTING": "osd_max_backfills", "POOL": "demo", "AGAIN": "demo", "STATE": "down",
-		"RULE": "replicated_rule", "ROOT": "default", "TYPE": "host", "CLASS": "ssd", "PART": "all", "CAPS": "mon", "FILE": "-",
-	}
-	var words []string
-	for part := range strings.FieldsSeq(pattern) {
-		if part[0] == '[' && !full {
-			continue
-		}
-		part = strings.TrimSuffix(strings.Trim(part, "[]"), "...")
-		if value := values[part]; value != "" {
-			words = append(words, value)
-		} else {
-			first, _, _ := strings.Cut(part, "|")
-			words = append(words, strings.ToLower(first))
-		}
-	}
-	return words
-}
-
-// TestCephCommandsAreFound checks that each row of the tables is used for the lines that it describes, and that the command of Zeph in
-// it exists and accepts the arguments.
-func TestCephCommandsAreFound(t *testing.T) {
-	t.Parallel()
-	for name, table := range map[string][]cephCommand{"ceph": cephCommands, "rados": radosCommands} {
-		for i := range table {
-			for _, full := range []bool{false, true} {
-				row := &table[i]
-				l := &cephLine{words: sample(row.ceph, full), given: map[string][]string{"POOL": {"demo"}}}
-				c, given, err := l.find(table)
-				switch {
-				case c != row:
-					t.Errorf("%s %s: another row is used: %v", name, row.ceph, c)
-				case row.not != "" && (err == nil || row.zeph != ""):
-					t.Errorf("%s %s: refused, but there is a command", name, row.ceph)
-				case row.not == "":
-					words, flags, _, err := expand(row.zeph, given)
-					if args := joinFlags(words, flags); err != nil || !strings.HasSuffix(row.ceph, "TEXT...") && !accepts(Command(), args) {
-						t.Errorf("%s %s: zeph %s does not accept that: %v", name, row.ceph, strings.Join(args, " "), err)
-					}
-				}
-			}
-		}
-	}
-}
-
-// TestCephPage checks that docs/ceph.md has the tables of commands.
-func TestCephPage(t *testing.T) {
-	t.Parallel()
-	const path, mark = "../../docs/ceph.md", "-update -->\n"
-	page, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	text, _, found := strings.Cut(string(page), mark)
-	if !found {
-		t.Fatalf("%s has no line that ends in %q", path, mark)
-	}
-	text += fmt.Sprintf("%s\n```\n%s\n```\n\nOf `rados`, with `-p POOL`:\n\n```\n%s\n```\n", mark, cephHelp(cephCommands), cephHelp(radosCommands))
-	switch {
-	case text == string(page):
-	case *script.Update:
-		if err := os.WriteFile(path, []byte(text), 0o666); err != nil {
-			t.Fatal(err)
-		}
-	default:
-		t.Errorf("%s has other commands than the code: write them with -update", path)
-	}
-}
 
 // cephKeys lists what checks and exporters read from the answers of Ceph: those of ceph-nagios-plugins, ceph_exporter and telegraf. A
 // path ends in the type of the value. A * stands for each value of a list or an object.
@@ -127,7 +51,7 @@ func TestCephKeys(t *testing.T) {
 	for command, keys := range cephKeys {
 		stdout, stderr, code := zeph(append([]string{"ceph", "--format", "json"}, strings.Fields(command)...)...)
 		var answer any
-		if err := json.Unmarshal([]byte(stdout), &answer); err != nil || code != exitDone || stderr != "" {
+		if err := json.Unmarshal([]byte(stdout), &answer); err != nil || code != cmdline.ExitDone || stderr != "" {
 			t.Errorf("ceph %s: exit code %d, %v: %s", command, code, err, stderr)
 			continue
 		}

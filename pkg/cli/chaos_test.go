@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"zeph/pkg/chaos"
+	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/lab"
 )
 
@@ -47,7 +48,7 @@ func TestRealChaos(t *testing.T) {
 	x := newTerminal(t)
 	x.write("short.yaml", shortKill)
 	t.Cleanup(func() { _ = x.command("chaos", "clean").Run() })
-	out := x.run(exitDone, "chaos", "run", "short.yaml", "--seed", "1", "--dir", "one")
+	out := x.run(cmdline.ExitDone, "chaos", "run", "short.yaml", "--seed", "1", "--dir", "one")
 	if !strings.Contains(out, "kill osd.1") || !strings.Contains(out, "\nPASS\n") {
 		t.Error(out)
 	}
@@ -57,27 +58,27 @@ func TestRealChaos(t *testing.T) {
 		}
 	}
 	var report chaos.Report
-	if err := json.Unmarshal([]byte(x.run(exitDone, "chaos", "verify", "one", "-o", "json")), &report); err != nil {
+	if err := json.Unmarshal([]byte(x.run(cmdline.ExitDone, "chaos", "verify", "one", "-o", "json")), &report); err != nil {
 		t.Fatal(err)
 	}
 	if v := report.Verdict; v.Result != chaos.Pass || v.Acked < 100 || len(v.Faults) != 1 || v.Faults[0].Detect <= 0 {
 		t.Errorf("%+v", v)
 	}
-	if out := x.run(exitDone, "chaos", "table", "one"); !strings.Contains(out, "short-kill     1     1     0") {
+	if out := x.run(cmdline.ExitDone, "chaos", "table", "one"); !strings.Contains(out, "short-kill     1     1     0") {
 		t.Error(out)
 	}
-	x.run(exitFailed, "chaos", "run", "short.yaml", "--dir", "one") // the folder exists
+	x.run(cmdline.ExitFailed, "chaos", "run", "short.yaml", "--dir", "one") // the folder exists
 
 	x.write("long.yaml", longKill)
 	daemons := x.interruptRun("two", syscall.SIGINT)
 	for _, d := range daemons { // the program ended its daemons before it exited
 		x.waitGone(d)
 	}
-	if out := x.run(exitDone, "chaos", "clean"); !strings.Contains(out, "nothing was left") {
+	if out := x.run(cmdline.ExitDone, "chaos", "clean"); !strings.Contains(out, "nothing was left") {
 		t.Error(out)
 	}
 	daemons = x.interruptRun("three", syscall.SIGKILL)
-	if out := x.run(exitDone, "chaos", "clean"); !strings.Contains(out, "three") {
+	if out := x.run(cmdline.ExitDone, "chaos", "clean"); !strings.Contains(out, "three") {
 		t.Error(out)
 	}
 	for _, d := range daemons {
@@ -86,7 +87,7 @@ func TestRealChaos(t *testing.T) {
 	if _, err := os.Stat(filepath.Join(x.dir, "three", "cluster")); !os.IsNotExist(err) {
 		t.Errorf("the cluster's data: %v", err)
 	}
-	x.run(exitFailed, "chaos", "verify", "three")
+	x.run(cmdline.ExitFailed, "chaos", "verify", "three")
 	t.Run("hours.sh", x.silentRuns)
 }
 
@@ -146,13 +147,13 @@ func TestChaosRefuses(t *testing.T) {
 		code int
 		want string
 	}{
-		{[]string{"chaos", "run"}, exitUsage, "SCENARIO is missing"},
-		{[]string{"chaos", "run", "no-such"}, exitFailed, `scenario "no-such"`},
-		{[]string{"chaos", "run", "kill-two-of-three", "--target", "moon"}, exitUsage, `--target "moon": expected one of: compose, lab, netns`},
-		{[]string{"chaos", "run", nameless}, exitUsage, "scenario stands-still: target lab cannot do: hang"},
-		{[]string{"chaos", "verify"}, exitUsage, "FOLDER is missing"},
-		{[]string{"chaos", "verify", t.TempDir()}, exitFailed, "not the folder of a run"},
-		{[]string{"chaos", "ls", "--target", "moon"}, exitUsage, "expected one of"},
+		{[]string{"chaos", "run"}, cmdline.ExitUsage, "SCENARIO is missing"},
+		{[]string{"chaos", "run", "no-such"}, cmdline.ExitFailed, `scenario "no-such"`},
+		{[]string{"chaos", "run", "kill-two-of-three", "--target", "moon"}, cmdline.ExitUsage, `--target "moon": expected one of: compose, lab, netns`},
+		{[]string{"chaos", "run", nameless}, cmdline.ExitUsage, "scenario stands-still: target lab cannot do: hang"},
+		{[]string{"chaos", "verify"}, cmdline.ExitUsage, "FOLDER is missing"},
+		{[]string{"chaos", "verify", t.TempDir()}, cmdline.ExitFailed, "not the folder of a run"},
+		{[]string{"chaos", "ls", "--target", "moon"}, cmdline.ExitUsage, "expected one of"},
 	} {
 		_, stderr, code := zeph(c.args...)
 		if code != c.code || !strings.Contains(stderr, c.want) {
@@ -170,7 +171,7 @@ func TestChaosVerify(t *testing.T) {
 	}
 	for _, want := range []bool{false, true} {
 		stdout, stderr, code := zeph("chaos", "verify", folder)
-		if code != exitDone || strings.Contains(stdout, "history.html") != want {
+		if code != cmdline.ExitDone || strings.Contains(stdout, "history.html") != want {
 			t.Errorf("with a picture: %v, exit code %d: %s%s", want, code, stdout, stderr)
 		}
 		if err := os.WriteFile(filepath.Join(folder, chaos.PictureFile), nil, 0o644); err != nil {
@@ -211,7 +212,7 @@ func TestScriptsFindZeph(t *testing.T) {
 func TestChaosList(t *testing.T) {
 	t.Parallel()
 	stdout, _, code := zeph("chaos", "ls")
-	if code != exitDone || !strings.Contains(stdout, "kill-two-of-three") {
+	if code != cmdline.ExitDone || !strings.Contains(stdout, "kill-two-of-three") {
 		t.Errorf("exit code %d: %s", code, stdout)
 	}
 }

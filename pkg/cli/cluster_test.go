@@ -14,6 +14,9 @@ import (
 	"testing"
 	"time"
 
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/mapinput"
 	"zeph/pkg/crush"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
@@ -28,15 +31,15 @@ func TestMain(m *testing.M) {
 // answer repeats the command and its arguments.
 type recorded struct{}
 
-func fakeCluster(_ context.Context, a *app) (commander, error) {
-	if a.cluster == "none.yaml" {
-		return nil, withAdvice(wire.NoQuorum.Errorf("2 of 3 monitors do not answer"), "list the daemons: zeph lab ls")
+func fakeCluster(_ context.Context, a *app.App) (app.Commander, error) {
+	if a.Cluster == "none.yaml" {
+		return nil, cmdline.WithAdvice(wire.NoQuorum.Errorf("2 of 3 monitors do not answer"), "list the daemons: zeph lab ls")
 	}
-	switch a.cluster {
+	switch a.Cluster {
 	case "nokey.yaml":
-		return nil, wire.WantsKey(entity(a.clientName()))
+		return nil, wire.WantsKey(entity(a.ClientName()))
 	case "nocaps.yaml":
-		return nil, wire.NoAccess.Errorf("%s may not use \"osd out\", which needs \"allow w\": its mon caps are \"allow r\"", a.clientName())
+		return nil, wire.NoAccess.Errorf("%s may not use \"osd out\", which needs \"allow w\": its mon caps are \"allow r\"", a.ClientName())
 	}
 	return recorded{}, nil
 }
@@ -83,8 +86,8 @@ func (r recorded) OSDCommand(ctx context.Context, _ osdmap.OSDID, name string) (
 }
 
 func (recorded) Map(context.Context) (*osdmap.Map, error) {
-	a := &app{stderr: io.Discard}
-	return a.readOSDMap("maps/small.osdmap.json", "maps/small.crush.json")
+	a := &app.App{Stderr: io.Discard}
+	return mapinput.ReadOSDMap(a, "maps/small.osdmap.json", "maps/small.crush.json")
 }
 
 // history returns the maps that the cluster still has, ending with the newest, epoch 41.

@@ -5,6 +5,9 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/render"
 )
 
 func TestConvertThereAndBack(t *testing.T) {
@@ -62,8 +65,8 @@ func TestConvertKeepsTheOldFileOnError(t *testing.T) {
 	if err := os.WriteFile(file, []byte("old"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, _, code := zeph("crush", "compile", "testdata/maps/bad_syntax.txt", "--out", file); code != exitFailed {
-		t.Errorf("exit code %d, want %d", code, exitFailed)
+	if _, _, code := zeph("crush", "compile", "testdata/maps/bad_syntax.txt", "--out", file); code != cmdline.ExitFailed {
+		t.Errorf("exit code %d, want %d", code, cmdline.ExitFailed)
 	}
 	if got := read(t, file); string(got) != "old" {
 		t.Errorf("the file now holds %q", got)
@@ -88,8 +91,8 @@ func TestNoBinaryOnTerminal(t *testing.T) {
 	}
 	defer terminal.Close()
 	var stderr bytes.Buffer
-	if code := run(t.Context(), []string{"crush", "compile", "testdata/maps/sets.txt"}, terminal, &stderr); code != exitFailed {
-		t.Errorf("exit code %d, want %d", code, exitFailed)
+	if code := run(t.Context(), []string{"crush", "compile", "testdata/maps/sets.txt"}, terminal, &stderr); code != cmdline.ExitFailed {
+		t.Errorf("exit code %d, want %d", code, cmdline.ExitFailed)
 	}
 	const want = "zeph: stdout: a terminal cannot show a binary map\n  use --out FILE, or --to text\n"
 	if stderr.String() != want {
@@ -100,7 +103,7 @@ func TestNoBinaryOnTerminal(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer null.Close()
-	if isTerminal(null) {
+	if render.IsTerminal(null) {
 		t.Errorf("isTerminal(%s) is true", os.DevNull)
 	}
 }

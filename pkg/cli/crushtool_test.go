@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"encoding/json"
 	"fmt"
 	"os"
 	"os/exec"
@@ -121,13 +122,10 @@ func TestTreeAsCrushtool(t *testing.T) {
 // withoutStray removes the last lines, because crushtool does not show devices that are in no bucket.
 func withoutStray(t *testing.T, path string, lines []string) []string {
 	t.Helper()
-	m, err := new(app).readCrush(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	tree, err := newTree(m, false)
-	if err != nil {
-		t.Fatal(err)
+	stdout, stderr, _ := zeph("crush", "tree", "-i", path, "-o", "json")
+	var tree struct{ Stray []any }
+	if err := json.Unmarshal([]byte(stdout), &tree); err != nil {
+		t.Fatal(err, stderr)
 	}
 	return lines[:len(lines)-1-len(tree.Stray)]
 }

@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/cmdline"
 )
 
 func TestDecimalFlags(t *testing.T) {
@@ -14,7 +16,7 @@ func TestDecimalFlags(t *testing.T) {
 		below.Flags().IntVar(&n, "n", 1, "")
 		cmd := &cobra.Command{Use: "zeph"}
 		cmd.AddCommand(below)
-		readDecimals(cmd)
+		cmdline.ReadDecimals(cmd)
 		if err := below.ParseFlags([]string{"--n=" + text}); err != nil || n != want {
 			t.Errorf("%q: %d, %v; want %d", text, n, err, want)
 		}

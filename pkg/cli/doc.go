@@ -3,44 +3,32 @@
 // Results go to stdout, messages to stderr. The exit code is 0 if the command succeeded, 1 if it failed, and 2 if the
 // command line was invalid; docs/cli.md has all of them.
 //
-// # Files
+// This package puts the commands together (root.go), and handles the start, interrupts and the exit (main.go). The commands
+// are in the packages below it:
 //
-// Each noun or verb of the command line has a file of the same name, such as osd.go for "zeph osd". A noun with many verbs
-// has several: those of "zeph crush" begin with crush_, those of "zeph sim" with sim_. A file that ends in _text.go formats
-// the results for people. The other files are:
+//	clustercmd  status, health, df, osd, pool, pg, mon, config, log, …   shows and changes a running cluster
+//	objectcmd   put, get, ls, rm, xattr, omap, bench, …                  works on objects
+//	authcmd     auth, whoami, login, logout, audit                       keys, logins, the audit log
+//	crushcmd    crush, place                                             CRUSH maps and placements
+//	whatif      whatif, and the summary before a change                  what a change would move
+//	simcmd      sim                                                      the simulator
+//	labcmd      lab, s3, chaos, learn, serve                             experiments with real processes
+//	cephcmd     ceph, rados                                              command lines of Ceph
 //
-//	main.go         start, interrupts and exit code
-//	daemons.go      the daemons in this program; daemons_windows.go says which commands are missing without them
-//	command.go      all commands, for the manual
-//	serve_listen.go the socket of "zeph serve" and "zeph sim play"
-//	root.go         app, the root command, global flags, checks of arguments
-//	commander.go    commands for monitors and PGs: questions, changes, --yes
-//	connect.go      finds the cluster file, and connects
-//	complete.go     completion of names that the cluster knows
-//	watch.go        --watch
-//	errors.go       errors with advice for the user, and exit codes
-//	lab_foreground.go  "zeph lab up --foreground"
-//	flag.go         "zeph flag": flags of the cluster, not of the command line
-//	decimal.go      integer flags
-//	size.go         sizes such as 10G
+// They share a base:
 //
-//	target.go       POOL/NAME, and commands that work on objects
-//	object.go       commands for objects: stat, ls, rm, cp, append, cas, gc
-//	folder.go       puts and gets of whole folders
-//	filenames.go    the files of objects that are read into a folder
-//	inputfile.go    files that are stored
-//	outputfile.go   files that are written, atomically
-//	parallel.go     work on many objects, which continues after errors
-//	progress.go     the progress bar
-//	bench_run.go    the measurement of "zeph bench"
+//	mapinput    maps from files, or from the cluster
+//	app         one run: streams, global flags, the connection, --watch, the exit code
+//	localfile   files that commands write, and errors about files
+//	cmdline     groups, arguments and flags; errors with advice
+//	render      results as text, JSON or YAML
 //
-//	maps.go         reads CRUSH maps and osdmaps from files
-//	mapflags.go     flags of commands that need both
-//	pg_bytes.go     flags for the amount of data in PGs
+// Imports point down in the second list, and from the first list to the second. Four packages of commands also use another:
+// clustercmd and crushcmd use whatif, cephcmd uses clustercmd, and labcmd uses clustercmd and simcmd. No package imports cli.
 //
-//	output.go       results as text, JSON or YAML
-//	table.go        tables
-//	plain.go        escapes characters that could control the terminal
-//	histogram.go    quantiles of durations
-//	yaml.go         YAML
+// In each package, a noun or verb has a file of the same name, such as clustercmd/osd.go for "zeph osd". A file that ends in
+// _text.go formats results for people.
+//
+// Tests of whole command lines are in this package, so that only one test program starts clusters. Most are scripts in
+// testdata. Tests of single functions are beside their code.
 package cli

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/client"
 	"zeph/pkg/status"
 	"zeph/zephtest"
@@ -25,7 +26,7 @@ func TestNearestVerb(t *testing.T) {
 		if len(rest) > 0 {
 			t.Fatalf("%s: there is no such group", line)
 		}
-		if got := nearestVerb(cmd, words[len(words)-1]); got != want {
+		if got := cmdline.NearestVerb(cmd, words[len(words)-1]); got != want {
 			t.Errorf("zeph %s: %q is offered, want %q", line, got, want)
 		}
 	}
@@ -60,7 +61,7 @@ func TestLookingChangesNothing(t *testing.T) {
 		"OSD": "0", "OSD...": "0", "PG": "1.0", "POOL": "demo", "POOL[/PREFIX]": "demo", "POOL/NAME": "demo/x", "POOL/NAME...": "demo/x", "POOL/OBJECT": "demo/x",
 		"ATTR": "attr", "KEY": "key", "MON": "a", "WHO": "osd.0", "NAME": "client.admin",
 	}
-	ran, listed := 0, slices.Clone(looking)
+	ran, listed := 0, slices.Clone(cmdline.Looking)
 	var walk func(cmd *cobra.Command)
 	walk = func(cmd *cobra.Command) {
 		for _, sub := range cmd.Commands() {
@@ -68,7 +69,7 @@ func TestLookingChangesNothing(t *testing.T) {
 		}
 		path := strings.TrimPrefix(cmd.CommandPath(), "zeph ")
 		listed = slices.DeleteFunc(listed, func(name string) bool { return name == path })
-		if cmd.HasSubCommands() || effectOf(cmd) != looks || strings.HasPrefix(path, "lab ") {
+		if cmd.HasSubCommands() || cmdline.EffectOf(cmd) != cmdline.Looks || strings.HasPrefix(path, "lab ") {
 			return
 		}
 		args := strings.Fields(path)
@@ -77,7 +78,7 @@ func TestLookingChangesNothing(t *testing.T) {
 				args = append(args, value)
 			}
 		}
-		if code, said := runOn(t, c, args); code == exitDone {
+		if code, said := runOn(t, c, args); code == cmdline.ExitDone {
 			ran++
 		} else if strings.Contains(said, "panic") {
 			t.Errorf("zeph %s: %s", strings.Join(args, " "), said)

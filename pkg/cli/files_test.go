@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -11,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/client"
 )
 
@@ -31,7 +31,7 @@ func (s *shell) partlyFails(stdout string, words []string, args ...string) {
 	s.t.Helper()
 	out, stderr, code := s.run(nil, args...)
 	lines := strings.Split(strings.TrimSpace(stderr), "\n")
-	if code != exitFailed || out != stdout || len(lines) != len(words) {
+	if code != cmdline.ExitFailed || out != stdout || len(lines) != len(words) {
 		s.t.Errorf("zeph %s: exit code %d\n%s\n%s", strings.Join(args, " "), code, out, stderr)
 		return
 	}
@@ -52,7 +52,7 @@ func TestRestIsDone(t *testing.T) {
 	s.partlyFails("abc", []string{"demo/x: not found", "no such pool: 'nix'", "list the pools"}, "cat", "demo/a", "demo/x", "demo/b", "nix/b", "demo/c")
 	stdout, _, code := s.run(nil, "stat", "demo/a", "demo/x", "demo/b", "-o", "json")
 	var infos []objectInfo
-	if err := json.Unmarshal([]byte(stdout), &infos); err != nil || len(infos) != 2 || code != exitFailed {
+	if err := json.Unmarshal([]byte(stdout), &infos); err != nil || len(infos) != 2 || code != cmdline.ExitFailed {
 		t.Errorf("stat: exit code %d, %v: %s", code, err, stdout)
 	}
 	s.partlyFails("", []string{"demo/x: not found", "demo/y: not found"}, "rm", "demo/a", "demo/x", "demo/y", "demo/b")
@@ -78,7 +78,7 @@ func TestRestIsDone(t *testing.T) {
 			t.Errorf("put: want %q in:\n%s", word, stderr)
 		}
 	}
-	if got := s.ok(nil, "ls", "demo/dir/"); code != exitFailed || !strings.HasPrefix(got, "dir/1\ndir/2/3\n") {
+	if got := s.ok(nil, "ls", "demo/dir/"); code != cmdline.ExitFailed || !strings.HasPrefix(got, "dir/1\ndir/2/3\n") {
 		t.Errorf("put: exit code %d, stored:\n%s", code, got)
 	}
 }
@@ -107,9 +107,9 @@ func TestObjectsThatExcludeEachOther(t *testing.T) {
 	if want := "a/b a/c d/e z/file"; strings.Join(got, " ") != want {
 		t.Errorf("files: %q, want %s", got, want)
 	}
-	s.fails(exitUsage, "several objects cannot be written to stdout", "get", "-r", "demo/a", "-")
+	s.fails(cmdline.ExitUsage, "several objects cannot be written to stdout", "get", "-r", "demo/a", "-")
 	s.ok([]byte("up"), "put", "demo/x/..", "-")
-	s.fails(exitFailed, "its name cannot be the name of a file", "get", "demo/x/..", to)
+	s.fails(cmdline.ExitFailed, "its name cannot be the name of a file", "get", "demo/x/..", to)
 }
 
 // TestNamesGivenBack checks that every command accepts the names that ls prints.
@@ -163,9 +163,9 @@ func prefixed(prefix string, words []string) []string {
 func TestPutAsksForName(t *testing.T) {
 	t.Parallel()
 	s := newShell(t)
-	s.fails(exitUsage, "stdin has no name", "put", "demo", "-")
-	s.fails(exitUsage, "stdin has no name", "put", "demo/x/", "-")
-	s.fails(exitUsage, "/dev/fd/0 has no name", "put", "demo", "/dev/fd/0")
+	s.fails(cmdline.ExitUsage, "stdin has no name", "put", "demo", "-")
+	s.fails(cmdline.ExitUsage, "stdin has no name", "put", "demo/x/", "-")
+	s.fails(cmdline.ExitUsage, "/dev/fd/0 has no name", "put", "demo", "/dev/fd/0")
 	if got := s.ok(nil, "ls", "demo"); got != "" {
 		t.Errorf("stored: %s", got)
 	}
@@ -180,47 +180,10 @@ func TestRemovePrefix(t *testing.T) {
 	}
 	s.partlyFails("", []string{"6 objects with the prefix \"photos\" would be removed from pool demo: photos-of-the-wedding/1, photos.tar, photos/1, photos/2, photos/3 and 1 more",
 		"add --yes; for the folder only, use demo/photos/"}, "rm", "-r", "demo/photos")
-	s.fails(exitFailed, "pool demo has no object whose name begins", "rm", "-r", "demo/none")
+	s.fails(cmdline.ExitFailed, "pool demo has no object whose name begins", "rm", "-r", "demo/none")
 	s.ok(nil, "rm", "-r", "demo/photos/", "--yes")
 	if got := s.ok(nil, "ls", "demo"); got != "photos-of-the-wedding/1\nphotos.tar\n" {
 		t.Errorf("left: %s", got)
-	}
-}
-
-// TestFileChangesMeanwhile checks the warning about a file that changes while it is stored.
-func TestFileChangesMeanwhile(t *testing.T) {
-	t.Parallel()
-	for _, c := range []struct {
-		size int64
-		want string
-	}{
-		{100, ""}, {50, "zeph: warning: FILE shrank from 100 to 50 bytes while it was read\n"},
-		{200, "zeph: warning: FILE grew from 100 to 200 bytes while it was read\n"},
-	} {
-		path := filepath.Join(t.TempDir(), "f")
-		if err := os.WriteFile(path, make([]byte, 100), 0o644); err != nil {
-			t.Fatal(err)
-		}
-		var talk bytes.Buffer
-		a := &app{stderr: &talk}
-		in, err := a.openInput(t.Context(), path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if c.size != 100 {
-			if err := os.Truncate(path, c.size); err != nil {
-				t.Fatal(err)
-			}
-		}
-		var got bytes.Buffer
-		if _, err := got.ReadFrom(in); err != nil || int64(got.Len()) != c.size {
-			t.Errorf("%d bytes, %v", got.Len(), err)
-		}
-		in.Close()
-		a.warnIfChanged(in, nil)
-		if said := strings.ReplaceAll(talk.String(), path, "FILE"); said != c.want {
-			t.Errorf("%d bytes: %q, want %q", c.size, said, c.want)
-		}
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"zeph/internal/idp"
+	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/status"
 )
 
@@ -60,7 +61,7 @@ func TestLogin(t *testing.T) {
 	}
 	whoami := func() (id status.Identity) {
 		t.Helper()
-		if err := json.Unmarshal([]byte(zeph(exitDone, "whoami --name client.app -o json")), &id); err != nil {
+		if err := json.Unmarshal([]byte(zeph(cmdline.ExitDone, "whoami --name client.app -o json")), &id); err != nil {
 			t.Fatal(err)
 		}
 		return id
@@ -74,30 +75,30 @@ func TestLogin(t *testing.T) {
 		return token
 	}
 	keyring := filepath.Join(x.dir, "app.keyring")
-	x.run(exitDone, "--cluster", file, "auth", "get-or-create", "client.app", "--no-key", "mon", "allow *", "--out", keyring)
-	zeph(exitDenied, "login client.app --token %s", save(provider.OktaToken("alice"))) // no auth trust was given yet
-	zeph(exitDone, "auth trust client.app iss=%s aud=%s groups=app-writers", provider.Okta.URL, provider.Okta.Audience)
-	zeph(exitDone, "auth trust client.app iss=%s aud=%s sub=arn:aws:iam::123456789012:role/backup", provider.AWS.URL, provider.AWS.Audience)
+	x.run(cmdline.ExitDone, "--cluster", file, "auth", "get-or-create", "client.app", "--no-key", "mon", "allow *", "--out", keyring)
+	zeph(cmdline.ExitDenied, "login client.app --token %s", save(provider.OktaToken("alice"))) // no auth trust was given yet
+	zeph(cmdline.ExitDone, "auth trust client.app iss=%s aud=%s groups=app-writers", provider.Okta.URL, provider.Okta.Audience)
+	zeph(cmdline.ExitDone, "auth trust client.app iss=%s aud=%s sub=arn:aws:iam::123456789012:role/backup", provider.AWS.URL, provider.AWS.Audience)
 
-	zeph(exitDone, "login client.app --token %s", token)
+	zeph(cmdline.ExitDone, "login client.app --token %s", token)
 	if id := whoami(); id.Proof != "login" || id.Login != "00u1alice (alice@example.com)" || id.Caps["mon"] != "allow *" || id.Until == 0 {
 		t.Errorf("a person of the group: %+v", id)
 	}
-	zeph(exitDone, "--keyring %s login app --token %s", keyring, save(provider.AWSToken("backup", "zeph")))
+	zeph(cmdline.ExitDone, "--keyring %s login app --token %s", keyring, save(provider.AWSToken("backup", "zeph")))
 	if id := whoami(); id.Login != "arn:aws:iam::123456789012:role/backup" {
 		t.Errorf("a role: %+v", id)
 	}
-	zeph(exitDenied, "login client.app --token %s", save(provider.OktaToken("bob")))
-	zeph(exitDenied, "login client.app --token %s", save(provider.AWSToken("other", "zeph")))
-	zeph(exitDenied, "login client.app --token %s", save("eyJhbGciOiJub25lIn0.e30."))
-	zeph(exitFailed, "login client.app --token %s", save(""))
-	zeph(exitUsage, "login")
+	zeph(cmdline.ExitDenied, "login client.app --token %s", save(provider.OktaToken("bob")))
+	zeph(cmdline.ExitDenied, "login client.app --token %s", save(provider.AWSToken("other", "zeph")))
+	zeph(cmdline.ExitDenied, "login client.app --token %s", save("eyJhbGciOiJub25lIn0.e30."))
+	zeph(cmdline.ExitFailed, "login client.app --token %s", save(""))
+	zeph(cmdline.ExitUsage, "login")
 
-	zeph(exitDone, "logout client.app")
+	zeph(cmdline.ExitDone, "logout client.app")
 	if id := whoami(); id.Proof != "none" {
 		t.Errorf("after the logout: %+v", id)
 	}
-	zeph(exitFailed, "logout client.app")
+	zeph(cmdline.ExitFailed, "logout client.app")
 
 	cmd := x.command("--cluster", file, "login", "client.app")
 	shown, err := cmd.StderrPipe()
@@ -118,7 +119,7 @@ func TestLogin(t *testing.T) {
 	if id := whoami(); id.Login != "00u1alice (alice@example.com)" {
 		t.Errorf("a person who agreed on the page: %+v", id)
 	}
-	lines := zeph(exitDone, "log -o json")
+	lines := zeph(cmdline.ExitDone, "log -o json")
 	if !strings.Contains(lines, "logged in with a token of "+provider.AWS.URL) || !strings.Contains(lines, "00u2bob (bob@example.com) may not log in as client.app") {
 		t.Errorf("the cluster log:\n%s", lines)
 	}

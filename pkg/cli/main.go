@@ -7,8 +7,13 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"syscall"
 	"time"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/render"
 )
 
 // Main runs the program with the arguments of this process, and returns the exit code. Under the name of a daemon it is that
@@ -27,14 +32,14 @@ func Main() int {
 // An interrupted command has some time to end by itself. If it does not, for example because it waits for input, the process
 // exits all the same.
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
-	a := &app{stdin: os.Stdin, stdout: stdout, stderr: plainWriter{stderr}, connect: connectCluster, open: openClient}
+	a := &app.App{Stdin: os.Stdin, Stdout: stdout, Stderr: render.PlainWriter{Writer: stderr}, Connect: app.ConnectCluster, Open: app.OpenClient}
 	done := make(chan int, 1)
-	go func() { done <- a.run(ctx, args) }()
-	return a.await(ctx, done)
+	go func() { done <- runApp(ctx, a, args) }()
+	return await(ctx, a, done)
 }
 
 // await waits for the command's exit code. After an interrupt it waits only for a limited time.
-func (a *app) await(ctx context.Context, done <-chan int) int {
+func await(ctx context.Context, a *app.App, done <-chan int) int {
 	select {
 	case code := <-done:
 		return code
@@ -42,16 +47,16 @@ func (a *app) await(ctx context.Context, done <-chan int) int {
 	}
 	long, err := interruptGrace, ctx.Err()
 	switch {
-	case a.breaksCluster.Load():
-		long, err = faultsGrace, withAdvice(fmt.Errorf("interrupted, and not all faults were undone within %v", faultsGrace), "to undo the rest: zeph chaos clean")
-	case a.cleansUp.Load():
+	case a.BreaksCluster.Load():
+		long, err = faultsGrace, cmdline.WithAdvice(fmt.Errorf("interrupted, and not all faults were undone within %v", faultsGrace), "to undo the rest: zeph chaos clean")
+	case a.CleansUp.Load():
 		long = cleanupGrace
 	}
 	select {
 	case code := <-done:
 		return code
 	case <-time.After(long):
-		return a.report(err)
+		return a.Report(err)
 	}
 }
 
@@ -60,3 +65,19 @@ const (
 	interruptGrace = 500 * time.Millisecond
 	cleanupGrace   = 30 * time.Second // for commands that clean up, such as those that have started processes
 )
+
+// calledAs returns the arguments of a program that has another name, as a link. With the name of one of Ceph's programs, ceph osd tree is
+// zeph ceph osd tree. The container image has a link called s3.
+func calledAs(program string, args []string) []string {
+	switch name := filepath.Base(program); name {
+	case "ceph", "rados":
+		return append([]string{name}, args...)
+	case "s3":
+		listen := []string{"s3", "--s3-listen", "0.0.0.0:9000"} // at 127.0.0.1, a container cannot be reached from outside
+		if !slices.Contains(args, "--no-page") {
+			listen = append(listen, "--page-listen", "0.0.0.0:9283")
+		}
+		return append(listen, args...)
+	}
+	return args
+}

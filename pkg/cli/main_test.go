@@ -3,7 +3,6 @@ package cli
 import (
 	"bytes"
 	"context"
-	"fmt"
 	"io"
 	"os"
 	"strings"
@@ -11,7 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"zeph/pkg/chaos"
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
 )
 
 func TestHelpAndCompletion(t *testing.T) {
@@ -27,7 +27,7 @@ func TestHelpAndCompletion(t *testing.T) {
 		{"completion fish", "fish completion"},
 	} {
 		stdout, stderr, code := zeph(strings.Fields(c.args)...)
-		if code != exitDone || stderr != "" || !strings.Contains(stdout, c.want) {
+		if code != cmdline.ExitDone || stderr != "" || !strings.Contains(stdout, c.want) {
 			t.Errorf("zeph %s: exit code %d, stderr %q, no %q on stdout", c.args, code, stderr, c.want)
 		}
 	}
@@ -52,7 +52,7 @@ func TestReaderLeaves(t *testing.T) {
 		} {
 			var stderr bytes.Buffer
 			code := run(t.Context(), strings.Fields(command), stdout, &stderr)
-			if code != exitFailed || stderr.Len() > 0 {
+			if code != cmdline.ExitFailed || stderr.Len() > 0 {
 				t.Errorf("zeph %s: exit code %d, stderr %q", command, code, stderr.String())
 			}
 		}
@@ -65,7 +65,7 @@ func TestInterrupt(t *testing.T) {
 	stdout := writerFunc(func(p []byte) (int, error) { cancel(); return len(p), nil })
 	var stderr bytes.Buffer
 	code := run(ctx, strings.Fields("crush test -i testdata/maps/small.txt --min-x 0 --max-x 2000000000 --show-mappings"), stdout, &stderr)
-	if code != exitFailed || stderr.String() != "zeph: interrupted\n" {
+	if code != cmdline.ExitFailed || stderr.String() != "zeph: interrupted\n" {
 		t.Errorf("exit code %d, stderr %q", code, stderr.String())
 	}
 }
@@ -81,34 +81,25 @@ func TestNearest(t *testing.T) {
 		"tre": "tree", "tset": "test", "decomp": "decompile", "Tree": "tree",
 		"t": "", "xy": "", "osd": "", "": "", "frobnicate": "",
 	} {
-		if got := nearest(word, verbs); got != want {
+		if got := cmdline.Nearest(word, verbs); got != want {
 			t.Errorf("nearest(%q) = %q, want %q", word, got, want)
 		}
 	}
 }
 
-// TestInterruptedChaos checks that the message about an interrupted chaos run says what is left of it.
+// TestInterruptedChaos checks that a chaos run that does not end gets time to undo its faults, and that the message says what is left.
 func TestInterruptedChaos(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
 		var stderr bytes.Buffer
-		a := &app{stderr: &stderr}
-		a.breaksCluster.Store(true)
+		a := &app.App{Stderr: &stderr}
+		a.BreaksCluster.Store(true)
 		began := time.Now()
-		code := a.await(ctx, make(chan int)) // it never ends
-		if code != exitFailed || time.Since(began) < time.Minute || !strings.Contains(stderr.String(), "not all faults were undone") || !strings.Contains(stderr.String(), "zeph chaos clean") {
+		code := await(ctx, a, make(chan int)) // it never ends
+		if code != cmdline.ExitFailed || time.Since(began) < time.Minute || !strings.Contains(stderr.String(), "not all faults were undone") || !strings.Contains(stderr.String(), "zeph chaos clean") {
 			t.Errorf("exit code %d after %v: %s", code, time.Since(began), stderr.String())
 		}
 	})
-	for err, want := range map[error]string{
-		chaos.ErrInterrupted: "all faults were undone",
-		fmt.Errorf("%w, and %w", chaos.ErrInterrupted, chaos.ErrClusterLeft): "zeph chaos clean",
-	} {
-		var stderr bytes.Buffer
-		if code := (&app{stderr: &stderr}).report(afterRun(err, "F")); code != exitFailed || !strings.Contains(stderr.String(), want) {
-			t.Errorf("%v: exit code %d: %s", err, code, stderr.String())
-		}
-	}
 }

@@ -30,7 +30,7 @@ func TestCephDumpAsFile(t *testing.T) {
 // TestDumpedMapIsTheSame dumps the CRUSH map in each form, and installs it. The cluster must recognise it.
 func TestDumpedMapIsTheSame(t *testing.T) {
 	t.Chdir("testdata")
-	for _, form := range mapForms {
+	for _, form := range []string{"text", "json", "cbor"} {
 		dump, talk, code := zeph("crush", "dump", "--to", form)
 		if code != 0 || talk != "" {
 			t.Fatalf("%s: exit code %d: %s", form, code, talk)

@@ -10,6 +10,9 @@ import (
 	"strings"
 	"testing"
 
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/render"
 	"zeph/pkg/client"
 	"zeph/zephtest"
 )
@@ -29,8 +32,8 @@ func newShell(t *testing.T) *shell {
 // run runs a command, and returns its output and exit code.
 func (s *shell) run(stdin []byte, args ...string) (stdout, stderr string, code int) {
 	var out, talk bytes.Buffer
-	a := &app{stdin: bytes.NewReader(stdin), stdout: &out, stderr: plainWriter{&talk}, open: func(context.Context, *app) (*client.Client, error) { return s.c.Client(), nil }}
-	code = a.run(s.t.Context(), args)
+	a := &app.App{Stdin: bytes.NewReader(stdin), Stdout: &out, Stderr: render.PlainWriter{Writer: &talk}, Open: func(context.Context, *app.App) (*client.Client, error) { return s.c.Client(), nil }}
+	code = runApp(s.t.Context(), a, args)
 	return out.String(), talk.String(), code
 }
 
@@ -38,7 +41,7 @@ func (s *shell) run(stdin []byte, args ...string) (stdout, stderr string, code i
 func (s *shell) ok(stdin []byte, args ...string) string {
 	s.t.Helper()
 	stdout, stderr, code := s.run(stdin, args...)
-	if code != exitDone {
+	if code != cmdline.ExitDone {
 		s.t.Fatalf("zeph %s: exit code %d\n%s", strings.Join(args, " "), code, stderr)
 	}
 	return stdout
@@ -51,6 +54,15 @@ func (s *shell) fails(code int, words string, args ...string) {
 	if got != code || !strings.Contains(stderr, words) {
 		s.t.Errorf("zeph %s: exit code %d, want %d; want %q in:\n%s%s", strings.Join(args, " "), got, code, words, stdout, stderr)
 	}
+}
+
+// objectInfo is what commands print about an object as JSON.
+type objectInfo struct {
+	Object, Version string
+	Size            uint64
+	Striped         bool
+	Sum             string `json:"xxh64"`
+	Acting          []int32
 }
 
 func TestObjectCommands(t *testing.T) {
@@ -104,12 +116,12 @@ func TestObjectCommands(t *testing.T) {
 		t.Errorf("ls of another namespace: %q", got)
 	}
 
-	s.fails(exitFailed, "no such pool: 'nix'\n  list the pools", "put", "nix/a", small)
-	s.fails(exitFailed, "get demo/none: not found", "cat", "demo/none")
-	s.fails(exitFailed, "object is in pieces", "append", "demo/big", small)
-	s.fails(exitUsage, "the name of an object is missing", "stat", "demo")
-	s.fails(exitUsage, "FILE is missing", "put", "demo/a")
-	s.fails(exitFailed, "no such file", "put", "demo/a", filepath.Join(dir, "none"))
+	s.fails(cmdline.ExitFailed, "no such pool: 'nix'\n  list the pools", "put", "nix/a", small)
+	s.fails(cmdline.ExitFailed, "get demo/none: not found", "cat", "demo/none")
+	s.fails(cmdline.ExitFailed, "object is in pieces", "append", "demo/big", small)
+	s.fails(cmdline.ExitUsage, "the name of an object is missing", "stat", "demo")
+	s.fails(cmdline.ExitUsage, "FILE is missing", "put", "demo/a")
+	s.fails(cmdline.ExitFailed, "no such file", "put", "demo/a", filepath.Join(dir, "none"))
 }
 
 func TestCompareAndSet(t *testing.T) {
@@ -119,11 +131,11 @@ func TestCompareAndSet(t *testing.T) {
 	if err := json.Unmarshal([]byte(s.ok([]byte("one"), "cas", "demo/a", "-", "--absent", "-o", "json")), &i); err != nil {
 		t.Fatal(err)
 	}
-	s.fails(exitFailed, "nothing was changed", "cas", "demo/a", os.DevNull, "--absent")
+	s.fails(cmdline.ExitFailed, "nothing was changed", "cas", "demo/a", os.DevNull, "--absent")
 	s.ok([]byte("two"), "cas", "demo/a", "-", "--version", i.Version)
-	s.fails(exitFailed, "mismatch", "cas", "demo/a", os.DevNull, "--version", i.Version)
-	s.fails(exitUsage, "expected the form", "cas", "demo/a", os.DevNull, "--version", "7")
-	s.fails(exitUsage, "expected --version", "cas", "demo/a", os.DevNull)
+	s.fails(cmdline.ExitFailed, "mismatch", "cas", "demo/a", os.DevNull, "--version", i.Version)
+	s.fails(cmdline.ExitUsage, "expected the form", "cas", "demo/a", os.DevNull, "--version", "7")
+	s.fails(cmdline.ExitUsage, "expected --version", "cas", "demo/a", os.DevNull)
 	if got := s.ok(nil, "cat", "demo/a"); got != "two" {
 		t.Errorf("the object is %q", got)
 	}
@@ -146,7 +158,7 @@ func TestFolders(t *testing.T) {
 	if err := os.Symlink("/etc/passwd", filepath.Join(from, "link")); err != nil {
 		t.Fatal(err)
 	}
-	if _, stderr, code := s.run(nil, "put", "demo/x", from); code != exitDone || !strings.Contains(stderr, "link: skipped: not a regular file") || !strings.Contains(stderr, "stored 20 objects") {
+	if _, stderr, code := s.run(nil, "put", "demo/x", from); code != cmdline.ExitDone || !strings.Contains(stderr, "link: skipped: not a regular file") || !strings.Contains(stderr, "stored 20 objects") {
 		t.Errorf("put: exit code %d\n%s", code, stderr)
 	}
 	to := filepath.Join(dir, "to")
@@ -157,31 +169,21 @@ func TestFolders(t *testing.T) {
 			t.Errorf("%s: %q, %v", name, got, err)
 		}
 	}
-	s.fails(exitFailed, "would be removed from pool demo", "rm", "-r", "demo/x")
+	s.fails(cmdline.ExitFailed, "would be removed from pool demo", "rm", "-r", "demo/x")
 	s.ok(nil, "rm", "-r", "demo/x", "--yes")
-	s.fails(exitFailed, "whose name begins with", "get", "-r", "demo/x", to)
+	s.fails(cmdline.ExitFailed, "whose name begins with", "get", "-r", "demo/x", to)
 	s.ok([]byte("evil"), "put", "demo/x/../../up", "-")
-	s.fails(exitFailed, "cannot be a file below a folder", "get", "-r", "demo/x/", to)
-}
-
-func TestFileFor(t *testing.T) {
-	t.Parallel()
-	for _, c := range []struct{ name, prefix, want string }{
-		{"a/b", "", "a/b"}, {"a/b", "a/", "b"}, {"a/b", "a", "b"}, {"a/bc", "a/b", "bc"}, {"a", "a", "a"}, {"ab", "a", "ab"},
-		{"/etc/passwd", "", ""}, {"a/../../b", "a/", ""}, {"..", "", ""}, {"a/", "", ""}, {"a/", "a/", ""},
-	} {
-		got, err := fileFor(c.name, c.prefix)
-		if (err != nil) != (c.want == "") || err == nil && filepath.ToSlash(got) != c.want {
-			t.Errorf("object %q under %q goes to %q, %v; want %q", c.name, c.prefix, got, err, c.want)
-		}
-	}
+	s.fails(cmdline.ExitFailed, "cannot be a file below a folder", "get", "-r", "demo/x/", to)
 }
 
 func TestBench(t *testing.T) {
 	t.Parallel()
 	s := newShell(t)
 	for _, what := range []string{"write", "read", "mixed"} {
-		var r benchResult
+		var r struct {
+			Failed      int
+			Write, Read *struct{}
+		}
 		out := s.ok(nil, "bench", what, "demo", "--seconds", "0.3", "--threads", "4", "--objects", "20", "--size", "1K", "-o", "json")
 		if err := json.Unmarshal([]byte(out), &r); err != nil {
 			t.Fatal(err)
@@ -193,5 +195,5 @@ func TestBench(t *testing.T) {
 	if left := s.ok(nil, "ls", "demo"); left != "" {
 		t.Errorf("left: %q", left)
 	}
-	s.fails(exitUsage, "size", "bench", "write", "demo", "--size", "much")
+	s.fails(cmdline.ExitUsage, "size", "bench", "write", "demo", "--size", "much")
 }

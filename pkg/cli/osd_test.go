@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/placement"
 )
@@ -28,9 +30,9 @@ func TestOSDThatIsDownIsNotAsked(t *testing.T) {
 	t.Chdir("testdata")
 	for _, question := range []string{"osd ops", "osd stats", "osd config show"} {
 		var out strings.Builder
-		a := &app{stdout: &out, stderr: &out, connect: func(context.Context, *app) (commander, error) { return withOSDDown{}, nil }}
-		code := a.run(t.Context(), append(strings.Fields(question), "1"))
-		if code != exitFailed || !strings.Contains(out.String(), "osd.1 is down, so it cannot answer") {
+		a := &app.App{Stdout: &out, Stderr: &out, Connect: func(context.Context, *app.App) (app.Commander, error) { return withOSDDown{}, nil }}
+		code := runApp(t.Context(), a, append(strings.Fields(question), "1"))
+		if code != cmdline.ExitFailed || !strings.Contains(out.String(), "osd.1 is down, so it cannot answer") {
 			t.Errorf("zeph %s 1: exit code %d: %s", question, code, out.String())
 		}
 	}

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"zeph/pkg/cli/cmdline"
 )
 
 func TestPartsOfObjects(t *testing.T) {
@@ -37,12 +39,12 @@ func TestPartsOfObjects(t *testing.T) {
 	if got := s.ok(nil, "get", "demo/big", "-", "--offset", "5000000", "--length", "5"); got != "zeph " {
 		t.Errorf("get --offset of an object in pieces: %q", got)
 	}
-	s.fails(exitFailed, "can only be replaced as a whole: zeph get demo/big FILE", "truncate", "demo/big", "1")
-	s.fails(exitFailed, "has at most 128 MiB", "truncate", "demo/a", "1G")
-	s.fails(exitFailed, "not found", "truncate", "demo/none", "1")
-	s.fails(exitUsage, "--offset", "put", "demo/a", os.DevNull, "--offset", "far")
-	s.fails(exitUsage, "exclude each other", "put", "demo/a", os.DevNull, "--offset", "1", "--if-absent")
-	s.fails(exitUsage, "FILE is missing", "get", "demo/a", "--offset", "1")
+	s.fails(cmdline.ExitFailed, "can only be replaced as a whole: zeph get demo/big FILE", "truncate", "demo/big", "1")
+	s.fails(cmdline.ExitFailed, "has at most 128 MiB", "truncate", "demo/a", "1G")
+	s.fails(cmdline.ExitFailed, "not found", "truncate", "demo/none", "1")
+	s.fails(cmdline.ExitUsage, "--offset", "put", "demo/a", os.DevNull, "--offset", "far")
+	s.fails(cmdline.ExitUsage, "exclude each other", "put", "demo/a", os.DevNull, "--offset", "1", "--if-absent")
+	s.fails(cmdline.ExitUsage, "FILE is missing", "get", "demo/a", "--offset", "1")
 
 	checkListing(t, s)
 }
@@ -61,7 +63,10 @@ func checkListing(t *testing.T, s *shell) {
 		if after != "" {
 			args = append(args, "--after", after)
 		}
-		var list objectList
+		var list struct {
+			Objects []objectInfo
+			Next    string
+		}
 		if err := json.Unmarshal([]byte(s.ok(nil, args...)), &list); err != nil {
 			t.Fatal(err)
 		}
@@ -88,8 +93,8 @@ func checkListing(t *testing.T, s *shell) {
 	if !slices.Equal(got, stay) {
 		t.Errorf("listed %q\nwant %q", got, stay)
 	}
-	s.fails(exitUsage, "this is not a token", "ls", "demo", "--after", "a/b")
-	s.fails(exitUsage, "at least 1", "ls", "demo", "--limit", "0")
+	s.fails(cmdline.ExitUsage, "this is not a token", "ls", "demo", "--after", "a/b")
+	s.fails(cmdline.ExitUsage, "at least 1", "ls", "demo", "--limit", "0")
 	if _, stderr, _ := s.run(nil, "ls", "demo/d1/", "--limit", "2"); !strings.Contains(stderr, "there are more: --after ") {
 		t.Errorf("ls --limit: %q", stderr)
 	}
@@ -100,23 +105,5 @@ func checkListing(t *testing.T, s *shell) {
 	}
 	if got := s.ok(nil, "du"); !strings.Contains(got, "5.0 MiB  demo\n") {
 		t.Errorf("du:\n%s", got)
-	}
-}
-
-// TestManyFolders checks that du needs little memory, however many folders there are.
-func TestManyFolders(t *testing.T) {
-	t.Parallel()
-	f := folders{base: 2, depth: 3, most: 10, used: map[string]*folderUse{}}
-	for i := range 1000 {
-		f.add(fmt.Sprintf("x/a%d/b%d/c%d/o", i%2, i%4, i), 10)
-	}
-	if f.depth != 2 || len(f.used) != 6 || *f.used["x/a0/"] != (folderUse{Objects: 500, Bytes: 5000}) {
-		t.Errorf("depth %d: %v", f.depth, f.used)
-	}
-	for i := range 20 {
-		f.add(fmt.Sprintf("x/other%d/o", i), 1)
-	}
-	if f.depth != 0 || len(f.used) != 0 {
-		t.Errorf("depth %d: %v", f.depth, f.used)
 	}
 }

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"zeph/pkg/cli/cmdline"
 )
 
 // testPowerFailure runs each command that creates files under strace. When the program has reported success, the disk must have
@@ -60,7 +62,7 @@ func (x *terminal) lostAfter(dir string, words []string) []string {
 				x.t.Fatalf("%v: %s", err, text)
 			}
 		}
-		x.run(exitDone, "lab", "down", "--dir", words[len(words)-1]) // lab down waits for the end of lab up
+		x.run(cmdline.ExitDone, "lab", "down", "--dir", words[len(words)-1]) // lab down waits for the end of lab up
 	}
 	if err := cmd.Wait(); err != nil {
 		text, _ := os.ReadFile(out.Name())

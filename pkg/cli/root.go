@@ -2,33 +2,43 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"io"
-	"strings"
 
 	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/authcmd"
+	"zeph/pkg/cli/cephcmd"
+	"zeph/pkg/cli/clustercmd"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/crushcmd"
+	"zeph/pkg/cli/labcmd"
+	"zeph/pkg/cli/objectcmd"
+	"zeph/pkg/cli/render"
+	"zeph/pkg/cli/simcmd"
+	"zeph/pkg/cli/whatif"
 )
 
 // program is the tree of all commands, for one run. A command line of Ceph executes it a second time, with the translation.
 type program struct {
-	app   *app
+	app   *app.App
 	help  helpWriter
 	began bool // a command's own code has started; before that, all errors are about the command line
 }
 
-// run runs a command line, prints its error, and returns the exit code.
-func (a *app) run(ctx context.Context, args []string) int {
+// runApp runs a command line, prints its error, and returns the exit code.
+func runApp(ctx context.Context, a *app.App, args []string) int {
 	p := &program{app: a}
 	err := p.Execute(ctx, args)
-	if errors.As(err, new(usageError)) {
-		err = newTranslator(a, p).understand(ctx, args, err)
+	if cmdline.IsUsage(err) {
+		err = cephcmd.NewTranslator(a, p).Understand(ctx, args, err)
 	}
-	return a.report(err)
+	return a.Report(err)
 }
 
 // Execute runs a command line. The commands in more exist only for this line.
 func (p *program) Execute(ctx context.Context, args []string, more ...*cobra.Command) error {
-	p.began, p.app.output = false, formatTable
+	p.began, p.app.Output = false, render.FormatTable
 	root := p.Root(more...)
 	root.SetArgs(append([]string{}, args...)) // for nil, cobra would use the arguments of the process
 	cmd, err := root.ExecuteContextC(ctx)
@@ -36,7 +46,7 @@ func (p *program) Execute(ctx context.Context, args []string, more ...*cobra.Com
 		err = p.help.err
 	}
 	if err != nil && !p.began {
-		err = asUsage(cmd, err)
+		err = cmdline.AsUsage(cmd, err)
 	}
 	return err
 }
@@ -58,47 +68,47 @@ func (w *helpWriter) Write(p []byte) (int, error) {
 // Root returns a new root command, with all commands below it and those in more.
 func (p *program) Root(more ...*cobra.Command) *cobra.Command {
 	a := p.app
-	root := group("zeph", "A small Ceph over ZeroMQ, to run and to experiment with",
-		a.whatifCommand(zephWords),
-		a.versionCommand(),
+	root := cmdline.Group("zeph", "A small Ceph over ZeroMQ, to run and to experiment with",
+		whatif.Command(a, cephcmd.ZephWords),
+		versionCommand(a),
 	)
-	root.AddCommand(a.clusterCommands()...)
-	root.AddCommand(a.authCommands()...)
-	root.AddCommand(a.objectCommands()...)
-	root.AddCommand(a.crushCommands()...)
-	root.AddCommand(a.simCommand())
-	root.AddCommand(a.labCommands()...)
-	root.AddCommand(newTranslator(a, p).commands()...)
+	root.AddCommand(clustercmd.Commands(a)...)
+	root.AddCommand(authcmd.Commands(a)...)
+	root.AddCommand(objectcmd.Commands(a)...)
+	root.AddCommand(crushcmd.Commands(a)...)
+	root.AddCommand(simcmd.Command(a))
+	root.AddCommand(labcmd.Commands(a)...)
+	root.AddCommand(cephcmd.NewTranslator(a, p).Commands()...)
 	root.AddCommand(more...)
 	var glance bool
 	root.RunE = func(cmd *cobra.Command, args []string) error {
 		if glance {
-			return a.runStatus()(cmd, args)
+			return clustercmd.RunStatus(a)(cmd, args)
 		}
 		return cmd.Help()
 	}
 	root.Flags().BoolVarP(&glance, "status", "s", false, "the same as zeph status")
-	addWatch(root)
+	app.AddWatch(root)
 	root.Example = "  zeph lab up                      start a cluster on this machine\n" +
 		"  zeph put demo/cat.jpg cat.jpg    store a file as the object cat.jpg of the pool demo\n" +
 		"  zeph status                      show a summary of the cluster\n" +
 		"  zeph lab down                    end the cluster, and keep its data\n" +
 		"  zeph ceph --help                 show what the commands of ceph are called; they are understood, too"
-	root.Version = thisBuild().Version
+	root.Version = app.ThisBuild().Version
 	root.SetVersionTemplate("zeph {{.Version}}\n")
 	root.SilenceErrors = true
 	root.SilenceUsage = true
-	root.SetFlagErrorFunc(flagError)
-	root.SetIn(a.stdin)
-	p.help.Writer = a.stdout
+	root.SetFlagErrorFunc(cmdline.FlagError)
+	root.SetIn(a.Stdin)
+	p.help.Writer = a.Stdout
 	root.SetOut(&p.help)
-	root.SetErr(a.stderr)
-	a.addFlags(root)
+	root.SetErr(a.Stderr)
+	a.AddFlags(root)
 	root.InitDefaultCompletionCmd()
 	if completion, _, err := root.Find([]string{"completion"}); err == nil {
-		asGroup(completion)
+		cmdline.AsGroup(completion)
 	}
-	readDecimals(root)
+	cmdline.ReadDecimals(root)
 	p.trackStart(root)
 	return root
 }
@@ -116,63 +126,11 @@ func (p *program) trackStart(cmd *cobra.Command) {
 	}
 }
 
-// group returns a command that only contains others, such as osd in "zeph osd tree".
-func group(name, short string, verbs ...*cobra.Command) *cobra.Command {
-	cmd := &cobra.Command{Use: name, Short: short}
-	cmd.AddCommand(verbs...)
-	asGroup(cmd)
-	return cmd
-}
-
-// asGroup makes a command refuse anything but its subcommands. Otherwise cobra would print its help, and report success.
-func asGroup(cmd *cobra.Command) {
-	cmd.Args = refuseUnknownVerb
-	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return withAdvice(usagef(cmd, "a command is missing"), "expected one of: %s", strings.Join(verbNames(cmd), ", "))
+func versionCommand(a *app.App) *cobra.Command {
+	return &cobra.Command{
+		Use:   "version",
+		Short: "Print the version",
+		Args:  cmdline.ExactArgs(),
+		RunE:  func(*cobra.Command, []string) error { return a.Print(app.ThisBuild()) },
 	}
-}
-
-// refuseUnknownVerb returns an error if arguments are left in which cobra found no subcommand.
-func refuseUnknownVerb(cmd *cobra.Command, args []string) error {
-	if len(args) == 0 {
-		return nil
-	}
-	err := usagef(cmd, "unknown command %q", args[0])
-	if near := nearestVerb(cmd, args[0]); near != "" {
-		return withAdvice(err, "did you mean: %s %s", cmd.CommandPath(), near)
-	}
-	return withAdvice(err, "expected one of: %s", strings.Join(verbNames(cmd), ", "))
-}
-
-func verbNames(cmd *cobra.Command) []string {
-	var names []string
-	for _, sub := range cmd.Commands() {
-		if sub.IsAvailableCommand() {
-			names = append(names, sub.Name())
-		}
-	}
-	return names
-}
-
-// exactArgs checks that a command has one argument for each name.
-func exactArgs(names ...string) cobra.PositionalArgs {
-	return func(cmd *cobra.Command, args []string) error {
-		switch {
-		case len(args) < len(names):
-			return usagef(cmd, "%s is missing", names[len(args)])
-		case len(args) > len(names):
-			return usagef(cmd, "unexpected argument %q", args[len(names)])
-		}
-		return nil
-	}
-}
-
-// require returns an error if one of the flags was not given.
-func require(cmd *cobra.Command, flags ...string) error {
-	for _, name := range flags {
-		if !cmd.Flags().Changed(name) {
-			return usagef(cmd, "--%s is missing", name)
-		}
-	}
-	return nil
 }

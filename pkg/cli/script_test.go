@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"zeph/internal/script"
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/render"
 )
 
 // TestScripts plays the scripts in testdata, in that folder. Package script describes their notation. A command is a command line
@@ -65,7 +67,7 @@ func zeph(args ...string) (stdout, stderr string, code int) { return zephWith(ni
 
 func zephWith(stdin []byte, args ...string) (stdout, stderr string, code int) {
 	var out, talk bytes.Buffer
-	a := &app{stdin: bytes.NewReader(stdin), stdout: &out, stderr: plainWriter{&talk}, connect: fakeCluster}
-	code = a.run(context.Background(), args)
+	a := &app.App{Stdin: bytes.NewReader(stdin), Stdout: &out, Stderr: render.PlainWriter{Writer: &talk}, Connect: fakeCluster}
+	code = runApp(context.Background(), a, args)
 	return out.String(), talk.String(), code
 }

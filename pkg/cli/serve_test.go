@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/page"
 	"zeph/pkg/view"
 )
@@ -33,12 +34,12 @@ func TestServeRefuses(t *testing.T) {
 		code  int
 		want  string
 	}{
-		{"--listen " + busy.Addr().String(), exitFailed, "another program uses this port\n  to use a free one: --listen 127.0.0.1:0\n"},
-		{"--listen 9283", exitUsage, "expected HOST:PORT"},
-		{"--listen fd://1", exitUsage, "expected the number of an open socket"},
-		{"--listen 127.0.0.1:0 --act all", exitUsage, "expected one of: none, operator, faults"},
-		{"--listen 127.0.0.1:0 --act faults", exitUsage, "this cluster is no lab"},
-		{"--listen 0.0.0.0:0 --act operator", exitUsage, "there is no login\n  listen at 127.0.0.1"},
+		{"--listen " + busy.Addr().String(), cmdline.ExitFailed, "another program uses this port\n  to use a free one: --listen 127.0.0.1:0\n"},
+		{"--listen 9283", cmdline.ExitUsage, "expected HOST:PORT"},
+		{"--listen fd://1", cmdline.ExitUsage, "expected the number of an open socket"},
+		{"--listen 127.0.0.1:0 --act all", cmdline.ExitUsage, "expected one of: none, operator, faults"},
+		{"--listen 127.0.0.1:0 --act faults", cmdline.ExitUsage, "this cluster is no lab"},
+		{"--listen 0.0.0.0:0 --act operator", cmdline.ExitUsage, "there is no login\n  listen at 127.0.0.1"},
 	} {
 		var stderr strings.Builder
 		code := run(t.Context(), append([]string{"--cluster", file, "serve"}, strings.Fields(c.flags)...), io.Discard, &stderr)
@@ -52,8 +53,8 @@ func TestServeRefuses(t *testing.T) {
 // ended.
 func testPage(x *terminal) (ended func()) {
 	x.t.Helper()
-	var ls labList
-	if err := json.Unmarshal([]byte(x.run(exitDone, "lab", "ls", "-o", "json")), &ls); err != nil || ls.Page == "" {
+	var ls struct{ Page string }
+	if err := json.Unmarshal([]byte(x.run(cmdline.ExitDone, "lab", "ls", "-o", "json")), &ls); err != nil || ls.Page == "" {
 		x.t.Fatalf("lab ls has no page: %v", err)
 	}
 	request := func(method, path, token, body string) (int, string) {

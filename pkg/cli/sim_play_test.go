@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"zeph/pkg/cli/cmdline"
 )
 
 // TestSimPlay serves the page with an own scenario, until the command is interrupted.
@@ -42,7 +44,7 @@ func TestSimPlay(t *testing.T) {
 		t.Errorf("%s: %s, %v, %.100s", address, answer.Status, err, text)
 	}
 	interrupt()
-	if code := <-done; code != exitDone {
+	if code := <-done; code != cmdline.ExitDone {
 		t.Errorf("exit code %d: %s", code, errs.String())
 	}
 }
@@ -58,7 +60,7 @@ func TestSimPlayErrors(t *testing.T) {
 		{"--listen nowhere", "expected HOST:PORT"},
 	} {
 		var out, errs bytes.Buffer
-		if code := run(context.Background(), append([]string{"sim", "play"}, strings.Fields(c.args)...), &out, &errs); code != exitUsage || !strings.Contains(errs.String(), c.want) {
+		if code := run(context.Background(), append([]string{"sim", "play"}, strings.Fields(c.args)...), &out, &errs); code != cmdline.ExitUsage || !strings.Contains(errs.String(), c.want) {
 			t.Errorf("%s: exit code %d, %q", c.args, code, errs.String())
 		}
 	}
@@ -74,7 +76,7 @@ func TestSimPage(t *testing.T) {
 		t.Fatal(err)
 	}
 	var out, errs bytes.Buffer
-	if code := run(context.Background(), []string{"sim", "run", "--seed", "1", "--scenario", scenario, "--page", html}, &out, &errs); code != exitFailed {
+	if code := run(context.Background(), []string{"sim", "run", "--seed", "1", "--scenario", scenario, "--page", html}, &out, &errs); code != cmdline.ExitFailed {
 		t.Errorf("exit code %d: %s%s", code, out.String(), errs.String())
 	}
 	text, err := os.ReadFile(html)

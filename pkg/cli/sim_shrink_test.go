@@ -5,29 +5,19 @@ import (
 	"context"
 	"strings"
 	"testing"
-	"time"
 
-	"zeph/pkg/scenario"
-	"zeph/pkg/sim"
+	"zeph/pkg/cli/cmdline"
 )
 
 // small are the flags of a short run, with all steps, faults and operations.
 const small = " --seed 7 --mons 1 --osds 3 --pgs 1 --seconds 1 --end healed --objects 2 --steps 1,3 --strikes reset/1@500ms --ops w0/1@100ms,w0/2@600ms"
 
-// TestSimPlan checks that a run has only the listed faults and operations, and that the command to repeat it contains all of
-// them.
+// TestSimPlan checks that a run has only the listed faults and operations.
 func TestSimPlan(t *testing.T) {
 	t.Parallel()
 	var out, errs bytes.Buffer
-	if code := run(context.Background(), strings.Fields("sim run"+small), &out, &errs); code != exitDone || !strings.Contains(out.String(), "faults      1") {
+	if code := run(context.Background(), strings.Fields("sim run"+small), &out, &errs); code != cmdline.ExitDone || !strings.Contains(out.String(), "faults      1") {
 		t.Errorf("exit code %d: %s%s", code, out.String(), errs.String())
-	}
-	var f simFlags
-	o := sim.Options{Seed: 7, Mons: 1, OSDs: 3, PGs: 1, Seconds: 1, End: scenario.Healed, Objects: 2, Steps: []int{1, 3},
-		Strikes: []sim.Strike{{Kind: "reset", Number: 1, At: 500 * time.Millisecond}},
-		Ops:     []sim.Op{{Client: "w0", Number: 1, At: 100 * time.Millisecond}, {Client: "w0", Number: 2, At: 600 * time.Millisecond}}}
-	if got := f.withOptions(&o).replay(7); got != "zeph sim run"+small {
-		t.Errorf("replay: %s", got)
 	}
 }
 
@@ -42,7 +32,7 @@ func TestSimShrinkRefuses(t *testing.T) {
 		"sim run --seed 1 --diagram x --pg 1.0": "a name that ends in .svg or .mmd",
 	} {
 		var out, errs bytes.Buffer
-		if code := run(context.Background(), strings.Fields(args), &out, &errs); code == exitDone || !strings.Contains(errs.String(), want) {
+		if code := run(context.Background(), strings.Fields(args), &out, &errs); code == cmdline.ExitDone || !strings.Contains(errs.String(), want) {
 			t.Errorf("%s: exit code %d, %s%s", args, code, out.String(), errs.String())
 		}
 	}

@@ -11,6 +11,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"zeph/pkg/cli/cmdline"
 )
 
 // traceTexts matches the fields of a trace that are not part of its hash.
@@ -22,7 +24,7 @@ func TestSimRun(t *testing.T) {
 	trace := filepath.Join(t.TempDir(), "trace")
 	var out, errs bytes.Buffer
 	args := []string{"sim", "run", "--seed", "7", "--pgs", "1", "--osds", "3", "--mons", "1", "--seconds", "2", "--faults", "reset", "--end", "healed", "--trace", trace, "-o", "json"}
-	if code := run(context.Background(), args, &out, &errs); code != exitDone {
+	if code := run(context.Background(), args, &out, &errs); code != cmdline.ExitDone {
 		t.Fatalf("exit code %d: %s%s", code, out.String(), errs.String())
 	}
 	var r struct {
@@ -51,7 +53,7 @@ func TestSimSearch(t *testing.T) {
 	t.Parallel()
 	var out, errs bytes.Buffer
 	args := []string{"sim", "search", "--seeds", "1-2", "--pgs", "1", "--osds", "3", "--seconds", "1", "--faults", "none"}
-	if code := run(context.Background(), args, &out, &errs); code != exitDone || !strings.HasPrefix(out.String(), "2 runs, 0 bad: ") {
+	if code := run(context.Background(), args, &out, &errs); code != cmdline.ExitDone || !strings.HasPrefix(out.String(), "2 runs, 0 bad: ") {
 		t.Errorf("exit code %d: %s%s", code, out.String(), errs.String())
 	}
 }
@@ -60,10 +62,10 @@ func TestSimSearchForAWhile(t *testing.T) {
 	t.Parallel()
 	var out, errs bytes.Buffer
 	args := []string{"sim", "search", "--seeds", "5-", "--for", "1ns", "-j", "1", "-o", "json", "--pgs", "1", "--osds", "3", "--seconds", "1", "--faults", "none"}
-	if code := run(context.Background(), args, &out, &errs); code != exitDone {
+	if code := run(context.Background(), args, &out, &errs); code != cmdline.ExitDone {
 		t.Fatalf("exit code %d: %s%s", code, out.String(), errs.String())
 	}
-	var r searchResult
+	var r struct{ First, Last, Runs int }
 	if err := json.Unmarshal(out.Bytes(), &r); err != nil || r.First != 5 || r.Last != 5 || r.Runs != 1 {
 		t.Errorf("%v: %s", err, out.String())
 	}
@@ -84,7 +86,7 @@ func TestSimRefuses(t *testing.T) {
 		"sim search --seeds 9-":           "expected a duration",
 	} {
 		var out, errs bytes.Buffer
-		if code := run(context.Background(), strings.Fields(args), &out, &errs); code != exitUsage || !strings.Contains(errs.String(), want) {
+		if code := run(context.Background(), strings.Fields(args), &out, &errs); code != cmdline.ExitUsage || !strings.Contains(errs.String(), want) {
 			t.Errorf("%s: exit code %d, %s%s", args, code, out.String(), errs.String())
 		}
 	}
@@ -107,7 +109,7 @@ func TestSimScenario(t *testing.T) {
 	t.Parallel()
 	file := scenarioOf(t, "expect: [healthy within 10s]\n")
 	stdout, stderr, code := zeph("sim", "run", "--seed", "3", "--scenario", file)
-	if code != exitDone || stderr != "" {
+	if code != cmdline.ExitDone || stderr != "" {
 		t.Fatalf("exit code %d: %s%s", code, stdout, stderr)
 	}
 	for _, want := range []string{"step    kill osd.1 for 1s\n", "osd.1 marked down\n", "step    start: osd.1\n", "as expected healthy within 10s\n", "  kill      once; ", "verdict     ok\n"} {
@@ -122,7 +124,7 @@ func TestSimFailureHelps(t *testing.T) {
 	t.Parallel()
 	file := scenarioOf(t, "expect: [no gap over 0s, available at most 1 %]\n")
 	stdout, _, code := zeph("sim", "run", "--seed", "3", "--scenario", file, "--mons", "3")
-	if code != exitFailed {
+	if code != cmdline.ExitFailed {
 		t.Fatalf("exit code %d: %s", code, stdout)
 	}
 	for _, want := range []string{"last events before it", "VIOLATION ", "not as expected: available at most 1 %: every PG was active for ", "\nsource      ",
@@ -132,7 +134,7 @@ func TestSimFailureHelps(t *testing.T) {
 		}
 	}
 	stdout, stderr, code := zeph("sim", "search", "--seeds", "3-3", "--scenario", file)
-	if code != exitFailed || !strings.Contains(stderr, "seed 3: not as expected: ") || !strings.HasPrefix(stdout, "1 runs, 1 bad: ") {
+	if code != cmdline.ExitFailed || !strings.Contains(stderr, "seed 3: not as expected: ") || !strings.HasPrefix(stdout, "1 runs, 1 bad: ") {
 		t.Errorf("exit code %d: %s%s", code, stdout, stderr)
 	}
 }
@@ -150,7 +152,7 @@ func TestSimScenarios(t *testing.T) {
 		"__complete sim search --seeds 1-2 --end h": "healed\n",
 	} {
 		stdout, _, code := zeph(strings.Fields(args)...)
-		if code != exitDone || !strings.Contains(stdout, want) {
+		if code != cmdline.ExitDone || !strings.Contains(stdout, want) {
 			t.Errorf("zeph %s: exit code %d: %q is not in\n%s", args, code, want, stdout)
 		}
 	}
@@ -167,11 +169,11 @@ func TestSimScenarioRefused(t *testing.T) {
 		"sim run --seed 1 --scenario slow-disk --steps 9": "--steps 9: the scenario has ",
 	} {
 		_, stderr, code := zeph(strings.Fields(args)...)
-		if code != exitUsage || !strings.Contains(stderr, want) {
+		if code != cmdline.ExitUsage || !strings.Contains(stderr, want) {
 			t.Errorf("zeph %s: exit code %d: %q is not in\n%s", args, code, want, stderr)
 		}
 	}
-	if _, stderr, code := zeph("sim", "scenarios", "nothing"); code != exitFailed || !strings.Contains(stderr, "expected one of: add-ten-osds") {
+	if _, stderr, code := zeph("sim", "scenarios", "nothing"); code != cmdline.ExitFailed || !strings.Contains(stderr, "expected one of: add-ten-osds") {
 		t.Errorf("exit code %d: %s", code, stderr)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"zeph/pkg/cli/app"
 	"zeph/pkg/core"
 	"zeph/pkg/objecter"
 	"zeph/pkg/osdmap"
@@ -28,9 +29,9 @@ func (c simulated) run(t *testing.T, line string) (code int, said string) {
 		t.Fatalf("%q: expected a command of zeph", line)
 	}
 	var out bytes.Buffer
-	a := &app{stdin: strings.NewReader(""), stdout: &out, stderr: &out, timeout: time.Minute,
-		connect: func(context.Context, *app) (commander, error) { return c, nil }}
-	code = a.run(t.Context(), words[1:])
+	a := &app.App{Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Timeout: time.Minute,
+		Connect: func(context.Context, *app.App) (app.Commander, error) { return c, nil }}
+	code = runApp(t.Context(), a, words[1:])
 	return code, out.String()
 }
 

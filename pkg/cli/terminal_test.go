@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/lab"
 	"zeph/pkg/status"
 )
@@ -73,12 +74,12 @@ func TestRealLab(t *testing.T) {
 	}
 	t.Parallel()
 	x := newTerminal(t)
-	if out := x.run(exitDone, "version"); !strings.HasPrefix(out, "zeph v1+tried, ") {
+	if out := x.run(cmdline.ExitDone, "version"); !strings.HasPrefix(out, "zeph v1+tried, ") {
 		t.Error(out)
 	}
-	x.run(exitFailed, "status")
-	x.run(exitFailed, "lab", "ls")
-	if out := x.run(exitDone, "lab", "up", "--mons", "1", "--osds", "4", "--hosts", "4"); !strings.Contains(out, "ready in") {
+	x.run(cmdline.ExitFailed, "status")
+	x.run(cmdline.ExitFailed, "lab", "ls")
+	if out := x.run(cmdline.ExitDone, "lab", "up", "--mons", "1", "--osds", "4", "--hosts", "4"); !strings.Contains(out, "ready in") {
 		t.Errorf("lab up: %s", out)
 	}
 	t.Cleanup(func() {
@@ -87,10 +88,10 @@ func TestRealLab(t *testing.T) {
 		}
 	})
 	var ls struct{ Daemons []lab.Daemon }
-	if err := json.Unmarshal([]byte(x.run(exitDone, "lab", "ls", "-o", "json")), &ls); err != nil || len(ls.Daemons) != 5 {
+	if err := json.Unmarshal([]byte(x.run(cmdline.ExitDone, "lab", "ls", "-o", "json")), &ls); err != nil || len(ls.Daemons) != 5 {
 		t.Fatalf("lab ls: %v, %d daemons", err, len(ls.Daemons))
 	}
-	x.run(exitDone, "health", "--check")
+	x.run(cmdline.ExitDone, "health", "--check")
 	pageEnded := testPage(x)
 	x.waitStatus("healthy", func(st *status.Status) bool { return st.Health.Status == status.OK })
 
@@ -100,36 +101,36 @@ func TestRealLab(t *testing.T) {
 	if err := os.WriteFile(file, data, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	x.run(exitDone, "put", "demo/a.bin", file)
-	x.run(exitDone, "lab", "osd", "kill", "1")
-	x.run(exitDone, "get", "demo/a.bin", filepath.Join(x.dir, "b.bin"))
+	x.run(cmdline.ExitDone, "put", "demo/a.bin", file)
+	x.run(cmdline.ExitDone, "lab", "osd", "kill", "1")
+	x.run(cmdline.ExitDone, "get", "demo/a.bin", filepath.Join(x.dir, "b.bin"))
 	if back, err := os.ReadFile(filepath.Join(x.dir, "b.bin")); err != nil || !bytes.Equal(back, data) {
 		t.Errorf("%d bytes came back of %d: %v", len(back), len(data), err)
 	}
 	x.waitStatus("osd.1 is down", func(st *status.Status) bool { return st.OSDs.Up == 3 })
 	x.run(1, "health", "--check")
-	x.run(exitDone, "lab", "osd", "start", "1")
+	x.run(cmdline.ExitDone, "lab", "osd", "start", "1")
 	x.waitStatus("healthy", func(st *status.Status) bool { return st.Health.Status == status.OK })
-	x.run(exitDone, "osd", "ok-to-stop", "2")
+	x.run(cmdline.ExitDone, "osd", "ok-to-stop", "2")
 	x.run(1, "osd", "ok-to-stop", "1", "2", "3")
-	x.run(exitFailed, "osd", "purge", "2")
-	x.run(exitFailed, "osd", "purge", "2", "--yes") // it is up
-	x.run(exitDone, "flag", "set", "noout")
-	if out := x.run(exitDone, "log"); !strings.Contains(out, "noout") || !strings.Contains(out, "osd.1 (host h2) is down: reported by") {
+	x.run(cmdline.ExitFailed, "osd", "purge", "2")
+	x.run(cmdline.ExitFailed, "osd", "purge", "2", "--yes") // it is up
+	x.run(cmdline.ExitDone, "flag", "set", "noout")
+	if out := x.run(cmdline.ExitDone, "log"); !strings.Contains(out, "noout") || !strings.Contains(out, "osd.1 (host h2) is down: reported by") {
 		t.Errorf("log: %s", out)
 	}
-	x.run(exitDone, "pg", "scrub", "1.0")
+	x.run(cmdline.ExitDone, "pg", "scrub", "1.0")
 	for _, words := range []string{"osd tree", "osd df", "osd ls", "osd stats 1", "osd dump", "pool ls", "pool get demo", "pg ls", "pg dump", "pg map demo/a.bin", "pg query 1.0",
 		"pg list-inconsistent 1.0", "pg unfound list 1.0", "crush dump", "crush rule ls", "config ls", "config get osd.1", "mon ls", "mon dump", "df", "health detail"} {
-		x.run(exitDone, strings.Fields(words)...)
-		x.run(exitDone, strings.Fields(words+" -o yaml")...)
+		x.run(cmdline.ExitDone, strings.Fields(words)...)
+		x.run(cmdline.ExitDone, strings.Fields(words+" -o yaml")...)
 	}
-	x.run(exitDone, "lab", "down", "--rm")
+	x.run(cmdline.ExitDone, "lab", "down", "--rm")
 	pageEnded()
 	for _, d := range ls.Daemons {
 		x.waitGone(d)
 	}
-	x.run(exitFailed, "lab", "ls")
+	x.run(cmdline.ExitFailed, "lab", "ls")
 	t.Run("foreground", func(t *testing.T) { testForeground(t, &terminal{t, x.dir}) })
 	t.Run("power failure", func(t *testing.T) { testPowerFailure(t, &terminal{t, x.dir}) })
 }
@@ -150,7 +151,7 @@ func (x *terminal) waitStatus(what string, is func(*status.Status) bool) {
 	x.t.Helper()
 	for end := time.Now().Add(time.Minute); ; {
 		var st status.Status
-		if err := json.Unmarshal([]byte(x.run(exitDone, "status", "-o", "json")), &st); err != nil {
+		if err := json.Unmarshal([]byte(x.run(cmdline.ExitDone, "status", "-o", "json")), &st); err != nil {
 			x.t.Fatal(err)
 		}
 		if is(&st) {

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/whatif"
 	"zeph/pkg/client"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/placement"
@@ -37,11 +39,11 @@ func TestWhatifIsTrue(t *testing.T) {
 		"pool set demo size 2",
 	} {
 		m := newestMap(t, c)
-		imagined, err := planEdit(change).apply(m)
+		imagined, err := whatif.PlanEdit(change).Apply(m)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if code, said := runOn(t, c, strings.Fields(change)); code != exitDone || !strings.Contains(said, fmt.Sprintf("epoch %d: ", m.Epoch())) {
+		if code, said := runOn(t, c, strings.Fields(change)); code != cmdline.ExitDone || !strings.Contains(said, fmt.Sprintf("epoch %d: ", m.Epoch())) {
 			t.Fatalf("%s: exit code %d: %s", change, code, said)
 		}
 		c.Wait("clean", func(st *status.Status) bool {

@@ -7,6 +7,9 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
 )
 
 // moving is a cluster that changes: each command gets another answer.
@@ -36,8 +39,8 @@ func watch(t *testing.T, until int, command string) (m *moving, stdout, stderr s
 	ctx, cancel := context.WithCancel(t.Context())
 	m = &moving{until: until, stop: cancel}
 	var out, talk bytes.Buffer
-	a := &app{stdout: &out, stderr: &talk, connect: func(context.Context, *app) (commander, error) { return m, nil }}
-	code = a.run(ctx, strings.Fields(command))
+	a := &app.App{Stdout: &out, Stderr: &talk, Connect: func(context.Context, *app.App) (app.Commander, error) { return m, nil }}
+	code = runApp(ctx, a, strings.Fields(command))
 	return m, out.String(), talk.String(), code
 }
 
@@ -45,7 +48,7 @@ func watch(t *testing.T, until int, command string) (m *moving, stdout, stderr s
 func TestWatch(t *testing.T) {
 	t.Parallel()
 	_, stdout, stderr, code := watch(t, 4, "flag ls --watch=100ms")
-	if stdout != "f1\n\nf3\n\n" || stderr != "zeph: no monitor leads just now\n" || code != exitDone {
+	if stdout != "f1\n\nf3\n\n" || stderr != "zeph: no monitor leads just now\n" || code != cmdline.ExitDone {
 		t.Errorf("%q, %q, exit code %d", stdout, stderr, code)
 	}
 	_, stdout, _, _ = watch(t, 4, "flag ls --watch=100ms -o yaml")
@@ -58,7 +61,7 @@ func TestWatch(t *testing.T) {
 func TestFollowLog(t *testing.T) {
 	t.Parallel()
 	m, stdout, _, code := watch(t, 3, "log -f --last 5")
-	if strings.Count(stdout, "\n") != 2 || !strings.Contains(stdout, "mon.a       line 2") || code != exitDone {
+	if strings.Count(stdout, "\n") != 2 || !strings.Contains(stdout, "mon.a       line 2") || code != cmdline.ExitDone {
 		t.Errorf("%q, exit code %d", stdout, code)
 	}
 	if want := []string{"", "1", "2"}; strings.Join(m.after, ",") != strings.Join(want, ",") {

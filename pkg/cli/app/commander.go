@@ -1,0 +1,147 @@
+package app
+
+import (
+	"bufio"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"iter"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/render"
+	"zeph/pkg/osdmap"
+)
+
+// Commander sends commands to a cluster. An answer has JSON, a text for people, or both.
+type Commander interface {
+	MonCommand(ctx context.Context, name string, args map[string]string) ([]byte, string, error)    // to any monitor
+	PGCommand(ctx context.Context, pg, name string, args map[string]string) ([]byte, string, error) // to the PG's primary
+	OSDCommand(ctx context.Context, osd osdmap.OSDID, name string) ([]byte, error)
+
+	Map(ctx context.Context) (*osdmap.Map, error)                                     // the newest osdmap, with its CRUSH map
+	MapAt(ctx context.Context, epoch osdmap.Epoch) (*osdmap.Map, error)               // see client.Client
+	Maps(ctx context.Context, first, last osdmap.Epoch) iter.Seq2[*osdmap.Map, error] // see client.Client
+
+	Close() error
+}
+
+// Dial connects to the cluster that the flags, the environment or a running lab select.
+func (a *App) Dial(ctx context.Context) (Commander, error) {
+	return a.Connect(ctx, a)
+}
+
+// Arguments are those of a command, by name. An empty value means that the argument was not given.
+type Arguments map[string]string
+
+// Given returns the arguments that have a value.
+func (args Arguments) Given() map[string]string {
+	given := make(map[string]string, len(args))
+	for name, value := range args {
+		if value != "" {
+			given[name] = value
+		}
+	}
+	return given
+}
+
+// With sets an argument, and returns all.
+func (args Arguments) With(name, value string) Arguments {
+	args[name] = value
+	return args
+}
+
+// BoolArg returns a flag as an argument of a command.
+func BoolArg(set bool) string {
+	if set {
+		return "true"
+	}
+	return ""
+}
+
+// Answer is a cluster's answer to a command. Programs get it unchanged, and show prints it for people.
+type Answer struct {
+	Raw  json.RawMessage
+	Show func(w *bufio.Writer)
+}
+
+func (a Answer) MarshalJSON() ([]byte, error) { return a.Raw, nil }
+func (a Answer) WriteText(w *bufio.Writer)    { a.Show(w) }
+
+// NewAnswer parses an answer into value, and returns a result that show prints.
+func NewAnswer[T any](raw []byte, show func(w *bufio.Writer, value *T), value *T) (render.Result, error) {
+	if err := UnmarshalAnswer(raw, value); err != nil {
+		return nil, err
+	}
+	return Answer{raw, func(w *bufio.Writer) { show(w, value) }}, nil
+}
+
+// UnmarshalAnswer parses the JSON of an answer into value.
+func UnmarshalAnswer(raw []byte, value any) error {
+	if err := json.Unmarshal(raw, value); err != nil {
+		return fmt.Errorf("unexpected answer; the cluster may have another version: %w", err)
+	}
+	return nil
+}
+
+// Ask sends a command to the monitors, and parses the answer.
+func Ask[T any](ctx context.Context, c Commander, name string, args Arguments) (*T, error) {
+	raw, _, err := c.MonCommand(ctx, name, args.Given())
+	if err != nil {
+		return nil, err
+	}
+	value := new(T)
+	return value, UnmarshalAnswer(raw, value)
+}
+
+// RunQuery returns the function of a cobra command that asks the monitors a question and prints the answer. With --watch it
+// repeats that.
+func RunQuery[T any](a *App, name string, args func(given []string) (Arguments, error), show func(w *bufio.Writer, value *T)) func(*cobra.Command, []string) error {
+	return func(cmd *cobra.Command, given []string) error {
+		var asked Arguments
+		if args != nil {
+			var err error
+			if asked, err = args(given); err != nil {
+				return cmdline.Usagef(cmd, "%w", err)
+			}
+		}
+		return a.PrintFromCluster(cmd, func(ctx context.Context, c Commander) (render.Result, error) {
+			raw, _, err := c.MonCommand(ctx, name, asked.Given())
+			if err != nil {
+				return nil, err
+			}
+			return NewAnswer(raw, show, new(T))
+		})
+	}
+}
+
+// RunChange sends the monitors a command that changes something, and prints the outcome.
+func (a *App) RunChange(cmd *cobra.Command, name string, args Arguments) error {
+	return a.WithCluster(cmd, func(ctx context.Context, c Commander) error {
+		raw, text, err := c.MonCommand(ctx, name, args.Given())
+		if err != nil {
+			return err
+		}
+		return a.PrintDone(raw, text)
+	})
+}
+
+// WithTimeout returns a context that limits a request to a cluster. The client library has the same limit, and its errors say
+// what the request waited for. So the context ends a second later.
+func (a *App) WithTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
+	return context.WithTimeout(ctx, a.Timeout+time.Second)
+}
+
+// WithCluster connects to the cluster, calls work, and disconnects.
+func (a *App) WithCluster(cmd *cobra.Command, work func(context.Context, Commander) error) error {
+	ctx, cancel := a.WithTimeout(cmd.Context())
+	defer cancel()
+	c, err := a.Dial(ctx)
+	if err != nil {
+		return err
+	}
+	return errors.Join(work(ctx, c), c.Close())
+}

@@ -1,0 +1,96 @@
+package app
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/client"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/world"
+)
+
+// Options returns the options with which this run connects to the cluster.
+func (a *App) Options() client.OpenOptions {
+	return client.OpenOptions{ClusterFile: a.Cluster, Keyring: a.keyring, Config: client.Config{
+		Name: a.Name, Timeout: a.Timeout, Software: "zeph " + ThisBuild().Version, OnWaiting: a.waitPrinter(), RefuseQuota: !a.waitQuota,
+	}}
+}
+
+// ReadCluster reads the cluster file, and returns its path, too. Its keys are those that the user selected.
+func (a *App) ReadCluster() (*world.Cluster, string, error) {
+	o := a.Options()
+	cluster, path, err := o.ReadCluster()
+	return cluster, path, splitAdvice(err)
+}
+
+// OpenClient connects to the cluster. It prints to stderr what operations wait for.
+func OpenClient(ctx context.Context, a *App) (*client.Client, error) {
+	c, err := client.Open(ctx, func(o *client.OpenOptions) { *o = a.Options() })
+	return c, splitAdvice(err)
+}
+
+// splitAdvice turns the advice of the client library into one that is printed on a line of its own.
+func splitAdvice(err error) error {
+	if advised := (*client.OpenError)(nil); errors.As(err, &advised) {
+		return cmdline.WithAdvice(advised.Err, "%s", advised.Next)
+	}
+	return err
+}
+
+// waitPrinter returns a function that prints to stderr what operations wait for. It does not print the same reason twice in a
+// row.
+func (a *App) waitPrinter() func(why string) {
+	var mu sync.Mutex
+	var last string
+	return func(why string) {
+		mu.Lock()
+		defer mu.Unlock()
+		if why != last {
+			fmt.Fprintf(a.Stderr, "zeph: waiting: %s\n", why)
+		}
+		last = why
+	}
+}
+
+// ClusterConnection sends commands by the client library.
+type ClusterConnection struct{ *client.Client }
+
+// ConnectCluster connects to the cluster, to send commands.
+func ConnectCluster(ctx context.Context, a *App) (Commander, error) {
+	c, err := OpenClient(ctx, a)
+	if err != nil {
+		return nil, err
+	}
+	return ClusterConnection{c}, nil
+}
+
+func (c ClusterConnection) MonCommand(ctx context.Context, name string, args map[string]string) ([]byte, string, error) {
+	return splitAnswer(c.Client.MonCommand(ctx, name, args))
+}
+
+func (c ClusterConnection) PGCommand(ctx context.Context, pg, name string, args map[string]string) ([]byte, string, error) {
+	id, err := osdmap.ParsePGID(pg)
+	if err != nil {
+		return nil, "", err
+	}
+	return splitAnswer(c.Client.PGCommand(ctx, id, name, args))
+}
+
+func (c ClusterConnection) OSDCommand(ctx context.Context, osd osdmap.OSDID, name string) ([]byte, error) {
+	raw, _, err := splitAnswer(c.Client.OSDCommand(ctx, osd, name, nil))
+	return raw, err
+}
+
+func (c ClusterConnection) Map(ctx context.Context) (*osdmap.Map, error) {
+	return c.Client.Map(ctx, client.MapOptions{Fresh: true})
+}
+
+func splitAnswer(answer *client.Answer, err error) ([]byte, string, error) {
+	if err != nil {
+		return nil, "", err
+	}
+	return answer.JSON, answer.Text, nil
+}

@@ -1,0 +1,66 @@
+package app
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"syscall"
+
+	"zeph/pkg/auth"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/client"
+	"zeph/pkg/wire"
+)
+
+// Report prints the error, if any, and returns the exit code.
+func (a *App) Report(err error) int {
+	switch {
+	case err == nil:
+		return cmdline.ExitDone
+	case errors.As(err, new(cmdline.ExitError)):
+		var code cmdline.ExitError
+		errors.As(err, &code)
+		return int(code)
+	case errors.Is(err, syscall.EPIPE), errors.Is(err, io.ErrClosedPipe):
+		return cmdline.ExitFailed // the program that reads our output has ended: no message
+	case errors.Is(err, context.Canceled):
+		err = errors.New("interrupted")
+	}
+	denied := client.WantsKey(err) || errors.Is(err, wire.NoAccess)
+	if denied {
+		err = a.adviseOnKeys(err)
+	}
+	fmt.Fprintf(a.Stderr, "zeph: %v\n", err)
+	if advice := cmdline.Advice(err); advice != "" {
+		fmt.Fprintf(a.Stderr, "  %s\n", advice)
+	}
+	switch {
+	case cmdline.IsUsage(err):
+		return cmdline.ExitUsage
+	case denied:
+		return cmdline.ExitDenied
+	case errors.Is(err, wire.NoQuorum), errors.Is(err, wire.Expired), errors.Is(err, client.ErrTimeout), errors.Is(err, context.DeadlineExceeded):
+		return cmdline.ExitNoAnswer
+	}
+	return cmdline.ExitFailed
+}
+
+// adviseOnKeys adds the next step to the error of a request that was refused for want of a key or of caps.
+func (a *App) adviseOnKeys(err error) error {
+	switch {
+	case client.WantsKey(err) && a.ClientName() == auth.AdminName:
+		return cmdline.WithAdvice(err, "select its keyring: --keyring FILE; if the key is lost, print it on the host of a monitor: zeph --keyring DATA/keyring auth get %s", auth.AdminName)
+	case client.WantsKey(err):
+		return cmdline.WithAdvice(err, "select a keyring: --keyring FILE; an administrator prints one: zeph auth get-or-create %s mon 'allow r' osd 'allow rw pool=POOL'", a.ClientName())
+	case cmdline.Advice(err) != "":
+		return err
+	}
+	return cmdline.WithAdvice(err, "to see what you may do: zeph whoami; an administrator can change it: zeph auth caps")
+}
+
+// ClientName returns the name that this client uses.
+func (a *App) ClientName() string {
+	o := a.Options()
+	return o.Entity()
+}

@@ -1,0 +1,91 @@
+package app
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/render"
+)
+
+// AddWatch adds the flag --watch to a command that shows something.
+func AddWatch(cmd *cobra.Command) *cobra.Command {
+	cmd.Flags().Duration("watch", 0, "repeat the command until interrupted, every second or at another `INTERVAL`, as in --watch=5s")
+	cmd.Flags().Lookup("watch").NoOptDefVal = "1s"
+	return cmd
+}
+
+// PrintFromCluster connects to the cluster, and prints the result of fetch. With --watch it repeats that.
+func (a *App) PrintFromCluster(cmd *cobra.Command, fetch func(context.Context, Commander) (render.Result, error)) error {
+	ctx, cancel := a.WithTimeout(cmd.Context())
+	c, err := a.Dial(ctx)
+	cancel()
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	return a.PrintWatched(cmd, func(ctx context.Context) (render.Result, error) { return fetch(ctx, c) })
+}
+
+// PrintWatched prints the result of fetch. With --watch it repeats that until it is interrupted, even if the cluster does not
+// answer for a while.
+func (a *App) PrintWatched(cmd *cobra.Command, fetch func(context.Context) (render.Result, error)) error {
+	every, _ := cmd.Flags().GetDuration("watch")
+	if every == 0 && !cmd.Flags().Changed("watch") {
+		ctx, cancel := a.WithTimeout(cmd.Context())
+		defer cancel()
+		r, err := fetch(ctx)
+		if err != nil {
+			return err
+		}
+		return a.Print(r)
+	}
+	if every < 100*time.Millisecond {
+		return cmdline.Usagef(cmd, "--watch %v: expected at least 100ms", every)
+	}
+	for {
+		if err := a.printOnce(cmd.Context(), fetch); err != nil {
+			return err
+		}
+		select {
+		case <-cmd.Context().Done():
+			return nil // the user has interrupted the command
+		case <-time.After(every):
+		}
+	}
+}
+
+// printOnce prints one result of a watch. On a terminal it replaces the last one. Elsewhere results are separated by an empty
+// line, in YAML by "---".
+func (a *App) printOnce(ctx context.Context, fetch func(context.Context) (render.Result, error)) error {
+	limited, cancel := a.WithTimeout(ctx)
+	defer cancel()
+	r, err := fetch(limited)
+	if ctx.Err() != nil {
+		return nil
+	}
+	if err != nil {
+		fmt.Fprintf(a.Stderr, "zeph: %v\n", err)
+		return nil
+	}
+	var page bytes.Buffer
+	if err := a.Output.Write(&page, r); err != nil {
+		return err
+	}
+	switch {
+	case a.Output == render.FormatYAML:
+		page.WriteString("---\n")
+	case a.Output == render.FormatTable && render.IsTerminal(a.Stdout):
+		_, err = io.WriteString(a.Stdout, "\x1b[H\x1b[2J"+page.String())
+		return err
+	case a.Output == render.FormatTable:
+		page.WriteString("\n")
+	}
+	_, err = a.Stdout.Write(page.Bytes())
+	return err
+}

@@ -1,0 +1,194 @@
+package authcmd
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/render"
+	"zeph/pkg/status"
+)
+
+func auditCommand(a *app.App) *cobra.Command {
+	return cmdline.Group("audit", "Show who changed what, and check that the records are genuine",
+		auditListCommand(a),
+		cmdline.Verb("head", "Print the number and the hash of the newest record, to be noted elsewhere", cmdline.ExactArgs(), func(cmd *cobra.Command, _ []string) error {
+			return a.PrintFromCluster(cmd, auditHead)
+		}),
+		auditVerifyCommand(a),
+	)
+}
+
+// auditLines is the number of lines of the cluster log in which audit ls looks for records. Older ones are in the monitors' files.
+const auditLines = "2000"
+
+func auditListCommand(a *app.App) *cobra.Command {
+	var who string
+	var last int
+	cmd := cmdline.Verb("ls", "List changes, logins, refusals, keys that were read, and the use of pools", cmdline.ExactArgs(), func(cmd *cobra.Command, _ []string) error {
+		if last < 1 {
+			return cmdline.Usagef(cmd, "--last %d: expected at least 1", last)
+		}
+		return a.PrintFromCluster(cmd, func(ctx context.Context, c app.Commander) (render.Result, error) {
+			raw, _, err := c.MonCommand(ctx, "log", map[string]string{"last": auditLines})
+			if err != nil {
+				return nil, err
+			}
+			var all status.LogLines
+			if err := app.UnmarshalAnswer(raw, &all); err != nil {
+				return nil, err
+			}
+			found := auditRecords{Lines: []status.LogLine{}}
+			for _, l := range all.Lines {
+				if l.Channel == "audit" && (who == "" || l.Who == who || strings.Contains(l.Login, who) || mentions(l.Text, who)) {
+					found.Lines = append(found.Lines, l)
+				}
+			}
+			found.Lines = found.Lines[max(0, len(found.Lines)-last):]
+			return &found, nil
+		})
+	})
+	cmd.Flags().StringVar(&who, "who", "", "only what `NAME` did, and what was done to it; a client such as client.app, or a part of a person's login")
+	cmd.Flags().IntVar(&last, "last", 50, "`number` of records, from the end")
+	return app.AddWatch(cmd)
+}
+
+// mentions reports whether a text has a name as a whole word.
+func mentions(text, name string) bool {
+	for _, word := range strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(" ,;:()\"", r) }) {
+		if word == name {
+			return true
+		}
+	}
+	return false
+}
+
+// auditRecords are records of the audit trail.
+type auditRecords status.LogLines
+
+func (r *auditRecords) WriteText(w *bufio.Writer) {
+	for i := range r.Lines {
+		l := &r.Lines[i]
+		who := render.Plain(l.Who)
+		if l.Login != "" {
+			who = render.OneLine(l.Login) + " as " + who
+		}
+		if l.Proof == "none" {
+			who += " without a key"
+		}
+		fmt.Fprintf(w, "%d  %s  %s  %s", l.Seq, time.UnixMilli(int64(l.TimeMS)).Format("2006-01-02 15:04:05"), who, render.OneLine(l.Text))
+		if l.Epoch > 0 {
+			fmt.Fprintf(w, "  (epoch %d)", l.Epoch)
+		}
+		w.WriteString("\n")
+	}
+}
+
+// newestHead is the result of zeph audit head.
+type newestHead struct {
+	Seq  uint64 `json:"seq"`
+	Head string `json:"head"`
+}
+
+func (h *newestHead) WriteText(w *bufio.Writer) {
+	fmt.Fprintf(w, "%d:%s\n", h.Seq, render.Plain(h.Head))
+}
+
+func auditHead(ctx context.Context, c app.Commander) (render.Result, error) {
+	raw, _, err := c.MonCommand(ctx, "log", map[string]string{"last": "1"})
+	if err != nil {
+		return nil, err
+	}
+	var lines status.LogLines
+	if err := app.UnmarshalAnswer(raw, &lines); err != nil {
+		return nil, err
+	}
+	if n := len(lines.Lines); n > 0 && lines.Lines[n-1].Head != "" {
+		return &newestHead{lines.Lines[n-1].Seq, lines.Lines[n-1].Head}, nil
+	}
+	return nil, cmdline.WithAdvice(errors.New("the records have no hashes, because the cluster has no keys"), "to draw keys: zeph-mon new-keys")
+}
+
+func auditVerifyCommand(a *app.App) *cobra.Command {
+	var heads []string
+	var offline bool
+	cmd := cmdline.Verb("verify FILE...", "Check that no record in files of monitors was changed, added or removed", cmdline.AtLeastOneArg("FILE"), func(cmd *cobra.Command, args []string) error {
+		trail := new(trail)
+		for _, h := range heads {
+			seq, hash, ok := strings.Cut(h, ":")
+			n, err := strconv.ParseUint(seq, 10, 63)
+			if !ok || err != nil || len(hash) != 64 {
+				return cmdline.Usagef(cmd, "--head %q: expected what zeph audit head printed, such as 812:3f…", h)
+			}
+			trail.noted = append(trail.noted, notedHead{n, strings.ToLower(hash), "the noted one"})
+		}
+		for _, file := range args {
+			if err := trail.read(file); err != nil {
+				return err
+			}
+		}
+		if !offline {
+			if err := addClusterHead(a, cmd, trail); err != nil {
+				return cmdline.WithAdvice(err, "to check the files without the cluster: --offline")
+			}
+		}
+		r := trail.verify()
+		if err := a.Print(r); err != nil {
+			return err
+		}
+		if len(r.Problems) > 0 {
+			return cmdline.ExitError(cmdline.ExitFailed)
+		}
+		return nil
+	})
+	cmd.Long = `Check that no record in files of monitors was changed, added or removed.
+
+FILE is one of the files audit/YYYY-MM.jsonl in the folder of a monitor. Give those of several months and monitors
+together: what one lacks because its monitor was away is taken from the others. Each record has a hash over all
+records before it. The newest is compared with that of the cluster.`
+	cmd.Flags().StringArrayVar(&heads, "head", nil, "`SEQ:HASH` that zeph audit head printed earlier; may be repeated")
+	cmd.Flags().BoolVar(&offline, "offline", false, "do not ask the cluster for the hash of the newest record")
+	return cmd
+}
+
+// unfiled is how many of the newest records may be missing in a monitor's file, because it is written once a second.
+const unfiled = 20
+
+// addClusterHead asks the cluster for the hash of the newest record in the files.
+func addClusterHead(a *app.App, cmd *cobra.Command, t *trail) error {
+	newest := t.newest()
+	if newest == 0 {
+		return nil
+	}
+	return a.WithCluster(cmd, func(ctx context.Context, c app.Commander) error {
+		raw, _, err := c.MonCommand(ctx, "log", map[string]string{"after": fmt.Sprint(newest - 1)})
+		if err != nil {
+			return err
+		}
+		var lines status.LogLines
+		if err := app.UnmarshalAnswer(raw, &lines); err != nil {
+			return err
+		}
+		switch {
+		case len(lines.Lines) == 0:
+			t.problem("record %d: the cluster never had it", newest)
+			return nil
+		case lines.Lines[0].Seq != newest:
+			a.Warn("the cluster does not have record %d any more: add newer files, or compare with a hash that you have noted: --head", newest)
+			return nil
+		}
+		t.noted = append(t.noted, notedHead{newest, lines.Lines[0].Head, "that of the cluster"})
+		if last := lines.Lines[len(lines.Lines)-1].Seq; last > newest+unfiled {
+			a.Warn("the files end with record %d, and the cluster has records up to %d: if the files are not old copies, their end was removed", newest, last)
+		}
+		return nil
+	})
+}

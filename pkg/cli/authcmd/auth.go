@@ -1,0 +1,322 @@
+package authcmd
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/auth"
+	"zeph/pkg/caps"
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/localfile"
+	"zeph/pkg/cli/render"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/status"
+	"zeph/pkg/units"
+	"zeph/pkg/wire"
+)
+
+func authCommand(a *app.App) *cobra.Command {
+	ls := app.AddWatch(cmdline.Verb("ls", "List who may use the cluster, and what each may do; no keys", cmdline.ExactArgs(), app.RunQuery(a, "auth ls", nil, showAuthList)))
+	ls.Aliases = []string{"list"}
+	return cmdline.Group("auth", "Say who may use the cluster, and what each may do",
+		ls,
+		authGetCommand(a),
+		authKeyCommand(a),
+		authCreateCommand(a),
+		authCapsCommand(a),
+		authRotateCommand(a),
+		authRemoveCommand(a),
+		authTrustCommand(a),
+		authUntrustCommand(a),
+	)
+}
+
+// capsHelp explains caps to users.
+const capsHelp = `
+Caps are those of Ceph:
+
+  mon 'allow r'                           see the state of the cluster; every client needs this
+  mon 'allow rw'                          also change it
+  mon 'allow *'                           also manage keys
+  osd 'allow rw pool=app'                 read and write the objects of a pool
+  osd 'allow rw pool=app namespace=prod'  only those of a namespace; prod* stands for all that begin with prod
+  osd 'allow r pool=app object_prefix=x'  only those whose names begin with x`
+
+func authGetCommand(a *app.App) *cobra.Command {
+	var out string
+	cmd := entityCommand(a, "get NAME", "Print the keyring of a client or daemon", cmdline.ExactArgs("NAME"), func(cmd *cobra.Command, args []string) error {
+		return printKeyring(a, cmd, "auth get", app.Arguments{"name": args[0]}, out)
+	})
+	return addOut(cmd, &out)
+}
+
+func authKeyCommand(a *app.App) *cobra.Command {
+	cmd := entityCommand(a, "get-key NAME", "Print only the key of a client or daemon", cmdline.ExactArgs("NAME"), func(cmd *cobra.Command, args []string) error {
+		return printKey(a, cmd, "auth get", app.Arguments{"name": args[0]})
+	})
+	cmd.Aliases = []string{"print-key"}
+	return cmd
+}
+
+// printKey sends a command whose answer is an entity with its key, and prints only the key.
+func printKey(a *app.App, cmd *cobra.Command, name string, args app.Arguments) error {
+	return a.WithCluster(cmd, func(ctx context.Context, c app.Commander) error {
+		e, err := app.Ask[status.AuthEntity](ctx, c, name, args)
+		if err != nil {
+			return err
+		}
+		if e.Key == "" {
+			return noKeyOf(e)
+		}
+		_, err = fmt.Fprintln(a.Stdout, e.Key)
+		return err
+	})
+}
+
+func authCreateCommand(a *app.App) *cobra.Command {
+	var out string
+	var noKey, keyOnly bool
+	cmd := entityCommand(a, "get-or-create NAME [mon CAPS] [osd CAPS]", "Create a client, and print its keyring; if it exists, print that", cmdline.AtLeastOneArg("NAME"), func(cmd *cobra.Command, args []string) error {
+		asked, err := capsArguments(a, cmd, args)
+		if err != nil {
+			return err
+		}
+		if noKey {
+			asked["no_key"] = "true"
+		} else {
+			asked["key"] = auth.NewKey().Text()
+		}
+		if keyOnly {
+			return printKey(a, cmd, "auth get-or-create", asked)
+		}
+		return printKeyring(a, cmd, "auth get-or-create", asked, out)
+	})
+	cmd.Long = cmd.Short + ".\n" + capsHelp
+	cmd.Example = "  zeph auth get-or-create client.app mon 'allow r' osd 'allow rw pool=app' --out app.keyring"
+	cmd.Flags().BoolVar(&noKey, "no-key", false, "create no key, because persons and services will log in as NAME: see zeph auth trust")
+	cmd.Flags().BoolVar(&keyOnly, "key-only", false, "print only the key, not the keyring")
+	addOut(cmd, &out)
+	cmd.MarkFlagsMutuallyExclusive("key-only", "no-key")
+	cmd.MarkFlagsMutuallyExclusive("key-only", "out")
+	return cmd
+}
+
+func authCapsCommand(a *app.App) *cobra.Command {
+	cmd := entityCommand(a, "caps NAME [mon CAPS] [osd CAPS]", "Replace all caps of a client; what is not given is removed", cmdline.AtLeastOneArg("NAME"), func(cmd *cobra.Command, args []string) error {
+		asked, err := capsArguments(a, cmd, args)
+		if err != nil {
+			return err
+		}
+		if len(asked) == 1 {
+			return cmdline.WithAdvice(cmdline.Usagef(cmd, "the caps are missing"), "to withdraw all: zeph auth caps %s mon ''", args[0])
+		}
+		return a.RunChange(cmd, "auth caps", asked)
+	})
+	cmd.Long = cmd.Short + ".\n" + capsHelp
+	cmd.Example = "  zeph auth caps client.app mon 'allow r' osd 'allow r pool=app'"
+	return cmd
+}
+
+func authRotateCommand(a *app.App) *cobra.Command {
+	var out string
+	cmd := entityCommand(a, "rotate NAME", "Give a client a new key, and print its keyring; the old key is refused at once", cmdline.ExactArgs("NAME"), func(cmd *cobra.Command, args []string) error {
+		return printKeyring(a, cmd, "auth rotate", app.Arguments{"name": args[0], "key": auth.NewKey().Text()}, out)
+	})
+	return addOut(cmd, &out)
+}
+
+func authRemoveCommand(a *app.App) *cobra.Command {
+	var yes bool
+	cmd := entityCommand(a, "rm NAME --yes", "Remove a client or daemon, so that its key is refused", cmdline.ExactArgs("NAME"), func(cmd *cobra.Command, args []string) error {
+		if err := cmdline.RequireYes(cmd, yes, "%s would be refused from now on, and its key would be lost", args[0]); err != nil {
+			return err
+		}
+		return a.RunChange(cmd, "auth rm", app.Arguments{"name": args[0], "yes": "true"})
+	})
+	cmd.Aliases = []string{"del"}
+	return cmdline.AddYes(cmd, &yes)
+}
+
+func authTrustCommand(a *app.App) *cobra.Command {
+	cmd := entityCommand(a, "trust NAME iss=URL aud=ID CLAIM=VALUE...", "Let persons and services of an identity provider log in as NAME", cmdline.AtLeastOneArg("NAME"), func(cmd *cobra.Command, args []string) error {
+		asked := app.Arguments{"name": args[0]}
+		var claims []string
+		for _, word := range args[1:] {
+			name, value, ok := strings.Cut(word, "=")
+			switch {
+			case !ok || name == "" || value == "" || strings.Contains(word, "\n"):
+				return cmdline.Usagef(cmd, "%q: expected CLAIM=VALUE, such as groups=writers", word)
+			case name == "ttl":
+				asked["ttl"] = value
+			default:
+				claims = append(claims, word)
+			}
+		}
+		if len(claims) == 0 {
+			return cmdline.Usagef(cmd, "CLAIM=VALUE is missing, such as groups=writers")
+		}
+		return a.RunChange(cmd, "auth trust", asked.With("claims", strings.Join(claims, "\n")))
+	})
+	cmd.Long = `Let persons and services of an identity provider log in as NAME.
+
+A token of the provider must have all these claims: iss, aud, and at least one that selects persons or services.
+Where the claim is a list, VALUE must be in it. A login lasts 8 hours, or as long as ttl=2h says. Several rules may
+exist for a NAME, and one of them must fit.`
+	cmd.Example = "  zeph auth trust client.app iss=https://example.okta.com/oauth2/default aud=0oa1 groups=app-writers ttl=2h"
+	return cmd
+}
+
+func authUntrustCommand(a *app.App) *cobra.Command {
+	return entityCommand(a, "untrust NAME [ISSUER]", "Remove the rules of zeph auth trust, and end all logins as NAME", cmdline.ArgRange(1, "NAME", "ISSUER"), func(cmd *cobra.Command, args []string) error {
+		return a.RunChange(cmd, "auth untrust", app.Arguments{"name": args[0], "iss": strings.TrimPrefix(cmdline.Optional(args, 1), "iss=")})
+	})
+}
+
+// entityCommand returns a command whose first argument is the name of an entity, such as client.app.
+func entityCommand(a *app.App, use, short string, check cobra.PositionalArgs, run func(*cobra.Command, []string) error) *cobra.Command {
+	cmd := cmdline.Verb(use, short, check, func(cmd *cobra.Command, args []string) error {
+		if _, err := wire.ParseEntity(args[0]); err != nil {
+			return cmdline.Usagef(cmd, "%w", err)
+		}
+		return run(cmd, args)
+	})
+	cmd.ValidArgsFunction = a.CompleteEntities
+	return cmd
+}
+
+func addOut(cmd *cobra.Command, out *string) *cobra.Command {
+	cmd.Flags().StringVar(out, "out", "-", "`FILE` for the keyring, which only its owner may read")
+	return cmd
+}
+
+// capsArguments parses a name, and pairs of a service and its caps, as in ceph auth.
+func capsArguments(a *app.App, cmd *cobra.Command, args []string) (app.Arguments, error) {
+	asked := app.Arguments{"name": args[0]}
+	for pairs := args[1:]; len(pairs) > 0; pairs = pairs[2:] {
+		service := pairs[0]
+		if service == "mgr" || service == "mds" {
+			a.Warn("the caps for %s have no meaning here, and are ignored", service)
+		} else if service != "mon" && service != "osd" {
+			return nil, cmdline.Usagef(cmd, "%q: expected mon or osd, and then caps such as 'allow r'", service)
+		}
+		if len(pairs) == 1 {
+			return nil, cmdline.Usagef(cmd, "the caps for %s are missing, such as 'allow r'", service)
+		}
+		if service == "mgr" || service == "mds" {
+			continue
+		}
+		if _, twice := asked[service]; twice {
+			return nil, cmdline.Usagef(cmd, "caps for %s are given twice: separate grants by a comma", service)
+		}
+		c, err := caps.Parse(caps.Service(service), pairs[1])
+		if err != nil {
+			return nil, cmdline.Usagef(cmd, "%w", err)
+		}
+		asked[service] = c.String()
+	}
+	return asked, nil
+}
+
+func noKeyOf(e *status.AuthEntity) error {
+	if e.HasKey {
+		return fmt.Errorf("the monitors do not know the key of %s: only its owner has it", render.Plain(e.Entity))
+	}
+	return fmt.Errorf("%s has no key: persons and services log in as it", render.Plain(e.Entity))
+}
+
+// printKeyring sends a command whose answer is an entity with its key, and writes the keyring to a file, or to stdout for "-".
+func printKeyring(a *app.App, cmd *cobra.Command, name string, args app.Arguments, out string) error {
+	return a.WithCluster(cmd, func(ctx context.Context, c app.Commander) error {
+		e, err := app.Ask[status.AuthEntity](ctx, c, name, args)
+		if err != nil {
+			return err
+		}
+		text, err := keyringOf(e)
+		if err != nil {
+			return err
+		}
+		if out == "-" {
+			return a.Print(keyringResult{e, text})
+		}
+		if err := localfile.WriteSecret(out, text); err != nil {
+			if name == "auth rotate" { // the new key must not be lost, since it may be the one that this command needs next time
+				a.Stdout.Write(text)
+			}
+			return err
+		}
+		fmt.Fprintf(a.Stderr, "keyring of %s in %s\n", render.Plain(e.Entity), out)
+		return nil
+	})
+}
+
+// keyringResult is an entity with its key. For people it is printed as a keyring file.
+type keyringResult struct {
+	*status.AuthEntity
+	ring []byte
+}
+
+func (k keyringResult) WriteText(w *bufio.Writer) { w.Write(k.ring) }
+
+// keyringOf returns the text of the keyring file of an entity.
+func keyringOf(e *status.AuthEntity) ([]byte, error) {
+	entry := auth.Entry{Name: e.Entity, Caps: make(map[caps.Service]string)}
+	if e.Key != "" {
+		k, err := auth.ParseKey(e.Key)
+		if err != nil {
+			return nil, fmt.Errorf("unexpected answer: %w", err)
+		}
+		entry.Key = k
+	} else if e.HasKey {
+		return nil, noKeyOf(e)
+	}
+	for _, text := range strings.Fields(e.Cluster) {
+		p, err := auth.ParseClusterPublic(text)
+		if err != nil {
+			return nil, fmt.Errorf("unexpected answer: %w", err)
+		}
+		entry.Cluster = append(entry.Cluster, p)
+	}
+	for service, text := range e.Caps {
+		entry.Caps[caps.Service(service)] = text
+	}
+	ring := auth.Keyring{Entries: []auth.Entry{entry}}
+	return ring.Encode(), nil
+}
+
+func showAuthList(w *bufio.Writer, l *status.AuthList) {
+	for _, e := range l.Entities {
+		fmt.Fprintln(w, render.Plain(e.Entity))
+		line := func(what, text string) { fmt.Fprintf(w, "  %-8s %s\n", what, render.OneLine(text)) }
+		for _, service := range slices.Sorted(maps.Keys(e.Caps)) {
+			line(render.Plain(service), e.Caps[service])
+		}
+		if len(e.Caps) == 0 {
+			line("caps", "none")
+		}
+		if !e.HasKey {
+			line("key", "none")
+		}
+		for _, r := range e.Trust {
+			var claims []string
+			for _, name := range slices.Sorted(maps.Keys(r.Claims)) {
+				claims = append(claims, name+"="+r.Claims[name])
+			}
+			line("login", strings.Join(claims, " ")+", for "+units.SecondsText(r.TTL))
+		}
+		if e.Changed > 0 {
+			line("changed", render.Moment(osdmap.UnixMilli(e.Changed))+" by "+e.By)
+		}
+		used := render.Moment(osdmap.UnixMilli(e.LastUsed))
+		if e.LastUsed != 0 {
+			used = "in the hour from " + used
+		}
+		line("used", used)
+	}
+}

@@ -1,0 +1,162 @@
+package authcmd
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/auth"
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/localfile"
+	"zeph/pkg/cli/render"
+	"zeph/pkg/client"
+	"zeph/pkg/messenger/zmq"
+	"zeph/pkg/wire"
+	"zeph/pkg/world"
+)
+
+// loginResult is the result of zeph login.
+type loginResult struct {
+	Entity  string `json:"entity"`
+	Login   string `json:"login"`   // the person or role
+	Keyring string `json:"keyring"` // path of the keyring file
+}
+
+func (r loginResult) WriteText(w *bufio.Writer) {
+	fmt.Fprintf(w, "%s is logged in as %s, with the keyring %s\n", render.OneLine(r.Login), r.Entity, r.Keyring)
+}
+
+func loginCommand(a *app.App) *cobra.Command {
+	var token, out string
+	cmd := cmdline.Verb("login NAME", "Log in as a client, through Okta, AWS or another identity provider", cmdline.ExactArgs("NAME"), func(cmd *cobra.Command, args []string) error {
+		name, err := clientNamed(cmd, args[0])
+		if err != nil {
+			return err
+		}
+		cluster, _, err := a.ReadCluster()
+		if err != nil {
+			return err
+		}
+		if out == "" {
+			if out, err = loginFile(cluster, name); err != nil {
+				return err
+			}
+			if err := os.MkdirAll(filepath.Dir(out), 0o700); err != nil {
+				return err
+			}
+		}
+		l := client.Login{Show: func(page, code string) {
+			fmt.Fprintf(a.Stderr, "Open %s and confirm the code %s\n", render.Plain(page), render.Plain(code))
+		}}
+		if token != "" {
+			if l.Token, err = readToken(a, token); err != nil {
+				return err
+			}
+		}
+		if ring, err := auth.ReadKeyring(out); err == nil {
+			if last, ok := ring.Entry(name); ok && len(last.Ticket) > 0 {
+				l.Key = last.Key
+			}
+		}
+		e, err := client.LogIn(cmd.Context(), client.Config{
+			Name: strings.TrimPrefix(name, "client."), Cluster: cluster, Transport: zmq.New(zmq.Settings{}), Timeout: a.Timeout, Software: "zeph " + app.ThisBuild().Version,
+		}, l)
+		if errors.Is(err, wire.NoAccess) {
+			return cmdline.WithAdvice(err, "an administrator decides who may log in: zeph auth trust %s", name)
+		}
+		if err != nil {
+			return err
+		}
+		claims, err := auth.OpenTicket(e.Ticket, e.Cluster)
+		if err != nil {
+			return err
+		}
+		ring := auth.Keyring{Entries: []auth.Entry{*e}}
+		if err := localfile.WriteSecret(out, ring.Encode()); err != nil {
+			return err
+		}
+		return a.Print(loginResult{name, claims.Login, out})
+	})
+	cmd.Long = `Log in as a client, through Okta, AWS or another identity provider: see zeph auth trust.
+
+Without --token, a person confirms the login on a page of the provider. The login lasts for some hours. All commands with
+--name NAME use it, and so do programs that connect as NAME. To stay logged in, a service repeats this command.`
+	cmd.Example = "  zeph login client.app\n" +
+		"  aws sts get-web-identity-token --audience zeph --signing-algorithm ES384 --query WebIdentityToken --output text | zeph login client.backup --token -"
+	cmd.Flags().StringVar(&token, "token", "", "`FILE` with an OIDC token, which services get from their provider; - for stdin")
+	cmd.Flags().StringVar(&out, "out", "", "`FILE` for the keyring, which only its owner may read (default in $XDG_RUNTIME_DIR/zeph)")
+	return cmd
+}
+
+func logoutCommand(a *app.App) *cobra.Command {
+	return cmdline.Verb("logout NAME", "Remove the keyring of a login", cmdline.ExactArgs("NAME"), func(cmd *cobra.Command, args []string) error {
+		name, err := clientNamed(cmd, args[0])
+		if err != nil {
+			return err
+		}
+		cluster, _, err := a.ReadCluster()
+		if err != nil {
+			return err
+		}
+		file, err := loginFile(cluster, name)
+		if err != nil {
+			return err
+		}
+		err = os.Remove(file)
+		if errors.Is(err, fs.ErrNotExist) {
+			return fmt.Errorf("nobody is logged in as %s: there is no file %s", name, file)
+		}
+		return err
+	})
+}
+
+// clientNamed returns the name of a client, such as client.app. The user may leave out "client.".
+func clientNamed(cmd *cobra.Command, name string) (string, error) {
+	name = "client." + strings.TrimPrefix(name, "client.")
+	if _, err := wire.ParseEntity(name); err != nil {
+		return "", cmdline.Usagef(cmd, "%w", err)
+	}
+	return name, nil
+}
+
+// loginFile returns the keyring file of a login.
+func loginFile(cluster *world.Cluster, name string) (string, error) {
+	file := world.LoginKeyring(cluster.FSID, name)
+	if file == "" {
+		return "", cmdline.WithAdvice(errors.New("there is no folder for the keyring: $XDG_RUNTIME_DIR is not set"), "name a file, and use it with --keyring or $ZEPH_KEYRING: zeph login %s --out FILE", name)
+	}
+	return file, nil
+}
+
+// readToken reads a token from a file, or from stdin for "-".
+func readToken(a *app.App, path string) (string, error) {
+	const most = 64 << 10 // the monitors accept less
+	in := io.NopCloser(a.Stdin)
+	if path != "-" {
+		f, err := os.Open(path)
+		if err != nil {
+			return "", localfile.Error(path, localfile.Cause(err))
+		}
+		in = f
+	}
+	defer in.Close()
+	text, err := io.ReadAll(io.LimitReader(in, most+1))
+	switch token := strings.TrimSpace(string(text)); {
+	case err != nil:
+		return "", localfile.Error(path, localfile.Cause(err))
+	case token == "":
+		return "", localfile.Error(path, errors.New("it has no token"))
+	case len(text) > most:
+		return "", localfile.Error(path, fmt.Errorf("a token has no more than %d KiB", most>>10))
+	default:
+		return token, nil
+	}
+}

@@ -1,0 +1,56 @@
+package cephcmd
+
+import (
+	"strings"
+
+	"zeph/pkg/status"
+)
+
+// quorumOf returns the ranks and names of the monitors that answer the leader, and of the leader. The rank is the place in the list.
+func quorumOf(l *status.MonList) (ranks []int, names []string) {
+	ranks, names = []int{}, []string{}
+	for rank, m := range l.Mons {
+		if m.Leader || m.Heard {
+			ranks, names = append(ranks, rank), append(names, m.Name)
+		}
+	}
+	return ranks, names
+}
+
+// monmap returns the monitors as Ceph's monmap has them. The address is the one for control messages.
+func monmap(l *status.MonList) object {
+	mons := []object{}
+	for rank, m := range l.Mons {
+		addr := strings.TrimPrefix(m.Addrs["control"], "tcp://")
+		mons = append(mons, object{
+			"rank": rank, "name": m.Name, "addr": addr + "/0", "public_addr": addr + "/0", "priority": 0, "weight": 0, "crush_location": "{}",
+			"public_addrs": object{"addrvec": []object{{"type": "v2", "addr": addr, "nonce": 0}}},
+		})
+	}
+	return object{"epoch": l.Version, "fsid": l.FSID, "min_mon_release": 18, "min_mon_release_name": "reef", "mons": mons}
+}
+
+var cephMonDump = &cephAnswer{json: answerFrom("mon dump", func(l *status.MonList) any {
+	answer := monmap(l)
+	answer["quorum"], _ = quorumOf(l)
+	return answer
+})}
+
+var cephQuorum = &cephAnswer{plain: alwaysJSON, json: answerFrom("mon dump", func(l *status.MonList) any {
+	ranks, names := quorumOf(l)
+	return object{"election_epoch": l.Term, "quorum": ranks, "quorum_names": names, "quorum_leader_name": l.Leader, "monmap": monmap(l)}
+})}
+
+var cephMonStat = &cephAnswer{json: answerFrom("mon dump", func(l *status.MonList) any {
+	quorum := []object{}
+	ranks, names := quorumOf(l)
+	for i, rank := range ranks {
+		quorum = append(quorum, object{"rank": rank, "name": names[i]})
+	}
+	return object{"epoch": l.Version, "min_mon_release": 18, "num_mons": len(l.Mons), "leader": l.Leader, "quorum": quorum}
+})}
+
+var cephFSID = &cephAnswer{
+	json:  answerFrom("status", func(s *status.Status) any { return object{"fsid": s.FSID} }),
+	plain: func(answer any) string { return answer.(object)["fsid"].(string) },
+}

@@ -1,0 +1,156 @@
+package cephcmd
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"zeph/pkg/cli/cmdline"
+)
+
+// cephLine is a command line as ceph or rados reads it.
+type cephLine struct {
+	strict bool                // it was typed for ceph or rados, not for zeph
+	words  []string            // without flags
+	given  map[string][]string // by argument: its values; a flag without a value has none
+	odd    string              // a flag that is in no table
+}
+
+// parseCeph separates the flags of a command line from its words.
+func parseCeph(args []string, rados bool) (*cephLine, error) {
+	args = injected(args)
+	l := &cephLine{given: make(map[string][]string)}
+	for i := 0; i < len(args); i++ {
+		word := args[i]
+		if word == "--" {
+			l.words = append(l.words, args[i+1:]...)
+			break
+		}
+		if len(word) < 2 || word[0] != '-' {
+			l.words = append(l.words, word)
+			continue
+		}
+		name, value, joined := strings.Cut(word, "=")
+		if word[1] != '-' && len(word) > 2 { // as in -pdemo
+			name, value, joined = word[:2], strings.TrimPrefix(word[2:], "="), true
+		}
+		if rados && name == "-s" {
+			name = "--snap"
+		}
+		if argument := keyOf(cephFlags, name); argument != "" {
+			if !joined {
+				if i++; i == len(args) {
+					return nil, cmdline.Usage(fmt.Errorf("%s: its value is missing", name))
+				}
+				value = args[i]
+			}
+			l.given[argument] = []string{value}
+		} else if argument := keyOf(cephSwitches, name); argument == "WATCH" && joined {
+			l.given[argument] = []string{value}
+		} else if argument != "" && !joined {
+			l.given[argument] = []string{}
+		} else if command := keyOf(cephWords, name); command != "" && !joined {
+			l.words = append(l.words, command)
+		} else if l.odd == "" {
+			l.odd = word
+		}
+	}
+	if _, watches := l.given["WATCH"]; watches && len(l.words) == 0 {
+		l.words = []string{"-w"}
+	}
+	return l, nil
+}
+
+// keyOf returns the key whose list contains a flag, or "".
+func keyOf(table map[string][]string, flag string) string {
+	for key, flags := range table {
+		if slices.Contains(flags, flag) {
+			return key
+		}
+	}
+	return ""
+}
+
+// setting matches the arguments of injectargs, such as --osd-max-backfills=3.
+var setting = regexp.MustCompile(`^--([a-z][\w-]*)[= ]([^ ]+)$`)
+
+// injected turns tell osd.0 injectargs --osd-max-backfills=3 into tell osd.0 config set osd-max-backfills 3.
+func injected(args []string) []string {
+	at := slices.Index(args, "injectargs")
+	if at < 0 {
+		return args
+	}
+	if m := setting.FindStringSubmatch(strings.Join(args[at+1:], " ")); m != nil {
+		return slices.Concat(args[:at], []string{"config", "set"}, m[1:])
+	}
+	return args
+}
+
+// argumentForms describes the arguments of cephCommands that not every word can be.
+var argumentForms = map[string]*regexp.Regexp{
+	"PG_NUM": digits, "PGP_NUM": digits, "SECONDS": digits, "LINES": digits, "EPOCH": digits, "COUNT": digits,
+	"PG":   regexp.MustCompile(`^\d+\.[0-9a-f]+$`),
+	"OSD":  regexp.MustCompile(`^(osd\.)?\d+$`),
+	"MON":  regexp.MustCompile(`^(mon\.)?[\w-]+$`),
+	"UUID": regexp.MustCompile(`^[0-9a-fA-F-]{36}$`),
+}
+
+var digits = regexp.MustCompile(`^\d+$`)
+
+// fits compares words with a pattern of cephCommand. It returns the arguments, and the words that are the same in both.
+func fits(pattern, words []string) (given map[string][]string, same []string, ok bool) {
+	if len(pattern) == 0 {
+		return map[string][]string{}, nil, len(words) == 0
+	}
+	part, optional := strings.CutPrefix(pattern[0], "[")
+	part, repeated := strings.CutSuffix(strings.TrimSuffix(part, "]"), "...")
+	isArgument := strings.ToLower(part) != part
+	switch {
+	case len(words) == 0:
+	case repeated: // only the last part of a pattern is
+		if !slices.ContainsFunc(words, func(word string) bool { return !isForm(part, word) }) {
+			return map[string][]string{part: words}, nil, true
+		}
+	case isArgument && isForm(part, words[0]):
+		if given, same, ok = fits(pattern[1:], words[1:]); ok {
+			given[part] = words[:1]
+		}
+	case !isArgument && slices.Contains(strings.Split(part, "|"), words[0]):
+		given, same, ok = fits(pattern[1:], words[1:])
+		same = append(words[:1:1], same...)
+	}
+	if !ok && optional {
+		return fits(pattern[1:], words)
+	}
+	return given, same, ok
+}
+
+func isForm(argument, word string) bool {
+	form := argumentForms[argument]
+	return form == nil || form.MatchString(word)
+}
+
+// find returns the first command that fits the line, with the line's arguments added to those of its flags.
+func (l *cephLine) find(table []cephCommand) (*cephCommand, map[string][]string, error) {
+	for i := range table {
+		c := &table[i]
+		given, same, ok := fits(strings.Fields(c.ceph), l.words)
+		if !ok {
+			continue
+		}
+		if c.not != "" {
+			return c, nil, cmdline.Usage(fmt.Errorf("%s: %s", strings.Join(same, " "), c.not))
+		}
+		for name, values := range l.given {
+			if given[name] == nil {
+				given[name] = values
+			}
+		}
+		if given["TARGET_POOL"] == nil {
+			given["TARGET_POOL"] = given["POOL"]
+		}
+		return c, given, nil
+	}
+	return nil, l.given, nil
+}

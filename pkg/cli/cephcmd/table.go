@@ -1,0 +1,251 @@
+package cephcmd
+
+// cephCommand is a command line of Ceph, and the one of Zeph that does the same.
+//
+// In ceph, a|b are alternatives, [x] may be missing, x... may be repeated, and words in capitals are arguments. In zeph the same
+// words stand for what was given. An argument that is missing is left out, together with the flag before it; SIZE=4M has a value
+// for that case. Flags are not part of ceph: cephFlags lists them, by the argument that they set.
+type cephCommand struct {
+	ceph   string
+	zeph   string
+	answer *cephAnswer // for scripts that expect Ceph's answer; nil: there is only Zeph's
+	not    string      // why Zeph has no such command, and what to do instead
+}
+
+// cephCommands has the command lines of ceph that Zeph calls something else, and those whose answers scripts read. The first that
+// fits is used. What is not here has the same words in both, such as osd out 3.
+var cephCommands = []cephCommand{
+	// The cluster.
+	{"-s|status", "status", cephStatus, ""},
+	{"health", "health", cephHealth, ""},
+	{"health detail", "health detail", cephHealthDetail, ""},
+	{"df [detail]", "df", cephDF, ""},
+	{"-w", "log --follow", nil, ""},
+	{"log last [LINES] [LEVEL] [CHANNEL]", "log --last LINES", nil, ""},
+	{"log TEXT...", "", nil, "only the cluster writes its log; to read it: zeph log"},
+	{"fsid", "mon file", cephFSID, ""},
+	{"-v|--version|version", "version", cephVersion, ""},
+	{"versions", "versions", cephVersions, ""},
+	{"iostat", "status --watch", nil, ""},
+	{"progress", "status", nil, ""},
+	{"node ls [KIND]", "osd tree", nil, ""},
+
+	// Monitors.
+	{"quorum_status|mon_status", "mon ls", cephQuorum, ""},
+	{"mon stat", "mon ls", cephMonStat, ""},
+	{"mon dump [EPOCH]", "mon dump", cephMonDump, ""},
+	{"mon getmap", "mon file", nil, ""},
+	{"mon metadata|count-metadata [MON]", "mon dump", nil, ""},
+	{"mon|osd versions", "versions", nil, ""},
+	{"mon remove MON", "mon rm MON", nil, ""},
+	{"time-sync-status", "mon ls", nil, ""},
+
+	// OSDs.
+	{"osd stat", "status", cephOSDStat, ""},
+	{"osd tree [STATE...]", "osd tree --state STATE", cephOSDTree, ""},
+	{"osd tree-from BUCKET", "osd tree", nil, ""},
+	{"osd ls-tree BUCKET", "osd tree", cephOSDsBelow, ""},
+	{"osd df [tree|plain] [FILTER...]", "osd df", cephOSDDF, ""},
+	{"osd utilization", "osd df", nil, ""},
+	{"osd ls", "osd ls", cephOSDList, ""},
+	{"osd find OSD", "osd ls", cephOSDFind, ""},
+	{"osd metadata [OSD]", "osd ls", cephOSDMetadata, ""},
+	{"osd count-metadata|numa-status [KEY]", "osd ls", nil, ""},
+	{"osd perf", "osd ls", cephOSDPerf, ""},
+	{"osd blocked-by", "pg dump", nil, ""},
+	{"osd dump [EPOCH]", "osd dump EPOCH", cephOSDDump, ""},
+	{"osd getmap [EPOCH]", "osd dump EPOCH", nil, ""},
+	{"osd getmaxosd", "osd dump", nil, ""},
+	{"osd set FLAG", "flag set FLAG", nil, ""},
+	{"osd unset FLAG", "flag unset FLAG", nil, ""},
+	{"osd pause", "flag set pause", nil, ""},
+	{"osd unpause", "flag unset pause", nil, ""},
+	{"osd new|create UUID [OSD]", "osd new OSD --store UUID", nil, ""},
+	{"osd create", "osd new", nil, ""},
+	{"osd purge-new OSD", "osd purge OSD", nil, ""},
+	{"osd stop OSD...", "", nil, "an OSD is stopped on its host: systemctl stop zeph-osd@ID; in a lab: zeph lab osd stop ID"},
+	{"osd rm|remove OSD...", "", nil, "one command removes an OSD from all maps: zeph osd purge OSD --yes"},
+	{"osd scrub|deep-scrub|repair OSD", "", nil, "PGs are scrubbed one by one: zeph pg ls --osd OSD lists them, and zeph pg scrub PG scrubs one"},
+	{"osd map POOL OBJECT [NAMESPACE]", "pg map POOL/OBJECT --namespace NAMESPACE", cephOSDMap, ""},
+
+	// Pools.
+	{"osd lspools", "pool ls", cephLsPools, ""},
+	{"osd pool ls|list", "pool ls", cephPoolNames, ""},
+	{"osd pool ls|list detail", "pool ls", cephPoolDetails, ""},
+	{"osd pool stats [POOL]", "df", cephPoolStats, ""},
+	{"osd pool create POOL [PG_NUM] [PGP_NUM] erasure [PROFILE...]", "", nil, "pools are replicated; without the word erasure this creates one"},
+	{"osd pool create POOL [PG_NUM] [PGP_NUM] [replicated] [RULE]", "pool create POOL --pg-num PG_NUM --rule RULE --size SIZE", nil, ""},
+	{"osd pool get POOL [KEY]", "pool get POOL", cephPoolGet, ""},
+	{"osd pool set POOL size 1", "pool set POOL size 1", nil, ""},
+	{"osd pool set POOL KEY VALUE", "pool set POOL KEY VALUE", nil, ""},
+	{"osd pool get-quota POOL", "pool get POOL", nil, ""},
+	{"osd pool set-quota POOL max_bytes BYTES", "pool quota POOL --bytes BYTES", nil, ""},
+	{"osd pool set-quota POOL max_objects COUNT", "pool quota POOL --objects COUNT", nil, ""},
+	{"osd pool rm|delete|remove POOL [AGAIN]", "pool rm POOL AGAIN", nil, ""},
+	{"osd pool application enable POOL APP", "pool set POOL application APP", nil, ""},
+	{"osd pool application get POOL [APP]", "pool get POOL", nil, ""},
+	{"osd pool application get", "pool ls", nil, ""},
+	{"osd pool autoscale-status", "", nil, "there is no autoscaler, and the number of PGs of a pool is fixed; to see it: zeph pool ls"},
+	{"osd pool mksnap|rmsnap NAME...", "", nil, "there are no snapshots; to keep a copy of an object: zeph cp POOL/NAME POOL/COPY"},
+
+	// CRUSH.
+	{"osd crush tree", "crush tree", nil, ""},
+	{"osd crush dump|show-tunables", "crush dump", nil, ""},
+	{"osd getcrushmap [EPOCH]", "crush dump EPOCH --to text", nil, ""},
+	{"osd setcrushmap [EPOCH]", "crush set IN=-", nil, ""},
+	{"osd crush reweight ITEM WEIGHT", "crush weight ITEM WEIGHT", nil, ""},
+	{"osd crush add|set|create-or-move ITEM WEIGHT PLACE...", "crush add ITEM WEIGHT PLACE", nil, ""},
+	{"osd crush move ITEM PLACE...", "crush move ITEM PLACE", nil, ""},
+	{"osd crush rm|remove|unlink ITEM", "crush rm ITEM", nil, ""},
+	{"osd crush add-bucket NAME TYPE [PLACE...]", "", nil, "a bucket is created when the first item moves into it: zeph crush move ITEM TYPE=NAME"},
+	{"osd crush class ls|list", "crush tree", cephClasses, ""},
+	{"osd crush class ls-osd|list-osd CLASS", "crush tree", cephClassOSDs, ""},
+	{"osd crush rename-bucket|swap-bucket|reweight-all|reweight-subtree|weight-set|tunables|set-tunable|class [TEXT...]", "", nil,
+		"this is changed in the text of the map: zeph crush dump --to text --out FILE, and then zeph crush set FILE"},
+	{"osd crush rule ls|list", "crush rule ls", cephRuleNames, ""},
+	{"osd crush rule dump [RULE]", "crush rule ls", cephRules, ""},
+	{"osd crush rule create-replicated RULE ROOT TYPE [CLASS]", "crush rule create-replicated RULE --root ROOT --type TYPE --class CLASS", nil, ""},
+	{"osd crush rule create-simple RULE ROOT TYPE [firstn]", "crush rule create-replicated RULE --root ROOT --type TYPE", nil, ""},
+	{"osd crush rule rm RULE", "crush rule rm RULE", nil, ""},
+
+	// Placement groups.
+	{"pg stat", "status", cephPGStat, ""},
+	{"pg dump pgs_brief", "pg ls", cephPGsBrief, ""},
+	{"pg dump pools", "df", nil, ""},
+	{"pg dump osds", "osd df", nil, ""},
+	{"pg dump|dump_json [PART...]", "pg dump", cephPGDump, ""},
+	{"pg dump_stuck inactive", "pg ls --state peer,activating,down,incomplete,unknown", nil, ""},
+	{"pg dump_stuck [unclean]", "pg ls --state peer,activating,down,incomplete,unknown,undersized,degraded,remapped,recover,backfill", nil, ""},
+	{"pg dump_stuck STATE...", "pg ls --state STATE", nil, ""},
+	{"pg ls", "pg ls", cephPGs, ""},
+	{"pg ls COUNT [STATE...]", "", nil, "pools are selected by name: zeph pg ls --pool POOL"},
+	{"pg ls STATE...", "pg ls --state STATE", nil, ""},
+	{"pg ls-by-pool POOL [STATE...]", "pg ls --pool POOL --state STATE", nil, ""},
+	{"pg ls-by-osd|ls-by-primary OSD [STATE...]", "pg ls --osd OSD --state STATE", nil, ""},
+	{"pg map PG", "pg query PG", nil, ""},
+	{"pg query PG", "pg query PG", cephPGQuery, ""},
+	{"pg PG query", "pg query PG", cephPGQuery, ""},
+	{"pg PG list_unfound|list_missing", "pg unfound list PG", nil, ""},
+	{"pg PG mark_unfound_lost revert", "pg unfound revert PG", nil, ""},
+	{"pg PG mark_unfound_lost delete", "pg unfound delete PG", nil, ""},
+	{"pg PG scrub", "pg scrub PG", nil, ""},
+	{"pg PG deep-scrub|deep_scrub", "pg deep-scrub PG", nil, ""},
+	{"pg PG repair", "pg repair PG", nil, ""},
+	{"pg force-recovery|force-backfill|cancel-force-recovery|cancel-force-backfill PG...", "", nil, "PGs recover in an order of their own; for more speed: zeph config set osd osd_max_backfills 4"},
+
+	// Settings, and commands to single daemons.
+	{"config dump", "config ls", cephConfig, ""},
+	{"config help SETTING", "config ls", nil, ""},
+	{"config log [COUNT]", "audit ls", nil, ""},
+	{"config show|show-with-defaults|get DAEMON [SETTING]", "config get DAEMON SETTING", cephConfigGet, ""},
+	{"config set DAEMON mon_allow_pool_delete|mon_allow_pool_size_one VALUE", "", nil, "this needs no setting: the command is allowed with --yes"},
+	{"config set DAEMON SETTING VALUE", "config set DAEMON SETTING VALUE", nil, ""},
+	{"config rm DAEMON SETTING", "config rm DAEMON SETTING", nil, ""},
+	{"tell|daemon DAEMON config show|diff", "config get DAEMON", nil, ""},
+	{"tell|daemon DAEMON config get SETTING", "config get DAEMON SETTING", nil, ""},
+	{"tell|daemon DAEMON config set mon-allow-pool-delete|mon_allow_pool_delete VALUE", "", nil, "this needs no setting: the command is allowed with --yes"},
+	{"tell|daemon DAEMON config set SETTING VALUE", "config set DAEMON SETTING VALUE", nil, ""},
+	{"tell|daemon DAEMON version", "versions", cephDaemonVersion, ""},
+	{"tell|daemon OSD ops|dump_ops_in_flight|dump_blocked_ops", "osd ops OSD", nil, ""},
+	{"tell|daemon OSD status|perf|dump_historic_ops|dump_historic_slow_ops [dump]", "osd stats OSD", nil, ""},
+	{"tell|daemon OSD bench [COUNT...]", "", nil, "pools are measured, not single OSDs: zeph bench write POOL"},
+	{"tell|daemon MON mon_status|quorum_status|status|sessions|ops", "mon ls", nil, ""},
+	{"tell|daemon DAEMON TEXT...", "", nil, "daemons do not accept this command; zeph osd stats OSD shows what an OSD does, and zeph config get OSD its settings"},
+	{"config-key TEXT...", "", nil, "the monitors store no other keys; an object can: zeph put POOL/NAME FILE"},
+
+	// Clients and their keys.
+	{"auth ls|list", "auth ls", cephAuthList, ""},
+	{"auth get|export ENTITY", "auth get ENTITY --out OUT", cephAuthGet, ""},
+	{"auth export", "auth ls", nil, ""},
+	{"auth print_key ENTITY", "auth get-key ENTITY", nil, ""},
+	{"auth get-or-create ENTITY [CAPS...]", "auth get-or-create ENTITY CAPS --out OUT", nil, ""},
+	{"auth get-or-create-key ENTITY [CAPS...]", "auth get-or-create ENTITY CAPS --key-only", nil, ""},
+	{"auth add|import [TEXT...]", "", nil, "keys are made by the cluster: zeph auth get-or-create NAME mon 'allow r'"},
+
+	// What Zeph does not have.
+	{"fs|mds|nfs|smb [TEXT...]", "", nil, "there is no file system; to store a folder as objects: zeph put POOL FOLDER"},
+	{"rbd [TEXT...]", "", nil, "there are no block devices; to store a file: zeph put POOL/NAME FILE"},
+	{"mgr|balancer [TEXT...]", "", nil, "there is no mgr and no balancer, and the leading monitor gathers statistics; to see what a change would move: zeph whatif"},
+	{"dashboard|prometheus|restful|influx|telegraf|zabbix [TEXT...]", "", nil, "there are no mgr modules; a page for browsers and metrics for Prometheus come from: zeph serve"},
+	{"orch|cephadm|rook [TEXT...]", "", nil, "there is no orchestrator; to move all data off an OSD: zeph osd drain OSD; to run a cluster on this machine: zeph lab up"},
+	{"crash|telemetry|insights|device|service|features|report|compact|scrub|sync|quorum|heap|injectargs [TEXT...]", "", nil, "there is no such command; what is wrong is in: zeph health detail"},
+	{"osd tier [TEXT...]", "", nil, "there are no cache tiers; a pool is on one kind of device with: zeph crush rule create-replicated RULE --class CLASS"},
+	{"osd erasure-code-profile [TEXT...]", "", nil, "pools are replicated, so there are no profiles; to see them: zeph pool ls"},
+	{"osd crush rule create-erasure TEXT...", "", nil, "pools are replicated: zeph crush rule create-replicated RULE"},
+	{"osd reweight-by-utilization|test-reweight-by-utilization|reweight-by-pg|test-reweight-by-pg [TEXT...]", "", nil, "there is no balancer; to see how full OSDs are: zeph osd df; to give one less data: zeph osd reweight OSD WEIGHT"},
+	{"osd blocklist|blacklist [TEXT...]", "", nil, "there is no blocklist; to refuse a client: zeph auth rm NAME --yes"},
+	{"osd set-full-ratio|set-nearfull-ratio|set-backfillfull-ratio TEXT...", "", nil, "the ratios are fixed; to see them: zeph osd dump"},
+	{"osd set-group|unset-group|add-noout|rm-noout|add-noup|rm-noup|add-nodown|rm-nodown|add-noin|rm-noin TEXT...", "", nil, "flags are for the whole cluster: zeph flag set noout"},
+	{"osd pg-upmap|pg-upmap-items|rm-pg-upmap|rm-pg-upmap-items|pg-temp|primary-temp TEXT...", "", nil, "mappings of single PGs cannot be set; to change an OSD's share: zeph osd reweight OSD WEIGHT"},
+	{"osd require-osd-release|set-require-min-compat-client|setmaxosd TEXT...", "", nil, "the cluster sees to this itself; to see the map: zeph osd dump"},
+
+	// All other commands on pools and on CRUSH, for their errors.
+	{"osd pool TEXT...", "pool TEXT", nil, ""},
+	{"osd crush TEXT...", "crush TEXT", nil, ""},
+}
+
+// radosCommands has the command lines of rados. The pool comes from the flag -p.
+var radosCommands = []cephCommand{
+	{"lspools", "pool ls", cephPoolNames, ""},
+	{"df", "df", cephDF, ""},
+	{"-v|--version", "version", cephVersion, ""},
+	{"ls [-]", "ls POOL --namespace NAMESPACE", nil, ""},
+	{"put OBJECT FILE", "put POOL/OBJECT FILE --offset OFFSET --namespace NAMESPACE", nil, ""},
+	{"get OBJECT FILE", "get POOL/OBJECT FILE --namespace NAMESPACE", nil, ""},
+	{"append OBJECT FILE", "append POOL/OBJECT FILE --namespace NAMESPACE", nil, ""},
+	{"truncate OBJECT BYTES", "truncate POOL/OBJECT BYTES --namespace NAMESPACE", nil, ""},
+	{"create OBJECT", "put POOL/OBJECT /dev/null --if-absent --namespace NAMESPACE", nil, ""},
+	{"rm OBJECT...", "rm POOL/OBJECT --namespace NAMESPACE", nil, ""},
+	{"stat|stat2 OBJECT", "stat POOL/OBJECT --namespace NAMESPACE", nil, ""},
+	{"cp OBJECT TARGET", "cp POOL/OBJECT TARGET_POOL/TARGET --namespace NAMESPACE", nil, ""},
+	{"listxattr OBJECT", "xattr ls POOL/OBJECT --namespace NAMESPACE", nil, ""},
+	{"getxattr OBJECT ATTR", "xattr get POOL/OBJECT ATTR --namespace NAMESPACE", nil, ""},
+	{"setxattr OBJECT ATTR [VALUE]", "xattr set POOL/OBJECT ATTR VALUE=- --namespace NAMESPACE", nil, ""},
+	{"rmxattr OBJECT ATTR", "xattr rm POOL/OBJECT ATTR --namespace NAMESPACE", nil, ""},
+	{"listomapkeys|listomapvals OBJECT", "omap ls POOL/OBJECT --namespace NAMESPACE", nil, ""},
+	{"getomapval OBJECT ATTR", "omap get POOL/OBJECT ATTR --namespace NAMESPACE", nil, ""},
+	{"setomapval OBJECT ATTR [VALUE]", "omap set POOL/OBJECT ATTR VALUE=- --namespace NAMESPACE", nil, ""},
+	{"rmomapkey OBJECT ATTR", "omap rm POOL/OBJECT ATTR --namespace NAMESPACE", nil, ""},
+	{"clearomap OBJECT", "omap clear POOL/OBJECT --namespace NAMESPACE", nil, ""},
+	{"bench SECONDS write", "bench write POOL --seconds SECONDS --threads THREADS --size BLOCK=4M --keep KEEP", nil, ""},
+	{"bench SECONDS seq|rand", "bench read POOL --seconds SECONDS --threads THREADS --size BLOCK=4M", nil, ""},
+	{"cleanup", "", nil, "zeph bench removes its objects at the end; to remove those that --keep left: zeph rm -r POOL/PREFIX"},
+	{"list-inconsistent-pg POOL", "pg ls --pool POOL --state inconsistent", nil, ""},
+	{"list-inconsistent-obj PG", "pg list-inconsistent PG", nil, ""},
+	{"mkpool POOL", "pool create POOL", nil, ""},
+	{"rmpool POOL [AGAIN]", "pool rm POOL AGAIN", nil, ""},
+	{"export|import|cppool [TEXT...]", "", nil, "to copy all objects of a pool into a folder: zeph get -r POOL FOLDER; and back: zeph put POOL FOLDER"},
+	{"mksnap|rmsnap|lssnap|rollback|listsnaps|list-inconsistent-snapset [TEXT...]", "", nil, "there are no snapshots; to keep a copy of an object: zeph cp POOL/NAME POOL/COPY"},
+	{"watch|notify|listwatchers|lock [TEXT...]", "", nil, "there is no watch, notify or lock; to change an object only if nothing else changed it: zeph cas POOL/NAME FILE --version V"},
+	{"getomapheader|setomapheader [TEXT...]", "", nil, "an omap has no header; an attribute can replace it: zeph xattr set POOL/NAME ATTR VALUE"},
+	{"load-gen [TEXT...]", "", nil, "to put load on a pool: zeph bench mixed POOL"},
+}
+
+// cephHarm lists lines of ceph that are refused without --yes-i-really-mean-it, as in Ceph, with the reason. Zeph's own form of these
+// lines does not ask.
+var cephHarm = map[string]string{
+	"osd pool set POOL size 1": "each object would have one copy only, and be lost with its OSD",
+}
+
+// cephFlags lists flags of ceph and rados that have a value, by the argument that they set.
+var cephFlags = map[string][]string{
+	"FORMAT": {"-f", "--format"}, "OUT": {"-o", "--out-file", "--output"}, "NAME": {"-n", "--name"}, "ID": {"--id", "--user"},
+	"KEYRING": {"-k", "--keyring"}, "CONF": {"-c", "--conf", "--cluster"}, "TIMEOUT": {"--connect-timeout", "--timeout"},
+	"POOL": {"-p", "--pool"}, "NAMESPACE": {"-N", "--namespace"}, "TARGET_POOL": {"--target-pool"}, "THREADS": {"-t", "--concurrent-ios"},
+	"BLOCK": {"-b", "--block-size", "-O", "--object-size"}, "SIZE": {"--size"}, "OFFSET": {"--offset"},
+	"MONITOR": {"-m", "--mon-host"}, "IN": {"-i", "--in-file"}, "SOCKET": {"--admin-daemon"}, "SNAP": {"--snap"},
+	"IGNORED": {"--run-name", "--autoscale-mode", "--setuser", "--setgroup", "--max-objects"},
+}
+
+// cephSwitches lists flags of ceph and rados without a value. Some are words of commands, such as -s.
+var cephSwitches = map[string][]string{
+	"YES": {"--yes-i-really-mean-it", "--yes-i-really-really-mean-it", "--yes"}, "FORCE": {"--force"}, "WATCH": {"--watch"}, "DRY-RUN": {"--dry-run"}, "KEEP": {"--no-cleanup"},
+	"ALL": {"--all"}, "STRIPER": {"--striper"},
+	"IGNORED": {"--verbose", "--concise", "--no-verify", "--no-hints", "--show-time", "--default", "--bulk", "--show-shadow", "--force-full"},
+}
+
+// cephWords lists flags of ceph that are commands, by the word that stands for them in cephCommands.
+var cephWords = map[string][]string{
+	"-s": {"-s", "--status"}, "-w": {"-w", "--watch-debug", "--watch-info", "--watch-sec", "--watch-warn", "--watch-error", "--watch-channel"},
+	"--version": {"-v", "--version"},
+}

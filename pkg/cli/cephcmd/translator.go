@@ -1,0 +1,227 @@
+package cephcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/localfile"
+	"zeph/pkg/cli/render"
+)
+
+// Program is the program zeph, which runs the translations.
+type Program interface {
+	// Root returns a new root command, with all commands below it and those in more.
+	Root(more ...*cobra.Command) *cobra.Command
+
+	// Execute runs a command line. The commands in more exist only for this line.
+	Execute(ctx context.Context, args []string, more ...*cobra.Command) error
+}
+
+// translator runs command lines of ceph and rados as those of zeph.
+type translator struct {
+	app  *app.App
+	zeph Program
+}
+
+// NewTranslator returns a translator for a program that runs with a.
+func NewTranslator(a *app.App, zeph Program) *translator { return &translator{a, zeph} }
+
+// Commands returns "zeph ceph" and "zeph rados".
+func (tr *translator) Commands() []*cobra.Command {
+	return []*cobra.Command{tr.cephCommand(), tr.radosCommand()}
+}
+
+func (tr *translator) cephCommand() *cobra.Command {
+	return tr.foreignCommand("ceph", "Run a command line of ceph, and answer as ceph does: zeph ceph osd tree -f json", cephCommands,
+		"Run a command line of Ceph's program ceph. With -f json, the answers that scripts read have Ceph's keys. A link called ceph\n"+
+			"to this program does the same. Without the word ceph these lines are understood, too, and the answers have the form of Zeph.")
+}
+
+func (tr *translator) radosCommand() *cobra.Command {
+	return tr.foreignCommand("rados", "Run a command line of rados: zeph rados -p demo put cat.jpg FILE", radosCommands,
+		"Run a command line of Ceph's program rados. A link called rados to this program does the same.")
+}
+
+// foreignCommand returns a command that runs command lines of another program. Its help has the table.
+func (tr *translator) foreignCommand(program, short string, table []cephCommand, long string) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: program + " COMMAND...", Short: short, DisableFlagParsing: true,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 0 || args[0] == "--help" || args[0] == "-h" {
+				return cmd.Help()
+			}
+			return tr.runCeph(cmd.Context(), args, program == "rados")
+		},
+		ValidArgsFunction: func(_ *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
+			return nextWords(table, args), cobra.ShellCompDirectiveDefault
+		},
+	}
+	cmd.SetHelpFunc(func(cmd *cobra.Command, args []string) {
+		cmd.Long = long + "\n\n" + cephHelp(table)
+		cmd.Parent().HelpFunc()(cmd, args)
+	})
+	return cmd
+}
+
+// shortForm leaves out of a line of Zeph what a reader can guess.
+var shortForm = strings.NewReplacer(" --namespace NAMESPACE", "", "=4M", "", "=-", "")
+
+// cephHelp lists the lines of a table that have another name in Zeph.
+func cephHelp(table []cephCommand) string {
+	var b strings.Builder
+	for _, c := range table {
+		here := shortForm.Replace(c.zeph)
+		if here == "" || here == c.ceph {
+			continue
+		}
+		line := c.ceph
+		if len(line) > 56 {
+			b.WriteString(line + "\n")
+			line = ""
+		}
+		fmt.Fprintf(&b, "%-56s  zeph %s\n", line, here)
+	}
+	return strings.TrimSuffix(b.String(), "\n")
+}
+
+// nextWords returns the words that can follow args.
+func nextWords(table []cephCommand, args []string) []string {
+	var words []string
+	for _, c := range table {
+		pattern := strings.Fields(c.ceph)
+		if len(pattern) <= len(args) || strings.ToLower(pattern[len(args)]) != pattern[len(args)] {
+			continue
+		}
+		if _, _, ok := fits(pattern[:len(args)], args); ok {
+			words = append(words, strings.Split(strings.Trim(pattern[len(args)], "[]"), "|")...)
+		}
+	}
+	slices.Sort(words)
+	return slices.Compact(words)
+}
+
+// runCeph runs a command line of ceph or rados. A line that neither has is one of Zeph's.
+func (tr *translator) runCeph(ctx context.Context, args []string, rados bool) error {
+	l, err := parseCeph(args, rados)
+	if err != nil {
+		return err
+	}
+	table := cephCommands
+	if rados {
+		table = radosCommands
+	}
+	c, given, err := l.find(table)
+	switch {
+	case err != nil:
+		return err
+	case c == nil && l.odd != "":
+		return tr.zeph.Execute(ctx, args)
+	}
+	l.strict = true
+	t, err := tr.translate(l, c, given)
+	if err != nil {
+		return err
+	}
+	if c != nil && strings.HasPrefix(c.ceph, "osd getcrushmap") && t.out != "" {
+		fmt.Fprintln(tr.app.Stderr, "zeph: the map is written as text: edit it without crushtool -d, and load it with osd setcrushmap -i FILE")
+	}
+	if c != nil && c.answer.fits(t.format) && (len(given["OUT"]) == 0 || t.out != "") { // else the command itself writes the file
+		return tr.runTranslation(ctx, t, answerCommand(tr.app, c.answer, given, t))
+	}
+	return tr.runTranslation(ctx, t, nil)
+}
+
+// runTranslation runs a translation, with its output in a file if the line says so. If answer is not nil, it is run instead.
+func (tr *translator) runTranslation(ctx context.Context, t *translation, answer *cobra.Command) error {
+	args, more := t.args, []*cobra.Command(nil)
+	if answer != nil {
+		args, more = append([]string{answer.Use}, t.common...), append(more, answer)
+	}
+	if t.out == "" || t.out == "-" {
+		return tr.zeph.Execute(ctx, args, more...)
+	}
+	f, err := localfile.Create(t.out)
+	if err != nil {
+		return localfile.Unwritable(t.out, err)
+	}
+	defer f.Discard()
+	defer func(was io.Writer) { tr.app.Stdout = was }(tr.app.Stdout)
+	tr.app.Stdout = f
+	if err := tr.zeph.Execute(ctx, args, more...); err != nil {
+		return err
+	}
+	if err := f.Finish(); err != nil {
+		return localfile.Unwritable(t.out, err)
+	}
+	return nil
+}
+
+// Understand runs a command line that Zeph does not have, if it is one of ceph or rados. It returns refused otherwise, which is
+// Zeph's own error.
+func (tr *translator) Understand(ctx context.Context, args []string, refused error) error {
+	l, err := parseCeph(args, false)
+	if err != nil || len(l.words) == 0 {
+		return refused
+	}
+	accepted := accepts(tr.zeph.Root(), args) // then the error is about the values of arguments
+	tables := [][]cephCommand{cephCommands, radosCommands}
+	if len(l.given["POOL"]) > 0 {
+		slices.Reverse(tables)
+	}
+	for _, table := range tables {
+		c, given, err := l.find(table)
+		if err != nil {
+			return err
+		}
+		if c == nil {
+			continue
+		}
+		if words, _, _, _ := expand(c.zeph, given); slices.Equal(words, l.words) && (accepted || l.odd != "") {
+			return refused
+		}
+		t, err := tr.translate(l, c, given)
+		if errors.Is(err, errNoPool) {
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		return tr.runHere(ctx, t)
+	}
+	if accepted || l.odd != "" || len(l.given) == 0 {
+		return refused
+	}
+	if t, err := tr.translate(l, nil, l.given); err == nil && t.out == "" && accepts(tr.zeph.Root(), t.args) {
+		return tr.runHere(ctx, t)
+	}
+	return refused
+}
+
+// runHere runs a translation, and first prints what the command is called here.
+func (tr *translator) runHere(ctx context.Context, t *translation) error {
+	if accepts(tr.zeph.Root(), t.args) {
+		fmt.Fprintf(tr.app.Stderr, "zeph: here this is: zeph %s\n", quotedLine(t.args))
+	}
+	return tr.runTranslation(ctx, t, nil)
+}
+
+func quotedLine(args []string) string {
+	words := make([]string, len(args))
+	for i, word := range args {
+		words[i] = render.Quoted(word)
+	}
+	return strings.Join(words, " ")
+}
+
+// accepts reports whether a command line names a command, and has the flags and arguments that it expects.
+func accepts(root *cobra.Command, args []string) bool {
+	cmd, rest, err := root.Find(args)
+	return err == nil && cmd.ParseFlags(rest) == nil && cmd.ValidateArgs(cmd.Flags().Args()) == nil
+}

@@ -1,0 +1,45 @@
+package clustercmd
+
+import (
+	"bufio"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/render"
+	"zeph/pkg/status"
+)
+
+func dfCommand(a *app.App) *cobra.Command {
+	return app.AddWatch(cmdline.Verb("df", "Show used and free space, and the use of each pool", cmdline.ExactArgs(), app.RunQuery(a, "df", nil, showDF)))
+}
+
+func showDF(w *bufio.Writer, d *status.DF) {
+	fmt.Fprintf(w, "disks  %s, %s used (%s %%), %s free   objects %s, %s\n", render.Size(d.SizeBytes), render.Size(d.UsedBytes),
+		d.Used.Percent(), render.Size(d.AvailBytes), render.Count(d.Objects), render.Size(d.StoredBytes))
+	unknownNote(w, d.Known)
+	if len(d.Pools) == 0 {
+		return
+	}
+	w.WriteString("\n")
+	t := render.Columns("ID", "POOL<", "PGS", "OBJECTS", "STORED", "USED", "%USED", "MAX AVAIL", "QUOTA")
+	for _, p := range d.Pools {
+		t.Row(fmt.Sprint(p.ID), render.Plain(p.Name), fmt.Sprint(p.PGs), render.Count(p.Objects), render.Size(p.StoredBytes),
+			render.Size(p.UsedBytes), p.Used.Percent(), render.Size(p.MaxAvail), quotaText(p.QuotaBytes, p.QuotaCount))
+	}
+	t.Write(w)
+}
+
+func quotaText(bytes, objects uint64) string {
+	switch {
+	case bytes > 0 && objects > 0:
+		return render.Size(bytes) + ", " + render.Count(objects) + " objects"
+	case bytes > 0:
+		return render.Size(bytes)
+	case objects > 0:
+		return render.Count(objects) + " objects"
+	}
+	return "-"
+}

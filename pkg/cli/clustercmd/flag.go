@@ -1,0 +1,47 @@
+package clustercmd
+
+import (
+	"bufio"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/render"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/status"
+)
+
+func flagCommand(a *app.App) *cobra.Command {
+	one := func(name, short string) *cobra.Command {
+		cmd := cmdline.Verb(name+" FLAG", short, cmdline.ExactArgs("FLAG"), func(cmd *cobra.Command, args []string) error {
+			if _, err := osdmap.ParseFlag(args[0]); err != nil {
+				err = cmdline.Usagef(cmd, "flag %q: expected one of %s", args[0], strings.Join(flagWords(), ", "))
+				if near := cmdline.Nearest(args[0], flagWords()); near != "" {
+					err = cmdline.WithAdvice(err, "did you mean: %s", near)
+				}
+				return err
+			}
+			return a.RunChange(cmd, "flag "+name, app.Arguments{"flag": args[0]})
+		})
+		cmd.Long = short + ":\n" + strings.Join(flagWords(), ", ")
+		cmd.ValidArgs = flagWords()
+		return cmd
+	}
+	return cmdline.Group("flag", "Set and unset flags of the whole cluster, such as noout",
+		app.AddWatch(cmdline.Verb("ls", "List the flags that are set", cmdline.ExactArgs(), app.RunQuery(a, "flag ls", nil, func(w *bufio.Writer, f *status.Flags) {
+			fmt.Fprintln(w, render.List(f.Flags))
+		}))),
+		one("set", "Set a flag of the whole cluster"),
+		one("unset", "Unset a flag of the whole cluster"),
+	)
+}
+
+// flagWords returns the flags that an operator may set.
+func flagWords() []string {
+	const all = osdmap.FlagNoUp | osdmap.FlagNoDown | osdmap.FlagNoOut | osdmap.FlagNoIn | osdmap.FlagNoBackfill |
+		osdmap.FlagNoRecover | osdmap.FlagNoScrub | osdmap.FlagNoDeepScrub | osdmap.FlagNoRebalance
+	return append(strings.Split(all.String(), ","), "pause")
+}

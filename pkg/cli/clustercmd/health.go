@@ -1,0 +1,111 @@
+package clustercmd
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/render"
+	"zeph/pkg/status"
+	"zeph/pkg/units"
+)
+
+func healthCommand(a *app.App) *cobra.Command {
+	show := func(use, short string, detail bool) *cobra.Command {
+		var check bool
+		cmd := cmdline.Verb(use, short, cmdline.RefuseUnknownVerb, func(cmd *cobra.Command, _ []string) error { return health(a, cmd, detail, check) })
+		cmd.Flags().BoolVar(&check, "check", false, "exit with 0 for HEALTH_OK, 2 for HEALTH_ERR, 1 for anything between")
+		return app.AddWatch(cmd)
+	}
+	cmd := show("health", "Show what is wrong with the cluster, and what to do about it", false)
+	cmd.AddCommand(show("detail", "Show what each problem means, and what to do next", true), healthMuteCommand(a), healthUnmuteCommand(a))
+	return cmd
+}
+
+func healthMuteCommand(a *app.App) *cobra.Command {
+	var sticky bool
+	cmd := cmdline.Verb("mute CODE [DURATION]", "Leave a problem out of the cluster's health, for a time such as 1h", cmdline.ArgRange(1, "CODE", "DURATION"), func(cmd *cobra.Command, args []string) error {
+		if len(args) == 2 {
+			if _, err := units.ParseDuration(args[1]); err != nil {
+				return cmdline.Usagef(cmd, "DURATION %w", err)
+			}
+		}
+		return a.RunChange(cmd, "health mute", app.Arguments{"code": args[0], "duration": cmdline.Optional(args, 1), "sticky": app.BoolArg(sticky)})
+	})
+	cmd.Long = "Leave a problem out of the cluster's health, such as OSD_DOWN during a repair. It is still listed, as muted. The mute ends when\n" +
+		"its time is over, when the problem gets worse (more OSDs are down), and when the problem has been over for 10 seconds."
+	cmd.Flags().BoolVar(&sticky, "sticky", false, "keep it muted when it gets worse or is over")
+	cmd.ValidArgs = status.Codes
+	return cmd
+}
+
+func healthUnmuteCommand(a *app.App) *cobra.Command {
+	cmd := cmdline.Verb("unmute CODE", "Let a muted problem count again", cmdline.ExactArgs("CODE"), func(cmd *cobra.Command, args []string) error {
+		return a.RunChange(cmd, "health unmute", app.Arguments{"code": args[0]})
+	})
+	cmd.ValidArgsFunction = app.CompleteFrom(a, "health", func(h *status.Health) []string {
+		var codes []string
+		for _, m := range h.Mutes {
+			codes = append(codes, m.Code)
+		}
+		return codes
+	})
+	return cmd
+}
+
+func health(a *app.App, cmd *cobra.Command, detail, check bool) error {
+	h := &status.Health{}
+	err := a.PrintFromCluster(cmd, func(ctx context.Context, c app.Commander) (render.Result, error) {
+		raw, _, err := c.MonCommand(ctx, "health", nil)
+		if err != nil {
+			return nil, err
+		}
+		return app.NewAnswer(raw, func(w *bufio.Writer, now *status.Health) { showHealth(w, now, detail) }, h)
+	})
+	if err != nil || !check {
+		return err
+	}
+	return healthCode(h.Status)
+}
+
+// healthCode returns the exit code of --check, as an error without a message.
+func healthCode(health string) error {
+	switch health {
+	case status.OK:
+		return nil
+	case status.Err:
+		return cmdline.ExitError(2)
+	}
+	return cmdline.ExitError(1)
+}
+
+func showHealth(w *bufio.Writer, h *status.Health, detail bool) {
+	fmt.Fprintln(w, healthText(h))
+	if len(h.Waiting) > 0 {
+		newLeaderNote(w, h.Waiting)
+	}
+	if !detail {
+		checkTable(w, h.Checks)
+		return
+	}
+	for _, c := range h.Checks {
+		fmt.Fprintf(w, "\n%s  %s   %s", render.Plain(c.Code), render.OneLine(c.Summary), units.SecondsText(c.Seconds))
+		if c.Muted {
+			fmt.Fprint(w, ", muted")
+		}
+		fmt.Fprintln(w)
+		for _, line := range c.Detail {
+			fmt.Fprintf(w, "       %s\n", render.OneLine(line))
+		}
+		if c.Why != "" {
+			fmt.Fprintf(w, "Why    %s\n", render.OneLine(c.Why))
+		}
+		for i, next := range c.Next {
+			fmt.Fprintf(w, "%-6s %d %s\n", map[bool]string{true: "Next"}[i == 0], i+1, render.OneLine(next))
+		}
+	}
+}

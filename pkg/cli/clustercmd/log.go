@@ -1,0 +1,132 @@
+package clustercmd
+
+import (
+	"bufio"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/render"
+	"zeph/pkg/status"
+)
+
+func logCommand(a *app.App) *cobra.Command {
+	var last uint
+	var follow bool
+	cmd := cmdline.Verb("log", "Print the cluster log: what happened, when, and what caused it", cmdline.ExactArgs(), func(cmd *cobra.Command, _ []string) error {
+		if follow {
+			return followLog(a, cmd, last)
+		}
+		return app.RunQuery(a, "log", func([]string) (app.Arguments, error) { return app.Arguments{"last": fmt.Sprint(last)}, nil }, showLog)(cmd, nil)
+	})
+	cmd.Flags().UintVar(&last, "last", 20, "`number` of lines, from the end")
+	cmd.Flags().BoolVarP(&follow, "follow", "f", false, "continue with new lines until interrupted")
+	return cmd
+}
+
+// logPause is the interval at which --follow asks for new lines.
+const logPause = 500 * time.Millisecond
+
+// followLog prints new lines as they appear. In JSON it prints one object for each line.
+func followLog(a *app.App, cmd *cobra.Command, last uint) error {
+	ctx := cmd.Context()
+	c, err := a.Dial(ctx)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	return printLog(ctx, a, c, app.Arguments{"last": fmt.Sprint(last)})
+}
+
+// printLog prints the lines of the log that the arguments ask for, and then new ones until ctx ends.
+func printLog(ctx context.Context, a *app.App, c app.Commander, asked app.Arguments) error {
+	for {
+		lines, err := logLines(ctx, a, c, asked)
+		if ctx.Err() != nil {
+			return nil // the user has interrupted the command
+		}
+		if err != nil {
+			fmt.Fprintf(a.Stderr, "zeph: %v\n", err) // continue: the cluster may elect a leader soon
+		}
+		for _, l := range lines {
+			if err := printLine(a, &logOne{l}); err != nil {
+				return err
+			}
+			asked = app.Arguments{"after": fmt.Sprint(l.Seq)}
+		}
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-time.After(logPause):
+		}
+	}
+}
+
+func logLines(ctx context.Context, a *app.App, c app.Commander, asked app.Arguments) ([]status.LogLine, error) {
+	ctx, cancel := a.WithTimeout(ctx)
+	defer cancel()
+	raw, _, err := c.MonCommand(ctx, "log", asked.Given())
+	if err != nil {
+		return nil, err
+	}
+	var lines status.LogLines
+	err = app.UnmarshalAnswer(raw, &lines)
+	return lines.Lines, err
+}
+
+// printLine prints one line of a log: as JSON on a single line, as YAML in a document of its own.
+func printLine(a *app.App, l render.Result) error {
+	switch a.Output {
+	case render.FormatJSON:
+		return json.NewEncoder(a.Stdout).Encode(l)
+	case render.FormatYAML:
+		if _, err := io.WriteString(a.Stdout, "---\n"); err != nil {
+			return err
+		}
+	}
+	return a.Print(l)
+}
+
+// logOne is a single line of the log.
+type logOne struct{ status.LogLine }
+
+func (l *logOne) WriteText(w *bufio.Writer) { logText(w, &l.LogLine) }
+
+func showLog(w *bufio.Writer, l *status.LogLines) {
+	for i := range l.Lines {
+		logText(w, &l.Lines[i])
+	}
+}
+
+func logText(w *bufio.Writer, l *status.LogLine) {
+	when := time.UnixMilli(int64(l.TimeMS)).Format("15:04:05.000")
+	fmt.Fprintf(w, "%s  %-5s  %-10s  %s", when, render.Plain(l.Level), render.Plain(l.Who), render.OneLine(l.Text))
+	if l.Epoch > 0 {
+		fmt.Fprintf(w, "  (epoch %d)", l.Epoch)
+	}
+	w.WriteString("\n")
+}
+
+// PrintNewLog prints the lines that are added to the cluster log, until ctx ends.
+func PrintNewLog(ctx context.Context, a *app.App) error {
+	c, err := a.Dial(ctx)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	old, err := logLines(ctx, a, c, app.Arguments{"last": "1"})
+	if err != nil {
+		return err
+	}
+	asked := app.Arguments{"last": "1"}
+	if len(old) > 0 {
+		asked = app.Arguments{"after": fmt.Sprint(old[0].Seq)}
+	}
+	return printLog(ctx, a, c, asked)
+}

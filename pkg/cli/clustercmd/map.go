@@ -1,0 +1,15 @@
+package clustercmd
+
+import (
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+)
+
+func mapCommand(a *app.App) *cobra.Command {
+	return cmdline.Group("map", "Show the history of the osdmap: who changed what, and when",
+		mapLogCommand(a),
+		mapDiffCommand(a),
+	)
+}

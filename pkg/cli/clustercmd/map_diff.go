@@ -1,0 +1,87 @@
+package clustercmd
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/mapinput"
+	"zeph/pkg/cli/render"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/placement"
+)
+
+func mapDiffCommand(a *app.App) *cobra.Command {
+	cmd := cmdline.Verb("diff EPOCH [EPOCH]", "Say what differs between the osdmaps of two epochs, or between one and the newest", cmdline.ArgRange(1, "EPOCH", "EPOCH"), func(cmd *cobra.Command, args []string) error {
+		var epochs [2]osdmap.Epoch // 0: the newest
+		for i, arg := range args {
+			var err error
+			if epochs[i], err = cmdline.ParseEpoch(arg); err != nil {
+				return cmdline.Usagef(cmd, "%w", err)
+			}
+		}
+		return a.PrintFromCluster(cmd, func(ctx context.Context, c app.Commander) (render.Result, error) {
+			before, err := mapinput.MapAt(ctx, c, epochs[0])
+			if err != nil {
+				return nil, err
+			}
+			after, err := mapinput.MapAt(ctx, c, epochs[1])
+			if err != nil {
+				return nil, err
+			}
+			return diffMaps(before, after)
+		})
+	})
+	cmd.Example = "  zeph map diff 41 42\n  zeph map diff 41"
+	return cmd
+}
+
+// mapDiff is what differs between two osdmaps, and what that means for PGs.
+type mapDiff struct {
+	From    osdmap.Epoch        `json:"from_epoch"`
+	To      osdmap.Epoch        `json:"to_epoch"`
+	Changes []osdmap.Difference `json:"changes"`
+	Moves   *placement.Moves    `json:"moves"`
+}
+
+func diffMaps(before, after *osdmap.Map) (render.Result, error) {
+	was, err := placement.NewTable(before)
+	if err != nil {
+		return nil, err
+	}
+	is, err := was.Next(after)
+	if err != nil {
+		return nil, err
+	}
+	return &mapDiff{
+		From: before.Epoch(), To: after.Epoch(), Changes: append([]osdmap.Difference{}, osdmap.Compare(before, after)...),
+		Moves: placement.CompareTables(was, is, nil),
+	}, nil
+}
+
+func (d *mapDiff) WriteText(w *bufio.Writer) {
+	for _, line := range osdmap.Summarize(d.Changes) {
+		fmt.Fprintln(w, render.OneLine(line))
+	}
+	if len(d.Changes) == 0 {
+		fmt.Fprintf(w, "nothing differs between the epochs %d and %d\n", d.From, d.To)
+		return
+	}
+	m := d.Moves
+	if m.PGs == 0 {
+		return // the maps have no pool in common
+	}
+	if m.Remapped == 0 {
+		fmt.Fprintf(w, "PGs: all %d keep their OSDs\n", m.PGs)
+		return
+	}
+	fmt.Fprintf(w, "PGs: %d of %d have other OSDs, %d copies move", m.Remapped, m.PGs, m.Copies)
+	if m.Short.Before+m.Short.After > 0 {
+		fmt.Fprintf(w, "; %d lack OSDs (before: %d)", m.Short.After, m.Short.Before)
+	}
+	w.WriteString("\n")
+}

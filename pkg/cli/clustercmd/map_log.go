@@ -1,0 +1,131 @@
+package clustercmd
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/mapinput"
+	"zeph/pkg/cli/render"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/status"
+)
+
+func mapLogCommand(a *app.App) *cobra.Command {
+	var last uint32
+	cmd := cmdline.Verb("log", "List the newest epochs of the osdmap: when each began, who caused it, and what changed", cmdline.ExactArgs(), func(cmd *cobra.Command, _ []string) error {
+		return a.PrintFromCluster(cmd, func(ctx context.Context, c app.Commander) (render.Result, error) {
+			return readMapLog(ctx, c, osdmap.Epoch(last))
+		})
+	})
+	cmd.Long = cmd.Short + ".\n\nWHAT is from the cluster log. Epochs without a line there have no cause of their own, such as a changed pg_temp;\n" +
+		"then WHAT is the difference from the epoch before."
+	cmd.Example = "  zeph map log --last 100\n  zeph map diff 41 42\n  zeph osd dump 41"
+	cmd.Flags().Uint32Var(&last, "last", 20, "`number` of epochs, from the end")
+	return app.AddWatch(cmd)
+}
+
+// mapLog has the newest epochs, in ascending order.
+type mapLog struct {
+	Epochs []mapEpoch   `json:"epochs"`
+	Oldest osdmap.Epoch `json:"oldest_epoch,omitempty"` // the first epoch of the list, if older ones were requested but are not kept
+}
+
+// mapEpoch says what one epoch of the osdmap changed.
+type mapEpoch struct {
+	Epoch   osdmap.Epoch        `json:"epoch"`
+	TimeMS  osdmap.UnixMilli    `json:"time_ms"`
+	Who     []string            `json:"who"`     // clients and daemons that caused it, as far as the cluster log has them
+	Log     []string            `json:"log"`     // lines of the cluster log
+	Changes []osdmap.Difference `json:"changes"` // from the epoch before
+}
+
+// readMapLog computes what the last epochs changed. The cluster log says who caused them and why.
+func readMapLog(ctx context.Context, c app.Commander, last osdmap.Epoch) (render.Result, error) {
+	newest, err := c.Map(ctx)
+	if err != nil {
+		return nil, err
+	}
+	first := newest.Epoch() - min(last, newest.Epoch())
+	log := &mapLog{Epochs: []mapEpoch{}}
+	if last == 0 {
+		return log, nil
+	}
+	before := osdmap.New(newest.FSID(), newest.Created())
+	for m, err := range c.Maps(ctx, max(first, 1), newest.Epoch()) {
+		if err != nil {
+			return nil, mapinput.AdviseOnEpochs(err)
+		}
+		if m.Epoch() == before.Epoch()+1 {
+			log.Epochs = append(log.Epochs, mapEpoch{
+				Epoch: m.Epoch(), TimeMS: m.Modified(), Who: []string{}, Log: []string{}, Changes: append([]osdmap.Difference{}, osdmap.Compare(before, m)...),
+			})
+		} else if m.Epoch() > first {
+			log.Oldest = m.Epoch() + 1
+		}
+		before = m
+	}
+	return log, log.addLines(ctx, c)
+}
+
+// addLines adds the lines of the cluster log to the epochs that they belong to. It requests more and more lines until they reach
+// back to the first epoch.
+func (l *mapLog) addLines(ctx context.Context, c app.Commander) error {
+	if len(l.Epochs) == 0 {
+		return nil
+	}
+	first := l.Epochs[0].Epoch
+	var lines status.LogLines
+	for n := 100 + 2*len(l.Epochs); ; n *= 10 {
+		raw, _, err := c.MonCommand(ctx, "log", app.Arguments{"last": fmt.Sprint(n)})
+		if err != nil {
+			return err
+		}
+		lines.Lines = nil
+		if err := app.UnmarshalAnswer(raw, &lines); err != nil {
+			return err
+		}
+		reaches := slices.ContainsFunc(lines.Lines, func(line status.LogLine) bool { return line.Epoch > 0 && line.Epoch < first })
+		if len(lines.Lines) < n || reaches {
+			break
+		}
+	}
+	for _, line := range lines.Lines {
+		if line.Epoch < first || line.Epoch >= first+osdmap.Epoch(len(l.Epochs)) {
+			continue
+		}
+		e := &l.Epochs[line.Epoch-first]
+		e.Log = append(e.Log, line.Text)
+		if !slices.Contains(e.Who, line.Who) {
+			e.Who = append(e.Who, line.Who)
+		}
+	}
+	return nil
+}
+
+func (l *mapLog) WriteText(w *bufio.Writer) {
+	if l.Oldest > 0 {
+		fmt.Fprintf(w, "the monitors no longer have what changed before epoch %d\n", l.Oldest)
+	}
+	t := render.Columns("EPOCH", "TIME<", "WHO<", "WHAT<")
+	for _, e := range l.Epochs {
+		who, what := render.Plain(strings.Join(e.Who, ",")), render.FirstOf(2, e.Log)
+		if who == "" {
+			who = "-"
+		}
+		if what == "" {
+			what = render.FirstOf(4, osdmap.Summarize(e.Changes))
+		}
+		if what == "" {
+			what = "nothing"
+		}
+		t.Row(fmt.Sprint(e.Epoch), render.Moment(e.TimeMS), who, render.OneLine(what))
+	}
+	t.Write(w)
+}

@@ -1,0 +1,116 @@
+package clustercmd
+
+import (
+	"bufio"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/render"
+	"zeph/pkg/status"
+	"zeph/pkg/units"
+	"zeph/pkg/world"
+)
+
+func monCommand(a *app.App) *cobra.Command {
+	var yes, force bool
+	var add struct{ store, bulk, hints string }
+	join := cmdline.Verb("add MON CONTROL --store UUID", "Add a monitor; CONTROL is its address for control messages", cmdline.ExactArgs("MON", "CONTROL"), func(cmd *cobra.Command, args []string) error {
+		if err := cmdline.Require(cmd, "store"); err != nil {
+			return err
+		}
+		return a.RunChange(cmd, "mon add", app.Arguments{"name": args[0], "control": args[1], "bulk": add.bulk, "hints": add.hints, "store": add.store})
+	})
+	join.Long = "Add a monitor, whose data folder zeph-mon mkfs --join has made. CONTROL is its address for control messages, such as\ntcp://10.0.0.4:7100."
+	join.Flags().StringVar(&add.store, "store", "", "`UUID` of its store, which zeph-mon mkfs prints")
+	join.Flags().StringVar(&add.bulk, "bulk", "", "its `ADDRESS` for large messages, such as snapshots")
+	join.Flags().StringVar(&add.hints, "hints", "", "its `ADDRESS` for hints, which announce new osdmaps")
+	remove := cmdline.AddYes(cmdline.Verb("rm MON --yes", "Remove a monitor", cmdline.ExactArgs("MON"), func(cmd *cobra.Command, args []string) error {
+		if err := cmdline.RequireYes(cmd, yes, "mon.%s would be removed for good, and the others would need a majority without it", cmdline.MonID(args[0])); err != nil {
+			return err
+		}
+		return a.RunChange(cmd, "mon rm", app.Arguments{"name": cmdline.MonID(args[0]), "yes": "true", "force": app.BoolArg(force)})
+	}), &yes)
+	remove.Flags().BoolVar(&force, "force", false, "remove it even if too few of the others respond, or if OSDs do not know their addresses yet")
+	transfer := cmdline.Verb("transfer [MON]", "Hand the leadership over to MON, or to any other monitor", cmdline.ArgRange(0, "MON"), func(cmd *cobra.Command, args []string) error {
+		return a.RunChange(cmd, "mon transfer", app.Arguments{"name": cmdline.MonID(cmdline.Optional(args, 0))})
+	})
+	ok := cmdline.Verb("ok-to-stop MON", "Check whether the other monitors keep a majority if a monitor stops", cmdline.ExactArgs("MON"), func(cmd *cobra.Command, args []string) error {
+		answer := &status.MonOkToStop{}
+		return yesOrNo(a, cmd, "mon ok-to-stop", app.Arguments{"name": cmdline.MonID(args[0])}, answer, func(w *bufio.Writer) bool {
+			if answer.OK {
+				fmt.Fprintf(w, "yes: mon.%s may stop\n", render.Plain(answer.Mon))
+			} else {
+				fmt.Fprintf(w, "no: mon.%s is needed: %s\n", render.Plain(answer.Mon), render.OneLine(answer.Why))
+			}
+			return answer.OK
+		})
+	})
+	for _, cmd := range []*cobra.Command{remove, transfer, ok} {
+		cmd.ValidArgsFunction = a.CompleteMons
+	}
+	return cmdline.Group("mon", "Show, add and remove monitors",
+		app.AddWatch(cmdline.Verb("ls", "List the monitors", cmdline.ExactArgs(), app.RunQuery(a, "mon ls", nil, showMons))),
+		cmdline.Verb("dump", "List the monitors with their addresses and stores", cmdline.ExactArgs(), app.RunQuery(a, "mon dump", nil, showMonDump)),
+		cmdline.Verb("file", "Print a cluster file with the current monitors", cmdline.ExactArgs(), app.RunQuery(a, "mon dump", nil, showMonFile)),
+		join, remove, transfer, ok, monBackupCommand(a),
+	)
+}
+
+func showMons(w *bufio.Writer, l *status.MonList) {
+	t := render.Columns("MON<", "ROLE<", "CONTACT<", "EPOCH", "CLOCK", "ADDRESS<")
+	for _, m := range l.Mons {
+		t.Row(render.Plain(m.Name), roleText(&m), heardText(&m), fmt.Sprint(m.Epoch), fmt.Sprintf("%+d ms", m.SkewMS), render.Plain(m.Addrs["control"]))
+	}
+	t.Write(w)
+}
+
+func roleText(m *status.Mon) string {
+	switch {
+	case m.Leader:
+		return "leader"
+	case m.Voter:
+		return "follower"
+	}
+	return "learner"
+}
+
+func heardText(m *status.Mon) string {
+	switch {
+	case m.Leader:
+		return "-"
+	case m.Seconds < 0:
+		return "not yet"
+	case m.Heard:
+		return "now"
+	}
+	return units.SecondsText(m.Seconds) + " ago"
+}
+
+// showMonFile prints a cluster file: zeph mon file > zeph.yaml.
+func showMonFile(w *bufio.Writer, l *status.MonList) {
+	fmt.Fprintf(w, "# Monitors of monmap version %d.\nfsid: %s\nmons:\n", l.Version, render.Plain(l.FSID))
+	for _, m := range l.Mons {
+		fmt.Fprintf(w, "  %s: {", world.QuoteName(m.Name))
+		for _, name := range []string{"control", "bulk", "hints"} {
+			if addr := m.Addrs[name]; addr != "" {
+				fmt.Fprintf(w, "%s: %q, ", name, addr)
+			}
+		}
+		fmt.Fprintf(w, "store: %s}\n", render.Plain(m.Store))
+	}
+}
+
+func showMonDump(w *bufio.Writer, l *status.MonList) {
+	fmt.Fprintf(w, "term %d   %s\n", l.Term, leaderText(l.Leader))
+	for _, m := range l.Mons {
+		fmt.Fprintf(w, "mon.%s  %s  store %s\n", render.Plain(m.Name), roleText(&m), render.Plain(m.Store))
+		for _, name := range []string{"control", "bulk", "hints"} {
+			if addr := m.Addrs[name]; addr != "" {
+				fmt.Fprintf(w, "  %-8s %s\n", name, render.Plain(addr))
+			}
+		}
+	}
+}

@@ -1,0 +1,52 @@
+package clustercmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/localfile"
+	"zeph/pkg/cli/render"
+	"zeph/pkg/client"
+	"zeph/pkg/status"
+	"zeph/pkg/wire"
+)
+
+func monBackupCommand(a *app.App) *cobra.Command {
+	cmd := cmdline.Verb("backup FILE|-", "Write what the monitors know, with all keys, into a file that can restore them", cmdline.ExactArgs("FILE"), func(cmd *cobra.Command, args []string) error {
+		return a.WithCluster(cmd, func(ctx context.Context, c app.Commander) error {
+			raw, _, err := c.MonCommand(ctx, "mon backup", nil)
+			if errors.Is(err, wire.NoAccess) {
+				return cmdline.WithAdvice(err, "a backup contains the keys of all clients: use a client with the mon caps \"allow *\", such as client.admin")
+			}
+			if err != nil {
+				return err
+			}
+			var b status.MonBackup
+			if err := app.UnmarshalAnswer(raw, &b); err != nil {
+				return err
+			}
+			if args[0] == "-" {
+				_, err := a.Stdout.Write(append(raw, '\n'))
+				return err
+			}
+			if err := localfile.WriteSecret(args[0], append(raw, '\n')); err != nil {
+				return err
+			}
+			return a.PrintSummary(app.Summary{
+				JSON: map[string]any{"file": args[0], "fsid": b.FSID, "epoch": b.Epoch, "time": render.Stamp(time.UnixMilli(int64(b.TimeMS))), "bytes": len(raw) + 1},
+				Line: fmt.Sprintf("%s  %s, maps up to epoch %d; it contains keys, so only its owner may read it", client.QuoteName(args[0]), render.Size(uint64(len(raw)+1)), b.Epoch),
+			})
+		})
+	})
+	cmd.Long = "Write a consistent copy of what the monitors have agreed on into a file: maps, pools, settings, clients with their keys and\n" +
+		"caps, and the cluster log. If all monitors are lost, zeph-mon recover --backup FILE restores one of them. The file contains\n" +
+		"keys, so it gets the mode 0600, and only clients with the mon caps \"allow *\" can make one. Objects are not in it.\n" +
+		"Also keep the cluster file, and zeph.mon.keyring, which has the key of the monitors themselves."
+	return cmd
+}

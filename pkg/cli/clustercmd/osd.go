@@ -1,0 +1,164 @@
+package clustercmd
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/whatif"
+	"zeph/pkg/osdmap"
+)
+
+func osdCommand(a *app.App) *cobra.Command {
+	return cmdline.Group("osd", "Show, change and remove OSDs",
+		osdTreeCommand(a),
+		app.AddWatch(cmdline.Verb("df", "Show how full each OSD is", cmdline.ExactArgs(), app.RunQuery(a, "osd df", nil, showOSDDF))),
+		app.AddWatch(cmdline.Verb("ls", "List the OSDs", cmdline.ExactArgs(), app.RunQuery(a, "osd ls", nil, showOSDList))),
+		osdStatsCommand(a),
+		osdOpsCommand(a),
+		osdConfigCommand(a),
+		osdDumpCommand(a),
+		osdMoveCommand(a, "out", "Mark OSDs out: their data moves to others"),
+		osdMoveCommand(a, "in", "Mark OSDs in, so that they get data again"),
+		osdChangeCommand(a, "down", "Mark OSDs down; an OSD that runs comes up again by itself"),
+		osdReweightCommand(a),
+		osdAffinityCommand(a),
+		osdMoveCommand(a, "drain", "Move all data off OSDs: their CRUSH weight becomes 0"),
+		osdNewCommand(a),
+		osdHarmfulCommand(a, "purge", "Remove OSDs from the cluster for good", "this would remove %s for good, with id, and with all data that no other OSD has"),
+		osdHarmfulCommand(a, "destroy", "Declare the data of OSDs destroyed, and keep their ids for new stores", "the data of %s would be lost for good"),
+		osdHarmfulCommand(a, "lost", "Declare the data of OSDs lost, so that PGs continue without it",
+			"PGs would continue without the data of %s, and acknowledged writes that no other OSD has would be lost for good"),
+		osdCheckCommand(a, "ok-to-stop", "Check whether all PGs keep serving if OSDs stop", showOkToStop),
+		osdCheckCommand(a, "safe-to-destroy", "Check whether the data of OSDs is no longer needed", showSafeToDestroy),
+	)
+}
+
+// runOSDChange sends one command for several OSDs, so that the map changes only once.
+func runOSDChange(a *app.App, cmd *cobra.Command, name string, args []string, more app.Arguments) error {
+	ids, err := cmdline.OSDNumbers(args)
+	if err != nil {
+		return cmdline.Usagef(cmd, "%w", err)
+	}
+	return a.RunChange(cmd, name, more.With("ids", strings.Join(ids, ",")))
+}
+
+// osdChangeCommand returns a command for OSDs that destroys nothing.
+func osdChangeCommand(a *app.App, name, short string) *cobra.Command {
+	cmd := cmdline.Verb(name+" OSD...", short, cmdline.AtLeastOneArg("OSD"), func(cmd *cobra.Command, args []string) error {
+		return runOSDChange(a, cmd, "osd "+name, args, app.Arguments{})
+	})
+	cmd.ValidArgsFunction = a.CompleteOSDs
+	return cmd
+}
+
+// osdMoveCommand returns a command for OSDs that moves data.
+func osdMoveCommand(a *app.App, name, short string) *cobra.Command {
+	cmd := cmdline.Verb(name+" OSD...", short, cmdline.AtLeastOneArg("OSD"), func(cmd *cobra.Command, args []string) error {
+		ids, err := cmdline.OSDNumbers(args)
+		if err != nil {
+			return cmdline.Usagef(cmd, "%w", err)
+		}
+		return whatif.RunChange(a, cmd, "osd "+name, app.Arguments{"ids": strings.Join(ids, ",")}, whatif.WordsEdit(append([]string{"osd", name}, ids...)...))
+	})
+	cmd.ValidArgsFunction = a.CompleteOSDs
+	return whatif.AddDryRun(cmd)
+}
+
+// osdHarmfulCommand returns a command for OSDs that destroys something, and needs --yes.
+func osdHarmfulCommand(a *app.App, name, short, harm string) *cobra.Command {
+	var yes, force bool
+	cmd := cmdline.Verb(name+" OSD... --yes", short, cmdline.AtLeastOneArg("OSD"), func(cmd *cobra.Command, args []string) error {
+		ids, err := cmdline.OSDNumbers(args)
+		if err != nil {
+			return cmdline.Usagef(cmd, "%w", err)
+		}
+		if err := cmdline.RequireYes(cmd, yes, harm, "osd."+strings.Join(ids, ", osd.")); err != nil {
+			return err
+		}
+		return runOSDChange(a, cmd, "osd "+name, args, app.Arguments{"yes": "true", "force": app.BoolArg(force)})
+	})
+	cmd.ValidArgsFunction = a.CompleteOSDs
+	if name != "lost" {
+		cmd.Flags().BoolVar(&force, "force", false, "do it even if their data is still needed, or if that is unknown")
+	}
+	return cmdline.AddYes(cmd, &yes)
+}
+
+func osdReweightCommand(a *app.App) *cobra.Command {
+	return osdFactorCommand(a, "reweight", "WEIGHT", "Give an OSD only a part of its share of the data: 0 is out, 1 is in", whatif.WordsEdit)
+}
+
+func osdAffinityCommand(a *app.App) *cobra.Command {
+	return osdFactorCommand(a, "primary-affinity", "AFFINITY", "Make an OSD the primary of fewer PGs: 1 is normal; with 0, it is a primary only if no other OSD can be", nil)
+}
+
+// osdFactorCommand returns a command that sets a factor from 0 to 1 of an OSD. edit describes what that moves; nil: nothing.
+func osdFactorCommand(a *app.App, name, what, short string, edit func(words ...string) whatif.Edit) *cobra.Command {
+	cmd := cmdline.Verb(name+" OSD "+what, short, cmdline.ExactArgs("OSD", what), func(cmd *cobra.Command, args []string) error {
+		if x, err := strconv.ParseFloat(args[1], 64); err != nil || !(x >= 0 && x <= 1) {
+			return cmdline.Usagef(cmd, "%s %q: expected a number from 0 to 1", what, args[1])
+		}
+		id, err := cmdline.OSDNumber(args[0])
+		if err != nil {
+			return cmdline.Usagef(cmd, "%w", err)
+		}
+		given := app.Arguments{"id": id, "weight": args[1]}
+		if edit == nil {
+			return a.RunChange(cmd, "osd "+name, given)
+		}
+		return whatif.RunChange(a, cmd, "osd "+name, given, edit("osd", name, id, args[1]))
+	})
+	cmd.ValidArgsFunction = a.CompleteOSDs
+	if edit != nil {
+		whatif.AddDryRun(cmd)
+	}
+	return cmd
+}
+
+func osdNewCommand(a *app.App) *cobra.Command {
+	var store string
+	cmd := cmdline.Verb("new [OSD]", "Reserve an id for a future OSD, and print it", cmdline.ArgRange(0, "OSD"), func(cmd *cobra.Command, args []string) error {
+		asked := app.Arguments{"store": store}
+		if len(args) == 1 {
+			id, err := cmdline.OSDNumber(args[0])
+			if err != nil {
+				return cmdline.Usagef(cmd, "%w", err)
+			}
+			asked["id"] = id
+		}
+		return app.RunQuery(a, "osd new", func([]string) (app.Arguments, error) { return asked, nil }, showOSDNew)(cmd, nil)
+	})
+	cmd.Flags().StringVar(&store, "store", "", "`UUID` of the store that will use the id")
+	return cmd
+}
+
+// osdCheckCommand returns a command that asks a question about OSDs. If the answer is no, the exit code is 1.
+func osdCheckCommand(a *app.App, name, short string, check func(*app.App, *cobra.Command, app.Arguments) error) *cobra.Command {
+	cmd := cmdline.Verb(name+" OSD...", short, cmdline.AtLeastOneArg("OSD"), func(cmd *cobra.Command, args []string) error {
+		ids, err := cmdline.OSDNumbers(args)
+		if err != nil {
+			return cmdline.Usagef(cmd, "%w", err)
+		}
+		return check(a, cmd, app.Arguments{"ids": strings.Join(ids, ",")})
+	})
+	cmd.ValidArgsFunction = a.CompleteOSDs
+	return cmd
+}
+
+// questionOSD asks an OSD a question. It does not wait for one that is down.
+func questionOSD(ctx context.Context, c app.Commander, id osdmap.OSDID, question string) ([]byte, error) {
+	m, err := c.Map(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if m.Exists(id) && !m.IsUp(id) {
+		return nil, cmdline.WithAdvice(fmt.Errorf("%s: %v is down, so it cannot answer", question, id), "find out why: zeph health detail")
+	}
+	return c.OSDCommand(ctx, id, question)
+}

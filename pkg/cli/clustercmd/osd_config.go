@@ -1,0 +1,117 @@
+package clustercmd
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/render"
+	"zeph/pkg/osd"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/status"
+	"zeph/pkg/units"
+)
+
+// osdConfigCommand returns the command that asks an OSD which settings it uses, and compares them with those of the monitors.
+func osdConfigCommand(a *app.App) *cobra.Command {
+	show := cmdline.Verb("show OSD", "Show the settings that a running OSD uses, and where each value comes from", cmdline.ExactArgs("OSD"), func(cmd *cobra.Command, args []string) error {
+		id, err := cmdline.OSDNumber(args[0])
+		if err != nil {
+			return cmdline.Usagef(cmd, "%w", err)
+		}
+		n, _ := strconv.ParseInt(id, 10, 32) // cmdline.OSDNumber has checked it
+		return a.PrintFromCluster(cmd, func(ctx context.Context, c app.Commander) (render.Result, error) {
+			raw, err := questionOSD(ctx, c, osdmap.OSDID(n), "config show")
+			if err != nil {
+				return nil, err
+			}
+			var shown osd.Shown
+			if err := app.UnmarshalAnswer(raw, &shown); err != nil {
+				return nil, err
+			}
+			if raw, _, err = c.MonCommand(ctx, "config get", map[string]string{"who": "osd." + id}); err != nil {
+				return nil, err
+			}
+			var wanted status.Config
+			if err := app.UnmarshalAnswer(raw, &wanted); err != nil {
+				return nil, err
+			}
+			return newOSDConfig(osdmap.OSDID(n), &shown, &wanted), nil
+		})
+	})
+	show.Long = show.Short + ".\n\n" +
+		"The first part has the settings that the monitors can change while the OSD runs (zeph config set). SET FOR shows for whom the\n" +
+		"value was set. If the OSD uses another value than the monitors have for it, MONITORS shows theirs: it gets them within\n" +
+		"some seconds. The second part has the settings with which the process was started. To change those, restart it."
+	show.ValidArgsFunction = a.CompleteOSDs
+	return cmdline.Group("config", "Show the settings of a running OSD", app.AddWatch(show))
+}
+
+// osdConfig has the settings of a running OSD.
+type osdConfig struct {
+	OSD      osdmap.OSDID       `json:"osd"`
+	Settings []osdSetting       `json:"settings"`
+	Started  []osd.ShownSetting `json:"started"`
+}
+
+// osdSetting is a setting that the monitors can change.
+type osdSetting struct {
+	osd.ShownSetting
+	SetFor   string `json:"set_for"`  // for whom the monitors' value was set: default, global, osd or osd.3
+	Monitors string `json:"monitors"` // the value that the monitors have for the OSD; empty: they do not know the setting
+	Same     bool   `json:"same"`     // the OSD uses the value of the monitors
+}
+
+func newOSDConfig(id osdmap.OSDID, shown *osd.Shown, wanted *status.Config) *osdConfig {
+	c := &osdConfig{OSD: id, Settings: []osdSetting{}, Started: append([]osd.ShownSetting{}, shown.Started...)}
+	for _, s := range shown.Settings {
+		one := osdSetting{ShownSetting: s}
+		if i := slices.IndexFunc(wanted.Settings, func(w status.Setting) bool { return w.Name == s.Name }); i >= 0 {
+			one.SetFor, one.Monitors = wanted.Settings[i].Who, wanted.Settings[i].Value
+			one.Same = sameSetting(s.Value, one.Monitors)
+		}
+		c.Settings = append(c.Settings, one)
+	}
+	return c
+}
+
+// sameSetting reports whether two texts are the same duration or number, such as 1m0s and 60s, or 67108864 and 64M.
+func sameSetting(a, b string) bool {
+	if x, err := units.ParseSize(a); err == nil {
+		y, err := units.ParseSize(b)
+		return err == nil && x == y
+	}
+	x, err := units.ParseDuration(a)
+	y, other := units.ParseDuration(b)
+	return a == b || err == nil && other == nil && x == y
+}
+
+func (c *osdConfig) WriteText(w *bufio.Writer) {
+	t := render.Columns("NAME<", "VALUE<", "SET FOR<", "MONITORS<")
+	for _, s := range c.Settings {
+		value, other := s.Value, ""
+		if s.Same {
+			value = s.Monitors // in the form in which people set it
+		} else {
+			other = cmp.Or(s.Monitors, "-")
+		}
+		t.Row(render.Plain(s.Name), render.OneLine(value), render.Plain(s.SetFor), render.OneLine(other))
+	}
+	t.Write(w)
+	if len(c.Started) == 0 { // an older release does not send them
+		return
+	}
+	fmt.Fprintf(w, "\n%v was started with\n", c.OSD)
+	t = render.Columns("NAME<", "FROM<", "VALUE<")
+	for _, s := range c.Started {
+		t.Row(render.Plain(s.Name), render.OneLine(s.From), render.OneLine(s.Value))
+	}
+	t.Write(w)
+}

@@ -1,0 +1,62 @@
+package clustercmd
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"strconv"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/render"
+	"zeph/pkg/osd"
+	"zeph/pkg/osdmap"
+)
+
+// osdOpsCommand returns the command that lists the requests that an OSD has not answered yet.
+func osdOpsCommand(a *app.App) *cobra.Command {
+	cmd := cmdline.Verb("ops OSD", "List the operations that an OSD is carrying out, and what each waits for", cmdline.ExactArgs("OSD"), func(cmd *cobra.Command, args []string) error {
+		id, err := cmdline.OSDNumber(args[0])
+		if err != nil {
+			return cmdline.Usagef(cmd, "%w", err)
+		}
+		n, _ := strconv.ParseInt(id, 10, 32) // cmdline.OSDNumber has checked it
+		return a.PrintFromCluster(cmd, func(ctx context.Context, c app.Commander) (render.Result, error) {
+			raw, err := questionOSD(ctx, c, osdmap.OSDID(n), "osd ops")
+			if err != nil {
+				return nil, err
+			}
+			return app.NewAnswer(raw, showOSDOps, new(osd.InProgress))
+		})
+	})
+	cmd.Long = `List the operations that an OSD is carrying out, the oldest first, and what each waits for.
+
+A sub-write is a copy of a write, which the primary of the PG has sent. So if operations on one OSD wait for another one,
+the list of that one shows what it does with them.`
+	cmd.ValidArgsFunction = a.CompleteOSDs
+	return app.AddWatch(cmd)
+}
+
+func showOSDOps(w *bufio.Writer, p *osd.InProgress) {
+	fmt.Fprintf(w, "%v  %s in progress, %d slow\n", p.OSD, render.Count(uint64(p.All)), p.Slow)
+	if len(p.Requests) == 0 {
+		return
+	}
+	w.WriteString("\n")
+	t := render.Columns("AGE", "FROM<", "TYPE<", "PG<", "OBJECT<", "WAITS<")
+	for i := range p.Requests {
+		r := &p.Requests[i]
+		name := render.Plain(r.Pool)
+		if r.Object != "" {
+			name += "/" + render.Object(r.Namespace, r.Object)
+		}
+		t.Row(render.Took(time.Duration(r.AgeMS)*time.Millisecond), render.Plain(r.From), render.Plain(r.Type), render.Plain(r.PG), name, render.OneLine(r.Waits))
+	}
+	t.Write(w)
+	if more := p.All - len(p.Requests); more > 0 {
+		fmt.Fprintf(w, "… and %s newer ones\n", render.Count(uint64(more)))
+	}
+}

@@ -1,0 +1,110 @@
+package clustercmd
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"math"
+	"strconv"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/render"
+	"zeph/pkg/osd"
+	"zeph/pkg/osdmap"
+)
+
+// osdStatsCommand returns the command that asks an OSD, and not the monitors, for its numbers.
+func osdStatsCommand(a *app.App) *cobra.Command {
+	cmd := cmdline.Verb("stats OSD", "Show what an OSD does: operations and how long they take, queue of its store, time of its syncs", cmdline.ExactArgs("OSD"), func(cmd *cobra.Command, args []string) error {
+		id, err := cmdline.OSDNumber(args[0])
+		if err != nil {
+			return cmdline.Usagef(cmd, "%w", err)
+		}
+		n, _ := strconv.ParseInt(id, 10, 32) // cmdline.OSDNumber has checked it
+		return a.PrintFromCluster(cmd, func(ctx context.Context, c app.Commander) (render.Result, error) {
+			raw, err := questionOSD(ctx, c, osdmap.OSDID(n), "osd stats")
+			if err != nil {
+				return nil, err
+			}
+			return app.NewAnswer(raw, showOSDStats, new(osd.Numbers))
+		})
+	})
+	cmd.ValidArgsFunction = a.CompleteOSDs
+	return app.AddWatch(cmd)
+}
+
+func showOSDStats(w *bufio.Writer, n *osd.Numbers) {
+	fmt.Fprintf(w, "%v  %s   epoch %d   pgs %d, primary of %d\n", n.OSD, render.Plain(n.Phase), n.Epoch, n.PGs, n.Leads)
+	fmt.Fprintf(w, "ops    %s in progress (%s), %d slow; since the start %s done, %s refused\n",
+		render.Count(n.Ops), render.Size(n.Bytes), n.Slow, render.Count(n.Done), render.Count(n.Refused))
+	if n.Served != nil { // an older release does not send these numbers
+		showServed(w, n.Served)
+	}
+	fmt.Fprintf(w, "disk   %s of %s used, %d reads found damage\n", render.Size(n.Used), render.Size(n.Size), n.Damaged)
+	showPeers(w, n.Peers)
+	s := n.Store
+	if s.Batches == 0 { // an older release does not send these numbers
+		return
+	}
+	ms := func(us uint64) string { return fmt.Sprintf("%.1f ms", float64(us)/1000) }
+	fmt.Fprintf(w, "store  %d transactions queued (%s); since the start %s in %s batches, %.1f in each\n",
+		s.Queued, render.Size(s.QueuedBytes), render.Count(n.Txns), render.Count(s.Batches), float64(n.Txns)/float64(s.Batches))
+	fmt.Fprintf(w, "sync   %s on average, %s at most\n", ms(s.SyncMeanUS), ms(s.SyncLongestUS))
+	running := "none is running"
+	if s.Checkpointing {
+		running = "one is running"
+	}
+	fmt.Fprintf(w, "index  %d checkpoints, %s; %s in the journal\n", s.Checkpoints, running, render.Size(s.JournalBytes))
+}
+
+// showPeers prints which of the OSDs that this one pings are unwell, and whose clocks run at another rate.
+func showPeers(w *bufio.Writer, peers []osd.PeerState) {
+	if len(peers) == 0 {
+		return
+	}
+	well := 0
+	var wrong []string
+	for _, p := range peers {
+		if p.Unwell == "" {
+			well++
+		} else {
+			wrong = append(wrong, fmt.Sprintf("%v: %s", p.OSD, render.OneLine(p.Unwell)))
+		}
+		if p.Drift != 0 {
+			wrong = append(wrong, fmt.Sprintf("the clock of %v runs %.2f %% %s", p.OSD, math.Abs(float64(p.Drift))/1e4, map[bool]string{true: "faster", false: "slower"}[p.Drift > 0]))
+		}
+	}
+	fmt.Fprintf(w, "peers  %d of %d OSDs answer its pings\n", well, len(peers))
+	for _, text := range wrong {
+		fmt.Fprintf(w, "       %s\n", text)
+	}
+}
+
+// showServed prints how much clients have read and written, and how long their operations took.
+func showServed(w *bufio.Writer, s *osd.Served) {
+	fmt.Fprintf(w, "data   clients have read %s and written %s\n", render.Size(s.Read), render.Size(s.Written))
+	if half := within(s, 50); half != "" {
+		fmt.Fprintf(w, "time   half of the operations took %s, 99 %% %s\n", half, within(s, 99))
+	}
+}
+
+// within returns the duration that a share of the operations did not exceed, such as "at most 2 ms"; "" if there were none.
+func within(s *osd.Served, percent uint64) string {
+	var all, seen uint64
+	for _, n := range s.Ops {
+		all += n
+	}
+	if all == 0 || len(s.Ops) != len(s.UpTo)+1 {
+		return ""
+	}
+	for i, bound := range s.UpTo {
+		if seen += s.Ops[i]; seen*100 >= all*percent {
+			return "at most " + render.Took(time.Duration(bound)*time.Microsecond)
+		}
+	}
+	return "more than " + render.Took(time.Duration(s.UpTo[len(s.UpTo)-1])*time.Microsecond)
+}

@@ -1,0 +1,131 @@
+package clustercmd
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	"zeph/pkg/cli/render"
+	"zeph/pkg/client"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/status"
+	"zeph/pkg/units"
+)
+
+func showPGs(w *bufio.Writer, l *status.PGList) {
+	t := render.Columns("PG", "STATE<", "OBJECTS", "BYTES", "DEGRADED", "MISPLACED", "UNFOUND", "UP<", "ACTING<", "SINCE")
+	for _, p := range l.PGs {
+		t.Row(render.Plain(p.PG), render.Plain(p.State), render.Count(p.Objects), render.Size(p.Bytes), render.Count(p.Degraded), render.Count(p.Misplaced),
+			render.Count(p.Unfound), render.OSDSet(p.Up), actingText(&p), units.SecondsText(p.Seconds))
+	}
+	for _, head := range []string{"DEGRADED", "MISPLACED", "UNFOUND"} {
+		t.Drop(head, "0")
+	}
+	t.Write(w)
+	unknownNote(w, l.Known)
+}
+
+func showPGDump(w *bufio.Writer, l *status.PGList) {
+	t := render.Columns("PG", "POOL<", "STATE<", "OBJECTS", "BYTES", "LEFT", "CAUSE<", "VERSION<", "LOG", "INTERVAL", "CLEAN", "UP<", "ACTING<", "BLOCKED BY<", "SCRUBBED<", "DEEP<")
+	for _, p := range l.PGs {
+		t.Row(render.Plain(p.PG), render.Plain(p.Pool), render.Plain(p.State), render.Count(p.Objects), render.Size(p.Bytes), render.Size(p.ToRecover), render.OneLine(p.Cause), render.Plain(p.Version),
+			render.Count(p.Log), fmt.Sprint(p.Interval), fmt.Sprint(p.Clean), render.OSDSet(p.Up), actingText(&p), osdsText(p.Blocked), render.Moment(p.ScrubMS), render.Moment(p.DeepMS))
+	}
+	t.Write(w)
+	unknownNote(w, l.Known)
+}
+
+// unknownNote prints a note if the leader does not have the reports of all OSDs yet.
+func unknownNote(w *bufio.Writer, known bool) {
+	if !known {
+		w.WriteString("incomplete: some OSDs have not reported to the leader yet\n")
+	}
+}
+
+// actingText formats the acting set. It names the primary if that is not the first OSD.
+func actingText(p *status.PG) string {
+	text := render.OSDSet(p.Acting)
+	if len(p.Acting) > 0 && p.Acting[0] != p.Primary && p.Primary >= 0 {
+		text += fmt.Sprintf("p%d", int32(p.Primary))
+	}
+	return text
+}
+
+func showPGMap(w *bufio.Writer, m *status.PGMap) {
+	fmt.Fprintf(w, "object  %s/%s → hash 0x%08x → pg %s   epoch %d\n", render.Plain(m.Pool), client.QuoteName(m.Object), m.Hash, m.PG, m.Epoch)
+	fmt.Fprintf(w, "up %s   acting %s   ", render.OSDSet(m.Up), render.OSDSet(m.Acting))
+	if m.Primary < 0 || m.Primary == osdmap.NoOSD {
+		w.WriteString("no primary: the object cannot be read or written now\n")
+		return
+	}
+	fmt.Fprintf(w, "primary %v", m.Primary)
+	if addr := m.PrimaryAddr["public.data"]; addr != "" {
+		fmt.Fprintf(w, " at %s", render.Plain(addr))
+	}
+	w.WriteString("\n")
+}
+
+func showQuery(w *bufio.Writer, q *status.Query) {
+	fmt.Fprintf(w, "%s  %s   epoch %d   up %s   acting %s\n", render.Plain(q.PG), render.Plain(q.State), q.Epoch, render.OSDSet(q.Up), render.OSDSet(q.Acting))
+	if len(q.Blocked) > 0 {
+		fmt.Fprintf(w, "  waits for  %s\n", osdsText(q.Blocked))
+	}
+	for i, why := range q.Why {
+		fmt.Fprintf(w, "  %-9s  %s\n", map[bool]string{true: "why"}[i == 0], render.OneLine(why))
+	}
+	if len(q.Detail) > 0 {
+		var detail bytes.Buffer
+		if json.Indent(&detail, q.Detail, "", "  ") == nil {
+			fmt.Fprintln(w, render.Plain(detail.String()))
+		}
+	}
+}
+
+func showUnfound(w *bufio.Writer, u *status.Unfound) {
+	if len(u.Objects) == 0 {
+		fmt.Fprintf(w, "pg %s: no unfound objects\n", render.Plain(u.PG))
+		return
+	}
+	t := render.Columns("OBJECT<", "NEEDED<", "HAVE<")
+	for _, o := range u.Objects {
+		t.Row(render.Object(o.Namespace, o.Name), render.Plain(o.Need), render.Plain(o.Prior))
+	}
+	t.Write(w)
+	if u.More {
+		w.WriteString("… and more\n")
+	}
+	fmt.Fprintf(w, "OSDs that were asked: %s\n", osdsText(u.Asked))
+	if len(u.ToAsk) > 0 {
+		fmt.Fprintf(w, "not asked, because they are down: %s\n", osdsText(u.ToAsk))
+	}
+}
+
+func showInconsistent(w *bufio.Writer, inc *status.Inconsistent) {
+	if len(inc.Objects) == 0 {
+		fmt.Fprintf(w, "pg %s: the scrub of %s found no errors\n", render.Plain(inc.PG), render.Moment(inc.ScrubMS))
+		return
+	}
+	t := render.Columns("OBJECT<", "VERSION<", "COPY<", "ERRORS<", "BYTES<")
+	for _, o := range inc.Objects {
+		for _, c := range o.Copies {
+			wrong, bytes := "none", ""
+			if len(c.Errors) > 0 {
+				wrong = render.Plain(strings.Join(c.Errors, ", "))
+			}
+			if c.To > 0 {
+				bytes = fmt.Sprintf("%d to %d", c.From, c.To)
+			}
+			t.Row(render.Object(o.Namespace, o.Name), render.Plain(o.Version), c.OSD.String(), wrong, bytes)
+		}
+	}
+	t.Write(w)
+	fixable := 0
+	for _, o := range inc.Objects {
+		if o.Fixable {
+			fixable++
+		}
+	}
+	fmt.Fprintf(w, "%d of %d objects can be repaired from a valid copy: zeph pg repair %s\n", fixable, len(inc.Objects), render.Plain(inc.PG))
+}

@@ -1,0 +1,152 @@
+package clustercmd
+
+import (
+	"bufio"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/render"
+	"zeph/pkg/cli/whatif"
+	"zeph/pkg/status"
+	"zeph/pkg/units"
+)
+
+func poolCommand(a *app.App) *cobra.Command {
+	return cmdline.Group("pool", "Create, change and remove pools",
+		app.AddWatch(cmdline.Verb("ls", "List the pools", cmdline.ExactArgs(), app.RunQuery(a, "pool ls", nil, showPools))),
+		poolCreateCommand(a),
+		poolRemoveCommand(a),
+		poolSetCommand(a),
+		poolGetCommand(a),
+		poolQuotaCommand(a),
+		poolRenameCommand(a),
+	)
+}
+
+func poolCreateCommand(a *app.App) *cobra.Command {
+	var args struct{ size, minSize, pgNum, rule string }
+	cmd := cmdline.Verb("create POOL", "Create a pool", cmdline.ExactArgs("POOL"), func(cmd *cobra.Command, given []string) error {
+		return a.RunChange(cmd, "pool create", app.Arguments{
+			"name": given[0], "size": args.size, "min_size": args.minSize, "pg_num": args.pgNum, "rule": args.rule,
+		})
+	})
+	cmd.Flags().StringVar(&args.size, "size", "", "`number` of copies of each object (default 3)")
+	cmd.Flags().StringVar(&args.minSize, "min-size", "", "`number` of copies that a PG needs to serve clients (default size - size/2)")
+	cmd.Flags().StringVar(&args.pgNum, "pg-num", "", "`number` of placement groups (default 32)")
+	cmd.Flags().StringVar(&args.rule, "rule", "", "name of the CRUSH `RULE` that places the objects (default replicated_rule)")
+	return cmd
+}
+
+// The user must type the pool's name twice, which is hard to do by mistake.
+func poolRemoveCommand(a *app.App) *cobra.Command {
+	var yes bool
+	cmd := cmdline.Verb("rm POOL POOL --yes", "Remove a pool and all its objects; type its name twice", cmdline.ArgRange(1, "POOL", "POOL"), func(cmd *cobra.Command, args []string) error {
+		if len(args) == 1 || args[0] != args[1] {
+			return cmdline.WithAdvice(fmt.Errorf("pool rm: refused: pool %s and all its objects would be removed", render.Plain(args[0])),
+				"to confirm, type its name twice and add --yes: zeph pool rm %s %s --yes", args[0], args[0])
+		}
+		if err := cmdline.RequireYes(cmd, yes, "pool %s and all its objects would be removed", args[0]); err != nil {
+			return err
+		}
+		return a.RunChange(cmd, "pool rm", app.Arguments{"name": args[0], "name2": args[1], "yes": "true"})
+	})
+	cmd.ValidArgsFunction = a.CompletePools
+	return cmdline.AddYes(cmd, &yes)
+}
+
+func poolSetCommand(a *app.App) *cobra.Command {
+	var yes bool
+	cmd := cmdline.Verb("set POOL NAME VALUE", "Change a property of a pool, such as its size", cmdline.ExactArgs("POOL", "NAME", "VALUE"),
+		func(cmd *cobra.Command, args []string) error {
+			edit := whatif.NoMove
+			if slices.Contains([]string{"size", "rule", "crush_rule"}, args[1]) {
+				edit = whatif.WordsEdit
+			}
+			return whatif.RunChange(a, cmd, "pool set", app.Arguments{"name": args[0], "key": args[1], "value": args[2], "yes": app.BoolArg(yes)},
+				edit("pool", "set", args[0], args[1], args[2]))
+		})
+	cmd.Long = `Change a property of a pool. NAME is one of these:
+
+  size                 number of copies of each object
+  min_size             number of copies that a PG needs to serve clients
+  rule                 name of the CRUSH rule that places the objects
+  application          what the pool is used for, in any words
+  read_lease_interval  how long a primary may serve without a new permission of the other OSDs, such as 800ms
+  nodelete, nosizechange, nopgchange, noscrub, nodeep-scrub
+                       flags, which are true or false`
+	cmd.ValidArgsFunction = a.CompletePools
+	whatif.AddDryRun(cmdline.AddYes(cmd, &yes))
+	cmd.Flags().Lookup("yes").Usage = "accept a long read_lease_interval, although PGs then wait longer after their primary fails"
+	return cmd
+}
+
+func poolGetCommand(a *app.App) *cobra.Command {
+	cmd := cmdline.Verb("get POOL", "Show all properties of a pool", cmdline.ExactArgs("POOL"), app.RunQuery(a, "pool get", func(args []string) (app.Arguments, error) {
+		return app.Arguments{"name": args[0]}, nil
+	}, showPool))
+	cmd.ValidArgsFunction = a.CompletePools
+	return cmd
+}
+
+func poolQuotaCommand(a *app.App) *cobra.Command {
+	var bytes, objects string
+	cmd := cmdline.Verb("quota POOL", "Limit the size of a pool; 0 removes a limit", cmdline.ExactArgs("POOL"), func(cmd *cobra.Command, args []string) error {
+		quota := app.Arguments{"name": args[0], "objects": objects}
+		if bytes == "" && objects == "" {
+			return cmdline.WithAdvice(cmdline.Usagef(cmd, "a quota is missing"), "use --bytes, --objects or both")
+		}
+		if bytes != "" {
+			n, err := units.ParseSize(bytes)
+			if err != nil {
+				return cmdline.Usagef(cmd, "--bytes: %w", err)
+			}
+			quota["bytes"] = fmt.Sprint(n)
+		}
+		return a.RunChange(cmd, "pool quota", quota)
+	})
+	cmd.Flags().StringVar(&bytes, "bytes", "", "largest total `SIZE` of all objects, such as 10G")
+	cmd.Flags().StringVar(&objects, "objects", "", "largest `number` of objects")
+	cmd.ValidArgsFunction = a.CompletePools
+	return cmd
+}
+
+func poolRenameCommand(a *app.App) *cobra.Command {
+	var yes bool
+	cmd := cmdline.Verb("rename POOL NEW", "Give a pool another name", cmdline.ExactArgs("POOL", "NEW"), func(cmd *cobra.Command, args []string) error {
+		return a.RunChange(cmd, "pool rename", app.Arguments{"name": args[0], "to": args[1], "yes": app.BoolArg(yes)})
+	})
+	cmd.Long = "Give a pool another name. Programs that use the pool continue, because they know it by its id.\n" +
+		"Caps name pools, and do not follow. If clients would be locked out, the command is refused, and prints what to do first."
+	cmd.ValidArgsFunction = a.CompletePools
+	cmd.Flags().BoolVar(&yes, "yes", false, "rename the pool even if clients can no longer use it")
+	return cmd
+}
+
+func showPools(w *bufio.Writer, p *status.Pools) { poolTable(w, p.Pools) }
+
+func poolTable(w *bufio.Writer, pools []status.Pool) {
+	t := render.Columns("ID", "POOL<", "TYPE<", "SIZE", "MIN", "PGS", "RULE<", "FLAGS<", "QUOTA<")
+	for _, p := range pools {
+		t.Row(fmt.Sprint(p.ID), render.Plain(p.Name), p.Type, fmt.Sprint(p.Size), fmt.Sprint(p.MinSize), fmt.Sprint(p.PGNum),
+			render.Plain(p.Rule), render.List(p.Flags), quotaText(p.QuotaBytes, p.QuotaCount))
+	}
+	t.Write(w)
+}
+
+func showPool(w *bufio.Writer, pools *status.Pools) {
+	for _, p := range pools.Pools {
+		for _, line := range [][2]string{
+			{"pool", render.Plain(p.Name)}, {"id", fmt.Sprint(p.ID)}, {"type", p.Type}, {"size", fmt.Sprint(p.Size)}, {"min_size", fmt.Sprint(p.MinSize)},
+			{"pg_num", fmt.Sprint(p.PGNum)}, {"pgp_num", fmt.Sprint(p.PGPNum)}, {"rule", fmt.Sprintf("%s (%d)", render.Plain(p.Rule), p.RuleID)},
+			{"flags", render.List(p.Flags)}, {"leases", fmt.Sprintf("%d ms", p.ReadLeaseMS)}, {"quota", quotaText(p.QuotaBytes, p.QuotaCount)},
+			{"created", fmt.Sprintf("epoch %d", p.Created)}, {"changed", fmt.Sprintf("epoch %d", p.Changed)},
+		} {
+			fmt.Fprintln(w, strings.TrimRight(fmt.Sprintf("%-9s %s", line[0], line[1]), " "))
+		}
+	}
+}

@@ -1,0 +1,179 @@
+package clustercmd
+
+import (
+	"bufio"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/render"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/status"
+	"zeph/pkg/units"
+	"zeph/pkg/view"
+)
+
+func statusCommand(a *app.App) *cobra.Command {
+	cmd := cmdline.Verb("status", "Show a summary of the cluster (also: zeph -s)", cmdline.ExactArgs(), RunStatus(a))
+	return app.AddWatch(cmd)
+}
+
+// RunStatus returns the function that runs "zeph status".
+func RunStatus(a *app.App) func(*cobra.Command, []string) error {
+	return app.RunQuery(a, "status", nil, showStatus)
+}
+
+func showStatus(w *bufio.Writer, s *status.Status) {
+	showVerdict(w, view.Judge(s))
+	fmt.Fprintf(w, "cluster  %s   %s   epoch %d   %s", firstBytes(s.FSID), healthText(&s.Health), s.Epoch, leaderText(s.Mons.Leader))
+	if s.Auth != "" { // monitors of the first release do not tell
+		fmt.Fprintf(w, "   auth %s", render.Plain(s.Auth))
+	}
+	w.WriteString("\n")
+	checkTable(w, s.Health.Checks)
+	if !s.Known {
+		newLeaderNote(w, s.Waiting)
+	}
+	fmt.Fprintf(w, "mon  %s   osd  %s   pools %d   objects %s   %s\n",
+		monsText(&s.Mons), osdsCount(&s.OSDs), s.Data.Pools, render.Count(s.Data.Objects), render.Size(s.Data.StoredBytes))
+	if len(s.Flags) > 0 {
+		fmt.Fprintf(w, "flags  %s\n", strings.Join(s.Flags, ","))
+	}
+	fmt.Fprintf(w, "pgs  %d:  %s\n", s.PGs.Total, statesText(s.PGs.States))
+	fmt.Fprintf(w, "io   client %s/s rd, %s/s wr, %s op/s\n", render.Size(s.IO.ReadBytes), render.Size(s.IO.WriteBytes), render.Count(s.IO.ReadOps+s.IO.WriteOps))
+	for _, m := range s.Moving {
+		fmt.Fprintf(w, "move %s\n", movingText(&m))
+	}
+}
+
+// showVerdict prints what the status means: a headline, and whether the data is safe, clients are served, and what happens next.
+func showVerdict(w *bufio.Writer, v view.Verdict) {
+	fmt.Fprintln(w, withDetail(v.Headline, v.Detail))
+	for _, a := range []struct {
+		about string
+		view.Answer
+	}{{"data", v.Data}, {"clients", v.Clients}, {"next", v.Next}} {
+		fmt.Fprintf(w, "  %-8s %s\n", a.about, withDetail(a.Text, a.Detail))
+	}
+}
+
+func withDetail(text, detail string) string {
+	if detail == "" {
+		return render.OneLine(text)
+	}
+	return render.OneLine(text + ": " + detail)
+}
+
+func firstBytes(fsid string) string {
+	short, _, _ := strings.Cut(fsid, "-")
+	return render.Plain(short)
+}
+
+func healthText(h *status.Health) string {
+	var notes, muted []string
+	for _, c := range h.Checks {
+		if c.Muted {
+			muted = append(muted, render.Plain(c.Code))
+		}
+	}
+	switch n := len(h.Checks) - len(muted); n {
+	case 0:
+	case 1:
+		notes = append(notes, "1 check")
+	default:
+		notes = append(notes, fmt.Sprintf("%d checks", n))
+	}
+	if len(muted) > 0 {
+		notes = append(notes, "muted: "+strings.Join(muted, ", "))
+	}
+	if len(notes) == 0 {
+		return h.Status
+	}
+	return fmt.Sprintf("%s (%s)", h.Status, strings.Join(notes, "; "))
+}
+
+func leaderText(leader string) string {
+	if leader == "" {
+		return "no leader"
+	}
+	return "leader mon." + render.Plain(leader)
+}
+
+// checkTable prints health checks, each with the duration for which it has been true.
+func checkTable(w *bufio.Writer, checks []status.Check) {
+	wide := 0
+	for _, c := range checks {
+		wide = max(wide, len(c.Code))
+	}
+	for _, c := range checks {
+		note := ""
+		if c.Muted {
+			note = ", muted"
+		}
+		fmt.Fprintf(w, "  %-*s  %s   %s%s\n", wide, render.Plain(c.Code), render.OneLine(c.Summary), units.SecondsText(c.Seconds), note)
+	}
+}
+
+func monsText(m *status.Mons) string {
+	text := fmt.Sprintf("%d of %d", len(m.Quorum), m.Total)
+	if len(m.Missing) > 0 {
+		text += " (without " + render.Plain(strings.Join(m.Missing, ", ")) + ")"
+	}
+	return text
+}
+
+func osdsCount(o *status.OSDCounts) string {
+	text := fmt.Sprintf("%d up, %d in", o.Up, o.In)
+	if o.Total != o.Up {
+		text = fmt.Sprintf("%d of %d up, %d in", o.Up, o.Total, o.In)
+	}
+	var going []string
+	for _, d := range o.Down {
+		switch {
+		case !d.In:
+		case d.Waits != "":
+			going = append(going, fmt.Sprintf("%v runs and waits: %s", d.OSD, render.OneLine(d.Waits)))
+		case d.OutSeconds >= 0:
+			going = append(going, fmt.Sprintf("%v goes out in %s", d.OSD, units.SecondsText(d.OutSeconds)))
+		case d.Held != "":
+			going = append(going, fmt.Sprintf("%v stays in: %s", d.OSD, render.OneLine(d.Held)))
+		}
+	}
+	if len(going) > 0 {
+		text += " (" + strings.Join(going, ", ") + ")"
+	}
+	return text
+}
+
+func statesText(states []status.StateCount) string {
+	var all []string
+	for _, s := range states {
+		all = append(all, fmt.Sprintf("%d %s", s.Count, render.Plain(s.State)))
+	}
+	return strings.Join(all, "   ")
+}
+
+// movingText describes data that moves: the cause, the amount left, the speed and the remaining time.
+func movingText(m *status.Moving) string {
+	text := fmt.Sprintf("%s: %s left of %s in %d PGs, %s/s", render.OneLine(m.Cause), render.Size(m.LeftBytes), render.Size(m.LeftBytes+m.DoneBytes), m.PGs, render.Size(m.Rate))
+	if m.ETASeconds >= 0 {
+		return text + ", done in " + units.SecondsText(m.ETASeconds)
+	}
+	return text
+}
+
+// newLeaderNote prints which OSDs have not reported yet to a leader that was just elected.
+func newLeaderNote(w *bufio.Writer, waiting []osdmap.OSDID) {
+	fmt.Fprintf(w, "  the leader is new, and waits for reports from: %s\n", osdsText(waiting))
+}
+
+func osdsText(ids []osdmap.OSDID) string {
+	var all []string
+	for _, id := range ids {
+		all = append(all, id.String())
+	}
+	return strings.Join(all, ", ")
+}

@@ -1,0 +1,269 @@
+package clustercmd
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/render"
+	"zeph/pkg/client"
+	"zeph/pkg/messenger"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/placement"
+	"zeph/pkg/wire"
+)
+
+func tapCommand(a *app.App) *cobra.Command {
+	f := &tapFlags{}
+	cmd := cmdline.Verb("tap DAEMON", "Print the messages that a daemon sends and receives, until interrupted", cmdline.ExactArgs("DAEMON"), func(cmd *cobra.Command, args []string) error {
+		t, err := f.parse(cmd, args[0])
+		if err != nil {
+			return err
+		}
+		t.a = a
+		c, err := a.Open(cmd.Context(), a)
+		if err != nil {
+			return err
+		}
+		defer c.Close()
+		if t.cluster = c; f.object != "" || f.pg != "" {
+			if err := t.find(cmd.Context(), f.object); err != nil {
+				return err
+			}
+		}
+		return t.run(cmd.Context())
+	})
+	cmd.Long = "Print the messages that a daemon sends and receives, until interrupted: one line each, with time, peer, type, PG, object and size;\n" +
+		"for answers also the result, and the time since the request. The content of objects is not shown."
+	cmd.Example = "  zeph tap osd.3                            all messages of an OSD\n" +
+		"  zeph tap osd.3 --type write,sub-write     only these types\n" +
+		"  zeph tap osd.3 --object demo/cat.jpg      only those about an object\n" +
+		"  zeph tap mon.a --type command -o json     one JSON object for each message"
+	cmd.Flags().StringSliceVar(&f.types, "type", nil, "show only messages of this `TYPE`, such as write; may be repeated")
+	cmd.Flags().StringVar(&f.pg, "pg", "", "show only messages about this `PG`, such as 1.3")
+	cmd.Flags().StringVar(&f.object, "object", "", "show only messages about this object: `POOL/NAME`, or its name in any pool")
+	_ = cmd.RegisterFlagCompletionFunc("type", cobra.FixedCompletions(tapTypes(), cobra.ShellCompDirectiveNoFileComp)) // fails only for an unknown flag
+	cmd.ValidArgsFunction = func(cmd *cobra.Command, args []string, begin string) ([]string, cobra.ShellCompDirective) {
+		if strings.HasPrefix(begin, "m") {
+			return a.CompleteMons(cmd, args, begin)
+		}
+		return a.CompleteOSDs(cmd, args, begin)
+	}
+	return cmd
+}
+
+// tapTypes returns the names of all types of messages, as --type has them.
+func tapTypes() (names []string) {
+	for _, t := range wire.Types() {
+		names = append(names, strings.ReplaceAll(t.String(), " ", "-"))
+	}
+	return names
+}
+
+type tapFlags struct {
+	types      []string
+	pg, object string
+}
+
+// parse returns the tap that the user has described.
+func (f *tapFlags) parse(cmd *cobra.Command, daemon string) (*tap, error) {
+	t := &tap{asked: client.Args{}}
+	if id, ok := strings.CutPrefix(daemon, "mon."); ok && id != "" {
+		t.daemon, t.asked["mon"] = daemon, id
+	} else {
+		id, err := cmdline.OSDNumber(daemon)
+		if err != nil {
+			return nil, cmdline.Usagef(cmd, "%q: expected a daemon, such as osd.3 or mon.a", daemon)
+		}
+		t.daemon, t.isOSD = "osd."+id, true
+		_, _ = fmt.Sscan(id, &t.osd) // cmdline.OSDNumber has checked it
+	}
+	for _, name := range f.types {
+		if _, ok := wire.ParseType(name); ok {
+			continue
+		}
+		err := cmdline.Usagef(cmd, "--type %q: there is no such type of messages", name)
+		if near := cmdline.Nearest(name, tapTypes()); near != "" {
+			return nil, cmdline.WithAdvice(err, "did you mean: --type %s", near)
+		}
+		return nil, cmdline.WithAdvice(err, "expected one of: %s", strings.Join(tapTypes(), ", "))
+	}
+	if len(f.types) > 0 {
+		t.asked["types"] = strings.Join(f.types, ",")
+	}
+	if f.pg != "" {
+		pg, err := osdmap.ParsePGID(f.pg)
+		if err != nil {
+			return nil, cmdline.Usagef(cmd, "--pg: %w", err)
+		}
+		t.pg, t.asked["pg"] = pg, pg.String()
+	}
+	return t, nil
+}
+
+// tap shows the messages of a daemon.
+type tap struct {
+	a       *app.App
+	cluster *client.Client
+	daemon  string
+	isOSD   bool
+	osd     osdmap.OSDID
+	pg      osdmap.PGID // of --pg or --object; zero: any
+	asked   client.Args // filters, and the number of the next message
+}
+
+// find resolves POOL/NAME, and warns if the daemon is an OSD that does not serve the PG.
+func (t *tap) find(ctx context.Context, object string) error {
+	m, err := t.cluster.Map(ctx, client.MapOptions{})
+	if err != nil {
+		return err
+	}
+	if object != "" {
+		t.asked["object"] = client.UnquoteName(object)
+		poolName, name := cmdline.SplitObject(object)
+		if pool, ok := m.PoolNamed(poolName); ok && name != "" {
+			t.asked["object"], t.asked["pool"] = name, fmt.Sprint(pool.ID)
+			if t.pg == (osdmap.PGID{}) {
+				t.pg = placement.Object{Name: name}.PG(&pool)
+			}
+		}
+	}
+	if t.pg != (osdmap.PGID{}) && !m.HasPG(t.pg) {
+		return cmdline.WithAdvice(fmt.Errorf("tap: there is no PG %v", t.pg), "to list the PGs: zeph pg ls")
+	}
+	pool, ok := m.Pool(t.pg.Pool)
+	if !ok || !t.isOSD {
+		return nil
+	}
+	mapper, err := placement.New(m)
+	if err != nil {
+		return err
+	}
+	if acting := mapper.Map(&placement.Scratch{}, &pool, t.pg).Acting; !slices.Contains(acting, t.osd) {
+		t.a.Warn("%s does not serve PG %v; these do: %s", t.daemon, t.pg, render.OSDSet(acting))
+	}
+	return nil
+}
+
+// tapPause is the interval at which the daemon is asked for new messages.
+const tapPause = 200 * time.Millisecond
+
+// run prints messages until ctx ends.
+func (t *tap) run(ctx context.Context) error {
+	began := false
+	for {
+		some, err := t.read(ctx)
+		switch {
+		case ctx.Err() != nil:
+			return nil // the user has interrupted the command
+		case err != nil && !began:
+			return err
+		case err != nil:
+			fmt.Fprintf(t.a.Stderr, "zeph: %v\n", err)
+			some = &tapped{}
+		}
+		began = true
+		for i := range some.Messages {
+			if err := printLine(t.a, &some.Messages[i]); err != nil {
+				return err
+			}
+		}
+		if some.More {
+			continue
+		}
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-time.After(tapPause):
+		}
+	}
+}
+
+// tapped is what the daemon answers: a messenger.Tapped.
+type tapped struct {
+	Next     uint64       `json:"next"`
+	Lost     uint64       `json:"lost"`
+	More     bool         `json:"more"`
+	Messages []tappedLine `json:"messages"`
+}
+
+// read returns the messages since the last call.
+func (t *tap) read(ctx context.Context) (*tapped, error) {
+	ctx, cancel := t.a.WithTimeout(ctx)
+	defer cancel()
+	var answer *client.Answer
+	var err error
+	if t.isOSD {
+		answer, err = t.cluster.OSDCommand(ctx, t.osd, messenger.TapCommand, t.asked)
+	} else {
+		answer, err = t.cluster.MonCommand(ctx, messenger.TapCommand, t.asked)
+	}
+	if errors.Is(err, wire.Denied) && !errors.Is(err, wire.NoAccess) && strings.Contains(err.Error(), "command") {
+		err = cmdline.WithAdvice(err, "%s, or the monitor that was asked, runs an older release: update it", t.daemon)
+	}
+	if err != nil {
+		return nil, err
+	}
+	some := &tapped{}
+	if err := app.UnmarshalAnswer(answer.JSON, some); err != nil {
+		return nil, err
+	}
+	t.asked["from"] = fmt.Sprint(some.Next)
+	if some.Lost > 0 {
+		t.a.Warn("%d messages are missing here: %s sent and received them faster than they were read", some.Lost, t.daemon)
+		if len(some.Messages) > 0 {
+			some.Messages[0].Lost = some.Lost
+		}
+	}
+	return some, nil
+}
+
+// tappedLine is a message.
+type tappedLine struct {
+	messenger.WireLine
+	Lost uint64 `json:"lost,omitempty"` // messages that are missing before this one
+}
+
+func (l *tappedLine) WriteText(w *bufio.Writer) {
+	way := "from"
+	if l.Dir == "sent" {
+		way = "to"
+	}
+	peer, _, _ := strings.Cut(l.Peer, "/") // without the gid
+	object := client.QuoteName(l.Object)
+	if l.Namespace != "" {
+		object += " in namespace " + client.QuoteName(l.Namespace)
+	}
+	var about []string
+	for _, word := range []string{l.Command, object} {
+		if word != "" {
+			about = append(about, render.Plain(word))
+		}
+	}
+	about = append(about, render.Size(uint64(l.Body)+uint64(l.Bulk)))
+	if l.Result != "" {
+		result := l.Result
+		if l.Took > 0 {
+			result += " after " + shortTime(l.Took)
+		}
+		about = append(about, result)
+	}
+	fmt.Fprintf(w, "%s  %-4s %-16s %-14s %-6s %s\n", l.Time.Local().Format("15:04:05.000000"), way, render.Plain(cmp.Or(peer, "-")), render.Plain(l.Type), render.Plain(l.PG), strings.Join(about, "  "))
+}
+
+// shortTime returns a number of microseconds as text, such as 7.4 ms.
+func shortTime(us int64) string {
+	if us < 1000 {
+		return fmt.Sprintf("%d µs", us)
+	}
+	return fmt.Sprintf("%.1f ms", float64(us)/1000)
+}

@@ -1,0 +1,89 @@
+package clustercmd
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/render"
+	"zeph/pkg/status"
+)
+
+// RunningVersion is a program of which daemons run.
+type RunningVersion struct {
+	Kind     string   `json:"kind"`     // mon, osd
+	Software string   `json:"software"` // name and version; "": an old release does not report it
+	Daemons  []string `json:"daemons"`
+}
+
+// RunningVersions lists the programs of all daemons that run: monitors first.
+type RunningVersions struct {
+	Versions []RunningVersion `json:"versions"`
+}
+
+func versionsCommand(a *app.App) *cobra.Command {
+	return app.AddWatch(cmdline.Verb("versions", "Show which versions the daemons have, as during an update", cmdline.ExactArgs(), func(cmd *cobra.Command, _ []string) error {
+		return a.PrintFromCluster(cmd, func(ctx context.Context, c app.Commander) (render.Result, error) { return AskVersions(ctx, c) })
+	}))
+}
+
+// AskVersions asks the monitors which programs the daemons run.
+func AskVersions(ctx context.Context, c app.Commander) (*RunningVersions, error) {
+	mons, err := app.Ask[status.MonList](ctx, c, "mon ls", nil)
+	if err != nil {
+		return nil, err
+	}
+	osds, err := app.Ask[status.OSDList](ctx, c, "osd ls", nil)
+	if err != nil {
+		return nil, err
+	}
+	all := &RunningVersions{Versions: []RunningVersion{}}
+	add := func(kind, name, software string) {
+		software, _, _ = strings.Cut(software, ",") // the rest is about the machine
+		for i := range all.Versions {
+			if v := &all.Versions[i]; v.Kind == kind && v.Software == software {
+				v.Daemons = append(v.Daemons, name)
+				return
+			}
+		}
+		all.Versions = append(all.Versions, RunningVersion{kind, software, []string{name}})
+	}
+	for _, m := range mons.Mons {
+		if m.Leader || m.Heard {
+			add("mon", "mon."+m.Name, m.Software)
+		}
+	}
+	for _, o := range osds.OSDs {
+		if o.Up {
+			add("osd", o.ID.String(), o.Software)
+		}
+	}
+	slices.SortStableFunc(all.Versions, func(x, y RunningVersion) int {
+		return cmp.Or(strings.Compare(x.Kind, y.Kind), strings.Compare(x.Software, y.Software))
+	})
+	return all, nil
+}
+
+func (all *RunningVersions) WriteText(w *bufio.Writer) {
+	t := render.Columns("VERSION<", "RUNNING", "DAEMONS<")
+	for _, v := range all.Versions {
+		t.Row(render.Plain(cmp.Or(v.Software, "not reported: an old release")), fmt.Sprint(len(v.Daemons)), render.Plain(someNames(v.Daemons)))
+	}
+	t.Write(w)
+}
+
+// someNames lists the first names, and counts the others.
+func someNames(names []string) string {
+	const most = 8
+	if len(names) <= most {
+		return strings.Join(names, ", ")
+	}
+	return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
+}

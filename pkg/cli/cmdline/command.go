@@ -1,0 +1,50 @@
+package cmdline
+
+import (
+	"strings"
+
+	"github.com/spf13/cobra"
+)
+
+// Verb returns a command without flags of its own.
+func Verb(use, short string, args cobra.PositionalArgs, run func(*cobra.Command, []string) error) *cobra.Command {
+	return &cobra.Command{Use: use, Short: short, Args: args, RunE: run}
+}
+
+// Group returns a command that only contains others, such as osd in "zeph osd tree".
+func Group(name, short string, verbs ...*cobra.Command) *cobra.Command {
+	cmd := &cobra.Command{Use: name, Short: short}
+	cmd.AddCommand(verbs...)
+	AsGroup(cmd)
+	return cmd
+}
+
+// AsGroup makes a command refuse anything but its subcommands. Otherwise cobra would print its help, and report success.
+func AsGroup(cmd *cobra.Command) {
+	cmd.Args = RefuseUnknownVerb
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		return WithAdvice(Usagef(cmd, "a command is missing"), "expected one of: %s", strings.Join(verbNames(cmd), ", "))
+	}
+}
+
+// RefuseUnknownVerb returns an error if arguments are left in which cobra found no subcommand.
+func RefuseUnknownVerb(cmd *cobra.Command, args []string) error {
+	if len(args) == 0 {
+		return nil
+	}
+	err := Usagef(cmd, "unknown command %q", args[0])
+	if near := NearestVerb(cmd, args[0]); near != "" {
+		return WithAdvice(err, "did you mean: %s %s", cmd.CommandPath(), near)
+	}
+	return WithAdvice(err, "expected one of: %s", strings.Join(verbNames(cmd), ", "))
+}
+
+func verbNames(cmd *cobra.Command) []string {
+	var names []string
+	for _, sub := range cmd.Commands() {
+		if sub.IsAvailableCommand() {
+			names = append(names, sub.Name())
+		}
+	}
+	return names
+}

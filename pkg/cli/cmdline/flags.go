@@ -1,0 +1,65 @@
+package cmdline
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
+
+// Require returns an error if one of the flags was not given.
+func Require(cmd *cobra.Command, flags ...string) error {
+	for _, name := range flags {
+		if !cmd.Flags().Changed(name) {
+			return Usagef(cmd, "--%s is missing", name)
+		}
+	}
+	return nil
+}
+
+// AddYes adds the flag --yes to a command that destroys something.
+func AddYes(cmd *cobra.Command, yes *bool) *cobra.Command {
+	cmd.Flags().BoolVar(yes, "yes", false, "confirm that the command may destroy something")
+	return cmd
+}
+
+// RequireYes returns an error that names the harm of a command, unless the user gave --yes.
+func RequireYes(cmd *cobra.Command, yes bool, harm string, words ...any) error {
+	if yes {
+		return nil
+	}
+	err := fmt.Errorf("%s: refused: %s", strings.TrimPrefix(cmd.CommandPath(), cmd.Root().Name()+" "), fmt.Sprintf(harm, words...))
+	return WithAdvice(err, "to confirm, add --yes")
+}
+
+// FlagError turns an error of pflag into one for the user.
+func FlagError(cmd *cobra.Command, err error) error {
+	usage := Usagef(cmd, "%w", err)
+	var invalid *pflag.InvalidValueError
+	if errors.As(err, &invalid) && invalid.GetFlag().Name == "output" && cmd.Flags().Lookup("out") != nil {
+		return WithAdvice(usage, "to write to a file: --out %s", invalid.GetValue())
+	}
+	if invalid != nil {
+		if wanted := expectedOf[invalid.GetFlag().Value.Type()]; wanted != "" {
+			return Usagef(cmd, "--%s %q: expected %s", invalid.GetFlag().Name, invalid.GetValue(), wanted)
+		}
+	}
+	var unknown *pflag.NotExistError
+	if !errors.As(err, &unknown) || unknown.GetSpecifiedShortnames() != "" {
+		return usage
+	}
+	var flags []string
+	cmd.Flags().VisitAll(func(f *pflag.Flag) { flags = append(flags, f.Name) })
+	if near := Nearest(unknown.GetSpecifiedName(), flags); near != "" {
+		return WithAdvice(usage, "did you mean: --%s", near)
+	}
+	return usage
+}
+
+// expectedOf describes the values of a flag, by pflag's name of its type. Errors of pflag quote Go's parser instead.
+var expectedOf = map[string]string{
+	"int": "a number", "int32": "a number", "uint64": "a number", "float64": "a number",
+	"bool": "true or false", "duration": "a duration, such as 300ms or 5s",
+}

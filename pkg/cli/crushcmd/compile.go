@@ -1,0 +1,99 @@
+package crushcmd
+
+import (
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/localfile"
+	"zeph/pkg/cli/mapinput"
+	"zeph/pkg/cli/render"
+	"zeph/pkg/crush"
+)
+
+// mapForms are the values of --to: the forms of a CRUSH map.
+var mapForms = []string{"text", "json", "cbor"}
+
+func crushCompileCommand(a *app.App) *cobra.Command {
+	cmd := convertCommand(a, "cbor")
+	cmd.Use = "compile MAP"
+	cmd.Short = "Convert a CRUSH map to Zeph's binary form, or to another form"
+	cmd.Long = "Read a CRUSH map in any form (- is stdin), check it, and write it in the form of --to."
+	cmd.Example = "  zeph crush compile map.txt --out map.zcrush\n" +
+		"  ceph osd crush dump | zeph crush compile - --out map.zcrush"
+	return cmd
+}
+
+func crushDecompileCommand(a *app.App) *cobra.Command {
+	cmd := convertCommand(a, "text")
+	cmd.Use = "decompile MAP"
+	cmd.Short = "Convert a CRUSH map to text, or to another form"
+	cmd.Long = "Read a CRUSH map in any form (- is stdin), check it, and write it in the form of --to.\n" +
+		"A warning names what the text form cannot express. JSON and the binary form contain everything."
+	cmd.Example = "  zeph crush decompile map.zcrush > map.txt\n" +
+		"  zeph crush decompile map.txt --to json"
+	return cmd
+}
+
+// convertCommand returns the command compile or decompile. They differ only in the default of --to.
+func convertCommand(a *app.App, form string) *cobra.Command {
+	var out string
+	cmd := &cobra.Command{
+		Args: cmdline.ExactArgs("MAP"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if cmd.Flags().Changed("output") {
+				return cmdline.WithAdvice(cmdline.Usagef(cmd, "-o does not apply to maps"), "use --to %s", strings.Join(mapForms, ", --to "))
+			}
+			if err := checkMapForm(cmd, form); err != nil {
+				return err
+			}
+			return convert(a, args[0], form, out)
+		},
+	}
+	cmd.Flags().StringVar(&form, "to", form, "`FORM` to write: "+strings.Join(mapForms, ", "))
+	cmd.Flags().StringVar(&out, "out", "-", "`FILE` to write; - is stdout")
+	return cmd
+}
+
+// checkMapForm checks the value of --to.
+func checkMapForm(cmd *cobra.Command, form string) error {
+	if !slices.Contains(mapForms, form) {
+		return cmdline.WithAdvice(cmdline.Usagef(cmd, "--to %s: unknown form", form), "expected one of: %s", strings.Join(mapForms, ", "))
+	}
+	return nil
+}
+
+func convert(a *app.App, in, form, out string) error {
+	m, err := mapinput.ReadCrush(a, in)
+	if err != nil {
+		return err
+	}
+	dst, err := encode(a, m, in, form)
+	if err != nil {
+		return localfile.Error(in, err)
+	}
+	return writeMap(a, out, form, dst)
+}
+
+// writeMap writes a map to a file, or to stdout for "-".
+func writeMap(a *app.App, out, form string, src []byte) error {
+	if form == "cbor" && out == "-" && render.IsTerminal(a.Stdout) {
+		return cmdline.WithAdvice(errors.New("stdout: a terminal cannot show a binary map"), "use --out FILE, or --to text")
+	}
+	return a.WriteFile(out, src)
+}
+
+func encode(a *app.App, m *crush.Map, name, form string) ([]byte, error) {
+	switch form {
+	case "json":
+		return m.Dump(), nil
+	case "cbor":
+		return m.MarshalBinary()
+	}
+	mapinput.WarnAbout(a, name, m.TextLoss())
+	return m.Text(), nil
+}

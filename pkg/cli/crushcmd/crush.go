@@ -1,0 +1,56 @@
+package crushcmd
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/crush"
+)
+
+func crushCommand(a *app.App) *cobra.Command {
+	setClass, removeClass := crushClassCommands(a)
+	return cmdline.Group("crush", "Show, try, convert and change CRUSH maps",
+		crushTreeCommand(a),
+		crushCompileCommand(a),
+		crushDecompileCommand(a),
+		crushTryCommand(a),
+		crushWhyCommand(a),
+		crushAddCommand(a),
+		crushMoveCommand(a),
+		crushWeightCommand(a),
+		crushRemoveCommand(a),
+		setClass, removeClass,
+		crushDumpCommand(a),
+		crushSetCommand(a),
+		crushRuleCommand(a),
+	)
+}
+
+// findRule finds a rule by its id or name.
+func findRule(m *crush.Map, rule string) (*crush.Rule, error) {
+	if id, err := strconv.ParseUint(rule, 10, 31); err == nil {
+		if r, ok := m.Rule(crush.RuleID(id)); ok {
+			return r, nil
+		}
+	} else if r, ok := m.RuleNamed(rule); ok {
+		return r, nil
+	}
+	err := fmt.Errorf("rule %s: not in the map", rule)
+	var names, all []string
+	for _, r := range m.Rules {
+		names = append(names, r.Name)
+		all = append(all, fmt.Sprintf("%d (%s)", r.ID, r.Name))
+	}
+	if near := cmdline.Nearest(rule, names); near != "" {
+		return nil, cmdline.WithAdvice(err, "did you mean: %s", near)
+	}
+	if len(all) == 0 {
+		return nil, cmdline.WithAdvice(err, "the map has no rules")
+	}
+	return nil, cmdline.WithAdvice(err, "rules of the map: %s", strings.Join(all, ", "))
+}

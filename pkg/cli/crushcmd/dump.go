@@ -1,0 +1,87 @@
+package crushcmd
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/mapinput"
+	"zeph/pkg/cli/render"
+	"zeph/pkg/mapfile"
+	"zeph/pkg/osdmap"
+)
+
+func crushDumpCommand(a *app.App) *cobra.Command {
+	form, out := "json", "-"
+	cmd := cmdline.Verb("dump [EPOCH]", "Print the cluster's map in Ceph's JSON, or as text to edit", cmdline.ArgRange(0, "EPOCH"), func(cmd *cobra.Command, args []string) error {
+		if err := checkMapForm(cmd, form); err != nil {
+			return err
+		}
+		epoch := osdmap.Epoch(0)
+		if len(args) > 0 {
+			var err error
+			if epoch, err = cmdline.ParseEpoch(args[0]); err != nil {
+				return cmdline.Usagef(cmd, "%w", err)
+			}
+		}
+		return a.WithCluster(cmd, func(ctx context.Context, c app.Commander) error {
+			m, err := mapinput.MapAt(ctx, c, epoch)
+			if err != nil {
+				return err
+			}
+			origin := originOf(m)
+			if epoch > 0 { // crush set compares the origin with the present map, and would refuse to return to this one
+				origin = fmt.Sprintf("crush map of epoch %d", epoch)
+			}
+			src, err := encode(a, m.Crush(), "the cluster's map", form)
+			if err != nil {
+				return err
+			}
+			switch form {
+			case "json":
+				src = []byte(fmt.Sprintf("{\n    \"comment\": %q,%s", origin, strings.TrimPrefix(string(src), "{")))
+			case "text":
+				src = []byte(fmt.Sprintf("# %s\n%s", origin, src))
+			}
+			if a.Output != render.FormatTable && form == "json" && out == "-" {
+				return a.Print(render.JSON{Value: json.RawMessage(src)})
+			}
+			return writeMap(a, out, form, src)
+		})
+	})
+	cmd.Long = cmd.Short + ".\n\nThe text is what crushtool -c reads. To change the map by hand, edit it, and install it with crush set.\n" +
+		"With EPOCH, it is the map of an earlier epoch of the osdmap, to return to it: zeph map log lists them."
+	cmd.Example = "  zeph crush dump --to text --out map.txt\n  zeph crush set map.txt\n  zeph crush dump 41 --to text --out old.txt"
+	cmd.Flags().StringVar(&form, "to", form, "`FORM` to print: "+strings.Join(mapForms, ", "))
+	cmd.Flags().StringVar(&out, "out", out, "`FILE` to write; - is stdout")
+	return cmd
+}
+
+// originOf returns a comment that says from which CRUSH map a file was made.
+func originOf(m *osdmap.Map) string {
+	return fmt.Sprintf("made from crush map %s of epoch %d", m.Crush().Fingerprint(), m.Epoch())
+}
+
+var originPattern = regexp.MustCompile(`made from crush map ([0-9a-f]{16}) of epoch ([0-9]{1,9})\b`)
+
+// parseOrigin returns the fingerprint and the epoch of the CRUSH map from which a file was made. It returns "" if the file does not
+// say it.
+func parseOrigin(src []byte) (fingerprint string, epoch osdmap.Epoch) {
+	text, err := mapfile.Text(src)
+	if err != nil {
+		return "", 0 // a binary map
+	}
+	found := originPattern.FindSubmatch(text)
+	if found == nil {
+		return "", 0
+	}
+	n, _ := strconv.ParseUint(string(found[2]), 10, 32) // the pattern has only digits
+	return string(found[1]), osdmap.Epoch(n)
+}

@@ -1,0 +1,122 @@
+package crushcmd
+
+import (
+	"bufio"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/render"
+	"zeph/pkg/cli/whatif"
+	"zeph/pkg/status"
+)
+
+// The commands in this file change the CRUSH map of a cluster.
+
+// itemCommand completes a command that changes an OSD or a bucket of the map.
+func itemCommand(a *app.App, cmd *cobra.Command) *cobra.Command {
+	cmd.ValidArgsFunction = a.CompleteItems
+	return whatif.AddDryRun(cmd)
+}
+
+func crushAddCommand(a *app.App) *cobra.Command {
+	class := ""
+	cmd := itemCommand(a, cmdline.Verb("add ITEM WEIGHT TYPE=NAME...", "Add an OSD or a bucket to the cluster's map, or move it: crush add osd.3 1.0 host=h1 rack=r1",
+		cmdline.AtLeastOneArg("ITEM"), func(cmd *cobra.Command, args []string) error {
+			if len(args) < 3 {
+				return cmdline.Usagef(cmd, "%s is missing", []string{"WEIGHT", "TYPE=NAME"}[len(args)-1])
+			}
+			if err := crushWeight(args[1]); err != nil {
+				return cmdline.Usagef(cmd, "%w", err)
+			}
+			where, err := crushLocation(args[2:])
+			if err != nil {
+				return cmdline.Usagef(cmd, "%w", err)
+			}
+			edit := whatif.WordsEdit(append([]string{"crush", "add"}, args...)...)
+			if class != "" {
+				if !strings.HasPrefix(args[0], "osd.") {
+					return cmdline.Usagef(cmd, "--class: %q is not an OSD, such as osd.3, and only OSDs have a class", args[0])
+				}
+				edit = thenClass(edit, class, args[0])
+			}
+			return whatif.RunChange(a, cmd, "crush add", where.With("name", args[0]).With("weight", args[1]).With("class", class), edit)
+		}))
+	cmd.Flags().StringVar(&class, "class", "", "device `CLASS` of the OSD, such as ssd, which rules can select")
+	return cmd
+}
+
+func crushMoveCommand(a *app.App) *cobra.Command {
+	return itemCommand(a, cmdline.Verb("move ITEM TYPE=NAME...", "Move an OSD or a bucket within the cluster's map", cmdline.AtLeastOneArg("ITEM"), func(cmd *cobra.Command, args []string) error {
+		if len(args) < 2 {
+			return cmdline.Usagef(cmd, "TYPE=NAME is missing")
+		}
+		where, err := crushLocation(args[1:])
+		if err != nil {
+			return cmdline.Usagef(cmd, "%w", err)
+		}
+		return whatif.RunChange(a, cmd, "crush move", where.With("name", args[0]), whatif.WordsEdit(append([]string{"crush", "move"}, args...)...))
+	}))
+}
+
+func crushWeightCommand(a *app.App) *cobra.Command {
+	return itemCommand(a, cmdline.Verb("weight OSD WEIGHT", "Change the weight of an OSD in the cluster's map (usually its size in TiB)", cmdline.ExactArgs("OSD", "WEIGHT"),
+		func(cmd *cobra.Command, args []string) error {
+			if err := crushWeight(args[1]); err != nil {
+				return cmdline.Usagef(cmd, "%w", err)
+			}
+			return whatif.RunChange(a, cmd, "crush weight", app.Arguments{"name": args[0], "weight": args[1]}, whatif.WordsEdit("crush", "weight", args[0], args[1]))
+		}))
+}
+
+func crushRemoveCommand(a *app.App) *cobra.Command {
+	return itemCommand(a, cmdline.Verb("rm ITEM", "Remove an OSD or an empty bucket from the cluster's map", cmdline.ExactArgs("ITEM"), func(cmd *cobra.Command, args []string) error {
+		return whatif.RunChange(a, cmd, "crush rm", app.Arguments{"name": args[0]}, whatif.WordsEdit("crush", "rm", args[0]))
+	}))
+}
+
+func crushRuleCommand(a *app.App) *cobra.Command {
+	var args struct{ root, kind, class string }
+	create := cmdline.Verb("create-replicated RULE", "Create a rule that puts each copy into a different bucket of a type", cmdline.ExactArgs("RULE"), func(cmd *cobra.Command, given []string) error {
+		return a.RunChange(cmd, "crush rule create-replicated", app.Arguments{"name": given[0], "root": args.root, "type": args.kind, "class": args.class})
+	})
+	create.Flags().StringVar(&args.root, "root", "default", "`NAME` of the bucket that contains the OSDs")
+	create.Flags().StringVar(&args.kind, "type", "host", "`TYPE` of the buckets, each of which gets at most one copy")
+	create.Flags().StringVar(&args.class, "class", "", "use only OSDs of this device `CLASS`")
+	return cmdline.Group("rule", "Create, list and remove rules of the cluster's map",
+		app.AddWatch(cmdline.Verb("ls", "List the rules", cmdline.ExactArgs(), app.RunQuery(a, "crush rule ls", nil, showRules))),
+		create,
+		cmdline.Verb("rm RULE", "Remove a rule that no pool uses", cmdline.ExactArgs("RULE"), func(cmd *cobra.Command, given []string) error {
+			return a.RunChange(cmd, "crush rule rm", app.Arguments{"name": given[0]})
+		}),
+	)
+}
+
+func showRules(w *bufio.Writer, rules *status.Rules) {
+	t := render.Columns("ID", "RULE<", "TYPE<", "STEPS<", "POOLS<")
+	for _, r := range rules.Rules {
+		t.Row(fmt.Sprint(r.ID), render.Plain(r.Name), render.Plain(r.Type), render.Plain(strings.Join(r.Steps, "; ")), render.List(r.Pools))
+	}
+	t.Write(w)
+}
+
+// crushLocation checks words such as host=h1, and returns them as an argument.
+func crushLocation(words []string) (app.Arguments, error) {
+	for _, w := range words {
+		if kind, name, ok := strings.Cut(w, "="); !ok || kind == "" || name == "" {
+			return nil, fmt.Errorf("%q: expected TYPE=NAME, such as host=h1", w)
+		}
+	}
+	return app.Arguments{"location": strings.Join(words, " ")}, nil
+}
+
+func crushWeight(s string) error {
+	if x, err := strconv.ParseFloat(s, 64); err != nil || !(x >= 0 && x < 65536) {
+		return fmt.Errorf("WEIGHT %q: expected a number of at least 0, such as 1.5", s)
+	}
+	return nil
+}

@@ -1,0 +1,314 @@
+//go:build !windows
+
+package labcmd
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/chaos"
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/render"
+	"zeph/pkg/cli/simcmd"
+	"zeph/pkg/scenario"
+)
+
+// exitVoid is the exit code for a run that proves nothing, because too little was done.
+const exitVoid = 5
+
+const targetUsage = "`TARGET` to run on: lab (processes), netns (processes, each with its own network) or compose (containers)"
+
+func chaosCommand(a *app.App) *cobra.Command {
+	return cmdline.Group("chaos", "Inject faults into clusters of real processes, and check the clients' answers",
+		chaosRunCommand(a),
+		chaosVerifyCommand(a),
+		chaosListCommand(a),
+		chaosTableCommand(a),
+		cmdline.Verb("clean", "Remove the clusters that killed runs left behind", cmdline.ExactArgs(), func(cmd *cobra.Command, _ []string) error {
+			a.CleansUp.Store(true)
+			folders, err := chaos.Clean(cmd.Context())
+			if err != nil {
+				return err
+			}
+			return a.Print(cleaned(folders))
+		}),
+	)
+}
+
+func chaosRunCommand(a *app.App) *cobra.Command {
+	p := chaos.Plan{Version: app.ThisBuild().Version, Source: app.Source()}
+	cmd := &cobra.Command{
+		Use:   "run SCENARIO",
+		Short: "Run a scenario on a new cluster, and check the answers",
+		Long: `Run a scenario on a new cluster, and check the answers.
+
+The command starts a cluster. Clients use it and record all answers, while the scenario's steps and random faults
+happen. Then all faults are undone, the cluster heals, and every object is read once more. At the end, checks look for
+wrong answers and unmet expectations. The records stay in a folder: zeph chaos verify FOLDER checks them again.
+
+The exit code is 0 if the run passes, 1 if something is wrong or this machine lacks a tool that the scenario needs, 2 if
+the scenario is invalid or the target cannot run it, and 5 if the run proves nothing, because there were fewer than 50
+answers a second, or no fault.`,
+		Args:              cmdline.ExactArgs("SCENARIO"),
+		ValidArgsFunction: simcmd.CompleteScenarios,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			err := knownTarget(cmd, p.Target)
+			if err != nil {
+				return err
+			}
+			if p.Name, p.Text, err = simcmd.ScenarioText(a, args[0]); err != nil {
+				return err
+			}
+			s, err := chaos.Parse(p.Name, p.Text)
+			if err != nil {
+				return cmdline.Usage(err)
+			}
+			if steps, _ := chaos.Unsupported(p.Target, s); len(steps) > 0 {
+				return cmdline.Usagef(cmd, "scenario %s: target %s cannot do: %s", s.Name, p.Target, strings.Join(steps, ", "))
+			}
+			if !cmd.Flags().Changed("seed") {
+				p.Seed = uint64(time.Now().UnixNano()) % 1_000_000
+			}
+			if p.Folder == "" {
+				if p.Folder, err = runFolder(s.Name, p.Target, p.Seed); err != nil {
+					return err
+				}
+			}
+			return chaosRun(cmd.Context(), a, p)
+		},
+	}
+	f := cmd.Flags()
+	f.StringVar(&p.Target, "target", scenario.Lab, targetUsage)
+	f.Uint64Var(&p.Seed, "seed", 0, "`number` from which the clients' operations and the random faults are drawn (default a new one for each run)")
+	f.StringVar(&p.Folder, "dir", "", "new `FOLDER` for the records of the run (default one in the user's state folder)")
+	f.BoolVar(&p.Keep, "keep", false, "also keep the cluster's data in the folder")
+	_ = cmd.RegisterFlagCompletionFunc("target", cobra.FixedCompletions(chaos.Targets(), cobra.ShellCompDirectiveNoFileComp))
+	return cmd
+}
+
+func knownTarget(cmd *cobra.Command, name string) error {
+	if !slices.Contains(chaos.Targets(), name) {
+		return cmdline.Usagef(cmd, "--target %q: expected one of: %s", name, strings.Join(chaos.Targets(), ", "))
+	}
+	return nil
+}
+
+// runFolder returns the name of a new folder for a run.
+func runFolder(name, target string, seed uint64) (string, error) {
+	dir, err := chaos.DefaultDir()
+	if err != nil {
+		return "", err
+	}
+	stamp := time.Now().Format("20060102-150405")
+	return filepath.Join(dir, fmt.Sprintf("%s-%s-%s-%d", stamp, name, target, seed)), nil
+}
+
+func chaosRun(ctx context.Context, a *app.App, p chaos.Plan) error {
+	a.CleansUp.Store(true)
+	a.BreaksCluster.Store(true)
+	p.Progress = func(format string, args ...any) { fmt.Fprintf(a.Stderr, format+"\n", args...) }
+	report, err := chaos.Run(ctx, p)
+	if err != nil {
+		return afterRun(err, p.Folder)
+	}
+	return printVerdict(a, report, p.Folder)
+}
+
+// afterRun adds to the error of a run without a verdict what is left of the run.
+func afterRun(err error, folder string) error {
+	switch {
+	case errors.Is(err, chaos.ErrClusterLeft):
+		return cmdline.WithAdvice(err, "to remove it: zeph chaos clean; the records of the run are in %s", folder)
+	case errors.Is(err, chaos.ErrInterrupted):
+		return cmdline.WithAdvice(err, "all faults were undone, and the cluster was removed; the records of the run are in %s", folder)
+	}
+	return err
+}
+
+func chaosVerifyCommand(a *app.App) *cobra.Command {
+	cmd := cmdline.Verb("verify FOLDER", "Check a run again, from the records in its folder", cmdline.ExactArgs("FOLDER"), func(_ *cobra.Command, args []string) error {
+		report, err := chaos.Verify(args[0])
+		if err != nil {
+			return err
+		}
+		return printVerdict(a, report, args[0])
+	})
+	cmd.ValidArgsFunction = func(_ *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
+		if len(args) > 0 {
+			return nil, cobra.ShellCompDirectiveNoFileComp
+		}
+		return nil, cobra.ShellCompDirectiveFilterDirs
+	}
+	return cmd
+}
+
+// printVerdict prints a report. The verdict determines the exit code.
+func printVerdict(a *app.App, report *chaos.Report, folder string) error {
+	if err := a.Print(chaosReport{report, folder}); err != nil {
+		return err
+	}
+	switch report.Verdict.Result {
+	case chaos.Pass:
+		return nil
+	case chaos.Void:
+		return cmdline.ExitError(exitVoid)
+	}
+	return cmdline.ExitError(cmdline.ExitFailed)
+}
+
+type chaosReport struct {
+	*chaos.Report
+	folder string
+}
+
+func (r chaosReport) WriteText(w *bufio.Writer) {
+	w.WriteString(r.Text())
+	fmt.Fprintf(w, "records: %s", r.folder)
+	if picture := filepath.Join(r.folder, chaos.PictureFile); exists(picture) {
+		fmt.Fprintf(w, "   picture: %s", picture)
+	}
+	w.WriteString("\n")
+}
+
+func exists(path string) bool { _, err := os.Stat(path); return err == nil }
+
+func chaosListCommand(a *app.App) *cobra.Command {
+	target := scenario.Lab
+	cmd := cmdline.Verb("ls", "List the scenarios that a target can run", cmdline.ExactArgs(), func(cmd *cobra.Command, _ []string) error {
+		if err := knownTarget(cmd, target); err != nil {
+			return err
+		}
+		list := runnable{Target: target, Scenarios: []runnableOne{}}
+		for _, name := range scenario.Shipped() {
+			text, err := scenario.Text(name)
+			if err != nil {
+				return err
+			}
+			s, err := scenario.Parse(name+".yaml", text)
+			if err != nil {
+				return err
+			}
+			steps, faults := chaos.Unsupported(target, s)
+			list.Scenarios = append(list.Scenarios, runnableOne{Name: name, About: s.About, Lacks: steps, Without: faults})
+		}
+		return a.Print(list)
+	})
+	cmd.Flags().StringVar(&target, "target", target, targetUsage)
+	_ = cmd.RegisterFlagCompletionFunc("target", cobra.FixedCompletions(chaos.Targets(), cobra.ShellCompDirectiveNoFileComp))
+	return cmd
+}
+
+// runnable lists the shipped scenarios, with what a target cannot do of each.
+type runnable struct {
+	Target    string        `json:"target"`
+	Scenarios []runnableOne `json:"scenarios"`
+}
+
+type runnableOne struct {
+	Name    string   `json:"name"`
+	About   string   `json:"about"`
+	Lacks   []string `json:"lacks,omitempty"`   // steps that the target cannot carry out, so it refuses the scenario
+	Without []string `json:"without,omitempty"` // random faults that the target leaves out
+}
+
+func (l runnable) WriteText(w *bufio.Writer) {
+	t := render.Columns("SCENARIO<", "ABOUT<")
+	var lacking []string
+	for _, s := range l.Scenarios {
+		switch {
+		case len(s.Lacks) > 0:
+			lacking = append(lacking, s.Name+" ("+strings.Join(s.Lacks, ", ")+")")
+		case len(s.Without) > 0:
+			t.Row(s.Name, s.About+" (without: "+strings.Join(s.Without, ", ")+")")
+		default:
+			t.Row(s.Name, s.About)
+		}
+	}
+	t.Write(w)
+	if len(lacking) > 0 {
+		fmt.Fprintf(w, "\n%s cannot do: %s\n", l.Target, strings.Join(lacking, ", "))
+	}
+}
+
+func chaosTableCommand(a *app.App) *cobra.Command {
+	cmd := cmdline.Verb("table [FOLDER …]", "Summarize runs, with a line for each scenario", cobra.ArbitraryArgs, func(_ *cobra.Command, folders []string) error {
+		named := len(folders) > 0
+		if !named {
+			dir, err := chaos.DefaultDir()
+			if err != nil {
+				return err
+			}
+			if folders, err = filepath.Glob(filepath.Join(dir, "*")); err != nil {
+				return err
+			}
+		}
+		var reports []*chaos.Report
+		for _, folder := range folders {
+			report, err := chaos.ReadReport(folder)
+			switch none := errors.Is(err, os.ErrNotExist) || err == nil && report.Verdict == nil; {
+			case none && named:
+				a.Warn("%s: the run has no verdict, and counts as failed", folder)
+				reports = append(reports, chaos.MissingReport(folder))
+			case none: // the run may still be in progress
+				a.Warn("%s: skipped: no finished run", folder)
+			case err != nil:
+				return err
+			default:
+				reports = append(reports, report)
+			}
+		}
+		return a.Print(chaosTable(chaos.Table(reports)))
+	})
+	cmd.Long = `Summarize runs, with a line for each scenario.
+
+  LATE    runs that failed only because something took too long
+  VOID    runs that prove nothing: there were too few answers, or no fault
+  DETECT  from a fault until the OSD is marked down, or another monitor leads; median over all faults
+  SERVE   from a fault until the last operation that it delayed is answered; median over all faults
+  HEAL    from the end of the faults until all data has all its copies; median over all runs
+  MOVED   data that recovery and backfill copied
+  LEAST   the part of it that was necessary
+
+A FOLDER without a verdict counts as a failed run. Without an argument, the table has all finished runs in the user's
+state folder.`
+	return cmd
+}
+
+type chaosTable []chaos.Row
+
+func (rows chaosTable) WriteText(w *bufio.Writer) {
+	t := render.Columns("SCENARIO<", "RUNS", "PASS", "FAIL", "LATE", "VOID", "OPERATIONS", "DETECT", "SERVE", "HEAL", "MOVED", "LEAST")
+	seconds := func(d chaos.Wait) string {
+		if d < 0 {
+			return "-"
+		}
+		return fmt.Sprintf("%.2f s", time.Duration(d).Seconds())
+	}
+	for _, r := range rows {
+		t.Row(r.Scenario, fmt.Sprint(r.Runs), fmt.Sprint(r.Passed), fmt.Sprint(r.Failed), fmt.Sprint(r.Late), fmt.Sprint(r.Void), fmt.Sprint(r.Operations),
+			seconds(r.Detect), seconds(r.Serve), seconds(r.Heal), render.Size(r.Moved), render.Size(r.LeastMoved))
+	}
+	t.Write(w)
+}
+
+// cleaned lists the folders of runs whose clusters were removed.
+type cleaned []string
+
+func (c cleaned) WriteText(w *bufio.Writer) {
+	if len(c) == 0 {
+		fmt.Fprintln(w, "nothing was left behind")
+	}
+	for _, folder := range c {
+		fmt.Fprintf(w, "removed the cluster of %s; the records and logs of the run stay\n", folder)
+	}
+}

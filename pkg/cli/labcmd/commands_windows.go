@@ -1,0 +1,22 @@
+package labcmd
+
+import (
+	"errors"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+)
+
+// Commands returns stand-ins for the commands that start daemons, or look into their folders.
+func Commands(*app.App) []*cobra.Command {
+	return []*cobra.Command{missing("lab"), missing("s3"), missing("chaos"), missing("learn"), missing("serve")}
+}
+
+// missing returns a command that only says why it does nothing. Help texts do not list it.
+func missing(name string) *cobra.Command {
+	return &cobra.Command{Use: name, Hidden: true, DisableFlagParsing: true, RunE: func(*cobra.Command, []string) error {
+		return cmdline.WithAdvice(errors.New("zeph "+name+" needs daemons, which do not run on Windows"), "use it on Linux, on macOS or in WSL; here, select a cluster with --cluster FILE")
+	}}
+}

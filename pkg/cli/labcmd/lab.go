@@ -1,0 +1,443 @@
+//go:build !windows
+
+package labcmd
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/render"
+	"zeph/pkg/client"
+	"zeph/pkg/lab"
+)
+
+func labCommand(a *app.App) *cobra.Command {
+	l := &labFlags{app: a}
+	cmd := cmdline.Group("lab", "Run a cluster of processes on this machine",
+		labUpCommand(a, l),
+		labDownCommand(a, l),
+		app.AddWatch(cmdline.Verb("ls", "List the daemons: name, kind, pid, addresses, folder, state", cmdline.ExactArgs(), func(cmd *cobra.Command, _ []string) error {
+			return a.PrintWatched(cmd, func(context.Context) (render.Result, error) { return l.list() })
+		})),
+		labOSDCommand(a, l),
+		labMonCommand(a, l),
+		cmdline.Verb("mend", "Undo all cuts, hanging disks and pauses", cmdline.ExactArgs(), func(cmd *cobra.Command, _ []string) error {
+			l, err := l.open()
+			if err != nil {
+				return err
+			}
+			if err := l.Mend(cmd.Context()); err != nil {
+				return err
+			}
+			return a.PrintDone(nil, "all cuts, hanging disks and pauses are undone; to start an OSD that has ended: zeph lab osd start")
+		}),
+	)
+	cmd.PersistentFlags().StringVar(&l.dir, "dir", "", "`FOLDER` of the lab, with all its data (default that of the cluster file, or of the running lab; up has its own default)")
+	return cmd
+}
+
+// labFlags select a lab.
+type labFlags struct {
+	app *app.App
+	dir string
+}
+
+// open finds the lab: the one of --dir, the one of the cluster file if that belongs to a lab, the running one, or the one in
+// the default folder.
+func (f *labFlags) open() (*lab.Lab, error) {
+	if f.dir == "" {
+		if l, err := f.labOfClusterFile(); l != nil || err != nil {
+			return l, err
+		}
+	}
+	if f.dir != "" {
+		l, err := lab.Open(f.dir)
+		if errors.Is(err, lab.ErrNoLab) {
+			err = cmdline.WithAdvice(err, "to start one: zeph lab up --dir %s", f.dir)
+		}
+		return l, err
+	}
+	l, err := lab.RunningLab()
+	if errors.Is(err, lab.ErrNotRunning) {
+		if dir, e := lab.DefaultDir(); e == nil {
+			if l, e := lab.Open(dir); e == nil {
+				return l, nil
+			}
+		}
+		return nil, cmdline.WithAdvice(err, "to start one: zeph lab up")
+	}
+	if err != nil {
+		return nil, cmdline.WithAdvice(err, "select one: --dir FOLDER")
+	}
+	return l, nil
+}
+
+// labOfClusterFile returns the lab whose folder contains the cluster file that other commands would use. It returns nil if that
+// file belongs to no lab, but an error if the file was given by --cluster.
+func (f *labFlags) labOfClusterFile() (*lab.Lab, error) {
+	file := cmp.Or(f.app.Cluster, client.SelectedClusterFile())
+	if file == "" {
+		return nil, nil
+	}
+	real, err := filepath.EvalSymlinks(file)
+	if err != nil {
+		real = file
+	}
+	l, err := lab.Open(filepath.Dir(real))
+	switch {
+	case err == nil && filepath.Base(real) == filepath.Base(l.ClusterFile()):
+		return l, nil
+	case f.app.Cluster == "":
+		return nil, nil
+	case err == nil:
+		err = lab.ErrNoLab
+	}
+	return nil, cmdline.WithAdvice(fmt.Errorf("--cluster %s: not the cluster file of a lab: %w", file, err), "list the daemons of the running lab: zeph lab ls")
+}
+
+// dirToStart returns the folder of the lab to start: that of --dir, of --cluster, or of $ZEPH_CLUSTER if it has a lab or is empty. Without
+// those, it is the user's default folder.
+func (f *labFlags) dirToStart() (string, error) {
+	if f.dir != "" {
+		return f.dir, nil
+	}
+	file := os.Getenv("ZEPH_CLUSTER")
+	if f.app.Cluster != "" || file != "" {
+		if there, err := f.labOfClusterFile(); err != nil {
+			return "", err
+		} else if there != nil {
+			return there.Dir(), nil
+		}
+	}
+	if dir := filepath.Dir(file); filepath.Base(file) == "zeph.yaml" && lab.IsEmpty(dir) {
+		return dir, nil
+	}
+	return lab.DefaultDir()
+}
+
+func labUpCommand(a *app.App, l *labFlags) *cobra.Command {
+	var opts lab.Options
+	var settings []string
+	var auth string
+	var noPage, remove bool
+	cmd := cmdline.Verb("up", "Start a new cluster, or one that is down, and leave it running", cmdline.ExactArgs(), func(cmd *cobra.Command, _ []string) error {
+		if opts.Foreground && os.Getpid() == 1 {
+			return runAsInit(a)
+		}
+		var err error
+		if opts.Dir, err = l.dirToStart(); err != nil {
+			return err
+		}
+		if err := refuseFlagsOfNewLab(cmd, opts.Dir); err != nil {
+			if !opts.Foreground {
+				return err
+			}
+			a.Warn("%v", err) // a container starts again with the same command
+		}
+		if err := checkPageFlags(cmd, opts.PageAt, noPage); err != nil {
+			return err
+		}
+		if err := checkS3Flags(cmd, &opts); err != nil {
+			return err
+		}
+		if remove && !opts.Foreground {
+			return cmdline.WithAdvice(cmdline.Usagef(cmd, "--rm is only for --foreground"), "to remove the data of a lab: zeph lab down --rm")
+		}
+		for _, name := range []string{"mons", "osds", "hosts", "racks", "size", "pg-num"} {
+			if n, _ := cmd.Flags().GetInt(name); n < 1 && cmd.Flags().Changed(name) {
+				return cmdline.Usagef(cmd, "--%s %d: expected at least 1", name, n)
+			}
+		}
+		if auth != "none" && auth != "cephx" {
+			return cmdline.Usagef(cmd, "--auth %q: expected none or cephx", auth)
+		}
+		opts.Auth, opts.Page = auth == "cephx", !noPage
+		for _, s := range settings {
+			set, err := labSetting(s)
+			if err != nil {
+				return cmdline.Usagef(cmd, "%w", err)
+			}
+			opts.Config = append(opts.Config, set)
+		}
+		if err := opts.Check(); err != nil {
+			return cmdline.Usagef(cmd, "%w", err)
+		}
+		opts.Progress = a.Stderr
+		if a.Output == render.FormatTable {
+			opts.Progress = a.Stdout
+		}
+		a.CleansUp.Store(true)
+		if opts.Foreground {
+			return upUntilSignal(cmd.Context(), a, opts, remove)
+		}
+		return upLab(cmd.Context(), a, opts)
+	})
+	cmd.Long = "Start a cluster of processes on this machine, and leave it running. If the folder of --dir has a cluster already, that one\n" +
+		"starts again, with its data. Without --dir, the folder is that of $ZEPH_CLUSTER if it has a lab or is empty, or else in the user's state folder:\n" +
+		"~/.local/state/zeph/lab."
+	f := cmd.Flags()
+	f.IntVar(&opts.Mons, "mons", 3, "`number` of monitors; must be odd")
+	f.IntVar(&opts.OSDs, "osds", 6, "`number` of OSDs")
+	f.IntVar(&opts.Hosts, "hosts", 0, "`number` of hosts that the OSDs pretend to be on (default 3, or the number of OSDs if that is lower)")
+	f.IntVar(&opts.Racks, "racks", 0, "`number` of racks that the hosts pretend to be in (default 2, or the number of hosts if that is lower)")
+	f.StringVar(&opts.Addr, "addr", "127.0.0.1", "`ADDRESS` at which the daemons listen")
+	f.StringVar(&opts.Pool.Name, "pool", "demo", "`NAME` of the first pool")
+	f.IntVar(&opts.Pool.Size, "size", 0, "`number` of copies of each object in the first pool (default 3, or the number of hosts if that is lower)")
+	f.IntVar(&opts.Pool.PGs, "pg-num", 32, "`number` of placement groups of the first pool")
+	f.BoolVar(&opts.NoPool, "no-pool", false, "do not create a pool")
+	f.StringVar(&auth, "auth", "none", "cephx: serve only clients and daemons with keys. none: serve others, too")
+	f.BoolVar(&opts.Cuts, "cuts", false, "prepare for cuts (zeph lab osd cut); needs root and iptables")
+	f.BoolVar(&noPage, flagNoPage, false, "do not start the process that shows the cluster to browsers (zeph serve)")
+	f.StringVar(&opts.PageAt, flagPageListen, "", "`ADDRESS` at which that process listens, such as 0.0.0.0:9283; if others can reach it, the page only shows (default a port of 127.0.0.1)")
+	f.BoolVar(&opts.S3, flagS3, false, "also start zeph-s3, which serves programs that speak S3, and print its address and keys")
+	f.StringVar(&opts.S3At, flagS3Listen, "", "`ADDRESS` at which that server listens, such as 0.0.0.0:9000 (default 127.0.0.1:9000, or another port if that is in use)")
+	f.BoolVar(&opts.Foreground, flagForeground, false, "stay until interrupted: print the cluster log, start daemons again that end by themselves, then end the cluster")
+	f.BoolVar(&remove, flagRemove, false, "with --foreground: remove the data at the end")
+	f.StringArrayVar(&settings, "set", nil, "`WHO/NAME=VALUE` of a setting to change, such as mon/mon_osd_down_out_interval=8s; may be repeated")
+	return cmd
+}
+
+// Flags of zeph lab up that also apply to a lab that exists.
+const (
+	flagNoPage     = "no-page"
+	flagPageListen = "page-listen"
+	flagS3         = "s3"
+	flagS3Listen   = "s3-listen"
+	flagForeground = "foreground"
+	flagRemove     = "rm"
+)
+
+// refuseFlagsOfNewLab returns an error if the folder has a lab, which would only be restarted, and the user gave flags that
+// describe a new one.
+func refuseFlagsOfNewLab(cmd *cobra.Command, dir string) error {
+	if _, err := lab.Open(dir); err != nil {
+		return nil
+	}
+	var err error
+	cmd.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
+		if f.Changed && err == nil && !slices.Contains([]string{flagNoPage, flagPageListen, flagS3, flagS3Listen, flagForeground, flagRemove}, f.Name) {
+			err = cmdline.WithAdvice(cmdline.Usagef(cmd, "--%s applies only to a new lab, and %s has one already", f.Name, dir), "remove that one first: zeph lab down --rm --dir %s", dir)
+		}
+	})
+	return err
+}
+
+// labSetting parses WHO/NAME=VALUE.
+func labSetting(s string) (lab.Setting, error) {
+	key, value, ok := strings.Cut(s, "=")
+	who, name, ok2 := strings.Cut(key, "/")
+	if !ok || !ok2 || who == "" || name == "" {
+		return lab.Setting{}, fmt.Errorf("--set %q: expected WHO/NAME=VALUE, such as mon/mon_osd_down_out_interval=8s", s)
+	}
+	return lab.Setting{Who: who, Name: name, Value: value}, nil
+}
+
+func labDownCommand(a *app.App, f *labFlags) *cobra.Command {
+	var remove bool
+	cmd := cmdline.Verb("down", "End all daemons of a cluster, and keep its data", cmdline.ExactArgs(), func(cmd *cobra.Command, _ []string) error {
+		l, err := f.open()
+		if err != nil {
+			return err
+		}
+		a.CleansUp.Store(true)
+		if err := l.Down(cmd.Context()); err != nil {
+			return err
+		}
+		if !remove {
+			return a.PrintDone(nil, stillThere(l))
+		}
+		if err := l.Remove(); err != nil {
+			return err
+		}
+		return a.PrintDone(nil, "down; the data is removed")
+	})
+	cmd.Flags().BoolVar(&remove, "rm", false, "also remove the data")
+	return cmd
+}
+
+// stillThere returns the message about a lab that is down and keeps its data.
+func stillThere(l *lab.Lab) string {
+	return fmt.Sprintf("down; the data is still in %s   to start it again: zeph lab up --dir %s", l.Dir(), l.Dir())
+}
+
+func labOSDCommand(a *app.App, f *labFlags) *cobra.Command {
+	var at string
+	add := cmdline.Verb("add [OSD]", "Create another OSD, and start it", cmdline.ArgRange(0, "OSD"), func(cmd *cobra.Command, args []string) error {
+		id := -1
+		if len(args) == 1 {
+			number, err := cmdline.OSDNumber(args[0])
+			if err != nil {
+				return cmdline.Usagef(cmd, "%w", err)
+			}
+			id, _ = strconv.Atoi(number)
+		}
+		l, err := f.open()
+		if err != nil {
+			return err
+		}
+		name, err := l.AddOSD(cmd.Context(), id, at)
+		if err != nil {
+			return err
+		}
+		return a.PrintDone(nil, name+" is up")
+	})
+	add.Flags().StringVar(&at, "location", "", "CRUSH `LOCATION` of the OSD, such as 'host=h1 rack=r1' (default the host with the fewest OSDs)")
+	osd := func(s string) (string, error) {
+		id, err := cmdline.OSDNumber(s)
+		return "osd." + id, err
+	}
+	cmd := cmdline.Group("osd", "Add, start and stop OSDs, and inject faults", add,
+		labDaemonCommand(a, f, "kill OSD", "End an OSD with SIGKILL, as a crash would", "was killed", osd, (*lab.Lab).Kill),
+		labDaemonCommand(a, f, "stop OSD", "End an OSD with SIGTERM: it reports to the cluster that it stops", "has stopped", osd, (*lab.Lab).Stop),
+		labDaemonCommand(a, f, "start OSD", "Start an OSD that has ended, with its data", "is up", osd, (*lab.Lab).Start),
+		labDaemonCommand(a, f, "pause OSD", "Pause an OSD with SIGSTOP: it keeps its connections, but does not answer", "is paused", osd, (*lab.Lab).Pause),
+		labDaemonCommand(a, f, "resume OSD", "Resume a paused OSD", "is resumed", osd, (*lab.Lab).Resume),
+	)
+	cmd.AddCommand(labFaultCommands(a, f, "OSD", osd)...)
+	return cmd
+}
+
+func labMonCommand(a *app.App, f *labFlags) *cobra.Command {
+	mon := func(s string) (string, error) { return "mon." + cmdline.MonID(s), nil }
+	cmd := cmdline.Group("mon", "Start and stop monitors, and inject faults",
+		labDaemonCommand(a, f, "kill MON", "End a monitor with SIGKILL, as a crash would", "was killed", mon, (*lab.Lab).Kill),
+		labDaemonCommand(a, f, "stop MON", "End a monitor with SIGTERM, in an orderly way", "has stopped", mon, (*lab.Lab).Stop),
+		labDaemonCommand(a, f, "start MON", "Start a monitor that has ended, with its data", "is ready", mon, (*lab.Lab).Start),
+		labDaemonCommand(a, f, "pause MON", "Pause a monitor with SIGSTOP: it keeps its connections, but does not answer", "is paused", mon, (*lab.Lab).Pause),
+		labDaemonCommand(a, f, "resume MON", "Resume a paused monitor", "is resumed", mon, (*lab.Lab).Resume),
+	)
+	cmd.AddCommand(labFaultCommands(a, f, "MON", mon)...)
+	return cmd
+}
+
+// labDaemonCommand returns a command that calls do for daemons of a lab. name turns an argument into a daemon's name.
+func labDaemonCommand(a *app.App, f *labFlags, use, short, done string, name func(string) (string, error), do func(*lab.Lab, context.Context, string) error) *cobra.Command {
+	what := strings.Fields(use)[1]
+	cmd := cmdline.Verb(use+"...", short, cmdline.AtLeastOneArg(what), func(cmd *cobra.Command, args []string) error {
+		l, err := f.open()
+		if err != nil {
+			return err
+		}
+		for _, arg := range args {
+			daemon, err := name(arg)
+			if err != nil {
+				return cmdline.Usagef(cmd, "%w", err)
+			}
+			if err := do(l, cmd.Context(), daemon); err != nil {
+				if not := (*lab.NotMemberError)(nil); errors.As(err, &not) {
+					err = cmdline.WithAdvice(err, "to make a new monitor: move the old folder away, remove its store from zeph.yaml, then use zeph-mon mkfs --join and zeph mon add")
+				}
+				return err
+			}
+			if err := a.PrintDone(nil, daemon+" "+done); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	cmd.ValidArgsFunction = func(_ *cobra.Command, _ []string, begin string) ([]string, cobra.ShellCompDirective) {
+		return f.complete(strings.ToLower(what), begin), cobra.ShellCompDirectiveNoFileComp
+	}
+	return cmd
+}
+
+// complete returns the names of the daemons of a kind that have the prefix begin.
+func (f *labFlags) complete(kind, begin string) []string {
+	l, err := f.open()
+	if err != nil {
+		return nil
+	}
+	list, err := l.List()
+	if err != nil {
+		return nil
+	}
+	var fit []string
+	for _, d := range list {
+		if string(d.Kind) == kind && strings.HasPrefix(d.Name, begin) {
+			fit = append(fit, d.Name)
+		}
+	}
+	return fit
+}
+
+func (f *labFlags) list() (render.Result, error) {
+	l, err := f.open()
+	if err != nil {
+		return nil, err
+	}
+	return newLabList(l)
+}
+
+func printLab(a *app.App, l *lab.Lab) error {
+	r, err := newLabList(l)
+	if err != nil {
+		return err
+	}
+	return a.Print(r)
+}
+
+// labList is the output of zeph lab ls.
+type labList struct {
+	Dir     string       `json:"dir"`
+	Cluster string       `json:"cluster_file"`
+	Page    string       `json:"page,omitempty"` // address for browsers
+	S3      *lab.S3      `json:"s3,omitempty"`   // server for programs that speak S3
+	Daemons []lab.Daemon `json:"daemons"`
+}
+
+func newLabList(l *lab.Lab) (*labList, error) {
+	daemons, err := l.List()
+	if err != nil {
+		return nil, err
+	}
+	return &labList{l.Dir(), l.ClusterFile(), l.PageAddress(), l.S3(), daemons}, nil
+}
+
+func (l *labList) WriteText(w *bufio.Writer) {
+	fmt.Fprintf(w, "lab %s\n", render.Plain(l.Dir))
+	if l.Page != "" {
+		fmt.Fprintf(w, "page %s\n", l.Page)
+	}
+	if l.S3 != nil {
+		fmt.Fprintf(w, "s3 %s\n   %s\n", l.S3, l.S3.Command)
+	}
+	t := render.Columns("NAME<", "STATE<", "PID", "LOCATION<", "ADDRESSES<", "FOLDER<")
+	for _, d := range l.Daemons {
+		pid := "-"
+		if d.Pid != 0 {
+			pid = fmt.Sprint(d.Pid)
+		}
+		var ports []string
+		for _, addr := range d.Addresses {
+			ports = append(ports, strings.TrimPrefix(addr.Addr, "tcp://"))
+		}
+		t.Row(d.Name, strings.Join(append([]string{string(d.State)}, d.Faults...), ", "), pid, d.Location, portsText(ports), d.Folder)
+	}
+	t.Write(w)
+}
+
+// portsText joins addresses. Those with the same host as the first are shortened to their port.
+func portsText(addrs []string) string {
+	if len(addrs) == 0 {
+		return "-"
+	}
+	text := addrs[0]
+	host, _, _ := strings.Cut(addrs[0], ":")
+	for _, a := range addrs[1:] {
+		text += "," + strings.TrimPrefix(a, host+":")
+	}
+	return text
+}

@@ -1,0 +1,77 @@
+//go:build !windows
+
+package labcmd
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/lab"
+)
+
+// labFaultCommands returns the commands that inject faults into running daemons of a kind, and undo them.
+func labFaultCommands(a *app.App, f *labFlags, what string, name func(string) (string, error)) []*cobra.Command {
+	daemon := daemonText(what)
+	return []*cobra.Command{
+		labCut(a, f, what, name),
+		labDaemonCommand(a, f, "rejoin "+what, "Connect "+daemon+" to the network again, after a cut", "is no longer cut off", name, (*lab.Lab).Rejoin),
+		labDaemonCommand(a, f, "hang "+what, "Make the disk of "+daemon+" hang: writes do not finish; needs strace", "has a hanging disk", name, (*lab.Lab).Hang),
+		labSlow(a, f, what, name),
+		labDaemonCommand(a, f, "unhang "+what, "Let the hanging or slow disk of "+daemon+" work as before", "has a working disk again", name, (*lab.Lab).Unhang),
+	}
+}
+
+// daemonText returns the words for the argument OSD or MON in help texts.
+func daemonText(what string) string {
+	if what == "MON" {
+		return "a monitor"
+	}
+	return "an " + what
+}
+
+func labSlow(a *app.App, f *labFlags, what string, name func(string) (string, error)) *cobra.Command {
+	var by time.Duration
+	cmd := labDaemonCommand(a, f, "slow "+what, "Make each commit to the disk of "+daemonText(what)+" take longer, until unhang; needs strace", "has a slow disk", name,
+		func(l *lab.Lab, ctx context.Context, daemon string) error { return l.Slow(ctx, daemon, by) })
+	cmd.Flags().DurationVar(&by, "by", 300*time.Millisecond, "how much longer")
+	return cmd
+}
+
+func labCut(a *app.App, f *labFlags, what string, name func(string) (string, error)) *cobra.Command {
+	var cut lab.Cut
+	var way string
+	cmd := labDaemonCommand(a, f, "cut "+what, "Cut "+daemonText(what)+" off from the network; needs a lab that was started with --cuts", "is cut off", name, func(l *lab.Lab, ctx context.Context, daemon string) error {
+		c := cut
+		c.Daemon = daemon
+		err := l.Cut(ctx, c)
+		if errors.Is(err, lab.ErrNoCuts) {
+			err = cmdline.WithAdvice(err, "start another lab: zeph lab up --cuts --dir FOLDER")
+		}
+		return err
+	})
+	cmd.PreRunE = func(cmd *cobra.Command, _ []string) error {
+		switch cut.Direction = lab.Direction(way); cut.Direction {
+		case lab.In, lab.Out, lab.Both:
+		default:
+			return cmdline.Usagef(cmd, "--way %q: expected in or out", way)
+		}
+		noName := func(s string) bool { return !strings.Contains(s, ".") }
+		if i := slices.IndexFunc(cut.From, noName); i >= 0 {
+			return cmdline.Usagef(cmd, "--from %q: expected names of daemons, such as osd.1,mon.a", cut.From[i])
+		}
+		return nil
+	}
+	cmd.Flags().StringSliceVar(&cut.From, "from", nil, "cut it off only from these `DAEMONS`, such as osd.1,mon.a (default all daemons and clients)")
+	cmd.Flags().StringVar(&way, "way", "", "`DIRECTION` to cut: out for what it sends, in for what it receives (default both)")
+	cmd.Flags().BoolVar(&cut.Large, "large", false, "drop only packets of more than 1,000 bytes, as a link with a wrong MTU does")
+	cmd.Flags().StringVar(&cut.Port, "port", "", "drop only packets to its port `NAME`, such as cluster.data")
+	cmd.Flags().BoolVar(&cut.Refuse, "refuse", false, "reset and refuse connections, instead of dropping packets")
+	return cmd
+}

@@ -1,0 +1,124 @@
+//go:build !windows
+
+package labcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"os/signal"
+	"syscall"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/clustercmd"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/render"
+	"zeph/pkg/lab"
+)
+
+// checkPageFlags returns an error if the flags for the page are wrong.
+func checkPageFlags(cmd *cobra.Command, listen string, noPage bool) error {
+	if !cmd.Flags().Changed(flagPageListen) {
+		return nil
+	}
+	if noPage {
+		return cmdline.Usagef(cmd, "--%s and --%s contradict each other", flagPageListen, flagNoPage)
+	}
+	return checkAddress(cmd, flagPageListen, listen, "0.0.0.0:9283")
+}
+
+// checkAddress returns an error if a flag has no address.
+func checkAddress(cmd *cobra.Command, flag, value, example string) error {
+	if _, _, err := net.SplitHostPort(value); err != nil {
+		return cmdline.Usagef(cmd, "--%s %q: expected HOST:PORT, such as %s", flag, value, example)
+	}
+	return nil
+}
+
+// runAsInit runs this command in a child process, and does the work of an init process meanwhile.
+func runAsInit(a *app.App) error {
+	a.CleansUp.Store(true)
+	code, err := lab.RunAsInit()
+	if err == nil && code != cmdline.ExitDone {
+		err = cmdline.ExitError(code) // the child has printed the error
+	}
+	return err
+}
+
+// upLab starts a lab, and prints it for programs. People see the progress instead.
+func upLab(ctx context.Context, a *app.App, opts lab.Options) error {
+	up, err := lab.Up(ctx, opts)
+	if err != nil || a.Output == render.FormatTable {
+		return err
+	}
+	return printLab(a, up)
+}
+
+// upUntilSignal starts a lab, keeps it running until a signal arrives, and takes it down. It prints the cluster log. A second signal ends the
+// daemons at once.
+func upUntilSignal(ctx context.Context, a *app.App, opts lab.Options, remove bool) error {
+	ctx, hurry, stop := twoSignals(ctx)
+	defer stop()
+	if err := upLab(ctx, a, opts); err != nil {
+		return err
+	}
+	l, err := lab.Open(opts.Dir)
+	if err != nil {
+		return err
+	}
+	a.Cluster = l.ClusterFile()
+	logging, endLog := context.WithCancel(ctx)
+	logged := make(chan struct{})
+	go func() {
+		defer close(logged)
+		if err := clustercmd.PrintNewLog(logging, a); err != nil {
+			a.Warn("the cluster log is not printed any more: %v", err)
+		}
+	}()
+	err = l.Keep(ctx, func(line string) { fmt.Fprintln(a.Stderr, "zeph: "+line) })
+	endLog()
+	<-logged
+	if errors.Is(err, lab.ErrNotRunning) {
+		return a.PrintDone(nil, "another command has taken the lab down")
+	}
+	if err := errors.Join(err, l.Down(hurry)); err != nil {
+		return err
+	}
+	if remove {
+		if err := l.Remove(); err != nil {
+			return err
+		}
+		return a.PrintDone(nil, "down; the data is removed")
+	}
+	return a.PrintDone(nil, stillThere(l))
+}
+
+// twoSignals returns a context that ends at the first signal that ends programs, and another one that ends at the second.
+func twoSignals(ctx context.Context) (first, second context.Context, stop func()) {
+	signals := make(chan os.Signal, 2)
+	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // otherwise this process would end, and leave the daemons, when its output is closed
+	if !signal.Ignored(syscall.SIGHUP) {                    // as nohup does
+		signal.Notify(signals, syscall.SIGHUP)
+	}
+	first, endFirst := context.WithCancel(ctx)
+	second, endSecond := context.WithCancel(context.WithoutCancel(ctx))
+	go func() {
+		for _, end := range []context.CancelFunc{endFirst, endSecond} {
+			select {
+			case <-signals:
+				end()
+			case <-second.Done():
+			}
+		}
+	}()
+	return first, second, func() {
+		signal.Stop(signals)
+		endFirst()
+		endSecond()
+	}
+}

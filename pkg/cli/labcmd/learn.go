@@ -1,0 +1,250 @@
+//go:build !windows
+
+package labcmd
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"runtime/debug"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"github.com/cheggaaa/pb/v3"
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/localfile"
+	"zeph/pkg/cli/render"
+	"zeph/pkg/learn"
+)
+
+func learnCommand(a *app.App) *cobra.Command {
+	cmd := cmdline.Group("learn", "Learn how a storage cluster works, in labs with a judge",
+		learnStartCommand(a),
+		learnCheckCommand(a),
+		learnPackCommand(a),
+	)
+	cmd.Long = cmd.Short + ".\n\nWithout a command, list the labs, and what is done in the folders here."
+	cmd.Example = "  zeph learn start 1    write the task of lab 1 into the folder lab1\n" +
+		"  zeph learn check      judge the answer in this folder\n" +
+		"  zeph learn pack       pack it into one file, to hand it in"
+	cmd.RunE = func(*cobra.Command, []string) error {
+		list, err := listLabs()
+		if err != nil {
+			return err
+		}
+		return a.Print(list)
+	}
+	return cmd
+}
+
+func learnStartCommand(a *app.App) *cobra.Command {
+	return &cobra.Command{
+		Use:   "start N [DIR]",
+		Short: "Write the task of a lab and the files for the answer into a folder (default labN)",
+		Args:  argsUpTo(1, "N", "DIR"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			n, err := strconv.Atoi(args[0])
+			if err != nil {
+				return cmdline.Usagef(cmd, "lab %q: expected a number", args[0])
+			}
+			lab, err := learn.Find(n)
+			if err != nil {
+				return cmdline.Usagef(cmd, "%w", err)
+			}
+			dir := fmt.Sprint("lab", n)
+			if len(args) > 1 {
+				dir = args[1]
+			}
+			return startLab(cmd.Context(), a, lab, dir)
+		},
+	}
+}
+
+// startLab writes the files of a lab. It overwrites none.
+func startLab(ctx context.Context, a *app.App, lab *learn.Lab, dir string) error {
+	if err := os.MkdirAll(dir, 0o777); err != nil {
+		return localfile.Error(dir, localfile.Cause(err))
+	}
+	for _, name := range lab.Files() {
+		if _, err := os.Lstat(filepath.Join(dir, name)); !errors.Is(err, fs.ErrNotExist) {
+			return cmdline.WithAdvice(fmt.Errorf("%s exists already", filepath.Join(dir, name)), "to begin anew, name another folder: zeph learn start %d OTHER", lab.Number)
+		}
+	}
+	a.CleansUp.Store(true)
+	if err := lab.Prepare(ctx, dir, a.Stderr); err != nil {
+		return err
+	}
+	for _, name := range lab.Files() {
+		if err := os.WriteFile(filepath.Join(dir, name), lab.Given(name), 0o666); err != nil {
+			return localfile.Error(filepath.Join(dir, name), localfile.Cause(err))
+		}
+	}
+	fmt.Fprintf(a.Stdout, "Lab %d: %s\n\nRead %s, write your answer into the files beside it, and then type:\n\n    cd %s\n    zeph learn check\n",
+		lab.Number, lab.Title, filepath.Join(dir, learn.TaskFile), render.Quoted(dir))
+	return nil
+}
+
+func learnCheckCommand(a *app.App) *cobra.Command {
+	var secret, group string
+	cmd := &cobra.Command{
+		Use:   "check [DIR|FILE]",
+		Short: "Judge an answer: a folder, or a packed file",
+		Long: `Judge an answer: a folder, or a packed file. It is tried with 20 seeds, each of which gives a run another chance.
+
+Teachers add 30 seeds that nobody can guess: --secret names a file with a long random text. The seeds follow from it, the
+lab, and the name of the group. The same answer gets the same result on every machine.
+
+The exit code is 0 if every claim holds, 1 if one does not, and 2 if the answer is not valid.`,
+		Args: argsUpTo(0, "DIR"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			answer, err := learn.Open(folderArg(args))
+			if err != nil {
+				return asInvalid(err)
+			}
+			if cmd.Flags().Changed("group") {
+				answer.Group = group
+			}
+			o := learn.Options{}
+			if cmd.Flags().Changed("secret") {
+				text, err := os.ReadFile(secret)
+				if err != nil {
+					return cmdline.Usagef(cmd, "--secret %s: %w", secret, localfile.Cause(err))
+				}
+				if text = bytes.TrimSpace(text); len(text) < 16 {
+					return cmdline.Usagef(cmd, "--secret %s: expected a text of at least 16 characters, so that nobody can guess it", secret)
+				}
+				o.Seeds = learn.HiddenSeeds(text, answer.Lab.Number, answer.Group)
+			}
+			return checkAnswer(cmd.Context(), a, answer, o)
+		},
+	}
+	cmd.Flags().StringVar(&secret, "secret", "", "`FILE` with a text that only the teacher knows, for 30 further seeds")
+	cmd.Flags().StringVar(&group, "group", "", "`NAME` of the group, for --secret (default the one in the packed file)")
+	return cmd
+}
+
+// checkAnswer judges an answer and prints the result. If the answer is a folder, it also writes the result there.
+func checkAnswer(ctx context.Context, a *app.App, answer *learn.Answer, o learn.Options) error {
+	if os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(400) // see simulate
+	}
+	bar := learnProgress(a)
+	o.Progress = bar.set
+	grade, err := answer.Check(ctx, o)
+	bar.end()
+	if err != nil {
+		return asInvalid(err)
+	}
+	saved := false
+	if info, err := os.Stat(answer.Path); err == nil && info.IsDir() {
+		if err := grade.Save(answer.Path); err != nil {
+			a.Warn("the result is not saved: %v", err)
+		} else {
+			saved = true
+		}
+	}
+	if err := a.Print(gradeResult{grade, saved}); err != nil {
+		return err
+	}
+	if !grade.Passed() {
+		return cmdline.ExitError(cmdline.ExitFailed)
+	}
+	return nil
+}
+
+func learnPackCommand(a *app.App) *cobra.Command {
+	var group, out string
+	cmd := &cobra.Command{
+		Use:   "pack --group NAME [DIR]",
+		Short: "Pack an answer into one file, to hand it in",
+		Args:  argsUpTo(0, "DIR"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := cmdline.Require(cmd, "group"); err != nil {
+				return cmdline.WithAdvice(err, "your name, or the names of your group: zeph learn pack --group 'Ada, Ben'")
+			}
+			if !strings.ContainsFunc(group, unicode.IsLetter) {
+				return cmdline.Usagef(cmd, "--group %q: expected a name", group)
+			}
+			answer, err := learn.Open(folderArg(args))
+			if err != nil {
+				return asInvalid(err)
+			}
+			var packed bytes.Buffer
+			if err := answer.Pack(&packed, group); err != nil {
+				return err
+			}
+			if out == "" {
+				out = answer.PackedName(group)
+			}
+			if err := a.WriteFile(out, packed.Bytes()); err != nil {
+				return err
+			}
+			fmt.Fprintf(a.Stderr, "Hand in %s\n", out)
+			return nil
+		},
+	}
+	cmd.Flags().StringVar(&group, "group", "", "your name, or the `NAMES` of your group")
+	cmd.Flags().StringVar(&out, "out", "", "`FILE` to write (default labN-NAME.zip)")
+	return cmd
+}
+
+// argsUpTo checks that a command has its first arguments, and no more than there are names.
+func argsUpTo(least int, names ...string) cobra.PositionalArgs {
+	return func(cmd *cobra.Command, args []string) error {
+		return cmdline.ExactArgs(names[:min(max(least, len(args)), len(names))]...)(cmd, args)
+	}
+}
+
+// folderArg returns the folder of an optional argument.
+func folderArg(args []string) string {
+	if len(args) > 0 {
+		return args[0]
+	}
+	return "."
+}
+
+// asInvalid gives errors in an answer the exit code 2.
+func asInvalid(err error) error {
+	if errors.As(err, new(*learn.Problem)) {
+		return cmdline.Usage(err)
+	}
+	return err
+}
+
+// runsBar shows on a terminal how many runs have ended.
+type runsBar struct {
+	a   *app.App
+	bar *pb.ProgressBar
+}
+
+func learnProgress(a *app.App) *runsBar { return &runsBar{a: a} }
+
+// set shows that a part of the runs has ended.
+func (b *runsBar) set(done, total int) {
+	out := io.Writer(b.a.Stderr)
+	if w, ok := out.(render.PlainWriter); ok {
+		out = w.Writer
+	}
+	switch {
+	case b.bar != nil:
+		b.bar.SetTotal(int64(total)).SetCurrent(int64(done))
+	case render.IsTerminal(out):
+		b.bar = pb.ProgressBarTemplate(`judging {{bar . "[" "=" ">" " " "]"}} {{counters . }} runs {{rtime . "%s left" "%s" ""}}`).
+			New(total).SetWriter(out).SetMaxWidth(100).Set(pb.Terminal, true).Set(pb.CleanOnFinish, true).SetCurrent(int64(done)).Start()
+	}
+}
+
+func (b *runsBar) end() {
+	if b.bar != nil {
+		b.bar.Finish()
+	}
+}

@@ -1,0 +1,107 @@
+//go:build !windows
+
+package labcmd
+
+import (
+	"bufio"
+	"encoding/json"
+	"fmt"
+
+	"zeph/pkg/cli/render"
+	"zeph/pkg/learn"
+)
+
+// courseList lists the labs for students.
+type courseList []courseLine
+
+type courseLine struct {
+	*learn.Lab
+	State learn.State `json:"state"`            // new, begun, not passed or passed
+	Path  string      `json:"folder,omitempty"` // where the answer is
+}
+
+// listLabs returns all labs, with the state of the answers in the folders here.
+func listLabs() (courseList, error) {
+	var list courseList
+	for _, l := range learn.Labs() {
+		line := courseLine{Lab: l}
+		line.State, line.Path = l.StateIn(".")
+		list = append(list, line)
+	}
+	return list, nil
+}
+
+func (l courseList) WriteText(w *bufio.Writer) {
+	t := render.Columns("LAB<", "TITLE<", "ABOUT<", "STATE<", "FOLDER<")
+	next := ""
+	for _, one := range l {
+		switch {
+		case next != "":
+		case one.State == learn.New:
+			next = fmt.Sprintf("to begin: zeph learn start %d", one.Number)
+		case one.State != learn.Passed:
+			next = "to go on: zeph learn check " + render.Quoted(one.Path)
+		}
+		t.Row(fmt.Sprint(one.Number), one.Title, one.About, string(one.State), one.Path)
+	}
+	t.Drop("FOLDER", "")
+	t.Write(w)
+	if next != "" {
+		fmt.Fprintf(w, "\n%s\n", next)
+	}
+}
+
+// gradeResult is a grade. As JSON it is a list with an object for each claim.
+type gradeResult struct {
+	*learn.Grade
+	saved bool // the result and the story are in the answer's folder
+}
+
+func (g gradeResult) MarshalJSON() ([]byte, error) { return json.Marshal(g.Claims) }
+
+func (g gradeResult) WriteText(w *bufio.Writer) {
+	fmt.Fprintf(w, "Lab %d: %s\n", g.Lab.Number, g.Lab.Title)
+	file, count, told := "", 0, uint64(0)
+	for i := range g.Claims {
+		c := &g.Claims[i]
+		if c.File != file || i == 0 {
+			file, told = c.File, 0
+			fmt.Fprintf(w, "\n%s\n", file)
+		}
+		if c.Result == learn.Holds {
+			count++
+		}
+		fmt.Fprintf(w, "  %-13s  %s\n", c.Result, c.Text)
+		if c.Value != "" {
+			fmt.Fprintf(w, "                 %s\n", c.Value)
+		}
+		if c.Result == learn.Holds {
+			continue
+		}
+		if len(c.Seeds) > 0 && c.Runs > 1 {
+			fmt.Fprintf(w, "      It does not hold in %d of %d runs, such as that with seed %d.\n", len(c.Seeds), c.Runs, c.Seeds[0])
+		}
+		if len(c.Seeds) == 0 || c.Seeds[0] != told { // otherwise the same run is told above
+			for _, m := range c.Story {
+				fmt.Fprintf(w, "      %6.2f s  %s\n", m.At().Seconds(), m.Text)
+			}
+		}
+		if len(c.Seeds) > 0 {
+			told = c.Seeds[0]
+		}
+		for _, text := range []string{c.Why, c.Try} {
+			if text != "" {
+				fmt.Fprintf(w, "      %s\n", text)
+			}
+		}
+		if c == g.Recorded() && g.saved {
+			fmt.Fprintf(w, "      To watch it, open %s.\n", learn.StoryFile)
+		}
+	}
+	fmt.Fprintln(w)
+	if g.Passed() {
+		fmt.Fprintf(w, "Passed: every claim holds. To hand it in: zeph learn pack --group NAME\n")
+		return
+	}
+	fmt.Fprintf(w, "Not passed yet: %d of %d claims count.\n", count, len(g.Claims))
+}

@@ -1,0 +1,113 @@
+//go:build !windows
+
+package labcmd
+
+import (
+	"context"
+	"errors"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/client"
+	"zeph/pkg/daemon"
+	"zeph/pkg/lab"
+	"zeph/pkg/page"
+	"zeph/pkg/serve"
+)
+
+func serveCommand(a *app.App) *cobra.Command {
+	var listen, act string
+	cmd := cmdline.Verb("serve", "Show the cluster to browsers and to Prometheus, until interrupted", cmdline.ExactArgs(), func(cmd *cobra.Command, _ []string) error {
+		cluster, path, err := a.ReadCluster()
+		if err == nil {
+			path, err = filepath.Abs(path)
+		}
+		if err != nil {
+			return err
+		}
+		o := a.Options()
+		if err := o.CheckKeyring(cluster); err != nil {
+			return err
+		}
+		at, err := app.ListenHTTP(cmd, listen)
+		if err != nil {
+			return err
+		}
+		config := serve.Config{Name: filepath.Base(filepath.Dir(path)), Version: app.ThisBuild().Version, Lab: labOf(path)}
+		config.Connect = func(ctx context.Context) (*client.Client, error) { return app.OpenClient(ctx, a) }
+		if config.Act, err = whatToAct(cmd, act, at.Addr(), config.Lab); err != nil {
+			return errors.Join(err, at.Close())
+		}
+		server, err := serve.New(config)
+		if err != nil {
+			return errors.Join(err, at.Close())
+		}
+		if err := a.Print(&app.Serving{Address: "http://" + at.Addr().String()}); err != nil {
+			return errors.Join(err, at.Close())
+		}
+		ctx := cmd.Context()
+		if strings.HasPrefix(listen, daemon.Inherited) {
+			ctx = untilLabEnds(ctx, filepath.Dir(path))
+		}
+		return server.Run(ctx, at)
+	})
+	cmd.Flags().StringVar(&listen, "listen", "127.0.0.1:9283", "`ADDRESS` at which to listen; port 0: a free one")
+	cmd.Flags().StringVar(&act, "act", "", "what pages may change: none; operator: such as to mark OSDs out; faults: the same, and to break a lab (default faults for a lab, none for others)")
+	_ = cmd.RegisterFlagCompletionFunc("act", cobra.FixedCompletions(serve.Acts(), cobra.ShellCompDirectiveNoFileComp)) // fails only for an unknown flag
+	return cmd
+}
+
+// labOf returns the lab whose folder has a cluster file, or nil if that is no lab's.
+func labOf(clusterFile string) *lab.Lab {
+	if real, err := filepath.EvalSymlinks(clusterFile); err == nil {
+		clusterFile = real
+	}
+	l, err := lab.Open(filepath.Dir(clusterFile))
+	if err != nil || filepath.Base(l.ClusterFile()) != filepath.Base(clusterFile) {
+		return nil
+	}
+	return l
+}
+
+// whatToAct returns what pages may change. If the user did not say, that is everything on a lab that only this machine can reach.
+func whatToAct(cmd *cobra.Command, act string, at net.Addr, l *lab.Lab) (serve.Act, error) {
+	if act == "" {
+		if l == nil || !page.IsLocal(at) {
+			return serve.None, nil
+		}
+		return serve.Faults, nil
+	}
+	known, err := serve.ParseAct(act)
+	switch {
+	case err != nil:
+		return known, cmdline.Usagef(cmd, "--act %w", err)
+	case known == serve.Faults && l == nil:
+		return known, cmdline.Usagef(cmd, "--act faults: this cluster is no lab: its cluster file is not in the folder of one")
+	case known != serve.None && !page.IsLocal(at):
+		return known, cmdline.WithAdvice(cmdline.Usagef(cmd, "--act %s with --listen %v: others could reach the page, and there is no login", act, at),
+			"listen at 127.0.0.1, and use an SSH tunnel from elsewhere: ssh -L 9283:127.0.0.1:9283 HOST")
+	}
+	return known, nil
+}
+
+// untilLabEnds returns a context that ends when this process is no longer the page of the lab in a folder, because another program
+// has removed the lab, or has ended it without ending its page.
+func untilLabEnds(ctx context.Context, dir string) context.Context {
+	ctx, cancel := context.WithCancel(ctx)
+	go func() {
+		defer cancel()
+		for lab.Sleep(ctx, 10*time.Second) == nil {
+			if l, err := lab.Open(dir); err != nil || !l.HasPage(os.Getpid()) {
+				return
+			}
+		}
+	}()
+	return ctx
+}

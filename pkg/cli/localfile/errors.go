@@ -1,0 +1,50 @@
+package localfile
+
+import (
+	"errors"
+	"fmt"
+	"os"
+
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/client"
+	"zeph/pkg/mapfile"
+)
+
+// Error adds the file's name to an error. A syntax error also gets line and column, in the form that editors understand.
+func Error(path string, err error) error {
+	var syntax *mapfile.Error
+	if errors.As(err, &syntax) {
+		return fmt.Errorf("%s:%d:%d: %s", DisplayName(path), syntax.Line, syntax.Col, syntax.Msg)
+	}
+	return fmt.Errorf("%s: %w", DisplayName(path), err)
+}
+
+// DisplayName returns the name of a file for messages. An empty path stands for the cluster.
+func DisplayName(path string) string {
+	switch path {
+	case "-":
+		return "stdin"
+	case "":
+		return "the cluster's map"
+	}
+	return path
+}
+
+// Cause returns the cause of a file error, without the file's name and the system call.
+func Cause(err error) error {
+	var p *os.PathError
+	if errors.As(err, &p) {
+		return p.Err
+	}
+	return err
+}
+
+// Unwritable returns the error for a file that cannot be replaced. The file itself may still be writable: in a folder of
+// another user, or if it is a mount point.
+func Unwritable(to string, err error) error {
+	err = Error(client.QuoteName(to), Cause(err))
+	if info, e := os.Stat(to); e == nil && info.Mode().IsRegular() {
+		return cmdline.WithAdvice(err, "the file cannot be replaced; to overwrite its content: zeph get POOL/NAME - > FILE")
+	}
+	return err
+}

@@ -1,0 +1,28 @@
+package mapinput
+
+import (
+	"context"
+	"errors"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/wire"
+)
+
+// MapAt returns the osdmap of an epoch. Epoch 0 stands for the newest.
+func MapAt(ctx context.Context, c app.Commander, epoch osdmap.Epoch) (*osdmap.Map, error) {
+	if epoch == 0 {
+		return c.Map(ctx)
+	}
+	m, err := c.MapAt(ctx, epoch)
+	return m, AdviseOnEpochs(err)
+}
+
+// AdviseOnEpochs adds advice to the error of a request for a map that the monitors do not have.
+func AdviseOnEpochs(err error) error {
+	if !errors.Is(err, wire.NotFound) {
+		return err
+	}
+	return cmdline.WithAdvice(err, "list the newest epochs: zeph map log; to keep more from now on: zeph config set mon mon_min_osdmap_epochs 5000")
+}

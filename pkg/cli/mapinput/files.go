@@ -1,0 +1,123 @@
+package mapinput
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/localfile"
+	"zeph/pkg/crush"
+	"zeph/pkg/mapfile"
+	"zeph/pkg/osdmap"
+)
+
+// maxMapFile limits how much is read from a file. No map is larger.
+const maxMapFile = 1 << 28
+
+// ReadCrush reads a CRUSH map in any form from a file, or from stdin for "-". It prints warnings to stderr.
+func ReadCrush(a *app.App, path string) (*crush.Map, error) {
+	src, err := ReadFile(a, path)
+	if err != nil {
+		return nil, err
+	}
+	return ParseCrush(a, path, src)
+}
+
+// ParseCrush parses a CRUSH map in any form, which was read from path. It prints warnings to stderr.
+func ParseCrush(a *app.App, path string, src []byte) (*crush.Map, error) {
+	m, warnings, err := crush.Read(src)
+	if err != nil {
+		return nil, AdviseIfMixedUp(src, OSDMapKeys, CrushKeys, "this looks like an osdmap: use --osdmap for it", localfile.Error(path, err))
+	}
+	WarnAbout(a, path, warnings)
+	return m, nil
+}
+
+// AdviseIfMixedUp adds advice to an error if the file has the keys of the other kind of map, and not those of the wanted kind.
+func AdviseIfMixedUp(src []byte, other, wanted []string, advice string, err error) error {
+	if holdsKeys(src, other...) && !holdsKeys(src, wanted...) {
+		return cmdline.WithAdvice(err, "%s", advice)
+	}
+	return err
+}
+
+// holdsKeys reports whether a file has a JSON object with all of the keys.
+func holdsKeys(src []byte, keys ...string) bool {
+	text, err := mapfile.Text(src)
+	if err != nil {
+		return false
+	}
+	_, found, _ := mapfile.Find(text, keys...)
+	return found
+}
+
+// Keys that distinguish the two kinds of map from other JSON.
+var (
+	OSDMapKeys = []string{"osds", "pools"}
+	CrushKeys  = []string{"buckets", "rules"}
+)
+
+// ReadOSDMap reads an osdmap, as "zeph osd dump -o json" or "ceph osd dump -f json" prints it, and its CRUSH map. If both paths are the same, the file
+// must contain both, as the output of "ceph report" does.
+func ReadOSDMap(a *app.App, osdmapPath, crushPath string) (*osdmap.Map, error) {
+	crushSrc, err := ReadFile(a, crushPath)
+	if err != nil {
+		return nil, err
+	}
+	src := crushSrc
+	if osdmapPath != crushPath {
+		if src, err = ReadFile(a, osdmapPath); err != nil {
+			return nil, err
+		}
+	} else if !holdsKeys(src, OSDMapKeys...) || !holdsKeys(src, CrushKeys...) {
+		return nil, errNotBoth
+	}
+	crushMap, err := ParseCrush(a, crushPath, crushSrc)
+	if err != nil {
+		return nil, err
+	}
+	m, warnings, err := osdmap.ParseDump(src, crushMap)
+	if err != nil {
+		return nil, AdviseIfMixedUp(src, CrushKeys, OSDMapKeys, "this looks like a CRUSH map: use --crush for it", localfile.Error(osdmapPath, err))
+	}
+	WarnAbout(a, osdmapPath, warnings)
+	return m, nil
+}
+
+// errNotBoth is the error for one file that was given for both maps, but contains only one.
+var errNotBoth = errors.New("expected both an osdmap and a CRUSH map, as in the output of \"ceph report\"")
+
+// ReadFile reads a file, or stdin for "-". It refuses an empty one, and one that is larger than any map.
+func ReadFile(a *app.App, path string) ([]byte, error) {
+	in := a.Stdin
+	if path != "-" {
+		f, err := os.Open(path)
+		if err != nil {
+			return nil, localfile.Error(path, localfile.Cause(err))
+		}
+		defer f.Close()
+		in = f
+	}
+	src, err := io.ReadAll(io.LimitReader(in, maxMapFile+1))
+	if err != nil {
+		return nil, localfile.Error(path, localfile.Cause(err))
+	}
+	if len(bytes.TrimSpace(src)) == 0 {
+		return nil, localfile.Error(path, errors.New("empty input"))
+	}
+	if len(src) > maxMapFile {
+		return nil, localfile.Error(path, fmt.Errorf("larger than %d MiB", maxMapFile>>20))
+	}
+	return src, nil
+}
+
+// WarnAbout prints warnings about a file to stderr.
+func WarnAbout(a *app.App, path string, warnings []string) {
+	for _, w := range warnings {
+		a.Warn("%s: %s", localfile.DisplayName(path), w)
+	}
+}

@@ -1,0 +1,178 @@
+package mapinput
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/localfile"
+	"zeph/pkg/crush"
+	"zeph/pkg/lab/running"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/placement"
+)
+
+// Flags are the flags of commands that compute placements, and need an osdmap and a CRUSH map. Without files, these commands
+// use the maps of the cluster. The output of "zeph osd dump" and "ceph osd dump" has no CRUSH map; that of "ceph report" has both.
+type Flags struct {
+	osdmap, crush string
+	markUpIn      bool
+}
+
+// warnIfUnrelated prints a warning if the two maps seem to be of different clusters: if more than a quarter of the OSDs that
+// are in are not in the hierarchy.
+func warnIfUnrelated(a *app.App, m *osdmap.Map) {
+	in, missing := 0, 0
+	held := m.Crush().Holds()
+	for id := range m.OSDs() {
+		if m.IsIn(id) {
+			in++
+			if int(id) >= len(held) || !held[id] {
+				missing++
+			}
+		}
+	}
+	if 4*missing > in {
+		a.Warn("%d of %d OSDs that are in are not in the CRUSH map: are both files of the same cluster?", missing, in)
+	}
+}
+
+// Add adds the flags to a command.
+func (f *Flags) Add(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&f.osdmap, "osdmap", "", "osdmap `FILE`: the output of \"zeph osd dump -o json\", \"ceph osd dump -f json\" or \"ceph report\"; - is stdin (default the map of the cluster)")
+	cmd.Flags().StringVar(&f.crush, "crush", "", "CRUSH map `FILE`: text, JSON such as that of \"zeph crush dump\", or binary; - is stdin; not needed with the output of \"ceph report\"")
+	cmd.Flags().BoolVar(&f.markUpIn, "mark-up-in", false, "assume that all OSDs are up and in")
+}
+
+// Given reports whether the user selected a file, so that no cluster is needed.
+func (f *Flags) Given(cmd *cobra.Command) bool {
+	return cmd.Flags().Changed("osdmap") || cmd.Flags().Changed("crush")
+}
+
+// ReadMaps reads the maps from the files that the flags name. Without such flags, it asks the cluster.
+func ReadMaps(a *app.App, cmd *cobra.Command, f *Flags) (*osdmap.Map, error) {
+	var m *osdmap.Map
+	var err error
+	if f.Given(cmd) {
+		m, err = readMapFiles(a, cmd, f)
+	} else {
+		m, err = clusterMap(a, cmd)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return f.Assume(m)
+}
+
+// Assume returns the map with the assumption of --mark-up-in.
+func (f *Flags) Assume(m *osdmap.Map) (*osdmap.Map, error) {
+	if !f.markUpIn {
+		return m, nil
+	}
+	return placement.AllUpIn(m)
+}
+
+func readMapFiles(a *app.App, cmd *cobra.Command, f *Flags) (*osdmap.Map, error) {
+	for _, name := range []string{"osdmap", "crush"} {
+		if err := refuseEmpty(cmd, name); err != nil {
+			return nil, err
+		}
+	}
+	m, err := ReadOSDMap(a, cmp.Or(f.osdmap, f.crush), cmp.Or(f.crush, f.osdmap))
+	if errors.Is(err, errNotBoth) {
+		if missing := cmdline.Require(cmd, "osdmap", "crush"); missing != nil {
+			return nil, missing
+		}
+		err = localfile.Error(f.osdmap, err)
+	}
+	if err != nil {
+		return nil, err
+	}
+	warnIfUnrelated(a, m)
+	return m, nil
+}
+
+// refuseEmpty returns an error if a flag was given an empty value, as a shell does for an unset variable. Without this check the
+// command would use the cluster, or no file.
+func refuseEmpty(cmd *cobra.Command, flag string) error {
+	if f := cmd.Flags().Lookup(flag); f.Changed && f.Value.String() == "" {
+		return cmdline.Usagef(cmd, "--%s is empty", flag)
+	}
+	return nil
+}
+
+// clusterMap returns the newest map of the cluster.
+func clusterMap(a *app.App, cmd *cobra.Command) (m *osdmap.Map, err error) {
+	err = WithMapSource(a, cmd, func(ctx context.Context, c app.Commander) error {
+		m, err = c.Map(ctx)
+		return err
+	})
+	return m, err
+}
+
+// WithMapSource connects to the cluster to get its maps, calls work, and disconnects. If the user has no cluster, the error names
+// the other source of maps.
+func WithMapSource(a *app.App, cmd *cobra.Command, work func(context.Context, app.Commander) error) error {
+	err := a.WithCluster(cmd, work)
+	if errors.Is(err, running.ErrNone) {
+		err = cmdline.WithAdvice(err, "to start a lab: zeph lab up; to use maps in files: %s --help", cmd.CommandPath())
+	}
+	return err
+}
+
+// ReadInput reads the CRUSH map of --input, or asks the cluster if the flag is not given.
+func ReadInput(a *app.App, cmd *cobra.Command, path string) (*crush.Map, error) {
+	if err := refuseEmpty(cmd, "input"); err != nil {
+		return nil, err
+	}
+	if path != "" {
+		return ReadCrush(a, path)
+	}
+	m, err := clusterMap(a, cmd)
+	if err != nil {
+		return nil, err
+	}
+	return m.Crush(), nil
+}
+
+// FindPool finds a pool by name or id.
+func FindPool(m *osdmap.Map, pool string) (osdmap.Pool, error) {
+	if p, ok := m.PoolNamed(pool); ok {
+		return p, nil
+	}
+	if id, err := strconv.ParseInt(pool, 10, 64); err == nil {
+		if p, ok := m.Pool(osdmap.PoolID(id)); ok {
+			return p, nil
+		}
+	}
+	var names []string
+	for p := range m.Pools() {
+		names = append(names, p.Name)
+	}
+	err := fmt.Errorf("pool %s: not in the osdmap", pool)
+	if near := cmdline.Nearest(pool, names); near != "" {
+		return osdmap.Pool{}, cmdline.WithAdvice(err, "did you mean: %s", near)
+	}
+	return osdmap.Pool{}, cmdline.WithAdvice(err, "pools of the osdmap: %q", names)
+}
+
+// AddInputFlag adds the flag of commands that read one CRUSH map.
+func AddInputFlag(cmd *cobra.Command, path *string) {
+	cmd.Flags().StringVarP(path, "input", "i", "", "CRUSH map `FILE`: text, JSON or binary; - is stdin (default the map of the cluster)")
+}
+
+// CompletePoolsOf completes pools of the cluster, unless the flags select maps in files.
+func CompletePoolsOf(a *app.App, maps *Flags) func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
+	return func(cmd *cobra.Command, args []string, begin string) ([]string, cobra.ShellCompDirective) {
+		if maps.Given(cmd) {
+			return nil, cobra.ShellCompDirectiveNoFileComp
+		}
+		return a.CompletePools(cmd, args, begin)
+	}
+}

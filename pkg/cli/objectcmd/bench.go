@@ -1,0 +1,126 @@
+package objectcmd
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/render"
+	"zeph/pkg/client"
+	"zeph/pkg/units"
+)
+
+func benchCommand(a *app.App) *cobra.Command {
+	return cmdline.Group("bench", "Measure the speed of a pool",
+		benchVerb(a, "write", "Write objects, then overwrite them", 0),
+		benchVerb(a, "read", "Write objects, then read them in random order", 100),
+		benchVerb(a, "mixed", "Read and write objects at the same time", 70),
+	)
+}
+
+// benchFlags are the flags of zeph bench.
+type benchFlags struct {
+	size    string
+	threads int
+	seconds float64
+	objects int
+	reads   int // percentage of operations that read
+	keep    bool
+}
+
+func benchVerb(a *app.App, use, short string, reads int) *cobra.Command {
+	f := &benchFlags{reads: reads}
+	cmd := objectCommand(a, use+" POOL", short, cmdline.ExactArgs("POOL"), func(cmd *cobra.Command, o *objects, args []string) error {
+		size, err := units.ParseSize(f.size)
+		switch {
+		case err != nil:
+			return cmdline.Usagef(cmd, "--size: %w", err)
+		case size == 0, f.threads < 1, f.seconds <= 0, f.reads < 0, f.reads > 100, size > 1<<30:
+			return cmdline.Usagef(cmd, "expected --size, --threads and --seconds above 0, --size at most 1G, --reads from 0 to 100")
+		}
+		return o.with(cmd, args[0], func(ctx context.Context, p client.Pool) error {
+			b := newBench(p, int(size), f)
+			err := b.run(ctx)
+			b.clear(context.WithoutCancel(ctx))
+			if err != nil {
+				return err
+			}
+			return a.Print(b.result(use))
+		})
+	})
+	cmd.Long = short + ".\nEach thread waits for the answer before it sends its next operation. The objects are removed at the end."
+	cmd.Flags().StringVar(&f.size, "size", "4K", "`SIZE` of each object, such as 4K or 4M")
+	cmd.Flags().IntVar(&f.threads, "threads", 16, "`number` of operations at a time")
+	cmd.Flags().Float64Var(&f.seconds, "seconds", 10, "duration of the measurement in `SECONDS`")
+	cmd.Flags().IntVar(&f.objects, "objects", 0, "`number` of objects (default as many as fit in 64 MiB, at most 1024, at least one for each thread)")
+	cmd.Flags().BoolVar(&f.keep, "keep", false, "do not remove the objects")
+	if use == "mixed" {
+		cmd.Flags().IntVar(&f.reads, "reads", reads, "`percentage` of operations that read")
+	}
+	return cmd
+}
+
+// benchResult is the result of a measurement.
+type benchResult struct {
+	What    string     `json:"bench"`
+	Pool    string     `json:"pool"`
+	Size    int        `json:"size_bytes"`
+	Threads int        `json:"threads"`
+	Objects int        `json:"objects"`
+	Seconds float64    `json:"seconds"`
+	Write   *benchSide `json:"write,omitempty"`
+	Read    *benchSide `json:"read,omitempty"`
+	Failed  int        `json:"failed"`
+	Errors  []string   `json:"errors,omitempty"` // the first five
+}
+
+// benchSide is the result for all writes, or for all reads.
+type benchSide struct {
+	Ops        uint64  `json:"ops"`
+	PerSecond  float64 `json:"ops_per_second"`
+	BytesPerS  float64 `json:"bytes_per_second"`
+	MeanMicros float64 `json:"mean_us"`
+	P50        float64 `json:"p50_us"`
+	P90        float64 `json:"p90_us"`
+	P99        float64 `json:"p99_us"`
+	P999       float64 `json:"p999_us"`
+	Max        float64 `json:"max_us"`
+}
+
+// side returns the result for the operations in h. It returns nil if there were none.
+func side(h *histogram, size int, seconds float64) *benchSide {
+	if h.n == 0 {
+		return nil
+	}
+	us := func(d time.Duration) float64 { return float64(d.Nanoseconds()/100) / 10 }
+	rate := float64(h.n) / seconds
+	return &benchSide{Ops: h.n, PerSecond: rate, BytesPerS: rate * float64(size), MeanMicros: us(h.mean()),
+		P50: us(h.quantile(500)), P90: us(h.quantile(900)), P99: us(h.quantile(990)), P999: us(h.quantile(999)), Max: us(h.max)}
+}
+
+func (r *benchResult) WriteText(w *bufio.Writer) {
+	fmt.Fprintf(w, "%s %s: %s, %d at a time, %d objects, %.1f s\n", r.What, render.Plain(r.Pool), render.Size(uint64(r.Size)), r.Threads, r.Objects, r.Seconds)
+	t := render.Columns("<", "OP/S", "BYTES/S", "OPS", "MEAN", "P50", "P90", "P99", "P99.9", "MAX")
+	for _, s := range []struct {
+		name string
+		of   *benchSide
+	}{{"write", r.Write}, {"read", r.Read}} {
+		if s.of != nil {
+			ms := func(us float64) string { return fmt.Sprintf("%.2f ms", us/1000) }
+			t.Row(s.name, fmt.Sprintf("%.0f", s.of.PerSecond), render.Size(uint64(s.of.BytesPerS)), fmt.Sprint(s.of.Ops), ms(s.of.MeanMicros),
+				ms(s.of.P50), ms(s.of.P90), ms(s.of.P99), ms(s.of.P999), ms(s.of.Max))
+		}
+	}
+	t.Write(w)
+	if r.Failed > 0 {
+		fmt.Fprintf(w, "%d failed\n", r.Failed)
+		for _, e := range r.Errors {
+			fmt.Fprintf(w, "  %s\n", render.OneLine(e))
+		}
+	}
+}

@@ -1,0 +1,148 @@
+package objectcmd
+
+import (
+	"bufio"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/render"
+	"zeph/pkg/client"
+)
+
+// maxFolders limits the memory of du. If there are more folders, it counts those of the deepest level only as parts of others.
+const maxFolders = 100_000
+
+func duCommand(a *app.App) *cobra.Command {
+	var depth int
+	cmd := objectCommand(a, "du [POOL[/PREFIX]]", "Count objects and their bytes, by pool and by folder", cmdline.ArgRange(0, "POOL"), func(cmd *cobra.Command, o *objects, args []string) error {
+		if depth < 0 {
+			return cmdline.Usagef(cmd, "--depth %d: expected a number of at least 0", depth)
+		}
+		return withClient(a, cmd, func(ctx context.Context, c *client.Client) error {
+			targets := []target{}
+			if len(args) == 1 {
+				targets = append(targets, parseTarget(args[0]))
+			} else {
+				m, err := c.Map(ctx, client.MapOptions{Fresh: true})
+				if err != nil {
+					return err
+				}
+				for p := range m.Pools() {
+					targets = append(targets, target{pool: p.Name})
+				}
+				if !cmd.Flags().Changed("depth") {
+					depth = 0
+				}
+			}
+			all := &usage{Used: []folderUse{}}
+			for _, t := range targets {
+				if err := o.count(ctx, c, t, depth, all); err != nil {
+					return err
+				}
+			}
+			return a.Print(all)
+		})
+	})
+	cmd.Long = "Count objects and their bytes, by pool and by folder: all objects whose names have the same beginning up to a slash. Without\n" +
+		"POOL, count those of each pool. A folder includes those below it. The command reads the list of all objects, which\n" +
+		"takes some seconds for a million; zeph df has totals at once, in which an object in pieces counts several times."
+	cmd.Flags().IntVarP(&depth, "depth", "d", 1, "levels of folders to show below POOL/PREFIX; 0: only the total")
+	return cmd
+}
+
+// usage is the answer of du.
+type usage struct {
+	Used []folderUse `json:"used"`
+}
+
+// folderUse counts the objects whose names begin with a prefix.
+type folderUse struct {
+	Pool    string `json:"pool"`
+	Prefix  string `json:"prefix"` // "": all objects
+	Objects uint64 `json:"objects"`
+	Bytes   uint64 `json:"size_bytes"`
+}
+
+func (u *usage) WriteText(w *bufio.Writer) {
+	t := render.Columns("OBJECTS", "SIZE", "NAME<")
+	for _, f := range u.Used {
+		name := f.Pool
+		if f.Prefix != "" {
+			name = target{f.Pool, f.Prefix}.shown()
+		}
+		t.Row(render.Count(f.Objects), render.Size(f.Bytes), render.Plain(name))
+	}
+	t.Write(w)
+}
+
+// count adds the folders below a target, and then the target itself.
+func (o *objects) count(ctx context.Context, c *client.Client, t target, depth int, all *usage) error {
+	p, err := o.pool(ctx, c, t.pool)
+	if err != nil {
+		return err
+	}
+	bar := startCounter(o.a, "counting "+t.pool)
+	defer bar.end()
+	f := folders{base: strings.LastIndex(t.name, "/") + 1, depth: depth, most: maxFolders, used: map[string]*folderUse{}}
+	total := folderUse{Pool: t.pool, Prefix: t.name}
+	for info, err := range p.List(ctx, client.ListOptions{Prefix: t.name}) {
+		if err != nil {
+			return err
+		}
+		total.add(info.Size)
+		f.add(info.Name, info.Size)
+		bar.add(1)
+	}
+	bar.end()
+	if f.depth < depth {
+		o.a.Warn("%s has more than %d folders: only %d levels are shown", t.shown(), f.most, f.depth)
+	}
+	for _, prefix := range slices.Sorted(maps.Keys(f.used)) {
+		one := f.used[prefix]
+		one.Pool, one.Prefix = t.pool, prefix
+		all.Used = append(all.Used, *one)
+	}
+	all.Used = append(all.Used, total)
+	return nil
+}
+
+func (f *folderUse) add(size uint64) {
+	f.Objects++
+	f.Bytes += size
+}
+
+// folders counts the objects of folders, up to a depth.
+type folders struct {
+	base  int // length of the part of all names that is not divided into levels
+	depth int // number of levels
+	most  int // largest number of folders
+	used  map[string]*folderUse
+}
+
+// add counts an object in all folders above it. If there are too many folders, it forgets the deepest level.
+func (f *folders) add(name string, size uint64) {
+	at := f.base
+	for range f.depth {
+		i := strings.IndexByte(name[at:], '/')
+		if i < 0 {
+			break
+		}
+		at += i + 1
+		one := f.used[name[:at]]
+		if one == nil {
+			one = new(folderUse)
+			f.used[strings.Clone(name[:at])] = one
+		}
+		one.add(size)
+	}
+	for len(f.used) > f.most {
+		maps.DeleteFunc(f.used, func(prefix string, _ *folderUse) bool { return strings.Count(prefix[f.base:], "/") == f.depth })
+		f.depth--
+	}
+}

@@ -1,0 +1,85 @@
+package objectcmd
+
+import (
+	"cmp"
+	"fmt"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/client"
+)
+
+// refusal is an object that cannot be stored as a file below a folder.
+type refusal struct {
+	name string
+	err  error
+}
+
+// filesFor returns the files in which objects are stored below a folder. It refuses an object that has the same file as another
+// one, or whose file would be where another one needs a folder.
+func filesFor(objects []client.Info, prefix string) (files []file, refused []refusal) {
+	refuse := func(name, format string, args ...any) {
+		refused = append(refused, refusal{name, fmt.Errorf("object %s: %s", client.QuoteName(name), fmt.Sprintf(format, args...))})
+	}
+	for _, o := range objects {
+		local, err := fileFor(o.Name, prefix)
+		if err != nil {
+			refused = append(refused, refusal{o.Name, err})
+			continue
+		}
+		files = append(files, file{path: local, name: o.Name, size: int64(o.Size)})
+	}
+	slices.SortFunc(files, func(a, b file) int {
+		return cmp.Or(cmp.Compare(a.path, b.path), cmp.Compare(len(a.name), len(b.name)), cmp.Compare(a.name, b.name))
+	})
+	below := make(map[string]string) // by path of a folder: the name of an object whose file is below it
+	taken := files[:0]
+	for _, f := range files {
+		if n := len(taken); n > 0 && taken[n-1].path == f.path {
+			refuse(f.name, "it would have the same file as %s: get it separately", client.QuoteName(taken[n-1].name))
+			continue
+		}
+		taken = append(taken, f)
+		for dir := filepath.Dir(f.path); dir != "." && below[dir] == ""; dir = filepath.Dir(dir) {
+			below[dir] = f.name
+		}
+	}
+	files = slices.DeleteFunc(taken, func(f file) bool {
+		if below[f.path] != "" {
+			refuse(f.name, "its file would be where %s needs a folder: get it separately", client.QuoteName(below[f.path]))
+		}
+		return below[f.path] != ""
+	})
+	slices.SortFunc(refused, func(a, b refusal) int { return cmp.Compare(a.name, b.name) })
+	return files, refused
+}
+
+// fileFor returns the path of an object's file, relative to the folder. Other people may have named the object, so fileFor
+// refuses names that lead out of the folder.
+func fileFor(name, prefix string) (string, error) {
+	rel := strings.TrimPrefix(name, prefix)
+	if prefix != "" && !strings.HasSuffix(prefix, "/") {
+		if after, ok := strings.CutPrefix(rel, "/"); ok {
+			rel = after
+		} else {
+			rel = path.Base(prefix) + rel // the prefix ends within a file's name, such as photos/ca for photos/cat.jpg
+		}
+	}
+	local := filepath.FromSlash(rel)
+	if !filepath.IsLocal(local) || strings.HasSuffix(rel, "/") || strings.Contains(rel, "\x00") || filepath.Clean(local) == "." {
+		return "", fmt.Errorf("object %s cannot be a file below a folder", client.QuoteName(name))
+	}
+	return filepath.Clean(local), nil
+}
+
+// fileName returns the default name of an object's file.
+func fileName(t target) (string, error) {
+	name := path.Base(t.name)
+	if name == "/" || name == "." || name == ".." || strings.Contains(name, "\x00") {
+		return "", cmdline.WithAdvice(fmt.Errorf("get: object %s: its name cannot be the name of a file", t.shown()), "choose the file's name: zeph get POOL/NAME FILE")
+	}
+	return name, nil
+}

@@ -1,0 +1,208 @@
+package objectcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"time"
+	"unicode/utf8"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/localfile"
+	"zeph/pkg/cli/render"
+	"zeph/pkg/client"
+)
+
+// folderResult is the result of storing or reading a folder.
+type folderResult struct {
+	Folder  string   `json:"folder"`
+	Target  string   `json:"target"`
+	Objects int      `json:"objects"` // number of objects that were stored or read
+	Failed  int      `json:"failed,omitempty"`
+	Bytes   uint64   `json:"bytes"`
+	Skipped []string `json:"skipped,omitempty"` // files that are not regular, or objects that cannot be files
+	Seconds float64  `json:"seconds"`
+}
+
+func (r *folderResult) summary(verb string) app.Summary {
+	took := time.Duration(r.Seconds * float64(time.Second))
+	line := fmt.Sprintf("%s %s objects, %s in %s, %s", verb, render.Count(uint64(r.Objects)), render.Size(r.Bytes), render.Took(took), render.Rate(r.Bytes, took))
+	if r.Failed > 0 {
+		line += fmt.Sprintf("   failed: %s", render.Count(uint64(r.Failed)))
+	}
+	return app.Summary{JSON: r, Line: line}
+}
+
+// transfer stores or reads the files of a folder, several at a time. It continues after errors.
+type transfer struct {
+	*failures
+	objects atomic.Int64
+	bytes   atomic.Uint64
+}
+
+// add counts the outcome of one file. It returns an error if the command must stop.
+func (t *transfer) add(info client.Info, err error) error {
+	if err == nil {
+		t.objects.Add(1)
+		t.bytes.Add(info.Size)
+	}
+	return t.failures.add(err)
+}
+
+// end prints the result, and returns the command's error.
+func (t *transfer) end(verb string, res *folderResult) error {
+	t.bar.end()
+	res.Objects, res.Bytes, res.Failed = int(t.objects.Load()), t.bytes.Load(), t.count
+	res.Seconds = time.Since(t.bar.begun).Seconds()
+	return errors.Join(t.a.PrintSummary(res.summary(verb)), t.failures.end())
+}
+
+// file is a file below a folder.
+type file struct {
+	path string // where to read it, or when objects are read: where to write it, relative to the folder
+	name string // name of the object
+	size int64
+}
+
+// walk lists the files below a folder. It skips everything that is neither a file nor a folder, because a link may lead
+// anywhere. Files and folders that cannot be read are failures.
+func walk(root, prefix string, fails *failures) (files []file, skipped []string, err error) {
+	top := root + string(filepath.Separator) // the folder itself, even if root is a symbolic link
+	err = filepath.WalkDir(top, func(path string, d fs.DirEntry, err error) error {
+		if err != nil {
+			if path == top {
+				return err
+			}
+			return fails.add(localfile.Error(client.QuoteName(path), localfile.Cause(err)))
+		}
+		if d.IsDir() {
+			return nil
+		}
+		rel, err := filepath.Rel(root, path)
+		if err != nil {
+			return err
+		}
+		if !d.Type().IsRegular() {
+			skipped = append(skipped, rel)
+			return nil
+		}
+		if !utf8.ValidString(rel) {
+			return fails.add(fmt.Errorf("%s: names of objects must be UTF-8: rename the file", client.QuoteName(path)))
+		}
+		info, err := d.Info()
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil // it was removed meanwhile
+		}
+		if err != nil {
+			return fails.add(localfile.Error(client.QuoteName(path), localfile.Cause(err)))
+		}
+		files = append(files, file{path, prefix + filepath.ToSlash(rel), info.Size()})
+		return nil
+	})
+	return files, skipped, err
+}
+
+func (o *objects) putFolder(cmd *cobra.Command, t target, root string, opt client.PutOptions, parallel int) error {
+	prefix := t.name
+	if prefix != "" && !strings.HasSuffix(prefix, "/") {
+		prefix += "/"
+	}
+	fails := &failures{a: o.a}
+	files, skipped, err := walk(root, prefix, fails)
+	if err != nil {
+		return localfile.Error(root, localfile.Cause(err))
+	}
+	for _, s := range skipped {
+		o.a.Warn("%s: skipped: not a regular file", client.QuoteName(filepath.Join(root, s)))
+	}
+	total := int64(0)
+	for _, f := range files {
+		total += f.size
+	}
+	return o.with(cmd, t.pool, func(ctx context.Context, p client.Pool) error {
+		fails.bar = startProgress(o.a, root, total)
+		defer fails.bar.end()
+		opt.Progress = fails.bar.add
+		all := &transfer{failures: fails}
+		err := forEachParallel(ctx, parallel, files, func(ctx context.Context, f file) error {
+			return all.add(o.putOne(ctx, p, f, opt, fails.bar))
+		})
+		if err != nil {
+			return err
+		}
+		return all.end("stored", &folderResult{Folder: root, Target: t.String(), Skipped: skipped})
+	})
+}
+
+// putOne stores one file of a folder.
+func (o *objects) putOne(ctx context.Context, p client.Pool, f file, opt client.PutOptions, bar *progress) (client.Info, error) {
+	in, err := openInput(ctx, o.a, f.path)
+	if err != nil {
+		return client.Info{}, err
+	}
+	defer in.Close()
+	info, err := p.Put(ctx, f.name, in, opt)
+	if err == nil {
+		warnIfChanged(o.a, in, bar)
+	}
+	return info, err
+}
+
+func (o *objects) getFolder(cmd *cobra.Command, t target, folder string, parallel int) error {
+	if t.pool == "" {
+		return cmdline.Usagef(cmd, "a pool is missing")
+	}
+	if folder == "-" {
+		return cmdline.WithAdvice(cmdline.Usagef(cmd, "-r: several objects cannot be written to stdout"), "write them to a folder: zeph get -r %s FOLDER; or one after the other: zeph cat", t.shown())
+	}
+	return o.with(cmd, t.pool, func(ctx context.Context, p client.Pool) error {
+		var found []client.Info
+		for info, err := range p.List(ctx, client.ListOptions{Prefix: t.name}) {
+			if err != nil {
+				return err
+			}
+			found = append(found, info)
+		}
+		if len(found) == 0 {
+			return noMatchError("get", t)
+		}
+		files, refused := filesFor(found, t.name)
+		res := &folderResult{Folder: folder, Target: t.String()}
+		fails := &failures{a: o.a}
+		for _, r := range refused {
+			fails.add(r.err)
+			res.Skipped = append(res.Skipped, r.name)
+		}
+		total := int64(0)
+		for _, f := range files {
+			total += f.size
+		}
+		fails.bar = startProgress(o.a, folder, total)
+		defer fails.bar.end()
+		all := &transfer{failures: fails}
+		err := forEachParallel(ctx, parallel, files, func(ctx context.Context, f file) error {
+			to := filepath.Join(folder, f.path)
+			if err := os.MkdirAll(filepath.Dir(to), 0o777); err != nil {
+				return all.add(client.Info{}, localfile.Error(client.QuoteName(to), localfile.Cause(err)))
+			}
+			return all.add(fetch(ctx, p, f.name, to, fails.bar))
+		})
+		if err != nil {
+			return err
+		}
+		return all.end("read", res)
+	})
+}
+
+// noMatchError returns the error for a prefix that matches no object.
+func noMatchError(verb string, t target) error {
+	return cmdline.WithAdvice(fmt.Errorf("%s: pool %s has no object whose name begins with %q", verb, t.pool, t.name), "list the objects: zeph ls %s", t.pool)
+}

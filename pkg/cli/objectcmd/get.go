@@ -1,0 +1,173 @@
+package objectcmd
+
+import (
+	"bufio"
+	"context"
+	"io"
+	"os"
+	"path/filepath"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/localfile"
+	"zeph/pkg/client"
+)
+
+func getCommand(a *app.App) *cobra.Command {
+	var recursive bool
+	var parallel int
+	var part byteRange
+	cmd := objectCommand(a, "get POOL/NAME [FILE|-]", "Read an object into a file, or with -r all objects of a prefix into a folder", cmdline.ArgRange(1, "POOL/NAME", "FILE"),
+		func(cmd *cobra.Command, o *objects, args []string) error {
+			if recursive && part.isGiven() {
+				return cmdline.Usagef(cmd, "-r reads whole objects, without --offset and --length")
+			}
+			if recursive {
+				if len(args) < 2 {
+					return cmdline.Usagef(cmd, "FOLDER is missing")
+				}
+				return o.getFolder(cmd, parseTarget(args[0]), args[1], parallel)
+			}
+			t, err := objectTarget(cmd, args[0])
+			if err != nil {
+				return err
+			}
+			if part.isGiven() {
+				if len(args) < 2 {
+					return cmdline.WithAdvice(cmdline.Usagef(cmd, "FILE is missing"), "a part of an object needs a name of its own, or - for stdout")
+				}
+				return o.getPart(cmd, t, args[1], part)
+			}
+			to := "."
+			if len(args) == 2 {
+				to = args[1]
+			}
+			if info, err := os.Stat(to); err == nil && info.IsDir() {
+				name, err := fileName(t)
+				if err != nil {
+					return err
+				}
+				to = filepath.Join(to, name)
+			}
+			return o.getFile(cmd, t, to)
+		})
+	cmd.Long = "Read an object into a file. The file appears only after the object's checksum was verified. Output to stdout (-)\n" +
+		"begins at once, and a wrong checksum is an error at the end.\n" +
+		"With -r, read all objects whose names begin with NAME into files below FOLDER. The rest of the object's name is the\n" +
+		"file's name. If objects exclude each other as files, such as a and a/b, an error names the one that is left out.\n" +
+		"An existing file is replaced and keeps its mode. If it is a symbolic link, the link stays, and its target is replaced."
+	cmd.Flags().StringVar(&part.offset, "offset", "", "read from this `byte` on, such as 100 or 4K")
+	cmd.Flags().StringVar(&part.length, "length", "", "read at most this many `bytes`, such as 100 or 4K")
+	cmd.Flags().BoolVarP(&recursive, "recursive", "r", false, "read all objects whose names begin with NAME")
+	cmd.Flags().IntVar(&parallel, "parallel", 8, "`number` of objects at a time")
+	return cmd
+}
+
+func catCommand(a *app.App) *cobra.Command {
+	return objectCommand(a, "cat POOL/NAME...", "Write objects to stdout, one after the other", cmdline.AtLeastOneArg("POOL/NAME"),
+		func(cmd *cobra.Command, o *objects, args []string) error {
+			targets, err := objectTargets(cmd, args)
+			if err != nil {
+				return err
+			}
+			return withClient(a, cmd, func(ctx context.Context, c *client.Client) error {
+				a.CleansUp.Store(false)
+				w := bufio.NewWriterSize(a.Stdout, 1<<16)
+				return o.each(ctx, c, targets, func(p client.Pool, t target) error {
+					_, err := p.GetTo(ctx, t.name, w)
+					if cut := w.Flush(); cut != nil {
+						return stopError{cut}
+					}
+					return err
+				})
+			})
+		})
+}
+
+func objectTargets(cmd *cobra.Command, args []string) ([]target, error) {
+	var all []target
+	for _, arg := range args {
+		t, err := objectTarget(cmd, arg)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, t)
+	}
+	return all, nil
+}
+
+func (o *objects) getFile(cmd *cobra.Command, t target, to string) error {
+	return o.with(cmd, t.pool, func(ctx context.Context, p client.Pool) error {
+		info, err := p.Stat(ctx, t.name)
+		if err != nil {
+			return err
+		}
+		bar := startProgress(o.a, t.name, int64(info.Size))
+		defer bar.end()
+		if to == "-" {
+			o.a.CleansUp.Store(false) // the program that reads stdout may have stopped reading
+			_, err = p.GetTo(ctx, t.name, counted{o.a.Stdout, bar})
+			return err
+		}
+		if special, err := os.Stat(to); err == nil && !special.Mode().IsRegular() {
+			o.a.CleansUp.Store(false) // a pipe may never have a reader
+		}
+		if info, err = fetch(ctx, p, t.name, to, bar); err != nil {
+			return err
+		}
+		bar.end()
+		return printTransfer(o.a, t, to, info, bar)
+	})
+}
+
+// fetch reads an object into a file. The file gets its name after the object was read completely and its checksum was verified.
+func fetch(ctx context.Context, p client.Pool, name, to string, bar *progress) (client.Info, error) {
+	f, err := localfile.Create(to)
+	if err != nil {
+		return client.Info{}, localfile.Unwritable(to, err)
+	}
+	defer f.Discard()
+	w := io.Writer(counted{f, bar})
+	if f.Replaces() {
+		w = &fileSink{f: f, to: to, bar: bar}
+	}
+	info, err := p.GetTo(ctx, name, w)
+	if err != nil {
+		return client.Info{}, err
+	}
+	if err := f.Finish(); err != nil {
+		return client.Info{}, localfile.Unwritable(to, err)
+	}
+	return info, nil
+}
+
+// fileSink writes to a file, and can start again from the beginning.
+type fileSink struct {
+	f       *localfile.Output
+	to      string // the name that the user gave
+	bar     *progress
+	written int
+}
+
+func (s *fileSink) Write(b []byte) (int, error) {
+	n, err := s.f.Write(b)
+	s.bar.add(n)
+	s.written += n
+	if err != nil {
+		err = localfile.Error(client.QuoteName(s.to), localfile.Cause(err))
+	}
+	return n, err
+}
+
+// Restart removes what was written, because the object was replaced while it was read.
+func (s *fileSink) Restart() error {
+	s.bar.add(-s.written)
+	s.written = 0
+	if err := s.f.Truncate(0); err != nil {
+		return err
+	}
+	_, err := s.f.Seek(0, io.SeekStart)
+	return err
+}

@@ -1,0 +1,93 @@
+package objectcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/localfile"
+	"zeph/pkg/client"
+)
+
+// input is a file, or stdin, that is stored as an object.
+type input struct {
+	io.ReadCloser
+	path string
+	size int64 // in bytes; -1: unknown
+
+	file *os.File    // nil unless it is a regular file
+	was  fs.FileInfo // the regular file's state when it was opened
+	now  fs.FileInfo // its state when its end was read; nil before that
+}
+
+// openInput opens a file, or stdin for "-". Stdin may never end, so reading it ends with ctx.
+func openInput(ctx context.Context, a *app.App, path string) (*input, error) {
+	if path == "-" {
+		r, w := io.Pipe()
+		go func() {
+			_, err := io.CopyBuffer(w, a.Stdin, make([]byte, 1<<20))
+			w.CloseWithError(err)
+		}()
+		context.AfterFunc(ctx, func() { r.CloseWithError(ctx.Err()) })
+		return &input{ReadCloser: r, path: path, size: -1}, nil
+	}
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, localfile.Error(client.QuoteName(path), localfile.Cause(err))
+	}
+	info, err := f.Stat()
+	if err == nil && info.IsDir() {
+		err = errors.New("is a folder")
+	}
+	if err != nil {
+		f.Close()
+		return nil, localfile.Error(client.QuoteName(path), localfile.Cause(err))
+	}
+	if !info.Mode().IsRegular() {
+		return &input{ReadCloser: f, path: path, size: -1}, nil
+	}
+	return &input{ReadCloser: f, path: path, size: info.Size(), file: f, was: info}, nil
+}
+
+func (in *input) Read(b []byte) (int, error) {
+	n, err := in.ReadCloser.Read(b)
+	if err == io.EOF && in.file != nil && in.now == nil {
+		in.now, _ = in.file.Stat()
+	}
+	return n, err
+}
+
+// warnIfChanged prints a warning if the file changed while it was read, because then the object may contain parts of both
+// states.
+func warnIfChanged(a *app.App, in *input, bar *progress) {
+	if in.now == nil {
+		return
+	}
+	how := ""
+	switch was, now := in.was.Size(), in.now.Size(); {
+	case now < was:
+		how = fmt.Sprintf("shrank from %d to %d bytes", was, now)
+	case now > was:
+		how = fmt.Sprintf("grew from %d to %d bytes", was, now)
+	case !in.now.ModTime().Equal(in.was.ModTime()):
+		how = "changed"
+	default:
+		return
+	}
+	bar.clear()
+	a.Warn("%s %s while it was read", client.QuoteName(in.path), how)
+}
+
+// hasNoName reports whether an object cannot be named after a file: stdin, or a file that the shell has opened, such as
+// /dev/fd/0.
+func hasNoName(path string) bool {
+	if path == "-" {
+		return true
+	}
+	_, _, open, err := localfile.FollowLinks(path)
+	return err == nil && open
+}

@@ -1,0 +1,93 @@
+package objectcmd
+
+import (
+	"bufio"
+	"context"
+	"encoding/base64"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/render"
+	"zeph/pkg/client"
+)
+
+func lsCommand(a *app.App) *cobra.Command {
+	var long bool
+	var limit int
+	var after string
+	cmd := objectCommand(a, "ls POOL[/PREFIX]", "List objects, sorted by name", cmdline.ExactArgs("POOL"), func(cmd *cobra.Command, o *objects, args []string) error {
+		t := parseTarget(args[0])
+		paged := cmd.Flags().Changed("limit") || after != ""
+		if limit < 0 || limit == 0 && cmd.Flags().Changed("limit") {
+			return cmdline.Usagef(cmd, "--limit %d: expected a number of at least 1", limit)
+		}
+		opt := client.ListOptions{Prefix: t.name}
+		if limit > 0 {
+			opt.Limit = limit + 1 // the last one only shows that there are more
+		}
+		if after != "" {
+			last, err := base64.RawURLEncoding.DecodeString(after)
+			if err != nil || len(last) == 0 {
+				return cmdline.WithAdvice(cmdline.Usagef(cmd, "--after %q: this is not a token", after), "the token is \"next\" in the JSON output of the previous zeph ls --limit")
+			}
+			opt.After = string(last)
+		}
+		return o.with(cmd, t.pool, func(ctx context.Context, p client.Pool) error {
+			list := &objectList{long: long}
+			for info, err := range p.List(ctx, opt) {
+				if err != nil {
+					return err
+				}
+				if limit > 0 && len(list.Objects) == limit {
+					list.Next = base64.RawURLEncoding.EncodeToString([]byte(list.Objects[limit-1].Object))
+					break
+				}
+				i := newObjectInfo(target{t.pool, info.Name}, info)
+				i.Object = info.Name
+				list.Objects = append(list.Objects, i)
+			}
+			if !paged {
+				slices.SortFunc(list.Objects, func(x, y objectInfo) int { return strings.Compare(x.Object, y.Object) })
+			}
+			if err := a.Print(list); err != nil || list.Next == "" || a.Output != render.FormatTable {
+				return err
+			}
+			_, err := fmt.Fprintf(a.Stderr, "there are more: --after %s\n", list.Next)
+			return err
+		})
+	})
+	cmd.Long = "List objects, sorted by name. Names that contain line breaks, tabs or other unprintable characters are shown in the\n" +
+		"form $'a\\nb'. All commands accept names in this form.\n" +
+		"With --limit, a program can list a large pool in parts. They are in an order of the cluster's, not sorted by name. If there\n" +
+		"are more objects, the output has a token (\"next\" in JSON), with which --after continues, at any later time. Every object\n" +
+		"that exists all the time is listed once, whatever happens to other objects and to the cluster."
+	cmd.Flags().BoolVarP(&long, "long", "l", false, "also show size, version and time of change")
+	cmd.Flags().IntVar(&limit, "limit", 0, "list at most this `number` of objects, and print a token to continue with")
+	cmd.Flags().StringVar(&after, "after", "", "continue a listing from its `TOKEN`")
+	return cmd
+}
+
+type objectList struct {
+	Objects []objectInfo `json:"objects"`
+	Next    string       `json:"next,omitempty"` // continues the listing; empty: there are no more objects
+	long    bool
+}
+
+func (l *objectList) WriteText(w *bufio.Writer) {
+	if !l.long {
+		for _, i := range l.Objects {
+			w.WriteString(client.QuoteName(i.Object) + "\n")
+		}
+		return
+	}
+	t := render.Columns("SIZE", "VERSION", "MODIFIED<", "OBJECT<")
+	for _, i := range l.Objects {
+		t.Row(render.Size(i.Size), i.Version, i.Modified, client.QuoteName(i.Object))
+	}
+	t.Write(w)
+}

@@ -1,0 +1,318 @@
+package objectcmd
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/render"
+	"zeph/pkg/client"
+	"zeph/pkg/placement"
+	"zeph/pkg/wire"
+)
+
+func statCommand(a *app.App) *cobra.Command {
+	return objectCommand(a, "stat POOL/NAME...", "Show size, version, checksum and placement of objects", cmdline.AtLeastOneArg("POOL/NAME"),
+		func(cmd *cobra.Command, o *objects, args []string) error {
+			targets, err := objectTargets(cmd, args)
+			if err != nil {
+				return err
+			}
+			return withClient(a, cmd, func(ctx context.Context, c *client.Client) error {
+				all := objectInfos{}
+				err := o.each(ctx, c, targets, func(p client.Pool, t target) error {
+					info, err := p.Stat(ctx, t.name)
+					if err != nil {
+						return err
+					}
+					i := newObjectInfo(t, info)
+					if err := o.place(ctx, c, p, t.name, &i); err != nil {
+						return err
+					}
+					all = append(all, i)
+					return nil
+				})
+				if len(all) == 0 {
+					return err
+				}
+				return errors.Join(a.Print(all), err)
+			})
+		})
+}
+
+// place adds the object's PG and OSDs to its information.
+func (o *objects) place(ctx context.Context, c *client.Client, p client.Pool, name string, i *objectInfo) error {
+	m, err := c.Map(ctx, client.MapOptions{})
+	if err != nil {
+		return err
+	}
+	pool, ok := m.Pool(p.ID())
+	if !ok {
+		return nil
+	}
+	mapper, err := placement.New(m)
+	if err != nil {
+		return err
+	}
+	pg := placement.Object{Name: name, Namespace: client.UnquoteName(o.namespace)}.PG(&pool)
+	i.PG = pg.String()
+	for _, osd := range mapper.Map(new(placement.Scratch), &pool, pg).Acting {
+		i.Acting = append(i.Acting, int32(osd))
+	}
+	return nil
+}
+
+type objectInfos []objectInfo
+
+func (all objectInfos) WriteText(w *bufio.Writer) {
+	for n, i := range all {
+		if n > 0 {
+			w.WriteByte('\n')
+		}
+		form := "in one piece"
+		if i.Striped {
+			form = "in pieces"
+		}
+		for _, line := range [][2]string{
+			{"object", i.shown}, {"size", fmt.Sprintf("%d (%s), %s", i.Size, render.Size(i.Size), form)}, {"version", i.Version},
+			{"modified", i.Modified}, {"xxh64", i.Sum}, {"pg", i.PG}, {"acting", fmt.Sprint(i.Acting)},
+		} {
+			if line[1] != "" {
+				fmt.Fprintf(w, "%-9s %s\n", line[0], line[1])
+			}
+		}
+	}
+}
+
+func rmCommand(a *app.App) *cobra.Command {
+	var recursive, yes bool
+	cmd := objectCommand(a, "rm POOL/NAME...", "Remove objects, or with -r all whose names begin with NAME", cmdline.AtLeastOneArg("POOL/NAME"),
+		func(cmd *cobra.Command, o *objects, args []string) error {
+			if recursive {
+				if len(args) > 1 {
+					return cmdline.Usagef(cmd, "-r accepts only one prefix")
+				}
+				return o.removeAll(cmd, parseTarget(args[0]), yes)
+			}
+			targets, err := objectTargets(cmd, args)
+			if err != nil {
+				return err
+			}
+			return withClient(a, cmd, func(ctx context.Context, c *client.Client) error {
+				return o.each(ctx, c, targets, func(p client.Pool, t target) error { return p.Remove(ctx, t.name) })
+			})
+		})
+	cmd.Long = "Remove objects. With -r, remove all objects whose names begin with NAME. So demo/photos also removes photos.tar, but\n" +
+		"demo/photos/ removes only the folder."
+	cmd.Flags().BoolVarP(&recursive, "recursive", "r", false, "remove all objects whose names begin with NAME")
+	return cmdline.AddYes(cmd, &yes)
+}
+
+func (o *objects) removeAll(cmd *cobra.Command, t target, yes bool) error {
+	return o.with(cmd, t.pool, func(ctx context.Context, p client.Pool) error {
+		var names []string
+		for info, err := range p.List(ctx, client.ListOptions{Prefix: t.name}) {
+			if err != nil {
+				return err
+			}
+			names = append(names, info.Name)
+		}
+		if len(names) == 0 && !yes {
+			return noMatchError("rm", t)
+		}
+		slices.Sort(names)
+		if err := cmdline.RequireYes(cmd, yes, "%s with the prefix %q would be removed from pool %s: %s", objectsText(len(names)), t.name,
+			t.pool, someOf(names, t.name)); err != nil {
+			if alone := t.name + "/"; slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(name, alone) }) {
+				err = cmdline.WithAdvice(err, "to confirm, add --yes; for the folder only, use %s", target{t.pool, alone}.shown())
+			}
+			return err
+		}
+		fails := &failures{a: o.a}
+		removed := atomic.Int64{}
+		err := forEachParallel(ctx, 8, names, func(ctx context.Context, name string) error {
+			err := p.Remove(ctx, name)
+			if err == nil {
+				removed.Add(1)
+			}
+			if errors.Is(err, client.ErrNotFound) {
+				err = nil
+			}
+			return fails.add(err)
+		})
+		if err != nil {
+			return err
+		}
+		n := removed.Load()
+		return errors.Join(o.a.PrintSummary(app.Summary{JSON: map[string]int64{"removed": n}, Line: "removed " + objectsText(int(n))}), fails.end())
+	})
+}
+
+// objectsText formats a number of objects.
+func objectsText(n int) string {
+	if n == 1 {
+		return "1 object"
+	}
+	return fmt.Sprintf("%d objects", n)
+}
+
+// someOf returns a few of the names that begin with a prefix. Objects outside the folder of that name come first, because the
+// user may not expect them.
+func someOf(names []string, prefix string) string {
+	const most = 5
+	var inside, some []string
+	for _, name := range names {
+		if strings.HasPrefix(name, prefix+"/") {
+			inside = append(inside, name)
+		} else if len(some) < most {
+			some = append(some, client.QuoteName(name))
+		}
+	}
+	for _, name := range inside[:min(len(inside), most-len(some))] {
+		some = append(some, client.QuoteName(name))
+	}
+	if more := len(names) - len(some); more > 0 {
+		return fmt.Sprintf("%s and %d more", strings.Join(some, ", "), more)
+	}
+	return strings.Join(some, ", ")
+}
+
+func cpCommand(a *app.App) *cobra.Command {
+	return objectCommand(a, "cp POOL/NAME POOL/NAME", "Copy an object with its attributes and omap", cmdline.ExactArgs("POOL/NAME", "POOL/NAME"),
+		func(cmd *cobra.Command, o *objects, args []string) error {
+			from, err := objectTarget(cmd, args[0])
+			if err != nil {
+				return err
+			}
+			to, err := objectTarget(cmd, parseTarget(args[1]).namedAfter(from.name).String())
+			if err != nil {
+				return err
+			}
+			return withClient(a, cmd, func(ctx context.Context, c *client.Client) error {
+				src, err := o.pool(ctx, c, from.pool)
+				if err != nil {
+					return err
+				}
+				dst, err := o.pool(ctx, c, to.pool)
+				if err != nil {
+					return err
+				}
+				stat, err := src.Stat(ctx, from.name)
+				if err != nil {
+					return err
+				}
+				bar := startProgress(a, from.name, int64(stat.Size))
+				defer bar.end()
+				info, err := src.Copy(ctx, from.name, dst, to.name, client.PutOptions{Progress: bar.add})
+				if err != nil {
+					return err
+				}
+				bar.end()
+				return printTransfer(a, to, "", info, bar)
+			})
+		})
+}
+
+// maxAppend is the largest number of bytes that one command appends, or sets as a value.
+const maxAppend = 16 << 20
+
+func appendCommand(a *app.App) *cobra.Command {
+	return objectCommand(a, "append POOL/NAME FILE|-", "Append a file, or the data from stdin (-), to an object in one atomic step", cmdline.ExactArgs("POOL/NAME", "FILE"),
+		func(cmd *cobra.Command, o *objects, args []string) error {
+			t, err := objectTarget(cmd, args[0])
+			if err != nil {
+				return err
+			}
+			data, err := readSmallInput(a, cmd, args[1])
+			if err != nil {
+				return err
+			}
+			return o.with(cmd, t.pool, func(ctx context.Context, p client.Pool) error {
+				v, err := p.Append(ctx, t.name, data)
+				if err != nil {
+					return err
+				}
+				return a.PrintSummary(app.Summary{
+					JSON: map[string]any{"object": t.String(), "appended": len(data), "version": v.String()},
+					Line: fmt.Sprintf("%s  %s appended   version %v", t.shown(), render.Size(uint64(len(data))), v),
+				})
+			})
+		})
+}
+
+func casCommand(a *app.App) *cobra.Command {
+	var version string
+	var absent bool
+	cmd := objectCommand(a, "cas POOL/NAME FILE|- --version V", "Replace an object only if it still has version V (compare and swap)",
+		cmdline.ExactArgs("POOL/NAME", "FILE"), func(cmd *cobra.Command, o *objects, args []string) error {
+			t, err := objectTarget(cmd, args[0])
+			if err != nil {
+				return err
+			}
+			opt := client.PutOptions{IfAbsent: absent}
+			switch v, err := parseVersion(version); {
+			case absent == (version != ""):
+				return cmdline.Usagef(cmd, "expected --version V, with a version that zeph stat printed, or --absent")
+			case err != nil:
+				return cmdline.Usagef(cmd, "--version: %w", err)
+			case !absent:
+				opt.IfVersion = &v
+			}
+			err = o.putFile(cmd, t, args[1], opt)
+			if errors.Is(err, client.ErrMismatch) || errors.Is(err, client.ErrExists) || errors.Is(err, client.ErrNotFound) {
+				return cmdline.WithAdvice(err, "nothing was changed; to see the object: zeph stat %s", t)
+			}
+			return err
+		})
+	cmd.Long = "Replace an object by a file, or by the data from stdin (-), only if it still has version V. So programs that change the same\n" +
+		"object do not overwrite each other's changes. With --absent instead of --version, create the object if it does not exist."
+	cmd.Flags().StringVar(&version, "version", "", "the expected version `V`, as printed by zeph stat")
+	cmd.Flags().BoolVar(&absent, "absent", false, "expect that the object does not exist, and create it")
+	return cmd
+}
+
+func parseVersion(s string) (v wire.PGVersion, err error) {
+	if s == "" {
+		return v, nil
+	}
+	if _, err := fmt.Sscanf(s, "%d'%d", &v.Epoch, &v.Seq); err != nil || v.String() != s {
+		return v, fmt.Errorf("version %q: expected the form 12'345", s)
+	}
+	return v, nil
+}
+
+func gcCommand(a *app.App) *cobra.Command {
+	var opt client.GCOptions
+	cmd := objectCommand(a, "gc POOL", "Remove what interrupted puts of large objects left behind", cmdline.ExactArgs("POOL"),
+		func(cmd *cobra.Command, o *objects, args []string) error {
+			return o.with(cmd, args[0], func(ctx context.Context, p client.Pool) error {
+				res, err := p.GC(ctx, opt)
+				if err != nil {
+					return err
+				}
+				verb := "removed"
+				if opt.DryRun {
+					verb = "would remove"
+				}
+				return a.PrintSummary(app.Summary{JSON: res, Line: fmt.Sprintf("%s %d pieces (%s) of %d puts, and %d notes of puts; skipped %d puts that may be under way",
+					verb, res.Pieces, render.Size(res.Bytes), res.Generations, res.Notes, res.Young)})
+			})
+		})
+	cmd.Long = "Remove what interrupted puts of large objects left behind.\n\n" +
+		"A put stores a large object in pieces, which become the object in its last step. An interrupted put leaves pieces that\n" +
+		"belong to no object. gc removes them, in all namespaces of the pool. If such a put is in fact still under way, it fails\n" +
+		"with an error, and the object stays as it was."
+	_ = cmd.Flags().MarkHidden("namespace") // gc works on all of them; fails only if there is no such flag
+	cmd.Flags().DurationVar(&opt.Older, "older", time.Hour, "skip puts that stored something within this `duration`, as they may be under way")
+	cmd.Flags().BoolVar(&opt.DryRun, "dry-run", false, "only print what would be removed")
+	return cmd
+}

@@ -1,0 +1,126 @@
+package objectcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"sync"
+	"syscall"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/render"
+	"zeph/pkg/client"
+)
+
+// failures collects the errors of a command that works on many objects or files. It prints a line for each error, and the
+// command continues with the others.
+type failures struct {
+	a   *app.App
+	of  int       // number of objects or files; 1: the error is returned instead of printed; 0: unknown
+	bar *progress // the progress bar on the terminal; may be nil
+
+	mu      sync.Mutex
+	count   int
+	silent  int      // number of timeouts in a row
+	advices []string // each advice once, printed at the end
+}
+
+// maxSilent is the number of timeouts in a row after which a command gives up.
+const maxSilent = 16
+
+// add counts the outcome of one object or file. It returns an error if the command must stop.
+func (f *failures) add(err error) error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if err == nil {
+		f.silent = 0
+		return nil
+	}
+	if stop := (stopError{}); errors.As(err, &stop) {
+		return stop.error
+	}
+	for _, end := range []error{context.Canceled, client.ErrClosed, syscall.EPIPE, io.ErrClosedPipe} {
+		if errors.Is(err, end) {
+			return err
+		}
+	}
+	if err = withLibraryAdvice(err); f.of == 1 {
+		return err
+	}
+	f.count++
+	f.bar.clear()
+	fmt.Fprintf(f.a.Stderr, "zeph: %s\n", render.OneLine(err.Error()))
+	if advice := cmdline.Advice(err); advice != "" && !slices.Contains(f.advices, advice) {
+		f.advices = append(f.advices, advice)
+	}
+	if !errors.Is(err, client.ErrTimeout) && !errors.Is(err, client.ErrUnknown) {
+		f.silent = 0
+		return nil
+	}
+	if f.silent++; f.silent < maxSilent {
+		return nil
+	}
+	return cmdline.WithAdvice(fmt.Errorf("the others were skipped: %w, %d times in a row", client.ErrTimeout, f.silent), "find out what is wrong: zeph status")
+}
+
+// end prints the advice, and returns the command's error. The failures are already printed, so the error is only an exit code.
+func (f *failures) end() error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for _, advice := range f.advices {
+		fmt.Fprintf(f.a.Stderr, "  %s\n", advice)
+	}
+	if f.count > 0 {
+		return cmdline.ExitError(cmdline.ExitFailed)
+	}
+	return nil
+}
+
+// stopError marks an error that ends the command, because all other objects would have it, too.
+type stopError struct{ error }
+
+// each calls do for each target, one after the other. It continues after errors.
+func (o *objects) each(ctx context.Context, c *client.Client, targets []target, do func(client.Pool, target) error) error {
+	fails := &failures{a: o.a, of: len(targets)}
+	for _, t := range targets {
+		p, err := o.pool(ctx, c, t.pool)
+		if err == nil {
+			err = do(p, t)
+		}
+		if err = fails.add(err); err != nil {
+			return err
+		}
+	}
+	return fails.end()
+}
+
+// forEachParallel calls work for each thing, with several calls at a time, until one returns an error.
+func forEachParallel[T any](ctx context.Context, parallel int, things []T, work func(context.Context, T) error) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	line := make(chan T)
+	var all sync.WaitGroup
+	for range max(1, parallel) {
+		all.Go(func() {
+			for thing := range line {
+				if err := work(ctx, thing); err != nil {
+					cancel(err)
+				}
+			}
+		})
+	}
+feeding:
+	for _, thing := range things {
+		select {
+		case line <- thing:
+		case <-ctx.Done():
+			break feeding
+		}
+	}
+	close(line)
+	all.Wait()
+	return context.Cause(ctx)
+}

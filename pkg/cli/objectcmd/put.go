@@ -1,0 +1,145 @@
+package objectcmd
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/localfile"
+	"zeph/pkg/cli/render"
+	"zeph/pkg/client"
+)
+
+// objectInfo is the information about an object that commands print.
+type objectInfo struct {
+	Object   string  `json:"object"`
+	Size     uint64  `json:"size"`
+	Version  string  `json:"version"`
+	Striped  bool    `json:"striped"`
+	Sum      string  `json:"xxh64,omitempty"`
+	Modified string  `json:"modified,omitempty"`
+	PG       string  `json:"pg,omitempty"`
+	Acting   []int32 `json:"acting,omitempty"`
+	File     string  `json:"file,omitempty"`
+	Seconds  float64 `json:"seconds,omitempty"`
+
+	shown string // POOL/NAME, with the name quoted if necessary
+}
+
+func newObjectInfo(t target, i client.Info) objectInfo {
+	return objectInfo{Object: t.String(), shown: t.shown(), Size: i.Size, Version: i.Version.String(), Striped: i.Striped, Sum: i.Sum, Modified: render.Stamp(i.Modified)}
+}
+
+func putCommand(a *app.App) *cobra.Command {
+	var opt struct {
+		ifAbsent, recursive bool
+		xattrs              []string
+		parallel            int
+		offset              string
+	}
+	cmd := objectCommand(a, "put POOL/NAME FILE|FOLDER|-", "Store a file, the data from stdin (-), or a whole folder", cmdline.ExactArgs("POOL/NAME", "FILE"),
+		func(cmd *cobra.Command, o *objects, args []string) error {
+			put := client.PutOptions{IfAbsent: opt.ifAbsent}
+			var err error
+			if put.Xattrs, err = parsePairs(opt.xattrs); err != nil {
+				return cmdline.Usagef(cmd, "--xattr: %w", err)
+			}
+			if opt.offset != "" {
+				for _, other := range []string{"if-absent", "xattr", "recursive"} {
+					if cmd.Flags().Changed(other) {
+						return cmdline.Usagef(cmd, "--offset and --%s exclude each other", other)
+					}
+				}
+				t, err := objectTarget(cmd, args[0])
+				if err != nil {
+					return err
+				}
+				return o.putAt(cmd, t, args[1], opt.offset)
+			}
+			if args[1] != "-" {
+				info, err := os.Stat(args[1])
+				if err != nil {
+					return localfile.Error(args[1], localfile.Cause(err))
+				}
+				if info.IsDir() {
+					return o.putFolder(cmd, parseTarget(args[0]), args[1], put, opt.parallel)
+				}
+			}
+			if opt.recursive {
+				return cmdline.Usagef(cmd, "-r: %s is not a folder", args[1])
+			}
+			t := parseTarget(args[0])
+			if t.wantsName() && hasNoName(args[1]) {
+				return cmdline.WithAdvice(cmdline.Usagef(cmd, "%s has no name for the object", localfile.DisplayName(args[1])), "add a name: POOL/NAME, such as demo/notes.txt")
+			}
+			if t, err = t.namedAfter(args[1]).named(cmd); err != nil {
+				return err
+			}
+			return o.putFile(cmd, t, args[1], put)
+		})
+	cmd.Long = "Store a file as an object, or each file below a folder as the object POOL/NAME/path. An existing object is replaced\n" +
+		"in one atomic step, whatever its size, after all data has arrived. If the target is only a pool, or ends in a slash,\n" +
+		"the object gets the file's name. If a file changes while it is read, there is a warning.\n" +
+		"With --offset, the file's bytes, at most 16 MiB, replace those of the object from there on, and the others stay. Space\n" +
+		"before them is filled with zeros. The object must be in one piece, which means that it was stored with at most 4 MiB."
+	cmd.Flags().BoolVar(&opt.ifAbsent, "if-absent", false, "only if the object does not exist")
+	cmd.Flags().StringArrayVar(&opt.xattrs, "xattr", nil, "attribute to set, as `NAME=VALUE`; may be repeated")
+	cmd.Flags().StringVar(&opt.offset, "offset", "", "write into the object from this `byte` on, such as 100 or 4K, instead of replacing it")
+	cmd.Flags().BoolVarP(&opt.recursive, "recursive", "r", false, "store a folder (implied when FILE is one)")
+	cmd.Flags().IntVar(&opt.parallel, "parallel", 8, "`number` of files of a folder at a time")
+	return cmd
+}
+
+func parsePairs(words []string) (map[string][]byte, error) {
+	pairs := map[string][]byte{}
+	for _, w := range words {
+		name, value, ok := strings.Cut(w, "=")
+		if !ok || name == "" {
+			return nil, fmt.Errorf("%q: expected NAME=VALUE", w)
+		}
+		pairs[name] = []byte(value)
+	}
+	return pairs, nil
+}
+
+func (o *objects) putFile(cmd *cobra.Command, t target, path string, opt client.PutOptions) error {
+	in, err := openInput(cmd.Context(), o.a, path)
+	if err != nil {
+		return err
+	}
+	defer in.Close()
+	return o.with(cmd, t.pool, func(ctx context.Context, p client.Pool) error {
+		bar := startProgress(o.a, t.name, in.size)
+		defer bar.end()
+		opt.Progress = bar.add
+		info, err := p.Put(ctx, t.name, in, opt)
+		bar.end()
+		if err != nil {
+			return err
+		}
+		warnIfChanged(o.a, in, nil)
+		return printTransfer(o.a, t, "", info, bar)
+	})
+}
+
+// printTransfer prints a message about an object that was stored, or read into a file if file is not empty.
+func printTransfer(a *app.App, t target, file string, info client.Info, bar *progress) error {
+	took := time.Since(bar.begun)
+	i := newObjectInfo(t, info)
+	i.File, i.Seconds = file, took.Seconds()
+	what := t.shown()
+	if file != "" {
+		what += " → " + file
+	}
+	text := fmt.Sprintf("%s  %s in %s, %s   version %v", render.OneLine(what), render.Size(info.Size), render.Took(took), render.Rate(info.Size, took), info.Version)
+	if info.Sum != "" { // only a put stores one
+		text += "   xxh64 " + info.Sum
+	}
+	return a.PrintSummary(app.Summary{JSON: i, Line: text})
+}

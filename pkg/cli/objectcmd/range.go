@@ -1,0 +1,181 @@
+package objectcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/localfile"
+	"zeph/pkg/cli/render"
+	"zeph/pkg/client"
+	"zeph/pkg/units"
+)
+
+// The commands in this file read and change parts of an object.
+
+// byteRange has the flags that select a part of an object.
+type byteRange struct{ offset, length string }
+
+// isGiven reports whether the user selected a part.
+func (r *byteRange) isGiven() bool { return r.offset != "" || r.length != "" }
+
+// parse returns the first byte, and the number of bytes. Without --length, that number is the largest possible one.
+func (r *byteRange) parse(cmd *cobra.Command) (from, n uint64, err error) {
+	n = 1<<64 - 1
+	if r.offset != "" {
+		if from, err = units.ParseSize(r.offset); err != nil {
+			return 0, 0, cmdline.Usagef(cmd, "--offset: %w", err)
+		}
+	}
+	if r.length != "" {
+		if n, err = units.ParseSize(r.length); err != nil {
+			return 0, 0, cmdline.Usagef(cmd, "--length: %w", err)
+		}
+	}
+	return from, n, nil
+}
+
+// readSmallInput reads a file, or stdin, that one atomic step can store.
+func readSmallInput(a *app.App, cmd *cobra.Command, path string) ([]byte, error) {
+	in, err := openInput(cmd.Context(), a, path)
+	if err != nil {
+		return nil, err
+	}
+	defer in.Close()
+	data, err := io.ReadAll(io.LimitReader(in, maxAppend+1))
+	if err != nil {
+		return nil, localfile.Error(path, localfile.Cause(err))
+	}
+	if len(data) > maxAppend {
+		return nil, cmdline.WithAdvice(fmt.Errorf("%s: %s is larger than the limit of %s", cmd.Name(), localfile.DisplayName(path), render.Size(maxAppend)),
+			"to store a large object: zeph put")
+	}
+	warnIfChanged(a, in, nil)
+	return data, nil
+}
+
+// putAt writes a file into an object, from an offset on.
+func (o *objects) putAt(cmd *cobra.Command, t target, path, offset string) error {
+	off, err := units.ParseSize(offset)
+	if err != nil {
+		return cmdline.Usagef(cmd, "--offset: %w", err)
+	}
+	data, err := readSmallInput(o.a, cmd, path)
+	if err != nil {
+		return err
+	}
+	return o.with(cmd, t.pool, func(ctx context.Context, p client.Pool) error {
+		v, err := p.WriteAt(ctx, t.name, off, data)
+		if err != nil {
+			return adviseOnParts(err, t)
+		}
+		return o.a.PrintSummary(app.Summary{
+			JSON: map[string]any{"object": t.String(), "offset": off, "written": len(data), "version": v.String()},
+			Line: fmt.Sprintf("%s  %s written at %d   version %v", t.shown(), render.Size(uint64(len(data))), off, v),
+		})
+	})
+}
+
+func truncateCommand(a *app.App) *cobra.Command {
+	cmd := objectCommand(a, "truncate POOL/NAME SIZE", "Cut an object to a size, or fill it up with zeros", cmdline.ExactArgs("POOL/NAME", "SIZE"),
+		func(cmd *cobra.Command, o *objects, args []string) error {
+			t, err := objectTarget(cmd, args[0])
+			if err != nil {
+				return err
+			}
+			size, err := units.ParseSize(args[1])
+			if err != nil {
+				return cmdline.Usagef(cmd, "SIZE: %w", err)
+			}
+			return o.with(cmd, t.pool, func(ctx context.Context, p client.Pool) error {
+				v, err := p.Truncate(ctx, t.name, size)
+				if err != nil {
+					return adviseOnParts(err, t)
+				}
+				return a.PrintSummary(app.Summary{
+					JSON: map[string]any{"object": t.String(), "size": size, "version": v.String()},
+					Line: fmt.Sprintf("%s  now %s   version %v", t.shown(), render.Size(size), v),
+				})
+			})
+		})
+	cmd.Long = "Cut an object to a size, such as 100 or 4K, or fill it up with zeros. The object must exist, and be in one piece, which\n" +
+		"means that it was stored with at most 4 MiB."
+	return cmd
+}
+
+// adviseOnParts adds the next step if a part of an object cannot be changed, because the object is in pieces or would be too large.
+func adviseOnParts(err error, t target) error {
+	if errors.Is(err, client.ErrStriped) {
+		return cmdline.WithAdvice(err, "it is larger than 4 MiB, and can only be replaced as a whole: zeph get %s FILE, change the file, zeph put %s FILE", t.shown(), t.shown())
+	}
+	if errors.Is(err, client.ErrTooLarge) {
+		return cmdline.WithAdvice(err, "an object in one piece has at most 128 MiB; to store a larger one as a whole: zeph put %s FILE", t.shown())
+	}
+	return err
+}
+
+// getPart reads a part of an object into a file, or to stdout for "-".
+func (o *objects) getPart(cmd *cobra.Command, t target, to string, r byteRange) error {
+	from, n, err := r.parse(cmd)
+	if err != nil {
+		return err
+	}
+	return o.with(cmd, t.pool, func(ctx context.Context, p client.Pool) error {
+		info, err := p.Stat(ctx, t.name)
+		if err != nil {
+			return err
+		}
+		n := min(n, info.Size-min(from, info.Size))
+		bar := startProgress(o.a, t.name, int64(n))
+		defer bar.end()
+		if to == "-" {
+			o.a.CleansUp.Store(false) // the program that reads stdout may have stopped reading
+			return copyPart(ctx, p, info, counted{o.a.Stdout, bar}, from, n)
+		}
+		f, err := localfile.Create(to)
+		if err != nil {
+			return localfile.Unwritable(to, err)
+		}
+		defer f.Discard()
+		if err := copyPart(ctx, p, info, counted{f, bar}, from, n); err != nil {
+			return err
+		}
+		if err := f.Finish(); err != nil {
+			return localfile.Unwritable(to, err)
+		}
+		bar.end()
+		return o.a.PrintSummary(app.Summary{
+			JSON: map[string]any{"object": t.String(), "offset": from, "read": n, "version": info.Version.String(), "file": to},
+			Line: fmt.Sprintf("%s → %s  %s from %d   version %v", t.shown(), to, render.Size(n), from, info.Version),
+		})
+	})
+}
+
+// copyPart writes n bytes of an object to w. It fails if the object changes meanwhile, because then the bytes could be of two
+// versions.
+func copyPart(ctx context.Context, p client.Pool, info client.Info, w io.Writer, from, n uint64) error {
+	buf := make([]byte, min(n, 4<<20))
+	for end := from + n; from < end; {
+		got, err := p.ReadAt(ctx, info.Name, buf[:min(uint64(len(buf)), end-from)], from)
+		if err != nil && err != io.EOF {
+			return err
+		}
+		now, serr := p.Stat(ctx, info.Name)
+		if serr != nil {
+			return serr
+		}
+		if now.Version != info.Version || got == 0 {
+			return fmt.Errorf("get %s/%s: %w", p.Name(), client.QuoteName(info.Name), client.ErrChanged)
+		}
+		if _, err := w.Write(buf[:got]); err != nil {
+			return err
+		}
+		from += uint64(got)
+	}
+	return nil
+}

@@ -1,0 +1,123 @@
+package objectcmd
+
+import (
+	"context"
+	"errors"
+	"path"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/client"
+)
+
+// target is an object as the user writes it: POOL/NAME. The name may contain slashes, or be empty.
+type target struct{ pool, name string }
+
+func (t target) String() string { return t.pool + "/" + t.name }
+
+// shown returns the target in a printable form that parseTarget accepts.
+func (t target) shown() string { return t.pool + "/" + client.QuoteName(t.name) }
+
+// parseTarget parses a target. The name may be quoted, as in the output of other commands.
+func parseTarget(s string) target {
+	pool, name := cmdline.SplitObject(s)
+	return target{pool, name}
+}
+
+// objectTarget parses a target that must name an object.
+func objectTarget(cmd *cobra.Command, s string) (target, error) { return parseTarget(s).named(cmd) }
+
+// named returns the target, or an error if it does not name an object.
+func (t target) named(cmd *cobra.Command) (target, error) {
+	if t.pool == "" || t.name == "" {
+		return t, cmdline.WithAdvice(cmdline.Usagef(cmd, "%q: the name of an object is missing", strings.TrimSuffix(t.String(), "/")), "expected POOL/NAME, such as demo/cat.jpg")
+	}
+	return t, nil
+}
+
+// wantsName reports whether the target is only a pool, or ends in a slash. Then the object gets the name of the file or object
+// that is copied there.
+func (t target) wantsName() bool { return t.name == "" || strings.HasSuffix(t.name, "/") }
+
+// namedAfter returns the target with the name of the file or object source, if wantsName.
+func (t target) namedAfter(source string) target {
+	if t.wantsName() {
+		t.name += path.Base(source)
+	}
+	return t
+}
+
+// objects has the flags of commands that work on objects.
+type objects struct {
+	a         *app.App
+	namespace string
+}
+
+// objectCommand returns a command that works on objects.
+func objectCommand(a *app.App, use, short string, args cobra.PositionalArgs, run func(*cobra.Command, *objects, []string) error) *cobra.Command {
+	o := &objects{a: a}
+	cmd := cmdline.Verb(use, short, args, func(cmd *cobra.Command, args []string) error { return run(cmd, o, args) })
+	cmd.Flags().StringVarP(&o.namespace, "namespace", "n", "", "use the namespace `NAME` of the pool, instead of the default one")
+	cmd.ValidArgsFunction = a.CompletePools
+	if strings.Contains(use, "FILE") {
+		cmd.ValidArgsFunction = a.CompleteObject
+	}
+	return cmd
+}
+
+// with connects to the cluster, calls work with a pool, and disconnects.
+func (o *objects) with(cmd *cobra.Command, pool string, work func(context.Context, client.Pool) error) error {
+	return withClient(o.a, cmd, func(ctx context.Context, c *client.Client) error {
+		p, err := o.pool(ctx, c, pool)
+		if err != nil {
+			return err
+		}
+		return work(ctx, p)
+	})
+}
+
+func (o *objects) pool(ctx context.Context, c *client.Client, name string) (client.Pool, error) {
+	p, err := c.Pool(ctx, name)
+	if err != nil {
+		return p, withLibraryAdvice(err)
+	}
+	return p.Namespace(client.UnquoteName(o.namespace))
+}
+
+// withClient connects to the cluster, calls work, and disconnects. --timeout limits each operation, but not the whole.
+func withClient(a *app.App, cmd *cobra.Command, work func(context.Context, *client.Client) error) error {
+	c, err := a.Open(cmd.Context(), a)
+	if err != nil {
+		return err
+	}
+	a.CleansUp.Store(true) // unfinished puts are undone, and incomplete files are removed
+	return errors.Join(withLibraryAdvice(work(cmd.Context(), c)), c.Close())
+}
+
+// withLibraryAdvice adds advice to an error of the client library.
+func withLibraryAdvice(err error) error {
+	if cmdline.Advice(err) != "" {
+		return err
+	}
+	for _, e := range []struct {
+		is   error
+		next string
+	}{
+		{client.ErrUnknown, "check whether it was done, and repeat it if it was not"},
+		{client.ErrNoPool, "list the pools: zeph pool ls; create one: zeph pool create NAME"},
+		{client.ErrStriped, "objects larger than 4 MiB can only be replaced as a whole: zeph put"},
+		{client.ErrSwept, "zeph gc has removed it like an interrupted put: put it again"},
+		{client.ErrChanged, "read it into a file, so that the read can start again: zeph get POOL/NAME FILE"},
+		{client.ErrDamaged, "find out what is wrong: zeph health detail; zeph pg ls"},
+		{client.ErrFull, "remove objects, raise the quota (zeph pool quota POOL --bytes SIZE) or add OSDs; to wait for space add --wait-quota"},
+		{client.ErrTimeout, "find out what is wrong: zeph status; to wait longer use --timeout"},
+	} {
+		if errors.Is(err, e.is) && !errors.Is(err, context.Canceled) {
+			return cmdline.WithAdvice(err, "%s", e.next)
+		}
+	}
+	return err
+}

@@ -1,0 +1,139 @@
+package objectcmd
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strconv"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/render"
+	"zeph/pkg/client"
+)
+
+// pairs are names with values: attributes of an object, or rows of its omap.
+type pairs []pair
+
+type pair struct {
+	Name  string `json:"name"`
+	Value string `json:"value"`
+}
+
+func (all pairs) WriteText(w *bufio.Writer) {
+	for _, p := range all {
+		fmt.Fprintf(w, "%s  %s\n", client.QuoteName(p.Name), strconv.Quote(p.Value))
+	}
+}
+
+// value returns an argument as bytes, or the data from stdin for "-".
+func value(a *app.App, arg string) ([]byte, error) {
+	if arg != "-" {
+		return []byte(arg), nil
+	}
+	return io.ReadAll(io.LimitReader(a.Stdin, maxAppend))
+}
+
+// oneObjectCommand returns a command for one object. run gets the arguments after POOL/NAME.
+func oneObjectCommand(a *app.App, use, short string, args cobra.PositionalArgs, run func(context.Context, client.Pool, string, []string) error) *cobra.Command {
+	return objectCommand(a, use, short, args, func(cmd *cobra.Command, o *objects, args []string) error {
+		t, err := objectTarget(cmd, args[0])
+		if err != nil {
+			return err
+		}
+		return o.with(cmd, t.pool, func(ctx context.Context, p client.Pool) error { return run(ctx, p, t.name, args[1:]) })
+	})
+}
+
+func xattrCommand(a *app.App) *cobra.Command {
+	return cmdline.Group("xattr", "Show and change attributes of objects",
+		oneObjectCommand(a, "ls POOL/NAME", "List the attributes of an object", cmdline.ExactArgs("POOL/NAME"), func(ctx context.Context, p client.Pool, name string, _ []string) error {
+			attrs, err := p.Xattrs(ctx, name)
+			if err != nil {
+				return err
+			}
+			all := pairs{}
+			for _, k := range slices.Sorted(maps.Keys(attrs)) {
+				all = append(all, pair{k, string(attrs[k])})
+			}
+			return a.Print(all)
+		}),
+		oneObjectCommand(a, "get POOL/NAME ATTR", "Write the value of an object's attribute to stdout", cmdline.ExactArgs("POOL/NAME", "ATTR"),
+			func(ctx context.Context, p client.Pool, name string, args []string) error {
+				v, err := p.GetXattr(ctx, name, client.UnquoteName(args[0]))
+				if err != nil {
+					return err
+				}
+				return raw(a, v)
+			}),
+		oneObjectCommand(a, "set POOL/NAME ATTR VALUE|-", "Set an attribute of an object; the value - is stdin", cmdline.ExactArgs("POOL/NAME", "ATTR", "VALUE"),
+			func(ctx context.Context, p client.Pool, name string, args []string) error {
+				v, err := value(a, args[1])
+				if err != nil {
+					return err
+				}
+				return p.SetXattr(ctx, name, client.UnquoteName(args[0]), v)
+			}),
+		oneObjectCommand(a, "rm POOL/NAME ATTR", "Remove an attribute of an object", cmdline.ExactArgs("POOL/NAME", "ATTR"),
+			func(ctx context.Context, p client.Pool, name string, args []string) error {
+				return p.RemoveXattr(ctx, name, client.UnquoteName(args[0]))
+			}),
+	)
+}
+
+// raw writes a value unchanged. On a terminal it escapes the value, and adds a line break.
+func raw(a *app.App, v []byte) error {
+	if render.IsTerminal(a.Stdout) {
+		v = append([]byte(render.Plain(string(v))), '\n')
+	}
+	_, err := a.Stdout.Write(v)
+	return err
+}
+
+func omapCommand(a *app.App) *cobra.Command {
+	return cmdline.Group("omap", "Show and change the omap of objects, a sorted list of keys with values",
+		oneObjectCommand(a, "ls POOL/NAME", "List the keys and values of an object's omap", cmdline.ExactArgs("POOL/NAME"), func(ctx context.Context, p client.Pool, name string, _ []string) error {
+			all := pairs{}
+			for row, err := range p.Omap(ctx, name, "") {
+				if err != nil {
+					return err
+				}
+				all = append(all, pair{row.Key, string(row.Value)})
+			}
+			return a.Print(all)
+		}),
+		oneObjectCommand(a, "get POOL/NAME KEY", "Write the value of a key of an object's omap to stdout", cmdline.ExactArgs("POOL/NAME", "KEY"),
+			func(ctx context.Context, p client.Pool, name string, args []string) error {
+				v, err := p.GetOmap(ctx, name, client.UnquoteName(args[0]))
+				if err != nil {
+					return err
+				}
+				return raw(a, v)
+			}),
+		oneObjectCommand(a, "set POOL/NAME KEY VALUE|-", "Set a key of an object's omap; the value - is stdin", cmdline.ExactArgs("POOL/NAME", "KEY", "VALUE"),
+			func(ctx context.Context, p client.Pool, name string, args []string) error {
+				v, err := value(a, args[1])
+				if err != nil {
+					return err
+				}
+				return p.SetOmap(ctx, name, map[string][]byte{client.UnquoteName(args[0]): v})
+			}),
+		oneObjectCommand(a, "rm POOL/NAME KEY...", "Remove keys of an object's omap", cmdline.AtLeastOneArg("POOL/NAME"),
+			func(ctx context.Context, p client.Pool, name string, args []string) error {
+				for i, key := range args {
+					args[i] = client.UnquoteName(key)
+				}
+				return p.RemoveOmap(ctx, name, args...)
+			}),
+		oneObjectCommand(a, "clear POOL/NAME", "Remove all keys of an object's omap", cmdline.ExactArgs("POOL/NAME"),
+			func(ctx context.Context, p client.Pool, name string, _ []string) error {
+				_, err := p.Apply(ctx, name, new(client.Write).ClearOmap())
+				return err
+			}),
+	)
+}

@@ -1,0 +1,63 @@
+package render
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"strconv"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+)
+
+// Plain escapes characters that are not printable, as in Go, except line breaks. Names may come from other people and contain
+// anything, and must not control the terminal.
+func Plain(s string) string {
+	if utf8.ValidString(s) && strings.IndexFunc(s, hidden) < 0 {
+		return s
+	}
+	var b strings.Builder
+	for len(s) > 0 {
+		r, size := utf8.DecodeRuneInString(s)
+		switch {
+		case r == utf8.RuneError && size == 1:
+			fmt.Fprintf(&b, `\x%02x`, s[0])
+		case hidden(r):
+			quoted := strconv.QuoteRune(r)
+			b.WriteString(quoted[1 : len(quoted)-1])
+		default:
+			b.WriteRune(r)
+		}
+		s = s[size:]
+	}
+	return b.String()
+}
+
+func hidden(r rune) bool { return !unicode.IsPrint(r) && r != '\n' }
+
+// OneLine is like plain, and also escapes line breaks.
+func OneLine(s string) string { return strings.ReplaceAll(Plain(s), "\n", `\n`) }
+
+// PlainWriter escapes everything that is written to it by plain.
+type PlainWriter struct{ io.Writer }
+
+func (w PlainWriter) Write(p []byte) (int, error) {
+	if _, err := io.WriteString(w.Writer, Plain(string(p))); err != nil {
+		return 0, err
+	}
+	return len(p), nil
+}
+
+// IsTerminal reports whether w is a terminal. The null device is a character device, too, but not a terminal.
+func IsTerminal(w io.Writer) bool {
+	f, ok := w.(*os.File)
+	if !ok {
+		return false
+	}
+	info, err := f.Stat()
+	if err != nil || info.Mode()&os.ModeCharDevice == 0 {
+		return false
+	}
+	null, err := os.Stat(os.DevNull)
+	return err != nil || !os.SameFile(info, null)
+}

@@ -1,0 +1,50 @@
+package simcmd
+
+import (
+	"bytes"
+	"fmt"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/page"
+	"zeph/pkg/view"
+)
+
+// simPage is the flag --page, which writes a run as a page.
+type simPage struct {
+	file   string
+	frames []view.Frame
+}
+
+// recorder returns the function that keeps the frames of a run; nil without the flag.
+func (p *simPage) recorder() func(*view.Frame) {
+	if p.file == "" {
+		return nil
+	}
+	return func(f *view.Frame) { p.frames = append(p.frames, *f) }
+}
+
+// writeSimPage writes the page. It begins with what went wrong, or else with what the scenario says to look at.
+func writeSimPage(a *app.App, p *simPage, r *simResult, scenario string) error {
+	if p.file == "" {
+		return nil
+	}
+	about := page.About{Name: fmt.Sprintf("simulator, seed %d", r.Seed), Title: r.Scenario.About}
+	if scenario != "" && scenario != "-" { // standard input has been read already
+		lesson, err := readLesson(a, scenario)
+		if err != nil {
+			return err
+		}
+		about.Text = lesson.Look
+	}
+	if len(r.Violations) > 0 {
+		v := &r.Violations[0]
+		about.Title = v.What
+		about.Text = append([]string{v.Text}, about.Text...)
+		about.OpenMS = max(0, (v.At - r.Began).Milliseconds())
+	}
+	var html bytes.Buffer
+	if err := page.Recording(&html, about, p.frames...); err != nil {
+		return err
+	}
+	return a.WriteFile(p.file, html.Bytes())
+}

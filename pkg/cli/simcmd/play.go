@@ -1,0 +1,80 @@
+package simcmd
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"net/url"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/page"
+	"zeph/pkg/play"
+	"zeph/pkg/scenario"
+)
+
+func simPlayCommand(a *app.App) *cobra.Command {
+	var listen string
+	cmd := &cobra.Command{
+		Use:   "play [FILE|NAME]",
+		Short: "Show the simulator in a browser, and break a cluster with clicks, until interrupted",
+		Long: `Show the simulator in a browser, and break a cluster with clicks, until interrupted.
+
+All scenarios that come with Zeph are lessons there. FILE or NAME selects the one that is shown first. Each page that is opened
+has a cluster of its own. "Copy as scenario" gives a file with all clicks, for "zeph sim run".`,
+		Args:              cobra.MaximumNArgs(1),
+		ValidArgsFunction: CompleteScenarios,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			var first *scenario.Lesson
+			if len(args) > 0 {
+				lesson, err := readLesson(a, args[0])
+				if err != nil {
+					return cmdline.Usage(err)
+				}
+				first = lesson
+			}
+			return simPlay(a, cmd, listen, first)
+		},
+	}
+	cmd.Flags().StringVar(&listen, "listen", "127.0.0.1:0", "`ADDRESS` of this machine at which to listen; port 0: a free one")
+	return cmd
+}
+
+// readLesson reads a scenario with its explanation.
+func readLesson(a *app.App, name string) (*scenario.Lesson, error) {
+	file, text, err := ScenarioText(a, name)
+	if err != nil {
+		return nil, err
+	}
+	return scenario.ParseLesson(file, text)
+}
+
+// simPlay serves the page. first is the lesson that it shows first; nil: the page chooses one.
+func simPlay(a *app.App, cmd *cobra.Command, listen string, first *scenario.Lesson) error {
+	at, err := app.ListenHTTP(cmd, listen)
+	if err != nil {
+		return err
+	}
+	defer at.Close()
+	if !page.IsLocal(at.Addr()) {
+		return cmdline.Usagef(cmd, "--listen %s: expected an address of this machine alone, such as 127.0.0.1:9284, because everybody who reaches the page can use its processors", listen)
+	}
+	address := "http://" + at.Addr().String()
+	var lessons []scenario.Lesson
+	if first != nil {
+		lessons = append(lessons, *first)
+		address += "/#lesson=" + url.QueryEscape(first.Name)
+	}
+	if err := a.Print(&app.Serving{Address: address}); err != nil {
+		return err
+	}
+	server := &http.Server{Handler: play.NewServer(lessons...), ReadHeaderTimeout: 10 * time.Second}
+	defer context.AfterFunc(cmd.Context(), func() { server.Close() })()
+	if err := server.Serve(at); !errors.Is(err, http.ErrServerClosed) {
+		return err
+	}
+	return nil
+}

@@ -1,0 +1,137 @@
+package simcmd
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/localfile"
+	"zeph/pkg/scenario"
+)
+
+// readScenario reads a scenario from a file, from stdin for "-", or from the shipped ones.
+func readScenario(a *app.App, name string) (*scenario.Scenario, error) {
+	name, text, err := ScenarioText(a, name)
+	if err != nil {
+		return nil, err
+	}
+	return scenario.Parse(name, text)
+}
+
+// ScenarioText returns the text of a scenario, and its name for errors.
+func ScenarioText(a *app.App, name string) (string, []byte, error) {
+	if name == "-" {
+		text, err := io.ReadAll(io.LimitReader(a.Stdin, 2<<20))
+		return "standard input", text, err
+	}
+	text, err := os.ReadFile(name)
+	switch {
+	case err == nil:
+		return name, text, nil
+	case !errors.Is(err, fs.ErrNotExist) || strings.ContainsAny(name, "/.\\"):
+		return "", nil, fmt.Errorf("scenario %s: %w", name, localfile.Cause(err))
+	}
+	if text, err = scenario.Text(name); err != nil {
+		return "", nil, cmdline.WithAdvice(err, "to list the names: zeph sim scenarios; for your own file use its path")
+	}
+	return name + ".yaml", text, nil
+}
+
+// CompleteScenarios completes the name of a shipped scenario, or of a file.
+func CompleteScenarios(_ *cobra.Command, _ []string, begin string) ([]string, cobra.ShellCompDirective) {
+	var fit []string
+	for _, name := range scenario.Shipped() {
+		if strings.HasPrefix(name, begin) {
+			fit = append(fit, name)
+		}
+	}
+	return fit, cobra.ShellCompDirectiveDefault // or a file
+}
+
+func simScenariosCommand(a *app.App) *cobra.Command {
+	return &cobra.Command{
+		Use:   "scenarios [NAME]",
+		Short: "List the scenarios that come with Zeph, or print one",
+		Long: `List the scenarios that come with Zeph, or print one. Its comments explain what to look at, and why it happens.
+
+To write your own, start with a copy:  zeph sim scenarios flapping-osd > mine.yaml
+Then run it:                           zeph sim run --seed 1 --scenario mine.yaml`,
+		Args: cobra.MaximumNArgs(1),
+		ValidArgsFunction: func(cmd *cobra.Command, args []string, begin string) ([]string, cobra.ShellCompDirective) {
+			if len(args) > 0 {
+				return nil, cobra.ShellCompDirectiveNoFileComp
+			}
+			fit, _ := CompleteScenarios(cmd, args, begin)
+			return fit, cobra.ShellCompDirectiveNoFileComp
+		},
+		RunE: func(_ *cobra.Command, args []string) error {
+			if len(args) == 0 {
+				list, err := shippedScenarios()
+				if err != nil {
+					return err
+				}
+				return a.Print(list)
+			}
+			text, err := scenario.Text(args[0])
+			if err != nil {
+				return err
+			}
+			s, err := scenario.Parse(args[0]+".yaml", text)
+			if err != nil {
+				return err
+			}
+			return a.Print(scenarioFile{s, string(text)})
+		},
+	}
+}
+
+// scenarioList lists the scenarios that come with Zeph.
+type scenarioList []scenarioLine
+
+type scenarioLine struct {
+	Name  string `json:"name"`
+	About string `json:"about"`
+}
+
+func shippedScenarios() (scenarioList, error) {
+	var list scenarioList
+	for _, name := range scenario.Shipped() {
+		text, err := scenario.Text(name)
+		if err != nil {
+			return nil, err
+		}
+		s, err := scenario.Parse(name+".yaml", text)
+		if err != nil {
+			return nil, err
+		}
+		list = append(list, scenarioLine{name, s.About})
+	}
+	return list, nil
+}
+
+func (l scenarioList) WriteText(w *bufio.Writer) {
+	width := 0
+	for _, s := range l {
+		width = max(width, len(s.Name))
+	}
+	for _, s := range l {
+		fmt.Fprintf(w, "%-*s  %s\n", width, s.Name, s.About)
+	}
+	fmt.Fprintf(w, "\nto print one: zeph sim scenarios NAME   to run it: zeph sim run --seed 1 --scenario NAME\n")
+}
+
+// scenarioFile is one scenario. Its form for people is the file.
+type scenarioFile struct {
+	*scenario.Scenario
+	file string
+}
+
+func (f scenarioFile) WriteText(w *bufio.Writer) { w.WriteString(f.file) }

@@ -1,0 +1,133 @@
+package simcmd
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"io"
+	"runtime"
+	"sync"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/render"
+	"zeph/pkg/sim"
+)
+
+func simShrinkCommand(a *app.App) *cobra.Command {
+	var f simFlags
+	var seed uint64
+	var jobs int
+	cmd := &cobra.Command{
+		Use:   "shrink --seed N",
+		Short: "Reduce a run with a violation to a smaller one with the same violation",
+		Args:  cmdline.ExactArgs(),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if err := cmdline.Require(cmd, "seed"); err != nil {
+				return err
+			}
+			o, err := simOptions(a, &f, cmd, seed)
+			if err != nil {
+				return err
+			}
+			return simShrink(cmd.Context(), a, o, &f, max(1, jobs))
+		},
+	}
+	f.add(cmd)
+	cmd.Flags().Uint64Var(&seed, "seed", 0, "`number` that determines all random choices")
+	cmd.Flags().IntVarP(&jobs, "jobs", "j", runtime.GOMAXPROCS(0), "`number` of runs at a time; the result does not depend on it")
+	return cmd
+}
+
+// simShrink shrinks a run. After an interrupt it prints the smallest run so far.
+func simShrink(ctx context.Context, a *app.App, o sim.Options, f *simFlags, jobs int) error {
+	began := time.Now()
+	show := statusLine(a)
+	s, err := sim.Shrink(o, jobs, tryAll, func(s *sim.Shrinking) bool {
+		show(fmt.Sprintf("%s: %d steps, %d strikes, %d operations, %d pgs, %d osds after %d runs", s.Step, len(s.Best.Steps), len(s.Best.Strikes), len(s.Best.Ops),
+			s.Best.PGs, s.Best.OSDs, s.Runs))
+		return ctx.Err() == nil
+	})
+	show("")
+	if err != nil {
+		return fmt.Errorf("seed %d: %w", o.Seed, err)
+	}
+	r := shrinkResult{Seed: o.Seed, What: s.What, Events: s.Events(), Runs: s.Runs, Wall: time.Since(began), Replay: f.withOptions(&s.Best).replay(o.Seed),
+		Strikes: s.Last.Strikes, Mons: s.Best.Mons, OSDs: s.Best.OSDs, PGs: s.Best.PGs, Hash: s.Last.TraceHash}
+	for _, v := range s.Last.Violations {
+		if v.What == s.What {
+			r.Text = v.Text
+			break
+		}
+	}
+	for _, n := range s.Best.Steps {
+		r.Steps = append(r.Steps, fmt.Sprintf("%d: %s", n, s.Last.Scenario.Steps[n-1].String()))
+	}
+	for _, op := range s.Last.BegunOps {
+		r.Ops = append(r.Ops, op.Describe())
+	}
+	return a.Print(&r)
+}
+
+// tryAll carries out several runs at the same time.
+func tryAll(all []sim.Options) []*sim.Report {
+	reports := make([]*sim.Report, len(all))
+	var wg sync.WaitGroup
+	for i := range all {
+		wg.Go(func() { reports[i] = sim.Try(all[i]) })
+	}
+	wg.Wait()
+	return reports
+}
+
+// statusLine returns a function that replaces the last line on a terminal; "" removes it. Without a terminal the function does
+// nothing.
+func statusLine(a *app.App) func(string) {
+	out := io.Writer(a.Stderr)
+	if w, ok := out.(render.PlainWriter); ok {
+		out = w.Writer // render.PlainWriter would escape the control characters that replace the line
+	}
+	if !render.IsTerminal(out) {
+		return func(string) {}
+	}
+	return func(line string) { fmt.Fprintf(out, "\r\x1b[K%s", line) }
+}
+
+// shrinkResult is the smallest run that was found.
+type shrinkResult struct {
+	Seed    uint64        `json:"seed"`
+	What    string        `json:"what"`
+	Text    string        `json:"text"`
+	Mons    int           `json:"mons"`
+	OSDs    int           `json:"osds"`
+	PGs     int           `json:"pgs"`
+	Steps   []string      `json:"steps,omitempty"` // of the scenario
+	Strikes []*sim.Strike `json:"strikes"`
+	Ops     []string      `json:"operations"`
+	Events  int           `json:"events"`
+	Runs    int           `json:"runs"`
+	Wall    time.Duration `json:"wall"`
+	Hash    string        `json:"trace_hash"`
+	Replay  string        `json:"replay"`
+}
+
+func (r *shrinkResult) WriteText(w *bufio.Writer) {
+	fmt.Fprintf(w, "events left %d, monitors %d, OSDs %d, PGs %d; %d runs in %s\n", r.Events, r.Mons, r.OSDs, r.PGs, r.Runs, render.Took(r.Wall))
+	for _, s := range r.Steps {
+		fmt.Fprintf(w, "  step %s\n", s)
+	}
+	for _, s := range r.Strikes {
+		fmt.Fprintf(w, "  %-10v %s/%d\n", s.At, s.Kind, s.Number)
+		for _, did := range s.Did {
+			fmt.Fprintf(w, "  %-10s   %s\n", "", did)
+		}
+	}
+	for _, op := range r.Ops {
+		fmt.Fprintf(w, "  %s\n", op)
+	}
+	fmt.Fprintf(w, "VIOLATION   %s: %s\n", r.What, r.Text)
+	fmt.Fprintf(w, "repeat it   %s\n", r.Replay)
+}

@@ -1,0 +1,222 @@
+package simcmd
+
+import (
+	"fmt"
+	"os"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/render"
+	"zeph/pkg/scenario"
+	"zeph/pkg/sim"
+	"zeph/pkg/view"
+)
+
+// simFlags select a simulated run. Without a flag, the scenario or the seed determines the value.
+type simFlags struct {
+	scenario                 string
+	mons, osds, pgs, seconds int
+	faults                   []string
+	end                      string
+	plan                     simPlan
+}
+
+// Command returns "zeph sim".
+func Command(a *app.App) *cobra.Command {
+	return cmdline.Group("sim", "Simulate whole clusters in virtual time, with faults, and check the clients' answers",
+		simRunCommand(a),
+		simPlayCommand(a),
+		simSearchCommand(a),
+		simShrinkCommand(a),
+		simScenariosCommand(a),
+	)
+}
+
+func (f *simFlags) add(cmd *cobra.Command) {
+	var kinds strings.Builder
+	for _, k := range scenario.Kinds {
+		fmt.Fprintf(&kinds, "\n  %-8s %s", k.Name, k.Doc)
+	}
+	cmd.Long = cmd.Short + ".\n\nThe same seed and flags give the same run on every machine.\nWithout a scenario, the seed determines all values that are not set by flags.\n\nFaults:" + kinds.String()
+	cmd.Flags().StringVar(&f.scenario, "scenario", "", "`FILE|NAME` of a scenario; to list the names: zeph sim scenarios")
+	cmd.Flags().IntVar(&f.mons, "mons", 0, "`number` of monitors")
+	cmd.Flags().IntVar(&f.osds, "osds", 0, "`number` of OSDs, each on its own host")
+	cmd.Flags().IntVar(&f.pgs, "pgs", 0, "`number` of placement groups")
+	cmd.Flags().IntVar(&f.seconds, "seconds", 0, "`number` of virtual seconds with faults")
+	cmd.Flags().StringSliceVar(&f.faults, "faults", nil, "`KINDS` of random faults, separated by commas, or none")
+	cmd.Flags().StringVar(&f.end, "end", "", "the `STATE` at the end: healed, lost (one OSD is lost for good) or few (few OSDs are left for a while)")
+	f.plan.add(cmd.Flags())
+	words := func(of []string) func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
+		return func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
+			return of, cobra.ShellCompDirectiveNoFileComp
+		}
+	}
+	ends := []string{}
+	for _, e := range scenario.Ends {
+		ends = append(ends, string(e))
+	}
+	_ = cmd.RegisterFlagCompletionFunc("scenario", CompleteScenarios) // fails only for an unknown flag
+	_ = cmd.RegisterFlagCompletionFunc("faults", words(scenario.KindNames()))
+	_ = cmd.RegisterFlagCompletionFunc("end", words(ends))
+}
+
+// simOptions checks the flags, and returns them as options of a run.
+func simOptions(a *app.App, f *simFlags, cmd *cobra.Command, seed uint64) (sim.Options, error) {
+	for name, n := range map[string]int{"mons": f.mons, "osds": f.osds, "pgs": f.pgs, "seconds": f.seconds, "objects": f.plan.objects} {
+		if n < 0 {
+			return sim.Options{}, cmdline.Usagef(cmd, "--%s %d: expected a positive number", name, n)
+		}
+	}
+	o := sim.Options{Seed: seed, Mons: f.mons, OSDs: f.osds, PGs: f.pgs, Seconds: f.seconds, End: scenario.End(f.end)}
+	if f.scenario != "" {
+		var err error
+		if o.Scenario, err = readScenario(a, f.scenario); err != nil {
+			return o, cmdline.Usage(err)
+		}
+	}
+	if cmd.Flags().Changed("faults") {
+		o.Faults = f.faults
+		if len(f.faults) == 1 && f.faults[0] == "none" {
+			o.Faults = []string{}
+		}
+	}
+	if err := f.plan.apply(&o); err != nil {
+		return o, cmdline.Usagef(cmd, "%w", err)
+	}
+	if err := o.Validate(); err != nil {
+		return o, cmdline.Usagef(cmd, "%w", err)
+	}
+	if s := o.Scenario; s != nil && len(o.Steps) > 0 && slices.Max(o.Steps) > len(s.Steps) {
+		return o, cmdline.Usagef(cmd, "--steps %d: the scenario has %d", slices.Max(o.Steps), len(s.Steps))
+	}
+	return o, nil
+}
+
+// replay returns the command that repeats a run.
+func (f *simFlags) replay(seed uint64) string {
+	b := new(strings.Builder)
+	fmt.Fprintf(b, "zeph sim run --seed %d", seed)
+	if f.scenario != "" {
+		fmt.Fprintf(b, " --scenario %s", render.Quoted(f.scenario))
+	}
+	for _, n := range []struct {
+		name  string
+		value int
+	}{{"mons", f.mons}, {"osds", f.osds}, {"pgs", f.pgs}, {"seconds", f.seconds}} {
+		if n.value != 0 {
+			fmt.Fprintf(b, " --%s %d", n.name, n.value)
+		}
+	}
+	if f.faults != nil {
+		fmt.Fprintf(b, " --faults %s", strings.Join(f.faults, ","))
+	}
+	if f.end != "" {
+		fmt.Fprintf(b, " --end %s", f.end)
+	}
+	f.plan.replay(b)
+	return b.String()
+}
+
+func simRunCommand(a *app.App) *cobra.Command {
+	var f simFlags
+	var seed uint64
+	var trace simTrace
+	var page simPage
+	var story bool
+	cmd := &cobra.Command{
+		Use:   "run --seed N",
+		Short: "Simulate one cluster, and check the clients' answers",
+		Args:  cmdline.ExactArgs(),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if err := cmdline.Require(cmd, "seed"); err != nil {
+				return err
+			}
+			o, err := simOptions(a, &f, cmd, seed)
+			if err != nil {
+				return err
+			}
+			if err := trace.check(); err != nil {
+				return cmdline.Usagef(cmd, "%w", err)
+			}
+			if !cmd.Flags().Changed("story") {
+				story = o.Scenario != nil
+			}
+			return simRun(a, o, &f, &trace, &page, story)
+		},
+	}
+	f.add(cmd)
+	cmd.Flags().Uint64Var(&seed, "seed", 0, "`number` that determines all random choices")
+	trace.add(cmd)
+	cmd.Flags().StringVar(&page.file, "page", "", "write the run as a page to `FILE.html`, which a browser opens without a server")
+	cmd.Flags().BoolVar(&story, "story", false, "print what happened, line by line (default for scenarios)")
+	return cmd
+}
+
+func simRun(a *app.App, o sim.Options, f *simFlags, trace *simTrace, page *simPage, story bool) error {
+	end, err := trace.begin(&o)
+	if err != nil {
+		return err
+	}
+	r := simulate(o, page.recorder())
+	if err := end(); err != nil {
+		return err
+	}
+	r.Replay, r.withStory = f.replay(o.Seed), story
+	if err := writeSimPage(a, page, &r, f.scenario); err != nil {
+		return err
+	}
+	if !r.OK && r.Panic == "" {
+		r.Last = sim.Around(o, &r.Violations[0], lastShown)
+	}
+	if err := a.Print(r); err != nil {
+		return err
+	}
+	if !r.OK {
+		return cmdline.ExitError(cmdline.ExitFailed)
+	}
+	return nil
+}
+
+// lastShown is the number of events before a violation that are printed.
+const lastShown = 40
+
+// simResult is the result of a run, with the speed of the simulation.
+type simResult struct {
+	*sim.Report
+	Speed     int      `json:"virtual_seconds_per_second"`
+	Panic     string   `json:"panic,omitempty"`
+	Source    string   `json:"source"`
+	Replay    string   `json:"replay"`
+	Last      []string `json:"last_events,omitempty"`
+	withStory bool     // print the story of the run, too
+}
+
+// simulate runs a simulation. If a core panics, the result contains the panic.
+// It passes frames for a page to record, unless that is nil.
+func simulate(o sim.Options, record func(*view.Frame)) (r simResult) {
+	began := time.Now()
+	r.Source = app.Source()
+	running := sim.NewRunning(o)
+	running.Record(record)
+	if running.Scenario().OSDs < 100 && os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(400) // a small cluster needs few megabytes, but produces much garbage
+	}
+	defer func() {
+		if e := recover(); e != nil {
+			r.Report = &sim.Report{Seed: o.Seed, Scenario: running.Scenario()}
+			r.Panic = fmt.Sprintf("%v\n%s", e, debug.Stack())
+			r.Last = running.Last(lastShown)
+		}
+	}()
+	r.Report = running.Finish()
+	if wall := time.Since(began); wall > 0 {
+		r.Speed = int(r.Virtual / wall)
+	}
+	return r
+}

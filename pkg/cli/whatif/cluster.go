@@ -1,0 +1,189 @@
+package whatif
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/mapinput"
+	"zeph/pkg/cli/render"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/placement"
+	"zeph/pkg/status"
+)
+
+// ofCluster returns what an edit moves on the cluster. Sizes that the flags do not have come from the cluster.
+func ofCluster(ctx context.Context, a *app.App, c app.Commander, edit Edit, maps *mapinput.Flags, data *dataFlags) (*result, error) {
+	m, err := c.Map(ctx)
+	if err == nil {
+		m, err = maps.Assume(m)
+	}
+	if err != nil {
+		return nil, err
+	}
+	s, err := givenSizes(a, m, data)
+	if err == nil && s.of == nil {
+		s, err = clusterSizes(ctx, c)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return compareWithUse(ctx, c, m, edit, s)
+}
+
+// compareWithUse adds to the result of whatif what the cluster knows about its OSDs: how fast they recover, and how full they are.
+func compareWithUse(ctx context.Context, c app.Commander, m *osdmap.Map, edit Edit, s sizes) (*result, error) {
+	r, err := compare(m, edit, s)
+	if err != nil {
+		return nil, err
+	}
+	if r.recovery, err = newRecovery(ctx, c, m, r.Bytes); err != nil {
+		return nil, err
+	}
+	r.recovery.TooFull, err = tooFull(ctx, c, m, r.Flows)
+	return r, err
+}
+
+// sizes tell how much data the PGs have.
+type sizes struct {
+	of         placement.Bytes // size of one copy, or shard, of a PG; nil: unknown
+	unknown    []string        // names of pools of unknown size, which count as empty
+	incomplete bool            // some OSDs have not reported to the leader yet
+}
+
+// clusterSizes returns the size of each PG, as its primary has reported it.
+func clusterSizes(ctx context.Context, c app.Commander) (sizes, error) {
+	list, err := app.Ask[struct {
+		PGs []struct {
+			PG    string `json:"pg"`
+			Bytes uint64 `json:"bytes"`
+		} `json:"pgs"`
+		Known bool `json:"known"`
+	}](ctx, c, "pg dump", nil)
+	if err != nil {
+		return sizes{}, err
+	}
+	byPG := make(map[osdmap.PGID]uint64, len(list.PGs))
+	for _, p := range list.PGs {
+		pg, err := osdmap.ParsePGID(p.PG)
+		if err != nil {
+			return sizes{}, err
+		}
+		byPG[pg] = p.Bytes
+	}
+	return sizes{of: func(pg osdmap.PGID) uint64 { return byPG[pg] }, incomplete: !list.Known}, nil
+}
+
+// averageSizes returns the average size of a pool's PGs for each of them. Clusters with many PGs answer this much faster than
+// clusterSizes, and the sums are almost the same.
+func averageSizes(ctx context.Context, c app.Commander) (sizes, error) {
+	df, err := app.Ask[status.DF](ctx, c, "df", nil)
+	if err != nil {
+		return sizes{}, err
+	}
+	byPool := make(map[osdmap.PoolID]uint64)
+	for _, p := range df.Pools {
+		byPool[p.ID] = p.StoredBytes / uint64(max(p.PGs, 1))
+	}
+	return sizes{of: func(pg osdmap.PGID) uint64 { return byPool[pg.Pool] }, incomplete: !df.Known}, nil
+}
+
+// fullOSD is an OSD that would get more data than it accepts.
+type fullOSD struct {
+	OSD  osdmap.OSDID   `json:"osd"`
+	Used status.Decimal `json:"used_share"`
+}
+
+// tooFull returns the OSDs that would be fuller than backfillfull_ratio after some data has moved. Recovery would stop there.
+func tooFull(ctx context.Context, c app.Commander, m *osdmap.Map, flows []placement.Flow) ([]fullOSD, error) {
+	df, err := app.Ask[status.OSDDF](ctx, c, "osd df", nil)
+	if err != nil {
+		return nil, err
+	}
+	gained := make(map[osdmap.OSDID]int64)
+	for _, f := range flows {
+		gained[f.From] -= int64(f.Bytes)
+		gained[f.To] += int64(f.Bytes)
+	}
+	full := []fullOSD{}
+	limit := status.OfRatio(cmp.Or(m.Ratios().BackfillFull, osdmap.Whole))
+	for _, o := range df.OSDs {
+		if gained[o.ID] <= 0 || !o.Known {
+			continue
+		}
+		if used := status.Share(o.UsedBytes+uint64(gained[o.ID]), o.SizeBytes); used > limit {
+			full = append(full, fullOSD{o.ID, used})
+		}
+	}
+	return full, nil
+}
+
+// recovery estimates how long a cluster needs to move data.
+type recovery struct {
+	ETASeconds int64     `json:"eta_seconds"`               // until all data has moved; -1: unknown
+	Rate       uint64    `json:"recovery_bytes_per_second"` // measured by the monitors; 0: nothing has moved for long enough
+	Now        bool      `json:"recovery_now"`              // the rate is that of data that moves now
+	LeftBytes  uint64    `json:"left_bytes"`                // data that moves already, and is moved first
+	HeldBy     []string  `json:"held_by"`                   // flags of the cluster that prevent the move
+	TooFull    []fullOSD `json:"too_full"`                  // OSDs that do not have enough space for what they would get
+}
+
+// newRecovery asks the cluster how fast it moves data, and estimates the time for more bytes.
+func newRecovery(ctx context.Context, c app.Commander, m *osdmap.Map, bytes uint64) (*recovery, error) {
+	st, err := app.Ask[status.Status](ctx, c, "status", nil)
+	if err != nil {
+		return nil, err
+	}
+	r := &recovery{ETASeconds: -1, HeldBy: []string{}}
+	for _, mv := range st.Moving {
+		r.LeftBytes += mv.LeftBytes
+		if mv.ETASeconds >= 0 { // otherwise the rate is not reliable yet
+			r.Rate += mv.Rate
+			r.Now = true
+		}
+	}
+	if !r.Now {
+		r.Rate = st.Recovery
+	}
+	const holds = osdmap.FlagNoRecover | osdmap.FlagNoBackfill | osdmap.FlagNoRebalance
+	if set := m.Flags() & holds; set != 0 {
+		r.HeldBy = strings.Split(set.String(), ",")
+	}
+	if r.Rate > 0 && len(r.HeldBy) == 0 {
+		r.ETASeconds = int64((r.LeftBytes + bytes + r.Rate - 1) / r.Rate)
+	}
+	return r, nil
+}
+
+// describe returns the estimate as text, and where it comes from.
+func (r *recovery) describe() string {
+	switch {
+	case len(r.HeldBy) > 0:
+		return fmt.Sprintf("no data moves while this is set: %s", strings.Join(r.HeldBy, ", "))
+	case r.Rate == 0:
+		return "time unknown: the leader of the monitors has not measured a recovery yet"
+	}
+	text := fmt.Sprintf("about %s at %s/s, the average of earlier recoveries", roughTime(r.ETASeconds), render.Size(r.Rate))
+	if r.Now {
+		text = fmt.Sprintf("about %s at the present %s/s", roughTime(r.ETASeconds), render.Size(r.Rate))
+	}
+	if r.LeftBytes > 0 {
+		text += fmt.Sprintf(", including %s that move already", render.Size(r.LeftBytes))
+	}
+	return text
+}
+
+// roughTime formats an estimate in its largest unit, because the rest would not be true.
+func roughTime(seconds int64) string {
+	switch {
+	case seconds < 120:
+		return fmt.Sprintf("%d s", seconds)
+	case seconds < 2*3600:
+		return fmt.Sprintf("%d min", (seconds+30)/60)
+	case seconds < 48*3600:
+		return fmt.Sprintf("%d h", (seconds+1800)/3600)
+	}
+	return fmt.Sprintf("%d days", (seconds+12*3600)/(24*3600))
+}

@@ -1,0 +1,46 @@
+package whatif
+
+import (
+	"context"
+	"fmt"
+	"testing"
+
+	"zeph/pkg/cli/app"
+
+	"zeph/pkg/osdmap"
+	"zeph/pkg/placement"
+)
+
+// oneAnswer is a cluster that knows one command.
+type oneAnswer struct {
+	app.Commander
+	command, answer string
+}
+
+func (c oneAnswer) MonCommand(_ context.Context, name string, _ map[string]string) ([]byte, string, error) {
+	if name != c.command {
+		return nil, "", fmt.Errorf("unexpected command %q", name)
+	}
+	return []byte(c.answer), "", nil
+}
+
+// TestRecoveryEstimate checks what the time is computed from, and which OSDs would be too full.
+func TestRecoveryEstimate(t *testing.T) {
+	t.Parallel()
+	m := osdmap.New(osdmap.UUID{1}, 0)
+	for status, want := range map[string]string{
+		`{}`:                                     "time unknown: the leader of the monitors has not measured a recovery yet",
+		`{"recovery_bytes_per_second": 1048576}`: "about 100 s at 1.0 MiB/s, the average of earlier recoveries",
+		`{"recovery_bytes_per_second": 1024, "moving": [{"left_bytes": 104857600, "bytes_per_second": 1048576, "eta_seconds": 100}]}`: "about 3 min at the present 1.0 MiB/s, including 100 MiB that move already",
+	} {
+		r, err := newRecovery(t.Context(), oneAnswer{command: "status", answer: status}, m, 100<<20)
+		if err != nil || r.describe() != want {
+			t.Errorf("%s: %v, %q, want %q", status, err, r.describe(), want)
+		}
+	}
+	df := `{"osds": [{"id": 1, "size_bytes": 1000, "used_bytes": 850, "known": true}, {"id": 2, "size_bytes": 1000, "used_bytes": 950, "known": true}]}`
+	full, err := tooFull(t.Context(), oneAnswer{command: "osd df", answer: df}, m, []placement.Flow{{From: 2, To: 1, Bytes: 150}})
+	if err != nil || len(full) != 1 || full[0].OSD != 1 || full[0].Used.Percent() != "100.0" {
+		t.Errorf("%+v, %v", full, err)
+	}
+}

@@ -1,0 +1,186 @@
+package whatif
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/render"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/placement"
+)
+
+// PreviewTime limits how long a change waits for its summary.
+const PreviewTime = 3 * time.Second
+
+// Edit is a change of the osdmap that can be imagined before it is made.
+type Edit struct {
+	Text  string // for people, such as "osd out 3"
+	Apply func(*osdmap.Map) (*osdmap.Map, error)
+	Still bool // it moves no data, so it needs no summary
+}
+
+// PlanEdit returns the edit that a plan describes.
+func PlanEdit(plan string) Edit {
+	return Edit{Text: plan, Apply: func(m *osdmap.Map) (*osdmap.Map, error) { return placement.Imagine(m, plan) }}
+}
+
+// WordsEdit returns one edit of the language of plans. It may contain names that a plan cannot have.
+func WordsEdit(words ...string) Edit {
+	return Edit{Text: strings.Join(words, " "), Apply: func(m *osdmap.Map) (*osdmap.Map, error) { return placement.ImagineEdit(m, words) }}
+}
+
+// NoMove returns an edit that changes no mapping.
+func NoMove(words ...string) Edit {
+	return Edit{Text: strings.Join(words, " "), Apply: func(m *osdmap.Map) (*osdmap.Map, error) { return m, nil }, Still: true}
+}
+
+// AddDryRun adds the flag --dry-run to a command that runs RunChange.
+func AddDryRun(cmd *cobra.Command) *cobra.Command {
+	cmd.Flags().Bool("dry-run", false, "only show what would move; change nothing")
+	return cmd
+}
+
+// RunChange prints what a command will move, and sends the command. With --dry-run it only prints that.
+func RunChange(a *app.App, cmd *cobra.Command, name string, args app.Arguments, edit Edit) error {
+	dry, err := cmd.Flags().GetBool("dry-run")
+	if err != nil {
+		return err
+	}
+	return a.WithCluster(cmd, func(ctx context.Context, c app.Commander) error {
+		if dry {
+			return DryRun(ctx, a, c, name, args, edit)
+		}
+		var unknown error
+		if !edit.Still {
+			unknown = Preview(ctx, a, c, edit)
+		}
+		ctx, cancel := a.WithTimeout(cmd.Context()) // the summary has used a part of the other context's time
+		defer cancel()
+		raw, text, err := c.MonCommand(ctx, name, args.Given())
+		if err != nil {
+			return err
+		}
+		if unknown != nil {
+			a.Warn("what moves is not known: %v", unknown)
+		}
+		return a.PrintDone(raw, text)
+	})
+}
+
+// DryRun prints what a command would move, or why the monitors would refuse it.
+func DryRun(ctx context.Context, a *app.App, c app.Commander, name string, args app.Arguments, edit Edit) error {
+	_, _, err := c.MonCommand(ctx, name, args.With("dry_run", "true").Given())
+	if err != nil && !strings.Contains(err.Error(), `unknown argument "dry_run"`) { // an older monitor refuses the argument, and cannot check the command
+		return err
+	}
+	r, err := summarize(ctx, c, edit)
+	if err != nil {
+		return err
+	}
+	if a.Output == render.FormatTable {
+		return a.Print(moveSummary{r})
+	}
+	return a.Print(r)
+}
+
+// manyPGs is the number of PGs from which a summary uses their average size.
+const manyPGs = 4096
+
+// summarize returns what an edit moves on the cluster.
+func summarize(ctx context.Context, c app.Commander, edit Edit) (*result, error) {
+	m, err := c.Map(ctx)
+	if err != nil {
+		return nil, err
+	}
+	pgs := uint32(0)
+	for pool := range m.Pools() {
+		pgs += pool.PGNum
+	}
+	read := clusterSizes
+	if pgs > manyPGs {
+		read = averageSizes
+	}
+	s, err := read(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	return compareWithUse(ctx, c, m, edit, s)
+}
+
+// Preview prints a summary of what an edit moves to stderr. It gives up after PreviewTime, because a change must not wait for its
+// summary.
+func Preview(ctx context.Context, a *app.App, c app.Commander, edit Edit) error {
+	ctx, cancel := context.WithTimeout(ctx, PreviewTime)
+	defer cancel()
+	type outcome struct {
+		r   *result
+		err error
+	}
+	done := make(chan outcome, 1)
+	go func() {
+		r, err := summarize(ctx, c, edit)
+		done <- outcome{r, err}
+	}()
+	var o outcome
+	select {
+	case o = <-done:
+	case <-ctx.Done():
+	}
+	if ctx.Err() != nil {
+		return errors.New("the cluster took too long to answer")
+	}
+	if o.err != nil {
+		return o.err
+	}
+	w := bufio.NewWriter(a.Stderr)
+	moveSummary{o.r}.WriteText(w)
+	return w.Flush()
+}
+
+// moveSummary is the short form of a result.
+type moveSummary struct{ *result }
+
+func (s moveSummary) WriteText(w *bufio.Writer) {
+	fmt.Fprintf(w, "epoch %d: ", s.Epoch)
+	if s.Copies == 0 {
+		w.WriteString("no data moves")
+	} else {
+		fmt.Fprintf(w, "%d of %d PGs change, %s move", s.Remapped, s.PGs, render.Size(s.Bytes))
+	}
+	if removed := s.removed(); removed > 0 {
+		fmt.Fprintf(w, ", %s of copies are removed", render.Size(removed))
+	}
+	if s.Bytes > 0 {
+		fmt.Fprintf(w, "; %s", s.recovery.describe())
+	}
+	w.WriteString("\n")
+	if s.Incomplete {
+		w.WriteString(incompleteText)
+	}
+	if s.Short.After > s.Short.Before {
+		fmt.Fprintf(w, "WARNING: CRUSH would find too few OSDs for all copies of %s (before: %d); OSDs keep the copies that they have, while they run\n",
+			render.Plural(s.Short.After, "PG"), s.Short.Before)
+	}
+	if s.Shared.After > s.Shared.Before {
+		fmt.Fprintf(w, "WARNING: %s would have more copies in a failure domain than their rule allows (before: %d)\n", render.Plural(s.Shared.After, "PG"), s.Shared.Before)
+	}
+	s.risks(w)
+}
+
+// removed returns the size of the copies that are removed, and not replaced. PGs for which CRUSH finds too few OSDs keep theirs.
+func (s moveSummary) removed() uint64 {
+	sum := uint64(0)
+	for _, f := range s.Flows {
+		if f.To == osdmap.NoOSD && s.Short.After == 0 {
+			sum += f.Bytes
+		}
+	}
+	return sum
+}

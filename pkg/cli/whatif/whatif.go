@@ -1,0 +1,228 @@
+package whatif
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/mapinput"
+	"zeph/pkg/cli/render"
+	"zeph/pkg/crush"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/placement"
+	"zeph/pkg/status"
+)
+
+// Command returns "zeph whatif". It passes the words of each change to translate, which may replace them by those of Zeph.
+func Command(a *app.App, translate func(words []string) []string) *cobra.Command {
+	var maps mapinput.Flags
+	var data dataFlags
+	cmd := &cobra.Command{
+		Use:   "whatif 'CHANGE; ...'",
+		Short: "Show what would move if the cluster changed; the cluster itself stays as it is",
+		Long: "Compute what would move if the cluster changed. The cluster itself stays as it is. With --osdmap and --crush, the command\n" +
+			"uses maps in files, and needs no cluster.\n\n" +
+			"Changes, separated by semicolons:\n  " + strings.ReplaceAll(placement.PlanHelp, "\n", "\n  "),
+		Example: "  zeph whatif 'osd out 3'\n" +
+			"  zeph whatif 'crush move h1 rack=r2; osd drain 4 5'\n" +
+			"  zeph whatif ceph osd crush reweight osd.3 0       the words of ceph are understood, too",
+		Args: cmdline.AtLeastOneArg("'CHANGE; ...'"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			plan := planOf(args, translate)
+			if maps.Given(cmd) {
+				return ofFiles(a, cmd, plan, &maps, &data)
+			}
+			return mapinput.WithMapSource(a, cmd, func(ctx context.Context, c app.Commander) error {
+				r, err := ofCluster(ctx, a, c, PlanEdit(plan), &maps, &data)
+				if err != nil {
+					return err
+				}
+				return a.Print(r)
+			})
+		},
+	}
+	maps.Add(cmd)
+	data.add(cmd)
+	return cmd
+}
+
+// planOf returns the plan that a user typed, perhaps without quotes. Changes in the words of ceph become those of Zeph.
+func planOf(args []string, translate func([]string) []string) string {
+	edits := strings.Split(strings.Join(args, " "), ";")
+	for i, edit := range edits {
+		words := strings.Fields(edit)
+		if len(words) > 0 && (words[0] == "ceph" || words[0] == "zeph") {
+			words = words[1:]
+		}
+		edits[i] = strings.Join(translate(words), " ")
+	}
+	return strings.Join(edits, "; ")
+}
+
+func ofFiles(a *app.App, cmd *cobra.Command, plan string, maps *mapinput.Flags, data *dataFlags) error {
+	m, err := mapinput.ReadMaps(a, cmd, maps)
+	if err != nil {
+		return err
+	}
+	s, err := givenSizes(a, m, data)
+	if err != nil {
+		return err
+	}
+	r, err := compare(m, PlanEdit(plan), s)
+	if err != nil {
+		return err
+	}
+	return a.Print(r)
+}
+
+// compare returns what an edit moves.
+func compare(m *osdmap.Map, edit Edit, s sizes) (*result, error) {
+	imagined, err := edit.Apply(m)
+	if err != nil {
+		return nil, err
+	}
+	before, err := placement.NewTable(m)
+	if err != nil {
+		return nil, err
+	}
+	after, err := before.Next(imagined)
+	if err != nil {
+		return nil, err
+	}
+	return &result{
+		Epoch: m.Epoch(), Plan: edit.Text, BytesKnown: s.of != nil, BytesUnknown: s.unknown, Incomplete: s.incomplete,
+		Unreached: newlyUnreached(m, imagined), Moves: placement.CompareTables(before, after, s.of), imagined: imagined,
+	}, nil
+}
+
+// newlyUnreached returns the OSDs that no rule can choose after a plan, and that either could be chosen before or are new. Most
+// likely, the plan has a mistake.
+func newlyUnreached(before, after *osdmap.Map) []osdmap.OSDID {
+	old := placement.Unreached(before)
+	return slices.DeleteFunc(placement.Unreached(after), func(id osdmap.OSDID) bool { return slices.Contains(old, id) })
+}
+
+type result struct {
+	Epoch      osdmap.Epoch `json:"epoch"`
+	Plan       string       `json:"plan"`
+	BytesKnown bool         `json:"bytes_known"`
+
+	BytesUnknown []string       `json:"bytes_unknown,omitempty"` // pools of unknown size, which count as empty
+	Unreached    []osdmap.OSDID `json:"unreached,omitempty"`     // OSDs that are in, but that no rule can choose
+
+	Incomplete bool `json:"bytes_incomplete,omitempty"` // some OSDs have not reported the size of their PGs yet
+
+	*placement.Moves
+	*recovery // nil for maps in files
+
+	imagined *osdmap.Map
+}
+
+const incompleteText = "some OSDs have not reported to the leader yet, so more bytes may move\n"
+
+func (r *result) WriteText(w *bufio.Writer) {
+	fmt.Fprintf(w, "epoch %d, imagined: %s (nothing is changed)\n", r.Epoch, render.OneLine(r.Plan))
+	fmt.Fprintf(w, "PGs remapped %d of %d   copies moved %d (least possible %d)", r.Remapped, r.PGs, r.Copies, r.Least)
+	if r.BytesKnown {
+		fmt.Fprintf(w, "   bytes %s (least %s)", render.Size(r.Bytes), render.Size(r.LeastBytes))
+	}
+	w.WriteString("\n")
+	if r.recovery != nil && r.Bytes > 0 {
+		fmt.Fprintf(w, "%s\n", r.recovery.describe())
+	}
+	if r.Incomplete {
+		w.WriteString(incompleteText)
+	}
+	if len(r.Flows) > 0 {
+		w.WriteString("\n")
+		r.flows(w)
+		w.WriteString("\n")
+	}
+	if len(r.BytesUnknown) > 0 {
+		fmt.Fprintf(w, "the size of these pools is unknown and counts as 0: %s (see --bytes, --pg-dump, --data-shards)\n", render.Plain(strings.Join(r.BytesUnknown, ", ")))
+	}
+	r.risks(w)
+	w.WriteString(verdict(r.Short, "PGs with fewer copies than their pool's size", "every PG has as many copies as its pool's size"))
+	w.WriteString(verdict(r.Shared, "PGs with more copies in a failure domain than their rule allows", "every PG keeps its rule's failure domains"))
+}
+
+// risks prints warnings about what the change would break.
+func (r *result) risks(w *bufio.Writer) {
+	if r.Idle.After > r.Idle.Before {
+		fmt.Fprintf(w, "WARNING: %s would have fewer OSDs than min_size, and serve clients only while their present OSDs run\n", render.Plural(r.Idle.After, "PG"))
+	}
+	if r.recovery != nil && len(r.TooFull) > 0 {
+		var full []string
+		for _, o := range r.TooFull {
+			full = append(full, fmt.Sprintf("%v (%s %%)", o.OSD, o.Used.Percent()))
+		}
+		fmt.Fprintf(w, "WARNING: not enough space on %s: data stops moving to an OSD that is %s %% full\n", render.FirstOf(5, full), status.OfRatio(r.imagined.Ratios().BackfillFull).Percent())
+	}
+	// An OSD without a weight is being drained, or was removed from the CRUSH map.
+	lost := slices.DeleteFunc(slices.Clone(r.Unreached), func(id osdmap.OSDID) bool { return !hasWeight(r.imagined.Crush(), id) })
+	if len(lost) > 0 {
+		fmt.Fprintf(w, "WARNING: no rule can choose %v: it is not below a bucket that a rule takes, or has no weight, or another device class\n", lost)
+	}
+}
+
+// hasWeight reports whether a bucket holds an OSD with a weight.
+func hasWeight(m *crush.Map, id osdmap.OSDID) bool {
+	for i := range m.Buckets {
+		for _, it := range m.Buckets[i].Items {
+			if it.ID == crush.ItemID(id) && it.Weight > 0 {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func (r *result) flows(w *bufio.Writer) {
+	const show = 30
+	var t render.Table
+	t.Column("FROM", true)
+	t.Column("TO", true)
+	t.Column("PGS", false)
+	if r.BytesKnown {
+		t.Column("BYTES", false)
+	}
+	for i, f := range r.Flows {
+		if i == show {
+			break
+		}
+		cells := []string{endText(f.From), endText(f.To), strconv.Itoa(f.PGs)}
+		if r.BytesKnown {
+			cells = append(cells, render.Size(f.Bytes))
+		}
+		t.Row(cells...)
+	}
+	t.Write(w)
+	if rest := len(r.Flows) - show; rest > 0 {
+		fmt.Fprintf(w, "… and %d more pairs (-o json has all)\n", rest)
+	}
+}
+
+// endText returns the name of an end of a flow. A dash stands for no OSD: a copy is created, or removed.
+func endText(id osdmap.OSDID) string {
+	if id == osdmap.NoOSD {
+		return "–"
+	}
+	return id.String()
+}
+
+func verdict(n placement.Count, bad, good string) string {
+	if n.After == 0 && n.Before == 0 {
+		return good + "\n"
+	}
+	if n.After == 0 {
+		return fmt.Sprintf("%s (before: not so for %d PGs)\n", good, n.Before)
+	}
+	return fmt.Sprintf("WARNING: %d %s (before: %d)\n", n.After, bad, n.Before)
+}
