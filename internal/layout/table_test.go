@@ -62,7 +62,12 @@ pkg/trace            io    client,view                                       -
 pkg/daemon           io    client,messenger/backend,units                     cobra,pflag,yaml
 pkg/salvage          io    daemon,osd,store/disk                             -
 pkg/lab              io    client                                            -
-pkg/chaos            io    lab,history,scenario                              yaml
+pkg/chaos/targets    io    lab,scenario                                      yaml
+pkg/chaos/record     io    chaos/targets,history                             -
+pkg/chaos/workload   io    chaos/record                                      -
+pkg/chaos/watch      io    chaos/workload                                    -
+pkg/chaos/verdict    io    chaos/workload                                    -
+pkg/chaos            io    chaos/watch,chaos/verdict                         -
 pkg/page             io    view                                              -
 pkg/play             io    page,sim                                          -
 pkg/metrics          io    status                                            prometheus

@@ -9,28 +9,42 @@ import (
 	"strings"
 	"sync"
 
+	"zeph/pkg/chaos/record"
+	"zeph/pkg/chaos/targets"
+	"zeph/pkg/chaos/workload"
 	"zeph/pkg/client"
+	"zeph/pkg/osdmap"
 	"zeph/pkg/scenario"
 )
+
+// observer is what faults need of a watch.Watcher.
+type observer interface {
+	PGs() []osdmap.PGID
+	NewestMap() *osdmap.Map
+	LastSample() record.Sample
+	NextSample(context.Context) (record.Sample, error)
+	AwaitCondition(context.Context, *scenario.Condition) error
+	DiskEmptied(osd string)
+}
 
 // breaker injects the faults of a run into its cluster: it takes the scenario's steps, carries out random strikes, and
 // undoes everything in the end.
 type breaker struct {
-	target   Target
+	target   targets.Target
 	scenario *scenario.Scenario
 	operator *client.Client
-	watch    *watcher
-	clients  *workload
-	file     *jsonLines
+	watch    observer
+	clients  *workload.Workload
+	file     *record.Lines
 	progress func(format string, args ...any)
 
 	mu         sync.Mutex
 	rand       *rand.Rand // random numbers for the steps; each random strike has a generator of its own
-	marks      []Mark
+	marks      []record.Mark
 	lastFault  int
-	active     map[string][]Mark // by daemon: faults that have been injected and not undone yet
-	excluded   map[string]int    // by daemon: above 0, no random strike may choose it, because a fault of it is being undone or exclude was called
-	toRestore  []string          // operators' settings to restore in the end: "flag noout", "in 3", "reweight 3"
+	active     map[string][]record.Mark // by daemon: faults that have been injected and not undone yet
+	excluded   map[string]int           // by daemon: above 0, no random strike may choose it, because a fault of it is being undone or exclude was called
+	toRestore  []string                 // operators' settings to restore in the end: "flag noout", "in 3", "reweight 3"
 	failures   []string
 	background sync.WaitGroup // goroutines that strike, or that undo steps with `for` or `until`
 
@@ -40,23 +54,23 @@ type breaker struct {
 }
 
 // mark sets the time of m, numbers it if it begins a fault, and appends it to the run's faults file.
-func (b *breaker) mark(m Mark) Mark {
+func (b *breaker) mark(m record.Mark) record.Mark {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	m.At = b.clients.now()
+	m.At = b.clients.Now()
 	if m.What == "do" {
 		b.lastFault++
 		m.N = b.lastFault
 	}
 	b.marks = append(b.marks, m)
-	b.file.write(m)
+	b.file.Write(m)
 	return m
 }
 
 // log records a message in the faults file, and prints it.
 func (b *breaker) log(format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
-	b.mark(Mark{What: "say", Text: text})
+	b.mark(record.Mark{What: "say", Text: text})
 	b.progress("%s", text)
 }
 
@@ -70,19 +84,19 @@ func (b *breaker) fail(format string, args ...any) {
 }
 
 // inject carries out faults in parallel. It returns a function that undoes those of them that are still active.
-func (b *breaker) inject(ctx context.Context, faults []Fault) (undo func(context.Context) error) {
-	var done []Mark
+func (b *breaker) inject(ctx context.Context, faults []targets.Fault) (undo func(context.Context) error) {
+	var done []record.Mark
 	for _, f := range faults {
-		done = append(done, b.mark(Mark{What: "do", Fault: &f}))
+		done = append(done, b.mark(record.Mark{What: "do", Fault: &f}))
 	}
 	b.mu.Lock()
 	for _, m := range done {
 		b.active[m.Fault.Daemon] = append(b.active[m.Fault.Daemon], m)
 	}
 	b.mu.Unlock()
-	failed := inParallel(done, func(m Mark) error {
+	failed := targets.InParallel(done, func(m record.Mark) error {
 		err := b.target.Do(ctx, *m.Fault)
-		if notice := Notice(""); errors.As(err, &notice) {
+		if notice := targets.Notice(""); errors.As(err, &notice) {
 			b.log("%s", notice)
 			return nil
 		}
@@ -98,11 +112,11 @@ func (b *breaker) inject(ctx context.Context, faults []Fault) (undo func(context
 }
 
 // undoFaults undoes those of the given faults that are still active, in parallel.
-func (b *breaker) undoFaults(ctx context.Context, done []Mark) error {
-	return inParallel(done, func(m Mark) error {
+func (b *breaker) undoFaults(ctx context.Context, done []record.Mark) error {
+	return targets.InParallel(done, func(m record.Mark) error {
 		b.mu.Lock()
-		on := slices.ContainsFunc(b.active[m.Fault.Daemon], func(o Mark) bool { return o.N == m.N })
-		b.active[m.Fault.Daemon] = slices.DeleteFunc(b.active[m.Fault.Daemon], func(o Mark) bool { return o.N == m.N })
+		on := slices.ContainsFunc(b.active[m.Fault.Daemon], func(o record.Mark) bool { return o.N == m.N })
+		b.active[m.Fault.Daemon] = slices.DeleteFunc(b.active[m.Fault.Daemon], func(o record.Mark) bool { return o.N == m.N })
 		if on {
 			b.excluded[m.Fault.Daemon]++
 		}
@@ -110,12 +124,12 @@ func (b *breaker) undoFaults(ctx context.Context, done []Mark) error {
 		if !on {
 			return nil
 		}
-		b.mark(Mark{What: "undo", N: m.N, Fault: m.Fault})
+		b.mark(record.Mark{What: "undo", N: m.N, Fault: m.Fault})
 		err := b.target.Undo(ctx, *m.Fault)
 		b.mu.Lock()
 		b.excluded[m.Fault.Daemon]--
 		b.mu.Unlock()
-		b.mark(Mark{What: "undone", N: m.N})
+		b.mark(record.Mark{What: "undone", N: m.N})
 		return err
 	})
 }
@@ -150,24 +164,19 @@ func (b *breaker) excludeIfHealthy(name string) (include func(), ok bool) {
 
 // isHealthy reports whether every PG is active+clean, a monitor leads, and all OSDs are up. The OSD lost, if not empty,
 // may be down.
-func (b *breaker) isHealthy(s *Sample, lost string) bool {
-	for _, state := range s.PGs {
-		if !scenario.HasWord(state, "active") || !scenario.HasWord(state, "clean") {
-			return false
-		}
-	}
+func (b *breaker) isHealthy(s *record.Sample, lost string) bool {
 	daemons := 0
 	for _, name := range b.daemonNames() {
 		if strings.HasPrefix(name, "osd.") && name != lost {
 			daemons++
 		}
 	}
-	return len(s.PGs) == len(b.watch.pgs) && s.Leader != "" && len(s.Up) == daemons
+	return s.IsClean() && len(s.PGs) == len(b.watch.PGs()) && s.Leader != "" && len(s.Up) == daemons
 }
 
 // undoVerbs undoes the active faults of some daemons whose verbs are given.
 func (b *breaker) undoVerbs(ctx context.Context, names []string, verbs ...string) error {
-	var done []Mark
+	var done []record.Mark
 	b.mu.Lock()
 	for _, name := range names {
 		for _, m := range b.active[name] {

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"syscall"
 
+	"zeph/pkg/chaos/record"
+	"zeph/pkg/chaos/targets"
 	"zeph/pkg/durable"
 	"zeph/pkg/lab"
 )
@@ -46,7 +48,7 @@ func register(p Plan) (*registration, error) {
 		}
 		return nil, err
 	}
-	if err := os.WriteFile(filepath.Join(p.Folder, scenarioFile), p.Text, 0o644); err != nil {
+	if err := os.WriteFile(filepath.Join(p.Folder, record.ScenarioFile), p.Text, 0o644); err != nil {
 		return nil, err
 	}
 	if _, err := Clean(context.Background()); err != nil {
@@ -123,17 +125,13 @@ func cleanOne(ctx context.Context, path string) (string, error) {
 	if _, err := os.Stat(folder); errors.Is(err, os.ErrNotExist) && target != "compose" {
 		return "", os.Remove(path) // the folder was removed, and the cluster with it
 	}
-	open := openers[target]
-	if open == nil {
-		return "", fmt.Errorf("unknown target %q", target)
-	}
-	t, err := open(Options{Folder: folder, Progress: func(string, ...any) {}})
+	t, err := targets.Open(target, targets.Options{Folder: folder, Progress: func(string, ...any) {}})
 	if err != nil {
 		return "", err
 	}
 	ctx, cancel := context.WithTimeout(ctx, downTimeout)
 	defer cancel()
-	if logs := filepath.Join(folder, logsFolder); os.MkdirAll(logs, 0o755) == nil {
+	if logs := filepath.Join(folder, record.LogsFolder); os.MkdirAll(logs, 0o755) == nil {
 		_ = t.Logs(ctx, logs) // as far as the daemons wrote any
 	}
 	if err := t.Down(ctx); err != nil {

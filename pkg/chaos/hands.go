@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"zeph/pkg/chaos/targets"
 	"zeph/pkg/client"
 	"zeph/pkg/lab"
 	"zeph/pkg/osdmap"
@@ -17,7 +18,7 @@ import (
 // Hands take single steps of scenarios on a cluster that runs already, for a person who decides from moment to moment. What a step does
 // stays until another step undoes it. On a lab they can inject faults; on any cluster they can do what an operator does by commands.
 type Hands struct {
-	target *labTarget // nil: the cluster is no lab
+	target *targets.Attached // nil: the cluster is no lab
 }
 
 // NewHands returns hands for a lab, or for any other cluster if the lab is nil.
@@ -25,7 +26,7 @@ func NewHands(l *lab.Lab) *Hands {
 	if l == nil {
 		return &Hands{}
 	}
-	return &Hands{target: &labTarget{folder: l.Dir()}}
+	return &Hands{target: targets.Attach(l)}
 }
 
 // The verbs of hands.
@@ -64,13 +65,6 @@ func (h *Hands) can(verb string) error {
 	if h.target == nil {
 		return errors.New("this cluster is no lab")
 	}
-	if slices.Contains([]string{"cut", "refuse", "heal"}, verb) {
-		l, err := h.target.open()
-		if err != nil {
-			return err
-		}
-		return l.CanCut()
-	}
 	return h.target.Can(verb)
 }
 
@@ -105,7 +99,7 @@ func (h *Hands) Take(ctx context.Context, step *scenario.Step, c *client.Client,
 	}
 	daemons := l.Select(step.Selectors()...)
 	undoes := func(verb string) error {
-		return inParallel(daemons, func(name string) error { return h.target.Undo(ctx, Fault{Verb: verb, Daemon: name}) })
+		return targets.InParallel(daemons, func(name string) error { return h.target.Undo(ctx, targets.Fault{Verb: verb, Daemon: name}) })
 	}
 	switch step.Do {
 	case "start":
@@ -113,22 +107,22 @@ func (h *Hands) Take(ctx context.Context, step *scenario.Step, c *client.Client,
 	case "resume":
 		return nil, undoes("pause")
 	case "heal":
-		return nil, h.target.heal(ctx)
+		return nil, h.target.Heal(ctx)
 	}
 	faults := faultsOf(step, daemons)
-	if slices.Contains(networkVerbs, step.Do) {
+	if slices.Contains(targets.NetworkVerbs, step.Do) {
 		if faults, err = linkFaultsOf(step, l, daemons); err != nil {
 			return nil, fmt.Errorf("%s: %w", step.Do, err)
 		}
 	}
-	err = inParallel(faults, func(f Fault) error { return h.target.Do(ctx, f) })
+	err = targets.InParallel(faults, func(f targets.Fault) error { return h.target.Do(ctx, f) })
 	return func(ctx context.Context) error {
-		return inParallel(faults, func(f Fault) error { return h.target.Undo(ctx, f) })
+		return targets.InParallel(faults, func(f targets.Fault) error { return h.target.Undo(ctx, f) })
 	}, err
 }
 
 // layout returns a function that returns the cluster's layout with some daemons, its present map, and a leader.
-func (h *Hands) layout(ctx context.Context, c *client.Client, leader string) (func([]Daemon) *scenario.Layout, error) {
+func (h *Hands) layout(ctx context.Context, c *client.Client, leader string) (func([]targets.Daemon) *scenario.Layout, error) {
 	m, err := c.Map(ctx, client.MapOptions{})
 	if err != nil && h.target == nil {
 		return nil, err
@@ -142,18 +136,5 @@ func (h *Hands) layout(ctx context.Context, c *client.Client, leader string) (fu
 		}
 	}
 	r := rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64()))
-	return func(daemons []Daemon) *scenario.Layout { return newLayout(daemons, m, pgs, leader, r) }, nil
-}
-
-// heal removes all cuts.
-func (t *labTarget) heal(ctx context.Context) error {
-	l, err := t.open()
-	if err != nil {
-		return err
-	}
-	cuts, err := l.Cuts()
-	for _, c := range cuts {
-		err = errors.Join(err, l.Heal(ctx, c))
-	}
-	return err
+	return func(daemons []targets.Daemon) *scenario.Layout { return newLayout(daemons, m, pgs, leader, r) }, nil
 }

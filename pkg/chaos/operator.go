@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"zeph/pkg/chaos/record"
+	"zeph/pkg/chaos/targets"
 	"zeph/pkg/client"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/scenario"
@@ -32,7 +34,7 @@ func (b *breaker) operate(ctx context.Context, s *scenario.Step, l *scenario.Lay
 
 // send sends commands in parallel.
 func (b *breaker) send(ctx context.Context, all ...scenario.Command) error {
-	return inParallel(all, func(c scenario.Command) error {
+	return targets.InParallel(all, func(c scenario.Command) error {
 		if c.PG != "" {
 			id, err := osdmap.ParsePGID(c.PG)
 			if err == nil {
@@ -66,9 +68,9 @@ func (b *breaker) restoreOnce(what, was string) {
 	}
 }
 
-// command sends a command to the monitors. While no monitor leads it retries, for up to opTimeout.
+// command sends a command to the monitors. While no monitor leads it retries, for up to targets.OpTimeout.
 func (b *breaker) command(ctx context.Context, name string, args client.Args) error {
-	ctx, cancel := context.WithTimeout(ctx, opTimeout)
+	ctx, cancel := context.WithTimeout(ctx, targets.OpTimeout)
 	defer cancel()
 	_, err := b.operator.MonCommand(ctx, name, args)
 	if err != nil {
@@ -82,7 +84,7 @@ func (b *breaker) restoreSettings(ctx context.Context) error {
 	b.mu.Lock()
 	owed := b.toRestore
 	b.toRestore = nil
-	b.active = map[string][]Mark{} // Mend has undone all faults; loseOSD chooses from daemons without one
+	b.active = map[string][]record.Mark{} // Mend has undone all faults; loseOSD chooses from daemons without one
 	b.mu.Unlock()
 	var err error
 	for _, one := range owed {

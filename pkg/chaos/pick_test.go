@@ -8,6 +8,10 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+
+	"zeph/pkg/chaos/record"
+	"zeph/pkg/chaos/targets"
+	"zeph/pkg/chaos/workload"
 )
 
 // slowToUndo is a target that calls a function during Do and Undo.
@@ -16,21 +20,22 @@ type slowToUndo struct {
 	during func()
 }
 
-func (s slowToUndo) Do(context.Context, Fault) error { s.during(); return nil }
+func (s slowToUndo) Do(context.Context, targets.Fault) error { s.during(); return nil }
 
-func (s slowToUndo) Undo(context.Context, Fault) error {
+func (s slowToUndo) Undo(context.Context, targets.Fault) error {
 	s.during()
 	return errors.New("undo failed")
 }
 
 // Random faults choose no daemon that has an active fault, from before its injection until its undo has finished.
 func TestPickHealthy(t *testing.T) {
-	file, err := createJSONLines(filepath.Join(t.TempDir(), faultsFile))
+	path := filepath.Join(t.TempDir(), record.FaultsFile)
+	file, err := record.CreateLines(path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer file.close()
-	b := &breaker{active: map[string][]Mark{}, excluded: map[string]int{}, clients: &workload{}, file: file}
+	defer file.Close()
+	b := &breaker{active: map[string][]record.Mark{}, excluded: map[string]int{}, clients: &workload.Workload{}, file: file}
 	well := func(want ...string) {
 		t.Helper()
 		got := b.pickHealthy(rand.New(rand.NewPCG(1, 2)), 2, true)
@@ -40,18 +45,18 @@ func TestPickHealthy(t *testing.T) {
 	}
 	b.target = slowToUndo{fakeDaemons{names: []string{"mon.a", "osd.0", "osd.1"}}, func() { well("osd.1") }}
 	well("osd.0", "osd.1")
-	undo := b.inject(t.Context(), []Fault{{Verb: "kill", Daemon: "osd.0"}})
+	undo := b.inject(t.Context(), []targets.Fault{{Verb: "kill", Daemon: "osd.0"}})
 	well("osd.1")
 	if err := undo(t.Context()); err == nil {
 		t.Error("an error of Undo is lost")
 	}
 	well("osd.0", "osd.1")
-	b.inject(t.Context(), []Fault{{Verb: "kill", Daemon: "osd.0"}}) // still active when the time for faults is over
+	b.inject(t.Context(), []targets.Fault{{Verb: "kill", Daemon: "osd.0"}}) // still active when the time for faults is over
 	if err := b.restoreSettings(t.Context()); err != nil {
 		t.Error(err)
 	}
 	well("osd.0", "osd.1")
-	if text, err := os.ReadFile(file.file.Name()); err != nil || len(text) == 0 {
+	if text, err := os.ReadFile(path); err != nil || len(text) == 0 {
 		t.Errorf("the faults file is empty: %v", err)
 	}
 }

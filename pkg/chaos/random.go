@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"zeph/pkg/chaos/targets"
+	"zeph/pkg/chaos/workload"
 	"zeph/pkg/client"
 	"zeph/pkg/lab"
 	"zeph/pkg/scenario"
@@ -30,7 +32,7 @@ var randomKinds = map[string]struct {
 	"all": {"kill", (*breaker).strikeAll},
 	"block": {"block", func(b *breaker, ctx context.Context, r *rand.Rand) {
 		port := []string{"cluster.data", "cluster.data", "cluster.control", "cluster.bulk", "public.data"}[r.IntN(5)]
-		b.strikeOSDs(ctx, r, 1, Fault{Verb: "block", Text: port}, 500, 15000)
+		b.strikeOSDs(ctx, r, 1, targets.Fault{Verb: "block", Text: port}, 500, 15000)
 	}},
 	"choke":  {"choke", (*breaker).strikeChoke},
 	"churn":  {"out", (*breaker).strikeChurn},
@@ -41,7 +43,7 @@ var randomKinds = map[string]struct {
 	"disk":   {"stick", (*breaker).strikeDisk},
 	"double": {"kill", (*breaker).strikeDouble},
 	"eio": {"eio", func(b *breaker, ctx context.Context, r *rand.Rand) {
-		b.strikeOSDs(ctx, r, 1, Fault{Verb: "eio"}, 50, 6000)
+		b.strikeOSDs(ctx, r, 1, targets.Fault{Verb: "eio"}, 50, 6000)
 	}},
 	"flap":    {"kill", (*breaker).strikeFlap},
 	"isolate": {"cut", (*breaker).strikeIsolate},
@@ -49,35 +51,35 @@ var randomKinds = map[string]struct {
 	"mon":     {"kill", (*breaker).strikeMon},
 	"out":     {"out", (*breaker).strikeOut},
 	"pause": {"pause", func(b *breaker, ctx context.Context, r *rand.Rand) {
-		b.strikeOSDs(ctx, r, 1, Fault{Verb: "pause"}, 200, 6000)
+		b.strikeOSDs(ctx, r, 1, targets.Fault{Verb: "pause"}, 200, 6000)
 	}},
 	"pool":     {"pool", (*breaker).strikePool},
 	"purge":    {"kill", (*breaker).strikePurge},
 	"recreate": {"pool", (*breaker).strikeRecreate},
 	"refuse": {"refuse", func(b *breaker, ctx context.Context, r *rand.Rand) {
-		b.strikeBetween(ctx, r, Fault{Verb: "refuse"}, 500, 5000)
+		b.strikeBetween(ctx, r, targets.Fault{Verb: "refuse"}, 500, 5000)
 	}},
 	"replace": {"replace", (*breaker).strikeReplace},
 	"replay": {"repeat", func(b *breaker, ctx context.Context, r *rand.Rand) {
-		b.strikeOSDs(ctx, r, 1, Fault{Verb: "repeat"}, 500, 6000)
+		b.strikeOSDs(ctx, r, 1, targets.Fault{Verb: "repeat"}, 500, 6000)
 	}},
 	"reset": {"refuse", func(b *breaker, ctx context.Context, r *rand.Rand) {
-		b.strikeBetween(ctx, r, Fault{Verb: "refuse"}, 20, 200)
+		b.strikeBetween(ctx, r, targets.Fault{Verb: "refuse"}, 20, 200)
 	}},
 	"scrub": {"scrub", (*breaker).strikeScrub},
 	"shrink": {"shrink", func(b *breaker, ctx context.Context, r *rand.Rand) {
-		f := Fault{Verb: "shrink", Way: []string{"", "", "out", "in"}[r.IntN(4)]}
+		f := targets.Fault{Verb: "shrink", Way: []string{"", "", "out", "in"}[r.IntN(4)]}
 		b.strikeWith(ctx, f, b.pickHealthy(r, 1, r.IntN(5) > 0), randomDuration(r, 500, 15000))
 	}},
 	"stop": {"stop", func(b *breaker, ctx context.Context, r *rand.Rand) {
-		b.strikeOSDs(ctx, r, 1, Fault{Verb: "stop"}, 50, 4000)
+		b.strikeOSDs(ctx, r, 1, targets.Fault{Verb: "stop"}, 50, 4000)
 	}},
 	"twin": {"twin", func(b *breaker, ctx context.Context, r *rand.Rand) {
-		b.strikeOSDs(ctx, r, 1, Fault{Verb: "twin"}, 500, 6000)
+		b.strikeOSDs(ctx, r, 1, targets.Fault{Verb: "twin"}, 500, 6000)
 	}},
 	"wall": {"wall", func(b *breaker, ctx context.Context, r *rand.Rand) {
 		by := time.Duration(r.IntN(48*3600)-24*3600) * time.Second
-		b.strikeOSDs(ctx, r, 1, Fault{Verb: "wall", By: by}, 500, 6000)
+		b.strikeOSDs(ctx, r, 1, targets.Fault{Verb: "wall", By: by}, 500, 6000)
 	}},
 }
 
@@ -85,7 +87,7 @@ var randomKinds = map[string]struct {
 func planStrikes(s *scenario.Scenario, seed uint64) []strike {
 	var all []strike
 	for i, f := range s.Faults {
-		r := rand.New(rand.NewPCG(seed, uint64(i)<<32|hashOf(f.Kind)))
+		r := rand.New(rand.NewPCG(seed, uint64(i)<<32|workload.Hash(f.Kind)))
 		for at := time.Duration(0); ; {
 			at += time.Duration(r.Int64N(int64(2*f.Every) + 1))
 			if at >= time.Duration(s.Seconds)*time.Second {
@@ -105,7 +107,7 @@ func (b *breaker) runStrikes(ctx context.Context, all []strike) {
 		if !ok || b.target.Can(kind.needs) != nil {
 			continue
 		}
-		if lab.Sleep(ctx, s.at-b.clients.now()) != nil {
+		if lab.Sleep(ctx, s.at-b.clients.Now()) != nil {
 			return
 		}
 		b.background.Go(func() { kind.do(b, ctx, s.rand) })
@@ -132,7 +134,7 @@ func (b *breaker) pickHealthy(r *rand.Rand, n int, osds bool, wanted ...string) 
 		switch {
 		case d.IsOSD() != osds:
 			continue
-		case d.State == Running && b.isUntouched(d.Name):
+		case d.State == targets.Running && b.isUntouched(d.Name):
 			names = append(names, d.Name)
 		default:
 			broken++
@@ -153,11 +155,11 @@ func randomDuration(r *rand.Rand, low, high int) time.Duration {
 }
 
 // strikeWith injects a fault into daemons, and undoes it after a while.
-func (b *breaker) strikeWith(ctx context.Context, f Fault, names []string, duration time.Duration) {
+func (b *breaker) strikeWith(ctx context.Context, f targets.Fault, names []string, duration time.Duration) {
 	if len(names) == 0 {
 		return
 	}
-	var faults []Fault
+	var faults []targets.Fault
 	for _, name := range names {
 		f.Daemon = name
 		faults = append(faults, f)
@@ -172,7 +174,7 @@ func (b *breaker) strikeWith(ctx context.Context, f Fault, names []string, durat
 	}
 }
 
-func (b *breaker) strikeOSDs(ctx context.Context, r *rand.Rand, n int, f Fault, low, high int) {
+func (b *breaker) strikeOSDs(ctx context.Context, r *rand.Rand, n int, f targets.Fault, low, high int) {
 	b.strikeWith(ctx, f, b.pickHealthy(r, n, true), randomDuration(r, low, high))
 }
 
@@ -180,9 +182,9 @@ func (b *breaker) strikeOSDs(ctx context.Context, r *rand.Rand, n int, f Fault, 
 // soon as one of its PGs gets a certain state. So it crashes in the middle of peering, activation, recovery or
 // backfill.
 func (b *breaker) strikeCrash(ctx context.Context, r *rand.Rand) {
-	f := Fault{Verb: "kill"}
+	f := targets.Fault{Verb: "kill"}
 	if points := []string{"peering", "activating", "backfilling", "recovering"}; r.IntN(2) == 0 && b.target.Can("point") == nil {
-		f = Fault{Verb: "point", Text: points[r.IntN(len(points))]}
+		f = targets.Fault{Verb: "point", Text: points[r.IntN(len(points))]}
 	}
 	b.strikeOSDs(ctx, r, 1, f, 50, 8000)
 }
@@ -198,13 +200,13 @@ func (b *breaker) strikeAll(ctx context.Context, r *rand.Rand) {
 			names = append(names, name)
 		}
 	}
-	b.strikeWith(ctx, Fault{Verb: "kill"}, names, duration)
+	b.strikeWith(ctx, targets.Fault{Verb: "kill"}, names, duration)
 }
 
 func (b *breaker) strikeFlap(ctx context.Context, r *rand.Rand) {
 	names := b.pickHealthy(r, 1, true)
 	for range 2 {
-		b.strikeWith(ctx, Fault{Verb: "kill"}, names, randomDuration(r, 20, 300))
+		b.strikeWith(ctx, targets.Fault{Verb: "kill"}, names, randomDuration(r, 20, 300))
 	}
 }
 
@@ -218,14 +220,14 @@ func (b *breaker) strikeDouble(ctx context.Context, r *rand.Rand) {
 		b.background.Go(func() {
 			defer include()
 			if lab.Sleep(ctx, delay) == nil {
-				b.strikeWith(ctx, Fault{Verb: "kill"}, []string{name}, duration)
+				b.strikeWith(ctx, targets.Fault{Verb: "kill"}, []string{name}, duration)
 			}
 		})
 	}
 }
 
 // strikeBetween injects a fault between two OSDs.
-func (b *breaker) strikeBetween(ctx context.Context, r *rand.Rand, f Fault, low, high int) {
+func (b *breaker) strikeBetween(ctx context.Context, r *rand.Rand, f targets.Fault, low, high int) {
 	names := b.pickHealthy(r, 2, true)
 	if len(names) == 2 {
 		f.From = names[1:]
@@ -234,17 +236,17 @@ func (b *breaker) strikeBetween(ctx context.Context, r *rand.Rand, f Fault, low,
 }
 
 func (b *breaker) strikeDelay(ctx context.Context, r *rand.Rand) {
-	b.strikeBetween(ctx, r, Fault{Verb: "delay", Way: "out", By: randomDuration(r, 5, 1500)}, 500, 5000)
+	b.strikeBetween(ctx, r, targets.Fault{Verb: "delay", Way: "out", By: randomDuration(r, 5, 1500)}, 500, 5000)
 }
 
 // strikeIsolate cuts a primary off from everything except the clients, by dropping or refusing packets, and has it
 // marked down. The primary must not return old values to clients that have an old map. Every other time, the OSDs with
 // copies of its PG restart within its lease: they must not forget that they granted it.
 func (b *breaker) strikeIsolate(ctx context.Context, r *rand.Rand) {
-	pg := b.watch.pgs[r.IntN(len(b.watch.pgs))]
-	f := Fault{Verb: []string{"cut", "cut", "refuse"}[r.IntN(3)]}
+	pg := b.watch.PGs()[r.IntN(len(b.watch.PGs()))]
+	f := targets.Fault{Verb: []string{"cut", "cut", "refuse"}[r.IntN(3)]}
 	restart, duration := r.IntN(2) == 0, randomDuration(r, 1500, 5000)
-	acting := actingNames(b.watch.newestMap(), pg)
+	acting := actingNames(b.watch.NewestMap(), pg)
 	names := b.pickHealthy(r, 1, true, acting[:min(1, len(acting))]...)
 	if len(names) == 0 {
 		return
@@ -264,7 +266,7 @@ func (b *breaker) strikeIsolate(ctx context.Context, r *rand.Rand) {
 			b.background.Go(func() {
 				defer include()
 				if lab.Sleep(ctx, delay) == nil {
-					b.strikeWith(ctx, Fault{Verb: "kill"}, []string{other}, away)
+					b.strikeWith(ctx, targets.Fault{Verb: "kill"}, []string{other}, away)
 				}
 			})
 		}
@@ -273,9 +275,9 @@ func (b *breaker) strikeIsolate(ctx context.Context, r *rand.Rand) {
 }
 
 func (b *breaker) strikeDisk(ctx context.Context, r *rand.Rand) {
-	f := Fault{Verb: "stick"}
+	f := targets.Fault{Verb: "stick"}
 	if r.IntN(2) == 0 {
-		f = Fault{Verb: "slow", By: randomDuration(r, 20, 400)}
+		f = targets.Fault{Verb: "slow", By: randomDuration(r, 20, 400)}
 	}
 	b.strikeWith(ctx, f, b.pickHealthy(r, 1, true), randomDuration(r, 500, 5000))
 }
@@ -283,7 +285,7 @@ func (b *breaker) strikeDisk(ctx context.Context, r *rand.Rand) {
 // strikeMon kills a monitor, pauses it, cuts it off from the others, makes its disk hang, or makes it the leader. Every
 // other time the victim is the leading monitor.
 func (b *breaker) strikeMon(ctx context.Context, r *rand.Rand) {
-	f := Fault{Verb: []string{"kill", "pause", "cut", "stick", "transfer"}[r.IntN(5)]}
+	f := targets.Fault{Verb: []string{"kill", "pause", "cut", "stick", "transfer"}[r.IntN(5)]}
 	var wanted []string
 	if r.IntN(2) == 0 {
 		wanted = b.layout().Select(scenario.Selector{Kind: scenario.Leader})
@@ -307,24 +309,24 @@ func (b *breaker) strikeMon(ctx context.Context, r *rand.Rand) {
 	if f.Verb != "stick" || ctx.Err() != nil {
 		return
 	}
-	if err := b.target.Undo(ctx, Fault{Verb: "kill", Daemon: names[0]}); err != nil && ctx.Err() == nil { // it may have exited because of the hanging disk
+	if err := b.target.Undo(ctx, targets.Fault{Verb: "kill", Daemon: names[0]}); err != nil && ctx.Err() == nil { // it may have exited because of the hanging disk
 		b.fail("undo stick %s: %v", names[0], err)
 	}
 }
 
 func (b *breaker) strikeClient(ctx context.Context, r *rand.Rand) {
-	u := b.clients.clients[r.IntN(len(b.clients.clients))]
-	b.log("kill client %s", u.options.Name)
-	u.kill()
+	u := b.clients.Clients()[r.IntN(len(b.clients.Clients()))]
+	b.log("kill client %s", u.Name())
+	u.Kill()
 	if lab.Sleep(ctx, randomDuration(r, 10, 1000)) == nil {
-		if err := u.restart(ctx); err != nil && ctx.Err() == nil {
-			b.log("client %s: %v", u.options.Name, err)
+		if err := u.Restart(ctx); err != nil && ctx.Err() == nil {
+			b.log("client %s: %v", u.Name(), err)
 		}
 	}
 }
 
 func (b *breaker) strikeScrub(ctx context.Context, r *rand.Rand) {
-	limited, cancel := context.WithTimeout(ctx, opTimeout)
+	limited, cancel := context.WithTimeout(ctx, targets.OpTimeout)
 	defer cancel()
-	_, _ = b.operator.PGCommand(limited, b.watch.pgs[r.IntN(len(b.watch.pgs))], []string{"pg scrub", "pg deep-scrub"}[r.IntN(2)], nil)
+	_, _ = b.operator.PGCommand(limited, b.watch.PGs()[r.IntN(len(b.watch.PGs()))], []string{"pg scrub", "pg deep-scrub"}[r.IntN(2)], nil)
 }

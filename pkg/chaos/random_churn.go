@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"zeph/pkg/chaos/targets"
 	"zeph/pkg/client"
 	"zeph/pkg/lab"
 	"zeph/pkg/osdmap"
@@ -44,7 +45,7 @@ func (b *breaker) strikeChurn(ctx context.Context, r *rand.Rand) {
 func (b *breaker) crushPosition(name string) string {
 	id, weight := 0, ""
 	_, _ = fmt.Sscanf(name, "osd.%d", &id)
-	if m := b.watch.newestMap(); m != nil {
+	if m := b.watch.NewestMap(); m != nil {
 		for i := range m.Crush().Buckets {
 			for _, it := range m.Crush().Buckets[i].Items {
 				if int(it.ID) == id && !m.Crush().Buckets[i].IsShadow() {
@@ -53,7 +54,7 @@ func (b *breaker) crushPosition(name string) string {
 			}
 		}
 	}
-	return weight + " " + locationOf(b.scenario, id)
+	return weight + " " + targets.LocationOf(b.scenario, id)
 }
 
 // restoreCrushPosition gives an OSD the weight and location that crushPosition returned.
@@ -84,7 +85,7 @@ func (b *breaker) strikeJoinAndLeave(ctx context.Context, r *rand.Rand) {
 		return
 	}
 	for safe := false; !safe; {
-		answer, err := queryMons[status.SafeToDestroy](ctx, b.operator, "osd safe-to-destroy", id)
+		answer, err := targets.Query[status.SafeToDestroy](ctx, b.operator, "osd safe-to-destroy", id)
 		safe = err == nil && answer.Safe
 		if lab.Sleep(ctx, 100*time.Millisecond) != nil {
 			return
@@ -95,7 +96,7 @@ func (b *breaker) strikeJoinAndLeave(ctx context.Context, r *rand.Rand) {
 		return // another fault of it is active: its undo starts the OSD again
 	}
 	defer include()
-	undo := b.inject(ctx, []Fault{{Verb: "kill", Daemon: name}})
+	undo := b.inject(ctx, []targets.Fault{{Verb: "kill", Daemon: name}})
 	if err := b.purge(ctx, name); err != nil {
 		if ctx.Err() == nil { // otherwise Mend starts the OSD
 			b.log("%v", err)
@@ -103,7 +104,7 @@ func (b *breaker) strikeJoinAndLeave(ctx context.Context, r *rand.Rand) {
 		}
 		return
 	}
-	_ = b.target.Do(ctx, Fault{Verb: "leave", Daemon: name}) // the cluster no longer has the OSD: this only makes the target forget it
+	_ = b.target.Do(ctx, targets.Fault{Verb: "leave", Daemon: name}) // the cluster no longer has the OSD: this only makes the target forget it
 	b.log("%s is purged", name)
 }
 
@@ -138,8 +139,8 @@ func (b *breaker) purgeLost(ctx context.Context, name string) {
 	defer cancel()
 	n, _ := strconv.Atoi(strings.TrimPrefix(name, "osd."))
 	for {
-		s, err := b.watch.nextSample(ctx)
-		m := b.watch.newestMap()
+		s, err := b.watch.NextSample(ctx)
+		m := b.watch.NewestMap()
 		there := m.Exists(osdmap.OSDID(n))
 		_, placed := m.Crush().ItemNamed(name)
 		unwell := slices.DeleteFunc(slices.Clone(s.Health), func(code string) bool { return slices.Contains(expectedWarnings, code) })
@@ -148,7 +149,7 @@ func (b *breaker) purgeLost(ctx context.Context, name string) {
 			return
 		}
 		if err != nil {
-			b.fail("%s is purged, but a trace is left or the cluster is not healthy: in the osdmap: %v, in the CRUSH map: %v; %s", name, there, placed, s.summary())
+			b.fail("%s is purged, but a trace is left or the cluster is not healthy: in the osdmap: %v, in the CRUSH map: %v; %s", name, there, placed, s.Summary())
 			return
 		}
 	}

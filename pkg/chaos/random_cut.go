@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"zeph/pkg/chaos/targets"
+	"zeph/pkg/chaos/watch"
 	"zeph/pkg/lab"
 )
 
@@ -25,7 +27,7 @@ func (b *breaker) strikeCut(ctx context.Context, r *rand.Rand) {
 		return
 	}
 	name := names[0]
-	f := Fault{Verb: "cut", Way: []string{"", "", "out", "in"}[r.IntN(4)]}
+	f := targets.Fault{Verb: "cut", Way: []string{"", "", "out", "in"}[r.IntN(4)]}
 	switch side := r.IntN(6); {
 	case side == 0:
 		f.From = b.otherDaemons(name, "osd.")
@@ -55,19 +57,19 @@ const maxUpDownChanges = 12
 
 // strikeFlappingLink cuts an OSD off and connects it again, every 0.2 to 5 seconds. Each time that the OSD goes down
 // and comes up, its PGs peer again, so the monitors must mark it less often than its link flaps.
-func (b *breaker) strikeFlappingLink(ctx context.Context, r *rand.Rand, f Fault, name string) {
+func (b *breaker) strikeFlappingLink(ctx context.Context, r *rand.Rand, f targets.Fault, name string) {
 	defer b.exclude(name)()
 	counting, stop := context.WithCancel(ctx)
 	turns := make(chan int)
 	go func() { turns <- b.countUpDownChanges(counting, name) }()
-	began, cuts := b.clients.now(), 0
-	for end := began + randomDuration(r, 6000, 15000); b.clients.now() < end && ctx.Err() == nil; cuts++ {
+	began, cuts := b.clients.Now(), 0
+	for end := began + randomDuration(r, 6000, 15000); b.clients.Now() < end && ctx.Err() == nil; cuts++ {
 		b.strikeWith(ctx, f, []string{name}, randomDuration(r, 200, 200+r.IntN(4800)))
 		_ = lab.Sleep(ctx, randomDuration(r, 200, 1500))
 	}
 	stop()
 	n := <-turns
-	b.log("the link of %s was cut %d times in %v, and %d maps marked it down or up", name, cuts, (b.clients.now() - began).Round(time.Second), n)
+	b.log("the link of %s was cut %d times in %v, and %d maps marked it down or up", name, cuts, (b.clients.Now() - began).Round(time.Second), n)
 	if n > maxUpDownChanges {
 		b.fail("%d maps within a minute marked an OSD with a flapping link down or up: expected at most %d", n, maxUpDownChanges)
 	}
@@ -76,11 +78,9 @@ func (b *breaker) strikeFlappingLink(ctx context.Context, r *rand.Rand, f Fault,
 // countUpDownChanges counts how often an OSD goes down or comes up, until ctx ends.
 func (b *breaker) countUpDownChanges(ctx context.Context, name string) (n int) {
 	isUp := func() bool {
-		b.watch.mu.Lock()
-		defer b.watch.mu.Unlock()
-		return slices.ContainsFunc(b.watch.last.Up, func(id int) bool { return fmt.Sprint("osd.", id) == name })
+		return slices.ContainsFunc(b.watch.LastSample().Up, func(id int) bool { return fmt.Sprint("osd.", id) == name })
 	}
-	for was := isUp(); lab.Sleep(ctx, mapInterval) == nil; {
+	for was := isUp(); lab.Sleep(ctx, watch.MapInterval) == nil; {
 		if now := isUp(); now != was {
 			was = now
 			n++

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 
+	"zeph/pkg/chaos/targets"
 	"zeph/pkg/client"
 	"zeph/pkg/lab"
 )
@@ -32,29 +33,29 @@ func (b *breaker) strikeLoad(ctx context.Context, r *rand.Rand) {
 		return
 	}
 	defer b.crowding.Unlock()
-	b.restoreLater("crowd", []string{b.clients.pools[0]})
-	others := make([]int, crowdFactor*len(b.clients.clients))
+	b.restoreLater("crowd", []string{b.scenario.AllPools()[0].Name})
+	others := make([]int, crowdFactor*len(b.clients.Clients()))
 	for i := range others {
 		others[i] = i
 	}
 	b.log("%d more clients for %v", len(others), duration)
 	limited, cancel := context.WithTimeout(ctx, duration)
 	defer cancel()
-	_ = inParallel(others, func(i int) error { return b.runCrowdClient(limited, i, rand.New(rand.NewPCG(seed, uint64(i)))) })
+	_ = targets.InParallel(others, func(i int) error { return b.runCrowdClient(limited, i, rand.New(rand.NewPCG(seed, uint64(i)))) })
 	if ctx.Err() == nil {
-		_ = b.removeCrowdObjects(ctx, b.clients.pools[0]) // restoreSettings does it if this fails
+		_ = b.removeCrowdObjects(ctx, b.scenario.AllPools()[0].Name) // restoreSettings does it if this fails
 		b.checkMemory()
 	}
 }
 
 // runCrowdClient is one of the extra clients. It works until ctx ends.
 func (b *breaker) runCrowdClient(ctx context.Context, i int, r *rand.Rand) error {
-	c, err := b.target.Connect(ctx, ClientOptions{Name: fmt.Sprint("crowd", i), KeepOldMap: i%2 == 0})
+	c, err := b.target.Connect(ctx, targets.ClientOptions{Name: fmt.Sprint("crowd", i), KeepOldMap: i%2 == 0})
 	if err != nil {
 		return err
 	}
 	defer c.Close()
-	pool, err := c.Pool(ctx, b.clients.pools[0])
+	pool, err := c.Pool(ctx, b.scenario.AllPools()[0].Name)
 	for err == nil && ctx.Err() == nil {
 		switch {
 		case i%16 == 0:
@@ -73,7 +74,7 @@ func (b *breaker) runCrowdClient(ctx context.Context, i int, r *rand.Rand) error
 
 // removeCrowdObjects removes the objects that the extra clients wrote.
 func (b *breaker) removeCrowdObjects(ctx context.Context, name string) error {
-	ctx, cancel := context.WithTimeout(ctx, opTimeout)
+	ctx, cancel := context.WithTimeout(ctx, targets.OpTimeout)
 	defer cancel()
 	pool, err := b.operator.Pool(ctx, name)
 	if err != nil {
@@ -83,7 +84,7 @@ func (b *breaker) removeCrowdObjects(ctx context.Context, name string) error {
 	for i := range hugeObjects {
 		objects = append(objects, hugeObject(i))
 	}
-	return inParallel(objects, func(object string) error {
+	return targets.InParallel(objects, func(object string) error {
 		if err := pool.Remove(ctx, object); !errors.Is(err, client.ErrNotFound) {
 			return err
 		}
@@ -97,7 +98,7 @@ const maxMemory = 512 << 20
 // checkMemory logs which daemon has used most memory so far, where the target can tell, and fails the run if it was too
 // much.
 func (b *breaker) checkMemory() {
-	t, ok := b.target.(interface{ Memory() (string, uint64) })
+	t, ok := b.target.(targets.Meter)
 	if !ok {
 		return
 	}
@@ -108,26 +109,11 @@ func (b *breaker) checkMemory() {
 	}
 }
 
-// Memory returns the running daemon whose peak memory use is highest, and that peak in bytes.
-func (t *labTarget) Memory() (name string, most uint64) {
-	l, err := t.open()
-	if err != nil {
-		return "", 0
-	}
-	list, _ := l.List()
-	for i := range list {
-		if m := list[i].Memory(); m > most {
-			name, most = list[i].Name, m
-		}
-	}
-	return name, most
-}
-
 // strikeChoke makes everything that an OSD sends to another OSD, to all OSDs, to the monitors or to the clients share a
 // line that is far too narrow. The queues to these receivers fill, and that must not affect other receivers.
 func (b *breaker) strikeChoke(ctx context.Context, r *rand.Rand) {
 	names := b.pickHealthy(r, 2, true)
-	f := Fault{Verb: "choke", Way: "out", Rate: 20_000 << r.IntN(5)} // up to 2.5 Mbit/s
+	f := targets.Fault{Verb: "choke", Way: "out", Rate: 20_000 << r.IntN(5)} // up to 2.5 Mbit/s
 	duration := randomDuration(r, 500, 5000)
 	switch side := r.IntN(4); {
 	case len(names) < 2:
@@ -146,3 +132,5 @@ func (b *breaker) strikeChoke(ctx context.Context, r *rand.Rand) {
 		b.checkMemory()
 	}
 }
+
+func mib(bytes uint64) string { return fmt.Sprintf("%.2f MiB", float64(bytes)/(1<<20)) }

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"zeph/pkg/chaos/targets"
+	"zeph/pkg/chaos/watch"
 	"zeph/pkg/client"
 	"zeph/pkg/lab"
 	"zeph/pkg/osdmap"
@@ -81,10 +83,6 @@ func (b *breaker) changeRule(ctx context.Context, pool string) {
 	}
 }
 
-// shortLived is the name of a pool that is created and removed under load. No client uses it, and the watcher ignores
-// it.
-const shortLived = "short-lived"
-
 // strikeRecreate removes a pool that has an object, and creates another one with the same name. The new pool must not
 // contain the object, and a client that still uses the old pool must not reach the new one.
 func (b *breaker) strikeRecreate(ctx context.Context, _ *rand.Rand) {
@@ -92,18 +90,18 @@ func (b *breaker) strikeRecreate(ctx context.Context, _ *rand.Rand) {
 		return
 	}
 	defer b.recreating.Unlock()
-	b.restoreLater("remove", []string{shortLived})
-	b.log("create, remove and create pool %s", shortLived)
-	old, err := b.createPool(ctx, shortLived)
+	b.restoreLater("remove", []string{watch.IgnoredPool})
+	b.log("create, remove and create pool %s", watch.IgnoredPool)
+	old, err := b.createPool(ctx, watch.IgnoredPool)
 	if err == nil {
 		err = b.withTimeout(ctx, func(ctx context.Context) error { _, err := old.Append(ctx, "object", []byte("old")); return err })
 	}
 	if err == nil {
-		err = b.removePool(ctx, shortLived)
+		err = b.removePool(ctx, watch.IgnoredPool)
 	}
 	var second client.Pool
 	if err == nil {
-		second, err = b.createPool(ctx, shortLived)
+		second, err = b.createPool(ctx, watch.IgnoredPool)
 	}
 	if err != nil { // such as: no monitor leads, or OSDs are down, because of another fault
 		b.log("%v", err)
@@ -115,12 +113,12 @@ func (b *breaker) strikeRecreate(ctx context.Context, _ *rand.Rand) {
 	if b.withTimeout(ctx, func(ctx context.Context) error { _, err := old.Append(ctx, "object", []byte("late")); return err }) == nil {
 		b.fail("a write to pool %d was acknowledged after the pool had been removed", old.ID())
 	}
-	_ = b.removePool(ctx, shortLived) // restoreSettings does it if this fails
+	_ = b.removePool(ctx, watch.IgnoredPool) // restoreSettings does it if this fails
 }
 
-// withTimeout calls a function with a context that ends after opTimeout.
+// withTimeout calls a function with a context that ends after targets.OpTimeout.
 func (b *breaker) withTimeout(ctx context.Context, do func(context.Context) error) error {
-	ctx, cancel := context.WithTimeout(ctx, opTimeout)
+	ctx, cancel := context.WithTimeout(ctx, targets.OpTimeout)
 	defer cancel()
 	return do(ctx)
 }
@@ -154,7 +152,7 @@ func (b *breaker) strikePurge(ctx context.Context, r *rand.Rand) {
 		}
 	}
 	ask()
-	undo := b.inject(ctx, []Fault{{Verb: "kill", Daemon: names[0]}})
+	undo := b.inject(ctx, []targets.Fault{{Verb: "kill", Daemon: names[0]}})
 	if lab.Sleep(ctx, duration) != nil {
 		return
 	}
@@ -169,27 +167,25 @@ func (b *breaker) strikePurge(ctx context.Context, r *rand.Rand) {
 // isNeeded reports whether some PG has a copy on an OSD, and still wants it there while the OSD is down. That is so if
 // the OSD is in, and among the first min_size members: then it stays a member when the pool's size changes.
 func (b *breaker) isNeeded(name string) bool {
-	m := b.watch.newestMap()
+	m := b.watch.NewestMap()
 	if m == nil || !b.isIn(name) {
 		return false
 	}
-	return slices.ContainsFunc(b.watch.pgs, func(pg osdmap.PGID) bool {
-		at := slices.IndexFunc(actingOf(m, pg), func(id osdmap.OSDID) bool { return id.String() == name })
+	return slices.ContainsFunc(b.watch.PGs(), func(pg osdmap.PGID) bool {
+		at := slices.IndexFunc(targets.Acting(m, pg), func(id osdmap.OSDID) bool { return id.String() == name })
 		return at >= 0 && at < b.scenario.AllPools()[pg.Pool-1].MinSize
 	})
 }
 
 func (b *breaker) isIn(name string) bool {
-	b.watch.mu.Lock()
-	defer b.watch.mu.Unlock()
-	return slices.ContainsFunc(b.watch.last.In, func(id int) bool { return fmt.Sprint("osd.", id) == name })
+	return slices.ContainsFunc(b.watch.LastSample().In, func(id int) bool { return fmt.Sprint("osd.", id) == name })
 }
 
 // strikeReplace gives an OSD an empty disk, and reports the old data as lost, as an operator would. It destroys one
 // copy at a time, and only while all others are complete. It also needs a min_size of at least 2: otherwise the
 // destroyed copy may be the only one with an acknowledged write.
 func (b *breaker) strikeReplace(ctx context.Context, r *rand.Rand) {
-	m := b.watch.newestMap()
+	m := b.watch.NewestMap()
 	if m == nil || !b.replacing.TryLock() {
 		return
 	}
@@ -200,23 +196,21 @@ func (b *breaker) strikeReplace(ctx context.Context, r *rand.Rand) {
 		}
 	}
 	duration := randomDuration(r, 0, 2000)
-	s, err := b.watch.nextSample(ctx)
+	s, err := b.watch.NextSample(ctx)
 	names := b.pickHealthy(r, 1, true)
 	if err != nil || !b.isHealthy(&s, "") || len(names) == 0 {
 		return
 	}
 	b.log("replace the disk of %s", names[0])
-	undo := b.inject(ctx, []Fault{{Verb: "kill", Daemon: names[0]}})
+	undo := b.inject(ctx, []targets.Fault{{Verb: "kill", Daemon: names[0]}})
 	id := client.Args{"id": names[0][len("osd."):], "yes": "true"}
 	for b.command(ctx, "osd lost", id) != nil { // refused until the map says that the OSD is down
 		if lab.Sleep(ctx, 100*time.Millisecond) != nil {
 			return // the run's end starts the OSD again with its old disk
 		}
 	}
-	emptied := b.inject(context.WithoutCancel(ctx), []Fault{{Verb: "replace", Daemon: names[0]}}) // not interrupted by the end of ctx: a half-replaced disk would not start
-	b.watch.mu.Lock()
-	b.watch.moved.diskEmptied(names[0])
-	b.watch.mu.Unlock()
+	emptied := b.inject(context.WithoutCancel(ctx), []targets.Fault{{Verb: "replace", Daemon: names[0]}}) // not interrupted by the end of ctx: a half-replaced disk would not start
+	b.watch.DiskEmptied(names[0])
 	if lab.Sleep(ctx, duration) != nil {
 		return
 	}

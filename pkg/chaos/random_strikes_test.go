@@ -11,7 +11,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"zeph/pkg/lab"
+	"zeph/pkg/chaos/record"
+	"zeph/pkg/chaos/targets"
+	"zeph/pkg/chaos/workload"
+	"zeph/pkg/scenario"
 )
 
 // recordingTarget is a target that records when faults are injected, and returns a Notice for each.
@@ -23,27 +26,38 @@ type recordingTarget struct {
 
 func (s recordingTarget) Can(string) error { return nil }
 
-func (s recordingTarget) Do(context.Context, Fault) error {
+func (s recordingTarget) Do(context.Context, targets.Fault) error {
 	*s.done = append(*s.done, s.now())
-	return Notice("it was done otherwise")
+	return targets.Notice("it was done otherwise")
 }
 
-func (s recordingTarget) Undo(context.Context, Fault) error { return nil }
+func (s recordingTarget) Undo(context.Context, targets.Fault) error { return nil }
+
+// flapping observes a cluster in which osd.0 goes down or comes up at an interval.
+type flapping struct {
+	observer
+	now   func() time.Duration
+	every time.Duration
+}
+
+func (f flapping) LastSample() record.Sample {
+	return record.Sample{Up: []int{1, 2, 0}[:3-f.now()/f.every%2]}
+}
 
 // inVirtualTime calls strike with a breaker of three healthy OSDs. It returns the times of the faults, and the breaker.
 func inVirtualTime(t *testing.T, strike func(context.Context, *breaker)) (done []time.Duration, b *breaker) {
 	t.Helper()
-	file, err := createJSONLines(filepath.Join(t.TempDir(), faultsFile))
+	file, err := record.CreateLines(filepath.Join(t.TempDir(), record.FaultsFile))
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer file.close()
+	defer file.Close()
 	synctest.Test(t, func(t *testing.T) {
-		clients := &workload{started: time.Now()}
+		clients := workload.New(nil, &scenario.Scenario{}, 1, nil)
 		b = &breaker{
-			target: recordingTarget{fakeDaemons{names: []string{"mon.a", "osd.0", "osd.1", "osd.2"}}, clients.now, &done},
-			active: map[string][]Mark{}, excluded: map[string]int{}, clients: clients, file: file,
-			watch: &watcher{last: Sample{Up: []int{0, 1, 2}}}, progress: t.Logf,
+			target: recordingTarget{fakeDaemons{names: []string{"mon.a", "osd.0", "osd.1", "osd.2"}}, clients.Now, &done},
+			active: map[string][]record.Mark{}, excluded: map[string]int{}, clients: clients, file: file,
+			watch: flapping{now: clients.Now, every: time.Hour}, progress: t.Logf,
 		}
 		strike(t.Context(), b)
 		b.background.Wait()
@@ -57,7 +71,7 @@ func TestStrikeDouble(t *testing.T) {
 	if len(done) != 2 || done[0] != 0 || done[1] == 0 || done[1] > time.Second {
 		t.Errorf("struck at %v", done)
 	}
-	isNotice := func(m Mark) bool { return m.Text == "it was done otherwise" }
+	isNotice := func(m record.Mark) bool { return m.Text == "it was done otherwise" }
 	if len(b.failures) > 0 || !slices.ContainsFunc(b.marks, isNotice) {
 		t.Errorf("%q is wrong; %+v", b.failures, b.marks)
 	}
@@ -67,16 +81,8 @@ func TestStrikeDouble(t *testing.T) {
 func TestFlappingLink(t *testing.T) {
 	for every, wrong := range map[time.Duration]bool{time.Hour: false, 100 * time.Millisecond: true} {
 		cuts, b := inVirtualTime(t, func(ctx context.Context, b *breaker) {
-			ctx, cancel := context.WithCancel(ctx)
-			go func() {
-				for i := 0; lab.Sleep(ctx, every) == nil; i++ {
-					b.watch.mu.Lock()
-					b.watch.last.Up = []int{1, 2, 0}[:2+i%2]
-					b.watch.mu.Unlock()
-				}
-			}()
-			b.strikeFlappingLink(ctx, rand.New(rand.NewPCG(1, 2)), Fault{Verb: "cut"}, "osd.0")
-			cancel()
+			b.watch = flapping{now: b.clients.Now, every: every}
+			b.strikeFlappingLink(ctx, rand.New(rand.NewPCG(1, 2)), targets.Fault{Verb: "cut"}, "osd.0")
 		})
 		last := b.marks[len(b.marks)-1].Text
 		if len(cuts) < 2 || (len(b.failures) > 0) != wrong || !wrong && !strings.Contains(last, fmt.Sprint("cut ", len(cuts), " times")) {

@@ -6,10 +6,11 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strings"
+	"time"
 
+	"zeph/pkg/chaos/targets"
 	"zeph/pkg/lab"
 	"zeph/pkg/osdmap"
-	"zeph/pkg/placement"
 	"zeph/pkg/scenario"
 )
 
@@ -29,13 +30,13 @@ func (b *breaker) daemonNames() []string {
 // layout returns the cluster as the selectors of a step see it now. It has no clients: they are not the target's.
 func (b *breaker) layout() *scenario.Layout {
 	daemons, _ := b.target.Daemons(context.Background()) // after an error no daemon matches, and the step waits
-	l := newLayout(daemons, b.watch.newestMap(), b.watch.pgs, b.watch.lastSample().Leader, b.rand)
+	l := newLayout(daemons, b.watch.NewestMap(), b.watch.PGs(), b.watch.LastSample().Leader, b.rand)
 	l.FirstPool = b.scenario.AllPools()[0].Name
 	return l
 }
 
 // newLayout returns the layout of a cluster. m may be nil. leader is the name of the leading monitor, such as a, or empty.
-func newLayout(daemons []Daemon, m *osdmap.Map, pgs []osdmap.PGID, leader string, r *rand.Rand) *scenario.Layout {
+func newLayout(daemons []targets.Daemon, m *osdmap.Map, pgs []osdmap.PGID, leader string, r *rand.Rand) *scenario.Layout {
 	l := &scenario.Layout{Rand: r, Acting: func(pg string) []string {
 		id, err := osdmap.ParsePGID(pg)
 		if err != nil {
@@ -65,16 +66,16 @@ func actingNames(m *osdmap.Map, pg osdmap.PGID) []string {
 		return nil
 	}
 	var names []string
-	for _, id := range actingOf(m, pg) {
+	for _, id := range targets.Acting(m, pg) {
 		names = append(names, id.String())
 	}
 	return names
 }
 
 // awaitVictims returns a layout in which each selector of a step matches a daemon. There may be none for a moment, such
-// as no leader: then it waits for up to opTimeout, as long as a client would.
+// as no leader: then it waits for up to targets.OpTimeout, as long as a client would.
 func awaitVictims(ctx context.Context, s *scenario.Step, layout func() *scenario.Layout) (*scenario.Layout, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, opTimeout, fmt.Errorf("for %v", opTimeout))
+	ctx, cancel := context.WithTimeoutCause(ctx, targets.OpTimeout, fmt.Errorf("for %v", targets.OpTimeout))
 	defer cancel()
 	all := slices.Concat(s.Selectors(), s.From)
 	for {
@@ -85,7 +86,7 @@ func awaitVictims(ctx context.Context, s *scenario.Step, layout func() *scenario
 		if i < 0 || s.Do == "add" { // add may name a host that does not exist yet
 			return l, nil
 		}
-		if lab.Sleep(ctx, pollInterval) != nil {
+		if lab.Sleep(ctx, 100*time.Millisecond) != nil {
 			return nil, fmt.Errorf("nothing was done: no daemon matched %q %w", all[i], context.Cause(ctx))
 		}
 	}
@@ -93,27 +94,3 @@ func awaitVictims(ctx context.Context, s *scenario.Step, layout func() *scenario
 
 // nonDaemonSelectors are the kinds of selectors that name no monitors or OSDs of their own.
 var nonDaemonSelectors = []scenario.SelectorKind{scenario.Others, scenario.Clients, scenario.PG, scenario.AllPGs}
-
-// textOnDisk returns a text that an OSD's disk contains, in an object that no client changes any more; empty if there
-// is none.
-func (b *breaker) textOnDisk(osd string) string {
-	m := b.watch.newestMap()
-	if m == nil {
-		return ""
-	}
-	first := b.rand.IntN(staticObjects)
-	for i := range staticObjects {
-		i = (first + i) % staticObjects
-		object := fmt.Sprint("still.", i)
-		pool, ok := m.PoolNamed(b.clients.poolOf(object))
-		if !ok {
-			continue
-		}
-		for _, id := range actingOf(m, placement.Object{Name: object}.PG(&pool)) {
-			if id.String() == osd {
-				return valueRecord(fmt.Sprint("s.", i, ";"), b.rand.IntN(3000))
-			}
-		}
-	}
-	return ""
-}

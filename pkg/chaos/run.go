@@ -13,6 +13,11 @@ import (
 	"sync"
 	"time"
 
+	"zeph/pkg/chaos/record"
+	"zeph/pkg/chaos/targets"
+	"zeph/pkg/chaos/verdict"
+	"zeph/pkg/chaos/watch"
+	"zeph/pkg/chaos/workload"
 	"zeph/pkg/client"
 	"zeph/pkg/lab"
 	"zeph/pkg/osdmap"
@@ -40,6 +45,9 @@ var ErrInterrupted = errors.New("interrupted")
 // ErrClusterLeft means that the cluster could not be removed completely. Clean does that.
 var ErrClusterLeft = errors.New("part of the cluster could not be removed")
 
+// openTarget opens the target of a run. Tests replace it.
+var openTarget = targets.Open
+
 // extraTime is how much longer a run may take than its scenario's own durations.
 const extraTime = 5 * time.Minute
 
@@ -53,17 +61,13 @@ func Run(ctx context.Context, p Plan) (*Report, error) {
 	if s.Swarm {
 		return nil, fmt.Errorf("scenario %s: swarm works only in the simulator", s.Name)
 	}
-	open, ok := openers[p.Target]
-	if !ok {
-		return nil, fmt.Errorf("target %q: expected one of: %s", p.Target, strings.Join(Targets(), ", "))
-	}
 	if p.Folder, err = filepath.Abs(p.Folder); err != nil {
 		return nil, err
 	}
 	if p.Progress == nil {
 		p.Progress = func(string, ...any) {}
 	}
-	t, err := open(Options{Folder: p.Folder, Progress: p.Progress})
+	t, err := openTarget(p.Target, targets.Options{Folder: p.Folder, Progress: p.Progress})
 	if err != nil {
 		return nil, err
 	}
@@ -77,7 +81,7 @@ func Run(ctx context.Context, p Plan) (*Report, error) {
 	}
 	defer entry.close()
 	r := &run{plan: p, scenario: s, target: t}
-	r.facts = Facts{Scenario: s.Name, Target: p.Target, Seed: p.Seed, Version: p.Version, Source: p.Source, Began: time.Now(), LeftOut: leftOut, Failures: []string{}, Inconsistent: []string{}}
+	r.facts = record.Facts{Scenario: s.Name, Target: p.Target, Seed: p.Seed, Version: p.Version, Source: p.Source, Began: time.Now(), LeftOut: leftOut, Failures: []string{}, Inconsistent: []string{}}
 	bound := time.Duration(s.Seconds+s.Heal)*time.Second + extraTime
 	ctx, cancel := context.WithTimeoutCause(ctx, bound, fmt.Errorf("not within %v", bound))
 	defer cancel()
@@ -115,11 +119,11 @@ func Parse(file string, text []byte) (*scenario.Scenario, error) {
 type run struct {
 	plan     Plan
 	scenario *scenario.Scenario
-	target   Target
-	facts    Facts
-	files    []*jsonLines
-	watch    *watcher
-	clients  *workload
+	target   targets.Target
+	facts    record.Facts
+	files    []*record.Lines
+	watch    *watch.Watcher
+	clients  *workload.Workload
 	breaker  *breaker
 	created  bool   // the cluster has been created; an error after that makes the run fail, and Run does not return it
 	phase    string // what the run is doing, for the report if it does not finish
@@ -131,8 +135,8 @@ func (r *run) path(name string) string { return filepath.Join(r.plan.Folder, nam
 // createFiles creates the files for the history, samples and faults. They exist even if nothing is ever written to
 // them.
 func (r *run) createFiles() error {
-	for _, name := range []string{historyFile, samplesFile, faultsFile} {
-		l, err := createJSONLines(r.path(name))
+	for _, name := range []string{record.HistoryFile, record.SamplesFile, record.FaultsFile} {
+		l, err := record.CreateLines(r.path(name))
 		if err != nil {
 			return err
 		}
@@ -151,7 +155,7 @@ func (r *run) endEarly(ctx context.Context, err error) {
 	r.plan.Progress("the run ends here: %s", r.facts.Unfinished)
 	now := time.Duration(0)
 	if r.clients != nil {
-		now = r.clients.now()
+		now = r.clients.Now()
 	}
 	for _, at := range []*time.Duration{&r.facts.FaultsEnd, &r.facts.Undone, &r.facts.WorkloadEnd} {
 		if *at == 0 {
@@ -168,14 +172,12 @@ func (r *run) execute(ctx context.Context) error {
 		return r.asInterrupted(ctx, err)
 	}
 	r.created, r.phase = true, "clients connected"
-	if t, ok := r.target.(interface {
-		Image(context.Context) (*Image, error)
-	}); ok {
+	if t, ok := r.target.(targets.Containers); ok {
 		var err error
 		if r.facts.Image, err = t.Image(ctx); err != nil {
 			return r.asInterrupted(ctx, err)
 		}
-		if warning := r.facts.imageWarning(); warning != "" {
+		if warning := r.facts.ImageWarning(); warning != "" {
 			r.plan.Progress("%s", warning)
 		}
 	}
@@ -188,18 +190,18 @@ func (r *run) execute(ctx context.Context) error {
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	defer stop()
-	defer r.clients.close()
+	defer r.clients.Close()
 	m, err := operator.Map(ctx, client.MapOptions{})
 	if err == nil {
-		err = r.clients.start(ctx, m)
+		err = r.clients.Start(ctx, m)
 	}
 	if err != nil {
 		return r.asInterrupted(ctx, err)
 	}
 	if r.plan.Target != scenario.Lab { // processes of a lab share the machine's network
-		r.facts.Beside = r.clients.clientsBeside()
+		r.facts.Beside = r.clients.ClientsBeside()
 	}
-	wg.Go(func() { r.watch.run(watching) })
+	wg.Go(func() { r.watch.Run(watching) })
 	for _, part := range []struct {
 		phase string
 		do    func(context.Context) error
@@ -218,16 +220,8 @@ func (r *run) execute(ctx context.Context) error {
 			return r.asInterrupted(ctx, err)
 		}
 	}
-	r.recordMovedBytes()
+	r.facts.Moved, r.facts.LeastMoved = r.watch.Moved(r.clients.PoolOf, r.clients.Ops(), r.breaker.marks)
 	return r.saveMap(ctx, operator)
-}
-
-// recordMovedBytes records how many bytes were copied between OSDs, and how many had to be.
-func (r *run) recordMovedBytes() {
-	r.watch.mu.Lock()
-	defer r.watch.mu.Unlock()
-	r.facts.Moved = r.watch.moved.copied
-	r.facts.LeastMoved = r.watch.moved.least(r.watch.osdMap, r.clients.poolOf, r.clients.ops, r.breaker.marks)
 }
 
 // asInterrupted returns ErrInterrupted if ctx was canceled, and err otherwise.
@@ -241,17 +235,17 @@ func (r *run) asInterrupted(ctx context.Context, err error) error {
 // connectOperator connects the client that watches the cluster and sends commands, and creates the workload, watcher
 // and breaker.
 func (r *run) connectOperator(ctx context.Context) (*client.Client, error) {
-	operator, err := r.target.Connect(ctx, ClientOptions{Name: "operator"})
+	operator, err := r.target.Connect(ctx, targets.ClientOptions{Name: "operator"})
 	if err != nil {
 		return nil, err
 	}
 	history, samples, faults := r.files[0], r.files[1], r.files[2]
-	r.clients = newWorkload(r.target, r.scenario, r.plan.Seed, history)
-	now := func() time.Duration { return r.clients.now() }
-	r.watch = newWatcher(r.target, operator, r.scenario, now, samples)
+	r.clients = workload.New(r.target, r.scenario, r.plan.Seed, history)
+	now := func() time.Duration { return r.clients.Now() }
+	r.watch = watch.New(r.target, operator, r.scenario, now, samples)
 	r.breaker = &breaker{
 		target: r.target, scenario: r.scenario, operator: operator, watch: r.watch, clients: r.clients, file: faults,
-		rand: rand.New(rand.NewPCG(r.plan.Seed, 1)), active: map[string][]Mark{}, excluded: map[string]int{},
+		rand: rand.New(rand.NewPCG(r.plan.Seed, 1)), active: map[string][]record.Mark{}, excluded: map[string]int{},
 		progress: func(format string, args ...any) {
 			r.plan.Progress("%6.1f s  %s", now().Seconds(), fmt.Sprintf(format, args...))
 		},
@@ -267,16 +261,16 @@ func (r *run) strike(ctx context.Context) error {
 	var wg sync.WaitGroup
 	wg.Go(func() { r.breaker.takeSteps(ctx) })
 	wg.Go(func() { r.breaker.runStrikes(ctx, planStrikes(r.scenario, r.plan.Seed)) })
-	_ = lab.Sleep(ctx, time.Duration(r.scenario.Seconds)*time.Second-r.clients.now())
+	_ = lab.Sleep(ctx, time.Duration(r.scenario.Seconds)*time.Second-r.clients.Now())
 	wg.Wait()
-	r.facts.FaultsEnd, r.facts.SampleGap = r.clients.now(), r.watch.longestGap()
+	r.facts.FaultsEnd, r.facts.SampleGap = r.clients.Now(), r.watch.LongestGap()
 	return nil
 }
 
 // heal undoes everything and waits until the cluster is healthy.
 func (r *run) heal(ctx context.Context) error {
-	r.breaker.mark(Mark{What: "say", Text: "undo all faults", Ended: true})
-	r.plan.Progress("%6.1f s  undo all faults", r.clients.now().Seconds())
+	r.breaker.mark(record.Mark{What: "say", Text: "undo all faults", Ended: true})
+	r.plan.Progress("%6.1f s  undo all faults", r.clients.Now().Seconds())
 	mending, cancel := context.WithTimeout(ctx, time.Duration(r.scenario.Heal)*time.Second)
 	defer cancel()
 	if err := r.target.Mend(mending); err != nil {
@@ -285,12 +279,12 @@ func (r *run) heal(ctx context.Context) error {
 	if err := r.breaker.restoreSettings(mending); err != nil {
 		r.breaker.fail("%v", err)
 	}
-	for _, u := range r.clients.clients {
-		if err := u.restart(mending); err != nil {
+	for _, u := range r.clients.Clients() {
+		if err := u.Restart(mending); err != nil {
 			r.breaker.fail("%v", err)
 		}
 	}
-	r.facts.Undone = r.clients.now()
+	r.facts.Undone = r.clients.Now()
 	if ok := r.awaitHealthy(ctx); !ok || r.scenario.End != scenario.Lost {
 		return nil
 	}
@@ -303,15 +297,15 @@ func (r *run) awaitHealthy(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeoutCause(ctx, heal, fmt.Errorf("not within %v", heal))
 	defer cancel()
 	for {
-		s, err := r.watch.nextSample(ctx)
+		s, err := r.watch.NextSample(ctx)
 		if err != nil {
-			r.breaker.fail("wait for a healthy cluster after all faults were undone: %v: %s", err, s.summary())
+			r.breaker.fail("wait for a healthy cluster after all faults were undone: %v: %s", err, s.Summary())
 			r.facts.Clean = 0
 			return false
 		}
 		if r.breaker.isHealthy(&s, r.lost) {
 			r.facts.Clean = s.At
-			if now := r.clients.now(); r.facts.Clean < r.facts.Undone {
+			if now := r.clients.Now(); r.facts.Clean < r.facts.Undone {
 				r.facts.Clean = now
 			}
 			r.breaker.log("every PG is active+clean")
@@ -328,7 +322,7 @@ func (r *run) loseOSD(ctx context.Context) error {
 	}
 	r.lost = victims[0]
 	r.breaker.log("%s is killed for good", r.lost)
-	r.breaker.inject(ctx, []Fault{{Verb: "kill", Daemon: r.lost}})
+	r.breaker.inject(ctx, []targets.Fault{{Verb: "kill", Daemon: r.lost}})
 	if err := r.breaker.command(ctx, "osd out", client.Args{"id": r.lost[len("osd."):], "force": "true", "yes": "true"}); err != nil {
 		r.breaker.fail("%v", err)
 	}
@@ -345,11 +339,11 @@ func (r *run) loseOSD(ctx context.Context) error {
 
 // readBack stops the clients and reads every object once more.
 func (r *run) readBack(ctx context.Context) error {
-	r.clients.stop()
+	r.clients.Stop()
 	if ctx.Err() == nil {
-		r.clients.readBack(ctx)
+		r.clients.ReadBack(ctx)
 	}
-	r.facts.WorkloadEnd = r.clients.now()
+	r.facts.WorkloadEnd = r.clients.Now()
 	return nil
 }
 
@@ -362,11 +356,11 @@ func (r *run) deepScrub(ctx context.Context) error {
 	defer cancel()
 	operator := r.breaker.operator
 	left := map[osdmap.PGID]bool{}
-	for _, id := range r.watch.pgs {
+	for _, id := range r.watch.PGs() {
 		left[id] = true
 	}
 	before := map[string]osdmap.UnixMilli{}
-	list, err := queryMons[status.PGList](ctx, operator, "pg ls", nil)
+	list, err := targets.Query[status.PGList](ctx, operator, "pg ls", nil)
 	if err != nil {
 		r.breaker.fail("deep scrub: %v", err)
 		return nil
@@ -382,12 +376,12 @@ func (r *run) deepScrub(ctx context.Context) error {
 			for id := range left {
 				ids = append(ids, id)
 			}
-			_ = inParallel(ids, func(id osdmap.PGID) error {
+			_ = targets.InParallel(ids, func(id osdmap.PGID) error {
 				_, err := operator.PGCommand(ctx, id, "pg deep-scrub", nil)
 				return err
 			})
 		}
-		if list, err := queryMons[status.PGList](ctx, operator, "pg ls", nil); err == nil {
+		if list, err := targets.Query[status.PGList](ctx, operator, "pg ls", nil); err == nil {
 			for i := range list.PGs {
 				if pg := &list.PGs[i]; pg.DeepMS > before[pg.PG] && !scenario.HasWord(pg.State, "scrubbing") {
 					id, _ := osdmap.ParsePGID(pg.PG)
@@ -438,21 +432,21 @@ func (r *run) saveMap(ctx context.Context, c *client.Client) error {
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(r.path(mapFile), append(answer.JSON, '\n'), 0o644)
+	return os.WriteFile(r.path(record.MapFile), append(answer.JSON, '\n'), 0o644)
 }
 
 // downTimeout limits the removal of a cluster, whatever its state.
 const downTimeout = time.Minute
 
 // EndTime is how long an interrupted run may take to end. An action on a daemon that has begun is finished first.
-const EndTime = downTimeout + readyTimeout
+const EndTime = downTimeout + targets.ReadyTimeout
 
 // takeDown saves the logs and removes the cluster, even if the run's context has ended.
 func (r *run) takeDown() error {
 	ctx, cancel := context.WithTimeout(context.Background(), downTimeout)
 	defer cancel()
-	if e := os.MkdirAll(r.path(logsFolder), 0o755); e == nil {
-		_ = r.target.Logs(ctx, r.path(logsFolder)) // there are none if Up failed early
+	if e := os.MkdirAll(r.path(record.LogsFolder), 0o755); e == nil {
+		_ = r.target.Logs(ctx, r.path(record.LogsFolder)) // there are none if Up failed early
 	}
 	if err := r.target.Down(ctx); err != nil {
 		return fmt.Errorf("%s: remove the cluster: %w", r.plan.Folder, err)
@@ -467,7 +461,7 @@ func (r *run) takeDown() error {
 func (r *run) closeFiles() error {
 	var err error
 	for _, l := range r.files {
-		err = errors.Join(err, l.close())
+		err = errors.Join(err, l.Close())
 	}
 	return err
 }
@@ -477,8 +471,5 @@ func (r *run) report() (*Report, error) {
 	if r.breaker != nil {
 		r.facts.Failures = append(r.facts.Failures, r.breaker.failures...)
 	}
-	if err := writeJSON(r.path(reportFile), Report{Facts: r.facts}); err != nil {
-		return nil, err
-	}
-	return judgeFolder(r.plan.Folder, true)
+	return verdict.Conclude(r.plan.Folder, r.facts)
 }

@@ -4,16 +4,21 @@ import (
 	"context"
 	"errors"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 
+	"zeph/pkg/chaos/targets"
+	"zeph/pkg/chaos/verdict"
+	"zeph/pkg/chaos/workload"
 	"zeph/pkg/client"
 	"zeph/pkg/scenario"
 )
 
 // stuckTarget is a target that never finishes one of its calls.
 type stuckTarget struct {
-	Target
+	targets.Target
 	at        string
 	interrupt context.CancelFunc // called when the target is stuck; nil: nothing happens
 	left      error              // what Down returns
@@ -34,7 +39,7 @@ func (s stuckTarget) Can(string) error                                   { retur
 func (s stuckTarget) Up(ctx context.Context, _ *scenario.Scenario) error { return s.reach(ctx, "up") }
 func (s stuckTarget) Logs(context.Context, string) error                 { return nil }
 func (s stuckTarget) Down(context.Context) error                         { return s.left }
-func (s stuckTarget) Connect(ctx context.Context, _ ClientOptions) (*client.Client, error) {
+func (s stuckTarget) Connect(ctx context.Context, _ targets.ClientOptions) (*client.Client, error) {
 	return nil, s.reach(ctx, "connect")
 }
 
@@ -43,9 +48,8 @@ func runOn(t *testing.T, target stuckTarget, folder string) (report *Report, err
 	t.Helper()
 	t.Setenv("XDG_RUNTIME_DIR", t.TempDir()) // the test gets registries of its own
 	t.Setenv("XDG_STATE_HOME", t.TempDir())
-	made := openers[scenario.Lab]
-	t.Cleanup(func() { openers[scenario.Lab] = made })
-	openers[scenario.Lab] = func(Options) (Target, error) { return target, nil }
+	t.Cleanup(func() { openTarget = targets.Open })
+	openTarget = func(string, targets.Options) (targets.Target, error) { return target, nil }
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
@@ -57,6 +61,14 @@ func runOn(t *testing.T, target stuckTarget, folder string) (report *Report, err
 	return report, err
 }
 
+// expectUnfinished fails the test unless the run failed, and the judge of steps gives a reason that contains text.
+func expectUnfinished(t *testing.T, v *verdict.Verdict, text string) {
+	t.Helper()
+	if v.Result != verdict.Fail || !slices.ContainsFunc(v.Problems, func(p verdict.Problem) bool { return p.Judge == "steps" && strings.Contains(p.Text, text) }) {
+		t.Errorf("%s: %+v: expected steps: … %s …", v.Result, v.Problems, text)
+	}
+}
+
 // A run on a cluster that hangs fails. It has a report, and can be judged again.
 func TestHangingClusterFails(t *testing.T) {
 	for at, want := range map[string]string{"up": "while the cluster was made", "connect": "while clients connected"} {
@@ -65,7 +77,7 @@ func TestHangingClusterFails(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		expectProblem(t, report.Verdict, "steps", want)
+		expectUnfinished(t, report.Verdict, want)
 		if report.Verdict.Late() {
 			t.Error("the run counts as only late")
 		}
@@ -73,7 +85,7 @@ func TestHangingClusterFails(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		expectProblem(t, again.Verdict, "steps", "not within")
+		expectUnfinished(t, again.Verdict, "not within")
 	}
 }
 
@@ -84,5 +96,34 @@ func TestInterrupted(t *testing.T) {
 		if !errors.Is(err, ErrInterrupted) || errors.Is(err, ErrClusterLeft) != (left != nil) {
 			t.Errorf("left %v: %v", left, err)
 		}
+	}
+}
+
+// runScenario runs a scenario, which has to pass. If the run does not count, it is repeated once. If the machine is too
+// slow for the second run, too, the test is skipped with the reason.
+func runScenario(t *testing.T, target, text string) {
+	t.Helper()
+	t.Setenv("XDG_RUNTIME_DIR", t.TempDir()) // the test gets registries of its own
+	t.Setenv("XDG_STATE_HOME", t.TempDir())
+	var v *verdict.Verdict
+	for range 2 {
+		report, err := Run(t.Context(), Plan{
+			Target: target, Name: t.Name(), Text: []byte(text), Seed: 1, Folder: filepath.Join(t.TempDir(), "run"), Progress: t.Logf,
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Logf("%s", report.Text())
+		if v = report.Verdict; v.Result != Void {
+			break
+		}
+	}
+	switch {
+	case v.Result == verdict.Fail:
+		t.Error("the run failed")
+	case v.Result == Void && v.Rate < workload.MinRate:
+		t.Skipf("neither of two runs counts: %s", strings.Join(v.Void, "; "))
+	case v.Result == Void:
+		t.Errorf("neither of two runs counts: %s", strings.Join(v.Void, "; "))
 	}
 }

@@ -6,13 +6,16 @@ import (
 	"slices"
 	"time"
 
+	"zeph/pkg/chaos/record"
+	"zeph/pkg/chaos/targets"
+	"zeph/pkg/chaos/workload"
 	"zeph/pkg/lab"
 	"zeph/pkg/scenario"
 )
 
 // takeSteps takes a scenario's steps in order, each when its time has come.
 func (b *breaker) takeSteps(ctx context.Context) {
-	last := b.clients.now()
+	last := b.clients.Now()
 	for i := range b.scenario.Steps {
 		step := &b.scenario.Steps[i]
 		if err := b.awaitStep(ctx, step, last); err != nil {
@@ -22,12 +25,12 @@ func (b *breaker) takeSteps(ctx context.Context) {
 			}
 			return
 		}
-		last = b.clients.now()
+		last = b.clients.Now()
 		text := step.String()
 		if step.When != nil {
 			text = step.When.String() + ": " + text
 		}
-		b.mark(Mark{What: "say", Text: text, Step: i + 1})
+		b.mark(record.Mark{What: "say", Text: text, Step: i + 1})
 		b.progress("%s", text)
 		undo, err := b.takeStep(ctx, step)
 		if err != nil && ctx.Err() == nil {
@@ -46,11 +49,11 @@ func (b *breaker) awaitStep(ctx context.Context, step *scenario.Step, last time.
 		within := step.Patience()
 		ctx, cancel := context.WithTimeoutCause(ctx, within, fmt.Errorf("not within %v", within))
 		defer cancel()
-		return b.watch.awaitCondition(ctx, step.When)
+		return b.watch.AwaitCondition(ctx, step.When)
 	case step.At > 0:
-		return lab.Sleep(ctx, step.At-b.clients.now())
+		return lab.Sleep(ctx, step.At-b.clients.Now())
 	}
-	return lab.Sleep(ctx, last+step.After-b.clients.now())
+	return lab.Sleep(ctx, last+step.After-b.clients.Now())
 }
 
 // undoLater undoes a step after its `for` duration, or when its `until` condition holds.
@@ -59,7 +62,7 @@ func (b *breaker) undoLater(ctx context.Context, step *scenario.Step, undo func(
 	if step.For > 0 {
 		err = lab.Sleep(ctx, step.For)
 	} else {
-		err = b.watch.awaitCondition(ctx, step.Until)
+		err = b.watch.AwaitCondition(ctx, step.Until)
 	}
 	if err != nil {
 		return // the run is ending, and undoes everything
@@ -125,7 +128,7 @@ func (b *breaker) breakLinks(ctx context.Context, s *scenario.Step, l *scenario.
 func (b *breaker) rot(ctx context.Context, s *scenario.Step, l *scenario.Layout) (undoFunc, error) {
 	all := faultsOf(s, l.Select(s.Selectors()...))
 	for i := range all {
-		all[i].Text = b.textOnDisk(all[i].Daemon)
+		all[i].Text = b.clients.TextOnDisk(b.watch.NewestMap(), all[i].Daemon, b.rand)
 	}
 	return b.inject(ctx, all), nil
 }
@@ -139,29 +142,29 @@ func (b *breaker) resume(ctx context.Context, s *scenario.Step, l *scenario.Layo
 }
 
 func (b *breaker) heal(ctx context.Context, _ *scenario.Step, _ *scenario.Layout) (undoFunc, error) {
-	return nil, b.undoVerbs(ctx, b.daemonNames(), networkVerbs...)
+	return nil, b.undoVerbs(ctx, b.daemonNames(), targets.NetworkVerbs...)
 }
 
 func (b *breaker) check(ctx context.Context, s *scenario.Step, _ *scenario.Layout) (undoFunc, error) {
-	sample, err := b.watch.nextSample(ctx)
+	sample, err := b.watch.NextSample(ctx)
 	if err == nil && !s.That.Holds(&sample) {
-		err = fmt.Errorf("the condition does not hold: %s", sample.summary())
+		err = fmt.Errorf("the condition does not hold: %s", sample.Summary())
 	}
 	return nil, err
 }
 
 // faultsOf returns a step's faults, one for each daemon.
-func faultsOf(s *scenario.Step, daemons []string) []Fault {
-	var all []Fault
+func faultsOf(s *scenario.Step, daemons []string) []targets.Fault {
+	var all []targets.Fault
 	for _, name := range daemons {
-		all = append(all, Fault{Verb: s.Do, Daemon: name, By: s.By, Power: s.Power, To: s.Share()})
+		all = append(all, targets.Fault{Verb: s.Do, Daemon: name, By: s.By, Power: s.Power, To: s.Share()})
 	}
 	return all
 }
 
 // linkFaultsOf returns the faults of a step on the links of some daemons, and on those of the clients if it selects them.
-func linkFaultsOf(s *scenario.Step, l *scenario.Layout, daemons []string) ([]Fault, error) {
-	var all []Fault
+func linkFaultsOf(s *scenario.Step, l *scenario.Layout, daemons []string) ([]targets.Fault, error) {
+	var all []targets.Fault
 	for _, f := range faultsOf(s, daemons) {
 		if s.Way != "both" {
 			f.Way = s.Way
@@ -174,7 +177,7 @@ func linkFaultsOf(s *scenario.Step, l *scenario.Layout, daemons []string) ([]Fau
 	if s.Selectors().Has(scenario.Clients) { // each is a fault of the daemon on the other side, with the direction reversed
 		way := map[string]string{"in": "out", "out": "in"}[s.Way]
 		for _, name := range sortedSet(l.OtherSide(s, nil)) {
-			all = append(all, Fault{Verb: s.Do, Daemon: name, From: []string{lab.Clients}, Way: way, By: s.By})
+			all = append(all, targets.Fault{Verb: s.Do, Daemon: name, From: []string{lab.Clients}, Way: way, By: s.By})
 		}
 	}
 	if len(all) == 0 {
@@ -204,7 +207,7 @@ func otherSide(s *scenario.Step, l *scenario.Layout, daemons []string, name stri
 
 // sortedSet returns the names of daemons, each once, monitors first.
 func sortedSet(names []string) []string {
-	slices.SortFunc(names, func(a, b string) int { return byName(Daemon{Name: a}, Daemon{Name: b}) })
+	slices.SortFunc(names, targets.CompareNames)
 	return slices.Compact(names)
 }
 
@@ -214,7 +217,7 @@ func (b *breaker) addOSDs(ctx context.Context, s *scenario.Step, _ *scenario.Lay
 	for _, t := range s.Selectors() {
 		host = fmt.Sprint("h", t.N)
 	}
-	return nil, inParallel(make([]struct{}, s.Count), func(struct{}) error {
+	return nil, targets.InParallel(make([]struct{}, s.Count), func(struct{}) error {
 		name, err := b.target.Add(ctx, host)
 		if err == nil {
 			b.log("%s has joined", name)
@@ -225,11 +228,11 @@ func (b *breaker) addOSDs(ctx context.Context, s *scenario.Step, _ *scenario.Lay
 
 // killClients closes all clients. They restart after a second, or when the returned function is called.
 func (b *breaker) killClients(ctx context.Context) func(context.Context) error {
-	for _, u := range b.clients.clients {
-		u.kill()
+	for _, u := range b.clients.Clients() {
+		u.Kill()
 	}
 	undo := func(ctx context.Context) error {
-		return inParallel(b.clients.clients, func(u *user) error { return u.restart(ctx) })
+		return targets.InParallel(b.clients.Clients(), func(u *workload.Client) error { return u.Restart(ctx) })
 	}
 	b.background.Go(func() {
 		if lab.Sleep(ctx, time.Second) == nil {

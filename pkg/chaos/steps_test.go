@@ -8,19 +8,20 @@ import (
 	"testing/synctest"
 	"time"
 
+	"zeph/pkg/chaos/targets"
 	"zeph/pkg/scenario"
 )
 
 // fakeDaemons is a target whose daemons all run, and that does nothing.
 type fakeDaemons struct {
-	Target
+	targets.Target
 	names []string
 }
 
-func (s fakeDaemons) Daemons(context.Context) ([]Daemon, error) {
-	var all []Daemon
+func (s fakeDaemons) Daemons(context.Context) ([]targets.Daemon, error) {
+	var all []targets.Daemon
 	for _, name := range s.names {
-		all = append(all, Daemon{Name: name, State: Running})
+		all = append(all, targets.Daemon{Name: name, State: targets.Running})
 	}
 	return all, nil
 }
@@ -75,7 +76,7 @@ func TestVictimsAreWaitedFor(t *testing.T) {
 				if err == nil {
 					daemons = l.Select(s.Selectors()...)
 				}
-				if comes < opTimeout && (err != nil || fmt.Sprint(daemons) != "[mon.b]") || comes > opTimeout && (err == nil || !strings.Contains(err.Error(), "no daemon matched \"the leader\" for 10s")) {
+				if comes < targets.OpTimeout && (err != nil || fmt.Sprint(daemons) != "[mon.b]") || comes > targets.OpTimeout && (err == nil || !strings.Contains(err.Error(), "no daemon matched \"the leader\" for 10s")) {
 					t.Errorf("a leader comes after %v: %v, %v", comes, daemons, err)
 				}
 			}

@@ -3,15 +3,15 @@ package chaos
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
+	"zeph/pkg/chaos/targets"
 	"zeph/pkg/scenario"
 )
 
 // Targets returns the names of all kinds of targets, sorted.
-func Targets() []string { return slices.Sorted(maps.Keys(openers)) }
+func Targets() []string { return targets.Names() }
 
 // Unsupported returns the steps and random faults of a scenario that a kind of target cannot do.
 func Unsupported(target string, s *scenario.Scenario) (steps, faults []string) {
@@ -20,7 +20,7 @@ func Unsupported(target string, s *scenario.Scenario) (steps, faults []string) {
 
 // checkSupport returns an error if a target cannot run a scenario on this machine. Otherwise it returns what is left
 // out of the scenario.
-func checkSupport(name string, t Target, s *scenario.Scenario) (left []string, err error) {
+func checkSupport(name string, t targets.Target, s *scenario.Scenario) (left []string, err error) {
 	steps, faults := s.Unsupported(name)
 	if len(steps) > 0 {
 		return nil, fmt.Errorf("scenario %s: target %s does not support: %s", s.Name, name, strings.Join(steps, ", "))

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"zeph/pkg/chaos/targets"
 	"zeph/pkg/scenario"
 )
 
@@ -61,7 +62,7 @@ func TestUnsupportedFaultsAreRefused(t *testing.T) {
 
 // limitedTarget is a target on a machine that cannot carry out some verbs.
 type limitedTarget struct {
-	Target
+	targets.Target
 	lacks map[string]error
 }
 

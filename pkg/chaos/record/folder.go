@@ -1,0 +1,84 @@
+package record
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"zeph/pkg/scenario"
+)
+
+// The files of a run's folder. All times in them are counted from the start of the clients.
+const (
+	ScenarioFile = "scenario.yaml"
+	HistoryFile  = "history.jsonl" // one Op a line, in the order in which they ended
+	FaultsFile   = "faults.jsonl"  // one Mark a line: each fault before it is injected, each undo, and messages
+	SamplesFile  = "samples.jsonl" // one Sample a line: the cluster's state, whenever it changed
+	ReportFile   = "report.json"
+	TextFile     = "report.txt"
+	PictureFile  = "history.html" // a page for people; Verify does not make it
+	MapFile      = "map.json"
+	LogsFolder   = "logs"
+)
+
+// Read reads a run's folder.
+func Read(folder string) (*Record, error) {
+	text, err := os.ReadFile(filepath.Join(folder, ScenarioFile))
+	if err != nil {
+		return nil, fmt.Errorf("not the folder of a run: %w", err)
+	}
+	r := &Record{}
+	if r.Scenario, err = scenario.Parse(filepath.Join(folder, ScenarioFile), text); err != nil {
+		return nil, err
+	}
+	var report struct{ Facts Facts }
+	if err := ReadReport(folder, &report); err != nil {
+		return nil, err
+	}
+	r.Facts = report.Facts
+	if r.Ops, err = ReadLines[Op](filepath.Join(folder, HistoryFile)); err != nil {
+		return nil, err
+	}
+	if r.Marks, err = ReadLines[Mark](filepath.Join(folder, FaultsFile)); err != nil {
+		return nil, err
+	}
+	if r.Samples, err = ReadLines[Sample](filepath.Join(folder, SamplesFile)); err != nil {
+		return nil, err
+	}
+	for i := range r.Ops {
+		if op := &r.Ops[i]; kinds[op.Kind] == 0 || outcomes[op.Outcome] == 0 && op.Outcome != Unchanged {
+			return nil, fmt.Errorf("%s:%d: kind %q, outcome %q: expected one of write, read, append, swap, remove and one of done, missing, differs, unknown, nothing",
+				filepath.Join(folder, HistoryFile), i+1, op.Kind, op.Outcome)
+		}
+	}
+	slices.SortStableFunc(r.Ops, func(a, b Op) int { return cmp.Compare(a.Begin, b.Begin) })
+	return r, nil
+}
+
+// ReadReport decodes a run's report into a value. The report has the run's facts, and the verdict once there is one.
+func ReadReport(folder string, into any) error {
+	text, err := os.ReadFile(filepath.Join(folder, ReportFile))
+	if errors.Is(err, os.ErrNotExist) {
+		return fmt.Errorf("%s: the run did not finish: %w", folder, err)
+	}
+	if err == nil {
+		err = json.Unmarshal(text, into)
+	}
+	if err != nil {
+		return fmt.Errorf("%s: %w", filepath.Join(folder, ReportFile), err)
+	}
+	return nil
+}
+
+// WriteReport writes or replaces a run's report.
+func WriteReport(folder string, report any) error {
+	text, err := json.MarshalIndent(report, "", "  ")
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(filepath.Join(folder, ReportFile), append(text, '\n'), 0o644)
+}

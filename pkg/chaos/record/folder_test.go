@@ -1,0 +1,41 @@
+package record
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// recorded is the folder of a run on a lab in which an OSD was killed.
+const recorded = "../testdata/kill-one"
+
+func TestBadFolders(t *testing.T) {
+	t.Parallel()
+	spoilt := func(file, text string) string {
+		folder := t.TempDir()
+		if err := os.CopyFS(folder, os.DirFS(recorded)); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(filepath.Join(folder, file), []byte(text), 0o644); err != nil {
+			t.Fatal(err)
+		}
+		return folder
+	}
+	unfinished := spoilt(MapFile, "{}")
+	if err := os.Remove(filepath.Join(unfinished, ReportFile)); err != nil {
+		t.Fatal(err)
+	}
+	for folder, want := range map[string]string{
+		t.TempDir(): "not the folder of a run",
+		unfinished:  "did not finish",
+		spoilt(HistoryFile, `{"client":"a","object":"reg.0","kind":"wrote","outcome":"done"}`):                           `history.jsonl:1: kind "wrote"`,
+		spoilt(FaultsFile, "{\"at_ns\":1,\"what\":\"say\"}\n{"):                                                          "faults.jsonl: after line 1",
+		spoilt(ScenarioFile, "cluster: {mons: 2}"):                                                                       "2 monitors: expected an odd number",
+		spoilt(HistoryFile, `{"client":"a","object":"reg.0","kind":"read","outcome":"perhaps","begin_ns":1,"end_ns":2}`): `outcome "perhaps"`,
+	} {
+		if _, err := Read(folder); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%v: expected %q", err, want)
+		}
+	}
+}

@@ -1,0 +1,71 @@
+package record
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"iter"
+	"maps"
+	"slices"
+	"time"
+
+	"zeph/pkg/scenario"
+)
+
+// Sample is the observed state of the cluster at one time.
+type Sample struct {
+	At     time.Duration     `json:"at_ns"`
+	Epoch  uint32            `json:"epoch"`
+	Up     []int             `json:"up"`
+	In     []int             `json:"in"`
+	PGs    map[string]string `json:"pgs,omitempty"` // by PG: its state, as its primary reports it; unknown if the primary does not run or no state was reported
+	Health []string          `json:"health,omitempty"`
+	Leader string            `json:"leader,omitempty"` // the leading monitor; empty if no monitor answers
+}
+
+// EqualExceptTime reports whether two samples are equal, apart from their times.
+func (s *Sample) EqualExceptTime(o *Sample) bool {
+	a, b := *s, *o
+	a.At, b.At = 0, 0
+	x, _ := json.Marshal(a)
+	y, _ := json.Marshal(b)
+	return bytes.Equal(x, y)
+}
+
+// Summary describes the state of the cluster for people.
+func (s *Sample) Summary() string {
+	count := map[string]int{}
+	for _, state := range s.PGs {
+		count[state]++
+	}
+	text := fmt.Sprintf("epoch %d, up %v, pgs", s.Epoch, s.Up)
+	for _, state := range slices.Sorted(maps.Keys(count)) {
+		text += fmt.Sprintf(" %d %s,", count[state], state)
+	}
+	return text + fmt.Sprintf(" health %v", s.Health)
+}
+
+// IsClean reports whether no PG is in another state than active+clean.
+func (s *Sample) IsClean() bool {
+	for _, state := range s.PGs {
+		if !scenario.HasWord(state, "active") || !scenario.HasWord(state, "clean") {
+			return false
+		}
+	}
+	return true
+}
+
+// PGState returns the state of a PG. With the methods below, it makes a sample a scenario.State.
+func (s *Sample) PGState(pg string) string { return s.PGs[pg] }
+
+// PGStates returns the states of all PGs.
+func (s *Sample) PGStates() iter.Seq[string] { return maps.Values(s.PGs) }
+
+// IsUp reports whether an OSD is up.
+func (s *Sample) IsUp(osd int) bool { return slices.Contains(s.Up, osd) }
+
+// IsIn reports whether an OSD is in.
+func (s *Sample) IsIn(osd int) bool { return slices.Contains(s.In, osd) }
+
+// HealthCodes returns the codes of the health, which is known if a monitor leads.
+func (s *Sample) HealthCodes() (codes []string, known bool) { return s.Health, s.Leader != "" }

@@ -1,0 +1,40 @@
+package targets
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"zeph/pkg/lab"
+)
+
+// Attached is the target of a lab that runs already. It is for faults only: Up and Add need a scenario.
+type Attached struct{ *labTarget }
+
+// Attach returns the target of a lab that runs already.
+func Attach(l *lab.Lab) *Attached { return &Attached{&labTarget{folder: l.Dir()}} }
+
+// Can returns why this lab cannot carry out a verb; nil if it can. Cuts work only if the lab was started for them.
+func (t Attached) Can(verb string) error {
+	if !slices.Contains([]string{"cut", "refuse", "heal"}, verb) {
+		return t.labTarget.Can(verb)
+	}
+	l, err := t.open()
+	if err != nil {
+		return err
+	}
+	return l.CanCut()
+}
+
+// Heal removes all cuts.
+func (t Attached) Heal(ctx context.Context) error {
+	l, err := t.open()
+	if err != nil {
+		return err
+	}
+	cuts, err := l.Cuts()
+	for _, c := range cuts {
+		err = errors.Join(err, l.Heal(ctx, c))
+	}
+	return err
+}

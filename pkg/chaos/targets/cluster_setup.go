@@ -1,0 +1,83 @@
+package targets
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"zeph/pkg/client"
+	"zeph/pkg/lab"
+	"zeph/pkg/scenario"
+	"zeph/pkg/status"
+)
+
+// These functions set up a new cluster once its monitors answer. All targets use them.
+
+// settingsOf returns the cluster settings that a scenario wants, each as daemon type, name and value. Real OSDs have no
+// setting for the length of a PG's log, so it keeps its default.
+func settingsOf(s *scenario.Scenario) [][3]string {
+	return [][3]string{
+		{"osd", "osd_heartbeat_interval", scenario.Millis(s.Heartbeat)},
+		{"osd", "osd_heartbeat_grace", scenario.Millis(s.Grace)},
+		{"mon", "mon_osd_down_out_interval", scenario.Millis(s.DownOut)},
+		{"mon", "mon_min_osdmap_epochs", fmt.Sprint(s.MinMaps)},
+		{"osd", "osd_max_scrubs", "4"}, // more than the default, as the run ends by scrubbing all PGs, when no client waits for the disks
+	}
+}
+
+// LocationOf returns the CRUSH location of one of a scenario's first OSDs, in the form of --crush-location.
+func LocationOf(s *scenario.Scenario, id int) string { return scenario.Location(id%s.Hosts, s.Racks) }
+
+// locationOn returns the CRUSH location of an OSD that is added on a host, such as h3.
+func locationOn(host string, racks int) string {
+	n, _ := strconv.Atoi(strings.TrimPrefix(host, "h"))
+	return scenario.Location(n, racks)
+}
+
+// createPools creates a scenario's pools in order, so that the first one gets id 1.
+func createPools(ctx context.Context, c *client.Client, s *scenario.Scenario) error {
+	for _, p := range s.AllPools() {
+		rule := "spread-" + p.Domain
+		_, err := c.MonCommand(ctx, "crush rule create-replicated", client.Args{"name": rule, "root": "default", "type": p.Domain})
+		if err != nil && !errors.Is(err, client.ErrExists) {
+			return fmt.Errorf("rule %s: %w", rule, err)
+		}
+		_, err = c.MonCommand(ctx, "pool create", client.Args{
+			"name": p.Name, "size": fmt.Sprint(p.Size), "min_size": fmt.Sprint(p.MinSize), "pg_num": fmt.Sprint(p.PGs), "rule": rule,
+			"read_lease_interval": scenario.Millis(s.Lease), "yes": "true", // confirms a long read_lease_interval
+		})
+		if err != nil {
+			return fmt.Errorf("pool %s: %w", p.Name, err)
+		}
+	}
+	return nil
+}
+
+// awaitClean waits until every PG of a scenario's pools is active+clean.
+func awaitClean(ctx context.Context, c *client.Client, s *scenario.Scenario) error {
+	want := 0
+	for _, p := range s.AllPools() {
+		want += p.PGs
+	}
+	for {
+		list, err := Query[status.PGList](ctx, c, "pg ls", nil)
+		if err == nil && list.Known && len(list.PGs) == want && allClean(list.PGs) {
+			return nil
+		}
+		if err := lab.Sleep(ctx, 100*time.Millisecond); err != nil {
+			return fmt.Errorf("wait for all PGs to be active+clean: %w", err)
+		}
+	}
+}
+
+func allClean(pgs []status.PG) bool {
+	for i := range pgs {
+		if pgs[i].State != "active+clean" {
+			return false
+		}
+	}
+	return true
+}

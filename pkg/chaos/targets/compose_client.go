@@ -1,0 +1,86 @@
+package targets
+
+import (
+	"archive/tar"
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"net"
+	"net/netip"
+
+	"zeph/pkg/client"
+	"zeph/pkg/durable"
+	"zeph/pkg/lab"
+	"zeph/pkg/messenger/zmq"
+)
+
+// Connect connects a client of this process that dials from a container's network: the client container's, or that of
+// the daemon that the client is to be next to. So cuts affect it like any client, and its traffic stays in the
+// project's networks.
+func (t *composeTarget) Connect(ctx context.Context, options ClientOptions) (*client.Client, error) {
+	dialler := func(ctx context.Context, network, addr string) (net.Conn, error) {
+		return t.dialFrom(ctx, options.Beside, network, addr)
+	}
+	return dial(ctx, t.path("zeph.yaml"), zmq.Settings{Dial: dialler}, options)
+}
+
+func (t *composeTarget) dialFrom(ctx context.Context, beside, network, addr string) (net.Conn, error) {
+	from, addr, err := t.route(beside, addr)
+	if err != nil {
+		return nil, err
+	}
+	return lab.DialFrom(from)(ctx, network, addr)
+}
+
+// route returns the network namespace to dial from, and the address to dial. The cluster file names monitors by their
+// services, so route replaces such a name by the container's address.
+func (t *composeTarget) route(beside, addr string) (from, to string, err error) {
+	var c container
+	if beside == "" {
+		c, err = t.serviceContainer("client")
+	} else {
+		c, err = t.containerOf(beside)
+	}
+	if err != nil {
+		return "", "", err
+	}
+	if c.State.Pid == 0 {
+		return "", "", fmt.Errorf("%s: no network to dial from: the container does not run", c.Name)
+	}
+	host, port, err := net.SplitHostPort(addr)
+	if err != nil {
+		return "", "", err
+	}
+	if _, err := netip.ParseAddr(host); err != nil {
+		peer, err := t.serviceContainer(host)
+		if err != nil {
+			return "", "", err
+		}
+		if host = peer.address("public"); host == "" {
+			return "", "", fmt.Errorf("%s: the container does not run", peer.Name)
+		}
+	}
+	return fmt.Sprintf("/proc/%d/ns/net", c.State.Pid), net.JoinHostPort(host, port), nil
+}
+
+// fetchCluster copies the cluster file out of its volume.
+func (t *composeTarget) fetchCluster(ctx context.Context) error {
+	c, err := t.serviceContainer("client")
+	if err != nil {
+		return err
+	}
+	out, err := t.docker(ctx, "cp", c.ID+":/cluster/zeph.yaml", "-")
+	if err != nil {
+		return err
+	}
+	r := tar.NewReader(bytes.NewReader(out))
+	if _, err := r.Next(); err != nil {
+		return fmt.Errorf("docker cp: %w", err)
+	}
+	text, err := io.ReadAll(r)
+	if err != nil {
+		return fmt.Errorf("docker cp: %w", err)
+	}
+	return durable.WriteFile(t.path("zeph.yaml"), text, 0o644)
+}

@@ -1,0 +1,164 @@
+package targets
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"strings"
+)
+
+// container is what the engine reports about a container.
+type container struct {
+	ID    string `json:"Id"`
+	Name  string
+	State struct {
+		Running, Paused bool
+		Pid             int // on the host
+	}
+	Config struct {
+		Env    []string
+		Labels map[string]string
+	}
+	Mounts          []struct{ Source, Destination string }
+	NetworkSettings struct {
+		Networks map[string]struct{ IPAddress string }
+	}
+
+	service string // its service in the project
+	daemon  string // mon.a, osd.3; empty: the container runs no daemon
+}
+
+func (c *container) state() State {
+	switch {
+	case c.State.Paused:
+		return Paused
+	case c.State.Running:
+		return Running
+	}
+	return Gone
+}
+
+func (c *container) location() string { return c.env("ZEPH_CRUSH_LOCATION") }
+
+func (c *container) env(name string) string {
+	for _, e := range c.Config.Env {
+		if value, ok := strings.CutPrefix(e, name+"="); ok {
+			return value
+		}
+	}
+	return ""
+}
+
+// address returns a container's address in the project's public or cluster network, or "" if it has none.
+func (c *container) address(network string) string {
+	for name, n := range c.NetworkSettings.Networks {
+		if strings.HasSuffix(name, "_"+network) {
+			return n.IPAddress
+		}
+	}
+	return ""
+}
+
+// dataDir returns the folder on the host with the daemon's data.
+func (c *container) dataDir() string {
+	for _, m := range c.Mounts {
+		if m.Destination == "/data" {
+			return m.Source
+		}
+	}
+	return ""
+}
+
+// inspect returns all containers of the project.
+func (t *composeTarget) inspect(ctx context.Context) ([]container, error) {
+	now := t.current()
+	list, err := t.docker(ctx, "ps", "-aq", "--no-trunc", "--filter", "label=com.docker.compose.project="+now.Project)
+	if err != nil {
+		return nil, err
+	}
+	var all []container
+	if ids := strings.Fields(string(list)); len(ids) > 0 {
+		out, err := t.docker(ctx, append([]string{"inspect"}, ids...)...)
+		if err != nil {
+			return nil, err
+		}
+		if err := json.Unmarshal(out, &all); err != nil {
+			return nil, fmt.Errorf("docker inspect: %w", err)
+		}
+	}
+	for i := range all {
+		c := &all[i]
+		c.service = c.Config.Labels["com.docker.compose.service"]
+		c.daemon = now.daemonOf(c.service)
+	}
+	t.inspected.Store(&all)
+	return all, nil
+}
+
+// daemonOf returns the name of the daemon that a service runs, or "".
+func (c *composeState) daemonOf(service string) string {
+	for _, kind := range []string{"mon", "osd"} {
+		if id, ok := strings.CutPrefix(service, kind+"-"); ok && id != "extra" {
+			return kind + "." + id
+		}
+	}
+	return c.Extra[service]
+}
+
+// containerOf returns a daemon's container, as last inspected.
+func (t *composeTarget) containerOf(daemon string) (container, error) {
+	return t.findInspected(daemon, func(c *container) bool { return c.daemon == daemon })
+}
+
+// serviceContainer returns a service's container, as last inspected.
+func (t *composeTarget) serviceContainer(name string) (container, error) {
+	return t.findInspected("service "+name, func(c *container) bool { return c.service == name })
+}
+
+func (t *composeTarget) findInspected(what string, is func(*container) bool) (container, error) {
+	if seen := t.inspected.Load(); seen != nil {
+		for _, c := range *seen {
+			if is(&c) {
+				return c, nil
+			}
+		}
+	}
+	return container{}, fmt.Errorf("%s: has no container", what)
+}
+
+// docker runs a command of the engine, and compose one of the project.
+
+func (t *composeTarget) docker(ctx context.Context, args ...string) ([]byte, error) {
+	return t.command(ctx, "docker", args...)
+}
+
+func (t *composeTarget) compose(ctx context.Context, args ...string) ([]byte, error) {
+	args = append([]string{"-p", t.current().Project, "-f", t.path("docker-compose.json")}, args...)
+	if _, err := exec.LookPath("docker-compose"); err != nil {
+		return t.command(ctx, "docker", append([]string{"compose"}, args...)...) // the plugin
+	}
+	return t.command(ctx, "docker-compose", args...)
+}
+
+func (t *composeTarget) command(ctx context.Context, program string, args ...string) ([]byte, error) {
+	cmd := exec.CommandContext(ctx, program, args...)
+	now := t.current()
+	cmd.Env = append(os.Environ(), "ZEPH_PUBLIC_NETWORK="+now.Public, "ZEPH_CLUSTER_NETWORK="+now.Cluster)
+	var out, diag bytes.Buffer
+	cmd.Stdout, cmd.Stderr = &out, &diag
+	if err := cmd.Run(); err != nil {
+		return nil, fmt.Errorf("%s %s: %w: %s", program, strings.Join(args, " "), err, lastLines(diag.String()))
+	}
+	if args[0] == "logs" { // the daemon logs to stderr
+		out.Write(diag.Bytes())
+	}
+	return out.Bytes(), nil
+}
+
+func lastLines(text string) string {
+	lines := strings.Split(strings.TrimSpace(text), "\n")
+	return strings.Join(lines[max(0, len(lines)-5):], "\n")
+}

@@ -1,0 +1,107 @@
+package targets
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/goccy/go-yaml"
+
+	"zeph/pkg/scenario"
+)
+
+// composeFile is the content of docker-compose.json. JSON is valid YAML, so docker-compose reads it.
+type composeFile struct {
+	Services map[string]service `json:"services" yaml:"services"`
+	Networks map[string]any     `json:"networks" yaml:"networks"`
+	Volumes  map[string]any     `json:"volumes" yaml:"volumes"`
+}
+
+type service map[string]any
+
+// buildComposeFile derives a file from the shipped docker-compose.yml, with as many monitors and OSDs as a scenario
+// wants. Each is like the shipped ones. Variables stay as they are, for docker-compose to replace.
+func buildComposeFile(shipped []byte, source string, s *scenario.Scenario) (*composeFile, error) {
+	file := &composeFile{}
+	if err := yaml.Unmarshal(shipped, file); err != nil {
+		return nil, err
+	}
+	like := make(map[string]service)
+	for _, name := range []string{"setup", "mon-a", "h1-osd-0", "osd-extra", "client"} {
+		if like[name] = file.Services[name]; like[name] == nil {
+			return nil, fmt.Errorf("service %s is missing", name)
+		}
+	}
+	build, _ := like["setup"]["build"].(map[string]any)
+	if build == nil {
+		return nil, fmt.Errorf("service setup has no build section")
+	}
+	build["context"] = source
+	file.Services = map[string]service{"client": like["client"]}
+	file.Volumes = map[string]any{"cluster": nil, "keys": nil}
+
+	created, _ := like["setup"]["command"].([]any)
+	created = slices.DeleteFunc(slices.Clone(created), func(arg any) bool { return strings.Contains(fmt.Sprint(arg), "=mon-") })
+	started := map[string]any{"setup": map[string]any{"condition": "service_completed_successfully"}}
+	for i := range s.Mons {
+		name := string(rune('a' + i))
+		created = append(created, name+"=mon-"+name)
+		file.add("mon-"+name, like["mon-a"], service{"command": []any{"zeph-mon", "run", "--mkfs", "--name", name}}, nil)
+		started["mon-"+name] = map[string]any{"condition": "service_started"}
+	}
+	file.Services["setup"] = like["setup"].withChanges(service{"command": created})
+	for i := range s.OSDs {
+		file.add(fmt.Sprint("osd-", i), like["h1-osd-0"], service{"depends_on": started},
+			map[string]any{"ZEPH_ID": i, "ZEPH_CRUSH_LOCATION": LocationOf(s, i)})
+	}
+	file.Services["osd-extra"] = like["osd-extra"].withChanges(service{"depends_on": started, "scale": 0}) // no OSD of this service, even if ZEPH_EXTRA is set: the scenario adds OSDs
+	file.Volumes["osd-extra"] = nil
+	return file, nil
+}
+
+// add adds a service that is like another one, with a volume of its own and some changes.
+func (f *composeFile) add(name string, like, changed service, env map[string]any) {
+	s := like.withChanges(changed)
+	volumes, _ := like["volumes"].([]any)
+	volumes = slices.DeleteFunc(slices.Clone(volumes), func(v any) bool { return strings.HasSuffix(fmt.Sprint(v), ":/data") })
+	s["volumes"] = append(volumes, name+":/data")
+	s.setEnv(env)
+	f.Services[name], f.Volumes[name] = s, nil
+}
+
+// addExtra adds a service with one OSD that asks for its id. If place is empty, the OSD gets a host of its own.
+func (f *composeFile) addExtra(name, place string) {
+	env := map[string]any{}
+	if place != "" {
+		env["ZEPH_CRUSH_LOCATION"] = place
+	}
+	f.add(name, f.Services["osd-extra"], service{"scale": 1}, env)
+}
+
+// resize sets the disk capacity of an OSD in bytes; 0 restores the capacity that the other OSDs have.
+func (f *composeFile) resize(name string, capacity uint64) {
+	const key = "ZEPH_CAPACITY"
+	others, _ := f.Services["osd-extra"]["environment"].(map[string]any)
+	value := others[key]
+	if capacity > 0 {
+		value = fmt.Sprint(capacity)
+	}
+	f.Services[name].setEnv(map[string]any{key: value})
+}
+
+// withChanges returns a copy of a service with some keys changed.
+func (s service) withChanges(changed service) service {
+	s = maps.Clone(s)
+	maps.Copy(s, changed)
+	return s
+}
+
+// setEnv sets environment variables. It copies the map, which services may share.
+func (s service) setEnv(env map[string]any) {
+	old, _ := s["environment"].(map[string]any)
+	all := make(map[string]any)
+	maps.Copy(all, old)
+	maps.Copy(all, env)
+	s["environment"] = all
+}

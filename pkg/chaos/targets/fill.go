@@ -1,0 +1,55 @@
+package targets
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"zeph/pkg/client"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/scenario"
+)
+
+// A `fill` fault writes no data. It restarts the OSD with a capacity so small that the stored data fills the wanted
+// share.
+
+// writeBallast writes some objects if the scenario fills disks. Without them, a share of the stored bytes would be too
+// little to work with.
+func writeBallast(ctx context.Context, c *client.Client, s *scenario.Scenario) error {
+	if !slices.ContainsFunc(s.Steps, func(step scenario.Step) bool { return step.Do == "fill" }) {
+		return nil
+	}
+	pool, err := c.Pool(ctx, s.AllPools()[0].Name)
+	for i := 0; i < 8 && err == nil; i++ {
+		_, err = pool.Put(ctx, fmt.Sprint("ballast.", i), bytes.NewReader(make([]byte, 2<<20)), client.PutOptions{})
+	}
+	return err
+}
+
+// capacityFor returns the capacity in bytes at which an OSD's data fills the share that a fault wants.
+func capacityFor(ctx context.Context, t Target, f Fault) (uint64, error) {
+	c, err := t.Connect(ctx, ClientOptions{Name: "filler"})
+	if err != nil {
+		return 0, err
+	}
+	defer c.Close()
+	id, err := strconv.Atoi(strings.TrimPrefix(f.Daemon, "osd."))
+	if err != nil {
+		return 0, err
+	}
+	answer, err := c.OSDCommand(ctx, osdmap.OSDID(id), "osd stats", nil)
+	if err != nil {
+		return 0, err
+	}
+	var stats struct {
+		Used uint64 `json:"used_bytes"`
+	}
+	if err := json.Unmarshal(answer.JSON, &stats); err != nil {
+		return 0, err
+	}
+	return stats.Used * 100_00 / uint64(max(1, f.To)), nil
+}

@@ -1,0 +1,22 @@
+package targets
+
+import (
+	"zeph/pkg/lab"
+	"zeph/pkg/scenario"
+)
+
+// netnsTarget is a lab whose daemons each run in a network namespace with an address of its own. The packet filter of a
+// router between them makes the cuts. A client can run in a daemon's namespace, and is then cut off with the daemon.
+type netnsTarget struct{ *labTarget }
+
+func openNetns(o Options) (Target, error) { return netnsTarget{&labTarget{opts: o, netns: true}}, nil }
+
+func (t netnsTarget) Can(verb string) error {
+	if err := lab.CanNetns(); err != nil {
+		return err // without network namespaces, no verb works
+	}
+	if !Supports(scenario.Netns, verb) {
+		return ErrCannot
+	}
+	return t.labTarget.Can(verb)
+}

@@ -1,0 +1,61 @@
+package targets
+
+import (
+	"errors"
+	"slices"
+	"sync"
+
+	"zeph/pkg/lab"
+)
+
+// labCut returns the cut that carries out a network fault in a lab. A machine without power is cut off in silence:
+// otherwise the system would refuse connections to the killed process.
+func (f *Fault) labCut() lab.Cut {
+	c := lab.Cut{Daemon: f.Daemon, From: f.From, Direction: lab.Direction(f.Way), Refuse: f.Verb == "refuse", Large: f.Verb == "shrink"}
+	if f.Verb == "block" {
+		c.Port = f.Text
+	}
+	return c
+}
+
+// delayQueues holds the queues that delay packets, by their faults. The queues run in this process.
+type delayQueues struct {
+	mu  sync.Mutex
+	all []delayQueue
+}
+
+type delayQueue struct {
+	fault string
+	queue *lab.Queue
+}
+
+func (d *delayQueues) add(f Fault, q *lab.Queue) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.all = append(d.all, delayQueue{f.String(), q})
+}
+
+// undo ends a fault. It closes the fault's queue after heal has removed the rules that lead packets to it.
+func (d *delayQueues) undo(f Fault, heal func(lab.Cut) error) error {
+	d.mu.Lock()
+	i := slices.IndexFunc(d.all, func(one delayQueue) bool { return one.fault == f.String() })
+	if i < 0 {
+		d.mu.Unlock()
+		return nil
+	}
+	q := d.all[i].queue
+	d.all = slices.Delete(d.all, i, i+1)
+	d.mu.Unlock()
+	cut := f.labCut()
+	cut.Queue = q.Number
+	return errors.Join(heal(cut), q.Close())
+}
+
+// close closes all queues. No rule may lead packets to them any more.
+func (d *delayQueues) close() error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	err := InParallel(d.all, func(one delayQueue) error { return one.queue.Close() })
+	d.all = nil
+	return err
+}

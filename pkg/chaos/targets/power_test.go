@@ -1,0 +1,77 @@
+package targets
+
+import (
+	"context"
+	"errors"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"zeph/internal/programs"
+	"zeph/pkg/lab"
+	"zeph/pkg/scenario"
+)
+
+// A machine without power refuses no connections, unlike the system of a killed process. When the power returns, the
+// daemon is connected again.
+func TestPower(t *testing.T) {
+	if testing.Short() {
+		t.Skip("starts processes")
+	}
+	if err := lab.CanCut("127.0.0.1"); err != nil {
+		if os.Getenv("CI") != "" {
+			t.Fatalf("CI must support cuts: %v", err)
+		}
+		t.Skip(err)
+	}
+	dir := t.TempDir() // the lab finds the daemons in PATH
+	if err := errors.Join(programs.Put("mon", filepath.Join(dir, "zeph-mon")), programs.Put("osd", filepath.Join(dir, "zeph-osd"))); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("PATH", dir+string(filepath.ListSeparator)+os.Getenv("PATH"))
+	t.Setenv("XDG_RUNTIME_DIR", t.TempDir()) // the test gets registries of its own
+	t.Setenv("XDG_STATE_HOME", t.TempDir())
+	s, err := scenario.Parse("f", []byte("cluster: {mons: 1, osds: 1, size: 1, min_size: 1, pg_num: 1}"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	target := &labTarget{opts: Options{Folder: t.TempDir()}}
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	t.Cleanup(func() {
+		if err := target.Down(context.Background()); err != nil {
+			t.Error(err)
+		}
+	})
+	must(target.Up(t.Context(), s))
+	dial := func(duration time.Duration) error {
+		d, err := target.daemon("osd.0")
+		must(err)
+		c, err := net.DialTimeout("tcp", strings.TrimPrefix(d.Addresses[0].Addr, "tcp://"), duration)
+		if err == nil {
+			c.Close()
+		}
+		return err
+	}
+	dead, dark := Fault{Verb: "kill", Daemon: "osd.0"}, Fault{Verb: "kill", Daemon: "osd.0", Power: true}
+	must(target.Do(t.Context(), dead))
+	if err := dial(time.Minute); !errors.Is(err, syscall.ECONNREFUSED) {
+		t.Errorf("connect to a killed process: %v, want a refusal", err)
+	}
+	must(target.Undo(t.Context(), dead))
+	must(target.Do(t.Context(), dark))
+	var silence net.Error
+	if err := dial(300 * time.Millisecond); !errors.As(err, &silence) || !silence.Timeout() {
+		t.Errorf("connect to a machine without power: %v, want a timeout", err)
+	}
+	must(target.Undo(t.Context(), dark))
+	must(dial(time.Minute))
+}

@@ -1,0 +1,152 @@
+package targets
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"zeph/pkg/client"
+	"zeph/pkg/messenger/zmq"
+	"zeph/pkg/scenario"
+	"zeph/pkg/world"
+)
+
+// Target is a cluster of real processes that a run breaks: a lab, containers, or processes in network namespaces.
+//
+// A target belongs to a folder, and stores there what it needs to find its processes again. After a crash, another
+// process can open a target for the same folder and undo everything.
+//
+// Calls may run in parallel, except for Do and Undo on the same daemon. Undo of a kill waits until the daemon is ready.
+// An OSD becomes ready only after the monitors, so a waiting Undo must not block the start of other daemons.
+type Target interface {
+	// Can returns why this machine cannot carry out a verb, such as missing root rights or a missing strace; nil if it
+	// can. It is not called for verbs that this kind of target never supports, by scenario.Verb.Where.
+	Can(verb string) error
+
+	// Up makes the cluster that a scenario wants, with all its daemons, settings and pools, and waits until it is
+	// healthy. OSD n is on host n modulo Hosts, and host h is in rack h modulo Racks.
+	Up(ctx context.Context, s *scenario.Scenario) error
+
+	// Do injects a fault into one daemon. If the error is a Notice, the fault was injected.
+	Do(ctx context.Context, f Fault) error
+
+	// Undo undoes a fault: it starts a daemon that was killed or stopped, resumes a paused one, and heals the cut that
+	// an equal fault made. It returns nil if the fault is no longer active.
+	Undo(ctx context.Context, f Fault) error
+
+	// Add adds an OSD and returns its name. Host is such as "h3"; if it is empty the OSD gets a host of its own.
+	Add(ctx context.Context, host string) (string, error)
+
+	// Mend undoes all faults, also those of another process. After it, all daemons run, are connected, and have working
+	// disks.
+	Mend(ctx context.Context) error
+
+	// Down undoes all faults and removes the cluster. It works after a crash, too, and does nothing if there is no
+	// cluster.
+	Down(ctx context.Context) error
+
+	// Daemons returns all daemons with their current state, monitors first.
+	Daemons(ctx context.Context) ([]Daemon, error)
+
+	// Connect connects a client. Targets find out the monitors' addresses and call dial.
+	Connect(ctx context.Context, options ClientOptions) (*client.Client, error)
+
+	// Logs copies each daemon's log into a folder, as NAME.log.
+	Logs(ctx context.Context, folder string) error
+}
+
+// Containers is a target whose daemons run in containers.
+type Containers interface {
+	// Image returns the image that the containers run.
+	Image(ctx context.Context) (*Image, error)
+}
+
+// Image is the container image that the daemons run. It may have been built at any time, from other sources than this
+// program.
+type Image struct {
+	Name     string `json:"name"`
+	ID       string `json:"id"`
+	Revision string `json:"revision"` // source revision, from the image's label; empty or "unknown" if the build did not set it
+}
+
+// Meter is a target that can measure the memory of its daemons.
+type Meter interface {
+	// Memory returns the running daemon whose peak memory use is highest, and that peak in bytes.
+	Memory() (name string, most uint64)
+}
+
+// Daemon is a monitor or OSD of a target.
+type Daemon struct {
+	Name     string `json:"name"` // mon.a, osd.3
+	State    State  `json:"state"`
+	Location string `json:"location,omitempty"`
+	Log      string `json:"log,omitempty"` // a path, or the command that prints the log
+}
+
+// IsOSD reports whether the daemon is an OSD.
+func (d *Daemon) IsOSD() bool { return strings.HasPrefix(d.Name, "osd.") }
+
+// CompareNames orders the names of daemons: monitors before OSDs, and OSDs by number.
+func CompareNames(a, b string) int {
+	kindA, _, _ := strings.Cut(a, ".")
+	kindB, _, _ := strings.Cut(b, ".")
+	return cmp.Or(strings.Compare(kindA, kindB), len(a)-len(b), strings.Compare(a, b))
+}
+
+// State is the state of a daemon's process.
+type State string
+
+// The states of a process.
+const (
+	Running State = "running"
+	Paused  State = "paused"
+	Gone    State = "gone" // killed, stopped, or exited by itself
+)
+
+// ClientOptions describe a client that a target connects.
+type ClientOptions struct {
+	Name       string // such as w0
+	Beside     string // a daemon in whose network the client is, so that cuts of the daemon affect it too; targets without namespaces ignore it
+	KeepOldMap bool   // the client gets new maps only from OSDs, so it uses an old one for as long as that works
+}
+
+// OpTimeout is how long a client tries an operation. After that its outcome is unknown.
+const OpTimeout = 10 * time.Second
+
+// dial connects a client to the monitors that a cluster file names.
+func dial(ctx context.Context, clusterFile string, settings zmq.Settings, options ClientOptions) (*client.Client, error) {
+	cluster, err := world.ReadCluster(clusterFile)
+	if err != nil {
+		return nil, err
+	}
+	return client.Connect(ctx, client.Config{Cluster: cluster, Transport: zmq.New(settings), Name: cluster.Keys.NameOr("chaos-" + options.Name), Timeout: OpTimeout, Deaf: options.KeepOldMap})
+}
+
+// Options are a target's options.
+type Options struct {
+	Folder   string               // the run's folder; the target stores its files in Folder/cluster
+	Progress func(string, ...any) // prints progress for people; may be nil
+}
+
+// openers has the function that opens each kind of target.
+var openers = map[string]func(Options) (Target, error){
+	scenario.Lab:     openLab,
+	scenario.Netns:   openNetns,
+	scenario.Compose: openCompose,
+}
+
+// Names returns the names of all kinds of targets, sorted.
+func Names() []string { return slices.Sorted(maps.Keys(openers)) }
+
+// Open opens the target of a folder, which may be new or left from an earlier run.
+func Open(name string, o Options) (Target, error) {
+	open, ok := openers[name]
+	if !ok {
+		return nil, fmt.Errorf("target %q: expected one of: %s", name, strings.Join(Names(), ", "))
+	}
+	return open(o)
+}

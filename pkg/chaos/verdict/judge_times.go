@@ -1,0 +1,366 @@
+package verdict
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"zeph/pkg/chaos/record"
+	"zeph/pkg/chaos/targets"
+	"zeph/pkg/scenario"
+)
+
+const (
+	waitThreshold  = time.Second            // an operation that takes longer had to wait for something
+	delayThreshold = 250 * time.Millisecond // an operation that takes longer was delayed by a fault that began during it or shortly before
+	effectTime     = 15 * time.Second       // operations that begin later than this after a fault are not delayed by it
+)
+
+// Wait is how long something took; `never` if it did not happen.
+type Wait time.Duration
+
+const never Wait = -1
+
+// MarshalJSON encodes never as null, so that no program calculates with -1.
+func (w Wait) MarshalJSON() ([]byte, error) {
+	if w < 0 {
+		return []byte("null"), nil
+	}
+	return json.Marshal(time.Duration(w))
+}
+
+// UnmarshalJSON decodes what MarshalJSON encodes.
+func (w *Wait) UnmarshalJSON(text []byte) error {
+	if string(text) == "null" {
+		*w = never
+		return nil
+	}
+	return json.Unmarshal(text, (*time.Duration)(w))
+}
+
+// measureFaults measures how long each fault affected the cluster and its clients.
+func (v *Verdict) measureFaults(r *run) {
+	strikes := r.faultGroups()
+	ops := r.connectedOps(strikes)
+	v.measureAvailability(r, ops)
+	v.measureActive(r)
+	v.Heal = never
+	if r.Facts.Clean > 0 {
+		v.Heal = Wait(max(0, r.Facts.Clean-r.Facts.Undone))
+	}
+	for i, s := range strikes {
+		f := FaultEffect{What: s.text, At: s.start, Detect: r.detectTime(s, strikes[i+1:]), Heal: r.healTime(s)}
+		next := time.Duration(1 << 62)
+		if i+1 < len(strikes) {
+			next = strikes[i+1].start
+		}
+		effectEnd := s.start + waitThreshold // end of the fault's effect, as far as known; operations that begin later wait for something else
+		held := 0
+		for _, op := range ops {
+			if op.End-op.Begin >= delayThreshold && op.End > s.start && op.Begin < min(next, s.end, s.start+effectTime, effectEnd) {
+				held++
+				effectEnd = max(effectEnd, op.End)
+				if op.IsAnswered() {
+					f.Serve = max(f.Serve, Wait(op.End-s.start))
+				}
+			}
+		}
+		if held > 0 && f.Serve == 0 { // all delayed operations timed out; when they did depends only on the clients
+			f.Serve = never
+		}
+		v.Faults = append(v.Faults, f)
+	}
+}
+
+// connectedOps returns the operations whose clients were connected to the cluster. It leaves out clients in the network
+// of a daemon that was cut off during the operation.
+func (r *run) connectedOps(strikes []faultGroup) []*record.Op {
+	var all []*record.Op
+	for i := range r.Ops {
+		op := &r.Ops[i]
+		name, _, _ := strings.Cut(op.Client, ".")
+		beside := r.Facts.Beside[name]
+		if beside == "" || !slices.ContainsFunc(strikes, func(s faultGroup) bool {
+			return s.isolates && slices.Contains(s.daemons, beside) && s.start < op.End && op.Begin < s.end
+		}) {
+			all = append(all, op)
+		}
+	}
+	return all
+}
+
+// measureAvailability measures in which share of the fault time no operation took longer than a second, and the longest
+// time in which some did.
+func (v *Verdict) measureAvailability(r *run, ops []*record.Op) {
+	type span struct{ from, to time.Duration }
+	var spans []span
+	for _, op := range ops {
+		if op.End-op.Begin > waitThreshold && op.Begin < r.Facts.FaultsEnd {
+			spans = append(spans, span{op.Begin, op.End})
+		}
+	}
+	slices.SortFunc(spans, func(a, b span) int { return cmp.Compare(a.from, b.from) })
+	var lost, from, to time.Duration
+	end := func() {
+		v.ClientGap = max(v.ClientGap, to-from)
+		lost += min(to, r.Facts.FaultsEnd) - min(from, r.Facts.FaultsEnd)
+	}
+	for _, s := range spans {
+		if s.from > to {
+			end()
+			from, to = s.from, s.to
+		}
+		to = max(to, s.to)
+	}
+	end()
+	v.Availability = 1
+	if r.Facts.FaultsEnd > 0 {
+		v.Availability = 1 - lost.Seconds()/r.Facts.FaultsEnd.Seconds()
+	}
+}
+
+// measureActive measures in which share of the fault time every PG was active, and the longest time in which some was
+// not. The monitors learn the states of PGs a moment later. Scenarios make their claims about these figures.
+func (v *Verdict) measureActive(r *run) {
+	var lost, from time.Duration
+	broken := false
+	end := func(at time.Duration) {
+		if broken {
+			v.InactiveGap = max(v.InactiveGap, at-from)
+			lost += min(at, r.Facts.FaultsEnd) - min(from, r.Facts.FaultsEnd)
+		}
+	}
+	for i := range r.Samples {
+		s := &r.Samples[i]
+		if len(s.PGs) == 0 {
+			continue
+		}
+		now := false
+		for _, state := range s.PGs {
+			now = now || !scenario.HasWord(state, "active")
+		}
+		if now != broken {
+			end(s.At)
+			broken, from = now, s.At
+		}
+	}
+	end(max(from, r.Facts.WorkloadEnd))
+	v.Active = 1
+	if r.Facts.FaultsEnd > 0 {
+		v.Active = 1 - lost.Seconds()/r.Facts.FaultsEnd.Seconds()
+	}
+}
+
+// faultGroup is one or more faults with the same verb that began at the same moment.
+type faultGroup struct {
+	text     string
+	verb     string
+	isolates bool // clients in a victim's network are affected, too
+	start    time.Duration
+	end      time.Duration // when the undo began; if no undo was recorded, when all faults were undone
+	undone   time.Duration // when the undo was finished
+	daemons  []string
+}
+
+// groupWindow is the longest time between two faults of a group.
+const groupWindow = 50 * time.Millisecond
+
+// faultGroups returns the faults of a run, grouped.
+func (r *run) faultGroups() []faultGroup {
+	var all []faultGroup
+	rest := r.Facts.Undone // when the final undo began: it undoes all faults that are still active
+	ends, overs := map[int]time.Duration{}, map[int]time.Duration{}
+	for _, m := range r.Marks {
+		switch m.What {
+		case "undo":
+			ends[m.N] = m.At
+		case "undone":
+			overs[m.N] = m.At
+		case "say":
+			if m.Ended {
+				rest = m.At
+			}
+		}
+	}
+	for _, m := range r.Marks {
+		if m.What != "do" || m.Fault == nil {
+			continue
+		}
+		end, ok := ends[m.N]
+		if !ok {
+			end = max(m.At, rest)
+		}
+		over := max(end, overs[m.N])
+		if !ok || overs[m.N] == 0 {
+			over = max(end, r.Facts.Undone)
+		}
+		if n := len(all); n > 0 && all[n-1].verb == m.Fault.Verb && m.At-all[n-1].start < groupWindow {
+			all[n-1].text += ", " + m.Fault.Daemon
+			all[n-1].daemons = append(all[n-1].daemons, m.Fault.Daemon)
+			all[n-1].end, all[n-1].undone = max(all[n-1].end, end), max(all[n-1].undone, over)
+			continue
+		}
+		f := *m.Fault
+		if len(f.From) > 3 {
+			f.From = []string{fmt.Sprint(len(f.From), " daemons")}
+		}
+		f.Text = ""
+		all = append(all, faultGroup{text: f.String(), verb: f.Verb, isolates: f.Power || slices.Contains(targets.NetworkVerbs, f.Verb), start: m.At, end: end, undone: over, daemons: []string{f.Daemon}})
+	}
+	return all
+}
+
+// detectTime returns how long it took until a map said that all victims are down, or until another monitor led. An
+// event after the next fault of a victim counts for that fault.
+func (r *run) detectTime(s faultGroup, next []faultGroup) Wait {
+	until := s.end + effectTime
+	for _, n := range next {
+		if slices.ContainsFunc(n.daemons, func(name string) bool { return slices.Contains(s.daemons, name) }) {
+			until = min(until, n.start)
+			break
+		}
+	}
+	var osds []int
+	for _, name := range s.daemons {
+		if n, err := strconv.Atoi(strings.TrimPrefix(name, "osd.")); err == nil {
+			osds = append(osds, n)
+		}
+	}
+	led := ""
+	for i := range r.Samples {
+		sample := &r.Samples[i]
+		if sample.At <= s.start {
+			led = sample.Leader
+			continue
+		}
+		if sample.At > until {
+			break
+		}
+		switch {
+		case len(osds) > 0:
+			if !slices.ContainsFunc(osds, func(n int) bool { return slices.Contains(sample.Up, n) }) {
+				return Wait(sample.At - s.start)
+			}
+		case slices.Contains(s.daemons, "mon."+strings.TrimPrefix(led, "mon.")):
+			if sample.Leader != "" && sample.Leader != led {
+				return Wait(sample.At - s.start)
+			}
+		}
+	}
+	return never
+}
+
+// healTime returns how long it took from a fault's undo until every PG was active+clean with the victims up.
+func (r *run) healTime(s faultGroup) Wait {
+	for i := range r.Samples {
+		sample := &r.Samples[i]
+		if i+1 < len(r.Samples) && r.Samples[i+1].At <= s.end {
+			continue
+		}
+		ok := len(sample.PGs) > 0 && sample.IsClean()
+		for _, name := range s.daemons {
+			if n, err := strconv.Atoi(strings.TrimPrefix(name, "osd.")); err == nil {
+				ok = ok && slices.Contains(sample.Up, n)
+			}
+		}
+		if ok {
+			return Wait(max(0, sample.At-s.end))
+		}
+	}
+	return never
+}
+
+// blameTime is how long after its undo a fault may still be the reason that an OSD is marked down.
+const blameTime = 5 * time.Second
+
+// findFalseDowns finds OSDs that were marked down although no fault explains it.
+func (v *Verdict) findFalseDowns(r *run) {
+	strikes := r.faultGroups()
+	excused := func(osd int, at time.Duration) bool {
+		name := fmt.Sprint("osd.", osd)
+		for _, m := range r.Marks { // an operator's `osd down` explains it
+			if m.What == "say" && strings.HasPrefix(m.Text, "down ") && m.At <= at && at < m.At+blameTime {
+				return true
+			}
+		}
+		for _, s := range strikes {
+			if s.start > at || at > s.undone+blameTime {
+				continue
+			}
+			if slices.Contains(s.daemons, name) || s.isPeer(r, name) {
+				return true
+			}
+		}
+		return false
+	}
+	var up []int
+	for i := range r.Samples {
+		sample := &r.Samples[i]
+		for _, osd := range up {
+			if !slices.Contains(sample.Up, osd) && !excused(osd, sample.At) {
+				v.Downs = append(v.Downs, FalseDown{osd, sample.At})
+				v.addProblem("failure reports", "osd.%d was marked down at %v, although no fault had been injected into it", osd, sample.At.Round(time.Millisecond))
+			}
+		}
+		if len(sample.Up) > 0 {
+			up = sample.Up
+		}
+	}
+}
+
+// isPeer reports whether a daemon is on the other side of one of the group's cuts. Then the monitors may mark either
+// side down.
+func (s *faultGroup) isPeer(r *run, name string) bool {
+	for _, m := range r.Marks {
+		if m.What == "do" && m.Fault != nil && m.At >= s.start && m.At < s.start+groupWindow && slices.Contains(s.daemons, m.Fault.Daemon) {
+			if slices.Contains(targets.NetworkVerbs, m.Fault.Verb) && (len(m.Fault.From) == 0 || slices.Contains(m.Fault.From, name)) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// checkClaims checks the scenario's expectations. Claims about availability use the states of PGs, as in a simulation.
+// Clients' waits are only reported: a client also waits for leases while all PGs are active.
+func (v *Verdict) checkClaims(r *run) {
+	for i := range r.Scenario.Expect {
+		c := &r.Scenario.Expect[i]
+		clients, active := scenario.Percent(v.Availability*100_00+0.5), scenario.Percent(v.Active*100_00+0.5)
+		shares := fmt.Sprintf("%v by the states of PGs; %v by the waits of clients", active, clients)
+		gaps := fmt.Sprintf("%s by the states of PGs; %s by the waits of clients", seconds(v.InactiveGap), seconds(v.ClientGap))
+		o := scenario.Outcome{Healing: time.Duration(v.Heal), Active: active, Gap: v.InactiveGap}
+		actual := shares
+		switch c.Kind {
+		case scenario.Healthy:
+			actual = seconds(v.Heal)
+		case scenario.NoGapOver, scenario.GapOver:
+			actual = gaps
+		case scenario.HealthSays:
+			o.Warned, actual = r.hadWarning(c), "it did not"
+		}
+		ok := c.Holds(o)
+		if ok && c.Kind == scenario.NoGapOver && r.Facts.SampleGap > c.Span {
+			v.Void = append(v.Void, fmt.Sprintf("%v: up to %s passed between two polls of the states of PGs, which is too long to judge this", c, seconds(r.Facts.SampleGap)))
+		}
+		if !ok {
+			v.addProblem(judgeExpected, "%v: %s", c, actual)
+		}
+	}
+}
+
+// hadWarning reports whether the health had a warning while a condition held.
+func (r *run) hadWarning(c *scenario.Claim) bool {
+	return slices.ContainsFunc(r.Samples, func(s record.Sample) bool { return slices.Contains(s.Health, c.Code) && c.While.Holds(&s) })
+}
+
+func seconds[T Wait | time.Duration](d T) string {
+	if d < 0 {
+		return "never"
+	}
+	return fmt.Sprintf("%.2f s", time.Duration(d).Seconds())
+}

@@ -1,0 +1,152 @@
+package verdict
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"zeph/pkg/chaos/record"
+	"zeph/pkg/scenario"
+)
+
+// Report is report.json.
+type Report struct {
+	Facts   record.Facts `json:"facts"`
+	Verdict *Verdict     `json:"verdict"`
+}
+
+// ReadReport reads a run's report, and judges nothing.
+func ReadReport(folder string) (*Report, error) {
+	report := &Report{}
+	if err := record.ReadReport(folder, report); err != nil {
+		return nil, err
+	}
+	return report, nil
+}
+
+// Text returns the report as text for people.
+func (r *Report) Text() string {
+	f, v := &r.Facts, r.Verdict
+	var b strings.Builder
+	line := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
+	line("%s on %s, seed %d, %s", f.Scenario, f.Target, f.Seed, f.Began.UTC().Format(time.RFC3339))
+	if f.Image != nil {
+		line("%s is %s", f.Image.Name, f.Image.ID)
+	}
+	if warning := f.ImageWarning(); warning != "" {
+		line("%s", warning)
+	}
+	for _, what := range f.LeftOut {
+		line("left out: %s", what)
+	}
+	line("")
+	line("operations    %d in %.1f s, %.0f a second; %d writes acknowledged, %d unknown, %d failed without a change; %d objects",
+		v.Operations, f.FaultsEnd.Seconds(), v.Rate, v.Acked, v.Unknown, v.Unchanged, v.Objects)
+	line("available     all PGs active %.2f %% of the time, longest gap %s; clients served %.2f %% of the time, longest gap %s",
+		100*v.Active, seconds(v.InactiveGap), 100*v.Availability, seconds(v.ClientGap))
+	line("healed        %s after all faults were undone", seconds(v.Heal))
+	line("moved         %s between OSDs, of which %s was necessary", mib(f.Moved), mib(f.LeastMoved))
+	line("copies        %d PGs compared, %d objects differ", f.Scrubbed, len(f.Inconsistent))
+	line("false downs   %d", len(v.Downs))
+	if len(v.Faults) > 0 {
+		line("")
+		line("%8s  %8s  %8s  %8s  %s", "at", "detect", "serve", "heal", "fault")
+	}
+	for _, one := range v.Faults {
+		line("%8s  %8s  %8s  %8s  %s", seconds(one.At), secondsOrDash(one.Detect), secondsOrDash(one.Serve), secondsOrDash(one.Heal), one.What)
+	}
+	line("")
+	for _, p := range v.Problems {
+		line("✗ %s: %s", p.Judge, p.Text)
+	}
+	for _, why := range v.Void {
+		line("– %s", why)
+	}
+	line("%s", strings.ToUpper(string(v.Result)))
+	return b.String()
+}
+
+func mib(bytes uint64) string { return fmt.Sprintf("%.2f MiB", float64(bytes)/(1<<20)) }
+
+func secondsOrDash(d Wait) string {
+	if d < 0 {
+		return "-"
+	}
+	return seconds(d)
+}
+
+// Row sums up the runs of one scenario.
+type Row struct {
+	Scenario   string `json:"scenario"`
+	Runs       int    `json:"runs"`
+	Passed     int    `json:"passed"`
+	Failed     int    `json:"failed"`
+	Late       int    `json:"late"` // failed only because an expectation, mostly a time limit, was not met
+	Void       int    `json:"void"`
+	Operations int    `json:"operations"`
+	Detect     Wait   `json:"detect_ns"` // median over the faults that were detected
+	Serve      Wait   `json:"serve_ns"`
+	Heal       Wait   `json:"heal_ns"`     // median over the runs
+	Moved      uint64 `json:"moved_bytes"` // sum over all runs, as in Facts
+	LeastMoved uint64 `json:"least_bytes"`
+}
+
+// MissingReport returns the report for a run that left none in its folder: it counts as failed.
+func MissingReport(folder string) *Report {
+	name := strings.TrimRight(filepath.Base(folder), "-0123456789") // without the seed at the end
+	if text, err := os.ReadFile(filepath.Join(folder, record.ScenarioFile)); err == nil {
+		if s, err := scenario.Parse(folder, text); err == nil && s.Name != "" {
+			name = s.Name
+		}
+	}
+	return &Report{Facts: record.Facts{Scenario: name}, Verdict: &Verdict{Result: Fail, Problems: []Problem{{"steps", "there is no report"}}, Heal: never}}
+}
+
+// Table sums up many reports in one row for each scenario, sorted by name.
+func Table(reports []*Report) []Row {
+	byName := map[string][]*Report{}
+	for _, r := range reports {
+		byName[r.Facts.Scenario] = append(byName[r.Facts.Scenario], r)
+	}
+	rows := []Row{}
+	for _, name := range slices.Sorted(maps.Keys(byName)) {
+		row := Row{Scenario: name}
+		var detect, serve, heal []Wait
+		for _, r := range byName[name] {
+			row.Runs++
+			row.Operations += r.Verdict.Operations
+			row.Moved, row.LeastMoved = row.Moved+r.Facts.Moved, row.LeastMoved+r.Facts.LeastMoved
+			switch {
+			case r.Verdict.Result == Pass:
+				row.Passed++
+			case r.Verdict.Late():
+				row.Late++
+			case r.Verdict.Result == Fail:
+				row.Failed++
+			default:
+				row.Void++
+			}
+			for _, f := range r.Verdict.Faults {
+				detect, serve = append(detect, f.Detect), append(serve, f.Serve)
+			}
+			heal = append(heal, r.Verdict.Heal)
+		}
+		row.Detect, row.Serve, row.Heal = median(detect), median(serve), median(heal)
+		rows = append(rows, row)
+	}
+	return rows
+}
+
+// median returns the median of the durations that are not `never`, or never if there are none.
+func median(all []Wait) Wait {
+	all = slices.DeleteFunc(all, func(d Wait) bool { return d < 0 })
+	if len(all) == 0 {
+		return never
+	}
+	slices.Sort(all)
+	return all[len(all)/2]
+}

@@ -1,0 +1,226 @@
+package verdict
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"zeph/pkg/chaos/record"
+	"zeph/pkg/chaos/workload"
+	"zeph/pkg/history"
+	"zeph/pkg/scenario"
+)
+
+// Result is the outcome of a run.
+type Result string
+
+// The results of a run.
+const (
+	Pass Result = "pass"
+	Fail Result = "fail"
+	Void Result = "does not count" // too few operations, no faults, or the judges could not decide in time
+)
+
+// judgeExpected is the judge that checks the scenario's expectations. Most are limits on durations, which a busy
+// machine may miss.
+const judgeExpected = "expected"
+
+// Late reports whether the run failed only because expectations of its scenario were not met.
+func (v *Verdict) Late() bool {
+	return v.Result == Fail && !slices.ContainsFunc(v.Problems, func(p Problem) bool { return p.Judge != judgeExpected })
+}
+
+// linearizeTimeout limits the search for a valid order of one object's operations.
+const linearizeTimeout = 20 * time.Second
+
+// Verdict is the judges' opinion of a run.
+type Verdict struct {
+	Result   Result    `json:"result"`
+	Problems []Problem `json:"problems"` // reasons why the run failed
+	Void     []string  `json:"void"`     // reasons why the run does not count
+
+	Operations int     `json:"operations"` // answered while faults were injected
+	Rate       float64 `json:"operations_per_second"`
+	Acked      int     `json:"acknowledged_writes"`
+	Unknown    int     `json:"unknown"`
+	Unchanged  int     `json:"failed"` // operations that failed without changing anything
+	Objects    int     `json:"objects"`
+
+	Availability float64       `json:"availability"`   // share of the fault time in which no operation took longer than a second
+	ClientGap    time.Duration `json:"longest_gap_ns"` // longest time in which some operation did
+	Active       float64       `json:"active"`         // share of the fault time in which every PG was active, by the monitors' status
+	InactiveGap  time.Duration `json:"inactive_gap_ns"`
+	Heal         Wait          `json:"heal_ns"` // time from when all faults were undone until every PG was active+clean
+
+	Faults []FaultEffect `json:"faults"`
+	Downs  []FalseDown   `json:"false_downs"` // OSDs that were marked down without a fault
+}
+
+// Problem is something that is wrong, and the judge that found it.
+type Problem struct {
+	Judge string `json:"judge"` // linearizable, lost, returned, read back, copies, expected, steps, failure reports
+	Text  string `json:"text"`
+}
+
+// FaultEffect shows how long a fault affected the cluster and its clients. A duration is `never` if its event did not
+// happen while the fault was its likely cause.
+type FaultEffect struct {
+	What   string        `json:"what"`
+	At     time.Duration `json:"at_ns"`
+	Detect Wait          `json:"detect_ns"` // from the fault until the map says that the OSD is down; for a leading monitor, until another one leads
+	Serve  Wait          `json:"serve_ns"`  // from the fault until the last operation that it delayed was answered; 0: none was delayed; never: all that were delayed timed out
+	Heal   Wait          `json:"heal_ns"`   // from the undo until every PG is active+clean
+}
+
+// FalseDown is an OSD that was marked down although no fault had been injected into it.
+type FalseDown struct {
+	OSD int           `json:"osd"`
+	At  time.Duration `json:"at_ns"`
+}
+
+func (v *Verdict) addProblem(judge, format string, args ...any) {
+	v.Problems = append(v.Problems, Problem{judge, fmt.Sprintf(format, args...)})
+}
+
+// run is the record of a run, with the methods that the judges need.
+type run record.Record
+
+// Judge returns the verdict on a run.
+func Judge(recorded *record.Record) *Verdict {
+	r := (*run)(recorded)
+	v := &Verdict{Problems: []Problem{}, Void: []string{}, Faults: []FaultEffect{}, Downs: []FalseDown{}}
+	v.countOperations(r)
+	v.checkLinearizable(r)
+	if r.Facts.Unfinished == "" {
+		v.checkReadBack(r)
+	} else { // some of the last reads are missing; all earlier reads are in the history that checkLinearizable judges
+		v.addProblem("steps", "the run did not finish: %s", r.Facts.Unfinished)
+	}
+	for _, text := range r.Facts.Inconsistent {
+		v.addProblem("copies", "%s", text)
+	}
+	if want := pgCount(r.Scenario); r.Facts.Scrubbed < want && r.Facts.Clean > 0 {
+		v.addProblem("copies", "%d of %d PGs were compared", r.Facts.Scrubbed, want)
+	}
+	for _, text := range r.Facts.Failures {
+		v.addProblem("steps", "%s", text)
+	}
+	v.measureFaults(r)
+	v.checkClaims(r)
+	v.findFalseDowns(r)
+	switch {
+	case len(v.Problems) > 0:
+		v.Result = Fail
+	case len(v.Void) > 0:
+		v.Result = Void
+	default:
+		v.Result = Pass
+	}
+	return v
+}
+
+func pgCount(s *scenario.Scenario) int {
+	n := 0
+	for _, p := range s.AllPools() {
+		n += p.PGs
+	}
+	return n
+}
+
+// countOperations counts operations by outcome, and notes if the run shows too little to count.
+func (v *Verdict) countOperations(r *run) {
+	objects := map[string]bool{}
+	for i := range r.Ops {
+		op := &r.Ops[i]
+		objects[op.Object] = true
+		if op.IsAnswered() && op.End <= r.Facts.FaultsEnd {
+			v.Operations++
+		}
+		switch {
+		case op.Outcome == "unknown":
+			v.Unknown++
+		case op.Outcome == record.Unchanged:
+			v.Unchanged++
+		case op.Outcome == "done" && op.Kind != "read":
+			v.Acked++
+		}
+	}
+	v.Objects = len(objects)
+	if r.Facts.FaultsEnd > 0 {
+		v.Rate = float64(v.Operations) / r.Facts.FaultsEnd.Seconds()
+	}
+	if v.Rate < workload.MinRate {
+		v.Void = append(v.Void, fmt.Sprintf("only %.0f operations a second were answered: a run with fewer than %d does not count", v.Rate, workload.MinRate))
+	}
+	breaks := func(f scenario.Fault) bool { return f.Kind != "ask" && f.Kind != "scrub" } // these two kinds leave no mark in the faults file
+	if slices.ContainsFunc(r.Scenario.Faults, breaks) && !r.hadFault() {
+		v.Void = append(v.Void, "no random fault was injected: the scenario is too short for their intervals, or no daemon could be struck")
+	}
+}
+
+// hadFault reports whether any fault was injected. Random faults log a message; a step that could not be taken is a
+// problem already.
+func (r *run) hadFault() bool {
+	for _, m := range r.Marks {
+		if m.Ended {
+			break
+		}
+		if m.What == "do" || m.What == "say" && m.Step == 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// checkLinearizable searches with porcupine for an order of each object's operations that explains all answers.
+func (v *Verdict) checkLinearizable(r *run) {
+	found := history.Check(r.operations(), linearizeTimeout)
+	for i := range found.Violations {
+		v.addProblem("linearizable", "%v", &found.Violations[i])
+	}
+	for _, object := range found.Undecided {
+		v.Void = append(v.Void, fmt.Sprintf("object %s: its history could not be judged within %v", object, linearizeTimeout))
+	}
+}
+
+// operations returns the client operations that belong in a history.
+func (r *run) operations() []history.Operation {
+	var all []history.Operation
+	for i := range r.Ops {
+		if op, ok := r.Ops[i].ToOperation(); ok {
+			all = append(all, op)
+		}
+	}
+	return all
+}
+
+// Verify judges the run in a folder again, and ignores the verdict in it.
+func Verify(folder string) (*Report, error) {
+	r, err := record.Read(folder)
+	if err != nil {
+		return nil, err
+	}
+	return &Report{Facts: r.Facts, Verdict: Judge(r)}, nil
+}
+
+// Conclude judges a run that has just ended, from the files in its folder, as Verify does later. It writes the reports
+// and the picture there.
+func Conclude(folder string, facts record.Facts) (*Report, error) {
+	if err := record.WriteReport(folder, Report{Facts: facts}); err != nil {
+		return nil, err
+	}
+	r, err := record.Read(folder)
+	if err != nil {
+		return nil, err
+	}
+	report := &Report{Facts: r.Facts, Verdict: Judge(r)}
+	if err := record.WriteReport(folder, report); err != nil {
+		return nil, err
+	}
+	if err := os.WriteFile(filepath.Join(folder, record.TextFile), []byte(report.Text()), 0o644); err != nil {
+		return nil, err
+	}
+	return report, (*run)(r).drawPicture(filepath.Join(folder, record.PictureFile))
+}

@@ -1,0 +1,424 @@
+package verdict
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"zeph/pkg/chaos/record"
+	"zeph/pkg/chaos/targets"
+	"zeph/pkg/chaos/workload"
+	"zeph/pkg/scenario"
+)
+
+// recorded is the folder of a run on a lab in which an OSD was killed.
+const recorded = "../testdata/kill-one"
+
+// judgeEdited judges a copy of the recorded run whose history was changed by edit.
+func judgeEdited(t *testing.T, edit func([]record.Op) []record.Op) *Verdict {
+	t.Helper()
+	folder := t.TempDir()
+	if err := os.CopyFS(folder, os.DirFS(recorded)); err != nil {
+		t.Fatal(err)
+	}
+	ops, err := record.ReadLines[record.Op](filepath.Join(folder, record.HistoryFile))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var text strings.Builder
+	for _, op := range edit(ops) {
+		line, err := json.Marshal(op)
+		if err != nil {
+			t.Fatal(err)
+		}
+		text.Write(append(line, '\n'))
+	}
+	if err := os.WriteFile(filepath.Join(folder, record.HistoryFile), []byte(text.String()), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	report, err := Verify(folder)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return report.Verdict
+}
+
+// expectProblem fails the test unless a judge reports a problem that contains text.
+func expectProblem(t *testing.T, v *Verdict, judge, text string) {
+	t.Helper()
+	if v.Result != Fail || !slices.ContainsFunc(v.Problems, func(p Problem) bool { return p.Judge == judge && strings.Contains(p.Text, text) }) {
+		t.Errorf("%s: %+v: expected %s: … %s …", v.Result, v.Problems, judge, text)
+	}
+}
+
+// findOp returns the last operation for which ok returns true.
+func findOp(t *testing.T, ops []record.Op, ok func(*record.Op) bool) *record.Op {
+	t.Helper()
+	for i := len(ops) - 1; i >= 0; i-- {
+		if ok(&ops[i]) {
+			return &ops[i]
+		}
+	}
+	t.Fatal("the recorded run has no such operation")
+	return nil
+}
+
+// lastRead returns the last successful read of a register.
+func lastRead(t *testing.T, ops []record.Op) *record.Op {
+	return findOp(t, ops, func(o *record.Op) bool {
+		return strings.HasPrefix(o.Object, "reg.") && o.Kind == "read" && o.Outcome == "done"
+	})
+}
+
+func TestHonestRunPasses(t *testing.T) {
+	t.Parallel()
+	v := judgeEdited(t, func(ops []record.Op) []record.Op { return ops })
+	report, err := ReadReport(recorded)
+	if err != nil {
+		t.Fatal(err)
+	}
+	before := report.Verdict
+	if v.Result != Pass || v.Acked != before.Acked || v.Operations != before.Operations || len(v.Faults) != 1 {
+		t.Errorf("%+v, but the run's own verdict was %+v", v, before)
+	}
+	f := v.Faults[0]
+	if f.What != "kill osd.1" || f.Detect <= 0 || f.Detect > Wait(time.Second) || f.Serve <= 0 || f.Heal <= 0 {
+		t.Errorf("%+v", f)
+	}
+}
+
+func TestEditedHistoriesFail(t *testing.T) {
+	t.Parallel()
+	t.Run("an acknowledged write is dropped", func(t *testing.T) {
+		t.Parallel()
+		v := judgeEdited(t, func(ops []record.Op) []record.Op {
+			read := lastRead(t, ops)
+			return slices.DeleteFunc(ops, func(o record.Op) bool { return o.Kind != "read" && o.Value == read.Value })
+		})
+		expectProblem(t, v, "lost", "was never written")
+		expectProblem(t, v, "linearizable", "never written")
+	})
+	t.Run("two reads are swapped", func(t *testing.T) {
+		t.Parallel()
+		expectProblem(t, judgeEdited(t, func(ops []record.Op) []record.Op {
+			last := lastRead(t, ops)
+			// An earlier read, of a value from before the write of the last value began.
+			write := findOp(t, ops, func(o *record.Op) bool { return o.Object == last.Object && o.Kind != "read" && o.Value == last.Value })
+			first := findOp(t, ops, func(o *record.Op) bool {
+				return o.Object == last.Object && o.Kind == "read" && o.Outcome == "done" && o.End < write.Begin && o.Value != last.Value
+			})
+			first.Value, last.Value = last.Value, first.Value
+			return ops
+		}), "linearizable", "object reg.")
+	})
+	t.Run("an append is lost", func(t *testing.T) {
+		t.Parallel()
+		v := judgeEdited(t, func(ops []record.Op) []record.Op {
+			last := findOp(t, ops, func(o *record.Op) bool { return o.Object == "log.0" && o.Kind == "read" })
+			lost := workload.SplitValues(last.Value)[2]
+			for i := range ops {
+				if ops[i].Object == last.Object && ops[i].Kind == "read" {
+					ops[i].Value = strings.Replace(ops[i].Value, lost, "", 1)
+				}
+			}
+			return ops
+		})
+		expectProblem(t, v, "lost", "does not contain it")
+		expectProblem(t, v, "linearizable", "log.0")
+	})
+	t.Run("an append happened twice", func(t *testing.T) {
+		t.Parallel()
+		expectProblem(t, judgeEdited(t, func(ops []record.Op) []record.Op {
+			last := findOp(t, ops, func(o *record.Op) bool { return o.Object == "log.0" && o.Kind == "read" })
+			last.Value += workload.SplitValues(last.Value)[0]
+			return ops
+		}), "lost", "twice")
+	})
+	t.Run("what was deleted is there again", func(t *testing.T) {
+		t.Parallel()
+		expectProblem(t, judgeEdited(t, func(ops []record.Op) []record.Op {
+			// Drop everything after a removal of the object, then add a read of its value from before.
+			gone := findOp(t, ops, func(o *record.Op) bool { return o.Kind == "remove" && o.Outcome == "done" && o.Begin > 2*time.Second })
+			was := findOp(t, ops, func(o *record.Op) bool {
+				return o.Object == gone.Object && o.Kind == "write" && o.Outcome == "done" && o.End < gone.Begin
+			})
+			object, end, value := gone.Object, gone.End, was.Value
+			ops = slices.DeleteFunc(ops, func(o record.Op) bool { return o.Object == object && o.End > end })
+			return append(ops, record.Op{Client: "x", Object: object, Kind: "read", Outcome: "done", Value: value, Begin: end + time.Second, End: end + 2*time.Second})
+		}), "returned", "has returned")
+	})
+	t.Run("nothing is there", func(t *testing.T) {
+		t.Parallel()
+		expectProblem(t, judgeEdited(t, func(ops []record.Op) []record.Op {
+			last := findOp(t, ops, func(o *record.Op) bool { return o.Object == "still.3" && o.Kind == "read" })
+			last.Outcome, last.Value = "missing", ""
+			return ops
+		}), "lost", "does not exist")
+	})
+	t.Run("bytes changed", func(t *testing.T) {
+		t.Parallel()
+		data := workload.ValueBody("s.1;")
+		data[len(data)-2] ^= 1
+		expectProblem(t, judgeEdited(t, func(ops []record.Op) []record.Op {
+			lastRead(t, ops).Value = workload.ReadValue("reg.0", data)
+			return ops
+		}), "linearizable", "GARBLED")
+	})
+	t.Run("the last read fails", func(t *testing.T) {
+		t.Parallel()
+		expectProblem(t, judgeEdited(t, func(ops []record.Op) []record.Op {
+			last := findOp(t, ops, func(o *record.Op) bool { return o.Object == "still.3" && o.Kind == "read" })
+			last.Outcome, last.Value, last.Error = record.Unchanged, "", "damaged"
+			return ops
+		}), "read back", "damaged")
+	})
+}
+
+// A run with too few operations does not count, whatever else it shows.
+func TestTooFewOperationsDoNotCount(t *testing.T) {
+	t.Parallel()
+	rec, err := record.Read(recorded)
+	if err != nil {
+		t.Fatal(err)
+	}
+	rec.Facts.FaultsEnd *= 10
+	if v := Judge(rec); v.Result != Void || len(v.Void) != 1 {
+		t.Errorf("%s: %+v %+v", v.Result, v.Void, v.Problems)
+	}
+}
+
+// Operations that are refused do not count as answered, however fast they are.
+func TestRefusalsDoNotCount(t *testing.T) {
+	t.Parallel()
+	r := &run{Scenario: &scenario.Scenario{}, Facts: record.Facts{FaultsEnd: time.Second}}
+	for range 2 * workload.MinRate {
+		r.Ops = append(r.Ops, record.Op{Kind: "write", Outcome: record.Unchanged}, record.Op{Kind: "write", Outcome: "unknown"})
+	}
+	v := &Verdict{}
+	if v.countOperations(r); v.Operations != 0 || len(v.Void) != 1 {
+		t.Errorf("%+v", v)
+	}
+	for range workload.MinRate {
+		r.Ops = append(r.Ops, record.Op{Kind: "read", Outcome: "missing"})
+	}
+	v = &Verdict{}
+	if v.countOperations(r); v.Operations != workload.MinRate || len(v.Void) != 0 {
+		t.Errorf("%+v", v)
+	}
+}
+
+// A run does not count if its scenario has random faults and none was injected.
+func TestNoFaultsDoNotCount(t *testing.T) {
+	t.Parallel()
+	end := record.Mark{What: "say", Ended: true}
+	for _, c := range []struct {
+		marks []record.Mark
+		void  int
+	}{
+		{[]record.Mark{{What: "say", Step: 1}, end, {What: "say"}}, 1},
+		{[]record.Mark{{What: "say"}, end}, 0}, // such as an OSD that was taken out
+		{[]record.Mark{{What: "do"}, end}, 0},
+	} {
+		r := &run{Scenario: &scenario.Scenario{Faults: []scenario.Fault{{Kind: "out"}}}, Marks: c.marks}
+		r.Facts.FaultsEnd = time.Second
+		r.Ops = slices.Repeat([]record.Op{{Outcome: "done"}}, workload.MinRate)
+		v := &Verdict{}
+		if v.countOperations(r); len(v.Void) != c.void {
+			t.Errorf("%+v: %q", c.marks, v.Void)
+		}
+	}
+}
+
+// Problems that only the facts or samples show fail the run, too.
+func TestFactsFailRun(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		name, judge, text string
+		edit              func(*run)
+	}{
+		{"copies differ", "copies", "reg.1", func(r *run) { r.Facts.Inconsistent = []string{"pg 1.3: reg.1, osd.2: checksum"} }},
+		{"not all were compared", "copies", "7 of 8", func(r *run) { r.Facts.Scrubbed = 7 }},
+		{"a step failed", "steps", "not within", func(r *run) { r.Facts.Failures = []string{"step 1: not within 5s"} }},
+		{"too slow", "expected", "healthy within 30s", func(r *run) { r.Facts.Clean = r.Facts.Undone + time.Minute }},
+		{"never clean", "expected", "never", func(r *run) { r.Facts.Clean = 0 }},
+		{"nobody touched osd.2", "failure reports", "osd.2 was marked down", func(r *run) {
+			last := r.Samples[len(r.Samples)-1]
+			last.At, last.Up = last.At+10*time.Second, []int{0, 1}
+			r.Samples = append(r.Samples, last)
+		}},
+	} {
+		rec, err := record.Read(recorded)
+		if err != nil {
+			t.Fatal(err)
+		}
+		c.edit((*run)(rec))
+		t.Run(c.name, func(t *testing.T) { expectProblem(t, Judge(rec), c.judge, c.text) })
+	}
+}
+
+// The picture shows the faults.
+func TestPicture(t *testing.T) {
+	t.Parallel()
+	rec, err := record.Read(recorded)
+	if err != nil {
+		t.Fatal(err)
+	}
+	path := filepath.Join(t.TempDir(), record.PictureFile)
+	if err := (*run)(rec).drawPicture(path); err != nil {
+		t.Fatal(err)
+	}
+	text, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{`"Tag":"osd.1"`, `"Description":"kill"`, "reg.0 read"} {
+		if !strings.Contains(string(text), want) {
+			t.Errorf("%d bytes without %s", len(text), want)
+		}
+	}
+}
+
+func TestTable(t *testing.T) {
+	t.Parallel()
+	run := func(name string, result Result, problem string, detect Wait) *Report {
+		v := &Verdict{Result: result, Operations: 100, Heal: 3000, Faults: []FaultEffect{{Detect: detect, Serve: 1000}}}
+		if problem != "" {
+			v.Problems = []Problem{{problem, ""}}
+		}
+		return &Report{Facts: record.Facts{Scenario: name, Moved: 20, LeastMoved: 10}, Verdict: v}
+	}
+	rows := Table([]*Report{
+		run("b", Pass, "", 1), run("a", Fail, "lost", never), run("a", Pass, "", 5), run("a", Fail, "expected", 7), run("a", Void, "", 9),
+	})
+	got := fmt.Sprint(rows)
+	if want := "[{a 4 1 1 1 1 400 7 1000 3000 80 40} {b 1 1 0 0 0 100 1 1000 3000 20 10}]"; got != want {
+		t.Errorf("%s, want %s", got, want)
+	}
+}
+
+// A change in the map counts for the last fault of the victim before it, not for an earlier one.
+func TestDetectionCountsForLastFault(t *testing.T) {
+	t.Parallel()
+	s := time.Second
+	r := &run{
+		Marks: []record.Mark{
+			{What: "do", N: 1, At: 1 * s, Fault: &targets.Fault{Verb: "delay", Daemon: "osd.1"}}, {What: "undo", N: 1, At: 2 * s},
+			{What: "do", N: 2, At: 4 * s, Fault: &targets.Fault{Verb: "kill", Daemon: "osd.1"}}, {What: "undo", N: 2, At: 6 * s},
+		},
+		Samples: []record.Sample{{Up: []int{0, 1}}, {At: 5 * s, Up: []int{0}}, {At: 7 * s, Up: []int{0, 1}}},
+	}
+	v := &Verdict{}
+	v.measureFaults(r)
+	if len(v.Faults) != 2 || v.Faults[0].Detect != never || v.Faults[1].Detect != Wait(s) {
+		t.Errorf("%+v", v.Faults)
+	}
+}
+
+// Waits of clients that are cut off together with a daemon do not count as waits for the cluster.
+func TestCutOffClientsDoNotCount(t *testing.T) {
+	t.Parallel()
+	s := time.Second
+	r := &run{
+		Facts: record.Facts{FaultsEnd: 20 * s, Beside: map[string]string{"r0": "osd.1"}},
+		Marks: []record.Mark{{What: "do", N: 1, At: 4 * s, Fault: &targets.Fault{Verb: "cut", Daemon: "osd.1"}}, {What: "undo", N: 1, At: 12 * s}},
+		Ops: []record.Op{
+			{Client: "r0.1.0", Begin: 5 * s, End: 13 * s}, {Client: "r0.1.1", Begin: 14 * s, End: 16 * s}, // after the cut
+			{Client: "w0.1.0", Begin: 4*s + s/2, End: 7*s + s/2}, {Client: "w0.1.0", Begin: 10 * s, End: 10*s + delayThreshold}, // slow without a fault
+		},
+	}
+	v := &Verdict{}
+	v.measureFaults(r)
+	if v.ClientGap != 3*s || v.Availability != 0.75 || v.Faults[0].Serve != Wait(3*s+s/2) {
+		t.Errorf("%+v", v)
+	}
+}
+
+// An operation that times out was not served. When that happened depends only on the client.
+func TestTimeoutIsNoAnswer(t *testing.T) {
+	t.Parallel()
+	s := time.Second
+	for _, c := range []struct {
+		outcomes []string
+		want     Wait
+		json     string
+	}{
+		{[]string{"unknown", record.Unchanged}, never, `"serve_ns":null`},
+		{[]string{"unknown", "missing"}, Wait(3 * s), `"serve_ns":3000000000`},
+		{nil, 0, `"serve_ns":0`},
+	} {
+		r := &run{Marks: []record.Mark{{What: "do", N: 1, At: 4 * s, Fault: &targets.Fault{Verb: "kill", Daemon: "osd.1"}}, {What: "undo", N: 1, At: 12 * s}}}
+		for i, outcome := range c.outcomes {
+			r.Ops = append(r.Ops, record.Op{Begin: 4 * s, End: time.Duration(14-7*i) * s, Outcome: outcome})
+		}
+		v := &Verdict{}
+		v.measureFaults(r)
+		text, err := json.Marshal(v.Faults[0])
+		if err != nil || v.Faults[0].Serve != c.want || !strings.Contains(string(text), c.json) {
+			t.Errorf("%q: %s, %v", c.outcomes, text, err)
+		}
+		var again FaultEffect
+		if err := json.Unmarshal(text, &again); err != nil || again != v.Faults[0] {
+			t.Errorf("%s is read as %+v, %v", text, again, err)
+		}
+	}
+}
+
+// Claims about availability use the states of PGs, not the waits of clients. If the states were polled too long to judge this, the
+// run does not count.
+func TestClaimsUsePGStates(t *testing.T) {
+	t.Parallel()
+	s := time.Second
+	for _, c := range []struct {
+		claim  string
+		gap    time.Duration // time without all PGs active; clients have a gap of 4 s
+		apart  time.Duration // time between two polls of the states
+		result string
+	}{
+		{"no gap over 3s", 2 * s, s, ""},
+		{"no gap over 3s", 5 * s, s, "5.00 s by the states of PGs; 4.00 s by the waits of clients"},
+		{"no gap over 3s", 0, 4 * s, "too long to judge this"},
+		{"a gap over 3s", 2 * s, s, "2.00 s by"},
+		{"a gap over 3s", 5 * s, s, ""},
+		{"available at least 70 %", 5 * s, s, "50 % by the states of PGs; 60 % by the waits of clients"},
+		{"available at least 70 %", 2 * s, s, ""},
+		{"available at most 70 %", 2 * s, s, "80 % by"},
+	} {
+		r := &run{Scenario: &scenario.Scenario{Expect: make([]scenario.Claim, 1)}, Facts: record.Facts{FaultsEnd: 10 * s, WorkloadEnd: 10 * s, SampleGap: c.apart}}
+		if err := r.Scenario.Expect[0].UnmarshalText([]byte(c.claim)); err != nil {
+			t.Fatal(err)
+		}
+		r.Ops = []record.Op{{Begin: 2 * s, End: 6 * s}}
+		for at, state := range map[time.Duration]string{1 * s: "active+clean", 2 * s: "peering", 2*s + c.gap: "active"} {
+			r.Samples = append(r.Samples, record.Sample{At: at, PGs: map[string]string{"1.0": state}})
+		}
+		slices.SortFunc(r.Samples, func(a, b record.Sample) int { return int(a.At - b.At) })
+		v := &Verdict{}
+		v.measureFaults(r)
+		v.checkClaims(r)
+		problems := fmt.Sprint(v.Problems, v.Void)
+		if c.result == "" && problems != "[] []" || !strings.Contains(problems, c.result) {
+			t.Errorf("%s, a gap of %v: %s, want %q", c.claim, c.gap, problems, c.result)
+		}
+	}
+}
+
+// The report names the containers' image, and warns if it was built from other sources than this program.
+func TestReportNamesImage(t *testing.T) {
+	for _, c := range []struct{ revision, source, doubt string }{
+		{"abc", "abc, modified", ""},
+		{"abc", "def", "built from abc, but this program from def"},
+		{"unknown", "def", "has no label"},
+		{"", "def", "has no label"},
+	} {
+		i := &targets.Image{Name: "zeph:latest", ID: "sha256:1", Revision: c.revision}
+		r := Report{Facts: record.Facts{Image: i, Source: c.source}, Verdict: &Verdict{}}
+		if text := r.Text(); !strings.Contains(text, "zeph:latest is sha256:1\n") || !strings.Contains(text, c.doubt) || (r.Facts.ImageWarning() == "") != (c.doubt == "") {
+			t.Errorf("%+v: %s", c, text)
+		}
+	}
+}

@@ -1,0 +1,174 @@
+package watch
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"zeph/pkg/chaos/record"
+	"zeph/pkg/chaos/workload"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/placement"
+	"zeph/pkg/scenario"
+	"zeph/pkg/status"
+)
+
+// movedBytes counts how many bytes are copied between OSDs, and how many had to be. When a PG becomes clean, an OSD
+// that held no copy at the last clean time has received all objects. An OSD that was away in between has received the
+// objects written in that time.
+type movedBytes struct {
+	copied    uint64
+	pgs       map[string]*pgCopies
+	downSince map[osdmap.OSDID]time.Duration // since when an OSD is down; maps say so earlier than the states of PGs
+	upSince   map[osdmap.OSDID]time.Duration // when an OSD came up again, and received all writes from then on
+	absences  []absence
+}
+
+// pgCopies is what movedBytes knows about a PG.
+type pgCopies struct {
+	counters  map[osdmap.OSDID]uint64        // by primary: its counter of recovered bytes at the last look
+	holders   []osdmap.OSDID                 // OSDs with a copy at the last clean time
+	awaySince map[osdmap.OSDID]time.Duration // holders that left the acting set since then, and when
+}
+
+// absence is a time in which an OSD missed the writes to a PG. For an OSD without a copy it begins before all writes.
+type absence struct {
+	pg       string
+	from, to time.Duration
+}
+
+// updateMap records which OSDs went down or came up in a new map.
+func (m *movedBytes) updateMap(now time.Duration, omap *osdmap.Map) {
+	if m.upSince == nil {
+		m.upSince = map[osdmap.OSDID]time.Duration{}
+	}
+	down := map[osdmap.OSDID]time.Duration{}
+	for id := range omap.OSDs() {
+		if omap.IsUp(id) {
+			continue
+		}
+		since, was := m.downSince[id]
+		if !was {
+			since = now
+		}
+		down[id] = since
+	}
+	for id := range m.downSince {
+		if _, still := down[id]; !still {
+			m.upSince[id] = now
+		}
+	}
+	m.downSince = down
+}
+
+// diskEmptied records that an OSD has lost all its data.
+func (m *movedBytes) diskEmptied(name string) {
+	for _, pg := range m.pgs {
+		pg.holders = slices.DeleteFunc(slices.Clone(pg.holders), func(id osdmap.OSDID) bool { return id.String() == name })
+	}
+}
+
+// updatePGs records the monitors' status of all PGs.
+func (m *movedBytes) updatePGs(now time.Duration, list *status.PGList) {
+	if m.pgs == nil {
+		m.pgs = map[string]*pgCopies{}
+	}
+	for i := range list.PGs {
+		if pg := &list.PGs[i]; pg.State != "unknown" {
+			m.updatePG(now, pg)
+		}
+	}
+}
+
+func (m *movedBytes) updatePG(now time.Duration, pg *status.PG) {
+	was := m.pgs[pg.PG]
+	clean := scenario.HasWord(pg.State, "clean") && pg.Epoch >= pg.Interval // otherwise the state is from an earlier interval
+	if was == nil {                                                         // the first look: nothing has moved yet
+		if clean {
+			m.pgs[pg.PG] = &pgCopies{map[osdmap.OSDID]uint64{pg.Primary: pg.Recovered}, pg.Up, map[osdmap.OSDID]time.Duration{}}
+		}
+		return
+	}
+	before := was.counters[pg.Primary]
+	if pg.Recovered < before { // the primary restarted, and counts from 0 again
+		before = 0
+	}
+	m.copied += pg.Recovered - before
+	was.counters[pg.Primary] = pg.Recovered
+	for _, id := range was.holders {
+		if _, noted := was.awaySince[id]; noted || slices.Contains(pg.Acting, id) {
+			continue
+		}
+		was.awaySince[id] = now
+		if since, ok := m.downSince[id]; ok {
+			was.awaySince[id] = since
+		}
+	}
+	if !clean {
+		return
+	}
+	for _, id := range pg.Up {
+		from, missed := was.awaySince[id]
+		to := now
+		if back := m.upSince[id]; back > from {
+			to = back
+		}
+		if !slices.Contains(was.holders, id) {
+			from, to, missed = -1, now, true
+		}
+		if missed {
+			m.absences = append(m.absences, absence{pg.PG, from, to})
+		}
+	}
+	was.holders, was.awaySince = pg.Up, map[osdmap.OSDID]time.Duration{}
+}
+
+// least returns how many bytes had to be copied: what OSDs missed, and objects that a fault damaged. It uses the
+// current map to find the PG of an object.
+func (m *movedBytes) least(omap *osdmap.Map, poolOf func(object string) string, ops []record.Op, marks []record.Mark) uint64 {
+	n := uint64(0)
+	groups := map[string]string{}
+	for i := range ops {
+		object := ops[i].Object
+		if pool, ok := omap.PoolNamed(poolOf(object)); ok && groups[object] == "" {
+			groups[object] = placement.Object{Name: object}.PG(&pool).String()
+		}
+	}
+	for _, a := range m.absences {
+		n += a.missedBytes(groups, ops)
+	}
+	for _, mark := range marks {
+		if mark.What == "do" && mark.Fault.Verb == "rot" && mark.Fault.Text != "" {
+			value, _, _ := strings.Cut(mark.Fault.Text, ";")
+			n += uint64(workload.BodySize(value + ";"))
+		}
+	}
+	return n
+}
+
+// missedBytes returns the total size of the objects that were changed during the absence.
+func (a *absence) missedBytes(groups map[string]string, ops []record.Op) uint64 {
+	sizes, changed := map[string]int{}, map[string]bool{}
+	for i := range ops {
+		op := &ops[i]
+		if op.Kind == "read" || op.Outcome != "done" || op.End >= a.to || groups[op.Object] != a.pg {
+			continue
+		}
+		changed[op.Object] = changed[op.Object] || op.End > a.from
+		switch op.Kind {
+		case "append":
+			sizes[op.Object] += len(op.Value)
+		case "remove":
+			sizes[op.Object] = 0
+		default:
+			sizes[op.Object] = workload.BodySize(op.Value)
+		}
+	}
+	n := 0
+	for object := range changed {
+		if changed[object] {
+			n += sizes[object]
+		}
+	}
+	return uint64(n)
+}

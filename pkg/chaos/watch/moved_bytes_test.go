@@ -1,0 +1,58 @@
+package watch
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"zeph/pkg/chaos/record"
+	"zeph/pkg/chaos/workload"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/status"
+)
+
+// The test follows one PG: osd.2 is away while an object is written, then osd.3 replaces osd.1 for good.
+func TestMovedBytes(t *testing.T) {
+	var m movedBytes
+	second := 0
+	look := func(state string, recovered uint64, primary osdmap.OSDID, up, acting []osdmap.OSDID) {
+		second++
+		m.updatePGs(time.Duration(second)*time.Second, &status.PGList{PGs: []status.PG{
+			{PG: "1.0", State: state, Recovered: recovered, Primary: primary, Up: up, Acting: acting},
+			{PG: "1.1", State: "unknown"},
+		}})
+	}
+	all, two := []osdmap.OSDID{0, 1, 2}, []osdmap.OSDID{0, 1}
+	look("active+clean", 500, 0, all, all) // copied before the run
+	look("active+undersized+degraded", 500, 0, two, two)
+	look("active+recovering+degraded", 520, 0, all, all)
+	look("active+clean", 530, 0, all, all)
+	next := []osdmap.OSDID{0, 2, 3}
+	look("active+remapped+backfilling", 300, 1, next, all) // the primary is osd.1 now
+	look("active+remapped+backfilling", 900, 1, next, all)
+	look("active+clean", 10, 0, next, next) // the primary is osd.0 again, in a new process
+	if m.copied != 30+900+10 || !slices.Equal(m.absences, []absence{{"1.0", 2 * time.Second, 4 * time.Second}, {"1.0", -1, 7 * time.Second}}) {
+		t.Errorf("%+v", m)
+	}
+	m.diskEmptied("osd.2")
+	look("active+recovering+degraded", 10, 0, next, next)
+	look("active+clean", 10, 0, next, next)
+	if last := m.absences[len(m.absences)-1]; len(m.absences) != 3 || last != (absence{"1.0", -1, 9 * time.Second}) {
+		t.Errorf("osd.2 has an empty disk: %+v", m.absences)
+	}
+	ops := []record.Op{
+		{Object: "reg.0", Kind: "write", Outcome: "done", Value: "before;", End: 1 * time.Second},
+		{Object: "reg.1", Kind: "write", Outcome: "done", Value: "s.1;", End: 3 * time.Second},
+		{Object: "reg.1", Kind: "write", Outcome: "unknown", Value: "s.2;", End: 3 * time.Second},
+		{Object: "reg.2", Kind: "write", Outcome: "done", Value: "elsewhere;", End: 3 * time.Second},
+		{Object: "log.0", Kind: "append", Outcome: "done", Value: "a;", End: 1 * time.Second},
+		{Object: "log.0", Kind: "append", Outcome: "done", Value: "b;", End: 3 * time.Second},
+		{Object: "log.0", Kind: "append", Outcome: "done", Value: "later;", End: 5 * time.Second},
+	}
+	groups := map[string]string{"reg.0": "1.0", "reg.1": "1.0", "reg.2": "1.1", "log.0": "1.0"}
+	for i, want := range []int{workload.BodySize("s.1;") + len("a;b;"), workload.BodySize("before;") + workload.BodySize("s.1;") + len("a;b;later;")} {
+		if got := m.absences[i].missedBytes(groups, ops); got != uint64(want) {
+			t.Errorf("%v: missed %d bytes, want %d", m.absences[i], got, want)
+		}
+	}
+}

@@ -1,0 +1,274 @@
+package watch
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"sync"
+	"time"
+
+	"zeph/pkg/chaos/record"
+	"zeph/pkg/chaos/targets"
+	"zeph/pkg/client"
+	"zeph/pkg/lab"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/scenario"
+	"zeph/pkg/status"
+)
+
+// Watcher polls the state of the cluster as any client could, and records each change.
+type Watcher struct {
+	target targets.Target
+	client *client.Client
+	now    func() time.Duration
+	file   *record.Lines
+	pgs    []osdmap.PGID
+
+	mu        sync.Mutex
+	last      record.Sample
+	lastStart time.Duration // when the last poll of all PGs began
+	maxGap    time.Duration // longest time between the beginnings of two such polls
+	updated   chan struct{} // closed and replaced by each such poll
+	osdMap    *osdmap.Map   // the newest map; nil: none yet
+	moved     movedBytes
+}
+
+// IgnoredPool is the name of a pool whose PGs are in no sample. No client of the workload uses it, so a fault may create
+// and remove it.
+const IgnoredPool = "short-lived"
+
+// The watcher's intervals. It takes the newest map from its own client, but has to ask the monitors for the status.
+const (
+	MapInterval    = 10 * time.Millisecond
+	statusInterval = 200 * time.Millisecond
+	statusTimeout  = time.Second
+)
+
+// New returns a watcher for the cluster of a scenario, which writes its samples to file. now is the clock of the run.
+func New(t targets.Target, c *client.Client, s *scenario.Scenario, now func() time.Duration, file *record.Lines) *Watcher {
+	w := &Watcher{target: t, client: c, now: now, file: file, updated: make(chan struct{})}
+	id := osdmap.PoolID(1)
+	for _, p := range s.AllPools() {
+		for seed := range p.PGs {
+			w.pgs = append(w.pgs, osdmap.PGID{Pool: id, Seed: uint32(seed)})
+		}
+		id++
+	}
+	return w
+}
+
+// Run polls until ctx ends.
+func (w *Watcher) Run(ctx context.Context) {
+	var wg sync.WaitGroup
+	wg.Go(func() {
+		for lab.Sleep(ctx, MapInterval) == nil {
+			w.pollMap(ctx)
+		}
+	})
+	for {
+		w.pollStatus(ctx)
+		if lab.Sleep(ctx, statusInterval) != nil {
+			break
+		}
+	}
+	wg.Wait()
+}
+
+// pollMap takes the newest map that the client has.
+func (w *Watcher) pollMap(ctx context.Context) {
+	m, err := w.client.Map(ctx, client.MapOptions{})
+	if err != nil {
+		return
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.last.Epoch >= uint32(m.Epoch()) {
+		return
+	}
+	w.osdMap = m
+	w.moved.updateMap(w.now(), m)
+	s := w.last
+	s.Epoch, s.Up, s.In = uint32(m.Epoch()), nil, nil
+	for id := range m.OSDs() {
+		if m.IsUp(id) {
+			s.Up = append(s.Up, int(id))
+		}
+		if m.IsIn(id) {
+			s.In = append(s.In, int(id))
+		}
+	}
+	w.update(s)
+}
+
+// update sets the time of a sample and writes it to the file, if something changed. The caller holds mu.
+func (w *Watcher) update(s record.Sample) {
+	s.At = w.now()
+	if !s.EqualExceptTime(&w.last) {
+		w.file.Write(s)
+	}
+	w.last = s
+}
+
+// pollStatus asks the monitors for the state of all PGs. If they do not answer, it asks the PGs' primaries.
+func (w *Watcher) pollStatus(ctx context.Context) {
+	began := w.now()
+	short, cancel := context.WithTimeout(ctx, statusTimeout)
+	defer cancel()
+	pgs := map[string]string{}
+	leader, health := "", []string(nil)
+	st, err := targets.Query[status.Status](short, w.client, "status", nil)
+	var list *status.PGList
+	if err == nil {
+		list, err = targets.Query[status.PGList](short, w.client, "pg ls", nil)
+	}
+	if err == nil {
+		leader = st.Mons.Leader
+		for _, c := range st.Health.Checks {
+			health = append(health, c.Code)
+		}
+		for i := range list.PGs {
+			if pg := &list.PGs[i]; pg.Pool != IgnoredPool {
+				pgs[pg.PG] = pg.State
+			}
+		}
+	} else if ctx.Err() == nil {
+		pgs = w.askPrimaries(ctx)
+	}
+	gone := w.notRunning(ctx)
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if ctx.Err() != nil {
+		return
+	}
+	s := w.last
+	for id, state := range pgs { // a new leader has not received the states yet
+		if state == "unknown" && leader != "" && s.PGs[id] != "" {
+			pgs[id] = s.PGs[id]
+		}
+	}
+	if w.osdMap != nil {
+		markStopped(pgs, w.osdMap, w.pgs, gone)
+	}
+	if err == nil {
+		w.moved.updatePGs(w.now(), list)
+	}
+	s.PGs, s.Health, s.Leader = pgs, health, leader
+	w.update(s)
+	w.maxGap = max(w.maxGap, began-w.lastStart)
+	w.lastStart = began
+	close(w.updated)
+	w.updated = make(chan struct{})
+}
+
+// askPrimaries asks the primary of each PG for its state.
+func (w *Watcher) askPrimaries(ctx context.Context) map[string]string {
+	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
+	defer cancel()
+	var mu sync.Mutex
+	states := map[string]string{}
+	targets.InParallel(w.pgs, func(id osdmap.PGID) error {
+		state := "unknown"
+		var q status.Query
+		if answer, err := w.client.PGCommand(ctx, id, "pg query", nil); err == nil && json.Unmarshal(answer.JSON, &q) == nil {
+			state = q.State
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		states[id.String()] = state
+		return nil
+	})
+	return states
+}
+
+// notRunning reports for each daemon whether its process is paused or does not run.
+func (w *Watcher) notRunning(ctx context.Context) map[string]bool {
+	daemons, err := w.target.Daemons(ctx)
+	if err != nil {
+		return nil
+	}
+	all := map[string]bool{}
+	for i := range daemons {
+		all[daemons[i].Name] = daemons[i].State != targets.Running
+	}
+	return all
+}
+
+// markStopped sets the state of PGs whose primary does not run to unknown, since the monitors may not have noticed yet.
+func markStopped(pgs map[string]string, m *osdmap.Map, all []osdmap.PGID, gone map[string]bool) {
+	for _, id := range all {
+		if acting := targets.Acting(m, id); len(acting) == 0 || gone[acting[0].String()] {
+			pgs[id.String()] = "unknown"
+		}
+	}
+}
+
+// NextSample waits for a poll that begins after this call, and returns its sample.
+func (w *Watcher) NextSample(ctx context.Context) (record.Sample, error) {
+	from := w.now()
+	for {
+		w.mu.Lock()
+		s, asked, looked := w.last, w.lastStart, w.updated
+		w.mu.Unlock()
+		if asked > from {
+			return s, nil
+		}
+		select {
+		case <-looked:
+		case <-ctx.Done():
+			return s, context.Cause(ctx)
+		}
+	}
+}
+
+// AwaitCondition waits until a condition holds. Samples from before the call do not count: the step before may have
+// changed the state.
+func (w *Watcher) AwaitCondition(ctx context.Context, c *scenario.Condition) error {
+	for {
+		s, err := w.NextSample(ctx)
+		if err != nil {
+			return fmt.Errorf("%w: condition %q does not hold: %s", err, c, s.Summary())
+		}
+		if c.Holds(&s) {
+			return nil
+		}
+	}
+}
+
+// LongestGap returns the longest time without a poll of all PGs.
+func (w *Watcher) LongestGap() time.Duration {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return max(w.maxGap, w.now()-w.lastStart)
+}
+
+// LastSample returns the newest sample.
+func (w *Watcher) LastSample() record.Sample {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.last
+}
+
+// NewestMap returns the newest osdmap, or nil.
+func (w *Watcher) NewestMap() *osdmap.Map {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.osdMap
+}
+
+// PGs returns the PGs of the scenario's pools.
+func (w *Watcher) PGs() []osdmap.PGID { return w.pgs }
+
+// DiskEmptied records that an OSD has lost all its data, which therefore has to be copied again.
+func (w *Watcher) DiskEmptied(osd string) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.moved.diskEmptied(osd)
+}
+
+// Moved returns how many bytes were copied between OSDs, and how many had to be, given the operations and faults of the
+// Run. poolOf returns the name of an object's pool.
+func (w *Watcher) Moved(poolOf func(object string) string, ops []record.Op, marks []record.Mark) (copied, least uint64) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.moved.copied, w.moved.least(w.osdMap, poolOf, ops, marks)
+}

@@ -1,0 +1,45 @@
+package watch
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"zeph/pkg/chaos/record"
+	"zeph/pkg/scenario"
+)
+
+// A condition ignores samples from before it was asked for. Right after a kill, the last sample still has all PGs
+// clean.
+func TestOldSamplesDoNotCount(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		began := time.Now()
+		w := &Watcher{now: func() time.Duration { return time.Since(began) }, updated: make(chan struct{})}
+		look := func(state string) {
+			w.mu.Lock()
+			defer w.mu.Unlock()
+			w.last, w.lastStart = record.Sample{PGs: map[string]string{"1.0": state}}, w.now()
+			close(w.updated)
+			w.updated = make(chan struct{})
+		}
+		look("active+clean")
+		time.Sleep(time.Second)
+		done := make(chan error, 1)
+		go func() { done <- w.AwaitCondition(t.Context(), &scenario.Condition{Of: "pgs", Is: "clean"}) }()
+		synctest.Wait()
+		time.Sleep(time.Second)
+		look("active+undersized+degraded")
+		synctest.Wait()
+		select {
+		case err := <-done:
+			t.Fatalf("the condition holds too early: %v", err)
+		default:
+		}
+		time.Sleep(time.Second)
+		look("active+clean")
+		if err := <-done; err != nil {
+			t.Error(err)
+		}
+	})
+}

@@ -1,0 +1,218 @@
+package workload
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"sync"
+	"time"
+
+	"zeph/pkg/chaos/record"
+	"zeph/pkg/chaos/targets"
+	"zeph/pkg/client"
+	"zeph/pkg/history"
+)
+
+// Client is a client of the workload. When it is killed and restarted, a new incarnation continues its work.
+type Client struct {
+	w           *Workload
+	options     targets.ClientOptions
+	readPercent int      // share of reads among its operations, in percent
+	onlyReads   []string // objects that it reads, and does nothing else; nil: it works on all objects
+	incarnation int      // counts its starts
+
+	restarting sync.Mutex // held while an incarnation starts: a random fault and the final undo may both want to start it
+
+	mu     sync.Mutex
+	conn   *client.Client
+	pools  map[string]client.Pool
+	closed chan struct{} // closed when this incarnation ends
+}
+
+// Name returns the name of the client, such as w0.
+func (u *Client) Name() string { return u.options.Name }
+
+func (u *Client) connect(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, targets.OpTimeout)
+	defer cancel()
+	conn, err := u.w.target.Connect(ctx, u.options)
+	if err != nil {
+		return fmt.Errorf("client %s: %w", u.options.Name, err)
+	}
+	pools := map[string]client.Pool{}
+	for _, name := range u.w.pools {
+		if pools[name], err = conn.Pool(ctx, name); err != nil {
+			conn.Close()
+			return fmt.Errorf("client %s: %w", u.options.Name, err)
+		}
+	}
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.conn, u.pools, u.closed = conn, pools, make(chan struct{})
+	return nil
+}
+
+// startLanes starts the lanes of a new incarnation.
+func (u *Client) startLanes(ctx context.Context) {
+	u.incarnation++
+	ended := u.closed
+	for lane := range max(2, u.w.scenario.Workload.Lanes, len(u.onlyReads)) {
+		seed := u.w.seed
+		r := rand.New(rand.NewPCG(seed, uint64(lane)<<32|uint64(u.incarnation)<<16|Hash(u.options.Name)))
+		life := u.incarnation
+		u.w.wg.Go(func() { u.runLane(ctx, r, lane, fmt.Sprintf("%s.%d.%d", u.options.Name, life, lane), ended) })
+	}
+}
+
+// runLane does one operation after the other, with pauses. It shortens the pauses while the rate of answers is too low
+// for the run to count.
+func (u *Client) runLane(ctx context.Context, r *rand.Rand, lane int, name string, ended chan struct{}) {
+	think := u.w.scenario.Workload.Think
+	for n := 1; ctx.Err() == nil && !u.w.stopping.Load(); n++ {
+		pause := time.Duration(r.Int64N(int64(think) + 1))
+		if u.w.isSlow() {
+			pause = time.Millisecond
+		}
+		select {
+		case <-time.After(pause):
+		case <-ended:
+			return
+		case <-ctx.Done():
+			return
+		}
+		kind, object := u.chooseOperation(r, lane)
+		u.execute(ctx, name, kind, object, fmt.Sprint(name, ".", n, ";"))
+	}
+}
+
+// chooseOperation draws the next operation and its object.
+func (u *Client) chooseOperation(r *rand.Rand, lane int) (history.Kind, string) {
+	if len(u.onlyReads) > 0 {
+		return history.Read, u.onlyReads[lane%len(u.onlyReads)]
+	}
+	registers, logs := objectCounts(u.w.scenario)
+	mix := &u.w.scenario.Workload
+	appends := r.IntN(100_00) < 25_00
+	if mix.Append > 0 {
+		appends = r.IntN(100_00) < int(mix.Append)
+	}
+	object := fmt.Sprint("reg.", mix.Pick(r, registers))
+	if appends {
+		object = fmt.Sprint("log.", mix.Pick(r, logs))
+	}
+	if r.IntN(100) < u.readPercent {
+		if r.IntN(20) == 0 {
+			object = fmt.Sprint("still.", r.IntN(staticObjects))
+		}
+		return history.Read, object
+	}
+	swap, remove := 30_00, 10_00
+	if mix.Swap+mix.Remove > 0 {
+		swap, remove = int(mix.Swap), int(mix.Remove)
+	}
+	switch n := r.IntN(100_00); {
+	case appends:
+		return history.Append, object
+	case n < 100_00-swap-remove:
+		return history.Write, object
+	case n < 100_00-remove:
+		return history.Swap, object
+	}
+	return history.Remove, object
+}
+
+// Kill ends a client together with its operations under way, as if its process were killed.
+func (u *Client) Kill() {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if u.conn != nil {
+		close(u.closed)
+		u.conn.Close()
+		u.conn = nil
+	}
+}
+
+// Restart starts a new incarnation of a client that was killed. It does nothing if the client runs, or if the workload
+// is stopping.
+func (u *Client) Restart(ctx context.Context) error {
+	u.restarting.Lock()
+	defer u.restarting.Unlock()
+	u.mu.Lock()
+	lives := u.conn != nil
+	u.mu.Unlock()
+	if lives || u.w.stopping.Load() {
+		return nil
+	}
+	if err := u.connect(ctx); err != nil {
+		return err
+	}
+	u.startLanes(ctx)
+	return nil
+}
+
+// valueAttr is the attribute with an object's value, which swaps compare. The object's data begins with the value, too.
+const valueAttr = "v"
+
+// execute carries out an operation and records its outcome. A value must not be used twice.
+func (u *Client) execute(ctx context.Context, lane string, kind history.Kind, object, value string) {
+	pool, ok := u.pool(object)
+	if !ok {
+		return
+	}
+	op := record.Op{Client: lane, Object: object, Kind: kind.String(), Begin: u.w.Now()}
+	var err error
+	switch kind {
+	case history.Read:
+		var data []byte
+		if data, _, err = pool.Get(ctx, object); err == nil {
+			op.Value = ReadValue(object, data)
+		}
+	case history.Append:
+		op.Value = value
+		_, err = pool.Append(ctx, object, []byte(value))
+	case history.Remove:
+		err = pool.Remove(ctx, object)
+	case history.Write:
+		op.Value = value
+		_, err = pool.Put(ctx, object, bytes.NewReader(ValueBody(value)), client.PutOptions{Xattrs: map[string][]byte{valueAttr: []byte(value)}})
+	case history.Swap:
+		op.Value, op.Expected = value, u.w.lastSeen(object)
+		w := new(client.Write).Exists().IsXattr(valueAttr, []byte(op.Expected)).Truncate(0).WriteAt(0, ValueBody(value)).SetXattr(valueAttr, []byte(value))
+		_, err = pool.Apply(ctx, object, w)
+	}
+	op.End = u.w.Now()
+	op.Outcome = outcomeOf(kind, err)
+	if err != nil && (op.Outcome == "unknown" || op.Outcome == record.Unchanged) {
+		op.Error = err.Error()
+	}
+	u.w.add(op)
+}
+
+// outcomeOf returns the outcome of an operation that returned err.
+func outcomeOf(kind history.Kind, err error) string {
+	switch {
+	case err == nil:
+		return "done"
+	case errors.Is(err, client.ErrUnknown):
+		if kind == history.Read {
+			return record.Unchanged
+		}
+		return "unknown"
+	case errors.Is(err, client.ErrNotFound):
+		return "missing"
+	case errors.Is(err, client.ErrMismatch) && kind == history.Swap:
+		return "differs"
+	}
+	return record.Unchanged
+}
+
+func (u *Client) pool(object string) (client.Pool, bool) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if u.conn == nil {
+		return client.Pool{}, false
+	}
+	return u.pools[u.w.PoolOf(object)], true
+}

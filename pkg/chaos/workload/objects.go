@@ -1,0 +1,93 @@
+package workload
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"strings"
+
+	"zeph/pkg/chaos/targets"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/placement"
+	"zeph/pkg/scenario"
+)
+
+// staticObjects is the number of objects that are written once, before any fault. No later write replaces damage to
+// them.
+const staticObjects = 8
+
+// objectCounts returns how many registers and logs the clients work on. A register is an object that is replaced as a
+// whole, a log is one that is appended to. There are at least two registers for each writer.
+func objectCounts(s *scenario.Scenario) (registers, logs int) {
+	n := max(s.Workload.Objects, 2*s.Workload.Writers)
+	return n, max(1, n/4)
+}
+
+// ObjectNames returns the names of all objects that a scenario's clients use.
+func ObjectNames(s *scenario.Scenario) []string {
+	var all []string
+	registers, logs := objectCounts(s)
+	for i := range registers {
+		all = append(all, fmt.Sprint("reg.", i))
+	}
+	for i := range logs {
+		all = append(all, fmt.Sprint("log.", i))
+	}
+	for i := range staticObjects {
+		all = append(all, fmt.Sprint("still.", i))
+	}
+	return all
+}
+
+// PoolOf returns the name of an object's pool. It spreads objects over all pools.
+func (w *Workload) PoolOf(object string) string {
+	return w.pools[Hash(object)%uint64(len(w.pools))]
+}
+
+// objectsLedBy returns the objects whose primary is an OSD. A reader in that OSD's network reads only these: an
+// operation on another OSD would block until the cut is over, and the reader would never see an old value. Each object
+// gets a lane of its own, because a read of an object that was being written when the cut came blocks as well.
+func (w *Workload) objectsLedBy(m *osdmap.Map, osd string) []string {
+	var all []string
+	for _, object := range ObjectNames(w.scenario) {
+		pool, ok := m.PoolNamed(w.PoolOf(object))
+		if !ok || strings.HasPrefix(object, "still.") {
+			continue // static objects never change
+		}
+		if acting := targets.Acting(m, placement.Object{Name: object}.PG(&pool)); len(acting) > 0 && acting[0].String() == osd {
+			all = append(all, object)
+		}
+	}
+	return all
+}
+
+// TextOnDisk returns a text that an OSD's disk contains, in an object that no client changes any more; empty if there
+// is none, or if m is nil.
+func (w *Workload) TextOnDisk(m *osdmap.Map, osd string, r *rand.Rand) string {
+	if m == nil {
+		return ""
+	}
+	first := r.IntN(staticObjects)
+	for i := range staticObjects {
+		i = (first + i) % staticObjects
+		object := fmt.Sprint("still.", i)
+		pool, ok := m.PoolNamed(w.PoolOf(object))
+		if !ok {
+			continue
+		}
+		for _, id := range targets.Acting(m, placement.Object{Name: object}.PG(&pool)) {
+			if id.String() == osd {
+				return valueRecord(fmt.Sprint("s.", i, ";"), r.IntN(3000))
+			}
+		}
+	}
+	return ""
+}
+
+// Hash returns a hash of 16 bits of a name, for seeds and for choices that must be the same in every run.
+func Hash(text string) uint64 {
+	h := uint64(2166136261)
+	for i := range len(text) {
+		h = (h ^ uint64(text[i])) * 16777619
+	}
+	return h & 0xffff
+}

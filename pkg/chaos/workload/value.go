@@ -1,0 +1,67 @@
+package workload
+
+import (
+	"bytes"
+	"fmt"
+	"strings"
+)
+
+// A value is a unique name that ends with a semicolon, such as `w0.1.1.17;`. The object that it is written to begins
+// with it. In many objects, records follow that are computed from the value, so that a reader can check every byte.
+// Objects that are appended to contain only values, one after the other.
+
+// ValueBody returns the content of an object that was written with a value.
+func ValueBody(value string) []byte {
+	var b bytes.Buffer
+	b.WriteString(value)
+	for i := range recordCount(value) {
+		b.WriteString(valueRecord(value, i))
+	}
+	return b.Bytes()
+}
+
+// BodySize returns the length of ValueBody in bytes.
+func BodySize(value string) int { return len(value) + recordCount(value)*len(valueRecord(value, 0)) }
+
+// recordCount returns how many records follow a value. Most values have none, since small objects are the usual ones;
+// others have up to about 100 KiB.
+func recordCount(value string) int {
+	if strings.HasPrefix(value, "s.") {
+		return 4000
+	}
+	if h := Hash(value); h%8 == 0 {
+		return int(h>>3) % 4000
+	}
+	return 0
+}
+
+// valueRecord returns record i of a value. Its text occurs nowhere else on a disk.
+func valueRecord(value string, i int) string { return fmt.Sprintf("%s%05d;", value, i) }
+
+// ReadValue returns the value that an object's content encodes. If the content fits no value, it returns a description
+// of the damage.
+func ReadValue(object string, data []byte) string {
+	if strings.HasPrefix(object, "log.") {
+		return string(data)
+	}
+	value, _, found := strings.Cut(string(data), ";")
+	value += ";"
+	if found && bytes.Equal(data, ValueBody(value)) {
+		return value
+	}
+	want := ValueBody(value)
+	n := 0
+	for n < len(data) && n < len(want) && data[n] == want[n] {
+		n++
+	}
+	return fmt.Sprintf("GARBLED %s: %d bytes, expected %d, the first wrong one at %d", value, len(data), len(want), n)
+}
+
+// SplitValues returns the values that an object consists of, if it was only appended to.
+func SplitValues(text string) []string {
+	parts := strings.SplitAfter(text, ";")
+	if n := len(parts); parts[n-1] == "" {
+		return parts[:n-1]
+	}
+	return parts
+}

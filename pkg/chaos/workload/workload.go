@@ -1,0 +1,204 @@
+package workload
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"zeph/pkg/chaos/record"
+	"zeph/pkg/chaos/targets"
+	"zeph/pkg/history"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/scenario"
+)
+
+// MinRate is how many operations a second must be answered for a run to count: with fewer, clients would not notice
+// what a fault does. If a scenario stops the cluster for a while, clients pause less before and after it.
+const MinRate = 50
+
+// Workload runs the clients of a run. Each client has a few lanes, and each lane does one operation after the other.
+// All operations and their outcomes are recorded.
+type Workload struct {
+	target   targets.Target
+	scenario *scenario.Scenario
+	pools    []string
+	seed     uint64
+	started  time.Time
+	history  *record.Lines
+
+	answered atomic.Int64 // number of operations that got an answer
+	stopping atomic.Bool  // clients begin no new operation
+	wg       sync.WaitGroup
+
+	mu          sync.Mutex
+	ops         []record.Op
+	newestValue map[string]string // by object: the newest value that a client wrote or read, for swaps
+	clients     []*Client
+}
+
+// New returns the workload of a scenario, which records all operations in history.
+func New(t targets.Target, s *scenario.Scenario, seed uint64, history *record.Lines) *Workload {
+	w := &Workload{target: t, scenario: s, seed: seed, history: history, newestValue: map[string]string{}, started: time.Now()}
+	for _, p := range s.AllPools() {
+		w.pools = append(w.pools, p.Name)
+	}
+	return w
+}
+
+// Now returns the time since the clients began. It is the clock of the whole run.
+func (w *Workload) Now() time.Duration { return time.Since(w.started) }
+
+// Start connects the clients, writes the static objects, and starts the lanes. The map must be the current one.
+func (w *Workload) Start(ctx context.Context, m *osdmap.Map) error {
+	var clients []targets.ClientOptions
+	for i := range w.scenario.Workload.Writers {
+		clients = append(clients, targets.ClientOptions{Name: fmt.Sprint("w", i)})
+	}
+	beside := w.readerDaemons(m)
+	for i := range max(1, w.scenario.Workload.Readers) { // readers keep an old map for as long as they can
+		clients = append(clients, targets.ClientOptions{Name: fmt.Sprint("r", i), KeepOldMap: true, Beside: beside[i%len(beside)]})
+	}
+	for _, options := range clients {
+		u := &Client{w: w, options: options, readPercent: 15}
+		if options.KeepOldMap {
+			u.readPercent = 80
+		}
+		if options.Beside != "" {
+			u.onlyReads = w.objectsLedBy(m, options.Beside)
+		}
+		if err := u.connect(ctx); err != nil {
+			return err
+		}
+		w.clients = append(w.clients, u)
+	}
+	w.started = time.Now()
+	for i := range staticObjects {
+		u := w.clients[i%len(w.clients)]
+		u.execute(ctx, u.options.Name, history.Write, fmt.Sprint("still.", i), fmt.Sprint("s.", i, ";"))
+	}
+	for _, u := range w.clients {
+		u.startLanes(ctx)
+	}
+	return nil
+}
+
+// Clients returns all clients, once Start has returned.
+func (w *Workload) Clients() []*Client { return w.clients }
+
+// Ops returns the operations that have ended so far.
+func (w *Workload) Ops() []record.Op {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return slices.Clone(w.ops)
+}
+
+// readerDaemons returns the daemons in whose networks readers are placed in turn. These are the OSDs that the scenario
+// will cut off, and at last "", for a reader in no daemon's network. A reader next to an OSD that is cut off reaches
+// only that OSD. A reader in no daemon's network reaches both the old primary and the new one.
+func (w *Workload) readerDaemons(m *osdmap.Map) []string {
+	var all []string
+	for i := range w.scenario.Steps {
+		step := &w.scenario.Steps[i]
+		if step.Do != "cut" && step.Do != "refuse" {
+			continue
+		}
+		for _, t := range step.Selectors() {
+			name := ""
+			switch t.Kind {
+			case scenario.OneOSD:
+				name = t.String()
+			case scenario.Primary:
+				if id, err := osdmap.ParsePGID(t.Name); err == nil && len(targets.Acting(m, id)) > 0 {
+					name = targets.Acting(m, id)[0].String()
+				}
+			}
+			if name != "" && !slices.Contains(all, name) {
+				all = append(all, name)
+			}
+		}
+	}
+	return append(all, "")
+}
+
+// ClientsBeside returns the clients that are in a daemon's network, and the name of that daemon.
+func (w *Workload) ClientsBeside() map[string]string {
+	all := map[string]string{}
+	for _, u := range w.clients {
+		if u.options.Beside != "" {
+			all[u.options.Name] = u.options.Beside
+		}
+	}
+	return all
+}
+
+// isSlow reports whether so few operations were answered that the run might not count if clients paused.
+func (w *Workload) isSlow() bool {
+	return float64(w.answered.Load()) < 2*MinRate*w.Now().Seconds()
+}
+
+func (w *Workload) lastSeen(object string) string {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if v := w.newestValue[object]; v != "" {
+		return v
+	}
+	return "nothing;"
+}
+
+// add adds an operation to the history.
+func (w *Workload) add(op record.Op) {
+	w.mu.Lock()
+	w.ops = append(w.ops, op)
+	if op.Outcome == "done" && op.Kind != "remove" && op.Kind != "append" {
+		w.newestValue[op.Object] = op.Value
+	}
+	w.mu.Unlock()
+	w.history.Write(op)
+	if op.IsAnswered() {
+		w.answered.Add(1)
+	}
+}
+
+// Stop ends the workload after all operations under way have ended.
+func (w *Workload) Stop() {
+	w.stopping.Store(true)
+	w.wg.Wait()
+}
+
+// Close ends all clients with their operations under way.
+func (w *Workload) Close() {
+	w.stopping.Store(true)
+	for _, u := range w.clients {
+		u.Kill()
+	}
+	w.wg.Wait()
+}
+
+// ReadBack reads every object once more, by two clients. Some objects are changed and read again.
+func (w *Workload) ReadBack(ctx context.Context) {
+	registers, _ := objectCounts(w.scenario)
+	var wg sync.WaitGroup
+	for i, object := range ObjectNames(w.scenario) {
+		readers := []*Client{w.clients[i%len(w.clients)], w.clients[(i+1)%len(w.clients)]}
+		wg.Go(func() {
+			for _, u := range readers {
+				u.execute(ctx, "back."+u.options.Name, history.Read, object, "")
+			}
+			switch {
+			case i < registers && i%2 == 0:
+				readers[0].execute(ctx, "back.0", history.Write, object, fmt.Sprint("end.", i, ";"))
+			case strings.HasPrefix(object, "log."):
+				readers[0].execute(ctx, "back.0", history.Append, object, fmt.Sprint("end.", i, ";"))
+			}
+			readers[1].execute(ctx, "back.1", history.Read, object, "")
+		})
+		if i%8 == 7 {
+			wg.Wait()
+		}
+	}
+	wg.Wait()
+}

@@ -1,0 +1,63 @@
+package workload
+
+import (
+	"math/rand/v2"
+	"os"
+	"testing"
+
+	"zeph/pkg/chaos/targets"
+	"zeph/pkg/crush"
+	"zeph/pkg/history"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/placement"
+	"zeph/pkg/scenario"
+)
+
+// exampleMap returns the osdmap of docs/examples, which has a pool "data" over 36 OSDs.
+func exampleMap(t *testing.T) *osdmap.Map {
+	t.Helper()
+	read := func(name string) []byte {
+		text, err := os.ReadFile("../../../docs/examples/" + name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return text
+	}
+	tree, _, err := crush.ParseText(read("cluster.crush.txt"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	m, _, err := osdmap.ParseDump(read("cluster.osdmap.json"), tree)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return m
+}
+
+// A reader in an OSD's network must not start an operation that needs another OSD. The operation would block until the
+// cut is over, and the reader could not notice that the OSD still serves old values.
+func TestReadersBesideAnOSDReadOnlyFromIt(t *testing.T) {
+	t.Parallel()
+	m := exampleMap(t)
+	s := &scenario.Scenario{Pools: []scenario.Pool{{Name: "data"}}, Workload: scenario.Workload{Writers: 2, Objects: 200}}
+	w := New(nil, s, 1, nil)
+	led := 0
+	for id := range m.OSDs() {
+		u := &Client{w: w, onlyReads: w.objectsLedBy(m, id.String())}
+		if len(u.onlyReads) == 0 {
+			continue
+		}
+		led += len(u.onlyReads)
+		r := rand.New(rand.NewPCG(1, uint64(id)))
+		for lane := range 20 {
+			kind, object := u.chooseOperation(r, lane)
+			pool, _ := m.PoolNamed("data")
+			if primary := targets.Acting(m, placement.Object{Name: object}.PG(&pool))[0]; kind != history.Read || primary != id {
+				t.Errorf("a reader beside %v does a %v of %s, whose primary is %v", id, kind, object, primary)
+			}
+		}
+	}
+	if registers, logs := objectCounts(s); led != registers+logs {
+		t.Errorf("%d objects have a primary, expected %d", led, registers+logs)
+	}
+}
