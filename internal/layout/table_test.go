@@ -66,8 +66,9 @@ pkg/chaos/targets    io    lab,scenario                                      yam
 pkg/chaos/record     io    chaos/targets,history                             -
 pkg/chaos/workload   io    chaos/record                                      -
 pkg/chaos/watch      io    chaos/workload                                    -
+pkg/chaos/faults     io    chaos/watch                                       -
 pkg/chaos/verdict    io    chaos/workload                                    -
-pkg/chaos            io    chaos/watch,chaos/verdict                         -
+pkg/chaos            io    chaos/faults,chaos/verdict                        -
 pkg/page             io    view                                              -
 pkg/play             io    page,sim                                          -
 pkg/metrics          io    status                                            prometheus

@@ -7,6 +7,7 @@
 // This package has the order of a run. Each of its parts is a package, which imports only those below it in this list:
 //
 //	verdict    judges a record
+//	faults     takes the steps, injects random faults, and undoes them
 //	watch      polls the cluster's state
 //	workload   the clients and their operations
 //	record     the files of a run's folder
@@ -15,7 +16,7 @@
 // Files:
 //
 //	run.go       Run: the phases of a run, from creating the cluster to the report
-//	support.go   which scenarios a target can run on this machine
+//	scrub.go     the last phase, which compares all copies
 //	clean.go     Clean: removes the clusters of runs whose program was killed
-//	report.go    the result of a run, for callers
+//	names.go     what callers need of the packages below
 package chaos

@@ -2,17 +2,15 @@ package chaos
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 	"time"
 
+	"zeph/pkg/chaos/faults"
 	"zeph/pkg/chaos/record"
 	"zeph/pkg/chaos/targets"
 	"zeph/pkg/chaos/verdict"
@@ -20,9 +18,7 @@ import (
 	"zeph/pkg/chaos/workload"
 	"zeph/pkg/client"
 	"zeph/pkg/lab"
-	"zeph/pkg/osdmap"
 	"zeph/pkg/scenario"
-	"zeph/pkg/status"
 )
 
 // Plan describes a run.
@@ -71,7 +67,7 @@ func Run(ctx context.Context, p Plan) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	leftOut, err := checkSupport(p.Target, t, s)
+	leftOut, err := faults.CheckSupport(p.Target, t, s)
 	if err != nil {
 		return nil, err
 	}
@@ -124,10 +120,11 @@ type run struct {
 	files    []*record.Lines
 	watch    *watch.Watcher
 	clients  *workload.Workload
-	breaker  *breaker
+	breaker  *faults.Breaker
+	journal  *faults.Journal
+	operator *client.Client
 	created  bool   // the cluster has been created; an error after that makes the run fail, and Run does not return it
 	phase    string // what the run is doing, for the report if it does not finish
-	lost     string // the OSD that was killed for good; empty: none
 }
 
 func (r *run) path(name string) string { return filepath.Join(r.plan.Folder, name) }
@@ -181,17 +178,16 @@ func (r *run) execute(ctx context.Context) error {
 			r.plan.Progress("%s", warning)
 		}
 	}
-	operator, err := r.connectOperator(ctx)
-	if err != nil {
+	if err := r.connectOperator(ctx); err != nil {
 		return r.asInterrupted(ctx, err)
 	}
-	defer operator.Close()
+	defer r.operator.Close()
 	watching, stop := context.WithCancel(ctx)
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	defer stop()
 	defer r.clients.Close()
-	m, err := operator.Map(ctx, client.MapOptions{})
+	m, err := r.operator.Map(ctx, client.MapOptions{})
 	if err == nil {
 		err = r.clients.Start(ctx, m)
 	}
@@ -220,8 +216,8 @@ func (r *run) execute(ctx context.Context) error {
 			return r.asInterrupted(ctx, err)
 		}
 	}
-	r.facts.Moved, r.facts.LeastMoved = r.watch.Moved(r.clients.PoolOf, r.clients.Ops(), r.breaker.marks)
-	return r.saveMap(ctx, operator)
+	r.facts.Moved, r.facts.LeastMoved = r.watch.Moved(r.clients.PoolOf, r.clients.Ops(), r.journal.Marks())
+	return r.saveMap(ctx)
 }
 
 // asInterrupted returns ErrInterrupted if ctx was canceled, and err otherwise.
@@ -232,58 +228,34 @@ func (r *run) asInterrupted(ctx context.Context, err error) error {
 	return err
 }
 
-// connectOperator connects the client that watches the cluster and sends commands, and creates the workload, watcher
-// and breaker.
-func (r *run) connectOperator(ctx context.Context) (*client.Client, error) {
-	operator, err := r.target.Connect(ctx, targets.ClientOptions{Name: "operator"})
-	if err != nil {
-		return nil, err
+// connectOperator connects the client that watches the cluster and sends commands, and creates the parts of the run.
+func (r *run) connectOperator(ctx context.Context) (err error) {
+	if r.operator, err = r.target.Connect(ctx, targets.ClientOptions{Name: "operator"}); err != nil {
+		return err
 	}
-	history, samples, faults := r.files[0], r.files[1], r.files[2]
+	history, samples, marks := r.files[0], r.files[1], r.files[2]
 	r.clients = workload.New(r.target, r.scenario, r.plan.Seed, history)
-	now := func() time.Duration { return r.clients.Now() }
-	r.watch = watch.New(r.target, operator, r.scenario, now, samples)
-	r.breaker = &breaker{
-		target: r.target, scenario: r.scenario, operator: operator, watch: r.watch, clients: r.clients, file: faults,
-		rand: rand.New(rand.NewPCG(r.plan.Seed, 1)), active: map[string][]record.Mark{}, excluded: map[string]int{},
-		progress: func(format string, args ...any) {
-			r.plan.Progress("%6.1f s  %s", now().Seconds(), fmt.Sprintf(format, args...))
-		},
-	}
-	return operator, nil
+	r.watch = watch.New(r.target, r.operator, r.scenario, r.clients.Now, samples)
+	r.journal = faults.NewJournal(marks, r.clients.Now, r.plan.Progress)
+	r.breaker = faults.New(faults.Config{
+		Scenario: r.scenario, Seed: r.plan.Seed, Target: r.target, Operator: r.operator, Clients: r.clients, Watch: r.watch, Journal: r.journal,
+	})
+	return nil
 }
 
 // strike takes the scenario's steps and injects random faults, until its time is over and all steps have been taken.
 func (r *run) strike(ctx context.Context) error {
-	ctx, cancel := context.WithCancel(ctx)
-	defer r.breaker.background.Wait()
-	defer cancel()
-	var wg sync.WaitGroup
-	wg.Go(func() { r.breaker.takeSteps(ctx) })
-	wg.Go(func() { r.breaker.runStrikes(ctx, planStrikes(r.scenario, r.plan.Seed)) })
-	_ = lab.Sleep(ctx, time.Duration(r.scenario.Seconds)*time.Second-r.clients.Now())
-	wg.Wait()
+	stop := r.breaker.Strike(ctx)
+	defer stop()
 	r.facts.FaultsEnd, r.facts.SampleGap = r.clients.Now(), r.watch.LongestGap()
 	return nil
 }
 
 // heal undoes everything and waits until the cluster is healthy.
 func (r *run) heal(ctx context.Context) error {
-	r.breaker.mark(record.Mark{What: "say", Text: "undo all faults", Ended: true})
-	r.plan.Progress("%6.1f s  undo all faults", r.clients.Now().Seconds())
 	mending, cancel := context.WithTimeout(ctx, time.Duration(r.scenario.Heal)*time.Second)
 	defer cancel()
-	if err := r.target.Mend(mending); err != nil {
-		r.breaker.fail("undo all faults: %v", err)
-	}
-	if err := r.breaker.restoreSettings(mending); err != nil {
-		r.breaker.fail("%v", err)
-	}
-	for _, u := range r.clients.Clients() {
-		if err := u.Restart(mending); err != nil {
-			r.breaker.fail("%v", err)
-		}
-	}
+	r.breaker.UndoAll(mending)
 	r.facts.Undone = r.clients.Now()
 	if ok := r.awaitHealthy(ctx); !ok || r.scenario.End != scenario.Lost {
 		return nil
@@ -299,16 +271,16 @@ func (r *run) awaitHealthy(ctx context.Context) bool {
 	for {
 		s, err := r.watch.NextSample(ctx)
 		if err != nil {
-			r.breaker.fail("wait for a healthy cluster after all faults were undone: %v: %s", err, s.Summary())
+			r.journal.Fail("wait for a healthy cluster after all faults were undone: %v: %s", err, s.Summary())
 			r.facts.Clean = 0
 			return false
 		}
-		if r.breaker.isHealthy(&s, r.lost) {
+		if r.breaker.IsHealthy(&s) {
 			r.facts.Clean = s.At
 			if now := r.clients.Now(); r.facts.Clean < r.facts.Undone {
 				r.facts.Clean = now
 			}
-			r.breaker.log("every PG is active+clean")
+			r.journal.Log("every PG is active+clean")
 			return true
 		}
 	}
@@ -316,15 +288,8 @@ func (r *run) awaitHealthy(ctx context.Context) bool {
 
 // loseOSD kills an OSD for good, and checks that the cluster becomes healthy without it.
 func (r *run) loseOSD(ctx context.Context) error {
-	victims := r.breaker.pickHealthy(rand.New(rand.NewPCG(r.plan.Seed, 2)), 1, true)
-	if len(victims) == 0 {
+	if !r.breaker.LoseOSD(ctx) {
 		return nil
-	}
-	r.lost = victims[0]
-	r.breaker.log("%s is killed for good", r.lost)
-	r.breaker.inject(ctx, []targets.Fault{{Verb: "kill", Daemon: r.lost}})
-	if err := r.breaker.command(ctx, "osd out", client.Args{"id": r.lost[len("osd."):], "force": "true", "yes": "true"}); err != nil {
-		r.breaker.fail("%v", err)
 	}
 	healed := r.facts.Clean
 	if err := lab.Sleep(ctx, time.Second); err != nil {
@@ -332,7 +297,7 @@ func (r *run) loseOSD(ctx context.Context) error {
 	}
 	if r.awaitHealthy(ctx) {
 		r.facts.Clean = healed
-		r.breaker.purgeLost(ctx, r.lost)
+		r.breaker.PurgeLost(ctx)
 	}
 	return nil
 }
@@ -347,88 +312,9 @@ func (r *run) readBack(ctx context.Context) error {
 	return nil
 }
 
-// scrubTime limits the deep scrubs of all PGs.
-const scrubTime = 2 * time.Minute
-
-// deepScrub reads and compares all copies of all objects.
-func (r *run) deepScrub(ctx context.Context) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, scrubTime, fmt.Errorf("not within %v", scrubTime))
-	defer cancel()
-	operator := r.breaker.operator
-	left := map[osdmap.PGID]bool{}
-	for _, id := range r.watch.PGs() {
-		left[id] = true
-	}
-	before := map[string]osdmap.UnixMilli{}
-	list, err := targets.Query[status.PGList](ctx, operator, "pg ls", nil)
-	if err != nil {
-		r.breaker.fail("deep scrub: %v", err)
-		return nil
-	}
-	for i := range list.PGs {
-		before[list.PGs[i].PG] = list.PGs[i].DeepMS
-	}
-	var asked time.Time
-	for len(left) > 0 {
-		if time.Since(asked) > 10*time.Second {
-			asked = time.Now()
-			var ids []osdmap.PGID
-			for id := range left {
-				ids = append(ids, id)
-			}
-			_ = targets.InParallel(ids, func(id osdmap.PGID) error {
-				_, err := operator.PGCommand(ctx, id, "pg deep-scrub", nil)
-				return err
-			})
-		}
-		if list, err := targets.Query[status.PGList](ctx, operator, "pg ls", nil); err == nil {
-			for i := range list.PGs {
-				if pg := &list.PGs[i]; pg.DeepMS > before[pg.PG] && !scenario.HasWord(pg.State, "scrubbing") {
-					id, _ := osdmap.ParsePGID(pg.PG)
-					if left[id] {
-						delete(left, id)
-						r.facts.Scrubbed++
-						r.recordInconsistent(ctx, id, pg)
-					}
-				}
-			}
-		}
-		if err := lab.Sleep(ctx, 200*time.Millisecond); err != nil {
-			r.breaker.fail("deep scrub: %v: %d PGs are not finished", err, len(left))
-			return nil
-		}
-	}
-	slices.Sort(r.facts.Inconsistent)
-	return nil
-}
-
-// recordInconsistent records the inconsistent objects that a scrub found in a PG.
-func (r *run) recordInconsistent(ctx context.Context, id osdmap.PGID, pg *status.PG) {
-	if pg.Damaged == 0 && !scenario.HasWord(pg.State, "inconsistent") {
-		return
-	}
-	answer, err := r.breaker.operator.PGCommand(ctx, id, "pg list-inconsistent", nil)
-	var found status.Inconsistent
-	if err == nil {
-		err = json.Unmarshal(answer.JSON, &found)
-	}
-	if err != nil || len(found.Objects) == 0 {
-		r.facts.Inconsistent = append(r.facts.Inconsistent, fmt.Sprintf("pg %v: %d objects", id, pg.Damaged))
-	}
-	for _, o := range found.Objects {
-		text := fmt.Sprintf("pg %v: %s", id, o.Name)
-		for _, c := range o.Copies {
-			if len(c.Errors) > 0 {
-				text += fmt.Sprintf(", %v: %s", c.OSD, strings.Join(c.Errors, " "))
-			}
-		}
-		r.facts.Inconsistent = append(r.facts.Inconsistent, text)
-	}
-}
-
 // saveMap writes the newest osdmap to the run's folder, as JSON.
-func (r *run) saveMap(ctx context.Context, c *client.Client) error {
-	answer, err := c.MonCommand(ctx, "osd dump", nil)
+func (r *run) saveMap(ctx context.Context) error {
+	answer, err := r.operator.MonCommand(ctx, "osd dump", nil)
 	if err != nil {
 		return err
 	}
@@ -468,8 +354,8 @@ func (r *run) closeFiles() error {
 
 // report judges the files in the run's folder, as Verify does later.
 func (r *run) report() (*Report, error) {
-	if r.breaker != nil {
-		r.facts.Failures = append(r.facts.Failures, r.breaker.failures...)
+	if r.journal != nil {
+		r.facts.Failures = append(r.facts.Failures, r.journal.Failures()...)
 	}
 	return verdict.Conclude(r.plan.Folder, r.facts)
 }

@@ -1,4 +1,4 @@
-package chaos
+package faults
 
 import (
 	"context"
@@ -35,7 +35,7 @@ func (s recordingTarget) Undo(context.Context, targets.Fault) error { return nil
 
 // flapping observes a cluster in which osd.0 goes down or comes up at an interval.
 type flapping struct {
-	observer
+	Observer
 	now   func() time.Duration
 	every time.Duration
 }
@@ -44,8 +44,8 @@ func (f flapping) LastSample() record.Sample {
 	return record.Sample{Up: []int{1, 2, 0}[:3-f.now()/f.every%2]}
 }
 
-// inVirtualTime calls strike with a breaker of three healthy OSDs. It returns the times of the faults, and the breaker.
-func inVirtualTime(t *testing.T, strike func(context.Context, *breaker)) (done []time.Duration, b *breaker) {
+// inVirtualTime calls strike with a striker of three healthy OSDs. It returns the times of the faults, and the striker.
+func inVirtualTime(t *testing.T, strike func(context.Context, *striker)) (done []time.Duration, st *striker) {
 	t.Helper()
 	file, err := record.CreateLines(filepath.Join(t.TempDir(), record.FaultsFile))
 	if err != nil {
@@ -54,39 +54,38 @@ func inVirtualTime(t *testing.T, strike func(context.Context, *breaker)) (done [
 	defer file.Close()
 	synctest.Test(t, func(t *testing.T) {
 		clients := workload.New(nil, &scenario.Scenario{}, 1, nil)
-		b = &breaker{
-			target: recordingTarget{fakeDaemons{names: []string{"mon.a", "osd.0", "osd.1", "osd.2"}}, clients.Now, &done},
-			active: map[string][]record.Mark{}, excluded: map[string]int{}, clients: clients, file: file,
-			watch: flapping{now: clients.Now, every: time.Hour}, progress: t.Logf,
-		}
-		strike(t.Context(), b)
-		b.background.Wait()
+		st = &striker{cluster: New(Config{
+			Target:  recordingTarget{fakeDaemons{names: []string{"mon.a", "osd.0", "osd.1", "osd.2"}}, clients.Now, &done},
+			Clients: clients, Watch: flapping{now: clients.Now, every: time.Hour}, Journal: NewJournal(file, clients.Now, t.Logf),
+		}).cluster}
+		strike(t.Context(), st)
+		st.background.Wait()
 	})
-	return done, b
+	return done, st
 }
 
 // The second OSD is killed shortly after the first. A target's Notice is logged, and does not fail the run.
 func TestStrikeDouble(t *testing.T) {
-	done, b := inVirtualTime(t, func(ctx context.Context, b *breaker) { b.strikeDouble(ctx, rand.New(rand.NewPCG(1, 2))) })
+	done, st := inVirtualTime(t, func(ctx context.Context, st *striker) { st.strikeDouble(ctx, rand.New(rand.NewPCG(1, 2))) })
 	if len(done) != 2 || done[0] != 0 || done[1] == 0 || done[1] > time.Second {
 		t.Errorf("struck at %v", done)
 	}
 	isNotice := func(m record.Mark) bool { return m.Text == "it was done otherwise" }
-	if len(b.failures) > 0 || !slices.ContainsFunc(b.marks, isNotice) {
-		t.Errorf("%q is wrong; %+v", b.failures, b.marks)
+	if len(st.journal.failures) > 0 || !slices.ContainsFunc(st.journal.marks, isNotice) {
+		t.Errorf("%q is wrong; %+v", st.journal.failures, st.journal.marks)
 	}
 }
 
 // The changes of an OSD's state in the maps are counted while its link flaps. Too many of them fail the run.
 func TestFlappingLink(t *testing.T) {
 	for every, wrong := range map[time.Duration]bool{time.Hour: false, 100 * time.Millisecond: true} {
-		cuts, b := inVirtualTime(t, func(ctx context.Context, b *breaker) {
-			b.watch = flapping{now: b.clients.Now, every: every}
-			b.strikeFlappingLink(ctx, rand.New(rand.NewPCG(1, 2)), targets.Fault{Verb: "cut"}, "osd.0")
+		cuts, st := inVirtualTime(t, func(ctx context.Context, st *striker) {
+			st.watch = flapping{now: st.clients.Now, every: every}
+			st.strikeFlappingLink(ctx, rand.New(rand.NewPCG(1, 2)), targets.Fault{Verb: "cut"}, "osd.0")
 		})
-		last := b.marks[len(b.marks)-1].Text
-		if len(cuts) < 2 || (len(b.failures) > 0) != wrong || !wrong && !strings.Contains(last, fmt.Sprint("cut ", len(cuts), " times")) {
-			t.Errorf("maps change every %v: %d cuts; %q is wrong; %s", every, len(cuts), b.failures, last)
+		last := st.journal.marks[len(st.journal.marks)-1].Text
+		if len(cuts) < 2 || (len(st.journal.failures) > 0) != wrong || !wrong && !strings.Contains(last, fmt.Sprint("cut ", len(cuts), " times")) {
+			t.Errorf("maps change every %v: %d cuts; %q is wrong; %s", every, len(cuts), st.journal.failures, last)
 		}
 	}
 }

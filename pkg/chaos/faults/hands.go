@@ -1,4 +1,4 @@
-package chaos
+package faults
 
 import (
 	"context"
@@ -79,7 +79,7 @@ func (h *Hands) Take(ctx context.Context, step *scenario.Step, c *client.Client,
 		return nil, err
 	}
 	if slices.Contains(operatorVerbs, step.Do) {
-		return (&breaker{operator: c}).operate(ctx, step, layoutWith(nil))
+		return (&operator{client: c}).takeStep(ctx, step, layoutWith(nil))
 	}
 	if !slices.Contains(faultVerbs, step.Do) {
 		return nil, fmt.Errorf("%s: expected one of: %s", step.Do, strings.Join(slices.Concat(operatorVerbs, faultVerbs), ", "))

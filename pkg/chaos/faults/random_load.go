@@ -1,4 +1,4 @@
-package chaos
+package faults
 
 import (
 	"context"
@@ -26,36 +26,36 @@ func hugeObject(i int) string { return fmt.Sprint("crowd.huge.", i%hugeObjects) 
 
 // strikeLoad adds ten times the clients for a while. They work without pauses, most on one small object, and some write
 // large ones.
-func (b *breaker) strikeLoad(ctx context.Context, r *rand.Rand) {
+func (st *striker) strikeLoad(ctx context.Context, r *rand.Rand) {
 	duration := randomDuration(r, 1000, 4000)
 	seed := r.Uint64()
-	if !b.crowding.TryLock() {
+	if !st.crowding.TryLock() {
 		return
 	}
-	defer b.crowding.Unlock()
-	b.restoreLater("crowd", []string{b.scenario.AllPools()[0].Name})
-	others := make([]int, crowdFactor*len(b.clients.Clients()))
+	defer st.crowding.Unlock()
+	st.operator.restoreLater(st.removeCrowdObjects)
+	others := make([]int, crowdFactor*len(st.clients.Clients()))
 	for i := range others {
 		others[i] = i
 	}
-	b.log("%d more clients for %v", len(others), duration)
+	st.journal.Log("%d more clients for %v", len(others), duration)
 	limited, cancel := context.WithTimeout(ctx, duration)
 	defer cancel()
-	_ = targets.InParallel(others, func(i int) error { return b.runCrowdClient(limited, i, rand.New(rand.NewPCG(seed, uint64(i)))) })
+	_ = targets.InParallel(others, func(i int) error { return st.runCrowdClient(limited, i, rand.New(rand.NewPCG(seed, uint64(i)))) })
 	if ctx.Err() == nil {
-		_ = b.removeCrowdObjects(ctx, b.scenario.AllPools()[0].Name) // restoreSettings does it if this fails
-		b.checkMemory()
+		_ = st.removeCrowdObjects(ctx) // restoreAll does it if this fails
+		st.checkMemory()
 	}
 }
 
 // runCrowdClient is one of the extra clients. It works until ctx ends.
-func (b *breaker) runCrowdClient(ctx context.Context, i int, r *rand.Rand) error {
-	c, err := b.target.Connect(ctx, targets.ClientOptions{Name: fmt.Sprint("crowd", i), KeepOldMap: i%2 == 0})
+func (st *striker) runCrowdClient(ctx context.Context, i int, r *rand.Rand) error {
+	c, err := st.target.Connect(ctx, targets.ClientOptions{Name: fmt.Sprint("crowd", i), KeepOldMap: i%2 == 0})
 	if err != nil {
 		return err
 	}
 	defer c.Close()
-	pool, err := c.Pool(ctx, b.scenario.AllPools()[0].Name)
+	pool, err := c.Pool(ctx, st.scenario.AllPools()[0].Name)
 	for err == nil && ctx.Err() == nil {
 		switch {
 		case i%16 == 0:
@@ -73,10 +73,10 @@ func (b *breaker) runCrowdClient(ctx context.Context, i int, r *rand.Rand) error
 }
 
 // removeCrowdObjects removes the objects that the extra clients wrote.
-func (b *breaker) removeCrowdObjects(ctx context.Context, name string) error {
+func (st *striker) removeCrowdObjects(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, targets.OpTimeout)
 	defer cancel()
-	pool, err := b.operator.Pool(ctx, name)
+	pool, err := st.operator.client.Pool(ctx, st.scenario.AllPools()[0].Name)
 	if err != nil {
 		return err
 	}
@@ -97,22 +97,22 @@ const maxMemory = 512 << 20
 
 // checkMemory logs which daemon has used most memory so far, where the target can tell, and fails the run if it was too
 // much.
-func (b *breaker) checkMemory() {
-	t, ok := b.target.(targets.Meter)
+func (st *striker) checkMemory() {
+	t, ok := st.target.(targets.Meter)
 	if !ok {
 		return
 	}
 	name, most := t.Memory()
-	b.log("most memory used so far: %s, %s", name, mib(most))
+	st.journal.Log("most memory used so far: %s, %s", name, mib(most))
 	if most > maxMemory {
-		b.fail("%s has used %s of memory: expected at most %s", name, mib(most), mib(maxMemory))
+		st.journal.Fail("%s has used %s of memory: expected at most %s", name, mib(most), mib(maxMemory))
 	}
 }
 
 // strikeChoke makes everything that an OSD sends to another OSD, to all OSDs, to the monitors or to the clients share a
 // line that is far too narrow. The queues to these receivers fill, and that must not affect other receivers.
-func (b *breaker) strikeChoke(ctx context.Context, r *rand.Rand) {
-	names := b.pickHealthy(r, 2, true)
+func (st *striker) strikeChoke(ctx context.Context, r *rand.Rand) {
+	names := st.injector.pickHealthy(r, 2, true)
 	f := targets.Fault{Verb: "choke", Way: "out", Rate: 20_000 << r.IntN(5)} // up to 2.5 Mbit/s
 	duration := randomDuration(r, 500, 5000)
 	switch side := r.IntN(4); {
@@ -121,15 +121,15 @@ func (b *breaker) strikeChoke(ctx context.Context, r *rand.Rand) {
 	case side == 0:
 		f.From = []string{lab.Clients}
 	case side == 1:
-		f.From = b.otherDaemons(names[0], "osd.")
+		f.From = st.injector.otherDaemons(names[0], "osd.")
 	case side == 2:
-		f.From = b.otherDaemons(names[0], "mon.")
+		f.From = st.injector.otherDaemons(names[0], "mon.")
 	default:
 		f.From = names[1:]
 	}
-	b.strikeWith(ctx, f, names[:1], duration)
+	st.injector.injectFor(ctx, f, names[:1], duration)
 	if ctx.Err() == nil {
-		b.checkMemory()
+		st.checkMemory()
 	}
 }
 

@@ -1,11 +1,33 @@
 package chaos
 
 import (
+	"zeph/pkg/chaos/faults"
 	"zeph/pkg/chaos/record"
+	"zeph/pkg/chaos/targets"
 	"zeph/pkg/chaos/verdict"
+	"zeph/pkg/lab"
+	"zeph/pkg/scenario"
 )
 
-// These are the names that a caller of Run needs for its result. Package verdict defines them.
+// This file has what callers need of the packages below, so that they import only this one.
+
+// Targets returns the names of all kinds of targets, sorted.
+func Targets() []string { return targets.Names() }
+
+// Unsupported returns the steps and random faults of a scenario that a kind of target cannot do.
+func Unsupported(target string, s *scenario.Scenario) (steps, kinds []string) {
+	return s.Unsupported(target)
+}
+
+// Hands take single steps on a cluster that runs already.
+type Hands = faults.Hands
+
+// NewHands returns hands for a lab, or for any other cluster if the lab is nil.
+func NewHands(l *lab.Lab) *Hands { return faults.NewHands(l) }
+
+// OperatorVerbs returns the verbs that hands can take on every cluster.
+func OperatorVerbs() []string { return faults.OperatorVerbs() }
+
 type (
 	// Report is the result of a run.
 	Report = verdict.Report

@@ -1,4 +1,4 @@
-package chaos
+package faults
 
 import (
 	"errors"
@@ -18,7 +18,7 @@ func TestShortLogsAreLeftOut(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if left, err := checkSupport(scenario.Lab, limitedTarget{}, s); err != nil || fmt.Sprint(left) != want {
+		if left, err := CheckSupport(scenario.Lab, limitedTarget{}, s); err != nil || fmt.Sprint(left) != want {
 			t.Errorf("%s: left out %v, %v", text, left, err)
 		}
 	}
@@ -31,10 +31,10 @@ func TestPowerNeedsCuts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := checkSupport(scenario.Lab, limitedTarget{lacks: map[string]error{"cut": errors.New("apt-get install iptables")}}, s); err == nil || !strings.Contains(err.Error(), "scenario dark: kill with power: true") || !strings.Contains(err.Error(), "apt-get install iptables") {
+	if _, err := CheckSupport(scenario.Lab, limitedTarget{lacks: map[string]error{"cut": errors.New("apt-get install iptables")}}, s); err == nil || !strings.Contains(err.Error(), "scenario dark: kill with power: true") || !strings.Contains(err.Error(), "apt-get install iptables") {
 		t.Errorf("%v", err)
 	}
-	if _, err := checkSupport(scenario.Lab, limitedTarget{}, s); err != nil {
+	if _, err := CheckSupport(scenario.Lab, limitedTarget{}, s); err != nil {
 		t.Error(err)
 	}
 }
@@ -53,7 +53,7 @@ func TestUnsupportedFaultsAreRefused(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		left, err := checkSupport(scenario.Lab, disks, s)
+		left, err := CheckSupport(scenario.Lab, disks, s)
 		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) || err == nil && len(left) != 1 {
 			t.Errorf("%s: %v, left out: %q; want %q", text, err, left, want)
 		}

@@ -1,4 +1,4 @@
-package chaos
+package faults
 
 import (
 	"context"
@@ -14,24 +14,12 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// daemonNames returns the names of all daemons.
-func (b *breaker) daemonNames() []string {
-	daemons, err := b.target.Daemons(context.Background())
-	if err != nil {
-		return nil
-	}
-	var names []string
-	for i := range daemons {
-		names = append(names, daemons[i].Name)
-	}
-	return names
-}
-
 // layout returns the cluster as the selectors of a step see it now. It has no clients: they are not the target's.
-func (b *breaker) layout() *scenario.Layout {
-	daemons, _ := b.target.Daemons(context.Background()) // after an error no daemon matches, and the step waits
-	l := newLayout(daemons, b.watch.NewestMap(), b.watch.PGs(), b.watch.LastSample().Leader, b.rand)
-	l.FirstPool = b.scenario.AllPools()[0].Name
+// r draws `any osd`.
+func (c *cluster) layout(r *rand.Rand) *scenario.Layout {
+	daemons, _ := c.target.Daemons(context.Background()) // after an error no daemon matches, and the step waits
+	l := newLayout(daemons, c.watch.NewestMap(), c.watch.PGs(), c.watch.LastSample().Leader, r)
+	l.FirstPool = c.scenario.AllPools()[0].Name
 	return l
 }
 

@@ -1,4 +1,4 @@
-package chaos
+package faults
 
 import (
 	"context"
@@ -8,10 +8,10 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+	"time"
 
 	"zeph/pkg/chaos/record"
 	"zeph/pkg/chaos/targets"
-	"zeph/pkg/chaos/workload"
 )
 
 // slowToUndo is a target that calls a function during Do and Undo.
@@ -27,6 +27,8 @@ func (s slowToUndo) Undo(context.Context, targets.Fault) error {
 	return errors.New("undo failed")
 }
 
+func (s slowToUndo) Mend(context.Context) error { return nil }
+
 // Random faults choose no daemon that has an active fault, from before its injection until its undo has finished.
 func TestPickHealthy(t *testing.T) {
 	path := filepath.Join(t.TempDir(), record.FaultsFile)
@@ -35,24 +37,24 @@ func TestPickHealthy(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer file.Close()
-	b := &breaker{active: map[string][]record.Mark{}, excluded: map[string]int{}, clients: &workload.Workload{}, file: file}
+	in := newInjector(nil, NewJournal(file, func() time.Duration { return 0 }, t.Logf))
 	well := func(want ...string) {
 		t.Helper()
-		got := b.pickHealthy(rand.New(rand.NewPCG(1, 2)), 2, true)
+		got := in.pickHealthy(rand.New(rand.NewPCG(1, 2)), 2, true)
 		if slices.Sort(got); !slices.Equal(got, want) {
 			t.Errorf("%q are healthy, want %q", got, want)
 		}
 	}
-	b.target = slowToUndo{fakeDaemons{names: []string{"mon.a", "osd.0", "osd.1"}}, func() { well("osd.1") }}
+	in.target = slowToUndo{fakeDaemons{names: []string{"mon.a", "osd.0", "osd.1"}}, func() { well("osd.1") }}
 	well("osd.0", "osd.1")
-	undo := b.inject(t.Context(), []targets.Fault{{Verb: "kill", Daemon: "osd.0"}})
+	undo := in.inject(t.Context(), []targets.Fault{{Verb: "kill", Daemon: "osd.0"}})
 	well("osd.1")
 	if err := undo(t.Context()); err == nil {
 		t.Error("an error of Undo is lost")
 	}
 	well("osd.0", "osd.1")
-	b.inject(t.Context(), []targets.Fault{{Verb: "kill", Daemon: "osd.0"}}) // still active when the time for faults is over
-	if err := b.restoreSettings(t.Context()); err != nil {
+	in.inject(t.Context(), []targets.Fault{{Verb: "kill", Daemon: "osd.0"}}) // still active when the time for faults is over
+	if err := in.undoAll(t.Context()); err != nil {
 		t.Error(err)
 	}
 	well("osd.0", "osd.1")

@@ -1,4 +1,4 @@
-package chaos
+package faults
 
 import (
 	"errors"
@@ -10,17 +10,9 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// Targets returns the names of all kinds of targets, sorted.
-func Targets() []string { return targets.Names() }
-
-// Unsupported returns the steps and random faults of a scenario that a kind of target cannot do.
-func Unsupported(target string, s *scenario.Scenario) (steps, faults []string) {
-	return s.Unsupported(target)
-}
-
-// checkSupport returns an error if a target cannot run a scenario on this machine. Otherwise it returns what is left
+// CheckSupport returns an error if a target cannot run a scenario on this machine. Otherwise it returns what is left
 // out of the scenario.
-func checkSupport(name string, t targets.Target, s *scenario.Scenario) (left []string, err error) {
+func CheckSupport(name string, t targets.Target, s *scenario.Scenario) (left []string, err error) {
 	steps, faults := s.Unsupported(name)
 	if len(steps) > 0 {
 		return nil, fmt.Errorf("scenario %s: target %s does not support: %s", s.Name, name, strings.Join(steps, ", "))

@@ -1,0 +1,154 @@
+package faults
+
+import (
+	"context"
+	"math/rand/v2"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"zeph/pkg/chaos/record"
+	"zeph/pkg/chaos/targets"
+	"zeph/pkg/chaos/workload"
+	"zeph/pkg/client"
+	"zeph/pkg/lab"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/scenario"
+)
+
+// Config has what a Breaker works on.
+type Config struct {
+	Scenario *scenario.Scenario
+	Seed     uint64
+	Target   targets.Target
+	Operator *client.Client     // sends the commands
+	Clients  *workload.Workload // its clock is that of the run
+	Watch    Observer
+	Journal  *Journal
+}
+
+// Observer is what faults need of a watch.Watcher.
+type Observer interface {
+	PGs() []osdmap.PGID
+	NewestMap() *osdmap.Map
+	LastSample() record.Sample
+	NextSample(context.Context) (record.Sample, error)
+	AwaitCondition(context.Context, *scenario.Condition) error
+	DiskEmptied(osd string)
+}
+
+// Breaker breaks the cluster of a run as its scenario says, and undoes everything in the end.
+type Breaker struct {
+	*cluster
+	seed uint64
+	lost string // the OSD that was killed for good; empty: none
+}
+
+// cluster is what steps and random faults share: the means to look at a run's cluster, and to change it.
+type cluster struct {
+	scenario   *scenario.Scenario
+	target     targets.Target
+	clients    *workload.Workload
+	watch      Observer
+	journal    *Journal
+	injector   *injector
+	operator   *operator
+	background sync.WaitGroup // goroutines that strike, or that undo steps with `for` or `until`
+}
+
+// New returns a breaker.
+func New(c Config) *Breaker {
+	return &Breaker{seed: c.Seed, cluster: &cluster{
+		scenario: c.Scenario, target: c.Target, clients: c.Clients, watch: c.Watch, journal: c.Journal,
+		injector: newInjector(c.Target, c.Journal), operator: &operator{client: c.Operator},
+	}}
+}
+
+// Strike takes the scenario's steps and injects random faults, until its time is over and all steps have been taken. Faults
+// that have begun go on until the caller calls stop. That ends their goroutines, and undoes nothing.
+func (b *Breaker) Strike(ctx context.Context) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	steps := &stepper{cluster: b.cluster, rand: rand.New(rand.NewPCG(b.seed, 1))}
+	strikes := &striker{cluster: b.cluster}
+	var wg sync.WaitGroup
+	wg.Go(func() { steps.takeSteps(ctx) })
+	wg.Go(func() { strikes.runStrikes(ctx, planStrikes(b.scenario, b.seed)) })
+	_ = lab.Sleep(ctx, time.Duration(b.scenario.Seconds)*time.Second-b.clients.Now())
+	wg.Wait()
+	return func() {
+		cancel()
+		b.background.Wait()
+	}
+}
+
+// UndoAll undoes all faults and commands, and restarts clients that were killed. The journal gets what fails.
+func (b *Breaker) UndoAll(ctx context.Context) {
+	b.journal.logMark(record.Mark{Text: "undo all faults", Ended: true})
+	if err := b.injector.undoAll(ctx); err != nil {
+		b.journal.Fail("undo all faults: %v", err)
+	}
+	if err := b.operator.restoreAll(ctx); err != nil {
+		b.journal.Fail("%v", err)
+	}
+	for _, u := range b.clients.Clients() {
+		if err := u.Restart(ctx); err != nil {
+			b.journal.Fail("%v", err)
+		}
+	}
+}
+
+// IsHealthy reports whether every PG is active+clean, a monitor leads, and all OSDs are up that are not lost for good.
+func (b *Breaker) IsHealthy(s *record.Sample) bool { return b.isHealthy(s, b.lost) }
+
+// isHealthy is like IsHealthy. The OSD lost, if not empty, must be down.
+func (c *cluster) isHealthy(s *record.Sample, lost string) bool {
+	return s.IsClean() && len(s.PGs) == len(c.watch.PGs()) && s.Leader != "" && len(s.Up) == len(c.injector.otherDaemons(lost, "osd."))
+}
+
+// LoseOSD kills an OSD for good and marks it out. It reports whether there was a healthy one.
+func (b *Breaker) LoseOSD(ctx context.Context) bool {
+	victims := b.injector.pickHealthy(rand.New(rand.NewPCG(b.seed, 2)), 1, true)
+	if len(victims) == 0 {
+		return false
+	}
+	b.lost = victims[0]
+	b.journal.Log("%s is killed for good", b.lost)
+	b.injector.inject(ctx, []targets.Fault{{Verb: "kill", Daemon: b.lost}})
+	if err := b.operator.command(ctx, "osd out", client.Args{"id": b.lost[len("osd."):], "force": "true", "yes": "true"}); err != nil {
+		b.journal.Fail("%v", err)
+	}
+	return true
+}
+
+// expectedWarnings are health warnings that a healthy cluster has when its scenario wants few OSDs or copies.
+var expectedWarnings = []string{"TOO_FEW_OSDS", "POOL_NO_REDUNDANCY"}
+
+// PurgeLost purges the OSD that LoseOSD has killed, and checks that the maps have no trace of it and that the cluster is
+// healthy.
+func (b *Breaker) PurgeLost(ctx context.Context) {
+	name := b.lost
+	if err := b.operator.purge(ctx, name); err != nil {
+		b.journal.Fail("purge %s, which is lost and no longer needed: %v", name, err)
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, purgeTimeout)
+	defer cancel()
+	n, _ := strconv.Atoi(strings.TrimPrefix(name, "osd."))
+	for {
+		s, err := b.watch.NextSample(ctx)
+		m := b.watch.NewestMap()
+		there := m.Exists(osdmap.OSDID(n))
+		_, placed := m.Crush().ItemNamed(name)
+		unwell := slices.DeleteFunc(slices.Clone(s.Health), func(code string) bool { return slices.Contains(expectedWarnings, code) })
+		if !there && !placed && len(unwell) == 0 && s.Leader != "" {
+			b.journal.Log("%s is purged, and the cluster is healthy", name)
+			return
+		}
+		if err != nil {
+			b.journal.Fail("%s is purged, but a trace is left or the cluster is not healthy: in the osdmap: %v, in the CRUSH map: %v; %s", name, there, placed, s.Summary())
+			return
+		}
+	}
+}

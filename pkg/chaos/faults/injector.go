@@ -1,0 +1,220 @@
+package faults
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"zeph/pkg/chaos/record"
+	"zeph/pkg/chaos/targets"
+	"zeph/pkg/lab"
+)
+
+// injector injects faults into the daemons of a target, and undoes them. It tracks which faults are active, so that random
+// faults choose only healthy daemons, and not too many.
+type injector struct {
+	target  targets.Target
+	journal *Journal
+
+	mu       sync.Mutex
+	active   map[string][]record.Mark // by daemon: faults that have been injected and not undone yet
+	excluded map[string]int           // by daemon: above 0, no random strike may choose it, because a fault of it is being undone or exclude was called
+}
+
+func newInjector(t targets.Target, j *Journal) *injector {
+	return &injector{target: t, journal: j, active: map[string][]record.Mark{}, excluded: map[string]int{}}
+}
+
+// undoFunc undoes a fault or a step.
+type undoFunc = func(context.Context) error
+
+// inject carries out faults in parallel. It returns a function that undoes those of them that are still active.
+func (in *injector) inject(ctx context.Context, faults []targets.Fault) undoFunc {
+	var done []record.Mark
+	for _, f := range faults {
+		done = append(done, in.journal.mark(record.Mark{What: "do", Fault: &f}))
+	}
+	in.mu.Lock()
+	for _, m := range done {
+		in.active[m.Fault.Daemon] = append(in.active[m.Fault.Daemon], m)
+	}
+	in.mu.Unlock()
+	failed := targets.InParallel(done, func(m record.Mark) error {
+		err := in.target.Do(ctx, *m.Fault)
+		if notice := targets.Notice(""); errors.As(err, &notice) {
+			in.journal.Log("%s", notice)
+			return nil
+		}
+		if err != nil && ctx.Err() == nil {
+			return fmt.Errorf("%v: %w", *m.Fault, err)
+		}
+		return nil
+	})
+	if failed != nil {
+		in.journal.Fail("%v", failed)
+	}
+	return func(ctx context.Context) error { return in.undoFaults(ctx, done) }
+}
+
+// injectFor injects a fault into daemons, and undoes it after a while.
+func (in *injector) injectFor(ctx context.Context, f targets.Fault, names []string, duration time.Duration) {
+	if len(names) == 0 {
+		return
+	}
+	var faults []targets.Fault
+	for _, name := range names {
+		f.Daemon = name
+		faults = append(faults, f)
+	}
+	in.journal.Log("%s %v for %v", f.Verb, names, duration)
+	undo := in.inject(ctx, faults)
+	if lab.Sleep(ctx, duration) != nil {
+		return
+	}
+	if err := undo(ctx); err != nil && ctx.Err() == nil {
+		in.journal.Fail("undo %s %v: %v", f.Verb, names, err)
+	}
+}
+
+// undoFaults undoes those of the given faults that are still active, in parallel.
+func (in *injector) undoFaults(ctx context.Context, done []record.Mark) error {
+	return targets.InParallel(done, func(m record.Mark) error {
+		in.mu.Lock()
+		on := slices.ContainsFunc(in.active[m.Fault.Daemon], func(o record.Mark) bool { return o.N == m.N })
+		in.active[m.Fault.Daemon] = slices.DeleteFunc(in.active[m.Fault.Daemon], func(o record.Mark) bool { return o.N == m.N })
+		if on {
+			in.excluded[m.Fault.Daemon]++
+		}
+		in.mu.Unlock()
+		if !on {
+			return nil
+		}
+		in.journal.mark(record.Mark{What: "undo", N: m.N, Fault: m.Fault})
+		err := in.target.Undo(ctx, *m.Fault)
+		in.mu.Lock()
+		in.excluded[m.Fault.Daemon]--
+		in.mu.Unlock()
+		in.journal.mark(record.Mark{What: "undone", N: m.N})
+		return err
+	})
+}
+
+// isUntouched reports whether a daemon may be struck: no fault of it is active or being undone. Otherwise the second
+// fault would find what the first one, or its undo, has half done. The caller holds mu.
+func (in *injector) isUntouched(name string) bool { return len(in.active[name])+in.excluded[name] == 0 }
+
+// exclude keeps other random strikes away from a daemon until the returned function is called. A strike needs that if
+// it injects several faults with pauses between them.
+func (in *injector) exclude(name string) (include func()) {
+	add := func(n int) {
+		in.mu.Lock()
+		defer in.mu.Unlock()
+		in.excluded[name] += n
+	}
+	add(1)
+	return func() { add(-1) }
+}
+
+// excludeIfHealthy calls exclude unless a fault of the daemon is active or being undone, and reports whether it did.
+func (in *injector) excludeIfHealthy(name string) (include func(), ok bool) {
+	include = in.exclude(name)
+	in.mu.Lock()
+	ok = len(in.active[name]) == 0 && in.excluded[name] == 1
+	in.mu.Unlock()
+	if !ok {
+		include()
+	}
+	return include, ok
+}
+
+// undoVerbs undoes the active faults of some daemons whose verbs are given.
+func (in *injector) undoVerbs(ctx context.Context, names []string, verbs ...string) error {
+	var done []record.Mark
+	in.mu.Lock()
+	for _, name := range names {
+		for _, m := range in.active[name] {
+			if slices.Contains(verbs, m.Fault.Verb) {
+				done = append(done, m)
+			}
+		}
+	}
+	in.mu.Unlock()
+	return in.undoFaults(ctx, done)
+}
+
+// undoAll undoes all faults, also those that the target has from elsewhere. After it, every daemon counts as healthy.
+func (in *injector) undoAll(ctx context.Context) error {
+	err := in.target.Mend(ctx)
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	clear(in.active)
+	return err
+}
+
+// maxBroken is how many OSDs random faults may break at a time. With three copies and min_size 2, some PGs then have to
+// wait, but none may give a wrong answer.
+const maxBroken = 2
+
+// pickHealthy returns up to n running daemons without a fault: OSDs, or monitors as long as a majority stays healthy.
+// Wanted daemons come first.
+func (in *injector) pickHealthy(r *rand.Rand, n int, osds bool, wanted ...string) []string {
+	daemons, err := in.target.Daemons(context.Background())
+	if err != nil {
+		return nil
+	}
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	var names []string
+	broken, total := 0, 0
+	for i := range daemons {
+		d := &daemons[i]
+		switch {
+		case d.IsOSD() != osds:
+			continue
+		case d.State == targets.Running && in.isUntouched(d.Name):
+			names = append(names, d.Name)
+		default:
+			broken++
+		}
+		total++
+	}
+	allowed := maxBroken
+	if !osds {
+		allowed = (total - 1) / 2
+	}
+	r.Shuffle(len(names), func(i, j int) { names[i], names[j] = names[j], names[i] })
+	slices.SortStableFunc(names, func(a, b string) int { return slices.Index(wanted, b) - slices.Index(wanted, a) })
+	return names[:max(0, min(n, allowed-broken, len(names)))]
+}
+
+// untouchedOSDs returns all OSDs that may be struck, however many are broken already.
+func (in *injector) untouchedOSDs() []string {
+	osds := in.otherDaemons("", "osd.")
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	return slices.DeleteFunc(osds, func(name string) bool { return !in.isUntouched(name) })
+}
+
+// daemonNames returns the names of all daemons.
+func (in *injector) daemonNames() []string {
+	daemons, err := in.target.Daemons(context.Background())
+	if err != nil {
+		return nil
+	}
+	var names []string
+	for i := range daemons {
+		names = append(names, daemons[i].Name)
+	}
+	return names
+}
+
+// otherDaemons returns the daemons whose names begin with a prefix, such as "mon.", without the one with the given
+// name.
+func (in *injector) otherDaemons(name, begin string) []string {
+	return slices.DeleteFunc(in.daemonNames(), func(other string) bool { return other == name || !strings.HasPrefix(other, begin) })
+}

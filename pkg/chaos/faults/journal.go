@@ -1,0 +1,75 @@
+package faults
+
+import (
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"zeph/pkg/chaos/record"
+)
+
+// Journal writes the faults file of a run, and collects the failures that are not for the judges to find.
+type Journal struct {
+	file     *record.Lines
+	now      func() time.Duration
+	progress func(format string, args ...any)
+
+	mu        sync.Mutex
+	marks     []record.Mark
+	lastFault int // the number of the newest fault
+	failures  []string
+}
+
+// NewJournal returns a journal that writes to a file, and prints its messages with progress. now is the clock of the run.
+func NewJournal(file *record.Lines, now func() time.Duration, progress func(format string, args ...any)) *Journal {
+	return &Journal{file: file, now: now, progress: progress}
+}
+
+// mark sets the time of m, numbers it if it begins a fault, and appends it to the run's faults file.
+func (j *Journal) mark(m record.Mark) record.Mark {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	m.At = j.now()
+	if m.What == "do" {
+		j.lastFault++
+		m.N = j.lastFault
+	}
+	j.marks = append(j.marks, m)
+	j.file.Write(m)
+	return m
+}
+
+// Log records a message in the faults file, and prints it.
+func (j *Journal) Log(format string, args ...any) {
+	j.logMark(record.Mark{Text: fmt.Sprintf(format, args...)})
+}
+
+// logMark records a mark as a message, and prints its text.
+func (j *Journal) logMark(m record.Mark) {
+	m.What = "say"
+	j.progress("%6.1f s  %s", j.mark(m).At.Seconds(), m.Text)
+}
+
+// Fail logs that a step, a condition or an undo failed, which fails the run.
+func (j *Journal) Fail(format string, args ...any) {
+	text := fmt.Sprintf(format, args...)
+	j.Log("FAILED: %s", text)
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.failures = append(j.failures, text)
+}
+
+// Marks returns all marks so far.
+func (j *Journal) Marks() []record.Mark {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return slices.Clone(j.marks)
+}
+
+// Failures returns the texts of all calls of Fail.
+func (j *Journal) Failures() []string {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return slices.Clone(j.failures)
+}

@@ -1,0 +1,119 @@
+package faults
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"zeph/pkg/chaos/targets"
+	"zeph/pkg/client"
+	"zeph/pkg/lab"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/scenario"
+)
+
+// operator changes a cluster by commands, as a person would. It keeps a list of what to restore at the end of a run.
+type operator struct {
+	client *client.Client
+
+	mu       sync.Mutex
+	restores []restore
+}
+
+// restore undoes a change by commands.
+type restore struct {
+	key  string // given to restoreOnce; empty otherwise
+	undo undoFunc
+}
+
+// takeStep takes a step whose verb is a command. It returns a function that undoes the step, or nil.
+func (o *operator) takeStep(ctx context.Context, s *scenario.Step, l *scenario.Layout) (undoFunc, error) {
+	do, back := s.Commands(l, l.Select(s.Selectors()...))
+	if back == nil {
+		return nil, o.send(ctx, do...)
+	}
+	undo := func(ctx context.Context) error { return o.send(ctx, back...) }
+	if s.Do != "in" { // at the end of a run, OSDs stay in
+		o.restoreLater(undo)
+	}
+	return undo, o.send(ctx, do...)
+}
+
+// send sends commands in parallel.
+func (o *operator) send(ctx context.Context, all ...scenario.Command) error {
+	return targets.InParallel(all, func(c scenario.Command) error {
+		if c.PG != "" {
+			id, err := osdmap.ParsePGID(c.PG)
+			if err == nil {
+				_, err = o.client.PGCommand(ctx, id, c.Name, nil)
+			}
+			return err
+		}
+		args := client.Args{}
+		for pair := range slices.Chunk(c.Args, 2) {
+			args[pair[0]] = pair[1]
+		}
+		return o.command(ctx, c.Name, args)
+	})
+}
+
+// command sends a command to the monitors. While no monitor leads it retries, for up to targets.OpTimeout.
+func (o *operator) command(ctx context.Context, name string, args client.Args) error {
+	ctx, cancel := context.WithTimeout(ctx, targets.OpTimeout)
+	defer cancel()
+	_, err := o.client.MonCommand(ctx, name, args)
+	if err != nil {
+		return fmt.Errorf("%s: %w", name, err)
+	}
+	return nil
+}
+
+func (o *operator) removePool(ctx context.Context, name string) error {
+	return o.command(ctx, "pool rm", client.Args{"name": name, "name2": name, "yes": "true"})
+}
+
+// purgeTimeout limits how long purging may take: the monitors must first notice that the OSD is down and that no PG
+// needs it.
+const purgeTimeout = 15 * time.Second
+
+// purge removes an OSD from the cluster; its process must have ended, and its data must be elsewhere. The end of ctx
+// does not interrupt a command under way: the caller must know whether the OSD may start again.
+func (o *operator) purge(ctx context.Context, name string) error {
+	ctx, cancel := context.WithTimeout(ctx, purgeTimeout)
+	defer cancel()
+	for {
+		err := o.command(context.WithoutCancel(ctx), "osd purge", client.Args{"id": strings.TrimPrefix(name, "osd."), "yes": "true"})
+		if err == nil || lab.Sleep(ctx, 100*time.Millisecond) != nil {
+			return err
+		}
+	}
+}
+
+// restoreLater adds to what restoreAll does. The change may have been undone by then, so undo must be harmless to repeat.
+func (o *operator) restoreLater(undo undoFunc) { o.restoreOnce("", undo) }
+
+// restoreOnce is like restoreLater, but keeps only the first call with a key. That one has the original value of a setting.
+func (o *operator) restoreOnce(key string, undo undoFunc) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if key == "" || !slices.ContainsFunc(o.restores, func(r restore) bool { return r.key == key }) {
+		o.restores = append(o.restores, restore{key, undo})
+	}
+}
+
+// restoreAll restores everything that steps and strikes have changed by commands, in the order of the changes.
+func (o *operator) restoreAll(ctx context.Context) error {
+	o.mu.Lock()
+	all := o.restores
+	o.restores = nil
+	o.mu.Unlock()
+	var err error
+	for _, r := range all {
+		err = errors.Join(err, r.undo(ctx))
+	}
+	return err
+}

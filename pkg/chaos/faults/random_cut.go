@@ -1,0 +1,83 @@
+package faults
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"zeph/pkg/chaos/targets"
+	"zeph/pkg/chaos/watch"
+	"zeph/pkg/lab"
+)
+
+// strikeCut drops all packets between an OSD and others, in both directions or one. Now and then its link flaps
+// instead.
+func (st *striker) strikeCut(ctx context.Context, r *rand.Rand) {
+	names := st.injector.pickHealthy(r, 2, true)
+	if len(names) == 0 {
+		return
+	}
+	name := names[0]
+	f := targets.Fault{Verb: "cut", Way: []string{"", "", "out", "in"}[r.IntN(4)]}
+	switch side := r.IntN(6); {
+	case side == 0:
+		f.From = st.injector.otherDaemons(name, "osd.")
+	case side == 1: // it continues to serve, and gets new maps only from its peers
+		f.From = st.injector.otherDaemons(name, "mon.")
+	case side == 2 && len(names) > 1:
+		f.From = names[1:]
+	case side == 3:
+		f.From = st.injector.otherDaemons(name, "")
+	default:
+		for _, other := range st.injector.otherDaemons(name, "") {
+			if r.IntN(3) > 0 || f.From == nil {
+				f.From = append(f.From, other)
+			}
+		}
+	}
+	if r.IntN(4) == 0 {
+		f.From = st.injector.otherDaemons(name, "")
+		st.strikeFlappingLink(ctx, r, f, name)
+		return
+	}
+	st.injector.injectFor(ctx, f, []string{name}, randomDuration(r, 300, 6000))
+}
+
+// maxUpDownChanges is how many maps within a minute may mark an OSD with a flapping link down or up (protocol 15.8).
+const maxUpDownChanges = 12
+
+// strikeFlappingLink cuts an OSD off and connects it again, every 0.2 to 5 seconds. Each time that the OSD goes down
+// and comes up, its PGs peer again, so the monitors must mark it less often than its link flaps.
+func (st *striker) strikeFlappingLink(ctx context.Context, r *rand.Rand, f targets.Fault, name string) {
+	defer st.injector.exclude(name)()
+	counting, stop := context.WithCancel(ctx)
+	turns := make(chan int)
+	go func() { turns <- st.countUpDownChanges(counting, name) }()
+	began, cuts := st.clients.Now(), 0
+	for end := began + randomDuration(r, 6000, 15000); st.clients.Now() < end && ctx.Err() == nil; cuts++ {
+		st.injector.injectFor(ctx, f, []string{name}, randomDuration(r, 200, 200+r.IntN(4800)))
+		_ = lab.Sleep(ctx, randomDuration(r, 200, 1500))
+	}
+	stop()
+	n := <-turns
+	st.journal.Log("the link of %s was cut %d times in %v, and %d maps marked it down or up", name, cuts, (st.clients.Now() - began).Round(time.Second), n)
+	if n > maxUpDownChanges {
+		st.journal.Fail("%d maps within a minute marked an OSD with a flapping link down or up: expected at most %d", n, maxUpDownChanges)
+	}
+}
+
+// countUpDownChanges counts how often an OSD goes down or comes up, until ctx ends.
+func (st *striker) countUpDownChanges(ctx context.Context, name string) (n int) {
+	isUp := func() bool {
+		return slices.ContainsFunc(st.watch.LastSample().Up, func(id int) bool { return fmt.Sprint("osd.", id) == name })
+	}
+	for was := isUp(); lab.Sleep(ctx, watch.MapInterval) == nil; {
+		if now := isUp(); now != was {
+			was = now
+			n++
+		}
+	}
+	return n
+}

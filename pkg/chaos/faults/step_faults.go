@@ -1,0 +1,70 @@
+package faults
+
+import (
+	"fmt"
+	"slices"
+
+	"zeph/pkg/chaos/targets"
+	"zeph/pkg/lab"
+	"zeph/pkg/scenario"
+)
+
+// These functions turn a step into the faults that a target injects.
+
+// faultsOf returns a step's faults, one for each daemon.
+func faultsOf(s *scenario.Step, daemons []string) []targets.Fault {
+	var all []targets.Fault
+	for _, name := range daemons {
+		all = append(all, targets.Fault{Verb: s.Do, Daemon: name, By: s.By, Power: s.Power, To: s.Share()})
+	}
+	return all
+}
+
+// linkFaultsOf returns the faults of a step on the links of some daemons, and on those of the clients if it selects them.
+func linkFaultsOf(s *scenario.Step, l *scenario.Layout, daemons []string) ([]targets.Fault, error) {
+	var all []targets.Fault
+	for _, f := range faultsOf(s, daemons) {
+		if s.Way != "both" {
+			f.Way = s.Way
+		}
+		if f.From = otherSide(s, l, daemons, f.Daemon); f.From != nil && len(f.From) == 0 {
+			continue // the daemon is on both sides of the cut, and stays connected
+		}
+		all = append(all, f)
+	}
+	if s.Selectors().Has(scenario.Clients) { // each is a fault of the daemon on the other side, with the direction reversed
+		way := map[string]string{"in": "out", "out": "in"}[s.Way]
+		for _, name := range sortedSet(l.OtherSide(s, nil)) {
+			all = append(all, targets.Fault{Verb: s.Do, Daemon: name, From: []string{lab.Clients}, Way: way, By: s.By})
+		}
+	}
+	if len(all) == 0 {
+		return nil, fmt.Errorf("no daemon is on the other side: %v", s.From)
+	}
+	return all, nil
+}
+
+// otherSide returns the names on the other side of a daemon's cut, lab.Clients among them. Nil means everything,
+// clients included.
+func otherSide(s *scenario.Step, l *scenario.Layout, daemons []string, name string) []string {
+	clients := s.From.Has(scenario.Clients)
+	if clients && s.IsFromOthers() {
+		return nil
+	}
+	from := []string{}
+	for _, other := range sortedSet(l.OtherSide(s, daemons)) {
+		if other != name {
+			from = append(from, other)
+		}
+	}
+	if clients {
+		from = append(from, lab.Clients)
+	}
+	return from
+}
+
+// sortedSet returns the names of daemons, each once, monitors first.
+func sortedSet(names []string) []string {
+	slices.SortFunc(names, targets.CompareNames)
+	return slices.Compact(names)
+}

@@ -1,0 +1,187 @@
+package faults
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"time"
+
+	"zeph/pkg/chaos/record"
+	"zeph/pkg/chaos/targets"
+	"zeph/pkg/chaos/workload"
+	"zeph/pkg/lab"
+	"zeph/pkg/scenario"
+)
+
+// stepper takes the steps of a scenario.
+type stepper struct {
+	*cluster
+	rand *rand.Rand // only for the goroutine of takeSteps
+}
+
+// takeSteps takes a scenario's steps in order, each when its time has come.
+func (st *stepper) takeSteps(ctx context.Context) {
+	last := st.clients.Now()
+	for i := range st.scenario.Steps {
+		step := &st.scenario.Steps[i]
+		if err := st.awaitStep(ctx, step, last); err != nil {
+			if ctx.Err() == nil {
+				st.journal.Fail("step %d, %v: %v", i+1, step, err)
+				continue
+			}
+			return
+		}
+		last = st.clients.Now()
+		text := step.String()
+		if step.When != nil {
+			text = step.When.String() + ": " + text
+		}
+		st.journal.logMark(record.Mark{Text: text, Step: i + 1})
+		undo, err := st.takeStep(ctx, step)
+		if err != nil && ctx.Err() == nil {
+			st.journal.Fail("step %d, %v: %v", i+1, step, err)
+		}
+		if undo != nil && (step.For > 0 || step.Until != nil) {
+			st.background.Go(func() { st.undoLater(ctx, step, undo) })
+		}
+	}
+}
+
+// awaitStep waits until a step is due: at its time, some time after the last step, or when its condition holds.
+func (st *stepper) awaitStep(ctx context.Context, step *scenario.Step, last time.Duration) error {
+	switch {
+	case step.When != nil:
+		within := step.Patience()
+		ctx, cancel := context.WithTimeoutCause(ctx, within, fmt.Errorf("not within %v", within))
+		defer cancel()
+		return st.watch.AwaitCondition(ctx, step.When)
+	case step.At > 0:
+		return lab.Sleep(ctx, step.At-st.clients.Now())
+	}
+	return lab.Sleep(ctx, last+step.After-st.clients.Now())
+}
+
+// undoLater undoes a step after its `for` duration, or when its `until` condition holds.
+func (st *stepper) undoLater(ctx context.Context, step *scenario.Step, undo func(context.Context) error) {
+	var err error
+	if step.For > 0 {
+		err = lab.Sleep(ctx, step.For)
+	} else {
+		err = st.watch.AwaitCondition(ctx, step.Until)
+	}
+	if err != nil {
+		return // the run is ending, and undoes everything
+	}
+	st.journal.Log("undo: %v", step)
+	if err := undo(ctx); err != nil && ctx.Err() == nil {
+		st.journal.Fail("undo %v: %v", step, err)
+	}
+}
+
+// takeStep carries out a step, and returns a function that undoes it; nil if there is nothing to undo.
+func (st *stepper) takeStep(ctx context.Context, s *scenario.Step) (undoFunc, error) {
+	l, err := awaitVictims(ctx, s, func() *scenario.Layout { return st.layout(st.rand) })
+	if err != nil {
+		return nil, err
+	}
+	if scenario.VerbNamed(s.Do).ByCommand {
+		return st.operator.takeStep(ctx, s, l)
+	}
+	return stepFuncs[s.Do](st, ctx, s, l)
+}
+
+// stepFuncs has a function for each verb of scenario.Verbs that real processes support, and that is not an operator's
+// command.
+var stepFuncs = map[string]func(*stepper, context.Context, *scenario.Step, *scenario.Layout) (undoFunc, error){
+	"add":    (*stepper).addOSDs,
+	"check":  (*stepper).check,
+	"cut":    (*stepper).breakLinks,
+	"delay":  (*stepper).breakLinks,
+	"fill":   (*stepper).breakDaemons,
+	"heal":   (*stepper).heal,
+	"kill":   (*stepper).breakDaemons,
+	"pause":  (*stepper).breakDaemons,
+	"refuse": (*stepper).breakLinks,
+	"resume": (*stepper).resume,
+	"rot":    (*stepper).rot,
+	"slow":   (*stepper).breakDaemons,
+	"start":  (*stepper).start,
+	"stick":  (*stepper).breakDaemons,
+	"stop":   (*stepper).breakDaemons,
+	"wait":   func(*stepper, context.Context, *scenario.Step, *scenario.Layout) (undoFunc, error) { return nil, nil },
+}
+
+// breakDaemons injects the fault with the step's verb into each daemon that it selects.
+func (st *stepper) breakDaemons(ctx context.Context, s *scenario.Step, l *scenario.Layout) (undoFunc, error) {
+	if s.Selectors().Has(scenario.Clients) {
+		return st.killClients(ctx), nil
+	}
+	return st.injector.inject(ctx, faultsOf(s, l.Select(s.Selectors()...))), nil
+}
+
+func (st *stepper) breakLinks(ctx context.Context, s *scenario.Step, l *scenario.Layout) (undoFunc, error) {
+	all, err := linkFaultsOf(s, l, l.Select(s.Selectors()...))
+	if err != nil {
+		return nil, err
+	}
+	return st.injector.inject(ctx, all), nil
+}
+
+func (st *stepper) rot(ctx context.Context, s *scenario.Step, l *scenario.Layout) (undoFunc, error) {
+	all := faultsOf(s, l.Select(s.Selectors()...))
+	for i := range all {
+		all[i].Text = st.clients.TextOnDisk(st.watch.NewestMap(), all[i].Daemon, st.rand)
+	}
+	return st.injector.inject(ctx, all), nil
+}
+
+func (st *stepper) start(ctx context.Context, s *scenario.Step, l *scenario.Layout) (undoFunc, error) {
+	return nil, st.injector.undoVerbs(ctx, l.Select(s.Selectors()...), "kill", "stop")
+}
+
+func (st *stepper) resume(ctx context.Context, s *scenario.Step, l *scenario.Layout) (undoFunc, error) {
+	return nil, st.injector.undoVerbs(ctx, l.Select(s.Selectors()...), "pause")
+}
+
+func (st *stepper) heal(ctx context.Context, _ *scenario.Step, _ *scenario.Layout) (undoFunc, error) {
+	return nil, st.injector.undoVerbs(ctx, st.injector.daemonNames(), targets.NetworkVerbs...)
+}
+
+func (st *stepper) check(ctx context.Context, s *scenario.Step, _ *scenario.Layout) (undoFunc, error) {
+	sample, err := st.watch.NextSample(ctx)
+	if err == nil && !s.That.Holds(&sample) {
+		err = fmt.Errorf("the condition does not hold: %s", sample.Summary())
+	}
+	return nil, err
+}
+
+// addOSDs adds OSDs in parallel where the target can. One after the other, each would make its PGs peer again.
+func (st *stepper) addOSDs(ctx context.Context, s *scenario.Step, _ *scenario.Layout) (undoFunc, error) {
+	host := ""
+	for _, t := range s.Selectors() {
+		host = fmt.Sprint("h", t.N)
+	}
+	return nil, targets.InParallel(make([]struct{}, s.Count), func(struct{}) error {
+		name, err := st.target.Add(ctx, host)
+		if err == nil {
+			st.journal.Log("%s has joined", name)
+		}
+		return err
+	})
+}
+
+// killClients closes all clients. They restart after a second, or when the returned function is called.
+func (st *stepper) killClients(ctx context.Context) func(context.Context) error {
+	for _, u := range st.clients.Clients() {
+		u.Kill()
+	}
+	undo := func(ctx context.Context) error {
+		return targets.InParallel(st.clients.Clients(), func(u *workload.Client) error { return u.Restart(ctx) })
+	}
+	st.background.Go(func() {
+		if lab.Sleep(ctx, time.Second) == nil {
+			_ = undo(ctx)
+		}
+	})
+	return undo
+}
