@@ -23,15 +23,16 @@ import (
 
 // Plan describes a run.
 type Plan struct {
-	Target   string // lab, compose, netns
-	Name     string // the scenario file's name, for errors
-	Text     []byte // the scenario file's content
-	Seed     uint64
-	Folder   string                           // the run's folder, which must not exist yet
-	Version  string                           // version of this program, for the report
-	Source   string                           // the revision that this program was built from, for the report
-	Keep     bool                             // keep the cluster's data in the folder
-	Progress func(format string, args ...any) // prints progress for people; may be nil
+	Target      string // lab, compose, netns
+	Name        string // the scenario file's name, for errors
+	Text        []byte // the scenario file's content
+	Seed        uint64
+	Folder      string                           // the run's folder, which must not exist yet
+	Version     string                           // version of this program, for the report
+	Source      string                           // the revision that this program was built from, for the report
+	Keep        bool                             // keep the cluster's data in the folder
+	LargeValues bool                             // clients also write values of a MiB
+	Progress    func(format string, args ...any) // prints progress for people; may be nil
 }
 
 // ErrInterrupted means that the run was ended before there was a verdict. All faults were undone, unless the error is
@@ -235,6 +236,7 @@ func (r *run) connectOperator(ctx context.Context) (err error) {
 	}
 	history, samples, marks := r.files[0], r.files[1], r.files[2]
 	r.clients = workload.New(r.target, r.scenario, r.plan.Seed, history)
+	r.clients.LargeValues = r.plan.LargeValues
 	r.watch = watch.New(r.target, r.operator, r.scenario, r.clients.Now, samples)
 	r.journal = faults.NewJournal(marks, r.clients.Now, r.plan.Progress)
 	r.breaker = faults.New(faults.Config{

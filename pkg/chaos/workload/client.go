@@ -83,7 +83,11 @@ func (u *Client) runLane(ctx context.Context, r *rand.Rand, lane int, name strin
 			return
 		}
 		kind, object := u.chooseOperation(r, lane)
-		u.execute(ctx, name, kind, object, fmt.Sprint(name, ".", n, ";"))
+		value := fmt.Sprint(name, ".", n, ";")
+		if u.w.LargeValues && kind != history.Append && r.IntN(8) == 0 {
+			value = largePrefix + value
+		}
+		u.execute(ctx, name, kind, object, value)
 	}
 }
 

@@ -23,9 +23,15 @@ func ValueBody(value string) []byte {
 // BodySize returns the length of ValueBody in bytes.
 func BodySize(value string) int { return len(value) + recordCount(value)*len(valueRecord(value, 0)) }
 
+// largePrefix begins the values whose records fill a MiB.
+const largePrefix = "large."
+
 // recordCount returns how many records follow a value. Most values have none, since small objects are the usual ones;
-// others have up to about 100 KiB.
+// others have up to about 100 KiB, unless they begin with largePrefix.
 func recordCount(value string) int {
+	if strings.HasPrefix(value, largePrefix) {
+		return 1<<20/len(valueRecord(value, 0)) + 1
+	}
 	if strings.HasPrefix(value, "s.") {
 		return 4000
 	}

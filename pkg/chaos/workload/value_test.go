@@ -9,3 +9,15 @@ func TestBodySize(t *testing.T) {
 		}
 	}
 }
+
+// A large value has a MiB, and a reader checks it up to its last byte.
+func TestLargeValue(t *testing.T) {
+	const value = largePrefix + "w0.1.0.1;"
+	data := ValueBody(value)
+	if len(data) < 1<<20 || len(data) != BodySize(value) || ReadValue("reg.0", data) != value {
+		t.Errorf("%d bytes, which are read as %s", len(data), ReadValue("reg.0", data))
+	}
+	if data[len(data)-1]++; ReadValue("reg.0", data) == value {
+		t.Error("a wrong byte is not noticed")
+	}
+}

@@ -23,6 +23,8 @@ const MinRate = 50
 // Workload runs the clients of a run. Each client has a few lanes, and each lane does one operation after the other.
 // All operations and their outcomes are recorded.
 type Workload struct {
+	LargeValues bool // one in eight values of registers has a MiB; set it before Start
+
 	target   targets.Target
 	scenario *scenario.Scenario
 	pools    []string
