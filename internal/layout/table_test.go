@@ -113,7 +113,7 @@ scripts/demo         io    lab,units                                            
 scripts/bench-failure       io  lab                                          -
 scripts/bench-crowd         io  lab                                          -
 scripts/soak-heartbeat      io  lab                                          -
-scripts/soak-lab     io    lab                                               -
+scripts/soak-lab     io    chaos                                             -
 scripts/hunt         io    sim                                               -
 scripts/release      io    cli,mondaemon,osddaemon                           cobra,pflag
 `

@@ -4,12 +4,12 @@
 //	make soak-lab                          two minutes
 //	make soak-lab ARGS='-for 1h -seed 7'
 //
-// Each object contains a counter, which one writer increases, and has one reader. A read must not return less than was
-// acknowledged before it began, nor more than had been tried when it ended. A later read by the same reader must not
-// return less than an earlier one. The faults are SIGKILL, SIGSTOP and SIGTERM of up to two OSDs or one monitor at a
-// time, OSDs taken out, and now and then SIGKILL of all daemons. In the end the cluster must be healthy and every
-// object must have its last count. The seed fixes the order of the faults. Their effects still differ from run to run,
-// as the processes are real.
+// It draws a scenario from the seed, and pkg/chaos runs and judges it: see docs/chaos.md. The faults are SIGKILL, SIGSTOP
+// and SIGTERM of up to two OSDs or one monitor at a time, OSDs taken out, and now and then SIGKILL of all daemons. In the
+// end the cluster must be healthy, with all OSDs up and in. The seed fixes the order of the faults. Their effects still
+// differ from run to run, as the processes are real.
+//
+// Each hour gets a new cluster and the next seed. A run that does not pass keeps its folder.
 package main
 
 import (
@@ -19,46 +19,52 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"syscall"
 	"time"
 
-	"zeph/pkg/lab"
+	"zeph/pkg/chaos"
+	"zeph/pkg/scenario"
 )
 
-func main() {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	defer stop()
-	if err := run(ctx); err != nil {
-		fmt.Fprintln(os.Stderr, "soak-lab:", err)
-		os.Exit(1)
-	}
-}
+// longestRun limits the faults of one run, because the judges keep its whole history in memory.
+const longestRun = time.Hour
 
-func run(ctx context.Context) (err error) {
+func main() {
 	long := flag.Duration("for", 2*time.Minute, "duration of the faults")
 	seed := flag.Uint64("seed", uint64(time.Now().UnixNano()), "seed of the faults")
 	pgs := flag.Int("pgs", 8, "number of PGs: the fewer there are, the longer are their logs; logs are trimmed then, and data moves by backfill")
 	flag.Parse()
-	fmt.Printf("seed %d\n", *seed)
-	l, err := lab.NewScratch(ctx, "soak-lab", lab.Options{
-		Progress: os.Stdout,
-		Pool:     lab.Pool{PGs: *pgs},
-		Config:   []lab.Setting{{Who: "mon", Name: "mon_osd_down_out_interval", Value: "5s"}},
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	for left, seed := max(*long, time.Nanosecond), *seed; left > 0; left, seed = left-longestRun, seed+1 {
+		if err := run(ctx, drawScenario(seed, min(left, longestRun), *pgs), seed); err != nil {
+			fmt.Fprintln(os.Stderr, "soak-lab:", err)
+			os.Exit(1)
+		}
+	}
+}
+
+// run runs a scenario on a lab and prints the report. It returns an error unless the run passes.
+func run(ctx context.Context, s *scenario.Scenario, seed uint64) error {
+	dir, err := os.MkdirTemp("", "zeph-soak-lab-*")
+	if err != nil {
+		return err
+	}
+	folder := filepath.Join(dir, "run")
+	report, err := chaos.Run(ctx, chaos.Plan{
+		Target: scenario.Lab, Name: s.Name, Text: s.Format(), Seed: seed, Folder: folder, Keep: true, LargeValues: true,
+		Progress: func(format string, args ...any) { fmt.Printf(format+"\n", args...) },
 	})
-	if err != nil {
-		return err
+	if err == nil {
+		fmt.Print(report.Text())
+		if result := report.Verdict.Result; result != chaos.Pass {
+			err = fmt.Errorf("result: %s", result)
+		}
 	}
-	defer func() { err = errors.Join(err, l.End(err != nil && ctx.Err() == nil)) }()
-	c, err := newCheck(ctx, l.Lab)
-	if err != nil {
-		return err
+	interrupted := errors.Is(err, chaos.ErrInterrupted) && !errors.Is(err, chaos.ErrClusterLeft)
+	if _, missing := os.Stat(folder); err == nil || interrupted || missing != nil {
+		return errors.Join(err, os.RemoveAll(dir))
 	}
-	defer c.close()
-	c.start(ctx)
-	b := &breaker{lab: l.Lab, rand: newRand(*seed), log: c.log}
-	broken := b.run(ctx, *long)
-	if broken == nil {
-		broken = b.heal(ctx)
-	}
-	return errors.Join(broken, c.end(ctx))
+	return fmt.Errorf("%w; records, logs and data are in %s", err, folder)
 }
