@@ -2,7 +2,6 @@ package osd
 
 import (
 	"fmt"
-	"time"
 
 	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
@@ -28,19 +27,12 @@ type Core struct {
 	gate         *gate
 	waiting      *waiting
 	ops          *ops
+	life         *lifecycle
 
 	// The PGs.
 	fromMons []wire.Setting // the settings from the monitors, which set contains
 	kept     []byte         // the cluster's settings, as encoded in the store
 	exported []byte         // the answer to "export maps", which is requested in parts
-	rand     *core.Rand     // for new gids
-
-	booting   bool          // a Boot request was sent, and not answered yet
-	bootAgain time.Duration // earliest time of the next Boot request
-	bootWhy   string        // last logged reason for which a Boot failed
-	falls     falls
-	moved     *moved // nil: the store was not moved, or the OSD has been up since
-	ready     bool   // core.Ready was emitted
 
 	todo    []todo        // events that PGs get at the end of this step
 	gonePGs []osdmap.PGID // PGs whose data were deleted in this step
@@ -53,18 +45,13 @@ type Core struct {
 // New returns the core of an OSD. The configuration must be valid.
 func New(cfg Config) *Core {
 	c := &Core{env: newEnv(cfg)}
-	if cfg.Moved {
-		c.moved = new(moved)
-	}
-	name := cfg.ID.String()
-	c.rand = core.RandFor(cfg.Seed, name+"/gid")
 	c.beacons.sent = map[osdmap.PGID]sentStat{}
 	c.mons = &monitors{env: c.env, all: cfg.Mons, version: cfg.MonmapVersion}
 	c.pgs = &pgSet{byID: map[osdmap.PGID]*localPG{}}
 	c.maps = &maps{env: c.env, onDurable: c.enforce}
 	c.server = newMapServer(c.env, c.maps)
-	c.fetch = &fetcher{env: c.env, mons: c.mons, maps: c.maps, onAnswer: c.joinIfCurrent}
-	c.beats = &heartbeats{env: c.env, mons: c.mons, fetch: c.fetch, pgs: c.pgs, onAnswer: c.boot, rand: core.RandFor(cfg.Seed, cfg.ID.String()+"/heartbeat")}
+	c.fetch = &fetcher{env: c.env, mons: c.mons, maps: c.maps}
+	c.beats = &heartbeats{env: c.env, mons: c.mons, fetch: c.fetch, pgs: c.pgs, rand: core.RandFor(cfg.Seed, cfg.ID.String()+"/heartbeat")}
 	c.ports = &portTester{env: c.env}
 	c.commits = &commits{env: c.env}
 	c.leases = &leases{env: c.env, beats: c.beats}
@@ -73,6 +60,8 @@ func New(cfg Config) *Core {
 	c.gate = &gate{env: c.env, keys: newKeys(cfg.HasKey)}
 	c.waiting = &waiting{env: c.env}
 	c.ops = &ops{env: c.env, pgs: c.pgs, running: map[core.Request]op{}}
+	c.life = newLifecycle(c.env, c.mons, c.fetch, c.beats)
+	c.fetch.onAnswer, c.beats.onAnswer = c.life.joinIfCurrent, c.life.boot
 	return c
 }
 

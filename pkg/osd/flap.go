@@ -50,33 +50,33 @@ func (f *falls) delay() time.Duration {
 func (f *falls) maxWait() time.Duration { return unreachedWait << min(len(f.at)-1, maxDoublings) }
 
 // reportWait logs why the OSD waits before it boots again, and sends the reason to the monitors.
-func (c *Core) reportWait(why string) {
-	f := &c.falls
-	if c.now.Mono-f.last() < c.set.HeartbeatInterval {
+func (l *lifecycle) reportWait(why string) {
+	f := &l.falls
+	if l.now.Mono-f.last() < l.set.HeartbeatInterval {
 		return // the first pings may not be answered yet
 	}
 	if f.why == "" {
-		c.cfg.Rare.Sometimes("osd waits before it boots again")
-		c.log(core.Warn, "waits before it boots again", "why", why, "epoch", c.epoch())
+		l.cfg.Rare.Sometimes("osd waits before it boots again")
+		l.log(core.Warn, "waits before it boots again", "why", why, "epoch", l.epoch())
 		f.why = why
 	}
-	if f.sent == 0 || c.now.Mono-f.sent >= waitsEvery {
-		f.sent = max(c.now.Mono, 1)
-		c.mons.ask(wire.TypeBoot, &wire.Boot{OSD: c.cfg.ID, GID: c.gid, Store: c.super.Store, Waits: why}, time.Second, func(core.Answered) {})
+	if f.sent == 0 || l.now.Mono-f.sent >= waitsEvery {
+		f.sent = max(l.now.Mono, 1)
+		l.mons.ask(wire.TypeBoot, &wire.Boot{OSD: l.cfg.ID, GID: l.gid, Store: l.super.Store, Waits: why}, time.Second, func(core.Answered) {})
 	}
 }
 
 // whyWait returns why the OSD has to wait before it boots again, or an empty string if it can boot.
-func (c *Core) whyWait() string {
-	if len(c.falls.at) == 0 {
+func (l *lifecycle) whyWait() string {
+	if len(l.falls.at) == 0 {
 		return ""
 	}
-	since := c.now.Mono - c.falls.last()
-	if left := c.falls.delay() - since; left > 0 {
-		return fmt.Sprintf("it was marked down %d times in %d minutes; boots again in %d s", len(c.falls.at), fallWindow/time.Minute, (left+time.Second-1)/time.Second)
+	since := l.now.Mono - l.falls.last()
+	if left := l.falls.delay() - since; left > 0 {
+		return fmt.Sprintf("it was marked down %d times in %d minutes; boots again in %d s", len(l.falls.at), fallWindow/time.Minute, (left+time.Second-1)/time.Second)
 	}
-	if since >= c.falls.maxWait() {
+	if since >= l.falls.maxWait() {
 		return ""
 	}
-	return c.beats.whyUnreached()
+	return l.beats.whyUnreached()
 }

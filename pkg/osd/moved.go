@@ -21,6 +21,10 @@ import (
 //
 // So an OSD whose disk moved to another machine boots a little later, and a copy of a folder that is in use never does (protocol 1.6).
 type moved struct {
+	*env
+	mons        *monitors
+	onConfirmed func() // called when another OSD has confirmed that the earlier run is down
+
 	run   wire.GID      // the earlier run
 	up    bool          // the osdmap has that run up
 	since time.Duration // since when up has its value; 0: it has none yet
@@ -53,75 +57,68 @@ func (w *moved) isNews(run wire.GID, up bool) bool {
 
 // restart begins to wait for the end of an earlier run that the osdmap has up, or down.
 func (w *moved) restart(run wire.GID, up bool, now time.Duration) {
-	*w = moved{run: run, since: max(now, 1), up: up, lease: w.lease}
+	w.run, w.up, w.since = run, up, max(now, 1)
+	w.informed, w.confirmed, w.asked = nil, 0, 0
 }
 
 // endEarlierRun takes the steps after which the earlier run of a moved store cannot serve any more. It is called until mayServeElsewhere returns
 // false.
-func (c *Core) endEarlierRun() {
-	w := c.moved
-	if w == nil {
-		return
-	}
-	o, known := c.cur.Map().OSD(c.cfg.ID)
+func (w *moved) endEarlierRun() {
+	o, known := w.cur.Map().OSD(w.cfg.ID)
 	run := wire.GID(o.GID)
 	switch {
-	case !known || run == 0 || o.Store != c.super.Store:
+	case !known || run == 0 || o.Store != w.super.Store:
 		w.run = 0
 	case o.Up:
-		c.waitUntilDown(&o)
+		w.waitUntilDown(&o)
 	case o.Goodbye:
 		w.run = run
 	default:
 		if w.isNews(run, false) {
-			w.restart(run, false, c.now.Mono)
-			c.log(core.Info, "the folder was moved: waits until the leases of its last run have ended", "epoch", c.epoch(), "lease", w.lease)
+			w.restart(run, false, w.now.Mono)
+			w.log(core.Info, "the folder was moved: waits until the leases of its last run have ended", "epoch", w.epoch(), "lease", w.lease)
 		}
-		c.informOthers(&o)
+		w.informOthers(&o)
 	}
 }
 
 // mayServeElsewhere reports whether the earlier run of a moved store may still serve.
-func (c *Core) mayServeElsewhere() bool {
-	w := c.moved
-	if w == nil {
-		return false
-	}
-	o, known := c.cur.Map().OSD(c.cfg.ID)
+func (w *moved) mayServeElsewhere() bool {
+	o, known := w.cur.Map().OSD(w.cfg.ID)
 	switch {
-	case !known || o.GID == 0 || o.Store != c.super.Store:
+	case !known || o.GID == 0 || o.Store != w.super.Store:
 		return false
 	case o.Up:
 		return true
 	case o.Goodbye:
 		return false
-	case c.now.Mono-w.since < elsewhereFor && c.mayGrantLease(&o):
+	case w.now.Mono-w.since < elsewhereFor && w.mayGrantLease(&o):
 		return true
 	}
-	return !c.now.After(max(w.since, w.confirmed) + w.lease + w.lease/8) // the rates of clocks differ by at most one percent (protocol 6.2)
+	return !w.now.After(max(w.since, w.confirmed) + w.lease + w.lease/8) // the rates of clocks differ by at most one percent (protocol 6.2)
 }
 
 // waitUntilDown waits for the end of a run that the osdmap has up. After elsewhereFor it ends this OSD instead. It also informs the leader, which
 // checks the earlier run if no OSD is left to report it.
-func (c *Core) waitUntilDown(o *osdmap.OSD) {
-	w, at := c.moved, "at no address"
+func (w *moved) waitUntilDown(o *osdmap.OSD) {
+	at := "at no address"
 	for _, a := range o.Addrs {
 		if a.Name == "public.control" {
 			at = a.Addr
 		}
 	}
 	if run := wire.GID(o.GID); w.isNews(run, true) {
-		w.restart(run, true, c.now.Mono)
-		c.log(core.Warn, "another daemon serves from the original of this folder, or served from it when it was moved: stop one of them", "up", at, "epoch", c.epoch())
+		w.restart(run, true, w.now.Mono)
+		w.log(core.Warn, "another daemon serves from the original of this folder, or served from it when it was moved: stop one of them", "up", at, "epoch", w.epoch())
 	}
-	if c.now.Mono-w.since >= elsewhereFor {
-		c.exit(fmt.Errorf("osd.%d %w (%s): this folder is a copy, or was moved while that daemon ran; if it does not run any more: zeph osd down %d",
-			int32(c.cfg.ID), ErrElsewhere, at, int32(c.cfg.ID)))
+	if w.now.Mono-w.since >= elsewhereFor {
+		w.exit(fmt.Errorf("osd.%d %w (%s): this folder is a copy, or was moved while that daemon ran; if it does not run any more: zeph osd down %d",
+			int32(w.cfg.ID), ErrElsewhere, at, int32(w.cfg.ID)))
 		return
 	}
-	if w.asked == 0 || c.now.Mono-w.asked >= waitsEvery {
-		w.asked = max(c.now.Mono, 1)
-		c.mons.ask(wire.TypeBoot, &wire.Boot{OSD: c.cfg.ID, Store: c.super.Store, Waits: "its folder was moved"}, time.Second, func(core.Answered) {})
+	if w.asked == 0 || w.now.Mono-w.asked >= waitsEvery {
+		w.asked = max(w.now.Mono, 1)
+		w.mons.ask(wire.TypeBoot, &wire.Boot{OSD: w.cfg.ID, Store: w.super.Store, Waits: "its folder was moved"}, time.Second, func(core.Answered) {})
 	}
 }
 
@@ -133,9 +130,9 @@ func (w *moved) isUninformed(other *osdmap.OSD, downAt osdmap.Epoch) bool {
 }
 
 // mayGrantLease reports whether some OSD that is up may still grant the earlier run a lease.
-func (c *Core) mayGrantLease(o *osdmap.OSD) bool {
-	for _, other := range c.cur.Map().OSDs() {
-		if other.Up && c.moved.isUninformed(&other, o.DownAt) {
+func (w *moved) mayGrantLease(o *osdmap.OSD) bool {
+	for _, other := range w.cur.Map().OSDs() {
+		if other.Up && w.isUninformed(&other, o.DownAt) {
 			return true
 		}
 	}
@@ -146,22 +143,21 @@ func (c *Core) mayGrantLease(o *osdmap.OSD) bool {
 // epoch here, and the answer shows that the other OSD has that osdmap, too. OSDs that are down may still run, cut off from the monitors. They get the
 // request if they can be reached, and so does the earlier run itself. Protocol 1.6 describes the remaining case: OSDs that are cut off together with
 // that run.
-func (c *Core) informOthers(o *osdmap.OSD) {
-	w := c.moved
-	if w.asked != 0 && c.now.Mono-w.asked < informEvery {
+func (w *moved) informOthers(o *osdmap.OSD) {
+	if w.asked != 0 && w.now.Mono-w.asked < informEvery {
 		return
 	}
-	w.asked = max(c.now.Mono, 1)
-	for id, other := range c.cur.Map().OSDs() {
+	w.asked = max(w.now.Mono, 1)
+	for id, other := range w.cur.Map().OSDs() {
 		if !w.isUninformed(&other, o.DownAt) {
 			continue
 		}
 		gid := wire.GID(other.GID)
-		if to, ok := c.dest(id); ok {
-			c.call(core.Send{To: to, Class: wire.Control, Type: wire.TypeGetMaps, Body: &wire.GetMaps{After: c.epoch()}, Reserved: true}, informEvery, func(a core.Answered) {
+		if to, ok := w.dest(id); ok {
+			w.call(core.Send{To: to, Class: wire.Control, Type: wire.TypeGetMaps, Body: &wire.GetMaps{After: w.epoch()}, Reserved: true}, informEvery, func(a core.Answered) {
 				if r, ok := a.Body.(*wire.GetMapsReply); ok && r.Newest >= o.DownAt && w.run == wire.GID(o.GID) && !slices.Contains(w.informed, gid) {
-					w.informed, w.confirmed = append(w.informed, gid), c.now.Mono
-					c.joinIfCurrent()
+					w.informed, w.confirmed = append(w.informed, gid), w.now.Mono
+					w.onConfirmed()
 				}
 			})
 		}
@@ -170,12 +166,12 @@ func (c *Core) informOthers(o *osdmap.OSD) {
 
 // runs returns the gids for a Boot request, which prove that the store is not a copy (protocol 1.3). For a moved store these are only the gid of the
 // earlier run that has ended, and its own. So if the original was started again since, the leader refuses the Boot.
-func (c *Core) runs() []wire.GID {
-	switch w := c.moved; {
+func (l *lifecycle) runs() []wire.GID {
+	switch w := l.moved; {
 	case w == nil:
-		return c.super.GIDs
-	case slices.Contains(c.super.GIDs, w.run):
-		return []wire.GID{w.run, c.gid}
+		return l.super.GIDs
+	case slices.Contains(l.super.GIDs, w.run):
+		return []wire.GID{w.run, l.gid}
 	}
-	return []wire.GID{c.gid}
+	return []wire.GID{l.gid}
 }

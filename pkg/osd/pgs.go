@@ -1,35 +1,10 @@
 package osd
 
 import (
-	"errors"
-
 	"zeph/pkg/osdmap"
 	"zeph/pkg/pg"
 	"zeph/pkg/placement"
-	"zeph/pkg/store"
 )
-
-// stored is a PG that was read from the store at the start.
-type stored struct {
-	image *pg.Image
-}
-
-// readPGs reads the infos and logs of all PGs. If a PG is damaged, only its image has an error, and the others are used (see begin). readPGs returns
-// an error if the list of PGs cannot be read, or if the store does not work any more. Then the OSD does not start.
-func readPGs(r store.Reader) ([]stored, error) {
-	ids, err := r.PGs()
-	if err != nil {
-		return nil, err
-	}
-	list := make([]stored, len(ids))
-	for i, id := range ids {
-		list[i].image = pg.ReadImage(r, id)
-		if err := list[i].image.Err; errors.Is(err, store.ErrDead) {
-			return nil, err
-		}
-	}
-	return list, nil
-}
 
 func (c *Core) addPG(id osdmap.PGID, at osdmap.Epoch) *localPG {
 	s := &localPG{id: id, pg: pg.New(c.pgConfig(id)), epoch: at}

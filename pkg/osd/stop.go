@@ -28,23 +28,34 @@ func (c *Core) stop() {
 	c.log(core.Info, "osd stops", "epoch", c.epoch())
 	c.ops.endAll()
 	c.waiting.dropAll()
+	c.life.leave(was)
+}
+
+// leave ends an OSD that has stopped serving. If the osdmap may have it up, it first sends the goodbye. was is the phase before stopping.
+func (l *lifecycle) leave(was phase) {
 	if was != up && was != booting {
-		c.exit(nil)
+		l.exit(nil)
 		return
 	}
-	c.emit(core.SetTimer{Key: goodbyeTimeout{}, At: c.now.Mono + goodbyeFor})
-	c.submit(new(store.Txn), func() { c.goodbye() })
+	l.emit(core.SetTimer{Key: goodbyeTimeout{}, At: l.now.Mono + goodbyeFor})
+	l.submit(new(store.Txn), func() { l.goodbye() })
 }
 
 // goodbye informs the monitors that this run has stopped serving. It repeats the message until a monitor confirms it.
-func (c *Core) goodbye() {
-	c.mons.ask(wire.TypeGoodbye, &wire.Goodbye{OSD: c.cfg.ID, GID: c.gid}, goodbyeAgain, func(a core.Answered) {
+func (l *lifecycle) goodbye() {
+	l.mons.ask(wire.TypeGoodbye, &wire.Goodbye{OSD: l.cfg.ID, GID: l.gid}, goodbyeAgain, func(a core.Answered) {
 		if a.Err == nil || refusal(a.Err) {
-			c.exit(nil)
+			l.exit(nil)
 			return
 		}
-		c.emit(core.SetTimer{Key: goodbyeRepeat{}, At: c.now.Mono + goodbyeAgain/5})
+		l.emit(core.SetTimer{Key: goodbyeRepeat{}, At: l.now.Mono + goodbyeAgain/5})
 	})
+}
+
+// endUnconfirmed ends the OSD when its goodbye has had no answer for too long.
+func (l *lifecycle) endUnconfirmed() {
+	l.log(core.Warn, "no monitor has confirmed the goodbye", "epoch", l.epoch())
+	l.exit(nil)
 }
 
 // goodbyeRepeat is the key of the timer after which a goodbye without an answer is sent again.

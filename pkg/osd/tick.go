@@ -20,10 +20,9 @@ func (c *Core) fired(ev core.Fired) {
 	case ticker:
 		c.ticked()
 	case goodbyeTimeout:
-		c.log(core.Warn, "no monitor has confirmed the goodbye", "epoch", c.epoch())
-		c.exit(nil)
+		c.life.endUnconfirmed()
 	case goodbyeRepeat:
-		c.goodbye()
+		c.life.goodbye()
 	case pg.TimerKey:
 		if s := c.pgs.get(key.PG); s != nil && c.phase != stopping {
 			c.give(s, ev)
@@ -40,7 +39,7 @@ func (c *Core) tick() {
 	if late := c.now.Mono - c.rest.tick; late > 5*tickEvery {
 		c.beats.awoken(late)
 	}
-	c.seek()
+	c.life.tick()
 	c.fetch.reportOutdated()
 	c.fetch.askIfBehind()
 	c.waiting.expire()
@@ -54,13 +53,4 @@ func (c *Core) tick() {
 	if !c.ticking {
 		c.tickSome(0)
 	}
-}
-
-// seek requests osdmaps and tries to boot, while the OSD is not up.
-func (c *Core) seek() {
-	if c.phase == up {
-		return
-	}
-	c.fetch.poll()
-	c.boot()
 }

@@ -1,7 +1,6 @@
 package osd
 
 import (
-	"math"
 	"slices"
 
 	"zeph/pkg/core"
@@ -9,46 +8,6 @@ import (
 	"zeph/pkg/pg"
 	"zeph/pkg/placement"
 )
-
-// begin restores the osdmaps and PGs that were read from the store. Each PG continues from the last epoch that it had processed.
-func (c *Core) begin(l *loaded) error {
-	slowest := osdmap.Epoch(math.MaxUint32)
-	for _, s := range l.pgs {
-		if s.image.Err == nil {
-			slowest = min(slowest, s.image.Info.Epoch)
-		}
-	}
-	if err := c.maps.restore(&l.maps, slowest); err != nil {
-		return err
-	}
-	c.gid = c.newGID()
-	var damaged []osdmap.PGID
-	for _, s := range l.pgs {
-		switch _, known := c.cur.Map().Pool(s.image.PG.Pool); {
-		case s.image.Err == nil:
-			c.open(s.image)
-		case known:
-			c.log(core.Error, "damaged pg: it will be replaced from its other copies", "pg", s.image.PG, "epoch", c.epoch(), "err", s.image.Err)
-			damaged = append(damaged, s.image.PG)
-		default:
-			c.log(core.Error, "damaged pg of a deleted pool: its data stay in the store", "pg", s.image.PG, "epoch", c.epoch(), "err", s.image.Err)
-		}
-	}
-	c.create(damaged, c.cur, true)
-	c.catchUpSome()
-	return nil
-}
-
-// open adds a PG that was read from the store.
-func (c *Core) open(image *pg.Image) {
-	at := image.Info.Epoch
-	s := c.addPG(image.PG, at)
-	base := pg.View{}
-	if tables := c.maps.since(at); len(tables) > 0 && tables[0].Map().Epoch() == at {
-		base = view(tables[0], image.PG)
-	}
-	c.feed(s, pg.Open{Image: image, Base: base})
-}
 
 // enforce puts the received osdmaps up to an epoch into force, one by one. They must be durable.
 func (c *Core) enforce(upTo osdmap.Epoch) {
@@ -60,7 +19,7 @@ func (c *Core) enforce(upTo osdmap.Epoch) {
 	}
 	c.catchUpSome()
 	c.waiting.release(c.deliverHeld)
-	c.joinIfCurrent()
+	c.life.joinIfCurrent()
 	c.fetch.askIfBehind()
 }
 
@@ -69,13 +28,35 @@ func (c *Core) enter(before, t *placement.Table) {
 	if c.phase != stopping {
 		c.createPGs(before, t)
 	}
-	c.noteOwnState(t.Map())
+	switch c.life.noteOwnState(t.Map()) {
+	case markedUp:
+		c.beats.rise()
+		c.beacons.next = c.now.Mono
+		c.beacon()
+	case markedDown:
+		c.fall()
+	}
 	if had := before.Map().Epoch(); c.phase == up && had > 0 && t.Map().Epoch() > had+1 {
 		// An interval may have ended in the missed epochs. The other members of a PG have those maps, so they may be in a newer interval than the PG
 		// here, and grant it no lease. A new run of this OSD starts a new interval for all members.
 		c.log(core.Warn, "missed osdmaps while it was up: joins again", "epoch", t.Map().Epoch(), "had", had)
 		c.fall()
 	}
+}
+
+// fall handles that the OSD was marked down although it runs. Each PG processes the new epochs, and so begins the interval in which this OSD is not a
+// member. Then the PGs get the gid of the next run, and the parts drop what belonged to the old one.
+func (c *Core) fall() {
+	c.catchUpAll()
+	c.waiting.dropAll()
+	c.life.fall()
+	for _, s := range c.pgs.order {
+		c.feed(s, pg.NewGID{GID: c.gid})
+	}
+	c.fetch.fall()
+	c.beats.fall()
+	c.beacons = beacons{sent: map[osdmap.PGID]sentStat{}, config: c.beacons.config}
+	c.asks.fall()
 }
 
 // createPGs creates the PGs that a new osdmap maps to this OSD, and that are not here yet (protocol 11.1). before is the osdmap of the epoch before.

@@ -1,0 +1,136 @@
+package osd
+
+import (
+	"errors"
+	"fmt"
+	"math"
+
+	"zeph/pkg/core"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/pg"
+	"zeph/pkg/store"
+	"zeph/pkg/wire"
+)
+
+// loaded is the content of the store, as read at the start, without the objects.
+type loaded struct {
+	super superblock
+	maps  written
+	pgs   []stored
+	kept  []byte // the cluster's settings, encoded; nil: none are stored
+	err   error
+}
+
+// load starts the OSD. It reads superblock, osdmaps and PGs from the store.
+func (c *Core) load() {
+	c.phase = loading
+	c.read(func(r store.Reader) any { return readAtStart(r) }, func(result any) { c.loaded(result.(*loaded)) })
+	c.setTick(c.now.Next(tickEvery))
+}
+
+func readAtStart(r store.Reader) *loaded {
+	l := &loaded{}
+	if l.super, l.err = readSuper(r); l.err != nil {
+		return l
+	}
+	if l.maps, l.err = readHistory(r, &l.super); l.err != nil {
+		return l
+	}
+	l.kept, _ = readAll(r, settingsKey) // if they are missing or damaged, they are written again
+	if l.pgs, l.err = readPGs(r); l.err != nil {
+		l.err = fmt.Errorf("the store is damaged, so the OSD does not serve: %w; to give the store up: zeph osd lost, then mkfs a new one", l.err)
+	}
+	return l
+}
+
+// stored is a PG that was read from the store at the start.
+type stored struct {
+	image *pg.Image
+}
+
+// readPGs reads the infos and logs of all PGs. If a PG is damaged, only its image has an error, and the others are used (see begin). readPGs returns
+// an error if the list of PGs cannot be read, or if the store does not work any more. Then the OSD does not start.
+func readPGs(r store.Reader) ([]stored, error) {
+	ids, err := r.PGs()
+	if err != nil {
+		return nil, err
+	}
+	list := make([]stored, len(ids))
+	for i, id := range ids {
+		list[i].image = pg.ReadImage(r, id)
+		if err := list[i].image.Err; errors.Is(err, store.ErrDead) {
+			return nil, err
+		}
+	}
+	return list, nil
+}
+
+// loaded continues the start with the result of load.
+func (c *Core) loaded(l *loaded) {
+	if l.err != nil {
+		c.exit(fmt.Errorf("osd.%d: %w", int32(c.cfg.ID), l.err))
+		return
+	}
+	if err := c.checkStore(&l.super); err != nil {
+		c.exit(err)
+		return
+	}
+	c.super, c.kept = l.super, l.kept
+	if err := c.begin(l); err != nil {
+		c.exit(fmt.Errorf("osd.%d: %w", int32(c.cfg.ID), err))
+		return
+	}
+	c.log(core.Info, "osd starts", "epoch", c.epoch(), "pgs", len(l.pgs))
+	c.life.join()
+}
+
+// checkStore returns an error if the store belongs to another OSD or cluster.
+func (c *Core) checkStore(s *superblock) error {
+	switch {
+	case s.ID != c.cfg.ID:
+		return fmt.Errorf("osd.%d: the store belongs to osd.%d", int32(c.cfg.ID), int32(s.ID))
+	case !c.cfg.FSID.IsZero() && s.FSID != c.cfg.FSID:
+		return wire.WrongCluster.Errorf("osd.%d: the store belongs to cluster %v, expected %v", int32(c.cfg.ID), s.FSID, c.cfg.FSID)
+	}
+	return nil
+}
+
+// begin restores the osdmaps and PGs that were read from the store. Each PG continues from the last epoch that it had processed.
+func (c *Core) begin(l *loaded) error {
+	slowest := osdmap.Epoch(math.MaxUint32)
+	for _, s := range l.pgs {
+		if s.image.Err == nil {
+			slowest = min(slowest, s.image.Info.Epoch)
+		}
+	}
+	if err := c.maps.restore(&l.maps, slowest); err != nil {
+		return err
+	}
+	c.life.newRun()
+	var damaged []osdmap.PGID
+	for _, s := range l.pgs {
+		switch _, known := c.cur.Map().Pool(s.image.PG.Pool); {
+		case s.image.Err == nil:
+			c.open(s.image)
+		case known:
+			c.log(core.Error, "damaged pg: it will be replaced from its other copies", "pg", s.image.PG, "epoch", c.epoch(), "err", s.image.Err)
+			damaged = append(damaged, s.image.PG)
+		default:
+			c.log(core.Error, "damaged pg of a deleted pool: its data stay in the store", "pg", s.image.PG, "epoch", c.epoch(), "err", s.image.Err)
+		}
+	}
+	c.create(damaged, c.cur, true)
+	c.catchUpSome()
+	return nil
+}
+
+// open adds a PG that was read from the store.
+func (c *Core) open(image *pg.Image) {
+	at := image.Info.Epoch
+	s := c.addPG(image.PG, at)
+	base := pg.View{}
+	if tables := c.maps.since(at); len(tables) > 0 && tables[0].Map().Epoch() == at {
+		base = view(tables[0], image.PG)
+	}
+	c.feed(s, pg.Open{Image: image, Base: base})
+}
