@@ -2,7 +2,6 @@ package osd
 
 import (
 	"encoding/json"
-	"slices"
 	"strconv"
 	"time"
 
@@ -25,7 +24,7 @@ func (c *Core) command(m core.Received, cmd *wire.Command) {
 	case "osd ops":
 		c.answer(m.Request, cmd, c.ops.inProgress())
 	case "config show":
-		c.answer(m.Request, cmd, c.shown())
+		c.answer(m.Request, cmd, c.settings.shown())
 	case "tap":
 		c.tap(cmd.Args, func(ev core.Answered) { c.tapped(m.Request, ev) })
 	case "export maps":
@@ -106,31 +105,6 @@ func (c *Core) answerPart(to core.Request, b []byte, from int) {
 }
 
 const maxAnswer = 512 << 10 // limit for the bytes in one answer; the client requests the rest by offset
-
-// Shown is the answer to "config show": the settings in force.
-type Shown struct {
-	Settings []ShownSetting `json:"settings"`          // those that the monitors can change
-	Started  []ShownSetting `json:"started,omitempty"` // those of the process, which need a restart
-}
-
-// ShownSetting is one setting.
-type ShownSetting struct {
-	Name  string `json:"name"`
-	Value string `json:"value"`
-	From  string `json:"from,omitempty"` // default, monitors, command line, environment, or the path of a file
-}
-
-func (c *Core) shown() Shown {
-	shown := Shown{Started: c.cfg.Started}
-	for _, v := range c.set.list() {
-		from := "default"
-		if slices.ContainsFunc(c.fromMons, func(r wire.Setting) bool { return r.Name == v.Name }) {
-			from = "monitors"
-		}
-		shown.Settings = append(shown.Settings, ShownSetting{v.Name, v.Value, from})
-	}
-	return shown
-}
 
 // Numbers is the answer to "osd stats".
 type Numbers struct {

@@ -5,7 +5,6 @@ import (
 
 	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
-	"zeph/pkg/wire"
 )
 
 // Core is the logic of one OSD. core.Core describes events and effects. The OSD starts with its first event.
@@ -28,16 +27,15 @@ type Core struct {
 	waiting      *waiting
 	ops          *ops
 	life         *lifecycle
+	settings     *clusterSettings
+	beacons      *beacons
 
 	// The PGs.
-	fromMons []wire.Setting // the settings from the monitors, which set contains
-	kept     []byte         // the cluster's settings, as encoded in the store
-	exported []byte         // the answer to "export maps", which is requested in parts
+	exported []byte // the answer to "export maps", which is requested in parts
 
 	todo    []todo        // events that PGs get at the end of this step
 	gonePGs []osdmap.PGID // PGs whose data were deleted in this step
 
-	beacons beacons
 	rest    rest
 	ticking bool // tickSome has not reached all PGs yet
 }
@@ -45,7 +43,6 @@ type Core struct {
 // New returns the core of an OSD. The configuration must be valid.
 func New(cfg Config) *Core {
 	c := &Core{env: newEnv(cfg)}
-	c.beacons.sent = map[osdmap.PGID]sentStat{}
 	c.mons = &monitors{env: c.env, all: cfg.Mons, version: cfg.MonmapVersion}
 	c.pgs = &pgSet{byID: map[osdmap.PGID]*localPG{}}
 	c.maps = &maps{env: c.env, onDurable: c.enforce}
@@ -62,6 +59,11 @@ func New(cfg Config) *Core {
 	c.ops = &ops{env: c.env, pgs: c.pgs, running: map[core.Request]op{}}
 	c.life = newLifecycle(c.env, c.mons, c.fetch, c.beats)
 	c.fetch.onAnswer, c.beats.onAnswer = c.life.joinIfCurrent, c.life.boot
+	c.settings = &clusterSettings{env: c.env}
+	c.beacons = &beacons{
+		env: c.env, mons: c.mons, onAnswer: c.beaconAnswered, sent: map[osdmap.PGID]sentStat{},
+		pgs: c.pgs, settings: c.settings, gate: c.gate, ops: c.ops, beats: c.beats, commits: c.commits,
+	}
 	return c
 }
 

@@ -34,7 +34,7 @@ func (c *Core) handlePGEffects(effects []core.Effect) {
 		case pg.ReleaseReservation:
 			c.reservations.free(reservationKind{Remote: e.Remote, Scrub: e.Scrub}, e.PG)
 		case pg.Changed:
-			c.beacons.hurry(c.now.Mono)
+			c.beacons.hurry()
 		case pg.Removed:
 			c.gonePGs = append(c.gonePGs, e.PG)
 		case core.Call:

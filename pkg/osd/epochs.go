@@ -31,8 +31,7 @@ func (c *Core) enter(before, t *placement.Table) {
 	switch c.life.noteOwnState(t.Map()) {
 	case markedUp:
 		c.beats.rise()
-		c.beacons.next = c.now.Mono
-		c.beacon()
+		c.beacons.rise()
 	case markedDown:
 		c.fall()
 	}
@@ -55,7 +54,7 @@ func (c *Core) fall() {
 	}
 	c.fetch.fall()
 	c.beats.fall()
-	c.beacons = beacons{sent: map[osdmap.PGID]sentStat{}, config: c.beacons.config}
+	c.beacons.fall()
 	c.asks.fall()
 }
 
@@ -104,7 +103,7 @@ func (c *Core) create(ids []osdmap.PGID, t *placement.Table, damaged bool) {
 func (c *Core) removed(id osdmap.PGID) {
 	c.log(core.Info, "pg removed", "pg", id, "epoch", c.epoch())
 	c.pgs.remove(id)
-	delete(c.beacons.sent, id)
+	c.beacons.forget(id)
 	c.reservations.freeAll(id)
 	if m, ok := c.cur.PG(id); ok && has(m, c.cfg.ID) && c.phase != stopping {
 		c.create([]osdmap.PGID{id}, c.cur, false)

@@ -1,7 +1,6 @@
 package osd
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 
@@ -35,21 +34,6 @@ func ReadKept(r store.Reader) (*wire.Kept, error) {
 var settingsKey = store.Key{Name: "settings"}
 
 const settingsVersion = 1
-
-// keepSettings stores the cluster's settings if the answer to a beacon has new ones.
-func (c *Core) keepSettings(r *wire.BeaconReply) {
-	if r.All.Version != r.Config {
-		return // the answer has no settings: they are unchanged, or the monitor has an older release
-	}
-	row := wire.AppendBody([]byte{settingsVersion}, &r.All)
-	if bytes.Equal(row, c.kept) {
-		return
-	}
-	c.kept = row
-	t := new(store.Txn)
-	putBytes(t, settingsKey, row)
-	c.submit(t, func() { c.log(core.Debug, "settings of the cluster stored", "version", r.All.Version) })
-}
 
 func parseSettings(row []byte) (*wire.AllSettings, error) {
 	if len(row) == 0 || row[0] != settingsVersion {

@@ -128,6 +128,22 @@ func (c *Core) toPG(id osdmap.PGID, m core.Received) {
 	}
 }
 
+// beaconAnswered passes the news in the answer to a beacon on to the parts.
+func (c *Core) beaconAnswered(r *wire.BeaconReply) {
+	c.mons.update(&r.Monmap)
+	c.gate.learnKeys(&r.Auth)
+	c.fetch.noteLeader(r.Epoch)
+	c.beats.setGraces(r.Grace)
+	if c.settings.apply(r) {
+		c.toAll(c.pgSettings())
+		c.reservations.grantAll()
+	}
+	c.settings.keep(r)
+	c.maps.noteNeeded(r.Oldest)
+	c.fetch.noteEpoch(r.Epoch, nil)
+	c.maps.trim(c.pgs.slowest(c.epoch()))
+}
+
 // answered passes the result of a call to the PG or the function that waits for it.
 func (c *Core) answered(ev core.Answered) {
 	if ev.Token.PG != (osdmap.PGID{}) {

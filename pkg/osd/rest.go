@@ -67,9 +67,5 @@ func (c *Core) workDue() time.Duration {
 	if len(c.waiting.list) > 0 || c.fetch.needsTicks() {
 		return 0
 	}
-	due := min(c.rest.pgsDue, c.ops.look, c.beats.due(), c.leases.due(), c.commits.proofDue())
-	if !c.beacons.busy {
-		due = min(due, c.beacons.next)
-	}
-	return due
+	return min(c.rest.pgsDue, c.ops.look, c.beats.due(), c.leases.due(), c.commits.proofDue(), c.beacons.due())
 }

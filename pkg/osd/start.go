@@ -75,7 +75,7 @@ func (c *Core) loaded(l *loaded) {
 		c.exit(err)
 		return
 	}
-	c.super, c.kept = l.super, l.kept
+	c.super, c.settings.kept = l.super, l.kept
 	if err := c.begin(l); err != nil {
 		c.exit(fmt.Errorf("osd.%d: %w", int32(c.cfg.ID), err))
 		return

@@ -47,7 +47,7 @@ func (c *Core) tick() {
 	c.beats.tick()
 	if c.phase == up {
 		c.leases.shareSpace()
-		c.beacon()
+		c.beacons.send()
 	}
 	c.commits.proveDisk()
 	if !c.ticking {
