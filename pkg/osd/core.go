@@ -29,9 +29,9 @@ type Core struct {
 	life         *lifecycle
 	settings     *clusterSettings
 	beacons      *beacons
+	commands     *commands
 
 	// The PGs.
-	exported []byte // the answer to "export maps", which is requested in parts
 
 	todo    []todo        // events that PGs get at the end of this step
 	gonePGs []osdmap.PGID // PGs whose data were deleted in this step
@@ -64,6 +64,7 @@ func New(cfg Config) *Core {
 		env: c.env, mons: c.mons, onAnswer: c.beaconAnswered, sent: map[osdmap.PGID]sentStat{},
 		pgs: c.pgs, settings: c.settings, gate: c.gate, ops: c.ops, beats: c.beats, commits: c.commits,
 	}
+	c.commands = &commands{env: c.env, gate: c.gate, pgs: c.pgs, ops: c.ops, settings: c.settings, numbers: c.numbers, toPG: c.toPG}
 	return c
 }
 

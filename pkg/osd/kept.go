@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 
-	"zeph/pkg/core"
 	"zeph/pkg/store"
 	"zeph/pkg/wire"
 )
@@ -41,31 +40,4 @@ func parseSettings(row []byte) (*wire.AllSettings, error) {
 	}
 	s := new(wire.AllSettings)
 	return s, wire.ParseBody(row[1:], s, false)
-}
-
-// exportMaps answers with a part of the encoded wire.Kept. From that, zeph-mon recover can make new monitors while OSDs run.
-func (c *Core) exportMaps(to core.Request, cmd *wire.Command) {
-	from, ok := c.offset(to, cmd)
-	if !ok {
-		return
-	}
-	if from > 0 {
-		c.answerPart(to, c.exported, from)
-		return
-	}
-	c.read(func(r store.Reader) any {
-		kept, err := ReadKept(r)
-		if err != nil {
-			return err
-		}
-		return kept.Encode()
-	}, func(result any) {
-		b, ok := result.([]byte)
-		if !ok {
-			c.fail(to, wire.Internal.Errorf("read maps: %v", result))
-			return
-		}
-		c.exported = b
-		c.answerPart(to, b, 0)
-	})
 }

@@ -40,7 +40,7 @@ func (c *Core) received(m core.Received) {
 		c.fetch.noteEpochOf(m.From, m.Epoch)
 		return
 	case *wire.Command:
-		c.command(m, b)
+		c.commands.run(m, b)
 		return
 	case *wire.Reach:
 		c.fetch.noteEpochOf(m.From, m.Epoch)

@@ -1,0 +1,71 @@
+package osd
+
+import (
+	"time"
+
+	"zeph/pkg/osdmap"
+	"zeph/pkg/store"
+)
+
+// Numbers is the answer to "osd stats".
+type Numbers struct {
+	OSD     osdmap.OSDID `json:"osd"`
+	Phase   string       `json:"phase"`
+	Epoch   osdmap.Epoch `json:"epoch"`
+	Oldest  osdmap.Epoch `json:"oldest_map"` // epoch of the oldest stored osdmap
+	PGs     int          `json:"pgs"`
+	Leads   int          `json:"primary_pgs"`
+	Ops     uint64       `json:"ops"`          // operations of clients in progress
+	Bytes   uint64       `json:"op_bytes"`     // bytes that these operations write
+	Done    uint64       `json:"ops_done"`     // operations of clients that ended, since the start
+	Refused uint64       `json:"ops_refused"`  // operations that were refused because too many were in progress, since the start
+	Slow    uint32       `json:"slow_ops"`     // operations that take too long
+	Waiting int          `json:"waiting"`      // messages that wait for a newer osdmap
+	Local   int          `json:"local_slots"`  // granted reservations for recovery, as primary
+	Remote  int          `json:"remote_slots"` // granted reservations for recovery by other primaries
+	Size    uint64       `json:"size_bytes"`
+	Used    uint64       `json:"used_bytes"`
+	Txns    uint64       `json:"txns"`          // transactions of the store, since the start
+	Damaged uint64       `json:"damaged_reads"` // reads that found damage, since the start
+	Store   StoreNumbers `json:"store"`
+	Served  *Served      `json:"served"` // nil: an older release has answered
+	Peers   []PeerState  `json:"peers"`
+}
+
+// StoreNumbers describes how the store writes. A store in memory leaves all but the first two 0.
+type StoreNumbers struct {
+	Queued        int    `json:"queued_txns"`     // transactions that are not durable yet
+	QueuedBytes   uint64 `json:"queued_bytes"`    // size of these transactions
+	Batches       uint64 `json:"batches"`         // groups of transactions that became durable together, since the start
+	SyncMeanUS    uint64 `json:"sync_mean_us"`    // mean time for making a batch durable
+	SyncLongestUS uint64 `json:"sync_longest_us"` // longest such time since the start
+	Checkpoints   uint64 `json:"checkpoints"`     // since the start
+	Checkpointing bool   `json:"checkpointing"`   // a checkpoint is running
+	JournalBytes  uint64 `json:"journal_bytes"`   // what a start would read again
+}
+
+func storeNumbers(s store.Stats) StoreNumbers {
+	mean := s.SyncTime / time.Duration(max(s.Batches, 1))
+	return StoreNumbers{
+		Queued: s.Queued, QueuedBytes: s.InFlight, Batches: s.Batches,
+		SyncMeanUS: uint64(mean.Microseconds()), SyncLongestUS: uint64(s.LongestSync.Microseconds()),
+		Checkpoints: s.Checkpoints, Checkpointing: s.Checkpointing, JournalBytes: s.Journal,
+	}
+}
+
+// numbers collects the answer to "osd stats" from the parts.
+func (c *Core) numbers() Numbers {
+	n := Numbers{
+		OSD: c.cfg.ID, Phase: c.phase.String(), Epoch: c.epoch(), Oldest: c.maps.oldest(), PGs: len(c.pgs.order),
+		Ops: c.ops.clients, Bytes: c.ops.bytes, Done: c.ops.done, Refused: c.ops.refused, Slow: c.ops.countSlow(),
+		Waiting: len(c.waiting.list), Local: c.reservations.held(reservationKind{}), Remote: c.reservations.held(reservationKind{Remote: true}),
+		Size: c.stats.Size, Used: c.stats.Used, Txns: c.stats.Txns, Damaged: c.stats.Damaged, Store: storeNumbers(c.stats), Served: c.ops.served.numbers(),
+	}
+	for _, s := range c.pgs.order {
+		if s.primary() {
+			n.Leads++
+		}
+	}
+	n.Peers = c.beats.states()
+	return n
+}
