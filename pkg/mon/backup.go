@@ -27,7 +27,7 @@ func monBackup(v *view, a args) (any, error) {
 // noteBackup gives the cluster log a line about a backup.
 func noteBackup(l *leader, a args, _ any) {
 	st := l.c.st
-	l.notes = append(l.notes, st.auditLine(a.from, fmt.Sprintf("mon backup: the state of epoch %d was read, with all keys", st.Epoch())))
+	l.audit.note(st.auditLine(a.from, fmt.Sprintf("mon backup: the state of epoch %d was read, with all keys", st.Epoch())))
 }
 
 // ReadBackup returns the state in a backup of a cluster. It fails if the backup is damaged, or of another cluster.

@@ -21,7 +21,7 @@ type command struct {
 
 	query  queryFunc
 	change func(v *view, d *draft, a args) (outcome, error)
-	member func(l *leader, a asker, args args)
+	member func(ms *membership, a asker, args args)
 
 	// answered is called with the result of a query that succeeded, if the leader has to record something about it.
 	answered func(l *leader, a args, answer any)
@@ -162,11 +162,17 @@ func (l *leader) command(a asker, cmd *wire.Command) {
 		l.refuse(a, commandError(cmd, outdatedError(l.view(), wire.Denied)))
 	case c.member != nil:
 		l.afterBarrier(a, func() {
-			if !l.joinMemberChange(a) {
-				c.member(l, a, args{cmd, &a})
+			if !l.membership.join(a) {
+				c.member(&l.membership, a, args{cmd, &a})
 			}
 		})
-	case c.query != nil && l.turnPage(a, cmd):
+	case c.query != nil && isPageRequest(cmd):
+		b, offset, err := l.pages.find(a.key.GID, cmd)
+		if err != nil {
+			l.c.fail(a, err)
+			return
+		}
+		l.replyPage(a, b, offset)
 	case c.query != nil:
 		l.afterBarrier(a, func() { l.answerQuery(a, &c, cmd) })
 	default:
@@ -229,7 +235,7 @@ func (l *leader) answerQuery(a asker, c *command, cmd *wire.Command) {
 	}
 	b := jsonOf(v)
 	if len(b) > pageBytes {
-		l.keepPage(a, cmd, b)
+		l.pages.keep(a.key.GID, cmd, b)
 	}
 	l.replyPage(a, b, 0)
 }

@@ -291,8 +291,8 @@ func (c *Core) stop() {
 	}
 	c.stopping = true
 	if c.lead != nil {
-		if next, ok := c.lead.successor(); ok {
-			c.lead.usesSince = c.now.Mono - time.Hour // write what clients did until now
+		if next, ok := successor(c.lead.view()); ok {
+			c.lead.audit.sumUp(c.now.Mono) // write what clients did until now
 			c.lead.writeNotes()
 			c.lead.flush()
 			c.timer(stopKey{}, 2*time.Second)

@@ -10,8 +10,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// leader is the part of a monitor that works while the monitor leads. It starts with the replicated state alone. All that it
-// learns is dropped at the end of the term (protocol 15.5).
+// leader is the part of a monitor that works while the monitor leads. It plans changes from requests and from its view of the cluster,
+// and has the monitors agree on them. It starts with the replicated state alone. All that it learns is dropped at the end of the
+// term (protocol 15.5).
 type leader struct {
 	c     *Core
 	term  uint64
@@ -22,8 +23,6 @@ type leader struct {
 	gathering    bool     // the timer for mon_osd_gather runs
 	continueSent bool     // flush follows when the core.Continue returns
 
-	joins joins // boots that wait for others
-
 	questions       []question // requests that wait for a barrier
 	barrierUnderWay bool       // a barrier is under way
 
@@ -33,30 +32,22 @@ type leader struct {
 	settings soft.Settings
 	tree     *soft.Tree
 
-	checker       health.Checker
-	watch         health.Watch
+	joins      joins // boots that wait for others
+	membership membership
+	audit      audit
+	pages      pages // long answers that askers fetch in parts
+	checker    health.Checker
+	watch      health.Watch
+
 	watchedSecond time.Duration // when watch last compared the health, in full seconds
-
-	pages []page // long answers that askers fetch in parts
-
-	memberChanges map[wire.Asker][]asker // by request: the askers that wait for a change of the members
-	removals      []monRemoval           // removals of monitors, to be retried
-
-	silentStayUp string // why silent OSDs are not marked down; empty: they are
-
-	nextPeriod time.Duration          // when the next period of ticket time begins
-	refusals   refusals               // lines about refused requests
-	uses       map[clientUse]useCount // since usesSince
-	usesSince  time.Duration
-	notes      []wire.LogLine // to be written at the next tick
-	used       []string       // entities in use, to be written at the next tick
+	nextPeriod    time.Duration // when the next period of ticket time begins
+	silentStayUp  string        // why silent OSDs are not marked down; empty: they are
 }
 
 func newLeader(c *Core, term uint64) *leader {
-	return &leader{
-		c: c, term: term, soft: soft.New(term, c.now.Mono),
-		memberChanges: make(map[wire.Asker][]asker), refusals: make(refusals), uses: make(map[clientUse]useCount), usesSince: c.now.Mono,
-	}
+	l := &leader{c: c, term: term, soft: soft.New(term, c.now.Mono), audit: newAudit(c.now.Mono)}
+	l.membership = membership{c: c, lead: l, changes: make(map[wire.Asker][]asker)}
+	return l
 }
 
 // prepare waits until the state contains all entries of earlier terms, and then starts the leader. The log may announce the
@@ -101,10 +92,8 @@ func (l *leader) end() {
 	for _, q := range l.questions {
 		l.c.fail(q.asker, l.c.noLeader())
 	}
-	for _, r := range l.removals {
-		l.c.fail(r.asker, l.c.noLeader())
-	}
-	l.queue, l.questions, l.removals = nil, nil, nil
+	l.membership.end()
+	l.queue, l.questions = nil, nil
 }
 
 // ask handles a request to the leader, if its sender may send it. If not, ask checks that again after a barrier, because this
@@ -127,7 +116,7 @@ func (l *leader) ask(a asker, typ wire.Type, body any) {
 // carryOut handles a request that was admitted.
 func (l *leader) carryOut(a asker, body any) {
 	if id := l.c.st.identify(a.entity, a.who); id.isProven() {
-		l.noteUsed(a.name())
+		l.audit.noteUsed(l.c.st.auth, l.c.now.Wall, a.name())
 	}
 	if cmd, ok := body.(*wire.Command); ok {
 		l.command(a, cmd)
@@ -207,7 +196,7 @@ func (l *leader) tick() {
 	if !l.ready || l.c.st.m == nil {
 		return
 	}
-	l.retryRemovals()
+	l.membership.retryRemovals()
 	l.markReportedDown()
 	l.markSilentDown()
 	l.markOut()

@@ -115,7 +115,7 @@ func (in *login) plan(l *leader, d *draft) verdict {
 	// The present unit of ticket time may end at any moment, so it does not count.
 	until := db.Time + min(1+uint32(time.Duration(ttl)*time.Second/ticketPeriod), ticketLife)
 	claims := &wire.Claims{Entity: in.name(), Key: in.who.Key, OSD: e.osd.String(), Version: db.Version, Until: until, Login: person}
-	l.noteUsed(in.name())
+	l.audit.noteUsed(l.c.st.auth, l.c.now.Wall, in.name())
 	line := d.st.auditLine(&in.asker, "logged in with a token of "+strings.Join(valuesOf(in.claims, "iss"), ""))
 	line.Proof, line.Login = proofLogin, person
 	d.lines = append(d.lines[:len(d.lines):len(d.lines)], line)

@@ -14,30 +14,33 @@ type page struct {
 	json []byte
 }
 
+// pages has the newest long answers, at most keptPages of them.
+type pages []page
+
 const keptPages = 4
 
-func (l *leader) keepPage(a asker, cmd *wire.Command, b []byte) {
-	l.pages = slices.DeleteFunc(l.pages, func(p page) bool { return p.gid == a.key.GID && p.name == cmd.Name })
-	l.pages = append(l.pages, page{a.key.GID, cmd.Name, b})
-	l.pages = l.pages[max(0, len(l.pages)-keptPages):]
+// keep stores the answer to a command of a run, in place of an earlier one.
+func (ps *pages) keep(gid wire.GID, cmd *wire.Command, b []byte) {
+	all := slices.DeleteFunc(*ps, func(p page) bool { return p.gid == gid && p.name == cmd.Name })
+	all = append(all, page{gid, cmd.Name, b})
+	*ps = all[max(0, len(all)-keptPages):]
 }
 
-// turnPage answers a request for a further part of an answer. It reports whether the command is one.
-func (l *leader) turnPage(a asker, cmd *wire.Command) bool {
-	text, given := cmd.Arg("offset")
-	if !given {
-		return false
-	}
+// isPageRequest reports whether a command asks for a further part of an answer.
+func isPageRequest(cmd *wire.Command) bool { _, given := cmd.Arg("offset"); return given }
+
+// find returns the answer of which a run asks for a further part, and where that part begins.
+func (ps pages) find(gid wire.GID, cmd *wire.Command) (b []byte, offset uint64, _ *wire.Error) {
+	text, _ := cmd.Arg("offset")
 	offset, err := strconv.ParseUint(text, 10, 32)
-	i := slices.IndexFunc(l.pages, func(p page) bool { return p.gid == a.key.GID && p.name == cmd.Name })
+	i := slices.IndexFunc(ps, func(p page) bool { return p.gid == gid && p.name == cmd.Name })
 	if err != nil || i < 0 {
-		l.c.fail(a, wire.Overtaken.Errorf("%s: the rest of this answer is no longer available; repeat the command", cmd.Name))
-		return true
+		return nil, 0, wire.Overtaken.Errorf("%s: the rest of this answer is no longer available; repeat the command", cmd.Name)
 	}
-	l.replyPage(a, l.pages[i].json, offset)
-	return true
+	return ps[i].json, offset, nil
 }
 
+// replyPage sends the part of an answer that begins at offset.
 func (l *leader) replyPage(a asker, b []byte, offset uint64) {
 	n := uint64(len(b))
 	from := min(offset, n)

@@ -76,15 +76,3 @@ func (r refusals) end(now time.Duration) []wire.LogLine {
 	slices.SortFunc(lines, func(a, b wire.LogLine) int { return cmp.Or(cmp.Compare(a.Who, b.Who), cmp.Compare(a.Text, b.Text)) })
 	return lines
 }
-
-// refused fails a request that its sender may not send, and notes that in the cluster log.
-func (l *leader) refused(a *asker, err *wire.Error) {
-	l.c.fail(*a, err)
-	l.noteRefused(l.c.st.auditLine(a, "refused: "+err.Text), 1)
-}
-
-func (l *leader) noteRefused(line wire.LogLine, count uint64) {
-	if l.c.st.auth != nil {
-		l.notes = append(l.notes, l.refusals.add(l.c.now.Mono, line, count)...)
-	}
-}

@@ -1,0 +1,173 @@
+package mon
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"zeph/pkg/core"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/units"
+	"zeph/pkg/wire"
+)
+
+// audit gathers what clients did, and what was refused. The leader takes it at each tick and proposes it, so that these notes never
+// delay a command.
+type audit struct {
+	refusals  refusals               // limits the lines about refused requests
+	uses      map[clientUse]useCount // since usesSince
+	usesSince time.Duration
+	lines     []wire.LogLine // for the cluster log
+	used      []string       // entities in use, for the auth database
+}
+
+func newAudit(now time.Duration) audit {
+	return audit{refusals: make(refusals), uses: make(map[clientUse]useCount), usesSince: now}
+}
+
+// note adds a line.
+func (a *audit) note(line wire.LogLine) { a.lines = append(a.lines, line) }
+
+// noteRefused adds a line about count refused requests, unless there have been too many.
+func (a *audit) noteRefused(now time.Duration, line wire.LogLine, count uint64) {
+	a.lines = append(a.lines, a.refusals.add(now, line, count)...)
+}
+
+// noteUsed notes that an entity is in use. The auth database gets that to the hour.
+func (a *audit) noteUsed(db *authDB, now osdmap.UnixMilli, name string) {
+	if e := db.entity(name); e != nil && e.Used < hourOf(now) && !slices.Contains(a.used, name) {
+		a.used = append(a.used, name)
+	}
+}
+
+// hourOf returns the beginning of the hour of a time.
+func hourOf(t osdmap.UnixMilli) osdmap.UnixMilli {
+	const hour = osdmap.UnixMilli(time.Hour / time.Millisecond)
+	return t / hour * hour
+}
+
+// take returns what has been gathered, and forgets it. Once in each hour the lines include what clients did.
+func (a *audit) take(now time.Duration) (lines []wire.LogLine, used []string) {
+	if now >= a.usesSince+time.Hour {
+		a.sumUp(now)
+	}
+	lines, used = append(a.lines, a.refusals.end(now)...), a.used
+	a.lines, a.used = nil, nil
+	return lines, used
+}
+
+// sumUp adds lines about what clients did since the last call.
+func (a *audit) sumUp(now time.Duration) {
+	a.lines, a.usesSince = append(a.lines, a.useLines()...), now
+	clear(a.uses)
+}
+
+// noteBeacon notes what an OSD reports about its clients: requests that it refused, and what they did in each pool.
+func (a *audit) noteBeacon(st *State, now core.Time, b *wire.Beacon) {
+	if st.auth == nil {
+		return
+	}
+	for _, r := range b.Refused {
+		line := wire.LogLine{Level: "info", Who: cmp.Or(r.Entity, "client.?"), Login: r.Login, Proof: proofOf(r.Entity, r.Login), Channel: "audit", Text: "refused by " + b.OSD.String() + ": " + r.Reason}
+		a.noteRefused(now.Mono, line, r.Count)
+	}
+	for _, u := range b.Use {
+		name := fmt.Sprintf("pool %d", u.Pool) // it was removed in the meantime
+		if p, ok := st.m.Pool(u.Pool); ok {
+			name = p.Name
+		}
+		key := clientUse{u.Entity, u.Login, name}
+		sum := a.uses[key]
+		a.uses[key] = useCount{sum.reads + u.Reads, sum.writes + u.Writes}
+		a.noteUsed(st.auth, now.Wall, u.Entity)
+	}
+}
+
+// proofOf returns how an OSD knows a client.
+func proofOf(entity, login string) string {
+	switch {
+	case entity == "":
+		return proofNone
+	case login != "":
+		return proofLogin
+	}
+	return proofKey
+}
+
+// clientUse identifies a client, or the person or role that has logged in as it, in a pool.
+type clientUse struct{ entity, login, pool string }
+
+type useCount struct{ reads, writes uint64 }
+
+// useLines returns a line for each client and login, with the sums for all pools.
+func (a *audit) useLines() []wire.LogLine {
+	var lines []wire.LogLine
+	for _, u := range slices.SortedFunc(maps.Keys(a.uses), compareUse) {
+		text := u.pool + ": " + units.CountText(int(a.uses[u].reads), "read") + ", " + units.CountText(int(a.uses[u].writes), "write")
+		if n := len(lines); n > 0 && lines[n-1].Who == u.entity && lines[n-1].Login == u.login {
+			lines[n-1].Text += "; " + text
+			continue
+		}
+		lines = append(lines, wire.LogLine{Level: "info", Who: u.entity, Login: u.login, Proof: proofOf(u.entity, u.login), Channel: "audit", Text: "used " + text})
+	}
+	return lines
+}
+
+func compareUse(a, b clientUse) int {
+	return cmp.Or(cmp.Compare(a.entity, b.entity), cmp.Compare(a.login, b.login), cmp.Compare(a.pool, b.pool))
+}
+
+// refused fails a request that its sender may not send, and notes that in the cluster log.
+func (l *leader) refused(a *asker, err *wire.Error) {
+	l.c.fail(*a, err)
+	if st := l.c.st; st.auth != nil {
+		l.audit.noteRefused(l.c.now.Mono, st.auditLine(a, "refused: "+err.Text), 1)
+	}
+}
+
+// writeNotes enqueues what the audit has gathered.
+func (l *leader) writeNotes() {
+	lines, used := l.audit.take(l.c.now.Mono)
+	if len(lines) > 0 {
+		l.enqueue(&logMessages{lines}, urgent)
+	}
+	if len(used) > 0 {
+		l.enqueue(&entityUses{names: used, hour: hourOf(l.c.now.Wall)}, urgent)
+	}
+}
+
+// entityUses notes that entities were used in an hour.
+type entityUses struct {
+	names []string
+	hour  osdmap.UnixMilli
+}
+
+func (u *entityUses) absorb(_ *leader, other intent) bool {
+	o, ok := other.(*entityUses)
+	if !ok || o.hour != u.hour {
+		return false
+	}
+	u.names = append(u.names, o.names...)
+	return true
+}
+
+func (*entityUses) cancel(*leader, *wire.Error) {}
+
+func (u *entityUses) plan(_ *leader, d *draft) verdict {
+	slices.Sort(u.names)
+	u.names = slices.DeleteFunc(slices.Compact(u.names), func(name string) bool {
+		e := d.st.auth.entity(name)
+		return e == nil || e.Used >= u.hour
+	})
+	if len(u.names) == 0 {
+		return done
+	}
+	edit := d.authEdit()
+	edit.Used = slices.Clip(edit.Used)
+	for _, name := range u.names {
+		edit.Used = append(edit.Used, entityUse{name, u.hour})
+	}
+	return planned
+}

@@ -1,0 +1,279 @@
+package mon
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"zeph/pkg/core"
+	"zeph/pkg/mon/soft"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/wire"
+)
+
+// membership changes which monitors are members, and which one leads. The replicated log does that by itself, outside of drafts. So
+// these commands are no intents, and wait here.
+type membership struct {
+	c    *Core
+	lead *leader // records the result in the state
+
+	changes  map[wire.Asker][]asker // by request: the askers that wait for a change of the members
+	removals []monRemoval           // to be retried
+}
+
+// end fails the removals that wait, at the end of the term.
+func (ms *membership) end() {
+	for _, r := range ms.removals {
+		ms.c.fail(r.asker, ms.c.noLeader())
+	}
+	ms.removals = nil
+}
+
+// add adds a monitor to the members of the replicated log, and then to the list in the state.
+func (ms *membership) add(a asker, args args) {
+	mon, err := args.newMon(ms.c.members)
+	if err != nil {
+		ms.c.fail(a, commandError(args.cmd, err))
+		return
+	}
+	member := core.Member{Name: mon.Name, ID: MemberID(mon.Name, mon.Store), Addr: mon.Control, Voter: true}
+	ms.change(a, args.cmd, core.AddMember, member, monEdit{Mon: mon},
+		fmt.Sprintf("mon.%s, store %v, at %s, is a member", mon.Name, mon.Store, mon.Control))
+}
+
+// newMon returns the record of the monitor that the arguments describe.
+func (a args) newMon(members []core.Member) (Mon, error) {
+	var mon Mon
+	var err error
+	if mon.Name, err = a.required("name"); err != nil {
+		return mon, err
+	}
+	mon.Name = strings.TrimPrefix(mon.Name, "mon.")
+	if _, err := wire.ParseEntity("mon." + mon.Name); err != nil {
+		return mon, err
+	}
+	if mon.Control, err = a.required("control"); err != nil {
+		return mon, err
+	}
+	store, err := a.required("store")
+	if err != nil {
+		return mon, fmt.Errorf("%w: a monitor is identified by its name and its store; zeph-mon mkfs prints the store", err)
+	}
+	if mon.Store, err = osdmap.ParseUUID(store); err != nil {
+		return mon, err
+	}
+	mon.Bulk, mon.Hints = a.text("bulk"), a.text("hints")
+	for _, addr := range []string{mon.Control, mon.Bulk, mon.Hints} {
+		if err := checkAddr(addr); err != nil {
+			return mon, err
+		}
+	}
+	for _, m := range members {
+		if m.Name == mon.Name && m.ID != MemberID(mon.Name, mon.Store) {
+			return mon, wire.Exists.Errorf("mon.%s is already a member, with another store (%s); remove it first, because a monitor that lost its store has forgotten its votes", mon.Name, m.ID)
+		}
+	}
+	return mon, nil
+}
+
+// checkAddr refuses an invalid address. An empty one is allowed.
+func checkAddr(addr string) error {
+	scheme, host, ok := strings.Cut(addr, "://")
+	if addr != "" && (!ok || host == "" || strings.Trim(scheme, "abcdefghijklmnopqrstuvwxyz") != "" || strings.ContainsAny(host, "\"' \t\n")) {
+		return fmt.Errorf("address %q: expected one such as tcp://10.0.0.1:7401", addr)
+	}
+	return nil
+}
+
+// remove removes a monitor. It refuses to do so if the monitors that stay could not reach a majority.
+func (ms *membership) remove(a asker, args args) {
+	name, err := args.required("name")
+	if err != nil {
+		ms.c.fail(a, commandError(args.cmd, err))
+		return
+	}
+	name = strings.TrimPrefix(name, "mon.")
+	var member core.Member
+	voters, heard := 0, 0
+	for _, m := range ms.c.members {
+		if m.Name == name {
+			member = m
+		} else if m.Voter {
+			voters++
+			if ms.lead.view().MonResponds(m.Name) {
+				heard++
+			}
+		}
+	}
+	switch {
+	case member.Name == "":
+		if _, known := ms.c.st.mon(name); !known {
+			ms.c.fail(a, wire.NotFound.Errorf("%s: mon.%s is not a member", args.cmd.Name, name))
+			return
+		}
+	case !args.isTrue("yes") && !args.isTrue("force"):
+		err = fmt.Errorf("mon.%s would be removed for good; to confirm, add --yes", name)
+	case voters == 0:
+		err = errors.New("it is the last monitor")
+	case heard < voters/2+1 && !args.isTrue("force"):
+		err = fmt.Errorf("only %d of the %d remaining monitors respond, and %d have to agree; start the others first", heard, voters, voters/2+1)
+	}
+	if err != nil {
+		ms.c.fail(a, commandError(args.cmd, err))
+		return
+	}
+	if ms.delayRemoval(a, args) {
+		return
+	}
+	edit, text := monEdit{Mon: Mon{Name: name}, Remove: true}, fmt.Sprintf("mon.%s is not a member any more", name)
+	if member.Name == "" {
+		ms.record([]asker{a}, args.cmd, edit, text) // an earlier removal was interrupted halfway
+		return
+	}
+	ms.change(a, args.cmd, core.RemoveMember, member, edit, text)
+}
+
+// transfer transfers the leadership to another monitor.
+func (ms *membership) transfer(a asker, args args) {
+	name := strings.TrimPrefix(args.text("name"), "mon.")
+	var member core.Member
+	for _, m := range ms.c.members {
+		if m.Name == name {
+			member = m
+		}
+	}
+	switch {
+	case name != "" && member.Name == "":
+		ms.c.fail(a, wire.NotFound.Errorf("%s: mon.%s is not a member", args.cmd.Name, name))
+		return
+	case name == ms.c.cfg.Name:
+		ms.c.reply(a, &wire.CommandReply{Text: fmt.Sprintf("mon.%s leads already", name), Epoch: ms.c.st.Epoch()}, nil)
+		return
+	}
+	if name == "" {
+		var ok bool
+		if member, ok = successor(ms.lead.view()); !ok {
+			ms.c.fail(a, wire.Denied.Errorf("%s: no other monitor responds that could lead", args.cmd.Name))
+			return
+		}
+	}
+	ms.c.changeMembers(core.TransferTo, member, func(p core.Proposed) {
+		if p.Outcome != core.Committed {
+			ms.c.fail(a, outcomeError(args.cmd, p))
+			return
+		}
+		ms.c.awaitLeader(a, args.cmd, name)
+	})
+}
+
+// change changes the members of the replicated log, and then, with another entry, the list in the state. If the same
+// request arrives again meanwhile, both get the same answer. If it arrives later, the first step changes nothing, and the
+// second one is completed.
+func (ms *membership) change(a asker, cmd *wire.Command, action core.MemberAction, m core.Member, edit monEdit, text string) {
+	ms.changes[a.key] = []asker{a}
+	ms.c.changeMembers(action, m, func(p core.Proposed) {
+		askers := ms.changes[a.key]
+		delete(ms.changes, a.key)
+		var failed *wire.Error
+		switch {
+		case p.Outcome != core.Committed:
+			failed = outcomeError(cmd, p)
+		case ms.c.lead != ms.lead:
+			failed = wire.Lost.Errorf("%s: %s, but this monitor no longer leads; repeat the command", cmd.Name, text)
+		default:
+			ms.record(askers, cmd, edit, text)
+			return
+		}
+		for _, a := range askers {
+			ms.c.fail(a, failed)
+		}
+	})
+}
+
+// join adds an asker to a change of the members that is under way for the same request. It reports whether there is
+// one.
+func (ms *membership) join(a asker) bool {
+	askers, under := ms.changes[a.key]
+	if under {
+		ms.changes[a.key] = append(askers, a)
+	}
+	return under
+}
+
+// record enqueues the change of a monitor's record in the state, and answers the askers when it is done.
+func (ms *membership) record(askers []asker, cmd *wire.Command, edit monEdit, text string) {
+	note := &command{change: func(_ *view, d *draft, _ args) (outcome, error) {
+		d.mons = append(d.mons[:len(d.mons):len(d.mons)], edit)
+		return outcome{text: text}, nil
+	}}
+	ms.lead.enqueue(&change{askers: askers, key: askers[0].key, command: note, cmd: cmd}, urgent)
+}
+
+func outcomeError(cmd *wire.Command, p core.Proposed) *wire.Error {
+	if p.Outcome == core.Unknown {
+		return wire.Lost.Errorf("%s: %v", cmd.Name, p.Err)
+	}
+	return wire.Denied.Errorf("%s: nothing has changed: %v", cmd.Name, p.Err)
+}
+
+// successor returns the monitor to which the leadership should be transferred: the one whose last message is the newest.
+func successor(v *soft.View) (next core.Member, ok bool) {
+	last := time.Duration(-1)
+	for _, m := range v.Members {
+		if s := v.Mons[m.Name]; s != nil && m.Voter && m.Name != v.Self.Name && s.LastContact > last && v.MonResponds(m.Name) {
+			next, ok, last = m, true, s.LastContact
+		}
+	}
+	return next, ok
+}
+
+// monRemoval is the removal of a monitor that waits until all OSDs have the newest list of monitors.
+type monRemoval struct {
+	asker
+	args  args
+	until time.Duration // when it fails
+}
+
+// removalWait is how long the removal of a monitor waits until all OSDs have the newest list of monitors. OSDs send beacons
+// more often than this, and a client waits longer than this for an answer.
+const removalWait = 2 * time.Second
+
+// withOldMonmap returns the OSDs that respond and do not have the newest list of monitors. Just after the start of a leader,
+// these are all OSDs that have not sent it a beacon yet.
+func withOldMonmap(v *soft.View) []osdmap.OSDID {
+	var list []osdmap.OSDID
+	for _, id := range v.SortedOSDs() {
+		s := v.OSDs[id]
+		if s.Up && s.Beacon.Mons < v.MonmapVersion && !v.Now.After(v.LastContact(s)+soft.ContactLifetime) {
+			list = append(list, id)
+		}
+	}
+	return list
+}
+
+// delayRemoval makes a removal wait if an OSD does not have the newest list of monitors. It reports whether the removal waits.
+// An OSD that knows only removed monitors could not find the cluster any more.
+func (ms *membership) delayRemoval(a asker, args args) bool {
+	if args.isTrue("force") || len(withOldMonmap(ms.lead.view())) == 0 {
+		return false
+	}
+	ms.removals = append(ms.removals, monRemoval{a, args, ms.c.now.Mono + removalWait})
+	return true
+}
+
+// retryRemovals carries out the removals that no longer have to wait.
+func (ms *membership) retryRemovals() {
+	list := ms.removals
+	ms.removals = nil
+	for _, r := range list {
+		switch unaware := withOldMonmap(ms.lead.view()); {
+		case len(unaware) == 0:
+			ms.remove(r.asker, r.args)
+		case ms.c.now.After(r.until):
+			ms.c.fail(r.asker, commandError(r.args.cmd, fmt.Errorf("%v does not know all remaining monitors yet; repeat the command in a moment, or add --force: then you may have to restart that osd", unaware[0])))
+		default:
+			ms.removals = append(ms.removals, r)
+		}
+	}
+}
