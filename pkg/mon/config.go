@@ -3,6 +3,7 @@ package mon
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
@@ -90,4 +91,14 @@ func destOf(m *Mon) core.Dest {
 		}
 	}
 	return d
+}
+
+// self returns this monitor as its cluster file describes it, with the store that it serves.
+func (c *Config) self() Mon {
+	me := Mon{Name: c.Name}
+	if i := slices.IndexFunc(c.Mons, func(m Mon) bool { return m.Name == c.Name }); i >= 0 {
+		me = c.Mons[i]
+	}
+	me.Store = c.Store
+	return me
 }

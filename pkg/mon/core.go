@@ -6,7 +6,6 @@ import (
 
 	"zeph/pkg/core"
 	"zeph/pkg/mapsync"
-	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
 )
@@ -38,8 +37,8 @@ type Core struct {
 	enrolment enrolment
 	transfers []transfer // transfers of leadership whose askers wait for the next leader
 
-	down     map[osdmap.OSDID]soft.DownTime // of all OSDs that are down
-	lastStep time.Duration                  // when the last event was handled
+	down     downTimes
+	lastStep time.Duration // when the last event was handled
 
 	tickAt time.Duration // when the next tick is due
 	second time.Duration // when the last tick came, in full seconds
@@ -52,11 +51,12 @@ type Core struct {
 
 // New returns the core of a monitor.
 func New(cfg Config) *Core {
-	return &Core{
+	c := &Core{
 		cfg: cfg, entity: entityOf(cfg.Name), st: Machine().New().(*State),
-		down: make(map[osdmap.OSDID]soft.DownTime), calls: make(map[uint64]func(core.Answered)), proposals: make(map[uint64]func(core.Proposed)), logins: make(map[uint64]func(LoginChecked)),
-		enrolment: enrolment{changed: make(map[string]bool)},
+		down: make(downTimes), calls: make(map[uint64]func(core.Answered)), proposals: make(map[uint64]func(core.Proposed)), logins: make(map[uint64]func(LoginChecked)),
 	}
+	c.enrolment = enrolment{c: c, changed: make(map[string]bool)}
+	return c
 }
 
 // State returns the newest state that this monitor has applied.
@@ -73,7 +73,9 @@ func (c *Core) Step(now core.Time, ev core.Event) []core.Effect {
 	}
 	passed := now.Mono - c.lastStep
 	c.lastStep = now.Mono
-	c.countDownTime(passed)
+	if passed > suspendedAfter || c.leader.IsZero() && c.hadLeader {
+		c.down.skip(passed) // an OSD could not come back while this monitor was suspended, or none led
+	}
 	if c.lead != nil {
 		c.lead.afterPause(passed)
 	}
@@ -169,7 +171,7 @@ func (c *Core) tick() {
 		c.publishHint()
 		c.pingMons()
 		c.reportToLeader()
-		c.enrol()
+		c.enrolment.tick()
 		if c.lead == nil {
 			c.answerTransfers()
 		}
@@ -183,11 +185,11 @@ func (c *Core) tick() {
 func (c *Core) applied(ev core.Applied) {
 	old := c.st
 	c.st = ev.State.(*State)
-	c.noteDown(old)
+	c.down.update(old, c.st, c.now, !c.hadLeader)
 	if c.st.Epoch() > c.hintedEpoch || c.st.monsVersion != old.monsVersion {
 		c.publishHint()
 	}
-	c.compareMons(old)
+	c.enrolment.compareMons(old)
 	c.demand()
 	c.checkKeyring()
 	c.publishLines(old)

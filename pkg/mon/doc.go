@@ -7,8 +7,9 @@
 //	┌──┴─ Core ────────────────────────▼──────────┐
 //	│ every monitor   serves maps, forwards other requests to the leader
 //	│ the leader      combines changes into one entry at a time
-//	│                 soft state: beacons, failure reports, statistics of PGs
-//	└─────────────────────────────────────────────┘
+//	└──────────────────────┬──────────────────────┘
+//	                       ▼ beacons, reports
+//	                  soft.State ──▶ soft.View ──▶ the leader's plans, package health, package query
 //
 // # One entry at a time
 //
@@ -30,6 +31,9 @@
 // state comes from beacons and reports, and belongs to one term. A new leader starts without it (15.5). It answers "unknown"
 // until every OSD that is up has reported.
 //
+// Package soft stores this state, and joins it with the map and the settings in a read-only view. Package health finds faults in a
+// view, and package query answers commands from one. Both return values of package status, and know nothing of the leader.
+//
 // # Units
 //
 // Times are monotonic (time.Duration), except for time stamps that people read (osdmap.UnixMilli). The leader puts these into
@@ -41,22 +45,23 @@
 //	machine.go, state.go, entry.go, snapshot.go the replicated state, its entries and its encoding
 //	list.go                                     immutable lists, of which the state consists
 //	leader.go, intent.go, draft.go              the leader's work: from an intent to an entry
+//	view.go, look.go                            the view that plans and commands read; queries for simulations
 //	create.go                                   the first entry of a cluster
 //	boot.go, goodbye.go, upthru.go, pgtemp.go   what OSDs ask for
 //	joins.go                                    gathers the boots of OSDs that join together
-//	beacon.go, osdstatus.go, heartbeat.go       what OSDs report: PGs, disks, pings to others
+//	beacon.go, trim.go                          answers beacons; removes maps that no PG needs
 //	failure.go, beacontimeout.go, autoout.go    marks OSDs down and out
-//	fullness.go, cutoff.go                      full disks and pools; OSDs that clients cannot reach
-//	mappings.go, crushtree.go, cleanepochs.go   computed from the map or from beacons, for fast access
-//	cause.go, meter.go                          why data moves, and how fast
-//	config.go, monmap.go, enrol.go              this monitor, and the list of all monitors
-//	monping.go, monstatus.go, transfer.go       connections between monitors; transfer of the leadership
-//	command.go, command_*.go                    commands of operators, by noun
 //	downtime.go                                 how long OSDs have been down, whichever monitor leads
+//	fullness.go                                 sets the flags of full disks and pools
+//	watch.go, mute.go                           writes changes of the health to the cluster log; mutes checks
+//	config.go, monmap.go, enrol.go, monping.go  this monitor, the list of all monitors, and pings between them
+//	membership.go, transfer.go                  adds and removes monitors; transfers the leadership
+//	command.go, command_*.go                    commands of operators, by noun
 //	tap.go                                      the command that shows messages, which any monitor answers
 //	settings.go, poollease.go                   settings, and the leases that fit them
-//	health.go, health_*.go                      checks; health_log.go writes their results to the cluster log
 //	auth.go, authswitch.go, command_auth.go     entities with their keys and caps; how a cluster begins to demand keys
-//	identity.go, admit.go, ticket.go            what a sender has proven, and what it may do; tickets
+//	identity.go, admit.go, ticket.go, login.go  what a sender has proven, and what it may do; tickets and logins
+//	audit.go, refusals.go, record.go            lines about what clients did or were refused; the chain of their hashes
 //	outdated.go, rebuild.go, recover.go         monitors with an old state, and recovery of lost ones
+//	backup.go                                   backups of the state
 package mon

@@ -3,29 +3,31 @@ package mon
 import (
 	"time"
 
+	"zeph/pkg/core"
 	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
 )
 
-// Every monitor keeps a soft.DownTime for each OSD that is down, so a new leader continues where the last one has stopped. The times
-// count by this monitor's monotonic clock: a wall clock that jumps later does not change them.
+// downTimes has the times of all OSDs that are down. Every monitor keeps them, so a new leader continues where the last one has
+// stopped. They count by this monitor's monotonic clock: a wall clock that jumps later does not change them.
+type downTimes map[osdmap.OSDID]soft.DownTime
 
-// noteDown brings the times up to date with the newest map.
-func (c *Core) noteDown(old *State) {
-	fromDisk := !c.hadLeader // so the state may be from before this monitor's start
-	if c.st.m == nil || c.st.m == old.m && !fromDisk {
+// update brings the times up to date with the map of st, which follows old. fromDisk is whether st may be from before this monitor's
+// start.
+func (t downTimes) update(old, st *State, now core.Time, fromDisk bool) {
+	if st.m == nil || st.m == old.m && !fromDisk {
 		return
 	}
-	for id, o := range c.st.m.OSDs() {
+	for id, o := range st.m.OSDs() {
 		if o.Up {
-			delete(c.down, id)
-		} else if d, ok := c.down[id]; !ok || d.Epoch != o.DownAt || fromDisk {
-			c.down[id] = c.downSince(o.DownAt, fromDisk)
+			delete(t, id)
+		} else if d, ok := t[id]; !ok || d.Epoch != o.DownAt || fromDisk {
+			t[id] = downSince(st, now, o.DownAt, fromDisk)
 		}
 	}
-	for id := range c.down {
-		if !c.st.m.Exists(id) {
-			delete(c.down, id)
+	for id := range t {
+		if !st.m.Exists(id) {
+			delete(t, id)
 		}
 	}
 }
@@ -33,19 +35,19 @@ func (c *Core) noteDown(old *State) {
 // downSince returns the times for an OSD that an epoch has marked down. The log has the time of the epoch, and that of its last entry.
 // What came after that entry can only be read from the wall clock. A leader writes an entry at least each ticketPeriod, so none has
 // led for all of a longer time.
-func (c *Core) downSince(e osdmap.Epoch, fromDisk bool) soft.DownTime {
-	d := soft.DownTime{Epoch: e, Since: c.now.Mono, Counted: c.now.Mono}
+func downSince(st *State, now core.Time, e osdmap.Epoch, fromDisk bool) soft.DownTime {
+	d := soft.DownTime{Epoch: e, Since: now.Mono, Counted: now.Mono}
 	if e == 0 { // it has never been up
 		return d
 	}
-	made := c.st.madeAt(e)
+	made := st.madeAt(e)
 	if made == 0 {
-		made = c.st.base.Modified() // the epoch is older than this
+		made = st.base.Modified() // the epoch is older than this
 	}
-	d.Since -= millisBetween(made, c.st.time)
+	d.Since -= millisBetween(made, st.time)
 	d.Counted = d.Since
 	if fromDisk {
-		quiet := millisBetween(c.st.time, c.now.Wall)
+		quiet := millisBetween(st.time, now.Wall)
 		if d.Since -= quiet; quiet <= ticketPeriod {
 			d.Counted = d.Since
 		}
@@ -61,12 +63,10 @@ func millisBetween(a, b osdmap.UnixMilli) time.Duration {
 // suspendedAfter is the time without an event after which this monitor was suspended, or its machine: it has a tick each second.
 const suspendedAfter = 2 * time.Second
 
-// countDownTime stops the count while no monitor leads, and while this one is suspended. passed is the time since the last event.
-func (c *Core) countDownTime(passed time.Duration) {
-	if passed > suspendedAfter || c.leader.IsZero() && c.hadLeader {
-		for id, d := range c.down {
-			d.Counted += passed
-			c.down[id] = d
-		}
+// skip leaves a time out of the count until OSDs are marked out.
+func (t downTimes) skip(passed time.Duration) {
+	for id, d := range t {
+		d.Counted += passed
+		t[id] = d
 	}
 }

@@ -17,6 +17,8 @@ import (
 // If the monitor has moved, or its folder is new, the leader cannot find it. So the monitor itself sends the commands that an
 // operator would use, to any monitor that it reaches.
 type enrolment struct {
+	c *Core
+
 	done        bool          // the list is right, or this monitor must not change it
 	asking      bool          // a command is under way
 	notBefore   time.Duration // when the next command may be sent
@@ -38,71 +40,60 @@ const (
 	moveWait   = 30 * time.Second // time for monitors that moved to correct their entries
 )
 
-// self returns this monitor as its cluster file describes it, with the store that it serves.
-func (c *Core) self() Mon {
-	me := Mon{Name: c.cfg.Name}
-	if i := slices.IndexFunc(c.cfg.Mons, func(m Mon) bool { return m.Name == c.cfg.Name }); i >= 0 {
-		me = c.cfg.Mons[i]
-	}
-	me.Store = c.cfg.Store
-	return me
-}
-
-// membership returns this monitor as a member of the replicated log; the zero Member if it is not one.
-func (c *Core) membership() core.Member {
-	id := MemberID(c.cfg.Name, c.cfg.Store)
-	if i := slices.IndexFunc(c.members, func(m core.Member) bool { return m.ID == id }); i >= 0 {
-		return c.members[i]
+// ownMember returns this monitor as a member of the replicated log; the zero Member if it is not one.
+func (e *enrolment) ownMember() core.Member {
+	id := MemberID(e.c.cfg.Name, e.c.cfg.Store)
+	if i := slices.IndexFunc(e.c.members, func(m core.Member) bool { return m.ID == id }); i >= 0 {
+		return e.c.members[i]
 	}
 	return core.Member{}
 }
 
 // monmapMayBeOld reports whether the agreed list may be older than the cluster file, because monitors have moved and not
 // corrected their entries yet. Such a list is not passed on: it would replace the addresses at which this monitor was found.
-func (c *Core) monmapMayBeOld() bool {
-	if c.cfg.Store.IsZero() || c.now.After(c.enrolment.since+moveWait) {
+func (e *enrolment) monmapMayBeOld() bool {
+	if e.c.cfg.Store.IsZero() || e.c.now.After(e.since+moveWait) {
 		return false
 	}
-	return slices.ContainsFunc(c.cfg.Mons, func(m Mon) bool {
-		listed, ok := c.st.mon(m.Name)
-		return ok && listed.Store == m.Store && listed != m && !c.enrolment.changed[m.Name]
+	return slices.ContainsFunc(e.c.cfg.Mons, func(m Mon) bool {
+		listed, ok := e.c.st.mon(m.Name)
+		return ok && listed.Store == m.Store && listed != m && !e.changed[m.Name]
 	})
 }
 
 // compareMons records which monitors' entries have changed. It ignores changes before a leader is known, because they were
 // agreed on before this start.
-func (c *Core) compareMons(old *State) {
-	if c.leader.IsZero() || old.monsVersion == c.st.monsVersion {
+func (e *enrolment) compareMons(old *State) {
+	if e.c.leader.IsZero() || old.monsVersion == e.c.st.monsVersion {
 		return
 	}
-	for _, m := range c.st.mons {
+	for _, m := range e.c.st.mons {
 		if was, ok := old.mon(m.Name); ok && was != m {
-			c.enrolment.changed[m.Name] = true
+			e.changed[m.Name] = true
 		}
 	}
 }
 
-// enrol checks once a second whether the list has the right entry for this monitor.
-func (c *Core) enrol() {
-	e := &c.enrolment
-	if c.cfg.Store.IsZero() || e.done || e.asking || c.now.Mono < e.notBefore {
+// tick checks once a second whether the list has the right entry for this monitor.
+func (e *enrolment) tick() {
+	if e.c.cfg.Store.IsZero() || e.done || e.asking || e.c.now.Mono < e.notBefore {
 		return
 	}
-	me := c.self()
-	listed, _ := c.st.mon(me.Name)
+	me := e.c.cfg.self()
+	listed, _ := e.c.st.mon(me.Name)
 	switch {
-	case listed == me && !c.leader.IsZero() && c.membership().Voter:
+	case listed == me && !e.c.leader.IsZero() && e.ownMember().Voter:
 		e.done = true
-		if c.cfg.Joins {
-			c.log(core.Info, "joined the cluster", "store", me.Store.String())
-			c.emit(Enrolled{})
+		if e.c.cfg.Joins {
+			e.c.log(core.Info, "joined the cluster", "store", me.Store.String())
+			e.c.emit(Enrolled{})
 		}
-	case c.lead != nil:
-		e.notBefore = c.now.Mono + askPause
-		a := asker{entity: c.entity, who: c.ownProof(), key: wire.Asker{GID: wire.GID(c.cfg.Seed | 1), Request: c.newToken().N}}
-		c.lead.command(a, addCommand(me))
-	case c.cfg.Joins || !c.leader.IsZero() || c.now.After(e.since+leaderWait):
-		c.askAny(&wire.Command{Name: "mon ls"}, func(list []byte) { c.joinWithList(me, list) })
+	case e.c.lead != nil:
+		e.notBefore = e.c.now.Mono + askPause
+		a := asker{entity: e.c.entity, who: e.c.ownProof(), key: wire.Asker{GID: wire.GID(e.c.cfg.Seed | 1), Request: e.c.newToken().N}}
+		e.c.lead.command(a, addCommand(me))
+	case e.c.cfg.Joins || !e.c.leader.IsZero() || e.c.now.After(e.since+leaderWait):
+		e.askAny(&wire.Command{Name: "mon ls"}, func(list []byte) { e.joinWithList(me, list) })
 	}
 }
 
@@ -116,10 +107,10 @@ func addCommand(m Mon) *wire.Command {
 
 // joinWithList takes the next step towards a correct entry, given the agreed list. It removes the monitor that had this one's
 // name, or adds this one.
-func (c *Core) joinWithList(me Mon, list []byte) {
+func (e *enrolment) joinWithList(me Mon, list []byte) {
 	var mons status.MonList
 	if err := json.Unmarshal(list, &mons); err != nil {
-		c.warnOnce("the list of monitors cannot be read", err)
+		e.warnOnce("the list of monitors cannot be read", err)
 		return
 	}
 	store, none := me.Store.String(), Mon{}.Store.String()
@@ -130,31 +121,31 @@ func (c *Core) joinWithList(me Mon, list []byte) {
 	switch {
 	case listed.Store == store:
 		if !atAddrs(listed, me) || !listed.Voter {
-			c.askAny(addCommand(me), nil)
+			e.askAny(addCommand(me), nil)
 		}
-	case !c.cfg.Joins:
-		c.enrolment.done = true
-		c.log(core.Warn, "this monitor is not a member of the cluster; zeph mon add makes it one", "store", store)
-	case listed.Name == "" || listed.Store == none && c.membership().ID != "":
-		c.askAny(addCommand(me), nil)
+	case !e.c.cfg.Joins:
+		e.done = true
+		e.c.log(core.Warn, "this monitor is not a member of the cluster; zeph mon add makes it one", "store", store)
+	case listed.Name == "" || listed.Store == none && e.ownMember().ID != "":
+		e.askAny(addCommand(me), nil)
 	default:
-		c.replace(me, listed)
+		e.replace(me, listed)
 	}
 }
 
 // replace removes the monitor that had the name of this one, and whose folder is lost.
-func (c *Core) replace(me Mon, old status.Mon) {
-	if old.Heard && (old.Seconds < 0 || !c.now.After(c.enrolment.since+joinWait)) {
+func (e *enrolment) replace(me Mon, old status.Mon) {
+	if old.Heard && (old.Seconds < 0 || !e.c.now.After(e.since+joinWait)) {
 		return // the leader does not know yet whether it runs
 	}
 	if old.Heard {
-		c.warnOnce("the cluster has another monitor of this name that runs; stop it, or give this one another name", errors.New("store "+old.Store+" responds"))
+		e.warnOnce("the cluster has another monitor of this name that runs; stop it, or give this one another name", errors.New("store "+old.Store+" responds"))
 		return
 	}
 	remove := &wire.Command{Name: "mon rm", Args: []wire.Setting{{Name: "name", Value: me.Name}, {Name: "yes", Value: "true"}}}
-	c.askAny(remove, func([]byte) {
-		c.log(core.Info, "the old store of this monitor is not a member any more", "old", old.Store, "new", me.Store.String())
-		c.askAny(addCommand(me), nil)
+	e.askAny(remove, func([]byte) {
+		e.c.log(core.Info, "the old store of this monitor is not a member any more", "old", old.Store, "new", me.Store.String())
+		e.askAny(addCommand(me), nil)
 	})
 }
 
@@ -164,16 +155,15 @@ func atAddrs(listed status.Mon, me Mon) bool {
 
 // askAny sends a command to one of the other monitors, which forwards it to the leader. After a failure the next command goes
 // to another monitor. askAny passes the JSON of the answer to then.
-func (c *Core) askAny(cmd *wire.Command, then func([]byte)) {
-	others := slices.DeleteFunc(slices.Clone(c.mons()), func(m Mon) bool { return m.Name == c.cfg.Name })
+func (e *enrolment) askAny(cmd *wire.Command, then func([]byte)) {
+	others := slices.DeleteFunc(slices.Clone(e.c.mons()), func(m Mon) bool { return m.Name == e.c.cfg.Name })
 	if len(others) == 0 {
 		return
 	}
-	e := &c.enrolment
 	to := others[e.nextMon%len(others)]
 	e.asking = true
 	call := core.Call{Send: core.Send{To: destOf(&to), Class: wire.Control, Type: wire.TypeCommand, Body: cmd}, Expect: pageBytes, Timeout: forwardTimeout}
-	c.call(call, func(ev core.Answered) {
+	e.c.call(call, func(ev core.Answered) {
 		e.asking = false
 		if _, ok := ev.Body.(*wire.CommandReply); ok {
 			if then != nil {
@@ -185,18 +175,18 @@ func (c *Core) askAny(cmd *wire.Command, then func([]byte)) {
 		var no *wire.Error
 		switch {
 		case errors.As(ev.Err, &no) && no.Code != wire.NoQuorum:
-			e.notBefore = c.now.Mono + askPause
-			c.warnOnce("the cluster refuses to add this monitor; it will ask again", ev.Err)
-		case c.cfg.Joins && c.now.After(e.since+joinWait):
-			c.warnOnce("waiting to join, but no monitor leads: "+core.LostMonitors, ev.Err)
+			e.notBefore = e.c.now.Mono + askPause
+			e.warnOnce("the cluster refuses to add this monitor; it will ask again", ev.Err)
+		case e.c.cfg.Joins && e.c.now.After(e.since+joinWait):
+			e.warnOnce("waiting to join, but no monitor leads: "+core.LostMonitors, ev.Err)
 		}
 	})
 }
 
 // warnOnce logs a problem, unless it is the same as the last one.
-func (c *Core) warnOnce(problem string, err error) {
-	if problem != c.enrolment.lastProblem {
-		c.enrolment.lastProblem = problem
-		c.log(core.Warn, problem, "err", err)
+func (e *enrolment) warnOnce(problem string, err error) {
+	if problem != e.lastProblem {
+		e.lastProblem = problem
+		e.c.log(core.Warn, problem, "err", err)
 	}
 }

@@ -28,7 +28,7 @@ func (s *State) Members() []string {
 // monmap returns the list of monitors for an asker that has a version of it. The result is empty if that version is the newest,
 // or if the list in the state may be out of date.
 func (c *Core) monmap(has uint64) wire.Monmap {
-	if c.monmapMayBeOld() {
+	if c.enrolment.monmapMayBeOld() {
 		return wire.Monmap{}
 	}
 	return c.st.monmap(has)

@@ -245,7 +245,7 @@ func hasMon(mons []Mon, name string) bool {
 // reportToLeader reports to the leader that this monitor runs, and which others it reaches.
 func (c *Core) reportToLeader() {
 	to, ok := c.monitor(c.leader)
-	if !ok || c.leader == c.entity || c.cfg.Joins && !c.membership().Voter { // until it joins, the lost monitor that it replaces must not seem to run
+	if !ok || c.leader == c.entity || c.cfg.Joins && !c.enrolment.ownMember().Voter { // until it joins, the lost monitor that it replaces must not seem to run
 		return
 	}
 	body := &wire.Follow{Name: c.cfg.Name, Epoch: c.st.Epoch(), Clock: c.now.Wall, Term: c.term, Hears: c.ownHeartbeats(), Software: c.cfg.Software}
