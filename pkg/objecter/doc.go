@@ -50,6 +50,6 @@
 //	send.go, answer.go     sends, answers, and what follows from them
 //	limit.go               texts for steps that are too large
 //	budget.go, timer.go    limits of what is under way; one timer for everything
-//	maps.go, monmap.go     the osdmap and the list of monitors
+//	maps.go, monmap.go     which daemon to ask for the osdmap (see package mapsync); the list of monitors
 //	cutoff.go              OSDs that only this client cannot reach
 package objecter

@@ -11,7 +11,8 @@ import (
 type Core struct {
 	*env
 
-	// The parts. Each uses only parts above it in this list.
+	// The parts, see the package comment. Each has pointers only to parts above it in this list. It reaches Core or a later part only through a
+	// function that New gives it.
 	mons         *monitors
 	pgs          *pgSet
 	maps         *maps
@@ -30,8 +31,6 @@ type Core struct {
 	settings     *clusterSettings
 	beacons      *beacons
 	commands     *commands
-
-	// The PGs.
 
 	todo    []todo        // events that PGs get at the end of this step
 	gonePGs []osdmap.PGID // PGs whose data were deleted in this step
