@@ -85,7 +85,7 @@ func (r *traceResult) WriteText(w *bufio.Writer) {
 	}
 }
 
-// render.Object names what was traced.
+// objectText names what was traced.
 func (r *traceResult) objectText() string {
 	name := client.QuoteName(r.Object)
 	switch {

@@ -35,10 +35,10 @@ func Plain(s string) string {
 
 func hidden(r rune) bool { return !unicode.IsPrint(r) && r != '\n' }
 
-// OneLine is like plain, and also escapes line breaks.
+// OneLine is like Plain, and also escapes line breaks.
 func OneLine(s string) string { return strings.ReplaceAll(Plain(s), "\n", `\n`) }
 
-// PlainWriter escapes everything that is written to it by plain.
+// PlainWriter escapes everything that is written to it by Plain.
 type PlainWriter struct{ io.Writer }
 
 func (w PlainWriter) Write(p []byte) (int, error) {
