@@ -40,7 +40,7 @@ func hostLocation(n int) string { return "host=h" + strconv.Itoa(n) }
 func rackLocation(n int) string { return "rack=r" + strconv.Itoa(n) }
 
 // Select returns the daemons and clients that any of the selectors names, each once. It returns a daemon that is given
-// by name even if there is none.
+// by name even if it does not exist.
 func (l *Layout) Select(ts ...Selector) []string {
 	var all []string
 	for _, t := range ts {

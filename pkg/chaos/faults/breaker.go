@@ -39,7 +39,7 @@ type Observer interface {
 	DiskEmptied(osd string)
 }
 
-// Breaker breaks the cluster of a run as its scenario says, and undoes everything in the end.
+// Breaker breaks the cluster of a run by the steps and faults of its scenario, and undoes everything in the end.
 type Breaker struct {
 	*cluster
 	seed uint64

@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/chaos/record"
 )
 
-// Journal writes the faults file of a run, and collects the failures that are not for the judges to find.
+// Journal writes the faults file of a run, and collects what failed: steps, conditions and undos.
 type Journal struct {
 	file     *record.Lines
 	now      func() time.Duration

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// Changes are restored in their order, also after an error. Of those with the same key, only the first is.
+// Changes are restored in their order, also after an error. Only the first change with a key is restored.
 func TestRestoreAll(t *testing.T) {
 	t.Parallel()
 	var o operator

@@ -151,7 +151,7 @@ func (w *Workload) lastSeen(object string) string {
 	return "nothing;"
 }
 
-// add adds an operation to the history.
+// add appends an operation to the history.
 func (w *Workload) add(op record.Op) {
 	w.mu.Lock()
 	w.ops = append(w.ops, op)
