@@ -29,6 +29,7 @@ pkg/status           core  osdmap                                            -
 pkg/view             core  placement,status,units                            -
 pkg/pg               core  core,placement,status                             -
 pkg/mon/soft         core  core,placement,status,units                       -
+pkg/mon/soft/softtest core mon/soft                                          -
 pkg/mon/health       core  mon/soft                                          -
 pkg/mon/query        core  mon/health                                        -
 pkg/mon              core  mapsync,mon/query                                 cbor

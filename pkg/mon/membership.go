@@ -13,7 +13,7 @@ import (
 )
 
 // membership changes which monitors are members, and which one leads. The replicated log does that by itself, outside of drafts. So
-// these commands are no intents, and wait here.
+// these commands wait here, and not in the queue of intents.
 type membership struct {
 	c    *Core
 	lead *leader // records the result in the state

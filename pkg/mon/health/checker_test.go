@@ -1,0 +1,280 @@
+package health
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"zeph/pkg/mon/soft"
+	"zeph/pkg/mon/soft/softtest"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/status"
+	"zeph/pkg/wire"
+)
+
+type cluster = softtest.Cluster
+
+func mayNameAll(string) bool { return true }
+
+// brief returns a fault in one line: severity, code, count and summary.
+func brief(c status.Check) string {
+	return fmt.Sprintf("%s %s %d: %s", strings.TrimPrefix(c.Severity, "HEALTH_"), c.Code, c.Count, c.Summary)
+}
+
+// used returns a setup in which osd.1 has used a percentage of its disk.
+func used(percent uint64) func(*cluster) {
+	return func(c *cluster) { c.Beacons[1].Used = percent * softtest.GiB }
+}
+
+// commits returns a setup in which the disks take these numbers of milliseconds for a commit.
+func commits(ms ...uint32) func(*cluster) {
+	return func(c *cluster) {
+		for id, n := range ms {
+			c.Beacons[osdmap.OSDID(id)].Commit = 1000 * n
+		}
+	}
+}
+
+// silent returns a setup in which some OSDs have sent no beacon for a time.
+func silent(d time.Duration, ids ...osdmap.OSDID) func(*cluster) {
+	return func(c *cluster) {
+		c.Pass(0)
+		for _, id := range ids {
+			delete(c.Beacons, id)
+		}
+		c.State.Since -= time.Minute
+		c.Now.Mono += d
+	}
+}
+
+// cutOff returns a setup in which a client reported, some time ago, that it had not reached osd.2 for a time.
+func cutOff(long wire.Millis, ago time.Duration) func(*cluster) {
+	return func(c *cluster) {
+		c.State.CutOff(c.Map, c.Now, 9, &wire.CutOff{OSD: 2, GID: softtest.GID(2), For: long})
+		c.Pass(ago)
+	}
+}
+
+// checkCases has clusters with their faults. A case without faults is just below the limit of the case before it.
+var checkCases = []struct {
+	name  string
+	setup func(*cluster)
+	want  []string // all faults, in order
+	has   []string // parts of the details, meaning and advice of the first fault
+}{
+	{name: "healthy", setup: func(*cluster) {}},
+
+	{"monitor down", func(c *cluster) { c.Pass(0); c.Now.Mono += 3 * time.Second; delete(c.Follows, "c") },
+		[]string{"WARN MON_DOWN 1: mon.c does not respond"}, []string{"mon.c last responded 3.0 s ago", "if one more fails", "zeph mon rm c"}},
+	{name: "monitor late", setup: func(c *cluster) { delete(c.Follows, "c"); c.Pass(2999 * time.Millisecond) }},
+	{"clock behind", func(c *cluster) { c.Follows["b"].Clock = -600 },
+		[]string{"WARN MON_CLOCK_SKEW 1: the clock of mon.b differs from the leader's"}, []string{"is 0.6 s behind that of mon.a"}},
+	{name: "clock ahead as allowed", setup: func(c *cluster) { c.Follows["b"].Clock = 500 }},
+	{"monitors apart", func(c *cluster) { c.Follows["b"].Hears = []wire.HeardMon{{Name: "c", Age: 5000}} },
+		[]string{"WARN MON_NETSPLIT 1: mon.b and mon.c do not reach each other"}, []string{"mon.b does not reach mon.c: no answer for 5.0 s"}},
+	{name: "monitors briefly apart", setup: func(c *cluster) { c.Follows["b"].Hears = []wire.HeardMon{{Name: "c", Age: 4999}} }},
+	{"old state", func(c *cluster) { c.State.Outdated = soft.Outdated{OSD: 2, Epoch: 9, At: c.Now.Mono} },
+		[]string{"ERR MON_OLD_STATE 1: the monitors have an old state: their newest map has epoch 1, but osd.2 has a map of epoch 9"}, nil},
+	{name: "old state no longer reported", setup: func(c *cluster) { c.State.Outdated = soft.Outdated{OSD: 2, Epoch: 9, At: c.Now.Mono - 10*time.Second} }},
+
+	{"OSD down", func(c *cluster) { c.Down(3); c.Pass(20 * time.Second) },
+		[]string{"WARN OSD_DOWN 1: osd.3 (host h3) is down"}, []string{"has been down for 20 s; will be marked out in 40 s", "start osd.3 again on host h3"}},
+	{"OSD hangs", func(c *cluster) { c.Down(3); c.State.OSD(3).Reason = wire.NoProgress },
+		[]string{"WARN OSD_DOWN 1: osd.3 (host h3) is down"}, []string{"its process answers pings, but makes no progress"}},
+	{"two OSDs down", func(c *cluster) { c.Down(0, 3) },
+		[]string{"WARN OSD_DOWN 2: 2 OSDs are down: osd.0, osd.3"}, []string{"will not be marked out: 2 of 4 osds would be out automatically"}},
+	{name: "OSD down and out", setup: func(c *cluster) { c.Down(3); c.Out(3) }},
+	{"most OSDs silent", silent(10*time.Second, 1, 2, 3),
+		[]string{"WARN OSD_SILENT 3: 3 OSDs send no beacons, but stay up: osd.1, osd.2, osd.3"}, []string{"only 1 of 4 osds would stay up", "zeph osd down 1 2 3"}},
+	{name: "most OSDs late", setup: silent(9*time.Second, 1, 2, 3)},
+	{name: "few OSDs silent", setup: silent(10*time.Second, 2, 3)},
+	{"flag", func(c *cluster) {
+		c.SetFlags(osdmap.FlagNoOut)
+		c.Log = []wire.LogLine{{Who: "client.old", Text: "flag set: flag noout is set"}, {Who: "client.ann", Time: c.Now.Wall - 5000, Text: "flag set: flag noout is set"}}
+	}, []string{"WARN OSDMAP_FLAGS 1: flag noout is set"}, []string{"set by client.ann 5 s ago", "zeph flag unset noout"}},
+	{name: "flag of the leader", setup: func(c *cluster) { c.SetFlags(osdmap.FlagNearFull) }},
+	{"too few OSDs", func(c *cluster) { c.Settings.DefaultSize = 5 },
+		[]string{"WARN TOO_FEW_OSDS 1: the cluster has 4 OSDs, and a new pool wants 5 copies of each object"}, []string{"osd_pool_default_size 4"}},
+	{name: "just enough OSDs", setup: func(c *cluster) { c.Settings.DefaultSize = 4 }},
+	{"clock drifts", func(c *cluster) {
+		c.Beacons[0].Drifts, c.Beacons[1].Drifts = []wire.Drift{{OSD: 2, Parts: -20_000}}, []wire.Drift{{OSD: 2, Parts: -20_000}}
+	}, []string{"ERR OSD_CLOCK_DRIFT 2: the clock of osd.2 runs at another rate than those of other OSDs"}, []string{"slower than that of osd.0", "stop osd.2 (host h2)"}},
+	{name: "clock drifts as allowed", setup: func(c *cluster) {
+		c.Beacons[0].Drifts = []wire.Drift{{OSD: 2, Parts: 10_000}, {OSD: 3, Parts: -10_000}}
+	}},
+
+	{"pings lost both ways", func(c *cluster) {
+		c.Beacons[0].Unheard, c.Beacons[1].Unheard = []wire.Unheard{{OSD: 1, Reason: wire.Silent, For: 2500}}, []wire.Unheard{{OSD: 0, Reason: wire.Silent, For: 2500}}
+	}, []string{"WARN OSD_HEARTBEAT 1: 2 OSDs cannot reach others that are up: osd.0, osd.1"}, []string{"osd.0 and osd.1 do not reach each other: silent for 2.5 s"}},
+	{"pings lost one way", func(c *cluster) {
+		c.Beacons[0].Unheard, c.Beacons[1].Hears = []wire.Unheard{{OSD: 1, Reason: wire.Silent, For: 2500}}, []wire.Heard{{OSD: 0}}
+	}, []string{"WARN OSD_HEARTBEAT 1: osd.0 cannot reach another OSD that is up"}, []string{"osd.1 reaches osd.0, but osd.0 does not reach osd.1"}},
+	{name: "pings lost to an OSD that is down", setup: func(c *cluster) {
+		c.Down(3)
+		c.Out(3)
+		c.Beacons[0].Unheard = []wire.Unheard{{OSD: 3, Reason: wire.Silent}}
+	}},
+	{"slow pings", func(c *cluster) { c.Beacons[0].Hears = []wire.Heard{{OSD: 1, RTT: 500_000, Last: 700_000}} },
+		[]string{"WARN OSD_SLOW_PING_TIME_BACK 1: pings between OSDs take up to 500 ms"}, []string{"from osd.0 to osd.1 and back: 500 ms on average, 700 ms the last time"}},
+	{name: "pings just fast enough", setup: func(c *cluster) { c.Beacons[0].Hears = []wire.Heard{{OSD: 1, RTT: 499_999}} }},
+	{"client cut off", cutOff(3000, 0),
+		[]string{"WARN OSD_UNREACHABLE 1: clients cannot reach osd.2"}, []string{"at h2:6800: no connection from 1 client for 3.0 s", "nc -vz h2 6800"}},
+	{name: "client briefly cut off", setup: cutOff(2999, 0)},
+	{name: "client no longer cut off", setup: cutOff(3000, 12*time.Second)},
+
+	{"full", used(95), []string{"ERR OSD_FULL 1: osd.1 is full"}, []string{"osd.1 (host h1) has used 95", "zeph osd reweight 1 0.9"}},
+	{"too full for backfill", used(94), []string{"WARN OSD_BACKFILLFULL 1: osd.1 is too full for backfill"}, nil},
+	{"nearly full", used(85), []string{"WARN OSD_NEARFULL 1: osd.1 is nearly full"}, nil},
+	{name: "not nearly full", setup: used(84)},
+	{"quota", func(c *cluster) {
+		c.EditPool(func(p *osdmap.Pool) { p.Quota.MaxObjects, p.Flags = 20, osdmap.PoolFullQuota })
+	},
+		[]string{"WARN POOL_FULL 1: pool data has reached its quota"}, []string{"holds 20 MiB in 20 objects", "zeph pool quota data --objects 40"}},
+	{"slow disk", commits(25, 25, 100, 25),
+		[]string{"WARN OSD_SLOW_COMMIT 1: osd.2 has a slow disk"}, []string{"takes 100 ms for a commit, the median of the others is 25 ms"}},
+	{name: "all disks slow", setup: commits(26, 26, 100, 26)},
+	{name: "slower disk that is still fast", setup: commits(1, 1, 99, 1)},
+	{"damaged reads", func(c *cluster) { c.Beacons[3].Damaged = 2 },
+		[]string{"WARN OSD_TOO_MANY_REPAIRS 1: osd.3 has read damaged data"}, []string{"2 damaged reads", "zeph osd drain 3"}},
+	{"slow operations", func(c *cluster) {
+		c.Beacons[0].SlowOps, c.Beacons[0].Slowest = 5, []wire.SlowOp{
+			{PG: wire.PG{Pool: 1}, Type: wire.TypeWrite, Object: "dog", For: 31_000, Waits: "for osd.2", OSDs: []osdmap.OSDID{2}},
+			{PG: wire.PG{Pool: 1}, Type: wire.TypeWrite, Object: "cat", For: 40_000, Waits: "for osd.2", OSDs: []osdmap.OSDID{2}},
+		}
+	}, []string{"WARN SLOW_OPS 5: 5 operations are slow; the oldest is on osd.0: write data/cat waits 40 s for osd.2"}, []string{"and 3 more", "look at osd.2 (host h2)"}},
+
+	{"PG peers", func(c *cluster) { c.PGs[1].State = "peering" },
+		[]string{"WARN PG_AVAILABILITY 1: 1 PG does not serve clients"}, []string{"pg 1.1 of data is peering, acting [osd.1 osd.2 osd.3]", "zeph pg query 1.1", "wait some seconds"}},
+	{"PG down", func(c *cluster) { c.Down(3); c.PGs[1].State, c.PGs[1].Blocked = "down", []osdmap.OSDID{3} },
+		[]string{"ERR PG_AVAILABILITY 1: 1 PG does not serve clients", "WARN OSD_DOWN 1: osd.3 (host h3) is down"}, []string{"start the OSDs that they wait for: osd.3"}},
+	{name: "PG not reported yet", setup: func(c *cluster) { delete(c.Beacons, 0) }},
+	{"copies missing", func(c *cluster) { c.PGs[0].State, c.PGs[0].Degraded = "active+degraded", 6 },
+		[]string{"WARN PG_DEGRADED 1: 6 of 60 copies of objects missing (10.0 %), in 1 PG"}, []string{"6 copies missing", "no data is lost", "wait: the copies are being made"}},
+	{"unfound", func(c *cluster) { c.PGs[0].Unfound, c.PGs[1].Unfound = 1, 2 },
+		[]string{"ERR OBJECT_UNFOUND 3: 3 objects unfound, in 2 PGs"}, []string{"zeph pg unfound list 1.0"}},
+	{"inconsistent", func(c *cluster) { c.PGs[1].Damaged = 2 },
+		[]string{"ERR PG_DAMAGED 2: 2 objects inconsistent, in 1 PG"}, []string{"zeph pg repair 1.1"}},
+	{"damaged copy", func(c *cluster) { c.PGs[0].Anew = []osdmap.OSDID{2} },
+		[]string{"WARN PG_COPY_DAMAGED 1: 1 PG has a damaged copy"}, []string{"is being filled from the others", "zeph osd drain 2"}},
+	{"damaged copy that is needed", func(c *cluster) { c.PGs[0].State, c.PGs[0].Anew = "incomplete", []osdmap.OSDID{2} },
+		[]string{"ERR PG_AVAILABILITY 1: 1 PG does not serve clients", "ERR PG_COPY_DAMAGED 1: 1 PG has a damaged copy"}, nil},
+
+	{"one copy", func(c *cluster) { c.EditPool(func(p *osdmap.Pool) { p.Size, p.MinSize = 1, 1 }) },
+		[]string{"WARN POOL_NO_REDUNDANCY 1: pool data has only one copy of each object"}, []string{"zeph pool set data size 3"}},
+	{"more copies than hosts", func(c *cluster) { c.View().Mappings.ShortPools(); c.EditPool(func(p *osdmap.Pool) { p.Size = 5 }) },
+		[]string{"WARN POOL_TOO_FEW_PLACES 1: pool data wants 5 copies, and its rule finds OSDs for 4"}, []string{"zeph pool set data size 4"}},
+	{name: "as many copies as hosts", setup: func(c *cluster) { c.EditPool(func(p *osdmap.Pool) { p.Size = 4 }) }},
+	{"too few OSDs in", func(c *cluster) { c.Out(1, 2) },
+		[]string{"WARN PG_NO_PLACE 2: CRUSH finds too few OSDs for the copies of 2 PGs"}, []string{"for 2 of 3 copies", "zeph osd in 1 2"}},
+}
+
+func TestChecks(t *testing.T) {
+	t.Parallel()
+	for _, tc := range checkCases {
+		t.Run(tc.name, func(t *testing.T) {
+			c := softtest.New()
+			tc.setup(c)
+			faults := new(Checker).Health(c.View(), nil, mayNameAll).Checks
+			var got []string
+			for _, f := range faults {
+				got = append(got, brief(f))
+			}
+			if !slices.Equal(got, tc.want) {
+				t.Fatalf("faults:\n got %q\nwant %q", got, tc.want)
+			}
+			for _, part := range tc.has {
+				f := faults[0]
+				if text := strings.Join(slices.Concat(f.Detail, []string{f.Why}, f.Next), "\n"); !strings.Contains(text, part) {
+					t.Errorf("%q is not in:\n%s", part, text)
+				}
+			}
+		})
+	}
+}
+
+// TestEachCodeHasACase checks that TestChecks finds each kind of fault.
+func TestEachCodeHasACase(t *testing.T) {
+	t.Parallel()
+	var all []string
+	for _, tc := range checkCases {
+		all = append(all, tc.want...)
+	}
+	for _, code := range status.Codes {
+		if !strings.Contains(strings.Join(all, "\n"), " "+code+" ") {
+			t.Errorf("no case has %s", code)
+		}
+	}
+}
+
+func TestStatus(t *testing.T) {
+	t.Parallel()
+	unreported := func(c *cluster) { delete(c.Beacons, 0) }
+	twoNear := func(c *cluster) { used(85)(c); c.Beacons[2].Used = c.Beacons[1].Used }
+	muted := Mute{Code: "OSD_NEARFULL", Count: 1, Severity: status.Warn}
+	for _, tc := range []struct {
+		name  string
+		setup func(*cluster)
+		mute  Mute
+		want  string
+	}{
+		{"healthy", func(*cluster) {}, Mute{}, status.OK},
+		{"warning", used(85), Mute{}, status.Warn},
+		{"error", used(95), Mute{}, status.Err},
+		{"unreported", unreported, Mute{}, status.Unknown},
+		{"warning and unreported", func(c *cluster) { used(85)(c); unreported(c) }, Mute{}, status.Unknown},
+		{"error and unreported", func(c *cluster) { used(95)(c); unreported(c) }, Mute{}, status.Err},
+		{"muted", used(85), muted, status.OK},
+		{"another check muted", used(90), muted, status.Warn},
+		{"muted, but more", twoNear, muted, status.Warn},
+		{"muted, but more severe", used(95), Mute{Code: "OSD_FULL", Count: 1, Severity: status.Warn}, status.Err},
+		{"sticky", twoNear, Mute{Code: "OSD_NEARFULL", Sticky: true}, status.OK},
+		{"muted error", used(95), Mute{Code: "OSD_FULL", Sticky: true}, status.OK},
+		{"expired", used(85), Mute{Code: "OSD_NEARFULL", Sticky: true, Until: softtest.New().Now.Wall}, status.Warn},
+	} {
+		c := softtest.New()
+		tc.setup(c)
+		if got := new(Checker).Health(c.View(), []Mute{tc.mute}, mayNameAll).Status; got != tc.want {
+			t.Errorf("%s: got %s, want %s", tc.name, got, tc.want)
+		}
+	}
+}
+
+// TestSince checks that a fault is dated from when it was first found, and again after it was over. A clone leaves no trace.
+func TestSince(t *testing.T) {
+	t.Parallel()
+	c := softtest.New()
+	var checker Checker
+	for i, step := range []struct {
+		percent uint64
+		clone   bool
+		want    int64 // seconds; -1: no fault
+	}{{85, true, 0}, {85, false, 0}, {85, true, 1}, {10, true, -1}, {85, false, 3}, {10, false, -1}, {85, false, 0}} {
+		used(step.percent)(c)
+		with, got := &checker, int64(-1)
+		if step.clone {
+			with = checker.Clone()
+		}
+		for _, f := range with.Health(c.View(), nil, mayNameAll).Checks {
+			got = f.Seconds
+		}
+		if got != step.want {
+			t.Errorf("second %d: got %d, want %d", i, got, step.want)
+		}
+		c.Pass(time.Second)
+	}
+}
+
+// TestSecretNames checks that the health names no object of a pool that the reader may not list.
+func TestSecretNames(t *testing.T) {
+	t.Parallel()
+	c := softtest.New()
+	c.Beacons[0].SlowOps, c.Beacons[0].Slowest = 1, []wire.SlowOp{{PG: wire.PG{Pool: 1}, Type: wire.TypeRead, Object: "salaries"}}
+	for allowed, want := range map[string]bool{"data": true, "other": false} {
+		h := new(Checker).Health(c.View(), nil, func(pool string) bool { return pool == allowed })
+		if got := strings.Contains(fmt.Sprint(h), "salaries"); got != want || len(h.Checks) != 1 {
+			t.Errorf("the reader may list %s: %v", allowed, h)
+		}
+	}
+}

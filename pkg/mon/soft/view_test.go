@@ -1,0 +1,154 @@
+package soft_test
+
+import (
+	"reflect"
+	"slices"
+	"testing"
+	"time"
+
+	"zeph/pkg/mon/soft"
+	"zeph/pkg/mon/soft/softtest"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/status"
+	"zeph/pkg/wire"
+)
+
+type cluster = softtest.Cluster
+
+const mib, gib = softtest.MiB, softtest.GiB
+
+// row is a cluster, and the answer to a question about it.
+type row[T any] struct {
+	name  string
+	setup func(*cluster)
+	want  T
+}
+
+func run[T any](t *testing.T, ask func(*soft.View) T, rows []row[T]) {
+	t.Helper()
+	t.Parallel()
+	for _, r := range rows {
+		c := softtest.New()
+		r.setup(c)
+		if got := ask(c.View()); !reflect.DeepEqual(got, r.want) {
+			t.Errorf("%s:\n got %+v\nwant %+v", r.name, got, r.want)
+		}
+	}
+}
+
+func healthy(*cluster) {}
+
+// mute stops all beacons, after one from each OSD.
+func mute(c *cluster) { c.Pass(0); clear(c.Beacons) }
+
+func TestPGState(t *testing.T) {
+	run(t, func(v *soft.View) string { return v.PGState(osdmap.PGID{Pool: 1}) }, []row[string]{
+		{"reported", healthy, "active+clean"},
+		{"not reported", func(c *cluster) { delete(c.Beacons, 0) }, "unknown"},
+		{"not reported, no OSD", func(c *cluster) { c.Down(0, 1, 2) }, "stale+unknown"},
+		{"no OSD left", func(c *cluster) { mute(c); c.Down(0, 1, 2) }, "stale+active+clean"},
+		{"new primary", func(c *cluster) { mute(c); c.Down(0) }, "peering"},
+		{"new interval", func(c *cluster) { mute(c); c.Down(2) }, "peering"},
+		{"new epoch, same interval", func(c *cluster) { mute(c); c.Down(3) }, "active+clean"},
+	})
+}
+
+func TestOSDCounts(t *testing.T) {
+	down := func(g status.Going) status.OSDCounts {
+		return status.OSDCounts{Total: 4, Up: 3, In: 4, Down: []status.Going{g}}
+	}
+	run(t, (*soft.View).OSDCounts, []row[status.OSDCounts]{
+		{"healthy", healthy, status.OSDCounts{Total: 4, Up: 4, In: 4, Down: []status.Going{}}},
+		{"down", func(c *cluster) { c.Down(3); c.Pass(1500 * time.Millisecond) }, down(status.Going{OSD: 3, Host: "h3", In: true, Seconds: 1, OutSeconds: 59})},
+		{"the leader has paused", func(c *cluster) { c.Down(3); c.Pass(time.Minute); c.State.Resume(c.Now.Mono) },
+			down(status.Going{OSD: 3, Host: "h3", In: true, Seconds: 60, OutSeconds: 10})},
+		{"noout", func(c *cluster) { c.Down(3); c.SetFlags(osdmap.FlagNoOut) }, down(status.Going{OSD: 3, Host: "h3", In: true, OutSeconds: -1, Held: "the flag noout is set"})},
+		{"whole bucket", func(c *cluster) { c.Down(3); c.Settings.SubtreeLimit = "host" },
+			down(status.Going{OSD: 3, Host: "h3", In: true, OutSeconds: -1, Held: "all osds of host h3 are down (mon_osd_down_out_subtree_limit)"})},
+		{"the earlier one uses up the limit", func(c *cluster) { c.Down(3); c.Pass(5 * time.Second); c.Down(0) }, status.OSDCounts{Total: 4, Up: 2, In: 4, NoPlace: true, Down: []status.Going{
+			{OSD: 0, Host: "h0", In: true, OutSeconds: -1, Held: "2 of 4 osds would be out automatically, and mon_osd_max_auto_out_ratio is 0.25"},
+			{OSD: 3, Host: "h3", In: true, Seconds: 5, OutSeconds: 55},
+		}}},
+		{"no other OSD", func(c *cluster) { c.EditPool(func(p *osdmap.Pool) { p.Size = 4 }); c.Down(3); c.Out(3) },
+			status.OSDCounts{Total: 4, Up: 3, In: 3, NoPlace: true, Down: []status.Going{{OSD: 3, Host: "h3", OutSeconds: -1}}}},
+	})
+}
+
+func TestPGCounts(t *testing.T) {
+	clean := []status.StateCount{{State: "active+clean", Count: 2}}
+	run(t, (*soft.View).PGCounts, []row[status.PGCounts]{
+		{"healthy", healthy, status.PGCounts{Total: 2, States: clean, Copies: 60}},
+		{"sums", func(c *cluster) {
+			c.PGs[0].Degraded, c.PGs[1].Degraded, c.PGs[0].Misplaced, c.PGs[1].Unfound, c.PGs[1].Damaged = 1, 2, 4, 5, 6
+		},
+			status.PGCounts{Total: 2, States: clean, Copies: 60, Degraded: 3, Misplaced: 4, Unfound: 5, Damaged: 6}},
+		{"last copy", func(c *cluster) { c.Down(0, 1) }, status.PGCounts{Total: 2, States: clean, Copies: 60, LastCopy: 1}},
+		{"a PG that peers keeps its numbers", func(c *cluster) {
+			c.PGs[0].Degraded = 3
+			c.Pass(0)
+			c.PGs[0] = wire.PGStat{PG: c.PGs[0].PG, State: "peering"}
+		}, status.PGCounts{Total: 2, States: []status.StateCount{{State: "active+clean", Count: 1}, {State: "peering", Count: 1}}, Copies: 60, Degraded: 3}},
+	})
+}
+
+func TestData(t *testing.T) {
+	space := func(size, used uint64) status.Data {
+		return status.Data{Pools: 1, Objects: 20, StoredBytes: 20 * mib, SizeBytes: size * gib, UsedBytes: used * gib, AvailBytes: (size - used) * gib}
+	}
+	run(t, (*soft.View).Data, []row[status.Data]{
+		{"healthy", healthy, space(400, 40)},
+		{"an OSD that is down has no space", func(c *cluster) { c.Pass(0); c.Down(3) }, space(300, 30)},
+		{"more used than there is", func(c *cluster) { c.Beacons[0].Used = 200 * gib }, space(400, 130)},
+	})
+}
+
+func TestClientIO(t *testing.T) {
+	work := func(c *cluster) {
+		for range 8 {
+			c.Pass(time.Second)
+			p := &c.PGs[0]
+			p.ReadOps, p.ReadBytes, p.WriteOps, p.WriteBytes = p.ReadOps+1, p.ReadBytes+20, p.WriteOps+3, p.WriteBytes+40
+		}
+	}
+	run(t, (*soft.View).ClientIO, []row[status.IO]{
+		{"steady", work, status.IO{ReadOps: 1, ReadBytes: 20, WriteOps: 3, WriteBytes: 40}},
+		{"over", func(c *cluster) { work(c); c.Pass(6 * time.Second) }, status.IO{}},
+		{"a new primary has counters of its own", func(c *cluster) { c.Pass(time.Second); c.Down(0); c.PGs[0].ReadOps = 500; c.Pass(time.Second) }, status.IO{}},
+	})
+}
+
+func TestMoving(t *testing.T) {
+	moved := func(seconds int) func(*cluster) {
+		return func(c *cluster) {
+			c.Out(3)
+			p := &c.PGs[1]
+			p.Cause, p.ToRecover = "epoch 2: up [1 2 0]", 10*mib
+			for range seconds {
+				c.Pass(time.Second)
+				p.ToRecover, p.Recovered = p.ToRecover-mib, p.Recovered+mib
+			}
+		}
+	}
+	const cause = "osd.3 out (epoch 2)"
+	run(t, (*soft.View).Moving, []row[[]status.Moving]{
+		{"nothing", healthy, []status.Moving{}},
+		{"too early for an estimate", moved(2), []status.Moving{{Cause: cause, PGs: 1, DoneBytes: 2 * mib, LeftBytes: 8 * mib, Rate: mib, ETASeconds: -1}}},
+		{"estimate", moved(4), []status.Moving{{Cause: cause, PGs: 1, DoneBytes: 4 * mib, LeftBytes: 6 * mib, Rate: mib, ETASeconds: 6}}},
+		{"done", moved(10), []status.Moving{}},
+		{"the largest first", func(c *cluster) { c.PGs[0].ToRecover, c.PGs[0].Cause, c.PGs[1].ToRecover = 1, "epoch 99", 2 },
+			[]status.Moving{{Cause: "unknown", PGs: 1, LeftBytes: 2, ETASeconds: -1}, {Cause: "epoch 99", PGs: 1, LeftBytes: 1, ETASeconds: -1}}},
+	})
+}
+
+func TestGrace(t *testing.T) {
+	flaps := func(n int, ago time.Duration) func(*cluster) {
+		return func(c *cluster) { c.State.OSD(0).Flaps = slices.Repeat([]time.Duration{c.Now.Mono - ago}, n) }
+	}
+	run(t, func(v *soft.View) time.Duration { return v.Grace(v.OSD(0)) }, []row[time.Duration]{
+		{"two flaps", flaps(2, 0), 2 * time.Second},
+		{"three flaps", flaps(3, 0), 3 * time.Second},
+		{"many flaps", flaps(50, 0), 10 * time.Second},
+		{"old flaps", flaps(50, 10*time.Minute), 2 * time.Second},
+		{"switched off", func(c *cluster) { flaps(50, 0)(c); c.Settings.AdjustGrace = false }, 2 * time.Second},
+	})
+}
