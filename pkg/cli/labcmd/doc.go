@@ -1,6 +1,6 @@
 // Package labcmd has the commands for experiments with real processes.
 //
-// No daemon runs on Windows. There, each of these commands only says so.
+// No daemon runs on Windows. There, each of these commands only prints that.
 //
 //	commands.go              the list of commands
 //	lab.go, lab_fault.go     "zeph lab": a cluster on this machine, and its faults
