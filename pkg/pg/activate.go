@@ -18,7 +18,7 @@ func (pg *PG) activate() {
 		panic("pg: activate: the logs do not overlap, although that was checked")
 	}
 	pg.mergeHistory(&p.auth.info)
-	pg.info.LES = pg.info.Interval.First
+	pg.info.LES = pg.iv.First
 	pg.putInfo(&t)
 	pg.setPhase(activating)
 	pg.submit(&t, func() {
@@ -27,7 +27,7 @@ func (pg *PG) activate() {
 	})
 	lease := pg.beginFirstLease()
 	for _, q := range p.peers {
-		if act, up := pg.isActing(q.id), pg.isUp(q.id); act || up {
+		if act, up := pg.iv.isActing(q.id), pg.iv.isUp(q.id); act || up {
 			q.target = !act
 			pg.prepareActivation(q)
 			if act {
@@ -41,7 +41,7 @@ func (pg *PG) activate() {
 // beginFirstLease begins the first round of leases, and returns the request, which is sent with the activations. If the PG is
 // too small to serve, there is no round, and the request is empty.
 func (pg *PG) beginFirstLease() wire.PGLease {
-	if len(pg.acting()) < int(pg.info.Interval.MinSize) {
+	if pg.iv.isBelowMinSize() {
 		return wire.PGLease{}
 	}
 	return pg.newLeaseRound()
@@ -141,29 +141,24 @@ func (pg *PG) awaitActivation() {
 	}
 	pg.pri.why = ""
 	pg.setPhase(active)
-	if len(pg.acting()) >= int(pg.info.Interval.MinSize) && pg.info.HistoryLES < pg.info.Interval.First {
-		pg.info.HistoryLES = pg.info.Interval.First
+	if !pg.iv.isBelowMinSize() && pg.info.HistoryLES < pg.iv.First {
+		pg.info.HistoryLES = pg.iv.First
 		var t store.Txn
 		pg.putInfo(&t)
 		pg.submit(&t, nil)
 	}
-	pg.logInfo("pg active", "acting", osdsOf(pg.acting()), "version", pg.info.LastUpdate.String())
-}
-
-// peered reports whether too few OSDs are acting to serve clients (5.7). Holes do not count (7.7).
-func (pg *PG) peered() bool {
-	return len(pg.acting()) < int(pg.info.Interval.MinSize)
+	pg.logInfo("pg active", "acting", osdsOf(pg.iv.Acting), "version", pg.info.LastUpdate.String())
 }
 
 // serving reports whether clients may be served: the PG is active, has at least min_size copies, and no lease of an older
 // interval is valid (5.7, 6.5).
 func (pg *PG) serving() bool {
-	return pg.pri != nil && pg.pri.phase == active && !pg.peered() && pg.olderLeases() == 0
+	return pg.pri != nil && pg.pri.phase == active && !pg.iv.isBelowMinSize() && pg.olderLeases() == 0
 }
 
 // awaitOlderLeases sets a timer for the end of the leases that keep the PG from serving.
 func (pg *PG) awaitOlderLeases() {
-	if pg.pri.phase != active || pg.peered() || pg.pri.waitsForLeases {
+	if pg.pri.phase != active || pg.iv.isBelowMinSize() || pg.pri.waitsForLeases {
 		return
 	}
 	if until := pg.olderLeases(); until > 0 {
@@ -178,8 +173,8 @@ func (pg *PG) clean() bool {
 	if pg.pri == nil || pg.pri.phase != active || pg.missing.len() > 0 || pg.olderLeases() > 0 {
 		return false
 	}
-	iv := &pg.info.Interval
-	if len(iv.Acting) != int(iv.Size) || pg.isRemapped() {
+	iv := pg.iv
+	if len(iv.Acting) != int(iv.Size) || pg.iv.isRemapped() {
 		return false
 	}
 	for _, q := range pg.members() {
@@ -188,20 +183,6 @@ func (pg *PG) clean() bool {
 		}
 	}
 	return true
-}
-
-// isRemapped reports whether acting and up have different members.
-func (pg *PG) isRemapped() bool {
-	iv := &pg.info.Interval
-	if len(iv.Up) != len(iv.Acting) {
-		return true
-	}
-	for _, id := range iv.Up {
-		if !pg.isActing(id) {
-			return true
-		}
-	}
-	return false
 }
 
 // ---- History
@@ -221,7 +202,7 @@ func (pg *PG) sendHistory() {
 	if p.phase != active {
 		return
 	}
-	first := pg.info.Interval.First
+	first := pg.iv.First
 	if pg.clean() && !p.history.saving {
 		switch {
 		case pg.info.LEC < first:
@@ -291,7 +272,7 @@ func (pg *PG) handleHistoryAck(r core.Received, a *wire.PGHistoryAck) {
 // removeStrays asks strays to remove their copies. A stray that does not get the message announces itself again.
 func (pg *PG) removeStrays() {
 	for _, q := range pg.pri.peers {
-		if q.isMember() || q.info == nil || q.hasNoCopy || !pg.shouldRepeat(q.historySent) || pg.isUp(q.id) || pg.isActing(q.id) {
+		if q.isMember() || q.info == nil || q.hasNoCopy || !pg.shouldRepeat(q.historySent) || pg.iv.isUp(q.id) || pg.iv.isActing(q.id) {
 			continue
 		}
 		q.historySent = pg.now.Mono

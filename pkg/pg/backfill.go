@@ -104,7 +104,7 @@ func (pg *PG) continueBackfill() {
 // mayBackfill reports whether the flags of the cluster allow backfill, and this OSD has a reservation for it.
 func (pg *PG) mayBackfill() bool {
 	return pg.pri.recovery.reservation.granted && !pg.m.Has(osdmap.FlagNoRecover) && !pg.m.Has(osdmap.FlagNoBackfill) &&
-		!(pg.m.Has(osdmap.FlagNoRebalance) && len(pg.acting()) >= int(pg.info.Interval.Size))
+		!(pg.m.Has(osdmap.FlagNoRebalance) && !pg.iv.isUndersized())
 }
 
 // stepBackfill continues a batch.
@@ -383,7 +383,7 @@ func (pg *PG) tickBackfill() {
 // handleScan begins a batch on the target, and sends a page of its objects.
 func (pg *PG) handleScan(r core.Received, s *wire.PGScan) {
 	id, _ := pg.osdOf(r.From)
-	if pg.rep == nil || !pg.rep.activated || id != pg.info.Interval.Primary || s.Round != pg.rep.round || !pg.info.Incomplete || s.Batch < pg.rep.batch {
+	if pg.rep == nil || !pg.rep.activated || id != pg.iv.Primary || s.Round != pg.rep.round || !pg.info.Incomplete || s.Batch < pg.rep.batch {
 		return
 	}
 	reply := &wire.PGScanned{Batch: s.Batch, From: s.From}
@@ -441,7 +441,7 @@ func (r *replica) beginBatch(batch uint64) {
 // handleCursor moves the cursor. The primary sends this after the batch was stored here (H23).
 func (pg *PG) handleCursor(r core.Received, c *wire.PGCursor) {
 	id, _ := pg.osdOf(r.From)
-	if pg.rep == nil || !pg.rep.activated || id != pg.info.Interval.Primary || c.Round != pg.rep.round || c.Batch != pg.rep.batch {
+	if pg.rep == nil || !pg.rep.activated || id != pg.iv.Primary || c.Round != pg.rep.round || c.Batch != pg.rep.batch {
 		return
 	}
 	if pg.info.Incomplete {

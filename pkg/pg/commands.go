@@ -14,7 +14,7 @@ import (
 // handleCommand carries out a command of an operator.
 func (pg *PG) handleCommand(r core.Received, c *wire.Command) {
 	if pg.pri == nil && c.Name != "pg query" {
-		pg.fail(r.Request, wire.WrongPrimary.Errorf("pg %v: in epoch %d the primary is %v", pg.cfg.PG, pg.Epoch(), pg.info.Interval.Primary))
+		pg.fail(r.Request, wire.WrongPrimary.Errorf("pg %v: in epoch %d the primary is %v", pg.cfg.PG, pg.Epoch(), pg.iv.Primary))
 		return
 	}
 	switch c.Name {
@@ -27,16 +27,6 @@ func (pg *PG) handleCommand(r core.Received, c *wire.Command) {
 	default:
 		pg.scrubCommand(r.Request, c)
 	}
-}
-
-// answerJSON answers a command with a text for people, and a value as JSON.
-func (pg *PG) answerJSON(to core.Request, text string, v any) {
-	b, err := json.Marshal(v)
-	if err != nil {
-		pg.fail(to, wire.Internal.Errorf("pg %v: %v", pg.cfg.PG, err))
-		return
-	}
-	pg.emit(core.Reply{To: to, Epoch: pg.Epoch(), Body: &wire.CommandReply{Text: text, Epoch: pg.Epoch(), Size: uint64(len(b))}, Bulk: b})
 }
 
 // Answers to commands have the types of package status, which are the same in every version.
@@ -55,8 +45,8 @@ func (pg *PG) Explain() status.Query {
 	if pg.pri != nil && pg.mayHaveLostObjects() {
 		s.Why = append(s.Why, fmt.Sprintf("the store of %v has lost objects: \"not found\", new objects and listings wait until all copies have been compared", pg.cfg.OSD))
 	}
-	if pg.pri != nil && pg.pri.phase == active && pg.peered() {
-		s.Why = append(s.Why, fmt.Sprintf("copies available: %d; min_size is %d, so clients are not served until there are more", len(pg.acting()), pg.info.Interval.MinSize))
+	if pg.pri != nil && pg.pri.phase == active && pg.iv.isBelowMinSize() {
+		s.Why = append(s.Why, fmt.Sprintf("copies available: %d; min_size is %d, so clients are not served until there are more", len(pg.iv.Acting), pg.iv.MinSize))
 	}
 	return s
 }
@@ -66,7 +56,7 @@ func notNil[T any](list []T) []T { return append([]T{}, list...) }
 
 // listUnfound answers with the unfound objects, and the OSDs that may have them.
 func (pg *PG) listUnfound(to core.Request) {
-	u := status.Unfound{PG: pg.cfg.PG.String(), Objects: []status.UnfoundOne{}, Asked: notNil(osdsOf(pg.acting())), ToAsk: notNil(pg.mayHaveUnfound())}
+	u := status.Unfound{PG: pg.cfg.PG.String(), Objects: []status.UnfoundOne{}, Asked: notNil(osdsOf(pg.iv.Acting)), ToAsk: notNil(pg.mayHaveUnfound())}
 	for _, k := range sortedKeys(pg.pri.recovery.unfound) {
 		m := pg.missing.need[k]
 		one := status.UnfoundOne{Namespace: k.Namespace, Name: k.Name, Need: m.Need.String()}

@@ -58,7 +58,7 @@ const notDue = time.Duration(math.MaxInt64)
 // replicaDue returns the result of Due for a copy that is not the primary.
 func (pg *PG) replicaDue() time.Duration {
 	r, due := pg.rep, notDue
-	if pg.isStray() {
+	if pg.iv.isStray(pg.cfg.OSD) {
 		due = r.lastAnnounced + announceRepeats*pg.settings.Repeat
 	}
 	if r.reservation.requested {

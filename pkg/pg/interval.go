@@ -27,7 +27,7 @@ func (pg *PG) open(ev Open) {
 	pg.addResults(pg.log.entries)
 	pg.assumeLeases()
 	if ev.Base.Map != nil {
-		pg.m, pg.mapping = ev.Base.Map, ev.Base.Mapping
+		pg.m = ev.Base.Map
 		pg.rep = &replica{} // this run has no part in the interval: the next map begins a new one
 	}
 	if pg.info.BeingRemoved {
@@ -45,7 +45,7 @@ func (pg *PG) create(ev Create) {
 	t.MakePG(pg.cfg.PG, pool.PGNum)
 	for i, v := range ev.Views {
 		prev := pg.m
-		pg.m, pg.mapping = v.Map, v.Mapping
+		pg.m = v.Map
 		next := pg.intervalOf(v)
 		if i == 0 {
 			next.CutOff = v.Map.Epoch() > pool.Created
@@ -72,13 +72,13 @@ func (pg *PG) newMap(v View) {
 	}
 	prev := pg.m
 	gap := prev == nil || v.Map.Epoch() != prev.Epoch()+1
-	pg.m, pg.mapping = v.Map, v.Mapping
+	pg.m = v.Map
 	if !v.Map.HasPG(pg.cfg.PG) {
 		pg.poolRemoved()
 		return
 	}
 	next := pg.intervalOf(v)
-	oldUp := pg.info.Interval.Up
+	oldUp := pg.iv.Up
 	if !gap && pg.intervalSeq > 0 && sameInterval(&pg.info.Interval, &next) {
 		pg.continueInterval()
 		return
@@ -205,7 +205,7 @@ func (pg *PG) stop() {
 // begin starts the new interval, as primary or as another copy.
 func (pg *PG) begin() {
 	pg.pool, _ = pg.m.Pool(pg.cfg.PG.Pool)
-	iv := &pg.info.Interval
+	iv := pg.iv
 	pg.logInfo("pg interval", "up", iv.Up, "acting", osdsOf(iv.Acting), "primary", iv.Primary)
 	if iv.Primary == pg.cfg.OSD && iv.Acting[0].GID == pg.cfg.GID {
 		pg.startPeering(1)
@@ -224,27 +224,6 @@ func (pg *PG) continueInterval() {
 	}
 }
 
-func osdsOf(members []wire.PGMember) []osdmap.OSDID {
-	ids := make([]osdmap.OSDID, len(members))
-	for i, m := range members {
-		ids[i] = m.OSD
-	}
-	return ids
-}
-
-func (pg *PG) acting() []wire.PGMember { return pg.info.Interval.Acting }
-
-func (pg *PG) isActing(id osdmap.OSDID) bool {
-	for i := range pg.info.Interval.Acting {
-		if pg.info.Interval.Acting[i].OSD == id {
-			return true
-		}
-	}
-	return false
-}
-
-func (pg *PG) isUp(id osdmap.OSDID) bool { return slices.Contains(pg.info.Interval.Up, id) }
-
 // headFor returns the head and the sender of a message. It reports false unless the message is from the present run of an OSD,
 // and for this run.
 func (pg *PG) headFor(r core.Received) (h *wire.PGHead, from osdmap.OSDID, ok bool) {
@@ -260,7 +239,7 @@ func (pg *PG) headFor(r core.Received) (h *wire.PGHead, from osdmap.OSDID, ok bo
 // interval's beginning when this OSD has lost them.
 func (pg *PG) adoptIntervalStart(r core.Received) {
 	h, from, ok := pg.headFor(r)
-	if iv := &pg.info.Interval; ok && iv.CutOff && from == iv.Primary && h.Interval < iv.First {
+	if iv := pg.iv; ok && iv.CutOff && from == iv.Primary && h.Interval < iv.First {
 		iv.First = h.Interval
 	}
 }
@@ -271,7 +250,7 @@ func (pg *PG) isCurrent(r core.Received) bool {
 	if !ok {
 		return false
 	}
-	iv := &pg.info.Interval
+	iv := pg.iv
 	if h.Interval == iv.First {
 		return true
 	}

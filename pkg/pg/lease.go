@@ -43,11 +43,8 @@ func (pg *PG) assumeLease(iv *wire.PGInterval) {
 	if len(iv.Acting) == 0 || iv.Acting[0].Store == pg.cfg.Store {
 		return
 	}
-	pg.addBound(iv.Acting[0], pg.now.Mono+pg.settings.plusDrift(leaseOf(iv)))
+	pg.addBound(iv.Acting[0], pg.now.Mono+pg.settings.plusDrift((*interval)(iv).leaseDuration()))
 }
-
-// leaseOf returns the lease duration of an interval. The pool may have another one now (4.1).
-func leaseOf(iv *wire.PGInterval) time.Duration { return time.Duration(iv.Lease) * time.Microsecond }
 
 // pruneBounds removes the bounds of leases that have ended.
 func (pg *PG) pruneBounds() {
@@ -77,21 +74,15 @@ func (pg *PG) noteParticipant(p core.Peer) {
 		pg.participants = append(pg.participants, p.GID)
 	}
 	pg.bounds = slices.DeleteFunc(pg.bounds, func(b bound) bool {
-		return b.holder.GID == p.GID && !pg.isPrimaryRun(p.GID)
+		return b.holder.GID == p.GID && !pg.iv.isPrimaryRun(p.GID)
 	})
-}
-
-// isPrimaryRun reports whether a run is the primary of this interval.
-func (pg *PG) isPrimaryRun(gid wire.GID) bool {
-	a := pg.acting()
-	return len(a) > 0 && a[0].GID == gid
 }
 
 // remainingBounds returns the bounds for a message, as remaining durations (6.2, 6.3).
 func (pg *PG) remainingBounds() []wire.PGBound {
 	var left []wire.PGBound
 	for _, b := range pg.bounds {
-		if b.until > pg.now.Mono && !pg.hasEnded(b) && !pg.isPrimaryRun(b.holder.GID) {
+		if b.until > pg.now.Mono && !pg.hasEnded(b) && !pg.iv.isPrimaryRun(b.holder.GID) {
 			left = append(left, wire.PGBound{Holder: b.holder, Left: uint64((b.until-pg.now.Mono)/time.Microsecond) + 1})
 		}
 	}
@@ -111,7 +102,7 @@ func (pg *PG) mergeBounds(bounds []wire.PGBound) {
 func (pg *PG) olderLeases() time.Duration {
 	var last time.Duration
 	for _, b := range pg.bounds {
-		if !pg.hasEnded(b) && !pg.isPrimaryRun(b.holder.GID) {
+		if !pg.hasEnded(b) && !pg.iv.isPrimaryRun(b.holder.GID) {
 			last = max(last, b.until)
 		}
 	}
@@ -127,7 +118,7 @@ func (pg *PG) handleLease(ev LeaseReceived) {
 		id, ok = pg.osdOf(ev.From)
 	}
 	l := ev.Lease
-	if !ok || l.Interval != pg.info.Interval.First {
+	if !ok || l.Interval != pg.iv.First {
 		return
 	}
 	if l.Ack {
@@ -144,8 +135,8 @@ func (pg *PG) handleLease(ev LeaseReceived) {
 // grantLease records the bound, and then returns the acknowledgement (6.1). It refuses a lease that is longer than those of the
 // interval, because after a restart this copy would assume a shorter one (6.4).
 func (pg *PG) grantLease(from core.Peer, l wire.PGLease) wire.PGLease {
-	a := pg.acting()
-	if l.Number == 0 || len(a) == 0 || a[0].GID != from.GID || l.Length > pg.info.Interval.Lease {
+	a := pg.iv.Acting
+	if l.Number == 0 || len(a) == 0 || a[0].GID != from.GID || l.Length > pg.iv.Lease {
 		return wire.PGLease{}
 	}
 	pg.addBound(a[0], pg.now.Mono+pg.settings.plusDrift(time.Duration(l.Length)*time.Microsecond))
@@ -205,29 +196,29 @@ func (pg *PG) newLeaseRound() wire.PGLease {
 	}
 	pg.updateLease()
 	return wire.PGLease{
-		PG: wire.PG(pg.cfg.PG), Interval: pg.info.Interval.First, Round: pg.pri.round,
-		Number: ls.number, Length: pg.info.Interval.Lease,
+		PG: wire.PG(pg.cfg.PG), Interval: pg.iv.First, Round: pg.pri.round,
+		Number: ls.number, Length: pg.iv.Lease,
 	}
 }
 
 // renewEvery returns the time between renewals of the lease (6.7).
-func (pg *PG) renewEvery() time.Duration { return leaseOf(&pg.info.Interval) / 4 }
+func (pg *PG) renewEvery() time.Duration { return pg.iv.leaseDuration() / 4 }
 
 // renewLease requests a lease if it is time. This does not depend on answers to earlier requests (6.6).
 func (pg *PG) renewLease() {
 	p := pg.pri
-	if p.phase < activating || len(pg.acting()) < int(pg.info.Interval.MinSize) {
+	if p.phase < activating || pg.iv.isBelowMinSize() {
 		return
 	}
 	ls := &p.leases
 	if ls.number > 0 && (pg.now.Mono < ls.sent+pg.renewEvery() || !pg.wantsLease(pg.now.Mono)) {
 		return
 	}
-	if pg.now.Mono >= ls.until && pg.now.Mono >= ls.sent+leaseOf(&pg.info.Interval) {
+	if pg.now.Mono >= ls.until && pg.now.Mono >= ls.sent+pg.iv.leaseDuration() {
 		ls.resumed = pg.now.Mono
 	}
 	l := pg.newLeaseRound()
-	for _, m := range pg.acting() {
+	for _, m := range pg.iv.Acting {
 		if to, ok := pg.dest(m.OSD); ok && m.OSD != pg.cfg.OSD {
 			pg.emit(SendLease{To: to, Lease: l})
 		}
@@ -236,7 +227,7 @@ func (pg *PG) renewLease() {
 
 // handleLeaseAck counts an acknowledgement, for its own round only (H5).
 func (pg *PG) handleLeaseAck(id osdmap.OSDID, l wire.PGLease) {
-	if pg.pri == nil || !pg.isActing(id) || l.Round != pg.pri.round {
+	if pg.pri == nil || !pg.iv.isActing(id) || l.Round != pg.pri.round {
 		return
 	}
 	for i := range pg.pri.leases.rounds {
@@ -254,11 +245,11 @@ func (pg *PG) updateLease() {
 	ls := &pg.pri.leases
 	for i := len(ls.rounds) - 1; i >= 0; i-- {
 		r := ls.rounds[i]
-		if len(r.acks) < len(pg.acting())-1 {
+		if len(r.acks) < len(pg.iv.Acting)-1 {
 			continue
 		}
 		before := ls.until
-		ls.until, ls.everHeld = max(ls.until, r.sent+pg.settings.minusDrift(leaseOf(&pg.info.Interval))), true
+		ls.until, ls.everHeld = max(ls.until, r.sent+pg.settings.minusDrift(pg.iv.leaseDuration())), true
 		if ls.until > before {
 			ls.start, ls.startWall = r.sent, r.wall
 		}
@@ -297,5 +288,5 @@ func (pg *PG) leaseHeld() bool {
 func (pg *PG) clockWasPaused() bool {
 	ls := &pg.pri.leases
 	wall := time.Duration(int64(pg.now.Wall)-int64(ls.startWall)) * time.Millisecond
-	return wall-(pg.now.Mono-ls.start) > leaseOf(&pg.info.Interval)/8
+	return wall-(pg.now.Mono-ls.start) > pg.iv.leaseDuration()/8
 }

@@ -69,7 +69,7 @@ func missingRow(m wire.PGMissing) store.Row {
 }
 
 // keyOf returns the key of an object in the store.
-func (pg *PG) keyOf(o wire.PGObject) store.Key { return keyIn(pg.cfg.PG.Pool, o) }
+func (h *host) keyOf(o wire.PGObject) store.Key { return keyIn(h.cfg.PG.Pool, o) }
 
 func keyIn(pool osdmap.PoolID, o wire.PGObject) store.Key {
 	return store.Key{Pool: pool, Hash: o.Hash, Namespace: o.Namespace, Name: o.Name}

@@ -18,11 +18,11 @@ func (pg *PG) Ready(now core.Time) bool { return pg.isSoleLeader(now) && !pg.isL
 
 // isSoleLeader reports whether the PG is active, and no other OSD can hold a lease.
 func (pg *PG) isSoleLeader(now core.Time) bool {
-	if pg.removed || pg.pri == nil || pg.pri.phase != active || pg.peered() {
+	if pg.removed || pg.pri == nil || pg.pri.phase != active || pg.iv.isBelowMinSize() {
 		return false
 	}
 	for _, b := range pg.bounds {
-		if now.Mono < b.until && !hasStopped(pg.m, b.holder) && !pg.isPrimaryRun(b.holder.GID) {
+		if now.Mono < b.until && !hasStopped(pg.m, b.holder) && !pg.iv.isPrimaryRun(b.holder.GID) {
 			return false
 		}
 	}
@@ -31,7 +31,7 @@ func (pg *PG) isSoleLeader(now core.Time) bool {
 
 // IsActive reports whether the state of the PG contains "active".
 func (pg *PG) IsActive() bool {
-	return pg.pri != nil && pg.pri.phase == active && pg.removing == nil && !pg.removed && !pg.peered()
+	return pg.pri != nil && pg.pri.phase == active && pg.removing == nil && !pg.removed && !pg.iv.isBelowMinSize()
 }
 
 // IsClean reports whether the PG is active and clean, and not laggy.
@@ -52,7 +52,7 @@ type CopyState struct {
 // Look returns the state of the copy.
 func (pg *PG) Look() CopyState {
 	return CopyState{
-		Interval:   pg.info.Interval.First,
+		Interval:   pg.iv.First,
 		Active:     !pg.removed && pg.pri != nil && pg.pri.phase == active,
 		Incomplete: pg.info.Incomplete,
 		Removing:   pg.removed || pg.removing != nil || pg.info.BeingRemoved,

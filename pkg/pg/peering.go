@@ -74,15 +74,15 @@ func (pg *PG) chooseAuthority() {
 	p := pg.pri
 	pg.mergeHistories()
 	need := pg.neededIntervals()
-	for _, id := range pg.info.Interval.Up {
+	for _, id := range pg.iv.Up {
 		pg.addPeer(id)
 	}
-	for _, m := range pg.acting() {
+	for _, m := range pg.iv.Acting {
 		pg.addPeer(m.OSD)
 	}
 	for _, iv := range need {
 		for _, m := range iv.Acting {
-			if pg.isUpOnSameStore(m) {
+			if isUpOnSameStore(pg.m, m) {
 				pg.addPeer(m.OSD)
 			}
 		}
@@ -138,12 +138,6 @@ func (pg *PG) becomeDown(downs []osdmap.OSDID, iv wire.PGInterval) {
 	pg.setPhase(down)
 }
 
-// isUpOnSameStore reports whether a member of a past interval is up, with the store that it had then (1.2).
-func (pg *PG) isUpOnSameStore(m wire.PGMember) bool {
-	o, ok := pg.m.OSD(m.OSD)
-	return ok && o.Up && o.Store == m.Store
-}
-
 // mergeHistories takes over the other copies' history of the PG.
 func (pg *PG) mergeHistories() {
 	for _, c := range pg.copies() {
@@ -179,7 +173,7 @@ func (pg *PG) mergeHistory(info *wire.PGInfo) {
 	past := slices.Clone(pg.info.Past)
 	for _, iv := range info.Past {
 		has := func(own wire.PGInterval) bool { return iv.First <= own.Last && own.First <= iv.Last }
-		if !slices.ContainsFunc(past, has) && iv.Last < pg.info.Interval.First {
+		if !slices.ContainsFunc(past, has) && iv.Last < pg.iv.First {
 			past = append(past, iv)
 		}
 	}
@@ -213,11 +207,11 @@ func (pg *PG) blockedInterval(need []wire.PGInterval) ([]osdmap.OSDID, wire.PGIn
 		}
 		var downs []osdmap.OSDID
 		for _, m := range iv.Acting {
-			if pg.isUpOnSameStore(m) && !pg.isDamagedAt(m.OSD) {
+			if isUpOnSameStore(pg.m, m) && !pg.isDamagedAt(m.OSD) {
 				downs = nil
 				break
 			}
-			if !pg.isLost(m, iv.First) {
+			if !isLost(pg.m, m, iv.First) {
 				downs = append(downs, m.OSD)
 			}
 		}
@@ -233,7 +227,7 @@ func (pg *PG) survivorAnswered(iv *wire.PGInterval) (answered, lost bool) {
 	lost = true
 	for _, m := range iv.Acting {
 		if pg.isDamagedAt(m.OSD) { // a damaged copy has forgotten what it had
-			lost = lost && pg.isLost(m, iv.First)
+			lost = lost && isLost(pg.m, m, iv.First)
 			continue
 		}
 		if m.OSD == pg.cfg.OSD && m.Store == pg.cfg.Store {
@@ -242,7 +236,7 @@ func (pg *PG) survivorAnswered(iv *wire.PGInterval) (answered, lost bool) {
 		if q := pg.peerOf(m.OSD); q != nil && q.store == m.Store && q.info != nil {
 			return true, false
 		}
-		lost = lost && pg.isLost(m, iv.First)
+		lost = lost && isLost(pg.m, m, iv.First)
 	}
 	return false, lost
 }
@@ -254,12 +248,6 @@ func (pg *PG) isDamagedAt(id osdmap.OSDID) bool {
 	}
 	q := pg.peerOf(id)
 	return q != nil && q.info != nil && q.info.Damaged
-}
-
-// isLost reports whether an OSD does not exist any more, or was marked lost after an interval began.
-func (pg *PG) isLost(m wire.PGMember, first osdmap.Epoch) bool {
-	o, ok := pg.m.OSD(m.OSD)
-	return !ok || o.LostAt > first
 }
 
 // assumeLeasesOfLost assumes that leases were granted in intervals of which no member can answer (6.3).
@@ -327,27 +315,27 @@ func (pg *PG) canAct(id osdmap.OSDID, auth candidate) bool {
 	}
 	// A member without a copy starts with an empty one. The log completes that, if it goes back to the beginning.
 	q := pg.peerOf(id)
-	return q != nil && q.info != nil && q.hasNoCopy && (pg.isUp(id) || pg.isActing(id)) && auth.info.LogTail.IsZero()
+	return q != nil && q.info != nil && q.hasNoCopy && (pg.iv.isUp(id) || pg.iv.isActing(id)) && auth.info.LogTail.IsZero()
 }
 
 // chooseActing returns the OSDs that should be acting, at most as many as the pool's size: first those in up, then those acting
 // now, then strays. The primary is the first one of up if it can act, otherwise the authoritative copy (10.6).
 func (pg *PG) chooseActing(auth candidate) []osdmap.OSDID {
-	up := pg.info.Interval.Up
+	up := pg.iv.Up
 	first := auth.osd
 	if len(up) > 0 && pg.canAct(up[0], auth) {
 		first = up[0]
 	}
 	want := []osdmap.OSDID{first}
 	add := func(id osdmap.OSDID) {
-		if len(want) < int(pg.info.Interval.Size) && !slices.Contains(want, id) && pg.canAct(id, auth) {
+		if len(want) < int(pg.iv.Size) && !slices.Contains(want, id) && pg.canAct(id, auth) {
 			want = append(want, id)
 		}
 	}
 	for _, id := range up {
 		add(id)
 	}
-	for _, m := range pg.acting() {
+	for _, m := range pg.iv.Acting {
 		add(m.OSD)
 	}
 	for _, c := range pg.copies() {
@@ -358,8 +346,8 @@ func (pg *PG) chooseActing(auth candidate) []osdmap.OSDID {
 
 // isActingSet reports whether these OSDs are acting now, with the same primary.
 func (pg *PG) isActingSet(want []osdmap.OSDID) bool {
-	have := osdsOf(pg.acting())
-	if len(want) != len(have) || want[0] != pg.info.Interval.Primary {
+	have := osdsOf(pg.iv.Acting)
+	if len(want) != len(have) || want[0] != pg.iv.Primary {
 		return false
 	}
 	for _, id := range want {
@@ -378,10 +366,10 @@ func (pg *PG) requestTemp() {
 	}
 	p.wantSent = pg.now.Mono
 	ask := p.wantActing
-	if slices.Equal(ask, pg.info.Interval.Up) {
+	if slices.Equal(ask, pg.iv.Up) {
 		ask = nil
 	}
-	pg.emit(WantTemp{PG: pg.cfg.PG, Interval: pg.info.Interval.First, OSDs: ask})
+	pg.emit(WantTemp{PG: pg.cfg.PG, Interval: pg.iv.First, OSDs: ask})
 }
 
 // handleNotify receives the info of a copy: an answer to a query, or sent unasked by a stray.
@@ -471,9 +459,9 @@ func (pg *PG) handleLog(r core.Received, l *wire.PGLog) {
 // that this interval may have written (4.2, H10). An interval with fewer than min_size members does not serve, and needs no
 // proof.
 func (pg *PG) awaitUpThru() {
-	first := pg.info.Interval.First
+	first := pg.iv.First
 	o, _ := pg.m.OSD(pg.cfg.OSD)
-	if o.UpThru >= first || len(pg.acting()) < int(pg.info.Interval.MinSize) {
+	if o.UpThru >= first || pg.iv.isBelowMinSize() {
 		pg.activate()
 		return
 	}
@@ -506,7 +494,7 @@ func (pg *PG) reviewActing() {
 // actingIsIdeal reports whether acting equals up, and every member is activated and complete. That is so for most PGs, and this
 // check is cheaper than choosing the acting set again at every tick.
 func (pg *PG) actingIsIdeal() bool {
-	iv := &pg.info.Interval
+	iv := pg.iv
 	if len(iv.Up) != int(iv.Size) || len(iv.Acting) != len(iv.Up) || iv.Up[0] != iv.Primary || iv.Primary != pg.cfg.OSD {
 		return false
 	}

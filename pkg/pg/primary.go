@@ -133,14 +133,6 @@ func (pg *PG) addPeer(id osdmap.OSDID) *peer {
 	return p
 }
 
-// never is the time of a request that was not sent yet: long before any other time.
-const never = -time.Hour
-
-// shouldRepeat reports whether a request that was last sent at that time should be sent again (2.3).
-func (pg *PG) shouldRepeat(sent time.Duration) bool {
-	return pg.now.Mono >= sent+pg.settings.Repeat || pg.now.Mono > sent && pg.buggify(2)
-}
-
 // refreshPeers drops peers whose runs are not up in the map any more. Only answers of the present run count (5.3, H13).
 func (pg *PG) refreshPeers() {
 	p := pg.pri

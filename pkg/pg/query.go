@@ -84,7 +84,7 @@ type QueryBound struct {
 
 // Query returns the state of the PG in detail.
 func (pg *PG) Query() Query {
-	iv := &pg.info.Interval
+	iv := pg.iv
 	info := pg.info
 	info.Missing, info.Objects, info.Bytes = uint64(pg.missing.len()), pg.stats.Objects, pg.stats.Bytes
 	q := Query{
@@ -93,7 +93,7 @@ func (pg *PG) Query() Query {
 	}
 	q.Info.ResultsKept, q.Info.ResultsForgotten = len(pg.results.trimmed), pg.info.DupTail.String()
 	for _, b := range pg.bounds {
-		if b.until > pg.now.Mono && !pg.isPrimaryRun(b.holder.GID) {
+		if b.until > pg.now.Mono && !pg.iv.isPrimaryRun(b.holder.GID) {
 			q.Leases = append(q.Leases, QueryBound{b.holder.OSD, (b.until - pg.now.Mono).Milliseconds()})
 		}
 	}
@@ -128,9 +128,9 @@ func (pg *PG) queryPrimary(q *Query) {
 	for _, peer := range p.peers {
 		qp := QueryPeer{OSD: peer.id, Role: "stray", Heard: peer.info != nil, Activated: peer.activated, Missing: peer.missing.len()}
 		switch {
-		case pg.isActing(peer.id):
+		case pg.iv.isActing(peer.id):
 			qp.Role = "acting"
-		case pg.isUp(peer.id):
+		case pg.iv.isUp(peer.id):
 			qp.Role = "backfill target"
 		}
 		if peer.isMember() {

@@ -110,8 +110,8 @@ func (pg *PG) handleList(r core.Received, l *wire.List) {
 	case pg.removed || pg.m == nil || !pg.m.HasPG(pg.cfg.PG):
 		pg.fail(r.Request, wire.NoPool.Errorf("pool %d", t.PG.Pool))
 		return
-	case pg.pri == nil || r.Epoch < pg.info.Interval.First:
-		pg.fail(r.Request, wire.WrongPrimary.Errorf("pg %v: in epoch %d the primary is %v", pg.cfg.PG, pg.Epoch(), pg.info.Interval.Primary))
+	case pg.pri == nil || r.Epoch < pg.iv.First:
+		pg.fail(r.Request, wire.WrongPrimary.Errorf("pg %v: in epoch %d the primary is %v", pg.cfg.PG, pg.Epoch(), pg.iv.Primary))
 		return
 	}
 	pg.pri.leases.lastClient = pg.now.Mono

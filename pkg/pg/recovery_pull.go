@@ -191,7 +191,7 @@ func damagedHere(k store.Key, need wire.PGVersion) *wire.PGMissing {
 // handlePull sends the primary a part of an object that it lacks.
 func (pg *PG) handlePull(r core.Received, p *wire.PGPull) {
 	id, _ := pg.osdOf(r.From)
-	if id != pg.info.Interval.Primary || pg.rep == nil {
+	if id != pg.iv.Primary || pg.rep == nil {
 		return
 	}
 	k := pg.keyOf(p.Object)

@@ -102,7 +102,7 @@ func (pg *PG) handlePush(r core.Received, p *wire.PGPush) {
 		}
 		return
 	}
-	if pg.rep == nil || !pg.rep.activated || id != pg.info.Interval.Primary || p.Round != pg.rep.round {
+	if pg.rep == nil || !pg.rep.activated || id != pg.iv.Primary || p.Round != pg.rep.round {
 		return
 	}
 	k := pg.keyOf(p.Object)

@@ -28,7 +28,7 @@ func (pg *PG) removeSliceSize() uint32 {
 // this OSD's own map (11.3).
 func (pg *PG) handleRemove(r core.Received) {
 	id, ok := pg.osdOf(r.From)
-	if !ok || pg.rep == nil || id != pg.info.Interval.Primary || !pg.isStray() || pg.removing != nil {
+	if !ok || pg.rep == nil || id != pg.iv.Primary || !pg.iv.isStray(pg.cfg.OSD) || pg.removing != nil {
 		return
 	}
 	pg.sometimes("pg stray is removed")
@@ -87,7 +87,7 @@ func (pg *PG) removeSlice() {
 // cancelRemoval ends a removal if the new interval needs this copy. Backfill then replaces or removes the objects that are
 // left, because they are beyond the cursor.
 func (pg *PG) cancelRemoval(t *store.Txn) {
-	if pg.removing == nil || pg.isStray() {
+	if pg.removing == nil || pg.iv.isStray(pg.cfg.OSD) {
 		return
 	}
 	pg.sometimes("pg cancels the removal of a copy")

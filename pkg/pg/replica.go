@@ -44,16 +44,13 @@ type earlyWrite struct {
 // not fill the memory for messages: then the activations behind them could not arrive.
 const maxEarlyBytes = 1 << 20
 
-// isStray reports whether this copy is neither in up nor acting.
-func (pg *PG) isStray() bool { return !pg.isUp(pg.cfg.OSD) && !pg.isActing(pg.cfg.OSD) }
-
 // announceRepeats is the time between announcements of a stray, as a multiple of Settings.Repeat.
 const announceRepeats = 4
 
 // announce sends the info of a stray to the primary, which may not know this copy (11.2). It is repeated as long as the copy is
 // a stray.
 func (pg *PG) announce() {
-	if pg.rep == nil || !pg.isStray() || pg.removing != nil || pg.info.Interval.Primary == osdmap.NoOSD {
+	if pg.rep == nil || !pg.iv.isStray(pg.cfg.OSD) || pg.removing != nil || pg.iv.Primary == osdmap.NoOSD {
 		return
 	}
 	pg.rep.lastAnnounced = pg.now.Mono
@@ -62,14 +59,14 @@ func (pg *PG) announce() {
 
 // sendNotify sends this copy's info to the primary. Round 0 stands for an announcement.
 func (pg *PG) sendNotify(round uint64) {
-	pg.send(pg.info.Interval.Primary, wire.Control, wire.TypePGNotify, round, &wire.PGNotify{Info: pg.ownInfo(), Bounds: pg.remainingBounds()}, nil)
+	pg.send(pg.iv.Primary, wire.Control, wire.TypePGNotify, round, &wire.PGNotify{Info: pg.ownInfo(), Bounds: pg.remainingBounds()}, nil)
 }
 
 // handleQuery answers the primary with this copy's info or log, when everything submitted so far is durable. Otherwise a
 // primary that is cut off could still get acknowledgements for writes that the new one does not know (5.2).
 func (pg *PG) handleQuery(r core.Received, q *wire.PGQuery) {
 	id, _ := pg.osdOf(r.From)
-	if id != pg.info.Interval.Primary {
+	if id != pg.iv.Primary {
 		return
 	}
 	pg.afterDurable(func() {
@@ -99,7 +96,7 @@ const maxLogPage = 4 << 20
 // of the message.
 func AnswerWithoutCopy(cfg Config, view View, r core.Received) []core.Effect {
 	pg := New(cfg)
-	pg.m, pg.mapping = view.Map, view.Mapping
+	pg.m = view.Map
 	switch b := r.Body.(type) {
 	case *wire.PGQuery:
 		pg.sendAbsent(r, &b.PGHead, wire.Control, wire.TypePGNotify, &wire.PGNotify{None: true})
@@ -118,7 +115,7 @@ func AnswerWithoutCopy(cfg Config, view View, r core.Received) []core.Effect {
 // sendAbsent sends an answer in the interval and round of the request.
 func (pg *PG) sendAbsent(r core.Received, asked *wire.PGHead, class wire.Class, t wire.Type, body interface{ Head() *wire.PGHead }) {
 	if id, ok := pg.osdOf(r.From); ok && asked.To == pg.cfg.GID {
-		pg.info.Interval.First = asked.Interval
+		pg.iv.First = asked.Interval
 		pg.send(id, class, t, asked.Round, body, nil)
 	}
 }
@@ -126,7 +123,7 @@ func (pg *PG) sendAbsent(r core.Received, asked *wire.PGHead, class wire.Class, 
 // handleActivate makes this copy a member of the interval. It acknowledges a repeated activation again.
 func (pg *PG) handleActivate(r core.Received, a *wire.PGActivate) {
 	id, _ := pg.osdOf(r.From)
-	if pg.rep == nil || id != pg.info.Interval.Primary || pg.isStray() {
+	if pg.rep == nil || id != pg.iv.Primary || pg.iv.isStray(pg.cfg.OSD) {
 		return
 	}
 	pg.mergeBounds(a.Bounds)
@@ -144,7 +141,7 @@ func (pg *PG) handleActivate(r core.Received, a *wire.PGActivate) {
 		pg.send(id, wire.Data, wire.TypePGActivated, a.Round, &wire.PGActivated{Apart: true, Info: pg.ownInfo()}, nil)
 		return
 	}
-	pg.info.LES = pg.info.Interval.First
+	pg.info.LES = pg.iv.First
 	pg.putInfo(&t)
 	pg.submit(&t, nil)
 	pg.rep.activated, pg.rep.round = true, a.Round
@@ -162,7 +159,7 @@ func (pg *PG) ackActivation(round uint64) {
 	info, list, lease := pg.ownInfo(), pg.missing.list(), pg.rep.lease
 	pg.afterDurable(func() {
 		s := pg.ownSpace()
-		pg.send(pg.info.Interval.Primary, wire.Data, wire.TypePGActivated, round, &wire.PGActivated{
+		pg.send(pg.iv.Primary, wire.Data, wire.TypePGActivated, round, &wire.PGActivated{
 			Info: info, Missing: slices.Clone(list), Bounds: pg.remainingBounds(), Lease: lease,
 			Used: s.Used, Size: s.Size, Coming: s.Coming, At: s.At,
 		}, nil)
@@ -172,7 +169,7 @@ func (pg *PG) ackActivation(round uint64) {
 // handleHistory stores what the PG has reached, and acknowledges it when it is durable.
 func (pg *PG) handleHistory(r core.Received, h *wire.PGHistory) {
 	id, _ := pg.osdOf(r.From)
-	if pg.rep == nil || id != pg.info.Interval.Primary || !pg.rep.activated {
+	if pg.rep == nil || id != pg.iv.Primary || !pg.rep.activated {
 		return
 	}
 	newer := h.HistoryLES > pg.info.HistoryLES || h.LEC > pg.info.LEC || h.Cleared > pg.info.Cleared

@@ -127,7 +127,7 @@ func (pg *PG) reservationGranted(ev ReservationGranted) {
 
 // sendReserve answers the primary's request for a reservation.
 func (pg *PG) sendReserve(step wire.Reserving) {
-	pg.send(pg.info.Interval.Primary, wire.Control, wire.TypePGReserve, pg.rep.round, &wire.PGReserve{Step: step}, nil)
+	pg.send(pg.iv.Primary, wire.Control, wire.TypePGReserve, pg.rep.round, &wire.PGReserve{Step: step}, nil)
 }
 
 // handleReserve receives a message about a reservation, as primary or as receiver.
@@ -151,7 +151,7 @@ func (pg *PG) handleReserve(r core.Received, v *wire.PGReserve) {
 		}
 		return
 	}
-	if pg.rep == nil || id != pg.info.Interval.Primary || !pg.rep.activated {
+	if pg.rep == nil || id != pg.iv.Primary || !pg.rep.activated {
 		return
 	}
 	switch {

@@ -11,7 +11,7 @@ import (
 // handleScrub sends the primary the objects of a chunk on this copy.
 func (pg *PG) handleScrub(r core.Received, q *wire.PGScrub) {
 	id, _ := pg.osdOf(r.From)
-	if pg.rep == nil || !pg.rep.activated || id != pg.info.Interval.Primary || q.Round != pg.rep.round || q.Chunk < pg.rep.chunk {
+	if pg.rep == nil || !pg.rep.activated || id != pg.iv.Primary || q.Round != pg.rep.round || q.Chunk < pg.rep.chunk {
 		return
 	}
 	from, to := pg.span().Bounds()
@@ -35,7 +35,7 @@ func (pg *PG) handleScrub(r core.Received, q *wire.PGScrub) {
 // handleRepair makes a wrong object missing, unless an object of the chunk was written since the chunk was read.
 func (pg *PG) handleRepair(r core.Received, q *wire.PGRepair) {
 	id, _ := pg.osdOf(r.From)
-	if pg.rep == nil || !pg.rep.activated || id != pg.info.Interval.Primary || q.Round != pg.rep.round {
+	if pg.rep == nil || !pg.rep.activated || id != pg.iv.Primary || q.Round != pg.rep.round {
 		return
 	}
 	k := pg.keyOf(q.Object)

@@ -89,7 +89,7 @@ func (pg *PG) scrubReservationGranted(remote bool) {
 }
 
 func (pg *PG) sendScrubGrant() {
-	pg.send(pg.info.Interval.Primary, wire.Control, wire.TypePGReserve, pg.rep.round, &wire.PGReserve{Step: wire.ReserveGrant, Scrub: true}, nil)
+	pg.send(pg.iv.Primary, wire.Control, wire.TypePGReserve, pg.rep.round, &wire.PGReserve{Step: wire.ReserveGrant, Scrub: true}, nil)
 }
 
 // handleScrubReserve receives a message about a reservation, as primary or as copy.
@@ -102,7 +102,7 @@ func (pg *PG) handleScrubReserve(id osdmap.OSDID, v *wire.PGReserve) {
 		}
 		return
 	}
-	if pg.rep == nil || !pg.rep.activated || id != pg.info.Interval.Primary || v.Round != pg.rep.round {
+	if pg.rep == nil || !pg.rep.activated || id != pg.iv.Primary || v.Round != pg.rep.round {
 		return
 	}
 	p := &pg.rep.scrubReservation

@@ -186,8 +186,8 @@ func exceedsRatio(used, size uint64, r osdmap.Ratio) bool {
 }
 
 // isMarkedFull reports whether the map marks the cluster or the pool as full.
-func (pg *PG) isMarkedFull() bool {
-	return pg.m.Has(osdmap.FlagFull) || pg.pool.Flags&(osdmap.PoolFull|osdmap.PoolFullQuota) != 0
+func (h *host) isMarkedFull() bool {
+	return h.m.Has(osdmap.FlagFull) || h.pool.Flags&(osdmap.PoolFull|osdmap.PoolFullQuota) != 0
 }
 
 // noteSpaceChecked records which information about stores a check of free space uses. Writes that wait for space are tried
@@ -265,11 +265,11 @@ func (pg *PG) clearUnacked(q *peer) {
 }
 
 // isTooFullFor reports whether this store is too full for recovery to add bytes (7.4).
-func (pg *PG) isTooFullFor(bytes int) bool {
-	return pg.space.exceeds(withOverhead(uint64(bytes)), pg.m.Ratios().BackfillFull)
+func (h *host) isTooFullFor(bytes int) bool {
+	return h.space.exceeds(withOverhead(uint64(bytes)), h.m.Ratios().BackfillFull)
 }
 
 // ownSpace returns the space of this OSD's store, as it is reported to the primary.
-func (pg *PG) ownSpace() StoreSpace {
-	return pg.space.Own(uint64(pg.now.Mono.Microseconds()))
+func (h *host) ownSpace() StoreSpace {
+	return h.space.Own(uint64(h.now.Mono.Microseconds()))
 }

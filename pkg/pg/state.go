@@ -72,17 +72,16 @@ func (pg *PG) states() states {
 		return sRemoving
 	case pg.pri == nil && pg.m == nil || pg.intervalSeq == 0:
 		return sStarting
-	case pg.pri == nil && pg.isStray():
+	case pg.pri == nil && pg.iv.isStray(pg.cfg.OSD):
 		return sStray
 	case pg.pri == nil:
 		return sReplica
 	}
 	s := pg.primaryStates()
-	iv := &pg.info.Interval
-	if len(iv.Acting) < int(iv.Size) {
+	if pg.iv.isUndersized() {
 		s |= sUndersized
 	}
-	if pg.isRemapped() {
+	if pg.iv.isRemapped() {
 		s |= sRemapped
 	}
 	if pg.info.Inconsistent > 0 || pg.mayHaveLostObjects() && pg.pri.scrub.states() == 0 {
@@ -107,7 +106,7 @@ func (pg *PG) primaryStates() states {
 	}
 	s := sActive
 	switch {
-	case pg.peered():
+	case pg.iv.isBelowMinSize():
 		s = sPeered
 	case pg.olderLeases() > 0:
 		s |= sWait
@@ -117,7 +116,7 @@ func (pg *PG) primaryStates() states {
 	if pg.clean() {
 		return s | sClean
 	}
-	if len(pg.acting()) < int(pg.info.Interval.Size) || pg.someMissing() {
+	if pg.iv.isUndersized() || pg.someMissing() {
 		s |= sDegraded
 	}
 	return s | pg.recoveryStates()
@@ -160,10 +159,10 @@ func (pg *PG) EachPeer(yield func(osdmap.OSDID)) {
 	if pg.m == nil || pg.removed {
 		return
 	}
-	for _, id := range pg.info.Interval.Up {
+	for _, id := range pg.iv.Up {
 		yield(id)
 	}
-	for _, m := range pg.acting() {
+	for _, m := range pg.iv.Acting {
 		yield(m.OSD)
 	}
 	if pg.pri != nil {
@@ -176,8 +175,8 @@ func (pg *PG) EachPeer(yield func(osdmap.OSDID)) {
 // Stat returns the statistics of the PG, for the beacon of its primary.
 func (pg *PG) Stat() wire.PGStat {
 	s := wire.PGStat{
-		PG: wire.PG(pg.cfg.PG), State: pg.State(), Epoch: pg.Epoch(), Interval: pg.info.Interval.First,
-		Up: slices.Clone(pg.info.Interval.Up), Acting: osdsOf(pg.acting()), Version: pg.info.LastUpdate,
+		PG: wire.PG(pg.cfg.PG), State: pg.State(), Epoch: pg.Epoch(), Interval: pg.iv.First,
+		Up: slices.Clone(pg.iv.Up), Acting: osdsOf(pg.iv.Acting), Version: pg.info.LastUpdate,
 		Clean: pg.oldestNeededEpoch(), Objects: pg.stats.Objects, Bytes: pg.stats.Bytes,
 		Damaged: pg.info.Inconsistent, Log: uint64(len(pg.log.entries)),
 		ReadOps: pg.counts.readOps, ReadBytes: pg.counts.readBytes, WriteOps: pg.counts.writeOps, WriteBytes: pg.counts.writeBytes,
@@ -226,7 +225,7 @@ func (pg *PG) oldestNeededEpoch() osdmap.Epoch {
 
 // countLacking returns how many copies of objects are missing (degraded), and how many exist, but on the wrong OSD (misplaced).
 func (pg *PG) countLacking() (degraded, misplaced uint64) {
-	iv := &pg.info.Interval
+	iv := pg.iv
 	degraded = uint64(pg.missing.len())
 	short := max(0, int(iv.Size)-len(iv.Acting))
 	for _, q := range pg.members() {

@@ -17,8 +17,8 @@ func (pg *PG) handleSubWrite(r core.Received, w *wire.SubWrite) {
 		return
 	}
 	id, ok := pg.osdOf(r.From)
-	stale := !ok || w.To != pg.cfg.GID || w.Interval != pg.info.Interval.First || id != pg.info.Interval.Primary
-	if stale || pg.isStray() {
+	stale := !ok || w.To != pg.cfg.GID || w.Interval != pg.iv.First || id != pg.iv.Primary
+	if stale || pg.iv.isStray(pg.cfg.OSD) {
 		drop()
 		return
 	}

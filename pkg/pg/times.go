@@ -23,15 +23,15 @@ func newTraced(t *core.Trace) *traced {
 }
 
 // measure asks the world to measure the next effect of the store, if a request is traced.
-func (pg *PG) measure(t *traced) { pg.measureNext = t != nil }
+func (h *host) measure(t *traced) { h.measureNext = t != nil }
 
 // emitMeasured emits an effect with a token. It is measured if that was requested.
-func (pg *PG) emitMeasured(tok core.Token, e core.Effect) {
-	if pg.measureNext {
-		pg.measureNext = false
-		pg.emit(core.Measure{Token: tok})
+func (h *host) emitMeasured(tok core.Token, e core.Effect) {
+	if h.measureNext {
+		h.measureNext = false
+		h.emit(core.Measure{Token: tok})
 	}
-	pg.emit(e)
+	h.emit(e)
 }
 
 // since returns the time since the request arrived.
@@ -51,16 +51,16 @@ func (t *traced) waited(now core.Time) {
 }
 
 // hasRead adds the time of a read that began after the last call of waited, and has ended.
-func (pg *PG) hasRead(t *traced) {
+func (h *host) hasRead(t *traced) {
 	if t != nil {
-		t.times.Read += cmp.Or(pg.took, t.unexplained(pg.now))
+		t.times.Read += cmp.Or(h.took, t.unexplained(h.now))
 	}
 }
 
 // hasCommitted sets the time of a commit that began after the last call of waited, and has ended.
-func (pg *PG) hasCommitted(t *traced) {
+func (h *host) hasCommitted(t *traced) {
 	if t != nil {
-		t.times.Commit = cmp.Or(pg.took, t.unexplained(pg.now))
+		t.times.Commit = cmp.Or(h.took, t.unexplained(h.now))
 	}
 }
 

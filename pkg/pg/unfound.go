@@ -83,7 +83,7 @@ func (pg *PG) mayHaveUnfound() []osdmap.OSDID {
 			continue
 		}
 		for _, m := range iv.Acting {
-			if !pg.isUpOnSameStore(m) && !pg.isLost(m, iv.First) && !slices.Contains(ids, m.OSD) {
+			if !isUpOnSameStore(pg.m, m) && !isLost(pg.m, m, iv.First) && !slices.Contains(ids, m.OSD) {
 				ids = append(ids, m.OSD)
 			}
 		}

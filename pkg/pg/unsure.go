@@ -1,8 +1,6 @@
 package pg
 
-import (
-	"zeph/pkg/store"
-)
+import "zeph/pkg/store"
 
 // A copy is unsure if its store may have lost objects (8.5). Either a record does not match its checksum, so that its key may
 // be wrong, too. Or there are fewer objects than the store has counted. Or the disk has lost a write.
@@ -39,12 +37,12 @@ func (img *Image) findUnsure(r store.Reader) error {
 
 // mayHaveLostObjects reports whether the primary's own copy is unsure, and has not been compared with the others since.
 func (pg *PG) mayHaveLostObjects() bool {
-	return pg.unsure && !pg.pri.compared && pg.info.Interval.Size > 1
+	return pg.unsure && !pg.pri.compared && pg.iv.Size > 1
 }
 
 // anyCopyUnsure reports whether an acting copy is unsure, and the copies have not been compared since.
 func (pg *PG) anyCopyUnsure() bool {
-	if pg.pri.compared || len(pg.acting()) < 2 {
+	if pg.pri.compared || len(pg.iv.Acting) < 2 {
 		return false
 	}
 	unsure := pg.unsure

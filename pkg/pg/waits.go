@@ -18,9 +18,9 @@ type Waits struct {
 // WaitsFor returns what a request that has no answer waits for. It examines the operations of the PG one by one, so it is meant
 // for a few requests that take long.
 func (pg *PG) WaitsFor(r core.Request, now core.Time) Waits {
-	at := *pg // the PG's own clock stands still between its events
-	at.now = now
-	return at.waitsFor(r)
+	defer func(before core.Time) { pg.now = before }(pg.now) // the PG's own clock stands still between its events
+	pg.now = now
+	return pg.waitsFor(r)
 }
 
 func (pg *PG) waitsFor(r core.Request) Waits {
@@ -121,8 +121,8 @@ func (pg *PG) servingWaitsFor(read bool) (Waits, bool) {
 		return Waits{fmt.Sprintf("for pg %v to peer, which needs %s", pg.cfg.PG, namesOf(p.blocked)), slices.Clone(p.blocked)}, true
 	case p.phase != active:
 		return Waits{Text: fmt.Sprintf("for pg %v to peer", pg.cfg.PG)}, true
-	case pg.peered():
-		return Waits{Text: fmt.Sprintf("for more copies of pg %v: it has %d, and min_size is %d", pg.cfg.PG, len(pg.acting()), pg.info.Interval.MinSize)}, true
+	case pg.iv.isBelowMinSize():
+		return Waits{Text: fmt.Sprintf("for more copies of pg %v: it has %d, and min_size is %d", pg.cfg.PG, len(pg.iv.Acting), pg.iv.MinSize)}, true
 	case pg.olderLeases() > 0:
 		return Waits{Text: fmt.Sprintf("for the lease of an earlier primary of pg %v to run out", pg.cfg.PG)}, true
 	case read && !pg.leaseHeld():

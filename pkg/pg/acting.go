@@ -1,0 +1,76 @@
+package pg
+
+import (
+	"slices"
+	"time"
+
+	"zeph/pkg/osdmap"
+	"zeph/pkg/wire"
+)
+
+// interval is a range of epochs in which the same OSDs serve the PG (4.1). Its methods answer who these OSDs are.
+type interval wire.PGInterval
+
+func (iv *interval) isUp(id osdmap.OSDID) bool { return slices.Contains(iv.Up, id) }
+
+func (iv *interval) isActing(id osdmap.OSDID) bool {
+	for i := range iv.Acting {
+		if iv.Acting[i].OSD == id {
+			return true
+		}
+	}
+	return false
+}
+
+// isStray reports whether an OSD is neither in up nor acting.
+func (iv *interval) isStray(id osdmap.OSDID) bool { return !iv.isUp(id) && !iv.isActing(id) }
+
+// isPrimaryRun reports whether a run is the primary.
+func (iv *interval) isPrimaryRun(gid wire.GID) bool {
+	return len(iv.Acting) > 0 && iv.Acting[0].GID == gid
+}
+
+// isBelowMinSize reports whether too few OSDs are acting to serve clients (5.7). Holes do not count (7.7). Such a PG becomes
+// peered instead of active.
+func (iv *interval) isBelowMinSize() bool {
+	return len(iv.Acting) < int(iv.MinSize)
+}
+
+// isUndersized reports whether fewer OSDs are acting than the pool has copies.
+func (iv *interval) isUndersized() bool { return len(iv.Acting) < int(iv.Size) }
+
+// isRemapped reports whether acting and up have different members.
+func (iv *interval) isRemapped() bool {
+	if len(iv.Up) != len(iv.Acting) {
+		return true
+	}
+	for _, id := range iv.Up {
+		if !iv.isActing(id) {
+			return true
+		}
+	}
+	return false
+}
+
+// leaseDuration returns the duration of leases in this interval. The pool may have another one now (4.1).
+func (iv *interval) leaseDuration() time.Duration { return time.Duration(iv.Lease) * time.Microsecond }
+
+func osdsOf(members []wire.PGMember) []osdmap.OSDID {
+	ids := make([]osdmap.OSDID, len(members))
+	for i, m := range members {
+		ids[i] = m.OSD
+	}
+	return ids
+}
+
+// isUpOnSameStore reports whether a member of a past interval is up, with the store that it had then (1.2).
+func isUpOnSameStore(m *osdmap.Map, member wire.PGMember) bool {
+	o, ok := m.OSD(member.OSD)
+	return ok && o.Up && o.Store == member.Store
+}
+
+// isLost reports whether an OSD does not exist any more, or was marked lost after an interval began.
+func isLost(m *osdmap.Map, member wire.PGMember, first osdmap.Epoch) bool {
+	o, ok := m.OSD(member.OSD)
+	return !ok || o.LostAt > first
+}
