@@ -14,12 +14,12 @@ import (
 func (pg *PG) activate() {
 	p := pg.pri
 	var t store.Txn
-	if !pg.merge(&t, &p.auth.log) {
+	if !pg.own.merge(&t, &p.auth.log) {
 		panic("pg: activate: the logs do not overlap, although that was checked")
 	}
-	pg.mergeHistory(&p.auth.info)
-	pg.info.LES = pg.iv.First
-	pg.putInfo(&t)
+	pg.own.mergeHistory(&p.auth.info)
+	pg.own.info.LES = pg.iv.First
+	pg.own.putInfo(&t)
 	pg.setPhase(activating)
 	pg.submit(&t, func() {
 		pg.pri.selfActivated = true
@@ -51,25 +51,25 @@ func (pg *PG) beginFirstLease() wire.PGLease {
 // the message contains the entries after that one. Otherwise it contains the whole log, so that the member can find the last
 // common entry. If the logs do not overlap, the member is backfilled from the start.
 func (pg *PG) prepareActivation(q *peer) {
-	a := &wire.PGActivate{Info: pg.ownInfo(), Target: q.target}
+	a := &wire.PGActivate{Info: pg.own.describe(), Target: q.target}
 	last := q.info.LastUpdate
 	if q.hasNoCopy {
 		last = wire.PGVersion{}
 	}
 	switch {
-	case slices.Contains(pg.pri.disjoint, q.id) || last.Compare(pg.log.tail) < 0 || q.hasNoCopy && !pg.log.tail.IsZero():
+	case slices.Contains(pg.pri.disjoint, q.id) || last.Compare(pg.own.log.tail) < 0 || q.hasNoCopy && !pg.own.log.tail.IsZero():
 		pg.sometimes("pg backfills a member from the start")
-		a.Restart, a.Full, a.Since = true, true, pg.log.tail
-		a.Dups = slices.Clone(pg.results.trimmed)
+		a.Restart, a.Full, a.Since = true, true, pg.own.log.tail
+		a.Dups = slices.Clone(pg.own.results.trimmed)
 		info := *q.info
 		info.Incomplete, info.Cursor = true, wire.Cursor{}
 		q.info = &info // which parts of a write the member gets depends on its state after the activation
-	case pg.log.has(last):
+	case pg.own.log.has(last):
 		a.Since = last
 	default:
-		a.Full, a.Since = true, pg.log.tail
+		a.Full, a.Since = true, pg.own.log.tail
 	}
-	a.Entries = slices.Clone(pg.log.entries[pg.log.after(a.Since):])
+	a.Entries = slices.Clone(pg.own.log.entries[pg.own.log.after(a.Since):])
 	q.activation, q.activationSent = a, never
 }
 
@@ -141,13 +141,13 @@ func (pg *PG) awaitActivation() {
 	}
 	pg.pri.why = ""
 	pg.setPhase(active)
-	if !pg.iv.isBelowMinSize() && pg.info.HistoryLES < pg.iv.First {
-		pg.info.HistoryLES = pg.iv.First
+	if !pg.iv.isBelowMinSize() && pg.own.info.HistoryLES < pg.iv.First {
+		pg.own.info.HistoryLES = pg.iv.First
 		var t store.Txn
-		pg.putInfo(&t)
+		pg.own.putInfo(&t)
 		pg.submit(&t, nil)
 	}
-	pg.logInfo("pg active", "acting", osdsOf(pg.iv.Acting), "version", pg.info.LastUpdate.String())
+	pg.logInfo("pg active", "acting", osdsOf(pg.iv.Acting), "version", pg.own.info.LastUpdate.String())
 }
 
 // serving reports whether clients may be served: the PG is active, has at least min_size copies, and no lease of an older
@@ -170,7 +170,7 @@ func (pg *PG) awaitOlderLeases() {
 
 // clean reports whether all copies are complete and where they should be (11.2).
 func (pg *PG) clean() bool {
-	if pg.pri == nil || pg.pri.phase != active || pg.missing.len() > 0 || pg.olderLeases() > 0 {
+	if pg.pri == nil || pg.pri.phase != active || pg.own.missing.len() > 0 || pg.olderLeases() > 0 {
 		return false
 	}
 	iv := pg.iv
@@ -205,12 +205,12 @@ func (pg *PG) sendHistory() {
 	first := pg.iv.First
 	if pg.clean() && !p.history.saving {
 		switch {
-		case pg.info.LEC < first:
-			pg.info.LEC = pg.Epoch()
+		case pg.own.info.LEC < first:
+			pg.own.info.LEC = pg.Epoch()
 			pg.saveHistory()
-		case pg.info.Cleared < first && p.history.durableLEC >= first && pg.allActingAcked(func(a wire.PGHistoryAck) bool { return a.LEC >= first }):
-			pg.info.Cleared = first
-			pg.info.Past = nil
+		case pg.own.info.Cleared < first && p.history.durableLEC >= first && pg.allActingAcked(func(a wire.PGHistoryAck) bool { return a.LEC >= first }):
+			pg.own.info.Cleared = first
+			pg.own.info.Past = nil
 			pg.saveHistory()
 		}
 	}
@@ -220,8 +220,8 @@ func (pg *PG) sendHistory() {
 		}
 		q.historySent = pg.now.Mono
 		pg.send(q.id, wire.Control, wire.TypePGHistory, p.round, &wire.PGHistory{
-			HistoryLES: pg.info.HistoryLES, LEC: pg.info.LEC, Cleared: pg.info.Cleared,
-			Scrubbed: pg.info.Scrubbed, DeepScrubbed: pg.info.DeepScrubbed, Inconsistent: pg.info.Inconsistent,
+			HistoryLES: pg.own.info.HistoryLES, LEC: pg.own.info.LEC, Cleared: pg.own.info.Cleared,
+			Scrubbed: pg.own.info.Scrubbed, DeepScrubbed: pg.own.info.DeepScrubbed, Inconsistent: pg.own.info.Inconsistent,
 		}, nil)
 	}
 	if pg.clean() && p.history.durableCleared >= first {
@@ -232,8 +232,8 @@ func (pg *PG) sendHistory() {
 // knowsHistory reports whether a member has stored the present history.
 func (pg *PG) knowsHistory(q *peer) bool {
 	h := &q.historyAcked
-	return h.HistoryLES >= pg.info.HistoryLES && h.LEC >= pg.info.LEC && h.Cleared >= pg.info.Cleared &&
-		h.Scrubbed >= pg.info.Scrubbed && h.DeepScrubbed >= pg.info.DeepScrubbed
+	return h.HistoryLES >= pg.own.info.HistoryLES && h.LEC >= pg.own.info.LEC && h.Cleared >= pg.own.info.Cleared &&
+		h.Scrubbed >= pg.own.info.Scrubbed && h.DeepScrubbed >= pg.own.info.DeepScrubbed
 }
 
 // allActingAcked reports whether every acting member has acknowledged history that fulfils a condition.
@@ -244,9 +244,9 @@ func (pg *PG) allActingAcked(has func(wire.PGHistoryAck) bool) bool {
 // saveHistory stores the history, and then sends it to the members again.
 func (pg *PG) saveHistory() {
 	var t store.Txn
-	pg.putInfo(&t)
+	pg.own.putInfo(&t)
 	pg.pri.history.saving = true
-	lec, cleared := pg.info.LEC, pg.info.Cleared
+	lec, cleared := pg.own.info.LEC, pg.own.info.Cleared
 	pg.submit(&t, func() {
 		pg.pri.history = historyState{durableLEC: lec, durableCleared: cleared}
 		for _, q := range pg.members() {

@@ -111,7 +111,7 @@ func (pg *PG) mayBackfill() bool {
 func (pg *PG) stepBackfill(q *peer, b *backfill) {
 	switch b.step {
 	case idle:
-		if pg.missing.len() > 0 || q.missing.len() > 0 || pg.now.Mono < b.retry {
+		if pg.own.missing.len() > 0 || q.missing.len() > 0 || pg.now.Mono < b.retry {
 			return
 		}
 		if pg.refillBudget(); pg.hasBudget() {
@@ -128,7 +128,7 @@ func (pg *PG) stepBackfill(q *peer, b *backfill) {
 
 // chooseBatch chooses the next objects on this copy.
 func (pg *PG) chooseBatch(q *peer, b *backfill) {
-	from, to := pg.span().Bounds()
+	from, to := pg.own.span().Bounds()
 	b.from = from
 	if q.info.Cursor != (wire.Cursor{}) {
 		b.from = keyAt(pg.cfg.PG.Pool, q.info.Cursor)
@@ -187,7 +187,7 @@ func (pg *PG) startScan(q *peer, b *backfill) {
 	b.ownObjects, b.targetObjects, b.haveOwn, b.haveTarget, b.failedPush, b.queue, b.pushes, b.pushed = nil, nil, false, false, false, nil, 0, 0
 	b.scanFrom = q.info.Cursor
 	pg.requestScan(q, b)
-	from, to := b.bounds(pg.span())
+	from, to := b.bounds(pg.own.span())
 	batch := b.batch
 	pg.read(func(r store.Reader) any { return listAll(r, from, to) }, func(res any) {
 		if b.batch != batch || b.step != scanning {
@@ -294,7 +294,7 @@ func (pg *PG) compareBatch(q *peer, b *backfill) {
 		}
 	}
 	for _, k := range sortedKeys(theirs) {
-		if pg.lastLogged(k) == nil && pg.mayHaveLostObjects() {
+		if pg.own.lastLogged(k) == nil && pg.mayHaveLostObjects() {
 			continue // this store may have lost it
 		}
 		b.queue = append(b.queue, &transfer{key: k, need: theirs[k], to: q, batch: b.batch, delete: true})
@@ -383,7 +383,7 @@ func (pg *PG) tickBackfill() {
 // handleScan begins a batch on the target, and sends a page of its objects.
 func (pg *PG) handleScan(r core.Received, s *wire.PGScan) {
 	id, _ := pg.osdOf(r.From)
-	if pg.rep == nil || !pg.rep.activated || id != pg.iv.Primary || s.Round != pg.rep.round || !pg.info.Incomplete || s.Batch < pg.rep.batch {
+	if pg.rep == nil || !pg.rep.activated || id != pg.iv.Primary || s.Round != pg.rep.round || !pg.own.info.Incomplete || s.Batch < pg.rep.batch {
 		return
 	}
 	reply := &wire.PGScanned{Batch: s.Batch, From: s.From}
@@ -394,7 +394,7 @@ func (pg *PG) handleScan(r core.Received, s *wire.PGScan) {
 		return
 	}
 	pg.rep.beginBatch(s.Batch)
-	from, to := pg.span().Bounds()
+	from, to := pg.own.span().Bounds()
 	if s.From != (wire.Cursor{}) {
 		from = keyAt(pg.cfg.PG.Pool, s.From).Next()
 	}
@@ -444,13 +444,13 @@ func (pg *PG) handleCursor(r core.Received, c *wire.PGCursor) {
 	if pg.rep == nil || !pg.rep.activated || id != pg.iv.Primary || c.Round != pg.rep.round || c.Batch != pg.rep.batch {
 		return
 	}
-	if pg.info.Incomplete {
-		pg.info.Cursor, pg.info.Incomplete = c.To, !c.Done
+	if pg.own.info.Incomplete {
+		pg.own.info.Cursor, pg.own.info.Incomplete = c.To, !c.Done
 		if c.Done {
-			pg.info.Cursor, pg.info.Damaged = wire.Cursor{}, false
+			pg.own.info.Cursor, pg.own.info.Damaged = wire.Cursor{}, false
 		}
 		var t store.Txn
-		pg.putInfo(&t)
+		pg.own.putInfo(&t)
 		pg.submit(&t, nil)
 	}
 	pg.afterDurable(func() {

@@ -46,8 +46,8 @@ func (w *world) client(name string) *testClient {
 func (w *world) key(object string) store.Key {
 	pg := New(Config{PG: thePG})
 	pg.pool, _ = w.newest().Pool(1)
-	pg.info.PGNum = 1
-	k, _ := pg.keyFor(&wire.Target{PG: wire.PG(thePG), Object: object})
+	pg.own.info.PGNum = 1
+	k, _ := pg.own.keyFor(&wire.Target{PG: wire.PG(thePG), Object: object})
 	return k
 }
 

@@ -58,7 +58,7 @@ func notNil[T any](list []T) []T { return append([]T{}, list...) }
 func (pg *PG) listUnfound(to core.Request) {
 	u := status.Unfound{PG: pg.cfg.PG.String(), Objects: []status.UnfoundOne{}, Asked: notNil(osdsOf(pg.iv.Acting)), ToAsk: notNil(pg.mayHaveUnfound())}
 	for _, k := range sortedKeys(pg.pri.recovery.unfound) {
-		m := pg.missing.need[k]
+		m := pg.own.missing.need[k]
 		one := status.UnfoundOne{Namespace: k.Namespace, Name: k.Name, Need: m.Need.String()}
 		if !m.Have.IsZero() && m.Have != m.Need {
 			one.Prior = m.Have.String()
@@ -76,10 +76,10 @@ func (pg *PG) listUnfound(to core.Request) {
 // listInconsistent answers with the inconsistent objects that the last scrub found.
 func (pg *PG) listInconsistent(to core.Request) {
 	if pg.learnSchedule().repeatDeep {
-		pg.fail(to, wire.Denied.Errorf("pg %v: an earlier primary found %d inconsistent objects; the next deep scrub will find their names", pg.cfg.PG, pg.info.Inconsistent))
+		pg.fail(to, wire.Denied.Errorf("pg %v: an earlier primary found %d inconsistent objects; the next deep scrub will find their names", pg.cfg.PG, pg.own.info.Inconsistent))
 		return
 	}
-	answer := status.Inconsistent{PG: pg.cfg.PG.String(), ScrubMS: osdmap.UnixMilli(pg.info.Scrubbed), Objects: []status.InconsistentOne{}}
+	answer := status.Inconsistent{PG: pg.cfg.PG.String(), ScrubMS: osdmap.UnixMilli(pg.own.info.Scrubbed), Objects: []status.InconsistentOne{}}
 	for _, inc := range pg.pri.scrub.last {
 		if !inc.Repaired {
 			answer.Objects = append(answer.Objects, inc.one())

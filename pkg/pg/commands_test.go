@@ -350,7 +350,7 @@ func (w *world) show(o *testOSD, what string) {
 	case "scrubs":
 		w.printf("as primary %v, as another copy %v", o.scrubs[0], o.scrubs[1])
 	case "log":
-		for _, e := range o.pg.log.entries {
+		for _, e := range o.pg.own.log.entries {
 			del := ""
 			if e.Delete {
 				del = " deleted"
@@ -363,8 +363,8 @@ func (w *world) show(o *testOSD, what string) {
 			w.printf("incomplete, cursor %q", q.Info.Cursor)
 		}
 	case "missing":
-		for _, k := range o.pg.missing.keys {
-			w.printf("%s needs %v", k.Name, o.pg.missing.need[k].Need)
+		for _, k := range o.pg.own.missing.keys {
+			w.printf("%s needs %v", k.Name, o.pg.own.missing.need[k].Need)
 		}
 	case "scrub":
 		w.printf("scrubbed %d, deep %d, inconsistent %d", q.Info.ScrubMS, q.Info.DeepMS, q.Info.Inconsistent)

@@ -14,20 +14,20 @@ import (
 // The objects stay in the store. Backfill keeps those that are right, and if all other copies are lost, these are the only
 // ones. Ceph's OSD does not start with such a PG.
 func (pg *PG) createDamaged(t *store.Txn) {
-	pg.forgetContents(t)
+	pg.own.forgetContents(t)
 	pg.assumeLeases()
 	pg.rep = &replica{} // this run has no part in the interval: the next map begins a new one
 }
 
 // forgetContents marks this copy as damaged: it has no log, and its objects may be wrong.
-func (pg *PG) forgetContents(t *store.Txn) {
-	pg.info.Damaged, pg.info.Incomplete, pg.info.Cursor = true, true, wire.Cursor{}
-	pg.info.LastUpdate, pg.info.LogTail, pg.info.DupTail = wire.PGVersion{}, wire.PGVersion{}, wire.PGVersion{}
-	pg.log, pg.missing, pg.results, pg.unsure = pglog{}, newMissing(), newResults(), false
-	t.RewindLog(pg.cfg.PG, store.Version{})
-	t.DeleteRows(pg.cfg.PG, "", "")
-	pg.putInfo(t)
-	pg.submit(t, nil)
+func (c *localCopy) forgetContents(t *store.Txn) {
+	c.info.Damaged, c.info.Incomplete, c.info.Cursor = true, true, wire.Cursor{}
+	c.info.LastUpdate, c.info.LogTail, c.info.DupTail = wire.PGVersion{}, wire.PGVersion{}, wire.PGVersion{}
+	c.log, c.missing, c.results, c.unsure = pglog{}, newMissing(), newResults(), false
+	t.RewindLog(c.cfg.PG, store.Version{})
+	t.DeleteRows(c.cfg.PG, "", "")
+	c.putInfo(t)
+	c.submit(t, nil)
 }
 
 // restartDamaged marks the primary's own copy as damaged, and starts a new round of peering. It is called when another copy has
@@ -38,6 +38,6 @@ func (pg *PG) restartDamaged() {
 	round := pg.pri.round + 1
 	pg.stop()
 	var t store.Txn
-	pg.forgetContents(&t)
+	pg.own.forgetContents(&t)
 	pg.startPeering(round)
 }

@@ -77,7 +77,7 @@ func (pg *PG) isIdle() bool {
 	if p.phase != active || len(pg.bounds) > 0 || len(p.writes.ops) > 0 || len(p.writes.lists) > 0 || p.wantActing != nil {
 		return false
 	}
-	if r := &p.recovery; len(r.active) > 0 || len(r.wanted) > 0 || r.otherCopyDamaged || r.reservation.requested || !r.budget.isFull(&pg.settings) || pg.missing.len() > 0 {
+	if r := &p.recovery; len(r.active) > 0 || len(r.wanted) > 0 || r.otherCopyDamaged || r.reservation.requested || !r.budget.isFull(&pg.settings) || pg.own.missing.len() > 0 {
 		return false
 	}
 	if s := &p.scrub; s.step != scrubIdle || s.requested || s.reservation.requested || pg.anyCopyUnsure() {

@@ -13,24 +13,13 @@ import (
 
 // open initializes the PG from the store.
 func (pg *PG) open(ev Open) {
-	img := ev.Image
-	pg.info, pg.stats, pg.unsure = img.Info, img.Stats, img.Unsure
-	pg.log = pglog{tail: img.Info.LogTail, entries: img.Log}
-	pg.info.LastUpdate = pg.log.head() // writes append a log entry, and do not change the info in the store
-	for _, m := range img.Missing {
-		pg.missing.set(pg.keyOf(m.Object), m)
-	}
-	pg.results.trimmed = img.Dups
-	for _, d := range img.Dups {
-		pg.results.byAsker[d.Asker] = result{d.Version, d.Code}
-	}
-	pg.addResults(pg.log.entries)
+	pg.own.load(ev.Image)
 	pg.assumeLeases()
 	if ev.Base.Map != nil {
 		pg.m = ev.Base.Map
 		pg.rep = &replica{} // this run has no part in the interval: the next map begins a new one
 	}
-	if pg.info.BeingRemoved {
+	if pg.own.info.BeingRemoved {
 		pg.removing = &removal{}
 		pg.removeSlice()
 	}
@@ -40,7 +29,7 @@ func (pg *PG) open(ev Open) {
 func (pg *PG) create(ev Create) {
 	first := ev.Views[0].Map
 	pool, _ := first.Pool(pg.cfg.PG.Pool)
-	pg.info = wire.PGInfo{Created: pool.Created, PGNum: pool.PGNum, Cleared: pool.Created}
+	pg.own.info = wire.PGInfo{Created: pool.Created, PGNum: pool.PGNum, Cleared: pool.Created}
 	var t store.Txn
 	t.MakePG(pg.cfg.PG, pool.PGNum)
 	for i, v := range ev.Views {
@@ -49,10 +38,10 @@ func (pg *PG) create(ev Create) {
 		next := pg.intervalOf(v)
 		if i == 0 {
 			next.CutOff = v.Map.Epoch() > pool.Created
-			pg.info.Interval = next
-		} else if !sameInterval(&pg.info.Interval, &next) {
+			pg.own.info.Interval = next
+		} else if !sameInterval(&pg.own.info.Interval, &next) {
 			pg.closeInterval(prev, v.Map.Epoch())
-			pg.info.Interval = next
+			pg.own.info.Interval = next
 		}
 	}
 	if ev.Damaged {
@@ -60,7 +49,7 @@ func (pg *PG) create(ev Create) {
 		return
 	}
 	pg.intervalSeq++
-	pg.putInfo(&t)
+	pg.own.putInfo(&t)
 	pg.submit(&t, nil)
 	pg.begin()
 }
@@ -79,29 +68,29 @@ func (pg *PG) newMap(v View) {
 	}
 	next := pg.intervalOf(v)
 	oldUp := pg.iv.Up
-	if !gap && pg.intervalSeq > 0 && sameInterval(&pg.info.Interval, &next) {
+	if !gap && pg.intervalSeq > 0 && sameInterval(&pg.own.info.Interval, &next) {
 		pg.continueInterval()
 		return
 	}
-	if !gap && pg.intervalSeq == 0 && sameInterval(&pg.info.Interval, &next) {
+	if !gap && pg.intervalSeq == 0 && sameInterval(&pg.own.info.Interval, &next) {
 		return // the PG is starting, and later maps follow
 	}
 	pg.stop()
 	if gap {
 		// The maps in between were trimmed. So the PG was clean after them, and its peers have the history (3.4).
-		pg.info.Past, pg.info.Cleared = nil, v.Map.Epoch()
+		pg.own.info.Past, pg.own.info.Cleared = nil, v.Map.Epoch()
 		next.CutOff = true
 	} else {
 		pg.closeInterval(prev, v.Map.Epoch())
 	}
-	pg.info.Interval = next
+	pg.own.info.Interval = next
 	if pg.cause == "" || !slices.Equal(oldUp, next.Up) { // a change of pg_temp alone moves no data
 		pg.cause = fmt.Sprintf("epoch %d: up %v, before that %v", next.First, next.Up, oldUp)
 	}
 	var t store.Txn
 	pg.cancelRemoval(&t)
 	if pg.removing == nil {
-		pg.putInfo(&t)
+		pg.own.putInfo(&t)
 		pg.submit(&t, nil)
 	}
 	pg.begin()
@@ -158,11 +147,11 @@ func placementOf(iv *wire.PGInterval) placement.Interval {
 // closeInterval adds the present interval to the past ones, if it may have written. last is the newest map of the interval.
 // next is the first epoch of the new interval.
 func (pg *PG) closeInterval(last *osdmap.Map, next osdmap.Epoch) {
-	iv := pg.info.Interval
+	iv := pg.own.info.Interval
 	iv.Last = next - 1
 	iv.Wrote = pg.mayHaveWritten(&iv, last)
 	if iv.Wrote { // other intervals neither wrote nor served, so there is nothing to remember
-		pg.info.Past = append(slices.Clone(pg.info.Past), iv)
+		pg.own.info.Past = append(slices.Clone(pg.own.info.Past), iv)
 	}
 }
 
@@ -171,7 +160,7 @@ func (pg *PG) mayHaveWritten(iv *wire.PGInterval, last *osdmap.Map) bool {
 	if len(iv.Acting) == 0 {
 		return false
 	}
-	if iv.CutOff || iv.First <= pg.info.LEC && pg.info.LEC <= iv.Last {
+	if iv.CutOff || iv.First <= pg.own.info.LEC && pg.own.info.LEC <= iv.Last {
 		return true
 	}
 	if len(iv.Acting) < int(iv.MinSize) {

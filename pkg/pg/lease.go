@@ -32,7 +32,7 @@ func (pg *PG) addBound(holder wire.PGMember, until time.Duration) {
 // assumeLeases assumes that every stored interval ended with a lease. A process calls it at its start, because it does not know
 // which leases it granted before (6.4).
 func (pg *PG) assumeLeases() {
-	for _, iv := range append(slices.Clone(pg.info.Past), pg.info.Interval) {
+	for _, iv := range append(slices.Clone(pg.own.info.Past), pg.own.info.Interval) {
 		pg.assumeLease(&iv)
 	}
 }

@@ -64,18 +64,18 @@ func logEntries(entries []wire.PGEntry) []store.LogEntry {
 // overlap.
 //
 // Objects that the log deletes are deleted at once. Ceph notes them as missing, and deletes them during recovery.
-func (pg *PG) merge(t *store.Txn, auth *pglog) bool {
-	at, ok := common(&pg.log, auth)
+func (c *localCopy) merge(t *store.Txn, auth *pglog) bool {
+	at, ok := common(&c.log, auth)
 	if !ok {
 		return false
 	}
-	divergent := slices.Clone(pg.log.entries[pg.log.after(at):])
+	divergent := slices.Clone(c.log.entries[c.log.after(at):])
 	fresh := auth.entries[auth.after(at):]
 	changed := map[store.Key]*wire.PGMissing{}
 	removed := map[store.Key]bool{}
 	for _, e := range divergent { // the oldest divergent entry of an object has the version before all of them
-		k := pg.keyOf(e.Object)
-		if _, seen := changed[k]; seen || isBeyondCursor(&pg.info, k) {
+		k := c.keyOf(e.Object)
+		if _, seen := changed[k]; seen || isBeyondCursor(&c.info, k) {
 			continue
 		}
 		removed[k] = true
@@ -85,8 +85,8 @@ func (pg *PG) merge(t *store.Txn, auth *pglog) bool {
 		}
 	}
 	for _, e := range fresh {
-		k := pg.keyOf(e.Object)
-		if isBeyondCursor(&pg.info, k) {
+		k := c.keyOf(e.Object)
+		if isBeyondCursor(&c.info, k) {
 			continue
 		}
 		if e.Delete {
@@ -98,39 +98,39 @@ func (pg *PG) merge(t *store.Txn, auth *pglog) bool {
 	for _, k := range sortedKeys(removed) {
 		t.Remove(k)
 	}
-	pg.changeMissing(t, changed)
-	pg.removeResults(divergent)
+	c.changeMissing(t, changed)
+	c.removeResults(divergent)
 	if len(divergent) > 0 {
-		pg.sometimes("pg undoes divergent entries")
-		pg.logInfo("pg undoes divergent entries", "entries", len(divergent), "after", at.String())
-		t.RewindLog(pg.cfg.PG, store.Version(at))
+		c.sometimes("pg undoes divergent entries")
+		c.logInfo("pg undoes divergent entries", "entries", len(divergent), "after", at.String())
+		t.RewindLog(c.cfg.PG, store.Version(at))
 	}
-	pg.log.entries = pg.log.entries[:pg.log.after(at)]
-	if auth.tail.Compare(pg.log.tail) < 0 { // the other log goes back further, so more copies can be recovered by log
-		pg.sometimes("pg takes over a log that reaches further back")
-		t.RewindLog(pg.cfg.PG, store.Version{})
-		pg.log = pglog{tail: auth.tail, entries: slices.Clone(auth.entries)}
-		t.AppendLog(pg.cfg.PG, logEntries(auth.entries)...)
+	c.log.entries = c.log.entries[:c.log.after(at)]
+	if auth.tail.Compare(c.log.tail) < 0 { // the other log goes back further, so more copies can be recovered by log
+		c.sometimes("pg takes over a log that reaches further back")
+		t.RewindLog(c.cfg.PG, store.Version{})
+		c.log = pglog{tail: auth.tail, entries: slices.Clone(auth.entries)}
+		t.AppendLog(c.cfg.PG, logEntries(auth.entries)...)
 	} else {
-		pg.log.entries = append(pg.log.entries, fresh...)
-		t.AppendLog(pg.cfg.PG, logEntries(fresh)...)
+		c.log.entries = append(c.log.entries, fresh...)
+		t.AppendLog(c.cfg.PG, logEntries(fresh)...)
 	}
-	pg.addResults(pg.log.entries)
-	pg.info.LastUpdate, pg.info.LogTail = pg.log.head(), pg.log.tail
+	c.addResults(c.log.entries)
+	c.info.LastUpdate, c.info.LogTail = c.log.head(), c.log.tail
 	return true
 }
 
 // replaceLog takes over the log of another copy. All objects are backfilled from the start, because none is known to be right
 // (5.8, 10.2).
-func (pg *PG) replaceLog(t *store.Txn, auth *pglog, dups []wire.PGDup, dupTail wire.PGVersion) {
-	t.RewindLog(pg.cfg.PG, store.Version{})
-	t.DeleteRows(pg.cfg.PG, missingPrefix, afterPrefix(missingPrefix))
-	pg.missing = newMissing()
-	pg.log = pglog{tail: auth.tail, entries: slices.Clone(auth.entries)}
-	t.AppendLog(pg.cfg.PG, logEntries(auth.entries)...)
-	pg.replaceResults(t, dups, dupTail)
-	pg.info.LastUpdate, pg.info.LogTail = pg.log.head(), pg.log.tail
-	pg.info.Incomplete, pg.info.Cursor = true, wire.Cursor{}
+func (c *localCopy) replaceLog(t *store.Txn, auth *pglog, dups []wire.PGDup, dupTail wire.PGVersion) {
+	t.RewindLog(c.cfg.PG, store.Version{})
+	t.DeleteRows(c.cfg.PG, missingPrefix, afterPrefix(missingPrefix))
+	c.missing = newMissing()
+	c.log = pglog{tail: auth.tail, entries: slices.Clone(auth.entries)}
+	t.AppendLog(c.cfg.PG, logEntries(auth.entries)...)
+	c.replaceResults(t, dups, dupTail)
+	c.info.LastUpdate, c.info.LogTail = c.log.head(), c.log.tail
+	c.info.Incomplete, c.info.Cursor = true, wire.Cursor{}
 }
 
 // completeUpto returns the version up to which a copy lacks nothing (last_complete). head is the newest version that is durable
@@ -147,27 +147,18 @@ func completeUpto(head wire.PGVersion, m *missing) wire.PGVersion {
 	return head
 }
 
-// putInfo adds the info to a transaction.
-func (pg *PG) putInfo(t *store.Txn) {
-	pg.info.Epoch = pg.m.Epoch()
-	t.SetInfo(pg.cfg.PG, wire.AppendBody(nil, &pg.info))
-}
-
 // trim removes the log entries up to a version, and keeps their results as long as allowed (9.1, 9.4). It reports whether there
 // were any.
-func (pg *PG) trim(t *store.Txn, to wire.PGVersion) bool {
-	n := pg.log.after(to)
+func (c *localCopy) trim(t *store.Txn, to wire.PGVersion) bool {
+	n := c.log.after(to)
 	if n == 0 {
 		return false
 	}
-	cut := pg.log.entries[:n]
-	pg.keepTrimmedResults(t, cut)
-	pg.log.tail = cut[n-1].Version
-	pg.log.entries = slices.Clone(pg.log.entries[n:])
-	pg.info.LogTail = pg.log.tail
-	t.TrimLog(pg.cfg.PG, store.Version(to))
+	cut := c.log.entries[:n]
+	c.keepTrimmedResults(t, cut)
+	c.log.tail = cut[n-1].Version
+	c.log.entries = slices.Clone(c.log.entries[n:])
+	c.info.LogTail = c.log.tail
+	t.TrimLog(c.cfg.PG, store.Version(to))
 	return true
 }
-
-// span returns the range of keys that belong to the PG.
-func (pg *PG) span() store.Span { return store.SpanOf(pg.cfg.PG, pg.info.PGNum) }

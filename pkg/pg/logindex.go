@@ -14,13 +14,13 @@ type logIndex struct {
 }
 
 // lastLogged returns the newest log entry of an object, or nil.
-func (pg *PG) lastLogged(k store.Key) *wire.PGEntry {
-	x, entries := &pg.index, pg.log.entries
-	if x.hashes == nil || !pg.log.has(x.upto) || len(x.hashes) > 2*len(entries)+64 {
-		*x = logIndex{hashes: make(map[uint32]struct{}, len(entries)), upto: pg.log.tail}
+func (c *localCopy) lastLogged(k store.Key) *wire.PGEntry {
+	x, entries := &c.index, c.log.entries
+	if x.hashes == nil || !c.log.has(x.upto) || len(x.hashes) > 2*len(entries)+64 {
+		*x = logIndex{hashes: make(map[uint32]struct{}, len(entries)), upto: c.log.tail}
 	}
-	if head := pg.log.head(); x.upto != head {
-		for i := pg.log.after(x.upto); i < len(entries); i++ {
+	if head := c.log.head(); x.upto != head {
+		for i := c.log.after(x.upto); i < len(entries); i++ {
 			x.hashes[entries[i].Object.Hash] = struct{}{}
 		}
 		x.upto = head
@@ -50,7 +50,7 @@ func versionAfter(e *wire.PGEntry) wire.PGVersion {
 // writes leave valid ones (8.5). v is the version in the store; zero: there is no object.
 func (pg *PG) checkAgainstLog(k store.Key, v wire.PGVersion) error {
 	reason := ""
-	switch e := pg.lastLogged(k); {
+	switch e := pg.own.lastLogged(k); {
 	case e != nil && versionAfter(e) != v:
 		reason = fmt.Sprintf("its version is %v, and the log has %v", v, versionAfter(e))
 	case e == nil && v.IsZero() && pg.mayHaveLostObjects():

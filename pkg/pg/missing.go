@@ -100,36 +100,36 @@ func isBeyondCursor(info *wire.PGInfo, k store.Key) bool {
 }
 
 // changeMissing changes the set of missing objects, in memory and in a transaction. A nil value removes an object from the set.
-func (pg *PG) changeMissing(t *store.Txn, changed map[store.Key]*wire.PGMissing) {
+func (c *localCopy) changeMissing(t *store.Txn, changed map[store.Key]*wire.PGMissing) {
 	var rows []store.Row
 	keys := sortedKeys(changed)
 	rewriteAll := len(keys) > maxChangedRows // single changes could make the transaction too long
 	if rewriteAll {
-		t.DeleteRows(pg.cfg.PG, missingPrefix, afterPrefix(missingPrefix))
+		t.DeleteRows(c.cfg.PG, missingPrefix, afterPrefix(missingPrefix))
 	}
 	for _, k := range keys {
-		if old, ok := pg.missing.need[k]; ok {
+		if old, ok := c.missing.need[k]; ok {
 			if key := missingPrefix + versionKey(old.Need); !rewriteAll {
-				t.DeleteRows(pg.cfg.PG, key, store.AfterRow(key))
+				t.DeleteRows(c.cfg.PG, key, store.AfterRow(key))
 			}
-			pg.missing.remove(k)
+			c.missing.remove(k)
 		}
 	}
 	for _, k := range keys {
 		if m := changed[k]; m != nil {
-			pg.missing.set(k, *m)
+			c.missing.set(k, *m)
 			rows = append(rows, missingRow(*m))
 		}
 	}
 	if rewriteAll {
 		rows = rows[:0]
-		for _, m := range pg.missing.list() {
+		for _, m := range c.missing.list() {
 			rows = append(rows, missingRow(m))
 		}
 	}
 	if len(rows) > 0 {
 		slices.SortFunc(rows, func(a, b store.Row) int { return compareStrings(a.Key, b.Key) })
-		t.SetRows(pg.cfg.PG, rows...)
+		t.SetRows(c.cfg.PG, rows...)
 	}
 }
 
@@ -154,4 +154,24 @@ func compareStrings(a, b string) int {
 		return 1
 	}
 	return 0
+}
+
+// deleteMissingRow deletes the row of a missing object in a transaction. When that is durable, the caller must call
+// removeMissing.
+func (c *localCopy) deleteMissingRow(t *store.Txn, k store.Key, v wire.PGVersion) {
+	key := missingPrefix + versionKey(v)
+	t.DeleteRows(c.cfg.PG, key, store.AfterRow(key))
+}
+
+// removeMissing removes an object from the set of missing ones, if that version was needed.
+func (c *localCopy) removeMissing(k store.Key, v wire.PGVersion) {
+	if m, ok := c.missing.need[k]; ok && m.Need == v {
+		c.missing.remove(k)
+	}
+}
+
+// damagedHere returns the entry in the set of missing objects for one that is damaged. Have equals Need, because the store may
+// have the needed version.
+func damagedHere(k store.Key, need wire.PGVersion) *wire.PGMissing {
+	return &wire.PGMissing{Object: objectOf(k), Need: need, Have: need}
 }

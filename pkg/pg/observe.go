@@ -54,10 +54,10 @@ func (pg *PG) Look() CopyState {
 	return CopyState{
 		Interval:   pg.iv.First,
 		Active:     !pg.removed && pg.pri != nil && pg.pri.phase == active,
-		Incomplete: pg.info.Incomplete,
-		Removing:   pg.removed || pg.removing != nil || pg.info.BeingRemoved,
-		Tail:       pg.log.tail,
-		Head:       pg.log.head(),
+		Incomplete: pg.own.info.Incomplete,
+		Removing:   pg.removed || pg.removing != nil || pg.own.info.BeingRemoved,
+		Tail:       pg.own.log.tail,
+		Head:       pg.own.log.head(),
 	}
 }
 
@@ -65,10 +65,12 @@ func (pg *PG) Look() CopyState {
 func (pg *PG) Steps() uint64 { return pg.steps }
 
 // History returns what the copy knows about the PG's past. Do not modify it.
-func (pg *PG) History() *wire.PGInfo { return &pg.info }
+func (pg *PG) History() *wire.PGInfo { return &pg.own.info }
 
 // Knows reports whether the log has a version, or may have had it before it was trimmed.
-func (pg *PG) Knows(v wire.PGVersion) bool { return v.Compare(pg.log.tail) <= 0 || pg.log.has(v) }
+func (pg *PG) Knows(v wire.PGVersion) bool {
+	return v.Compare(pg.own.log.tail) <= 0 || pg.own.log.has(v)
+}
 
 // Lacks reports whether an object is missing on this copy.
-func (pg *PG) Lacks(k store.Key) bool { return pg.missing.has(k) }
+func (pg *PG) Lacks(k store.Key) bool { return pg.own.missing.has(k) }

@@ -37,19 +37,9 @@ func (pg *PG) advance() {
 	}
 }
 
-// ownInfo returns the info of this copy, as peers see it.
-func (pg *PG) ownInfo() wire.PGInfo {
-	info := pg.info
-	info.Epoch = pg.Epoch()
-	info.Missing = uint64(pg.missing.len())
-	info.Objects, info.Bytes = pg.stats.Objects, pg.stats.Bytes
-	info.Unsure = pg.unsure
-	return info
-}
-
 // copies returns all known copies including this one, by ascending id.
 func (pg *PG) copies() []candidate {
-	info := pg.ownInfo()
+	info := pg.own.describe()
 	all := []candidate{{pg.cfg.OSD, &info}}
 	for _, q := range pg.pri.peers {
 		if q.info != nil && !q.hasNoCopy {
@@ -141,14 +131,14 @@ func (pg *PG) becomeDown(downs []osdmap.OSDID, iv wire.PGInterval) {
 // mergeHistories takes over the other copies' history of the PG.
 func (pg *PG) mergeHistories() {
 	for _, c := range pg.copies() {
-		pg.mergeHistory(c.info)
+		pg.own.mergeHistory(c.info)
 	}
 }
 
 // neededIntervals returns the past intervals of which at least one member has to answer (5.3).
 func (pg *PG) neededIntervals() []wire.PGInterval {
 	var need []wire.PGInterval
-	for _, iv := range pg.info.Past {
+	for _, iv := range pg.own.info.Past {
 		if pg.isNeeded(&iv) {
 			need = append(need, iv)
 		}
@@ -158,27 +148,7 @@ func (pg *PG) neededIntervals() []wire.PGInterval {
 
 // isNeeded reports whether an interval may have written, and no later one is known to have been active.
 func (pg *PG) isNeeded(iv *wire.PGInterval) bool {
-	return iv.Wrote && iv.Last >= pg.info.HistoryLES && iv.Last >= pg.info.LEC
-}
-
-// mergeHistory takes over the history from another copy's info. It is stored with the next info.
-func (pg *PG) mergeHistory(info *wire.PGInfo) {
-	pg.info.HistoryLES = max(pg.info.HistoryLES, info.HistoryLES)
-	pg.info.LEC = max(pg.info.LEC, info.LEC)
-	pg.info.Cleared = max(pg.info.Cleared, info.Cleared)
-	if info.Scrubbed > pg.info.Scrubbed {
-		pg.info.Scrubbed, pg.info.Inconsistent = info.Scrubbed, info.Inconsistent
-	}
-	pg.info.DeepScrubbed = max(pg.info.DeepScrubbed, info.DeepScrubbed)
-	past := slices.Clone(pg.info.Past)
-	for _, iv := range info.Past {
-		has := func(own wire.PGInterval) bool { return iv.First <= own.Last && own.First <= iv.Last }
-		if !slices.ContainsFunc(past, has) && iv.Last < pg.iv.First {
-			past = append(past, iv)
-		}
-	}
-	slices.SortFunc(past, func(a, b wire.PGInterval) int { return int(a.First) - int(b.First) })
-	pg.info.Past = slices.DeleteFunc(past, func(iv wire.PGInterval) bool { return iv.Last < pg.info.Cleared })
+	return iv.Wrote && iv.Last >= pg.own.info.HistoryLES && iv.Last >= pg.own.info.LEC
 }
 
 // requestInfos sends a query to all peers that have not answered, and returns their ids.
@@ -244,7 +214,7 @@ func (pg *PG) survivorAnswered(iv *wire.PGInterval) (answered, lost bool) {
 // isDamagedAt reports whether the copy on an OSD could not be read there.
 func (pg *PG) isDamagedAt(id osdmap.OSDID) bool {
 	if id == pg.cfg.OSD {
-		return pg.info.Damaged
+		return pg.own.info.Damaged
 	}
 	q := pg.peerOf(id)
 	return q != nil && q.info != nil && q.info.Damaged
@@ -264,7 +234,7 @@ func (pg *PG) assumeLeasesOfLost(need []wire.PGInterval) {
 // authoritative returns the copy whose log counts (5.5). It reports false if there is none.
 func (pg *PG) authoritative() (candidate, bool) {
 	all := pg.copies()
-	minLES := pg.info.HistoryLES
+	minLES := pg.own.info.HistoryLES
 	for _, c := range all {
 		if !c.info.Incomplete {
 			minLES = max(minLES, c.info.LES)
@@ -402,12 +372,12 @@ func (pg *PG) handleNotify(r core.Received, n *wire.PGNotify) {
 func (pg *PG) fetchLog() {
 	p := pg.pri
 	a := &p.auth
-	sameLog := pg.info.LastUpdate == a.info.LastUpdate && pg.info.LogTail.Compare(a.info.LogTail) <= 0
-	if a.osd == pg.cfg.OSD || sameLog && !pg.info.Incomplete {
-		a.log, a.haveLog = pg.log, true
+	sameLog := pg.own.info.LastUpdate == a.info.LastUpdate && pg.own.info.LogTail.Compare(a.info.LogTail) <= 0
+	if a.osd == pg.cfg.OSD || sameLog && !pg.own.info.Incomplete {
+		a.log, a.haveLog = pg.own.log, true
 	}
 	if a.haveLog {
-		if _, ok := common(&pg.log, &a.log); !ok {
+		if _, ok := common(&pg.own.log, &a.log); !ok {
 			pg.noteDisjoint(pg.cfg.OSD)
 			pg.setPhase(getInfo)
 			return
@@ -478,7 +448,7 @@ func (pg *PG) reviewActing() {
 		pg.pri.wantActing = nil
 		return
 	}
-	info := pg.ownInfo()
+	info := pg.own.describe()
 	want := pg.chooseActing(candidate{pg.cfg.OSD, &info})
 	if pg.isActingSet(want) {
 		pg.pri.wantActing = nil

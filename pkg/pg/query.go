@@ -85,19 +85,19 @@ type QueryBound struct {
 // Query returns the state of the PG in detail.
 func (pg *PG) Query() Query {
 	iv := pg.iv
-	info := pg.info
-	info.Missing, info.Objects, info.Bytes = uint64(pg.missing.len()), pg.stats.Objects, pg.stats.Bytes
+	info := pg.own.info
+	info.Missing, info.Objects, info.Bytes = uint64(pg.own.missing.len()), pg.own.stats.Objects, pg.own.stats.Bytes
 	q := Query{
 		PG: pg.cfg.PG.String(), State: pg.State(), Epoch: pg.Epoch(), Up: slices.Clone(iv.Up), Acting: osdsOf(iv.Acting),
 		Primary: iv.Primary, Interval: iv.First, Info: *queryInfo(&info), Phase: "not the primary",
 	}
-	q.Info.ResultsKept, q.Info.ResultsForgotten = len(pg.results.trimmed), pg.info.DupTail.String()
+	q.Info.ResultsKept, q.Info.ResultsForgotten = len(pg.own.results.trimmed), pg.own.info.DupTail.String()
 	for _, b := range pg.bounds {
 		if b.until > pg.now.Mono && !pg.iv.isPrimaryRun(b.holder.GID) {
 			q.Leases = append(q.Leases, QueryBound{b.holder.OSD, (b.until - pg.now.Mono).Milliseconds()})
 		}
 	}
-	for _, past := range pg.info.Past {
+	for _, past := range pg.own.info.Past {
 		qi := QueryInterval{First: past.First, Last: past.Last, Acting: osdsOf(past.Acting), Wrote: past.Wrote, CutOff: past.CutOff}
 		if pg.pri != nil {
 			qi.Needed = pg.isNeeded(&past)

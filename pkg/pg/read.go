@@ -124,7 +124,7 @@ func (pg *PG) handleList(r core.Received, l *wire.List) {
 // object would be listed wrongly.
 func (pg *PG) serveLists() {
 	p := pg.pri
-	if len(p.writes.lists) == 0 || !pg.serving() || !pg.leaseHeld() || pg.missing.len() > 0 {
+	if len(p.writes.lists) == 0 || !pg.serving() || !pg.leaseHeld() || pg.own.missing.len() > 0 {
 		return
 	}
 	if len(p.recovery.repairing) > 0 || pg.mayHaveLostObjects() { // some objects may not be listed
@@ -135,7 +135,7 @@ func (pg *PG) serveLists() {
 			continue
 		}
 		l.reading = true
-		span, list, pool := pg.span(), *l.list, pg.pool
+		span, list, pool := pg.own.span(), *l.list, pg.pool
 		pg.read(func(r store.Reader) any { return listPage(r, span, &pool, &list) }, func(res any) {
 			pg.endListing(l, res)
 		})
@@ -157,7 +157,7 @@ func (pg *PG) endListing(l *listing, res any) {
 		l.reading = false // it starts again after the repair
 		return
 	}
-	l.page, l.shownUpto = page.reply, pg.info.LastUpdate
+	l.page, l.shownUpto = page.reply, pg.own.info.LastUpdate
 	pg.answerLists()
 }
 

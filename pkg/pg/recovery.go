@@ -96,13 +96,13 @@ func (pg *PG) continueRecovery() {
 
 // someMissing reports whether any member lacks an object.
 func (pg *PG) someMissing() bool {
-	return pg.missing.len() > 0 || slices.ContainsFunc(pg.members(), func(q *peer) bool { return q.missing.len() > 0 })
+	return pg.own.missing.len() > 0 || slices.ContainsFunc(pg.members(), func(q *peer) bool { return q.missing.len() > 0 })
 }
 
 // recoverOwn starts transfers to this OSD.
 func (pg *PG) recoverOwn() {
 	r := &pg.pri.recovery
-	for _, k := range pg.missing.keys {
+	for _, k := range pg.own.missing.keys {
 		if len(r.active) >= pg.transfersAtOnce() {
 			return
 		}
@@ -126,7 +126,7 @@ func (pg *PG) recoverOthers() {
 			if pg.refillBudget(); !pg.hasBudget() {
 				break
 			}
-			if !pg.missing.has(k) {
+			if !pg.own.missing.has(k) {
 				pg.recoverObject(k, false)
 			}
 		}
@@ -136,7 +136,7 @@ func (pg *PG) recoverOthers() {
 // recoverObject copies an object to this OSD if it is missing here. Otherwise it copies it to the members that lack it and do
 // not receive it yet.
 func (pg *PG) recoverObject(k store.Key, client bool) {
-	if m, ok := pg.missing.need[k]; ok {
+	if m, ok := pg.own.missing.need[k]; ok {
 		if pg.findTransfer(k, nil) == nil && pg.now.Mono >= pg.pri.recovery.tooFullUntil {
 			delete(pg.pri.recovery.unfound, k)
 			tr := &transfer{key: k, need: m.Need, from: osdmap.NoOSD, client: client, began: pg.now.Mono}

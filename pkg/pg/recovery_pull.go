@@ -117,10 +117,10 @@ func (pg *PG) repairOwn(k store.Key) bool {
 		o.known = false
 	}
 	r := &pg.pri.recovery
-	if r.repairing[k] || pg.missing.has(k) {
+	if r.repairing[k] || pg.own.missing.has(k) {
 		return true
 	}
-	last := pg.lastLogged(k)
+	last := pg.own.lastLogged(k)
 	if last != nil && last.Delete {
 		pg.removeStale(k)
 		return true
@@ -177,15 +177,9 @@ func (pg *PG) removeStale(k store.Key) {
 // makeMissing notes that this copy's object is damaged, so recovery replaces it.
 func (pg *PG) makeMissing(k store.Key, need wire.PGVersion) {
 	var t store.Txn
-	pg.changeMissing(&t, map[store.Key]*wire.PGMissing{k: damagedHere(k, need)})
+	pg.own.changeMissing(&t, map[store.Key]*wire.PGMissing{k: damagedHere(k, need)})
 	pg.submit(&t, nil)
 	pg.demand(k)
-}
-
-// damagedHere returns the entry in the set of missing objects for one that is damaged. Have equals Need, because the store may
-// have the needed version.
-func damagedHere(k store.Key, need wire.PGVersion) *wire.PGMissing {
-	return &wire.PGMissing{Object: objectOf(k), Need: need, Have: need}
 }
 
 // handlePull sends the primary a part of an object that it lacks.
@@ -197,7 +191,7 @@ func (pg *PG) handlePull(r core.Received, p *wire.PGPull) {
 	k := pg.keyOf(p.Object)
 	push := &wire.PGPush{Object: p.Object, Version: p.Need, Pulled: true, Part: p.Part}
 	// An object that is noted as missing at this version may be in the store, and only be damaged. So it is read.
-	if m, lacks := pg.missing.need[k]; lacks && m.Need != p.Need {
+	if m, lacks := pg.own.missing.need[k]; lacks && m.Need != p.Need {
 		push.Absent = true
 		pg.send(id, wire.Bulk, wire.TypePGPush, p.Round, push, nil)
 		return
@@ -220,7 +214,7 @@ func (pg *PG) handlePulledPart(id osdmap.OSDID, p *wire.PGPush, bulk []byte) {
 	if tr == nil || tr.from != id || tr.need != p.Version || !tr.awaitsAnswer || p.Part != tr.current.number {
 		return
 	}
-	if m, ok := pg.missing.need[k]; !ok || m.Need != p.Version {
+	if m, ok := pg.own.missing.need[k]; !ok || m.Need != p.Version {
 		pg.endTransfer(tr)
 		return
 	}
@@ -265,12 +259,12 @@ func (pg *PG) storePart(tr *transfer, p *wire.PGPush, bulk []byte) {
 		pg.pull(tr)
 		return
 	}
-	pg.deleteMissingRow(&t, k, p.Version)
+	pg.own.deleteMissingRow(&t, k, p.Version)
 	pg.submitAcrossIntervals(&t, func() {
 		pg.endTransfer(tr)
 		pg.transferred(tr)
 		pg.runKey(k)
-	}, func() { pg.removeMissing(k, p.Version) })
+	}, func() { pg.own.removeMissing(k, p.Version) })
 }
 
 // noteDamagedCopy notes that another copy of an object that is being repaired is damaged, too. If that was not known before, a
@@ -278,19 +272,5 @@ func (pg *PG) storePart(tr *transfer, p *wire.PGPush, bulk []byte) {
 func (pg *PG) noteDamagedCopy(id osdmap.OSDID, k store.Key) {
 	if q := pg.peerOf(id); q != nil && q.isMember() && !q.target && !q.missing.has(k) {
 		pg.pri.recovery.otherCopyDamaged = true
-	}
-}
-
-// deleteMissingRow deletes the row of a missing object in a transaction. When that is durable, the caller must call
-// removeMissing.
-func (pg *PG) deleteMissingRow(t *store.Txn, k store.Key, v wire.PGVersion) {
-	key := missingPrefix + versionKey(v)
-	t.DeleteRows(pg.cfg.PG, key, store.AfterRow(key))
-}
-
-// removeMissing removes an object from the set of missing ones, if that version was needed.
-func (pg *PG) removeMissing(k store.Key, v wire.PGVersion) {
-	if m, ok := pg.missing.need[k]; ok && m.Need == v {
-		pg.missing.remove(k)
 	}
 }

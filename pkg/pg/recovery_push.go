@@ -80,11 +80,11 @@ func (pg *PG) cannotPush(tr *transfer, got *partRead) {
 	} else {
 		pg.counts.damaged++
 	}
-	last := pg.lastLogged(tr.key)
+	last := pg.own.lastLogged(tr.key)
 	switch {
 	case last != nil && (!got.absent || tr.batch == 0 && last.Version == tr.need): // this store has lost a write
 		pg.repairOwn(tr.key)
-	case last == nil && tr.batch == 0 && !pg.missing.has(tr.key) && !pg.pri.recovery.unrepairable[tr.key] && len(pg.sources(tr.key)) > 0:
+	case last == nil && tr.batch == 0 && !pg.own.missing.has(tr.key) && !pg.pri.recovery.unrepairable[tr.key] && len(pg.sources(tr.key)) > 0:
 		pg.makeMissing(tr.key, tr.need)
 	case !got.absent:
 		pg.repairOwn(tr.key)
@@ -152,10 +152,10 @@ func (pg *PG) handlePush(r core.Received, p *wire.PGPush) {
 		pg.submit(&t, sendAck)
 		return
 	}
-	pg.deleteMissingRow(&t, k, p.Version)
+	pg.own.deleteMissingRow(&t, k, p.Version)
 	rep := pg.rep
 	pg.submitAcrossIntervals(&t, sendAck, func() {
-		pg.removeMissing(k, p.Version)
+		pg.own.removeMissing(k, p.Version)
 		if rep.incoming[k] == in { // a later push of the same version has to be accepted
 			delete(rep.incoming, k)
 		}
@@ -174,9 +174,9 @@ type incoming struct {
 // acceptsPush reports whether a push may be applied.
 func (pg *PG) acceptsPush(k store.Key, p *wire.PGPush) bool {
 	if p.Batch != 0 {
-		return pg.info.Incomplete && p.Batch == pg.rep.batch && isBeyondCursor(&pg.info, k)
+		return pg.own.info.Incomplete && p.Batch == pg.rep.batch && isBeyondCursor(&pg.own.info, k)
 	}
-	m, ok := pg.missing.need[k]
+	m, ok := pg.own.missing.need[k]
 	return ok && m.Need == p.Version
 }
 

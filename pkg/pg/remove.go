@@ -44,11 +44,11 @@ func (pg *PG) startRemoval() {
 	t.RewindLog(pg.cfg.PG, store.Version{})
 	t.DeleteRows(pg.cfg.PG, missingPrefix, afterPrefix(missingPrefix))
 	t.DeleteRows(pg.cfg.PG, resultPrefix, afterPrefix(resultPrefix))
-	pg.log, pg.missing, pg.results = pglog{}, newMissing(), newResults()
-	pg.info.LastUpdate, pg.info.LogTail, pg.info.DupTail = wire.PGVersion{}, wire.PGVersion{}, wire.PGVersion{}
-	pg.info.LES, pg.info.Incomplete, pg.info.Cursor = 0, true, wire.Cursor{}
-	pg.info.BeingRemoved = true
-	pg.putInfo(&t)
+	pg.own.log, pg.own.missing, pg.own.results = pglog{}, newMissing(), newResults()
+	pg.own.info.LastUpdate, pg.own.info.LogTail, pg.own.info.DupTail = wire.PGVersion{}, wire.PGVersion{}, wire.PGVersion{}
+	pg.own.info.LES, pg.own.info.Incomplete, pg.own.info.Cursor = 0, true, wire.Cursor{}
+	pg.own.info.BeingRemoved = true
+	pg.own.putInfo(&t)
 	pg.submit(&t, nil)
 	pg.removeSlice()
 }
@@ -58,8 +58,8 @@ func (pg *PG) startRemoval() {
 func (pg *PG) resumeRemoval() {
 	pg.sometimes("pg continues a removal in a new interval")
 	var t store.Txn
-	t.MakePG(pg.cfg.PG, pg.info.PGNum)
-	pg.putInfo(&t)
+	t.MakePG(pg.cfg.PG, pg.own.info.PGNum)
+	pg.own.putInfo(&t)
 	pg.submit(&t, nil)
 	pg.removeSlice()
 }
@@ -91,8 +91,8 @@ func (pg *PG) cancelRemoval(t *store.Txn) {
 		return
 	}
 	pg.sometimes("pg cancels the removal of a copy")
-	pg.removing, pg.info.BeingRemoved = nil, false
-	t.MakePG(pg.cfg.PG, pg.info.PGNum) // the last transaction may have removed the record
+	pg.removing, pg.own.info.BeingRemoved = nil, false
+	t.MakePG(pg.cfg.PG, pg.own.info.PGNum) // the last transaction may have removed the record
 }
 
 // isDiscarded reports whether this copy is removed, or is being removed with its pool. Then all messages about it are ignored.

@@ -59,7 +59,7 @@ func (pg *PG) announce() {
 
 // sendNotify sends this copy's info to the primary. Round 0 stands for an announcement.
 func (pg *PG) sendNotify(round uint64) {
-	pg.send(pg.iv.Primary, wire.Control, wire.TypePGNotify, round, &wire.PGNotify{Info: pg.ownInfo(), Bounds: pg.remainingBounds()}, nil)
+	pg.send(pg.iv.Primary, wire.Control, wire.TypePGNotify, round, &wire.PGNotify{Info: pg.own.describe(), Bounds: pg.remainingBounds()}, nil)
 }
 
 // handleQuery answers the primary with this copy's info or log, when everything submitted so far is durable. Otherwise a
@@ -74,9 +74,9 @@ func (pg *PG) handleQuery(r core.Received, q *wire.PGQuery) {
 			pg.sendNotify(q.Round)
 			return
 		}
-		l := &wire.PGLog{Info: pg.ownInfo()}
+		l := &wire.PGLog{Info: pg.own.describe()}
 		bytes := 0
-		for _, e := range pg.log.entries[pg.log.after(q.After):] {
+		for _, e := range pg.own.log.entries[pg.own.log.after(q.After):] {
 			if bytes > maxLogPage {
 				l.More = true
 				break
@@ -133,16 +133,16 @@ func (pg *PG) handleActivate(r core.Received, a *wire.PGActivate) {
 	}
 	var t store.Txn
 	auth := &pglog{tail: a.Since, entries: a.Entries}
-	pg.mergeHistory(&a.Info)
+	pg.own.mergeHistory(&a.Info)
 	switch {
 	case a.Restart:
-		pg.replaceLog(&t, auth, a.Dups, a.Info.DupTail)
-	case !pg.merge(&t, auth):
-		pg.send(id, wire.Data, wire.TypePGActivated, a.Round, &wire.PGActivated{Apart: true, Info: pg.ownInfo()}, nil)
+		pg.own.replaceLog(&t, auth, a.Dups, a.Info.DupTail)
+	case !pg.own.merge(&t, auth):
+		pg.send(id, wire.Data, wire.TypePGActivated, a.Round, &wire.PGActivated{Apart: true, Info: pg.own.describe()}, nil)
 		return
 	}
-	pg.info.LES = pg.iv.First
-	pg.putInfo(&t)
+	pg.own.info.LES = pg.iv.First
+	pg.own.putInfo(&t)
 	pg.submit(&t, nil)
 	pg.rep.activated, pg.rep.round = true, a.Round
 	pg.rep.lease = pg.grantLease(r.From, a.Lease) // the bound is recorded now, and acknowledged with the activation
@@ -156,7 +156,7 @@ func (pg *PG) handleActivate(r core.Received, a *wire.PGActivate) {
 
 // ackActivation acknowledges the activation when it is durable.
 func (pg *PG) ackActivation(round uint64) {
-	info, list, lease := pg.ownInfo(), pg.missing.list(), pg.rep.lease
+	info, list, lease := pg.own.describe(), pg.own.missing.list(), pg.rep.lease
 	pg.afterDurable(func() {
 		s := pg.ownSpace()
 		pg.send(pg.iv.Primary, wire.Data, wire.TypePGActivated, round, &wire.PGActivated{
@@ -172,23 +172,23 @@ func (pg *PG) handleHistory(r core.Received, h *wire.PGHistory) {
 	if pg.rep == nil || id != pg.iv.Primary || !pg.rep.activated {
 		return
 	}
-	newer := h.HistoryLES > pg.info.HistoryLES || h.LEC > pg.info.LEC || h.Cleared > pg.info.Cleared
-	compared := h.Scrubbed > pg.info.Scrubbed && h.Inconsistent == 0
-	if newer || h.Scrubbed > pg.info.Scrubbed || h.DeepScrubbed > pg.info.DeepScrubbed {
-		pg.mergeHistory(&wire.PGInfo{
+	newer := h.HistoryLES > pg.own.info.HistoryLES || h.LEC > pg.own.info.LEC || h.Cleared > pg.own.info.Cleared
+	compared := h.Scrubbed > pg.own.info.Scrubbed && h.Inconsistent == 0
+	if newer || h.Scrubbed > pg.own.info.Scrubbed || h.DeepScrubbed > pg.own.info.DeepScrubbed {
+		pg.own.mergeHistory(&wire.PGInfo{
 			HistoryLES: h.HistoryLES, LEC: h.LEC, Cleared: h.Cleared,
 			Scrubbed: h.Scrubbed, DeepScrubbed: h.DeepScrubbed, Inconsistent: h.Inconsistent,
 		})
 		var t store.Txn
 		if compared {
-			pg.clearUnsure(&t)
+			pg.own.clearUnsure(&t)
 		}
-		pg.putInfo(&t)
+		pg.own.putInfo(&t)
 		pg.submit(&t, nil)
 	}
 	ack := wire.PGHistoryAck{
-		HistoryLES: pg.info.HistoryLES, LEC: pg.info.LEC, Cleared: pg.info.Cleared,
-		Scrubbed: pg.info.Scrubbed, DeepScrubbed: pg.info.DeepScrubbed,
+		HistoryLES: pg.own.info.HistoryLES, LEC: pg.own.info.LEC, Cleared: pg.own.info.Cleared,
+		Scrubbed: pg.own.info.Scrubbed, DeepScrubbed: pg.own.info.DeepScrubbed,
 	}
 	pg.afterDurable(func() { pg.send(id, wire.Control, wire.TypePGHistoryAck, h.Round, &ack, nil) })
 }

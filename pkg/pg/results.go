@@ -25,48 +25,48 @@ type result struct {
 func newResults() results { return results{byAsker: map[wire.Asker]result{}} }
 
 // addResults adds the results that log entries contain.
-func (pg *PG) addResults(entries []wire.PGEntry) {
+func (c *localCopy) addResults(entries []wire.PGEntry) {
 	for _, e := range entries {
 		if e.Asker.GID != 0 {
-			pg.results.byAsker[e.Asker] = result{e.Version, e.Code}
+			c.results.byAsker[e.Asker] = result{e.Version, e.Code}
 		}
 	}
 }
 
 // removeResults removes the results of divergent entries, which were undone.
-func (pg *PG) removeResults(entries []wire.PGEntry) {
+func (c *localCopy) removeResults(entries []wire.PGEntry) {
 	for _, e := range entries {
-		if pg.results.byAsker[e.Asker].version == e.Version {
-			delete(pg.results.byAsker, e.Asker)
+		if c.results.byAsker[e.Asker].version == e.Version {
+			delete(c.results.byAsker, e.Asker)
 		}
 	}
 }
 
 // keepTrimmedResults stores the results of entries that are being trimmed, and drops old results.
-func (pg *PG) keepTrimmedResults(t *store.Txn, cut []wire.PGEntry) {
+func (c *localCopy) keepTrimmedResults(t *store.Txn, cut []wire.PGEntry) {
 	var rows []store.Row
 	for _, e := range cut {
-		if n := len(pg.results.trimmed); e.Asker.GID == 0 || n > 0 && e.Version.Compare(pg.results.trimmed[n-1].Version) <= 0 {
+		if n := len(c.results.trimmed); e.Asker.GID == 0 || n > 0 && e.Version.Compare(c.results.trimmed[n-1].Version) <= 0 {
 			continue // no request, or trimmed before: merging a log can restore entries that this copy had trimmed
 		}
 		d := wire.PGDup{Asker: e.Asker, Version: e.Version, Code: e.Code, Modified: e.Modified}
-		pg.results.trimmed = append(pg.results.trimmed, d)
+		c.results.trimmed = append(c.results.trimmed, d)
 		rows = append(rows, resultRow(d))
 	}
 	if len(rows) > 0 {
-		t.SetRows(pg.cfg.PG, rows...)
+		t.SetRows(c.cfg.PG, rows...)
 	}
-	pg.dropOldResults(t)
+	c.dropOldResults(t)
 }
 
 // dropOldResults drops the oldest results. It keeps at least MinDups and at most MaxDups. Between these limits it drops those
 // that are older than DupAge, because no client waits for them any more.
-func (pg *PG) dropOldResults(t *store.Txn) {
+func (c *localCopy) dropOldResults(t *store.Txn) {
 	n := 0
-	for n < len(pg.results.trimmed) {
-		left := len(pg.results.trimmed) - n + len(pg.log.entries)
-		old := int64(pg.now.Wall)-int64(pg.results.trimmed[n].Modified) > pg.settings.DupAge.Milliseconds()
-		if left > pg.settings.MaxDups || left > pg.settings.MinDups && old {
+	for n < len(c.results.trimmed) {
+		left := len(c.results.trimmed) - n + len(c.log.entries)
+		old := int64(c.now.Wall)-int64(c.results.trimmed[n].Modified) > c.settings.DupAge.Milliseconds()
+		if left > c.settings.MaxDups || left > c.settings.MinDups && old {
 			n++
 			continue
 		}
@@ -75,32 +75,32 @@ func (pg *PG) dropOldResults(t *store.Txn) {
 	if n == 0 {
 		return
 	}
-	for _, d := range pg.results.trimmed[:n] {
-		if pg.results.byAsker[d.Asker].version == d.Version {
-			delete(pg.results.byAsker, d.Asker)
+	for _, d := range c.results.trimmed[:n] {
+		if c.results.byAsker[d.Asker].version == d.Version {
+			delete(c.results.byAsker, d.Asker)
 		}
 	}
-	last := pg.results.trimmed[n-1].Version
-	pg.results.trimmed = slices.Clone(pg.results.trimmed[n:])
-	pg.info.DupTail = last
-	t.DeleteRows(pg.cfg.PG, resultPrefix, store.AfterRow(resultPrefix+versionKey(last)))
+	last := c.results.trimmed[n-1].Version
+	c.results.trimmed = slices.Clone(c.results.trimmed[n:])
+	c.info.DupTail = last
+	t.DeleteRows(c.cfg.PG, resultPrefix, store.AfterRow(resultPrefix+versionKey(last)))
 }
 
 // replaceResults takes over the results of another copy.
-func (pg *PG) replaceResults(t *store.Txn, kept []wire.PGDup, tail wire.PGVersion) {
-	t.DeleteRows(pg.cfg.PG, resultPrefix, afterPrefix(resultPrefix))
-	pg.results = newResults()
-	pg.results.trimmed = slices.Clone(kept)
-	pg.info.DupTail = tail
+func (c *localCopy) replaceResults(t *store.Txn, kept []wire.PGDup, tail wire.PGVersion) {
+	t.DeleteRows(c.cfg.PG, resultPrefix, afterPrefix(resultPrefix))
+	c.results = newResults()
+	c.results.trimmed = slices.Clone(kept)
+	c.info.DupTail = tail
 	var rows []store.Row
 	for _, d := range kept {
-		pg.results.byAsker[d.Asker] = result{d.Version, d.Code}
+		c.results.byAsker[d.Asker] = result{d.Version, d.Code}
 		rows = append(rows, resultRow(d))
 	}
 	if len(rows) > 0 {
-		t.SetRows(pg.cfg.PG, rows...)
+		t.SetRows(c.cfg.PG, rows...)
 	}
-	pg.addResults(pg.log.entries)
+	c.addResults(c.log.entries)
 }
 
 // resultRow returns the row that stores a result.

@@ -179,7 +179,7 @@ func (pg *PG) tickScrub() {
 		pg.requestScrubReservations()
 		if pg.holdsScrubReservations() {
 			s.requested, s.first, s.found, s.repaired = false, true, nil, 0
-			s.from, _ = pg.span().Bounds()
+			s.from, _ = pg.own.span().Bounds()
 			pg.logInfo("pg scrub begins", "deep", s.deep, "repair", s.repair)
 			pg.chooseChunk()
 		}
@@ -197,7 +197,7 @@ func (pg *PG) chooseChunk() {
 	s := &pg.pri.scrub
 	s.step = scrubChoosing
 	chunk := pg.renumberChunk()
-	from, to := pg.span().Bounds()
+	from, to := pg.own.span().Bounds()
 	if !s.first {
 		from = s.from.Next()
 	}
@@ -253,7 +253,7 @@ func (pg *PG) drainChunk() {
 			s.copies = append(s.copies, scrubCopy{osd: q.id, requested: never})
 		}
 	}
-	from, to := s.bounds(pg.span())
+	from, to := s.bounds(pg.own.span())
 	deep := s.deep
 	pg.read(func(r store.Reader) any { return scrubRange(r, from, to, deep) }, func(res any) {
 		if s.chunk == chunk {
@@ -421,7 +421,7 @@ func (pg *PG) applyRepair(t *store.Txn, k store.Key, need wire.PGVersion, del bo
 		t.Remove(k)
 		return
 	}
-	pg.changeMissing(t, map[store.Key]*wire.PGMissing{k: damagedHere(k, need)})
+	pg.own.changeMissing(t, map[store.Key]*wire.PGMissing{k: damagedHere(k, need)})
 	if pg.rep != nil {
 		delete(pg.rep.incoming, k)
 	}
@@ -439,7 +439,7 @@ func (pg *PG) endScrub(whole bool) {
 		s.last = s.found
 		left := uint64(0)
 		if again && !s.deep {
-			left = pg.info.Inconsistent // those of an earlier primary, which the next deep scrub will find again
+			left = pg.own.info.Inconsistent // those of an earlier primary, which the next deep scrub will find again
 		}
 		broken := map[store.Key]bool{}
 		for _, in := range s.found {
@@ -451,11 +451,11 @@ func (pg *PG) endScrub(whole bool) {
 			}
 		}
 		pg.pri.recovery.unrepairable = broken
-		pg.info.Inconsistent = left
+		pg.own.info.Inconsistent = left
 		// The time must rise with each scrub, because copies take over the highest one, whatever their clocks show.
-		pg.info.Scrubbed = max(uint64(pg.now.Wall), pg.info.Scrubbed+1)
+		pg.own.info.Scrubbed = max(uint64(pg.now.Wall), pg.own.info.Scrubbed+1)
 		if s.deep {
-			pg.info.DeepScrubbed = pg.info.Scrubbed
+			pg.own.info.DeepScrubbed = pg.own.info.Scrubbed
 		}
 		for _, q := range pg.members() {
 			q.historySent = never
@@ -464,7 +464,7 @@ func (pg *PG) endScrub(whole bool) {
 		if s.repair {
 			pg.copiesCompared(&t, left)
 		}
-		pg.putInfo(&t)
+		pg.own.putInfo(&t)
 		pg.submit(&t, nil)
 		pg.logInfo("pg scrub ends", "deep", s.deep, "inconsistent", len(s.found), "copies_repaired", s.repaired)
 	}

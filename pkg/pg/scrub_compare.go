@@ -124,7 +124,7 @@ func (pg *PG) isNoObject(k store.Key) bool {
 // authoritativeVersion returns the version that an object should have: that in the log, or otherwise the highest one of all
 // copies. After a lost write, a copy has an older version with correct checksums.
 func (pg *PG) authoritativeVersion(k store.Key) (v wire.PGVersion, deleted bool) {
-	if e := pg.lastLogged(k); e != nil {
+	if e := pg.own.lastLogged(k); e != nil {
 		return e.Version, e.Delete
 	}
 	for _, c := range pg.pri.scrub.copies {

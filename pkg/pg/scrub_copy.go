@@ -14,7 +14,7 @@ func (pg *PG) handleScrub(r core.Received, q *wire.PGScrub) {
 	if pg.rep == nil || !pg.rep.activated || id != pg.iv.Primary || q.Round != pg.rep.round || q.Chunk < pg.rep.chunk {
 		return
 	}
-	from, to := pg.span().Bounds()
+	from, to := pg.own.span().Bounds()
 	if q.From != (wire.Cursor{}) {
 		from = keyAt(pg.cfg.PG.Pool, q.From).Next()
 	}

@@ -91,9 +91,9 @@ func (pg *PG) learnSchedule() *schedule {
 	sch := &pg.pri.schedule
 	if !sch.known {
 		sch.known = pg.pri.phase == active // before that, other copies may have newer times
-		sch.lastLight = pg.now.Mono - pg.sinceScrub(pg.info.Scrubbed, pg.settings.ScrubMin)
-		sch.lastDeep = pg.now.Mono - pg.sinceScrub(pg.info.DeepScrubbed, pg.settings.DeepScrub)
-		sch.repeatDeep = pg.info.Inconsistent > 0
+		sch.lastLight = pg.now.Mono - pg.sinceScrub(pg.own.info.Scrubbed, pg.settings.ScrubMin)
+		sch.lastDeep = pg.now.Mono - pg.sinceScrub(pg.own.info.DeepScrubbed, pg.settings.DeepScrub)
+		sch.repeatDeep = pg.own.info.Inconsistent > 0
 		sch.spread = pg.drawSpread()
 	}
 	return sch
@@ -114,7 +114,7 @@ func (pg *PG) sinceScrub(stamp uint64, interval time.Duration) time.Duration {
 
 // drawSpread returns a random delay, so that the PGs of an OSD do not become due at the same time.
 func (pg *PG) drawSpread() uint64 {
-	r := core.RandFor(pg.cfg.Seed, fmt.Sprintf("scrub %v %d", pg.cfg.PG, pg.info.Scrubbed))
+	r := core.RandFor(pg.cfg.Seed, fmt.Sprintf("scrub %v %d", pg.cfg.PG, pg.own.info.Scrubbed))
 	return uint64(r.IntN(scrubSpread))
 }
 

@@ -17,8 +17,8 @@ func scrubbed(t *testing.T) (w *world, copy *PG, order core.Received) {
 	}
 	copy, lead := w.osds[1].pg, w.osds[0]
 	order = core.Received{From: core.Peer{Entity: entityOf(lead.id), GID: lead.gid}, Body: &wire.PGRepair{
-		PGHead: wire.PGHead{PG: wire.PG(thePG), Interval: copy.info.Interval.First, Round: copy.rep.round, To: copy.cfg.GID},
-		Chunk:  copy.rep.chunk, Object: objectOf(w.key("a")), Need: copy.lastLogged(w.key("a")).Version,
+		PGHead: wire.PGHead{PG: wire.PG(thePG), Interval: copy.own.info.Interval.First, Round: copy.rep.round, To: copy.cfg.GID},
+		Chunk:  copy.rep.chunk, Object: objectOf(w.key("a")), Need: copy.own.lastLogged(w.key("a")).Version,
 	}}
 	return w, copy, order
 }
@@ -27,7 +27,7 @@ func scrubbed(t *testing.T) (w *world, copy *PG, order core.Received) {
 func TestScrubNotesNoWrites(t *testing.T) {
 	w, copy, order := scrubbed(t)
 	copy.Step(w.time(w.osds[1]), order)
-	copy.removeMissing(w.key("a"), copy.lastLogged(w.key("a")).Version)
+	copy.own.removeMissing(w.key("a"), copy.own.lastLogged(w.key("a")).Version)
 	for i := range 50 {
 		w.do(fmt.Sprintf("write c1 n%d 1", i))
 	}
@@ -53,7 +53,7 @@ func TestOrderOfRepairComesLate(t *testing.T) {
 			w.do(line)
 		}
 		copy.Step(w.time(w.osds[1]), order)
-		if n := copy.missing.len(); n != test.missing {
+		if n := copy.own.missing.len(); n != test.missing {
 			t.Errorf("%s: %d objects are missing, want %d", test.name, n, test.missing)
 		}
 	}
@@ -64,11 +64,11 @@ func TestOrderOfRepairComesTwice(t *testing.T) {
 	w, copy, order := scrubbed(t)
 	k := w.key("a")
 	copy.Step(w.time(w.osds[1]), order)
-	copy.removeMissing(k, copy.lastLogged(k).Version) // as a push does
+	copy.own.removeMissing(k, copy.own.lastLogged(k).Version) // as a push does
 	ask := core.Received{From: order.From, Body: &wire.PGScrub{PGHead: order.Body.(*wire.PGRepair).PGHead, Chunk: copy.rep.chunk, End: true}}
 	copy.Step(w.time(w.osds[1]), ask) // a repeated request for the chunk must not make the copy forget the order
 	copy.Step(w.time(w.osds[1]), order)
-	if n := copy.missing.len(); n != 0 {
+	if n := copy.own.missing.len(); n != 0 {
 		t.Errorf("%d objects are missing", n)
 	}
 }

@@ -84,7 +84,7 @@ func (pg *PG) states() states {
 	if pg.iv.isRemapped() {
 		s |= sRemapped
 	}
-	if pg.info.Inconsistent > 0 || pg.mayHaveLostObjects() && pg.pri.scrub.states() == 0 {
+	if pg.own.info.Inconsistent > 0 || pg.mayHaveLostObjects() && pg.pri.scrub.states() == 0 {
 		s |= sInconsistent
 	}
 	return s | pg.pri.scrub.states()
@@ -176,11 +176,11 @@ func (pg *PG) EachPeer(yield func(osdmap.OSDID)) {
 func (pg *PG) Stat() wire.PGStat {
 	s := wire.PGStat{
 		PG: wire.PG(pg.cfg.PG), State: pg.State(), Epoch: pg.Epoch(), Interval: pg.iv.First,
-		Up: slices.Clone(pg.iv.Up), Acting: osdsOf(pg.iv.Acting), Version: pg.info.LastUpdate,
-		Clean: pg.oldestNeededEpoch(), Objects: pg.stats.Objects, Bytes: pg.stats.Bytes,
-		Damaged: pg.info.Inconsistent, Log: uint64(len(pg.log.entries)),
+		Up: slices.Clone(pg.iv.Up), Acting: osdsOf(pg.iv.Acting), Version: pg.own.info.LastUpdate,
+		Clean: pg.oldestNeededEpoch(), Objects: pg.own.stats.Objects, Bytes: pg.own.stats.Bytes,
+		Damaged: pg.own.info.Inconsistent, Log: uint64(len(pg.own.log.entries)),
 		ReadOps: pg.counts.readOps, ReadBytes: pg.counts.readBytes, WriteOps: pg.counts.writeOps, WriteBytes: pg.counts.writeBytes,
-		Recovered: pg.counts.recovered, Scrubbed: pg.info.Scrubbed, DeepScrub: pg.info.DeepScrubbed,
+		Recovered: pg.counts.recovered, Scrubbed: pg.own.info.Scrubbed, DeepScrub: pg.own.info.DeepScrubbed,
 	}
 	if pg.pri == nil {
 		return s
@@ -188,7 +188,7 @@ func (pg *PG) Stat() wire.PGStat {
 	if pg.mayHaveLostObjects() { // the number is not known
 		s.Damaged = max(s.Damaged, 1)
 	}
-	s.Uncounted = !pg.pri.counted && pg.statsTxns != pg.txns || pg.missing.len() > 0
+	s.Uncounted = !pg.pri.counted && pg.statsTxns != pg.txns || pg.own.missing.len() > 0
 	s.Blocked = slices.Clone(pg.pri.blocked)
 	s.Unfound = uint64(len(pg.pri.recovery.unfound))
 	s.Degraded, s.Misplaced = pg.countLacking()
@@ -201,7 +201,7 @@ func (pg *PG) Stat() wire.PGStat {
 			s.Cause = fmt.Sprintf("epoch %d: up %v", s.Interval, s.Up)
 		}
 	}
-	if pg.info.Damaged {
+	if pg.own.info.Damaged {
 		s.Anew = append(s.Anew, pg.cfg.OSD)
 	}
 	for _, q := range pg.pri.peers {
@@ -217,23 +217,23 @@ func (pg *PG) oldestNeededEpoch() osdmap.Epoch {
 	switch {
 	case pg.clean():
 		return pg.Epoch()
-	case pg.info.LEC > 0:
-		return pg.info.LEC
+	case pg.own.info.LEC > 0:
+		return pg.own.info.LEC
 	}
-	return pg.info.Created
+	return pg.own.info.Created
 }
 
 // countLacking returns how many copies of objects are missing (degraded), and how many exist, but on the wrong OSD (misplaced).
 func (pg *PG) countLacking() (degraded, misplaced uint64) {
 	iv := pg.iv
-	degraded = uint64(pg.missing.len())
+	degraded = uint64(pg.own.missing.len())
 	short := max(0, int(iv.Size)-len(iv.Acting))
 	for _, q := range pg.members() {
 		degraded += uint64(q.missing.len())
 		if !q.target || !q.info.Incomplete {
 			continue
 		}
-		left := pg.stats.Objects
+		left := pg.own.stats.Objects
 		if q.backfill != nil {
 			left -= min(left, q.backfill.objectsDone)
 		}
@@ -244,7 +244,7 @@ func (pg *PG) countLacking() (degraded, misplaced uint64) {
 			misplaced += left
 		}
 	}
-	return degraded + uint64(short)*pg.stats.Objects, misplaced
+	return degraded + uint64(short)*pg.own.stats.Objects, misplaced
 }
 
 // statsInterval is the shortest time between two readings of the statistics.
@@ -265,7 +265,7 @@ func (pg *PG) readStats() {
 	}
 	pg.statsRead = pg.now.Mono
 	id, of := pg.cfg.PG, pg.txns-uint64(len(pg.submitted))
-	whole := pg.pri.phase == active && pg.missing.len() == 0
+	whole := pg.pri.phase == active && pg.own.missing.len() == 0
 	pg.read(func(r store.Reader) any {
 		st, err := r.PG(id)
 		if err != nil {
@@ -274,7 +274,7 @@ func (pg *PG) readStats() {
 		return st.Stats
 	}, func(res any) {
 		if st, ok := res.(store.PGStats); ok {
-			pg.stats, pg.statsTxns = st, of
+			pg.own.stats, pg.statsTxns = st, of
 			if pg.pri != nil && whole {
 				pg.pri.counted = true
 			}

@@ -49,11 +49,11 @@ func (pg *PG) handleSubWrite(r core.Received, w *wire.SubWrite) {
 		pg.rep.traced[r.Request] = t
 	}
 	switch {
-	case w.Version.Compare(pg.info.LastUpdate) <= 0: // a repeated sub-write: acknowledge it again
+	case w.Version.Compare(pg.own.info.LastUpdate) <= 0: // a repeated sub-write: acknowledge it again
 		pg.afterDurable(func() { pg.ackSubWrite(r, reply, w) })
-	case w.Previous != pg.info.LastUpdate || pg.buggify(1):
+	case w.Previous != pg.own.info.LastUpdate || pg.buggify(1):
 		pg.sometimes("pg asks for writes again")
-		reply.Ack, reply.Version = wire.AckResend, pg.info.LastUpdate
+		reply.Ack, reply.Version = wire.AckResend, pg.own.info.LastUpdate
 		pg.answerSubWrite(r.Request, reply)
 	default:
 		pg.applyIfPriorMatches(r, reply, w)
@@ -69,14 +69,14 @@ type unstoredWrites struct {
 // applyIfPriorMatches applies a write if this copy has the object in the version before it (7.8). It reads the store for that,
 // because rot and lost writes leave no other trace.
 func (pg *PG) applyIfPriorMatches(r core.Received, reply *wire.SubWriteReply, w *wire.SubWrite) {
-	k, _ := pg.keyFor(&w.Target)
+	k, _ := pg.own.keyFor(&w.Target)
 	last, unstored := pg.rep.unstored[k]
 	switch {
 	case w.EntryOnly:
 		pg.applySubWrite(r, reply, w, logOnly)
 	case deletes(w.Steps) || len(w.Steps) == 0 || unstored && last.version == w.Prior:
 		pg.applySubWrite(r, reply, w, fullWrite)
-	case pg.missing.has(k):
+	case pg.own.missing.has(k):
 		pg.applySubWrite(r, reply, w, logAndMissing)
 	default:
 		pg.rep.checkingPrior = true
@@ -124,7 +124,7 @@ func (pg *PG) readPrior(k store.Key, prior wire.PGVersion, then func(how extent,
 		}
 		pg.afterDurable(func() { // writes that were under way may explain the difference
 			readVersion(func(have version) {
-				last := pg.lastLogged(k)
+				last := pg.own.lastLogged(k)
 				switch {
 				case matches(have):
 					then(fullWrite, wire.PGVersion{})
@@ -133,7 +133,7 @@ func (pg *PG) readPrior(k store.Key, prior wire.PGVersion, then func(how extent,
 				case last == nil && have.Compare(prior) > 0:
 					then(logAndMissing, have.PGVersion)
 				default:
-					pg.unsure = true
+					pg.own.unsure = true
 					then(logAndMissing, wire.PGVersion{})
 				}
 			})
@@ -143,7 +143,7 @@ func (pg *PG) readPrior(k store.Key, prior wire.PGVersion, then func(how extent,
 
 // applySubWrite applies a write, and acknowledges it when it is durable.
 func (pg *PG) applySubWrite(r core.Received, reply *wire.SubWriteReply, w *wire.SubWrite, how extent) {
-	k, _ := pg.keyFor(&w.Target)
+	k, _ := pg.own.keyFor(&w.Target)
 	pg.rep.noteWrite(k)
 	rep := pg.rep
 	if how == fullWrite {
@@ -158,7 +158,7 @@ func (pg *PG) applySubWrite(r core.Received, reply *wire.SubWriteReply, w *wire.
 	}
 	rep.traced[r.Request].waited(pg.now)
 	pg.measure(rep.traced[r.Request])
-	pg.apply(w, k, r.Bulk, how, func() {
+	pg.own.apply(w, k, r.Bulk, how, func() {
 		pg.hasCommitted(rep.traced[r.Request])
 		if last := rep.unstored[k]; how == fullWrite {
 			if last.count--; last.count == 0 {
@@ -176,10 +176,10 @@ func (pg *PG) applySubWrite(r core.Received, reply *wire.SubWriteReply, w *wire.
 func (pg *PG) ackSubWrite(r core.Received, reply *wire.SubWriteReply, w *wire.SubWrite) {
 	ack := *reply
 	ack.Ack, ack.Version = wire.AckApplied, w.Version
-	ack.Complete = completeUpto(w.Version, &pg.missing)
+	ack.Complete = completeUpto(w.Version, &pg.own.missing)
 	// A write without steps needs no such report: the primary knows that the other copies lack the object, see revertLost.
-	if k, _ := pg.keyFor(&w.Target); len(w.Steps) > 0 {
-		m, lacks := pg.missing.need[k]
+	if k, _ := pg.own.keyFor(&w.Target); len(w.Steps) > 0 {
+		m, lacks := pg.own.missing.need[k]
 		ack.Lacks = lacks && m.Need.Compare(w.Version) >= 0
 	}
 	ack.Times = pg.rep.traced[r.Request].result(pg.now)

@@ -53,7 +53,7 @@ func (pg *PG) applyToUnfound(to core.Request, what string, keys []store.Key, do 
 	for _, k := range keys {
 		_, lost := r.unfound[k]
 		t := wire.Target{Namespace: k.Namespace, Object: k.Name}
-		if same, _ := pg.keyFor(&t); !lost || same != k {
+		if same, _ := pg.own.keyFor(&t); !lost || same != k {
 			continue // the object is placed by a key that the log does not contain
 		}
 		do(k)
@@ -73,12 +73,12 @@ func (pg *PG) applyToUnfound(to core.Request, what string, keys []store.Key, do 
 func (pg *PG) mayHaveUnfound() []osdmap.OSDID {
 	var since osdmap.Epoch
 	for i, k := range sortedKeys(pg.pri.recovery.unfound) {
-		if e := pg.missing.need[k].Need.Epoch; i == 0 || e < since {
+		if e := pg.own.missing.need[k].Need.Epoch; i == 0 || e < since {
 			since = e
 		}
 	}
 	var ids []osdmap.OSDID
-	for _, iv := range pg.info.Past {
+	for _, iv := range pg.own.info.Past {
 		if iv.Last < since {
 			continue
 		}
@@ -118,7 +118,7 @@ func (pg *PG) orderLost(k store.Key, sub *wire.SubWrite) {
 // takes a write without steps. Afterwards the other copies lack the object at its new version, and recovery copies it to them.
 func (pg *PG) revertLost(k store.Key) {
 	sub := pg.lostWrite(k)
-	need := wire.PGMissing{Object: objectOf(k), Need: pg.nextVersion()}
+	need := wire.PGMissing{Object: objectOf(k), Need: pg.own.nextVersion()}
 	pg.orderLost(k, sub)
 	for _, q := range pg.members() {
 		if !isBeyondCursor(q.info, k) {
@@ -130,17 +130,6 @@ func (pg *PG) revertLost(k store.Key) {
 // lostWrite returns a write to a missing object, without steps.
 func (pg *PG) lostWrite(k store.Key) *wire.SubWrite {
 	return &wire.SubWrite{
-		Target: wire.Target{Namespace: k.Namespace, Object: k.Name}, Prior: pg.missing.need[k].Need,
+		Target: wire.Target{Namespace: k.Namespace, Object: k.Name}, Prior: pg.own.missing.need[k].Need,
 	}
-}
-
-// applyRevert applies a write without steps to this copy, see revertLost. The primary gives its object the new version, and on
-// the other copies the object becomes missing.
-func (pg *PG) applyRevert(t *store.Txn, sub *wire.SubWrite, k store.Key) {
-	if pg.pri == nil {
-		pg.changeMissing(t, map[store.Key]*wire.PGMissing{k: {Object: objectOf(k), Need: sub.Version}})
-		return
-	}
-	pg.changeMissing(t, map[store.Key]*wire.PGMissing{k: nil})
-	t.SetVersion(k, store.Version(sub.Version), sub.Modified)
 }

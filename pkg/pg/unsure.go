@@ -37,7 +37,7 @@ func (img *Image) findUnsure(r store.Reader) error {
 
 // mayHaveLostObjects reports whether the primary's own copy is unsure, and has not been compared with the others since.
 func (pg *PG) mayHaveLostObjects() bool {
-	return pg.unsure && !pg.pri.compared && pg.iv.Size > 1
+	return pg.own.unsure && !pg.pri.compared && pg.iv.Size > 1
 }
 
 // anyCopyUnsure reports whether an acting copy is unsure, and the copies have not been compared since.
@@ -45,7 +45,7 @@ func (pg *PG) anyCopyUnsure() bool {
 	if pg.pri.compared || len(pg.iv.Acting) < 2 {
 		return false
 	}
-	unsure := pg.unsure
+	unsure := pg.own.unsure
 	for _, q := range pg.members() {
 		unsure = unsure || !q.target && q.activated && q.info.Unsure
 	}
@@ -55,7 +55,7 @@ func (pg *PG) anyCopyUnsure() bool {
 // markUnsure notes that a member may have lost objects; nil stands for this OSD.
 func (pg *PG) markUnsure(q *peer) {
 	if q == nil {
-		pg.unsure = true
+		pg.own.unsure = true
 	} else {
 		info := *q.info
 		info.Unsure = true
@@ -69,14 +69,14 @@ func (pg *PG) markUnsure(q *peer) {
 func (pg *PG) copiesCompared(t *store.Txn, left uint64) {
 	pg.pri.compared = true
 	if left == 0 {
-		pg.clearUnsure(t)
+		pg.own.clearUnsure(t)
 	}
 }
 
 // clearUnsure notes that this copy has the same objects as the others. The store counts them again.
-func (pg *PG) clearUnsure(t *store.Txn) {
-	if pg.unsure {
-		pg.unsure = false
-		t.MakePG(pg.cfg.PG, pg.info.PGNum)
+func (c *localCopy) clearUnsure(t *store.Txn) {
+	if c.unsure {
+		c.unsure = false
+		t.MakePG(c.cfg.PG, c.info.PGNum)
 	}
 }

@@ -73,9 +73,9 @@ func (pg *PG) operationWaitsFor(o *operation) Waits {
 	switch {
 	case lost:
 		return Waits{Text: "for an OSD that has the object", OSDs: pg.mayHaveUnfound()}
-	case pg.missing.has(k) && pg.now.Mono < p.recovery.tooFullUntil:
+	case pg.own.missing.has(k) && pg.now.Mono < p.recovery.tooFullUntil:
 		return Waits{Text: "for space on its own disk, to recover the object"}
-	case pg.missing.has(k), p.recovery.repairing[k]:
+	case pg.own.missing.has(k), p.recovery.repairing[k]:
 		return Waits{Text: "for the recovery of the object"}
 	case obj != nil && obj.loading:
 		return ownDisk
@@ -107,7 +107,7 @@ func (pg *PG) listsWaitFor() Waits {
 	if w, waits := pg.servingWaitsFor(true); waits {
 		return w
 	}
-	if pg.missing.len() > 0 || len(pg.pri.recovery.repairing) > 0 || pg.mayHaveLostObjects() {
+	if pg.own.missing.len() > 0 || len(pg.pri.recovery.repairing) > 0 || pg.mayHaveLostObjects() {
 		return Waits{Text: fmt.Sprintf("for the recovery of objects in pg %v", pg.cfg.PG)}
 	}
 	return Waits{Text: fmt.Sprintf("for writes in pg %v that it may show", pg.cfg.PG)}

@@ -1,0 +1,148 @@
+package pg
+
+import (
+	"slices"
+
+	"zeph/pkg/osdmap"
+	"zeph/pkg/placement"
+	"zeph/pkg/store"
+	"zeph/pkg/wire"
+)
+
+// localCopy is the copy of the PG on this OSD, apart from the data of its objects. Its methods change the fields, and add the same
+// change to a transaction. So the fields have the state as it was submitted to the store. A crash can undo the transactions that
+// are not durable yet, so answers that depend on them have to wait (5.2).
+type localCopy struct {
+	*host
+	info    wire.PGInfo
+	log     pglog
+	index   logIndex
+	missing missing
+	unsure  bool // this copy may have lost objects
+	results results
+	stats   store.PGStats // numbers of objects and bytes, as last read from the store
+}
+
+// load sets the copy to what the store has.
+func (c *localCopy) load(img *Image) {
+	c.info, c.stats, c.unsure = img.Info, img.Stats, img.Unsure
+	c.log = pglog{tail: img.Info.LogTail, entries: img.Log}
+	c.info.LastUpdate = c.log.head() // writes append a log entry, and do not change the info in the store
+	for _, m := range img.Missing {
+		c.missing.set(c.keyOf(m.Object), m)
+	}
+	c.results.trimmed = img.Dups
+	for _, d := range img.Dups {
+		c.results.byAsker[d.Asker] = result{d.Version, d.Code}
+	}
+	c.addResults(c.log.entries)
+}
+
+// describe returns the info of this copy, as peers see it.
+func (c *localCopy) describe() wire.PGInfo {
+	info := c.info
+	info.Epoch = c.Epoch()
+	info.Missing = uint64(c.missing.len())
+	info.Objects, info.Bytes = c.stats.Objects, c.stats.Bytes
+	info.Unsure = c.unsure
+	return info
+}
+
+// putInfo adds the info to a transaction.
+func (c *localCopy) putInfo(t *store.Txn) {
+	c.info.Epoch = c.m.Epoch()
+	t.SetInfo(c.cfg.PG, wire.AppendBody(nil, &c.info))
+}
+
+// mergeHistory takes over the history from another copy's info. It is stored with the next info.
+func (c *localCopy) mergeHistory(info *wire.PGInfo) {
+	c.info.HistoryLES = max(c.info.HistoryLES, info.HistoryLES)
+	c.info.LEC = max(c.info.LEC, info.LEC)
+	c.info.Cleared = max(c.info.Cleared, info.Cleared)
+	if info.Scrubbed > c.info.Scrubbed {
+		c.info.Scrubbed, c.info.Inconsistent = info.Scrubbed, info.Inconsistent
+	}
+	c.info.DeepScrubbed = max(c.info.DeepScrubbed, info.DeepScrubbed)
+	past := slices.Clone(c.info.Past)
+	for _, iv := range info.Past {
+		has := func(own wire.PGInterval) bool { return iv.First <= own.Last && own.First <= iv.Last }
+		if !slices.ContainsFunc(past, has) && iv.Last < c.iv.First {
+			past = append(past, iv)
+		}
+	}
+	slices.SortFunc(past, func(a, b wire.PGInterval) int { return int(a.First) - int(b.First) })
+	c.info.Past = slices.DeleteFunc(past, func(iv wire.PGInterval) bool { return iv.Last < c.info.Cleared })
+}
+
+// span returns the range of keys that belong to the PG.
+func (c *localCopy) span() store.Span { return store.SpanOf(c.cfg.PG, c.info.PGNum) }
+
+// keyFor returns the key of a client's object in the store. It reports false if the object belongs to another PG.
+func (c *localCopy) keyFor(t *wire.Target) (store.Key, bool) {
+	o := placement.Object{Name: t.Object, Namespace: t.Namespace, Key: t.Key}
+	k := store.Key{Pool: c.cfg.PG.Pool, Hash: o.Hash(&c.pool), Namespace: t.Namespace, Name: t.Object}
+	return k, c.span().Has(k)
+}
+
+// isMisnamed reports whether the name of an object does not match its hash. That is the case for objects that are placed by a
+// key of their own, and for records whose key has rotted.
+func isMisnamed(k store.Key, pool *osdmap.Pool) bool {
+	return placement.Object{Name: k.Name, Namespace: k.Namespace}.Hash(pool) != k.Hash
+}
+
+// nextVersion returns the version of the next write.
+func (c *localCopy) nextVersion() wire.PGVersion {
+	return wire.PGVersion{Epoch: c.Epoch(), Seq: c.info.LastUpdate.Seq + 1}
+}
+
+// extent is the part of a write that a copy applies.
+type extent uint8
+
+const (
+	fullWrite     extent = iota // log entry and object
+	logOnly                     // only the log entry, because backfill has not reached the object
+	logAndMissing               // only the log entry, because the copy lacks the version before; the object becomes missing
+)
+
+// apply applies a write to this copy: object, log entry and info in one transaction.
+func (c *localCopy) apply(sub *wire.SubWrite, k store.Key, bulk []byte, how extent, then func()) {
+	e := wire.PGEntry{
+		Version: sub.Version, Object: objectOf(k), Prior: sub.Prior, Delete: deletes(sub.Steps),
+		Asker: sub.Asker, Code: sub.Code, Modified: sub.Modified,
+	}
+	t := store.Txn{Ops: make([]store.Op, 0, len(sub.Steps)+3)} // for the steps, the version, the log entry, and trimming
+	if how == logAndMissing {
+		c.changeMissing(&t, map[store.Key]*wire.PGMissing{k: {Object: e.Object, Need: e.Version}})
+	}
+	if how == fullWrite {
+		addSteps(&t, k, sub.Steps, bulk)
+		if !e.Delete && len(sub.Steps) > 0 {
+			t.SetVersion(k, store.Version(sub.Version), sub.Modified)
+		}
+		switch { // the primary orders these writes when an operator gives up unfound objects
+		case len(sub.Steps) == 0:
+			c.applyRevert(&t, sub, k)
+		case e.Delete && c.missing.has(k):
+			c.changeMissing(&t, map[store.Key]*wire.PGMissing{k: nil})
+		}
+	}
+	t.AppendLog(c.cfg.PG, logEntry(e))
+	c.log.entries = append(c.log.entries, e)
+	c.info.LastUpdate = e.Version
+	c.addResults([]wire.PGEntry{e})
+	if c.trim(&t, sub.Trim) { // otherwise the new log entry shows last_update, see load
+		c.putInfo(&t)
+	}
+	c.submit(&t, then)
+}
+
+// applyRevert applies a write without steps to this copy, see revertLost. The primary gives its object the new version, and on
+// the other copies the object becomes missing.
+func (c *localCopy) applyRevert(t *store.Txn, sub *wire.SubWrite, k store.Key) {
+	if !c.iv.isPrimaryRun(c.cfg.GID) {
+		c.changeMissing(t, map[store.Key]*wire.PGMissing{k: {Object: objectOf(k), Need: sub.Version}})
+		return
+	}
+	c.changeMissing(t, map[store.Key]*wire.PGMissing{k: nil})
+	t.SetVersion(k, store.Version(sub.Version), sub.Modified)
+}
