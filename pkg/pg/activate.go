@@ -26,7 +26,7 @@ func (pg *PG) activate() {
 		pg.advance()
 	})
 	lease := pg.beginFirstLease()
-	for _, q := range p.peers {
+	for _, q := range p.group.peers {
 		if act, up := pg.iv.isActing(q.id), pg.iv.isUp(q.id); act || up {
 			q.target = !act
 			pg.prepareActivation(q)
@@ -75,24 +75,24 @@ func (pg *PG) prepareActivation(q *peer) {
 
 // sendActivations sends the activations that have no answer yet, and repeats them (2.3).
 func (pg *PG) sendActivations() {
-	for _, q := range pg.members() {
+	for _, q := range pg.pri.group.members() {
 		if q.activated || !pg.shouldRepeat(q.activationSent) {
 			continue
 		}
 		q.activationSent = pg.now.Mono
 		a := *q.activation
 		a.Bounds = pg.remainingBounds()
-		pg.send(q.id, wire.Data, wire.TypePGActivate, pg.pri.round, &a, nil)
+		pg.pri.group.sendTo(q.id, wire.Data, wire.TypePGActivate, &a, nil)
 	}
 }
 
 // handleActivated receives a member's acknowledgement: it has stored the activation.
 func (pg *PG) handleActivated(r core.Received, a *wire.PGActivated) {
 	id, _ := pg.osdOf(r.From)
-	if pg.pri == nil || a.Round != pg.pri.round {
+	if pg.pri == nil || a.Round != pg.pri.group.round {
 		return
 	}
-	q := pg.peerOf(id)
+	q := pg.pri.group.peerOf(id)
 	if q == nil || !q.isMember() || q.activated {
 		return
 	}
@@ -127,7 +127,7 @@ func (pg *PG) awaitActivation() {
 		return
 	}
 	pg.pri.blocked = nil
-	for _, q := range pg.members() {
+	for _, q := range pg.pri.group.members() {
 		if !q.target && !q.activated {
 			pg.pri.blocked = append(pg.pri.blocked, q.id)
 		}
@@ -177,7 +177,7 @@ func (pg *PG) clean() bool {
 	if len(iv.Acting) != int(iv.Size) || pg.iv.isRemapped() {
 		return false
 	}
-	for _, q := range pg.members() {
+	for _, q := range pg.pri.group.members() {
 		if !q.activated || q.target || q.missing.len() > 0 {
 			return false
 		}
@@ -214,12 +214,12 @@ func (pg *PG) sendHistory() {
 			pg.saveHistory()
 		}
 	}
-	for _, q := range pg.members() {
+	for _, q := range pg.pri.group.members() {
 		if pg.knowsHistory(q) || !q.activated || !pg.shouldRepeat(q.historySent) {
 			continue
 		}
 		q.historySent = pg.now.Mono
-		pg.send(q.id, wire.Control, wire.TypePGHistory, p.round, &wire.PGHistory{
+		pg.pri.group.sendTo(q.id, wire.Control, wire.TypePGHistory, &wire.PGHistory{
 			HistoryLES: pg.own.info.HistoryLES, LEC: pg.own.info.LEC, Cleared: pg.own.info.Cleared,
 			Scrubbed: pg.own.info.Scrubbed, DeepScrubbed: pg.own.info.DeepScrubbed, Inconsistent: pg.own.info.Inconsistent,
 		}, nil)
@@ -238,7 +238,7 @@ func (pg *PG) knowsHistory(q *peer) bool {
 
 // allActingAcked reports whether every acting member has acknowledged history that fulfils a condition.
 func (pg *PG) allActingAcked(has func(wire.PGHistoryAck) bool) bool {
-	return !slices.ContainsFunc(pg.members(), func(q *peer) bool { return !q.target && !has(q.historyAcked) })
+	return !slices.ContainsFunc(pg.pri.group.members(), func(q *peer) bool { return !q.target && !has(q.historyAcked) })
 }
 
 // saveHistory stores the history, and then sends it to the members again.
@@ -249,7 +249,7 @@ func (pg *PG) saveHistory() {
 	lec, cleared := pg.own.info.LEC, pg.own.info.Cleared
 	pg.submit(&t, func() {
 		pg.pri.history = historyState{durableLEC: lec, durableCleared: cleared}
-		for _, q := range pg.members() {
+		for _, q := range pg.pri.group.members() {
 			q.historySent = never
 		}
 	})
@@ -258,10 +258,10 @@ func (pg *PG) saveHistory() {
 // handleHistoryAck notes the history that a member has stored.
 func (pg *PG) handleHistoryAck(r core.Received, a *wire.PGHistoryAck) {
 	id, _ := pg.osdOf(r.From)
-	if pg.pri == nil || a.Round != pg.pri.round {
+	if pg.pri == nil || a.Round != pg.pri.group.round {
 		return
 	}
-	if q := pg.peerOf(id); q != nil {
+	if q := pg.pri.group.peerOf(id); q != nil {
 		if q.historyAcked != *a { // newer history may be waiting: send it now
 			q.historySent = never
 		}
@@ -271,11 +271,11 @@ func (pg *PG) handleHistoryAck(r core.Received, a *wire.PGHistoryAck) {
 
 // removeStrays asks strays to remove their copies. A stray that does not get the message announces itself again.
 func (pg *PG) removeStrays() {
-	for _, q := range pg.pri.peers {
+	for _, q := range pg.pri.group.peers {
 		if q.isMember() || q.info == nil || q.hasNoCopy || !pg.shouldRepeat(q.historySent) || pg.iv.isUp(q.id) || pg.iv.isActing(q.id) {
 			continue
 		}
 		q.historySent = pg.now.Mono
-		pg.send(q.id, wire.Control, wire.TypePGRemove, pg.pri.round, &wire.PGRemove{}, nil)
+		pg.pri.group.sendTo(q.id, wire.Control, wire.TypePGRemove, &wire.PGRemove{}, nil)
 	}
 }

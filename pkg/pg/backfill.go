@@ -78,14 +78,14 @@ func (b *backfill) pushFailed(tr *transfer) {
 
 // backfilling reports whether a copy has to be filled.
 func (pg *PG) backfilling() bool {
-	return slices.ContainsFunc(pg.members(), func(q *peer) bool { return q.target && q.activated && q.info.Incomplete })
+	return slices.ContainsFunc(pg.pri.group.members(), func(q *peer) bool { return q.target && q.activated && q.info.Incomplete })
 }
 
 // continueBackfill continues the backfill of each target as far as possible. It abandons a batch that must not continue: the
 // interruption may last long, and writes to the objects of the batch would have to wait.
 func (pg *PG) continueBackfill() {
 	may := pg.mayBackfill()
-	for _, q := range pg.members() {
+	for _, q := range pg.pri.group.members() {
 		if !q.target || !q.activated || !q.info.Incomplete {
 			continue
 		}
@@ -182,8 +182,7 @@ func (pg *PG) drained(b *backfill) bool {
 // startScan lists the objects of the batch on both sides.
 func (pg *PG) startScan(q *peer, b *backfill) {
 	b.step, b.began = scanning, pg.now.Mono
-	pg.pri.recovery.lastBatch++
-	b.batch = pg.pri.recovery.lastBatch
+	b.batch = pg.pri.group.newNumber()
 	b.ownObjects, b.targetObjects, b.haveOwn, b.haveTarget, b.failedPush, b.queue, b.pushes, b.pushed = nil, nil, false, false, false, nil, 0, 0
 	b.scanFrom = q.info.Cursor
 	pg.requestScan(q, b)
@@ -235,7 +234,7 @@ func listAll(r store.Reader, from, to store.Key) any {
 // requestScan requests the next page of the target's objects.
 func (pg *PG) requestScan(q *peer, b *backfill) {
 	b.lastMessage = pg.now.Mono
-	pg.send(q.id, wire.Control, wire.TypePGScan, pg.pri.round, &wire.PGScan{
+	pg.pri.group.sendTo(q.id, wire.Control, wire.TypePGScan, &wire.PGScan{
 		Batch: b.batch, From: b.scanFrom, To: cursorAt(b.to), End: b.end,
 	}, nil)
 }
@@ -243,10 +242,10 @@ func (pg *PG) requestScan(q *peer, b *backfill) {
 // handleScanned receives a page of the target's objects.
 func (pg *PG) handleScanned(r core.Received, s *wire.PGScanned) {
 	id, _ := pg.osdOf(r.From)
-	if pg.pri == nil || s.Round != pg.pri.round {
+	if pg.pri == nil || s.Round != pg.pri.group.round {
 		return
 	}
-	q := pg.peerOf(id)
+	q := pg.pri.group.peerOf(id)
 	if q == nil || q.backfill == nil || q.backfill.step != scanning || q.backfill.batch != s.Batch || s.From != q.backfill.scanFrom || q.backfill.haveTarget {
 		return
 	}
@@ -294,7 +293,7 @@ func (pg *PG) compareBatch(q *peer, b *backfill) {
 		}
 	}
 	for _, k := range sortedKeys(theirs) {
-		if pg.own.lastLogged(k) == nil && pg.mayHaveLostObjects() {
+		if pg.own.lastLogged(k) == nil && pg.pri.group.mayHaveLostObjects() {
 			continue // this store may have lost it
 		}
 		b.queue = append(b.queue, &transfer{key: k, need: theirs[k], to: q, batch: b.batch, delete: true})
@@ -327,7 +326,7 @@ func (pg *PG) pushBatch(q *peer, b *backfill) {
 // requestCursorMove asks the target to move the cursor, because it has all objects of the batch.
 func (pg *PG) requestCursorMove(q *peer, b *backfill) {
 	b.lastMessage = pg.now.Mono
-	pg.send(q.id, wire.Control, wire.TypePGCursor, pg.pri.round, &wire.PGCursor{Batch: b.batch, To: cursorAt(b.to), Done: b.end}, nil)
+	pg.pri.group.sendTo(q.id, wire.Control, wire.TypePGCursor, &wire.PGCursor{Batch: b.batch, To: cursorAt(b.to), Done: b.end}, nil)
 }
 
 // abandonBatch ends a batch before it is complete. A new batch starts at the same cursor a moment later.
@@ -341,10 +340,10 @@ func (pg *PG) abandonBatch(q *peer, b *backfill) {
 // handleCursorAck ends a batch. From now on the target gets all writes to its objects.
 func (pg *PG) handleCursorAck(r core.Received, a *wire.PGCursorAck) {
 	id, _ := pg.osdOf(r.From)
-	if pg.pri == nil || a.Round != pg.pri.round {
+	if pg.pri == nil || a.Round != pg.pri.group.round {
 		return
 	}
-	q := pg.peerOf(id)
+	q := pg.pri.group.peerOf(id)
 	if q == nil || q.backfill == nil || q.backfill.step != moving || q.backfill.batch != a.Batch {
 		return
 	}
@@ -364,7 +363,7 @@ func (pg *PG) handleCursorAck(r core.Received, a *wire.PGCursorAck) {
 
 // tickBackfill repeats messages that have no answer.
 func (pg *PG) tickBackfill() {
-	for _, q := range pg.members() {
+	for _, q := range pg.pri.group.members() {
 		b := q.backfill
 		if b == nil || pg.now.Mono < b.lastMessage+2*pg.settings.Repeat {
 			continue

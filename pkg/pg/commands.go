@@ -42,7 +42,7 @@ func (pg *PG) Explain() status.Query {
 	if q.Why != "" {
 		s.Why = append(s.Why, q.Why)
 	}
-	if pg.pri != nil && pg.mayHaveLostObjects() {
+	if pg.pri != nil && pg.pri.group.mayHaveLostObjects() {
 		s.Why = append(s.Why, fmt.Sprintf("the store of %v has lost objects: \"not found\", new objects and listings wait until all copies have been compared", pg.cfg.OSD))
 	}
 	if pg.pri != nil && pg.pri.phase == active && pg.iv.isBelowMinSize() {
@@ -65,7 +65,7 @@ func (pg *PG) listUnfound(to core.Request) {
 		}
 		u.Objects = append(u.Objects, one)
 	}
-	for _, p := range pg.pri.peers {
+	for _, p := range pg.pri.group.peers {
 		if p.info != nil && !slices.Contains(u.Asked, p.id) {
 			u.Asked = append(u.Asked, p.id)
 		}

@@ -35,7 +35,7 @@ func (c *localCopy) forgetContents(t *store.Txn) {
 // objects may be lost. So the primary forgets its log, which contains that write. Peering then chooses a complete copy as the
 // authoritative one, and backfill compares all objects.
 func (pg *PG) restartDamaged() {
-	round := pg.pri.round + 1
+	round := pg.pri.group.round + 1
 	pg.stop()
 	var t store.Txn
 	pg.own.forgetContents(&t)

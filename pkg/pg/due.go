@@ -80,10 +80,10 @@ func (pg *PG) isIdle() bool {
 	if r := &p.recovery; len(r.active) > 0 || len(r.wanted) > 0 || r.otherCopyDamaged || r.reservation.requested || !r.budget.isFull(&pg.settings) || pg.own.missing.len() > 0 {
 		return false
 	}
-	if s := &p.scrub; s.step != scrubIdle || s.requested || s.reservation.requested || pg.anyCopyUnsure() {
+	if s := &p.scrub; s.step != scrubIdle || s.requested || s.reservation.requested || pg.pri.group.anyCopyUnsure() {
 		return false
 	}
-	for _, q := range p.peers {
+	for _, q := range p.group.peers {
 		if q.isMember() && !pg.needsNothing(q) || !q.isMember() && q.info != nil && !q.hasNoCopy {
 			return false
 		}

@@ -196,7 +196,7 @@ func (pg *PG) newLeaseRound() wire.PGLease {
 	}
 	pg.updateLease()
 	return wire.PGLease{
-		PG: wire.PG(pg.cfg.PG), Interval: pg.iv.First, Round: pg.pri.round,
+		PG: wire.PG(pg.cfg.PG), Interval: pg.iv.First, Round: pg.pri.group.round,
 		Number: ls.number, Length: pg.iv.Lease,
 	}
 }
@@ -227,7 +227,7 @@ func (pg *PG) renewLease() {
 
 // handleLeaseAck counts an acknowledgement, for its own round only (H5).
 func (pg *PG) handleLeaseAck(id osdmap.OSDID, l wire.PGLease) {
-	if pg.pri == nil || !pg.iv.isActing(id) || l.Round != pg.pri.round {
+	if pg.pri == nil || !pg.iv.isActing(id) || l.Round != pg.pri.group.round {
 		return
 	}
 	for i := range pg.pri.leases.rounds {

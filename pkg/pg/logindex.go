@@ -48,12 +48,12 @@ func versionAfter(e *wire.PGEntry) wire.PGVersion {
 // checkAgainstLog returns an error if this copy's store is wrong about an object, or may be: the log has another version, or
 // the store reports "not found" although it may have lost objects. Checksums do not show that, because rot in a key and lost
 // writes leave valid ones (8.5). v is the version in the store; zero: there is no object.
-func (pg *PG) checkAgainstLog(k store.Key, v wire.PGVersion) error {
+func (g *group) checkAgainstLog(k store.Key, v wire.PGVersion) error {
 	reason := ""
-	switch e := pg.own.lastLogged(k); {
+	switch e := g.own.lastLogged(k); {
 	case e != nil && versionAfter(e) != v:
 		reason = fmt.Sprintf("its version is %v, and the log has %v", v, versionAfter(e))
-	case e == nil && v.IsZero() && pg.mayHaveLostObjects():
+	case e == nil && v.IsZero() && g.mayHaveLostObjects():
 		reason = "this copy has lost objects, and this may be one of them"
 	default:
 		return nil

@@ -11,7 +11,7 @@ import (
 
 // startPeering makes this OSD the primary, in a new interval or in a further round of it.
 func (pg *PG) startPeering(round uint64) {
-	pg.pri = &primary{round: round, since: pg.now.Mono, writes: writes{byAsker: map[wire.Asker]*operation{}}}
+	pg.pri = &primary{group: &group{host: &pg.host, own: &pg.own, round: round}, since: pg.now.Mono, writes: writes{byAsker: map[wire.Asker]*operation{}}}
 	pg.advance()
 }
 
@@ -41,7 +41,7 @@ func (pg *PG) advance() {
 func (pg *PG) copies() []candidate {
 	info := pg.own.describe()
 	all := []candidate{{pg.cfg.OSD, &info}}
-	for _, q := range pg.pri.peers {
+	for _, q := range pg.pri.group.peers {
 		if q.info != nil && !q.hasNoCopy {
 			all = append(all, candidate{q.id, q.info})
 		}
@@ -65,15 +65,15 @@ func (pg *PG) chooseAuthority() {
 	pg.mergeHistories()
 	need := pg.neededIntervals()
 	for _, id := range pg.iv.Up {
-		pg.addPeer(id)
+		pg.pri.group.addPeer(id)
 	}
 	for _, m := range pg.iv.Acting {
-		pg.addPeer(m.OSD)
+		pg.pri.group.addPeer(m.OSD)
 	}
 	for _, iv := range need {
 		for _, m := range iv.Acting {
 			if isUpOnSameStore(pg.m, m) {
-				pg.addPeer(m.OSD)
+				pg.pri.group.addPeer(m.OSD)
 			}
 		}
 	}
@@ -121,7 +121,7 @@ func (pg *PG) becomeDown(downs []osdmap.OSDID, iv wire.PGInterval) {
 	pg.pri.why = fmt.Sprintf("there may have been writes in epochs %d to %d, and no OSD that served then can answer", iv.First, iv.Last)
 	pg.sometimes("pg is down")
 	for _, id := range downs {
-		if pg.isDamagedAt(id) {
+		if pg.pri.group.isDamagedAt(id) {
 			pg.pri.why += fmt.Sprintf("; the copy on %v is damaged: to give it up, use zeph osd lost and create a new store", id)
 		}
 	}
@@ -154,14 +154,14 @@ func (pg *PG) isNeeded(iv *wire.PGInterval) bool {
 // requestInfos sends a query to all peers that have not answered, and returns their ids.
 func (pg *PG) requestInfos() []osdmap.OSDID {
 	var waiting []osdmap.OSDID
-	for _, q := range pg.pri.peers {
+	for _, q := range pg.pri.group.peers {
 		if q.info != nil {
 			continue
 		}
 		waiting = append(waiting, q.id)
 		if pg.shouldRepeat(q.infoRequested) {
 			q.infoRequested = pg.now.Mono
-			pg.send(q.id, wire.Control, wire.TypePGQuery, pg.pri.round, &wire.PGQuery{}, nil)
+			pg.pri.group.sendTo(q.id, wire.Control, wire.TypePGQuery, &wire.PGQuery{}, nil)
 		}
 	}
 	return waiting
@@ -177,7 +177,7 @@ func (pg *PG) blockedInterval(need []wire.PGInterval) ([]osdmap.OSDID, wire.PGIn
 		}
 		var downs []osdmap.OSDID
 		for _, m := range iv.Acting {
-			if isUpOnSameStore(pg.m, m) && !pg.isDamagedAt(m.OSD) {
+			if isUpOnSameStore(pg.m, m) && !pg.pri.group.isDamagedAt(m.OSD) {
 				downs = nil
 				break
 			}
@@ -196,28 +196,19 @@ func (pg *PG) blockedInterval(need []wire.PGInterval) ([]osdmap.OSDID, wire.PGIn
 func (pg *PG) survivorAnswered(iv *wire.PGInterval) (answered, lost bool) {
 	lost = true
 	for _, m := range iv.Acting {
-		if pg.isDamagedAt(m.OSD) { // a damaged copy has forgotten what it had
+		if pg.pri.group.isDamagedAt(m.OSD) { // a damaged copy has forgotten what it had
 			lost = lost && isLost(pg.m, m, iv.First)
 			continue
 		}
 		if m.OSD == pg.cfg.OSD && m.Store == pg.cfg.Store {
 			return true, false
 		}
-		if q := pg.peerOf(m.OSD); q != nil && q.store == m.Store && q.info != nil {
+		if q := pg.pri.group.peerOf(m.OSD); q != nil && q.store == m.Store && q.info != nil {
 			return true, false
 		}
 		lost = lost && isLost(pg.m, m, iv.First)
 	}
 	return false, lost
-}
-
-// isDamagedAt reports whether the copy on an OSD could not be read there.
-func (pg *PG) isDamagedAt(id osdmap.OSDID) bool {
-	if id == pg.cfg.OSD {
-		return pg.own.info.Damaged
-	}
-	q := pg.peerOf(id)
-	return q != nil && q.info != nil && q.info.Damaged
 }
 
 // assumeLeasesOfLost assumes that leases were granted in intervals of which no member can answer (6.3).
@@ -275,7 +266,7 @@ func (pg *PG) canAct(id osdmap.OSDID, auth candidate) bool {
 	if slices.Contains(pg.pri.disjoint, id) || !pg.m.IsUp(id) {
 		return false
 	}
-	if q := pg.peerOf(id); q != nil && q.activated {
+	if q := pg.pri.group.peerOf(id); q != nil && q.activated {
 		return !q.info.Incomplete // it got every entry since its activation
 	}
 	for _, c := range pg.copies() {
@@ -284,7 +275,7 @@ func (pg *PG) canAct(id osdmap.OSDID, auth candidate) bool {
 		}
 	}
 	// A member without a copy starts with an empty one. The log completes that, if it goes back to the beginning.
-	q := pg.peerOf(id)
+	q := pg.pri.group.peerOf(id)
 	return q != nil && q.info != nil && q.hasNoCopy && (pg.iv.isUp(id) || pg.iv.isActing(id)) && auth.info.LogTail.IsZero()
 }
 
@@ -348,10 +339,10 @@ func (pg *PG) handleNotify(r core.Received, n *wire.PGNotify) {
 	if pg.pri == nil || !ok {
 		return
 	}
-	if n.Round != 0 && n.Round != pg.pri.round {
+	if n.Round != 0 && n.Round != pg.pri.group.round {
 		return
 	}
-	q := pg.addPeer(id)
+	q := pg.pri.group.addPeer(id)
 	if q == nil {
 		return
 	}
@@ -391,7 +382,7 @@ func (pg *PG) fetchLog() {
 		if len(a.log.entries) > 0 {
 			after = a.log.head()
 		}
-		pg.send(a.osd, wire.Control, wire.TypePGQuery, p.round, &wire.PGQuery{Log: true, After: after}, nil)
+		pg.pri.group.sendTo(a.osd, wire.Control, wire.TypePGQuery, &wire.PGQuery{Log: true, After: after}, nil)
 	}
 }
 
@@ -406,7 +397,7 @@ func (pg *PG) noteDisjoint(id osdmap.OSDID) {
 // handleLog receives a page of the authoritative log.
 func (pg *PG) handleLog(r core.Received, l *wire.PGLog) {
 	id, _ := pg.osdOf(r.From)
-	if pg.pri == nil || pg.pri.phase != getLog || l.Round != pg.pri.round || id != pg.pri.auth.osd {
+	if pg.pri == nil || pg.pri.phase != getLog || l.Round != pg.pri.group.round || id != pg.pri.auth.osd {
 		return
 	}
 	a := &pg.pri.auth
@@ -475,7 +466,7 @@ func (pg *PG) actingIsIdeal() bool {
 		if id == pg.cfg.OSD {
 			continue
 		}
-		q := pg.peerOf(id)
+		q := pg.pri.group.peerOf(id)
 		if q == nil || !q.activated || q.info.Incomplete || slices.Contains(pg.pri.disjoint, id) || !pg.m.IsUp(id) {
 			return false
 		}

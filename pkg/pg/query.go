@@ -125,7 +125,7 @@ func (pg *PG) queryPrimary(q *Query) {
 		}
 	}
 	q.Flight = len(p.writes.inFlight)
-	for _, peer := range p.peers {
+	for _, peer := range p.group.peers {
 		qp := QueryPeer{OSD: peer.id, Role: "stray", Heard: peer.info != nil, Activated: peer.activated, Missing: peer.missing.len()}
 		switch {
 		case pg.iv.isActing(peer.id):

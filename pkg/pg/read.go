@@ -30,7 +30,7 @@ func (pg *PG) startRead(o *object, op *operation) bool {
 		o.readers--
 		pg.hasRead(op.traced)
 		if a.err == nil {
-			a.err = pg.checkAgainstLog(k, a.reply.Version)
+			a.err = pg.pri.group.checkAgainstLog(k, a.reply.Version)
 		}
 		switch {
 		case a.err == nil:
@@ -81,7 +81,7 @@ func (pg *PG) handleReadError(k store.Key, err error) bool {
 	pg.counts.damaged++
 	pg.logWarn("pg found a damaged object", "object", k.String(), "err", err)
 	if damage.Part == store.PartObject {
-		pg.markUnsure(nil)
+		pg.pri.group.markUnsure(nil)
 	}
 	return pg.repairOwn(k)
 }
@@ -127,7 +127,7 @@ func (pg *PG) serveLists() {
 	if len(p.writes.lists) == 0 || !pg.serving() || !pg.leaseHeld() || pg.own.missing.len() > 0 {
 		return
 	}
-	if len(p.recovery.repairing) > 0 || pg.mayHaveLostObjects() { // some objects may not be listed
+	if len(p.recovery.repairing) > 0 || pg.pri.group.mayHaveLostObjects() { // some objects may not be listed
 		return
 	}
 	for _, l := range p.writes.lists {

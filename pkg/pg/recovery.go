@@ -21,7 +21,6 @@ type recovery struct {
 	otherCopyDamaged bool                        // another member has a damaged object, too, so a scrub should check all objects
 	reservation      localReservation            // reservation of this OSD
 	budget           budget
-	lastBatch        uint64        // number of the newest batch of backfill or chunk of a scrub, which are counted together
 	pushRounds       uint64        // newest value of transfer.round
 	tooFullUntil     time.Duration // this store is too full: nothing is pulled before this time
 }
@@ -75,7 +74,7 @@ func (pg *PG) continueRecovery() {
 		return
 	}
 	r := &p.recovery
-	if !pg.someMissing() && len(r.wanted) == 0 && !pg.backfilling() {
+	if !pg.pri.group.someMissing() && len(r.wanted) == 0 && !pg.backfilling() {
 		pg.releaseReservations()
 		return
 	}
@@ -92,11 +91,6 @@ func (pg *PG) continueRecovery() {
 		}
 	}
 	pg.continueBackfill()
-}
-
-// someMissing reports whether any member lacks an object.
-func (pg *PG) someMissing() bool {
-	return pg.own.missing.len() > 0 || slices.ContainsFunc(pg.members(), func(q *peer) bool { return q.missing.len() > 0 })
 }
 
 // recoverOwn starts transfers to this OSD.
@@ -118,7 +112,7 @@ func (pg *PG) recoverOwn() {
 // recoverOthers starts transfers to the other members.
 func (pg *PG) recoverOthers() {
 	r := &pg.pri.recovery
-	for _, q := range pg.members() {
+	for _, q := range pg.pri.group.members() {
 		for _, k := range q.missing.keys {
 			if len(r.active) >= pg.transfersAtOnce() || !q.reservation.granted {
 				break
@@ -155,7 +149,7 @@ func (pg *PG) recoverObject(k store.Key, client bool) {
 	// While a write is under way, a copy that has not received it refuses the push, and this store may not have the new version
 	// yet.
 	inFlight := pg.pri.writes.hasInFlight(k)
-	for _, q := range pg.members() {
+	for _, q := range pg.pri.group.members() {
 		if inFlight && !pg.pri.writes.waitsOnlyForRecovery(k, q) {
 			continue
 		}
@@ -196,7 +190,7 @@ func (pg *PG) tickRecovery() {
 			pg.push(tr)
 			continue
 		}
-		if !pg.m.IsUp(tr.from) || pg.peerOf(tr.from) == nil {
+		if !pg.m.IsUp(tr.from) || pg.pri.group.peerOf(tr.from) == nil {
 			tr.tried, tr.from = append(tr.tried, tr.from), osdmap.NoOSD
 		}
 		pg.pull(tr)

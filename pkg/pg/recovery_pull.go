@@ -12,12 +12,12 @@ import (
 // sources returns the OSDs that may have an object: first members that do not lack it, then strays (5.10).
 func (pg *PG) sources(k store.Key) []osdmap.OSDID {
 	var ids []osdmap.OSDID
-	for _, q := range pg.pri.peers {
+	for _, q := range pg.pri.group.peers {
 		if q.isMember() && q.activated && !q.missing.has(k) && !isBeyondCursor(q.info, k) {
 			ids = append(ids, q.id)
 		}
 	}
-	for _, q := range pg.pri.peers {
+	for _, q := range pg.pri.group.peers {
 		if !slices.Contains(ids, q.id) && q.info != nil && !q.hasNoCopy {
 			ids = append(ids, q.id)
 		}
@@ -52,7 +52,7 @@ func (pg *PG) pull(tr *transfer) {
 		return
 	}
 	tr.sent, tr.awaitsAnswer = pg.now.Mono, true
-	pg.send(tr.from, wire.Control, wire.TypePGPull, pg.pri.round, &wire.PGPull{
+	pg.pri.group.sendTo(tr.from, wire.Control, wire.TypePGPull, &wire.PGPull{
 		Object: objectOf(tr.key), Need: tr.need, Part: tr.current.number, Offset: tr.current.offset, Row: tr.current.row,
 	}, nil)
 }
@@ -230,8 +230,8 @@ func (pg *PG) storePart(tr *transfer, p *wire.PGPush, bulk []byte) {
 		tr.from = osdmap.NoOSD
 		if p.Absent {
 			tr.tried = append(tr.tried, id)
-			if q := pg.peerOf(id); q != nil && q.activated && !q.target && !q.missing.has(k) && !q.info.Unsure {
-				pg.markUnsure(q)
+			if q := pg.pri.group.peerOf(id); q != nil && q.activated && !q.target && !q.missing.has(k) && !q.info.Unsure {
+				pg.pri.group.markUnsure(q)
 			}
 		} else {
 			tr.damagedAt = append(tr.damagedAt, id)
@@ -270,7 +270,7 @@ func (pg *PG) storePart(tr *transfer, p *wire.PGPush, bulk []byte) {
 // noteDamagedCopy notes that another copy of an object that is being repaired is damaged, too. If that was not known before, a
 // scrub should check all objects.
 func (pg *PG) noteDamagedCopy(id osdmap.OSDID, k store.Key) {
-	if q := pg.peerOf(id); q != nil && q.isMember() && !q.target && !q.missing.has(k) {
+	if q := pg.pri.group.peerOf(id); q != nil && q.isMember() && !q.target && !q.missing.has(k) {
 		pg.pri.recovery.otherCopyDamaged = true
 	}
 }

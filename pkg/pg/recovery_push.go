@@ -60,7 +60,7 @@ func (pg *PG) sendPush(tr *transfer, push *wire.PGPush, data []byte) {
 	push.Object, push.Version, push.Batch, push.Go = objectOf(tr.key), tr.need, tr.batch, tr.round
 	tr.sent, tr.awaitsAnswer = pg.now.Mono, true
 	pg.spendBudget(len(data))
-	pg.send(tr.to.id, wire.Bulk, wire.TypePGPush, pg.pri.round, push, data)
+	pg.pri.group.sendTo(tr.to.id, wire.Bulk, wire.TypePGPush, push, data)
 	tr.bytes = push.Offset + uint64(len(data))
 }
 
@@ -97,7 +97,7 @@ func (pg *PG) cannotPush(tr *transfer, got *partRead) {
 func (pg *PG) handlePush(r core.Received, p *wire.PGPush) {
 	id, _ := pg.osdOf(r.From)
 	if pg.pri != nil {
-		if p.Pulled && p.Round == pg.pri.round {
+		if p.Pulled && p.Round == pg.pri.group.round {
 			pg.handlePulledPart(id, p, r.Bulk)
 		}
 		return
@@ -183,10 +183,10 @@ func (pg *PG) acceptsPush(k store.Key, p *wire.PGPush) bool {
 // handlePushed receives the acknowledgement or refusal of a part.
 func (pg *PG) handlePushed(r core.Received, a *wire.PGPushed) {
 	id, _ := pg.osdOf(r.From)
-	if pg.pri == nil || a.Round != pg.pri.round {
+	if pg.pri == nil || a.Round != pg.pri.group.round {
 		return
 	}
-	q, k := pg.peerOf(id), pg.keyOf(a.Object)
+	q, k := pg.pri.group.peerOf(id), pg.keyOf(a.Object)
 	if q == nil {
 		return
 	}

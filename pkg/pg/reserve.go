@@ -45,7 +45,7 @@ func (pg *PG) requestReservations() {
 	if !own.granted {
 		return
 	}
-	for _, q := range pg.members() {
+	for _, q := range pg.pri.group.members() {
 		if !pg.needsReservation(q) || q.reservation.granted || pg.now.Mono < q.reservation.refusedUntil {
 			continue
 		}
@@ -67,7 +67,7 @@ func (pg *PG) needsReservation(q *peer) bool {
 // requestRemote requests or renews a member's reservation.
 func (pg *PG) requestRemote(q *peer) {
 	q.reservation.requested, q.reservation.sent = true, pg.now.Mono
-	pg.send(q.id, wire.Control, wire.TypePGReserve, pg.pri.round, &wire.PGReserve{Step: wire.ReserveAsk, Backfill: q.target}, nil)
+	pg.pri.group.sendTo(q.id, wire.Control, wire.TypePGReserve, &wire.PGReserve{Step: wire.ReserveAsk, Backfill: q.target}, nil)
 }
 
 // releaseReservations releases all reservations for recovery.
@@ -77,7 +77,7 @@ func (pg *PG) releaseReservations() {
 		*s = localReservation{}
 		pg.emit(ReleaseReservation{PG: pg.cfg.PG})
 	}
-	for _, q := range pg.members() {
+	for _, q := range pg.pri.group.members() {
 		pg.releaseRemote(q)
 	}
 }
@@ -86,13 +86,13 @@ func (pg *PG) releaseReservations() {
 func (pg *PG) releaseRemote(q *peer) {
 	if q.reservation.requested {
 		q.reservation = remoteReservation{}
-		pg.send(q.id, wire.Control, wire.TypePGReserve, pg.pri.round, &wire.PGReserve{Step: wire.ReserveRelease}, nil)
+		pg.pri.group.sendTo(q.id, wire.Control, wire.TypePGReserve, &wire.PGReserve{Step: wire.ReserveRelease}, nil)
 	}
 }
 
 // tickReservation renews the reservations that are needed, and releases the others.
 func (pg *PG) tickReservation() {
-	for _, q := range pg.members() {
+	for _, q := range pg.pri.group.members() {
 		switch {
 		case q.reservation.requested && !pg.needsReservation(q):
 			pg.releaseRemote(q)
@@ -138,8 +138,8 @@ func (pg *PG) handleReserve(r core.Received, v *wire.PGReserve) {
 		return
 	}
 	if pg.pri != nil {
-		q := pg.peerOf(id)
-		if q == nil || v.Round != pg.pri.round || !q.reservation.requested {
+		q := pg.pri.group.peerOf(id)
+		if q == nil || v.Round != pg.pri.group.round || !q.reservation.requested {
 			return
 		}
 		switch v.Step {

@@ -172,7 +172,7 @@ func (pg *PG) tickScrub() {
 	switch s.step {
 	case scrubIdle:
 		pg.scheduleScrub()
-		if !s.requested || pg.pri.phase != active || pg.someMissing() {
+		if !s.requested || pg.pri.phase != active || pg.pri.group.someMissing() {
 			pg.releaseScrubReservations()
 			return
 		}
@@ -231,11 +231,9 @@ func (pg *PG) chooseChunk() {
 	})
 }
 
-// renumberChunk gives the chunk a new number, and returns it. So answers for the old number are ignored. A number is used only
-// once in an interval.
+// renumberChunk gives the chunk a new number, and returns it. So answers for the old number are ignored.
 func (pg *PG) renumberChunk() uint64 {
-	pg.pri.recovery.lastBatch++
-	pg.pri.scrub.chunk = pg.pri.recovery.lastBatch
+	pg.pri.scrub.chunk = pg.pri.group.newNumber()
 	return pg.pri.scrub.chunk
 }
 
@@ -248,7 +246,7 @@ func (pg *PG) drainChunk() {
 	s.step = scrubComparing
 	chunk := pg.renumberChunk()
 	s.copies = []scrubCopy{{osd: pg.cfg.OSD}}
-	for _, q := range pg.members() {
+	for _, q := range pg.pri.group.members() {
 		if !q.target {
 			s.copies = append(s.copies, scrubCopy{osd: q.id, requested: never})
 		}
@@ -288,7 +286,7 @@ func (pg *PG) requestChunk() {
 			continue
 		}
 		c.requested = pg.now.Mono
-		pg.send(c.osd, wire.Control, wire.TypePGScrub, pg.pri.round, &wire.PGScrub{
+		pg.pri.group.sendTo(c.osd, wire.Control, wire.TypePGScrub, &wire.PGScrub{
 			Chunk: s.chunk, From: from, To: cursorAt(s.to), End: s.end, Deep: s.deep,
 		}, nil)
 	}
@@ -331,7 +329,7 @@ func scrubRange(r store.Reader, from, to store.Key, deep bool) any {
 // handleScrubbed receives the objects of a chunk from another copy.
 func (pg *PG) handleScrubbed(r core.Received, a *wire.PGScrubbed) {
 	id, _ := pg.osdOf(r.From)
-	if pg.pri == nil || a.Round != pg.pri.round || a.Chunk != pg.pri.scrub.chunk || pg.pri.scrub.step != scrubComparing {
+	if pg.pri == nil || a.Round != pg.pri.group.round || a.Chunk != pg.pri.scrub.chunk || pg.pri.scrub.step != scrubComparing {
 		return
 	}
 	if a.Failed {
@@ -391,7 +389,7 @@ func (pg *PG) orderRepairs() {
 		}
 		if pg.now.Mono >= o.sent+2*pg.settings.Repeat {
 			o.sent = pg.now.Mono
-			pg.send(o.osd, wire.Control, wire.TypePGRepair, pg.pri.round, &wire.PGRepair{
+			pg.pri.group.sendTo(o.osd, wire.Control, wire.TypePGRepair, &wire.PGRepair{
 				Chunk: s.chunk, Object: objectOf(o.key), Need: o.need, Delete: o.delete,
 			}, nil)
 		}
@@ -457,12 +455,12 @@ func (pg *PG) endScrub(whole bool) {
 		if s.deep {
 			pg.own.info.DeepScrubbed = pg.own.info.Scrubbed
 		}
-		for _, q := range pg.members() {
+		for _, q := range pg.pri.group.members() {
 			q.historySent = never
 		}
 		var t store.Txn
 		if s.repair {
-			pg.copiesCompared(&t, left)
+			pg.pri.group.copiesCompared(&t, left)
 		}
 		pg.own.putInfo(&t)
 		pg.submit(&t, nil)

@@ -58,10 +58,10 @@ func (pg *PG) handleRepair(r core.Received, q *wire.PGRepair) {
 // handleRepaired receives the answer to an order. If the copy has noted the object as missing, recovery copies it.
 func (pg *PG) handleRepaired(r core.Received, a *wire.PGRepaired) {
 	id, _ := pg.osdOf(r.From)
-	if pg.pri == nil || a.Round != pg.pri.round || a.Chunk != pg.pri.scrub.chunk {
+	if pg.pri == nil || a.Round != pg.pri.group.round || a.Chunk != pg.pri.scrub.chunk {
 		return
 	}
-	q, k := pg.peerOf(id), pg.keyOf(a.Object)
+	q, k := pg.pri.group.peerOf(id), pg.keyOf(a.Object)
 	for _, o := range slices.Clone(pg.pri.scrub.orders) {
 		if o.osd != id || o.key != k || q == nil {
 			continue

@@ -25,7 +25,7 @@ func (pg *PG) requestScrubReservations() {
 		return
 	}
 	pg.renewScrubReservations()
-	for _, q := range pg.members() {
+	for _, q := range pg.pri.group.members() {
 		if q.target || q.scrubReservation.granted {
 			continue
 		}
@@ -40,18 +40,18 @@ func (pg *PG) requestScrubReservations() {
 func (pg *PG) holdsScrubReservations() bool {
 	s := &pg.pri.scrub
 	lacks := func(q *peer) bool { return !q.target && !q.scrubReservation.granted }
-	return s.urgent || s.reservation.granted && !slices.ContainsFunc(pg.members(), lacks)
+	return s.urgent || s.reservation.granted && !slices.ContainsFunc(pg.pri.group.members(), lacks)
 }
 
 // requestRemoteScrub requests or renews a member's reservation.
 func (pg *PG) requestRemoteScrub(q *peer) {
 	q.scrubReservation.requested, q.scrubReservation.sent = true, pg.now.Mono
-	pg.send(q.id, wire.Control, wire.TypePGReserve, pg.pri.round, &wire.PGReserve{Step: wire.ReserveAsk, Scrub: true}, nil)
+	pg.pri.group.sendTo(q.id, wire.Control, wire.TypePGReserve, &wire.PGReserve{Step: wire.ReserveAsk, Scrub: true}, nil)
 }
 
 // renewScrubReservations renews the reservations of other OSDs.
 func (pg *PG) renewScrubReservations() {
-	for _, q := range pg.members() {
+	for _, q := range pg.pri.group.members() {
 		if q.scrubReservation.granted && pg.now.Mono >= q.scrubReservation.sent+reservationRenew {
 			pg.requestRemoteScrub(q)
 		}
@@ -66,10 +66,10 @@ func (pg *PG) releaseScrubReservations() {
 	}
 	s.reservation = localReservation{}
 	pg.emit(ReleaseReservation{PG: pg.cfg.PG, Scrub: true})
-	for _, q := range pg.members() {
+	for _, q := range pg.pri.group.members() {
 		if q.scrubReservation.requested {
 			q.scrubReservation = remoteReservation{}
-			pg.send(q.id, wire.Control, wire.TypePGReserve, pg.pri.round, &wire.PGReserve{Step: wire.ReserveRelease, Scrub: true}, nil)
+			pg.pri.group.sendTo(q.id, wire.Control, wire.TypePGReserve, &wire.PGReserve{Step: wire.ReserveRelease, Scrub: true}, nil)
 		}
 	}
 }
@@ -95,8 +95,8 @@ func (pg *PG) sendScrubGrant() {
 // handleScrubReserve receives a message about a reservation, as primary or as copy.
 func (pg *PG) handleScrubReserve(id osdmap.OSDID, v *wire.PGReserve) {
 	if pg.pri != nil {
-		q := pg.peerOf(id)
-		if q != nil && v.Round == pg.pri.round && q.scrubReservation.requested && v.Step == wire.ReserveGrant && !q.scrubReservation.granted {
+		q := pg.pri.group.peerOf(id)
+		if q != nil && v.Round == pg.pri.group.round && q.scrubReservation.requested && v.Step == wire.ReserveGrant && !q.scrubReservation.granted {
 			q.scrubReservation.granted = true
 			pg.tickScrub()
 		}

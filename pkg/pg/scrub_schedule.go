@@ -34,7 +34,7 @@ func (pg *PG) scheduleScrub() {
 		pg.requestScrub(scrubKind{deep: true, repair: true})
 		return
 	}
-	if pg.anyCopyUnsure() {
+	if pg.pri.group.anyCopyUnsure() {
 		pg.requestScrub(scrubKind{repair: true})
 		s.urgent = true
 		return

@@ -205,7 +205,7 @@ func (pg *PG) spaceFor(growth uint64) verdict {
 	}
 	n := withOverhead(growth)
 	v := pg.space.check(pg.cfg.OSD, pg.cfg.OSD, n, pg.m)
-	for _, q := range pg.members() {
+	for _, q := range pg.pri.group.members() {
 		v = max(v, pg.space.check(q.id, pg.cfg.OSD, n, pg.m))
 	}
 	return v
@@ -216,7 +216,7 @@ func (pg *PG) addUnacked(n uint64) {
 	ws := &pg.pri.writes
 	pg.space.setUnacked(pg.cfg.OSD, ws.localGrowth, ws.localGrowth+n)
 	ws.localGrowth += n
-	for _, q := range pg.members() {
+	for _, q := range pg.pri.group.members() {
 		pg.space.setUnacked(q.id, q.unackedGrowth, q.unackedGrowth+n)
 		q.unackedGrowth += n
 	}
@@ -224,7 +224,7 @@ func (pg *PG) addUnacked(n uint64) {
 
 // recountUnacked computes the unacknowledged growth of a member again, after it has acknowledged writes.
 func (pg *PG) recountUnacked(q *peer) {
-	if pg.peerOf(q.id) != q {
+	if pg.pri.group.peerOf(q.id) != q {
 		return // it is not a peer any more, and its share was cleared
 	}
 	var sum uint64
@@ -253,7 +253,7 @@ func (pg *PG) clearAllUnacked() {
 	ws := &pg.pri.writes
 	pg.space.setUnacked(pg.cfg.OSD, ws.localGrowth, 0)
 	ws.localGrowth = 0
-	for _, q := range pg.pri.peers {
+	for _, q := range pg.pri.group.peers {
 		pg.clearUnacked(q)
 	}
 }

@@ -84,7 +84,7 @@ func (pg *PG) states() states {
 	if pg.iv.isRemapped() {
 		s |= sRemapped
 	}
-	if pg.own.info.Inconsistent > 0 || pg.mayHaveLostObjects() && pg.pri.scrub.states() == 0 {
+	if pg.own.info.Inconsistent > 0 || pg.pri.group.mayHaveLostObjects() && pg.pri.scrub.states() == 0 {
 		s |= sInconsistent
 	}
 	return s | pg.pri.scrub.states()
@@ -116,7 +116,7 @@ func (pg *PG) primaryStates() states {
 	if pg.clean() {
 		return s | sClean
 	}
-	if pg.iv.isUndersized() || pg.someMissing() {
+	if pg.iv.isUndersized() || pg.pri.group.someMissing() {
 		s |= sDegraded
 	}
 	return s | pg.recoveryStates()
@@ -129,14 +129,14 @@ func (pg *PG) recoveryStates() states {
 	if len(r.unfound) > 0 {
 		s |= sUnfound
 	}
-	if pg.someMissing() {
+	if pg.pri.group.someMissing() {
 		if r.reservation.granted || len(r.active) > 0 {
 			s |= sRecovering
 		} else {
 			s |= sRecoveryWait
 		}
 	}
-	for _, q := range pg.members() {
+	for _, q := range pg.pri.group.members() {
 		switch {
 		case !q.target || !q.activated || !q.info.Incomplete:
 		case q.reservation.granted && r.reservation.granted && !pg.m.Has(osdmap.FlagNoBackfill):
@@ -166,7 +166,7 @@ func (pg *PG) EachPeer(yield func(osdmap.OSDID)) {
 		yield(m.OSD)
 	}
 	if pg.pri != nil {
-		for _, q := range pg.pri.peers {
+		for _, q := range pg.pri.group.peers {
 			yield(q.id)
 		}
 	}
@@ -185,7 +185,7 @@ func (pg *PG) Stat() wire.PGStat {
 	if pg.pri == nil {
 		return s
 	}
-	if pg.mayHaveLostObjects() { // the number is not known
+	if pg.pri.group.mayHaveLostObjects() { // the number is not known
 		s.Damaged = max(s.Damaged, 1)
 	}
 	s.Uncounted = !pg.pri.counted && pg.statsTxns != pg.txns || pg.own.missing.len() > 0
@@ -204,8 +204,8 @@ func (pg *PG) Stat() wire.PGStat {
 	if pg.own.info.Damaged {
 		s.Anew = append(s.Anew, pg.cfg.OSD)
 	}
-	for _, q := range pg.pri.peers {
-		if pg.isDamagedAt(q.id) {
+	for _, q := range pg.pri.group.peers {
+		if pg.pri.group.isDamagedAt(q.id) {
 			s.Anew = append(s.Anew, q.id)
 		}
 	}
@@ -228,7 +228,7 @@ func (pg *PG) countLacking() (degraded, misplaced uint64) {
 	iv := pg.iv
 	degraded = uint64(pg.own.missing.len())
 	short := max(0, int(iv.Size)-len(iv.Acting))
-	for _, q := range pg.members() {
+	for _, q := range pg.pri.group.members() {
 		degraded += uint64(q.missing.len())
 		if !q.target || !q.info.Incomplete {
 			continue

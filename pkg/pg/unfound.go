@@ -96,7 +96,7 @@ func (pg *PG) mayHaveUnfound() []osdmap.OSDID {
 func (pg *PG) deleteLost(k store.Key) {
 	sub := pg.lostWrite(k)
 	sub.Steps = []wire.Step{{Op: wire.StepRemove}}
-	for _, q := range pg.members() {
+	for _, q := range pg.pri.group.members() {
 		q.missing.remove(k)
 	}
 	pg.orderLost(k, sub)
@@ -120,7 +120,7 @@ func (pg *PG) revertLost(k store.Key) {
 	sub := pg.lostWrite(k)
 	need := wire.PGMissing{Object: objectOf(k), Need: pg.own.nextVersion()}
 	pg.orderLost(k, sub)
-	for _, q := range pg.members() {
+	for _, q := range pg.pri.group.members() {
 		if !isBeyondCursor(q.info, k) {
 			q.missing.set(k, need)
 		}

@@ -36,40 +36,40 @@ func (img *Image) findUnsure(r store.Reader) error {
 }
 
 // mayHaveLostObjects reports whether the primary's own copy is unsure, and has not been compared with the others since.
-func (pg *PG) mayHaveLostObjects() bool {
-	return pg.own.unsure && !pg.pri.compared && pg.iv.Size > 1
+func (g *group) mayHaveLostObjects() bool {
+	return g.own.unsure && !g.compared && g.iv.Size > 1
 }
 
 // anyCopyUnsure reports whether an acting copy is unsure, and the copies have not been compared since.
-func (pg *PG) anyCopyUnsure() bool {
-	if pg.pri.compared || len(pg.iv.Acting) < 2 {
+func (g *group) anyCopyUnsure() bool {
+	if g.compared || len(g.iv.Acting) < 2 {
 		return false
 	}
-	unsure := pg.own.unsure
-	for _, q := range pg.members() {
+	unsure := g.own.unsure
+	for _, q := range g.members() {
 		unsure = unsure || !q.target && q.activated && q.info.Unsure
 	}
 	return unsure
 }
 
 // markUnsure notes that a member may have lost objects; nil stands for this OSD.
-func (pg *PG) markUnsure(q *peer) {
+func (g *group) markUnsure(q *peer) {
 	if q == nil {
-		pg.own.unsure = true
+		g.own.unsure = true
 	} else {
 		info := *q.info
 		info.Unsure = true
 		q.info = &info
 	}
-	pg.pri.compared = false
+	g.compared = false
 }
 
 // copiesCompared notes that a scrub has repaired the copies as far as possible. left is the number of objects that are still
 // inconsistent.
-func (pg *PG) copiesCompared(t *store.Txn, left uint64) {
-	pg.pri.compared = true
+func (g *group) copiesCompared(t *store.Txn, left uint64) {
+	g.compared = true
 	if left == 0 {
-		pg.own.clearUnsure(t)
+		g.own.clearUnsure(t)
 	}
 }
 

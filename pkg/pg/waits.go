@@ -86,7 +86,7 @@ func (pg *PG) operationWaitsFor(o *operation) Waits {
 	case obj != nil && obj.readers > 0 && o.write != nil:
 		return Waits{Text: "for its own disk to read the object"}
 	}
-	if lacking := pg.membersWhere(func(q *peer) bool { return q.missing.has(k) }); len(lacking) > 0 {
+	if lacking := pg.pri.group.membersWhere(func(q *peer) bool { return q.missing.has(k) }); len(lacking) > 0 {
 		return Waits{Text: fmt.Sprintf("for the recovery of the object on %s", namesOf(lacking)), OSDs: lacking}
 	}
 	switch {
@@ -107,7 +107,7 @@ func (pg *PG) listsWaitFor() Waits {
 	if w, waits := pg.servingWaitsFor(true); waits {
 		return w
 	}
-	if pg.own.missing.len() > 0 || len(pg.pri.recovery.repairing) > 0 || pg.mayHaveLostObjects() {
+	if pg.own.missing.len() > 0 || len(pg.pri.recovery.repairing) > 0 || pg.pri.group.mayHaveLostObjects() {
 		return Waits{Text: fmt.Sprintf("for the recovery of objects in pg %v", pg.cfg.PG)}
 	}
 	return Waits{Text: fmt.Sprintf("for writes in pg %v that it may show", pg.cfg.PG)}
@@ -141,7 +141,7 @@ func (pg *PG) withoutLeaseAck() []osdmap.OSDID {
 	if len(rounds) == 0 {
 		return nil
 	}
-	return pg.membersWhere(func(q *peer) bool { return !q.target && !slices.Contains(rounds[0].acks, q.id) })
+	return pg.pri.group.membersWhere(func(q *peer) bool { return !q.target && !slices.Contains(rounds[0].acks, q.id) })
 }
 
 // writeWaitsFor returns what a write that was sent to the copies waits for, or a read of an object that is being written. Writes
@@ -151,7 +151,7 @@ func (pg *PG) writeWaitsFor(o *operation) Waits {
 		if w.durableOnActing {
 			continue
 		}
-		lacking := pg.membersWhere(func(q *peer) bool { return !q.target && q.acked.Compare(w.sub.Version) < 0 })
+		lacking := pg.pri.group.membersWhere(func(q *peer) bool { return !q.target && q.acked.Compare(w.sub.Version) < 0 })
 		what := "it"
 		if w.op != o {
 			what = "an older write"
@@ -168,17 +168,6 @@ func (pg *PG) writeWaitsFor(o *operation) Waits {
 		}
 	}
 	return ownDisk
-}
-
-// membersWhere returns the members, without this OSD, for which a condition holds.
-func (pg *PG) membersWhere(holds func(*peer) bool) []osdmap.OSDID {
-	var ids []osdmap.OSDID
-	for _, q := range pg.members() {
-		if holds(q) {
-			ids = append(ids, q.id)
-		}
-	}
-	return ids
 }
 
 // namesOf returns the names of some OSDs.
