@@ -249,9 +249,7 @@ func (pg *PG) saveHistory() {
 	lec, cleared := pg.own.info.LEC, pg.own.info.Cleared
 	pg.submit(&t, func() {
 		pg.pri.history = historyState{durableLEC: lec, durableCleared: cleared}
-		for _, q := range pg.pri.group.members() {
-			q.historySent = never
-		}
+		pg.pri.group.historyChanged()
 	})
 }
 
@@ -279,3 +277,6 @@ func (pg *PG) removeStrays() {
 		pg.pri.group.sendTo(q.id, wire.Control, wire.TypePGRemove, &wire.PGRemove{}, nil)
 	}
 }
+
+// isActive reports whether peering has ended. The PG may still have too few copies to serve.
+func (pg *PG) isActive() bool { return pg.pri.phase == active }

@@ -214,23 +214,6 @@ func (b *backfill) bounds(span store.Span) (from, to store.Key) {
 	return from, to
 }
 
-// listAll returns all items of a range, or an error.
-func listAll(r store.Reader, from, to store.Key) any {
-	var all []store.Item
-	for more := true; more; {
-		var items []store.Item
-		var err error
-		if items, more, err = r.List(from, to, 0); err != nil {
-			return err
-		}
-		all = append(all, items...)
-		if len(items) > 0 {
-			from = items[len(items)-1].Key.Next()
-		}
-	}
-	return all
-}
-
 // requestScan requests the next page of the target's objects.
 func (pg *PG) requestScan(q *peer, b *backfill) {
 	b.lastMessage = pg.now.Mono

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"zeph/pkg/core"
-	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 	"zeph/pkg/wire"
 )
@@ -25,7 +24,7 @@ func (pg *PG) handleCommand(r core.Received, c *wire.Command) {
 	case "pg unfound delete", "pg unfound revert":
 		pg.giveUpUnfound(r.Request, c.Name == "pg unfound revert")
 	default:
-		pg.scrubCommand(r.Request, c)
+		pg.pri.scrub.handleCommand(r.Request, c)
 	}
 }
 
@@ -71,32 +70,4 @@ func (pg *PG) listUnfound(to core.Request) {
 		}
 	}
 	pg.answerJSON(to, "", u)
-}
-
-// listInconsistent answers with the inconsistent objects that the last scrub found.
-func (pg *PG) listInconsistent(to core.Request) {
-	if pg.learnSchedule().repeatDeep {
-		pg.fail(to, wire.Denied.Errorf("pg %v: an earlier primary found %d inconsistent objects; the next deep scrub will find their names", pg.cfg.PG, pg.own.info.Inconsistent))
-		return
-	}
-	answer := status.Inconsistent{PG: pg.cfg.PG.String(), ScrubMS: osdmap.UnixMilli(pg.own.info.Scrubbed), Objects: []status.InconsistentOne{}}
-	for _, inc := range pg.pri.scrub.last {
-		if !inc.Repaired {
-			answer.Objects = append(answer.Objects, inc.one())
-		}
-	}
-	pg.answerJSON(to, "", answer)
-}
-
-// one returns the object as status.InconsistentOne.
-func (inc *Inconsistency) one() status.InconsistentOne {
-	one := status.InconsistentOne{Namespace: inc.key.Namespace, Name: inc.key.Name, Version: inc.Version, Copies: []status.CopyState{}, Fixable: inc.Why == ""}
-	for _, id := range inc.Right {
-		one.Copies = append(one.Copies, status.CopyState{OSD: id, Errors: []string{}})
-	}
-	for _, w := range inc.Wrong {
-		one.Copies = append(one.Copies, status.CopyState{OSD: w.OSD, Errors: []string{w.What}, From: w.Offset, To: w.Offset + w.Length})
-	}
-	slices.SortStableFunc(one.Copies, func(a, b status.CopyState) int { return int(a.OSD) - int(b.OSD) })
-	return one
 }

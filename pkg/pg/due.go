@@ -30,7 +30,7 @@ func (pg *PG) computeDue() time.Duration {
 	case pg.removed || pg.m == nil:
 		return notDue
 	case pg.pri != nil && pg.isIdle():
-		return min(pg.leaseDue(), pg.statsDue(), pg.pri.schedule.nextCheck)
+		return min(pg.leaseDue(), pg.statsDue(), pg.pri.scrub.due())
 	case pg.pri != nil:
 		return 0
 	case pg.rep == nil:
@@ -77,10 +77,10 @@ func (pg *PG) isIdle() bool {
 	if p.phase != active || len(pg.bounds) > 0 || len(p.writes.ops) > 0 || len(p.writes.lists) > 0 || p.wantActing != nil {
 		return false
 	}
-	if r := &p.recovery; len(r.active) > 0 || len(r.wanted) > 0 || r.otherCopyDamaged || r.reservation.requested || !r.budget.isFull(&pg.settings) || pg.own.missing.len() > 0 {
+	if r := &p.recovery; len(r.active) > 0 || len(r.wanted) > 0 || r.reservation.requested || !r.budget.isFull(&pg.settings) || pg.own.missing.len() > 0 {
 		return false
 	}
-	if s := &p.scrub; s.step != scrubIdle || s.requested || s.reservation.requested || pg.pri.group.anyCopyUnsure() {
+	if !p.scrub.isIdle() {
 		return false
 	}
 	for _, q := range p.group.peers {

@@ -136,3 +136,10 @@ func (g *group) newNumber() uint64 {
 	g.lastNumber++
 	return g.lastNumber
 }
+
+// historyChanged makes the primary send the history to all members at once, without waiting for the time to repeat it.
+func (g *group) historyChanged() {
+	for _, q := range g.members() {
+		q.historySent = never
+	}
+}

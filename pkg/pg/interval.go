@@ -17,7 +17,7 @@ func (pg *PG) open(ev Open) {
 	pg.assumeLeases()
 	if ev.Base.Map != nil {
 		pg.m = ev.Base.Map
-		pg.rep = &replica{} // this run has no part in the interval: the next map begins a new one
+		pg.rep = newReplica(&pg.own) // this run has no part in the interval: the next map begins a new one
 	}
 	if pg.own.info.BeingRemoved {
 		pg.removing = &removal{}
@@ -200,7 +200,7 @@ func (pg *PG) begin() {
 		pg.startPeering(1)
 		return
 	}
-	pg.rep = &replica{}
+	pg.rep = newReplica(&pg.own)
 	pg.announce()
 }
 

@@ -175,3 +175,14 @@ func (c *localCopy) removeMissing(k store.Key, v wire.PGVersion) {
 func damagedHere(k store.Key, need wire.PGVersion) *wire.PGMissing {
 	return &wire.PGMissing{Object: objectOf(k), Need: need, Have: need}
 }
+
+// applyRepair makes a wrong object on this copy missing, or removes it.
+func (c *localCopy) applyRepair(k store.Key, need wire.PGVersion, remove bool) {
+	var t store.Txn
+	if remove {
+		t.Remove(k)
+	} else {
+		c.changeMissing(&t, map[store.Key]*wire.PGMissing{k: damagedHere(k, need)})
+	}
+	c.submit(&t, nil)
+}

@@ -11,7 +11,7 @@ import (
 
 // startPeering makes this OSD the primary, in a new interval or in a further round of it.
 func (pg *PG) startPeering(round uint64) {
-	pg.pri = &primary{group: &group{host: &pg.host, own: &pg.own, round: round}, since: pg.now.Mono, writes: writes{byAsker: map[wire.Asker]*operation{}}}
+	pg.pri = newPrimary(pg, round)
 	pg.advance()
 }
 

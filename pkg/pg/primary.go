@@ -53,8 +53,26 @@ type primary struct {
 	recovery recovery
 	history  historyState
 	scrub    scrubber
-	schedule schedule
 	commands []core.Request // commands of operators that wait for the store
+}
+
+// newPrimary returns a primary at the beginning of a round of peering, with its parts connected.
+func newPrimary(pg *PG, round uint64) *primary {
+	h, own := &pg.host, &pg.own
+	g := &group{host: h, own: own, round: round}
+	p := &primary{group: g, since: pg.now.Mono, writes: writes{byAsker: map[wire.Asker]*operation{}}}
+	p.scrub = scrubber{host: h, own: own, group: g, peering: pg, clients: pg, recovery: &p.recovery}
+	return p
+}
+
+// handle passes a message of this round to the part that it is for.
+func (p *primary) handle(from osdmap.OSDID, r core.Received) {
+	switch body := r.Body.(type) {
+	case *wire.PGScrubbed:
+		p.scrub.handleScrubbed(from, body)
+	case *wire.PGRepaired:
+		p.scrub.handleRepaired(from, body)
+	}
 }
 
 // authority is the copy whose log counts.

@@ -12,17 +12,15 @@ import (
 // recovery copies whole objects to copies that lack them, one by one (10.1). Objects that clients wait for come first. Then
 // come those that the primary lacks, because it can push only what it has, and then those that the others lack.
 type recovery struct {
-	wanted           []store.Key                 // objects that clients wait for, in the order of the requests
-	active           []*transfer                 // transfers that are under way
-	unfound          map[store.Key]lostObject    // objects that no reachable copy has
-	repairing        map[store.Key]bool          // objects that are damaged here, until it is known which version is needed
-	unrepairable     map[store.Key]bool          // objects that a scrub could not repair, not even by combining damaged copies
-	pushNotBefore    map[store.Key]time.Duration // earliest time of the next push, for objects that could not be pushed
-	otherCopyDamaged bool                        // another member has a damaged object, too, so a scrub should check all objects
-	reservation      localReservation            // reservation of this OSD
-	budget           budget
-	pushRounds       uint64        // newest value of transfer.round
-	tooFullUntil     time.Duration // this store is too full: nothing is pulled before this time
+	wanted        []store.Key                 // objects that clients wait for, in the order of the requests
+	active        []*transfer                 // transfers that are under way
+	unfound       map[store.Key]lostObject    // objects that no reachable copy has
+	repairing     map[store.Key]bool          // objects that are damaged here, until it is known which version is needed
+	pushNotBefore map[store.Key]time.Duration // earliest time of the next push, for objects that could not be pushed
+	reservation   localReservation            // reservation of this OSD
+	budget        budget
+	pushRounds    uint64        // newest value of transfer.round
+	tooFullUntil  time.Duration // this store is too full: nothing is pulled before this time
 }
 
 // lostObject is an object that is unfound.

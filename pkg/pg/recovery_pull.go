@@ -104,18 +104,16 @@ func (pg *PG) clearUnfound() {
 
 // isDamagedEverywhere reports whether there are copies of an object, but no intact one.
 func (pg *PG) isDamagedEverywhere(k store.Key) bool {
-	return pg.pri.recovery.unfound[k].damaged || pg.pri.recovery.unrepairable[k]
+	return pg.pri.recovery.unfound[k].damaged || pg.pri.scrub.isUnrepairable(k)
 }
 
 // repairOwn treats a damaged object as missing, if there is another copy to ask (8.3). It reports whether operations on the
 // object should wait.
 func (pg *PG) repairOwn(k store.Key) bool {
-	if pg.pri == nil || pg.pri.recovery.unrepairable[k] {
+	if pg.pri == nil || pg.pri.scrub.isUnrepairable(k) {
 		return false
 	}
-	if o := pg.objects[k]; o != nil {
-		o.known = false
-	}
+	pg.invalidate(k)
 	r := &pg.pri.recovery
 	if r.repairing[k] || pg.own.missing.has(k) {
 		return true
@@ -147,10 +145,7 @@ func (pg *PG) repairOwn(k store.Key) bool {
 		}
 		// The object's record is damaged, and the log has no entry of it. Only a comparison with the other copies shows what it
 		// was.
-		if s := &pg.pri.scrub; s.step == scrubIdle && (!s.requested || s.scheduled) {
-			pg.requestScrub(scrubKind{repair: true})
-			s.urgent = true
-		}
+		pg.pri.scrub.requestUrgentRepair()
 	})
 	return true
 }
@@ -271,6 +266,12 @@ func (pg *PG) storePart(tr *transfer, p *wire.PGPush, bulk []byte) {
 // scrub should check all objects.
 func (pg *PG) noteDamagedCopy(id osdmap.OSDID, k store.Key) {
 	if q := pg.pri.group.peerOf(id); q != nil && q.isMember() && !q.target && !q.missing.has(k) {
-		pg.pri.recovery.otherCopyDamaged = true
+		pg.pri.scrub.noteDamagedCopy()
 	}
 }
+
+// beingRepaired returns the objects that are damaged here, and whose version is not known yet.
+func (r *recovery) beingRepaired() []store.Key { return sortedKeys(r.repairing) }
+
+// scrubEnded ends the wait of the objects that are being repaired. A scrub has made them missing, or has found that it cannot.
+func (r *recovery) scrubEnded() { r.repairing = nil }

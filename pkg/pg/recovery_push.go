@@ -84,7 +84,7 @@ func (pg *PG) cannotPush(tr *transfer, got *partRead) {
 	switch {
 	case last != nil && (!got.absent || tr.batch == 0 && last.Version == tr.need): // this store has lost a write
 		pg.repairOwn(tr.key)
-	case last == nil && tr.batch == 0 && !pg.own.missing.has(tr.key) && !pg.pri.recovery.unrepairable[tr.key] && len(pg.sources(tr.key)) > 0:
+	case last == nil && tr.batch == 0 && !pg.own.missing.has(tr.key) && !pg.pri.scrub.isUnrepairable(tr.key) && len(pg.sources(tr.key)) > 0:
 		pg.makeMissing(tr.key, tr.need)
 	case !got.absent:
 		pg.repairOwn(tr.key)

@@ -106,7 +106,7 @@ func (pg *PG) poolRemoved() {
 	}
 	pg.dropClients(wire.NoPool.Errorf("pool %d was removed", pg.cfg.PG.Pool))
 	pg.stop()
-	pg.rep = &replica{}
+	pg.rep = newReplica(&pg.own)
 	if pg.removing == nil {
 		pg.startRemoval()
 	} else {

@@ -13,25 +13,42 @@ import (
 // replica is the state of a copy in one interval in which this OSD is not the primary. The copy is acting, a target of
 // backfill, or a stray.
 type replica struct {
-	round               uint64                       // peering round of the activation
-	activated           bool                         // the activation was submitted, so sub-writes can be applied
-	lease               wire.PGLease                 // lease that is acknowledged together with the activation
-	early               []earlyWrite                 // sub-writes that arrived before the activation
-	earlyBytes          int                          // size of the sub-writes in early
-	unanswered          []core.Request               // requests of sub-writes that have no answer yet
-	traced              map[core.Request]*traced     // those of them that are traced; nil: none was
-	checkingPrior       bool                         // the store is being read for a sub-write, see applyIfPriorMatches
-	queued              []earlyWrite                 // sub-writes that wait while checkingPrior is set
-	unstored            map[store.Key]unstoredWrites // objects with writes that are not durable yet
-	lastAnnounced       time.Duration                // when a stray last sent its info
-	batch               uint64                       // number of the backfill batch that is under way
-	chunk               uint64                       // number of the scrub chunk that was last read
-	chunkFrom, chunkEnd store.Key                    // first key of the chunk, and first key after it
-	chunkDone           bool                         // an object of the chunk was written since, so repairs come too late
-	repairs             map[store.Key]bool           // objects of the chunk that the primary has found wrong
-	scrubReservation    grantedReservation           // for scrubs by the primary
-	reservation         grantedReservation           // for recovery by the primary
-	incoming            map[store.Key]*incoming      // objects that are being pushed to this copy
+	round            uint64                       // peering round of the activation
+	activated        bool                         // the activation was submitted, so sub-writes can be applied
+	lease            wire.PGLease                 // lease that is acknowledged together with the activation
+	early            []earlyWrite                 // sub-writes that arrived before the activation
+	earlyBytes       int                          // size of the sub-writes in early
+	unanswered       []core.Request               // requests of sub-writes that have no answer yet
+	traced           map[core.Request]*traced     // those of them that are traced; nil: none was
+	checkingPrior    bool                         // the store is being read for a sub-write, see applyIfPriorMatches
+	queued           []earlyWrite                 // sub-writes that wait while checkingPrior is set
+	unstored         map[store.Key]unstoredWrites // objects with writes that are not durable yet
+	lastAnnounced    time.Duration                // when a stray last sent its info
+	batch            uint64                       // number of the backfill batch that is under way
+	scrubReservation grantedReservation           // for scrubs by the primary
+	reservation      grantedReservation           // for recovery by the primary
+	incoming         map[store.Key]*incoming      // objects that are being pushed to this copy
+	scrub            scrubReplica
+}
+
+// newReplica returns a replica that is not activated yet, with its parts connected.
+func newReplica(own *localCopy) *replica {
+	rep := &replica{}
+	rep.scrub = scrubReplica{host: own.host, own: own, recovery: rep}
+	return rep
+}
+
+// dropIncoming forgets the push of an object, so that the next one is accepted.
+func (rep *replica) dropIncoming(k store.Key) { delete(rep.incoming, k) }
+
+// handleAsMember passes a message of the primary that has activated this copy to the part that it is for.
+func (rep *replica) handleAsMember(r core.Received) {
+	switch body := r.Body.(type) {
+	case *wire.PGScrub:
+		rep.scrub.handleScrub(body)
+	case *wire.PGRepair:
+		rep.scrub.handleRepair(body)
+	}
 }
 
 // earlyWrite is a sub-write that waits.

@@ -4,16 +4,38 @@ import (
 	"fmt"
 	"slices"
 
+	"zeph/pkg/osdmap"
+	"zeph/pkg/status"
 	"zeph/pkg/store"
 	"zeph/pkg/wire"
 )
 
+// Inconsistency is an object of which some copies are wrong, or differ.
+type Inconsistency struct {
+	Object   string         `json:"object"`
+	Version  string         `json:"version"` // authoritative version
+	Wrong    []WrongCopy    `json:"wrong"`
+	Right    []osdmap.OSDID `json:"right"`
+	Repaired bool           `json:"repaired"`
+	Why      string         `json:"why,omitempty"` // reason why it cannot be repaired
+	key      store.Key
+	lost     bool // even all copies combined do not give an intact object
+	deep     bool // found by a deep scrub
+}
+
+// WrongCopy is a wrong copy of an object.
+type WrongCopy struct {
+	OSD    osdmap.OSDID `json:"osd"`
+	What   string       `json:"what"`
+	Offset uint64       `json:"offset,omitempty"`
+	Length uint64       `json:"length,omitempty"`
+}
+
 // compareCopies decides which copies of an object are right, and orders repairs of the others.
-func (pg *PG) compareCopies(k store.Key) {
-	s := &pg.pri.scrub
-	want, deleted := pg.authoritativeVersion(k)
+func (s *scrubber) compareCopies(k store.Key) {
+	want, deleted := s.authoritativeVersion(k)
 	nothing := "was deleted, and still exists"
-	if !deleted && want.IsZero() && pg.isNoObject(k) {
+	if !deleted && want.IsZero() && s.isNoObject(k) {
 		deleted, nothing = true, "damaged record that belongs to no object"
 	}
 	in := Inconsistency{Object: k.String(), key: k, Version: want.String(), deep: s.deep}
@@ -51,27 +73,26 @@ func (pg *PG) compareCopies(k store.Key) {
 			s.orders = append(s.orders, &repairOrder{osd: w.OSD, key: k, need: want, delete: deleted, sent: never})
 		}
 	}
-	pg.logWarn("pg found an inconsistent object", "object", k.String(), "wrong", fmt.Sprint(in.Wrong), "why", in.Why)
+	s.logWarn("pg found an inconsistent object", "object", k.String(), "wrong", fmt.Sprint(in.Wrong), "why", in.Why)
 	s.found = append(s.found, in)
 }
 
 // removeLeftovers orders the removal of objects whose record is damaged here, and that no copy lists any more: they were
 // deleted. all has the objects of the chunk that at least one copy lists.
-func (pg *PG) removeLeftovers(all map[store.Key]bool) {
-	s := &pg.pri.scrub
+func (s *scrubber) removeLeftovers(all map[store.Key]bool) {
 	if !s.repair || len(s.copies) < 2 {
 		return
 	}
-	for _, k := range sortedKeys(pg.pri.recovery.repairing) {
-		if s.holds(k) && !all[k] {
-			s.orders = append(s.orders, &repairOrder{osd: pg.cfg.OSD, key: k, delete: true})
+	for _, k := range s.recovery.beingRepaired() {
+		if s.keys.holds(k) && !all[k] {
+			s.orders = append(s.orders, &repairOrder{osd: s.cfg.OSD, key: k, delete: true})
 		}
 	}
 }
 
 // makeWholeTogether reports whether damaged copies of an object can be combined to an intact one, because each block is intact
 // on one of them (8.3).
-func makeWholeTogether(copies []scrubCopy, k store.Key, want wire.PGVersion) bool {
+func makeWholeTogether(copies []chunkCopy, k store.Key, want wire.PGVersion) bool {
 	var left []wire.PGDamage // damage that all copies so far have in common
 	some := false
 	for _, c := range copies {
@@ -116,21 +137,81 @@ func equalObjects(all []wire.PGScrubObj) bool {
 // isNoObject reports whether a damaged record probably belongs to no object, because rot has changed the key of another
 // object's record. Then the name does not match the hash, and at least one copy lacks the object. The caller has checked that
 // the log has no entry of it.
-func (pg *PG) isNoObject(k store.Key) bool {
-	lacks := func(c scrubCopy) bool { _, there := c.objects[k]; return !there }
-	return isMisnamed(k, &pg.pool) && slices.ContainsFunc(pg.pri.scrub.copies, lacks)
+func (s *scrubber) isNoObject(k store.Key) bool {
+	lacks := func(c chunkCopy) bool { _, there := c.objects[k]; return !there }
+	return isMisnamed(k, &s.pool) && slices.ContainsFunc(s.copies, lacks)
 }
 
 // authoritativeVersion returns the version that an object should have: that in the log, or otherwise the highest one of all
 // copies. After a lost write, a copy has an older version with correct checksums.
-func (pg *PG) authoritativeVersion(k store.Key) (v wire.PGVersion, deleted bool) {
-	if e := pg.own.lastLogged(k); e != nil {
+func (s *scrubber) authoritativeVersion(k store.Key) (v wire.PGVersion, deleted bool) {
+	if e := s.own.lastLogged(k); e != nil {
 		return e.Version, e.Delete
 	}
-	for _, c := range pg.pri.scrub.copies {
+	for _, c := range s.copies {
 		if o, there := c.objects[k]; there && o.Version.Compare(v) > 0 {
 			v = o.Version
 		}
 	}
 	return v, false
+}
+
+// keepDeepFindings adds the findings of earlier deep scrubs that a light scrub cannot see.
+func (s *scrubber) keepDeepFindings() {
+	if s.deep {
+		return
+	}
+	for _, in := range s.last {
+		is := func(other Inconsistency) bool { return other.key == in.key }
+		if in.deep && !in.Repaired && !slices.ContainsFunc(s.found, is) {
+			s.found = append(s.found, in)
+		}
+	}
+}
+
+// one returns the object as status.InconsistentOne.
+func (inc *Inconsistency) one() status.InconsistentOne {
+	one := status.InconsistentOne{Namespace: inc.key.Namespace, Name: inc.key.Name, Version: inc.Version, Copies: []status.CopyState{}, Fixable: inc.Why == ""}
+	for _, id := range inc.Right {
+		one.Copies = append(one.Copies, status.CopyState{OSD: id, Errors: []string{}})
+	}
+	for _, w := range inc.Wrong {
+		one.Copies = append(one.Copies, status.CopyState{OSD: w.OSD, Errors: []string{w.What}, From: w.Offset, To: w.Offset + w.Length})
+	}
+	slices.SortStableFunc(one.Copies, func(a, b status.CopyState) int { return int(a.OSD) - int(b.OSD) })
+	return one
+}
+
+// scrubRange reads the objects of a chunk from the store, and returns nil after an error. It runs outside the core.
+func scrubRange(r store.Reader, from, to store.Key, deep bool) any {
+	items, ok := listAll(r, from, to).([]store.Item)
+	if !ok {
+		return nil
+	}
+	objects := make([]wire.PGScrubObj, 0, len(items))
+	for _, it := range items {
+		o := wire.PGScrubObj{Object: objectOf(it.Key), Version: wire.PGVersion(it.Info.Version), Size: it.Info.Size, Rows: it.Info.OmapRows}
+		if it.Damaged {
+			o.Damage = []wire.PGDamage{{Part: store.PartObject.String()}}
+		} else if deep {
+			v, err := r.Verify(it.Key)
+			if err != nil {
+				o.Damage = []wire.PGDamage{{Part: store.PartObject.String()}}
+			}
+			o.Attrs, o.Data, o.Omap = v.Attrs, v.Data, v.Omap
+			for _, d := range v.Damage {
+				o.Damage = append(o.Damage, wire.PGDamage{Part: d.Part.String(), Offset: d.Off, Length: d.Len})
+			}
+		} else {
+			attrs, _, err := r.Attrs(it.Key)
+			if err != nil {
+				o.Damage = []wire.PGDamage{{Part: store.PartObject.String()}}
+			}
+			for _, a := range attrs {
+				o.Attrs = store.DigestRow(o.Attrs, a.Name, a.Value)
+			}
+		}
+		objects = append(objects, o)
+	}
+	return objects
 }

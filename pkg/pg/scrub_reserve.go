@@ -12,64 +12,61 @@ import (
 
 // requestScrubReservations requests the reservations that a scrub lacks: first one of this OSD, then those of the acting
 // copies. A scrub that clients wait for needs none.
-func (pg *PG) requestScrubReservations() {
-	s := &pg.pri.scrub
+func (s *scrubber) requestScrubReservations() {
 	if s.urgent {
 		return
 	}
 	if !s.reservation.requested {
 		s.reservation.requested = true
-		pg.emit(RequestReservation{PG: pg.cfg.PG, Scrub: true})
+		s.emit(RequestReservation{PG: s.cfg.PG, Scrub: true})
 	}
 	if !s.reservation.granted {
 		return
 	}
-	pg.renewScrubReservations()
-	for _, q := range pg.pri.group.members() {
+	s.renewScrubReservations()
+	for _, q := range s.group.members() {
 		if q.target || q.scrubReservation.granted {
 			continue
 		}
-		if !q.scrubReservation.requested || pg.now.Mono >= q.scrubReservation.sent+reservationRenew {
-			pg.requestRemoteScrub(q)
+		if !q.scrubReservation.requested || s.now.Mono >= q.scrubReservation.sent+reservationRenew {
+			s.requestRemoteScrub(q)
 		}
 		return // one at a time, in ascending order
 	}
 }
 
 // holdsScrubReservations reports whether a scrub has all reservations that it needs.
-func (pg *PG) holdsScrubReservations() bool {
-	s := &pg.pri.scrub
+func (s *scrubber) holdsScrubReservations() bool {
 	lacks := func(q *peer) bool { return !q.target && !q.scrubReservation.granted }
-	return s.urgent || s.reservation.granted && !slices.ContainsFunc(pg.pri.group.members(), lacks)
+	return s.urgent || s.reservation.granted && !slices.ContainsFunc(s.group.members(), lacks)
 }
 
 // requestRemoteScrub requests or renews a member's reservation.
-func (pg *PG) requestRemoteScrub(q *peer) {
-	q.scrubReservation.requested, q.scrubReservation.sent = true, pg.now.Mono
-	pg.pri.group.sendTo(q.id, wire.Control, wire.TypePGReserve, &wire.PGReserve{Step: wire.ReserveAsk, Scrub: true}, nil)
+func (s *scrubber) requestRemoteScrub(q *peer) {
+	q.scrubReservation.requested, q.scrubReservation.sent = true, s.now.Mono
+	s.group.sendTo(q.id, wire.Control, wire.TypePGReserve, &wire.PGReserve{Step: wire.ReserveAsk, Scrub: true}, nil)
 }
 
 // renewScrubReservations renews the reservations of other OSDs.
-func (pg *PG) renewScrubReservations() {
-	for _, q := range pg.pri.group.members() {
-		if q.scrubReservation.granted && pg.now.Mono >= q.scrubReservation.sent+reservationRenew {
-			pg.requestRemoteScrub(q)
+func (s *scrubber) renewScrubReservations() {
+	for _, q := range s.group.members() {
+		if q.scrubReservation.granted && s.now.Mono >= q.scrubReservation.sent+reservationRenew {
+			s.requestRemoteScrub(q)
 		}
 	}
 }
 
 // releaseScrubReservations releases all reservations for a scrub.
-func (pg *PG) releaseScrubReservations() {
-	s := &pg.pri.scrub
+func (s *scrubber) releaseScrubReservations() {
 	if !s.reservation.requested {
 		return
 	}
 	s.reservation = localReservation{}
-	pg.emit(ReleaseReservation{PG: pg.cfg.PG, Scrub: true})
-	for _, q := range pg.pri.group.members() {
+	s.emit(ReleaseReservation{PG: s.cfg.PG, Scrub: true})
+	for _, q := range s.group.members() {
 		if q.scrubReservation.requested {
 			q.scrubReservation = remoteReservation{}
-			pg.pri.group.sendTo(q.id, wire.Control, wire.TypePGReserve, &wire.PGReserve{Step: wire.ReserveRelease, Scrub: true}, nil)
+			s.group.sendTo(q.id, wire.Control, wire.TypePGReserve, &wire.PGReserve{Step: wire.ReserveRelease, Scrub: true}, nil)
 		}
 	}
 }
@@ -79,7 +76,7 @@ func (pg *PG) scrubReservationGranted(remote bool) {
 	switch {
 	case !remote && pg.pri != nil && pg.pri.scrub.reservation.requested:
 		pg.pri.scrub.reservation.granted = true
-		pg.tickScrub()
+		pg.pri.scrub.tick()
 	case remote && pg.rep != nil && pg.rep.scrubReservation.requested:
 		pg.rep.scrubReservation.granted = true
 		pg.sendScrubGrant()
@@ -98,7 +95,7 @@ func (pg *PG) handleScrubReserve(id osdmap.OSDID, v *wire.PGReserve) {
 		q := pg.pri.group.peerOf(id)
 		if q != nil && v.Round == pg.pri.group.round && q.scrubReservation.requested && v.Step == wire.ReserveGrant && !q.scrubReservation.granted {
 			q.scrubReservation.granted = true
-			pg.tickScrub()
+			pg.pri.scrub.tick()
 		}
 		return
 	}

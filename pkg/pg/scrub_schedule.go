@@ -11,11 +11,12 @@ import (
 // schedule decides when a primary scrubs without a request (12.3). Within an interval it uses the clock of this run. The times
 // in the info may be from other clocks, so they are only used once, to compute how long ago the last scrubs were.
 type schedule struct {
-	known               bool          // the other fields are set
+	known               bool          // the times, spread and repeatDeep are set
 	lastLight, lastDeep time.Duration // when the last scrub and the last deep scrub ended
 	spread              uint64        // millionths by which intervals are made longer
 	nextCheck           time.Duration // earliest time of the next check
 	repeatDeep          bool          // an earlier primary found inconsistent objects, whose names only a new deep scrub can show
+	damagedCopy         bool          // recovery has found a second damaged copy, so a deep scrub should repair all objects
 }
 
 const (
@@ -23,86 +24,100 @@ const (
 	scrubCheckEvery = time.Second // shortest time between checks
 )
 
-// scheduleScrub requests a scrub if one is due.
-func (pg *PG) scheduleScrub() {
-	s := &pg.pri.scrub
+// request makes a scrub begin at the next tick.
+func (s *scrubber) request(kind scrubKind) {
+	s.requested, s.scheduled, s.scrubKind = true, false, kind
+}
+
+// requestUrgentRepair requests a scrub that clients wait for, unless one is under way or an operator has requested one.
+func (s *scrubber) requestUrgentRepair() {
+	if s.step == scrubIdle && (!s.requested || s.scheduled) {
+		s.request(scrubKind{repair: true})
+		s.urgent = true
+	}
+}
+
+// noteDamagedCopy makes the next scrub a deep one that repairs.
+func (s *scrubber) noteDamagedCopy() { s.schedule.damagedCopy = true }
+
+// requestIfDue requests a scrub if one is due.
+func (s *scrubber) requestIfDue() {
 	if s.requested && !s.scheduled {
 		return
 	}
-	if r := &pg.pri.recovery; r.otherCopyDamaged {
-		r.otherCopyDamaged = false
-		pg.requestScrub(scrubKind{deep: true, repair: true})
+	if s.schedule.damagedCopy {
+		s.schedule.damagedCopy = false
+		s.request(scrubKind{deep: true, repair: true})
 		return
 	}
-	if pg.pri.group.anyCopyUnsure() {
-		pg.requestScrub(scrubKind{repair: true})
-		s.urgent = true
+	if s.group.anyCopyUnsure() {
+		s.requestUrgentRepair()
 		return
 	}
-	if pg.now.Mono < pg.pri.schedule.nextCheck {
+	if s.now.Mono < s.schedule.nextCheck {
 		return
 	}
 	deep, due := false, false
-	if pg.clean() {
-		pg.learnSchedule()
-		deep, due = pg.scrubDue()
+	if s.peering.clean() {
+		s.learnSchedule()
+		deep, due = s.scrubDue()
 	}
 	s.requested, s.scheduled, s.deep = due, due, deep
-	pg.pri.schedule.nextCheck = pg.now.Mono + max(scrubCheckEvery, pg.untilScrub()/1000)
+	s.schedule.nextCheck = s.now.Mono + max(scrubCheckEvery, s.untilScrub()/1000)
 }
 
 // untilScrub returns how long certainly no scrub is due. It returns 0 if one may be due now.
-func (pg *PG) untilScrub() time.Duration {
-	sch := &pg.pri.schedule
+func (s *scrubber) untilScrub() time.Duration {
+	sch := &s.schedule
 	if !sch.known || sch.repeatDeep {
 		return 0
 	}
-	return max(0, min(pg.nextScrub(sch.lastLight, pg.settings.ScrubMin), pg.nextScrub(sch.lastDeep, pg.settings.DeepScrub))-pg.now.Mono)
+	return max(0, min(s.nextScrub(sch.lastLight, s.settings.ScrubMin), s.nextScrub(sch.lastDeep, s.settings.DeepScrub))-s.now.Mono)
 }
 
 // scrubDue reports whether a scrub is due, and whether it should be a deep one.
-func (pg *PG) scrubDue() (deep, due bool) {
-	sch := &pg.pri.schedule
-	deep = pg.mayScrub(true) && (sch.repeatDeep || pg.scrubIntervalPassed(sch.lastDeep, pg.settings.DeepScrub))
-	light := pg.mayScrub(false) && (!pg.settings.Busy && pg.scrubIntervalPassed(sch.lastLight, pg.settings.ScrubMin) || pg.scrubIntervalPassed(sch.lastLight, pg.settings.ScrubMax))
+func (s *scrubber) scrubDue() (deep, due bool) {
+	sch := &s.schedule
+	deep = s.mayScrub(true) && (sch.repeatDeep || s.scrubIntervalPassed(sch.lastDeep, s.settings.DeepScrub))
+	light := s.mayScrub(false) && (!s.settings.Busy && s.scrubIntervalPassed(sch.lastLight, s.settings.ScrubMin) || s.scrubIntervalPassed(sch.lastLight, s.settings.ScrubMax))
 	return deep, deep || light
 }
 
 // mayScrub reports whether the flags of cluster and pool allow scheduled scrubs.
-func (pg *PG) mayScrub(deep bool) bool {
+func (s *scrubber) mayScrub(deep bool) bool {
 	if deep {
-		return !pg.m.Has(osdmap.FlagNoDeepScrub) && pg.pool.Flags&osdmap.PoolNoDeepScrub == 0
+		return !s.m.Has(osdmap.FlagNoDeepScrub) && s.pool.Flags&osdmap.PoolNoDeepScrub == 0
 	}
-	return !pg.m.Has(osdmap.FlagNoScrub) && pg.pool.Flags&osdmap.PoolNoScrub == 0
+	return !s.m.Has(osdmap.FlagNoScrub) && s.pool.Flags&osdmap.PoolNoScrub == 0
 }
 
 // scrubIntervalPassed reports whether an interval has passed since a scrub.
-func (pg *PG) scrubIntervalPassed(last, interval time.Duration) bool {
-	return pg.now.Mono >= pg.nextScrub(last, interval)
+func (s *scrubber) scrubIntervalPassed(last, interval time.Duration) bool {
+	return s.now.Mono >= s.nextScrub(last, interval)
 }
 
 // nextScrub returns the end of an interval that began with a scrub. It includes the random delay of this PG.
-func (pg *PG) nextScrub(last, interval time.Duration) time.Duration {
-	return last + interval + interval/1_000_000*time.Duration(pg.pri.schedule.spread)
+func (s *scrubber) nextScrub(last, interval time.Duration) time.Duration {
+	return last + interval + interval/1_000_000*time.Duration(s.schedule.spread)
 }
 
 // learnSchedule sets the schedule from the info, unless it is known.
-func (pg *PG) learnSchedule() *schedule {
-	sch := &pg.pri.schedule
+func (s *scrubber) learnSchedule() *schedule {
+	sch := &s.schedule
 	if !sch.known {
-		sch.known = pg.pri.phase == active // before that, other copies may have newer times
-		sch.lastLight = pg.now.Mono - pg.sinceScrub(pg.own.info.Scrubbed, pg.settings.ScrubMin)
-		sch.lastDeep = pg.now.Mono - pg.sinceScrub(pg.own.info.DeepScrubbed, pg.settings.DeepScrub)
-		sch.repeatDeep = pg.own.info.Inconsistent > 0
-		sch.spread = pg.drawSpread()
+		sch.known = s.peering.isActive() // before that, other copies may have newer times
+		sch.lastLight = s.now.Mono - s.sinceScrub(s.own.info.Scrubbed, s.settings.ScrubMin)
+		sch.lastDeep = s.now.Mono - s.sinceScrub(s.own.info.DeepScrubbed, s.settings.DeepScrub)
+		sch.repeatDeep = s.own.info.Inconsistent > 0
+		sch.spread = s.drawSpread()
 	}
 	return sch
 }
 
 // sinceScrub returns how long ago the scrub with this time stamp was. The result is at most twice the interval, which is enough
 // to make a scrub due. A PG that was never scrubbed becomes due within the random delay.
-func (pg *PG) sinceScrub(stamp uint64, interval time.Duration) time.Duration {
-	now := uint64(pg.now.Wall)
+func (s *scrubber) sinceScrub(stamp uint64, interval time.Duration) time.Duration {
+	now := uint64(s.now.Wall)
 	switch {
 	case stamp == 0:
 		return interval
@@ -113,21 +128,20 @@ func (pg *PG) sinceScrub(stamp uint64, interval time.Duration) time.Duration {
 }
 
 // drawSpread returns a random delay, so that the PGs of an OSD do not become due at the same time.
-func (pg *PG) drawSpread() uint64 {
-	r := core.RandFor(pg.cfg.Seed, fmt.Sprintf("scrub %v %d", pg.cfg.PG, pg.own.info.Scrubbed))
+func (s *scrubber) drawSpread() uint64 {
+	r := core.RandFor(s.cfg.Seed, fmt.Sprintf("scrub %v %d", s.cfg.PG, s.own.info.Scrubbed))
 	return uint64(r.IntN(scrubSpread))
 }
 
-// scrubEnded updates the schedule. An interrupted scrub starts again after a while.
-func (pg *PG) scrubEnded(whole bool) {
-	sch, deep := pg.learnSchedule(), pg.pri.scrub.deep
-	if !whole {
-		sch.nextCheck = pg.now.Mono + pg.settings.RetryFull
-		return
+// scheduleNext updates the schedule after a complete scrub.
+func (s *scrubber) scheduleNext() {
+	sch := s.learnSchedule()
+	sch.lastLight = s.now.Mono
+	if s.deep {
+		sch.lastDeep, sch.repeatDeep = s.now.Mono, false
 	}
-	sch.lastLight = pg.now.Mono
-	if deep {
-		sch.lastDeep, sch.repeatDeep = pg.now.Mono, false
-	}
-	sch.spread = pg.drawSpread()
+	sch.spread = s.drawSpread()
 }
+
+// due returns the time from which on an idle scrubber needs ticks.
+func (s *scrubber) due() time.Duration { return s.schedule.nextCheck }

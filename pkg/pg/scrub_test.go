@@ -18,7 +18,7 @@ func scrubbed(t *testing.T) (w *world, copy *PG, order core.Received) {
 	copy, lead := w.osds[1].pg, w.osds[0]
 	order = core.Received{From: core.Peer{Entity: entityOf(lead.id), GID: lead.gid}, Body: &wire.PGRepair{
 		PGHead: wire.PGHead{PG: wire.PG(thePG), Interval: copy.own.info.Interval.First, Round: copy.rep.round, To: copy.cfg.GID},
-		Chunk:  copy.rep.chunk, Object: objectOf(w.key("a")), Need: copy.own.lastLogged(w.key("a")).Version,
+		Chunk:  copy.rep.scrub.chunk, Object: objectOf(w.key("a")), Need: copy.own.lastLogged(w.key("a")).Version,
 	}}
 	return w, copy, order
 }
@@ -31,7 +31,7 @@ func TestScrubNotesNoWrites(t *testing.T) {
 	for i := range 50 {
 		w.do(fmt.Sprintf("write c1 n%d 1", i))
 	}
-	if n := len(copy.rep.repairs); n != 0 {
+	if n := len(copy.rep.scrub.repairs); n != 0 {
 		t.Errorf("%d objects are recorded", n)
 	}
 }
@@ -65,7 +65,7 @@ func TestOrderOfRepairComesTwice(t *testing.T) {
 	k := w.key("a")
 	copy.Step(w.time(w.osds[1]), order)
 	copy.own.removeMissing(k, copy.own.lastLogged(k).Version) // as a push does
-	ask := core.Received{From: order.From, Body: &wire.PGScrub{PGHead: order.Body.(*wire.PGRepair).PGHead, Chunk: copy.rep.chunk, End: true}}
+	ask := core.Received{From: order.From, Body: &wire.PGScrub{PGHead: order.Body.(*wire.PGRepair).PGHead, Chunk: copy.rep.scrub.chunk, End: true}}
 	copy.Step(w.time(w.osds[1]), ask) // a repeated request for the chunk must not make the copy forget the order
 	copy.Step(w.time(w.osds[1]), order)
 	if n := copy.own.missing.len(); n != 0 {
@@ -78,10 +78,10 @@ func TestOrderOfRepairComesTwice(t *testing.T) {
 func TestScrubCutOffWhileItReads(t *testing.T) {
 	w, _, _ := scrubbed(t)
 	lead := w.osds[0].pg
-	lead.effects, lead.pri.scrub = nil, scrubber{first: true, scheduled: true}
-	lead.chooseChunk()
+	lead.effects, lead.pri.scrub.scrub = nil, scrub{keys: keyRange{first: true}, scheduled: true}
+	lead.pri.scrub.chooseChunk()
 	look := lead.effects[0].(core.Read)
-	lead.endScrub(false)
+	lead.pri.scrub.interrupt()
 	lead.Step(w.time(w.osds[0]), core.ReadDone{Token: look.Token, Result: look.Do(w.osds[0].store)})
 	if step := lead.pri.scrub.step; step != scrubIdle {
 		t.Errorf("the scrub continues at step %d", step)

@@ -144,7 +144,7 @@ func (pg *PG) readPrior(k store.Key, prior wire.PGVersion, then func(how extent,
 // applySubWrite applies a write, and acknowledges it when it is durable.
 func (pg *PG) applySubWrite(r core.Received, reply *wire.SubWriteReply, w *wire.SubWrite, how extent) {
 	k, _ := pg.own.keyFor(&w.Target)
-	pg.rep.noteWrite(k)
+	pg.rep.scrub.noteWrite(k)
 	rep := pg.rep
 	if how == fullWrite {
 		if rep.unstored == nil {

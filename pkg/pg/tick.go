@@ -14,7 +14,7 @@ func (pg *PG) tick() {
 		pg.tickRecovery()
 		pg.readStats()
 		pg.runAll()
-		pg.tickScrub()
+		pg.pri.scrub.tick()
 		return
 	}
 	if pg.rep == nil {

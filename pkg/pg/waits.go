@@ -90,7 +90,7 @@ func (pg *PG) operationWaitsFor(o *operation) Waits {
 		return Waits{Text: fmt.Sprintf("for the recovery of the object on %s", namesOf(lacking)), OSDs: lacking}
 	}
 	switch {
-	case pg.scrubLocks(k):
+	case pg.pri.scrub.locks(k):
 		return Waits{Text: "for a scrub of the object"}
 	case pg.isHeldBack(k):
 		return Waits{Text: "for backfill of the object"}

@@ -1,0 +1,76 @@
+package pg
+
+import (
+	"zeph/pkg/osdmap"
+	"zeph/pkg/store"
+	"zeph/pkg/wire"
+)
+
+// keyRange is a range of objects in the store's order: a chunk of a scrub, or a batch of backfill. The zero value is empty.
+type keyRange struct {
+	from  store.Key // the range begins after this key, unless first is set
+	to    store.Key // last key of the range, unless end is set
+	first bool      // the range begins with the PG
+	end   bool      // the range ends with the PG
+}
+
+// rangeIn returns the range that a message describes.
+func rangeIn(pool osdmap.PoolID, from, to wire.Cursor, end bool) keyRange {
+	return keyRange{from: keyAt(pool, from), to: keyAt(pool, to), first: from == wire.Cursor{}, end: end}
+}
+
+// holds reports whether an object of the PG belongs to the range.
+func (r *keyRange) holds(k store.Key) bool {
+	return (r.first || k.Compare(r.from) > 0) && (r.end || k.Compare(r.to) <= 0)
+}
+
+// bounds returns the first key of the range, and the first key after it.
+func (r keyRange) bounds(span store.Span) (from, to store.Key) {
+	from, to = span.Bounds()
+	if !r.first {
+		from = r.from.Next()
+	}
+	if !r.end {
+		to = r.to.Next()
+	}
+	return from, to
+}
+
+// rest returns the range from the beginning of r to the end of the PG.
+func (r keyRange) rest() keyRange {
+	r.end = true
+	return r
+}
+
+// page is a part of a range, as the store lists it.
+type page struct {
+	items []store.Item
+	more  bool // the range has further items
+	err   error
+}
+
+// readPage lists the first n objects of a range, and passes them to then. If n is 0, the store chooses the number.
+func (c *localCopy) readPage(keys keyRange, n int, then func(page)) {
+	from, to := keys.bounds(c.span())
+	c.read(func(r store.Reader) any {
+		items, more, err := r.List(from, to, n)
+		return page{items, more, err}
+	}, func(res any) { then(res.(page)) })
+}
+
+// listAll returns all items of a range, or an error.
+func listAll(r store.Reader, from, to store.Key) any {
+	var all []store.Item
+	for more := true; more; {
+		var items []store.Item
+		var err error
+		if items, more, err = r.List(from, to, 0); err != nil {
+			return err
+		}
+		all = append(all, items...)
+		if len(items) > 0 {
+			from = items[len(items)-1].Key.Next()
+		}
+	}
+	return all
+}

@@ -1,0 +1,48 @@
+package pg
+
+import (
+	"fmt"
+	"strings"
+
+	"zeph/pkg/core"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/status"
+	"zeph/pkg/wire"
+)
+
+// handleCommand starts a scrub, or lists what the last one found.
+func (s *scrubber) handleCommand(to core.Request, c *wire.Command) {
+	switch c.Name {
+	case "pg list-inconsistent":
+		s.listInconsistent(to)
+		return
+	case "pg scrub", "pg deep-scrub", "pg repair":
+	default:
+		s.fail(to, wire.NoHandler.Errorf("unknown command %q", c.Name))
+		return
+	}
+	if s.scheduled && s.step < scrubRepairing { // requests of operators have priority
+		s.interrupt()
+	}
+	if s.step != scrubIdle || s.requested {
+		s.fail(to, wire.Denied.Errorf("pg %v is already being scrubbed", s.cfg.PG))
+		return
+	}
+	s.request(scrubKind{deep: c.Name != "pg scrub", repair: c.Name == "pg repair"})
+	s.answerJSON(to, fmt.Sprintf("pg %v: %s begins", s.cfg.PG, strings.TrimPrefix(c.Name, "pg ")), struct{}{})
+}
+
+// listInconsistent answers with the inconsistent objects that the last scrub found.
+func (s *scrubber) listInconsistent(to core.Request) {
+	if s.learnSchedule().repeatDeep {
+		s.fail(to, wire.Denied.Errorf("pg %v: an earlier primary found %d inconsistent objects; the next deep scrub will find their names", s.cfg.PG, s.own.info.Inconsistent))
+		return
+	}
+	answer := status.Inconsistent{PG: s.cfg.PG.String(), ScrubMS: osdmap.UnixMilli(s.own.info.Scrubbed), Objects: []status.InconsistentOne{}}
+	for _, inc := range s.last {
+		if !inc.Repaired {
+			answer.Objects = append(answer.Objects, inc.one())
+		}
+	}
+	s.answerJSON(to, "", answer)
+}
