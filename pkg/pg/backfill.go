@@ -93,7 +93,7 @@ func (pg *PG) continueBackfill() {
 			q.backfill = &backfill{}
 		}
 		switch b := q.backfill; {
-		case may && q.reservation.granted:
+		case may && pg.pri.recovery.reservations.isGrantedBy(q):
 			pg.stepBackfill(q, b)
 		case b.step > choosing && b.step < moving:
 			pg.abandonBatch(q, b)
@@ -103,7 +103,7 @@ func (pg *PG) continueBackfill() {
 
 // mayBackfill reports whether the flags of the cluster allow backfill, and this OSD has a reservation for it.
 func (pg *PG) mayBackfill() bool {
-	return pg.pri.recovery.reservation.granted && !pg.m.Has(osdmap.FlagNoRecover) && !pg.m.Has(osdmap.FlagNoBackfill) &&
+	return pg.pri.recovery.reservations.mayStart() && !pg.m.Has(osdmap.FlagNoRecover) && !pg.m.Has(osdmap.FlagNoBackfill) &&
 		!(pg.m.Has(osdmap.FlagNoRebalance) && !pg.iv.isUndersized())
 }
 
@@ -235,7 +235,7 @@ func (pg *PG) handleScanned(r core.Received, s *wire.PGScanned) {
 	b := q.backfill
 	if s.NoRoom {
 		pg.abandonBatch(q, b)
-		pg.refusedForSpace(q)
+		pg.pri.recovery.reservations.backOff(q)
 		return
 	}
 	b.targetObjects = append(b.targetObjects, s.Objects...)
@@ -338,7 +338,7 @@ func (pg *PG) handleCursorAck(r core.Received, a *wire.PGCursorAck) {
 	pg.copied(q.backfill.pushed, q.backfill.began)
 	if a.Done {
 		pg.logInfo("pg backfilled", "osd", q.id)
-		pg.releaseRemote(q)
+		pg.pri.recovery.reservations.releaseAt(q)
 	}
 	pg.runAll()
 	pg.advance()

@@ -61,13 +61,7 @@ func (pg *PG) replicaDue() time.Duration {
 	if pg.iv.isStray(pg.cfg.OSD) {
 		due = r.lastAnnounced + announceRepeats*pg.settings.Repeat
 	}
-	if r.reservation.requested {
-		due = min(due, r.reservation.renewed+reservationLifetime)
-	}
-	if r.scrubReservation.requested {
-		due = min(due, r.scrubReservation.renewed+reservationLifetime)
-	}
-	return due
+	return min(due, r.recoveryGrant.expiry(), r.scrubGrant.expiry())
 }
 
 // isIdle reports whether a primary has nothing to do except renewing its lease: no operation waits, no message has to be
@@ -77,7 +71,7 @@ func (pg *PG) isIdle() bool {
 	if p.phase != active || len(pg.bounds) > 0 || len(p.writes.ops) > 0 || len(p.writes.lists) > 0 || p.wantActing != nil {
 		return false
 	}
-	if r := &p.recovery; len(r.active) > 0 || len(r.wanted) > 0 || r.reservation.requested || !r.budget.isFull(&pg.settings) || pg.own.missing.len() > 0 {
+	if r := &p.recovery; len(r.active) > 0 || len(r.wanted) > 0 || !r.reservations.isIdle() || !r.budget.isFull(&pg.settings) || pg.own.missing.len() > 0 {
 		return false
 	}
 	if !p.scrub.isIdle() {
@@ -94,7 +88,7 @@ func (pg *PG) isIdle() bool {
 // needsNothing reports whether an acting member has everything: its activation, all objects and the newest history. Then
 // nothing has to be sent to it or repeated.
 func (pg *PG) needsNothing(q *peer) bool {
-	return q.activated && !q.target && !q.stalled && !q.reservation.requested && q.missing.len() == 0 && pg.knowsHistory(q)
+	return q.activated && !q.target && !q.stalled && q.missing.len() == 0 && pg.knowsHistory(q)
 }
 
 // isFull reports whether the budget has reached its limit.

@@ -43,11 +43,9 @@ type peer struct {
 	stalled        bool             // a sub-write failed: the next tick sends again
 	unackedGrowth  uint64           // bytes by which unacknowledged writes may make the store larger
 
-	historyAcked     wire.PGHistoryAck // newest history that the peer has stored
-	historySent      time.Duration     // when the history was last sent
-	backfill         *backfill         // nil until it begins
-	reservation      remoteReservation // for recovery
-	scrubReservation remoteReservation
+	historyAcked wire.PGHistoryAck // newest history that the peer has stored
+	historySent  time.Duration     // when the history was last sent
+	backfill     *backfill         // nil until it begins
 }
 
 // isMember reports whether the peer has to acknowledge writes, as an acting OSD or as a target of backfill.

@@ -61,13 +61,20 @@ func newPrimary(pg *PG, round uint64) *primary {
 	h, own := &pg.host, &pg.own
 	g := &group{host: h, own: own, round: round}
 	p := &primary{group: g, since: pg.now.Mono, writes: writes{byAsker: map[wire.Asker]*operation{}}}
-	p.scrub = scrubber{host: h, own: own, group: g, peering: pg, clients: pg, recovery: &p.recovery}
+	p.scrub = scrubber{host: h, own: own, group: g, peering: pg, clients: pg, recovery: &p.recovery, reservations: newReservations(g, forScrub)}
+	p.recovery.reservations = newReservations(g, forRecovery)
 	return p
 }
 
 // handle passes a message of this round to the part that it is for.
 func (p *primary) handle(from osdmap.OSDID, r core.Received) {
 	switch body := r.Body.(type) {
+	case *wire.PGReserve:
+		if body.Scrub {
+			p.scrub.handleReserve(from, body)
+		} else {
+			p.recovery.reservations.handleAnswer(from, body.Step)
+		}
 	case *wire.PGScrubbed:
 		p.scrub.handleScrubbed(from, body)
 	case *wire.PGRepaired:

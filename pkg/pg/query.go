@@ -136,14 +136,7 @@ func (pg *PG) queryPrimary(q *Query) {
 		if peer.isMember() {
 			qp.Acked = peer.acked.String()
 		}
-		switch {
-		case peer.reservation.granted:
-			qp.Reserved = "granted"
-		case peer.reservation.requested:
-			qp.Reserved = "asked"
-		case pg.now.Mono < peer.reservation.refusedUntil:
-			qp.Reserved = "refused"
-		}
+		qp.Reserved = p.recovery.reservations.describe(peer)
 		if peer.info != nil && !peer.hasNoCopy {
 			qp.Info = queryInfo(peer.info)
 		}

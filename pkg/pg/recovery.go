@@ -17,7 +17,7 @@ type recovery struct {
 	unfound       map[store.Key]lostObject    // objects that no reachable copy has
 	repairing     map[store.Key]bool          // objects that are damaged here, until it is known which version is needed
 	pushNotBefore map[store.Key]time.Duration // earliest time of the next push, for objects that could not be pushed
-	reservation   localReservation            // reservation of this OSD
+	reservations  reservations
 	budget        budget
 	pushRounds    uint64        // newest value of transfer.round
 	tooFullUntil  time.Duration // this store is too full: nothing is pulled before this time
@@ -73,7 +73,7 @@ func (pg *PG) continueRecovery() {
 	}
 	r := &p.recovery
 	if !pg.pri.group.someMissing() && len(r.wanted) == 0 && !pg.backfilling() {
-		pg.releaseReservations()
+		pg.pri.recovery.reservations.release()
 		return
 	}
 	for len(r.wanted) > 0 && len(r.active) < 2*pg.settings.RecoveryOps {
@@ -82,8 +82,8 @@ func (pg *PG) continueRecovery() {
 		pg.recoverObject(k, true)
 	}
 	if !pg.m.Has(osdmap.FlagNoRecover) {
-		pg.requestReservations()
-		if pg.holdsReservations() {
+		pg.pri.recovery.reservations.request()
+		if pg.pri.recovery.reservations.mayStart() {
 			pg.recoverOwn()
 			pg.recoverOthers()
 		}
@@ -112,7 +112,7 @@ func (pg *PG) recoverOthers() {
 	r := &pg.pri.recovery
 	for _, q := range pg.pri.group.members() {
 		for _, k := range q.missing.keys {
-			if len(r.active) >= pg.transfersAtOnce() || !q.reservation.granted {
+			if len(r.active) >= pg.transfersAtOnce() || !pg.pri.recovery.reservations.isGrantedBy(q) {
 				break
 			}
 			if pg.refillBudget(); !pg.hasBudget() {
@@ -179,7 +179,7 @@ func (pg *PG) endTransfer(tr *transfer) {
 // tickRecovery repeats messages that have no answer, and continues transfers that waited for the budget.
 func (pg *PG) tickRecovery() {
 	pg.refillBudget()
-	pg.tickReservation()
+	pg.pri.recovery.reservations.renew()
 	for _, tr := range slices.Clone(pg.pri.recovery.active) {
 		if !tr.awaitsAnswer || pg.now.Mono < tr.sent+4*pg.settings.Repeat {
 			continue

@@ -197,7 +197,7 @@ func (pg *PG) handlePushed(r core.Received, a *wire.PGPushed) {
 	switch {
 	case a.NoRoom:
 		pg.endTransfer(tr)
-		pg.refusedForSpace(q)
+		pg.pri.recovery.reservations.backOff(q)
 		if tr.batch != 0 {
 			q.backfill.pushFailed(tr)
 		}

@@ -13,29 +13,36 @@ import (
 // replica is the state of a copy in one interval in which this OSD is not the primary. The copy is acting, a target of
 // backfill, or a stray.
 type replica struct {
-	round            uint64                       // peering round of the activation
-	activated        bool                         // the activation was submitted, so sub-writes can be applied
-	lease            wire.PGLease                 // lease that is acknowledged together with the activation
-	early            []earlyWrite                 // sub-writes that arrived before the activation
-	earlyBytes       int                          // size of the sub-writes in early
-	unanswered       []core.Request               // requests of sub-writes that have no answer yet
-	traced           map[core.Request]*traced     // those of them that are traced; nil: none was
-	checkingPrior    bool                         // the store is being read for a sub-write, see applyIfPriorMatches
-	queued           []earlyWrite                 // sub-writes that wait while checkingPrior is set
-	unstored         map[store.Key]unstoredWrites // objects with writes that are not durable yet
-	lastAnnounced    time.Duration                // when a stray last sent its info
-	batch            uint64                       // number of the backfill batch that is under way
-	scrubReservation grantedReservation           // for scrubs by the primary
-	reservation      grantedReservation           // for recovery by the primary
-	incoming         map[store.Key]*incoming      // objects that are being pushed to this copy
-	scrub            scrubReplica
+	round                     uint64                       // peering round of the activation
+	activated                 bool                         // the activation was submitted, so sub-writes can be applied
+	lease                     wire.PGLease                 // lease that is acknowledged together with the activation
+	early                     []earlyWrite                 // sub-writes that arrived before the activation
+	earlyBytes                int                          // size of the sub-writes in early
+	unanswered                []core.Request               // requests of sub-writes that have no answer yet
+	traced                    map[core.Request]*traced     // those of them that are traced; nil: none was
+	checkingPrior             bool                         // the store is being read for a sub-write, see applyIfPriorMatches
+	queued                    []earlyWrite                 // sub-writes that wait while checkingPrior is set
+	unstored                  map[store.Key]unstoredWrites // objects with writes that are not durable yet
+	lastAnnounced             time.Duration                // when a stray last sent its info
+	batch                     uint64                       // number of the backfill batch that is under way
+	incoming                  map[store.Key]*incoming      // objects that are being pushed to this copy
+	scrub                     scrubReplica
+	recoveryGrant, scrubGrant grant
 }
 
 // newReplica returns a replica that is not activated yet, with its parts connected.
 func newReplica(own *localCopy) *replica {
-	rep := &replica{}
+	rep := &replica{recoveryGrant: grant{host: own.host, policy: forRecovery}, scrubGrant: grant{host: own.host, policy: forScrub}}
 	rep.scrub = scrubReplica{host: own.host, own: own, recovery: rep}
 	return rep
+}
+
+// grantFor returns the reservation for scrubs, or that for recovery.
+func (rep *replica) grantFor(scrub bool) *grant {
+	if scrub {
+		return &rep.scrubGrant
+	}
+	return &rep.recoveryGrant
 }
 
 // dropIncoming forgets the push of an object, so that the next one is accepted.
@@ -44,6 +51,8 @@ func (rep *replica) dropIncoming(k store.Key) { delete(rep.incoming, k) }
 // handleAsMember passes a message of the primary that has activated this copy to the part that it is for.
 func (rep *replica) handleAsMember(r core.Received) {
 	switch body := r.Body.(type) {
+	case *wire.PGReserve:
+		rep.grantFor(body.Scrub).handleReserve(body)
 	case *wire.PGScrub:
 		rep.scrub.handleScrub(body)
 	case *wire.PGRepair:

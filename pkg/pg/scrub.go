@@ -28,6 +28,7 @@ type scrubber struct {
 
 	scrub        // the one that is under way or requested
 	schedule     schedule
+	reservations reservations
 	last         []Inconsistency    // found by the last complete scrub, and by earlier deep ones if that was a light one
 	unrepairable map[store.Key]bool // objects that it could not repair, not even by combining damaged copies
 }
@@ -35,17 +36,16 @@ type scrubber struct {
 // scrub is one pass over the PG. The zero value stands for none.
 type scrub struct {
 	scrubKind
-	requested   bool             // it should begin
-	scheduled   bool             // it was due, and no operator requested it
-	urgent      bool             // clients wait for it
-	reservation localReservation // reservation of this OSD
-	step        scrubStep
-	chunk       uint64   // number of the chunk
-	keys        keyRange // objects of the chunk
-	copies      []chunkCopy
-	orders      []*repairOrder
-	found       []Inconsistency
-	repaired    uint64 // number of copies of objects that were repaired
+	requested bool // it should begin
+	scheduled bool // it was due, and no operator requested it
+	urgent    bool // clients wait for it
+	step      scrubStep
+	chunk     uint64   // number of the chunk
+	keys      keyRange // objects of the chunk
+	copies    []chunkCopy
+	orders    []*repairOrder
+	found     []Inconsistency
+	repaired  uint64 // number of copies of objects that were repaired
 }
 
 // scrubKind says what a scrub does besides comparing versions, sizes and attributes.
@@ -96,7 +96,7 @@ func (s *scrubber) states() states {
 
 // isIdle reports whether no scrub is under way or about to be requested.
 func (s *scrubber) isIdle() bool {
-	return s.step == scrubIdle && !s.requested && !s.reservation.requested && !s.schedule.damagedCopy && !s.group.anyCopyUnsure()
+	return s.step == scrubIdle && !s.requested && s.reservations.isIdle() && !s.schedule.damagedCopy && !s.group.anyCopyUnsure()
 }
 
 // isUnrepairable reports whether the last scrub has found that all copies together do not give an intact object.
@@ -110,7 +110,7 @@ func (s *scrubber) locks(k store.Key) bool {
 // tick continues a scrub, and repeats messages that have no answer.
 func (s *scrubber) tick() {
 	if s.step != scrubIdle {
-		s.renewScrubReservations()
+		s.reservations.renew()
 		if s.scheduled && !s.mayScrub(s.deep) {
 			s.interrupt()
 			return
@@ -120,11 +120,14 @@ func (s *scrubber) tick() {
 	case scrubIdle:
 		s.requestIfDue()
 		if !s.requested || !s.peering.isActive() || s.group.someMissing() {
-			s.releaseScrubReservations()
+			s.reservations.release()
 			return
 		}
-		s.requestScrubReservations()
-		if s.holdsScrubReservations() {
+		if !s.urgent {
+			s.reservations.renew()
+			s.reservations.request()
+		}
+		if s.urgent || s.reservations.mayStart() {
 			s.requested, s.keys.first, s.found, s.repaired = false, true, nil, 0
 			s.keys.from, _ = s.own.span().Bounds()
 			s.logInfo("pg scrub begins", "deep", s.deep, "repair", s.repair)
@@ -136,6 +139,22 @@ func (s *scrubber) tick() {
 		s.requestChunk()
 	case scrubRepairing:
 		s.orderRepairs()
+	}
+}
+
+// handleLocalGrant receives the reservation of this OSD. It reports false if that is not wanted any more.
+func (s *scrubber) handleLocalGrant() bool {
+	if !s.reservations.handleLocalGrant() {
+		return false
+	}
+	s.tick()
+	return true
+}
+
+// handleReserve receives a member's answer to the request for a reservation.
+func (s *scrubber) handleReserve(from osdmap.OSDID, v *wire.PGReserve) {
+	if s.reservations.handleAnswer(from, v.Step) {
+		s.tick()
 	}
 }
 
@@ -302,7 +321,7 @@ func (s *scrubber) interrupt() {
 
 // end releases the reservations, and the operations that wait for the scrub.
 func (s *scrubber) end() {
-	s.releaseScrubReservations()
+	s.reservations.release()
 	s.scrub = scrub{}
 	s.recovery.scrubEnded()
 	s.clients.runAll()

@@ -130,7 +130,7 @@ func (pg *PG) recoveryStates() states {
 		s |= sUnfound
 	}
 	if pg.pri.group.someMissing() {
-		if r.reservation.granted || len(r.active) > 0 {
+		if r.reservations.mayStart() || len(r.active) > 0 {
 			s |= sRecovering
 		} else {
 			s |= sRecoveryWait
@@ -139,9 +139,9 @@ func (pg *PG) recoveryStates() states {
 	for _, q := range pg.pri.group.members() {
 		switch {
 		case !q.target || !q.activated || !q.info.Incomplete:
-		case q.reservation.granted && r.reservation.granted && !pg.m.Has(osdmap.FlagNoBackfill):
+		case pg.pri.recovery.reservations.isGrantedBy(q) && r.reservations.mayStart() && !pg.m.Has(osdmap.FlagNoBackfill):
 			s |= sBackfilling
-		case pg.now.Mono < q.reservation.refusedUntil:
+		case pg.pri.recovery.reservations.isRefusedBy(q):
 			s |= sBackfillFull
 		default:
 			s |= sBackfillWait

@@ -23,7 +23,10 @@ func (pg *PG) tick() {
 	if pg.now.Mono >= pg.rep.lastAnnounced+announceRepeats*pg.settings.Repeat {
 		pg.announce()
 	}
-	pg.expireReservations()
+	pg.rep.scrubGrant.expire()
+	if pg.rep.recoveryGrant.expire() {
+		pg.sometimes("pg releases a reservation that is not renewed")
+	}
 }
 
 // afterEvent continues work that the event may have made possible.

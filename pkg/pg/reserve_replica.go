@@ -1,0 +1,78 @@
+package pg
+
+import (
+	"time"
+
+	"zeph/pkg/wire"
+)
+
+// grant is the reservation of this OSD for one kind of work of the primary, as another copy keeps it.
+type grant struct {
+	*host
+	policy *policy
+
+	requested bool          // the primary has requested it
+	granted   bool          // this OSD has granted it
+	round     uint64        // round of the request
+	renewed   time.Duration // when the primary last requested or renewed it
+}
+
+// handleReserve receives the primary's request, renewal or release.
+func (g *grant) handleReserve(v *wire.PGReserve) {
+	g.round = v.Round
+	switch {
+	case v.Step == wire.ReserveRelease:
+		g.release()
+	case v.Step == wire.ReserveAsk && g.policy.takesSpace && (g.isTooFullFor(0) || g.buggify(30)):
+		g.release()
+		g.answer(wire.ReserveRefuse)
+	case v.Step == wire.ReserveAsk:
+		g.renewed = g.now.Mono
+		if g.granted {
+			g.answer(wire.ReserveGrant)
+			return
+		}
+		g.requested = true
+		g.emit(RequestReservation{PG: g.cfg.PG, Remote: true, Scrub: g.policy.scrub})
+	}
+}
+
+// handleLocalGrant receives the reservation of this OSD, and passes it to the primary. It reports false if that is not wanted
+// any more.
+func (g *grant) handleLocalGrant() bool {
+	if g.requested {
+		g.granted = true
+		g.answer(wire.ReserveGrant)
+	}
+	return g.requested
+}
+
+// answer answers the primary's request.
+func (g *grant) answer(step wire.Reserving) {
+	g.send(g.iv.Primary, wire.Control, wire.TypePGReserve, g.round, &wire.PGReserve{Step: step, Scrub: g.policy.scrub}, nil)
+}
+
+// release releases the reservation, or cancels the request for it.
+func (g *grant) release() {
+	if g.requested {
+		g.requested, g.granted = false, false
+		g.emit(ReleaseReservation{PG: g.cfg.PG, Remote: true, Scrub: g.policy.scrub})
+	}
+}
+
+// expiry returns when the reservation ends unless the primary renews it; notDue if there is none.
+func (g *grant) expiry() time.Duration {
+	if !g.requested {
+		return notDue
+	}
+	return g.renewed + reservationLifetime
+}
+
+// expire releases a reservation that the primary does not renew. It reports whether there was one.
+func (g *grant) expire() bool {
+	if g.now.Mono < g.expiry() {
+		return false
+	}
+	g.release()
+	return true
+}
