@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/store"
 	"zeph/pkg/wire"
@@ -19,11 +18,21 @@ import (
 //
 // Writes to the batch wait from draining on.
 type backfill struct {
+	*host
+	own      *localCopy
+	group    *group
+	clients  traffic
+	recovery *recovery // carries out the transfers, and has the reservations and the pace
+
+	batches map[osdmap.OSDID]*batch // by target, from the beginning of its backfill on
+}
+
+// batch is the present batch of one target.
+type batch struct {
+	target        *peer
 	step          backfillStep
-	batch         uint64    // number of the batch
-	from          store.Key // the cursor: the batch begins after this key
-	to            store.Key // last key of the batch
-	end           bool      // the batch ends with the PG
+	number        uint64
+	keys          keyRange // objects of the batch; they begin at the target's cursor
 	ownObjects    []store.Item
 	targetObjects []wire.PGScanObj
 	scanFrom      wire.Cursor   // where the next page of the target's list begins
@@ -51,110 +60,120 @@ const (
 	moving
 )
 
-// locks reports whether writes to an object have to wait for the batch.
-func (b *backfill) locks(k store.Key) bool { return b != nil && b.step >= draining && b.holds(k) }
-
-// holds reports whether an object belongs to the batch.
-func (b *backfill) holds(k store.Key) bool {
-	return k.Compare(b.from) > 0 && (b.end || k.Compare(b.to) <= 0)
-}
+// locks reports whether writes to an object have to wait for a batch.
+func (b *batch) locks(k store.Key) bool { return b.step >= draining && b.keys.holds(k) }
 
 // pushDone counts a transfer whose object is stored on the target. Transfers of abandoned batches do not count: otherwise the
 // cursor of the next batch could move too early (H23).
-func (b *backfill) pushDone(tr *transfer) {
-	if b.step == pushing && tr.batch == b.batch {
+func (b *batch) pushDone(tr *transfer) {
+	if b.step == pushing && tr.batch == b.number {
 		b.pushes--
 		b.pushed += tr.bytes
 	}
 }
 
 // pushFailed counts a transfer that has failed.
-func (b *backfill) pushFailed(tr *transfer) {
-	if b.step == pushing && tr.batch == b.batch {
+func (b *batch) pushFailed(tr *transfer) {
+	if b.step == pushing && tr.batch == b.number {
 		b.pushes--
 		b.failedPush = true
 	}
 }
 
-// backfilling reports whether a copy has to be filled.
-func (pg *PG) backfilling() bool {
-	return slices.ContainsFunc(pg.pri.group.members(), func(q *peer) bool { return q.target && q.activated && q.info.Incomplete })
-}
-
-// continueBackfill continues the backfill of each target as far as possible. It abandons a batch that must not continue: the
-// interruption may last long, and writes to the objects of the batch would have to wait.
-func (pg *PG) continueBackfill() {
-	may := pg.mayBackfill()
-	for _, q := range pg.pri.group.members() {
-		if !q.target || !q.activated || !q.info.Incomplete {
+// locks reports whether writes to an object have to wait for backfill.
+func (f *backfill) locks(k store.Key) bool {
+	for _, q := range f.group.members() {
+		if !q.target {
 			continue
 		}
-		if q.backfill == nil {
-			q.backfill = &backfill{}
+		if b := f.batches[q.id]; b != nil && b.locks(k) {
+			return true
 		}
-		switch b := q.backfill; {
-		case may && pg.pri.recovery.reservations.isGrantedBy(q):
-			pg.stepBackfill(q, b)
+		if !q.activated && !isBeyondCursor(q.info, k) { // its activation may show that it lacks the object
+			return true
+		}
+	}
+	return false
+}
+
+// objectsDone returns the number of objects in the finished batches of a target.
+func (f *backfill) objectsDone(q *peer) uint64 {
+	if b := f.batches[q.id]; b != nil {
+		return b.objectsDone
+	}
+	return 0
+}
+
+// isNeeded reports whether a copy has to be filled.
+func (f *backfill) isNeeded() bool {
+	return slices.ContainsFunc(f.group.members(), (*peer).needsBackfill)
+}
+
+// proceed continues the backfill of each target as far as possible. It abandons a batch that must not continue: the
+// interruption may last long, and writes to the objects of the batch would have to wait.
+func (f *backfill) proceed() {
+	may := f.isAllowed()
+	for _, q := range f.group.members() {
+		if !q.needsBackfill() {
+			continue
+		}
+		if f.batches == nil {
+			f.batches = map[osdmap.OSDID]*batch{}
+		}
+		if f.batches[q.id] == nil {
+			f.batches[q.id] = &batch{target: q}
+		}
+		switch b := f.batches[q.id]; {
+		case may && f.recovery.reservations.isGrantedBy(q):
+			f.stepBatch(b)
 		case b.step > choosing && b.step < moving:
-			pg.abandonBatch(q, b)
+			f.abandonBatch(b)
 		}
 	}
 }
 
-// mayBackfill reports whether the flags of the cluster allow backfill, and this OSD has a reservation for it.
-func (pg *PG) mayBackfill() bool {
-	return pg.pri.recovery.reservations.mayStart() && !pg.m.Has(osdmap.FlagNoRecover) && !pg.m.Has(osdmap.FlagNoBackfill) &&
-		!(pg.m.Has(osdmap.FlagNoRebalance) && !pg.iv.isUndersized())
+// isAllowed reports whether the flags of the cluster allow backfill, and this OSD has a reservation for it.
+func (f *backfill) isAllowed() bool {
+	return f.recovery.reservations.mayStart() && !f.m.Has(osdmap.FlagNoRecover) && !f.m.Has(osdmap.FlagNoBackfill) &&
+		!(f.m.Has(osdmap.FlagNoRebalance) && !f.iv.isUndersized())
 }
 
-// stepBackfill continues a batch.
-func (pg *PG) stepBackfill(q *peer, b *backfill) {
+// stepBatch continues a batch.
+func (f *backfill) stepBatch(b *batch) {
 	switch b.step {
 	case idle:
-		if pg.own.missing.len() > 0 || q.missing.len() > 0 || pg.now.Mono < b.retry {
+		if f.own.missing.len() > 0 || b.target.missing.len() > 0 || f.now.Mono < b.retry {
 			return
 		}
-		if pg.refillBudget(); pg.hasBudget() {
-			pg.chooseBatch(q, b)
+		if f.recovery.pace.refill(); f.recovery.pace.hasBudget() {
+			f.chooseBatch(b)
 		}
 	case draining:
-		if pg.drained(b) {
-			pg.startScan(q, b)
+		if !f.clients.isWritingTo(b.keys) {
+			f.startScan(b)
 		}
 	case pushing:
-		pg.pushBatch(q, b)
+		f.pushBatch(b)
 	}
 }
 
 // chooseBatch chooses the next objects on this copy.
-func (pg *PG) chooseBatch(q *peer, b *backfill) {
-	from, to := pg.own.span().Bounds()
-	b.from = from
-	if q.info.Cursor != (wire.Cursor{}) {
-		b.from = keyAt(pg.cfg.PG.Pool, q.info.Cursor)
-		from = b.from.Next()
+func (f *backfill) chooseBatch(b *batch) {
+	b.keys = rangeIn(f.cfg.PG.Pool, b.target.info.Cursor, wire.Cursor{}, true)
+	if b.keys.first {
+		b.keys.from, _ = f.own.span().Bounds()
 	}
 	b.step = choosing
-	n := pg.settings.Batch
-	type page struct {
-		items []store.Item
-		more  bool
-		err   error
-	}
-	pg.read(func(r store.Reader) any {
-		items, more, err := r.List(from, to, n)
-		return page{items, more, err}
-	}, func(res any) {
-		got := res.(page)
+	f.own.readPage(b.keys, f.settings.Batch, func(got page) {
 		if got.err != nil || len(got.items) == 0 && got.more {
-			pg.abandonBatch(q, b)
+			f.abandonBatch(b)
 			return
 		}
-		b.end = !got.more
-		b.to = b.from
+		b.keys.end = !got.more
+		b.keys.to = b.keys.from
 		if n := batchLength(got.items); n > 0 {
-			b.end = b.end && n == len(got.items)
-			b.to = got.items[n-1].Key
+			b.keys.end = b.keys.end && n == len(got.items)
+			b.keys.to = got.items[n-1].Key
 		}
 		b.step = draining
 	})
@@ -174,268 +193,163 @@ func batchLength(items []store.Item) int {
 	return len(items)
 }
 
-// drained reports whether all members have stored all writes to objects of the batch.
-func (pg *PG) drained(b *backfill) bool {
-	return !slices.ContainsFunc(pg.pri.writes.inFlight, func(w *write) bool { return b.holds(w.key) })
-}
-
 // startScan lists the objects of the batch on both sides.
-func (pg *PG) startScan(q *peer, b *backfill) {
-	b.step, b.began = scanning, pg.now.Mono
-	b.batch = pg.pri.group.newNumber()
+func (f *backfill) startScan(b *batch) {
+	b.step, b.began = scanning, f.now.Mono
+	b.number = f.group.newNumber()
 	b.ownObjects, b.targetObjects, b.haveOwn, b.haveTarget, b.failedPush, b.queue, b.pushes, b.pushed = nil, nil, false, false, false, nil, 0, 0
-	b.scanFrom = q.info.Cursor
-	pg.requestScan(q, b)
-	from, to := b.bounds(pg.own.span())
-	batch := b.batch
-	pg.read(func(r store.Reader) any { return listAll(r, from, to) }, func(res any) {
-		if b.batch != batch || b.step != scanning {
+	b.scanFrom = b.target.info.Cursor
+	f.requestScan(b)
+	from, to := b.keys.bounds(f.own.span())
+	number := b.number
+	f.read(func(r store.Reader) any { return listAll(r, from, to) }, func(res any) {
+		if b.number != number || b.step != scanning {
 			return
 		}
 		items, ok := res.([]store.Item)
 		if !ok {
-			pg.abandonBatch(q, b)
+			f.abandonBatch(b)
 			return
 		}
 		b.ownObjects, b.haveOwn = items, true
-		pg.compareBatch(q, b)
+		f.compareBatch(b)
 	})
 }
 
-// bounds returns the first key of the batch, and the first key after it.
-func (b *backfill) bounds(span store.Span) (from, to store.Key) {
-	from, to = span.Bounds()
-	if b.from.Compare(from) > 0 {
-		from = b.from.Next()
-	}
-	if !b.end {
-		to = b.to.Next()
-	}
-	return from, to
-}
-
 // requestScan requests the next page of the target's objects.
-func (pg *PG) requestScan(q *peer, b *backfill) {
-	b.lastMessage = pg.now.Mono
-	pg.pri.group.sendTo(q.id, wire.Control, wire.TypePGScan, &wire.PGScan{
-		Batch: b.batch, From: b.scanFrom, To: cursorAt(b.to), End: b.end,
+func (f *backfill) requestScan(b *batch) {
+	b.lastMessage = f.now.Mono
+	f.group.sendTo(b.target.id, wire.Control, wire.TypePGScan, &wire.PGScan{
+		Batch: b.number, From: b.scanFrom, To: cursorAt(b.keys.to), End: b.keys.end,
 	}, nil)
 }
 
 // handleScanned receives a page of the target's objects.
-func (pg *PG) handleScanned(r core.Received, s *wire.PGScanned) {
-	id, _ := pg.osdOf(r.From)
-	if pg.pri == nil || s.Round != pg.pri.group.round {
+func (f *backfill) handleScanned(from osdmap.OSDID, s *wire.PGScanned) {
+	b := f.batches[from]
+	if b == nil || b.step != scanning || b.number != s.Batch || s.From != b.scanFrom || b.haveTarget {
 		return
 	}
-	q := pg.pri.group.peerOf(id)
-	if q == nil || q.backfill == nil || q.backfill.step != scanning || q.backfill.batch != s.Batch || s.From != q.backfill.scanFrom || q.backfill.haveTarget {
-		return
-	}
-	b := q.backfill
 	if s.NoRoom {
-		pg.abandonBatch(q, b)
-		pg.pri.recovery.reservations.backOff(q)
+		f.abandonBatch(b)
+		f.recovery.reservations.backOff(b.target)
 		return
 	}
 	b.targetObjects = append(b.targetObjects, s.Objects...)
 	if s.More {
 		b.scanFrom = s.Upto
-		pg.requestScan(q, b)
+		f.requestScan(b)
 		return
 	}
 	b.haveTarget = true
-	pg.compareBatch(q, b)
+	f.compareBatch(b)
 }
 
 // compareBatch queues the objects that differ on the target, and those that it should not have.
-func (pg *PG) compareBatch(q *peer, b *backfill) {
+func (f *backfill) compareBatch(b *batch) {
 	if !b.haveOwn || !b.haveTarget {
 		return
 	}
 	theirs := map[store.Key]wire.PGVersion{}
 	for _, o := range b.targetObjects {
-		theirs[pg.keyOf(o.Object)] = o.Version
+		theirs[f.keyOf(o.Object)] = o.Version
 	}
 	for _, it := range b.ownObjects {
 		v := wire.PGVersion(it.Info.Version)
 		have, there := theirs[it.Key]
 		delete(theirs, it.Key)
-		if it.Damaged && isMisnamed(it.Key, &pg.pool) {
+		if it.Damaged && isMisnamed(it.Key, &f.pool) {
 			continue // this is the damaged record of another object
 		}
 		if it.Damaged || v.IsZero() {
-			pg.counts.damaged++
-			pg.logWarn("pg cannot backfill a damaged object", "object", it.Key.String())
-			pg.repairOwn(it.Key)
-			pg.abandonBatch(q, b)
+			f.counts.damaged++
+			f.logWarn("pg cannot backfill a damaged object", "object", it.Key.String())
+			f.recovery.repairOwn(it.Key)
+			f.abandonBatch(b)
 			return
 		}
 		if !there || have != v {
-			b.queue = append(b.queue, &transfer{key: it.Key, need: v, to: q, batch: b.batch})
+			b.queue = append(b.queue, &transfer{key: it.Key, need: v, to: b.target, batch: b.number})
 		}
 	}
 	for _, k := range sortedKeys(theirs) {
-		if pg.own.lastLogged(k) == nil && pg.pri.group.mayHaveLostObjects() {
+		if f.own.lastLogged(k) == nil && f.group.mayHaveLostObjects() {
 			continue // this store may have lost it
 		}
-		b.queue = append(b.queue, &transfer{key: k, need: theirs[k], to: q, batch: b.batch, delete: true})
+		b.queue = append(b.queue, &transfer{key: k, need: theirs[k], to: b.target, batch: b.number, delete: true})
 	}
 	b.step = pushing
-	pg.pushBatch(q, b)
+	f.pushBatch(b)
 }
 
 // pushBatch starts transfers. It does not wait for the budget, because writes wait for the batch. When the target has stored all
 // objects, it moves the cursor.
-func (pg *PG) pushBatch(q *peer, b *backfill) {
-	r := &pg.pri.recovery
-	for len(b.queue) > 0 && !b.failedPush && len(r.active) < 2*pg.settings.RecoveryOps {
+func (f *backfill) pushBatch(b *batch) {
+	rec := f.recovery
+	for len(b.queue) > 0 && !b.failedPush && len(rec.active) < 2*f.settings.RecoveryOps {
 		tr := b.queue[0]
 		b.queue = b.queue[1:]
 		b.pushes++
-		r.active = append(r.active, tr)
-		pg.push(tr)
+		rec.active = append(rec.active, tr)
+		rec.push(tr)
 	}
 	switch {
 	case b.pushes > 0:
 	case b.failedPush:
-		pg.abandonBatch(q, b)
+		f.abandonBatch(b)
 	case len(b.queue) == 0:
 		b.step = moving
-		pg.requestCursorMove(q, b)
+		f.requestCursorMove(b)
 	}
 }
 
 // requestCursorMove asks the target to move the cursor, because it has all objects of the batch.
-func (pg *PG) requestCursorMove(q *peer, b *backfill) {
-	b.lastMessage = pg.now.Mono
-	pg.pri.group.sendTo(q.id, wire.Control, wire.TypePGCursor, &wire.PGCursor{Batch: b.batch, To: cursorAt(b.to), Done: b.end}, nil)
+func (f *backfill) requestCursorMove(b *batch) {
+	b.lastMessage = f.now.Mono
+	f.group.sendTo(b.target.id, wire.Control, wire.TypePGCursor, &wire.PGCursor{Batch: b.number, To: cursorAt(b.keys.to), Done: b.keys.end}, nil)
 }
 
 // abandonBatch ends a batch before it is complete. A new batch starts at the same cursor a moment later.
-func (pg *PG) abandonBatch(q *peer, b *backfill) {
-	pg.pri.recovery.active = slices.DeleteFunc(pg.pri.recovery.active, func(tr *transfer) bool { return tr.to == q && tr.batch != 0 })
+func (f *backfill) abandonBatch(b *batch) {
+	f.recovery.active = slices.DeleteFunc(f.recovery.active, func(tr *transfer) bool { return tr.to == b.target && tr.batch != 0 })
 	b.step, b.queue, b.pushes = idle, nil, 0
-	b.retry = pg.now.Mono + pg.settings.Repeat
-	pg.runAll()
+	b.retry = f.now.Mono + f.settings.Repeat
+	f.clients.runAll()
 }
 
-// handleCursorAck ends a batch. From now on the target gets all writes to its objects.
-func (pg *PG) handleCursorAck(r core.Received, a *wire.PGCursorAck) {
-	id, _ := pg.osdOf(r.From)
-	if pg.pri == nil || a.Round != pg.pri.group.round {
-		return
+// handleCursorAck ends a batch, and reports whether the answer was expected. From now on the target gets all writes to the
+// objects of the batch.
+func (f *backfill) handleCursorAck(from osdmap.OSDID, a *wire.PGCursorAck) bool {
+	b := f.batches[from]
+	if b == nil || b.step != moving || b.number != a.Batch {
+		return false
 	}
-	q := pg.pri.group.peerOf(id)
-	if q == nil || q.backfill == nil || q.backfill.step != moving || q.backfill.batch != a.Batch {
-		return
-	}
-	info := *q.info
+	info := *b.target.info
 	info.Cursor, info.Incomplete, info.Damaged = a.To, !a.Done, info.Damaged && !a.Done
-	q.info = &info
-	q.backfill.step = idle
-	q.backfill.objectsDone += uint64(len(q.backfill.ownObjects))
-	pg.copied(q.backfill.pushed, q.backfill.began)
+	b.target.info = &info
+	b.step = idle
+	b.objectsDone += uint64(len(b.ownObjects))
+	f.recovery.pace.copied(b.pushed, b.began)
 	if a.Done {
-		pg.logInfo("pg backfilled", "osd", q.id)
-		pg.pri.recovery.reservations.releaseAt(q)
+		f.logInfo("pg backfilled", "osd", from)
+		f.recovery.reservations.releaseAt(b.target)
 	}
-	pg.runAll()
-	pg.advance()
+	f.clients.runAll()
+	return true
 }
 
-// tickBackfill repeats messages that have no answer.
-func (pg *PG) tickBackfill() {
-	for _, q := range pg.pri.group.members() {
-		b := q.backfill
-		if b == nil || pg.now.Mono < b.lastMessage+2*pg.settings.Repeat {
+// tick repeats messages that have no answer.
+func (f *backfill) tick() {
+	for _, q := range f.group.members() {
+		b := f.batches[q.id]
+		if b == nil || f.now.Mono < b.lastMessage+2*f.settings.Repeat {
 			continue
 		}
 		switch {
 		case b.step == scanning && !b.haveTarget:
-			pg.requestScan(q, b)
+			f.requestScan(b)
 		case b.step == moving:
-			pg.requestCursorMove(q, b)
+			f.requestCursorMove(b)
 		}
 	}
-}
-
-// ---- The target
-
-// handleScan begins a batch on the target, and sends a page of its objects.
-func (pg *PG) handleScan(r core.Received, s *wire.PGScan) {
-	id, _ := pg.osdOf(r.From)
-	if pg.rep == nil || !pg.rep.activated || id != pg.iv.Primary || s.Round != pg.rep.round || !pg.own.info.Incomplete || s.Batch < pg.rep.batch {
-		return
-	}
-	reply := &wire.PGScanned{Batch: s.Batch, From: s.From}
-	sendReply := func() { pg.send(id, wire.Data, wire.TypePGScanned, s.Round, reply, nil) }
-	if pg.isTooFullFor(0) {
-		reply.NoRoom = true
-		sendReply()
-		return
-	}
-	pg.rep.beginBatch(s.Batch)
-	from, to := pg.own.span().Bounds()
-	if s.From != (wire.Cursor{}) {
-		from = keyAt(pg.cfg.PG.Pool, s.From).Next()
-	}
-	if !s.End {
-		to = keyAt(pg.cfg.PG.Pool, s.To).Next()
-	}
-	type page struct {
-		items []store.Item
-		more  bool
-		err   error
-	}
-	pg.afterDurable(func() {
-		pg.read(func(r store.Reader) any {
-			items, more, err := r.List(from, to, 0)
-			return page{items, more, err}
-		}, func(res any) {
-			got := res.(page)
-			if got.err != nil {
-				return // the store has failed, and the run will end
-			}
-			for _, it := range got.items {
-				reply.Objects = append(reply.Objects, wire.PGScanObj{Object: objectOf(it.Key), Version: wire.PGVersion(it.Info.Version), Size: it.Info.Size})
-				reply.Upto = cursorAt(it.Key)
-			}
-			reply.More = got.more
-			sendReply()
-		})
-	})
-}
-
-// beginBatch notes the number of a batch, and drops incomplete objects of earlier batches. It keeps those of recovery.
-func (r *replica) beginBatch(batch uint64) {
-	if r.batch == batch {
-		return
-	}
-	r.batch = batch
-	for k, in := range r.incoming {
-		if in.batch != 0 {
-			delete(r.incoming, k)
-		}
-	}
-}
-
-// handleCursor moves the cursor. The primary sends this after the batch was stored here (H23).
-func (pg *PG) handleCursor(r core.Received, c *wire.PGCursor) {
-	id, _ := pg.osdOf(r.From)
-	if pg.rep == nil || !pg.rep.activated || id != pg.iv.Primary || c.Round != pg.rep.round || c.Batch != pg.rep.batch {
-		return
-	}
-	if pg.own.info.Incomplete {
-		pg.own.info.Cursor, pg.own.info.Incomplete = c.To, !c.Done
-		if c.Done {
-			pg.own.info.Cursor, pg.own.info.Damaged = wire.Cursor{}, false
-		}
-		var t store.Txn
-		pg.own.putInfo(&t)
-		pg.submit(&t, nil)
-	}
-	pg.afterDurable(func() {
-		pg.send(id, wire.Control, wire.TypePGCursorAck, c.Round, &wire.PGCursorAck{Batch: c.Batch, To: c.To, Done: c.Done}, nil)
-	})
 }

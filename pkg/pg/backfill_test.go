@@ -10,7 +10,7 @@ import (
 // pushing: these would not be sent again.
 func TestBatchLeavesOtherPushes(t *testing.T) {
 	recovered, backfilled := store.Key{Name: "recovered"}, store.Key{Name: "backfilled"}
-	r := &replica{batch: 1, incoming: map[store.Key]*incoming{recovered: {nextPart: 1}, backfilled: {batch: 1, nextPart: 1}}}
+	r := &recoveryReplica{batch: 1, incoming: map[store.Key]*incoming{recovered: {nextPart: 1}, backfilled: {batch: 1, nextPart: 1}}}
 	r.beginBatch(1)
 	if len(r.incoming) != 2 {
 		t.Error("beginBatch dropped objects of the same batch")
@@ -27,18 +27,40 @@ func TestBatchGivenUpDoesNotCount(t *testing.T) {
 	late := &transfer{batch: 1}
 	for _, test := range []struct {
 		name  string
-		b     backfill
+		b     batch
 		moves int
 	}{
-		{"of the batch", backfill{step: pushing, batch: 1, pushes: 2}, 1},
-		{"of none", backfill{step: idle, batch: 1}, 0},
-		{"of the one before", backfill{step: pushing, batch: 2, pushes: 2}, 2},
+		{"of the batch", batch{step: pushing, number: 1, pushes: 2}, 1},
+		{"of none", batch{step: idle, number: 1}, 0},
+		{"of the one before", batch{step: pushing, number: 2, pushes: 2}, 2},
 	} {
 		moved, failed := test.b, test.b
 		moved.pushDone(late)
 		failed.pushFailed(late)
 		if moved.pushes != test.moves || failed.pushes != test.moves || failed.failedPush != (test.moves == 1) {
 			t.Errorf("%s: %d and %d transfers are under way, failed %v", test.name, moved.pushes, failed.pushes, failed.failedPush)
+		}
+	}
+}
+
+// TestBatchLength checks that long objects make a batch shorter, because writes to its objects wait.
+func TestBatchLength(t *testing.T) {
+	for _, test := range []struct {
+		sizes []uint64
+		want  int
+	}{
+		{nil, 0},
+		{[]uint64{1, 2, 3}, 3},
+		{[]uint64{1 << 20, 3 << 20, 1}, 2},
+		{[]uint64{1, 4 << 20, 1}, 1},
+		{[]uint64{9 << 20, 1}, 1},
+	} {
+		var items []store.Item
+		for _, size := range test.sizes {
+			items = append(items, store.Item{Info: store.Info{Size: size}})
+		}
+		if got := batchLength(items); got != test.want {
+			t.Errorf("sizes %v: %d, expected %d", test.sizes, got, test.want)
 		}
 	}
 }

@@ -3,7 +3,6 @@ package pg
 import (
 	"encoding/json"
 	"fmt"
-	"slices"
 
 	"zeph/pkg/core"
 	"zeph/pkg/status"
@@ -20,9 +19,13 @@ func (pg *PG) handleCommand(r core.Received, c *wire.Command) {
 	case "pg query":
 		pg.answerJSON(r.Request, "", pg.Explain())
 	case "pg unfound list":
-		pg.listUnfound(r.Request)
+		pg.pri.recovery.listUnfound(r.Request)
 	case "pg unfound delete", "pg unfound revert":
-		pg.giveUpUnfound(r.Request, c.Name == "pg unfound revert")
+		if len(pg.pri.recovery.unfoundKeys()) > 0 && !pg.serving() {
+			pg.fail(r.Request, wire.Denied.Errorf("pg %v is %s", pg.cfg.PG, pg.State()))
+			return
+		}
+		pg.pri.recovery.giveUpUnfound(r.Request, c.Name == "pg unfound revert")
 	default:
 		pg.pri.scrub.handleCommand(r.Request, c)
 	}
@@ -52,22 +55,3 @@ func (pg *PG) Explain() status.Query {
 
 // notNil returns a copy of a list that is not null in JSON.
 func notNil[T any](list []T) []T { return append([]T{}, list...) }
-
-// listUnfound answers with the unfound objects, and the OSDs that may have them.
-func (pg *PG) listUnfound(to core.Request) {
-	u := status.Unfound{PG: pg.cfg.PG.String(), Objects: []status.UnfoundOne{}, Asked: notNil(osdsOf(pg.iv.Acting)), ToAsk: notNil(pg.mayHaveUnfound())}
-	for _, k := range sortedKeys(pg.pri.recovery.unfound) {
-		m := pg.own.missing.need[k]
-		one := status.UnfoundOne{Namespace: k.Namespace, Name: k.Name, Need: m.Need.String()}
-		if !m.Have.IsZero() && m.Have != m.Need {
-			one.Prior = m.Have.String()
-		}
-		u.Objects = append(u.Objects, one)
-	}
-	for _, p := range pg.pri.group.peers {
-		if p.info != nil && !slices.Contains(u.Asked, p.id) {
-			u.Asked = append(u.Asked, p.id)
-		}
-	}
-	pg.answerJSON(to, "", u)
-}

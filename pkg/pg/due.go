@@ -71,7 +71,7 @@ func (pg *PG) isIdle() bool {
 	if p.phase != active || len(pg.bounds) > 0 || len(p.writes.ops) > 0 || len(p.writes.lists) > 0 || p.wantActing != nil {
 		return false
 	}
-	if r := &p.recovery; len(r.active) > 0 || len(r.wanted) > 0 || !r.reservations.isIdle() || !r.budget.isFull(&pg.settings) || pg.own.missing.len() > 0 {
+	if !p.recovery.isIdle() {
 		return false
 	}
 	if !p.scrub.isIdle() {
@@ -89,9 +89,4 @@ func (pg *PG) isIdle() bool {
 // nothing has to be sent to it or repeated.
 func (pg *PG) needsNothing(q *peer) bool {
 	return q.activated && !q.target && !q.stalled && q.missing.len() == 0 && pg.knowsHistory(q)
-}
-
-// isFull reports whether the budget has reached its limit.
-func (b *budget) isFull(set *Settings) bool {
-	return b.began && b.bytes >= int64(set.RecoveryBytes) && b.pushes >= int64(set.RecoveryRate)*1000
 }

@@ -45,11 +45,13 @@ type peer struct {
 
 	historyAcked wire.PGHistoryAck // newest history that the peer has stored
 	historySent  time.Duration     // when the history was last sent
-	backfill     *backfill         // nil until it begins
 }
 
 // isMember reports whether the peer has to acknowledge writes, as an acting OSD or as a target of backfill.
 func (p *peer) isMember() bool { return p.activation != nil }
+
+// needsBackfill reports whether the peer is a target that is activated, and not filled yet.
+func (p *peer) needsBackfill() bool { return p.target && p.activated && p.info.Incomplete }
 
 // peerOf returns the peer with an id, or nil.
 func (g *group) peerOf(id osdmap.OSDID) *peer {

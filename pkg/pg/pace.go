@@ -2,11 +2,13 @@ package pg
 
 import "time"
 
-// budget limits the rate of recovery, which yields to clients (10.4).
-type budget struct {
+// pace limits the rate of recovery, which yields to clients (10.4).
+type pace struct {
+	*host
+
 	bytes  int64         // may be negative after a large object
 	pushes int64         // in thousandths of a push
-	at     time.Duration // when the budget was last refilled
+	at     time.Duration // when bytes and pushes were last refilled
 	ops    uint64        // number of client operations up to that time
 	began  bool          // the budget was filled for the first time
 	busy   bool          // clients were active at that time
@@ -23,60 +25,62 @@ const (
 const idleFactor = 8
 
 // hasBudget reports whether recovery may copy the next object, or begin the next batch.
-func (pg *PG) hasBudget() bool {
-	b := &pg.pri.recovery.budget
-	return b.bytes > 0 && b.pushes > 0 && !(b.busy && pg.now.Mono < b.rest)
+func (p *pace) hasBudget() bool {
+	return p.bytes > 0 && p.pushes > 0 && !(p.busy && p.now.Mono < p.rest)
 }
 
 // transfersAtOnce returns how many objects recovery copies at once.
-func (pg *PG) transfersAtOnce() int {
-	if b := &pg.pri.recovery.budget; b.busy && !b.short {
+func (p *pace) transfersAtOnce() int {
+	if p.busy && !p.short {
 		return 1
 	}
-	return pg.settings.RecoveryOps
+	return p.settings.RecoveryOps
 }
 
 // transferred notes that recovery has copied an object. There is no rest after one that a client has waited for.
-func (pg *PG) transferred(tr *transfer) {
-	pg.pri.recovery.budget.short = tr.bytes < longSize
+func (p *pace) transferred(tr *transfer) {
+	p.short = tr.bytes < longSize
 	if !tr.client {
-		pg.copied(tr.bytes, tr.began)
+		p.copied(tr.bytes, tr.began)
 	}
 }
 
 // copied begins a rest after an object or a batch of n bytes, unless it was a short one. On a loaded machine the work takes
 // longer, and so does the rest.
-func (pg *PG) copied(n uint64, began time.Duration) {
-	if b := &pg.pri.recovery.budget; n >= longSize {
-		b.rest = max(b.rest, pg.now.Mono+restFactor*min(pg.now.Mono-began, time.Second))
+func (p *pace) copied(n uint64, began time.Duration) {
+	if n >= longSize {
+		p.rest = max(p.rest, p.now.Mono+restFactor*min(p.now.Mono-began, time.Second))
 	}
 }
 
-// spendBudget takes one push with n bytes from the budget.
-func (pg *PG) spendBudget(n int) {
-	b := &pg.pri.recovery.budget
-	b.bytes -= int64(n) + 1024
-	b.pushes -= 1000
+// spend takes one push with n bytes from the budget.
+func (p *pace) spend(n int) {
+	p.bytes -= int64(n) + 1024
+	p.pushes -= 1000
 }
 
-// refillBudget adds what has accrued since the last refill.
-func (pg *PG) refillBudget() {
-	b := &pg.pri.recovery.budget
-	bytes, pushes := int64(pg.settings.RecoveryBytes), int64(pg.settings.RecoveryRate)
-	if !b.began {
-		*b = budget{bytes: bytes / 4, pushes: pushes * 250, at: pg.now.Mono, began: true, busy: pg.settings.Busy}
+// refill adds what has accrued since the last refill.
+func (p *pace) refill() {
+	bytes, pushes := int64(p.settings.RecoveryBytes), int64(p.settings.RecoveryRate)
+	if !p.began {
+		*p = pace{host: p.host, bytes: bytes / 4, pushes: pushes * 250, at: p.now.Mono, began: true, busy: p.settings.Busy}
 		return
 	}
-	since := pg.now.Mono - b.at
+	since := p.now.Mono - p.at
 	if since < 10*time.Millisecond {
 		return
 	}
-	ops := pg.counts.readOps + pg.counts.writeOps
-	if b.busy = ops != b.ops || pg.settings.Busy; !b.busy {
+	ops := p.counts.readOps + p.counts.writeOps
+	if p.busy = ops != p.ops || p.settings.Busy; !p.busy {
 		bytes, pushes = bytes*idleFactor, pushes*idleFactor
 	}
 	ms := int64(min(since, time.Second) / time.Millisecond)
-	b.bytes = min(b.bytes+bytes/1000*ms, bytes)
-	b.pushes = min(b.pushes+pushes*ms, pushes*1000)
-	b.at, b.ops = pg.now.Mono, ops
+	p.bytes = min(p.bytes+bytes/1000*ms, bytes)
+	p.pushes = min(p.pushes+pushes*ms, pushes*1000)
+	p.at, p.ops = p.now.Mono, ops
+}
+
+// isFull reports whether the budget has reached its limit.
+func (p *pace) isFull() bool {
+	return p.began && p.bytes >= int64(p.settings.RecoveryBytes) && p.pushes >= int64(p.settings.RecoveryRate)*1000
 }

@@ -1,6 +1,9 @@
 package pg
 
-import "zeph/pkg/store"
+import (
+	"zeph/pkg/store"
+	"zeph/pkg/wire"
+)
 
 // The parts of a primary reach each other only through the interfaces in this file. newPrimary connects them.
 
@@ -16,6 +19,14 @@ type traffic interface {
 	isWritingTo(keyRange) bool // a write to the range is under way
 	invalidate(store.Key)      // the store may be wrong about the object, so the next write has to read it again
 	runAll()                   // starts the operations that can start now
+	runKey(store.Key)          // starts those of one object
+}
+
+// ordering is the writes that have a version, as recovery sees them.
+type ordering interface {
+	mayPush(store.Key, *peer) bool                // no write stands in the way of copying the object to the member
+	completeWrites()                              // answers the writes that all acting OSDs have now
+	orderWithoutClient(store.Key, *wire.SubWrite) // orders a write on behalf of an operator
 }
 
 // repairs is recovery, as a scrub sees it.

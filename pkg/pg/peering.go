@@ -351,7 +351,7 @@ func (pg *PG) handleNotify(r core.Received, n *wire.PGNotify) {
 		return // its acknowledgements contain newer information
 	}
 	if q.info == nil || q.hasNoCopy != n.None || q.info.LastUpdate != n.Info.LastUpdate {
-		pg.clearUnfound()
+		pg.pri.recovery.clearUnfound()
 	}
 	q.info, q.hasNoCopy = &n.Info, n.None
 	pg.advance()

@@ -53,7 +53,6 @@ type primary struct {
 	recovery recovery
 	history  historyState
 	scrub    scrubber
-	commands []core.Request // commands of operators that wait for the store
 }
 
 // newPrimary returns a primary at the beginning of a round of peering, with its parts connected.
@@ -62,18 +61,28 @@ func newPrimary(pg *PG, round uint64) *primary {
 	g := &group{host: h, own: own, round: round}
 	p := &primary{group: g, since: pg.now.Mono, writes: writes{byAsker: map[wire.Asker]*operation{}}}
 	p.scrub = scrubber{host: h, own: own, group: g, peering: pg, clients: pg, recovery: &p.recovery, reservations: newReservations(g, forScrub)}
-	p.recovery.reservations = newReservations(g, forRecovery)
+	p.recovery.init(g, pg, pg, &p.scrub)
 	return p
 }
 
 // handle passes a message of this round to the part that it is for.
-func (p *primary) handle(from osdmap.OSDID, r core.Received) {
+func (p *primary) handle(pg *PG, from osdmap.OSDID, r core.Received) {
 	switch body := r.Body.(type) {
 	case *wire.PGReserve:
 		if body.Scrub {
 			p.scrub.handleReserve(from, body)
 		} else {
-			p.recovery.reservations.handleAnswer(from, body.Step)
+			p.recovery.handleReserve(from, body)
+		}
+	case *wire.PGPush:
+		p.recovery.handlePulledPart(from, body, r.Bulk)
+	case *wire.PGPushed:
+		p.recovery.handlePushed(from, body)
+	case *wire.PGScanned:
+		p.recovery.backfill.handleScanned(from, body)
+	case *wire.PGCursorAck:
+		if p.recovery.backfill.handleCursorAck(from, body) {
+			pg.advance() // a complete target may become acting
 		}
 	case *wire.PGScrubbed:
 		p.scrub.handleScrubbed(from, body)

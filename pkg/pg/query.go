@@ -116,7 +116,7 @@ func (pg *PG) queryPrimary(q *Query) {
 	p := pg.pri
 	q.Phase, q.Why, q.Blocked, q.Want = p.phase.String(), p.why, slices.Clone(p.blocked), slices.Clone(p.wantActing)
 	q.Lease = max(0, (p.leases.until - pg.now.Mono).Milliseconds())
-	for _, k := range sortedKeys(p.recovery.unfound) {
+	for _, k := range p.recovery.unfoundKeys() {
 		q.Unfound = append(q.Unfound, k.String())
 	}
 	for _, o := range p.writes.ops {
@@ -136,7 +136,7 @@ func (pg *PG) queryPrimary(q *Query) {
 		if peer.isMember() {
 			qp.Acked = peer.acked.String()
 		}
-		qp.Reserved = p.recovery.reservations.describe(peer)
+		qp.Reserved = p.recovery.reservationAt(peer)
 		if peer.info != nil && !peer.hasNoCopy {
 			qp.Info = queryInfo(peer.info)
 		}

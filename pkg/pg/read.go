@@ -83,7 +83,7 @@ func (pg *PG) handleReadError(k store.Key, err error) bool {
 	if damage.Part == store.PartObject {
 		pg.pri.group.markUnsure(nil)
 	}
-	return pg.repairOwn(k)
+	return pg.pri.recovery.repairOwn(k)
 }
 
 // ---- Listings
@@ -127,7 +127,7 @@ func (pg *PG) serveLists() {
 	if len(p.writes.lists) == 0 || !pg.serving() || !pg.leaseHeld() || pg.own.missing.len() > 0 {
 		return
 	}
-	if len(p.recovery.repairing) > 0 || pg.pri.group.mayHaveLostObjects() { // some objects may not be listed
+	if p.recovery.isRepairingAny() || pg.pri.group.mayHaveLostObjects() { // some objects may not be listed
 		return
 	}
 	for _, l := range p.writes.lists {
@@ -165,7 +165,7 @@ func (pg *PG) endListing(l *listing, res any) {
 // that.
 func (pg *PG) repairDamagedListed(damaged []store.Key) (begun bool) {
 	for _, k := range damaged {
-		if !pg.isDamagedEverywhere(k) && pg.repairOwn(k) {
+		if !pg.pri.recovery.isDamagedEverywhere(k) && pg.pri.recovery.repairOwn(k) {
 			begun = true
 		}
 	}

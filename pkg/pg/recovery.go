@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/store"
 	"zeph/pkg/wire"
@@ -12,20 +13,34 @@ import (
 // recovery copies whole objects to copies that lack them, one by one (10.1). Objects that clients wait for come first. Then
 // come those that the primary lacks, because it can push only what it has, and then those that the others lack.
 type recovery struct {
+	*host
+	own     *localCopy
+	group   *group
+	clients traffic
+	writes  ordering
+	scrub   scrubs
+
+	reservations reservations
+	pace         pace
+	backfill     backfill
+
 	wanted        []store.Key                 // objects that clients wait for, in the order of the requests
 	active        []*transfer                 // transfers that are under way
 	unfound       map[store.Key]lostObject    // objects that no reachable copy has
 	repairing     map[store.Key]bool          // objects that are damaged here, until it is known which version is needed
 	pushNotBefore map[store.Key]time.Duration // earliest time of the next push, for objects that could not be pushed
-	reservations  reservations
-	budget        budget
-	pushRounds    uint64        // newest value of transfer.round
-	tooFullUntil  time.Duration // this store is too full: nothing is pulled before this time
+	pushRounds    uint64                      // newest value of transfer.round
+	tooFullUntil  time.Duration               // this store is too full: nothing is pulled before this time
+	commands      []core.Request              // commands of operators that wait for the store
 }
 
-// lostObject is an object that is unfound.
-type lostObject struct {
-	damaged bool // there are copies, but no intact one
+// init connects recovery and its backfill with the other parts of the primary.
+func (rec *recovery) init(g *group, clients traffic, writes ordering, scrub scrubs) {
+	*rec = recovery{
+		host: g.host, own: g.own, group: g, clients: clients, writes: writes, scrub: scrub,
+		reservations: newReservations(g, forRecovery), pace: pace{host: g.host},
+		backfill: backfill{host: g.host, own: g.own, group: g, clients: clients, recovery: rec},
+	}
 }
 
 // transfer is an object on its way to the primary, or from it to one copy.
@@ -58,68 +73,60 @@ type part struct {
 }
 
 // demand makes recovery copy an object before others.
-func (pg *PG) demand(k store.Key) {
-	r := &pg.pri.recovery
-	if _, lost := r.unfound[k]; !lost && !slices.Contains(r.wanted, k) {
-		r.wanted = append(r.wanted, k)
+func (rec *recovery) demand(k store.Key) {
+	if !rec.isUnfound(k) && !slices.Contains(rec.wanted, k) {
+		rec.wanted = append(rec.wanted, k)
 	}
 }
 
-// continueRecovery starts as many transfers as allowed.
-func (pg *PG) continueRecovery() {
-	p := pg.pri
-	if p.phase != active {
+// proceed starts as many transfers as allowed.
+func (rec *recovery) proceed() {
+	if !rec.group.someMissing() && len(rec.wanted) == 0 && !rec.backfill.isNeeded() {
+		rec.reservations.release()
 		return
 	}
-	r := &p.recovery
-	if !pg.pri.group.someMissing() && len(r.wanted) == 0 && !pg.backfilling() {
-		pg.pri.recovery.reservations.release()
-		return
+	for len(rec.wanted) > 0 && len(rec.active) < 2*rec.settings.RecoveryOps {
+		k := rec.wanted[0]
+		rec.wanted = rec.wanted[1:]
+		rec.recoverObject(k, true)
 	}
-	for len(r.wanted) > 0 && len(r.active) < 2*pg.settings.RecoveryOps {
-		k := r.wanted[0]
-		r.wanted = r.wanted[1:]
-		pg.recoverObject(k, true)
-	}
-	if !pg.m.Has(osdmap.FlagNoRecover) {
-		pg.pri.recovery.reservations.request()
-		if pg.pri.recovery.reservations.mayStart() {
-			pg.recoverOwn()
-			pg.recoverOthers()
+	if !rec.m.Has(osdmap.FlagNoRecover) {
+		rec.reservations.request()
+		if rec.reservations.mayStart() {
+			rec.recoverOwn()
+			rec.recoverOthers()
 		}
 	}
-	pg.continueBackfill()
+	rec.backfill.proceed()
 }
 
 // recoverOwn starts transfers to this OSD.
-func (pg *PG) recoverOwn() {
-	r := &pg.pri.recovery
-	for _, k := range pg.own.missing.keys {
-		if len(r.active) >= pg.transfersAtOnce() {
+func (rec *recovery) recoverOwn() {
+	for _, k := range rec.own.missing.keys {
+		if len(rec.active) >= rec.pace.transfersAtOnce() {
 			return
 		}
-		if pg.refillBudget(); !pg.hasBudget() {
+		if rec.pace.refill(); !rec.pace.hasBudget() {
 			return
 		}
-		if _, lost := r.unfound[k]; !lost {
-			pg.recoverObject(k, false)
+		if !rec.isUnfound(k) {
+			rec.recoverObject(k, false)
 		}
 	}
 }
 
 // recoverOthers starts transfers to the other members.
-func (pg *PG) recoverOthers() {
-	r := &pg.pri.recovery
-	for _, q := range pg.pri.group.members() {
+func (rec *recovery) recoverOthers() {
+	for _, q := range rec.group.members() {
 		for _, k := range q.missing.keys {
-			if len(r.active) >= pg.transfersAtOnce() || !pg.pri.recovery.reservations.isGrantedBy(q) {
+			if len(rec.active) >= rec.pace.transfersAtOnce() || !rec.reservations.isGrantedBy(q) {
 				break
 			}
-			if pg.refillBudget(); !pg.hasBudget() {
+			if rec.pace.refill(); !rec.pace.hasBudget() {
 				break
 			}
-			if !pg.own.missing.has(k) {
-				pg.recoverObject(k, false)
+			if !rec.own.missing.has(k) {
+				rec.recoverObject(k, false)
 			}
 		}
 	}
@@ -127,42 +134,39 @@ func (pg *PG) recoverOthers() {
 
 // recoverObject copies an object to this OSD if it is missing here. Otherwise it copies it to the members that lack it and do
 // not receive it yet.
-func (pg *PG) recoverObject(k store.Key, client bool) {
-	if m, ok := pg.own.missing.need[k]; ok {
-		if pg.findTransfer(k, nil) == nil && pg.now.Mono >= pg.pri.recovery.tooFullUntil {
-			delete(pg.pri.recovery.unfound, k)
-			tr := &transfer{key: k, need: m.Need, from: osdmap.NoOSD, client: client, began: pg.now.Mono}
-			pg.pri.recovery.active = append(pg.pri.recovery.active, tr)
+func (rec *recovery) recoverObject(k store.Key, client bool) {
+	if m, ok := rec.own.missing.need[k]; ok {
+		if rec.findTransfer(k, nil) == nil && rec.now.Mono >= rec.tooFullUntil {
+			delete(rec.unfound, k)
+			tr := &transfer{key: k, need: m.Need, from: osdmap.NoOSD, client: client, began: rec.now.Mono}
+			rec.active = append(rec.active, tr)
 			if m.Have == m.Need {
-				pg.checkOwnCopy(tr)
+				rec.checkOwnCopy(tr)
 			} else {
-				pg.pull(tr)
+				rec.pull(tr)
 			}
 		}
 		return
 	}
-	if pg.now.Mono < pg.pri.recovery.pushNotBefore[k] {
+	if rec.now.Mono < rec.pushNotBefore[k] {
 		return
 	}
-	// While a write is under way, a copy that has not received it refuses the push, and this store may not have the new version
-	// yet.
-	inFlight := pg.pri.writes.hasInFlight(k)
-	for _, q := range pg.pri.group.members() {
-		if inFlight && !pg.pri.writes.waitsOnlyForRecovery(k, q) {
+	for _, q := range rec.group.members() {
+		if !rec.writes.mayPush(k, q) {
 			continue
 		}
-		if m, ok := q.missing.need[k]; ok && pg.findTransfer(k, q) == nil {
-			tr := &transfer{key: k, need: m.Need, to: q, client: client, began: pg.now.Mono}
-			pg.pri.recovery.active = append(pg.pri.recovery.active, tr)
-			pg.push(tr)
+		if m, ok := q.missing.need[k]; ok && rec.findTransfer(k, q) == nil {
+			tr := &transfer{key: k, need: m.Need, to: q, client: client, began: rec.now.Mono}
+			rec.active = append(rec.active, tr)
+			rec.push(tr)
 		}
 	}
 }
 
 // findTransfer returns the transfer of an object to a peer, or nil if no such transfer is under way. A nil peer stands for this
 // OSD.
-func (pg *PG) findTransfer(k store.Key, to *peer) *transfer {
-	for _, tr := range pg.pri.recovery.active {
+func (rec *recovery) findTransfer(k store.Key, to *peer) *transfer {
+	for _, tr := range rec.active {
 		if tr.key == k && tr.to == to {
 			return tr
 		}
@@ -171,27 +175,34 @@ func (pg *PG) findTransfer(k store.Key, to *peer) *transfer {
 }
 
 // endTransfer removes a transfer from those that are under way.
-func (pg *PG) endTransfer(tr *transfer) {
-	r := &pg.pri.recovery
-	r.active = slices.DeleteFunc(r.active, func(other *transfer) bool { return other == tr })
+func (rec *recovery) endTransfer(tr *transfer) {
+	rec.active = slices.DeleteFunc(rec.active, func(other *transfer) bool { return other == tr })
 }
 
-// tickRecovery repeats messages that have no answer, and continues transfers that waited for the budget.
-func (pg *PG) tickRecovery() {
-	pg.refillBudget()
-	pg.pri.recovery.reservations.renew()
-	for _, tr := range slices.Clone(pg.pri.recovery.active) {
-		if !tr.awaitsAnswer || pg.now.Mono < tr.sent+4*pg.settings.Repeat {
+// tick repeats messages that have no answer, and continues transfers that waited for the budget.
+func (rec *recovery) tick() {
+	rec.pace.refill()
+	rec.reservations.renew()
+	for _, tr := range slices.Clone(rec.active) {
+		if !tr.awaitsAnswer || rec.now.Mono < tr.sent+4*rec.settings.Repeat {
 			continue
 		}
 		if tr.to != nil {
-			pg.push(tr)
+			rec.push(tr)
 			continue
 		}
-		if !pg.m.IsUp(tr.from) || pg.pri.group.peerOf(tr.from) == nil {
+		if !rec.m.IsUp(tr.from) || rec.group.peerOf(tr.from) == nil {
 			tr.tried, tr.from = append(tr.tried, tr.from), osdmap.NoOSD
 		}
-		pg.pull(tr)
+		rec.pull(tr)
 	}
-	pg.tickBackfill()
+	rec.backfill.tick()
+}
+
+// handleLocalGrant receives the reservation of this OSD. It reports false if that is not wanted any more.
+func (rec *recovery) handleLocalGrant() bool { return rec.reservations.handleLocalGrant() }
+
+// handleReserve receives a member's answer to the request for a reservation.
+func (rec *recovery) handleReserve(from osdmap.OSDID, v *wire.PGReserve) {
+	rec.reservations.handleAnswer(from, v.Step)
 }

@@ -24,16 +24,16 @@ type replica struct {
 	queued                    []earlyWrite                 // sub-writes that wait while checkingPrior is set
 	unstored                  map[store.Key]unstoredWrites // objects with writes that are not durable yet
 	lastAnnounced             time.Duration                // when a stray last sent its info
-	batch                     uint64                       // number of the backfill batch that is under way
-	incoming                  map[store.Key]*incoming      // objects that are being pushed to this copy
 	scrub                     scrubReplica
+	recovery                  recoveryReplica
 	recoveryGrant, scrubGrant grant
 }
 
 // newReplica returns a replica that is not activated yet, with its parts connected.
 func newReplica(own *localCopy) *replica {
 	rep := &replica{recoveryGrant: grant{host: own.host, policy: forRecovery}, scrubGrant: grant{host: own.host, policy: forScrub}}
-	rep.scrub = scrubReplica{host: own.host, own: own, recovery: rep}
+	rep.recovery = recoveryReplica{host: own.host, own: own}
+	rep.scrub = scrubReplica{host: own.host, own: own, recovery: &rep.recovery}
 	return rep
 }
 
@@ -45,14 +45,17 @@ func (rep *replica) grantFor(scrub bool) *grant {
 	return &rep.recoveryGrant
 }
 
-// dropIncoming forgets the push of an object, so that the next one is accepted.
-func (rep *replica) dropIncoming(k store.Key) { delete(rep.incoming, k) }
-
 // handleAsMember passes a message of the primary that has activated this copy to the part that it is for.
 func (rep *replica) handleAsMember(r core.Received) {
 	switch body := r.Body.(type) {
 	case *wire.PGReserve:
 		rep.grantFor(body.Scrub).handleReserve(body)
+	case *wire.PGPush:
+		rep.recovery.handlePush(body, r.Bulk)
+	case *wire.PGScan:
+		rep.recovery.handleScan(body)
+	case *wire.PGCursor:
+		rep.recovery.handleCursor(body)
 	case *wire.PGScrub:
 		rep.scrub.handleScrub(body)
 	case *wire.PGRepair:

@@ -23,7 +23,7 @@ type policy struct {
 var (
 	// forRecovery is the policy of recovery and backfill. Objects are copied to the primary while other OSDs have not answered.
 	forRecovery = &policy{
-		needs:      func(q *peer) bool { return q.activated && (q.missing.len() > 0 || q.target && q.info.Incomplete) },
+		needs:      func(q *peer) bool { return q.activated && q.missing.len() > 0 || q.needsBackfill() },
 		takesSpace: true,
 	}
 

@@ -119,38 +119,7 @@ func (pg *PG) primaryStates() states {
 	if pg.iv.isUndersized() || pg.pri.group.someMissing() {
 		s |= sDegraded
 	}
-	return s | pg.recoveryStates()
-}
-
-// recoveryStates returns what recovery and backfill do, or wait for.
-func (pg *PG) recoveryStates() states {
-	r := &pg.pri.recovery
-	var s states
-	if len(r.unfound) > 0 {
-		s |= sUnfound
-	}
-	if pg.pri.group.someMissing() {
-		if r.reservations.mayStart() || len(r.active) > 0 {
-			s |= sRecovering
-		} else {
-			s |= sRecoveryWait
-		}
-	}
-	for _, q := range pg.pri.group.members() {
-		switch {
-		case !q.target || !q.activated || !q.info.Incomplete:
-		case pg.pri.recovery.reservations.isGrantedBy(q) && r.reservations.mayStart() && !pg.m.Has(osdmap.FlagNoBackfill):
-			s |= sBackfilling
-		case pg.pri.recovery.reservations.isRefusedBy(q):
-			s |= sBackfillFull
-		default:
-			s |= sBackfillWait
-		}
-	}
-	if s&sBackfilling != 0 {
-		s &^= sBackfillWait
-	}
-	return s
+	return s | pg.pri.recovery.states()
 }
 
 // EachPeer calls yield for each OSD that this PG exchanges messages with, because these OSDs have to be pinged. It may yield an
@@ -190,8 +159,8 @@ func (pg *PG) Stat() wire.PGStat {
 	}
 	s.Uncounted = !pg.pri.counted && pg.statsTxns != pg.txns || pg.own.missing.len() > 0
 	s.Blocked = slices.Clone(pg.pri.blocked)
-	s.Unfound = uint64(len(pg.pri.recovery.unfound))
-	s.Degraded, s.Misplaced = pg.countLacking()
+	s.Unfound = uint64(len(pg.pri.recovery.unfoundKeys()))
+	s.Degraded, s.Misplaced = pg.pri.recovery.countLacking()
 	if s.Objects > 0 {
 		s.ToRecover = (s.Degraded + s.Misplaced) * (s.Bytes / s.Objects)
 	}
@@ -221,30 +190,6 @@ func (pg *PG) oldestNeededEpoch() osdmap.Epoch {
 		return pg.own.info.LEC
 	}
 	return pg.own.info.Created
-}
-
-// countLacking returns how many copies of objects are missing (degraded), and how many exist, but on the wrong OSD (misplaced).
-func (pg *PG) countLacking() (degraded, misplaced uint64) {
-	iv := pg.iv
-	degraded = uint64(pg.own.missing.len())
-	short := max(0, int(iv.Size)-len(iv.Acting))
-	for _, q := range pg.pri.group.members() {
-		degraded += uint64(q.missing.len())
-		if !q.target || !q.info.Incomplete {
-			continue
-		}
-		left := pg.own.stats.Objects
-		if q.backfill != nil {
-			left -= min(left, q.backfill.objectsDone)
-		}
-		if short > 0 { // this target replaces a copy that is missing
-			short--
-			degraded += left
-		} else {
-			misplaced += left
-		}
-	}
-	return degraded + uint64(short)*pg.own.stats.Objects, misplaced
 }
 
 // statsInterval is the shortest time between two readings of the statistics.

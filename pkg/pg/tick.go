@@ -11,7 +11,7 @@ func (pg *PG) tick() {
 		pg.completeWrites()
 		pg.advance()
 		pg.sendActivations()
-		pg.tickRecovery()
+		pg.pri.recovery.tick()
 		pg.readStats()
 		pg.runAll()
 		pg.pri.scrub.tick()
@@ -48,6 +48,8 @@ func (pg *PG) afterEvent() {
 		pg.runAll()
 	}
 	ws.wasServing, ws.hadLease = served, leased
-	pg.continueRecovery()
+	if pg.isActive() {
+		pg.pri.recovery.proceed()
+	}
 	pg.sendHistory()
 }

@@ -6,33 +6,80 @@ import (
 
 	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
+	"zeph/pkg/status"
 	"zeph/pkg/store"
 	"zeph/pkg/wire"
 )
 
+// lostObject is an object that is unfound.
+type lostObject struct {
+	damaged bool // there are copies, but no intact one
+}
+
+// markUnfound notes that no reachable OSD has an object. Operations on it wait (5.10).
+func (rec *recovery) markUnfound(tr *transfer) {
+	rec.endTransfer(tr)
+	if rec.unfound == nil {
+		rec.unfound = map[store.Key]lostObject{}
+	}
+	rec.unfound[tr.key] = lostObject{damaged: len(tr.damagedAt) > 0}
+	rec.sometimes("pg finds no copy of an object")
+	rec.logWarn("pg object unfound", "object", tr.key.String(), "version", tr.need.String())
+	rec.clients.runKey(tr.key)
+}
+
+// clearUnfound makes recovery search for unfound objects again, because another copy has appeared.
+func (rec *recovery) clearUnfound() {
+	rec.unfound = nil
+}
+
+// isUnfound reports whether no reachable copy has an object.
+func (rec *recovery) isUnfound(k store.Key) bool {
+	_, lost := rec.unfound[k]
+	return lost
+}
+
+// unfoundKeys returns the unfound objects, in order.
+func (rec *recovery) unfoundKeys() []store.Key { return sortedKeys(rec.unfound) }
+
+// listUnfound answers with the unfound objects, and the OSDs that may have them.
+func (rec *recovery) listUnfound(to core.Request) {
+	u := status.Unfound{PG: rec.cfg.PG.String(), Objects: []status.UnfoundOne{}, Asked: notNil(osdsOf(rec.iv.Acting)), ToAsk: notNil(rec.mayHaveUnfound())}
+	for _, k := range sortedKeys(rec.unfound) {
+		m := rec.own.missing.need[k]
+		one := status.UnfoundOne{Namespace: k.Namespace, Name: k.Name, Need: m.Need.String()}
+		if !m.Have.IsZero() && m.Have != m.Need {
+			one.Prior = m.Have.String()
+		}
+		u.Objects = append(u.Objects, one)
+	}
+	for _, p := range rec.group.peers {
+		if p.info != nil && !slices.Contains(u.Asked, p.id) {
+			u.Asked = append(u.Asked, p.id)
+		}
+	}
+	rec.answerJSON(to, "", u)
+}
+
 // giveUpUnfound carries out an operator's decision about unfound objects: they are deleted, or an older version that is still
 // here becomes the newest. That is allowed only when all OSDs that may have the objects were asked, or are marked lost (5.10).
-func (pg *PG) giveUpUnfound(to core.Request, revert bool) {
-	r := &pg.pri.recovery
-	if len(r.unfound) == 0 {
-		pg.answerJSON(to, fmt.Sprintf("pg %v has no unfound objects", pg.cfg.PG), []string{})
+// The PG must be serving.
+func (rec *recovery) giveUpUnfound(to core.Request, revert bool) {
+	if len(rec.unfound) == 0 {
+		rec.answerJSON(to, fmt.Sprintf("pg %v has no unfound objects", rec.cfg.PG), []string{})
 		return
 	}
-	if !pg.serving() {
-		pg.fail(to, wire.Denied.Errorf("pg %v is %s", pg.cfg.PG, pg.State()))
+	if unasked := rec.mayHaveUnfound(); len(unasked) > 0 {
+		rec.fail(to, wire.Denied.Errorf("pg %v: %v may have the objects: start these OSDs, or mark them lost", rec.cfg.PG, unasked))
 		return
 	}
-	if unasked := pg.mayHaveUnfound(); len(unasked) > 0 {
-		pg.fail(to, wire.Denied.Errorf("pg %v: %v may have the objects: start these OSDs, or mark them lost", pg.cfg.PG, unasked))
-		return
-	}
-	keys := sortedKeys(r.unfound)
+	keys := sortedKeys(rec.unfound)
 	if !revert {
-		pg.applyToUnfound(to, "deleted", keys, pg.deleteLost)
+		rec.applyToUnfound(to, "deleted", keys, rec.deleteLost)
 		return
 	}
-	pg.pri.commands = append(pg.pri.commands, to)
-	pg.read(func(r store.Reader) any {
+	rec.commands = append(rec.commands, to)
+	rec.read(func(r store.Reader) any {
 		var older []store.Key
 		for _, k := range keys {
 			if info, err := r.Stat(k); err == nil && info.Version != (store.Version{}) {
@@ -41,49 +88,47 @@ func (pg *PG) giveUpUnfound(to core.Request, revert bool) {
 		}
 		return older
 	}, func(res any) {
-		pg.pri.commands = slices.DeleteFunc(pg.pri.commands, func(r core.Request) bool { return r == to })
-		pg.applyToUnfound(to, "reverted", res.([]store.Key), pg.revertLost)
+		rec.commands = slices.DeleteFunc(rec.commands, func(r core.Request) bool { return r == to })
+		rec.applyToUnfound(to, "reverted", res.([]store.Key), rec.revertLost)
 	})
 }
 
 // applyToUnfound calls do for each object that is still unfound, and answers the command.
-func (pg *PG) applyToUnfound(to core.Request, what string, keys []store.Key, do func(store.Key)) {
-	r := &pg.pri.recovery
+func (rec *recovery) applyToUnfound(to core.Request, what string, keys []store.Key, do func(store.Key)) {
 	names := []string{}
 	for _, k := range keys {
-		_, lost := r.unfound[k]
 		t := wire.Target{Namespace: k.Namespace, Object: k.Name}
-		if same, _ := pg.own.keyFor(&t); !lost || same != k {
+		if same, _ := rec.own.keyFor(&t); !rec.isUnfound(k) || same != k {
 			continue // the object is placed by a key that the log does not contain
 		}
 		do(k)
-		delete(r.unfound, k)
+		delete(rec.unfound, k)
 		names = append(names, k.String())
 	}
-	text := fmt.Sprintf("pg %v: %d objects %s", pg.cfg.PG, len(names), what)
-	if left := len(r.unfound); left > 0 {
+	text := fmt.Sprintf("pg %v: %d objects %s", rec.cfg.PG, len(names), what)
+	if left := len(rec.unfound); left > 0 {
 		text += fmt.Sprintf("; %d have no older version here", left)
 	}
-	pg.answerJSON(to, text, names)
-	pg.runAll()
+	rec.answerJSON(to, text, names)
+	rec.clients.runAll()
 }
 
 // mayHaveUnfound returns the OSDs that may have an unfound object, and cannot be asked: members of past intervals that are
 // down, not marked lost, and may have been acting when one of these versions was written.
-func (pg *PG) mayHaveUnfound() []osdmap.OSDID {
+func (rec *recovery) mayHaveUnfound() []osdmap.OSDID {
 	var since osdmap.Epoch
-	for i, k := range sortedKeys(pg.pri.recovery.unfound) {
-		if e := pg.own.missing.need[k].Need.Epoch; i == 0 || e < since {
+	for i, k := range sortedKeys(rec.unfound) {
+		if e := rec.own.missing.need[k].Need.Epoch; i == 0 || e < since {
 			since = e
 		}
 	}
 	var ids []osdmap.OSDID
-	for _, iv := range pg.own.info.Past {
+	for _, iv := range rec.own.info.Past {
 		if iv.Last < since {
 			continue
 		}
 		for _, m := range iv.Acting {
-			if !isUpOnSameStore(pg.m, m) && !isLost(pg.m, m, iv.First) && !slices.Contains(ids, m.OSD) {
+			if !isUpOnSameStore(rec.m, m) && !isLost(rec.m, m, iv.First) && !slices.Contains(ids, m.OSD) {
 				ids = append(ids, m.OSD)
 			}
 		}
@@ -93,34 +138,22 @@ func (pg *PG) mayHaveUnfound() []osdmap.OSDID {
 
 // deleteLost orders the deletion of an unfound object. A client cannot delete it, because its write would wait for recovery.
 // Afterwards no copy lacks the object any more.
-func (pg *PG) deleteLost(k store.Key) {
-	sub := pg.lostWrite(k)
+func (rec *recovery) deleteLost(k store.Key) {
+	sub := rec.lostWrite(k)
 	sub.Steps = []wire.Step{{Op: wire.StepRemove}}
-	for _, q := range pg.pri.group.members() {
+	for _, q := range rec.group.members() {
 		q.missing.remove(k)
 	}
-	pg.orderLost(k, sub)
-}
-
-// orderLost orders a write without a client, under the object's lock.
-func (pg *PG) orderLost(k store.Key, sub *wire.SubWrite) {
-	o := pg.objects[k]
-	if o == nil {
-		o = &object{key: k}
-		pg.objects[k] = o
-	}
-	o.writers++
-	o.known = false
-	pg.orderWrite(&write{sub: sub, key: k, obj: o})
+	rec.writes.orderWithoutClient(k, sub)
 }
 
 // revertLost gives up the newest version of an unfound object: the older one that this OSD has gets a new version number. That
 // takes a write without steps. Afterwards the other copies lack the object at its new version, and recovery copies it to them.
-func (pg *PG) revertLost(k store.Key) {
-	sub := pg.lostWrite(k)
-	need := wire.PGMissing{Object: objectOf(k), Need: pg.own.nextVersion()}
-	pg.orderLost(k, sub)
-	for _, q := range pg.pri.group.members() {
+func (rec *recovery) revertLost(k store.Key) {
+	sub := rec.lostWrite(k)
+	need := wire.PGMissing{Object: objectOf(k), Need: rec.own.nextVersion()}
+	rec.writes.orderWithoutClient(k, sub)
+	for _, q := range rec.group.members() {
 		if !isBeyondCursor(q.info, k) {
 			q.missing.set(k, need)
 		}
@@ -128,8 +161,16 @@ func (pg *PG) revertLost(k store.Key) {
 }
 
 // lostWrite returns a write to a missing object, without steps.
-func (pg *PG) lostWrite(k store.Key) *wire.SubWrite {
+func (rec *recovery) lostWrite(k store.Key) *wire.SubWrite {
 	return &wire.SubWrite{
-		Target: wire.Target{Namespace: k.Namespace, Object: k.Name}, Prior: pg.own.missing.need[k].Need,
+		Target: wire.Target{Namespace: k.Namespace, Object: k.Name}, Prior: rec.own.missing.need[k].Need,
 	}
+}
+
+// failCommands answers the commands that wait for the store with an error.
+func (rec *recovery) failCommands(err *wire.Error) {
+	for _, r := range rec.commands {
+		rec.fail(r, err)
+	}
+	rec.commands = nil
 }

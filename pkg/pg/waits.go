@@ -69,14 +69,10 @@ func (pg *PG) operationWaitsFor(o *operation) Waits {
 	}
 	p, k := pg.pri, o.key
 	obj := pg.objects[k]
-	_, lost := p.recovery.unfound[k]
+	if w, waits := p.recovery.waitsFor(k); waits {
+		return w
+	}
 	switch {
-	case lost:
-		return Waits{Text: "for an OSD that has the object", OSDs: pg.mayHaveUnfound()}
-	case pg.own.missing.has(k) && pg.now.Mono < p.recovery.tooFullUntil:
-		return Waits{Text: "for space on its own disk, to recover the object"}
-	case pg.own.missing.has(k), p.recovery.repairing[k]:
-		return Waits{Text: "for the recovery of the object"}
 	case obj != nil && obj.loading:
 		return ownDisk
 	case obj != nil && len(obj.queue) > 0 && obj.queue[0] != o && !obj.queue[0].done:
@@ -107,7 +103,7 @@ func (pg *PG) listsWaitFor() Waits {
 	if w, waits := pg.servingWaitsFor(true); waits {
 		return w
 	}
-	if pg.own.missing.len() > 0 || len(pg.pri.recovery.repairing) > 0 || pg.pri.group.mayHaveLostObjects() {
+	if pg.own.missing.len() > 0 || pg.pri.recovery.isRepairingAny() || pg.pri.group.mayHaveLostObjects() {
 		return Waits{Text: fmt.Sprintf("for the recovery of objects in pg %v", pg.cfg.PG)}
 	}
 	return Waits{Text: fmt.Sprintf("for writes in pg %v that it may show", pg.cfg.PG)}

@@ -1,0 +1,66 @@
+package pg
+
+import (
+	"zeph/pkg/store"
+	"zeph/pkg/wire"
+)
+
+// handleScan begins a batch on the target, and sends a page of its objects.
+func (rr *recoveryReplica) handleScan(s *wire.PGScan) {
+	if !rr.own.info.Incomplete || s.Batch < rr.batch {
+		return
+	}
+	reply := &wire.PGScanned{Batch: s.Batch, From: s.From}
+	sendReply := func() { rr.send(rr.iv.Primary, wire.Data, wire.TypePGScanned, s.Round, reply, nil) }
+	if rr.isTooFullFor(0) {
+		reply.NoRoom = true
+		sendReply()
+		return
+	}
+	rr.beginBatch(s.Batch)
+	rr.afterDurable(func() {
+		rr.own.readPage(rangeIn(rr.cfg.PG.Pool, s.From, s.To, s.End), 0, func(got page) {
+			if got.err != nil {
+				return // the store has failed, and the run will end
+			}
+			for _, it := range got.items {
+				reply.Objects = append(reply.Objects, wire.PGScanObj{Object: objectOf(it.Key), Version: wire.PGVersion(it.Info.Version), Size: it.Info.Size})
+				reply.Upto = cursorAt(it.Key)
+			}
+			reply.More = got.more
+			sendReply()
+		})
+	})
+}
+
+// beginBatch notes the number of a batch, and drops incomplete objects of earlier batches. It keeps those of recovery.
+func (rr *recoveryReplica) beginBatch(batch uint64) {
+	if rr.batch == batch {
+		return
+	}
+	rr.batch = batch
+	for k, in := range rr.incoming {
+		if in.batch != 0 {
+			delete(rr.incoming, k)
+		}
+	}
+}
+
+// handleCursor moves the cursor. The primary sends this after the batch was stored here (H23).
+func (rr *recoveryReplica) handleCursor(c *wire.PGCursor) {
+	if c.Batch != rr.batch {
+		return
+	}
+	if rr.own.info.Incomplete {
+		rr.own.info.Cursor, rr.own.info.Incomplete = c.To, !c.Done
+		if c.Done {
+			rr.own.info.Cursor, rr.own.info.Damaged = wire.Cursor{}, false
+		}
+		var t store.Txn
+		rr.own.putInfo(&t)
+		rr.submit(&t, nil)
+	}
+	rr.afterDurable(func() {
+		rr.send(rr.iv.Primary, wire.Control, wire.TypePGCursorAck, c.Round, &wire.PGCursorAck{Batch: c.Batch, To: c.To, Done: c.Done}, nil)
+	})
+}

@@ -1,0 +1,40 @@
+package pg
+
+import (
+	"testing"
+	"time"
+
+	"zeph/pkg/core"
+)
+
+// TestRecoveryRests checks that recovery rests after a long object, and only while clients are active.
+func TestRecoveryRests(t *testing.T) {
+	const ms = time.Millisecond
+	for _, test := range []struct {
+		name   string
+		busy   bool
+		bytes  uint64
+		client bool // a client waited for the object
+		rest   time.Duration
+		atOnce int
+	}{
+		{"a long object", true, 4 << 20, false, 80 * ms, 1},
+		{"a long object for a client", true, 4 << 20, true, 0, 1},
+		{"a short object", true, 4 << 10, false, 0, 4},
+		{"clients are idle", false, 4 << 20, false, 0, 4},
+	} {
+		p := pace{host: &host{settings: Settings{Busy: test.busy}.withDefaults()}}
+		p.refill()
+		p.now = core.Time{Mono: time.Second}
+		p.transferred(&transfer{bytes: test.bytes, client: test.client, began: p.now.Mono - 20*ms})
+		if got := p.transfersAtOnce(); got != test.atOnce {
+			t.Errorf("%s: %d at once, expected %d", test.name, got, test.atOnce)
+		}
+		for _, after := range []time.Duration{0, 79 * ms, 80 * ms} {
+			p.now.Mono = time.Second + after
+			if got, want := p.hasBudget(), after >= test.rest; got != want {
+				t.Errorf("%s: after %v the next may begin: %v, expected %v", test.name, after, got, want)
+			}
+		}
+	}
+}

@@ -1,0 +1,118 @@
+package pg
+
+import (
+	"zeph/pkg/store"
+	"zeph/pkg/wire"
+)
+
+// recoveryReplica is the part of recovery and backfill on a copy that is not the primary. It sends objects that the primary
+// lacks, and stores those that it pushes.
+type recoveryReplica struct {
+	*host
+	own *localCopy
+
+	batch    uint64                  // number of the backfill batch that is under way
+	incoming map[store.Key]*incoming // objects that are being pushed to this copy
+}
+
+// incoming is an object that is being pushed to this copy.
+type incoming struct {
+	version  wire.PGVersion
+	batch    uint64
+	round    uint64 // see transfer.round; a push of a lower round is late, and ignored
+	nextPart uint64 // number of the part that is expected
+	done     bool   // all parts have arrived
+}
+
+// handlePull sends the primary a part of an object that it lacks.
+func (rr *recoveryReplica) handlePull(p *wire.PGPull) {
+	k := rr.keyOf(p.Object)
+	push := &wire.PGPush{Object: p.Object, Version: p.Need, Pulled: true, Part: p.Part}
+	// An object that is noted as missing at this version may be in the store, and only be damaged. So it is read.
+	if m, lacks := rr.own.missing.need[k]; lacks && m.Need != p.Need {
+		push.Absent = true
+		rr.send(rr.iv.Primary, wire.Bulk, wire.TypePGPush, p.Round, push, nil)
+		return
+	}
+	at, max := part{p.Part, p.Offset, p.Row}, rr.settings.PushBytes
+	rr.afterDurable(func() {
+		rr.read(func(r store.Reader) any { return readPart(r, k, p.Need, at, max) }, func(res any) {
+			got := res.(*partRead)
+			got.fill(push)
+			push.Absent, push.Damaged = got.absent, got.damaged
+			rr.send(rr.iv.Primary, wire.Bulk, wire.TypePGPush, p.Round, push, got.data)
+		})
+	})
+}
+
+// handlePush receives a part of an object. It is applied only while the object is missing at exactly that version (10.1), or
+// while its batch of backfill is under way and the object is beyond the cursor (10.2). Otherwise a late push could restore what
+// a newer write has replaced (H25).
+func (rr *recoveryReplica) handlePush(p *wire.PGPush, bulk []byte) {
+	k := rr.keyOf(p.Object)
+	ack := &wire.PGPushed{Object: p.Object, Version: p.Version, Batch: p.Batch, Part: p.Part, Last: p.Last, Go: p.Go}
+	sendAck := func() { rr.send(rr.iv.Primary, wire.Bulk, wire.TypePGPushed, p.Round, ack, nil) }
+	if !rr.acceptsPush(k, p) {
+		ack.Refused = true
+		rr.afterDurable(sendAck)
+		return
+	}
+	if !p.Delete && rr.isTooFullFor(len(bulk)) {
+		ack.NoRoom = true
+		sendAck()
+		return
+	}
+	in := rr.incoming[k]
+	if in != nil && p.Go < in.round {
+		return // that transfer has been replaced by a newer one
+	}
+	if whole := in != nil && in.done && in.version == p.Version && in.batch == p.Batch; in == nil || in.round != p.Go && !whole {
+		in = &incoming{version: p.Version, batch: p.Batch, round: p.Go}
+		if rr.incoming == nil {
+			rr.incoming = map[store.Key]*incoming{}
+		}
+		rr.incoming[k] = in
+	}
+	switch {
+	case p.Part < in.nextPart || in.done: // a repeated part: acknowledge it again
+		rr.afterDurable(sendAck)
+		return
+	case p.Part > in.nextPart:
+		return // an earlier part was lost
+	}
+	in.nextPart++
+	var t store.Txn
+	if p.Delete {
+		t.Remove(k)
+	} else {
+		addPart(&t, k, p, bulk, false)
+	}
+	if !p.Last {
+		rr.submit(&t, sendAck)
+		return
+	}
+	in.done = true
+	if p.Batch != 0 {
+		rr.submit(&t, sendAck)
+		return
+	}
+	rr.own.deleteMissingRow(&t, k, p.Version)
+	rr.submitAcrossIntervals(&t, sendAck, func() {
+		rr.own.removeMissing(k, p.Version)
+		if rr.incoming[k] == in { // a later push of the same version has to be accepted
+			delete(rr.incoming, k)
+		}
+	})
+}
+
+// acceptsPush reports whether a push may be applied.
+func (rr *recoveryReplica) acceptsPush(k store.Key, p *wire.PGPush) bool {
+	if p.Batch != 0 {
+		return rr.own.info.Incomplete && p.Batch == rr.batch && isBeyondCursor(&rr.own.info, k)
+	}
+	m, ok := rr.own.missing.need[k]
+	return ok && m.Need == p.Version
+}
+
+// dropIncoming forgets the push of an object, so that the next one is accepted.
+func (rr *recoveryReplica) dropIncoming(k store.Key) { delete(rr.incoming, k) }

@@ -1,0 +1,81 @@
+package pg
+
+import (
+	"zeph/pkg/osdmap"
+	"zeph/pkg/store"
+)
+
+// isIdle reports whether recovery needs no ticks.
+func (rec *recovery) isIdle() bool {
+	return len(rec.active) == 0 && len(rec.wanted) == 0 && rec.reservations.isIdle() && rec.pace.isFull() && rec.own.missing.len() == 0
+}
+
+// states returns what recovery and backfill do, or wait for.
+func (rec *recovery) states() states {
+	var s states
+	if len(rec.unfound) > 0 {
+		s |= sUnfound
+	}
+	if rec.group.someMissing() {
+		if rec.reservations.mayStart() || len(rec.active) > 0 {
+			s |= sRecovering
+		} else {
+			s |= sRecoveryWait
+		}
+	}
+	for _, q := range rec.group.members() {
+		switch {
+		case !q.needsBackfill():
+		case rec.reservations.isGrantedBy(q) && rec.reservations.mayStart() && !rec.m.Has(osdmap.FlagNoBackfill):
+			s |= sBackfilling
+		case rec.reservations.isRefusedBy(q):
+			s |= sBackfillFull
+		default:
+			s |= sBackfillWait
+		}
+	}
+	if s&sBackfilling != 0 {
+		s &^= sBackfillWait
+	}
+	return s
+}
+
+// countLacking returns how many copies of objects are missing (degraded), and how many exist, but on the wrong OSD (misplaced).
+func (rec *recovery) countLacking() (degraded, misplaced uint64) {
+	iv := rec.iv
+	degraded = uint64(rec.own.missing.len())
+	short := max(0, int(iv.Size)-len(iv.Acting))
+	for _, q := range rec.group.members() {
+		degraded += uint64(q.missing.len())
+		if !q.target || !q.info.Incomplete {
+			continue
+		}
+		left := rec.own.stats.Objects - min(rec.own.stats.Objects, rec.backfill.objectsDone(q))
+		if short > 0 { // this target replaces a copy that is missing
+			short--
+			degraded += left
+		} else {
+			misplaced += left
+		}
+	}
+	return degraded + uint64(short)*rec.own.stats.Objects, misplaced
+}
+
+// waitsFor returns what an operation waits for if its object is missing or damaged here. It reports false if it is not.
+func (rec *recovery) waitsFor(k store.Key) (Waits, bool) {
+	switch {
+	case rec.isUnfound(k):
+		return Waits{Text: "for an OSD that has the object", OSDs: rec.mayHaveUnfound()}, true
+	case rec.own.missing.has(k) && rec.now.Mono < rec.tooFullUntil:
+		return Waits{Text: "for space on its own disk, to recover the object"}, true
+	case rec.own.missing.has(k), rec.repairing[k]:
+		return Waits{Text: "for the recovery of the object"}, true
+	}
+	return Waits{}, false
+}
+
+// locks reports whether writes to an object have to wait for backfill.
+func (rec *recovery) locks(k store.Key) bool { return rec.backfill.locks(k) }
+
+// reservationAt returns the state of a member's reservation, for "pg query".
+func (rec *recovery) reservationAt(q *peer) string { return rec.reservations.describe(q) }
