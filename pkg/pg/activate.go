@@ -44,7 +44,7 @@ func (pg *PG) beginFirstLease() wire.PGLease {
 	if pg.iv.isBelowMinSize() {
 		return wire.PGLease{}
 	}
-	return pg.newLeaseRound()
+	return pg.pri.lease.newRound()
 }
 
 // prepareActivation makes a peer a member, and creates the message that activates it. If the log has the member's last entry,
@@ -81,7 +81,7 @@ func (pg *PG) sendActivations() {
 		}
 		q.activationSent = pg.now.Mono
 		a := *q.activation
-		a.Bounds = pg.remainingBounds()
+		a.Bounds = pg.bounds.remaining()
 		pg.pri.group.sendTo(q.id, wire.Data, wire.TypePGActivate, &a, nil)
 	}
 }
@@ -96,7 +96,7 @@ func (pg *PG) handleActivated(r core.Received, a *wire.PGActivated) {
 	if q == nil || !q.isMember() || q.activated {
 		return
 	}
-	pg.mergeBounds(a.Bounds)
+	pg.bounds.merge(a.Bounds)
 	if a.Apart {
 		pg.noteDisjoint(id)
 		if q.target {
@@ -115,7 +115,7 @@ func (pg *PG) handleActivated(r core.Received, a *wire.PGActivated) {
 	pg.space.SetPeer(id, r.From.GID, StoreSpace{Used: a.Used, Size: a.Size, Coming: a.Coming, At: a.At})
 	pg.recountUnacked(q)
 	if a.Lease.Ack {
-		pg.handleLeaseAck(id, a.Lease)
+		pg.pri.lease.handleAck(id, a.Lease)
 	}
 	pg.sendWrites(q)
 	pg.advance()
@@ -153,7 +153,7 @@ func (pg *PG) awaitActivation() {
 // serving reports whether clients may be served: the PG is active, has at least min_size copies, and no lease of an older
 // interval is valid (5.7, 6.5).
 func (pg *PG) serving() bool {
-	return pg.pri != nil && pg.pri.phase == active && !pg.iv.isBelowMinSize() && pg.olderLeases() == 0
+	return pg.pri != nil && pg.pri.phase == active && !pg.iv.isBelowMinSize() && pg.bounds.olderLeases() == 0
 }
 
 // awaitOlderLeases sets a timer for the end of the leases that keep the PG from serving.
@@ -161,7 +161,7 @@ func (pg *PG) awaitOlderLeases() {
 	if pg.pri.phase != active || pg.iv.isBelowMinSize() || pg.pri.waitsForLeases {
 		return
 	}
-	if until := pg.olderLeases(); until > 0 {
+	if until := pg.bounds.olderLeases(); until > 0 {
 		pg.sometimes("pg waits for an older lease to run out")
 		pg.pri.waitsForLeases = true
 		pg.wakeAt(until)
@@ -170,7 +170,7 @@ func (pg *PG) awaitOlderLeases() {
 
 // clean reports whether all copies are complete and where they should be (11.2).
 func (pg *PG) clean() bool {
-	if pg.pri == nil || pg.pri.phase != active || pg.own.missing.len() > 0 || pg.olderLeases() > 0 {
+	if pg.pri == nil || pg.pri.phase != active || pg.own.missing.len() > 0 || pg.bounds.olderLeases() > 0 {
 		return false
 	}
 	iv := pg.iv

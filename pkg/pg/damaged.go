@@ -15,7 +15,7 @@ import (
 // ones. Ceph's OSD does not start with such a PG.
 func (pg *PG) createDamaged(t *store.Txn) {
 	pg.own.forgetContents(t)
-	pg.assumeLeases()
+	pg.bounds.assumeAll(pg.own.info.Past)
 	pg.rep = newReplica(&pg.own) // this run has no part in the interval: the next map begins a new one
 }
 

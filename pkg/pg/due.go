@@ -30,7 +30,7 @@ func (pg *PG) computeDue() time.Duration {
 	case pg.removed || pg.m == nil:
 		return notDue
 	case pg.pri != nil && pg.isIdle():
-		return min(pg.leaseDue(), pg.statsDue(), pg.pri.scrub.due())
+		return min(pg.pri.lease.due(), pg.statsDue(), pg.pri.scrub.due())
 	case pg.pri != nil:
 		return 0
 	case pg.rep == nil:
@@ -68,7 +68,7 @@ func (pg *PG) replicaDue() time.Duration {
 // repeated, nothing is missing, all members have the newest history, and no older lease runs.
 func (pg *PG) isIdle() bool {
 	p := pg.pri
-	if p.phase != active || len(pg.bounds) > 0 || len(p.writes.ops) > 0 || len(p.writes.lists) > 0 || p.wantActing != nil {
+	if p.phase != active || !pg.bounds.isEmpty() || pg.isWaiting() || p.wantActing != nil {
 		return false
 	}
 	if !p.recovery.isIdle() {

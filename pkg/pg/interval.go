@@ -14,7 +14,7 @@ import (
 // open initializes the PG from the store.
 func (pg *PG) open(ev Open) {
 	pg.own.load(ev.Image)
-	pg.assumeLeases()
+	pg.bounds.assumeAll(pg.own.info.Past)
 	if ev.Base.Map != nil {
 		pg.m = ev.Base.Map
 		pg.rep = newReplica(&pg.own) // this run has no part in the interval: the next map begins a new one
@@ -184,7 +184,8 @@ func (pg *PG) stop() {
 			pg.emit(core.Drop{To: r})
 		}
 	}
-	pg.pri, pg.rep, pg.participants = nil, nil, nil
+	pg.pri, pg.rep = nil, nil
+	pg.bounds.endInterval()
 	pg.emit(ReleaseReservation{PG: pg.cfg.PG})
 	pg.emit(ReleaseReservation{PG: pg.cfg.PG, Remote: true})
 	pg.emit(ReleaseReservation{PG: pg.cfg.PG, Scrub: true})

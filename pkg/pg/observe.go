@@ -9,24 +9,21 @@ import (
 
 // Serves reports whether the PG would serve reads at that time.
 func (pg *PG) Serves(now core.Time) bool {
-	return pg.isSoleLeader(now) && now.Mono < pg.pri.leases.until
+	return pg.isSoleLeader(now) && pg.pri.lease.left(now.Mono) > 0
 }
 
 // Ready reports whether the PG would serve clients at that time. Unlike Serves, it returns true for a PG whose lease has run
 // out only because clients were idle.
-func (pg *PG) Ready(now core.Time) bool { return pg.isSoleLeader(now) && !pg.isLaggy(now.Mono) }
+func (pg *PG) Ready(now core.Time) bool {
+	return pg.isSoleLeader(now) && !pg.pri.lease.isLaggy(now.Mono)
+}
 
 // isSoleLeader reports whether the PG is active, and no other OSD can hold a lease.
 func (pg *PG) isSoleLeader(now core.Time) bool {
 	if pg.removed || pg.pri == nil || pg.pri.phase != active || pg.iv.isBelowMinSize() {
 		return false
 	}
-	for _, b := range pg.bounds {
-		if now.Mono < b.until && !hasStopped(pg.m, b.holder) && !pg.iv.isPrimaryRun(b.holder.GID) {
-			return false
-		}
-	}
-	return true
+	return !pg.bounds.othersMayServe(now)
 }
 
 // IsActive reports whether the state of the PG contains "active".

@@ -218,7 +218,7 @@ func (pg *PG) assumeLeasesOfLost(need []wire.PGInterval) {
 			continue
 		}
 		pg.pri.assumedLeases = append(pg.pri.assumedLeases, iv.First)
-		pg.assumeLease(&iv)
+		pg.bounds.assume(interval(iv))
 	}
 }
 
@@ -346,7 +346,7 @@ func (pg *PG) handleNotify(r core.Received, n *wire.PGNotify) {
 	if q == nil {
 		return
 	}
-	pg.mergeBounds(n.Bounds)
+	pg.bounds.merge(n.Bounds)
 	if q.isMember() {
 		return // its acknowledgements contain newer information
 	}

@@ -32,7 +32,6 @@ func (p phase) String() string { return phaseNames[p] }
 type primary struct {
 	group    *group
 	phase    phase
-	since    time.Duration  // when the phase began
 	disjoint []osdmap.OSDID // OSDs whose logs do not overlap with the authoritative one
 
 	blocked       []osdmap.OSDID // OSDs that the PG waits for
@@ -46,7 +45,7 @@ type primary struct {
 	selfActivated bool           // this copy has stored its activation
 	counted       bool           // the objects were counted in the store while none was missing
 
-	leases         leases
+	lease          lease
 	waitsForLeases bool // a timer is set for the end of older leases
 
 	writes   writes
@@ -59,7 +58,9 @@ type primary struct {
 func newPrimary(pg *PG, round uint64) *primary {
 	h, own := &pg.host, &pg.own
 	g := &group{host: h, own: own, round: round}
-	p := &primary{group: g, since: pg.now.Mono, writes: writes{byAsker: map[wire.Asker]*operation{}}}
+	p := &primary{group: g, writes: writes{byAsker: map[wire.Asker]*operation{}}}
+	p.lease = lease{host: h, group: g, clients: pg}
+	p.lease.noteUse()
 	p.scrub = scrubber{host: h, own: own, group: g, peering: pg, clients: pg, recovery: &p.recovery, reservations: newReservations(g, forScrub)}
 	p.recovery.init(g, pg, pg, &p.scrub)
 	return p
@@ -118,9 +119,10 @@ func (pg *PG) refreshPeers() {
 	}
 }
 
-// setPhase changes the phase, and notes the time.
+// setPhase changes the phase. A PG that has just become active needs a lease, also without clients.
 func (pg *PG) setPhase(ph phase) {
 	if pg.pri.phase != ph {
-		pg.pri.phase, pg.pri.since = ph, pg.now.Mono
+		pg.pri.phase = ph
+		pg.pri.lease.noteUse()
 	}
 }

@@ -92,11 +92,7 @@ func (pg *PG) Query() Query {
 		Primary: iv.Primary, Interval: iv.First, Info: *queryInfo(&info), Phase: "not the primary",
 	}
 	q.Info.ResultsKept, q.Info.ResultsForgotten = len(pg.own.results.trimmed), pg.own.info.DupTail.String()
-	for _, b := range pg.bounds {
-		if b.until > pg.now.Mono && !pg.iv.isPrimaryRun(b.holder.GID) {
-			q.Leases = append(q.Leases, QueryBound{b.holder.OSD, (b.until - pg.now.Mono).Milliseconds()})
-		}
-	}
+	q.Leases = pg.bounds.describe()
 	for _, past := range pg.own.info.Past {
 		qi := QueryInterval{First: past.First, Last: past.Last, Acting: osdsOf(past.Acting), Wrote: past.Wrote, CutOff: past.CutOff}
 		if pg.pri != nil {
@@ -115,7 +111,7 @@ func (pg *PG) Query() Query {
 func (pg *PG) queryPrimary(q *Query) {
 	p := pg.pri
 	q.Phase, q.Why, q.Blocked, q.Want = p.phase.String(), p.why, slices.Clone(p.blocked), slices.Clone(p.wantActing)
-	q.Lease = max(0, (p.leases.until - pg.now.Mono).Milliseconds())
+	q.Lease = p.lease.left(pg.now.Mono).Milliseconds()
 	for _, k := range p.recovery.unfoundKeys() {
 		q.Unfound = append(q.Unfound, k.String())
 	}

@@ -15,7 +15,7 @@ import (
 // startRead starts a read, under the object's lock and a lease. The clock was read after the batch of events was taken, so the
 // lease is valid now (8.1, 16.2). Without a lease the read waits, and does not fail.
 func (pg *PG) startRead(o *object, op *operation) bool {
-	if o.writers > 0 || !pg.leaseHeld() {
+	if o.writers > 0 || !pg.pri.lease.isHeld() {
 		return false
 	}
 	o.queue = o.queue[1:]
@@ -53,7 +53,7 @@ func (pg *PG) startRead(o *object, op *operation) bool {
 // needs what a read needs (8.2, H8). If the object has changed while the write waited for the lock, the write may have to be
 // executed after all.
 func (pg *PG) answerAsRead(o *object, op *operation) bool {
-	if o.writers > 0 || !pg.leaseHeld() {
+	if o.writers > 0 || !pg.pri.lease.isHeld() {
 		return false
 	}
 	if !o.known {
@@ -114,7 +114,7 @@ func (pg *PG) handleList(r core.Received, l *wire.List) {
 		pg.fail(r.Request, wire.WrongPrimary.Errorf("pg %v: in epoch %d the primary is %v", pg.cfg.PG, pg.Epoch(), pg.iv.Primary))
 		return
 	}
-	pg.pri.leases.lastClient = pg.now.Mono
+	pg.pri.lease.noteUse()
 	patience := cmp.Or(l.Timeout.Duration(), listPatience)
 	pg.pri.writes.lists = append(pg.pri.writes.lists, &listing{request: r.Request, list: l, expires: pg.now.Mono + patience})
 	pg.serveLists()
@@ -124,7 +124,7 @@ func (pg *PG) handleList(r core.Received, l *wire.List) {
 // object would be listed wrongly.
 func (pg *PG) serveLists() {
 	p := pg.pri
-	if len(p.writes.lists) == 0 || !pg.serving() || !pg.leaseHeld() || pg.own.missing.len() > 0 {
+	if len(p.writes.lists) == 0 || !pg.serving() || !pg.pri.lease.isHeld() || pg.own.missing.len() > 0 {
 		return
 	}
 	if p.recovery.isRepairingAny() || pg.pri.group.mayHaveLostObjects() { // some objects may not be listed

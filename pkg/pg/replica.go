@@ -88,7 +88,7 @@ func (pg *PG) announce() {
 
 // sendNotify sends this copy's info to the primary. Round 0 stands for an announcement.
 func (pg *PG) sendNotify(round uint64) {
-	pg.send(pg.iv.Primary, wire.Control, wire.TypePGNotify, round, &wire.PGNotify{Info: pg.own.describe(), Bounds: pg.remainingBounds()}, nil)
+	pg.send(pg.iv.Primary, wire.Control, wire.TypePGNotify, round, &wire.PGNotify{Info: pg.own.describe(), Bounds: pg.bounds.remaining()}, nil)
 }
 
 // handleQuery answers the primary with this copy's info or log, when everything submitted so far is durable. Otherwise a
@@ -155,7 +155,7 @@ func (pg *PG) handleActivate(r core.Received, a *wire.PGActivate) {
 	if pg.rep == nil || id != pg.iv.Primary || pg.iv.isStray(pg.cfg.OSD) {
 		return
 	}
-	pg.mergeBounds(a.Bounds)
+	pg.bounds.merge(a.Bounds)
 	if pg.rep.activated {
 		pg.ackActivation(a.Round)
 		return
@@ -174,7 +174,7 @@ func (pg *PG) handleActivate(r core.Received, a *wire.PGActivate) {
 	pg.own.putInfo(&t)
 	pg.submit(&t, nil)
 	pg.rep.activated, pg.rep.round = true, a.Round
-	pg.rep.lease = pg.grantLease(r.From, a.Lease) // the bound is recorded now, and acknowledged with the activation
+	pg.rep.lease = pg.bounds.grant(r.From, a.Lease) // the bound is recorded now, and acknowledged with the activation
 	pg.ackActivation(a.Round)
 	early := pg.rep.early
 	pg.rep.early, pg.rep.earlyBytes = nil, 0
@@ -189,7 +189,7 @@ func (pg *PG) ackActivation(round uint64) {
 	pg.afterDurable(func() {
 		s := pg.ownSpace()
 		pg.send(pg.iv.Primary, wire.Data, wire.TypePGActivated, round, &wire.PGActivated{
-			Info: info, Missing: slices.Clone(list), Bounds: pg.remainingBounds(), Lease: lease,
+			Info: info, Missing: slices.Clone(list), Bounds: pg.bounds.remaining(), Lease: lease,
 			Used: s.Used, Size: s.Size, Coming: s.Coming, At: s.At,
 		}, nil)
 	})

@@ -108,9 +108,9 @@ func (pg *PG) primaryStates() states {
 	switch {
 	case pg.iv.isBelowMinSize():
 		s = sPeered
-	case pg.olderLeases() > 0:
+	case pg.bounds.olderLeases() > 0:
 		s |= sWait
-	case pg.isLaggy(pg.now.Mono):
+	case pg.pri.lease.isLaggy(pg.now.Mono):
 		s |= sLaggy
 	}
 	if pg.clean() {

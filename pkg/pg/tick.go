@@ -34,14 +34,16 @@ func (pg *PG) afterEvent() {
 	if pg.m == nil {
 		return
 	}
-	pg.pruneBounds()
+	pg.bounds.prune()
 	if pg.pri == nil {
 		return
 	}
-	pg.renewLease()
+	if pg.pri.phase >= activating {
+		pg.pri.lease.renew()
+	}
 	pg.awaitOlderLeases()
 	ws := &pg.pri.writes
-	served, leased := pg.serving(), pg.leaseHeld()
+	served, leased := pg.serving(), pg.pri.lease.isHeld()
 	mayContinue := ws.throttled && (ws.targetsCaughtUp || ws.spaceNews != pg.space.news)
 	if served && !ws.wasServing || leased && !ws.hadLease || mayContinue {
 		ws.throttled, ws.targetsCaughtUp = false, false

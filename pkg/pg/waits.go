@@ -119,25 +119,16 @@ func (pg *PG) servingWaitsFor(read bool) (Waits, bool) {
 		return Waits{Text: fmt.Sprintf("for pg %v to peer", pg.cfg.PG)}, true
 	case pg.iv.isBelowMinSize():
 		return Waits{Text: fmt.Sprintf("for more copies of pg %v: it has %d, and min_size is %d", pg.cfg.PG, len(pg.iv.Acting), pg.iv.MinSize)}, true
-	case pg.olderLeases() > 0:
+	case pg.bounds.olderLeases() > 0:
 		return Waits{Text: fmt.Sprintf("for the lease of an earlier primary of pg %v to run out", pg.cfg.PG)}, true
-	case read && !pg.leaseHeld():
-		silent := pg.withoutLeaseAck()
+	case read && !pg.pri.lease.isHeld():
+		silent := pg.pri.lease.silentMembers()
 		if len(silent) == 0 {
 			return Waits{Text: fmt.Sprintf("for the lease of pg %v", pg.cfg.PG)}, true
 		}
 		return Waits{fmt.Sprintf("for %s to renew the lease of pg %v", namesOf(silent), pg.cfg.PG), silent}, true
 	}
 	return Waits{}, false
-}
-
-// withoutLeaseAck returns the acting OSDs that have not acknowledged the oldest open round of the lease.
-func (pg *PG) withoutLeaseAck() []osdmap.OSDID {
-	rounds := pg.pri.leases.rounds
-	if len(rounds) == 0 {
-		return nil
-	}
-	return pg.pri.group.membersWhere(func(q *peer) bool { return !q.target && !slices.Contains(rounds[0].acks, q.id) })
 }
 
 // writeWaitsFor returns what a write that was sent to the copies waits for, or a read of an object that is being written. Writes
