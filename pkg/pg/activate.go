@@ -113,11 +113,10 @@ func (pg *PG) handleActivated(r core.Received, a *wire.PGActivated) {
 	q.acked = a.Info.LastUpdate
 	q.complete = completeUpto(q.acked, &q.missing)
 	pg.space.SetPeer(id, r.From.GID, StoreSpace{Used: a.Used, Size: a.Size, Coming: a.Coming, At: a.At})
-	pg.recountUnacked(q)
 	if a.Lease.Ack {
 		pg.pri.lease.handleAck(id, a.Lease)
 	}
-	pg.sendWrites(q)
+	pg.pri.queue.writer.addMember(q)
 	pg.advance()
 }
 

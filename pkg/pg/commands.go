@@ -12,7 +12,7 @@ import (
 // handleCommand carries out a command of an operator.
 func (pg *PG) handleCommand(r core.Received, c *wire.Command) {
 	if pg.pri == nil && c.Name != "pg query" {
-		pg.fail(r.Request, wire.WrongPrimary.Errorf("pg %v: in epoch %d the primary is %v", pg.cfg.PG, pg.Epoch(), pg.iv.Primary))
+		pg.failNotPrimary(r.Request)
 		return
 	}
 	switch c.Name {

@@ -36,7 +36,7 @@ func (c *localCopy) forgetContents(t *store.Txn) {
 // authoritative one, and backfill compares all objects.
 func (pg *PG) restartDamaged() {
 	round := pg.pri.group.round + 1
-	pg.stop()
+	pg.stop(wire.Interrupted.Errorf("pg %v has a new interval", pg.cfg.PG))
 	var t store.Txn
 	pg.own.forgetContents(&t)
 	pg.startPeering(round)

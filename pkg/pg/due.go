@@ -68,7 +68,7 @@ func (pg *PG) replicaDue() time.Duration {
 // repeated, nothing is missing, all members have the newest history, and no older lease runs.
 func (pg *PG) isIdle() bool {
 	p := pg.pri
-	if p.phase != active || !pg.bounds.isEmpty() || pg.isWaiting() || p.wantActing != nil {
+	if p.phase != active || !pg.bounds.isEmpty() || pg.pri.queue.isWaiting() || p.wantActing != nil {
 		return false
 	}
 	if !p.recovery.isIdle() {

@@ -24,13 +24,13 @@ type host struct {
 	iv          *interval // the present interval, which is part of the copy's info
 	intervalSeq uint64    // rises with each interval in this run; callbacks of older intervals are ignored
 
-	effects        []core.Effect                  // effects of the present step
-	tokens         uint64                         // newest token
-	txns           uint64                         // number of transactions so far, plus one, so that the first step reads stats
-	submitted      []submission                   // transactions that are not durable yet, in order
-	durableWaiters []durableWaiter                // functions that wait for transactions before them
-	reads          map[uint64]func(any)           // callbacks of reads that are under way, by token
-	calls          map[uint64]func(core.Answered) // callbacks of calls that are under way, by token
+	effects        []core.Effect                      // effects of the present step
+	tokens         uint64                             // newest token
+	txns           uint64                             // number of transactions so far, plus one, so that the first step reads stats
+	submitted      []submission                       // transactions that are not durable yet, in order
+	durableWaiters []durableWaiter                    // functions that wait for transactions before them
+	reads          map[uint64]callback[any]           // callbacks of reads that are under way, by token
+	calls          map[uint64]callback[core.Answered] // callbacks of calls that are under way, by token
 
 	counts      counts
 	measureNext bool        // the next effect of the store is measured, because a request is traced
@@ -59,6 +59,12 @@ type durableWaiter struct {
 	then  func()
 }
 
+// callback is a function that waits for the result of a read or call.
+type callback[T any] struct {
+	intervalSeq uint64 // it is called only in this interval
+	then        func(T)
+}
+
 // newHost returns the host of a PG that keeps its interval at iv.
 func newHost(cfg Config, iv *wire.PGInterval) host {
 	if cfg.Space == nil {
@@ -66,7 +72,7 @@ func newHost(cfg Config, iv *wire.PGInterval) host {
 	}
 	return host{
 		cfg: cfg, settings: cfg.Settings.withDefaults(), space: cfg.Space, iv: (*interval)(iv), txns: 1,
-		reads: map[uint64]func(any){}, calls: map[uint64]func(core.Answered){},
+		reads: map[uint64]callback[any]{}, calls: map[uint64]callback[core.Answered]{},
 	}
 }
 
@@ -143,30 +149,34 @@ func (h *host) read(do func(store.Reader) any, then func(any)) { h.readWith(core
 
 // readWith is like read, for a read with options.
 func (h *host) readWith(r core.Read, then func(any)) {
-	tok, intervalSeq := h.newToken(), h.intervalSeq
-	h.reads[tok.N] = func(res any) {
-		if h.intervalSeq == intervalSeq {
-			then(res)
-		}
-	}
-	r.Token = tok
-	h.emitMeasured(tok, r)
+	r.Token = h.newToken()
+	h.reads[r.Token.N] = callback[any]{h.intervalSeq, then}
+	h.emitMeasured(r.Token, r)
 }
 
 // readDone passes the result of a read to the function that waits for it.
 func (h *host) readDone(d core.ReadDone) {
-	if then := h.reads[d.Token.N]; then != nil {
-		delete(h.reads, d.Token.N)
+	cb, ok := h.reads[d.Token.N]
+	delete(h.reads, d.Token.N)
+	if ok && cb.intervalSeq == h.intervalSeq {
 		h.took = d.Took
-		then(d.Result)
+		cb.then(d.Result)
 	}
+}
+
+// call calls another OSD, and passes the end of the call to then, if the interval is still the same.
+func (h *host) call(c core.Call, then func(core.Answered)) {
+	c.Token = h.newToken()
+	h.calls[c.Token.N] = callback[core.Answered]{h.intervalSeq, then}
+	h.emitMeasured(c.Token, c)
 }
 
 // callAnswered passes the end of a call to the function that waits for it.
 func (h *host) callAnswered(a core.Answered) {
-	if then := h.calls[a.Token.N]; then != nil {
-		delete(h.calls, a.Token.N)
-		then(a)
+	cb, ok := h.calls[a.Token.N]
+	delete(h.calls, a.Token.N)
+	if ok && cb.intervalSeq == h.intervalSeq {
+		cb.then(a)
 	}
 }
 

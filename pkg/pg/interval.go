@@ -75,7 +75,7 @@ func (pg *PG) newMap(v View) {
 	if !gap && pg.intervalSeq == 0 && sameInterval(&pg.own.info.Interval, &next) {
 		return // the PG is starting, and later maps follow
 	}
-	pg.stop()
+	pg.stop(wire.Interrupted.Errorf("pg %v has a new interval", pg.cfg.PG))
 	if gap {
 		// The maps in between were trimmed. So the PG was clean after them, and its peers have the history (3.4).
 		pg.own.info.Past, pg.own.info.Cleared = nil, v.Map.Epoch()
@@ -170,19 +170,15 @@ func (pg *PG) mayHaveWritten(iv *wire.PGInterval, last *osdmap.Map) bool {
 	return o.UpFrom <= iv.First && iv.First <= o.UpThru
 }
 
-// stop ends the work of the interval: no answer of it is sent any more, and clients send their operations again (5.1).
-func (pg *PG) stop() {
+// stop ends the work of the interval: no answer of it is sent any more (5.1). Clients get the reason, and send their
+// operations again.
+func (pg *PG) stop(reason *wire.Error) {
 	pg.intervalSeq++
-	pg.dropClients(wire.Interrupted.Errorf("pg %v has a new interval", pg.cfg.PG))
-	pg.clearAllUnacked()
-	pg.objects = map[store.Key]*object{}
+	if pg.pri != nil {
+		pg.pri.stop(reason)
+	}
 	if pg.rep != nil {
-		for _, w := range slices.Concat(pg.rep.early, pg.rep.queued) {
-			pg.emit(core.Drop{To: w.r.Request})
-		}
-		for _, r := range pg.rep.unanswered {
-			pg.emit(core.Drop{To: r})
-		}
+		pg.rep.writer.dropAll()
 	}
 	pg.pri, pg.rep = nil, nil
 	pg.bounds.endInterval()

@@ -1,6 +1,7 @@
 package pg
 
 import (
+	"zeph/pkg/osdmap"
 	"zeph/pkg/store"
 	"zeph/pkg/wire"
 )
@@ -9,9 +10,39 @@ import (
 
 // progress is how far peering has come.
 type progress interface {
-	isActive() bool // peering has ended; the PG may still be too small to serve
-	serving() bool  // clients may be served
-	clean() bool    // all copies are complete and where they should be
+	isActive() bool                 // peering has ended; the PG may still be too small to serve
+	serving() bool                  // clients may be served
+	clean() bool                    // all copies are complete and where they should be
+	peeringWaitsFor() (Waits, bool) // what keeps the PG from serving
+}
+
+// readLease is the lease, as the queue sees it.
+type readLease interface {
+	isHeld() bool                  // reads may be served now
+	noteUse()                      // a client has sent an operation
+	silentMembers() []osdmap.OSDID // members that the next lease waits for
+}
+
+// locker is a part that keeps writes away from the objects that it works on.
+type locker interface {
+	locks(store.Key) bool
+}
+
+// healing is recovery, as the queue sees it.
+type healing interface {
+	locker
+	demand(store.Key)                   // a client waits for the object, which a copy lacks
+	repairOwn(store.Key) bool           // the object is damaged here; reports whether a repair has begun
+	isRepairing(store.Key) bool         // a repair of the object has begun, but it is not noted as missing yet
+	isRepairingAny() bool               // that is so for at least one object
+	isUnfound(store.Key) bool           // no reachable copy has the object
+	isDamagedEverywhere(store.Key) bool // there are copies of the object, but no intact one
+	waitsFor(store.Key) (Waits, bool)   // what the recovery of the object to this OSD waits for
+}
+
+// restarter is the PG, as the writer sees it.
+type restarter interface {
+	restartDamaged() // the primary's store has lost data; the call ends the primary and all of its parts
 }
 
 // traffic is the operations of clients, as scrub and recovery see them.

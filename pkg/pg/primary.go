@@ -48,7 +48,7 @@ type primary struct {
 	lease          lease
 	waitsForLeases bool // a timer is set for the end of older leases
 
-	writes   writes
+	queue    queue
 	recovery recovery
 	history  historyState
 	scrub    scrubber
@@ -58,12 +58,20 @@ type primary struct {
 func newPrimary(pg *PG, round uint64) *primary {
 	h, own := &pg.host, &pg.own
 	g := &group{host: h, own: own, round: round}
-	p := &primary{group: g, writes: writes{byAsker: map[wire.Asker]*operation{}}}
-	p.lease = lease{host: h, group: g, clients: pg}
+	p := &primary{group: g}
+	p.lease = lease{host: h, group: g, clients: &p.queue}
 	p.lease.noteUse()
-	p.scrub = scrubber{host: h, own: own, group: g, peering: pg, clients: pg, recovery: &p.recovery, reservations: newReservations(g, forScrub)}
-	p.recovery.init(g, pg, pg, &p.scrub)
+	p.scrub = scrubber{host: h, own: own, group: g, peering: pg, clients: &p.queue, recovery: &p.recovery, reservations: newReservations(g, forScrub)}
+	p.recovery.init(g, &p.queue, &p.queue.writer, &p.scrub)
+	p.queue.init(g, pg, &p.lease, &p.recovery, &p.scrub, pg)
 	return p
+}
+
+// stop answers everything that waits with an error, because the interval or round ends.
+func (p *primary) stop(reason *wire.Error) {
+	p.queue.dropClients(reason)
+	p.recovery.failCommands(reason)
+	p.queue.writer.clearAllUnacked()
 }
 
 // handle passes a message of this round to the part that it is for.
@@ -111,7 +119,7 @@ func (pg *PG) refreshPeers() {
 	})
 	for _, q := range before {
 		if pg.pri.group.peerOf(q.id) != q {
-			pg.clearUnacked(q)
+			pg.pri.queue.writer.clearUnacked(q)
 		}
 	}
 	if p.phase == getLog && p.auth.osd != pg.cfg.OSD && pg.pri.group.peerOf(p.auth.osd) == nil {

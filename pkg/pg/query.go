@@ -115,12 +115,7 @@ func (pg *PG) queryPrimary(q *Query) {
 	for _, k := range p.recovery.unfoundKeys() {
 		q.Unfound = append(q.Unfound, k.String())
 	}
-	for _, o := range p.writes.ops {
-		if !o.done {
-			q.Waiting++
-		}
-	}
-	q.Flight = len(p.writes.inFlight)
+	q.Waiting, q.Flight = p.queue.count()
 	for _, peer := range p.group.peers {
 		qp := QueryPeer{OSD: peer.id, Role: "stray", Heard: peer.info != nil, Activated: peer.activated, Missing: peer.missing.len()}
 		switch {

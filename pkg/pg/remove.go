@@ -104,8 +104,7 @@ func (pg *PG) poolRemoved() {
 	if pg.removing != nil && pg.removing.poolRemoved {
 		return
 	}
-	pg.dropClients(wire.NoPool.Errorf("pool %d was removed", pg.cfg.PG.Pool))
-	pg.stop()
+	pg.stop(wire.NoPool.Errorf("pool %d was removed", pg.cfg.PG.Pool))
 	pg.rep = newReplica(&pg.own)
 	if pg.removing == nil {
 		pg.startRemoval()

@@ -13,18 +13,12 @@ import (
 // replica is the state of a copy in one interval in which this OSD is not the primary. The copy is acting, a target of
 // backfill, or a stray.
 type replica struct {
-	round                     uint64                       // peering round of the activation
-	activated                 bool                         // the activation was submitted, so sub-writes can be applied
-	lease                     wire.PGLease                 // lease that is acknowledged together with the activation
-	early                     []earlyWrite                 // sub-writes that arrived before the activation
-	earlyBytes                int                          // size of the sub-writes in early
-	unanswered                []core.Request               // requests of sub-writes that have no answer yet
-	traced                    map[core.Request]*traced     // those of them that are traced; nil: none was
-	checkingPrior             bool                         // the store is being read for a sub-write, see applyIfPriorMatches
-	queued                    []earlyWrite                 // sub-writes that wait while checkingPrior is set
-	unstored                  map[store.Key]unstoredWrites // objects with writes that are not durable yet
-	lastAnnounced             time.Duration                // when a stray last sent its info
+	round                     uint64        // peering round of the activation
+	activated                 bool          // the activation was submitted
+	lease                     wire.PGLease  // lease that is acknowledged together with the activation
+	lastAnnounced             time.Duration // when a stray last sent its info
 	scrub                     scrubReplica
+	writer                    subWriter
 	recovery                  recoveryReplica
 	recoveryGrant, scrubGrant grant
 }
@@ -34,6 +28,7 @@ func newReplica(own *localCopy) *replica {
 	rep := &replica{recoveryGrant: grant{host: own.host, policy: forRecovery}, scrubGrant: grant{host: own.host, policy: forScrub}}
 	rep.recovery = recoveryReplica{host: own.host, own: own}
 	rep.scrub = scrubReplica{host: own.host, own: own, recovery: &rep.recovery}
+	rep.writer = subWriter{host: own.host, own: own, scrub: &rep.scrub}
 	return rep
 }
 
@@ -62,16 +57,6 @@ func (rep *replica) handleAsMember(r core.Received) {
 		rep.scrub.handleRepair(body)
 	}
 }
-
-// earlyWrite is a sub-write that waits.
-type earlyWrite struct {
-	r core.Received
-	w *wire.SubWrite
-}
-
-// maxEarlyBytes limits the sub-writes that wait for an activation. It is small, because the waiting sub-writes of all PGs must
-// not fill the memory for messages: then the activations behind them could not arrive.
-const maxEarlyBytes = 1 << 20
 
 // announceRepeats is the time between announcements of a stray, as a multiple of Settings.Repeat.
 const announceRepeats = 4
@@ -176,11 +161,7 @@ func (pg *PG) handleActivate(r core.Received, a *wire.PGActivate) {
 	pg.rep.activated, pg.rep.round = true, a.Round
 	pg.rep.lease = pg.bounds.grant(r.From, a.Lease) // the bound is recorded now, and acknowledged with the activation
 	pg.ackActivation(a.Round)
-	early := pg.rep.early
-	pg.rep.early, pg.rep.earlyBytes = nil, 0
-	for _, w := range early {
-		pg.handleSubWrite(w.r, w.w)
-	}
+	pg.rep.writer.activate(a.Round)
 }
 
 // ackActivation acknowledges the activation when it is durable.

@@ -9,54 +9,77 @@ import (
 	"zeph/pkg/wire"
 )
 
+// subWriter applies the primary's writes on another copy, in their order, and acknowledges each when it is durable (7.3).
+type subWriter struct {
+	*host
+	own   *localCopy
+	scrub interface{ noteWrite(store.Key) }
+
+	activated     bool                         // the activation was submitted, so sub-writes can be applied
+	round         uint64                       // peering round of the activation
+	early         []earlyWrite                 // sub-writes that arrived before the activation
+	earlyBytes    int                          // size of the sub-writes in early
+	unanswered    []core.Request               // requests of sub-writes that have no answer yet
+	traced        map[core.Request]*traced     // those of them that are traced; nil: none was
+	checkingPrior bool                         // the store is being read for a sub-write, see applyIfPriorMatches
+	queued        []earlyWrite                 // sub-writes that wait while checkingPrior is set
+	unstored      map[store.Key]unstoredWrites // objects with writes that are not durable yet
+}
+
+// earlyWrite is a sub-write that waits.
+type earlyWrite struct {
+	r core.Received
+	w *wire.SubWrite
+}
+
+// maxEarlyBytes limits the sub-writes that wait for an activation. It is small, because the waiting sub-writes of all PGs must
+// not fill the memory for messages: then the activations behind them could not arrive.
+const maxEarlyBytes = 1 << 20
+
 // handleSubWrite applies a write of the primary, if it is the next one (7.3).
-func (pg *PG) handleSubWrite(r core.Received, w *wire.SubWrite) {
-	drop := func() { pg.emit(core.Drop{To: r.Request}) }
-	if pg.isDiscarded() || pg.m == nil || pg.rep == nil {
+func (sw *subWriter) handleSubWrite(r core.Received, w *wire.SubWrite) {
+	drop := func() { sw.emit(core.Drop{To: r.Request}) }
+	id, ok := sw.osdOf(r.From)
+	stale := !ok || w.To != sw.cfg.GID || w.Interval != sw.iv.First || id != sw.iv.Primary
+	if stale || sw.iv.isStray(sw.cfg.OSD) {
 		drop()
 		return
 	}
-	id, ok := pg.osdOf(r.From)
-	stale := !ok || w.To != pg.cfg.GID || w.Interval != pg.iv.First || id != pg.iv.Primary
-	if stale || pg.iv.isStray(pg.cfg.OSD) {
-		drop()
-		return
-	}
-	if !pg.rep.activated {
+	if !sw.activated {
 		size := len(r.Bulk) + 512
-		if pg.rep.earlyBytes+size > maxEarlyBytes {
-			pg.fail(r.Request, wire.Busy.Errorf("pg %v: this copy is not activated yet", pg.cfg.PG))
+		if sw.earlyBytes+size > maxEarlyBytes {
+			sw.fail(r.Request, wire.Busy.Errorf("pg %v: this copy is not activated yet", sw.cfg.PG))
 			return
 		}
-		pg.sometimes("pg gets a write before its activation")
-		pg.rep.early, pg.rep.earlyBytes = append(pg.rep.early, earlyWrite{r, w}), pg.rep.earlyBytes+size
+		sw.sometimes("pg gets a write before its activation")
+		sw.early, sw.earlyBytes = append(sw.early, earlyWrite{r, w}), sw.earlyBytes+size
 		return
 	}
-	if w.Round != pg.rep.round {
+	if w.Round != sw.round {
 		drop()
 		return
 	}
-	if pg.rep.checkingPrior {
-		pg.rep.queued = append(pg.rep.queued, earlyWrite{r, w})
+	if sw.checkingPrior {
+		sw.queued = append(sw.queued, earlyWrite{r, w})
 		return
 	}
 	reply := &wire.SubWriteReply{PG: w.PG, Interval: w.Interval, Round: w.Round, To: r.From.GID}
-	pg.rep.unanswered = append(pg.rep.unanswered, r.Request)
+	sw.unanswered = append(sw.unanswered, r.Request)
 	if t := newTraced(r.Trace); t != nil {
-		if pg.rep.traced == nil {
-			pg.rep.traced = map[core.Request]*traced{}
+		if sw.traced == nil {
+			sw.traced = map[core.Request]*traced{}
 		}
-		pg.rep.traced[r.Request] = t
+		sw.traced[r.Request] = t
 	}
 	switch {
-	case w.Version.Compare(pg.own.info.LastUpdate) <= 0: // a repeated sub-write: acknowledge it again
-		pg.afterDurable(func() { pg.ackSubWrite(r, reply, w) })
-	case w.Previous != pg.own.info.LastUpdate || pg.buggify(1):
-		pg.sometimes("pg asks for writes again")
-		reply.Ack, reply.Version = wire.AckResend, pg.own.info.LastUpdate
-		pg.answerSubWrite(r.Request, reply)
+	case w.Version.Compare(sw.own.info.LastUpdate) <= 0: // a repeated sub-write: acknowledge it again
+		sw.afterDurable(func() { sw.ackSubWrite(r, reply, w) })
+	case w.Previous != sw.own.info.LastUpdate || sw.buggify(1):
+		sw.sometimes("pg asks for writes again")
+		reply.Ack, reply.Version = wire.AckResend, sw.own.info.LastUpdate
+		sw.answerSubWrite(r.Request, reply)
 	default:
-		pg.applyIfPriorMatches(r, reply, w)
+		sw.applyIfPriorMatches(r, reply, w)
 	}
 }
 
@@ -68,33 +91,33 @@ type unstoredWrites struct {
 
 // applyIfPriorMatches applies a write if this copy has the object in the version before it (7.8). It reads the store for that,
 // because rot and lost writes leave no other trace.
-func (pg *PG) applyIfPriorMatches(r core.Received, reply *wire.SubWriteReply, w *wire.SubWrite) {
-	k, _ := pg.own.keyFor(&w.Target)
-	last, unstored := pg.rep.unstored[k]
+func (sw *subWriter) applyIfPriorMatches(r core.Received, reply *wire.SubWriteReply, w *wire.SubWrite) {
+	k, _ := sw.own.keyFor(&w.Target)
+	last, unstored := sw.unstored[k]
 	switch {
 	case w.EntryOnly:
-		pg.applySubWrite(r, reply, w, logOnly)
+		sw.applySubWrite(r, reply, w, logOnly)
 	case deletes(w.Steps) || len(w.Steps) == 0 || unstored && last.version == w.Prior:
-		pg.applySubWrite(r, reply, w, fullWrite)
-	case pg.own.missing.has(k):
-		pg.applySubWrite(r, reply, w, logAndMissing)
+		sw.applySubWrite(r, reply, w, fullWrite)
+	case sw.own.missing.has(k):
+		sw.applySubWrite(r, reply, w, logAndMissing)
 	default:
-		pg.rep.checkingPrior = true
-		pg.rep.traced[r.Request].waited(pg.now)
-		pg.measure(pg.rep.traced[r.Request])
-		pg.readPrior(k, w.Prior, func(how extent, newer wire.PGVersion) {
-			pg.rep.checkingPrior = false
-			pg.hasRead(pg.rep.traced[r.Request])
+		sw.checkingPrior = true
+		sw.traced[r.Request].waited(sw.now)
+		sw.measure(sw.traced[r.Request])
+		sw.readPrior(k, w.Prior, func(how extent, newer wire.PGVersion) {
+			sw.checkingPrior = false
+			sw.hasRead(sw.traced[r.Request])
 			if newer.IsZero() || !w.MayRefuse {
-				pg.applySubWrite(r, reply, w, how)
+				sw.applySubWrite(r, reply, w, how)
 			} else {
 				reply.Ack, reply.Version = wire.AckRefused, newer
-				pg.answerSubWrite(r.Request, reply)
+				sw.answerSubWrite(r.Request, reply)
 			}
-			queued := pg.rep.queued
-			pg.rep.queued = nil
+			queued := sw.queued
+			sw.queued = nil
 			for _, b := range queued {
-				pg.handleSubWrite(b.r, b.w)
+				sw.handleSubWrite(b.r, b.w)
 			}
 		})
 	}
@@ -102,13 +125,13 @@ func (pg *PG) applyIfPriorMatches(r core.Received, reply *wire.SubWriteReply, w 
 
 // readPrior compares the version in the store with the one that a write builds on, and passes the result to then. newer is set
 // if the primary is wrong: the log has another version than the primary assumes, or it has none, and the store has a newer one.
-func (pg *PG) readPrior(k store.Key, prior wire.PGVersion, then func(how extent, newer wire.PGVersion)) {
+func (sw *subWriter) readPrior(k store.Key, prior wire.PGVersion, then func(how extent, newer wire.PGVersion)) {
 	type version struct {
 		wire.PGVersion
 		err error
 	}
 	readVersion := func(then func(have version)) {
-		pg.read(func(r store.Reader) any {
+		sw.read(func(r store.Reader) any {
 			info, err := r.Stat(k)
 			if errors.Is(err, store.ErrNotFound) {
 				return version{}
@@ -122,9 +145,9 @@ func (pg *PG) readPrior(k store.Key, prior wire.PGVersion, then func(how extent,
 			then(fullWrite, wire.PGVersion{})
 			return
 		}
-		pg.afterDurable(func() { // writes that were under way may explain the difference
+		sw.afterDurable(func() { // writes that were under way may explain the difference
 			readVersion(func(have version) {
-				last := pg.own.lastLogged(k)
+				last := sw.own.lastLogged(k)
 				switch {
 				case matches(have):
 					then(fullWrite, wire.PGVersion{})
@@ -133,7 +156,7 @@ func (pg *PG) readPrior(k store.Key, prior wire.PGVersion, then func(how extent,
 				case last == nil && have.Compare(prior) > 0:
 					then(logAndMissing, have.PGVersion)
 				default:
-					pg.own.unsure = true
+					sw.own.unsure = true
 					then(logAndMissing, wire.PGVersion{})
 				}
 			})
@@ -142,55 +165,73 @@ func (pg *PG) readPrior(k store.Key, prior wire.PGVersion, then func(how extent,
 }
 
 // applySubWrite applies a write, and acknowledges it when it is durable.
-func (pg *PG) applySubWrite(r core.Received, reply *wire.SubWriteReply, w *wire.SubWrite, how extent) {
-	k, _ := pg.own.keyFor(&w.Target)
-	pg.rep.scrub.noteWrite(k)
-	rep := pg.rep
+func (sw *subWriter) applySubWrite(r core.Received, reply *wire.SubWriteReply, w *wire.SubWrite, how extent) {
+	k, _ := sw.own.keyFor(&w.Target)
+	sw.scrub.noteWrite(k)
 	if how == fullWrite {
-		if rep.unstored == nil {
-			rep.unstored = map[store.Key]unstoredWrites{}
+		if sw.unstored == nil {
+			sw.unstored = map[store.Key]unstoredWrites{}
 		}
 		v := w.Version
 		if deletes(w.Steps) {
 			v = wire.PGVersion{}
 		}
-		rep.unstored[k] = unstoredWrites{v, rep.unstored[k].count + 1}
+		sw.unstored[k] = unstoredWrites{v, sw.unstored[k].count + 1}
 	}
-	rep.traced[r.Request].waited(pg.now)
-	pg.measure(rep.traced[r.Request])
-	pg.own.apply(w, k, r.Bulk, how, func() {
-		pg.hasCommitted(rep.traced[r.Request])
-		if last := rep.unstored[k]; how == fullWrite {
+	sw.traced[r.Request].waited(sw.now)
+	sw.measure(sw.traced[r.Request])
+	sw.own.apply(w, k, r.Bulk, how, func() {
+		sw.hasCommitted(sw.traced[r.Request])
+		if last := sw.unstored[k]; how == fullWrite {
 			if last.count--; last.count == 0 {
-				delete(rep.unstored, k)
+				delete(sw.unstored, k)
 			} else {
-				rep.unstored[k] = last
+				sw.unstored[k] = last
 			}
 		}
-		pg.ackSubWrite(r, reply, w)
-		pg.recycle(r.Bulk)
+		sw.ackSubWrite(r, reply, w)
+		sw.recycle(r.Bulk)
 	})
 }
 
 // ackSubWrite acknowledges a write that is durable.
-func (pg *PG) ackSubWrite(r core.Received, reply *wire.SubWriteReply, w *wire.SubWrite) {
+func (sw *subWriter) ackSubWrite(r core.Received, reply *wire.SubWriteReply, w *wire.SubWrite) {
 	ack := *reply
 	ack.Ack, ack.Version = wire.AckApplied, w.Version
-	ack.Complete = completeUpto(w.Version, &pg.own.missing)
+	ack.Complete = completeUpto(w.Version, &sw.own.missing)
 	// A write without steps needs no such report: the primary knows that the other copies lack the object, see revertLost.
-	if k, _ := pg.own.keyFor(&w.Target); len(w.Steps) > 0 {
-		m, lacks := pg.own.missing.need[k]
+	if k, _ := sw.own.keyFor(&w.Target); len(w.Steps) > 0 {
+		m, lacks := sw.own.missing.need[k]
 		ack.Lacks = lacks && m.Need.Compare(w.Version) >= 0
 	}
-	ack.Times = pg.rep.traced[r.Request].result(pg.now)
-	s := pg.ownSpace()
+	ack.Times = sw.traced[r.Request].result(sw.now)
+	s := sw.ownSpace()
 	ack.Used, ack.Size, ack.Coming, ack.At = s.Used, s.Size, s.Coming, s.At
-	pg.answerSubWrite(r.Request, &ack)
+	sw.answerSubWrite(r.Request, &ack)
 }
 
-// answerSubWrite answers a sub-write. At the end of an interval, stop drops the requests that have no answer.
-func (pg *PG) answerSubWrite(to core.Request, reply *wire.SubWriteReply) {
-	delete(pg.rep.traced, to)
-	pg.rep.unanswered = slices.DeleteFunc(pg.rep.unanswered, func(r core.Request) bool { return r == to })
-	pg.emit(core.Reply{To: to, Epoch: pg.Epoch(), Body: reply})
+// answerSubWrite answers a sub-write. At the end of an interval, dropAll drops the requests that have no answer.
+func (sw *subWriter) answerSubWrite(to core.Request, reply *wire.SubWriteReply) {
+	delete(sw.traced, to)
+	sw.unanswered = slices.DeleteFunc(sw.unanswered, func(r core.Request) bool { return r == to })
+	sw.emit(core.Reply{To: to, Epoch: sw.Epoch(), Body: reply})
+}
+
+// activate applies the sub-writes that have waited for the activation, and lets later ones pass.
+func (sw *subWriter) activate(round uint64) {
+	early := sw.early
+	sw.activated, sw.round, sw.early, sw.earlyBytes = true, round, nil, 0
+	for _, w := range early {
+		sw.handleSubWrite(w.r, w.w)
+	}
+}
+
+// dropAll drops the sub-writes that have no answer, because the interval ends.
+func (sw *subWriter) dropAll() {
+	for _, w := range slices.Concat(sw.early, sw.queued) {
+		sw.emit(core.Drop{To: w.r.Request})
+	}
+	for _, r := range sw.unanswered {
+		sw.emit(core.Drop{To: r})
+	}
 }

@@ -6,14 +6,14 @@ func (pg *PG) tick() {
 		return
 	}
 	if pg.pri != nil {
-		pg.expireWaiting()
-		pg.resendWrites()
-		pg.completeWrites()
+		pg.pri.queue.expireWaiting()
+		pg.pri.queue.writer.resendWrites()
+		pg.pri.queue.writer.completeWrites()
 		pg.advance()
 		pg.sendActivations()
 		pg.pri.recovery.tick()
 		pg.readStats()
-		pg.runAll()
+		pg.pri.queue.runAll()
 		pg.pri.scrub.tick()
 		return
 	}
@@ -42,14 +42,7 @@ func (pg *PG) afterEvent() {
 		pg.pri.lease.renew()
 	}
 	pg.awaitOlderLeases()
-	ws := &pg.pri.writes
-	served, leased := pg.serving(), pg.pri.lease.isHeld()
-	mayContinue := ws.throttled && (ws.targetsCaughtUp || ws.spaceNews != pg.space.news)
-	if served && !ws.wasServing || leased && !ws.hadLease || mayContinue {
-		ws.throttled, ws.targetsCaughtUp = false, false
-		pg.runAll()
-	}
-	ws.wasServing, ws.hadLease = served, leased
+	pg.pri.queue.afterEvent()
 	if pg.isActive() {
 		pg.pri.recovery.proceed()
 	}

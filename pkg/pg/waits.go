@@ -7,6 +7,7 @@ import (
 
 	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
+	"zeph/pkg/store"
 )
 
 // Waits tells what a request waits for.
@@ -25,22 +26,38 @@ func (pg *PG) WaitsFor(r core.Request, now core.Time) Waits {
 
 func (pg *PG) waitsFor(r core.Request) Waits {
 	switch {
-	case pg.rep != nil && slices.Contains(pg.rep.unanswered, r):
-		return ownDisk
 	case pg.rep != nil:
-		return Waits{Text: fmt.Sprintf("for the primary of pg %v to activate this copy", pg.cfg.PG)}
-	case pg.pri == nil:
-		return Waits{Text: fmt.Sprintf("for pg %v", pg.cfg.PG)}
+		return pg.rep.writer.waitsFor(r)
+	case pg.pri != nil:
+		return pg.pri.queue.waitsFor(r)
 	}
-	for _, o := range pg.pri.writes.ops {
+	return Waits{Text: fmt.Sprintf("for pg %v", pg.cfg.PG)}
+}
+
+// waitsFor returns what a sub-write waits for.
+func (sw *subWriter) waitsFor(r core.Request) Waits {
+	if slices.Contains(sw.unanswered, r) {
+		return ownDisk
+	}
+	return Waits{Text: fmt.Sprintf("for the primary of pg %v to activate this copy", sw.cfg.PG)}
+}
+
+// waitsFor returns what a request to the primary waits for.
+func (qu *queue) waitsFor(r core.Request) Waits {
+	for _, o := range qu.ops {
 		if !o.done && slices.Contains(o.requests, r) {
-			return pg.operationWaitsFor(o)
+			return qu.operationWaitsFor(o)
 		}
 	}
-	if w, waits := pg.servingWaitsFor(true); waits {
+	if w, waits := qu.servingWaitsFor(true); waits {
 		return w
 	}
-	for _, l := range pg.pri.writes.lists {
+	return qu.lister.waitsFor(r)
+}
+
+// waitsFor returns what a listing waits for while the PG serves.
+func (li *lister) waitsFor(r core.Request) Waits {
+	for _, l := range li.lists {
 		switch {
 		case l.request != r:
 		case l.page != nil:
@@ -48,69 +65,86 @@ func (pg *PG) waitsFor(r core.Request) Waits {
 		case l.reading:
 			return ownDisk
 		default:
-			return Waits{Text: fmt.Sprintf("for the recovery of pg %v", pg.cfg.PG)}
+			return Waits{Text: fmt.Sprintf("for the recovery of pg %v", li.cfg.PG)}
 		}
 	}
-	return Waits{Text: fmt.Sprintf("for pg %v", pg.cfg.PG)}
+	return Waits{Text: fmt.Sprintf("for pg %v", li.cfg.PG)}
 }
 
 var ownDisk = Waits{Text: "for its own disk"}
 
 // operationWaitsFor returns what an operation of a client waits for.
-func (pg *PG) operationWaitsFor(o *operation) Waits {
+func (qu *queue) operationWaitsFor(o *operation) Waits {
 	if o.started && o.write != nil {
-		return pg.writeWaitsFor(o)
+		return qu.writer.writeWaitsFor(o)
 	}
 	if o.started {
 		return ownDisk
 	}
-	if w, waits := pg.servingWaitsFor(o.read != nil || o.asRead); waits {
+	if w, waits := qu.servingWaitsFor(o.read != nil || o.asRead); waits {
 		return w
 	}
-	p, k := pg.pri, o.key
-	obj := pg.objects[k]
-	if w, waits := p.recovery.waitsFor(k); waits {
+	k := o.key
+	obj := qu.objects[k]
+	if w, waits := qu.recovery.waitsFor(k); waits {
 		return w
 	}
 	switch {
 	case obj != nil && obj.loading:
 		return ownDisk
 	case obj != nil && len(obj.queue) > 0 && obj.queue[0] != o && !obj.queue[0].done:
-		return pg.operationWaitsFor(obj.queue[0])
+		return qu.operationWaitsFor(obj.queue[0])
 	case obj != nil && obj.writers > 0 && (o.read != nil || o.asRead):
-		return pg.writeWaitsFor(o)
+		return qu.writer.writeWaitsFor(o)
 	case obj != nil && obj.readers > 0 && o.write != nil:
 		return Waits{Text: "for its own disk to read the object"}
 	}
-	if lacking := pg.pri.group.membersWhere(func(q *peer) bool { return q.missing.has(k) }); len(lacking) > 0 {
+	return qu.writer.startWaitsFor(k)
+}
+
+// startWaitsFor returns what a write waits for that has the lock of its object.
+func (ws *writer) startWaitsFor(k store.Key) Waits {
+	if lacking := ws.group.membersWhere(func(q *peer) bool { return q.missing.has(k) }); len(lacking) > 0 {
 		return Waits{Text: fmt.Sprintf("for the recovery of the object on %s", namesOf(lacking)), OSDs: lacking}
 	}
 	switch {
-	case pg.pri.scrub.locks(k):
+	case ws.scrub.locks(k):
 		return Waits{Text: "for a scrub of the object"}
-	case pg.isHeldBack(k):
+	case ws.isHeldBack(k):
 		return Waits{Text: "for backfill of the object"}
-	case p.writes.laggingBytes > maxLaggingBytes:
+	case ws.laggingBytes > maxLaggingBytes:
 		return Waits{Text: "for OSDs that are being filled, and are slower"}
-	case p.writes.throttled:
+	case ws.throttled:
 		return Waits{Text: "for space on the disks of its copies"}
 	}
-	return Waits{Text: fmt.Sprintf("for pg %v", pg.cfg.PG)}
+	return Waits{Text: fmt.Sprintf("for pg %v", ws.cfg.PG)}
 }
 
 // listsWaitFor returns what the listings of clients wait for.
-func (pg *PG) listsWaitFor() Waits {
-	if w, waits := pg.servingWaitsFor(true); waits {
+func (li *lister) listsWaitFor() Waits {
+	if w, waits := li.queue.servingWaitsFor(true); waits {
 		return w
 	}
-	if pg.own.missing.len() > 0 || pg.pri.recovery.isRepairingAny() || pg.pri.group.mayHaveLostObjects() {
-		return Waits{Text: fmt.Sprintf("for the recovery of objects in pg %v", pg.cfg.PG)}
+	if li.own.missing.len() > 0 || li.queue.recovery.isRepairingAny() || li.group.mayHaveLostObjects() {
+		return Waits{Text: fmt.Sprintf("for the recovery of objects in pg %v", li.cfg.PG)}
 	}
-	return Waits{Text: fmt.Sprintf("for writes in pg %v that it may show", pg.cfg.PG)}
+	return Waits{Text: fmt.Sprintf("for writes in pg %v that it may show", li.cfg.PG)}
 }
 
 // servingWaitsFor returns what the PG waits for before it serves clients. It reports false if the PG serves. Reads need a lease.
-func (pg *PG) servingWaitsFor(read bool) (Waits, bool) {
+func (qu *queue) servingWaitsFor(read bool) (Waits, bool) {
+	if w, waits := qu.peering.peeringWaitsFor(); waits || !read || qu.lease.isHeld() {
+		return w, waits
+	}
+	silent := qu.lease.silentMembers()
+	if len(silent) == 0 {
+		return Waits{Text: fmt.Sprintf("for the lease of pg %v", qu.cfg.PG)}, true
+	}
+	return Waits{fmt.Sprintf("for %s to renew the lease of pg %v", namesOf(silent), qu.cfg.PG), silent}, true
+}
+
+// peeringWaitsFor returns what peering waits for. It reports false if the PG serves.
+func (pg *PG) peeringWaitsFor() (Waits, bool) {
 	p := pg.pri
 	switch {
 	case p.phase != active && len(p.blocked) > 0:
@@ -121,24 +155,18 @@ func (pg *PG) servingWaitsFor(read bool) (Waits, bool) {
 		return Waits{Text: fmt.Sprintf("for more copies of pg %v: it has %d, and min_size is %d", pg.cfg.PG, len(pg.iv.Acting), pg.iv.MinSize)}, true
 	case pg.bounds.olderLeases() > 0:
 		return Waits{Text: fmt.Sprintf("for the lease of an earlier primary of pg %v to run out", pg.cfg.PG)}, true
-	case read && !pg.pri.lease.isHeld():
-		silent := pg.pri.lease.silentMembers()
-		if len(silent) == 0 {
-			return Waits{Text: fmt.Sprintf("for the lease of pg %v", pg.cfg.PG)}, true
-		}
-		return Waits{fmt.Sprintf("for %s to renew the lease of pg %v", namesOf(silent), pg.cfg.PG), silent}, true
 	}
 	return Waits{}, false
 }
 
 // writeWaitsFor returns what a write that was sent to the copies waits for, or a read of an object that is being written. Writes
 // of a PG are answered in their order.
-func (pg *PG) writeWaitsFor(o *operation) Waits {
-	for _, w := range pg.pri.writes.inFlight {
+func (ws *writer) writeWaitsFor(o *operation) Waits {
+	for _, w := range ws.inFlight {
 		if w.durableOnActing {
 			continue
 		}
-		lacking := pg.pri.group.membersWhere(func(q *peer) bool { return !q.target && q.acked.Compare(w.sub.Version) < 0 })
+		lacking := ws.group.membersWhere(func(q *peer) bool { return !q.target && q.acked.Compare(w.sub.Version) < 0 })
 		what := "it"
 		if w.op != o {
 			what = "an older write"

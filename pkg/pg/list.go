@@ -1,0 +1,182 @@
+package pg
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"zeph/pkg/core"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/store"
+	"zeph/pkg/wire"
+)
+
+// lister answers the listings of clients. They lock no objects, so they wait for other things than reads do.
+type lister struct {
+	*host
+	own   *localCopy
+	group *group
+	queue *queue
+
+	lists []*listing // listings that have no answer yet
+}
+
+// listing is a client's request for a page of object names.
+type listing struct {
+	request   core.Request
+	list      *wire.List
+	reading   bool            // the store is being read
+	page      *wire.ListReply // result; it is held back while writes that it may show are under way
+	shownUpto wire.PGVersion  // newest write that the page may show
+	expires   time.Duration   // when it ends with an error, which says why it waited
+}
+
+// listPatience is how long a listing waits if the client does not say how long it waits itself.
+const listPatience = 30 * time.Second
+
+// add accepts a listing, which waits until it can be served.
+func (li *lister) add(r core.Received, l *wire.List) {
+	patience := cmp.Or(l.Timeout.Duration(), listPatience)
+	li.lists = append(li.lists, &listing{request: r.Request, list: l, expires: li.now.Mono + patience})
+	li.serveLists()
+}
+
+// serveLists starts listings that wait. They need the lease, as reads do. No object may be missing here, because a missing
+// object would be listed wrongly.
+func (li *lister) serveLists() {
+	if len(li.lists) == 0 || !li.queue.peering.serving() || !li.queue.lease.isHeld() || li.own.missing.len() > 0 {
+		return
+	}
+	if li.queue.recovery.isRepairingAny() || li.group.mayHaveLostObjects() { // some objects may not be listed
+		return
+	}
+	for _, l := range li.lists {
+		if l.reading {
+			continue
+		}
+		l.reading = true
+		span, list, pool := li.own.span(), *l.list, li.pool
+		li.read(func(r store.Reader) any { return listPage(r, span, &pool, &list) }, func(res any) {
+			li.endListing(l, res)
+		})
+	}
+}
+
+// endListing handles the result of reading a page.
+func (li *lister) endListing(l *listing, res any) {
+	if !slices.Contains(li.lists, l) {
+		return // the listing has expired
+	}
+	if err, failed := res.(error); failed {
+		li.dropListing(l)
+		li.fail(l.request, wire.Internal.Errorf("pg %v: list: %v", li.cfg.PG, err))
+		return
+	}
+	page := res.(*listed)
+	if li.repairDamagedListed(page.damaged) {
+		l.reading = false // it starts again after the repair
+		return
+	}
+	l.page, l.shownUpto = page.reply, li.own.info.LastUpdate
+	li.answerLists()
+}
+
+// repairDamagedListed repairs the damaged objects that a listing has found. It reports whether the listing should wait for
+// that.
+func (li *lister) repairDamagedListed(damaged []store.Key) (begun bool) {
+	for _, k := range damaged {
+		if !li.queue.recovery.isDamagedEverywhere(k) && li.queue.recovery.repairOwn(k) {
+			begun = true
+		}
+	}
+	return begun
+}
+
+// dropListing removes a listing from those that wait.
+func (li *lister) dropListing(l *listing) {
+	li.lists = slices.DeleteFunc(li.lists, func(other *listing) bool { return other == l })
+}
+
+// answerLists sends the pages whose content cannot be undone any more. Listings do not lock objects. So a page may show writes
+// and removals that other acting OSDs have not stored yet, and has to wait until they have (8.4).
+func (li *lister) answerLists() {
+	if !li.isWaiting() {
+		return
+	}
+	for _, l := range slices.Clone(li.lists) {
+		if l.page != nil && !li.queue.writer.hasUnackedWrites(l.shownUpto) {
+			li.dropListing(l)
+			li.emit(core.Reply{To: l.request, Epoch: li.Epoch(), Body: l.page})
+		}
+	}
+}
+
+// expire ends the listings that have waited until their deadline.
+func (li *lister) expire() {
+	li.lists = slices.DeleteFunc(li.lists, func(l *listing) bool {
+		late := (!l.reading || l.page != nil) && li.now.After(l.expires)
+		if late {
+			li.fail(l.request, wire.Expired.Errorf("the list waited %s", li.listsWaitFor().Text))
+		}
+		return late
+	})
+}
+
+// failAll ends all listings with an error.
+func (li *lister) failAll(err *wire.Error) {
+	for _, l := range li.lists {
+		li.fail(l.request, err)
+	}
+	li.lists = nil
+}
+
+// listed is a page of a listing, as read from the store.
+type listed struct {
+	reply   *wire.ListReply
+	damaged []store.Key // objects whose records do not match their checksums
+}
+
+// listPage reads a page of a listing from the store. It runs outside the core.
+func listPage(r store.Reader, span store.Span, pool *osdmap.Pool, l *wire.List) any {
+	from, to := span.Bounds()
+	if next := keyAt(span.PG.Pool, l.From); next.Compare(from) > 0 {
+		from = next
+	}
+	limit := int(l.Max)
+	if limit == 0 || limit > store.MaxPage {
+		limit = store.MaxPage
+	}
+	reply := &wire.ListReply{}
+	page := &listed{reply: reply}
+	for {
+		items, more, err := r.List(from, to, store.MaxPage)
+		if err != nil {
+			return err
+		}
+		for _, it := range items {
+			if len(reply.Objects) == limit {
+				reply.More, reply.Next = true, cursorAt(it.Key)
+				return page
+			}
+			from = it.Key.Next()
+			if it.Damaged {
+				page.damaged = append(page.damaged, it.Key)
+				if isMisnamed(it.Key, pool) {
+					continue
+				}
+			}
+			if l.All || it.Key.Namespace == l.Namespace {
+				reply.Objects = append(reply.Objects, wire.Listed{
+					Namespace: it.Key.Namespace, Name: it.Key.Name, Size: it.Info.Size,
+					Version: wire.PGVersion(it.Info.Version), Modified: it.Info.Modified,
+				})
+			}
+		}
+		if !more {
+			return page
+		}
+	}
+}
+
+// isWaiting reports whether a listing has no answer yet.
+func (li *lister) isWaiting() bool { return len(li.lists) > 0 }

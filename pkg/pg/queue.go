@@ -1,0 +1,330 @@
+package pg
+
+import (
+	"slices"
+	"time"
+
+	"zeph/pkg/core"
+	"zeph/pkg/store"
+	"zeph/pkg/wire"
+)
+
+// queue has the reads and writes of clients on the primary, from their arrival to their answer. It starts each one when it has
+// the lock of its object. Its writer orders and replicates the writes, and its lister answers listings.
+type queue struct {
+	*host
+	own      *localCopy
+	group    *group
+	peering  progress
+	lease    readLease
+	recovery healing
+
+	writer writer
+	lister lister
+
+	ops        []*operation              // all operations that have no answer yet, in the order in which they arrived
+	byAsker    map[wire.Asker]*operation // the writes among them
+	objects    map[store.Key]*object     // objects for which operations wait or run
+	wasServing bool                      // the PG was serving after the last event
+	hadLease   bool                      // it held the lease after the last event
+}
+
+// init connects the queue, its writer and its lister with the other parts of the primary.
+func (qu *queue) init(g *group, peering progress, lease readLease, recovery healing, scrub locker, pg restarter) {
+	*qu = queue{
+		host: g.host, own: g.own, group: g, peering: peering, lease: lease, recovery: recovery,
+		writer:  writer{host: g.host, own: g.own, group: g, queue: qu, recovery: recovery, scrub: scrub, pg: pg},
+		lister:  lister{host: g.host, own: g.own, group: g, queue: qu},
+		byAsker: map[wire.Asker]*operation{}, objects: map[store.Key]*object{},
+	}
+}
+
+// object is an object with operations of clients. Its queue is first in, first out: either several readers or several writers
+// are active (7.1).
+type object struct {
+	key     store.Key
+	queue   []*operation // operations that have not started
+	readers int          // active reads
+	writers int          // active writes
+	known   bool         // proj is set
+	loading bool         // proj is being read from the store
+	proj    projected    // state after all writes that are under way
+}
+
+// operation is a read or write of a client.
+type operation struct {
+	key      store.Key
+	write    *wire.Write // nil for a read
+	read     *wire.Read  // nil for a write
+	bulk     []byte
+	asker    wire.Asker
+	requests []core.Request // several, if the client has sent the operation again
+	since    time.Duration  // when it arrived
+	deadline time.Duration  // 0: none
+	asRead   bool           // a write that fails or changes nothing: its answer reveals the object's state (8.2)
+	started  bool
+	done     bool // all its requests were answered
+	traced   *traced
+}
+
+// handleWrite accepts a write of a client, which waits in the queue of its object.
+func (qu *queue) handleWrite(r core.Received, w *wire.Write) {
+	k, err := qu.check(&w.Target, w.Steps, wire.InWrite, len(r.Bulk))
+	if err != nil {
+		qu.fail(r.Request, err)
+		return
+	}
+	asker := wire.Asker{GID: r.From.GID, Request: r.ID}
+	if same := qu.byAsker[asker]; same != nil { // the write was sent again while it waits or runs (9.2)
+		same.requests = append(same.requests, r.Request)
+		return
+	}
+	o := &operation{key: k, write: w, bulk: r.Bulk, asker: asker}
+	qu.byAsker[asker] = o
+	qu.enqueue(r, o, w.Timeout)
+}
+
+// handleRead accepts a read of a client, which waits in the queue of its object.
+func (qu *queue) handleRead(r core.Received, rd *wire.Read) {
+	k, err := qu.check(&rd.Target, rd.Steps, wire.InRead, len(r.Bulk))
+	if err != nil {
+		qu.fail(r.Request, err)
+		return
+	}
+	qu.enqueue(r, &operation{key: k, read: rd, bulk: r.Bulk}, rd.Timeout)
+}
+
+// handleList accepts a listing of a client.
+func (qu *queue) handleList(r core.Received, l *wire.List) {
+	qu.lease.noteUse()
+	qu.lister.add(r, l)
+}
+
+// check returns the key of the object that an operation is for, or the reason why the operation is invalid.
+func (qu *queue) check(t *wire.Target, steps []wire.Step, in wire.Uses, bulk int) (store.Key, *wire.Error) {
+	if t.Object == "" || len(t.Object) > store.MaxName || len(t.Namespace) > store.MaxNamespace {
+		return store.Key{}, wire.Denied.Errorf("the name has %d bytes and the namespace %d: the limits are %d and %d", len(t.Object), len(t.Namespace), store.MaxName, store.MaxNamespace)
+	}
+	k, ok := qu.own.keyFor(t)
+	if !ok {
+		return k, wire.Denied.Errorf("object %q does not belong to pg %v", t.Object, qu.cfg.PG)
+	}
+	return k, checkSteps(steps, in, bulk)
+}
+
+// enqueue appends an operation to the queue of its object.
+func (qu *queue) enqueue(r core.Received, o *operation, timeout wire.Millis) {
+	o.requests, o.since, o.traced = []core.Request{r.Request}, qu.now.Mono, newTraced(r.Trace)
+	if timeout > 0 {
+		o.deadline = qu.now.Mono + timeout.Duration()
+	}
+	qu.ops = append(qu.ops, o)
+	qu.lease.noteUse()
+	obj := qu.object(o.key)
+	obj.queue = append(obj.queue, o)
+	qu.run(obj)
+}
+
+// object returns the lock and queue of an object, and creates them if necessary.
+func (qu *queue) object(k store.Key) *object {
+	o := qu.objects[k]
+	if o == nil {
+		o = &object{key: k}
+		qu.objects[k] = o
+	}
+	return o
+}
+
+// run starts the operations of an object that can start now.
+func (qu *queue) run(o *object) {
+	for len(o.queue) > 0 {
+		op := o.queue[0]
+		if op.done {
+			o.queue = o.queue[1:]
+			continue
+		}
+		if !qu.peering.serving() || !qu.start(o, op) {
+			return
+		}
+	}
+	if o.readers == 0 && o.writers == 0 && !o.loading {
+		delete(qu.objects, o.key)
+	}
+}
+
+// start starts the first operation of a queue. It returns false if the operation has to wait.
+func (qu *queue) start(o *object, op *operation) bool {
+	switch {
+	case qu.recovery.isDamagedEverywhere(o.key):
+		qu.endOp(op, nil, nil, wire.Damaged.Errorf("object %v: all copies are damaged", o.key))
+		return true
+	case qu.own.missing.has(o.key):
+		qu.recovery.demand(o.key)
+		return false
+	case qu.recovery.isRepairing(o.key):
+		return false
+	}
+	if op.read != nil {
+		return qu.startRead(o, op)
+	}
+	if op.asRead {
+		return qu.answerAsRead(o, op)
+	}
+	return qu.writer.startWrite(o, op)
+}
+
+// load reads the state of an object from the store, for the writes that wait. It sets proj.
+func (qu *queue) load(o *object) {
+	if o.loading {
+		return
+	}
+	o.loading = true
+	o.queue[0].traced.waited(qu.now)
+	qu.measure(o.queue[0].traced)
+	type loaded struct {
+		p   projected
+		err error
+	}
+	k := o.key
+	qu.read(func(r store.Reader) any {
+		p, err := project(r, k)
+		return loaded{p, err}
+	}, func(res any) {
+		got := res.(loaded)
+		if len(o.queue) > 0 {
+			qu.hasRead(o.queue[0].traced)
+		}
+		o.loading = false
+		if got.err == nil {
+			got.err = qu.group.checkAgainstLog(k, got.p.version)
+		}
+		if got.err == nil {
+			o.proj, o.known = got.p, true
+		} else if !qu.handleReadError(k, got.err) && len(o.queue) > 0 && !o.queue[0].done {
+			qu.endOp(o.queue[0], nil, nil, wire.Damaged.Errorf("object %v: %v", k, got.err))
+		}
+		qu.run(o)
+	})
+}
+
+// endOp answers all requests of an operation.
+func (qu *queue) endOp(op *operation, body any, bulk []byte, err *wire.Error) {
+	op.done = true
+	if qu.byAsker[op.asker] == op {
+		delete(qu.byAsker, op.asker)
+	}
+	for _, r := range op.requests {
+		if err != nil {
+			qu.fail(r, err)
+		} else {
+			qu.emit(core.Reply{To: r, Epoch: qu.Epoch(), Body: body, Bulk: bulk})
+		}
+	}
+}
+
+// dropClients ends all operations of clients with an error, in the order in which they arrived. Clients send them again, and
+// results in the log show what was executed.
+func (qu *queue) dropClients(err *wire.Error) {
+	for _, o := range qu.ops {
+		if !o.done {
+			qu.endOp(o, nil, nil, err)
+		}
+	}
+	qu.ops = nil
+	qu.lister.failAll(err)
+}
+
+// expireWaiting ends operations that have waited until their deadline, and large writes that have waited too long.
+//
+// The error is "expired" if the operation was certainly not executed. That is so if its first request here was not a resend,
+// because later requests of the same operation have waited with the first. Otherwise the error is "interrupted": the operation
+// may have been executed.
+func (qu *queue) expireWaiting() {
+	for _, o := range qu.ops {
+		if qu.hasWaitedTooLong(o) {
+			qu.endOp(o, nil, nil, wire.Busy.Errorf("object %v: it waited %s", o.key, qu.operationWaitsFor(o).Text))
+		}
+		if o.done || o.started || o.deadline == 0 || !qu.now.After(o.deadline) {
+			continue
+		}
+		err := wire.Expired.Errorf("object %v: it waited %s", o.key, qu.operationWaitsFor(o).Text)
+		if o.write != nil && o.write.Resend {
+			err = wire.Interrupted.Errorf("object %v: it waited %s", o.key, qu.operationWaitsFor(o).Text)
+		}
+		qu.endOp(o, nil, nil, err)
+	}
+	qu.ops = slices.DeleteFunc(qu.ops, func(o *operation) bool { return o.done })
+	qu.lister.expire()
+}
+
+// A write of more than largeWrite bytes waits only for largeWriteWait if the PG or its object cannot be served. Then it ends
+// with "busy", and the client sends it again. So a PG that is down cannot fill the OSD's memory, which the other PGs need.
+const (
+	largeWrite     = 64 << 10
+	largeWriteWait = 2 * time.Second
+)
+
+// hasWaitedTooLong reports whether an operation is a large write that has waited longer than largeWriteWait, and whose PG or
+// object cannot be served.
+func (qu *queue) hasWaitedTooLong(o *operation) bool {
+	if o.done || o.started || len(o.bulk) <= largeWrite || !qu.now.After(o.since+largeWriteWait) {
+		return false
+	}
+	return qu.recovery.isUnfound(o.key) || !qu.peering.serving()
+}
+
+// runAll starts all operations that can start now, in the order in which they arrived.
+func (qu *queue) runAll() {
+	if len(qu.ops) == 0 {
+		qu.lister.serveLists()
+		return
+	}
+	seen := map[store.Key]bool{}
+	for _, o := range slices.Clone(qu.ops) {
+		if obj := qu.objects[o.key]; obj != nil && !o.started && !seen[o.key] {
+			seen[o.key] = true
+			qu.run(obj)
+		}
+	}
+	qu.lister.serveLists()
+}
+
+// runKey starts the operations of an object that can start now.
+func (qu *queue) runKey(k store.Key) {
+	if o := qu.objects[k]; o != nil {
+		qu.run(o)
+	}
+}
+
+// invalidate makes the next write to an object read its state from the store again.
+func (qu *queue) invalidate(k store.Key) {
+	if o := qu.objects[k]; o != nil {
+		o.known = false
+	}
+}
+
+// isWaiting reports whether an operation or a listing has no answer yet, or had none at the last tick.
+func (qu *queue) isWaiting() bool { return len(qu.ops) > 0 || qu.lister.isWaiting() }
+
+// afterEvent starts the operations whose reason to wait has ended with the event: the PG serves, has its lease, or has space.
+func (qu *queue) afterEvent() {
+	served, leased := qu.peering.serving(), qu.lease.isHeld()
+	if served && !qu.wasServing || leased && !qu.hadLease || qu.writer.mayContinue() {
+		qu.writer.unthrottle()
+		qu.runAll()
+	}
+	qu.wasServing, qu.hadLease = served, leased
+}
+
+// isWritingTo reports whether a write to an object of a range is under way: not all members have stored it.
+func (qu *queue) isWritingTo(keys keyRange) bool { return qu.writer.isWritingTo(keys) }
+
+// count returns the numbers of operations that have no answer, and of writes that not all members have stored.
+func (qu *queue) count() (waiting, inFlight int) {
+	for _, o := range qu.ops {
+		if !o.done {
+			waiting++
+		}
+	}
+	return waiting, qu.writer.count()
+}
