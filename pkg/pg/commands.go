@@ -21,7 +21,7 @@ func (pg *PG) handleCommand(r core.Received, c *wire.Command) {
 	case "pg unfound list":
 		pg.pri.recovery.listUnfound(r.Request)
 	case "pg unfound delete", "pg unfound revert":
-		if len(pg.pri.recovery.unfoundKeys()) > 0 && !pg.serving() {
+		if len(pg.pri.recovery.unfoundKeys()) > 0 && !pg.pri.peering.serving() {
 			pg.fail(r.Request, wire.Denied.Errorf("pg %v is %s", pg.cfg.PG, pg.State()))
 			return
 		}
@@ -47,7 +47,7 @@ func (pg *PG) Explain() status.Query {
 	if pg.pri != nil && pg.pri.group.mayHaveLostObjects() {
 		s.Why = append(s.Why, fmt.Sprintf("the store of %v has lost objects: \"not found\", new objects and listings wait until all copies have been compared", pg.cfg.OSD))
 	}
-	if pg.pri != nil && pg.pri.phase == active && pg.iv.isBelowMinSize() {
+	if pg.pri != nil && pg.pri.peering.state() == sPeered {
 		s.Why = append(s.Why, fmt.Sprintf("copies available: %d; min_size is %d, so clients are not served until there are more", len(pg.iv.Acting), pg.iv.MinSize))
 	}
 	return s

@@ -2,6 +2,7 @@ package pg
 
 import (
 	"slices"
+	"time"
 
 	"zeph/pkg/osdmap"
 	"zeph/pkg/placement"
@@ -14,13 +15,15 @@ import (
 // are not durable yet, so answers that depend on them have to wait (5.2).
 type localCopy struct {
 	*host
-	info    wire.PGInfo
-	log     pglog
-	index   logIndex
-	missing missing
-	unsure  bool // this copy may have lost objects
-	results results
-	stats   store.PGStats // numbers of objects and bytes, as last read from the store
+	info      wire.PGInfo
+	log       pglog
+	index     logIndex
+	missing   missing
+	unsure    bool // this copy may have lost objects
+	results   results
+	stats     store.PGStats // numbers of objects and bytes, as last read from the store
+	statsRead time.Duration // when stats were last requested
+	statsTxns uint64        // number of transactions, plus one, that stats include at least
 }
 
 // load sets the copy to what the store has.

@@ -16,7 +16,7 @@ import (
 func (pg *PG) createDamaged(t *store.Txn) {
 	pg.own.forgetContents(t)
 	pg.bounds.assumeAll(pg.own.info.Past)
-	pg.rep = newReplica(&pg.own) // this run has no part in the interval: the next map begins a new one
+	pg.rep = newReplica(&pg.own, &pg.bounds) // this run has no part in the interval: the next map begins a new one
 }
 
 // forgetContents marks this copy as damaged: it has no log, and its objects may be wrong.

@@ -17,7 +17,7 @@ func (pg *PG) open(ev Open) {
 	pg.bounds.assumeAll(pg.own.info.Past)
 	if ev.Base.Map != nil {
 		pg.m = ev.Base.Map
-		pg.rep = newReplica(&pg.own) // this run has no part in the interval: the next map begins a new one
+		pg.rep = newReplica(&pg.own, &pg.bounds) // this run has no part in the interval: the next map begins a new one
 	}
 	if pg.own.info.BeingRemoved {
 		pg.removing = &removal{}
@@ -197,16 +197,22 @@ func (pg *PG) begin() {
 		pg.startPeering(1)
 		return
 	}
-	pg.rep = newReplica(&pg.own)
-	pg.announce()
+	pg.rep = newReplica(&pg.own, &pg.bounds)
+	pg.rep.announce()
+}
+
+// startPeering makes this OSD the primary, in a new interval or in a further round of it.
+func (pg *PG) startPeering(round uint64) {
+	pg.pri = newPrimary(&pg.own, &pg.bounds, pg, round)
+	pg.pri.peering.advance()
 }
 
 // continueInterval processes an epoch of the same interval, in which other OSDs may have come up, gone down or been lost.
 func (pg *PG) continueInterval() {
 	pg.pool, _ = pg.m.Pool(pg.cfg.PG.Pool)
 	if pg.pri != nil {
-		pg.refreshPeers()
-		pg.advance()
+		pg.pri.peering.refreshPeers()
+		pg.pri.peering.advance()
 	}
 }
 

@@ -20,7 +20,7 @@ func (pg *PG) Ready(now core.Time) bool {
 
 // isSoleLeader reports whether the PG is active, and no other OSD can hold a lease.
 func (pg *PG) isSoleLeader(now core.Time) bool {
-	if pg.removed || pg.pri == nil || pg.pri.phase != active || pg.iv.isBelowMinSize() {
+	if pg.removed || pg.pri == nil || !pg.pri.peering.isActive() || pg.iv.isBelowMinSize() {
 		return false
 	}
 	return !pg.bounds.othersMayServe(now)
@@ -28,7 +28,7 @@ func (pg *PG) isSoleLeader(now core.Time) bool {
 
 // IsActive reports whether the state of the PG contains "active".
 func (pg *PG) IsActive() bool {
-	return pg.pri != nil && pg.pri.phase == active && pg.removing == nil && !pg.removed && !pg.iv.isBelowMinSize()
+	return pg.pri != nil && pg.pri.peering.isActive() && pg.removing == nil && !pg.removed && !pg.iv.isBelowMinSize()
 }
 
 // IsClean reports whether the PG is active and clean, and not laggy.
@@ -50,7 +50,7 @@ type CopyState struct {
 func (pg *PG) Look() CopyState {
 	return CopyState{
 		Interval:   pg.iv.First,
-		Active:     !pg.removed && pg.pri != nil && pg.pri.phase == active,
+		Active:     !pg.removed && pg.pri != nil && pg.pri.peering.isActive(),
 		Incomplete: pg.own.info.Incomplete,
 		Removing:   pg.removed || pg.removing != nil || pg.own.info.BeingRemoved,
 		Tail:       pg.own.log.tail,
@@ -71,3 +71,22 @@ func (pg *PG) Knows(v wire.PGVersion) bool {
 
 // Lacks reports whether an object is missing on this copy.
 func (pg *PG) Lacks(k store.Key) bool { return pg.own.missing.has(k) }
+
+// EachPeer calls yield for each OSD that this PG exchanges messages with, because these OSDs have to be pinged. It may yield an
+// OSD several times, and may also yield this one.
+func (pg *PG) EachPeer(yield func(osdmap.OSDID)) {
+	if pg.m == nil || pg.removed {
+		return
+	}
+	for _, id := range pg.iv.Up {
+		yield(id)
+	}
+	for _, m := range pg.iv.Acting {
+		yield(m.OSD)
+	}
+	if pg.pri != nil {
+		for _, q := range pg.pri.group.peers {
+			yield(q.id)
+		}
+	}
+}

@@ -10,10 +10,23 @@ import (
 
 // progress is how far peering has come.
 type progress interface {
-	isActive() bool                 // peering has ended; the PG may still be too small to serve
-	serving() bool                  // clients may be served
-	clean() bool                    // all copies are complete and where they should be
-	peeringWaitsFor() (Waits, bool) // what keeps the PG from serving
+	isActive() bool          // peering has ended; the PG may still be too small to serve
+	serving() bool           // clients may be served
+	clean() bool             // all copies are complete and where they should be
+	waitsFor() (Waits, bool) // what keeps the PG from serving
+}
+
+// firstLease is the lease, as peering sees it: the first round travels with the activations.
+type firstLease interface {
+	newRound() wire.PGLease
+	handleAck(osdmap.OSDID, wire.PGLease)
+	noteUse()
+}
+
+// streams is the writer, as peering sees it.
+type streams interface {
+	addMember(*peer)    // the peer has stored its activation, and can receive writes
+	clearUnacked(*peer) // the peer is gone, and will acknowledge nothing
 }
 
 // readLease is the lease, as the queue sees it.

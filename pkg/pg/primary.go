@@ -1,7 +1,6 @@
 package pg
 
 import (
-	"slices"
 	"time"
 
 	"zeph/pkg/core"
@@ -9,74 +8,55 @@ import (
 	"zeph/pkg/wire"
 )
 
-// phase is the progress of a primary in its interval.
-type phase uint8
-
-const (
-	getInfo    phase = iota
-	down             // no member of an interval that may have written can answer
-	incomplete       // no copy is complete and new enough
-	waitActing       // other OSDs should be acting
-	getLog
-	waitUpThru
-	activating
-	active // also if the PG is peered, because acting is smaller than min_size
-)
-
-var phaseNames = [...]string{"getinfo", "down", "incomplete", "wait acting", "getlog", "wait up_thru", "activating", "active"}
-
-// String returns the name that "pg query" shows.
-func (p phase) String() string { return phaseNames[p] }
-
-// primary is the state of a primary in one interval.
+// primary is this OSD as the primary of one interval, or of one round of peering in it. It connects the parts, and passes each
+// event to them in the right order.
 type primary struct {
-	group    *group
-	phase    phase
-	disjoint []osdmap.OSDID // OSDs whose logs do not overlap with the authoritative one
+	*host
+	own   *localCopy
+	group *group
 
-	blocked       []osdmap.OSDID // OSDs that the PG waits for
-	why           string         // text with the reason for waiting
-	assumedLeases []osdmap.Epoch // first epochs of the intervals whose leases were assumed, because no member can answer
-
-	auth          authority      // the authoritative copy
-	wantActing    []osdmap.OSDID // OSDs that should be acting; nil: those that are
-	wantSent      time.Duration  // when a pg_temp was last requested
-	upThruSent    time.Duration  // when up_thru was last requested
-	selfActivated bool           // this copy has stored its activation
-	counted       bool           // the objects were counted in the store while none was missing
-
-	lease          lease
-	waitsForLeases bool // a timer is set for the end of older leases
-
+	peering  peering
+	lease    lease
+	history  history
 	queue    queue
 	recovery recovery
-	history  historyState
 	scrub    scrubber
+
+	counted bool // the objects were counted in the store while none was missing
 }
 
 // newPrimary returns a primary at the beginning of a round of peering, with its parts connected.
-func newPrimary(pg *PG, round uint64) *primary {
-	h, own := &pg.host, &pg.own
+func newPrimary(own *localCopy, bounds *leaseBounds, pg restarter, round uint64) *primary {
+	h := own.host
 	g := &group{host: h, own: own, round: round}
-	p := &primary{group: g}
-	p.lease = lease{host: h, group: g, clients: &p.queue}
-	p.lease.noteUse()
-	p.scrub = scrubber{host: h, own: own, group: g, peering: pg, clients: &p.queue, recovery: &p.recovery, reservations: newReservations(g, forScrub)}
+	p := &primary{host: h, own: own, group: g}
+	p.peering = peering{host: h, own: own, group: g, bounds: bounds, lease: &p.lease, writes: &p.queue.writer, recovery: &p.recovery}
+	p.lease = lease{host: h, group: g, clients: &p.queue, lastUse: h.now.Mono}
+	p.history = history{host: h, own: own, group: g}
+	p.queue.init(g, &p.peering, &p.lease, &p.recovery, &p.scrub, pg)
 	p.recovery.init(g, &p.queue, &p.queue.writer, &p.scrub)
-	p.queue.init(g, pg, &p.lease, &p.recovery, &p.scrub, pg)
+	p.scrub = scrubber{
+		host: h, own: own, group: g, peering: &p.peering, clients: &p.queue, recovery: &p.recovery,
+		reservations: newReservations(g, forScrub),
+	}
 	return p
 }
 
-// stop answers everything that waits with an error, because the interval or round ends.
-func (p *primary) stop(reason *wire.Error) {
-	p.queue.dropClients(reason)
-	p.recovery.failCommands(reason)
-	p.queue.writer.clearAllUnacked()
-}
-
-// handle passes a message of this round to the part that it is for.
-func (p *primary) handle(pg *PG, from osdmap.OSDID, r core.Received) {
+// handle passes a message of another OSD to the part that it is for. Messages of other rounds are dropped (4.5).
+func (p *primary) handle(from osdmap.OSDID, r core.Received, round uint64) {
+	_, isInfo := r.Body.(*wire.PGNotify)
+	if unasked := isInfo && round == 0; round != p.group.round && !unasked {
+		return
+	}
 	switch body := r.Body.(type) {
+	case *wire.PGNotify:
+		p.peering.handleNotify(from, body)
+	case *wire.PGLog:
+		p.peering.handleLog(from, body)
+	case *wire.PGActivated:
+		p.peering.handleActivated(from, body)
+	case *wire.PGHistoryAck:
+		p.history.handleAck(from, body)
 	case *wire.PGReserve:
 		if body.Scrub {
 			p.scrub.handleReserve(from, body)
@@ -91,7 +71,7 @@ func (p *primary) handle(pg *PG, from osdmap.OSDID, r core.Received) {
 		p.recovery.backfill.handleScanned(from, body)
 	case *wire.PGCursorAck:
 		if p.recovery.backfill.handleCursorAck(from, body) {
-			pg.advance() // a complete target may become acting
+			p.peering.advance() // a complete target may become acting
 		}
 	case *wire.PGScrubbed:
 		p.scrub.handleScrubbed(from, body)
@@ -100,37 +80,63 @@ func (p *primary) handle(pg *PG, from osdmap.OSDID, r core.Received) {
 	}
 }
 
-// authority is the copy whose log counts.
-type authority struct {
-	osd       osdmap.OSDID
-	info      wire.PGInfo
-	log       pglog
-	requested time.Duration // when the log was last requested
-	haveLog   bool          // log is complete
+// afterEvent continues work that the event may have made possible.
+func (p *primary) afterEvent() {
+	if p.peering.wantsLease() {
+		p.lease.renew()
+	}
+	p.peering.awaitOlderLeases()
+	p.queue.afterEvent()
+	if p.peering.isActive() {
+		p.recovery.proceed()
+		p.history.proceed(p.peering.clean())
+	}
 }
 
-// refreshPeers drops peers whose runs are not up in the map any more. Only answers of the present run count (5.3, H13).
-func (pg *PG) refreshPeers() {
-	p := pg.pri
-	before := slices.Clone(p.group.peers)
-	p.group.peers = slices.DeleteFunc(p.group.peers, func(q *peer) bool {
-		o, ok := pg.m.OSD(q.id)
-		return !ok || !o.Up || wire.GID(o.GID) != q.gid
-	})
-	for _, q := range before {
-		if pg.pri.group.peerOf(q.id) != q {
-			pg.pri.queue.writer.clearUnacked(q)
+// tick repeats everything that waits for an answer. A late tick only delays it (16.2).
+func (p *primary) tick() {
+	p.queue.expireWaiting()
+	p.queue.writer.resendWrites()
+	p.queue.writer.completeWrites()
+	p.peering.advance()
+	p.peering.sendActivations()
+	p.recovery.tick()
+	p.readStats()
+	p.queue.runAll()
+	p.scrub.tick()
+}
+
+// due returns the time from which on the primary needs ticks.
+func (p *primary) due() time.Duration {
+	if !p.isIdle() {
+		return 0
+	}
+	return min(p.lease.due(), p.statsDue(), p.scrub.due())
+}
+
+// isIdle reports whether a primary has nothing to do except renewing its lease: no operation waits, no message has to be
+// repeated, nothing is missing, all members have the newest history, and no older lease runs.
+func (p *primary) isIdle() bool {
+	if p.queue.isWaiting() || !p.peering.isIdle() || !p.recovery.isIdle() || !p.scrub.isIdle() {
+		return false
+	}
+	for _, q := range p.group.peers {
+		if q.isMember() && !p.needsNothing(q) || !q.isMember() && q.info != nil && !q.hasNoCopy {
+			return false
 		}
 	}
-	if p.phase == getLog && p.auth.osd != pg.cfg.OSD && pg.pri.group.peerOf(p.auth.osd) == nil {
-		pg.setPhase(getInfo)
-	}
+	return true
 }
 
-// setPhase changes the phase. A PG that has just become active needs a lease, also without clients.
-func (pg *PG) setPhase(ph phase) {
-	if pg.pri.phase != ph {
-		pg.pri.phase = ph
-		pg.pri.lease.noteUse()
-	}
+// needsNothing reports whether an acting member has everything: its activation, all objects and the newest history. Then
+// nothing has to be sent to it or repeated.
+func (p *primary) needsNothing(q *peer) bool {
+	return q.activated && !q.target && !q.stalled && q.missing.len() == 0 && p.history.isKnownTo(q)
+}
+
+// stop answers everything that waits with an error, because the interval or round ends.
+func (p *primary) stop(reason *wire.Error) {
+	p.queue.dropClients(reason)
+	p.recovery.failCommands(reason)
+	p.queue.writer.clearAllUnacked()
 }

@@ -94,24 +94,18 @@ func (pg *PG) Query() Query {
 	q.Info.ResultsKept, q.Info.ResultsForgotten = len(pg.own.results.trimmed), pg.own.info.DupTail.String()
 	q.Leases = pg.bounds.describe()
 	for _, past := range pg.own.info.Past {
-		qi := QueryInterval{First: past.First, Last: past.Last, Acting: osdsOf(past.Acting), Wrote: past.Wrote, CutOff: past.CutOff}
-		if pg.pri != nil {
-			qi.Needed = pg.isNeeded(&past)
-			qi.Answers, _ = pg.survivorAnswered(&past)
-		}
-		q.Past = append(q.Past, qi)
+		q.Past = append(q.Past, QueryInterval{First: past.First, Last: past.Last, Acting: osdsOf(past.Acting), Wrote: past.Wrote, CutOff: past.CutOff})
 	}
 	if pg.pri != nil {
-		pg.queryPrimary(&q)
+		pg.pri.describe(&q)
 	}
 	return q
 }
 
-// queryPrimary adds what only the primary knows.
-func (pg *PG) queryPrimary(q *Query) {
-	p := pg.pri
-	q.Phase, q.Why, q.Blocked, q.Want = p.phase.String(), p.why, slices.Clone(p.blocked), slices.Clone(p.wantActing)
-	q.Lease = p.lease.left(pg.now.Mono).Milliseconds()
+// describe adds what only the primary knows.
+func (p *primary) describe(q *Query) {
+	p.peering.describe(q)
+	q.Lease = p.lease.left(p.now.Mono).Milliseconds()
 	for _, k := range p.recovery.unfoundKeys() {
 		q.Unfound = append(q.Unfound, k.String())
 	}
@@ -119,9 +113,9 @@ func (pg *PG) queryPrimary(q *Query) {
 	for _, peer := range p.group.peers {
 		qp := QueryPeer{OSD: peer.id, Role: "stray", Heard: peer.info != nil, Activated: peer.activated, Missing: peer.missing.len()}
 		switch {
-		case pg.iv.isActing(peer.id):
+		case p.iv.isActing(peer.id):
 			qp.Role = "acting"
-		case pg.iv.isUp(peer.id):
+		case p.iv.isUp(peer.id):
 			qp.Role = "backfill target"
 		}
 		if peer.isMember() {

@@ -3,7 +3,6 @@ package pg
 import (
 	"errors"
 
-	"zeph/pkg/core"
 	"zeph/pkg/store"
 	"zeph/pkg/wire"
 )
@@ -24,15 +23,13 @@ func (pg *PG) removeSliceSize() uint32 {
 	return maxRemoveSlice
 }
 
-// handleRemove removes this copy on request of the primary. The copy must be a stray, and the sender must be the primary in
-// this OSD's own map (11.3).
-func (pg *PG) handleRemove(r core.Received) {
-	id, ok := pg.osdOf(r.From)
-	if !ok || pg.rep == nil || id != pg.iv.Primary || !pg.iv.isStray(pg.cfg.OSD) || pg.removing != nil {
+// handleRemove removes this copy on request of the primary. The copy must be a stray in this OSD's own map (11.3).
+func (pg *PG) handleRemove() {
+	if !pg.iv.isStray(pg.cfg.OSD) || pg.removing != nil {
 		return
 	}
 	pg.sometimes("pg stray is removed")
-	pg.logInfo("pg copy is removed", "by", id)
+	pg.logInfo("pg copy is removed", "by", pg.iv.Primary)
 	pg.startRemoval()
 }
 
@@ -105,7 +102,7 @@ func (pg *PG) poolRemoved() {
 		return
 	}
 	pg.stop(wire.NoPool.Errorf("pool %d was removed", pg.cfg.PG.Pool))
-	pg.rep = newReplica(&pg.own)
+	pg.rep = newReplica(&pg.own, &pg.bounds)
 	if pg.removing == nil {
 		pg.startRemoval()
 	} else {

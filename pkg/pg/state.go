@@ -1,15 +1,8 @@
 package pg
 
 import (
-	"fmt"
 	"math/bits"
-	"slices"
 	"strings"
-	"time"
-
-	"zeph/pkg/osdmap"
-	"zeph/pkg/store"
-	"zeph/pkg/wire"
 )
 
 // states is a set of states of a PG.
@@ -77,152 +70,43 @@ func (pg *PG) states() states {
 	case pg.pri == nil:
 		return sReplica
 	}
-	s := pg.primaryStates()
-	if pg.iv.isUndersized() {
+	return pg.pri.states()
+}
+
+// states returns the state of a PG on its primary.
+func (p *primary) states() states {
+	s := p.peering.state()
+	if p.peering.isActive() {
+		s |= p.activeStates()
+	}
+	if p.iv.isUndersized() {
 		s |= sUndersized
 	}
-	if pg.iv.isRemapped() {
+	if p.iv.isRemapped() {
 		s |= sRemapped
 	}
-	if pg.own.info.Inconsistent > 0 || pg.pri.group.mayHaveLostObjects() && pg.pri.scrub.states() == 0 {
+	scrub := p.scrub.states()
+	if p.own.info.Inconsistent > 0 || p.group.mayHaveLostObjects() && scrub == 0 {
 		s |= sInconsistent
 	}
-	return s | pg.pri.scrub.states()
+	return s | scrub
 }
 
-// primaryStates returns the states that follow from the phase of a primary.
-func (pg *PG) primaryStates() states {
-	p := pg.pri
-	switch p.phase {
-	case down:
-		return sDown
-	case incomplete:
-		return sIncomplete
-	case activating:
-		return sActivating
-	case active:
-	default:
-		return sPeering
-	}
-	s := sActive
+// activeStates returns the states that only an active or peered PG can have.
+func (p *primary) activeStates() states {
+	var s states
 	switch {
-	case pg.iv.isBelowMinSize():
-		s = sPeered
-	case pg.bounds.olderLeases() > 0:
-		s |= sWait
-	case pg.pri.lease.isLaggy(pg.now.Mono):
-		s |= sLaggy
+	case p.iv.isBelowMinSize():
+	case !p.peering.serving():
+		s = sWait
+	case p.lease.isLaggy(p.now.Mono):
+		s = sLaggy
 	}
-	if pg.clean() {
+	if p.peering.clean() {
 		return s | sClean
 	}
-	if pg.iv.isUndersized() || pg.pri.group.someMissing() {
+	if p.iv.isUndersized() || p.group.someMissing() {
 		s |= sDegraded
 	}
-	return s | pg.pri.recovery.states()
-}
-
-// EachPeer calls yield for each OSD that this PG exchanges messages with, because these OSDs have to be pinged. It may yield an
-// OSD several times, and may also yield this one.
-func (pg *PG) EachPeer(yield func(osdmap.OSDID)) {
-	if pg.m == nil || pg.removed {
-		return
-	}
-	for _, id := range pg.iv.Up {
-		yield(id)
-	}
-	for _, m := range pg.iv.Acting {
-		yield(m.OSD)
-	}
-	if pg.pri != nil {
-		for _, q := range pg.pri.group.peers {
-			yield(q.id)
-		}
-	}
-}
-
-// Stat returns the statistics of the PG, for the beacon of its primary.
-func (pg *PG) Stat() wire.PGStat {
-	s := wire.PGStat{
-		PG: wire.PG(pg.cfg.PG), State: pg.State(), Epoch: pg.Epoch(), Interval: pg.iv.First,
-		Up: slices.Clone(pg.iv.Up), Acting: osdsOf(pg.iv.Acting), Version: pg.own.info.LastUpdate,
-		Clean: pg.oldestNeededEpoch(), Objects: pg.own.stats.Objects, Bytes: pg.own.stats.Bytes,
-		Damaged: pg.own.info.Inconsistent, Log: uint64(len(pg.own.log.entries)),
-		ReadOps: pg.counts.readOps, ReadBytes: pg.counts.readBytes, WriteOps: pg.counts.writeOps, WriteBytes: pg.counts.writeBytes,
-		Recovered: pg.counts.recovered, Scrubbed: pg.own.info.Scrubbed, DeepScrub: pg.own.info.DeepScrubbed,
-	}
-	if pg.pri == nil {
-		return s
-	}
-	if pg.pri.group.mayHaveLostObjects() { // the number is not known
-		s.Damaged = max(s.Damaged, 1)
-	}
-	s.Uncounted = !pg.pri.counted && pg.statsTxns != pg.txns || pg.own.missing.len() > 0
-	s.Blocked = slices.Clone(pg.pri.blocked)
-	s.Unfound = uint64(len(pg.pri.recovery.unfoundKeys()))
-	s.Degraded, s.Misplaced = pg.pri.recovery.countLacking()
-	if s.Objects > 0 {
-		s.ToRecover = (s.Degraded + s.Misplaced) * (s.Bytes / s.Objects)
-	}
-	if s.Degraded+s.Misplaced > 0 {
-		s.Cause = pg.cause
-		if s.Cause == "" { // this OSD got its copy in this interval, and did not see the change
-			s.Cause = fmt.Sprintf("epoch %d: up %v", s.Interval, s.Up)
-		}
-	}
-	if pg.own.info.Damaged {
-		s.Anew = append(s.Anew, pg.cfg.OSD)
-	}
-	for _, q := range pg.pri.group.peers {
-		if pg.pri.group.isDamagedAt(q.id) {
-			s.Anew = append(s.Anew, q.id)
-		}
-	}
-	return s
-}
-
-// oldestNeededEpoch returns the oldest epoch whose map may still be needed for this PG (3.4).
-func (pg *PG) oldestNeededEpoch() osdmap.Epoch {
-	switch {
-	case pg.clean():
-		return pg.Epoch()
-	case pg.own.info.LEC > 0:
-		return pg.own.info.LEC
-	}
-	return pg.own.info.Created
-}
-
-// statsInterval is the shortest time between two readings of the statistics.
-const statsInterval = time.Second
-
-// statsDue returns when stats should be read again: notDue if nothing was written since.
-func (pg *PG) statsDue() time.Duration {
-	if pg.statsTxns == pg.txns {
-		return notDue
-	}
-	return pg.statsRead + statsInterval
-}
-
-// readStats reads the statistics of the PG from the store, if they are due.
-func (pg *PG) readStats() {
-	if pg.now.Mono < pg.statsDue() {
-		return
-	}
-	pg.statsRead = pg.now.Mono
-	id, of := pg.cfg.PG, pg.txns-uint64(len(pg.submitted))
-	whole := pg.pri.phase == active && pg.own.missing.len() == 0
-	pg.read(func(r store.Reader) any {
-		st, err := r.PG(id)
-		if err != nil {
-			return nil
-		}
-		return st.Stats
-	}, func(res any) {
-		if st, ok := res.(store.PGStats); ok {
-			pg.own.stats, pg.statsTxns = st, of
-			if pg.pri != nil && whole {
-				pg.pri.counted = true
-			}
-		}
-	})
+	return s | p.recovery.states()
 }

@@ -133,7 +133,7 @@ func (li *lister) listsWaitFor() Waits {
 
 // servingWaitsFor returns what the PG waits for before it serves clients. It reports false if the PG serves. Reads need a lease.
 func (qu *queue) servingWaitsFor(read bool) (Waits, bool) {
-	if w, waits := qu.peering.peeringWaitsFor(); waits || !read || qu.lease.isHeld() {
+	if w, waits := qu.peering.waitsFor(); waits || !read || qu.lease.isHeld() {
 		return w, waits
 	}
 	silent := qu.lease.silentMembers()
@@ -141,22 +141,6 @@ func (qu *queue) servingWaitsFor(read bool) (Waits, bool) {
 		return Waits{Text: fmt.Sprintf("for the lease of pg %v", qu.cfg.PG)}, true
 	}
 	return Waits{fmt.Sprintf("for %s to renew the lease of pg %v", namesOf(silent), qu.cfg.PG), silent}, true
-}
-
-// peeringWaitsFor returns what peering waits for. It reports false if the PG serves.
-func (pg *PG) peeringWaitsFor() (Waits, bool) {
-	p := pg.pri
-	switch {
-	case p.phase != active && len(p.blocked) > 0:
-		return Waits{fmt.Sprintf("for pg %v to peer, which needs %s", pg.cfg.PG, namesOf(p.blocked)), slices.Clone(p.blocked)}, true
-	case p.phase != active:
-		return Waits{Text: fmt.Sprintf("for pg %v to peer", pg.cfg.PG)}, true
-	case pg.iv.isBelowMinSize():
-		return Waits{Text: fmt.Sprintf("for more copies of pg %v: it has %d, and min_size is %d", pg.cfg.PG, len(pg.iv.Acting), pg.iv.MinSize)}, true
-	case pg.bounds.olderLeases() > 0:
-		return Waits{Text: fmt.Sprintf("for the lease of an earlier primary of pg %v to run out", pg.cfg.PG)}, true
-	}
-	return Waits{}, false
 }
 
 // writeWaitsFor returns what a write that was sent to the copies waits for, or a read of an object that is being written. Writes

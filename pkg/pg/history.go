@@ -1,0 +1,95 @@
+package pg
+
+import (
+	"slices"
+
+	"zeph/pkg/osdmap"
+	"zeph/pkg/store"
+	"zeph/pkg/wire"
+)
+
+// history stores what the PG has reached, and sends it to the members: history.les once the PG is active, and last_epoch_clean
+// once it is clean. When all acting members have stored that, past intervals are cleared, and strays are removed (11.2).
+type history struct {
+	*host
+	own   *localCopy
+	group *group
+
+	durableLEC     osdmap.Epoch // last_epoch_clean in the store
+	durableCleared osdmap.Epoch // epoch before which past intervals are cleared, in the store
+	saving         bool         // a transaction with newer values is under way
+}
+
+// proceed stores and sends what an active PG has reached by now.
+func (hi *history) proceed(clean bool) {
+	first := hi.iv.First
+	if clean && !hi.saving {
+		switch {
+		case hi.own.info.LEC < first:
+			hi.own.info.LEC = hi.Epoch()
+			hi.save()
+		case hi.own.info.Cleared < first && hi.durableLEC >= first && hi.allActingAcked(func(a wire.PGHistoryAck) bool { return a.LEC >= first }):
+			hi.own.info.Cleared = first
+			hi.own.info.Past = nil
+			hi.save()
+		}
+	}
+	for _, q := range hi.group.members() {
+		if hi.isKnownTo(q) || !q.activated || !hi.shouldRepeat(q.historySent) {
+			continue
+		}
+		q.historySent = hi.now.Mono
+		hi.group.sendTo(q.id, wire.Control, wire.TypePGHistory, &wire.PGHistory{
+			HistoryLES: hi.own.info.HistoryLES, LEC: hi.own.info.LEC, Cleared: hi.own.info.Cleared,
+			Scrubbed: hi.own.info.Scrubbed, DeepScrubbed: hi.own.info.DeepScrubbed, Inconsistent: hi.own.info.Inconsistent,
+		}, nil)
+	}
+	if clean && hi.durableCleared >= first {
+		hi.removeStrays()
+	}
+}
+
+// isKnownTo reports whether a member has stored the present history.
+func (hi *history) isKnownTo(q *peer) bool {
+	h := &q.historyAcked
+	return h.HistoryLES >= hi.own.info.HistoryLES && h.LEC >= hi.own.info.LEC && h.Cleared >= hi.own.info.Cleared &&
+		h.Scrubbed >= hi.own.info.Scrubbed && h.DeepScrubbed >= hi.own.info.DeepScrubbed
+}
+
+// allActingAcked reports whether every acting member has acknowledged history that fulfils a condition.
+func (hi *history) allActingAcked(has func(wire.PGHistoryAck) bool) bool {
+	return !slices.ContainsFunc(hi.group.members(), func(q *peer) bool { return !q.target && !has(q.historyAcked) })
+}
+
+// save stores the history, and then sends it to the members again.
+func (hi *history) save() {
+	var t store.Txn
+	hi.own.putInfo(&t)
+	hi.saving = true
+	lec, cleared := hi.own.info.LEC, hi.own.info.Cleared
+	hi.submit(&t, func() {
+		hi.durableLEC, hi.durableCleared, hi.saving = lec, cleared, false
+		hi.group.historyChanged()
+	})
+}
+
+// handleAck notes the history that a member has stored.
+func (hi *history) handleAck(id osdmap.OSDID, a *wire.PGHistoryAck) {
+	if q := hi.group.peerOf(id); q != nil {
+		if q.historyAcked != *a { // newer history may be waiting: send it now
+			q.historySent = never
+		}
+		q.historyAcked = *a
+	}
+}
+
+// removeStrays asks strays to remove their copies. A stray that does not get the message announces itself again.
+func (hi *history) removeStrays() {
+	for _, q := range hi.group.peers {
+		if q.isMember() || q.info == nil || q.hasNoCopy || !hi.shouldRepeat(q.historySent) || !hi.iv.isStray(q.id) {
+			continue
+		}
+		q.historySent = hi.now.Mono
+		hi.group.sendTo(q.id, wire.Control, wire.TypePGRemove, &wire.PGRemove{}, nil)
+	}
+}

@@ -1,0 +1,99 @@
+package pg
+
+import (
+	"fmt"
+	"slices"
+
+	"zeph/pkg/osdmap"
+)
+
+// isActive reports whether peering has ended. The PG may still have too few copies to serve.
+func (p *peering) isActive() bool { return p.phase == active }
+
+// serving reports whether clients may be served: the PG is active, has at least min_size copies, and no lease of an older
+// interval is valid (5.7, 6.5).
+func (p *peering) serving() bool {
+	return p.phase == active && !p.iv.isBelowMinSize() && p.bounds.olderLeases() == 0
+}
+
+// awaitOlderLeases sets a timer for the end of the leases that keep the PG from serving.
+func (p *peering) awaitOlderLeases() {
+	if p.phase != active || p.iv.isBelowMinSize() || p.waitsForLeases {
+		return
+	}
+	if until := p.bounds.olderLeases(); until > 0 {
+		p.sometimes("pg waits for an older lease to run out")
+		p.waitsForLeases = true
+		p.wakeAt(until)
+	}
+}
+
+// clean reports whether all copies are complete and where they should be (11.2).
+func (p *peering) clean() bool {
+	if p.phase != active || p.own.missing.len() > 0 || p.bounds.olderLeases() > 0 {
+		return false
+	}
+	iv := p.iv
+	if len(iv.Acting) != int(iv.Size) || p.iv.isRemapped() {
+		return false
+	}
+	for _, q := range p.group.members() {
+		if !q.activated || q.target || q.missing.len() > 0 {
+			return false
+		}
+	}
+	return true
+}
+
+// wantsLease reports whether peering has come far enough for the members to grant leases.
+func (p *peering) wantsLease() bool { return p.phase >= activating }
+
+// isIdle reports whether peering has nothing to wait for or to repeat.
+func (p *peering) isIdle() bool {
+	return p.phase == active && p.bounds.isEmpty() && p.wantActing == nil && p.actingIsIdeal()
+}
+
+// state returns the state that follows from the phase. It is sActive or sPeered when peering has ended.
+func (p *peering) state() states {
+	switch {
+	case p.phase == down:
+		return sDown
+	case p.phase == incomplete:
+		return sIncomplete
+	case p.phase == activating:
+		return sActivating
+	case p.phase != active:
+		return sPeering
+	case p.iv.isBelowMinSize():
+		return sPeered
+	}
+	return sActive
+}
+
+// blockedBy returns the OSDs that peering waits for.
+func (p *peering) blockedBy() []osdmap.OSDID { return slices.Clone(p.blocked) }
+
+// describe adds the phase and what it waits for to the answer to "pg query". q.Past must be set.
+func (p *peering) describe(q *Query) {
+	q.Phase, q.Why, q.Blocked, q.Want = p.phase.String(), p.why, p.blockedBy(), slices.Clone(p.wantActing)
+	for i := range p.own.info.Past {
+		past := &p.own.info.Past[i]
+		q.Past[i].Needed = p.isNeeded(past)
+		q.Past[i].Answers, _ = p.survivorAnswered(past)
+	}
+}
+
+// waitsFor returns what peering waits for. It reports false if the PG serves.
+func (p *peering) waitsFor() (Waits, bool) {
+	switch {
+	case p.phase != active && len(p.blocked) > 0:
+		return Waits{fmt.Sprintf("for pg %v to peer, which needs %s", p.cfg.PG, namesOf(p.blocked)), slices.Clone(p.blocked)}, true
+	case p.phase != active:
+		return Waits{Text: fmt.Sprintf("for pg %v to peer", p.cfg.PG)}, true
+	case p.iv.isBelowMinSize():
+		return Waits{Text: fmt.Sprintf("for more copies of pg %v: it has %d, and min_size is %d", p.cfg.PG, len(p.iv.Acting), p.iv.MinSize)}, true
+	case p.bounds.olderLeases() > 0:
+		return Waits{Text: fmt.Sprintf("for the lease of an earlier primary of pg %v to run out", p.cfg.PG)}, true
+	}
+	return Waits{}, false
+}

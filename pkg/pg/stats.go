@@ -1,0 +1,97 @@
+package pg
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"zeph/pkg/osdmap"
+	"zeph/pkg/store"
+	"zeph/pkg/wire"
+)
+
+// Stat returns the statistics of the PG, for the beacon of its primary.
+func (pg *PG) Stat() wire.PGStat {
+	s := wire.PGStat{
+		PG: wire.PG(pg.cfg.PG), State: pg.State(), Epoch: pg.Epoch(), Interval: pg.iv.First,
+		Up: slices.Clone(pg.iv.Up), Acting: osdsOf(pg.iv.Acting), Version: pg.own.info.LastUpdate,
+		Clean: pg.oldestNeededEpoch(), Objects: pg.own.stats.Objects, Bytes: pg.own.stats.Bytes,
+		Damaged: pg.own.info.Inconsistent, Log: uint64(len(pg.own.log.entries)),
+		ReadOps: pg.counts.readOps, ReadBytes: pg.counts.readBytes, WriteOps: pg.counts.writeOps, WriteBytes: pg.counts.writeBytes,
+		Recovered: pg.counts.recovered, Scrubbed: pg.own.info.Scrubbed, DeepScrub: pg.own.info.DeepScrubbed,
+	}
+	if pg.pri == nil {
+		return s
+	}
+	if pg.pri.group.mayHaveLostObjects() { // the number is not known
+		s.Damaged = max(s.Damaged, 1)
+	}
+	s.Uncounted = !pg.pri.counted && pg.own.statsTxns != pg.txns || pg.own.missing.len() > 0
+	s.Blocked = pg.pri.peering.blockedBy()
+	s.Unfound = uint64(len(pg.pri.recovery.unfoundKeys()))
+	s.Degraded, s.Misplaced = pg.pri.recovery.countLacking()
+	if s.Objects > 0 {
+		s.ToRecover = (s.Degraded + s.Misplaced) * (s.Bytes / s.Objects)
+	}
+	if s.Degraded+s.Misplaced > 0 {
+		s.Cause = pg.cause
+		if s.Cause == "" { // this OSD got its copy in this interval, and did not see the change
+			s.Cause = fmt.Sprintf("epoch %d: up %v", s.Interval, s.Up)
+		}
+	}
+	if pg.own.info.Damaged {
+		s.Anew = append(s.Anew, pg.cfg.OSD)
+	}
+	for _, q := range pg.pri.group.peers {
+		if pg.pri.group.isDamagedAt(q.id) {
+			s.Anew = append(s.Anew, q.id)
+		}
+	}
+	return s
+}
+
+// oldestNeededEpoch returns the oldest epoch whose map may still be needed for this PG (3.4).
+func (pg *PG) oldestNeededEpoch() osdmap.Epoch {
+	switch {
+	case pg.pri != nil && pg.pri.peering.clean():
+		return pg.Epoch()
+	case pg.own.info.LEC > 0:
+		return pg.own.info.LEC
+	}
+	return pg.own.info.Created
+}
+
+// statsInterval is the shortest time between two readings of the statistics.
+const statsInterval = time.Second
+
+// statsDue returns when stats should be read again: notDue if nothing was written since.
+func (p *primary) statsDue() time.Duration {
+	if p.own.statsTxns == p.txns {
+		return notDue
+	}
+	return p.own.statsRead + statsInterval
+}
+
+// readStats reads the statistics of the PG from the store, if they are due.
+func (p *primary) readStats() {
+	if p.now.Mono < p.statsDue() {
+		return
+	}
+	p.own.statsRead = p.now.Mono
+	id, of := p.cfg.PG, p.txns-uint64(len(p.submitted))
+	whole := p.peering.isActive() && p.own.missing.len() == 0
+	p.read(func(r store.Reader) any {
+		st, err := r.PG(id)
+		if err != nil {
+			return nil
+		}
+		return st.Stats
+	}, func(res any) {
+		if st, ok := res.(store.PGStats); ok {
+			p.own.stats, p.own.statsTxns = st, of
+			if whole {
+				p.counted = true
+			}
+		}
+	})
+}
