@@ -21,7 +21,7 @@ func (pg *PG) handleCommand(r core.Received, c *wire.Command) {
 	case "pg unfound list":
 		pg.pri.recovery.listUnfound(r.Request)
 	case "pg unfound delete", "pg unfound revert":
-		if len(pg.pri.recovery.unfoundKeys()) > 0 && !pg.pri.peering.serving() {
+		if pg.pri.recovery.countUnfound() > 0 && !pg.pri.peering.serving() {
 			pg.fail(r.Request, wire.Denied.Errorf("pg %v is %s", pg.cfg.PG, pg.State()))
 			return
 		}

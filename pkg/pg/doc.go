@@ -11,10 +11,26 @@
 //	           ├─▶ Replica: acting, or a backfill target
 //	           └─▶ Stray: neither. It is kept until the primary asks for its removal.
 //
-// An interval is a range of epochs in which the same OSDs serve the PG. In each interval one OSD is the primary, whose
-// state is in primary.go. The state of the other copies is in replica.go.
+// An interval is a range of epochs in which the same OSDs serve the PG. In each interval one OSD is the primary.
 //
 // Numbers such as 5.2 are rules in docs/protocol.md, those such as H9 are hazards in docs/hazards.md.
+//
+// # Parts
+//
+// PG follows the maps, and passes events to its role in the present interval. A role consists of parts:
+//
+//	PG ─┬─ primary ─┬─ peering    which history counts, and which OSDs serve
+//	    │           ├─ lease      the right to serve reads
+//	    │           ├─ history    what the PG has reached: active, clean
+//	    │           ├─ queue      operations of clients, with its writer and lister
+//	    │           ├─ recovery   missing objects, with its backfill, pace and reservations
+//	    │           └─ scrubber   comparison of the copies, with its reservations
+//	    ├─ replica ─── subWriter, recoveryReplica, scrubReplica, and a grant for each kind of reservation
+//	    └─ leaseBounds            leases that other runs may hold; they outlast intervals
+//
+// Three values are shared: the host (clock, settings, map, effects), the localCopy (info, log, missing objects), and on a primary
+// the group (the other copies). Everything else is private to one part, which TestPartsKeepTheirState checks. The parts of a
+// primary call each other through the interfaces in parts.go. A new interval replaces the role with all of its parts.
 //
 // # Storage
 //
@@ -34,54 +50,59 @@
 //
 // # Files
 //
-//	pg.go               PG, Step, and how messages, transactions and reads are handled
-//	event.go            events that the OSD passes to a PG, and effects that it carries out
-//	settings.go         configuration and defaults
-//	tick.go             work after each event and at each tick
-//	due.go              when the next tick is needed
-//	state.go            the state in Ceph's words, and statistics
-//	observe.go          questions that the OSD and simulations ask, and that change nothing
-//	simhooks.go         counts of rare states, and random unusual behaviour, for simulations
-//
+//	pg.go               PG, Step, and the dispatch of events
 //	interval.go         start, new maps, and the beginning and end of intervals
-//	peering.go          the phases before activation: which OSDs may have written, which log counts
-//	activate.go         activation, and what the members store about it
-//	primary.go          what a primary keeps in one interval, about itself and its peers
-//	replica.go          what any other copy keeps, and its answers in peering
-//	lease.go            leases: only the primary serves reads
 //	remove.go           removal of a copy
 //	damaged.go          copies that cannot be read, or have lost data
-//	unsure.go           copies that may have lost objects without a trace
+//	event.go            events that the OSD passes to a PG, and effects that it carries out
+//	settings.go         configuration and defaults
+//	due.go              when the next tick is needed
+//	primary.go          the primary: connects its parts, and passes events to them
+//	parts.go            the interfaces between these parts
+//	replica.go          any other copy: its answers in peering, and its parts
+//	absent.go           answers of an OSD that has no copy
 //
-//	object.go           operations of clients wait here, by object
-//	write.go            writes on the primary, until all copies have them
-//	subwrite.go         writes on the other copies
-//	read.go             reads and listings
-//	steps.go            the steps of a write
-//	readsteps.go        the steps of a read
-//	times.go            where the time of a traced request goes
-//	space.go            free space in stores, for writes that are under way
+// What the parts share:
 //
-//	log.go              the log, and how two logs are merged
+//	host.go             clock, map and effects: messages, transactions, reads, timers
+//	acting.go           which OSDs serve in an interval
+//	copy.go             the copy on this OSD, and how a write is applied to it
+//	log.go              its log, and how two logs are merged
 //	logindex.go         the newest entry of an object, and checks of the store against it
 //	results.go          results of requests, which answer resends
 //	missing.go          the set of missing objects
-//	image.go            reads a PG from the store
+//	image.go            reads a copy from the store
+//	group.go            the other copies, as the primary sees them
+//	unsure.go           copies that may have lost objects without a trace
+//	keyrange.go         ranges of objects, for scrub and backfill
+//	space.go            free space in stores, for all PGs of an OSD
+//	times.go            where the time of a traced request goes
+//	simhooks.go         counts of rare states, and random unusual behaviour, for simulations
 //
-//	recovery.go         recovery: which objects are copied next
-//	recovery_pull.go    copies objects to the primary
-//	recovery_push.go    copies objects from the primary
-//	recovery_part.go    parts of an object, as they are sent
-//	reserve.go          reservations and the pace of recovery
+// The parts. A file that ends in _replica.go has the side of the other copies:
+//
+//	peering*.go         the phases before activation; the choice of log and acting; what follows for the PG
+//	activate.go         activation of the members
+//	history.go          last_epoch_started and last_epoch_clean, and the removal of strays
+//	lease*.go           the primary's lease; the bounds that every copy keeps
+//	queue*.go           operations of clients wait here, by object; their deadlines
+//	write*.go           writes on the primary, until all copies have them; their space
+//	subwrite.go         writes on the other copies
+//	read.go, list.go    reads and listings
+//	steps.go            the steps of a write; readsteps.go has those of a read
+//	recovery*.go        which objects are copied next; pulls, pushes, parts of objects; damaged objects
 //	unfound.go          objects that no copy has
-//	backfill.go         fills copies that cannot be recovered by log
+//	backfill*.go        fills copies that cannot be recovered by log
+//	pace.go             the rate of recovery and backfill
+//	reserve*.go         reservations, for recovery, backfill and scrubs
+//	scrub*.go           compares all copies, chunk by chunk; schedule, commands, repairs
 //
-//	scrub.go            compares all copies, chunk by chunk
-//	scrub_schedule.go   when a PG scrubs itself
-//	scrub_compare.go    decides which copies of an object are right
-//	scrub_copy.go       what the other copies do in a scrub
-//	scrub_reserve.go    reservations of scrubs
+// What the PG shows:
 //
+//	state.go            the state in Ceph's words
+//	stats.go            statistics for the monitors
+//	observe.go          questions that the OSD and simulations ask, and that change nothing
+//	waits.go            what a slow request waits for
 //	commands.go         commands of operators
 //	query.go            the answer to "pg query"
 package pg

@@ -38,11 +38,14 @@ type peer struct {
 	missing        missing          // objects that the peer lacks
 	complete       wire.PGVersion   // version up to which the peer lacks nothing
 	acked          wire.PGVersion   // newest version that the peer has stored
-	lastSent       wire.PGVersion   // newest sub-write that was sent since sendRound last rose
-	sendRound      uint64           // rises when sub-writes have to be sent again; failures of older rounds are ignored
-	stalled        bool             // a sub-write failed: the next tick sends again
-	unackedGrowth  uint64           // bytes by which unacknowledged writes may make the store larger
 
+	// Only the writer changes these fields.
+	lastSent      wire.PGVersion // newest sub-write that was sent since sendRound last rose
+	sendRound     uint64         // rises when sub-writes have to be sent again; failures of older rounds are ignored
+	stalled       bool           // a sub-write failed: the next tick sends again
+	unackedGrowth uint64         // bytes by which unacknowledged writes may make the store larger
+
+	// These fields belong to history.
 	historyAcked wire.PGHistoryAck // newest history that the peer has stored
 	historySent  time.Duration     // when the history was last sent
 }

@@ -37,11 +37,11 @@ func (p *pace) transfersAtOnce() int {
 	return p.settings.RecoveryOps
 }
 
-// transferred notes that recovery has copied an object. There is no rest after one that a client has waited for.
-func (p *pace) transferred(tr *transfer) {
-	p.short = tr.bytes < longSize
-	if !tr.client {
-		p.copied(tr.bytes, tr.began)
+// transferred notes that recovery has copied an object of n bytes. There is no rest after one that a client has waited for.
+func (p *pace) transferred(n uint64, began time.Duration, forClient bool) {
+	p.short = n < longSize
+	if !forClient {
+		p.copied(n, began)
 	}
 }
 

@@ -26,7 +26,7 @@ func TestRecoveryRests(t *testing.T) {
 		p := pace{host: &host{settings: Settings{Busy: test.busy}.withDefaults()}}
 		p.refill()
 		p.now = core.Time{Mono: time.Second}
-		p.transferred(&transfer{bytes: test.bytes, client: test.client, began: p.now.Mono - 20*ms})
+		p.transferred(test.bytes, p.now.Mono-20*ms, test.client)
 		if got := p.transfersAtOnce(); got != test.atOnce {
 			t.Errorf("%s: %d at once, expected %d", test.name, got, test.atOnce)
 		}

@@ -138,7 +138,7 @@ func (rec *recovery) storePart(tr *transfer, p *wire.PGPush, bulk []byte) {
 	rec.own.deleteMissingRow(&t, k, p.Version)
 	rec.submitAcrossIntervals(&t, func() {
 		rec.endTransfer(tr)
-		rec.pace.transferred(tr)
+		rec.pace.transferred(tr.bytes, tr.began, tr.client)
 		rec.clients.runKey(k)
 	}, func() { rec.own.removeMissing(k, p.Version) })
 }

@@ -115,7 +115,7 @@ func (rec *recovery) handlePushed(id osdmap.OSDID, a *wire.PGPushed) {
 			rec.backfill.batches[id].pushDone(tr)
 			return
 		}
-		rec.pace.transferred(tr)
+		rec.pace.transferred(tr.bytes, tr.began, tr.client)
 		q.missing.remove(k)
 		q.complete = completeUpto(q.acked, &q.missing)
 		rec.writes.completeWrites()

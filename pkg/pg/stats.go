@@ -28,7 +28,7 @@ func (pg *PG) Stat() wire.PGStat {
 	}
 	s.Uncounted = !pg.pri.counted && pg.own.statsTxns != pg.txns || pg.own.missing.len() > 0
 	s.Blocked = pg.pri.peering.blockedBy()
-	s.Unfound = uint64(len(pg.pri.recovery.unfoundKeys()))
+	s.Unfound = uint64(pg.pri.recovery.countUnfound())
 	s.Degraded, s.Misplaced = pg.pri.recovery.countLacking()
 	if s.Objects > 0 {
 		s.ToRecover = (s.Degraded + s.Misplaced) * (s.Bytes / s.Objects)

@@ -39,6 +39,9 @@ func (rec *recovery) isUnfound(k store.Key) bool {
 	return lost
 }
 
+// countUnfound returns the number of unfound objects.
+func (rec *recovery) countUnfound() int { return len(rec.unfound) }
+
 // unfoundKeys returns the unfound objects, in order.
 func (rec *recovery) unfoundKeys() []store.Key { return sortedKeys(rec.unfound) }
 

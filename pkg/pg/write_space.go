@@ -1,7 +1,9 @@
 package pg
 
-// A write that is ready waits while a store may lack the space for it, or while targets of backfill lag behind. This file
-// has the writer's share of the SpaceTracker, and the end of that wait.
+import "zeph/pkg/wire"
+
+// A write that is ready waits while a store may lack the space for it, or while targets of backfill lag behind. The writer
+// keeps the SpaceTracker informed about its writes that are under way.
 
 // maxLaggingBytes limits the acknowledged writes that a PG keeps for targets of backfill that are slower than the acting OSDs.
 // Beyond it, writes wait.
@@ -15,19 +17,26 @@ func (ws *writer) mayContinue() bool {
 // unthrottle notes that the writes that wait are tried again.
 func (ws *writer) unthrottle() { ws.throttled, ws.targetsCaughtUp = false, false }
 
-// noteSpaceChecked records which information about stores a check of free space uses. Writes that wait for space are tried
-// again when there is newer information. A pool that is marked as full needs no check.
-func (ws *writer) noteSpaceChecked() {
-	if !ws.isMarkedFull() {
-		ws.spaceNews = ws.space.news
-	}
-}
-
-// spaceFor returns whether the pool and the stores of all members have space for a write.
-func (ws *writer) spaceFor(growth uint64) verdict {
-	if ws.isMarkedFull() {
+// throttle decides whether a write may be ordered now, has to wait, or must be refused. If it has to wait, throttle notes what for,
+// see mayContinue.
+func (ws *writer) throttle(changes []wire.Step, growth uint64) verdict {
+	switch {
+	case ws.laggingBytes > maxLaggingBytes:
+		ws.throttled, ws.targetsCaughtUp = true, false
+		return spaceLater
+	case !grows(changes):
+		return enoughSpace
+	case ws.isMarkedFull():
 		return noSpace
 	}
+	ws.spaceNews = ws.space.news
+	v := ws.spaceFor(growth)
+	ws.throttled = ws.throttled || v == spaceLater
+	return v
+}
+
+// spaceFor returns whether the stores of all members have space for a write.
+func (ws *writer) spaceFor(growth uint64) verdict {
 	n := withOverhead(growth)
 	v := ws.space.check(ws.cfg.OSD, ws.cfg.OSD, n, ws.m)
 	for _, q := range ws.group.members() {
@@ -61,9 +70,8 @@ func (ws *writer) recountUnacked(q *peer) {
 	q.unackedGrowth = sum
 }
 
-// ownWriteDurable subtracts a write from the unacknowledged growth of this store, where it is durable now.
-func (ws *writer) ownWriteDurable(w *write) {
-	n := withOverhead(w.growth)
+// subtractOwnUnacked subtracts the growth of a write from the unacknowledged growth of this store, where it is durable now.
+func (ws *writer) subtractOwnUnacked(n uint64) {
 	ws.space.setUnacked(ws.cfg.OSD, ws.localGrowth, ws.localGrowth-n)
 	ws.localGrowth -= n
 }

@@ -1,0 +1,112 @@
+package pg
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"go/types"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// parts lists the types that make up each part. Only their methods may use the fields of these types.
+var parts = [][]string{
+	{"peering", "authority"},
+	{"lease", "leaseRound"},
+	{"leaseBounds", "bound"},
+	{"history"},
+	{"queue", "object", "operation", "writer", "write", "lister", "listing"},
+	{"recovery", "transfer", "backfill", "batch"},
+	{"pace"},
+	{"reservations", "reservation"},
+	{"scrubber", "scrub", "scrubKind", "schedule", "repairOrder"},
+	{"subWriter"},
+	{"recoveryReplica", "incoming"},
+	{"scrubReplica"},
+	{"grant"},
+}
+
+// innerParts are fields that are parts themselves, and that the primary passes events to.
+var innerParts = []string{"queue.writer", "recovery.backfill"}
+
+// TestPartsKeepTheirState checks that no code outside a part reads or changes its fields, and that no part holds the PG or a role.
+func TestPartsKeepTheirState(t *testing.T) {
+	fset, files, pkg, info := checkTypes(t)
+	partOf := map[string]int{}          // by the name of a type, from 1
+	owners := map[types.Object]string{} // the name of the type that has a field
+	for i, names := range parts {
+		for _, name := range names {
+			partOf[name] = i + 1
+			for f := range pkg.Scope().Lookup(name).Type().Underlying().(*types.Struct).Fields() {
+				owners[f] = name
+				if held := nameOf(f.Type()); held == "PG" || held == "primary" || held == "replica" {
+					t.Errorf("%s holds a %s: it should use an interface in parts.go", name, held)
+				}
+			}
+		}
+	}
+	used := 0
+	for _, file := range files {
+		for _, decl := range file.Decls {
+			fn, ok := decl.(*ast.FuncDecl)
+			if !ok {
+				continue
+			}
+			receiver := ""
+			if fn.Recv != nil {
+				receiver = nameOf(info.TypeOf(fn.Recv.List[0].Type))
+			}
+			for n := range ast.Preorder(fn) {
+				sel, ok := n.(*ast.SelectorExpr)
+				if !ok || owners[info.Uses[sel.Sel]] == "" {
+					continue
+				}
+				used++
+				owner := owners[info.Uses[sel.Sel]]
+				if field := owner + "." + sel.Sel.Name; partOf[receiver] != partOf[owner] && !slices.Contains(innerParts, field) {
+					t.Errorf("%v: %s uses %s, which belongs to another part", fset.Position(sel.Pos()), fn.Name, field)
+				}
+			}
+		}
+	}
+	if used == 0 {
+		t.Error("no use of a field was found, so nothing was checked")
+	}
+}
+
+// checkTypes parses this package without its tests, and resolves its own names. Imports stay unknown, which is much faster.
+func checkTypes(t *testing.T) (*token.FileSet, []*ast.File, *types.Package, *types.Info) {
+	names, err := filepath.Glob("*.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	fset := token.NewFileSet()
+	var files []*ast.File
+	for _, name := range names {
+		if strings.HasSuffix(name, "_test.go") {
+			continue
+		}
+		file, err := parser.ParseFile(fset, name, nil, parser.SkipObjectResolution)
+		if err != nil {
+			t.Fatal(err)
+		}
+		files = append(files, file)
+	}
+	info := &types.Info{Uses: map[*ast.Ident]types.Object{}, Types: map[ast.Expr]types.TypeAndValue{}}
+	config := types.Config{Error: func(error) {}} // every import is an error
+	pkg, _ := config.Check("pg", fset, files, info)
+	return fset, files, pkg, info
+}
+
+// nameOf returns the name of a type, or of the type that it points to. It returns "" for types without a name.
+func nameOf(typ types.Type) string {
+	if p, ok := typ.(*types.Pointer); ok {
+		typ = p.Elem()
+	}
+	if named, ok := typ.(*types.Named); ok {
+		return named.Obj().Name()
+	}
+	return ""
+}

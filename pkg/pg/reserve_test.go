@@ -1,0 +1,57 @@
+package pg
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"zeph/pkg/core"
+	"zeph/pkg/store"
+	"zeph/pkg/wire"
+)
+
+// TestPolicies checks which reservations each kind of work requests, and from which one on it may start. Of the members osd.1 and
+// osd.2, only osd.2 lacks an object.
+func TestPolicies(t *testing.T) {
+	for _, test := range []struct {
+		name   string
+		policy *policy
+		want   []string
+	}{
+		{"recovery", forRecovery, []string{"this OSD", "may start", "osd.2", "may start"}},
+		{"scrub", forScrub, []string{"this OSD", "osd.1", "osd.2", "may start"}},
+	} {
+		w := &world{t: t}
+		w.do("cluster 3")
+		pg := w.osds[0].pg
+		pg.pri.group.peerOf(2).missing.set(store.Key{Name: "a"}, wire.PGMissing{})
+		rs := newReservations(pg.pri.group, test.policy)
+		var got []string
+		for {
+			pg.effects = nil
+			if rs.request(); len(pg.effects) == 0 {
+				break
+			}
+			if len(pg.effects) > 1 {
+				t.Fatalf("%s: %d requests at once, expected one", test.name, len(pg.effects))
+			}
+			if send, remote := pg.effects[0].(core.Send); remote {
+				id, _ := pg.osdOf(send.To.Peer)
+				got = append(got, fmt.Sprint(id))
+				rs.handleAnswer(id, wire.ReserveGrant)
+			} else {
+				got = append(got, "this OSD")
+				rs.handleLocalGrant()
+			}
+			if rs.mayStart() {
+				got = append(got, "may start")
+			}
+		}
+		if !slices.Equal(got, test.want) {
+			t.Errorf("%s: %q, expected %q", test.name, got, test.want)
+		}
+		if rs.release(); !rs.isIdle() || len(pg.effects) != len(slices.DeleteFunc(got, func(s string) bool { return s == "may start" })) {
+			t.Errorf("%s: release has the effects %v, expected one for each reservation", test.name, pg.effects)
+		}
+	}
+}

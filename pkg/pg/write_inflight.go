@@ -1,0 +1,31 @@
+package pg
+
+import (
+	"slices"
+
+	"zeph/pkg/store"
+	"zeph/pkg/wire"
+)
+
+// Other parts ask these questions about the writes that are under way.
+
+// isWritingTo reports whether a write to an object of a range is under way: not all members have stored it.
+func (ws *writer) isWritingTo(keys keyRange) bool {
+	return slices.ContainsFunc(ws.inFlight, func(w *write) bool { return keys.holds(w.key) })
+}
+
+// mayPush reports whether recovery may copy an object to a member. While a write to it is under way, a copy that has not received
+// the write refuses the push, and this store may not have the new version yet. So all such writes must lack only that push.
+func (ws *writer) mayPush(k store.Key, q *peer) bool {
+	return !slices.ContainsFunc(ws.inFlight, func(w *write) bool {
+		return w.key == k && !(w.durableHere && q.acked.Compare(w.sub.Version) >= 0 && slices.Contains(w.lackedBy, q.id))
+	})
+}
+
+// hasUnackedWrites reports whether an acting OSD has not stored all writes up to a version.
+func (ws *writer) hasUnackedWrites(upto wire.PGVersion) bool {
+	return slices.ContainsFunc(ws.inFlight, func(w *write) bool { return !w.durableOnActing && w.sub.Version.Compare(upto) <= 0 })
+}
+
+// count returns the number of writes that not all members have stored.
+func (ws *writer) count() int { return len(ws.inFlight) }
