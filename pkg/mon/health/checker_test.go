@@ -62,7 +62,7 @@ var checkCases = []struct {
 	name  string
 	setup func(*cluster)
 	want  []string // all faults, in order
-	has   []string // parts of the details, meaning and advice of the first fault
+	has   []string // parts of the details, meaning and advice of the faults
 }{
 	{name: "healthy", setup: func(*cluster) {}},
 
@@ -81,8 +81,6 @@ var checkCases = []struct {
 
 	{"OSD down", func(c *cluster) { c.Down(3); c.Pass(20 * time.Second) },
 		[]string{"WARN OSD_DOWN 1: osd.3 (host h3) is down"}, []string{"has been down for 20 s; will be marked out in 40 s", "start osd.3 again on host h3"}},
-	{"OSD hangs", func(c *cluster) { c.Down(3); c.State.OSD(3).Reason = wire.NoProgress },
-		[]string{"WARN OSD_DOWN 1: osd.3 (host h3) is down"}, []string{"its process answers pings, but makes no progress"}},
 	{"two OSDs down", func(c *cluster) { c.Down(0, 3) },
 		[]string{"WARN OSD_DOWN 2: 2 OSDs are down: osd.0, osd.3"}, []string{"will not be marked out: 2 of 4 osds would be out automatically"}},
 	{name: "OSD down and out", setup: func(c *cluster) { c.Down(3); c.Out(3) }},
@@ -107,7 +105,7 @@ var checkCases = []struct {
 
 	{"pings lost both ways", func(c *cluster) {
 		c.Beacons[0].Unheard, c.Beacons[1].Unheard = []wire.Unheard{{OSD: 1, Reason: wire.Silent, For: 2500}}, []wire.Unheard{{OSD: 0, Reason: wire.Silent, For: 2500}}
-	}, []string{"WARN OSD_HEARTBEAT 1: 2 OSDs cannot reach others that are up: osd.0, osd.1"}, []string{"osd.0 and osd.1 do not reach each other: silent for 2.5 s"}},
+	}, []string{"WARN OSD_HEARTBEAT 1: 2 OSDs cannot reach others that are up: osd.0, osd.1"}, []string{"osd.0 and osd.1 do not reach each other: silent for 2.5 s\n"}},
 	{"pings lost one way", func(c *cluster) {
 		c.Beacons[0].Unheard, c.Beacons[1].Hears = []wire.Unheard{{OSD: 1, Reason: wire.Silent, For: 2500}}, []wire.Heard{{OSD: 0}}
 	}, []string{"WARN OSD_HEARTBEAT 1: osd.0 cannot reach another OSD that is up"}, []string{"osd.1 reaches osd.0, but osd.0 does not reach osd.1"}},
@@ -132,6 +130,10 @@ var checkCases = []struct {
 		c.EditPool(func(p *osdmap.Pool) { p.Quota.MaxObjects, p.Flags = 20, osdmap.PoolFullQuota })
 	},
 		[]string{"WARN POOL_FULL 1: pool data has reached its quota"}, []string{"holds 20 MiB in 20 objects", "zeph pool quota data --objects 40"}},
+	{"quota of bytes", func(c *cluster) {
+		c.EditPool(func(p *osdmap.Pool) { p.Quota.MaxBytes, p.Flags = 16*softtest.MiB, osdmap.PoolFullQuota })
+	},
+		[]string{"WARN POOL_FULL 1: pool data has reached its quota"}, []string{"its quota is 16 MiB", "zeph pool quota data --bytes 32MiB"}},
 	{"slow disk", commits(25, 25, 100, 25),
 		[]string{"WARN OSD_SLOW_COMMIT 1: osd.2 has a slow disk"}, []string{"takes 100 ms for a commit, the median of the others is 25 ms"}},
 	{name: "all disks slow", setup: commits(26, 26, 100, 26)},
@@ -146,9 +148,11 @@ var checkCases = []struct {
 	}, []string{"WARN SLOW_OPS 5: 5 operations are slow; the oldest is on osd.0: write data/cat waits 40 s for osd.2"}, []string{"and 3 more", "look at osd.2 (host h2)"}},
 
 	{"PG peers", func(c *cluster) { c.PGs[1].State = "peering" },
-		[]string{"WARN PG_AVAILABILITY 1: 1 PG does not serve clients"}, []string{"pg 1.1 of data is peering, acting [osd.1 osd.2 osd.3]", "zeph pg query 1.1", "wait some seconds"}},
+		[]string{"WARN PG_AVAILABILITY 1: 1 PG does not serve clients"}, []string{"pg 1.1 of data is peering, acting [osd.1 osd.2 osd.3]\n", "zeph pg query 1.1", "wait some seconds"}},
 	{"PG down", func(c *cluster) { c.Down(3); c.PGs[1].State, c.PGs[1].Blocked = "down", []osdmap.OSDID{3} },
 		[]string{"ERR PG_AVAILABILITY 1: 1 PG does not serve clients", "WARN OSD_DOWN 1: osd.3 (host h3) is down"}, []string{"start the OSDs that they wait for: osd.3"}},
+	{"PG below min_size", func(c *cluster) { c.Down(2, 3); c.PGs[1].State = "peered" },
+		[]string{"WARN OSD_DOWN 2: 2 OSDs are down: osd.2, osd.3", "WARN PG_AVAILABILITY 1: 1 PG does not serve clients"}, []string{"it has 1 copy, and min_size is 2"}},
 	{name: "PG not reported yet", setup: func(c *cluster) { delete(c.Beacons, 0) }},
 	{"copies missing", func(c *cluster) { c.PGs[0].State, c.PGs[0].Degraded = "active+degraded", 6 },
 		[]string{"WARN PG_DEGRADED 1: 6 of 60 copies of objects missing (10.0 %), in 1 PG"}, []string{"6 copies missing", "no data is lost", "wait: the copies are being made"}},
@@ -157,14 +161,14 @@ var checkCases = []struct {
 	{"inconsistent", func(c *cluster) { c.PGs[1].Damaged = 2 },
 		[]string{"ERR PG_DAMAGED 2: 2 objects inconsistent, in 1 PG"}, []string{"zeph pg repair 1.1"}},
 	{"damaged copy", func(c *cluster) { c.PGs[0].Anew = []osdmap.OSDID{2} },
-		[]string{"WARN PG_COPY_DAMAGED 1: 1 PG has a damaged copy"}, []string{"is being filled from the others", "zeph osd drain 2"}},
+		[]string{"WARN PG_COPY_DAMAGED 1: 1 PG has a damaged copy"}, []string{"is being filled from the others", "zeph pg query 1.0", "zeph osd drain 2"}},
 	{"damaged copy that is needed", func(c *cluster) { c.PGs[0].State, c.PGs[0].Anew = "incomplete", []osdmap.OSDID{2} },
 		[]string{"ERR PG_AVAILABILITY 1: 1 PG does not serve clients", "ERR PG_COPY_DAMAGED 1: 1 PG has a damaged copy"}, nil},
 
 	{"one copy", func(c *cluster) { c.EditPool(func(p *osdmap.Pool) { p.Size, p.MinSize = 1, 1 }) },
 		[]string{"WARN POOL_NO_REDUNDANCY 1: pool data has only one copy of each object"}, []string{"zeph pool set data size 3"}},
 	{"more copies than hosts", func(c *cluster) { c.View().Mappings.ShortPools(); c.EditPool(func(p *osdmap.Pool) { p.Size = 5 }) },
-		[]string{"WARN POOL_TOO_FEW_PLACES 1: pool data wants 5 copies, and its rule finds OSDs for 4"}, []string{"zeph pool set data size 4"}},
+		[]string{"WARN POOL_TOO_FEW_PLACES 1: pool data wants 5 copies, and its rule finds OSDs for 4"}, []string{"only 4 of its 5 copies\n", "zeph pool set data size 4"}},
 	{name: "as many copies as hosts", setup: func(c *cluster) { c.EditPool(func(p *osdmap.Pool) { p.Size = 4 }) }},
 	{"too few OSDs in", func(c *cluster) { c.Out(1, 2) },
 		[]string{"WARN PG_NO_PLACE 2: CRUSH finds too few OSDs for the copies of 2 PGs"}, []string{"for 2 of 3 copies", "zeph osd in 1 2"}},
@@ -177,16 +181,17 @@ func TestChecks(t *testing.T) {
 			c := softtest.New()
 			tc.setup(c)
 			faults := new(Checker).Health(c.View(), nil, mayNameAll).Checks
-			var got []string
+			var got, texts []string
 			for _, f := range faults {
+				texts = slices.Concat(texts, f.Detail, []string{f.Why}, f.Next)
 				got = append(got, brief(f))
 			}
 			if !slices.Equal(got, tc.want) {
 				t.Fatalf("faults:\n got %q\nwant %q", got, tc.want)
 			}
+			text := strings.Join(texts, "\n")
 			for _, part := range tc.has {
-				f := faults[0]
-				if text := strings.Join(slices.Concat(f.Detail, []string{f.Why}, f.Next), "\n"); !strings.Contains(text, part) {
+				if !strings.Contains(text, part) {
 					t.Errorf("%q is not in:\n%s", part, text)
 				}
 			}
@@ -205,6 +210,40 @@ func TestEachCodeHasACase(t *testing.T) {
 		if !strings.Contains(strings.Join(all, "\n"), " "+code+" ") {
 			t.Errorf("no case has %s", code)
 		}
+	}
+}
+
+func TestDownAdvice(t *testing.T) {
+	t.Parallel()
+	for _, tc := range []struct {
+		reason wire.Reason
+		waits  string
+		want   string // the beginning
+	}{
+		{0, "", "start osd.3 again:"},
+		{0, "for maps", "wait: osd.3 comes up by itself"},
+		{wire.Silent, "", "does its process run?"},
+		{wire.Silent, "for peers", "look at the network between osd.3 and the others: it comes up by itself"},
+		{wire.Blocked, "", "look at the network between osd.3 and the others: do full packets pass"},
+		{wire.Refused, "", "if its process runs, find out what refuses"},
+		{wire.NoProgress, "for peers", "look at the log and the disk of osd.3"},
+	} {
+		v := &soft.View{Facts: soft.Facts{OSDs: map[osdmap.OSDID]*soft.OSD{3: {Reason: tc.reason}}}}
+		if got := downAdvice(v, &status.Going{OSD: 3, Waits: tc.waits}); !strings.HasPrefix(got, tc.want) {
+			t.Errorf("%v, waits %q: got %q, want %q", tc.reason, tc.waits, got, tc.want)
+		}
+	}
+}
+
+// TestMutedLast checks that a muted error is listed behind a warning.
+func TestMutedLast(t *testing.T) {
+	t.Parallel()
+	c := softtest.New()
+	used(95)(c)
+	c.SetFlags(osdmap.FlagNoOut)
+	h := new(Checker).Health(c.View(), []Mute{{Code: "OSD_FULL", Sticky: true}}, mayNameAll)
+	if len(h.Checks) != 2 || h.Checks[0].Muted || !h.Checks[1].Muted || h.Checks[1].Code != "OSD_FULL" || len(h.Mutes) != 1 {
+		t.Errorf("got %+v", h)
 	}
 }
 

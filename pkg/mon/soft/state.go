@@ -52,7 +52,7 @@ func (s *State) Resume(now time.Duration) {
 	}
 }
 
-// Beacon stores the beacon of a run that is up in m. proven is whether the OSD has proven who it is.
+// Beacon stores the beacon of a run that is up in m. proven is whether the OSD has proven its identity.
 func (s *State) Beacon(m *osdmap.Map, h History, now time.Duration, b *wire.Beacon, proven bool) {
 	o := s.OSD(b.OSD)
 	o.BeaconAt, o.Proven = now, proven

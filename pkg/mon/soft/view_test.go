@@ -134,6 +134,8 @@ func TestMoving(t *testing.T) {
 		{"nothing", healthy, []status.Moving{}},
 		{"too early for an estimate", moved(2), []status.Moving{{Cause: cause, PGs: 1, DoneBytes: 2 * mib, LeftBytes: 8 * mib, Rate: mib, ETASeconds: -1}}},
 		{"estimate", moved(4), []status.Moving{{Cause: cause, PGs: 1, DoneBytes: 4 * mib, LeftBytes: 6 * mib, Rate: mib, ETASeconds: 6}}},
+		{"one of two PGs is done", func(c *cluster) { c.PGs[0].Cause, c.PGs[0].ToRecover = "epoch 2", 1; moved(10)(c) },
+			[]status.Moving{{Cause: cause, PGs: 1, DoneBytes: 10 * mib, LeftBytes: 1, Rate: mib, ETASeconds: 1}}},
 		{"done", moved(10), []status.Moving{}},
 		{"the largest first", func(c *cluster) { c.PGs[0].ToRecover, c.PGs[0].Cause, c.PGs[1].ToRecover = 1, "epoch 99", 2 },
 			[]status.Moving{{Cause: "unknown", PGs: 1, LeftBytes: 2, ETASeconds: -1}, {Cause: "epoch 99", PGs: 1, LeftBytes: 1, ETASeconds: -1}}},
