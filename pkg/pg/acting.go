@@ -8,7 +8,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// interval is a range of epochs in which the same OSDs serve the PG (4.1). Its methods answer who these OSDs are.
+// interval is a range of epochs in which the same OSDs serve the PG (4.1). Its methods report which OSDs these are.
 type interval wire.PGInterval
 
 func (iv *interval) isUp(id osdmap.OSDID) bool { return slices.Contains(iv.Up, id) }

@@ -89,7 +89,7 @@ func (lb *leaseBounds) noteParticipant(p core.Peer) {
 	})
 }
 
-// endInterval forgets who has taken part in the interval.
+// endInterval forgets which runs have taken part in the interval.
 func (lb *leaseBounds) endInterval() { lb.participants = nil }
 
 // remaining returns the bounds for a message, as remaining durations (6.2, 6.3).

@@ -60,7 +60,7 @@ func (g *grant) release() {
 	}
 }
 
-// expiry returns when the reservation ends unless the primary renews it; notDue if there is none.
+// expiry returns when the reservation ends unless the primary renews it; notDue without a request.
 func (g *grant) expiry() time.Duration {
 	if !g.requested {
 		return notDue
