@@ -142,7 +142,7 @@ func (c *localCopy) apply(sub *wire.SubWrite, k store.Key, bulk []byte, how exte
 // applyRevert applies a write without steps to this copy, see revertLost. The primary gives its object the new version, and on
 // the other copies the object becomes missing.
 func (c *localCopy) applyRevert(t *store.Txn, sub *wire.SubWrite, k store.Key) {
-	if !c.iv.isPrimaryRun(c.cfg.GID) {
+	if c.iv.Primary != c.cfg.OSD {
 		c.changeMissing(t, map[store.Key]*wire.PGMissing{k: {Object: objectOf(k), Need: sub.Version}})
 		return
 	}

@@ -116,7 +116,7 @@ type Removed struct {
 // TimerKey is the key of a PG's timers.
 type TimerKey struct {
 	PG  osdmap.PGID
-	Gen uint64 // the interval in which the timer was set, see PG.intervalSeq
+	Gen uint64 // the interval in which the timer was set, see host.intervalSeq
 }
 
 // PGOf returns the PG that a body is for. It reports false for messages that the OSD handles itself, such as PGLeases, which is

@@ -45,7 +45,7 @@ type peer struct {
 	stalled       bool           // a sub-write failed: the next tick sends again
 	unackedGrowth uint64         // bytes by which unacknowledged writes may make the store larger
 
-	// These fields belong to history.
+	// These fields are for history.
 	historyAcked wire.PGHistoryAck // newest history that the peer has stored
 	historySent  time.Duration     // when the history was last sent
 }

@@ -11,8 +11,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// host is the OSD as its PG sees it: clock, settings and map come in, effects go out. It has no rules of the protocol, except that
-// callbacks of an older interval are not called. The PG and all of its parts embed the same host.
+// host is the OSD as its PG sees it: clock, settings and map come in, effects go out. Callbacks of an older interval are not
+// called. The PG and all of its parts embed the same host.
 type host struct {
 	cfg      Config
 	settings Settings

@@ -24,13 +24,13 @@ func (r *keyRange) holds(k store.Key) bool {
 	return (r.first || k.Compare(r.from) > 0) && (r.end || k.Compare(r.to) <= 0)
 }
 
-// bounds returns the first key of the range, and the first key after it.
+// bounds returns the first key of the range, and the first key after it. Both are within the PG, whichever cursor a peer has sent.
 func (r keyRange) bounds(span store.Span) (from, to store.Key) {
 	from, to = span.Bounds()
-	if !r.first {
+	if !r.first && r.from.Compare(from) >= 0 {
 		from = r.from.Next()
 	}
-	if !r.end {
+	if !r.end && r.to.Compare(to) < 0 {
 		to = r.to.Next()
 	}
 	return from, to

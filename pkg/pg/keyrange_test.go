@@ -3,6 +3,7 @@ package pg
 import (
 	"testing"
 
+	"zeph/pkg/osdmap"
 	"zeph/pkg/store"
 	"zeph/pkg/wire"
 )
@@ -37,5 +38,15 @@ func TestKeyRange(t *testing.T) {
 		if held != test.want || listed != test.want {
 			t.Errorf("%s: it holds %q and lists %q, expected %q", test.name, held, listed, test.want)
 		}
+	}
+}
+
+// TestKeyRangeStaysInPG checks that a wrong cursor of a peer does not make a copy list the objects of other PGs.
+func TestKeyRangeStaysInPG(t *testing.T) {
+	span := store.SpanOf(osdmap.PGID{Pool: 1, Seed: 2}, 4)
+	first, after := span.Bounds()
+	from, to := rangeIn(1, wire.Cursor{Hash: 0, Name: "a"}, wire.Cursor{Hash: 3, Name: "a"}, false).bounds(span)
+	if from != first || to != after {
+		t.Errorf("from %v to %v, expected %v to %v", from, to, first, after)
 	}
 }

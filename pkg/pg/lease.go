@@ -12,7 +12,7 @@ import (
 type lease struct {
 	*host
 	group   *group
-	clients interface{ isWaiting() bool } // reports whether an operation or listing has no answer yet
+	clients leaseUsers
 
 	number    uint64           // number of the newest round
 	sent      time.Duration    // when the newest round was sent

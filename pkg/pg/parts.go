@@ -29,6 +29,16 @@ type streams interface {
 	clearUnacked(*peer) // the peer is gone, and will acknowledge nothing
 }
 
+// search is recovery, as peering sees it.
+type search interface {
+	clearUnfound() // another copy has appeared, which may have the unfound objects
+}
+
+// leaseUsers is the queue, as the lease sees it.
+type leaseUsers interface {
+	isWaiting() bool // an operation or listing has no answer yet
+}
+
 // readLease is the lease, as the queue sees it.
 type readLease interface {
 	isHeld() bool                  // reads may be served now

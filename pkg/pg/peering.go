@@ -18,7 +18,7 @@ type peering struct {
 	bounds   *leaseBounds
 	lease    firstLease
 	writes   streams
-	recovery interface{ clearUnfound() } // another copy has appeared
+	recovery search
 
 	phase    phase
 	disjoint []osdmap.OSDID // OSDs whose logs do not overlap with the authoritative one

@@ -152,10 +152,7 @@ func (rec *recovery) recoverObject(k store.Key, client bool) {
 		return
 	}
 	for _, q := range rec.group.members() {
-		if !rec.writes.mayPush(k, q) {
-			continue
-		}
-		if m, ok := q.missing.need[k]; ok && rec.findTransfer(k, q) == nil {
+		if m, ok := q.missing.need[k]; ok && rec.findTransfer(k, q) == nil && rec.writes.mayPush(k, q) {
 			tr := &transfer{key: k, need: m.Need, to: q, client: client, began: rec.now.Mono}
 			rec.active = append(rec.active, tr)
 			rec.push(tr)

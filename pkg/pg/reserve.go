@@ -153,7 +153,7 @@ func (rs *reservations) handleAnswer(from osdmap.OSDID, step wire.Reserving) boo
 		r.granted = true
 		rs.set(q, r)
 		return true
-	case step == wire.ReserveRefuse:
+	case step == wire.ReserveRefuse && rs.policy.takesSpace:
 		rs.sometimes("pg is refused a reservation")
 		rs.set(q, reservation{refusedUntil: rs.now.Mono + rs.settings.RetryFull})
 	}

@@ -1,6 +1,9 @@
 package pg
 
-import "zeph/pkg/wire"
+import (
+	"zeph/pkg/store"
+	"zeph/pkg/wire"
+)
 
 // A write that is ready waits while a store may lack the space for it, or while targets of backfill lag behind. The writer
 // keeps the SpaceTracker informed about its writes that are under way.
@@ -18,21 +21,23 @@ func (ws *writer) mayContinue() bool {
 func (ws *writer) unthrottle() { ws.throttled, ws.targetsCaughtUp = false, false }
 
 // throttle decides whether a write may be ordered now, has to wait, or must be refused. If it has to wait, throttle notes what for,
-// see mayContinue.
-func (ws *writer) throttle(changes []wire.Step, growth uint64) verdict {
-	switch {
-	case ws.laggingBytes > maxLaggingBytes:
+// see mayContinue. growth is the result of growthOf for a write that may be ordered.
+func (ws *writer) throttle(k store.Key, changes []wire.Step, bulk []byte) (growth uint64, v verdict) {
+	if ws.laggingBytes > maxLaggingBytes {
 		ws.throttled, ws.targetsCaughtUp = true, false
-		return spaceLater
+		return 0, spaceLater
+	}
+	growth = growthOf(k, changes, bulk)
+	switch {
 	case !grows(changes):
-		return enoughSpace
+		return growth, enoughSpace
 	case ws.isMarkedFull():
-		return noSpace
+		return 0, noSpace
 	}
 	ws.spaceNews = ws.space.news
-	v := ws.spaceFor(growth)
+	v = ws.spaceFor(growth)
 	ws.throttled = ws.throttled || v == spaceLater
-	return v
+	return growth, v
 }
 
 // spaceFor returns whether the stores of all members have space for a write.
