@@ -18,7 +18,7 @@ type env struct {
 	cfg   Config
 	now   core.Time        // of the present event
 	set   Settings         // changed by clusterSettings
-	phase phase            // changed by lifecycle, and at start and end by Core
+	phase phase            // changed by lifecycle, by exit, and at start and end by Core
 	gid   wire.GID         // of this run, used in messages after Rename; changed by lifecycle
 	cur   *placement.Table // the osdmap in force, nil until the store is read; changed by maps
 	super superblock       // maps changes its epochs, and lifecycle its gids

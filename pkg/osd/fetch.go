@@ -197,7 +197,10 @@ func (f *fetcher) failed(a core.Answered) {
 
 // addPart adds a part to the whole map, and uses the map when it is complete.
 func (f *fetcher) addPart(r *wire.GetMapsReply, part []byte) {
-	whole, _ := f.follower.AddPart(r, part) // after a part that does not fit, the next request starts again
+	whole, err := f.follower.AddPart(r, part)
+	if err != nil { // the next request starts again
+		f.log(core.Error, "bad map", "err", err)
+	}
 	if whole == nil {
 		return
 	}
