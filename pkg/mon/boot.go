@@ -137,7 +137,7 @@ func (b *boot) check(o *osdmap.OSD, exists bool) *wire.Error {
 func (b *boot) markUp(l *leader, d *draft, o *osdmap.OSD, exists bool) (string, error) {
 	id, st := b.ask.OSD, d.st
 	text := fmt.Sprintf("%v is up", id)
-	crushMap, where, err := b.addToCrush(l.view().Tree, d.m.Crush())
+	crushMap, where, err := b.addToCrush(l.treeOf(d), d.m.Crush())
 	if err != nil {
 		return "", err
 	}
@@ -176,7 +176,7 @@ func isFirstBoot(o *osdmap.OSD, exists bool) bool {
 // operator may have moved it.
 func (b *boot) addToCrush(t *soft.Tree, m *crush.Map) (*crush.Map, string, error) {
 	id := b.ask.OSD
-	if m == nil || t.Of(m).Contains(id) {
+	if m == nil || t.Contains(id) {
 		return nil, "", nil
 	}
 	at, err := parseLocation(b.ask.Location)

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
 )
@@ -22,7 +23,8 @@ type draft struct {
 	trim    osdmap.Epoch
 	lines   []wire.LogLine
 	answers []answer
-	auth    *authEdit // nil: the auth database does not change
+	auth    *authEdit  // nil: the auth database does not change
+	tree    *soft.Tree // newest result of leader.treeOf; nil: none yet
 
 	intents  []intent               // the intents whose changes are in the draft
 	onCommit []func(e osdmap.Epoch) // called when the entry is committed, with the epoch after it

@@ -188,7 +188,7 @@ func (w *markDown) plan(l *leader, d *draft) verdict {
 		return later
 	}
 	host := ""
-	if name := l.view().Tree.Of(d.m.Crush()).Name(w.osd, "host"); name != "" {
+	if name := l.treeOf(d).Name(w.osd, "host"); name != "" {
 		host = " (host " + name + ")"
 	}
 	d.note("warn", l.c.entity.String(), fmt.Sprintf("%v%s is down: %s", w.osd, host, w.why))

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"zeph/pkg/core"
+	"zeph/pkg/mapsync"
 	"zeph/pkg/wire"
 )
 
@@ -147,7 +148,7 @@ func (c *Core) forwarded(a asker, f *wire.Forward) {
 
 const (
 	forwardTimeout = 10 * time.Second
-	pageBytes      = 512 << 10 // most bytes of JSON, or of changes, in one message
+	pageBytes      = 512 << 10 // most bytes of JSON in one message
 )
 
 // forward forwards a request to the leader, and the leader's answer to the asker.
@@ -163,7 +164,7 @@ func (c *Core) forward(a asker, typ wire.Type, body any) {
 	case *wire.Command:
 		expect, a.repeatable = pageBytes, commands[body.Name].query != nil
 	case *wire.GetMaps:
-		expect = pageBytes
+		expect = mapsync.MaxBytes
 	}
 	c.passOn(to, a, typ, body, expect, func(ev core.Answered) { c.passBack(a, typ, ev) })
 }

@@ -33,6 +33,15 @@ func (l *leader) view() *soft.View {
 	}
 }
 
+// treeOf returns the tree of a draft's CRUSH map. The draft keeps it, because many intents may follow one that changed the map.
+func (l *leader) treeOf(d *draft) *soft.Tree {
+	if d.tree == nil {
+		d.tree = l.view().Tree
+	}
+	d.tree = d.tree.Of(d.m.Crush())
+	return d.tree
+}
+
 // viewFor returns the view for the command of a sender. The names of objects are secret in pools that the sender may not list. A
 // nil sender may see all.
 func (l *leader) viewFor(from *asker, checker *health.Checker) *view {
