@@ -22,6 +22,7 @@ func TestCommands(t *testing.T) {
 		{"do: flag, flag: noout", "flag set flag noout", "flag unset flag noout"},
 		{"do: pool, min_size: 1, read_lease_interval: 2s", "pool set name sim yes true min_size 1 read_lease_interval 2000ms", ""},
 		{"do: scrub, on: all pgs", "pg scrub 1.0, pg scrub 1.1", ""},
+		{"do: scrub, on: [pg 1.1, all pgs]", "pg scrub 1.0, pg scrub 1.1", ""},
 		{"do: scrub, on: pg 1.1, deep: true", "pg deep-scrub 1.1", ""},
 		{"do: repair, on: pg 1.0", "pg repair 1.0", ""},
 	} {

@@ -118,13 +118,12 @@ func (l *Layout) OtherSide(s *Step, own []string) []string {
 
 // selectPGs returns the placement groups that the selectors name.
 func (l *Layout) selectPGs(ts Selectors) []string {
+	if ts.Has(AllPGs) {
+		return l.PGs
+	}
 	var all []string
 	for _, t := range ts {
-		if t.Kind == AllPGs {
-			all = append(all, l.PGs...)
-		} else {
-			all = append(all, t.Name)
-		}
+		all = append(all, t.Name)
 	}
 	return all
 }
