@@ -90,9 +90,9 @@ func (h *Hands) Take(ctx context.Context, step *scenario.Step, c *client.Client,
 	if step.Selectors().Has(scenario.Clients) {
 		return nil, fmt.Errorf("%s: the clients of a lab are programs of their own: expected daemons", step.Do)
 	}
-	l, err := awaitVictims(ctx, step, func() *scenario.Layout {
-		daemons, _ := h.target.Daemons(ctx) // after an error no daemon matches, and the step waits
-		return layoutWith(daemons)
+	l, err := awaitVictims(ctx, step, func() (*scenario.Layout, error) {
+		daemons, err := h.target.Daemons(ctx)
+		return layoutWith(daemons), err
 	})
 	if err != nil {
 		return nil, err

@@ -15,12 +15,12 @@ import (
 )
 
 // layout returns the cluster as the selectors of a step see it now. It has no clients: they are not the target's.
-// r draws `any osd`.
-func (c *cluster) layout(r *rand.Rand) *scenario.Layout {
-	daemons, _ := c.target.Daemons(context.Background()) // after an error no daemon matches, and the step waits
+// r draws `any osd`. After an error the layout lacks the list of daemons.
+func (c *cluster) layout(r *rand.Rand) (*scenario.Layout, error) {
+	daemons, err := c.target.Daemons(context.Background())
 	l := newLayout(daemons, c.watch.NewestMap(), c.watch.PGs(), c.watch.LastSample().Leader, r)
 	l.FirstPool = c.scenario.AllPools()[0].Name
-	return l
+	return l, err
 }
 
 // newLayout returns the layout of a cluster. m may be nil. leader is the name of the leading monitor, such as a, or empty.
@@ -61,21 +61,25 @@ func actingNames(m *osdmap.Map, pg osdmap.PGID) []string {
 }
 
 // awaitVictims returns a layout in which each selector of a step matches a daemon. There may be none for a moment, such
-// as no leader: then it waits for up to targets.OpTimeout, as long as a client would.
-func awaitVictims(ctx context.Context, s *scenario.Step, layout func() *scenario.Layout) (*scenario.Layout, error) {
+// as no leader, or the target may fail to list them: then it waits for up to targets.OpTimeout, as long as a client would.
+func awaitVictims(ctx context.Context, s *scenario.Step, layout func() (*scenario.Layout, error)) (*scenario.Layout, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, targets.OpTimeout, fmt.Errorf("for %v", targets.OpTimeout))
 	defer cancel()
 	all := slices.Concat(s.Selectors(), s.From)
 	for {
-		l := layout()
-		i := slices.IndexFunc(all, func(t scenario.Selector) bool {
+		l, err := layout()
+		if err != nil {
+			err = fmt.Errorf("the daemons could not be listed (%w)", err)
+		} else if i := slices.IndexFunc(all, func(t scenario.Selector) bool {
 			return !slices.Contains(nonDaemonSelectors, t.Kind) && len(l.Select(t)) == 0
-		})
-		if i < 0 || s.Do == "add" { // add may name a host that does not exist yet
+		}); i >= 0 && s.Do != "add" { // add may name a host that does not exist yet
+			err = fmt.Errorf("no daemon matched %q", all[i])
+		}
+		if err == nil {
 			return l, nil
 		}
 		if lab.Sleep(ctx, 100*time.Millisecond) != nil {
-			return nil, fmt.Errorf("nothing was done: no daemon matched %q %w", all[i], context.Cause(ctx))
+			return nil, fmt.Errorf("nothing was done: %w %w", err, context.Cause(ctx))
 		}
 	}
 }

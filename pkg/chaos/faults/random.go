@@ -232,7 +232,8 @@ func (st *striker) strikeMon(ctx context.Context, r *rand.Rand) {
 	f := targets.Fault{Verb: []string{"kill", "pause", "cut", "stick", "transfer"}[r.IntN(5)]}
 	var wanted []string
 	if r.IntN(2) == 0 {
-		wanted = st.layout(r).Select(scenario.Selector{Kind: scenario.Leader})
+		l, _ := st.layout(r) // the leader is known without the list of daemons
+		wanted = l.Select(scenario.Selector{Kind: scenario.Leader})
 	}
 	duration := randomDuration(r, 300, 6000)
 	names := st.injector.pickHealthy(r, 1, false, wanted...)

@@ -80,7 +80,7 @@ func (st *stepper) undoLater(ctx context.Context, step *scenario.Step, undo func
 
 // takeStep carries out a step, and returns a function that undoes it; nil if there is nothing to undo.
 func (st *stepper) takeStep(ctx context.Context, s *scenario.Step) (undoFunc, error) {
-	l, err := awaitVictims(ctx, s, func() *scenario.Layout { return st.layout(st.rand) })
+	l, err := awaitVictims(ctx, s, func() (*scenario.Layout, error) { return st.layout(st.rand) })
 	if err != nil {
 		return nil, err
 	}

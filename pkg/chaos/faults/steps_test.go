@@ -2,7 +2,9 @@ package faults
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -61,11 +63,11 @@ func TestVictimsAreWaitedFor(t *testing.T) {
 	for _, comes := range []time.Duration{0, time.Second, time.Hour} {
 		synctest.Test(t, func(t *testing.T) {
 			began := time.Now()
-			layout := func() *scenario.Layout {
+			layout := func() (*scenario.Layout, error) {
 				if time.Since(began) < comes {
-					return layoutOf("", "mon.a", "mon.b", "osd.0")
+					return layoutOf("", "mon.a", "mon.b", "osd.0"), nil
 				}
-				return layoutOf("b", "mon.a", "mon.b", "osd.0")
+				return layoutOf("b", "mon.a", "mon.b", "osd.0"), nil
 			}
 			for _, s := range []scenario.Step{
 				{Do: "kill", On: scenario.Selectors{{Kind: scenario.Leader}}},
@@ -79,6 +81,25 @@ func TestVictimsAreWaitedFor(t *testing.T) {
 				if comes < targets.OpTimeout && (err != nil || fmt.Sprint(daemons) != "[mon.b]") || comes > targets.OpTimeout && (err == nil || !strings.Contains(err.Error(), "no daemon matched \"the leader\" for 10s")) {
 					t.Errorf("a leader comes after %v: %v, %v", comes, daemons, err)
 				}
+			}
+		})
+	}
+}
+
+// A step waits while the target cannot list its daemons. Otherwise a cut would find no daemon on its other side.
+func TestListOfDaemonsIsWaitedFor(t *testing.T) {
+	t.Parallel()
+	for _, lasts := range []time.Duration{time.Second, time.Hour} {
+		synctest.Test(t, func(t *testing.T) {
+			began := time.Now()
+			l, err := awaitVictims(t.Context(), &scenario.Step{Do: "cut", On: scenario.Selectors{{Kind: scenario.OneOSD}}}, func() (*scenario.Layout, error) {
+				if time.Since(began) < lasts {
+					return layoutOf(""), io.ErrUnexpectedEOF
+				}
+				return layoutOf("", "mon.a", "osd.0"), nil
+			})
+			if lasts < targets.OpTimeout && (err != nil || len(l.Mons) != 1) || lasts > targets.OpTimeout && !errors.Is(err, io.ErrUnexpectedEOF) {
+				t.Errorf("the list fails for %v: %v, %v", lasts, l, err)
 			}
 		})
 	}
