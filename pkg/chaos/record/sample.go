@@ -21,6 +21,8 @@ type Sample struct {
 	PGs    map[string]string `json:"pgs,omitempty"` // by PG: its state, as its primary reports it; unknown if the primary does not run or no state was reported
 	Health []string          `json:"health,omitempty"`
 	Leader string            `json:"leader,omitempty"` // the leading monitor; empty if no monitor answers
+
+	HealthUnknown bool `json:"health_unknown,omitempty"` // no fault is known, but some OSDs have not reported to the leader yet
 }
 
 // EqualExceptTime reports whether two samples are equal, apart from their times.
@@ -67,5 +69,7 @@ func (s *Sample) IsUp(osd int) bool { return slices.Contains(s.Up, osd) }
 // IsIn reports whether an OSD is in.
 func (s *Sample) IsIn(osd int) bool { return slices.Contains(s.In, osd) }
 
-// HealthCodes returns the codes of the health, which is known if a monitor leads.
-func (s *Sample) HealthCodes() (codes []string, known bool) { return s.Health, s.Leader != "" }
+// HealthCodes returns the codes of the health, which is known if a monitor leads and can judge it.
+func (s *Sample) HealthCodes() (codes []string, known bool) {
+	return s.Health, s.Leader != "" && !s.HealthUnknown
+}

@@ -153,6 +153,7 @@ func (w *Watcher) pollStatus(ctx context.Context) {
 		w.moved.updatePGs(w.now(), list)
 	}
 	s.PGs, s.Health, s.Leader = pgs, health, leader
+	s.HealthUnknown = err == nil && st.Health.Status == status.Unknown
 	w.update(s)
 	w.maxGap = max(w.maxGap, began-w.lastStart)
 	w.lastStart = began
