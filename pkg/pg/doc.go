@@ -95,7 +95,7 @@
 //	backfill*.go        fills copies that cannot be recovered by log
 //	pace.go             the rate of recovery and backfill
 //	reserve*.go         reservations, for recovery, backfill and scrubs
-//	scrub*.go           compares all copies, chunk by chunk; schedule, commands, repairs
+//	scrub*.go           compares all copies, chunk by chunk; size of chunks, schedule, commands, repairs
 //
 // What the PG shows:
 //

@@ -3,7 +3,8 @@
 //
 //	soft.View ──▶ Checker ──▶ status.Health ──▶ Watch ──▶ lines for the cluster log, mutes that end
 //
-// To add a check, write its function, call it in findFaults, add its code to status.Codes, and add cases to TestChecks.
+// To add a check, write its function in the file of its subject, call it in findFaults, add its code to status.Codes, and add cases
+// to TestChecks. It also needs a script in pkg/cli/testdata/health.yaml, and a row in docs/health.md.
 //
 // # Files
 //
