@@ -117,8 +117,10 @@ func (s *settings) drawFaults(r *core.Rand, want []string) {
 				want = append(want, k.Name)
 			}
 		}
-		if len(want) == 0 {
-			want = []string{pick(r, scenario.KindNames()...)}
+		for len(want) == 0 {
+			if k := pick(r, scenario.Kinds...); !k.OnlyOnRequest {
+				want = []string{k.Name}
+			}
 		}
 	}
 	for _, kind := range want {
