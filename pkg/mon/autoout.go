@@ -4,14 +4,14 @@ import (
 	"fmt"
 
 	"zeph/pkg/core"
+	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/units"
 	"zeph/pkg/wire"
 )
 
 // markOut marks OSDs out that have been down for mon_osd_down_out_interval, unless a limit prevents it (protocol 14.8).
-func (l *leader) markOut() {
-	v := l.view()
+func (l *leader) markOut(v *soft.View) {
 	for _, id := range v.SortedOSDs() {
 		s := v.OSDs[id]
 		if s.Up {

@@ -2,6 +2,7 @@ package mon
 
 import (
 	"zeph/pkg/core"
+	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/units"
 	"zeph/pkg/wire"
@@ -10,8 +11,7 @@ import (
 // markSilentDown marks silent OSDs down, because there may be no OSD left that could report them (protocol 15.4). If too few
 // OSDs would stay up, it is more likely that this monitor is cut off. Then it marks none down: OSDs that can reach the monitor
 // report those that they miss.
-func (l *leader) markSilentDown() {
-	v := l.view()
+func (l *leader) markSilentDown(v *soft.View) {
 	if v.Map.Has(osdmap.FlagNoDown) {
 		return
 	}

@@ -22,13 +22,12 @@ const reportLifetime = 10 * time.Second
 func (l *leader) failure(a asker, f *wire.Failure) {
 	l.c.reply(a, &wire.Done{Epoch: l.c.st.Epoch()}, nil)
 	if l.soft.Failure(l.c.st.m, l.c.now.Mono, f) {
-		l.markReportedDown()
+		l.markReportedDown(l.view())
 	}
 }
 
 // markReportedDown marks OSDs down that are reported from enough failure domains (protocol 15.3).
-func (l *leader) markReportedDown() {
-	v := l.view()
+func (l *leader) markReportedDown(v *soft.View) {
 	if v.Map.Has(osdmap.FlagNoDown) {
 		return
 	}

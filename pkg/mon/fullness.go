@@ -42,8 +42,8 @@ func (f *fullness) plan(l *leader, d *draft) verdict {
 }
 
 // updateFullness enqueues a change if a flag for fullness in the map is wrong.
-func (l *leader) updateFullness() {
-	if f := wrongFullness(l.view()); f != nil {
+func (l *leader) updateFullness(v *soft.View) {
+	if f := wrongFullness(v); f != nil {
 		l.enqueue(f, gathered)
 	}
 }

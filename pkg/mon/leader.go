@@ -197,12 +197,13 @@ func (l *leader) tick() {
 		return
 	}
 	l.membership.retryRemovals()
-	l.markReportedDown()
-	l.markSilentDown()
-	l.markOut()
-	l.updateFullness()
+	v := l.view() // it stays valid, because intents change nothing before they are applied
+	l.markReportedDown(v)
+	l.markSilentDown(v)
+	l.markOut(v)
+	l.updateFullness(v)
 	l.trim()
-	l.watchHealth()
+	l.watchHealth(v)
 	l.beginAuthWhenReady()
 	l.countTicketTime()
 	l.writeNotes()

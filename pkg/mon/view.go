@@ -19,6 +19,12 @@ type view struct {
 
 // view returns the cluster as the leader knows it now. Plans, health checks and queries all read it.
 func (l *leader) view() *soft.View {
+	v := l.newView() // this function is inlined, so most views stay on the stack
+	return &v
+}
+
+// newView returns the value of a view.
+func (l *leader) newView() soft.View {
 	c, st := l.c, l.c.st
 	if l.viewed != st {
 		l.viewed, l.settings = st, st.softSettings()
@@ -26,7 +32,7 @@ func (l *leader) view() *soft.View {
 			l.tree = l.tree.Of(st.m.Crush())
 		}
 	}
-	return &soft.View{
+	return soft.View{
 		Now: c.now, Self: soft.Self{Name: c.cfg.Name, Software: c.cfg.Software, Heartbeats: c.ownHeartbeats()},
 		Map: st.m, Mappings: &l.mappings, Tree: l.tree, Settings: l.settings, History: history{st},
 		Monmap: c.mons(), MonmapVersion: st.monsVersion, Members: c.members, Down: c.down, Facts: l.soft.Facts,

@@ -3,17 +3,18 @@ package mon
 import (
 	"time"
 
+	"zeph/pkg/mon/soft"
 	"zeph/pkg/wire"
 )
 
 // watchHealth checks the health once a second. It writes the beginning and the end of faults to the cluster log, and ends mutes.
-func (l *leader) watchHealth() {
+func (l *leader) watchHealth(v *soft.View) {
 	second := l.c.now.Mono / time.Second
 	if second == l.watchedSecond {
 		return
 	}
 	l.watchedSecond = second
-	v, mutes := l.view(), l.c.st.mutes()
+	mutes := l.c.st.mutes()
 	l.soft.ForgetMoves(v.History)
 	h := l.checker.Health(v, mutes, func(string) bool { return false }) // all clients can read the log
 	lines, ended := l.watch.Compare(v, h, mutes)
