@@ -17,13 +17,13 @@ type slowable struct {
 	store.Store
 	by       atomic.Int64 // in nanoseconds
 	outcomes chan func()  // of transactions that are not reported yet, in order
+	ended    chan struct{}
 }
 
-func newSlowable(t *testing.T, st store.Store) *slowable {
-	s := &slowable{Store: st, outcomes: make(chan func(), 10_000)}
-	ended := make(chan struct{})
+func newSlowable(st store.Store) *slowable {
+	s := &slowable{Store: st, outcomes: make(chan func(), 10_000), ended: make(chan struct{})}
 	go func() {
-		defer close(ended)
+		defer close(s.ended)
 		for report := range s.outcomes {
 			time.Sleep(time.Duration(s.by.Load()))
 			report()
@@ -32,11 +32,13 @@ func newSlowable(t *testing.T, st store.Store) *slowable {
 			}
 		}
 	}()
-	t.Cleanup(func() {
-		close(s.outcomes)
-		<-ended
-	})
 	return s
+}
+
+// stop ends the store's goroutine. The OSD must have stopped before.
+func (s *slowable) stop() {
+	close(s.outcomes)
+	<-s.ended
 }
 
 func (s *slowable) Submit(t *store.Txn, done func(error)) error {
@@ -47,8 +49,13 @@ func (s *slowable) Submit(t *store.Txn, done func(error)) error {
 func TestTraceNamesTheSlowDisk(t *testing.T) {
 	t.Parallel()
 	var disks []*slowable
+	t.Cleanup(func() { // it is registered first, so it runs after the cluster has stopped
+		for _, d := range disks {
+			d.stop()
+		}
+	})
 	c := zephtest.Start(t, 1, 3, zephtest.Watch(func(st store.Store) store.Store {
-		disks = append(disks, newSlowable(t, st))
+		disks = append(disks, newSlowable(st))
 		return disks[len(disks)-1]
 	}))
 	pool := c.Pool("demo")
