@@ -57,8 +57,8 @@ func (s *Server) Push(src Source, has osdmap.Epoch) *wire.Maps {
 	return &wire.Maps{Oldest: src.Oldest(), Newest: src.Epoch(), Changes: changes, Made: src.MadeAt(has)}
 }
 
-// changesAfter returns the changes after an epoch that fit into one message, but at least one if there is any. There is none for
-// the first map, or if the change was trimmed.
+// changesAfter returns the changes after an epoch that fit into one message, or the next one if that is larger. It returns nil
+// for the first map, or if the next change was trimmed.
 func (s *Server) changesAfter(src Source, e osdmap.Epoch) (changes [][]byte) {
 	size := 0
 	for s.MaxChanges == 0 || len(changes) < s.MaxChanges {
