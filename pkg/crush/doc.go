@@ -41,6 +41,7 @@
 //	straw2.go, legacy.go                              draws of today's and of older buckets
 //	hash.go, ln.go, straw_length.go                   the numbers for draws
 //	trace.go                                          reports each draw, to explain a mapping
+//	step_text.go                                      the steps of a rule, for people
 //	class.go                                          shadow trees of device classes
 //	edit.go                                           adds, moves, reweights and removes items
 //	read.go                                           reads a map in any of the forms below

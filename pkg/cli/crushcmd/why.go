@@ -109,25 +109,13 @@ func newWhyResult(m *osdmap.Map, pool *osdmap.Pool, e *placement.Explanation) *w
 		Acting: newOSDsAndPrimary(e.Mapping.Acting, e.Mapping.ActingPrimary),
 	}
 	for _, s := range e.Steps {
-		step := whyStep{Step: stepText(m.Crush(), s.Step)}
+		step := whyStep{Step: m.Crush().StepText(s.Step)}
 		for _, ev := range s.Events {
 			step.Events = append(step.Events, newWhyEvent(m.Crush(), ev))
 		}
 		r.Steps = append(r.Steps, step)
 	}
 	return r
-}
-
-func stepText(m *crush.Map, s crush.Step) string {
-	switch {
-	case s.Op == crush.OpTake:
-		return "take " + m.ItemName(crush.ItemID(s.Arg1))
-	case s.Op.IsChoose():
-		return fmt.Sprintf("%v %d type %s", s.Op, s.Arg1, m.TypeName(crush.TypeID(s.Arg2)))
-	case s.Op == crush.OpEmit || s.Op == crush.OpNoop:
-		return s.Op.String()
-	}
-	return fmt.Sprintf("%v %d", s.Op, s.Arg1)
 }
 
 func newWhyEvent(m *crush.Map, ev placement.Event) whyEvent {

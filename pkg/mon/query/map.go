@@ -1,9 +1,6 @@
 package query
 
 import (
-	"fmt"
-
-	"zeph/pkg/crush"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 )
@@ -64,7 +61,7 @@ func Rules(m *osdmap.Map) *status.Rules {
 	for _, r := range c.Rules {
 		one := status.Rule{ID: int32(r.ID), Name: r.Name, Type: r.Type.String(), Steps: []string{}, Pools: []string{}}
 		for _, s := range r.Steps {
-			one.Steps = append(one.Steps, stepText(c, s))
+			one.Steps = append(one.Steps, c.StepText(s))
 		}
 		for p := range m.Pools() {
 			if p.Rule == r.ID {
@@ -74,16 +71,4 @@ func Rules(m *osdmap.Map) *status.Rules {
 		list.Rules = append(list.Rules, one)
 	}
 	return list
-}
-
-func stepText(c *crush.Map, s crush.Step) string {
-	switch {
-	case s.Op == crush.OpTake:
-		return "take " + c.ItemName(crush.ItemID(s.Arg1))
-	case s.Op.IsChoose():
-		return fmt.Sprintf("%v %d type %s", s.Op, s.Arg1, c.TypeName(crush.TypeID(s.Arg2)))
-	case s.Op == crush.OpEmit || s.Op == crush.OpNoop:
-		return s.Op.String()
-	}
-	return fmt.Sprintf("%v %d", s.Op, s.Arg1)
 }

@@ -1,0 +1,16 @@
+package crush
+
+import "fmt"
+
+// StepText returns a step of a rule for people, with the names of its bucket or type, such as "take default".
+func (m *Map) StepText(s Step) string {
+	switch {
+	case s.Op == OpTake:
+		return "take " + m.ItemName(ItemID(s.Arg1))
+	case s.Op.IsChoose():
+		return fmt.Sprintf("%v %d type %s", s.Op, s.Arg1, m.TypeName(TypeID(s.Arg2)))
+	case s.Op == OpEmit || s.Op == OpNoop:
+		return s.Op.String()
+	}
+	return fmt.Sprintf("%v %d", s.Op, s.Arg1)
+}
