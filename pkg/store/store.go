@@ -95,6 +95,11 @@ type Stats struct {
 	Damaged  uint64        // reads that found damage since the store was opened
 	Stalled  time.Duration // how long the current write has made no progress; 0: it makes progress, or there is none
 
+	// UncleanStops counts how often the store was opened without having been closed. After such a stop, the newest durable
+	// transactions may be missing without a trace, because a corrupt end of a journal looks like a torn write. The counter
+	// is durable, and never falls (protocol 5.12).
+	UncleanStops uint64
+
 	// Numbers of a store on a disk, since it was opened. Others leave them 0.
 
 	Batches       uint64        // groups of transactions that became durable together: Txns / Batches is their mean size
