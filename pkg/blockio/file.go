@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"sync"
+	"sync/atomic"
 	"unsafe"
 )
 
@@ -13,12 +14,19 @@ import (
 const Align = 4 << 10
 
 // File is an open file. Any number of goroutines may use it.
+//
+// A failed sync poisons the file: every later write and sync fails, too. Linux reports a writeback error only once for
+// a descriptor and then treats the pages as clean, so the next sync would succeed although the data is not on the disk.
 type File struct {
 	name     string
 	random   *os.File // through the page cache, without reading ahead
 	long     *os.File // through the page cache, with reading ahead
 	direct   *os.File // past the page cache; the same as random if the file system has no direct access
 	recorder Recorder
+
+	datasync func(*os.File) error  // Datasync, or a substitute in tests
+	syncing  sync.Mutex            // held during a sync: of two concurrent ones, only one would see the error
+	poison   atomic.Pointer[error] // the error of all calls after a failed sync
 }
 
 // Recorder receives the changes of files, in order. Its methods may be called by several goroutines
@@ -39,7 +47,7 @@ func OpenReadOnly(name string) (*File, error) { return open(name, os.O_RDONLY, 0
 
 // open opens a file with an access mode. create is os.O_CREATE, or 0.
 func open(name string, access, create int, recorder Recorder) (*File, error) {
-	f := &File{name: name, recorder: recorder}
+	f := &File{name: name, recorder: recorder, datasync: Datasync}
 	var err error
 	if f.random, err = os.OpenFile(name, access|create, 0o644); err != nil {
 		return nil, err
@@ -100,6 +108,9 @@ func (f *File) ReadDirect(b []byte, off int64) (int, error) {
 
 // WriteAt writes through the page cache.
 func (f *File) WriteAt(b []byte, off int64) (int, error) {
+	if err := f.poisoned(); err != nil {
+		return 0, err
+	}
 	if f.recorder != nil {
 		f.recorder.Wrote(f.name, off, b)
 	}
@@ -113,6 +124,9 @@ const bounceBytes = 1 << 20
 
 // WriteDirect writes past the page cache. Offset and length must be aligned.
 func (f *File) WriteDirect(b []byte, off int64) error {
+	if err := f.poisoned(); err != nil {
+		return err
+	}
 	if f.recorder != nil {
 		f.recorder.Wrote(f.name, off, b)
 	}
@@ -140,7 +154,11 @@ func (f *File) WriteDurable(b []byte, off int64) error {
 		if f.recorder != nil {
 			f.recorder.Wrote(f.name, off, b)
 		}
-		done, err := writeDurable(f.direct, b, off)
+		var done bool
+		err := f.sync(func() (err error) {
+			done, err = writeDurable(f.direct, b, off)
+			return err
+		})
 		if done && f.recorder != nil {
 			f.recorder.Synced(f.name)
 		}
@@ -159,11 +177,33 @@ func (f *File) WriteDurable(b []byte, off int64) error {
 
 // Sync makes all earlier writes durable, and the size of the file, but not its times.
 func (f *File) Sync() error {
-	if err := Datasync(f.random); err != nil {
+	if err := f.sync(func() error { return f.datasync(f.random) }); err != nil {
 		return err
 	}
 	if f.recorder != nil {
 		f.recorder.Synced(f.name)
+	}
+	return nil
+}
+
+// sync makes a system call that syncs the file, and poisons the file if it fails.
+func (f *File) sync(call func() error) error {
+	f.syncing.Lock()
+	defer f.syncing.Unlock()
+	if err := f.poisoned(); err != nil {
+		return err
+	}
+	err := call()
+	if err != nil {
+		poison := fmt.Errorf("%s: an earlier sync failed: %v", f.name, err) // not wrapped, so it never looks like a full disk
+		f.poison.Store(&poison)
+	}
+	return err
+}
+
+func (f *File) poisoned() error {
+	if err := f.poison.Load(); err != nil {
+		return *err
 	}
 	return nil
 }

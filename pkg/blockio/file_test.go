@@ -2,9 +2,14 @@ package blockio
 
 import (
 	"bytes"
+	"errors"
 	"os"
 	"path/filepath"
 	"reflect"
+	"runtime"
+	"sync"
+	"sync/atomic"
+	"syscall"
 	"testing"
 )
 
@@ -146,5 +151,34 @@ func TestPunch(t *testing.T) {
 	}
 	if err := DropCache(f.Name()); err != nil {
 		t.Error(err)
+	}
+}
+
+// TestFailedSyncPoisons lets the kernel report an error to only one of several callers, as Linux does.
+func TestFailedSyncPoisons(t *testing.T) {
+	f := openNew(t, nil)
+	var reported atomic.Bool
+	f.datasync = func(*os.File) error {
+		if reported.Swap(true) {
+			return nil
+		}
+		runtime.Gosched() // gives the other callers a chance to overtake the error
+		return syscall.ENOSPC
+	}
+	var callers sync.WaitGroup
+	for range 8 {
+		callers.Go(func() {
+			if f.Sync() == nil {
+				t.Error("a sync succeeded")
+			}
+		})
+	}
+	callers.Wait()
+	block := Buffer(Align)
+	_, written := f.WriteAt(block, 0)
+	for i, err := range []error{f.Sync(), written, f.WriteDirect(block, 0), f.WriteDurable(block, 0)} {
+		if err == nil || errors.Is(err, syscall.ENOSPC) {
+			t.Errorf("call %d after the failure: %v", i, err)
+		}
 	}
 }

@@ -147,13 +147,16 @@ func (a *archive) write(month string, records []mon.Record) error {
 	if err = errors.Join(err, f.Truncate(end)); err != nil {
 		return err
 	}
-	if _, err := f.WriteAt(text, end); err != nil {
+	if _, err = f.WriteAt(text, end); err == nil {
+		err = f.Sync()
+	}
+	if err == nil && end == 0 {
+		err = durable.SyncDir(a.dir) // the file may be new
+	}
+	if err != nil { // a later sync would not report the error again, so the next attempt must write the records again
 		return errors.Join(err, f.Truncate(end))
 	}
-	if err := f.Sync(); err != nil || end > 0 {
-		return err
-	}
-	return durable.SyncDir(a.dir) // the file may be new
+	return nil
 }
 
 // wholeLines returns where the last whole line of a file ends. What follows is left from an interrupted write.
