@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -47,6 +48,15 @@ func (c *Common) Auth(name string) (*world.Auth, error) {
 		return nil, fmt.Errorf("%s: [%s]: the key or the cluster's public key is missing", c.KeyringPath(), name)
 	}
 	return &world.Auth{Key: e.Key, Cluster: e.Cluster, Demand: all}, nil
+}
+
+// ConnectAsDaemon connects a client that authenticates with the daemon's key, if it has one. name appears in logs.
+func (c *Common) ConnectAsDaemon(ctx context.Context, cluster *world.Cluster, name string) (*client.Client, error) {
+	transport, err := c.Transport()
+	if err != nil {
+		return nil, err
+	}
+	return client.Connect(ctx, c.withOwnKey(client.Config{Cluster: cluster, Transport: transport, Name: name}))
 }
 
 // withOwnKey makes a client prove itself with the daemon's keyring, if there is one. An OSD then connects as itself.

@@ -73,13 +73,9 @@ func (c *Common) StopWhenDispensable(ctx context.Context, cluster *world.Cluster
 // reasonToStay asks the monitors why the cluster needs the daemon. It returns "" if the daemon may
 // end.
 func (c *Common) reasonToStay(ctx context.Context, cluster *world.Cluster, question string, args client.Args) (string, error) {
-	transport, err := c.Transport()
-	if err != nil {
-		return "", err
-	}
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
-	conn, err := client.Connect(ctx, c.withOwnKey(client.Config{Cluster: cluster, Transport: transport, Name: "stopping"}))
+	conn, err := c.ConnectAsDaemon(ctx, cluster, "stopping")
 	if err != nil {
 		return "", err
 	}

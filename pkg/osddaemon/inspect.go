@@ -58,6 +58,8 @@ func showInspection(w io.Writer, in *disk.Inspection) {
 	}
 	if in.Pending > 0 {
 		fmt.Fprintf(w, "the OSD did not stop in order: its next start applies %d batches from the journal\n", in.Pending)
+	} else if in.Unclean {
+		fmt.Fprintln(w, "the OSD did not stop in order")
 	}
 	if in.Old > 0 {
 		fmt.Fprintf(w, "%d objects are in the form of format 1: the OSD moves them after its next start\n", in.Old)

@@ -61,7 +61,8 @@ func (s *settings) run(ctx context.Context, stdout, stderr io.Writer) (err error
 	log := s.Logger(stderr).With("osd", int32(id))
 	mons, known := s.Monitors(cluster, log)
 	size, _ := s.size() // complete has checked it
-	st, err := disk.Open(s.Data, disk.Config{Want: &disk.Identity{FSID: cluster.FSID, OSD: id}, Size: size})
+	cfg := disk.Config{Want: &disk.Identity{FSID: cluster.FSID, OSD: id}, Size: size}
+	st, err := openStore(s.Data, cfg, log, func() ([]osdmap.Pool, error) { return s.currentPools(ctx, cluster) })
 	if err != nil {
 		return err
 	}

@@ -25,7 +25,7 @@ func storeCommand() *cobra.Command {
 		Args:  cobra.ArbitraryArgs, // so that unknown commands reach OneOf
 		RunE:  daemon.OneOf,
 	}
-	cmd.AddCommand(inspectCommand(), fsckCommand(), statsCommand(), compactCommand())
+	cmd.AddCommand(inspectCommand(), fsckCommand(), statsCommand(), compactCommand(), acceptLossCommand())
 	return cmd
 }
 

@@ -26,6 +26,8 @@ type Config struct {
 	QueueBytes uint64    // size of queued transactions at which Submit returns ErrBusy; default 128 MiB
 	QueueTxns  int       // number of queued transactions at which Submit returns ErrBusy; default 4,096
 
+	acceptLoss bool // see AcceptLoss
+
 	freeSpace  func(path string) (uint64, error)                // for tests: in bytes; default durable.FreeSpace
 	openFile   func(string, int, os.FileMode) (*os.File, error) // for tests: how bbolt opens its file
 	checkWhole int64                                            // for tests: in bytes; a larger index is not checked completely; default 256 MiB

@@ -155,6 +155,9 @@ func (f *Folder) openJournal() error {
 		f.pending++
 		return s.replay(body)
 	})
+	if err == nil && s.journal.Size() == 0 {
+		f.problem(errors.New("the journal is missing; it held nothing that is needed, and the next start creates it again"))
+	}
 	end := uint64(size) / store.BlockSize
 	for at := range s.blocks.above { // a start would write there, and enlarge the file
 		end = max(end, at+1)

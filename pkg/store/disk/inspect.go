@@ -25,6 +25,8 @@ type Inspection struct {
 	Own      uint64       `json:"own_objects"`     // objects that the OSD stores for itself, such as osdmaps
 	Old      uint64       `json:"format1_objects"` // objects in the form of format 1; a start moves them
 	Pending  uint64       `json:"pending_batches"` // batches in the journal that kv.db lacks; a start applies them
+	Unclean  bool         `json:"unclean"`         // the last stop was unclean
+	Stops    uint64       `json:"unclean_stops"`   // number of unclean stops, including that one
 	PGs      []PGSize     `json:"pgs"`
 	Problems []string     `json:"problems"` // what prevents a start of the store, or makes the start repair something
 }
@@ -59,6 +61,9 @@ func (f *Folder) Inspect() (*Inspection, error) {
 	}
 	if s := f.store; s != nil {
 		in.Old = s.chunked
+		if s.journal != nil {
+			in.Stops, in.Unclean = s.countStops()
+		}
 		f.problem(s.look(func(r *reader) error {
 			in.Own = 0
 			c := r.cursor(bucketObjects)

@@ -22,7 +22,7 @@ func TestFailedOpenClosesFiles(t *testing.T) {
 		name   string
 		damage func(t *testing.T, dir string) error
 	}{
-		{"without a journal", func(_ *testing.T, dir string) error { return os.RemoveAll(filepath.Join(dir, journalName)) }},
+		{"without a journal", func(_ *testing.T, dir string) error { return both(remove(journalName), remove(stateName))(dir) }},
 		{"without a file block", func(_ *testing.T, dir string) error { return os.Remove(filepath.Join(dir, blockName)) }},
 		{"without the number of a checkpoint", func(t *testing.T, dir string) error { deleteRow(t, dir, bucketSelf, checkpointKey); return nil }},
 		{"without an identity", func(t *testing.T, dir string) error { deleteRow(t, dir, bucketSelf, identityKey); return nil }},

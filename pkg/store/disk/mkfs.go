@@ -70,6 +70,8 @@ var (
 	identityKey   = []byte("identity")   // the text of the file super, as Mkfs has written it
 	journalKey    = []byte("journal")    // id of the journal u64
 	checkpointKey = []byte("checkpoint") // number of the newest batch in the index u64
+	startedKey    = []byte("started")    // number of the newest batch that the index may contain parts of u64
+	stopsKey      = []byte("stops")      // lower bound for the number of unclean stops u64: see markOpen
 )
 
 // makeBuckets creates the buckets that are missing, and the id of the journal. The id is random and
@@ -106,6 +108,11 @@ func makeFiles(dir string, cfg Config) error {
 		return err
 	}
 	return errors.Join(blocks.Close(), durable.SyncDir(dir))
+}
+
+// numberRow returns an entry of the bucket S.
+func numberRow(key []byte, n uint64) row {
+	return row{bucketSelf[0], key, sealed(bucketSelf, key, binary.LittleEndian.AppendUint64(nil, n))}
 }
 
 // number reads a number from the bucket S.

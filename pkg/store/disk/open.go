@@ -15,8 +15,6 @@ import (
 	"zeph/pkg/boltmeta"
 	"zeph/pkg/durable"
 	"zeph/pkg/osdmap"
-	"zeph/pkg/store"
-	"zeph/pkg/store/journal"
 )
 
 // open opens the files. If it finds a damaged page that the first check of a large index has not read,
@@ -52,6 +50,9 @@ func openOnce(dir string, cfg Config) (*Store, error) {
 	if err == nil {
 		err = s.readAll()
 	}
+	if err == nil && !cfg.acceptLoss {
+		err = s.markOpen()
+	}
 	if err != nil {
 		return nil, fmt.Errorf("folder %s: %w", dir, errors.Join(err, s.closeOpened()))
 	}
@@ -60,7 +61,7 @@ func openOnce(dir string, cfg Config) (*Store, error) {
 
 // closeOpened closes the files of a store that could not be opened completely.
 func (s *Store) closeOpened() error {
-	err := errors.Join(s.shown.index.Close(), guard(s.db.Close), s.paths.Close(), s.indexFile.Close())
+	err := errors.Join(s.shown.index.Close(), guard(s.db.Close), s.paths.Close(), s.indexFile.Close(), s.state.close())
 	if s.journal != nil {
 		err = errors.Join(err, s.journal.Close())
 	}
@@ -191,26 +192,6 @@ func (s *Store) openData(isOld bool) error {
 		return err
 	}
 	return s.openJournal(false, s.replay)
-}
-
-// openJournal calls replay for each batch that the index does not have yet.
-func (s *Store) openJournal(readOnly bool, replay func(body []byte) error) error {
-	id, err := s.shown.number(journalKey)
-	if err != nil {
-		return err
-	}
-	covered, err := s.shown.number(checkpointKey)
-	if err != nil {
-		return err
-	}
-	cfg := s.cfg.journal(id)
-	cfg.ReadOnly = readOnly
-	cfg.HasSpace = func(n int64) bool { return s.blocks.disk() >= 2*s.blocks.kept()+uint64(n)/store.BlockSize }
-	s.journal, err = journal.Open(filepath.Join(s.dir, journalName), cfg, covered, replay)
-	if errors.Is(err, journal.ErrDamaged) {
-		return fmt.Errorf("%w; %s", err, replaceAdvice)
-	}
-	return err
 }
 
 // readAll reads the records of all objects, to find out which blocks are in use.

@@ -1,8 +1,6 @@
 package disk
 
 import (
-	"encoding/binary"
-
 	"go.etcd.io/bbolt"
 
 	"zeph/pkg/boltmeta"
@@ -18,14 +16,13 @@ func (s *Store) writeIndex(frozen *table, covering uint64) error {
 	it := frozen.tree.Iter()
 	defer it.Release()
 	most := min(s.cfg.sliceRows, max(64, int(s.blocks.kept()/2))) // each may need a new page
-	slice := make([]row, 0, most+1)
+	slice := append(make([]row, 0, most+1), numberRow(startedKey, covering))
 	for more, last := it.First(), false; !last; {
 		for ; more && len(slice) < most; more = it.Next() {
 			slice = append(slice, it.Item())
 		}
 		if !more {
-			value := binary.LittleEndian.AppendUint64(nil, covering)
-			slice = append(slice, row{bucketSelf[0], checkpointKey, sealed(bucketSelf, checkpointKey, value)})
+			slice = append(slice, numberRow(checkpointKey, covering))
 		}
 		for len(slice) > 0 {
 			n, err := s.commitSome(slice)

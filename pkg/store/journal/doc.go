@@ -21,8 +21,13 @@
 //
 // # After a crash
 //
-// Open reads the batches in the order of their numbers, up to the first one that is incomplete. That
-// one was being written, so its Append has never returned. If there is a complete batch after it,
-// the incomplete one was damaged later, and Open returns ErrDamaged instead of dropping durable
-// batches.
+// Open reads the batches in the order of their numbers, up to the first one that is incomplete. Normally that one was
+// being written, so its Append has never returned. Open returns a *LossError instead of dropping durable batches if
+//
+//   - an intact batch follows the incomplete one;
+//   - the journal ends before a batch that is known to have been durable;
+//   - the segment that was being written is missing, truncated or replaced.
+//
+// The last two checks need a record outside the journal: see Known. Missing segments that held no needed batch are
+// created again.
 package journal

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"path/filepath"
-	"strconv"
 	"syscall"
 	"unsafe"
 
@@ -23,6 +21,11 @@ type Config struct {
 	Largest  int64  // size in bytes up to which segments grow; default 16 MiB
 	ReadOnly bool   // the files do not change, and Append fails
 	Recorder blockio.Recorder
+	Known    Known // lets Open detect the loss of the newest batches
+
+	// AcceptLoss makes Open succeed with the batches before a loss. The caller must then record that everything up to
+	// Last is covered before it calls Append.
+	AcceptLoss bool
 
 	// HasSpace reports whether the disk has space for a segment of n bytes that is useful, but not
 	// necessary. It may be called by another goroutine. If it is nil, the journal tries.
@@ -40,8 +43,11 @@ type Journal struct {
 	off    int64  // where the next batch begins in the last segment of used
 	last   uint64 // number of the newest batch
 	hash   uint64 // its hash; 0: unknown
-	name   int    // highest name of a segment
+	name   uint32 // highest name of a segment
 	buffer []byte // for the next batch
+
+	torn bool       // see Torn
+	loss *LossError // see Loss
 }
 
 // made is the result of making a segment.
@@ -53,6 +59,14 @@ type made struct {
 
 // Last returns the number of the newest batch.
 func (j *Journal) Last() uint64 { return j.last }
+
+// active returns the segment that is being written, or nil.
+func (j *Journal) active() *segment {
+	if len(j.used) == 0 {
+		return nil
+	}
+	return j.used[len(j.used)-1]
+}
 
 // Bytes returns the size of the segments with batches that may be needed.
 func (j *Journal) Bytes() int64 { return sizeOf(j.used) }
@@ -98,12 +112,12 @@ func (j *Journal) Append(b []byte) error {
 	if unsafe.SliceData(b) != unsafe.SliceData(j.buffer) || length > cap(b) { // the body has outgrown the buffer
 		b = j.enlarge(b, length)
 	}
-	if len(j.used) == 0 || j.off+int64(length) > j.used[len(j.used)-1].size {
+	if s := j.active(); s == nil || j.off+int64(length) > s.size {
 		if err := j.turn(int64(length)); err != nil {
 			return err
 		}
 	}
-	s := j.used[len(j.used)-1]
+	s := j.active()
 	h := header{number: j.last + 1, id: j.cfg.ID, before: j.hash}
 	h.write(b)
 	whole := b[:length]
@@ -112,7 +126,7 @@ func (j *Journal) Append(b []byte) error {
 		return fmt.Errorf("write batch %d: %w", h.number, err)
 	}
 	j.off += int64(length)
-	j.last, j.hash, s.last = h.number, h.hash, h.number
+	j.last, j.hash, s.last, j.torn = h.number, h.hash, h.number, false
 	return nil
 }
 
@@ -170,7 +184,7 @@ func (j *Journal) willHave(length int64) bool {
 
 // start writes further batches to a segment. It has another one made if none would be left.
 func (j *Journal) start(s *segment) {
-	j.used, j.off = append(j.used, s), 0
+	j.used, j.off, s.first = append(j.used, s), 0, j.last+1
 	if len(j.free) == 0 && j.next == nil {
 		j.makeNext(0, false)
 	}
@@ -180,7 +194,7 @@ func (j *Journal) start(s *segment) {
 // to others.
 func (j *Journal) makeNext(length int64, needed bool) {
 	j.name++
-	name := filepath.Join(j.dir, strconv.Itoa(j.name))
+	name := j.name
 	size := j.cfg.Segment
 	if n := len(j.used) + len(j.free); n >= 2 {
 		size = min(j.cfg.Largest, j.cfg.Segment<<min(n-1, 20))
@@ -191,8 +205,8 @@ func (j *Journal) makeNext(length int64, needed bool) {
 		m := made{needed: needed}
 		if !needed && j.cfg.HasSpace != nil && !j.cfg.HasSpace(size) {
 			m.err = fmt.Errorf("make a segment of %d bytes: %w", size, syscall.ENOSPC)
-		} else if m.segment, m.err = makeSegment(name, size, j.cfg.Recorder); m.err == nil {
-			m.err = durable.SyncDir(j.dir)
+		} else if m.segment, m.err = makeSegment(j.path(name), size, j.cfg.Recorder); m.err == nil {
+			m.segment.name, m.err = name, durable.SyncDir(j.dir)
 		}
 		next <- m
 	}(j.next)

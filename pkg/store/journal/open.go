@@ -11,10 +11,15 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"syscall"
 
 	"zeph/pkg/blockio"
 	"zeph/pkg/durable"
 )
+
+// fewestSegments is the number of segments that a journal always has. With a second one, a store on a full disk can
+// continue after Trim.
+const fewestSegments = 2
 
 // Create makes an empty journal in a folder, which it creates.
 func Create(dir string, cfg Config) error {
@@ -22,7 +27,7 @@ func Create(dir string, cfg Config) error {
 	if err := durable.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
-	for name := range 2 { // with a second one, a store on a full disk can continue after Trim
+	for name := range fewestSegments {
 		s, err := makeSegment(filepath.Join(dir, strconv.Itoa(name+1)), cfg.Segment, cfg.Recorder)
 		if err != nil {
 			return err
@@ -35,12 +40,12 @@ func Create(dir string, cfg Config) error {
 }
 
 // Open opens a journal. It calls replay for the body of each batch with a number above covered, in
-// order. These are the batches that may be missing elsewhere.
+// order. These are the batches that may be missing elsewhere. If durable batches are lost, it returns a *LossError.
 func Open(dir string, cfg Config, covered uint64, replay func(body []byte) error) (*Journal, error) {
 	j := &Journal{dir: dir, cfg: cfg.withDefaults(), last: covered}
 	segments, err := j.openSegments()
 	if err == nil {
-		err = j.replay(segments, replay)
+		err = j.recover(segments, replay)
 	}
 	if err != nil {
 		for _, s := range segments {
@@ -48,7 +53,64 @@ func Open(dir string, cfg Config, covered uint64, replay func(body []byte) error
 		}
 		return nil, err
 	}
+	if !cfg.ReadOnly {
+		if err := j.prepare(); err != nil {
+			return nil, errors.Join(err, j.Close())
+		}
+	}
 	return j, nil
+}
+
+// recover replays the batches after j.last, and checks that none is missing.
+func (j *Journal) recover(segments []*segment, replay func(body []byte) error) (err error) {
+	covered := j.last
+	if err := j.replay(segments, replay); err != nil {
+		return err
+	}
+	if j.torn, err = j.findTorn(); err != nil {
+		return err
+	}
+	loss, err := j.findLoss(segments, covered)
+	switch {
+	case loss == nil:
+		return err
+	case !j.cfg.AcceptLoss:
+		return loss
+	}
+	j.skipLost(loss)
+	return nil
+}
+
+// prepare makes the journal ready for Append. It replaces missing segments as far as there is space, and syncs what
+// the replay has found, because a process that was killed may have left its last batch in a cache.
+func (j *Journal) prepare() error {
+	if err := durable.MkdirAll(j.dir, 0o755); err != nil {
+		return err
+	}
+	for i := len(j.free) - 1; i >= 0; i-- {
+		if s := j.free[i]; s.size == 0 {
+			j.free = slices.Delete(j.free, i, i+1)
+			if err := errors.Join(s.file.Close(), os.Remove(s.file.Name())); err != nil {
+				return err
+			}
+		}
+	}
+	for len(j.used)+len(j.free) < fewestSegments {
+		j.makeNext(0, true)
+		m := <-j.next
+		if j.next = nil; errors.Is(m.err, syscall.ENOSPC) {
+			break
+		} else if m.err != nil {
+			return m.err
+		}
+		j.free = append(j.free, m.segment)
+	}
+	if s := j.active(); s != nil {
+		if err := s.file.Sync(); err != nil {
+			return err
+		}
+	}
+	return durable.SyncDir(j.dir)
 }
 
 // HasBatches reports whether a folder may contain batches of any journal.
@@ -78,17 +140,17 @@ func HasBatches(dir string) (bool, error) {
 func (j *Journal) openSegments() (segments []*segment, err error) {
 	files, err := os.ReadDir(j.dir)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%w: the folder %s is missing", ErrDamaged, j.dir)
+		return nil, nil
 	}
 	if err != nil {
 		return nil, err
 	}
 	for _, f := range files {
-		number, err := strconv.Atoi(f.Name())
+		number, err := strconv.ParseUint(f.Name(), 10, 32)
 		if err != nil {
 			continue
 		}
-		j.name = max(j.name, number)
+		j.name = max(j.name, uint32(number))
 		name := filepath.Join(j.dir, f.Name())
 		if err := blockio.DropCache(name); err != nil {
 			return segments, err
@@ -97,24 +159,37 @@ func (j *Journal) openSegments() (segments []*segment, err error) {
 		if err != nil {
 			return segments, err
 		}
-		s := &segment{file: file}
+		s := &segment{file: file, name: uint32(number)}
 		segments = append(segments, s)
 		if s.size, err = file.Size(); err != nil {
 			return segments, err
 		}
 		s.size &^= blockio.Align - 1 // a crash may have left an incomplete file
-		h, body, err := s.read(0, j.cfg.ID)
-		if err != nil {
+		if s.first, err = j.firstOf(s); err != nil {
 			return segments, fmt.Errorf("%s: %w", name, err)
 		}
-		if body != nil {
-			s.first = h.number
-		}
-	}
-	if len(segments) == 0 {
-		return nil, fmt.Errorf("%w: the folder %s has no segments", ErrDamaged, j.dir)
 	}
 	return segments, nil
+}
+
+// firstOf returns the number of a segment's first batch, or 0. If that batch is corrupt but covered, the batches after
+// it are still good, so the known number counts.
+func (j *Journal) firstOf(s *segment) (uint64, error) {
+	h, body, err := s.read(0, j.cfg.ID)
+	if err != nil || body != nil {
+		return h.number, err
+	}
+	known := j.cfg.Known.Segments
+	i := slices.IndexFunc(known, func(k Segment) bool { return k.Name == s.name && k.First <= j.last })
+	if i < 0 {
+		return 0, nil
+	}
+	isActive := i == len(known)-1
+	off, _, err := s.find(0, j.cfg.ID, func(n uint64) bool { return n == j.last+1 || isActive && n == j.last })
+	if off < 0 {
+		return 0, err
+	}
+	return known[i].First, nil
 }
 
 // replay reads the batches after j.last, and finds out where to continue.
@@ -122,41 +197,28 @@ func (j *Journal) replay(segments []*segment, replay func(body []byte) error) er
 	slices.SortFunc(segments, func(a, b *segment) int { return cmp.Compare(a.first, b.first) })
 	covered := j.last
 	for i, s := range segments {
-		isOld := i+1 < len(segments) && segments[i+1].first <= covered+1
-		if s.first == 0 || isOld || s.first > j.last+1 {
-			continue // it is free, or shows below that a batch is missing
+		if s.first == 0 || isSuperseded(segments, i, covered) || s.first > j.last+1 {
+			continue // it is free, or shows later that a batch is missing
 		}
 		if err := j.replaySegment(s, covered, replay); err != nil {
 			return fmt.Errorf("%s: %w", s.file.Name(), err)
 		}
 		j.used = append(j.used, s)
 	}
-	var damaged []*segment
-	if n := len(j.used); n > 0 && j.used[n-1].last < j.last { // the newest batches are lost, but covered: continue elsewhere
-		damaged, j.used, j.hash = j.used, nil, 0
+	if s := j.active(); s != nil && s.last < j.last { // the newest batches are lost, but covered: continue elsewhere
+		j.used, j.hash = nil, 0
 	}
 	for _, s := range segments {
-		from := int64(0)
-		if slices.Contains(j.used, s) {
-			if s != j.used[len(j.used)-1] {
-				continue
-			}
-			from = j.off
-		} else {
+		if !slices.Contains(j.used, s) {
 			j.free = append(j.free, s)
-			if s.first > 0 && s.first <= j.last && !slices.Contains(damaged, s) {
-				continue // its batches were covered when it was written again, and so are all behind them
-			}
-		}
-		off, later, err := s.find(from, j.cfg.ID, func(number uint64) bool { return number > j.last })
-		if err != nil {
-			return fmt.Errorf("%s: %w", s.file.Name(), err)
-		}
-		if off >= 0 {
-			return fmt.Errorf("%w: %s: batch %d cannot be read, but batch %d can", ErrDamaged, s.file.Name(), j.last+1, later)
 		}
 	}
 	return nil
+}
+
+// isSuperseded reports whether all batches of segment i are covered. The segments are sorted by their first batch.
+func isSuperseded(segments []*segment, i int, covered uint64) bool {
+	return i+1 < len(segments) && segments[i+1].first <= covered+1
 }
 
 // replaySegment reads the batches of a segment. Those up to covered are only counted.
@@ -181,7 +243,7 @@ func (j *Journal) replaySegment(s *segment, covered uint64, replay func(body []b
 		}
 		if h.number > covered {
 			if j.hash != 0 && h.before != j.hash {
-				return fmt.Errorf("%w: batch %d does not follow batch %d", ErrDamaged, h.number, j.last)
+				return nil // it follows another batch than the one that was read: findStranded reports it
 			}
 			if err := replay(body); err != nil {
 				return fmt.Errorf("batch %d: %w", h.number, err)
@@ -209,7 +271,7 @@ func Shrink(dir string) error {
 		segments = append(segments, info)
 	}
 	slices.SortFunc(segments, func(a, b fs.FileInfo) int { return cmp.Compare(a.Size(), b.Size()) })
-	for _, s := range segments[min(2, len(segments)):] {
+	for _, s := range segments[min(fewestSegments, len(segments)):] {
 		if err := os.Remove(filepath.Join(dir, s.Name())); err != nil {
 			return err
 		}

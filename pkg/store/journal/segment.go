@@ -14,6 +14,7 @@ import (
 // segment is a file with batches.
 type segment struct {
 	file  *blockio.File
+	name  uint32
 	size  int64
 	first uint64 // number of the first batch; 0: none was found
 	last  uint64 // number of the last batch that may be needed
@@ -108,6 +109,21 @@ func (s *segment) read(off int64, id uint64) (h header, body []byte, err error) 
 		return h, nil, nil
 	}
 	return h, batch[headerBytes:], nil
+}
+
+// startsBatch reports whether the header at an offset belongs to a given batch, even if one of its fields is corrupt.
+// before is the hash of the preceding batch, or 0.
+func (s *segment) startsBatch(off int64, number, id, before uint64) (bool, error) {
+	if off+blockio.Align > s.size {
+		return false, nil
+	}
+	var b [headerBytes]byte
+	if _, err := s.file.ReadLong(b[:], off); err != nil {
+		return false, fmt.Errorf("%s: %w", s.file.Name(), err)
+	}
+	field := func(at int) uint64 { return binary.LittleEndian.Uint64(b[at:]) }
+	isOurs := binary.LittleEndian.Uint32(b[:]) == magic || field(16) == id
+	return isOurs && (field(8) == number || before != 0 && field(24) == before), nil
 }
 
 // find returns the offset of the first complete batch from an offset on that a function selects, or

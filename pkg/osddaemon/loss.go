@@ -1,0 +1,134 @@
+package osddaemon
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/client"
+	"zeph/pkg/daemon"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/store/disk"
+	"zeph/pkg/world"
+)
+
+// openStore opens the OSD's store. If only the end of its journal is lost and every acknowledged write has another
+// replica, it accepts the loss: peering treats the store like any other after an unclean stop, and recovers the writes.
+func openStore(dir string, cfg disk.Config, log *slog.Logger, pools func() ([]osdmap.Pool, error)) (*disk.Store, error) {
+	st, err := disk.Open(dir, cfg)
+	if loss := (*disk.LossError)(nil); errors.As(err, &loss) && loss.LikeTornWrite() {
+		log.Error("the journal has lost writes; asking the monitors whether they have other replicas", "loss", loss.Journal)
+		if why := checkReplicated(pools); why != nil {
+			return nil, fmt.Errorf("cannot recover automatically, because %w: %w", why, err)
+		}
+		if _, err := disk.AcceptLoss(dir, cfg); err != nil {
+			return nil, err
+		}
+		log.Warn("continuing without the lost writes, which peering recovers from the other replicas: check the disk")
+		st, err = disk.Open(dir, cfg)
+	}
+	if err != nil {
+		return nil, err
+	}
+	for _, text := range st.Warnings() {
+		log.Warn(text)
+	}
+	return st, nil
+}
+
+// checkReplicated returns an error unless every pool acknowledges a write only after two OSDs have stored it.
+func checkReplicated(currentPools func() ([]osdmap.Pool, error)) error {
+	pools, err := currentPools()
+	if err != nil {
+		return fmt.Errorf("it is unknown whether other replicas exist (%w)", err)
+	}
+	for _, pool := range pools {
+		if pool.MinSize < 2 {
+			return fmt.Errorf("pool %s accepts writes with a single replica", pool.Name)
+		}
+	}
+	return nil
+}
+
+// mapWait is how long an OSD with a corrupt journal waits for the monitors, which may be starting, too.
+const mapWait = 30 * time.Second
+
+// currentPools gets the pools from the monitors. The store's own maps will not do: the newest ones may be lost.
+func (s *settings) currentPools(ctx context.Context, cluster *world.Cluster) ([]osdmap.Pool, error) {
+	ctx, cancel := context.WithTimeout(ctx, mapWait)
+	defer cancel()
+	c, err := s.ConnectAsDaemon(ctx, cluster, "starting")
+	if err != nil {
+		return nil, err
+	}
+	defer c.Close()
+	m, err := c.Map(ctx, client.MapOptions{Fresh: true})
+	if err != nil {
+		return nil, err
+	}
+	return slices.Collect(m.Pools()), nil
+}
+
+// acceptedLoss is the result of store accept-loss.
+type acceptedLoss struct {
+	Folder  string `json:"folder"`
+	Lost    bool   `json:"lost"`
+	Loss    string `json:"loss,omitempty"`
+	Partial bool   `json:"partial"` // see disk.LossError
+}
+
+func acceptLossCommand() *cobra.Command {
+	f := new(folder)
+	cmd := &cobra.Command{
+		Use:   "accept-loss",
+		Short: "Make a store with a corrupt journal usable again, without the lost writes",
+		Long: `Make a store whose journal has lost writes usable again.
+
+The store keeps every write before the first lost one, and permanently discards all later ones, even if they were
+acknowledged. Objects without another replica revert to older versions, disappear, or are reported as corrupt. Copy
+the directory first if the journal may still be recoverable. If other OSDs have replicas of all objects, replace the
+store instead. The command discards nothing if the journal is intact.`,
+		Example: "  zeph-osd store accept-loss --data /var/lib/zeph/osd.3",
+		Args:    daemon.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if err := f.check(); err != nil {
+				return err
+			}
+			result := acceptedLoss{Folder: f.Data}
+			line := newProgress(cmd.ErrOrStderr())
+			err := untilInterrupted(cmd.Context(), func() error {
+				line.show("replaying the journal of %s", f.Data)
+				loss, err := disk.AcceptLoss(f.Data, disk.Config{})
+				if loss != nil {
+					result.Lost, result.Loss, result.Partial = true, loss.Journal.Error(), loss.Partial
+				}
+				return err
+			})
+			line.end()
+			if err != nil {
+				return withStopAdvice(err)
+			}
+			return print(cmd.OutOrStdout(), f.output, &result, result.show)
+		},
+	}
+	f.flags(cmd.Flags())
+	return cmd
+}
+
+func (r *acceptedLoss) show(w io.Writer) {
+	if !r.Lost {
+		fmt.Fprintln(w, "the journal has lost nothing")
+		return
+	}
+	fmt.Fprintf(w, "accepted: %s\n", r.Loss)
+	if r.Partial {
+		fmt.Fprintln(w, "parts of the lost writes had reached kv.db, so some objects may be inconsistent")
+	}
+	fmt.Fprintf(w, "next, list the affected objects, then start the OSD: zeph-osd store fsck --deep --data %s\n", r.Folder)
+}

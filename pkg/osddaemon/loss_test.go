@@ -1,0 +1,82 @@
+package osddaemon
+
+import (
+	"errors"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"zeph/pkg/osdmap"
+	"zeph/pkg/store"
+	"zeph/pkg/store/disk"
+)
+
+// storeWithLostTail returns the directory of a killed store whose last batch has a flipped bit.
+func storeWithLostTail(t *testing.T) string {
+	t.Helper()
+	data, killed := stoppedStore(t), t.TempDir()
+	st, err := disk.Open(data, disk.Config{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	txn := new(store.Txn)
+	txn.SetAttr(store.Key{Name: "a"}, "a", []byte("acknowledged"))
+	if err := errors.Join(submit(st, txn), os.CopyFS(killed, os.DirFS(data)), st.Close()); err != nil {
+		t.Fatal(err)
+	}
+	segment := filepath.Join(killed, "journal", "1")
+	text, err := os.ReadFile(segment)
+	corrupt := strings.Replace(string(text), "acknowledged", "Acknowledged", 1)
+	if err := errors.Join(err, os.WriteFile(segment, []byte(corrupt), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	return killed
+}
+
+func TestOpenStoreAfterLoss(t *testing.T) {
+	t.Parallel()
+	data := storeWithLostTail(t)
+	open := func(minSize uint32, mapErr error) (*disk.Store, error) {
+		return openStore(data, disk.Config{}, slog.New(slog.DiscardHandler), func() ([]osdmap.Pool, error) {
+			return []osdmap.Pool{{Name: "safe", MinSize: 2}, {Name: "p", MinSize: minSize}}, mapErr
+		})
+	}
+	if _, err := open(1, nil); err == nil || !strings.Contains(err.Error(), "pool p accepts writes with a single replica") {
+		t.Errorf("with min_size 1: %v", err)
+	}
+	if _, err := open(2, os.ErrDeadlineExceeded); err == nil || !strings.Contains(err.Error(), "store accept-loss --data "+data) {
+		t.Errorf("without monitors: %v", err)
+	}
+	st, err := open(2, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer st.Close()
+	if n := st.Stats().UncleanStops; n != 1 {
+		t.Errorf("%d unclean stops", n)
+	}
+}
+
+func TestAcceptLoss(t *testing.T) {
+	t.Parallel()
+	data := storeWithLostTail(t)
+	for _, step := range []struct {
+		args string
+		code int
+		want string
+	}{
+		{"inspect", 1, "journal/1 is corrupt: batch 3 is lost"},
+		{"accept-loss", 0, "batch 3 is lost"},
+		{"accept-loss -o json", 0, `"lost": false`},
+		{"inspect -o json", 0, `"unclean_stops": 1`},
+		{"inspect 1/cat.jpg", 0, "100000 bytes"},
+		{"fsck --deep", 0, "found no problems"},
+	} {
+		out, code := zephOSD(t, append(strings.Fields("store "+step.args), "--data", data)...)
+		if code != step.code || !strings.Contains(out, step.want) {
+			t.Errorf("store %s: exit code %d: %s", step.args, code, out)
+		}
+	}
+}

@@ -1,0 +1,102 @@
+package disk
+
+import (
+	"fmt"
+)
+
+// After an unclean stop, the newest durable batch may be missing without a trace, because a corrupt batch looks like a
+// torn one. The store counts such stops so that peering does not rely on it alone.
+
+// Warnings describes what Open has recovered from, for the log.
+func (s *Store) Warnings() []string { return s.warnings }
+
+// countStops returns the number of unclean stops, and whether the last stop was one of them.
+func (s *Store) countStops() (stops uint64, unclean bool) {
+	st := s.state
+	backup, err := s.shown.number(stopsKey)
+	hadState := err == nil
+	covered, _ := s.shown.number(checkpointKey) // openJournal has read it
+	// Release 0.2 ignores the state. Its unclean stops show as batches that no clean stop accounts for.
+	unclean = s.journal.Last() > max(covered, st.Durable) || s.journal.Torn() && !(st.Torn && s.journal.Last() == st.Durable)
+	if st.saved {
+		unclean = unclean || !st.Closed || backup > st.UncleanStops
+	} else {
+		unclean = unclean || hadState || st.Durable > 0
+	}
+	stops = max(st.UncleanStops, backup)
+	if unclean {
+		stops++
+	}
+	return stops, unclean
+}
+
+// markOpen counts an unclean stop, and makes sure that a crash from now on counts, too.
+//
+// The index keeps a backup of the count, in case the file state is lost. If a full disk rejects that file, the backup
+// serves as the mark: a backup that is ahead of the state makes the next start count a stop.
+func (s *Store) markOpen() error {
+	var unclean bool
+	if s.uncleanStops, unclean = s.countStops(); unclean {
+		s.warnUnclean()
+	}
+	s.state.Covered, _ = s.shown.number(checkpointKey)
+	backup := s.uncleanStops
+	rejected := s.saveState(false)
+	if isRejected(rejected) {
+		backup++
+		s.warnings = append(s.warnings, fmt.Sprintf("%v: the next start will count as one after an unclean stop", rejected))
+	} else if rejected != nil {
+		return rejected
+	}
+	if was, err := s.shown.number(stopsKey); err == nil && was == backup {
+		return nil
+	}
+	r := numberRow(stopsKey, backup)
+	switch err := s.commitRows([]row{r}); {
+	case err == nil:
+		return s.renewIndex(false)
+	case !hasNoSpace(err):
+		return err
+	case rejected != nil:
+		return fmt.Errorf("mark the store as open: %w: free %d KiB on the disk", rejected, stateBytes>>10)
+	}
+	s.working.set(r) // the next checkpoint writes it
+	s.show(s.working.copy())
+	return nil
+}
+
+func (s *Store) warnUnclean() {
+	text := "the store was not closed cleanly"
+	if _, err := s.shown.number(stopsKey); err == nil && !s.state.saved {
+		text = fmt.Sprintf("the file %s is missing or corrupt, so the last stop counts as unclean", s.state.name)
+	}
+	if s.journal.Torn() {
+		text += fmt.Sprintf("; discarded the incomplete batch %d at the end of the journal, which is normal after a power "+
+			"failure, but loses acknowledged writes without another replica if the disk has corrupted it", s.journal.Last()+1)
+	}
+	s.warnings = append(s.warnings, text)
+}
+
+// saveState records the current extent of the journal durably.
+func (s *Store) saveState(closed bool) error {
+	st := state{
+		UncleanStops: s.uncleanStops, Covered: s.state.Covered, Durable: s.journal.Last(), Closed: closed, Torn: s.journal.Torn(),
+	}
+	inUse := s.journal.InUse()
+	st.Count = uint8(copy(st.Segments[:], inUse[max(0, len(inUse)-len(st.Segments)):]))
+	return s.state.save(st)
+}
+
+// noteDurable records that the newest batch is durable, before anybody is told so. Only the first batch of a segment
+// costs a sync. A full copy-on-write file system may reject the record, which only makes it less precise.
+func (s *Store) noteDurable() (err error) {
+	if inUse := s.journal.InUse(); inUse[len(inUse)-1].First == s.journal.Last() {
+		err = s.saveState(false)
+	} else {
+		err = s.state.advance(s.journal.Last())
+	}
+	if isRejected(err) {
+		return nil
+	}
+	return err
+}

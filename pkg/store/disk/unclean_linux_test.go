@@ -1,0 +1,33 @@
+package disk
+
+import (
+	"path/filepath"
+	"testing"
+)
+
+// TestUncleanStopOnFullDisk checks that the store marks itself as open without any free space, even if the file state
+// does not exist yet.
+func TestUncleanStopOnFullDisk(t *testing.T) {
+	onSmallDisk(t, "32m", func(t *testing.T, dir string) {
+		folder := filepath.Join(dir, "osd.3")
+		s := openNew(t, folder, Config{})
+		writeNumber(t, s, 1)
+		must(t, s.Close())
+		for _, prepare := range []func(){
+			func() {},
+			func() { deleteRow(t, folder, bucketSelf, stopsKey); must(t, remove(stateName)(folder)) },
+		} {
+			prepare()
+			fillDisk(t, filepath.Join(dir, "other"))
+			s = reopen(t, folder, Config{})
+			if stops := s.Stats().UncleanStops; stops != 0 {
+				t.Errorf("%d unclean stops", stops)
+			}
+			left := reopen(t, killed(t, s), Config{})
+			if left.Stats().UncleanStops == 0 {
+				t.Error("the kill does not count")
+			}
+			must(t, s.Close())
+		}
+	})
+}

@@ -1,0 +1,182 @@
+package journal
+
+import (
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strconv"
+
+	"zeph/pkg/blockio"
+)
+
+// Known is what the journal's owner has recorded about it elsewhere. A journal cannot vouch for its own end: without
+// this record, one that has lost its newest batches looks like one that never had them.
+type Known struct {
+	Durable  uint64    // every batch up to this number was durable; later ones may have been
+	Segments []Segment // a result of InUse, or its newest entries
+	Closed   bool      // no batch was written after Durable
+}
+
+// Segment describes a file of the journal.
+type Segment struct {
+	Name  uint32
+	Size  int64  // in bytes
+	First uint64 // number of its first batch
+}
+
+// LossError reports that durable batches are missing, or may be. It wraps ErrDamaged.
+type LossError struct {
+	File  string // the segment or directory at fault
+	Cause string
+	First uint64 // number of the first lost batch
+	Last  uint64 // number of the newest batch known to be lost; First-1 if it is unknown whether there was any
+	Tail  bool   // every file is in place and no later batch is readable, just as after a torn write
+}
+
+// Error names the file and the batches.
+func (e *LossError) Error() string {
+	lost := fmt.Sprintf("batches %d to %d are lost", e.First, e.Last)
+	switch {
+	case e.Last < e.First:
+		lost = fmt.Sprintf("batches from %d on may be lost", e.First)
+	case e.Last == e.First:
+		lost = fmt.Sprintf("batch %d is lost", e.First)
+	}
+	return fmt.Sprintf("%v: %s %s: %s", ErrDamaged, e.File, e.Cause, lost)
+}
+
+// Unwrap returns ErrDamaged.
+func (e *LossError) Unwrap() error { return ErrDamaged }
+
+// InUse returns the segments whose batches may be needed, oldest first. Append writes to the last one.
+func (j *Journal) InUse() []Segment {
+	inUse := make([]Segment, len(j.used))
+	for i, s := range j.used {
+		inUse[i] = Segment{s.name, s.size, s.first}
+	}
+	return inUse
+}
+
+// Torn reports whether the journal ends with an incomplete batch, which Open has discarded.
+func (j *Journal) Torn() bool { return j.torn }
+
+// Loss returns the loss that Open has accepted, or nil: see Config.AcceptLoss.
+func (j *Journal) Loss() *LossError { return j.loss }
+
+func (j *Journal) path(name uint32) string {
+	return filepath.Join(j.dir, strconv.FormatUint(uint64(name), 10))
+}
+
+// findLoss compares the end of the replay with the files and with what is known. It returns nil if nothing is missing.
+func (j *Journal) findLoss(segments []*segment, covered uint64) (*LossError, error) {
+	known := j.cfg.Known
+	loss := &LossError{File: j.dir, First: j.last + 1, Last: max(j.last, known.Durable)}
+	if len(segments) == 0 {
+		if known.Closed && known.Durable <= j.last {
+			return nil, nil
+		}
+		loss.Cause = "is missing or empty"
+		return loss, nil
+	}
+	stranded, newest, err := j.findStranded(segments, covered)
+	if err != nil {
+		return nil, err
+	}
+	loss.Last = max(loss.Last, newest)
+	isCertain := loss.Last > j.last
+
+	// want is the segment that should hold the next batch.
+	at := slices.IndexFunc(known.Segments, func(s Segment) bool { return s.First > j.last+1 })
+	if at < 0 {
+		at = len(known.Segments)
+	}
+	if at == 0 {
+		if !isCertain {
+			return nil, nil
+		}
+		loss.Cause, loss.Tail = "ends too early", stranded == nil && len(known.Segments) == 0
+		if stranded != nil {
+			loss.File, loss.Cause = stranded.file.Name(), "has intact batches after a corrupt or missing one"
+		}
+		return loss, nil
+	}
+	want := known.Segments[at-1]
+	if !isCertain && (known.Closed || slices.ContainsFunc(segments, func(s *segment) bool { return s.first > want.First })) {
+		return nil, nil // nothing was written after the last batch, or the journal has moved on since the record was made
+	}
+	i := slices.IndexFunc(segments, func(s *segment) bool { return s.first == want.First }) // under any name
+	if i < 0 {
+		i = slices.IndexFunc(segments, func(s *segment) bool { return s.name == want.Name })
+	}
+	loss.File = j.path(want.Name)
+	switch {
+	case i < 0:
+		loss.Cause = "is missing"
+	case segments[i].size < want.Size && (isCertain || !j.endsWithin(segments[i])):
+		loss.Cause = fmt.Sprintf("is truncated from %d to %d bytes", want.Size, segments[i].size)
+	case segments[i].first != want.First:
+		loss.Cause, loss.Tail = fmt.Sprintf("no longer starts with batch %d", want.First), stranded == nil
+	case isCertain:
+		loss.Cause, loss.Tail = "is corrupt", stranded == nil
+	default:
+		return nil, nil
+	}
+	return loss, nil
+}
+
+// endsWithin reports whether the place for the next batch lies in a segment and is unused. If so, truncating the
+// segment has removed no batch.
+func (j *Journal) endsWithin(s *segment) bool {
+	return s == j.active() && j.off+blockio.Align <= s.size && !j.torn
+}
+
+// findStranded looks for intact batches that the replay has not reached. It returns the first segment that has one,
+// and the highest number among them.
+func (j *Journal) findStranded(segments []*segment, covered uint64) (first *segment, newest uint64, err error) {
+	newest = j.last
+	for i, s := range segments {
+		from := int64(0)
+		switch {
+		case s == j.active():
+			from = j.off
+		case isSuperseded(segments, i, covered) && s.first > 0, slices.Contains(j.used, s):
+			continue
+		}
+		for {
+			off, number, err := s.find(from, j.cfg.ID, func(number uint64) bool { return number > newest })
+			if err != nil {
+				return nil, 0, fmt.Errorf("%s: %w", s.file.Name(), err)
+			}
+			if off < 0 {
+				break
+			}
+			if first == nil {
+				first = s
+			}
+			from, newest = off+blockio.Align, number
+		}
+	}
+	return first, newest, nil
+}
+
+// findTorn reports whether a write of the batch after the last one has left a trace.
+func (j *Journal) findTorn() (bool, error) {
+	if s := j.active(); s != nil {
+		if torn, err := s.startsBatch(j.off, j.last+1, j.cfg.ID, j.hash); torn || err != nil {
+			return torn, err
+		}
+	}
+	for _, s := range j.free {
+		if torn, err := s.startsBatch(0, j.last+1, j.cfg.ID, j.hash); torn || err != nil {
+			return torn, err
+		}
+	}
+	return false, nil
+}
+
+// skipLost continues after the lost batches, in another segment. Their numbers are never used again, so that the
+// intact ones among them cannot be mistaken for new batches.
+func (j *Journal) skipLost(loss *LossError) {
+	j.loss, j.last, j.hash, j.torn = loss, loss.Last, 0, false
+	j.used, j.free = nil, append(j.free, j.used...)
+}
