@@ -39,7 +39,7 @@ func (b *boot) plan(l *leader, d *draft) verdict {
 		l.c.reply(b.asker, &wire.Done{Epoch: d.m.Epoch()}, nil)
 		return done
 	}
-	if err := b.check(&o, exists); err != nil {
+	if err := b.check(d, &o, exists); err != nil {
 		l.c.log(core.Warn, "boot refused", "osd", id, "err", err)
 		l.refuse(b.asker, err)
 		return done
@@ -110,7 +110,7 @@ func (l *leader) noteBootWaits(a asker, ask *wire.Boot) {
 
 // check refuses a store other than the one in the map. It also refuses an old state or a copy of that store, which does not
 // know the last run in the map (protocol 1.3).
-func (b *boot) check(o *osdmap.OSD, exists bool) *wire.Error {
+func (b *boot) check(d *draft, o *osdmap.OSD, exists bool) *wire.Error {
 	id, ask := b.ask.OSD, b.ask
 	switch {
 	case id < 0 || int(id) >= osdmap.MaxOSDs:
@@ -121,9 +121,11 @@ func (b *boot) check(o *osdmap.OSD, exists bool) *wire.Error {
 		return nil
 	case ask.Store != o.Store && o.LostAt > o.UpFrom:
 		return nil // an empty store replaces one that was declared lost
+	case ask.Store != o.Store && o.Up:
+		return wire.WrongStore.Errorf("%s", d.idInUse(id))
 	case ask.Store != o.Store:
-		return wire.WrongStore.Errorf("%v has store %v in the map, but this is store %v, which is another disk; to replace the old disk, first give up its data: zeph osd lost %d --yes",
-			id, o.Store, ask.Store, int32(id))
+		return wire.WrongStore.Errorf("%v has store %v in the map, but this is store %v, which is another disk; to replace the old disk, first give up its data: zeph osd lost %d --yes; otherwise, %s",
+			id, o.Store, ask.Store, int32(id), d.adviseFreeID())
 	case wire.GID(o.GID) == ask.GID:
 		return wire.Overtaken.Errorf("%v: its run %v was marked down in epoch %d; boot as another run", id, ask.GID, o.DownAt)
 	case o.GID != 0 && !slices.Contains(ask.GIDs, wire.GID(o.GID)):
@@ -208,6 +210,8 @@ func (b *boot) addToCrush(t *soft.Tree, m *crush.Map) (*crush.Map, string, error
 // weightFor returns the CRUSH weight of a new OSD: the one that it asks for, or 1 for each TiB.
 func weightFor(b *wire.Boot) crush.Weight {
 	switch {
+	case b.ZeroWeight:
+		return 0
 	case b.Weight != 0:
 		return crush.Weight(b.Weight)
 	case b.Size == 0:

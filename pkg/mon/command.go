@@ -81,7 +81,7 @@ func (a args) required(name string) (string, error) {
 }
 
 func (a args) isTrue(name string) bool {
-	v := a.text(name)
+	v := strings.ToLower(a.text(name))
 	return v == "true" || v == "yes" || v == "1"
 }
 
@@ -208,12 +208,24 @@ func likelyCommands(name string) string {
 // dryRun is an argument that every change accepts. With it, the leader only checks whether it would make the change.
 const dryRun = "dry_run"
 
-// check refuses unknown arguments, because a misspelt one would otherwise be ignored.
+// switches are the arguments that are true or false.
+var switches = []string{dryRun, "yes", "force", "sticky", "claim", "no_key"}
+
+// check rejects the arguments that would otherwise be ignored: unknown ones, repeated ones, and switches that are
+// neither true nor false.
 func (c *command) check(cmd *wire.Command) *wire.Error {
 	names := strings.Fields(c.args)
-	for _, a := range cmd.Args {
-		if !slices.Contains(names, a.Name) && a.Name != "offset" && (a.Name != dryRun || c.change == nil) {
+	for i, a := range cmd.Args {
+		known := slices.Contains(names, a.Name) || a.Name == "offset" && c.query != nil || a.Name == dryRun && c.change != nil
+		switch {
+		case !known && len(names) == 0:
+			return wire.Denied.Errorf("%s: unknown argument %q; the command has no arguments", cmd.Name, a.Name)
+		case !known:
 			return wire.Denied.Errorf("%s: unknown argument %q; expected %s", cmd.Name, a.Name, strings.Join(names, ", "))
+		case slices.ContainsFunc(cmd.Args[:i], func(b wire.Setting) bool { return b.Name == a.Name }):
+			return wire.Denied.Errorf("%s: argument %q is given twice", cmd.Name, a.Name)
+		case slices.Contains(switches, a.Name) && !slices.Contains([]string{"", "true", "yes", "1", "false", "no", "0"}, strings.ToLower(a.Value)):
+			return wire.Denied.Errorf("%s: %s %q: expected true or false", cmd.Name, a.Name, a.Value)
 		}
 	}
 	return nil

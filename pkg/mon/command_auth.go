@@ -309,7 +309,11 @@ func osdEnroll(_ *view, d *draft, a args) (outcome, error) {
 	case old.Public == key:
 		return outcome{text: e.Name + " has this key already", unchanged: true}, nil
 	case !old.Public.IsZero() && !hasLostKey(&o):
-		return outcome{}, wire.NoAccess.Errorf("%s has another key; if the disk with that key is gone: zeph auth rm %s --yes", e.Name, e.Name)
+		if o.Up {
+			return outcome{}, wire.NoAccess.Errorf("%s", d.idInUse(id))
+		}
+		return outcome{}, wire.NoAccess.Errorf("%v has another key; if the disk with that key is gone: zeph auth rm %[1]v --yes; otherwise, %s",
+			id, d.adviseFreeID())
 	}
 	return outcome{text: e.Name + " has a new key"}, d.editEntity(a, entityEdit{Entity: e})
 }

@@ -69,7 +69,14 @@ func crushAdd(v *view, d *draft, a args) (outcome, error) {
 	m := d.m.Crush()
 	id, isOSD := osdNamed(name)
 	if !isOSD {
-		return crushMove(v, d, a)
+		if a.text("class") != "" {
+			return outcome{}, fmt.Errorf("%q is not an osd, and only osds have a class", name)
+		}
+		o, err := crushMove(v, d, a)
+		if a.text("weight") != "" {
+			o.warning = "; its weight is unchanged, because the weight of a bucket is the sum of its items"
+		}
+		return o, err
 	}
 	if !d.m.Exists(id) {
 		return outcome{}, notFound("%v does not exist; zeph osd new creates it", id)

@@ -245,6 +245,18 @@ func (d *draft) purge(id osdmap.OSDID) error {
 
 // osdNew creates an OSD with the given id, or with the lowest free one. Its first boot determines its store.
 func osdNew(_ *view, d *draft, a args) (outcome, error) {
+	if text := a.text("store"); text != "" {
+		store, err := osdmap.ParseUUID(text)
+		if err != nil {
+			return outcome{}, fmt.Errorf("store: %w", err)
+		}
+		if id, ok := osdWithStore(d.m, store); ok {
+			if asked := a.text("id"); asked != "" && "osd."+strings.TrimPrefix(asked, "osd.") != id.String() {
+				return outcome{}, wire.Exists.Errorf("store %v belongs to %v", store, id)
+			}
+			return outcome{text: fmt.Sprintf("%v has this store", id), value: &status.OSDNew{ID: id}, unchanged: true}, nil
+		}
+	}
 	id := osdmap.OSDID(0)
 	if a.text("id") != "" {
 		ids, err := a.osds()
@@ -252,7 +264,9 @@ func osdNew(_ *view, d *draft, a args) (outcome, error) {
 			return outcome{}, err
 		}
 		if id = ids[0]; d.m.Exists(id) {
-			if o, _ := d.m.OSD(id); !o.Destroyed && o.GID != 0 {
+			if o, _ := d.m.OSD(id); o.Up {
+				return outcome{}, wire.Exists.Errorf("%s", d.idInUse(id))
+			} else if !o.Destroyed && o.GID != 0 {
 				return outcome{}, wire.Exists.Errorf("%v exists, with store %v; destroy it first to use its id again", id, o.Store)
 			}
 			return outcome{text: fmt.Sprintf("%v has no store yet", id), value: &status.OSDNew{ID: id}, unchanged: true}, nil
@@ -269,4 +283,14 @@ func osdNew(_ *view, d *draft, a args) (outcome, error) {
 		}
 	})
 	return outcome{text: fmt.Sprintf("%v was created", id), value: &status.OSDNew{ID: id}}, err
+}
+
+// osdWithStore returns the OSD that has booted with a store.
+func osdWithStore(m *osdmap.Map, store osdmap.UUID) (osdmap.OSDID, bool) {
+	for id := range osdmap.OSDID(m.MaxOSD()) {
+		if o, ok := m.OSD(id); ok && o.Store == store && !store.IsZero() && !o.Destroyed {
+			return id, true
+		}
+	}
+	return 0, false
 }

@@ -123,7 +123,7 @@ func (l *lifecycle) boot() {
 	gid := l.gid
 	ask := &wire.Boot{
 		OSD: l.cfg.ID, GID: gid, Store: l.super.Store, GIDs: l.runs(), Addrs: l.cfg.Addrs,
-		Location: l.cfg.Location, Weight: l.cfg.Weight, Class: l.cfg.Class, Size: l.stats.Size,
+		Location: l.cfg.Location, Weight: l.cfg.Weight, ZeroWeight: l.cfg.ZeroWeight, Class: l.cfg.Class, Size: l.stats.Size,
 		Epoch: l.epoch(), Software: l.cfg.Software, Host: l.cfg.Host,
 	}
 	l.mons.ask(wire.TypeBoot, ask, bootTimeout, func(a core.Answered) {

@@ -26,6 +26,9 @@ type Config struct {
 	Host     string   // name of its machine, shown to users
 	Software string   // name and version of the program, shown to users
 
+	// ZeroWeight gives a new OSD the CRUSH weight 0, which Weight cannot express. Older monitors use Weight instead.
+	ZeroWeight bool
+
 	// Moved is set if the store is in another folder or machine than when this OSD was last up: it is a copy, or its disk was moved. So the earlier
 	// run may still serve from the original. It has stopped when the core emits core.Ready.
 	Moved bool

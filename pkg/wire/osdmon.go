@@ -24,6 +24,8 @@ type Boot struct {
 	Software string        `cbor:"11,keyasint,omitempty"` // name and version
 	Host     string        `cbor:"12,keyasint,omitempty"` // for people
 	Waits    string        `cbor:"13,keyasint,omitempty"` // the OSD does not request to be up yet, for this reason; for people
+
+	ZeroWeight bool `cbor:"14,keyasint,omitzero"` // a new OSD gets the CRUSH weight 0, whatever Weight and Size are
 }
 
 // Done is the answer to requests that change the osdmap.

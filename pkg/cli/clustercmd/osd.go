@@ -132,9 +132,12 @@ func osdNewCommand(a *app.App) *cobra.Command {
 			}
 			asked["id"] = id
 		}
+		if store != "" {
+			a.Warn("a new id is not tied to the UUID: the cluster records an OSD's store when the OSD first boots")
+		}
 		return app.RunQuery(a, "osd new", func([]string) (app.Arguments, error) { return asked, nil }, showOSDNew)(cmd, nil)
 	})
-	cmd.Flags().StringVar(&store, "store", "", "`UUID` of the store that will use the id")
+	cmd.Flags().StringVar(&store, "store", "", "if an OSD has booted with the store of this `UUID`, print its id instead")
 	return cmd
 }
 

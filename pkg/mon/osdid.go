@@ -1,0 +1,34 @@
+package mon
+
+import (
+	"fmt"
+	"strings"
+
+	"zeph/pkg/mon/soft"
+	"zeph/pkg/osdmap"
+)
+
+// This file words the errors for an OSD id that is taken. The usual cause is a copied command line, so they must never
+// advise giving up the data or the key of an OSD that is up.
+
+// runsAt returns where an OSD is up: its position in the CRUSH map and its public address.
+func (d *draft) runsAt(id osdmap.OSDID) string {
+	where := new(soft.Tree).Of(d.m.Crush()).Location(id)
+	o, _ := d.m.OSD(id)
+	if addr, ok := o.Addr("public.control"); ok {
+		where = append(where, "("+addr+")")
+	}
+	return fmt.Sprintf("%v is already up at %s", id, strings.Join(where, " "))
+}
+
+// adviseFreeID names the lowest id that has neither an OSD nor a key.
+func (d *draft) adviseFreeID() string {
+	free := osdmap.OSDID(0)
+	for d.m.Exists(free) || d.st.auth != nil && d.st.auth.entity(free.String()) != nil {
+		free++
+	}
+	return fmt.Sprintf("the next free id is %d: to add an OSD, start it with --id %[1]d and an empty data directory", int32(free))
+}
+
+// idInUse explains why another store cannot have the id of an OSD that is up.
+func (d *draft) idInUse(id osdmap.OSDID) string { return d.runsAt(id) + "; " + d.adviseFreeID() }
