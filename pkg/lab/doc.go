@@ -22,6 +22,7 @@
 // Starting and stopping:
 //
 //	up.go, up_finish.go     Up: starts all daemons, configures the cluster, waits until it is healthy
+//	up_resume.go            Up of an existing lab: waits until it serves, and prints its warnings
 //	options.go              the options of Up
 //	lab.go, state.go        Lab: opens, lists, ends and removes labs; lab.json
 //	keep.go, init.go        keeps a lab running until a signal arrives, also as the first process in a container

@@ -133,6 +133,7 @@ type fakeMons struct {
 	unhealthy bool
 	check     string // code of the health warning if unwell; default OSD_DOWN
 	osds      string // answer to osd ls
+	status    string // answer to status, instead of the usual ones
 	onStatus  func()
 }
 
@@ -153,6 +154,9 @@ func (f *fakeMons) MonCommand(_ context.Context, name string, args map[string]st
 	}
 	if f.onStatus != nil {
 		f.onStatus()
+	}
+	if f.status != "" {
+		return []byte(f.status), nil
 	}
 	if f.unhealthy {
 		check := cmp.Or(f.check, "OSD_DOWN")

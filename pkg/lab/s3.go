@@ -147,7 +147,7 @@ func (u *startup) printS3(ctx context.Context) error {
 	}
 	first := u.s.S3 == nil
 	s3, err := u.runS3(ctx)
-	if err != nil && u.opts.S3 {
+	if err != nil && u.opts.S3 && !u.warned { // the warning may be the cause, and clearing it needs the daemons
 		return fmt.Errorf("s3: %w", err)
 	}
 	if err != nil {

@@ -19,6 +19,9 @@ import (
 // one again, and ignores all options but Dir, Bin, Page, PageAt, S3, S3At, Foreground, Progress and Timeout. If an earlier Up was
 // interrupted, it makes what is missing.
 //
+// A lab that was healthy once need not be so again: Up returns as soon as it serves, or when no more PGs become active.
+// It prints the health warnings, and the daemons that did not start, to Progress.
+//
 // When Up fails or ctx ends, it leaves no process behind. If the lab is new, it also removes the data, unless other
 // programs could have stored objects in the first pool already.
 func Up(ctx context.Context, opts Options) (*Lab, error) {
@@ -58,11 +61,12 @@ type startup struct {
 	removed map[string]string // by name of a monitor that must not start: the monitor that was recovered without it
 	lost    map[string]bool   // names of the daemons whose folders are missing
 	started []*Daemon
-	newPGs  int // placement groups of the pools that this call has created
+	newPGs  int  // placement groups of the pools that this call has created
+	warned  bool // an existing lab has come up with a health warning
 }
 
 func (u *startup) run(ctx context.Context) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, u.opts.Timeout, fmt.Errorf("not healthy within %v: %w", u.opts.Timeout, context.DeadlineExceeded))
+	limited, cancel := u.withTimeout(ctx)
 	defer cancel()
 	if err := u.prepare(); err != nil {
 		return err
@@ -70,10 +74,20 @@ func (u *startup) run(ctx context.Context) error {
 	if err := running.Register(u.l.dir); err != nil && os.Getenv("ZEPH_CLUSTER") != u.l.ClusterFile() {
 		u.print("this lab cannot be registered as running, so commands need --dir or --cluster to find it: %v", err)
 	}
-	if err := u.startAll(ctx); err != nil {
+	if err := u.startAll(limited); err != nil {
 		return err
 	}
-	if err := u.finish(ctx); err != nil {
+	conn, err := u.opts.dial()(limited, u.l)
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	if u.s.Complete {
+		err = u.resume(ctx, conn)
+	} else {
+		err = u.finish(limited, conn)
+	}
+	if err != nil {
 		return err
 	}
 	u.s.Complete, u.s.Setup = true, nil

@@ -14,12 +14,7 @@ import (
 
 // finish configures the started cluster, makes the first pool, and waits until the cluster is healthy. It prints the
 // progress.
-func (u *startup) finish(ctx context.Context) error {
-	conn, err := u.opts.dial()(ctx, u.l)
-	if err != nil {
-		return err
-	}
-	defer conn.Close()
+func (u *startup) finish(ctx context.Context, conn commander) error {
 	if err := u.awaitQuorum(ctx, conn); err != nil {
 		return err
 	}
@@ -41,6 +36,11 @@ func (u *startup) finish(ctx context.Context) error {
 	if err := u.awaitHealthy(ctx, conn); err != nil {
 		return err
 	}
+	return u.announce(ctx)
+}
+
+// announce starts the web UI and the S3 gateway, and prints that the lab is ready.
+func (u *startup) announce(ctx context.Context) error {
 	u.printPage(ctx)
 	if err := u.printS3(ctx); err != nil {
 		return err
@@ -79,12 +79,18 @@ func (u *startup) awaitQuorum(ctx context.Context, conn commander) error {
 	if err := forEach(u.startableMons(), func(d *Daemon) error { return d.pollReady(ctx) }); err != nil {
 		return err
 	}
-	st, err := waitStatus(ctx, conn, func(st *status.Status) bool { return st.Mons.Leader != "" })
+	_, err := u.awaitLeader(ctx, conn, u.startableMons())
+	return err
+}
+
+// awaitLeader waits until the monitors, which are ready, have elected a leader.
+func (u *startup) awaitLeader(ctx context.Context, conn commander, mons []*Daemon) (*status.Status, error) {
+	st, err := waitStatus(ctx, conn, hasLeader)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	u.print("%-11s quorum in %s, leader %s (term %d)", "mon "+ids(u.startableMons()), u.elapsed(), st.Mons.Leader, st.Mons.Term)
-	return nil
+	u.print("%-11s quorum in %s, leader %s (term %d)", "mon "+ids(mons), u.elapsed(), st.Mons.Leader, st.Mons.Term)
+	return st, nil
 }
 
 // markOriginalDown marks the OSDs of the original lab down, if this lab is a copy. They are up in the copied osdmap,
@@ -129,9 +135,6 @@ func (u *startup) isOurs(o status.OSD) bool {
 }
 
 func (u *startup) applyConfig(ctx context.Context, conn commander) error {
-	if u.s.Complete {
-		return nil
-	}
 	for _, c := range u.s.Setup.Config {
 		args := map[string]string{"who": c.Who, "name": c.Name, "value": c.Value}
 		if _, err := conn.MonCommand(ctx, "config set", args); err != nil {
@@ -146,9 +149,16 @@ func (u *startup) awaitOSDs(ctx context.Context) error {
 	if err := forEach(osds, func(d *Daemon) error { return d.pollReady(ctx) }); err != nil {
 		return err
 	}
+	u.printOSDs(osds)
+	return nil
+}
+
+func (u *startup) printOSDs(osds []*Daemon) {
+	if len(osds) == 0 {
+		return
+	}
 	hosts, racks := locations(osds)
 	u.print("%-11s up %d, in %d   hosts %s   racks %s", "osd "+ids(osds), len(osds), len(osds), strings.Join(hosts, " "), strings.Join(racks, " "))
-	return nil
 }
 
 // locations returns the hosts and racks of OSDs, in the order in which they occur.
@@ -179,7 +189,7 @@ func (u *startup) createPool(ctx context.Context, conn commander) error {
 		return context.Cause(ctx)
 	}
 	u.isNew = false // as soon as the pool exists, other programs can store objects
-	if u.s.Complete || u.s.Setup.Pool == nil {
+	if u.s.Setup.Pool == nil {
 		return nil
 	}
 	return u.makePool(ctx, conn, u.s.Setup.Pool)
@@ -209,17 +219,20 @@ func (u *startup) awaitHealthy(ctx context.Context, conn commander) error {
 	st, err := waitStatus(ctx, conn, func(st *status.Status) bool {
 		return u.isHealthy(st.Health) && st.Known && st.PGs.Total >= u.newPGs
 	})
-	if err == nil && st.Health.Status != status.OK {
-		u.print("%s: %s", st.Health.Status, summaries(st.Health))
+	if err == nil {
+		u.printHealth(st.Health)
 	}
 	return err
 }
 
-// isHealthy reports whether a cluster is as healthy as its size, missing daemons and removed monitors allow.
-func (u *startup) isHealthy(h status.Health) bool {
-	if len(u.lost) > 0 {
-		return h.Status != status.Err
+func (u *startup) printHealth(h status.Health) {
+	if h.Status != status.OK {
+		u.print("%s: %s", h.Status, summaries(h))
 	}
+}
+
+// isHealthy reports whether a cluster is as healthy as its size and removed monitors allow.
+func (u *startup) isHealthy(h status.Health) bool {
 	for _, c := range h.Checks {
 		switch c.Code {
 		case "TOO_FEW_OSDS", "POOL_NO_REDUNDANCY": // the lab's options cause it

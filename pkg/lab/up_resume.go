@@ -1,0 +1,150 @@
+package lab
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"zeph/pkg/status"
+)
+
+const (
+	// stragglerWait is how long Up waits for the remaining daemons once the cluster works without them.
+	stragglerWait = 10 * time.Second
+
+	// settleWait is how long Up waits for the warnings that a restart itself causes, once all PGs are active.
+	settleWait = 2 * time.Second
+
+	// stuckWait is how long Up waits for the next PG to become active. It is longer than the default read lease, which
+	// PGs wait out after a crash.
+	stuckWait = 10 * time.Second
+)
+
+// resume waits until a lab that was healthy once serves again. Only monitors without a quorum make it fail. It prints
+// every other problem and leaves the daemons running, because the commands that fix a problem need them.
+func (u *startup) resume(ctx context.Context, conn commander) error {
+	limited, cancel := u.withTimeout(ctx)
+	defer cancel()
+	st, err := u.resumeMons(limited, conn)
+	if err != nil {
+		return err
+	}
+	if err := u.markOriginalDown(limited, conn); err != nil {
+		return err
+	}
+	if !slices.Contains(st.Flags, "noup") { // with that flag, no OSD becomes ready
+		osds, problems := awaitReady(limited, conn, u.startableOSDs(), allActive)
+		u.printProblems(problems)
+		u.printOSDs(osds)
+	}
+	if err := u.createS3Pool(limited, conn); err != nil {
+		return err
+	}
+	if last := u.awaitServing(limited, conn); last != nil {
+		st = last
+	}
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	u.warned = !u.isHealthy(st.Health)
+	u.printHealth(st.Health)
+	if inactive := st.PGs.Total - activePGs(st); u.warned && inactive > 0 {
+		u.print("%d of %d PGs do not serve; to see why: zeph health detail", inactive, st.PGs.Total)
+	}
+	limited, cancel = u.withTimeout(ctx) // the first limit may be used up
+	defer cancel()
+	return u.announce(limited)
+}
+
+// resumeMons waits for a quorum, which may be without some monitors.
+func (u *startup) resumeMons(ctx context.Context, conn commander) (*status.Status, error) {
+	mons, problems := awaitReady(ctx, conn, u.startableMons(), hasLeader)
+	if len(mons) == 0 {
+		return nil, errors.Join(append(problems, context.Cause(ctx))...)
+	}
+	u.printProblems(problems)
+	return u.awaitLeader(ctx, conn, mons)
+}
+
+func (u *startup) printProblems(problems []error) {
+	for _, err := range problems {
+		u.print("%v", err)
+	}
+}
+
+// awaitReady waits until each daemon is ready or has exited, but only for stragglerWait after the cluster's status is
+// good enough. It returns the daemons that are ready, and why the others are not.
+func awaitReady(ctx context.Context, conn commander, daemons []*Daemon, enough func(*status.Status) bool) (ready []*Daemon, problems []error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	var watch sync.WaitGroup
+	watch.Go(func() {
+		if _, err := waitStatus(ctx, conn, enough); err == nil && Sleep(ctx, stragglerWait) == nil {
+			cancel(context.DeadlineExceeded)
+		}
+	})
+	errs := make([]error, len(daemons))
+	var polls sync.WaitGroup
+	for i, d := range daemons {
+		polls.Go(func() { errs[i] = d.pollReady(ctx) })
+	}
+	polls.Wait()
+	cancel(nil)
+	watch.Wait()
+	for i, d := range daemons {
+		if errs[i] == nil {
+			ready = append(ready, d)
+		} else if !errors.Is(errs[i], context.Canceled) {
+			problems = append(problems, errs[i])
+		}
+	}
+	return ready, problems
+}
+
+// awaitServing waits until all PGs are active, or no more become so. It returns the last status, or nil if it got none.
+func (u *startup) awaitServing(ctx context.Context, conn commander) *status.Status {
+	most, progressed := -1, time.Now()
+	st, _ := waitStatus(ctx, conn, func(st *status.Status) bool { // the caller continues when time is up
+		if n := activePGs(st); n > most && st.Known {
+			most, progressed = n, time.Now()
+		}
+		switch {
+		case st.PGs.Total < u.newPGs:
+			return false
+		case st.Known && u.isHealthy(st.Health), slices.Contains(st.Flags, "noup"):
+			return true
+		case allActive(st):
+			return !slices.ContainsFunc(st.Health.Checks, followsRestart) || time.Since(progressed) > settleWait
+		}
+		return time.Since(progressed) > stuckWait
+	})
+	return st
+}
+
+// followsRestart reports whether a health check may be raised only because the daemons have just started.
+func followsRestart(c status.Check) bool {
+	return slices.Contains([]string{"MON_DOWN", "OSD_DOWN", "PG_AVAILABILITY", "PG_DEGRADED"}, c.Code)
+}
+
+func hasLeader(st *status.Status) bool { return st.Mons.Leader != "" }
+
+// allActive reports whether all OSDs that are up have reported, and all PGs serve.
+func allActive(st *status.Status) bool { return st.Known && activePGs(st) == st.PGs.Total }
+
+func activePGs(st *status.Status) (n int) {
+	for _, s := range st.PGs.States {
+		words := strings.Split(s.State, "+")
+		if slices.Contains(words, "active") && !slices.Contains(words, "wait") && !slices.Contains(words, "stale") {
+			n += s.Count
+		}
+	}
+	return n
+}
+
+// withTimeout limits a context to the time that the options allow for a start.
+func (u *startup) withTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
+	return context.WithTimeoutCause(ctx, u.opts.Timeout, fmt.Errorf("not healthy within %v: %w", u.opts.Timeout, context.DeadlineExceeded))
+}
