@@ -20,6 +20,8 @@ func TestNearestVerb(t *testing.T) {
 	for line, want := range map[string]string{
 		"osd lst": "ls", "osd list": "ls", "osd los": "ls", "osd tre": "tree", "osd stat": "stats", "osd purg": "", "osd dwon": "down",
 		"pool st": "", "pool gte": "get", "flag lst": "ls", "config gt": "get", "pg qeury": "query", "mon rn": "", "crsh": "crush", "remove": "",
+		"osd info": "", "osd inf": "df", "osd find": "", "osd is": "ls", "crush get-device-class": "", "crush gt-device-class": "", "crush get": "test",
+		"crush set-device-clas": "set-device-class", "flag get": "", "lab osd stat": "", "lab osd status": "", "pool craete": "create",
 	} {
 		words := strings.Fields(line)
 		cmd, rest, _ := root.Find(words[:len(words)-1])

@@ -1,6 +1,7 @@
 package cmdline
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -34,19 +35,38 @@ func EffectOf(cmd *cobra.Command) Effect {
 	return Changes
 }
 
-// NearestVerb returns the subcommand that was probably meant by a word, or "". One that changes something is returned only if none
-// that looks is similar, and one that can destroy something never.
+// NearestVerb returns the subcommand that was probably meant by a word, or "". One that changes something is returned
+// only if no query is similar and the word does not ask for one. One that can destroy something is never returned.
 func NearestVerb(cmd *cobra.Command, word string) string {
-	for _, e := range []Effect{Looks, Changes} {
-		var names []string
-		for _, sub := range cmd.Commands() {
-			if sub.IsAvailableCommand() && EffectOf(sub) == e {
-				names = append(names, sub.Name())
-			}
-		}
-		if near := Nearest(word, names); near != "" {
-			return near
+	var queries, changes []string
+	for _, sub := range cmd.Commands() {
+		switch e := EffectOf(sub); {
+		case !sub.IsAvailableCommand():
+		case e == Looks:
+			queries = append(queries, sub.Name())
+		case e == Changes && mayBeTypoOf(word, sub.Name()):
+			changes = append(changes, sub.Name())
 		}
 	}
-	return ""
+	return cmp.Or(Nearest(word, queries), Nearest(word, changes))
+}
+
+// queryWords are the words with which people ask for information, in Zeph, Ceph and other tools.
+var queryWords = strings.Fields("cat check count describe df diff display du dump exists find get has help history info inspect is " +
+	"list log ls map metadata ok perf print ps query read report safe search see show stat state stats status test top tree " +
+	"usage verify version view watch what where which who why")
+
+// mayBeTypoOf reports whether a word may be a misspelling of a command that changes something. It is not if it is
+// another word altogether, or if a part that the command does not have resembles a query, as "get" in get-device-class.
+func mayBeTypoOf(word, change string) bool {
+	if word = strings.ToLower(word); word == "" || word[0] != change[0] || len(word) > len(change)+1 {
+		return false
+	}
+	for part := range strings.FieldsFuncSeq(word, func(r rune) bool { return r == '-' || r == '_' }) {
+		alike := slices.DeleteFunc(slices.Clone(queryWords), func(q string) bool { return q[0] != part[0] })
+		if !strings.Contains("-"+change, "-"+part) && Nearest(part, alike) != "" {
+			return false
+		}
+	}
+	return true
 }
