@@ -17,6 +17,7 @@ const PlanHelp = `osd out|in|down|drain|remove ID...
 osd reweight ID W            (0 to 1)
 osd add ID W [CLASS] TYPE=NAME...
 crush add OSD W [CLASS] TYPE=NAME...
+crush create-or-move OSD W TYPE=NAME...
 crush weight OSD W
 crush move NAME TYPE=NAME...
 crush rm NAME
@@ -87,6 +88,11 @@ func applyEdit(m *osdmap.Map, words []string) (*osdmap.Map, error) {
 	case verb == "osd add" && len(rest) >= 3:
 		return addOSD(m, rest)
 	case verb == "crush add" && len(rest) >= 3:
+		return placeItem(m, rest)
+	case verb == "crush create-or-move" && len(rest) >= 3:
+		if id, err := parseOSD(rest[0]); err == nil && isInBucket(m, id) {
+			return moveItem(m, id.String(), rest[2:])
+		}
 		return placeItem(m, rest)
 	case verb == "crush weight" && len(rest) == 2:
 		return editItem(m, rest[0], func(c *crush.Map, id crush.ItemID) (*crush.Map, error) {
@@ -255,7 +261,7 @@ func placeItem(m *osdmap.Map, words []string) (*osdmap.Map, error) {
 	if !m.Exists(id) {
 		return nil, fmt.Errorf("%v: %w", id, osdmap.ErrUnknownOSD)
 	}
-	if held := m.Crush().Holds(); int(id) < len(held) && held[id] {
+	if isInBucket(m, id) {
 		if m, err = moveItem(m, name, where); err != nil {
 			return nil, err
 		}
@@ -266,6 +272,15 @@ func placeItem(m *osdmap.Map, words []string) (*osdmap.Map, error) {
 		return nil, err
 	}
 	return applyChange(m, func(c *osdmap.Change) { c.Crush = next })
+}
+
+// isInBucket reports whether the CRUSH map has an OSD in one of its buckets.
+func isInBucket(m *osdmap.Map, id osdmap.OSDID) bool {
+	if m.Crush() == nil {
+		return false
+	}
+	held := m.Crush().Holds()
+	return int(id) < len(held) && held[id]
 }
 
 func moveItem(m *osdmap.Map, name string, where []string) (*osdmap.Map, error) {

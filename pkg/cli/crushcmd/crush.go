@@ -21,6 +21,7 @@ func crushCommand(a *app.App) *cobra.Command {
 		crushTryCommand(a),
 		crushWhyCommand(a),
 		crushAddCommand(a),
+		crushCreateOrMoveCommand(a),
 		crushMoveCommand(a),
 		crushWeightCommand(a),
 		crushRemoveCommand(a),

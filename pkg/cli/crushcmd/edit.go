@@ -2,6 +2,7 @@ package crushcmd
 
 import (
 	"bufio"
+	"context"
 	"fmt"
 	"strconv"
 	"strings"
@@ -27,15 +28,9 @@ func crushAddCommand(a *app.App) *cobra.Command {
 	class := ""
 	cmd := itemCommand(a, cmdline.Verb("add ITEM WEIGHT TYPE=NAME...", "Add an OSD or a bucket to the cluster's map, or move it: crush add osd.3 1.0 host=h1 rack=r1",
 		cmdline.AtLeastOneArg("ITEM"), func(cmd *cobra.Command, args []string) error {
-			if len(args) < 3 {
-				return cmdline.Usagef(cmd, "%s is missing", []string{"WEIGHT", "TYPE=NAME"}[len(args)-1])
-			}
-			if err := crushWeight(args[1]); err != nil {
-				return cmdline.Usagef(cmd, "%w", err)
-			}
-			where, err := crushLocation(args[2:])
+			where, err := weightAndLocation(cmd, args)
 			if err != nil {
-				return cmdline.Usagef(cmd, "%w", err)
+				return err
 			}
 			edit := whatif.WordsEdit(append([]string{"crush", "add"}, args...)...)
 			if class != "" {
@@ -48,6 +43,54 @@ func crushAddCommand(a *app.App) *cobra.Command {
 		}))
 	cmd.Flags().StringVar(&class, "class", "", "device `CLASS` of the OSD, such as ssd, which rules can select")
 	return cmd
+}
+
+// weightAndLocation checks the arguments ITEM WEIGHT TYPE=NAME..., and returns the location.
+func weightAndLocation(cmd *cobra.Command, args []string) (app.Arguments, error) {
+	if len(args) < 3 {
+		return nil, cmdline.Usagef(cmd, "%s is missing", []string{"WEIGHT", "TYPE=NAME"}[len(args)-1])
+	}
+	if err := crushWeight(args[1]); err != nil {
+		return nil, cmdline.Usagef(cmd, "%w", err)
+	}
+	where, err := crushLocation(args[2:])
+	if err != nil {
+		return nil, cmdline.Usagef(cmd, "%w", err)
+	}
+	return where, nil
+}
+
+// crushCreateOrMoveCommand chooses between "crush add" and "crush move" itself, so it works with monitors of any release.
+func crushCreateOrMoveCommand(a *app.App) *cobra.Command {
+	return itemCommand(a, cmdline.Verb("create-or-move OSD WEIGHT TYPE=NAME...", "Add an OSD to the cluster's map with a weight; if it is there, move it and keep its weight",
+		cmdline.AtLeastOneArg("OSD"), func(cmd *cobra.Command, args []string) error {
+			number, err := cmdline.OSDNumber(args[0])
+			if err != nil {
+				return cmdline.Usagef(cmd, "%w", err)
+			}
+			where, err := weightAndLocation(cmd, args)
+			if err != nil {
+				return err
+			}
+			name, inBucket := "osd."+number, false
+			err = a.WithCluster(cmd, func(ctx context.Context, c app.Commander) error {
+				m, err := c.Map(ctx)
+				if err == nil {
+					id, known := m.Crush().ItemNamed(name)
+					held := m.Crush().Holds()
+					inBucket = known && id.IsDevice() && int(id) < len(held) && held[id]
+				}
+				return err
+			})
+			if err != nil {
+				return err
+			}
+			edit := whatif.WordsEdit(append([]string{"crush", "create-or-move", name}, args[1:]...)...)
+			if inBucket {
+				return whatif.RunChange(a, cmd, "crush move", where.With("name", name), edit)
+			}
+			return whatif.RunChange(a, cmd, "crush add", where.With("name", name).With("weight", args[1]), edit)
+		}))
 }
 
 func crushMoveCommand(a *app.App) *cobra.Command {
