@@ -8,7 +8,7 @@ SIM      = zeph/pkg/sim zeph/pkg/learn# they simulate, without concurrency: the 
 VCS      = $(shell git status >/dev/null 2>&1 && echo true || echo false)
 FUZZTIME = 10s
 
-.PHONY: help demo demo-placement image-binaries image-tar release release-check release-trial test $(CHECKS) page-test metrics-test wasm-test page race build s3 s3-test wheel bench bench-messenger bench-ceph bench-growth bench-failure bench-crowd fuzz mutants sim soak bench-sim sim-scale sim-reached sim-hashes words soak-crush soak-consensus soak-heartbeat soak-lab soak-update soak-s3 chaos picture picture-story clean
+.PHONY: help demo demo-placement image-binaries image-tar release release-check release-trial test $(CHECKS) page-test metrics-test wasm-test page race build s3 s3-test wheel bench bench-messenger bench-ceph bench-growth bench-failure bench-crowd fuzz mutants sim soak bench-sim sim-scale sim-reached sim-hashes soak-crush soak-consensus soak-heartbeat soak-lab soak-update soak-s3 chaos picture picture-story clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "make %-15s %s\n", $$1, $$2 }' Makefile
@@ -95,7 +95,7 @@ release-trial: ## install the Debian package on a new Debian with systemd, and s
 bench: ## run the benchmarks
 	@go test -run '^$$' -bench . -benchmem ./...
 
-bench-messenger: ## compare messengers: bare TCP, zmq4, gRPC, libzmq, Zeph
+bench-messenger: ## compare Zeph's messenger with bare TCP
 	@cd bench && go build -buildvcs=false -o ../bin/bench-messenger ./messenger
 	@bin/bench-messenger $(ARGS)
 
@@ -229,9 +229,6 @@ sim-reached: ## check that a fixed set of seeds reaches every rare state of the 
 
 sim-hashes: ## print the trace hashes of 200 runs (RUNS=200): a change in words alone keeps them
 	@go test ./pkg/sim -run TestManyHashes -hashes $(or $(RUNS),200) -timeout 0 -v | grep seed
-
-words: ## list phrases in comments, texts and docs that are hard to read; IN="pkg/osd docs"
-	@go run ./scripts/words $(IN)
 
 soak-consensus: ## test the replicated log under faults for hours of virtual time (SOAK=6h, SEED=1)
 	@go test ./pkg/consensus -run 'Soak|Damaged|Killed' -soak $(or $(SOAK),6h) -seed $(or $(SEED),1) -timeout 0 -v

@@ -1,13 +1,29 @@
 package crush
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"math"
 	"testing"
 )
 
-// TestNegLogIsCloseToTheLogarithm compares the fixed-point logarithm with the real one. (scripts/crush-ln compares it
-// exactly with Ceph's.) It must fall as u grows, except for the last u, because Ceph's table ends 2^32 below 2^48.
+// TestNegLogIsPinned hashes the tables and every logarithm. These values were verified one by one against crushtool
+// (docs/decisions/0002-crush-numbers.md), and changing any of them would move data.
+func TestNegLogIsPinned(t *testing.T) {
+	t.Parallel()
+	h := sha256.New()
+	fmt.Fprintln(h, lnTable, lnFine)
+	for u := range 1 << 16 {
+		fmt.Fprintln(h, negLog(uint16(u)))
+	}
+	const want = "6d650576578255519e50c0742b3865700bdfef395ef2a8852756013d0dc98468"
+	if got := fmt.Sprintf("%x", h.Sum(nil)); got != want {
+		t.Errorf("the logarithm's hash is %s, want %s", got, want)
+	}
+}
+
+// TestNegLogIsCloseToTheLogarithm compares the fixed-point logarithm with the real one. It must fall as u grows, except
+// for the last u, because Ceph's table ends 2^32 below 2^48.
 func TestNegLogIsCloseToTheLogarithm(t *testing.T) {
 	t.Parallel()
 	const unit = 1 << 44
