@@ -2,25 +2,18 @@ package main
 
 import (
 	"context"
-	_ "embed"
 	"fmt"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"strconv"
 )
 
-//go:embed librados/load.c
-var loadSource []byte
-
-// buildLoad compiles the program that measures Ceph.
+// buildLoad compiles the client that measures Ceph. It is a separate binary because it links librados.
 func (c *ceph) buildLoad(ctx context.Context) error {
-	program := filepath.Join(c.folder, "load")
-	if err := os.WriteFile(program+".c", loadSource, 0o600); err != nil {
-		return err
-	}
-	if err := output(command(ctx, "cc", "-O2", "-o", program, program+".c", "-lrados", "-lpthread"), nil); err != nil {
-		return fmt.Errorf("%w\non Debian, run %s", err, install)
+	build := command(ctx, "go", "build", "-C", "bench", "-buildvcs=false", "-tags", "librados",
+		"-o", filepath.Join(c.folder, "load"), "./ceph/librados")
+	if err := output(build, nil); err != nil {
+		return fmt.Errorf("%w\nrun make bench-ceph at the root of the source tree; on Debian, first run %s", err, install)
 	}
 	return nil
 }

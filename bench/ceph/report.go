@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"zeph/bench/internal/figures"
+	"zeph/internal/stats"
 )
 
 // report has the results of a run.
@@ -127,7 +128,7 @@ func (r *report) medians() figures.Table {
 				for _, got := range all {
 					values = append(values, field(got))
 				}
-				line = append(line, figures.Number(figures.Median(values)))
+				line = append(line, figures.Number(stats.Median(values)))
 			}
 			t.Rows = append(t.Rows, append(line, strconv.Itoa(len(all))))
 		}
@@ -191,7 +192,7 @@ func compare(system, base []reading) (comparison, bool) {
 			}
 		}
 	}
-	return comparison{figures.Median(ops), figures.Median(p99), figures.Median(osds), figures.Median(client)}, len(ops) > 0
+	return comparison{stats.Median(ops), stats.Median(p99), stats.Median(osds), stats.Median(client)}, len(ops) > 0
 }
 
 // verdict returns which targets are not met. A rate of 0 is no target.

@@ -63,8 +63,8 @@ func (b *bench) measureChange(ctx context.Context, c *cluster, l load, do func(c
 	if err != nil {
 		return nil, err
 	}
-	r := c.run(ctx, l)
-	defer r.stop()
+	r := c.driven(l).Start(ctx)
+	defer r.Stop()
 	began := time.Now()
 	if err := sleep(ctx, 2*b.each()); err != nil {
 		return nil, err
@@ -78,7 +78,7 @@ func (b *bench) measureChange(ctx context.Context, c *cluster, l load, do func(c
 		return nil, err
 	}
 	ended := time.Now()
-	if err := r.stop(); err != nil {
+	if err := r.Stop().Err(); err != nil {
 		return nil, err
 	}
 	is, err := c.pgs(ctx)
@@ -88,7 +88,8 @@ func (b *bench) measureChange(ctx context.Context, c *cluster, l load, do func(c
 	seconds := clean.Sub(changed).Seconds()
 	v := values{moved: movedBytes(was, is) / mib, took: seconds, rate: movedBytes(was, is) / mib / seconds}
 	if l.inFlight > 0 {
-		earlier, meanwhile, later := r.between(began, changed), r.between(changed, clean), r.between(clean, ended)
+		earlier, meanwhile := figuresOf(r.Between(began, changed)), figuresOf(r.Between(changed, clean))
+		later := figuresOf(r.Between(clean, ended))
 		v[before], v[during], v[after] = earlier[opsPerS], meanwhile[opsPerS], later[opsPerS]
 		v[slower] = 100 * (1 - meanwhile[opsPerS]/((earlier[opsPerS]+later[opsPerS])/2)) // another number of OSDs has another speed
 		v[p99Before], v[p99During] = earlier[p99], meanwhile[p99]
@@ -159,8 +160,8 @@ func measureJoin(ctx context.Context, b *bench) error {
 			return err
 		}
 		n := either(b, 10, 3)
-		r := c.run(ctx, l)
-		defer r.stop()
+		r := c.driven(l).Start(ctx)
+		defer r.Stop()
 		began := time.Now()
 		if err := c.addTogether(ctx, n); err != nil {
 			return err
@@ -169,14 +170,14 @@ func measureJoin(ctx context.Context, b *bench) error {
 		if err != nil {
 			return err
 		}
-		if err := r.stop(); err != nil {
+		if err := r.Stop().Err(); err != nil {
 			return err
 		}
 		is, newest, err := c.up(ctx)
 		if err != nil {
 			return err
 		}
-		v := r.between(began, clean)
+		v := figuresOf(r.Between(began, clean))
 		v[took], v[epochs], v[bootEpochs] = clean.Sub(began).Seconds(), float64(newest-epoch), float64(added(was, is))
 		return b.add("200 writes/s", float64(n), v)
 	})

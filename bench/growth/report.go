@@ -12,6 +12,7 @@ import (
 	"strconv"
 
 	"zeph/bench/internal/figures"
+	"zeph/internal/stats"
 )
 
 // report has the results of one run or several.
@@ -93,7 +94,7 @@ func (r *report) medians(series string) []reading {
 				}
 			}
 			if len(found) > 0 {
-				got.Figures[name] = figures.Median(found)
+				got.Figures[name] = stats.Median(found)
 			}
 		}
 		list = append(list, got)

@@ -29,12 +29,9 @@ const (
 // aims returns the aims of the messenger, with the results of this run.
 func (r *report) aims() []aim {
 	return []aim{
-		r.times("share of bare TCP, 4 KiB, 64 in flight", "raw", kib4, 64, 0.6),
-		r.times("share of bare TCP, 4 MiB, 16 in flight", "raw", mib4, 16, 0.9),
-		r.times("times stock zmq4, 0 B, 64 in flight", "stock", 0, 64, 5),
-		r.times("times stock zmq4, 4 KiB, 64 in flight", "stock", kib4, 64, 5),
+		r.share("share of bare TCP, 4 KiB, 64 in flight", kib4, 64, 0.6),
+		r.share("share of bare TCP, 4 MiB, 16 in flight", mib4, 16, 0.9),
 		r.latency("p50 against bare TCP, 0 B, 1 in flight", 3),
-		r.times("times gRPC, 4 KiB, 64 in flight", "grpc", kib4, 64, 3),
 		r.heartbeats("p99 of a heartbeat beside 4 MiB calls, ms", 10),
 		r.allocations("allocations a message, 4 KiB, 64 in flight", 2),
 		r.inproc("inproc calls in a second", 1e6),
@@ -43,10 +40,10 @@ func (r *report) aims() []aim {
 	}
 }
 
-// times returns how many times as fast as another variant Zeph should be.
-func (r *report) times(text, than string, size, window int, want float64) aim {
+// share returns an aim for Zeph's call rate as a fraction of bare TCP's.
+func (r *report) share(text string, size, window int, want float64) aim {
 	zeph, ok := r.find("zeph", "call", size, window)
-	other, also := r.find(than, "call", size, window)
+	other, also := r.find("raw", "call", size, window)
 	if !ok || !also || other.Ops == 0 {
 		return aim{text: text, want: want}
 	}
@@ -67,7 +64,7 @@ func (r *report) latency(text string, want float64) aim {
 // answer.
 func (r *report) allocations(text string, want float64) aim {
 	a := aim{text: text, want: want, atMost: true}
-	if call, ok := r.find("zeph", "call", kib4, 64); ok && call.Allocs >= 0 {
+	if call, ok := r.find("zeph", "call", kib4, 64); ok {
 		a.measured, a.ok = call.Allocs/2, true
 	}
 	return a

@@ -5,6 +5,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"zeph/internal/stats"
 )
 
 // sample is what the client has measured.
@@ -25,7 +27,7 @@ func drive(dial dialer, addr string, l load, begin func()) (sample, error) {
 		load: l, start: time.Now(), sent: make([]atomic.Int64, l.window),
 		counted: make(chan struct{}, 1), broken: make(chan error, 1),
 	}
-	d.latencies.Store(new(histogram))
+	d.latencies.Store(new(stats.Histogram))
 	c, err := dial(addr, l, d.answered, d.fail)
 	if err != nil {
 		return sample{}, fmt.Errorf("dial %s: %w", addr, err)
@@ -42,8 +44,8 @@ type driver struct {
 	load
 	start     time.Time
 	client    atomic.Pointer[client]
-	latencies atomic.Pointer[histogram] // latencies of the current phase
-	sent      []atomic.Int64            // by slot: time of sending in nanoseconds since start
+	latencies atomic.Pointer[stats.Histogram] // latencies of the current phase
+	sent      []atomic.Int64                  // by slot: time of sending in nanoseconds since start
 	stopping  atomic.Bool
 	open      sync.WaitGroup
 	counted   chan struct{}
@@ -59,7 +61,7 @@ func (d *driver) answered(slot uint64) {
 	}
 	now := int64(time.Since(d.start))
 	was := d.sent[slot].Swap(now)
-	d.latencies.Load().add(time.Duration(now - was))
+	d.latencies.Load().Add(time.Duration(now - was))
 	if d.stopping.Load() {
 		d.open.Done()
 		return
@@ -94,23 +96,23 @@ func (d *driver) calls(c client, begin func()) (sample, error) {
 	if err != nil {
 		return sample{}, err
 	}
-	s.Ops = int64(measured.count())
-	s.P50, s.P99 = int64(measured.quantile(0.5)), int64(measured.quantile(0.99))
+	s.Ops = int64(measured.Count())
+	s.P50, s.P99 = int64(measured.Percentile(50)), int64(measured.Percentile(99))
 	return s, d.stop()
 }
 
 // measure waits for the measured time, and until at least one call has ended. It returns the latencies and
 // the usage.
-func (d *driver) measure(begin func()) (sample, *histogram, error) {
-	measured := new(histogram)
+func (d *driver) measure(begin func()) (sample, *stats.Histogram, error) {
+	measured := new(stats.Histogram)
 	before, t := usageNow(), time.Now()
 	d.latencies.Store(measured)
 	begin()
 	err := d.wait(d.measured)
-	for deadline := time.Now().Add(answerTimeout); err == nil && measured.count() == 0 && time.Now().Before(deadline); {
+	for deadline := time.Now().Add(answerTimeout); err == nil && measured.Count() == 0 && time.Now().Before(deadline); {
 		err = d.wait(time.Millisecond)
 	}
-	d.latencies.Store(new(histogram))
+	d.latencies.Store(new(stats.Histogram))
 	elapsed := time.Since(t)
 	return sample{Time: int64(elapsed), Usage: usageNow().since(before)}, measured, err
 }

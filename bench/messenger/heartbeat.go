@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"zeph/internal/stats"
 	"zeph/pkg/messenger"
 	"zeph/pkg/messenger/zmq"
 	"zeph/pkg/wire"
@@ -54,7 +55,7 @@ func pingBeside(ctx context.Context, m *messenger.Messenger, to messenger.Peer, 
 		return nil, err
 	case <-begun:
 	}
-	var seen histogram
+	var seen stats.Histogram
 	err := ping(ctx, m.Link(to, wire.Heartbeat), pings, &seen)
 	if err != nil {
 		return nil, err
@@ -62,8 +63,8 @@ func pingBeside(ctx context.Context, m *messenger.Messenger, to messenger.Peer, 
 	if err := <-ended; err != nil {
 		return nil, err
 	}
-	ms := func(q float64) float64 { return float64(seen.quantile(q)) / 1e6 }
-	return &heartbeat{Pings: pings, P50: ms(0.5), P99: ms(0.99),
+	ms := func(p float64) float64 { return float64(seen.Percentile(p)) / 1e6 }
+	return &heartbeat{Pings: pings, P50: ms(50), P99: ms(99),
 		BulkBytes: float64(bulk.Ops) * float64(l.size) / float64(bulk.Time) * 1e3}, nil
 }
 
@@ -75,7 +76,7 @@ func linkDialer(m *messenger.Messenger, to messenger.Peer) dialer {
 }
 
 // ping sends n pings at regular times, whether or not the previous ones were answered.
-func ping(ctx context.Context, link *messenger.Link, n int, seen *histogram) error {
+func ping(ctx context.Context, link *messenger.Link, n int, seen *stats.Histogram) error {
 	beat := time.NewTicker(pingEvery)
 	defer beat.Stop()
 	results := make(chan error, n)
@@ -85,7 +86,7 @@ func ping(ctx context.Context, link *messenger.Link, n int, seen *histogram) err
 		link.Go(m, callTimeout, func(answer *messenger.Message, err error) {
 			if err == nil {
 				answer.Release()
-				seen.add(time.Since(sent))
+				seen.Add(time.Since(sent))
 			}
 			results <- err
 		})

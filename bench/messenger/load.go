@@ -37,7 +37,7 @@ func (l load) kind() string {
 	return "call"
 }
 
-// args returns the load as arguments for a child process. The C program parses them, too.
+// args returns the load as arguments for a child process.
 func (l load) args() []string {
 	return []string{
 		l.kind(), strconv.Itoa(l.size), strconv.Itoa(l.window),

@@ -1,5 +1,4 @@
-// Messenger compares ways to send messages between two processes: bare TCP, the sockets of zmq4, gRPC, libzmq
-// and Zeph's messenger. The README in the folder above describes it.
+// Messenger compares Zeph's messenger with bare TCP, between two processes. bench/README.md describes it.
 package main
 
 import (
@@ -64,11 +63,10 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 // runAll measures what the options ask for. The first error names the measurements that failed, and the second is the
 // reason why there is no report.
 func runAll(ctx context.Context, o options, args []string, progress io.Writer) (*report, error, error) {
-	defer removeLibzmq()
 	if o.profile != "" {
 		os.Setenv(profileEnv, o.profile) // the two processes of a measurement read it
 	}
-	vs := available(ctx, o.variants, progress)
+	vs := o.variants
 	r := newReport(o, args, vs)
 	loads := o.loads()
 	all, failed := measureAll(ctx, vs, loads, o.rounds, progress)

@@ -8,11 +8,11 @@ import (
 )
 
 func TestOptions(t *testing.T) {
-	o, err := parseOptions(strings.Fields("-only raw,stock -sizes 0,512B,4KiB,4MiB -windows 1,64,256 -parts call,oneway"), io.Discard)
+	o, err := parseOptions(strings.Fields("-only raw,sealed -sizes 0,512B,4KiB,4MiB -windows 1,64,256 -parts call,oneway"), io.Discard)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := names(o.variants); got != "raw,stock" {
+	if got := names(o.variants); got != "raw,sealed" {
 		t.Errorf("variants %s", got)
 	}
 	if want := []int{0, 512, 4096, 4 << 20}; !slices.Equal(o.sizes, want) {

@@ -11,7 +11,7 @@ type reading struct {
 	ops        float64 // per second
 	p50, p99   float64 // microseconds
 	cpu        float64 // microseconds per operation, both ends
-	allocs     float64 // per operation, both ends; negative: not counted
+	allocs     float64 // per operation, both ends
 	clientPeak float64 // MiB
 	serverPeak float64
 }
@@ -63,15 +63,11 @@ func newReading(s sample, srv usage) (reading, error) {
 		return reading{}, fmt.Errorf("no operation ended within the measured time")
 	}
 	ops := float64(s.Ops)
-	r := reading{
+	return reading{
 		ops: ops / (float64(s.Time) / 1e9),
 		p50: float64(s.P50) / 1e3, p99: float64(s.P99) / 1e3,
 		cpu:        float64(s.Usage.CPU+srv.CPU) / ops,
 		allocs:     float64(s.Usage.Mallocs+srv.Mallocs) / ops,
 		clientPeak: float64(s.Usage.Peak) / 1024, serverPeak: float64(srv.Peak) / 1024,
-	}
-	if s.Usage.Mallocs < 0 || srv.Mallocs < 0 {
-		r.allocs = -1
-	}
-	return r, nil
+	}, nil
 }

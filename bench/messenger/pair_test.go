@@ -12,15 +12,6 @@ import (
 func TestVariants(t *testing.T) {
 	for _, v := range variants {
 		t.Run(v.name, func(t *testing.T) {
-			if v.missing != nil {
-				t.Cleanup(removeLibzmq)
-				if err := v.missing(t.Context()); err != nil {
-					if os.Getenv("CI") != "" {
-						t.Fatal(err)
-					}
-					t.Skip(err)
-				}
-			}
 			const ms = time.Millisecond
 			for _, l := range []load{
 				{window: 1, warmUp: ms, measured: 20 * ms},

@@ -41,11 +41,8 @@ func start(ctx context.Context, v *variant, args ...string) (*process, error) {
 	return p, nil
 }
 
-// end returns the command for one end of the variant: the variant's own program, or this one.
+// end returns the command that runs this binary as one end of the variant.
 func (v *variant) end(ctx context.Context, args ...string) *exec.Cmd {
-	if v.command != nil {
-		return v.command(ctx, args...)
-	}
 	self, err := os.Executable()
 	if err != nil {
 		self = os.Args[0]

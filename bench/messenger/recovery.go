@@ -11,11 +11,10 @@ import (
 	"syscall"
 	"time"
 
+	"zeph/internal/stats"
 	"zeph/pkg/messenger"
 	"zeph/pkg/messenger/zmq"
 	"zeph/pkg/wire"
-
-	"zeph/bench/internal/figures"
 )
 
 // serveRestarted runs a server at a given endpoint. It prints "listening TIME ADDRS", with the time in
@@ -64,8 +63,8 @@ func measureRecovery(ctx context.Context, restarts, stops int) (*recovery, error
 		stopped = append(stopped, ms)
 	}
 	return &recovery{
-		Restarts: restarts, RestartP50: figures.Median(killed), RestartWorst: slices.Max(killed),
-		Stops: stops, ContP50: figures.Median(stopped), ContWorst: slices.Max(stopped),
+		Restarts: restarts, RestartP50: stats.Median(killed), RestartWorst: slices.Max(killed),
+		Stops: stops, ContP50: stats.Median(stopped), ContWorst: slices.Max(stopped),
 	}, nil
 }
 

@@ -5,11 +5,11 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"runtime/debug"
 	"slices"
 	"strings"
 
 	"zeph/bench/internal/figures"
+	"zeph/internal/stats"
 )
 
 // report has the results of a run.
@@ -39,7 +39,7 @@ type result struct {
 	P50        float64 `json:"p50_us"`     // 0 for one-way messages
 	P99        float64 `json:"p99_us"`     // 0 for one-way messages
 	CPU        float64 `json:"cpu_us"`     // per operation, both processes
-	Allocs     float64 `json:"allocs"`     // per operation, both processes; negative: not counted
+	Allocs     float64 `json:"allocs"`     // per operation, both processes
 	ClientPeak float64 `json:"client_mib"` // resident memory
 	ServerPeak float64 `json:"server_mib"` // resident memory
 	Rounds     int     `json:"rounds"`     // number of rounds that were measured
@@ -84,7 +84,7 @@ func newResult(name string, l load, rs []reading) result {
 		for _, r := range rs {
 			values = append(values, field(r))
 		}
-		return figures.Median(values)
+		return stats.Median(values)
 	}
 	ops := func(a, b reading) int { return cmp.Compare(a.ops, b.ops) }
 	return result{
@@ -115,7 +115,7 @@ func (r *report) find(variant, kind string, size, window int) (result, bool) {
 func newReport(o options, args []string, vs []*variant) *report {
 	r := &report{
 		Command: command(args),
-		Machine: figures.Machine() + versions(),
+		Machine: figures.Machine(),
 		Method: fmt.Sprintf("medians of %d rounds, each %v after %v of warming up, two new processes for each measurement, loopback",
 			o.rounds, o.measured, o.warmUp),
 	}
@@ -142,19 +142,4 @@ func readReport(file string) (*report, error) {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
 	return &r, nil
-}
-
-// versions returns the versions of the libraries that are measured.
-func versions() string {
-	info, _ := debug.ReadBuildInfo()
-	if info == nil {
-		return ""
-	}
-	var s string
-	for _, dep := range info.Deps {
-		if dep.Path == "google.golang.org/grpc" || dep.Path == "github.com/go-zeromq/zmq4" {
-			s += ", " + dep.Path[strings.LastIndex(dep.Path, "/")+1:] + " " + dep.Version
-		}
-	}
-	return s
 }

@@ -25,8 +25,7 @@ func example() *report {
 		Variants: []about{{"raw", "bare TCP"}, {"zeph", "ours"}},
 		Results: []result{
 			cell("raw", "call", 0, 1, 50e3, 10, 0), cell("zeph", "call", 0, 1, 20e3, 25, 1),
-			cell("raw", "call", kib4, 64, 500e3, 80, 0), cell("libzmq", "call", kib4, 64, 150e3, 90, -1),
-			cell("zeph", "call", kib4, 64, 250e3, 150, 5), cell("grpc", "call", kib4, 64, 80e3, 400, 20),
+			cell("raw", "call", kib4, 64, 500e3, 80, 0), cell("zeph", "call", kib4, 64, 250e3, 150, 5),
 			cell("raw", "oneway", mib4, 1, 1e3, 0, 0), cell("zeph", "oneway", mib4, 1, 2e3, 0, 1),
 		},
 		Inproc:    []result{cell("zeph", "call", 0, 64, 900e3, 60, 2), cell("zeph", "call", 0, 256, 1.1e6, 200, 2)},
@@ -39,10 +38,7 @@ func TestAims(t *testing.T) {
 	want := map[string]string{
 		"share of bare TCP, 4 KiB, 64 in flight":     "not met",
 		"share of bare TCP, 4 MiB, 16 in flight":     "not measured",
-		"times stock zmq4, 0 B, 64 in flight":        "not measured",
-		"times stock zmq4, 4 KiB, 64 in flight":      "not measured",
 		"p50 against bare TCP, 0 B, 1 in flight":     "met",
-		"times gRPC, 4 KiB, 64 in flight":            "met",
 		"p99 of a heartbeat beside 4 MiB calls, ms":  "not met",
 		"allocations a message, 4 KiB, 64 in flight": "not met",
 		"inproc calls in a second":                   "met",
@@ -137,9 +133,6 @@ func TestNewReading(t *testing.T) {
 	}
 	if want := (reading{ops: 200, p50: 1.5, cpu: 4, allocs: 2, clientPeak: 2, serverPeak: 1}); r != want {
 		t.Errorf("%+v, expected %+v", r, want)
-	}
-	if r, _ = newReading(sample{Ops: 1, Time: 1, Usage: usage{0, -1, 0}}, usage{0, -1, 0}); r.allocs >= 0 {
-		t.Errorf("allocations that nobody counted: %v", r.allocs)
 	}
 	if _, err := newReading(sample{Time: 1}, usage{}); err == nil {
 		t.Error("a rate of nothing")

@@ -9,22 +9,6 @@ import (
 	"zeph/bench/internal/figures"
 )
 
-// available returns the variants that can be measured on this machine. For each other one it prints what is
-// missing.
-func available(ctx context.Context, vs []*variant, progress io.Writer) []*variant {
-	var here []*variant
-	for _, v := range vs {
-		if v.missing != nil {
-			if err := v.missing(ctx); err != nil {
-				fmt.Fprintf(progress, "%s is skipped: %v\n", v.name, err)
-				continue
-			}
-		}
-		here = append(here, v)
-	}
-	return here
-}
-
 // key identifies a row of the table.
 type key struct {
 	variant string

@@ -88,12 +88,7 @@ func (r *recovery) grid() figures.Table {
 		}}
 }
 
-func allocs(n float64) string {
-	if n < 0 {
-		return "-"
-	}
-	return strconv.FormatFloat(n, 'f', 1, 64)
-}
+func allocs(n float64) string { return strconv.FormatFloat(n, 'f', 1, 64) }
 
 // megabytes returns the payload per second in millions of bytes.
 func megabytes(c result) string {

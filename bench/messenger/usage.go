@@ -11,7 +11,7 @@ import (
 // usage has the resources that a process has used since its start.
 type usage struct {
 	CPU     int64 `json:"cpu"`     // microseconds, user and system
-	Mallocs int64 `json:"mallocs"` // number of heap objects; -1: not counted
+	Mallocs int64 `json:"mallocs"` // number of heap objects
 	Peak    int64 `json:"peak"`    // most memory in KiB; 0: unknown
 }
 
@@ -26,9 +26,7 @@ func usageNow() usage {
 // since returns what was used after an earlier usage. The peak does not change.
 func (u usage) since(earlier usage) usage {
 	u.CPU -= earlier.CPU
-	if u.Mallocs >= 0 {
-		u.Mallocs -= earlier.Mallocs
-	}
+	u.Mallocs -= earlier.Mallocs
 	return u
 }
 

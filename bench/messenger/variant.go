@@ -1,23 +1,14 @@
 package main
 
-import (
-	"context"
-	"os/exec"
-)
-
 // variant is a way to send messages between two processes.
 type variant struct {
-	name    string
-	about   string
-	missing func(ctx context.Context) error // returns why the variant cannot be measured on this machine; nil: it always can
+	name  string
+	about string
 
 	// serve listens, calls ready with its address, and counts and answers messages until the process ends.
 	serve func(l load, ready func(addr string)) error
 
 	dial dialer
-
-	// command returns the command for an end that is a program of its own; nil: this program runs both ends.
-	command func(ctx context.Context, args ...string) *exec.Cmd
 }
 
 // dialer connects to a server. After that, answered is called with the slot of each answer, perhaps by
@@ -34,7 +25,7 @@ type client interface {
 	flush() error
 }
 
-var variants = []*variant{raw, rawQueued, zeph, sealed, stock, overGRPC, libzmq}
+var variants = []*variant{raw, rawQueued, zeph, sealed}
 
 func variantNamed(name string) *variant {
 	for _, v := range variants {

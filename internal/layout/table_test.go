@@ -40,6 +40,8 @@ pkg/scenario         core  status,units                                      yam
 pkg/sim              core  core,mon,osd,objecter,store/mem,history,scenario,view  -
 
 internal/script      io    -                                                 -
+internal/stats       io    -                                                 -
+internal/loadgen     io    internal/stats                                    -
 pkg/buffers          io    -                                                 -
 pkg/auth             io    wire,caps                                         noise
 pkg/login            io    wire                                              oidc,oauth2
@@ -84,7 +86,7 @@ pkg/cli/app          io    cli/localfile,cli/render,daemon                   cob
 pkg/cli/mapinput     io    cli/app                                           cobra
 pkg/cli/whatif       io    cli/mapinput                                      cobra
 pkg/cli/clustercmd   io    cli/whatif,osd,view                               cobra
-pkg/cli/objectcmd    io    cli/app,trace                                     cobra,progress
+pkg/cli/objectcmd    io    cli/app,trace,internal/loadgen                    cobra,progress
 pkg/cli/authcmd      io    cli/app,mon                                       cobra
 pkg/cli/crushcmd     io    cli/whatif                                        cobra
 pkg/cli/simcmd       io    cli/app,play                                      cobra,pflag
@@ -110,10 +112,10 @@ cmd/zeph-mon         io    mondaemon                                         -
 cmd/zeph-osd         io    osddaemon                                         -
 cmd/play             io    play                                              -
 scripts/*            io    placement,wire                                    -
-scripts/demo         io    lab,units                                             -
-scripts/bench-failure       io  lab                                          -
-scripts/bench-crowd         io  lab                                          -
-scripts/soak-heartbeat      io  lab                                          -
+scripts/demo         io    lab,units,internal/loadgen                        -
+scripts/bench-failure       io  lab,internal/loadgen                         -
+scripts/bench-crowd         io  lab,internal/loadgen                         -
+scripts/soak-heartbeat      io  lab,internal/loadgen                         -
 scripts/soak-lab     io    chaos                                             -
 scripts/hunt         io    sim                                               -
 scripts/release      io    cli,mondaemon,osddaemon                           cobra,pflag

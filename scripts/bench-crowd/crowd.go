@@ -9,9 +9,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"slices"
 	"strconv"
-	"time"
 )
 
 // crowd is the processes that run the clients.
@@ -68,7 +66,6 @@ func (c *crowd) ask(question string) (answers, error) {
 		all.Failed += s.Failed
 		all.Cause = cmp.Or(all.Cause, s.Cause)
 	}
-	slices.Sort(all.After)
 	return all, nil
 }
 
@@ -79,9 +76,4 @@ func (c *crowd) end() error {
 		errs = append(errs, p.cmd.Wait())
 	}
 	return errors.Join(errs...)
-}
-
-// percentile returns how long it took until a share of the served clients had been served.
-func (s *answers) percentile(share float64) time.Duration {
-	return s.After[int(share*float64(len(s.After)-1))].Round(10 * time.Millisecond)
 }

@@ -20,6 +20,7 @@ import (
 	"syscall"
 	"time"
 
+	"zeph/internal/stats"
 	"zeph/pkg/lab"
 )
 
@@ -67,6 +68,7 @@ func bench(ctx context.Context, o options) (err error) {
 		return err
 	}
 	defer w.client.Close()
+	defer w.Stop()
 	crowd, err := startCrowd(ctx, l.ClusterFile(), o)
 	if err != nil {
 		return err
@@ -124,21 +126,27 @@ func restart(ctx context.Context, l *lab.Lab) error {
 
 // measure runs a phase and prints its figures.
 func measure(ctx context.Context, name string, do func(context.Context) (answers, error), l *lab.Lab, c *crowd, w *writer) error {
-	w.reset()
+	w.Lap()
 	before, began := processorTimes(l, c), time.Now()
 	s, err := do(ctx)
-	took, after := time.Since(began), processorTimes(l, c)
+	took, after, writes := time.Since(began), processorTimes(l, c), w.Lap()
 	fmt.Printf("%s, %.1f s\n", name, took.Seconds())
 	if len(s.After) > 0 {
-		fmt.Printf("  clients served after: half %v, 99%% %v, all %v\n", s.percentile(0.5), s.percentile(0.99), s.percentile(1))
+		var waits stats.Histogram
+		for _, d := range s.After {
+			waits.Add(d)
+		}
+		fmt.Printf("  clients served after: half %.2f s, 99%% %.2f s, all %.2f s\n",
+			waits.Percentile(50).Seconds(), waits.Percentile(99).Seconds(), waits.Max().Seconds())
 	}
 	if s.Failed > 0 {
 		err = errors.Join(err, fmt.Errorf("%d clients gave up, one because of: %s", s.Failed, s.Cause))
 	}
-	fmt.Printf("  %v\n  processor time:", w)
+	fmt.Printf("  %d writes, the slowest took %v, longest time without one %v\n  processor time:",
+		writes.Latency.Count(), writes.Latency.Max().Round(time.Millisecond), writes.Stall.Round(time.Millisecond))
 	for _, kind := range []string{monitors, osds, clients} {
 		fmt.Printf(" %s %.1f s", kind, after.since(before, kind).Seconds())
 	}
 	fmt.Println()
-	return errors.Join(err, w.failure())
+	return errors.Join(err, writes.Err())
 }

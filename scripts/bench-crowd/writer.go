@@ -5,9 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 	"time"
 
+	"zeph/internal/loadgen"
 	"zeph/pkg/client"
 	"zeph/pkg/lab"
 	"zeph/pkg/osdmap"
@@ -25,12 +25,7 @@ type writer struct {
 	client *client.Client
 	pool   client.Pool
 	upFrom map[osdmap.OSDID]osdmap.Epoch // the epoch in which each OSD came up, as known when the writer started
-
-	mu      sync.Mutex
-	writes  int
-	slowest time.Duration
-	began   time.Time // start of the write under way
-	err     error
+	*loadgen.Driver
 }
 
 // newWriter writes each object once, and then continues in the background with rate writes a second; 0: without pauses.
@@ -51,59 +46,17 @@ func newWriter(ctx context.Context, l *lab.Lab, rate int) (*writer, error) {
 	if w.upFrom, err = w.up(ctx); err != nil {
 		return nil, errors.Join(err, c.Close())
 	}
-	go func() {
-		var pace <-chan time.Time
-		if rate > 0 {
-			tick := time.NewTicker(time.Second / time.Duration(rate))
-			defer tick.Stop()
-			pace = tick.C
-		}
-		for i := 0; ctx.Err() == nil; i = (i + 1) % objects {
-			if pace != nil {
-				<-pace
-			}
-			if err := w.write(ctx, i); errors.Is(err, client.ErrClosed) {
-				return
-			}
-		}
-	}()
+	load := loadgen.Load{Workers: 1, Op: func(ctx context.Context, _, n int) error { return w.write(ctx, n%objects) }}
+	if rate > 0 {
+		load.Interval = func() time.Duration { return time.Second / time.Duration(rate) }
+	}
+	w.Driver = load.Start(ctx)
 	return w, nil
 }
 
 func (w *writer) write(ctx context.Context, i int) error {
-	began := time.Now()
-	w.mu.Lock()
-	w.began = began
-	w.mu.Unlock()
 	_, err := w.pool.Put(ctx, object(i), bytes.NewReader(make([]byte, objectSize)), client.PutOptions{})
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.writes++
-	w.slowest = max(w.slowest, time.Since(began))
-	if ctx.Err() == nil && !errors.Is(err, client.ErrClosed) {
-		w.err = errors.Join(w.err, err)
-	}
 	return err
-}
-
-// reset clears the figures, before the next phase.
-func (w *writer) reset() {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.writes, w.slowest, w.err = 0, 0, nil
-}
-
-func (w *writer) failure() error {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.err
-}
-
-// String describes the writes since reset.
-func (w *writer) String() string {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return fmt.Sprintf("%d writes, the slowest took %v", w.writes, max(w.slowest, time.Since(w.began)).Round(time.Millisecond))
 }
 
 // up returns the OSDs that are up, and the epoch in which each came up.

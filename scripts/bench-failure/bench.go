@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"zeph/internal/loadgen"
 	"zeph/pkg/client"
 	"zeph/pkg/lab"
 	"zeph/pkg/osdmap"
@@ -254,18 +255,18 @@ func (b *bench) faultMon(ctx context.Context, leads bool, fault, mend func(conte
 		}
 	}
 	victim = "mon." + victim
-	writing, stop := context.WithCancel(ctx)
-	defer stop()
-	longest := make(chan time.Duration, 1)
-	go func() { longest <- b.write(writing) }()
+	writer := loadgen.Load{Workers: 1, Op: func(ctx context.Context, _, n int) error {
+		return b.put(ctx, b.names[n%len(b.names)])
+	}}.Start(ctx)
+	defer writer.Stop()
 	began := time.Now()
 	if err := fault(ctx, victim); err != nil {
 		return nil, err
 	}
 	s, err := measure(ctx, began, map[string]func(context.Context) error{"next command": b.command})
-	stop()
-	s["longest wait of a writer"] = <-longest
-	return s, errors.Join(err, mend(ctx, victim))
+	writes := writer.Stop()
+	s["longest wait of a writer"] = writes.Stall
+	return s, errors.Join(err, writes.Err(), mend(ctx, victim))
 }
 
 // command sets a flag and clears it again. That succeeds only if a monitor leads.
@@ -277,17 +278,4 @@ func (b *bench) command(ctx context.Context) error {
 		}
 		return err == nil, err
 	})
-}
-
-// write writes until ctx ends, and returns the longest wait for an acknowledgement.
-func (b *bench) write(ctx context.Context) time.Duration {
-	var longest time.Duration
-	for i := 0; ctx.Err() == nil; i++ {
-		began := time.Now()
-		if err := b.put(ctx, b.names[i%len(b.names)]); err != nil {
-			break
-		}
-		longest = max(longest, time.Since(began))
-	}
-	return longest
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"zeph/internal/stats"
 )
 
 // sample is the result of one fault: a duration for each quantity in what.
@@ -55,9 +57,7 @@ func (f *fault) add(s sample) {
 func (f *figure) add(x float64) {
 	i, _ := slices.BinarySearch(f.Seconds, x)
 	f.Seconds = slices.Insert(f.Seconds, i, x)
-	n := len(f.Seconds)
-	f.Median = (f.Seconds[(n-1)/2] + f.Seconds[n/2]) / 2
-	f.Worst = f.Seconds[n-1]
+	f.Median, f.Worst = stats.Median(f.Seconds), slices.Max(f.Seconds)
 }
 
 func (f *fault) print(w io.Writer) {

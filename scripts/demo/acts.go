@@ -72,13 +72,15 @@ const (
 
 func (s *story) kill(ctx context.Context) error {
 	s.skipLog(ctx)
-	s.startWriter(ctx)
+	if err := s.startWriter(ctx); err != nil {
+		return err
+	}
 	select { // lets the writer get under way
 	case <-time.After(time.Second):
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
-	if _, err := s.writer.phase(); err != nil {
+	if err := s.writer.Lap().Err(); err != nil {
 		return err
 	}
 	killed := time.Now()
@@ -97,7 +99,7 @@ func (s *story) kill(ctx context.Context) error {
 		return err
 	}
 	s.line("degraded: %s", glance(st))
-	if err := s.writerWent(); err != nil {
+	if err := s.reportWriter(s.writer.Lap()); err != nil {
 		return err
 	}
 	s.line("the OSD may come back for %v; then it is out, and its data are copied", outAfter)
@@ -115,7 +117,7 @@ func (s *story) kill(ctx context.Context) error {
 	}
 	s.line("healed %.1f s after: every object has three copies again", time.Since(killed).Seconds())
 	s.showLog(ctx)
-	return s.writerWent()
+	return s.reportWriter(s.writer.Lap())
 }
 
 // serving reports whether every PG is active.
@@ -141,15 +143,6 @@ func (s *story) skipLog(ctx context.Context) {
 	}
 }
 
-func (s *story) writerWent() error {
-	longest, err := s.writer.phase()
-	s.writer.mu.Lock()
-	acked, unsure := s.writer.acked, s.writer.unsure
-	s.writer.mu.Unlock()
-	s.line("the writer: %d writes acknowledged, %d unknown; longest wait in this phase %.2f s", acked, unsure, longest.Seconds())
-	return err
-}
-
 func (s *story) grow(ctx context.Context) error {
 	name, err := s.lab.AddOSD(ctx, 6, "host=h2 rack=r1")
 	if err != nil {
@@ -165,7 +158,7 @@ func (s *story) grow(ctx context.Context) error {
 	}
 	s.line("it holds %d of 96 copies of PGs, %s", use.PGs, size(use.UsedBytes))
 	s.showLog(ctx)
-	return s.writerWent()
+	return s.reportWriter(s.writer.Lap())
 }
 
 // use returns the disk usage of an OSD.
@@ -214,7 +207,7 @@ func (s *story) drain(ctx context.Context) error {
 	}
 	s.line("after %.1f s nothing depends on its data any more: zeph osd safe-to-destroy %d confirms it", time.Since(began).Seconds(), other)
 	s.showLog(ctx)
-	return s.writerWent()
+	return s.reportWriter(s.writer.Lap())
 }
 
 func (s *story) killLeader(ctx context.Context) error {
@@ -235,12 +228,11 @@ func (s *story) killLeader(ctx context.Context) error {
 		return err
 	}
 	s.line("mon.%s leads %.1f s after, in term %d", strings.TrimPrefix(next.Mons.Leader, "mon."), time.Since(killed).Seconds(), next.Mons.Term)
-	return s.writerWent()
+	return s.reportWriter(s.writer.Lap())
 }
 
 func (s *story) restart(ctx context.Context) error {
-	s.stopWriter()
-	if err := s.writerWent(); err != nil {
+	if err := s.reportWriter(s.writer.Stop()); err != nil {
 		return err
 	}
 	s.disconnect()

@@ -14,6 +14,7 @@ import (
 	"path/filepath"
 	"sync"
 
+	"zeph/internal/loadgen"
 	"zeph/pkg/client"
 )
 
@@ -106,28 +107,12 @@ const workers = 8
 
 // parallel calls a function for all names, until the first error.
 func parallel(ctx context.Context, names []string, do func(context.Context, string) error) error {
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	queue := make(chan string)
-	var wg sync.WaitGroup
-	for range workers {
-		wg.Go(func() {
-			for name := range queue {
-				if err := do(ctx, name); err != nil {
-					cancel(fmt.Errorf("%s: %w", name, err))
-				}
-			}
-		})
-	}
-	for _, name := range names {
-		if ctx.Err() != nil {
-			break
+	return loadgen.Each(ctx, workers, len(names), func(ctx context.Context, i int) error {
+		if err := do(ctx, names[i]); err != nil {
+			return fmt.Errorf("%s: %w", names[i], err)
 		}
-		queue <- name
-	}
-	close(queue)
-	wg.Wait()
-	return context.Cause(ctx)
+		return nil
+	})
 }
 
 // counter counts and hashes what is written to it.

@@ -76,7 +76,10 @@ func run(ctx context.Context) (err error) {
 
 // end stops the writer and takes the cluster down.
 func (s *story) end() error {
-	s.stopWriter()
+	if s.writer != nil {
+		s.writer.Stop()
+		s.writer.client.Close()
+	}
 	s.disconnect()
 	if s.lab == nil {
 		return nil

@@ -20,11 +20,10 @@ import (
 	"os/signal"
 	"runtime"
 	"strings"
-	"sync"
-	"sync/atomic"
 	"syscall"
 	"time"
 
+	"zeph/internal/loadgen"
 	"zeph/pkg/client"
 	"zeph/pkg/lab"
 	"zeph/pkg/status"
@@ -56,20 +55,17 @@ func run(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	load := &load{client: c}
-	if err := load.run(ctx, *long); err != nil {
+	r, err := saturate(ctx, c, *long)
+	if err != nil {
 		return err
 	}
 	after, err := look(ctx, c)
 	if err != nil {
 		return err
 	}
-	fmt.Printf("%v of full load on %d processors: %d writes and %d reads of %d KiB, %d failed\n",
-		*long, runtime.NumCPU(), load.writes.Load(), load.reads.Load(), objectSize>>10, load.failed.Load())
-	if n := load.failed.Load(); n > 0 {
-		err = fmt.Errorf("%d operations failed", n)
-	}
-	return errors.Join(err, after.compare(before))
+	fmt.Printf("%v of full load on %d processors: %d writes and reads of %d KiB, p99 %v, %d failed\n",
+		*long, runtime.NumCPU(), r.Latency.Count(), objectSize>>10, r.Latency.Percentile(99).Round(time.Millisecond), r.Failed)
+	return errors.Join(r.Err(), after.compare(before))
 }
 
 // sight is the part of the cluster's state that a false report changes.
@@ -125,52 +121,30 @@ const (
 	tasks      = 16
 )
 
-// load runs the clients that keep the cluster busy.
-type load struct {
-	client                *client.Client
-	writes, reads, failed atomic.Int64
-}
-
-func (l *load) run(ctx context.Context, long time.Duration) error {
-	pool, err := l.client.Pool(ctx, "demo")
+// saturate keeps the cluster and every processor busy. Each operation writes an object and reads it back.
+func saturate(ctx context.Context, c *client.Client, long time.Duration) (*loadgen.Result, error) {
+	pool, err := c.Pool(ctx, "demo")
 	if err != nil {
-		return err
+		return nil, err
 	}
-	whole := ctx // for operations, which must not be cancelled when the time is over: that would look like a failure
-	ctx, cancel := context.WithTimeout(whole, long)
-	defer cancel()
-	var wg sync.WaitGroup
-	for i := range tasks {
-		wg.Go(func() {
-			for n := i; ctx.Err() == nil; n++ {
-				l.putAndGet(whole, pool, fmt.Sprintf("o%03d", (n*7)%names))
-			}
-		})
-	}
+	spinning, stop := context.WithCancel(ctx)
+	defer stop()
 	for range runtime.NumCPU() {
-		wg.Go(func() {
-			for n := 0; ctx.Err() == nil; n++ { // the check of the context keeps the processor busy
+		go func() {
+			for spinning.Err() == nil { // polling the context keeps the processor busy
 			}
-		})
+		}()
 	}
-	wg.Wait()
-	if errors.Is(context.Cause(ctx), context.DeadlineExceeded) {
+	r := loadgen.Load{Workers: tasks, Op: func(ctx context.Context, _, n int) error {
+		name := fmt.Sprintf("o%03d", n%names)
+		_, err := pool.Put(ctx, name, bytes.NewReader(make([]byte, objectSize)), client.PutOptions{})
+		if err == nil {
+			_, _, err = pool.Get(ctx, name)
+		}
+		if err != nil {
+			return fmt.Errorf("at %s: %w", time.Now().Format("15:04:05.000"), err)
+		}
 		return nil
-	}
-	return context.Cause(ctx)
-}
-
-func (l *load) putAndGet(ctx context.Context, pool client.Pool, name string) {
-	_, err := pool.Put(ctx, name, bytes.NewReader(make([]byte, objectSize)), client.PutOptions{})
-	if err == nil {
-		l.writes.Add(1)
-		_, _, err = pool.Get(ctx, name)
-	}
-	switch {
-	case err == nil:
-		l.reads.Add(1)
-	case ctx.Err() == nil:
-		l.failed.Add(1)
-		fmt.Fprintf(os.Stderr, "%s %v\n", time.Now().Format("15:04:05.000"), err)
-	}
+	}}.Run(ctx, long)
+	return r, context.Cause(ctx)
 }

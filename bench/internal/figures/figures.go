@@ -6,7 +6,6 @@ import (
 	"io"
 	"os"
 	"runtime"
-	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -84,16 +83,6 @@ func Number(n float64) string {
 
 // Percent formats a share: 0.5 is 50 %.
 func Percent(share float64) string { return strconv.FormatFloat(100*share, 'f', 0, 64) + " %" }
-
-// Median returns the middle value, or the mean of the two middle values. It returns 0 for an empty list.
-func Median(values []float64) float64 {
-	if len(values) == 0 {
-		return 0
-	}
-	v := slices.Sorted(slices.Values(values))
-	n := len(v)
-	return (v[(n-1)/2] + v[n/2]) / 2
-}
 
 // Size returns a number of bytes in the largest unit that divides it.
 func Size(n int) string {

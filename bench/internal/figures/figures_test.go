@@ -9,14 +9,3 @@ func TestNumbers(t *testing.T) {
 		}
 	}
 }
-
-func TestMedian(t *testing.T) {
-	for _, tt := range []struct {
-		values []float64
-		want   float64
-	}{{nil, 0}, {[]float64{7}, 7}, {[]float64{3, 1, 2}, 2}, {[]float64{4, 1, 3, 2}, 2.5}} {
-		if got := Median(tt.values); got != tt.want {
-			t.Errorf("median of %v: %v, expected %v", tt.values, got, tt.want)
-		}
-	}
-}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/stats"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/render"
@@ -93,14 +94,15 @@ type benchSide struct {
 }
 
 // side returns the result for the operations in h. It returns nil if there were none.
-func side(h *histogram, size int, seconds float64) *benchSide {
-	if h.n == 0 {
+func side(h *stats.Histogram, size int, seconds float64) *benchSide {
+	if h.Count() == 0 {
 		return nil
 	}
 	us := func(d time.Duration) float64 { return float64(d.Nanoseconds()/100) / 10 }
-	rate := float64(h.n) / seconds
-	return &benchSide{Ops: h.n, PerSecond: rate, BytesPerS: rate * float64(size), MeanMicros: us(h.mean()),
-		P50: us(h.quantile(500)), P90: us(h.quantile(900)), P99: us(h.quantile(990)), P999: us(h.quantile(999)), Max: us(h.max)}
+	rate := float64(h.Count()) / seconds
+	return &benchSide{Ops: h.Count(), PerSecond: rate, BytesPerS: rate * float64(size), MeanMicros: us(h.Mean()),
+		P50: us(h.Percentile(50)), P90: us(h.Percentile(90)), P99: us(h.Percentile(99)), P999: us(h.Percentile(99.9)),
+		Max: us(h.Max())}
 }
 
 func (r *benchResult) WriteText(w *bufio.Writer) {

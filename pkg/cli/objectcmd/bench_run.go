@@ -7,10 +7,11 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
-	"sync"
 	"sync/atomic"
 	"time"
 
+	"zeph/internal/loadgen"
+	"zeph/internal/stats"
 	"zeph/pkg/client"
 )
 
@@ -23,13 +24,9 @@ type bench struct {
 	name  string // prefix of the objects' names
 	data  []byte
 
-	next   atomic.Int64 // number of the next object to create; at least count: none is left to create
-	mu     sync.Mutex
-	reads  histogram
-	writes histogram
-	failed int
-	errs   []string
-	took   time.Duration
+	next          atomic.Int64 // number of the next object to create; at least count: none is left to create
+	reads, writes stats.Histogram
+	total         *loadgen.Result
 }
 
 func newBench(p client.Pool, size int, f *benchFlags) *bench {
@@ -51,65 +48,41 @@ func (b *bench) run(ctx context.Context) error {
 			return fmt.Errorf("bench: prepare: %w", err)
 		}
 	}
-	begun := time.Now()
-	end := begun.Add(time.Duration(b.f.seconds * float64(time.Second)))
-	var all sync.WaitGroup
-	for i := range b.f.threads {
-		all.Go(func() { b.thread(ctx, rand.New(rand.NewPCG(1, uint64(i))), end) })
-	}
-	all.Wait()
-	b.took = time.Since(begun)
+	b.total = loadgen.Load{Workers: b.f.threads, Op: b.op}.Run(ctx, time.Duration(b.f.seconds*float64(time.Second)))
 	return ctx.Err()
 }
 
 // fill creates all objects.
 func (b *bench) fill(ctx context.Context) error {
-	numbers := make([]int64, b.count)
-	for i := range numbers {
-		numbers[i] = int64(i)
-	}
 	b.next.Store(int64(b.count))
-	return forEachParallel(ctx, b.f.threads, numbers, func(ctx context.Context, i int64) error {
-		_, err := b.p.Put(ctx, b.object(i), bytes.NewReader(b.data), client.PutOptions{})
+	return loadgen.Each(ctx, b.f.threads, b.count, func(ctx context.Context, i int) error {
+		_, err := b.p.Put(ctx, b.object(int64(i)), bytes.NewReader(b.data), client.PutOptions{})
 		return err
 	})
 }
 
 func (b *bench) object(i int64) string { return fmt.Sprintf("%s%d", b.name, i) }
 
-// thread carries out one operation after the other until the end.
-func (b *bench) thread(ctx context.Context, rng *rand.Rand, end time.Time) {
-	var reads, writes histogram
-	for ctx.Err() == nil {
-		begun := time.Now()
-		if !begun.Before(end) {
-			break
-		}
-		h := &writes
-		var err error
-		if rng.IntN(100) < b.f.reads {
-			h = &reads
-			_, err = b.p.GetTo(ctx, b.object(rng.Int64N(int64(b.count))), io.Discard)
-		} else {
-			err = b.write(ctx, rng)
-		}
-		if err != nil {
-			b.countFailure(err)
-			continue
-		}
-		h.add(time.Since(begun))
+// op executes one read or write, and records its latency if it succeeds.
+func (b *bench) op(ctx context.Context, _, _ int) (err error) {
+	begun, h := time.Now(), &b.writes
+	if rand.IntN(100) < b.f.reads {
+		h = &b.reads
+		_, err = b.p.GetTo(ctx, b.object(rand.Int64N(int64(b.count))), io.Discard)
+	} else {
+		err = b.write(ctx)
 	}
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.reads.merge(&reads)
-	b.writes.merge(&writes)
+	if err == nil {
+		h.Add(time.Since(begun))
+	}
+	return err
 }
 
 // write creates the next object until all exist. After that it overwrites a random one.
-func (b *bench) write(ctx context.Context, rng *rand.Rand) error {
+func (b *bench) write(ctx context.Context) error {
 	i, opt := b.next.Add(1)-1, client.PutOptions{}
 	if i >= int64(b.count) {
-		i = rng.Int64N(int64(b.count))
+		i = rand.Int64N(int64(b.count))
 		opt.IfExists = true // so that Put does not try first to create the object
 	}
 	_, err := b.p.Put(ctx, b.object(i), bytes.NewReader(b.data), opt)
@@ -119,33 +92,23 @@ func (b *bench) write(ctx context.Context, rng *rand.Rand) error {
 	return err
 }
 
-// countFailure counts a failed operation, and keeps the first errors.
-func (b *bench) countFailure(err error) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.failed++
-	if len(b.errs) < 5 {
-		b.errs = append(b.errs, err.Error())
-	}
-}
-
 // clear removes the objects, unless --keep is set.
 func (b *bench) clear(ctx context.Context) {
 	if b.f.keep {
 		return
 	}
-	var numbers []int64
-	for i := range min(b.next.Load(), int64(b.count)) {
-		numbers = append(numbers, i)
-	}
-	forEachParallel(ctx, b.f.threads, numbers, func(ctx context.Context, i int64) error {
-		b.p.Remove(ctx, b.object(i)) // an object that is left can be recognised by its name
+	loadgen.Each(ctx, b.f.threads, min(int(b.next.Load()), b.count), func(ctx context.Context, i int) error {
+		b.p.Remove(ctx, b.object(int64(i))) // an object that is left can be recognised by its name
 		return nil
 	})
 }
 
 func (b *bench) result(what string) *benchResult {
-	seconds := b.took.Seconds()
+	seconds := b.total.Elapsed.Seconds()
+	var errs []string
+	for _, err := range b.total.Errors {
+		errs = append(errs, err.Error())
+	}
 	return &benchResult{What: what, Pool: b.p.Name(), Size: b.size, Threads: b.f.threads, Objects: b.count, Seconds: seconds,
-		Write: side(&b.writes, b.size, seconds), Read: side(&b.reads, b.size, seconds), Failed: b.failed, Errors: b.errs}
+		Write: side(&b.writes, b.size, seconds), Read: side(&b.reads, b.size, seconds), Failed: b.total.Failed, Errors: errs}
 }

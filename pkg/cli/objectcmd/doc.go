@@ -11,6 +11,6 @@
 //	folder.go, filenames.go               puts and gets of whole folders, and the file of each object
 //	inputfile.go                          files that are stored
 //	parallel.go, progress.go              work on many objects, and the progress bar
-//	bench.go, bench_run.go, histogram.go  "zeph bench", its measurement, and quantiles of durations
+//	bench.go, bench_run.go                "zeph bench" and its measurement
 //	trace.go                              where the time of one operation goes
 package objectcmd
