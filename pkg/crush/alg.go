@@ -2,7 +2,7 @@ package crush
 
 import "fmt"
 
-// Alg is the algorithm by which a bucket chooses one of its items. The values are those of Ceph.
+// Alg is the algorithm by which a bucket chooses one of its items. The values are the same as in Ceph.
 type Alg uint8
 
 const (
@@ -24,7 +24,7 @@ func (a Alg) String() string {
 
 func (a Alg) valid() bool { return a >= Uniform && a <= Straw2 }
 
-// AlgNamed returns the algorithm with a name of the text form.
+// AlgNamed looks up an algorithm by its name in the text format.
 func AlgNamed(name string) (Alg, bool) {
 	for a := Uniform; a <= Straw2; a++ {
 		if algNames[a] == name {

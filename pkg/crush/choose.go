@@ -2,9 +2,9 @@ package crush
 
 import "slices"
 
-// chooser executes one choose step. It descends from a bucket: it draws an item, and continues in that item until it
-// has the wanted type. Then it tests the item. If the test fails, it tries again with another attempt number, so that
-// all draws have new results.
+// chooser executes one choose step. Starting at a bucket, it draws an item and descends into it until it reaches the
+// wanted type, then tests the item. If the item is rejected, it retries with another attempt number, which changes the
+// result of every draw.
 type chooser struct {
 	mp       *Mapper
 	perms    *map[ItemID]*permutation
@@ -16,13 +16,13 @@ type chooser struct {
 	settings
 	n        int      // number of items that the step requests
 	wantType TypeID   // type of the items to choose
-	leaf     *chooser // for chooseleaf: finds a device below each chosen bucket; otherwise nil
+	leaf     *chooser // for chooseleaf, finds a device below each chosen bucket; otherwise nil
 
-	isLeaf bool // this is the leaf of another chooser
+	isLeaf bool // whether this is another chooser's leaf
 }
 
-// firstn fills out from the front with different items and returns their number. If an item cannot be found, later ones
-// take its position. That is right for replicas, because their order only determines the primary.
+// firstn fills out from the front with distinct items and returns how many it found. If an item cannot be found, later
+// ones move up. This suits replicas, whose order only determines the primary.
 func (c *chooser) firstn(from *bucket, out, leaves []ItemID) int {
 	placed := 0
 	for replica := 0; replica < c.n && placed < len(out); replica++ {
@@ -36,8 +36,9 @@ func (c *chooser) firstn(from *bucket, out, leaves []ItemID) int {
 // place finds the item for out[placed], and reports whether it found one. The attempt number starts at first, and each
 // failure increases it.
 //
-// The tunables determine where the next attempt starts. Old ones retry in the bucket of the failure, first with another
-// draw and then by permutation. After that, and immediately with today's tunables, the next descent starts at the top.
+// The tunables determine where the next attempt starts. Legacy tunables first retry in the bucket where the failure
+// occurred, with another draw and then by permutation. After that, or immediately with current tunables, the descent
+// restarts at the top.
 func (c *chooser) place(from *bucket, first uint32, out, leaves []ItemID, placed int) bool {
 	at, failedHere := from, 0
 	for failed := 0; ; {
@@ -67,8 +68,8 @@ func (c *chooser) place(from *bucket, first uint32, out, leaves []ItemID, placed
 	}
 }
 
-// testFirstn tests an item for firstn. It must not have been chosen before. A bucket must have a device below it if the
-// step is chooseleaf. A device must not be out.
+// testFirstn tests a candidate for firstn. The item must not have been chosen already, a device must not be out, and
+// for chooseleaf a bucket must have a device below it.
 func (c *chooser) testFirstn(f finding, out, leaves []ItemID, placed int) Outcome {
 	if slices.Contains(out[:placed], f.item) {
 		return Collision
@@ -97,11 +98,11 @@ func (c *chooser) leafAttempt(outer uint32, placed int) uint32 {
 	return first
 }
 
-// indep fills each position of out separately. A position without an item has the value None. A position keeps its item
-// when others change. That is right for erasure codes, because each position is a different piece.
+// indep fills each position of out independently, leaving None where it finds no item. A position keeps its item when
+// others change, which erasure codes need because each position holds a different shard.
 //
-// It works in rounds. Each round makes one attempt for every open position. So the retries for one position do not take
-// an item that another position finds in its first attempt.
+// It works in rounds, with one attempt per open position in each round, so that the retries for one position cannot
+// take an item that another position finds on its first attempt.
 //
 // first is the position of out[0], and outer is the attempt number with which this bucket was found.
 func (c *chooser) indep(from *bucket, first int, outer uint32, out, leaves []ItemID) {
@@ -148,7 +149,7 @@ func (c *chooser) placeIndep(from *bucket, first, i int, outer uint32, round int
 	return true
 }
 
-// testIndep tests an item for one position of indep. The item must not be in any position.
+// testIndep tests an item for one position of indep. The item must not occupy any position yet.
 func (c *chooser) testIndep(f finding, position int, out, leaves []ItemID, i int) Outcome {
 	if slices.Contains(out, f.item) {
 		return Collision
@@ -171,14 +172,14 @@ type finding struct {
 	item    ItemID
 	in      *bucket // the bucket that contains the item, or that was empty
 	attempt uint32  // attempt number of the last draw
-	outcome Outcome // Accepted: the type is right, but the item is not tested yet; otherwise Empty or DeadEnd
+	outcome Outcome // Accepted (right type, not tested yet), Empty or DeadEnd
 }
 
 // descend draws from one bucket after another, until it finds an item of the wanted type.
 //
 // In round 0 all draws use the given attempt number. Each later round of indep adds the number of positions to it, so
-// that no two positions ever use the same attempt number. A uniform bucket would then choose the same items in every
-// round if its size is a multiple of that number, so there the stride is one larger.
+// that no two positions ever use the same attempt number. A uniform bucket whose size is a multiple of that stride
+// would choose the same items in every round, so its stride is one larger.
 func (c *chooser) descend(at *bucket, attempt uint32, round, position, failedHere int) finding {
 	for {
 		size := len(at.items)
@@ -239,7 +240,7 @@ func (c *chooser) draw(b *bucket, r uint32, position int) int {
 	return i
 }
 
-// permute chooses an item of a bucket by permutation, whatever its algorithm is, and returns its index.
+// permute chooses an item of a bucket by permutation, regardless of its algorithm, and returns its index.
 func (c *chooser) permute(b *bucket, r uint32) int {
 	if *c.perms == nil {
 		*c.perms = make(map[ItemID]*permutation)
@@ -256,8 +257,8 @@ func (c *chooser) permute(b *bucket, r uint32) int {
 	return i
 }
 
-// override returns the weights and ids that the set has for a bucket and a position of the result. Positions after the
-// last one of the set use its last weights.
+// override returns the weights and ids that the set has for a bucket and a position of the result. Positions beyond the
+// end of the set use its last weights.
 func (set *WeightSet) override(b *bucket, position int) ([]Weight, []ItemID) {
 	weights, ids := b.weights, b.items
 	a := set.args[b.id]
@@ -273,9 +274,9 @@ func (set *WeightSet) override(b *bucket, position int) ([]Weight, []ItemID) {
 	return weights, ids
 }
 
-// testOut rejects a device in proportion to its reweight. If that is w < 1, the device is accepted for a fraction w of
-// all inputs. The hash does not depend on the attempt, so for one input a device is either always rejected or never.
-// When w falls, the data that leaves the device is distributed over all others.
+// testOut rejects a device in proportion to its reweight: with a reweight w < 1, the device is accepted for a fraction
+// w of all inputs. The hash does not depend on the attempt, so for a given input a device is either always or never
+// rejected. When w decreases, the data that leaves the device is spread over all the others.
 func (c *chooser) testOut(item ItemID) Outcome {
 	if !item.IsDevice() {
 		return Accepted

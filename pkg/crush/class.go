@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// maxClasses limits the number of device classes, because there is a copy of the hierarchy for each of them.
+// maxClasses limits the number of device classes, because each class has its own copy of the hierarchy.
 const maxClasses = 64
 
 // shadowKey identifies a shadow bucket by its original and its device class.
@@ -17,11 +17,11 @@ type shadowKey struct {
 
 // RebuildShadows returns a map with new shadow trees. Call it after a change of devices, classes, buckets or weights;
 // Ceph does the same whenever a class changes. Existing shadows keep their ids. Classes that no device has and that no
-// rule takes from are removed. The weights of shadows in weight sets are computed from those of the original buckets;
-// their ids, as in Ceph, are not.
+// rule takes from are removed. In weight sets, a shadow's weights are derived from the original bucket's weights but,
+// as in Ceph, its ids are not.
 //
-// Apart from its shadows, the map must be valid. Like Ceph, RebuildShadows cannot make a shadow of a uniform bucket
-// that has items. Then the trees stay incomplete. If a rule takes a missing shadow, the result is not valid.
+// Apart from its shadows, the map must be valid. Like Ceph, RebuildShadows cannot shadow a non-empty uniform bucket and
+// leaves the trees incomplete in that case. If a rule takes a missing shadow, the resulting map is invalid.
 func (m *Map) RebuildShadows() *Map { return m.rebuildShadows(m.usedClasses()) }
 
 // rebuildShadows returns a map with new shadow trees for the given classes.
@@ -44,8 +44,8 @@ func (m *Map) rebuildShadows(classes []string) *Map {
 	return next
 }
 
-// classes returns the device classes of the map: first those of devices, in the order of the devices, then those that
-// only have shadows. A text map that lists devices first numbers its classes in the same order.
+// classes returns the device classes of the map: first the classes of its devices, in device order, then the classes
+// that appear only in shadows. A text map that lists devices first numbers its classes in the same order.
 func (m *Map) classes() []string {
 	var all []string
 	seen := map[string]bool{"": true}
@@ -83,8 +83,8 @@ func (m *Map) usedClasses() []string {
 // addShadows adds the shadow trees of the given classes to a map that has none. It starts with the root that has the
 // lowest id, and adds the classes in the given order, depth first.
 //
-// known has the ids of shadows that existed before. Other shadows get the highest free ids. On return, known has the
-// ids of all shadows that were added. After an error, as in Ceph, the shadows that were made until then are in the map.
+// known holds the ids of the shadows that existed before; other shadows get the highest free ids. On return, known
+// holds the ids of all shadows that were added. As in Ceph, the shadows built before an error remain in the map.
 func addShadows(m *Map, classes []string, known map[shadowKey]ItemID) error {
 	if len(classes) > maxClasses {
 		return fmt.Errorf("%d device classes: at most %d are allowed", len(classes), maxClasses)
@@ -103,7 +103,7 @@ func addShadows(m *Map, classes []string, known map[shadowKey]ItemID) error {
 	return nil
 }
 
-// shadowBuilder makes the shadow buckets of a map.
+// shadowBuilder builds the shadow buckets of a map.
 type shadowBuilder struct {
 	m        *Map
 	byID     map[ItemID]*Bucket
@@ -143,7 +143,7 @@ func newShadowBuilder(m *Map, known map[shadowKey]ItemID) *shadowBuilder {
 	return s
 }
 
-// build makes the shadow of a bucket, after the shadows of the buckets in it. It returns the index in s.shadows.
+// build creates the shadow of a bucket, after the shadows of its children. It returns the index in s.shadows.
 func (s *shadowBuilder) build(of ItemID, class string) (int, error) {
 	key := shadowKey{of, class}
 	if i, done := s.built[key]; done {
@@ -212,10 +212,10 @@ func (s *shadowBuilder) finish(known map[shadowKey]ItemID) {
 	}
 }
 
-// addWeights adds the weights of the shadows to a weight set that has weights for the originals. A device has the
-// weight that it has in the original. A bucket has the sum of the set's weights for its shadow, or the usual weight if
-// the set has none. (Ceph differs: with several positions it only adds up the last one, and it uses 0 for a bucket that
-// is not in the set.)
+// addWeights adds the shadows' weights to a weight set that covers their originals. A device keeps its weight from the
+// original bucket. A bucket gets the sum of the set's weights for its shadow, or its regular weight if the set has
+// none. (Ceph differs: with several positions it sums only the last one, and it uses 0 for a bucket that is not in the
+// set.)
 func (s *shadowBuilder) addWeights(set *ChooseArgs) {
 	args := make(map[ItemID]ChooseArg)
 	for _, a := range set.Args {
@@ -246,7 +246,7 @@ func (s *shadowBuilder) addWeights(set *ChooseArgs) {
 	}
 }
 
-// drop removes the entries of some buckets. If none is left, the list is nil, as in a new map.
+// drop removes the entries that which selects. If none remain, the list becomes nil, as in a new map.
 func (set *ChooseArgs) drop(which func(ChooseArg) bool) {
 	set.Args = slices.DeleteFunc(set.Args, which)
 	if len(set.Args) == 0 {
@@ -262,7 +262,7 @@ func sum(weights []Weight) Weight {
 	return all
 }
 
-// sort brings all lists into the order that the fields of Map document.
+// sort puts all lists in the order documented on the fields of Map.
 func (m *Map) sort() {
 	slices.SortFunc(m.Devices, func(a, b Device) int { return cmp.Compare(a.ID, b.ID) })
 	slices.SortFunc(m.Types, func(a, b Type) int { return cmp.Compare(a.ID, b.ID) })

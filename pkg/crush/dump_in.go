@@ -12,7 +12,7 @@ import (
 var dumpKeys = []string{"buckets", "rules"}
 
 // ParseDump reads the JSON that "crushtool --dump" and "ceph osd crush dump" print. It may be part of a "ceph report".
-// The warnings list the parts that have no effect in Zeph. Errors name the position in the input.
+// The warnings list the parts that have no effect in Zeph. Errors include the position in the input.
 func ParseDump(src []byte) (*Map, []string, error) {
 	text, err := mapfile.Text(src)
 	if err != nil {
@@ -71,8 +71,8 @@ func readDump(n node) *Map {
 	return m
 }
 
-// readTunables reads the tunables. If an old release did not know a tunable yet, it gets its legacy value, which is how
-// that release behaved. Fields that Ceph derives from the rest of the map are ignored.
+// readTunables reads the tunables. A tunable that is missing because the release predates it gets its legacy value,
+// which matches how that release behaved. Fields that Ceph derives from the rest of the map are ignored.
 func readTunables(n node) Tunables {
 	derived := []string{
 		"profile", "optimal_tunables", "legacy_tunables", "minimum_required_version",
@@ -99,8 +99,8 @@ func readTunables(n node) Tunables {
 	return t
 }
 
-// readDevice reads a device. Ceph lists every id up to the largest one. If there is no device with an id, the entry has
-// a name that is made from the id. Such an entry is a device only if a bucket contains it.
+// readDevice reads a device. Ceph lists every id up to the largest one. It fills the gaps with entries whose names are
+// generated from the id. Such an entry is a device only if a bucket contains it.
 func readDevice(n node, held []bool) (Device, bool) {
 	n.warnUnknownKeys("id", "name", "class")
 	d := Device{ID: ItemID(n.at("id").int(0, MaxDeviceID)), Name: n.at("name").name()}

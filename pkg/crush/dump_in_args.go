@@ -61,7 +61,7 @@ func (n node) floatWeight(rounded *int) Weight {
 	return Weight(fixed)
 }
 
-// dropArgs removes entries of weight sets whose buckets are not straw2 buckets: only those use weight sets.
+// dropArgs removes the weight set entries of buckets that are not straw2, because only straw2 uses weight sets.
 func (r *dumpReader) dropArgs(m *Map) {
 	for i := range m.ChooseArgs {
 		set := &m.ChooseArgs[i]

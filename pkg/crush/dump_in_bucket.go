@@ -60,7 +60,7 @@ func findOriginals(n node, m *Map) {
 	}
 }
 
-// checkShadows warns if there are shadows that differ from those that RebuildShadows would make.
+// checkShadows warns about shadows that differ from what RebuildShadows would build.
 func (r *dumpReader) checkShadows(m *Map) {
 	derived := m.rebuildShadows(m.classes())
 	var odd []string

@@ -25,8 +25,8 @@ func readRule(n node, types map[string]TypeID) Rule {
 	return r
 }
 
-// readRules reads the rules. Before Ceph 12, pools referred to a rule by its ruleset, and so does the text form. The
-// ruleset could differ from the rule's id. So the ruleset is used as the id, unless several rules have the same one.
+// readRules reads the rules. The text format, like pools before Ceph 12, refers to a rule by its ruleset, which can
+// differ from the rule's id. The ruleset is therefore used as the id, unless several rules share one.
 func readRules(list []node, types map[string]TypeID) []Rule {
 	var rules []Rule
 	seen := make(map[RuleID]bool)
@@ -82,8 +82,8 @@ func readStep(n node, types map[string]TypeID) Step {
 	return Step{Op: op, Arg1: arg("num")}
 }
 
-// dumpOpNamed returns the operation with a name of a dump. Ceph's dump has no names for some operations; for these the
-// names of the text form are accepted.
+// dumpOpNamed looks up an operation by its name in a dump. For operations that have no name in Ceph's dump, it accepts
+// the name from the text format.
 func dumpOpNamed(name string) (Op, bool) {
 	for op, n := range dumpOpNames {
 		if n == name {

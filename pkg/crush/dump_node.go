@@ -13,7 +13,7 @@ import (
 type dumpReader struct {
 	err      error
 	warnings []string
-	seen     map[string]bool // kinds of warnings that were reported
+	seen     map[string]bool // kinds of warnings already reported
 }
 
 func newDumpReader() *dumpReader { return &dumpReader{seen: make(map[string]bool)} }
@@ -22,7 +22,7 @@ func (r *dumpReader) warn(format string, args ...any) {
 	r.warnings = append(r.warnings, fmt.Sprintf(format, args...))
 }
 
-// warnOnce adds a warning, unless there is one of the same kind.
+// warnOnce adds a warning unless one of the same kind was already added.
 func (r *dumpReader) warnOnce(kind, format string, args ...any) {
 	if !r.seen[kind] {
 		r.seen[kind] = true

@@ -6,7 +6,7 @@ import (
 	"fmt"
 )
 
-// Dump returns the map as JSON, in the form of "crushtool --dump" and "ceph osd crush dump". Weights are integers in
+// Dump returns the map as JSON, in the format of "crushtool --dump" and "ceph osd crush dump". Weights are integers in
 // 16.16 fixed point. The weights of choose_args are decimals that Ceph converts through a float32. Unused ids below the
 // largest device id appear as devices without a class. Type 0 appears even if it has no name.
 func (m *Map) Dump() []byte {
@@ -59,7 +59,7 @@ type dumpBucket struct {
 	Name     string     `json:"name,omitempty"`
 	Type     TypeID     `json:"type_id"`
 	TypeName string     `json:"type_name"`
-	Weight   int32      `json:"weight"` // signed, as in Ceph: negative from 32768.0 on
+	Weight   int32      `json:"weight"` // signed, as in Ceph: negative at 32768.0 and above
 	Alg      string     `json:"alg"`
 	Hash     string     `json:"hash"`
 	Items    []dumpItem `json:"items"`
@@ -200,7 +200,7 @@ func (m *Map) dumpStep(s Step) dumpStep {
 	return dumpStep{Op: name, Num: &s.Arg1}
 }
 
-// dumpOpNames has the steps that have a name in Ceph's dump. Other steps appear with their number.
+// dumpOpNames lists the steps that have a name in Ceph's dump. Other steps appear with their number.
 var dumpOpNames = map[Op]string{
 	OpNoop:               "noop",
 	OpTake:               "take",

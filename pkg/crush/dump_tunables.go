@@ -2,7 +2,7 @@ package crush
 
 import "slices"
 
-// dumpTunables has the tunables, and the fields that Ceph derives from them and from the map.
+// dumpTunables holds the tunables, and the fields that Ceph derives from them and from the map.
 type dumpTunables struct {
 	LocalTries         int `json:"choose_local_tries"`
 	LocalFallbackTries int `json:"choose_local_fallback_tries"`

@@ -6,14 +6,14 @@ import (
 	"slices"
 )
 
-// An edit returns a changed copy of a map, and does not modify the map itself. It also rebuilds the shadow trees, and
-// checks the whole result.
+// Each edit returns a modified copy and leaves the original map unchanged. It also rebuilds the shadow trees and
+// validates the result.
 
 // ErrUnknownItem means that the map has no device or bucket with that name or id.
 var ErrUnknownItem = errors.New("no such device or bucket")
 
-// Location is a position in the hierarchy. It lists the buckets above it, such as "host=h1 rack=r2". A bucket that does
-// not exist is created in the next one of the list that does.
+// Location is a position in the hierarchy, given by its ancestor buckets, such as "host=h1 rack=r2". A bucket that does
+// not exist yet is created under the next higher bucket in the location.
 type Location []Place
 
 // Place is one bucket of a location.
@@ -40,7 +40,7 @@ func (m *Map) AddDevice(d Device, w Weight, at Location) (*Map, error) {
 	return e.done("add device " + d.Name)
 }
 
-// Move returns a map in which a device, or a bucket with everything below it, is at another location.
+// Move returns a map with a device, or a bucket and its subtree, moved to a new location.
 func (m *Map) Move(id ItemID, to Location) (*Map, error) {
 	e := editor{m.Clone()}
 	name := m.ItemName(id)
@@ -55,7 +55,7 @@ func (m *Map) Move(id ItemID, to Location) (*Map, error) {
 	return e.done("move " + name)
 }
 
-// Reweight returns a map in which a device has another weight, in all buckets that contain it.
+// Reweight returns a map in which a device has a new weight in all buckets that contain it.
 func (m *Map) Reweight(id ItemID, w Weight) (*Map, error) {
 	e := editor{m.Clone()}
 	holders := e.parents(id)
@@ -71,7 +71,7 @@ func (m *Map) Reweight(id ItemID, w Weight) (*Map, error) {
 	return e.done("reweight " + m.ItemName(id))
 }
 
-// SetClass returns a map in which a device has another class; "": none.
+// SetClass returns a map in which a device has a new class. An empty class means none.
 func (m *Map) SetClass(id ItemID, class string) (*Map, error) {
 	e := editor{m.Clone()}
 	switch {
@@ -88,7 +88,7 @@ func (m *Map) SetClass(id ItemID, class string) (*Map, error) {
 	return e.done("set the class of " + m.ItemName(id))
 }
 
-// Remove returns a map without a device, or without an empty bucket.
+// Remove returns a map with a device or an empty bucket removed.
 func (m *Map) Remove(id ItemID) (*Map, error) {
 	e := editor{m.Clone()}
 	name := m.ItemName(id)
@@ -107,8 +107,8 @@ func (m *Map) Remove(id ItemID) (*Map, error) {
 	return e.done("remove " + name)
 }
 
-// editor changes its own copy of a map. When a weight changes, it updates the buckets above: the weight of a bucket in
-// its parent becomes the sum of its items' weights.
+// editor modifies a private copy of a map and propagates weight changes upward: a bucket's weight in its parent becomes
+// the sum of its items' weights.
 type editor struct{ m *Map }
 
 func (e *editor) done(what string) (*Map, error) {
@@ -119,7 +119,7 @@ func (e *editor) done(what string) (*Map, error) {
 	return next, nil
 }
 
-// parents returns the buckets that contain an item, without shadow buckets, which are rebuilt at the end.
+// parents returns the buckets that contain an item. It skips shadow buckets, which are rebuilt at the end.
 func (e *editor) parents(id ItemID) []*Bucket {
 	var holders []*Bucket
 	for i := range e.m.Buckets {
@@ -233,7 +233,7 @@ func (e *editor) findBucket(p Place) (id ItemID, made bool, err error) {
 	return id, true, nil
 }
 
-// contains reports whether the bucket from is to, or contains it directly or indirectly.
+// contains reports whether to is from itself or one of its descendants.
 func (e *editor) contains(from, to ItemID) bool {
 	if from == to {
 		return true
@@ -260,8 +260,8 @@ func (e *editor) removeFromParents(id ItemID) {
 	}
 }
 
-// setWeight sets the weight of an item in b, also in weight sets, and updates the buckets above. In a uniform bucket,
-// as in Ceph, all items get the weight.
+// setWeight sets the weight of an item in b, including in weight sets, and updates b's ancestors. As in Ceph, all items
+// of a uniform bucket get the new weight.
 func (e *editor) setWeight(b *Bucket, id ItemID, w Weight) {
 	i := b.index(id)
 	b.Items[i].Weight = w
@@ -278,7 +278,7 @@ func (e *editor) setWeight(b *Bucket, id ItemID, w Weight) {
 	e.updateParents(b)
 }
 
-// updateParents sets the weight of b in the buckets that contain it, and continues with these up to the roots.
+// updateParents sets the weight of b in the buckets that contain it, and recurses up to the roots.
 func (e *editor) updateParents(b *Bucket) {
 	for _, parent := range e.parents(b.ID) {
 		i := parent.index(b.ID)

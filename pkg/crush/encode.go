@@ -9,20 +9,20 @@ import (
 	"github.com/fxamacker/cbor/v2"
 )
 
-// The binary form of a map:
+// The binary format of a map:
 //
 //	offset  size  field    meaning
 //	     0     4  magic    'Z' 'C' 'R' 'U'
-//	     4     1  version  1; readers refuse other versions
+//	     4     1  version  1; readers reject other versions
 //	     5     …  body     wireMap in CBOR, core deterministic encoding (RFC 8949, 4.2.1)
 //
-// Each map has exactly one encoding, and readers refuse all others.
+// Each map has exactly one encoding, and readers reject all others.
 const (
 	magic         = "ZCRU"
 	binaryVersion = 1
 )
 
-// MarshalBinary returns the binary form of a valid map.
+// MarshalBinary returns the binary encoding of a valid map.
 func (m *Map) MarshalBinary() ([]byte, error) {
 	if err := m.Validate(); err != nil {
 		return nil, fmt.Errorf("encode crush map: %w", err)
@@ -44,7 +44,7 @@ func (m *Map) encode() ([]byte, error) {
 	return slices.Concat([]byte(magic), []byte{binaryVersion}, body), nil
 }
 
-// UnmarshalBinary decodes and checks a map. After an error, m is unchanged.
+// UnmarshalBinary decodes and validates a map. On error, m is unchanged.
 func (m *Map) UnmarshalBinary(src []byte) error {
 	next, err := decode(src)
 	if err != nil {
@@ -80,8 +80,8 @@ func decode(src []byte) (*Map, error) {
 	return m, nil
 }
 
-// decOptions returns options that refuse everything that encode does not write. An array cannot be longer than the
-// input, so the memory is bounded.
+// decOptions returns options that reject everything that encode does not write. An array cannot be longer than the
+// input, so memory use is bounded.
 func decOptions() cbor.DecOptions {
 	return cbor.DecOptions{
 		DupMapKey:         cbor.DupMapKeyEnforcedAPF,

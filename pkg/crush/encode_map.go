@@ -1,7 +1,7 @@
 package crush
 
-// wireMap is the body of the binary form. The keys of fields never change. A new field needs a new key and a new
-// version, because readers refuse unknown keys.
+// wireMap is the body of the binary format. Field keys never change. A new field needs a new key and a new version,
+// because readers reject unknown keys.
 type wireMap struct {
 	Tunables   wireTunables     `cbor:"1,keyasint"`
 	Devices    []wireDevice     `cbor:"2,keyasint,omitempty"`

@@ -7,9 +7,8 @@ import (
 	"strings"
 )
 
-// parseTextWeight converts a decimal of the text form into the same weight as crushtool. Like crushtool, it converts
-// through a float32. That has 24 binary digits, which is enough for every weight below 256, but only for some of the
-// larger ones.
+// parseTextWeight converts a decimal in the text format to the same weight as crushtool does, by going through a
+// float32. Its 24 bits of precision represent every weight below 256, but only some of the larger ones.
 func parseTextWeight(s string) (Weight, error) {
 	f, err := strconv.ParseFloat(s, 32)
 	if err != nil || strings.Trim(s, "0123456789.eE+-") != "" {
@@ -25,7 +24,7 @@ func parseTextWeight(s string) (Weight, error) {
 // formatTextWeight returns the shortest decimal that parseTextWeight converts into w, with at least three digits after
 // the point. If float32 has no such number, it returns the nearest one, and exact is false.
 func formatTextWeight(w Weight) (text string, exact bool) {
-	const most = 16 // 16 binary digits after the point need no more decimal digits
+	const most = 16 // a 16-bit fraction needs at most 16 decimal digits
 	for digits := 3; digits <= most; digits++ {
 		// Parsing rounds down, so every decimal from w to just below w+1 gives w. The decimal nearest to w is best, but
 		// may be below w. If any decimal with this number of digits is in the range, the one nearest to the middle of

@@ -11,8 +11,8 @@ import (
 type Hash uint8
 
 const (
-	RJenkins1 Hash = 0 // Robert Jenkins' 96-bit mix; used in every map of Ceph
-	XXHash64  Hash = 1 // xxHash; only in Zeph: Ceph cannot read such a map
+	RJenkins1 Hash = 0 // Robert Jenkins' 96-bit mix; used in every Ceph map
+	XXHash64  Hash = 1 // xxHash; a Zeph extension, so Ceph cannot read such a map
 )
 
 var hashNames = [...]string{RJenkins1: "rjenkins1", XXHash64: "xxhash64"}
@@ -26,7 +26,7 @@ func (h Hash) String() string {
 
 func (h Hash) valid() bool { return int(h) < len(hashNames) }
 
-// HashNamed returns the hash function with a name.
+// HashNamed looks up a hash function by name.
 func HashNamed(name string) (Hash, bool) {
 	for i, n := range hashNames {
 		if n == name {
@@ -88,7 +88,7 @@ func xxHash(a, b, c uint32, more ...uint32) uint32 {
 	return uint32(xxhash.Sum64(buf))
 }
 
-// rjenkinsSeed is the start value of every rjenkins1 hash. x0 and y0 fill up the input to whole mixes.
+// rjenkinsSeed is the initial value of every rjenkins1 hash. x0 and y0 pad the input to a whole number of mixes.
 const (
 	rjenkinsSeed = 1315423911
 	x0, y0       = 231232, 1232
@@ -122,7 +122,7 @@ func mixPart3(a, b, c uint32) (uint32, uint32, uint32) {
 func Mix(a, b, c uint32) (uint32, uint32, uint32) { return mixPart3(mixPart2(mixPart1(a, b, c))) }
 
 // Hash2 returns the rjenkins1 hash of two words. Like Ceph, Zeph also uses it for the seeds of placement groups, for
-// reweights and for primary affinities, whatever hash the buckets have.
+// reweights and for primary affinities, regardless of the buckets' hash function.
 func Hash2(a, b uint32) uint32 {
 	h, x, y := rjenkinsSeed^a^b, uint32(x0), uint32(y0)
 	a, b, h = mixPart3(mixPart2(mixPart1(a, b, h)))

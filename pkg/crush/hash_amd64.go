@@ -8,7 +8,8 @@ func hash3x16AVX2(out, ids *[16]uint32, x, r uint32)
 
 func hasAVX2() bool
 
-// avx2 reports whether the processor has AVX2. With it, eight items take about as long as two.
+// avx2 reports whether the processor has AVX2. With it, hashing eight items takes about as long as hashing two without
+// it.
 var avx2 = hasAVX2()
 
 // hashBlock hashes the first n ids of a block with x and r. The rest of out is undefined.

@@ -1,12 +1,12 @@
 package crush
 
-// This file has the algorithms of buckets before straw2, which maps of old clusters still use. Each of them is a compromise
-// between speed and the amount of data that moves when a bucket changes (paper, section 3.4).
+// This file implements the bucket algorithms that predate straw2 and that old clusters still use. Each trades speed
+// against the amount of data that moves when a bucket changes (paper, section 3.4).
 
 // permuted returns item r of a pseudo-random permutation that depends on x and the bucket, but not on weights. Uniform
-// buckets use it for all draws. With old tunables, buckets of all kinds use it for local retries.
+// buckets use it for all draws. With legacy tunables, buckets of all kinds use it for local retries.
 //
-// The permutation is computed only as far as needed (Fisher-Yates from the front), and is kept for the next draw with
+// The permutation is computed only as far as needed (Fisher-Yates from the front), and is cached for the next draw with
 // the same x.
 func (b *bucket) permuted(x, r uint32, p *permutation) int {
 	n := uint32(len(b.items))
@@ -37,9 +37,8 @@ type permutation struct {
 	order  []uint32
 }
 
-// list tries the items from the newest, which is the last one, to the oldest. It chooses an item with the probability
-// of its weight relative to the sum of it and all older items. So an appended item takes from the others only as much
-// data as it needs.
+// list tries the items from the newest (last) to the oldest. It chooses an item with probability weight/(its weight +
+// the weights of all older items), so an appended item takes only its own share of data from the others.
 func (b *bucket) list(x, r uint32) int {
 	for i := len(b.items) - 1; i > 0; i-- {
 		u := uint64(b.hash.hash4(x, uint32(b.items[i]), r, uint32(b.id)) & 0xffff)
@@ -61,8 +60,8 @@ func listSums(weights []Weight) []Weight {
 	return sums
 }
 
-// tree walks down a binary tree whose leaves are the items. The numbers of the nodes do not change when the tree grows.
-// Leaf i is node 2i+1, and the height of a node is the number of zero bits at its end. For example, 4 is the root of
+// tree walks down a binary tree whose leaves are the items. Node numbers do not change when the tree grows. Leaf i is
+// node 2i+1, and the height of a node is the number of trailing zero bits in its number. For example, 4 is the root of
 // the nodes 1 to 7, and has the children 2 and 6.
 func (b *bucket) tree(x, r uint32) int {
 	node := uint32(len(b.nodes) / 2)
@@ -97,9 +96,9 @@ func treeNodes(weights []Weight) []Weight {
 	return nodes
 }
 
-// straw is the predecessor of straw2. The longest straw wins here, too. But the length is a hash multiplied by a factor
-// that was computed from all weights of the bucket (see strawLengths). So if one weight changes, other factors change
-// as well, and data moves between items whose weights are the same as before. Straw2 was made to correct that.
+// straw is the predecessor of straw2. The longest straw wins here too, but its length is a hash multiplied by a factor
+// derived from all the weights in the bucket (see strawLengths). Changing one weight therefore changes other factors as
+// well, and data moves between items whose weights did not change. Straw2 was designed to fix that.
 func (b *bucket) straw(x, r uint32) int {
 	winner, best := 0, uint64(0)
 	for i, id := range b.items {

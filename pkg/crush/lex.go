@@ -19,7 +19,7 @@ func (at position) errorf(format string, args ...any) error {
 	return &SyntaxError{Line: at.line, Col: at.col, Msg: fmt.Sprintf(format, args...)}
 }
 
-// token is a brace, a bracket, or a word without blanks. The token at the end of the text is empty.
+// token is a brace, a bracket, or a word without whitespace. The token at the end of the text is empty.
 type token struct {
 	text string
 	at   position
@@ -38,11 +38,11 @@ func (t token) String() string {
 
 const (
 	spaces      = " \t\r\n\v\f"
-	punctuation = "{}[]" // tokens that need no blanks around them
+	punctuation = "{}[]" // tokens that need no whitespace around them
 	breaks      = spaces + punctuation + "#"
 )
 
-// lexer splits the text into tokens. Comments start with # and end with the line.
+// lexer splits the text into tokens. Comments start with # and run to the end of the line.
 type lexer struct {
 	rest []byte
 	at   position
@@ -85,7 +85,7 @@ func (l *lexer) skip() {
 	}
 }
 
-// take removes the next n bytes, which must not contain a line end, and returns them.
+// take removes the next n bytes, which must not contain a newline, and returns them.
 func (l *lexer) take(n int) []byte {
 	cut := l.rest[:n]
 	l.rest = l.rest[n:]

@@ -3,8 +3,8 @@ package crush
 import "math/bits"
 
 // negLog returns −log2((u+1)/2^16) · 2^44 for a 16-bit u. This is 0 for the best possible draw, and large for a bad
-// one. The result is equal to the last bit to that of Ceph's crush_ln, which computes 2^44·log2(u+1), from which Ceph
-// subtracts 2^48.
+// one. The result matches Ceph bit for bit: Ceph's crush_ln computes 2^44·log2(u+1), from which Ceph then subtracts
+// 2^48.
 //
 // The argument is shifted left until it is an x in [2^15, 2^16]. The shift gives the exponent. The first table has the
 // logarithm for every 1/128 of an octave. What remains is a ratio 1 + fine/2^15, whose logarithm is in the second

@@ -11,10 +11,10 @@ type ItemID int32
 // None is the value of a position for which no item was found.
 const None ItemID = 0x7fffffff
 
-// IsDevice reports whether the id is that of a device. None is neither a device nor a bucket.
+// IsDevice reports whether the id identifies a device. None is neither a device nor a bucket.
 func (id ItemID) IsDevice() bool { return id >= 0 && id < undefined }
 
-// IsBucket reports whether the id is that of a bucket.
+// IsBucket reports whether the id identifies a bucket.
 func (id ItemID) IsBucket() bool { return id < 0 }
 
 // TypeID identifies a level of the hierarchy, such as host or rack. Type 0 is the device.
@@ -23,15 +23,15 @@ type TypeID int32
 // RuleID identifies a rule.
 type RuleID int32
 
-// These limits bound the memory that a malicious map can cost, because a Mapper allocates memory for every id up to the
-// largest one. No real cluster reaches them.
+// These limits bound the memory that a malicious map can consume, because a Mapper allocates memory for every id up to
+// the largest one. No real cluster reaches them.
 const (
 	MaxDeviceID     = 1<<20 - 1 // largest device id
 	MinBucketID     = -1 << 20  // smallest bucket id
 	MaxRuleID       = 255       // as in Ceph
-	MaxItems        = 1 << 20   // items of one bucket
+	MaxItems        = 1 << 20   // items per bucket
 	MaxDepth        = 64        // levels from a root to a device
-	MaxSteps        = 1000      // steps of one rule
+	MaxSteps        = 1000      // steps per rule
 	maxPaths        = 1 << 21   // paths from one bucket down to devices
 	maxSetPositions = 1_000     // positions in a weight set
 )
@@ -42,11 +42,11 @@ const (
 	maxLocalTries = 1_000      // retries within one bucket
 	maxChoose     = 1_000      // items of one choose step
 	maxWork       = 10_000_000 // descents of a rule for one input
-	defaultItems  = 10         // assumed number of items for a step that does not name one
+	defaultItems  = 10         // assumed number of items for a step that does not specify a count
 )
 
 // Map is a hierarchy of weighted buckets over devices, and the rules that choose from it. It is plain data. Do not
-// modify a map that others use. NewMapper makes a Mapper from it. The shadow trees of device classes consist of
+// modify a map that is shared. NewMapper builds a Mapper from it. The shadow trees of device classes consist of
 // ordinary buckets, as in Ceph.
 type Map struct {
 	Tunables   Tunables
@@ -57,14 +57,14 @@ type Map struct {
 	ChooseArgs []ChooseArgs // ascending id
 }
 
-// Device is a leaf of the hierarchy, which stands for one OSD.
+// Device is a leaf of the hierarchy and represents one OSD.
 type Device struct {
 	ID    ItemID
 	Name  string
 	Class string // "hdd", "ssd", …; may be empty
 }
 
-// Type has the name of a level of the hierarchy.
+// Type names a level of the hierarchy.
 type Type struct {
 	ID   TypeID
 	Name string
@@ -103,9 +103,9 @@ func (b *Bucket) Weight() Weight {
 // IsShadow reports whether the bucket belongs to the shadow tree of a device class.
 func (b *Bucket) IsShadow() bool { return b.ShadowOf != 0 }
 
-// ChooseArgs is a weight set. It replaces the weights of some buckets, and the ids that they hash. So a balancer can
-// even out the distribution without changing the real weights. Ceph keeps one for each pool that has its own, and a
-// default one with id -1.
+// ChooseArgs is a weight set. It overrides the weights of some buckets and the ids that they hash, so that a balancer
+// can even out the distribution without changing the real weights. Ceph keeps optional per-pool sets and a default set
+// with id -1.
 type ChooseArgs struct {
 	ID   int64
 	Args []ChooseArg // descending bucket id
@@ -116,12 +116,13 @@ const DefaultChooseArgs int64 = -1
 
 // ChooseArg replaces the weights or ids of one bucket.
 type ChooseArg struct {
-	Bucket  ItemID
-	Weights [][]Weight // by position in the result, then by item; later positions use the last weights; empty: unchanged
-	IDs     []ItemID   // ids to hash instead of the items' ids; empty: unchanged
+	Bucket ItemID
+	// Indexed by result position, then by item. Later positions use the last entry. Empty means no override.
+	Weights [][]Weight
+	IDs     []ItemID // ids to hash instead of the items' ids; empty means no override
 }
 
-// Device returns the device with an id.
+// Device returns the device with the given id.
 func (m *Map) Device(id ItemID) (*Device, bool) {
 	i, ok := slices.BinarySearchFunc(m.Devices, id, func(d Device, id ItemID) int { return int(d.ID - id) })
 	if !ok {
@@ -130,7 +131,7 @@ func (m *Map) Device(id ItemID) (*Device, bool) {
 	return &m.Devices[i], true
 }
 
-// Bucket returns the bucket with an id.
+// Bucket returns the bucket with the given id.
 func (m *Map) Bucket(id ItemID) (*Bucket, bool) {
 	i, ok := sort.Find(len(m.Buckets), func(i int) int { return int(m.Buckets[i].ID - id) })
 	if !ok {
@@ -139,7 +140,7 @@ func (m *Map) Bucket(id ItemID) (*Bucket, bool) {
 	return &m.Buckets[i], true
 }
 
-// Rule returns the rule with an id.
+// Rule returns the rule with the given id.
 func (m *Map) Rule(id RuleID) (*Rule, bool) {
 	i, ok := slices.BinarySearchFunc(m.Rules, id, func(r Rule, id RuleID) int { return int(r.ID - id) })
 	if !ok {
@@ -148,7 +149,7 @@ func (m *Map) Rule(id RuleID) (*Rule, bool) {
 	return &m.Rules[i], true
 }
 
-// RuleNamed returns the rule with a name.
+// RuleNamed returns the rule with the given name.
 func (m *Map) RuleNamed(name string) (*Rule, bool) {
 	i := slices.IndexFunc(m.Rules, func(r Rule) bool { return r.Name == name })
 	if i < 0 {
@@ -157,7 +158,7 @@ func (m *Map) RuleNamed(name string) (*Rule, bool) {
 	return &m.Rules[i], true
 }
 
-// ItemNamed returns the id of the device or bucket with a name. It also finds shadow buckets ("host1~ssd").
+// ItemNamed returns the id of the device or bucket with the given name. It also finds shadow buckets ("host1~ssd").
 func (m *Map) ItemNamed(name string) (ItemID, bool) {
 	if i := slices.IndexFunc(m.Buckets, func(b Bucket) bool { return b.Name == name }); i >= 0 {
 		return m.Buckets[i].ID, true
@@ -168,7 +169,7 @@ func (m *Map) ItemNamed(name string) (ItemID, bool) {
 	return None, false
 }
 
-// ItemName returns the name of a device or bucket. If it has none, the name is made from the id, as in Ceph.
+// ItemName returns the name of a device or bucket. If it has none, one is generated from the id, as in Ceph.
 func (m *Map) ItemName(id ItemID) string {
 	if b, ok := m.Bucket(id); ok && b.Name != "" {
 		return b.Name
@@ -179,7 +180,7 @@ func (m *Map) ItemName(id ItemID) string {
 	return defaultItemName(id)
 }
 
-// TypeName returns the name of a type. If it has none, the name is made from the id, as in Ceph.
+// TypeName returns the name of a type. If it has none, one is generated from the id, as in Ceph.
 func (m *Map) TypeName(id TypeID) string {
 	if i := slices.IndexFunc(m.Types, func(t Type) bool { return t.ID == id }); i >= 0 {
 		return m.Types[i].Name
@@ -187,7 +188,7 @@ func (m *Map) TypeName(id TypeID) string {
 	return defaultTypeName(id)
 }
 
-// TypeNamed returns the id of the type with a name.
+// TypeNamed returns the id of the type with the given name.
 func (m *Map) TypeNamed(name string) (TypeID, bool) {
 	i := slices.IndexFunc(m.Types, func(t Type) bool { return t.Name == name })
 	if i < 0 {
@@ -246,7 +247,7 @@ func (m *Map) Parents() map[ItemID][]ItemID {
 	return parents
 }
 
-// Roots returns the buckets that are in no other bucket, by descending id and without shadow buckets.
+// Roots returns the buckets that have no parent, by descending id, excluding shadow buckets.
 func (m *Map) Roots() []ItemID {
 	parents := m.Parents()
 	var roots []ItemID

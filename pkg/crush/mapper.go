@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// undefined marks a position for which indep is still looking for an item. It is never in a result.
+// undefined marks a position for which indep is still looking for an item. It never appears in a result.
 const undefined ItemID = 0x7ffffffe
 
 // Mapper computes the devices for an input. It is immutable, and goroutines may share it if each uses its own Scratch.
@@ -45,7 +45,7 @@ type bucket struct {
 	straws []uint32 // for Alg Straw; see strawLengths
 }
 
-// NewMapper checks a map and returns its Mapper. Do not modify the map afterwards.
+// NewMapper validates a map and returns its Mapper. The map must not be modified afterwards.
 func NewMapper(m *Map) (*Mapper, error) {
 	if err := m.Validate(); err != nil {
 		return nil, fmt.Errorf("crush map: %w", err)
@@ -93,7 +93,7 @@ func newBucket(src *Bucket, strawCalc int) *bucket {
 	return b
 }
 
-// bucket returns the bucket with an id, or nil if there is none.
+// bucket returns the bucket with the given id, or nil if there is none.
 func (mp *Mapper) bucket(id ItemID) *bucket {
 	if i := -1 - int(id); i >= 0 && i < len(mp.buckets) {
 		return mp.buckets[i]
@@ -107,12 +107,12 @@ type Query struct {
 	X     uint32 // the input; Ceph computes it from the pool and the placement group
 	Count int    // number of devices to choose
 
-	// Reweight has a factor for each device: One is fully in, 0 is out. With a value in between, the device keeps that
-	// share of its data. Devices after the end of the list are out.
+	// Reweight holds a factor for each device: One is fully in, 0 is out, and a value in between keeps that share of
+	// the device's data. Devices beyond the end of the list are out.
 	Reweight []Weight
 
-	WeightSet *WeightSet // from the same Mapper; nil: none
-	Trace     Tracer     // receives every draw; nil: none
+	WeightSet *WeightSet // optional; must come from the same Mapper
+	Trace     Tracer     // optional; receives every draw
 }
 
 // Scratch is memory that a goroutine reuses from one query to the next. The zero value is ready for use.
@@ -123,10 +123,10 @@ type Scratch struct {
 }
 
 // Map appends the devices for a query to dst, in order, and at most q.Count of them. If there are not enough devices,
-// firstn rules return fewer, and indep rules have None in the positions that they cannot fill. An unknown rule returns
+// firstn rules return fewer, and indep rules put None in the positions that they cannot fill. An unknown rule returns
 // no devices. Once dst and the Scratch are large enough, Map allocates no memory.
 //
-// If the last choose step of a rule chooses another type than the device, the result has buckets.
+// If the rule's last choose step selects a bucket type, the result contains buckets.
 func (mp *Mapper) Map(dst []ItemID, s *Scratch, q Query) []ItemID {
 	if q.Rule < 0 || int(q.Rule) >= len(mp.rules) || mp.rules[q.Rule] == nil || q.Count <= 0 {
 		return dst
@@ -156,7 +156,7 @@ func (mp *Mapper) Map(dst []ItemID, s *Scratch, q Query) []ItemID {
 	return dst
 }
 
-// settings are the tunables while a rule runs. Steps of the rule may change them. They count attempts, not retries.
+// settings are the tunables in effect while a rule runs; its steps may override them. They count attempts, not retries.
 type settings struct {
 	tries         int // descents for each position
 	leafTries     int // descents of chooseleaf below each chosen bucket; 0: see leafTriesFor
@@ -223,7 +223,7 @@ func (r *run) take(id ItemID) {
 	r.s.chosen = append(r.s.chosen[:0], id)
 }
 
-// choose replaces each chosen bucket by items that are drawn below it.
+// choose replaces each chosen bucket with items drawn from below it.
 func (r *run) choose(step Step) {
 	s := r.s
 	if len(s.chosen) == 0 {
@@ -231,7 +231,7 @@ func (r *run) choose(step Step) {
 	}
 	n := int(step.Arg1)
 	if n <= 0 {
-		n += r.q.Count // 0: the number that the query requests; negative: that many fewer
+		n += r.q.Count // 0 means the query's count; a negative n means that many fewer
 	}
 	c := r.chooser(step, n)
 	s.next, s.leaves = s.next[:0], s.leaves[:0]

@@ -6,19 +6,19 @@ import (
 	"strings"
 )
 
-// mapWords are the words with which lines of a text map can start, apart from the types of buckets.
+// mapWords are the keywords, other than bucket types, that can start a line of a text map.
 var mapWords = []string{
 	"tunable", "device", "type", "id", "alg", "hash", "item", "rule", "ruleset", "min_size", "max_size", "step",
 	"choose_args", "bucket_id", "weight_set", "ids",
 }
 
-// plainSpaces replaces non-breaking spaces, which are in text that was copied from a web page.
+// plainSpaces replaces non-breaking spaces, which appear in text copied from a web page.
 func plainSpaces(text []byte) []byte {
 	return bytes.ReplaceAll(text, []byte("\u00a0"), []byte("  "))
 }
 
 // isOtherText reports whether a line is clearly not part of the map, such as a title, a command line or a prompt. A
-// line that has the form of a declaration is treated as one with a typo.
+// line that is shaped like a declaration is treated as a declaration with a typo.
 func isOtherText(line []byte) bool {
 	words := strings.Fields(string(line))
 	if len(words) == 0 || words[0][0] == '#' {
@@ -29,8 +29,8 @@ func isOtherText(line []byte) bool {
 	return !declares && !bytes.ContainsAny(line, punctuation) && !slices.Contains(mapWords, words[0])
 }
 
-// blankOtherText makes the lines before the map empty, so that later lines keep their numbers. If no declaration
-// follows them, it changes nothing, and the parser reports an error for them.
+// blankOtherText blanks out the lines before the map, so that later lines keep their numbers. If no declaration follows
+// them, it changes nothing, and the parser reports an error for them.
 func blankOtherText(text []byte) []byte {
 	skipped := 0
 	for line := range bytes.Lines(text) {

@@ -9,8 +9,8 @@ import (
 	"zeph/pkg/mapfile"
 )
 
-// ParseText reads a map in the text form that "crushtool -d" prints and "crushtool -c" compiles. The result is the map
-// that crushtool 16 makes of the same text:
+// ParseText reads a map in the text format that "crushtool -d" prints and "crushtool -c" compiles. The result is the
+// map that crushtool 16 compiles from the same text:
 //
 //	map     = { "tunable" name number | "device" id name [ "class" name ] | "type" id name }
 //	          { bucket } { rule } { args }
@@ -23,9 +23,9 @@ import (
 //
 // The warnings list the parts that have no effect. An error with a position in the text is a *SyntaxError.
 //
-// ParseText accepts some forms that crushtool refuses: xxhash64, noop steps, rule types by number, rules without sizes
-// or steps (as newer releases print them), and choose_args -1. Unlike crushtool, it requires blanks between words, and
-// refuses numbers that would overflow.
+// ParseText accepts some forms that crushtool rejects: xxhash64, noop steps, rule types by number, rules without sizes
+// or steps (as newer releases print them), and choose_args -1. Unlike crushtool, it requires whitespace between words,
+// and rejects numbers that would overflow.
 //
 // Other text before the map and after its last rule is skipped, such as titles, command lines and prompts.
 func ParseText(src []byte) (*Map, []string, error) {
@@ -55,15 +55,15 @@ func readText(text []byte) (*Map, []string, error) {
 	return p.m, p.warnings, nil
 }
 
-// textParser reads the text from start to end. err is the first error. After it, every token is the end of the text, so
-// that all loops stop, and the result is discarded.
+// textParser reads the text from start to end. err is the first error. Once it is set, every token reads as end of
+// input, so that all loops stop, and the result is discarded.
 type textParser struct {
 	text     []byte
 	lex      lexer
 	tok      token // the next token
 	m        *Map
 	warnings []string
-	warned   map[string]bool // kinds of warnings that were reported
+	warned   map[string]bool // kinds of warnings already reported
 	err      error
 
 	types     map[string]TypeID
@@ -71,7 +71,7 @@ type textParser struct {
 	sums      map[ItemID]Weight // weights of the buckets, for items without a weight
 	devices   map[ItemID]int    // index in m.Devices
 	typeAt    map[TypeID]int    // index in m.Types
-	classes   []string          // in order of appearance, in which Ceph numbers them
+	classes   []string          // in order of appearance, which is how Ceph numbers them
 	shadowIDs map[shadowKey]ItemID
 	used      map[ItemID]bool // bucket ids that appear in the text
 	nextFree  ItemID          // all ids above it are used
@@ -179,7 +179,7 @@ func (p *textParser) class() token {
 	return name
 }
 
-// atEnd reports whether the rest of the text has no more parts of the map.
+// atEnd reports whether the rest of the text contains no more of the map.
 func (p *textParser) atEnd() bool { return p.tok.text == "" || isOnlyOtherText(p.text, p.tok.at.line) }
 
 func (p *textParser) fail(format string, args ...any) { p.failAt(p.tok.at, format, args...) }
@@ -199,7 +199,7 @@ func (p *textParser) warn(at position, format string, args ...any) {
 	p.warnings = append(p.warnings, at.errorf(format, args...).Error())
 }
 
-// warnOnce adds a warning, unless there is one of the same kind.
+// warnOnce adds a warning unless one of the same kind was already added.
 func (p *textParser) warnOnce(kind string, at position, format string, args ...any) {
 	if !p.warned[kind] {
 		p.warned[kind] = true

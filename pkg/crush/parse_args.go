@@ -36,8 +36,8 @@ func (p *textParser) chooseArgsID() int64 {
 	return p.number("a pool id, or -1 for all pools", DefaultChooseArgs, math.MaxInt64)
 }
 
-// chooseArg reads the weights and ids for one bucket. If there are two entries for a bucket, weights and ids of the
-// second one replace those of the first.
+// chooseArg reads the weights and ids for one bucket. If there are two entries for a bucket, the second one's weights
+// and ids take precedence.
 func (p *textParser) chooseArg(set *ChooseArgs, index map[ItemID]int) {
 	p.expect("bucket_id")
 	at := p.tok.at

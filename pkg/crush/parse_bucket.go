@@ -16,7 +16,7 @@ type bucketDecl struct {
 	at       position
 	typeName string
 	name     string
-	id       ItemID // 0: the text does not give one
+	id       ItemID // 0 if the text does not specify one
 	shadows  []shadowDecl
 	alg      Alg
 	hash     Hash
@@ -33,7 +33,7 @@ type itemDecl struct {
 	name      string
 	weight    Weight
 	hasWeight bool
-	pos       int // -1: the next free position
+	pos       int // -1 means the next free position
 }
 
 // buckets reads all buckets and adds them to the map.
@@ -119,8 +119,8 @@ func (p *textParser) itemDecl() itemDecl {
 }
 
 // swapForwardReferences handles buckets that contain an item which is declared later: it swaps the two declarations.
-// Crushtool does the same. That is enough for simple cases. In others the item is still unknown when the bucket is
-// built, which is an error.
+// Crushtool does the same. This handles simple cases; otherwise the item is still unknown when the bucket is built,
+// which is an error.
 func swapForwardReferences(decls []*bucketDecl) error {
 	index := make(map[string]int) // index of each declaration in the text; like crushtool, this is not updated
 	for i, d := range decls {

@@ -141,7 +141,7 @@ func (p *textParser) takeItem() ItemID {
 	return shadow
 }
 
-// opNamed returns the operation with the words of the text form.
+// opNamed looks up an operation by its keywords in the text format.
 func opNamed(words string) (Op, bool) {
 	for op, name := range opNames {
 		if name == words {

@@ -7,9 +7,9 @@ import (
 	"strings"
 )
 
-// Text returns the map in the text form, in the same layout as "crushtool -d". Weights may have more digits, so that
-// they can be read back exactly. Items without a name get the name that Ceph makes from their id, and are declared if
-// necessary. TextLoss lists what the text form cannot contain.
+// Text returns the map in the text format, with the same layout as "crushtool -d". Weights may have more digits, so
+// that they can be read back exactly. Items without a name get the name that Ceph generates from their id, and are
+// declared if necessary. TextLoss lists what the text format cannot represent.
 func (m *Map) Text() []byte {
 	p := &printer{
 		m:       m,
@@ -125,7 +125,8 @@ func (p *printer) declareTypes() {
 	}
 }
 
-// bucket prints a bucket, after the buckets in it. It prints no shadows, because they follow from the rest of the map.
+// bucket prints a bucket, after the buckets in it. It prints no shadows, because they are derived from the rest of the
+// map.
 func (p *printer) bucket(id ItemID) {
 	b, ok := p.m.Bucket(id)
 	if !ok || p.printed[id] || b.IsShadow() {
@@ -163,8 +164,8 @@ func algNote(b *Bucket) string {
 	return ""
 }
 
-// item prints an item. It omits the weight of a bucket that a float32 cannot hold, if that weight is the sum of the
-// bucket's items: a reader of the text then computes it from them.
+// item prints an item. If the item is a bucket whose weight equals the sum of its items but does not fit a float32, the
+// weight is omitted, so that the parser recomputes it exactly.
 func (p *printer) item(b *Bucket, pos int) {
 	it := b.Items[pos]
 	line := "\titem " + p.m.ItemName(it.ID)

@@ -7,7 +7,7 @@ import (
 	"zeph/pkg/mapfile"
 )
 
-// Read reads a map in any form: Ceph's text, Ceph's JSON or the result of MarshalBinary. The warnings list the parts
+// Read reads a map in any format: Ceph's text, Ceph's JSON or the result of MarshalBinary. The warnings list the parts
 // that have no effect.
 func Read(src []byte) (*Map, []string, error) {
 	if bytes.HasPrefix(src, []byte(magic)) {

@@ -7,7 +7,8 @@ type Rule struct {
 	Type  RuleType
 	Steps []Step
 
-	// Range of pool sizes that the rule is for. Ceph used it to find a rule until release 17.
+	// MinSize and MaxSize are the range of pool sizes that the rule applies to. Before release 17, Ceph used them to
+	// select a rule.
 	MinSize, MaxSize int
 }
 
@@ -36,7 +37,7 @@ type Step struct {
 	Arg2 int32 // choose: the TypeID
 }
 
-// Op is the operation of a step. The values are those of Ceph.
+// Op is the operation of a step. The values are the same as in Ceph.
 type Op uint8
 
 const (
@@ -55,7 +56,7 @@ const (
 	OpSetStable          Op = 13
 )
 
-// opNames has the words that follow "step" in the text form.
+// opNames holds the keywords that follow "step" in the text format.
 var opNames = map[Op]string{
 	OpNoop:               "noop",
 	OpTake:               "take",
@@ -72,7 +73,7 @@ var opNames = map[Op]string{
 	OpSetStable:          "set_chooseleaf_stable",
 }
 
-// String returns the words of the text form.
+// String returns the operation's keywords in the text format.
 func (op Op) String() string {
 	if s, ok := opNames[op]; ok {
 		return s

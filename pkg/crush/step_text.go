@@ -2,7 +2,7 @@ package crush
 
 import "fmt"
 
-// StepText returns a step of a rule for people, with the names of its bucket or type, such as "take default".
+// StepText returns a rule step in human-readable form, with bucket and type names, such as "take default".
 func (m *Map) StepText(s Step) string {
 	switch {
 	case s.Op == OpTake:

@@ -5,13 +5,13 @@ import "math/bits"
 // straw2 chooses one item of a bucket and returns its index: every item gets a straw, and the longest one wins.
 //
 // The length of an item's straw is ln(u)/weight. Here u is a number in (0, 1] that is computed from a hash of the input
-// x, the item and the attempt r. So −ln(u)/weight is an exponentially distributed random number whose rate is the
-// weight. The smallest of several such numbers belongs to an item with a probability of exactly weight/(sum of
+// x, the item and the attempt r. −ln(u)/weight is therefore an exponentially distributed random number whose rate is
+// the weight. The smallest of several such numbers belongs to an item with a probability of exactly weight/(sum of
 // weights).
 //
 // A straw depends only on its own item. If one weight changes, only that item wins or loses, and no data moves between
 // other items. That is why CRUSH moves so little data. (Weil et al., "CRUSH: Controlled, Scalable, Decentralized
-// Placement of Replicated Data", SC 2006, section 3.4 on straw; Ceph's release notes of hammer on straw2.)
+// Placement of Replicated Data", SC 2006, section 3.4 on straw; Ceph's Hammer release notes on straw2.)
 //
 // The computation uses integers. u has 16 bits, and −ln(u) is negLog(u), up to a factor that all straws share. The
 // logarithm is negative, so the longest straw has the smallest quotient negLog(u)/weight, rounded down. If quotients

@@ -6,14 +6,14 @@ import (
 	"slices"
 )
 
-// strawLengths returns the factors for the straws of a straw bucket, in 16.16 fixed point, with which items win in
+// strawLengths returns the factors for the straws of a straw bucket, in 16.16 fixed point, chosen so that items win in
 // proportion to their weights. It goes through the items by ascending weight. Each increase in weight makes the straws
 // of all heavier items longer, by a root of a ratio of weights.
 //
-// Ceph stores the result in its binary map, but not in its text or JSON. So it is computed again, exactly as in Ceph,
-// including its errors. Version 0 miscounts the remaining items if weights are equal or zero. Both versions lose the
-// upper bits if weights differ by more than 2^16. Each floating-point operation is rounded separately, and the root is
-// rounded correctly, so the result is the same on every machine.
+// Ceph stores the result in its binary map, but not in its text or JSON, so it is recomputed exactly as in Ceph, bugs
+// included. Version 0 miscounts the remaining items if weights are equal or zero. Both versions lose the upper bits if
+// weights differ by more than 2^16. Each floating-point operation is rounded separately, and the root is rounded
+// correctly, so the result is the same on every machine.
 func strawLengths(weights []Weight, version int) []uint32 {
 	order := make([]int, len(weights))
 	for i := range order {

@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// TextLoss lists what the text form cannot contain: the differences between this map and the one that ParseText makes
-// of Text, and parts that crushtool cannot compile. For most maps the list is empty.
+// TextLoss lists what the text format cannot represent: the differences between this map and the result of parsing its
+// Text, and the parts that crushtool cannot compile. For most maps the list is empty.
 func (m *Map) TextLoss() []string {
 	loss := m.crushtoolErrors()
 	back, _, err := ParseText(m.Text())

@@ -16,11 +16,11 @@ type Draw struct {
 	Straws  []Straw2Draw // for a straw2 bucket: the straw of each item
 }
 
-// Decision is the decision about the item that a descent found for a position.
+// Decision records whether the item that a descent found for a position was accepted.
 type Decision struct {
 	Position int
 	Leaf     bool
-	Item     ItemID // None: the descent found no item
+	Item     ItemID // None if the descent found no item
 	Outcome  Outcome
 }
 
@@ -38,7 +38,7 @@ type Outcome uint8
 
 const (
 	Accepted  Outcome = iota
-	Collision         // the item was chosen before
+	Collision         // the item was already chosen
 	Out               // the device is rejected for this input, because of its reweight
 	NoLeaf            // there is no acceptable device below the bucket
 	Empty             // the descent reached a bucket without items

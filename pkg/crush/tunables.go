@@ -1,7 +1,7 @@
 package crush
 
-// Tunables determine how often the mapper retries, and where it continues after a failure. Over the years new values
-// were introduced so that less data moves. A map keeps the values with which it was made. See "Tunables" in Ceph's
+// Tunables determine how often the mapper retries, and where it continues after a failure. Ceph introduced new values
+// over the years to reduce data movement, and a map keeps the values that it was created with. See "Tunables" in Ceph's
 // CRUSH documentation.
 type Tunables struct {
 	LocalTries         int // retries within a bucket after a collision; 0 since bobtail
@@ -11,7 +11,7 @@ type Tunables struct {
 	VaryR              int // chooseleaf: the draws below a bucket depend on the outer attempt
 	Stable             int // chooseleaf: the draws below a bucket do not depend on the position
 	StrawCalc          int // version of the straw lengths; see strawLengths
-	AllowedAlgs        int // bit set of the Algs that new buckets may have; only informs operators
+	AllowedAlgs        int // bit set of the Algs that new buckets may have; informational only
 }
 
 // profiles are the named sets of tunables.
@@ -29,10 +29,10 @@ var profiles = []struct {
 // LegacyTunables returns the tunables of a text map that does not set any.
 func LegacyTunables() Tunables { return profiles[0].tunables }
 
-// DefaultTunables returns the tunables of new maps, which are those of Ceph's jewel profile.
+// DefaultTunables returns the tunables for new maps: Ceph's jewel profile.
 func DefaultTunables() Tunables { return profiles[len(profiles)-1].tunables }
 
-// TunablesProfile returns the tunables with the name of the release that introduced them.
+// TunablesProfile looks up a set of tunables by the name of the Ceph release that introduced it.
 func TunablesProfile(name string) (Tunables, bool) {
 	switch name {
 	case "legacy":

@@ -16,7 +16,7 @@ func (m *Map) Validate() error {
 	for i := range m.Buckets {
 		v.bucket(&m.Buckets[i])
 	}
-	if len(v.errs) == 0 { // the search for loops requires that all items exist
+	if len(v.errs) == 0 { // cycle detection requires that all items exist
 		for i := range m.Buckets {
 			v.measureDepth(m.Buckets[i].ID, 1)
 		}
@@ -69,8 +69,7 @@ func (v *validator) tunables() {
 	}
 }
 
-// names checks that names are unique, and that the lists are in the order of their ids, because they are searched by
-// binary search.
+// names checks that names are unique, and that the lists are sorted by id, which binary search relies on.
 func (v *validator) names() {
 	seen := make(map[string]ItemID)
 	once := func(name string, id ItemID) {
@@ -174,8 +173,8 @@ func (v *validator) bucket(b *Bucket) {
 	}
 }
 
-// measureDepth returns the number of levels below an item, and reports loops. Buckets may have items in common, but the
-// number of paths down is limited.
+// measureDepth returns the number of levels below an item, and reports cycles. Buckets may share items, but the number
+// of paths down is limited.
 func (v *validator) measureDepth(id ItemID, level int) int {
 	if id >= 0 || level > MaxDepth {
 		return 0

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Weight is a number in 16.16 fixed point: 0x10000 is 1.0. By convention a weight of 1.0 stands for 1 TiB. Reweights of
+// Weight is a number in 16.16 fixed point: 0x10000 is 1.0. By convention a weight of 1.0 represents 1 TiB. Reweights of
 // OSDs and primary affinities have this type, too, and are at most 1.0.
 type Weight uint32
 
@@ -18,7 +18,7 @@ const One Weight = 0x10000
 func (w Weight) Float() float64 { return float64(w) / float64(One) }
 
 // String returns the shortest decimal that ParseWeight converts back to the same weight, with at least three digits
-// after the point. (16 binary digits need at most 16 decimal ones.)
+// after the point. (A 16-bit fraction needs at most 16 decimal digits.)
 func (w Weight) String() string {
 	exact := strconv.FormatFloat(w.Float(), 'f', -1, 64)
 	for digits := 3; digits < 16; digits++ {
@@ -30,7 +30,7 @@ func (w Weight) String() string {
 	return exact
 }
 
-// ParseWeight converts a decimal such as "1.5". It rounds down to 16 binary digits after the point.
+// ParseWeight converts a decimal such as "1.5". It rounds down to 16 fractional bits.
 func ParseWeight(s string) (Weight, error) {
 	if s == "" || strings.Trim(s, "0123456789.") != "" || strings.Count(s, ".") > 1 || len(s) > 40 {
 		return 0, fmt.Errorf("weight %q: expected a decimal number such as 1.5", s)
