@@ -8,11 +8,11 @@ import (
 	"zeph/pkg/crush"
 )
 
-// Apply returns the map that a Change makes of m. It does not modify m, and both maps share what did not change. The
-// epoch increases by one, even if the Change is empty.
+// Apply returns the map that results from applying a Change to m. It does not modify m; the two maps share everything
+// that did not change. The epoch increases by one, even if the Change is empty.
 //
-// Apply returns an error if the Change belongs to another epoch or cluster, names something that does not exist, or is
-// not allowed.
+// Apply returns an error if the Change belongs to another epoch or cluster, refers to something that does not exist, or
+// is not allowed.
 func (m *Map) Apply(c *Change) (*Map, error) {
 	if err := m.checkBase(c); err != nil {
 		return nil, fmt.Errorf("osdmap: apply: %w", err)
@@ -20,7 +20,7 @@ func (m *Map) Apply(c *Change) (*Map, error) {
 	next := *m
 	next.epoch = c.Epoch()
 	next.modified = c.Modified
-	// The order is that of Ceph, except that the CRUSH map comes first, because new pools need it.
+	// The order is the same as in Ceph, except that the CRUSH map comes first, because new pools need it.
 	for _, step := range []func(*Map, *Change) error{
 		(*Map).applyCluster, (*Map).applyPools, (*Map).applyOSDs, (*Map).applyTables,
 	} {
@@ -74,8 +74,7 @@ func (m *Map) applyCluster(c *Change) error {
 	return nil
 }
 
-// applyPools removes, changes and adds pools. If the CRUSH map is new, it checks that the map has the rules of all
-// pools.
+// applyPools removes, changes and adds pools. If the CRUSH map is new, it checks that every pool's rule still exists.
 func (m *Map) applyPools(c *Change) error {
 	if len(c.Pools)+len(c.RemovedPools) == 0 && c.Crush == nil {
 		return nil

@@ -8,7 +8,7 @@ import (
 	"zeph/pkg/crush"
 )
 
-// applyOSDs applies the changes of OSDs and of max_osd.
+// applyOSDs applies the changes to OSDs and to max_osd.
 func (m *Map) applyOSDs(c *Change) error {
 	if c.MaxOSD != nil {
 		if *c.MaxOSD < 0 || *c.MaxOSD > MaxOSDs {
@@ -86,7 +86,7 @@ func (c *OSDChange) apply(old *OSD, epoch Epoch) (*OSD, error) {
 	return next, nil
 }
 
-// applyWeights sets the weight and the primary affinity. An explicit weight also deletes OldWeight, which AutoOut had
+// applyWeights sets the weight and the primary affinity. An explicit weight also clears the OldWeight that AutoOut
 // saved.
 func (c *OSDChange) applyWeights(o *OSD) {
 	if c.AutoOut {

@@ -26,8 +26,8 @@ func (m *Map) applyTables(c *Change) (err error) {
 	return nil
 }
 
-// applyEdits returns a table after edits. An empty value removes a row, and check is called for all others. The edits
-// are checked in the order of their PGs, so that every process returns the same error.
+// applyEdits returns a table with the edits applied. An empty value removes an entry, and check is called for all other
+// values. The edits are checked in PG order, so that every process returns the same error.
 func applyEdits[V any](m *Map, c *Change, t pgTable[V], edits map[PGID]V, empty func(V) bool, check func(*Pool, V) error) (pgTable[V], error) {
 	rows := tableOf(edits)
 	for i := range rows {
@@ -35,7 +35,7 @@ func applyEdits[V any](m *Map, c *Change, t pgTable[V], edits map[PGID]V, empty 
 		p := m.pool(pg.Pool)
 		switch {
 		case p == nil && removed && slices.Contains(c.RemovedPools, pg.Pool):
-			continue // it was removed together with its pool
+			continue // the entry was removed along with its pool
 		case p == nil:
 			return nil, fmt.Errorf("%v: %w %d", pg, ErrUnknownPool, pg.Pool)
 		case pg.Seed >= p.PGNum:
@@ -72,8 +72,8 @@ func cloneLists[T any](edits map[PGID][]T) map[PGID][]T {
 	return own
 }
 
-// checkMapping checks that a mapping has different OSDs that exist, and not more than the pool's size. In erasure pools
-// it may have holes.
+// checkMapping checks that a mapping consists of distinct, existing OSDs and is no longer than the pool's size. In
+// erasure pools it may have holes.
 func (m *Map) checkMapping(p *Pool, osds []OSDID) error {
 	if !slices.ContainsFunc(osds, func(id OSDID) bool { return id != NoOSD }) {
 		return invalid("the mapping has no osd")

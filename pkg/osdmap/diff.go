@@ -7,8 +7,8 @@ import (
 	"zeph/pkg/crush"
 )
 
-// Diff returns the Change with which Apply made one map from the other. The maps must be consecutive epochs of one
-// cluster; for other maps the result is undefined.
+// Diff returns the Change that turns before into after when passed to Apply. The maps must be consecutive epochs of one
+// cluster; otherwise the result is undefined.
 func Diff(before, after *Map) *Change {
 	c := before.Next(after.modified)
 	if !sameCrush(before.crush, after.crush) {

@@ -1,6 +1,6 @@
 // Package osdmap defines the osdmap: the OSDs and pools of a cluster, their state, and the rules that distribute the
 // data of pools over OSDs. Package placement computes the OSDs of each PG from it. Every process with the same map gets
-// the same result, so no process has to ask another where data is.
+// the same result, so none has to ask another where data is stored.
 //
 //	epoch 0     New       empty
 //	  │ Change            first CRUSH map, OSDs, pools
@@ -10,29 +10,31 @@
 //	  │ Change            osd.3 out, pg_temp of 1.7f
 //	epoch 3     Map
 //
-// A Map is immutable, so any number of goroutines may read it, for any time. The monitors agree on one Change for each
-// epoch. All other processes apply the same Changes in the same order, and so get identical maps, byte for byte.
+// A Map is immutable, so any number of goroutines may read it for as long as they like. The monitors agree on one
+// Change for each epoch. All other processes apply the same Changes in the same order, so their maps are byte-for-byte
+// identical.
 //
-// Apply refuses a Change that was made for another epoch or cluster, that names something that does not exist, or that
-// would make a map which is not valid. It reads no clock: a Change contains its time. The epochs in a map (up_from,
-// down_at, lost_at, last_change) are those of the map that the Change makes.
+// Apply rejects a Change that was made for another epoch or cluster, refers to something that does not exist, or would
+// produce an invalid map. It reads no clock, because a Change carries its own timestamp. Epoch fields (up_from,
+// down_at, lost_at, last_change) are set to the epoch of the resulting map.
 //
 // # What a map contains
 //
 //	OSD       up or down, in weight, primary affinity; uuid of its store; gid and addresses of its
-//	          run; up_from, up_thru, down_at, lost_at
+//	          incarnation; up_from, up_thru, down_at, lost_at
 //	Pool      type, size, min_size, pg_num, pgp_num, CRUSH rule, flags, quota
 //	CRUSH     the hierarchy, its rules and weight sets: package crush
-//	PG        corrections for single PGs: pg_upmap, pg_upmap_items (made by a balancer), pg_temp,
+//	PG        per-PG overrides: pg_upmap, pg_upmap_items (made by a balancer), pg_temp,
 //	          primary_temp (while data moves)
 //	cluster   fsid, flags (noout, pause, …), full ratios
 //
 // Up and in are independent. CRUSH still chooses an OSD that is down, and its data stays where it is for a while. CRUSH
 // does not choose an OSD that is out, so its data moves.
 //
-// A gid identifies the run of an OSD, and a uuid identifies its store. Runs are distinguished by up_from, so a Change
-// cannot mark an OSD both down and up. If an OSD boots while the map says that it is up, one epoch marks the old run
-// down and the next one marks the new run up. An OSD can come up with another store only after it was marked lost.
+// A gid identifies an incarnation of an OSD (one run of the daemon), and a uuid identifies its store. Incarnations are
+// distinguished by up_from, so a Change cannot mark an OSD both down and up. If an OSD boots while the map says that it
+// is up, one epoch marks the old incarnation down and the next marks the new one up. An OSD can come up with a
+// different store only after it has been marked lost.
 //
 // # Units
 //
@@ -41,12 +43,12 @@
 //
 // # Encoding
 //
-// Encode writes four letters, a version, and CBOR. The fields are in mapWire and changeWire. Each value has exactly one
-// encoding, and DecodeMap and DecodeChange refuse all others. They accept any input, and return a valid value,
-// ErrMalformed or ErrVersion.
+// Encode writes a four-letter magic, a version and CBOR. The fields are in mapWire and changeWire. Each value has
+// exactly one encoding, and DecodeMap and DecodeChange reject all others. They are safe to call on any input, and
+// return a valid value, ErrMalformed or ErrVersion.
 //
 // Unlike in Ceph, an encoded Change never contains a whole map. There are no snapshots, cache tiers, blocklists,
-// stretch mode or flags of single OSDs.
+// stretch mode or per-OSD flags.
 //
 // # Files
 //
@@ -56,10 +58,10 @@
 //	pgtable.go                     the table type for upmaps and temporary mappings
 //	change.go, apply*.go, diff.go  changes from one epoch to the next
 //	validate.go, errors.go         limits, checks and errors
-//	newcrush.go                    what a replaced CRUSH map must contain
-//	words*.go                      differences between two maps, in words
-//	hypothetical.go                a map with another pg_num, for questions only
+//	newcrush.go                    what a replacement CRUSH map must contain
+//	words*.go                      human-readable differences between two maps
+//	hypothetical.go                a map with another pg_num, for what-if questions only
 //	encode*.go                     the encoding
 //	dump_out*.go                   writes Ceph's JSON
-//	dump*.go                       reads Ceph's JSON, and that of "zeph osd dump"
+//	dump*.go                       reads Ceph's JSON and the output of "zeph osd dump"
 package osdmap

@@ -10,17 +10,17 @@ import (
 	"zeph/pkg/mapfile"
 )
 
-// ParseDump reads the JSON of "ceph osd dump -f json" or "osdmaptool --dump json", which may be part of a "ceph report".
-// It also reads that of "zeph osd dump -o json".
+// ParseDump reads the JSON of "ceph osd dump -f json" or "osdmaptool --dump json", which may be part of a "ceph
+// report". It also reads the output of "zeph osd dump -o json".
 //
 // This JSON does not contain the CRUSH map, so the caller passes it; if it is nil, the rules of pools are not checked.
 //
 // ParseDump reads the dumps of all releases since Firefly. Fields that affect placement must be present and valid;
-// errors name the path of the field. Other fields are skipped if they cannot be read. The warnings list features that
-// affect placement and that a Map does not have, one line for each kind.
+// errors include the path of the field. Other fields are skipped if they cannot be read. The warnings list features
+// that affect placement and that a Map does not support, one line per kind.
 //
-// The JSON has floating point numbers. They are rounded to the nearest fixed point number. That is exactly the number
-// in Ceph's map, because Ceph prints enough digits.
+// The JSON's floating-point numbers are rounded to the nearest fixed-point value. Ceph prints enough digits for this to
+// recover exactly the value in its map.
 func ParseDump(osdmap []byte, crushMap *crush.Map) (*Map, []string, error) {
 	text, err := mapfile.Text(osdmap)
 	if err != nil {
@@ -78,7 +78,7 @@ func (r *dumpReader) cluster(o *dumpObject) *Map {
 	return m
 }
 
-// cephFields reads the fields that Zeph's JSON does not have in the same form.
+// cephFields reads the fields whose format differs from Zeph's JSON.
 func (r *dumpReader) cephFields(o *dumpObject, m *Map) {
 	m.created, _ = parseTime(o.tryText("created"))
 	m.modified, _ = parseTime(o.tryText("modified"))
@@ -107,14 +107,14 @@ var releases = []string{
 }
 
 // checkCompatible warns if the map uses a feature that is newer than the known releases. Ceph stores the oldest release
-// whose clients understand the map, so it is not necessary to know each field.
+// whose clients understand the map, so this check does not need to know about individual fields.
 func (r *dumpReader) checkCompatible(o *dumpObject) {
 	if release := o.tryText("min_compat_client"); !slices.Contains(releases, release) {
 		r.warn("min_compat_client: clients older than %s compute other mappings from this map, and so may Zeph", release)
 	}
 }
 
-// clusterFlags reads the flags that Zeph has, too. None of them affects placement.
+// clusterFlags reads the flags that Zeph also supports. None of them affects placement.
 func clusterFlags(o *dumpObject) Flags {
 	flags := Flags(o.tryInteger("flags_num", 1<<62)) & (FlagNearFull | FlagFull) // Ceph prints no names for these two
 	for _, name := range strings.Split(o.tryText("flags"), ",") {

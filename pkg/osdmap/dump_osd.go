@@ -8,8 +8,8 @@ import (
 	"zeph/pkg/crush"
 )
 
-// oldWeights returns the weight that each OSD had before it was marked out automatically. That is all that a Map has of
-// osd_xinfo, which is about past failures of OSDs.
+// oldWeights returns the weight that each OSD had before it was marked out automatically. A Map keeps nothing else from
+// osd_xinfo, which records past OSD failures.
 func oldWeights(o *dumpObject) map[OSDID]crush.Weight {
 	weights := make(map[OSDID]crush.Weight)
 	xinfo, _ := o.fields["osd_xinfo"].List()
@@ -65,7 +65,7 @@ func (e *dumpObject) readOSD(oldWeights map[OSDID]crush.Weight) *OSD {
 }
 
 // readAddrs reads the valid addresses. An OSD may have several addresses of one kind and type, such as one for IPv4 and
-// one for IPv6. The names of the second and later ones get a number.
+// one for IPv6. The names of the second and later ones get a numeric suffix.
 func (e *dumpObject) readAddrs() []Addr {
 	var addrs []Addr
 	seen := make(map[string]int)

@@ -9,20 +9,20 @@ import (
 	"zeph/pkg/crush"
 )
 
-// Dump returns the map as JSON, in the form of "ceph osd dump -f json" of Ceph 16. ParseDump reads it back. The CRUSH map
-// is not part of it, as in Ceph: see crush.Map.Dump.
+// Dump returns the map as JSON, in the format of Ceph 16's "ceph osd dump -f json". ParseDump reads it back. As in
+// Ceph, the CRUSH map is not included; see crush.Map.Dump.
 //
-// All keys are there. Features that Zeph does not have, such as cache tiers and snapshots, appear as unused. Times that a
-// Map does not have are "0.000000", which in Ceph means never.
+// All keys are present. Features that Zeph does not have, such as cache tiers and snapshots, appear as unused.
+// Timestamps that a Map does not record are "0.000000", which in Ceph means never.
 func (m *Map) Dump() []byte {
 	d := dumpMap{
 		Epoch: m.epoch, FSID: m.fsid.String(), Created: formatTime(m.created), Modified: formatTime(m.modified),
 		LastUpChange: noTime, LastInChange: noTime,
 		Flags: m.flags.String(), FlagsNum: m.flags, FlagsSet: splitNames(m.flags.String()),
-		CrushVersion: m.epoch, // a Map does not have the epoch of its CRUSH map
+		CrushVersion: m.epoch, // a Map does not record the epoch of its CRUSH map
 		Full:         m.ratios.Full.number(), BackfillFull: m.ratios.BackfillFull.number(), NearFull: m.ratios.NearFull.number(),
 		PoolMax: m.poolMax, MaxOSD: m.maxOSD,
-		// The mappings are those that clients of this release compute, and the keys those that Ceph 16 prints.
+		// Zeph's mappings match what Luminous clients compute, and the keys match what Ceph 16 prints.
 		RequireMinClient: "luminous", MinClient: "luminous", RequireOSD: "pacific",
 		Pools: []dumpPool{}, OSDs: []dumpOSD{}, XInfo: []dumpXInfo{},
 		Upmap: []dumpMapping{}, UpmapItems: []dumpItems{}, PGTemp: []dumpMapping{}, PrimaryTemp: []any{},
@@ -57,7 +57,7 @@ func (m *Map) Dump() []byte {
 	return out
 }
 
-// noTime is Ceph's form of a time that has not been.
+// noTime is how Ceph prints an unset timestamp.
 const noTime = "0.000000"
 
 type dumpMap struct {
@@ -122,7 +122,7 @@ type dumpItem struct {
 	To   OSDID `json:"to"`
 }
 
-// dumpXInfo has what Ceph notes about past failures of an OSD. A Map has only the weight.
+// dumpXInfo is Ceph's record of an OSD's past failures. A Map keeps only the old weight.
 type dumpXInfo struct {
 	ID          OSDID        `json:"osd"`
 	DownStamp   string       `json:"down_stamp"`
@@ -158,8 +158,8 @@ type dumpOSD struct {
 	State          []string    `json:"state"`
 }
 
-// dump returns the OSD in Ceph's form. Of Zeph's endpoints it has those for data and heartbeats, which correspond to
-// Ceph's four.
+// dump returns the OSD in Ceph's format. It includes only Zeph's data and heartbeat endpoints, which correspond to
+// Ceph's four addresses.
 func (o *OSD) dump(id OSDID) dumpOSD {
 	d := dumpOSD{
 		ID: id, UUID: o.Store.String(), Up: bit(o.Up), In: bit(o.Weight > 0), Weight: weightNumber(o.Weight), Affinity: weightNumber(o.PrimaryAffinity),
@@ -187,10 +187,11 @@ type dumpAddrs struct {
 type dumpAddr struct {
 	Type  string `json:"type"`
 	Addr  string `json:"addr"`
-	Nonce uint32 `json:"nonce"` // distinguishes runs of the OSD
+	Nonce uint32 `json:"nonce"` // distinguishes incarnations of the OSD
 }
 
-// dumpAddr returns an address in both of Ceph's forms, the list and the older text. Only addresses of TCP have them.
+// dumpAddr returns an address in both of Ceph's formats, the address vector and the legacy string. Only TCP addresses
+// can be represented.
 func (o *OSD) dumpAddr(name string) (dumpAddrs, string) {
 	addr, _ := o.Addr(name)
 	scheme, host, found := strings.Cut(addr, "://")
@@ -219,7 +220,7 @@ func weightNumber(w crush.Weight) json.Number {
 	return Ratio((uint64(w)*uint64(Whole) + uint64(crush.One)/2) / uint64(crush.One)).number()
 }
 
-// splitNames splits names that are separated by commas, and sorts them. It returns an empty list for an empty text.
+// splitNames splits a comma-separated list of names and sorts it. An empty string yields an empty list.
 func splitNames(names string) []string {
 	if names == "" {
 		return []string{}

@@ -7,7 +7,7 @@ import (
 	"zeph/pkg/crush"
 )
 
-// dumpPool is a pool in Ceph's form.
+// dumpPool is a pool in Ceph's format.
 type dumpPool struct {
 	ID         PoolID       `json:"pool"`
 	Name       string       `json:"pool_name"`
@@ -25,7 +25,7 @@ type dumpPool struct {
 	PGPTarget  uint32       `json:"pg_placement_num_target"`
 	PGTarget   uint32       `json:"pg_num_target"`
 	PGPending  uint32       `json:"pg_num_pending"`
-	LastChange string       `json:"last_change"` // a text in Ceph, too
+	LastChange string       `json:"last_change"` // also a string in Ceph
 	MaxBytes   uint64       `json:"quota_max_bytes"`
 	MaxObjects uint64       `json:"quota_max_objects"`
 
@@ -35,7 +35,7 @@ type dumpPool struct {
 	dumpPoolUnused
 }
 
-// dumpPoolUnused has the features of Ceph's pools that Zeph's do not have.
+// dumpPoolUnused holds the fields for Ceph pool features that Zeph does not implement.
 type dumpPoolUnused struct {
 	PeeringCount     int          `json:"peering_crush_bucket_count"`
 	PeeringTarget    int          `json:"peering_crush_bucket_target"`

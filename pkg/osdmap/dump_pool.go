@@ -29,7 +29,7 @@ func (r *dumpReader) pools(o *dumpObject, m *Map) {
 	r.completePools(m)
 }
 
-// completePools sorts the pools, and sets what depends on all of them.
+// completePools sorts the pools and derives the values that depend on all of them.
 func (r *dumpReader) completePools(m *Map) {
 	slices.SortStableFunc(m.pools, func(a, b Pool) int { return comparePools(a, b.ID) })
 	for _, p := range m.pools {
@@ -88,8 +88,7 @@ func (r *dumpReader) makeNamesUnique(pools []Pool) {
 }
 
 // reorderShards sorts the mappings in pg_temp by shard. In pools with shards that cannot be primary, Ceph 20 lists
-// those shards last, and its clients take the first OSD that is up as the primary. So that primary becomes a
-// primary_temp.
+// those shards last, and its clients take the first OSD that is up as the primary, so that OSD becomes a primary_temp.
 func (r *dumpReader) reorderShards(m *Map, temps map[PGID][]OSDID, primaries map[PGID]OSDID) {
 	for pg, osds := range temps {
 		never, p := r.nonPrimaryShards[pg.Pool], m.pool(pg.Pool)
@@ -101,7 +100,7 @@ func (r *dumpReader) reorderShards(m *Map, temps map[PGID][]OSDID, primaries map
 				primaries[pg] = osds[i]
 			}
 		}
-		var order []int // shard numbers, in the order in which the list has them
+		var order []int // shard numbers, in list order
 		last := 0
 		for shard := range osds {
 			if slices.Contains(never, strconv.Itoa(shard)) {

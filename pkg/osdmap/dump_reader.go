@@ -60,8 +60,7 @@ func (o *dumpObject) failExpected(key, what string) {
 	}
 }
 
-// required returns a field that must be present. If the object has the key twice with different values, that is an
-// error.
+// required returns a field that must be present. A duplicate key with different values is an error.
 func (o *dumpObject) required(key string) mapfile.Value {
 	value := o.fields[key]
 	if !o.has(key) {
@@ -72,7 +71,7 @@ func (o *dumpObject) required(key string) mapfile.Value {
 	return value
 }
 
-// list returns the elements of a list. A missing list is empty, because older releases lack some.
+// list returns the elements of a list. A missing list is empty, because older releases omit some lists.
 func (o *dumpObject) list(key string) []mapfile.Value {
 	if !o.has(key) {
 		return nil
@@ -109,7 +108,7 @@ func (o *dumpObject) boolean(key string) bool {
 	return text == "true"
 }
 
-// integerOr reads a field that older releases lack. If it is missing, it returns the given value.
+// integerOr reads a field that older releases omit. If it is missing, it returns the given value.
 func (o *dumpObject) integerOr(missing int64, key string, least, most int64) int64 {
 	if !o.has(key) {
 		return missing
@@ -126,7 +125,7 @@ func (o *dumpObject) weight(key string) crush.Weight {
 	return crush.Weight(n)
 }
 
-// parseFraction converts a JSON number from 0 to 1 into fixed point, in which whole stands for 1.
+// parseFraction converts a JSON number from 0 to 1 into fixed point, in which whole represents 1.
 func parseFraction(value mapfile.Value, whole uint32) (uint32, bool) {
 	digits, ok := value.Number()
 	x, err := strconv.ParseFloat(digits, 64)

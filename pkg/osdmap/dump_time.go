@@ -7,7 +7,7 @@ import (
 )
 
 // parseTime reads a time such as 2026-11-22T06:51:15.587580+0000, with any offset from UTC. A time without an offset is
-// in UTC. "0.000000" stands for no time, and is read as 0.
+// in UTC. "0.000000" means unset and is read as 0.
 func parseTime(s string) (UnixMilli, bool) {
 	if s == "0.000000" {
 		return 0, true
@@ -33,7 +33,7 @@ func parseTime(s string) (UnixMilli, bool) {
 	return UnixMilli(((daysSince1970(year, month, day)*24+hour)*60+minute-offset)*60+second)*1000 + UnixMilli(milli), true
 }
 
-// formatTime returns a time in Ceph's form, in UTC. 0 stands for no time.
+// formatTime formats a time as Ceph does, in UTC. 0 means unset.
 func formatTime(t UnixMilli) string {
 	if t <= 0 {
 		return noTime
@@ -60,7 +60,7 @@ func parseOffset(s string) (minutes int, ok bool) {
 const before1970 = 719468
 
 // daysSince1970 returns the number of days from 1970-01-01 to a date. It counts years from March, so that a leap day is
-// the last day of its year. From March on, each five months have 153 days.
+// the last day of its year. From March on, every five months add up to 153 days.
 func daysSince1970(year, month, day int) int {
 	if month -= 3; month < 0 {
 		month += 12
@@ -69,11 +69,11 @@ func daysSince1970(year, month, day int) int {
 	return year*365 + year/4 - year/100 + year/400 + (153*month+2)/5 + day - 1 - before1970
 }
 
-// dateOf returns the date that is some days after 1970-01-01. It is the inverse of daysSince1970, and also counts years
-// from March.
+// dateOf returns the date that is the given number of days after 1970-01-01. It is the inverse of daysSince1970, and
+// also counts years from March.
 func dateOf(days int) (year, month, day int) {
 	days += before1970
-	const days400 = 146097 // of 400 years
+	const days400 = 146097 // days in 400 years
 	era, rest := days/days400, days%days400
 	year = (rest - rest/1460 + rest/36524 - rest/146096) / 365
 	rest -= year*365 + year/4 - year/100

@@ -4,8 +4,8 @@ import (
 	"zeph/pkg/crush"
 )
 
-// zephFields reads the fields of "zeph osd dump -o json" that Ceph's JSON does not have in the same form. It skips the
-// addresses and runs of OSDs, which do not affect placement.
+// zephFields reads the fields of "zeph osd dump -o json" whose format differs from Ceph's JSON. It skips the addresses
+// and incarnations of OSDs, which do not affect placement.
 func (r *dumpReader) zephFields(o *dumpObject, m *Map) {
 	m.created = UnixMilli(o.tryInteger("created_ms", 1<<62))
 	m.modified = UnixMilli(o.tryInteger("modified_ms", 1<<62))
@@ -33,7 +33,7 @@ func (e *dumpObject) readZephPool() Pool {
 		PGNum:       uint32(e.integer("pg_num", 0, MaxPGs)),
 		PGPNum:      uint32(e.integer("pgp_num", 0, MaxPGs)),
 		Rule:        crush.RuleID(e.integer("rule_id", 0, crush.MaxRuleID)),
-		ObjectHash:  HashRJenkins, // no command of Zeph creates a pool with another one
+		ObjectHash:  HashRJenkins, // Zeph's commands never create a pool with another hash
 		Application: e.tryText("application"),
 		Created:     e.tryEpoch("created_epoch"),
 		LastChange:  e.tryEpoch("changed_epoch"),
@@ -74,7 +74,7 @@ func (e *dumpObject) readZephOSD() *OSD {
 	return osd
 }
 
-// readZephMapping reads a list of OSDs in which -1 stands for an empty position.
+// readZephMapping reads a list of OSDs in which -1 marks an empty position.
 func readZephMapping(e *dumpObject) []OSDID {
 	osds := readMapping(e)
 	for i := range osds {

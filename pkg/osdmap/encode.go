@@ -9,15 +9,15 @@ import (
 	"zeph/pkg/crush"
 )
 
-// An encoding consists of four letters for the type, one byte for the version, and CBOR (RFC 8949, core deterministic
-// form, integer keys; a missing field is zero). Each value has exactly one encoding, and decoding refuses all others.
-// So two maps are equal if their bytes are equal.
+// An encoding consists of a four-letter magic for the type, a version byte, and CBOR (RFC 8949, core deterministic
+// form, integer keys; a missing field is zero). Each value has exactly one encoding, and decoding rejects all others,
+// so two maps are equal if their bytes are equal.
 const (
 	mapMagic    = "ZMAP"
 	changeMagic = "ZCHG"
 	version     = 1
 
-	// MaxEncodedBytes is the largest size of an encoded map or change.
+	// MaxEncodedBytes is the maximum size of an encoded map or change.
 	MaxEncodedBytes = 64 << 20
 )
 

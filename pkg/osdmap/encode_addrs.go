@@ -5,9 +5,9 @@ import (
 	"strings"
 )
 
-// packAddrs joins addresses, and also their names, with blanks. Nearly all OSDs have the same names. If an address has
-// the same host as the one before, only its port is written. So eight addresses take about sixty bytes: "10.1.2.3:6800
-// :6801 :6802 …".
+// packAddrs joins the addresses with spaces, and does the same for their names, which nearly all OSDs have in common.
+// An address with the same host as the previous one is written as just its port, so eight addresses take about sixty
+// bytes: "10.1.2.3:6800 :6801 :6802 …".
 func packAddrs(addrs []Addr) (names, packed string) {
 	n, p := make([]string, len(addrs)), make([]string, len(addrs))
 	before := ""

@@ -16,7 +16,7 @@ type mapWire struct {
 	Ratios   Ratios    `cbor:"6,keyasint,omitzero"`
 
 	MaxOSD    int32     `cbor:"7,keyasint,omitzero"`
-	AddrNames []string  `cbor:"8,keyasint,omitempty"` // the different lists of address names; see packAddrs
+	AddrNames []string  `cbor:"8,keyasint,omitempty"` // the distinct lists of address names; see packAddrs
 	OSDs      []osdWire `cbor:"9,keyasint,omitempty"` // ascending id
 
 	PoolMax PoolID `cbor:"10,keyasint,omitzero"`
@@ -37,14 +37,14 @@ type osdWire struct {
 	Destroyed bool          `cbor:"4,keyasint,omitzero"`
 	Weight    crush.Weight  `cbor:"5,keyasint,omitzero"`
 	OldWeight crush.Weight  `cbor:"6,keyasint,omitzero"`
-	Affinity  *crush.Weight `cbor:"7,keyasint,omitempty"` // absent: 1.0
+	Affinity  *crush.Weight `cbor:"7,keyasint,omitempty"` // absent means 1.0
 	Store     UUID          `cbor:"8,keyasint,omitzero"`
 	GID       uint64        `cbor:"9,keyasint,omitzero"`
 	UpFrom    Epoch         `cbor:"10,keyasint,omitzero"`
 	UpThru    Epoch         `cbor:"11,keyasint,omitzero"`
 	DownAt    Epoch         `cbor:"12,keyasint,omitzero"`
 	LostAt    Epoch         `cbor:"13,keyasint,omitzero"`
-	AddrNames uint32        `cbor:"14,keyasint,omitzero"`  // index in the AddrNames of the map
+	AddrNames uint32        `cbor:"14,keyasint,omitzero"`  // index into the map's AddrNames
 	Addrs     string        `cbor:"15,keyasint,omitempty"` // see packAddrs
 }
 

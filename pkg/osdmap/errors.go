@@ -2,19 +2,19 @@ package osdmap
 
 import "errors"
 
-// Errors of Apply. If it returns one of these, there is no new map.
+// Errors returned by Apply. In each case there is no new map.
 var (
 	ErrEpochGap     = errors.New("change skips an epoch")                // fetch the missing changes first
-	ErrEpochRepeat  = errors.New("change repeats an epoch")              // this change or another one for the same epoch was applied before
+	ErrEpochRepeat  = errors.New("change repeats an epoch")              // a change was already applied for this epoch
 	ErrWrongCluster = errors.New("change belongs to another cluster")    // the fsids differ
 	ErrUnknownOSD   = errors.New("unknown osd")                          // the map has no such OSD
 	ErrUnknownPool  = errors.New("unknown pool")                         // the map has no such pool
 	ErrUnknownPG    = errors.New("unknown pg")                           // the seed is not below the pool's pg_num
 	ErrUnknownRule  = errors.New("unknown rule")                         // the CRUSH map has no such rule
-	ErrInvalid      = errors.New("change contradicts the map or itself") // or would make a map that is not valid
+	ErrInvalid      = errors.New("change contradicts the map or itself") // or would produce an invalid map
 )
 
-// Errors of DecodeMap and DecodeChange.
+// Errors returned by DecodeMap and DecodeChange.
 var (
 	ErrMalformed = errors.New("malformed encoding")
 	ErrVersion   = errors.New("unknown encoding version") // from a newer release

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Flags are settings of the whole cluster. The bits are those of Ceph.
+// Flags are cluster-wide settings. The bits are the same as in Ceph.
 type Flags uint32
 
 const (
@@ -22,7 +22,7 @@ const (
 	FlagNoRecover   Flags = 1 << 10
 	FlagNoScrub     Flags = 1 << 11
 	FlagNoDeepScrub Flags = 1 << 12
-	FlagNoRebalance Flags = 1 << 14 // backfill only PGs that lack copies
+	FlagNoRebalance Flags = 1 << 14 // backfill only degraded PGs
 
 	FlagPause = FlagPauseRead | FlagPauseWrite
 )
@@ -41,7 +41,7 @@ func FlagNames() []string { return strings.Split(Flags(flagNames.known()).String
 // unknown returns the bits that have no name.
 func (f Flags) unknown() Flags { return Flags(flagNames.unknown(uint64(f))) }
 
-// ParseFlag returns the flag with Ceph's name for it. "pause" means both pauserd and pausewr.
+// ParseFlag looks up a flag by its name in Ceph. "pause" means both pauserd and pausewr.
 func ParseFlag(name string) (Flags, error) {
 	if name == "pause" {
 		return FlagPause, nil
@@ -50,14 +50,14 @@ func ParseFlag(name string) (Flags, error) {
 	return Flags(f), err
 }
 
-// PoolFlags are settings of one pool. The bits are those of Ceph.
+// PoolFlags are per-pool settings. The bits are the same as in Ceph.
 type PoolFlags uint64
 
 const (
 	PoolHashPSPool   PoolFlags = 1 << 0 // PGs with the same seed in different pools have different OSDs
 	PoolFull         PoolFlags = 1 << 1
 	PoolECOverwrites PoolFlags = 1 << 2
-	PoolNoDelete     PoolFlags = 1 << 4 // this and the next two restrict commands of operators
+	PoolNoDelete     PoolFlags = 1 << 4 // this flag and the next two restrict operator commands
 	PoolNoPGChange   PoolFlags = 1 << 5
 	PoolNoSizeChange PoolFlags = 1 << 6
 	PoolNoScrub      PoolFlags = 1 << 8
@@ -78,13 +78,13 @@ func (f PoolFlags) String() string { return poolFlagNames.list(uint64(f)) }
 // unknown returns the bits that have no name.
 func (f PoolFlags) unknown() PoolFlags { return PoolFlags(poolFlagNames.unknown(uint64(f))) }
 
-// ParsePoolFlag returns the flag with Ceph's name for it.
+// ParsePoolFlag looks up a pool flag by its name in Ceph.
 func ParsePoolFlag(name string) (PoolFlags, error) {
 	f, err := poolFlagNames.parse(name)
 	return PoolFlags(f), err
 }
 
-// bitNames has the name of each bit, by position. A bit without a name is unknown.
+// bitNames holds the name of each bit, by position. A bit without a name is unknown.
 type bitNames [16]string
 
 func (n *bitNames) list(set uint64) string {

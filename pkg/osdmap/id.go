@@ -15,7 +15,7 @@ type Epoch uint32
 // OSDID identifies an OSD. The OSD's device in the CRUSH map has the same number.
 type OSDID int32
 
-// NoOSD is the value of a position in a mapping that has no OSD. It equals crush.None.
+// NoOSD marks an empty position in a mapping. It equals crush.None.
 const NoOSD = OSDID(crush.None)
 
 // String returns the OSD's entity name, such as osd.3.
@@ -36,7 +36,7 @@ type PGID struct {
 	Seed uint32 // below the pool's pg_num
 }
 
-// String returns the PG in Ceph's form: the pool in decimal and the seed in hexadecimal, such as 1.7f.
+// String returns the PG in Ceph's format: the pool in decimal and the seed in hexadecimal, such as 1.7f.
 func (pg PGID) String() string { return string(pg.Append(nil)) }
 
 // Append appends the result of String to dst.
@@ -53,7 +53,7 @@ func (pg PGID) Compare(other PGID) int {
 	return cmp.Compare(pg.Seed, other.Seed)
 }
 
-// ParsePGID parses the form that String returns.
+// ParsePGID parses the format that String returns.
 func ParsePGID(s string) (PGID, error) {
 	pool, seed, _ := strings.Cut(s, ".")
 	p, poolErr := strconv.ParseUint(pool, 10, 63)

@@ -10,7 +10,7 @@ import (
 )
 
 // Map is the state of the cluster at one epoch: its OSDs, its pools, and the rules that distribute the data of pools
-// over OSDs. It is immutable. A Change makes a new map and leaves the old one unchanged, so any number of goroutines
+// over OSDs. It is immutable. A Change produces a new map and leaves the old one unchanged, so any number of goroutines
 // may read a map. Slices and the CRUSH map that its methods return are shared: do not modify them.
 type Map struct {
 	epoch    Epoch
@@ -21,7 +21,7 @@ type Map struct {
 	ratios   Ratios
 
 	maxOSD int32
-	osds   []*OSD // by id; nil: the OSD does not exist; not longer than maxOSD
+	osds   []*OSD // by id; nil if the OSD does not exist; at most maxOSD entries
 
 	poolMax PoolID // highest id that was ever used
 	pools   []Pool // ascending id
@@ -57,7 +57,7 @@ func (m *Map) Has(f Flags) bool { return m.flags&f == f }
 // Crush returns the CRUSH map, or nil if none has been set yet.
 func (m *Map) Crush() *crush.Map { return m.crush }
 
-// MaxOSD returns a number that is above every OSD id. Not all ids below it exist.
+// MaxOSD returns an exclusive upper bound on OSD ids. Not every id below it is in use.
 func (m *Map) MaxOSD() int { return int(m.maxOSD) }
 
 // osd returns the state of an OSD, or nil if it does not exist. Exported methods return copies of it.
@@ -150,7 +150,7 @@ func (m *Map) pool(id PoolID) *Pool {
 	return &m.pools[i]
 }
 
-// Pool returns the pool with an id.
+// Pool returns the pool with the given id.
 func (m *Map) Pool(id PoolID) (Pool, bool) {
 	if p := m.pool(id); p != nil {
 		return *p, true
@@ -158,7 +158,7 @@ func (m *Map) Pool(id PoolID) (Pool, bool) {
 	return Pool{}, false
 }
 
-// PoolNamed returns the pool with a name.
+// PoolNamed returns the pool with the given name.
 func (m *Map) PoolNamed(name string) (Pool, bool) {
 	i := slices.IndexFunc(m.pools, func(p Pool) bool { return p.Name == name })
 	if i < 0 {
@@ -176,10 +176,10 @@ func (m *Map) HasPG(pg PGID) bool {
 	return p != nil && pg.Seed < p.PGNum
 }
 
-// Upmap returns the mapping that replaces the choice of CRUSH for the PG.
+// Upmap returns the mapping that replaces CRUSH's choice for the PG.
 func (m *Map) Upmap(pg PGID) ([]OSDID, bool) { return m.upmap.get(pg) }
 
-// UpmapItems returns the single OSDs to replace in the choice of CRUSH for the PG, in the order in which to do that.
+// UpmapItems returns the individual OSD replacements for the PG, in the order in which they apply to CRUSH's choice.
 func (m *Map) UpmapItems(pg PGID) ([]UpmapItem, bool) { return m.upmapItems.get(pg) }
 
 // PGTemp returns the OSDs that serve the PG until the OSDs of its up set have the data.

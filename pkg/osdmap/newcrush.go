@@ -7,8 +7,9 @@ import (
 	"zeph/pkg/crush"
 )
 
-// CheckCrush checks a CRUSH map that may replace that of the cluster. It returns an error if the cluster would lose something that
-// it uses: an OSD that may have data, or the rule of a pool. An OSD may have data if it is in and has a CRUSH weight.
+// CheckCrush checks a candidate replacement for the cluster's CRUSH map. It returns an error if the cluster would lose
+// something that it uses: an OSD that may hold data, or a pool's rule. An OSD may hold data if it is in and has a CRUSH
+// weight.
 func (m *Map) CheckCrush(next *crush.Map) error {
 	held := next.Holds()
 	weights := weightsOf(m.crush)

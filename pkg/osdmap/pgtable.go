@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// pgTable maps PGs to values, for tables in which only a few PGs have an entry. The rows are sorted by PG and found by
+// pgTable maps PGs to values, for tables in which only a few PGs have an entry. Entries are sorted by PG and found by
 // binary search. Maps share tables, so a table is never modified: with and filter return new ones.
 type pgTable[V any] []pgRow[V]
 
@@ -19,7 +19,7 @@ type pgRow[V any] struct {
 
 func (r *pgRow[V]) pg() PGID { return PGID{r.Pool, r.Seed} }
 
-// find returns the index of the PG's row, or the index at which it would be inserted.
+// find returns the index of the PG's entry, or the index at which it would be inserted.
 func (t pgTable[V]) find(pg PGID) (at int, found bool) {
 	end := len(t)
 	for at < end {
@@ -52,7 +52,8 @@ func (t pgTable[V]) all() iter.Seq2[PGID, V] {
 	}
 }
 
-// with returns the table after edits. An empty value removes the row of its PG, and other values replace it.
+// with returns the table with the edits applied. An empty value removes its PG's entry, and any other value replaces
+// it.
 func (t pgTable[V]) with(edits pgTable[V], empty func(V) bool) pgTable[V] {
 	if len(edits) == 0 {
 		return t
@@ -72,7 +73,7 @@ func (t pgTable[V]) with(edits pgTable[V], empty func(V) bool) pgTable[V] {
 	return slices.Clip(append(next, t...))
 }
 
-// filter returns the table with only those rows for which keep returns true.
+// filter returns the table with only the entries for which keep returns true.
 func (t pgTable[V]) filter(keep func(PGID) bool) pgTable[V] {
 	kept := make(pgTable[V], 0, len(t))
 	for _, row := range t {

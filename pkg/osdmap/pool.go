@@ -8,13 +8,14 @@ import (
 
 // Pool is a namespace of objects that are stored in the same way.
 type Pool struct {
-	ID          PoolID       `cbor:"1,keyasint"`
-	Name        string       `cbor:"2,keyasint"`
-	Type        PoolType     `cbor:"3,keyasint"`
-	Size        uint32       `cbor:"4,keyasint"`            // number of copies or shards of each object
-	MinSize     uint32       `cbor:"5,keyasint"`            // a PG with fewer live copies than this does not serve clients
-	PGNum       uint32       `cbor:"6,keyasint"`            // number of placement groups; cannot be changed later
-	PGPNum      uint32       `cbor:"7,keyasint"`            // number of different CRUSH inputs for them; PGs with the same input have the same OSDs
+	ID      PoolID   `cbor:"1,keyasint"`
+	Name    string   `cbor:"2,keyasint"`
+	Type    PoolType `cbor:"3,keyasint"`
+	Size    uint32   `cbor:"4,keyasint"` // number of replicas or shards of each object
+	MinSize uint32   `cbor:"5,keyasint"` // a PG with fewer live replicas does not serve clients
+	PGNum   uint32   `cbor:"6,keyasint"` // number of placement groups; cannot be changed later
+	// Number of distinct CRUSH inputs for the PGs; PGs with the same input have the same OSDs.
+	PGPNum      uint32       `cbor:"7,keyasint"`
 	Rule        crush.RuleID `cbor:"8,keyasint"`            //
 	Flags       PoolFlags    `cbor:"9,keyasint,omitzero"`   //
 	ObjectHash  ObjectHash   `cbor:"10,keyasint"`           //
@@ -22,30 +23,30 @@ type Pool struct {
 	Application string       `cbor:"12,keyasint,omitempty"` // what uses the pool: "rbd", "rgw", …; may be empty
 
 	// Apply sets the next two fields, and ignores their values in a Change.
-	Created    Epoch `cbor:"13,keyasint,omitzero"` // first epoch with the pool; 0: the pool was imported from Ceph
+	Created    Epoch `cbor:"13,keyasint,omitzero"` // epoch that created the pool; 0 if imported from Ceph
 	LastChange Epoch `cbor:"14,keyasint,omitzero"` // newest epoch that changed the pool
 
-	// ReadLeaseMS is Ceph's pool option read_lease_interval, in milliseconds. 0: DefaultReadLeaseMS.
+	// ReadLeaseMS is Ceph's pool option read_lease_interval, in milliseconds. 0 means DefaultReadLeaseMS.
 	ReadLeaseMS uint32 `cbor:"15,keyasint,omitzero"`
 }
 
 // Limits of ReadLeaseMS. OSDs check their leases ten times a second, so shorter leases could not be renewed in time.
-// They grant no longer leases than the maximum.
+// They never grant a lease longer than the maximum.
 const (
 	DefaultReadLeaseMS = 800
 	MinReadLeaseMS     = 100
 	MaxReadLeaseMS     = 60_000
 )
 
-// LeaseMS returns the duration of the pool's read leases in milliseconds. It does not change within an interval, just
-// like size and min_size. So for leases of a past interval, use the value that the pool had then.
+// LeaseMS returns the duration of the pool's read leases in milliseconds. Like size and min_size, it is constant within
+// an interval, so for a past interval's leases, use the value that the pool had then.
 func (p *Pool) LeaseMS() uint32 { return cmp.Or(p.ReadLeaseMS, DefaultReadLeaseMS) }
 
 // CanShift reports whether a mapping becomes shorter if an OSD is missing. In erasure pools each position has its own
 // shard, so a missing OSD leaves a hole instead.
 func (p *Pool) CanShift() bool { return p.Type == Replicated }
 
-// PoolType is the way in which a pool protects its objects. The values are those of Ceph.
+// PoolType is how a pool protects its objects. The values are the same as in Ceph.
 type PoolType uint8
 
 const (
@@ -60,7 +61,7 @@ func (t PoolType) valid() bool { return t == Replicated || t == Erasure }
 // ruleType returns the type of the CRUSH rules for such pools.
 func (t PoolType) ruleType() crush.RuleType { return crush.RuleType(t) }
 
-// ObjectHash is the function that hashes the names of objects. The values are those of Ceph.
+// ObjectHash is the function that hashes object names. The values are the same as in Ceph.
 type ObjectHash uint8
 
 const (
@@ -80,7 +81,7 @@ func (h ObjectHash) String() string {
 
 func (h ObjectHash) valid() bool { return h == HashLinux || h == HashRJenkins }
 
-// Quota limits the size of a pool. 0: no limit.
+// Quota limits the size of a pool. A zero field means no limit.
 type Quota struct {
 	MaxBytes   uint64 `cbor:"1,keyasint,omitzero"`
 	MaxObjects uint64 `cbor:"2,keyasint,omitzero"`

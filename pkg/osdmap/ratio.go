@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// Ratio is a fraction of a disk in parts per million: 850000 is 0.85. It is an integer, so that every machine finds the
-// same OSDs full.
+// Ratio is a fraction of a disk in parts per million: 850000 is 0.85. It is an integer, so that every machine agrees on
+// which OSDs are full.
 type Ratio uint32
 
 // Whole is the ratio 1.
@@ -18,8 +18,8 @@ func (r Ratio) String() string {
 	return strings.TrimSuffix(strings.TrimRight(s, "0"), ".")
 }
 
-// Ratios are the used fractions of a disk from which an OSD is near full (a warning), too full for backfill, and full
-// (only deletes are accepted).
+// Ratios are the disk usage thresholds at which an OSD is near full (a warning), too full for backfill, and full (only
+// deletes are accepted).
 type Ratios struct {
 	NearFull     Ratio `cbor:"1,keyasint,omitzero"`
 	BackfillFull Ratio `cbor:"2,keyasint,omitzero"`

@@ -17,7 +17,7 @@ func (u UUID) String() string {
 	return fmt.Sprintf("%x-%x-%x-%x-%x", u[:4], u[4:6], u[6:8], u[8:10], u[10:])
 }
 
-// ParseUUID parses the form that String returns.
+// ParseUUID parses the format that String returns.
 func ParseUUID(s string) (UUID, error) {
 	var u UUID
 	wrong := len(s) != 36 || s[8] != '-' || s[13] != '-' || s[18] != '-' || s[23] != '-'

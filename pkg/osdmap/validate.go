@@ -11,19 +11,19 @@ import (
 	"zeph/pkg/crush"
 )
 
-// These limits bound the memory that a malicious map can cost its readers, which allocate memory for every OSD id and
-// PG. No real cluster reaches them.
+// Readers allocate memory for every OSD id and PG, so these limits bound what a malicious map can consume. No real
+// cluster reaches them.
 const (
 	MaxOSDs     = crush.MaxDeviceID + 1
-	MaxPGs      = 1 << 20 // of all pools together
+	MaxPGs      = 1 << 20 // across all pools
 	MaxPoolSize = 255     // as in Ceph
-	maxAddrs    = 64      // of one OSD
-	maxName     = 1024    // bytes of a name or address
+	maxAddrs    = 64      // per OSD
+	maxName     = 1024    // bytes in a name or address
 )
 
 // Validate returns an error that lists everything that makes the map unusable for placement, or nil. It is less strict
-// than Apply. Ceph accepts some values that Apply refuses, such as a min_size of 0 or a pg_temp with an OSD that no
-// longer exists, and it must be possible to read Ceph's maps.
+// than Apply, because Ceph's maps must be readable and Ceph accepts some values that Apply rejects, such as a min_size
+// of 0 or a pg_temp with an OSD that no longer exists.
 func (m *Map) Validate() error {
 	v := validator{m: m}
 	v.cluster()
@@ -77,8 +77,8 @@ func (v *validator) osds() {
 	}
 }
 
-// checkAddrs checks that addresses are sorted by name, and that they contain no blanks, because packAddrs joins them
-// with blanks.
+// checkAddrs checks that addresses are sorted by name, and that they contain no whitespace, because packAddrs joins
+// them with spaces.
 func checkAddrs(addrs []Addr) error {
 	if len(addrs) > maxAddrs {
 		return fmt.Errorf("%d addresses, at most %d are allowed", len(addrs), maxAddrs)

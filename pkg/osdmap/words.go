@@ -7,19 +7,21 @@ import (
 	"zeph/pkg/crush"
 )
 
-// Difference is one thing that differs between two maps, for people and for programs.
+// Difference is a single difference between two maps, in both human- and machine-readable form.
 type Difference struct {
-	Thing  string `json:"thing"`            // osd.3, pool demo, host h2, rule r, flag noout, pg 1.7f, cluster, crush map
+	// Osd.3, pool demo, host h2, rule r, flag noout, pg 1.7f, cluster or crush map.
+	Thing  string `json:"thing"`
 	What   string `json:"what"`             // what differs, such as state or size
-	Before string `json:"before,omitempty"` // empty: the thing did not exist, or had no value
+	Before string `json:"before,omitempty"` // empty if the thing did not exist or had no value
 	After  string `json:"after,omitempty"`
-	Words  string `json:"words,omitempty"` // what happened, such as "went down"; empty: What, Before and After say it
+	// What happened, such as "went down". Empty if What, Before and After are enough.
+	Words string `json:"words,omitempty"`
 }
 
 // String returns the difference in words, such as "osd.3 went down" or "pool demo: size 2 → 3".
 func (d Difference) String() string { return d.of(d.Thing) }
 
-// of returns what the difference says, about the named things.
+// of describes the difference with things as its subject.
 func (d *Difference) of(things string) string {
 	if d.Words != "" {
 		return things + " " + d.Words
@@ -34,9 +36,9 @@ func (d *Difference) of(things string) string {
 	return fmt.Sprintf("%s: %s %s → %s", things, d.What, before, after)
 }
 
-// Compare returns what differs between two maps of a cluster, with what matters most to operators first. The maps need not
-// be of consecutive epochs. It compares states, so it does not have what happened and was undone in between, except that an
-// OSD was down.
+// Compare returns the differences between two maps of a cluster, with those that matter most to operators first. The
+// epochs need not be consecutive. Because it compares states, it misses changes that were undone in between, except
+// that it notices if an OSD was down.
 func Compare(before, after *Map) []Difference {
 	w := &words{before: before, after: after}
 	w.osds()
@@ -51,7 +53,7 @@ func Compare(before, after *Map) []Difference {
 	return w.all
 }
 
-// Summarize returns the differences as sentences. Things of which the same is true share one.
+// Summarize returns the differences as sentences. Things that changed in the same way share a sentence.
 func Summarize(all []Difference) []string {
 	var keys []string
 	same := make(map[string][]Difference)
@@ -90,7 +92,7 @@ func Summarize(all []Difference) []string {
 	return lines
 }
 
-// How many things a sentence names, and how many PGs have a sentence of their own.
+// manyThings limits how many things one sentence lists, and manyPGs how many PGs get their own sentence.
 const manyThings, manyPGs = 8, 4
 
 // words collects the differences of two maps.
@@ -99,7 +101,7 @@ type words struct {
 	all           []Difference
 }
 
-// happened adds a difference that has words of its own.
+// happened adds a difference with a custom description.
 func (w *words) happened(thing, what, before, after, text string) {
 	w.all = append(w.all, Difference{thing, what, before, after, text})
 }
@@ -172,7 +174,7 @@ func (w *words) osdWeight(osd string, old, now *OSD) {
 	}
 }
 
-// upThru adds the OSDs of which only up_thru has changed. It changes when a PG begins to serve with a new set of OSDs.
+// upThru adds the OSDs whose up_thru has changed, which happens when a PG starts serving with a new set of OSDs.
 func (w *words) upThru() {
 	for id, now := range w.after.OSDs() {
 		if old := w.before.osd(id); old != nil && old.UpThru != now.UpThru {
@@ -228,7 +230,7 @@ func (q Quota) text() string {
 	return strings.Join(limits, " and ")
 }
 
-// flags adds flags that were set and cleared, which are separated by commas.
+// flags adds the flags that were set and cleared, each given as a comma-separated list.
 func (w *words) flags(thing, set, cleared string) {
 	for _, name := range splitNames(set) {
 		w.happened(thing+name, "flag", "", "set", "set")
@@ -248,7 +250,7 @@ func (w *words) cluster() {
 	w.value(thing, "max_osd", b.maxOSD, a.maxOSD)
 }
 
-// pgWords adds the differences of a table of PGs.
+// pgWords adds the differences between two PG tables.
 func pgWords[V any](w *words, what string, before, after pgTable[V], text func(V) string) {
 	if len(before) == len(after) && (len(before) == 0 || &before[0] == &after[0]) {
 		return // both maps share the table
@@ -290,7 +292,7 @@ func itemsText(items []UpmapItem) string {
 	return strings.Join(moves, ", ")
 }
 
-// short returns a weight without zeros at its end.
+// short formats a weight without trailing zeros.
 func short(w crush.Weight) string {
 	return strings.TrimSuffix(strings.TrimRight(w.String(), "0"), ".")
 }

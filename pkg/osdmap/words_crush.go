@@ -9,8 +9,8 @@ import (
 	"zeph/pkg/crush"
 )
 
-// crushMap adds the differences of the CRUSH maps. Weights of buckets follow from those of their devices, and have no words of
-// their own.
+// crushMap adds the differences between the CRUSH maps. Bucket weights are derived from device weights, so they are not
+// reported separately.
 func (w *words) crushMap() {
 	old, now := w.before.crush, w.after.crush
 	if sameCrush(old, now) {
@@ -43,7 +43,7 @@ func (w *words) crushMap() {
 // position is the place of a device or bucket in the hierarchy.
 type position struct {
 	thing  string       // such as host h1
-	parent string       // the bucket that contains it, in the same form; empty: none
+	parent string       // its parent bucket, in the same format; empty if none
 	weight crush.Weight // in that bucket
 }
 
@@ -73,7 +73,7 @@ func positionsOf(m *crush.Map) map[crush.ItemID]position {
 	return all
 }
 
-// sortedItems returns the buckets, beginning with the oldest, and then the devices.
+// sortedItems returns the buckets, oldest first, and then the devices.
 func sortedItems(all map[crush.ItemID]position) []crush.ItemID {
 	return slices.SortedFunc(maps.Keys(all), func(a, b crush.ItemID) int {
 		if a.IsBucket() && b.IsBucket() {
