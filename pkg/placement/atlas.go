@@ -8,13 +8,13 @@ import (
 )
 
 // Atlas caches decoded maps, changes, mappers and tables, so that the OSDs of one process compute each of them once and
-// share the result. All results are immutable. An Atlas only saves time and memory: cores with separate ones get equal
-// maps and tables.
+// share the result. All results are immutable. An Atlas only saves time and memory: cores with separate Atlases still
+// get equal maps and tables.
 //
-// It keeps the newest maps, and computes again what it has removed. The zero value is ready for use. An Atlas must not
-// be used by several goroutines at once; its results may be.
+// It keeps the newest maps and recomputes anything that it has evicted. The zero value is ready for use. An Atlas is
+// not safe for concurrent use, but its results are.
 type Atlas struct {
-	Remember int // number of maps to keep; 0: 96
+	Remember int // number of maps to keep; 0 means 96
 
 	entries     map[*osdmap.Map]*cachedMap
 	order       []*cachedMap // oldest first
@@ -37,7 +37,7 @@ type cachedMap struct {
 	successors []successor
 }
 
-// successor is the map that a change makes of a cachedMap.
+// successor is the map that results from applying a change to a cachedMap.
 type successor struct {
 	change []byte
 	m      *osdmap.Map
@@ -46,8 +46,7 @@ type successor struct {
 // cacheSize is the number of changes that an Atlas keeps, and the default number of maps.
 const cacheSize = 96
 
-// entry returns the cache entry of a map. If the cache does not have the map, entry adds an empty entry, and removes
-// the oldest one if the cache is full.
+// entry returns a map's cache entry. On a miss it adds an empty entry, evicting the oldest one if the cache is full.
 func (a *Atlas) entry(m *osdmap.Map) *cachedMap {
 	s := a.entries[m]
 	if s != nil {
@@ -106,7 +105,7 @@ func (a *Atlas) Change(encoded []byte) (*osdmap.Change, error) {
 	return c, nil
 }
 
-// Apply returns the map that an encoded change makes of m. The Atlas keeps the change: do not modify it.
+// Apply returns the result of applying an encoded change to m. The Atlas retains the change, so do not modify it.
 func (a *Atlas) Apply(m *osdmap.Map, change []byte) (*osdmap.Map, error) {
 	s := a.entry(m)
 	for _, n := range s.successors {

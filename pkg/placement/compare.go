@@ -9,14 +9,14 @@ import (
 	"zeph/pkg/crush"
 )
 
-// Node is a device that can hold copies, with its weight and failure domain.
+// Node is a device that can hold replicas, with its weight and failure domain.
 type Node struct {
 	ID     crush.ItemID
 	Weight crush.Weight
 	Domain crush.ItemID
 }
 
-// Algorithm is a way to distribute copies over nodes. Place appends the n different nodes for input x to dst, or fewer
+// Algorithm is a way to distribute replicas over nodes. Place appends the n distinct nodes for input x to dst, or fewer
 // if there are not enough.
 type Algorithm interface {
 	Name() string
@@ -28,8 +28,9 @@ func AlgorithmNames() []string { return []string{"crush", "rendezvous", "jump", 
 
 // Algorithms returns CRUSH with a rule of the map, and four other algorithms over the same devices.
 //
-// The others ignore failure domains, so they may put all copies into one. The comparison is meant to show that. Modulo,
-// ring and jump hash do not use weights either. Instead, heavier nodes appear more often in their lists (see tickets).
+// The others ignore failure domains, so they may put all replicas in the same one, which is what the comparison is
+// meant to show. Modulo, ring and jump hash have no notion of weights either; instead, heavier nodes appear more often
+// in their lists (see tickets).
 func Algorithms(m *crush.Map, rule crush.RuleID) ([]Algorithm, error) {
 	mp, err := crush.NewMapper(m)
 	if err != nil {
@@ -52,8 +53,8 @@ func Algorithms(m *crush.Map, rule crush.RuleID) ([]Algorithm, error) {
 	}, nil
 }
 
-// Nodes returns the devices below the buckets that a rule takes, in ascending order of id. The failure domain of a node
-// is the bucket above it that has the last bucket type which the rule chooses.
+// Nodes returns the devices below the buckets that a rule takes, in ascending order of id. A node's failure domain is
+// its ancestor of the last bucket type that the rule chooses.
 func Nodes(m *crush.Map, rule crush.RuleID) ([]Node, error) {
 	r, ok := m.Rule(rule)
 	if !ok {
@@ -71,7 +72,7 @@ func Nodes(m *crush.Map, rule crush.RuleID) ([]Node, error) {
 		b, ok := m.Bucket(id)
 		if !ok {
 			if domainType == 0 {
-				domain = id // the rule separates copies by device only
+				domain = id // the rule separates replicas by device only
 			}
 			if w > 0 {
 				nodes[id] = Node{id, w, domain}
@@ -135,8 +136,8 @@ func (r rendezvous) Place(dst []crush.ItemID, x uint32, n int) []crush.ItemID {
 	return dst
 }
 
-// tickets returns a list in which a node appears more often the heavier it is. So algorithms without weights respect
-// them as well. The lightest node appears scale times, and no node more than 1000·scale times.
+// tickets returns a list in which a node appears more often the heavier it is, which lets unweighted algorithms respect
+// weights. The lightest node appears scale times, and no node more than 1000·scale times.
 func tickets(nodes []Node, scale int) []crush.ItemID {
 	most := 1000 * scale
 	if len(nodes) == 0 {
@@ -152,9 +153,9 @@ func tickets(nodes []Node, scale int) []crush.ItemID {
 	return list
 }
 
-// jump implements jump consistent hash (Lamping and Veach 2014). It computes the numbers of nodes at which x would move
-// if the list grew one node at a time, and skips the numbers in between. Few copies move when nodes are added or
-// removed at the end of the list, and many when this happens in the middle.
+// jump implements jump consistent hash (Lamping and Veach 2014). It computes the list lengths at which x would move if
+// the list grew one node at a time, and skips the lengths in between. Few replicas move when nodes are added or removed
+// at the end of the list, and many when this happens in the middle.
 type jump []crush.ItemID
 
 func (jump) Name() string { return "jump" }
@@ -172,8 +173,8 @@ func (j jump) Place(dst []crush.ItemID, x uint32, n int) []crush.ItemID {
 	})
 }
 
-// modulo chooses the node with the number hash(x) mod n. The load is balanced, but almost all copies move when the
-// number of nodes changes.
+// modulo chooses node number hash(x) mod n. The load is balanced, but almost all replicas move when the number of nodes
+// changes.
 type modulo []crush.ItemID
 
 func (modulo) Name() string { return "modulo" }
@@ -182,8 +183,8 @@ func (m modulo) Place(dst []crush.ItemID, x uint32, n int) []crush.ItemID {
 	return pickDistinct(dst, n, m, func(try uint32) int { return int(crush.Hash2(x, try) % uint32(len(m))) })
 }
 
-// pickDistinct appends n different nodes of a list to dst. For each attempt, pick returns an index of the list. After
-// many attempts it gives up with fewer nodes.
+// pickDistinct appends n distinct nodes from a list to dst. For each attempt, pick returns an index into the list.
+// After many attempts it gives up with fewer nodes.
 func pickDistinct(dst []crush.ItemID, n int, list []crush.ItemID, pick func(try uint32) int) []crush.ItemID {
 	start := len(dst)
 	for try := uint32(0); len(list) > 0 && len(dst)-start < n && int(try) < 50*n+len(list); try++ {

@@ -1,6 +1,6 @@
 // Package placement computes where objects are stored: from the name of an object to its OSDs. It also explains why
 // they were chosen, and what would move if the cluster changed. It does no I/O and depends only on an osdmap.Map, so
-// every process with the same map gets the same result. Ceph gets it too.
+// every process with the same map gets the same result. The result also matches Ceph's.
 //
 //	name, key, namespace ──hash──▶ 32 bits ──stableMod──▶ PG
 //	PG ──Seed──▶ 32 bits ──CRUSH──▶ raw ──upmap──▶ up ──pg_temp──▶ acting
@@ -10,18 +10,18 @@
 //   - raw: the OSDs that CRUSH chose.
 //   - up: the OSDs that should hold the PG: raw with upmaps applied, without OSDs that are down. Primary affinity
 //     selects the primary.
-//   - acting: the OSDs that serve the PG now.
+//   - acting: the OSDs that currently serve the PG.
 //
 // # Files
 //
 //	object.go      from an object's name to its PG, and from a PG to the input of CRUSH
 //	pg.go          from a PG to raw, up and acting
-//	interval.go    the changes of a PG that begin a new interval
+//	interval.go    the changes to a PG that start a new interval
 //	table.go       the mappings of all PGs of a map
-//	next.go        the table of the next map, computed from the one before
+//	next.go        the table of the next map, computed from the previous one
 //	atlas.go       a cache of maps and tables, for processes with many OSDs
 //	why.go         how the OSDs of an object were chosen, draw by draw
-//	plan.go        the map after imagined changes, such as "osd out 3"
+//	plan.go        the map after hypothetical changes, such as "osd out 3"
 //	up_in.go       the map if all OSDs were up and in, or all that are in were up
 //	moves.go       the data that moves between two tables
 //	domains.go     whether a mapping respects the failure domains of its rule

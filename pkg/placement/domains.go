@@ -7,24 +7,24 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// domainLimits holds, for each bucket type, how many copies of a PG may be in one bucket of that type.
+// domainLimits holds, for each bucket type, how many replicas of a PG may be in one bucket of that type.
 //
-// The limits follow from the steps of a rule. A step that chooses n items of a type distributes the copies over n
-// buckets. Each of these buckets may hold as many copies as the later steps choose in it. A bucket that the last step
+// The limits follow from the steps of a rule. A step that chooses n items of a type distributes the replicas over n
+// buckets. Each of these buckets may hold as many replicas as the later steps choose in it. A bucket that the last step
 // chose may hold one.
 type domainLimits struct {
 	limits    []limit
-	ancestors map[crush.ItemID][]crush.ItemID // for each device, the buckets that contain it, directly or not
+	ancestors map[crush.ItemID][]crush.ItemID // for each device, all of its ancestor buckets
 	types     map[crush.ItemID]crush.TypeID
 }
 
 type limit struct {
-	bucketType crush.TypeID // 0: the device itself
-	max        int          // copies
+	bucketType crush.TypeID // 0 means the device itself
+	max        int          // maximum number of replicas
 }
 
 // newDomainLimits computes the limits from a pool's rule. For a rule with more than one emit step, the only limit is
-// one copy on each device.
+// one replica per device.
 func newDomainLimits(m *crush.Map, pool *osdmap.Pool) *domainLimits {
 	d := &domainLimits{
 		limits:    []limit{{0, 1}},

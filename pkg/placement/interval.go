@@ -6,21 +6,21 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// Interval holds what stays the same during an interval of a PG (protocol 4.1). A new interval begins with each epoch
-// in which one of these values changes. OSDs, monitors and clients must agree on this: the members of the PG peer, the
-// leader refuses a pg_temp for the old interval, and clients send their operations again.
+// Interval holds the values that are constant during an interval of a PG (protocol 4.1). A new interval starts in any
+// epoch that changes one of them. OSDs, monitors and clients must agree on when that happens, because the PG's members
+// then peer, the leader rejects a pg_temp for the old interval, and clients resend their operations.
 //
-// Three values need no field, because they cannot change alone from one epoch to the next:
+// Three values need no field, because they cannot change on their own from one epoch to the next:
 //
-//   - the pool's pg_num, which osdmap.Map.Apply refuses to change;
-//   - the primary of Up, which is Up[0] in a replicated pool. Monitors create no other pools;
-//   - the run and the store of a member, which change only after an epoch in which it is down (protocol 3.2).
+//   - the pool's pg_num, which osdmap.Map.Apply never lets change;
+//   - the primary of Up, which is Up[0] in a replicated pool, the only type that monitors create;
+//   - a member's incarnation and store, which change only after an epoch in which it is down (protocol 3.2).
 //
-// The values may return to those of an earlier interval. So equal values mean the same interval only in consecutive
-// epochs.
+// The values may revert to what they were in an earlier interval, so equal values imply the same interval only in
+// consecutive epochs.
 type Interval struct {
 	Up, Acting    []osdmap.OSDID // shared with the Mapping: do not modify them
-	Primary       osdmap.OSDID   // the primary of Acting; NoOSD: there is none
+	Primary       osdmap.OSDID   // the primary of Acting, or NoOSD
 	Size, MinSize uint32
 	LeaseMS       uint32 // the pool's read_lease_interval, in milliseconds
 }

@@ -11,28 +11,28 @@ import (
 // Moves describes the data that must move when one table replaces another. It compares up sets, so it shows where data
 // should be, not which OSDs serve it in the meantime. Bytes are 0 if the sizes of the PGs are not known.
 type Moves struct {
-	PGs      int `json:"pgs"`      // PGs compared; for a pool whose pg_num differs, the larger of the two numbers
-	Remapped int `json:"remapped"` // PGs of which at least one copy moves
-	Copies   int `json:"copies"`   // copies that move to another OSD
+	PGs      int `json:"pgs"`      // PGs compared; if a pool's pg_num differs, the larger one counts
+	Remapped int `json:"remapped"` // PGs with at least one replica that moves
+	Copies   int `json:"copies"`   // replicas that move to another OSD
 
-	// Least is the smallest number of copies that any algorithm must move to fill the OSDs as the new table does. It is
-	// the number of copies that OSDs gain, or the number of copies that PGs lack without the OSDs that are gone, if
-	// that is larger.
+	// Least is the minimum number of replicas that any algorithm would have to move to fill the OSDs as the new table
+	// does. It is the larger of two numbers: the replicas that OSDs gain, and the replicas that PGs are missing because
+	// OSDs are gone.
 	Least int `json:"least"`
 
 	Bytes      uint64 `json:"bytes"`
 	LeastBytes uint64 `json:"least_bytes"`
-	Flows      []Flow `json:"flows"` // those with the most PGs first
+	Flows      []Flow `json:"flows"` // sorted by descending number of PGs
 
 	Short  Count `json:"short"`          // PGs with fewer OSDs than their pool's size
 	Idle   Count `json:"below_min_size"` // PGs with fewer OSDs than their pool's min_size
-	Shared Count `json:"shared"`         // PGs with more copies in a failure domain than their rule allows
+	Shared Count `json:"shared"`         // PGs with more replicas in a failure domain than their rule allows
 }
 
 // Flow is the data that moves from one OSD to another.
 type Flow struct {
-	From  osdmap.OSDID `json:"from"` // NoOSD: a missing copy is created
-	To    osdmap.OSDID `json:"to"`   // NoOSD: a copy is removed
+	From  osdmap.OSDID `json:"from"` // NoOSD if a missing replica is created
+	To    osdmap.OSDID `json:"to"`   // NoOSD if a replica is removed
 	PGs   int          `json:"pgs"`
 	Bytes uint64       `json:"bytes"`
 }
@@ -43,7 +43,7 @@ type Count struct {
 	After  int `json:"after"`
 }
 
-// Bytes returns the size of one copy of a PG. A nil Bytes means that the sizes are not known.
+// Bytes returns the size of one replica of a PG. A nil Bytes means that the sizes are not known.
 type Bytes func(osdmap.PGID) uint64
 
 // CompareTables returns what moves from one table to the other, in the pools that both have.
@@ -71,8 +71,8 @@ type comparison struct {
 	flows         map[[2]osdmap.OSDID]*Flow
 }
 
-// comparePool adds the moves of one pool. If pg_num differs, it goes through the PGs of the larger number. Each is
-// compared with the PG that it splits from or merges into, and has a share of that PG's data.
+// comparePool adds the moves of one pool. If pg_num differs, it iterates over the larger set of PGs. Each is compared
+// with the PG that it splits from or merges into, and has a share of that PG's data.
 func (c *comparison) comparePool(old, now *osdmap.Pool) {
 	was, is := c.before.Pool(old.ID), c.after.Pool(now.ID)
 	gone, sizes := c.unusableOSDs(), c.pieceSizes(old, now)
@@ -105,8 +105,8 @@ func (c *comparison) comparePool(old, now *osdmap.Pool) {
 	c.Shared.After += countShared(c.after, now, is)
 }
 
-// pieceSizes returns the size of each PG, with the larger of both numbers of PGs. The size of an old PG is divided
-// among the PGs that it splits into, in proportion to their shares of its hashes.
+// pieceSizes returns the size of each PG under the larger of the two pg_nums. An old PG's size is divided among the PGs
+// that it splits into, in proportion to their shares of its hash space.
 func (c *comparison) pieceSizes(old, now *osdmap.Pool) []uint64 {
 	pieces := max(old.PGNum, now.PGNum)
 	sizes := make([]uint64, pieces)
@@ -136,7 +136,7 @@ func hashParts(seed, n uint32) uint64 {
 	return 1
 }
 
-// addFlows adds the moves of one PG to the flows between OSDs. The size is that of one copy.
+// addFlows adds the moves of one PG to the flows between OSDs. size is the size of one replica.
 func (c *comparison) addFlows(moves [][2]osdmap.OSDID, size uint64) {
 	for _, m := range moves {
 		f := c.flows[m]
@@ -153,9 +153,9 @@ func (c *comparison) addFlows(moves [][2]osdmap.OSDID, size uint64) {
 	}
 }
 
-// pairMoves pairs the OSDs that lose a copy with the OSDs that gain one. In an erasure pool each position has its own
-// shard, so a shard moves to the OSD at the same position. In a replicated pool all copies are equal, so any pairing
-// will do.
+// pairMoves pairs the OSDs that lose a replica with the OSDs that gain one. In an erasure pool each position has its
+// own shard, so a shard moves to the OSD at the same position. In a replicated pool all replicas are identical, so any
+// pairing will do.
 func pairMoves(pool *osdmap.Pool, from, to []osdmap.OSDID) [][2]osdmap.OSDID {
 	var moves [][2]osdmap.OSDID
 	if !pool.CanShift() {
@@ -205,7 +205,7 @@ func (c *comparison) unusableOSDs() map[osdmap.OSDID]bool {
 	return gone
 }
 
-// balance has, for each OSD, how much more data it holds than before.
+// balance holds each OSD's net change in data.
 type balance map[osdmap.OSDID]int64
 
 func (b balance) add(from, to []osdmap.OSDID, amount int64) {
@@ -217,7 +217,7 @@ func (b balance) add(from, to []osdmap.OSDID, amount int64) {
 	}
 }
 
-// gains returns the sum of what OSDs gained, without what others lost.
+// gains returns the sum of the OSDs' gains, ignoring losses.
 func (b balance) gains() int64 {
 	sum := int64(0)
 	for id, more := range b {
@@ -239,7 +239,7 @@ func countShort(pgs []Mapping, wanted uint32) int {
 	return n
 }
 
-// countOSDs returns the number of OSDs in a mapping, without holes and without those that are gone.
+// countOSDs returns the number of OSDs in a mapping, not counting holes or OSDs that are gone.
 func countOSDs(mapping []osdmap.OSDID, gone map[osdmap.OSDID]bool) int {
 	n := 0
 	for _, id := range mapping {
@@ -250,7 +250,7 @@ func countOSDs(mapping []osdmap.OSDID, gone map[osdmap.OSDID]bool) int {
 	return n
 }
 
-// countShared returns the number of PGs that have more copies in a failure domain than their rule allows.
+// countShared returns the number of PGs that have more replicas in a failure domain than their rule allows.
 func countShared(t *Table, pool *osdmap.Pool, pgs []Mapping) int {
 	if t.Map().Crush() == nil {
 		return 0

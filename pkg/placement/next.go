@@ -7,16 +7,16 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// Next returns the table of another map, usually that of the next epoch. The result equals that of NewTable, but Next
+// Next returns the table of another map, usually the next epoch's. The result is the same as NewTable's, but Next
 // computes only the mappings that can differ:
 //
-//   - All PGs of a pool, if CRUSH may choose an OSD that it did not choose before. This happens with another CRUSH map,
-//     pool size or rule, if the weight of an OSD grew, or if an OSD was created or removed. The old mappings do not
+//   - All PGs of a pool, if CRUSH may choose an OSD that it did not choose before. This happens if the CRUSH map, pool
+//     size or rule changed, if an OSD's weight increased, or if an OSD was created or removed. The old mappings do not
 //     show which PGs are affected.
-//   - Otherwise, the PGs on an OSD whose weight fell. CRUSH makes further draws only after it has rejected an OSD, so
-//     other PGs are not affected.
-//   - PGs on an OSD that went up or down, and PGs with an upmap or a temporary mapping. These keep the choice of CRUSH,
-//     and only the later stages are computed again.
+//   - Otherwise, the PGs on an OSD whose weight decreased. CRUSH makes further draws only after it has rejected an OSD,
+//     so other PGs are not affected.
+//   - PGs on an OSD that went up or down, and PGs with an upmap or a temporary mapping. These keep CRUSH's choice, and
+//     only the later stages are recomputed.
 func (t *Table) Next(m *osdmap.Map) (*Table, error) {
 	mapper := newMapper(m, t.mapper.crush)
 	if m.Crush() != t.mapper.osds.Crush() {
@@ -42,7 +42,7 @@ func (t *Table) Next(m *osdmap.Map) (*Table, error) {
 // difference holds the changes between two maps that can affect placement.
 type difference struct {
 	redrawAll  bool                 // CRUSH may choose an OSD that it did not choose before
-	reduced    []bool               // by OSD: the weight fell, so CRUSH may reject the OSD in more draws
+	reduced    []bool               // by OSD: the weight decreased, so CRUSH may reject the OSD in more draws
 	anyChanged bool                 // changed is true for at least one OSD
 	anyReduced bool                 // reduced is true for at least one OSD
 	changed    []bool               // by OSD: up or down, primary affinity or weight changed
@@ -95,7 +95,7 @@ func sameCRUSHInput(a, b *osdmap.Pool) bool {
 		a.Rule == b.Rule && a.Type == b.Type && a.Flags&relevant == b.Flags&relevant
 }
 
-// updatePool returns the table of a pool after a difference. It does not modify the old table, and shares it if no
+// updatePool returns a pool's table with a difference applied. It does not modify the old table, and shares it if no
 // mapping changes.
 func (mp *Mapper) updatePool(s *Scratch, old poolTable, pool osdmap.Pool, d *difference) poolTable {
 	pt := poolTable{pool: pool, pgs: old.pgs}
@@ -133,8 +133,7 @@ func containsMarked(marked []bool, ids []osdmap.OSDID) bool {
 }
 
 // emitsRepeatedly reports whether a rule has several emit steps. Such a rule can choose more devices than the pool's
-// size, and the mapping does not show those that were cut off. So the mapping does not tell whether the rejection of an
-// OSD affects it.
+// size, and the surplus is truncated, so the mapping does not reveal whether rejecting an OSD would affect it.
 func (mp *Mapper) emitsRepeatedly(rule crush.RuleID) bool {
 	r, ok := mp.osds.Crush().Rule(rule)
 	if !ok {

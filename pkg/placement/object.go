@@ -11,8 +11,8 @@ import (
 // Object identifies an object within its pool.
 type Object struct {
 	Name      string
-	Namespace string // empty: the default namespace
-	Key       string // hashed instead of Name, so that several objects can share a PG; empty: Name is hashed
+	Namespace string // empty for the default namespace
+	Key       string // if set, hashed instead of Name, so that several objects can share a PG
 }
 
 // Hash returns 32 bits computed from the object's key and namespace. The PGs of a pool divide these values among them.
@@ -38,7 +38,7 @@ func (o Object) PG(pool *osdmap.Pool) osdmap.PGID {
 // stableMod returns x modulo n in a way that changes few results when n grows. Let m be the smallest power of two that
 // is at least n. The result is x mod m if that is below n, and x mod m/2 otherwise.
 //
-// So when n grows by one, only one PG splits. It is PG n−p, where p is the largest power of two that is at most n.
+// As a result, only one PG splits when n grows by one: PG n−p, where p is the largest power of two that is at most n.
 func stableMod(x, n uint32) uint32 {
 	if n == 0 {
 		return 0

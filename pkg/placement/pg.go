@@ -12,7 +12,7 @@ import (
 // Scratch.
 type Mapper struct {
 	osds            *osdmap.Map
-	crush           *crush.Mapper // nil: the osdmap has no CRUSH map
+	crush           *crush.Mapper // nil if the osdmap has no CRUSH map
 	weights         []crush.Weight
 	defaultAffinity bool // every OSD has the default primary affinity
 }
@@ -28,9 +28,9 @@ type Scratch struct {
 type Mapping struct {
 	Raw    []osdmap.OSDID // the OSDs that CRUSH chose, without those that do not exist
 	Up     []osdmap.OSDID // the OSDs that should hold the PG: Raw with upmaps applied, without OSDs that are down
-	Acting []osdmap.OSDID // the OSDs that serve the PG now: its pg_temp, or Up if there is none
+	Acting []osdmap.OSDID // the OSDs that currently serve the PG: its pg_temp, or Up if there is none
 
-	RawPrimary, UpPrimary, ActingPrimary osdmap.OSDID // NoOSD: there is none
+	RawPrimary, UpPrimary, ActingPrimary osdmap.OSDID // NoOSD if there is none
 }
 
 // New returns a Mapper for an osdmap. It returns an error if the CRUSH map in it is not valid.
@@ -54,7 +54,7 @@ func newMapper(m *osdmap.Map, mp *crush.Mapper) *Mapper {
 	return p
 }
 
-// Map computes the mapping of one PG. The stages and their order are those of Ceph:
+// Map computes the mapping of one PG. The stages and their order are the same as in Ceph:
 //
 //	pg → seed → CRUSH → exists → upmap, upmap items → up → primary affinity → pg_temp, primary_temp
 func (mp *Mapper) Map(s *Scratch, pool *osdmap.Pool, pg osdmap.PGID) Mapping {
@@ -62,7 +62,7 @@ func (mp *Mapper) Map(s *Scratch, pool *osdmap.Pool, pg osdmap.PGID) Mapping {
 }
 
 // raw appends the OSDs that CRUSH chooses for a seed to dst. OSDs that are in the CRUSH map but not in the osdmap are
-// removed from the mapping of a replicated pool, and leave a hole in that of an erasure pool.
+// removed from the mapping of a replicated pool, and leave a hole in an erasure pool.
 func (mp *Mapper) raw(dst []osdmap.OSDID, s *Scratch, pool *osdmap.Pool, seed uint32) []osdmap.OSDID {
 	if mp.crush == nil {
 		return dst
@@ -105,11 +105,11 @@ func (mp *Mapper) finish(pool *osdmap.Pool, pg osdmap.PGID, raw []osdmap.OSDID) 
 	return m
 }
 
-// applyUpmaps replaces the raw mapping, or single OSDs of it, as the upmaps of the PG say. Operators and balancers make
-// upmaps.
+// applyUpmaps applies the PG's upmaps, which replace either the whole raw mapping or individual OSDs in it. Operators
+// and balancers create upmaps.
 //
-// An upmap to an OSD that is out is ignored. Items are applied one after the other, and an item whose target is already
-// in the mapping is ignored.
+// An upmap to an OSD that is out is ignored. Items are applied in order, and an item whose target is already in the
+// mapping is ignored.
 func (mp *Mapper) applyUpmaps(pg osdmap.PGID, raw []osdmap.OSDID) []osdmap.OSDID {
 	if whole, ok := mp.osds.Upmap(pg); ok {
 		if slices.ContainsFunc(whole, mp.isOut) {

@@ -58,7 +58,7 @@ func ImagineEdit(m *osdmap.Map, words []string) (*osdmap.Map, error) {
 // errUnknownEdit is the error for an edit that Imagine does not accept.
 var errUnknownEdit = errors.New("not understood; expected one of\n  " + strings.ReplaceAll(PlanHelp, "\n", "\n  "))
 
-// edits of OSDs by their verb. Each is applied to one OSD after the other.
+// osdEdits holds the OSD edits, keyed by verb. Each is applied to the listed OSDs in turn.
 var osdEdits = map[string]func(*osdmap.Map, osdmap.OSDID) (*osdmap.Map, error){
 	"out": func(m *osdmap.Map, id osdmap.OSDID) (*osdmap.Map, error) { return reweightOSD(m, id, 0) },
 	"in":  markIn,
@@ -145,7 +145,7 @@ func parseLocation(words []string) (crush.Location, error) {
 	return at, nil
 }
 
-// applyChange returns the map after a Change that fill completes.
+// applyChange applies a Change that fill populates.
 func applyChange(m *osdmap.Map, fill func(*osdmap.Change)) (*osdmap.Map, error) {
 	c := m.Next(m.Modified())
 	fill(c)
@@ -160,8 +160,8 @@ func reweightOSD(m *osdmap.Map, id osdmap.OSDID, w crush.Weight) (*osdmap.Map, e
 	return changeOSD(m, id, osdmap.OSDChange{Weight: &w})
 }
 
-// markIn gives an OSD that is out the weight that it had before it was marked out automatically, or else 1. An OSD that is in
-// keeps its weight.
+// markIn restores the weight that an out OSD had before it was automatically marked out, or sets it to 1. An OSD that
+// is already in keeps its weight.
 func markIn(m *osdmap.Map, id osdmap.OSDID) (*osdmap.Map, error) {
 	o, exists := m.OSD(id)
 	if exists && o.Weight != 0 {
@@ -217,7 +217,8 @@ func addOSD(m *osdmap.Map, words []string) (*osdmap.Map, error) {
 	})
 }
 
-// addDevice returns a CRUSH map that also contains an OSD. The words are its weight, perhaps its device class, and its location.
+// addDevice returns a CRUSH map that also contains an OSD. The words are its weight, an optional device class, and its
+// location.
 func addDevice(m *osdmap.Map, id osdmap.OSDID, words []string) (*crush.Map, error) {
 	if m.Crush() == nil {
 		return nil, errNoCrush
@@ -242,8 +243,8 @@ func splitClass(words []string) (class string, where []string) {
 	return words[0], words[1:]
 }
 
-// placeItem does what "zeph crush add" does: it adds an OSD of the osdmap to the CRUSH map. If the CRUSH map already has it, or
-// the item is a bucket, it moves.
+// placeItem does what "zeph crush add" does: it adds an OSD of the osdmap to the CRUSH map. If the CRUSH map already
+// has it, or the item is a bucket, the item is moved instead.
 func placeItem(m *osdmap.Map, words []string) (*osdmap.Map, error) {
 	name := words[0]
 	if m.Crush() == nil {

@@ -12,31 +12,33 @@ import (
 type Score struct {
 	Algorithm string `json:"algorithm"`
 
-	Spread float64 `json:"spread"` // standard deviation of the devices' copies, relative to their fair share; 0: perfectly even
-	Most   float64 `json:"most"`   // copies on the fullest device, relative to its fair share
-	Shared float64 `json:"shared"` // fraction of inputs with two copies in one failure domain
-	Short  float64 `json:"short"`  // fraction of inputs with fewer copies than requested
+	// Standard deviation of replicas per device, relative to fair share; 0 is perfectly even.
+	Spread float64 `json:"spread"`
+	Most   float64 `json:"most"`   // replicas on the fullest device, relative to its fair share
+	Shared float64 `json:"shared"` // fraction of inputs with two replicas in one failure domain
+	Short  float64 `json:"short"`  // fraction of inputs with fewer replicas than requested
 
 	Add    Movement `json:"add"`    // after a device was added
 	Remove Movement `json:"remove"` // after a device was removed
 }
 
-// Movement counts the copies that a change moved.
+// Movement counts the replicas that a change moved.
 type Movement struct {
 	Moved int `json:"moved"`
-	Least int `json:"least"` // copies that devices gained; any algorithm must move at least these to fill the devices equally
+	// Replicas that devices gained: the minimum that any algorithm must move to fill them equally.
+	Least int `json:"least"`
 }
 
 // Trial describes a comparison of placement algorithms.
 type Trial struct {
 	Map    *crush.Map
 	Rule   crush.RuleID
-	Copies int      // for each input
+	Copies int      // replicas per input
 	Inputs uint32   // the inputs are 0 to Inputs-1
-	Only   []string // names of the algorithms; empty: all
+	Only   []string // names of the algorithms to run; empty means all
 
-	// Own creates a further algorithm to compare, for each of the three clusters; nil: there is none. Nodes are the devices
-	// that the rule can choose.
+	// Own, if set, creates an additional algorithm to compare, once for each of the three clusters. nodes are the
+	// devices that the rule can choose.
 	Own func(m *crush.Map, nodes []Node) (Algorithm, error)
 }
 
@@ -92,7 +94,7 @@ func (t Trial) Run(stopped func() error) ([]Score, error) {
 	return scores, nil
 }
 
-// candidates holds the devices of a cluster and the algorithms that distribute copies over them.
+// candidates holds the devices of a cluster and the algorithms that distribute replicas over them.
 type candidates struct {
 	nodes      []Node
 	algorithms []Algorithm
@@ -193,7 +195,7 @@ func movement(was, is [][]crush.ItemID) Movement {
 	return m
 }
 
-// fairShares returns the fraction of all copies that each node should hold, by weight.
+// fairShares returns the fraction of all replicas that each node should hold, by weight.
 func fairShares(nodes []Node) map[crush.ItemID]float64 {
 	total := 0.0
 	for _, n := range nodes {

@@ -6,7 +6,7 @@ import (
 )
 
 // upIn returns the change that creates an OSD if necessary, and marks it up and in. The OSD keeps the store that the
-// map has, or gets an invented one. It also gets a new gid, as a new run would.
+// map has, or gets a made-up one. It also gets a new gid, as a new incarnation would.
 func upIn(m *osdmap.Map, id osdmap.OSDID) osdmap.OSDChange {
 	one := crush.One
 	change := osdmap.OSDChange{Create: !m.Exists(id), Weight: &one}

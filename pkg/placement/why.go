@@ -24,7 +24,7 @@ type ExplainedStep struct {
 	Events []Event
 }
 
-// Event is either a draw, or the decision about the item that the draws before it chose. The other field is nil.
+// Event is either a draw, or the decision about the item that the preceding draws chose. The other field is nil.
 type Event struct {
 	Draw     *crush.Draw
 	Decision *crush.Decision
