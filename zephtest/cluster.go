@@ -23,7 +23,7 @@ type Cluster struct {
 	t       testing.TB
 	opts    options
 	dir     string
-	file    *world.Cluster // the cluster file with the first monitors
+	file    *world.Cluster // the cluster file, which lists the initial monitors
 	network *network
 	keys    keys
 	log     *slog.Logger
@@ -40,24 +40,25 @@ type options struct {
 	hosts  int
 	level  slog.Level
 	memory int64
-	strict bool                            // demand keys of all daemons and clients
-	fast   bool                            // leave out what only finds mistakes: see world.Config.Poison
-	watch  func(s store.Store) store.Store // replaces the store of an OSD; nil: it stays
+	strict bool                            // require all daemons and clients to authenticate
+	fast   bool                            // skip checks that only serve to find bugs; see world.Config.Poison
+	watch  func(s store.Store) store.Store // if set, wraps each OSD's store
 }
 
-// Disk makes the OSDs keep their stores on disk, in the test's temporary folder. By default they are in memory.
+// Disk makes the OSDs keep their stores on disk, in the test's temporary directory. By default they are in memory.
 func Disk() Option { return func(o *options) { o.disk = true } }
 
 // Hosts spreads the OSDs over n CRUSH hosts. By default each OSD has its own host.
 func Hosts(n int) Option { return func(o *options) { o.hosts = n } }
 
-// Memory limits the memory of each OSD for messages that it has received and for data that it reads. The default is 128 MiB.
+// Memory limits how much memory each OSD uses for received messages and for the data that it reads. The default is
+// 128 MiB.
 func Memory(bytes int64) Option { return func(o *options) { o.memory = bytes } }
 
 // LogLevel sets the lowest level of log lines in the output of a failing test. The default is slog.LevelWarn.
 func LogLevel(l slog.Level) Option { return func(o *options) { o.level = l } }
 
-// timeout limits everything that the cluster waits for.
+// timeout bounds every wait for the cluster.
 const timeout = 60 * time.Second
 
 // Start starts a cluster with the given numbers of monitors and OSDs, and waits until it is healthy.
@@ -84,14 +85,14 @@ func Start(t testing.TB, mons, osds int, opts ...Option) *Cluster {
 	for range osds {
 		c.AddOSD()
 	}
-	if osds < 3 { // otherwise the cluster reports that it has too few
+	if osds < 3 { // otherwise the cluster reports that it has too few OSDs
 		c.Command(nil, "config set", client.Args{"who": "mon", "name": "osd_pool_default_size", "value": fmt.Sprint(osds)})
 	}
 	c.WaitHealthy()
 	return c
 }
 
-// end ends all daemons. It fails the test if a daemon ended with an error.
+// end kills all daemons. It fails the test if a daemon exited with an error.
 func (c *Cluster) end() {
 	for _, d := range c.daemons {
 		d.kill()
@@ -130,14 +131,14 @@ func (c *Cluster) Client() *client.Client {
 	return cl
 }
 
-// File returns the cluster file, which a client needs to connect. It has the monitors that the cluster started with.
+// File returns the cluster file, which a client needs to connect. It lists the monitors that the cluster started with.
 func (c *Cluster) File() *world.Cluster { return c.file }
 
 // Transport returns the network of the cluster, for clients that the test connects itself.
 func (c *Cluster) Transport() messenger.Transport { return c.network.of("client") }
 
-// Command sends a command to the monitors, such as "osd out" with {"id": "3"}. It parses the answer's JSON into out, unless out
-// is nil.
+// Command sends a command to the monitors, such as "osd out" with {"id": "3"}. It decodes the JSON reply into out,
+// unless out is nil.
 func (c *Cluster) Command(out any, name string, args client.Args) {
 	c.t.Helper()
 	ctx, cancel := context.WithTimeout(c.t.Context(), timeout)
@@ -149,7 +150,8 @@ func (c *Cluster) Command(out any, name string, args client.Args) {
 	}
 }
 
-// Pool creates a pool with 8 PGs, and waits until it serves. The pool keeps three copies, or fewer if there are fewer OSDs.
+// Pool creates a pool with 8 PGs, and waits until it can serve clients. The pool keeps three replicas, or fewer if
+// there are fewer OSDs.
 func (c *Cluster) Pool(name string) client.Pool {
 	c.t.Helper()
 	size := min(3, len(c.names(wire.OSD)))
@@ -171,8 +173,8 @@ func (c *Cluster) names(k wire.Kind) []string {
 	return names
 }
 
-// WaitHealthy waits until the cluster reports HEALTH_OK, and all running OSDs are up. If the cluster has only one OSD, its pools may
-// lack redundancy.
+// WaitHealthy waits until the cluster reports HEALTH_OK, and all running OSDs are up. If the cluster has only one OSD,
+// its pools are allowed to have no redundancy.
 func (c *Cluster) WaitHealthy() {
 	c.t.Helper()
 	one := len(c.names(wire.OSD)) == 1
@@ -183,8 +185,8 @@ func (c *Cluster) WaitHealthy() {
 	})
 }
 
-// Wait waits until wanted returns true for the cluster's status, every running OSD is up, and all OSDs have reported to the
-// leader. what describes the wanted status in the error, such as "healthy".
+// Wait waits until wanted returns true for the cluster's status, every running OSD is up, and all OSDs have reported to
+// the leader. what describes the wanted status in the error, such as "healthy".
 func (c *Cluster) Wait(what string, wanted func(*status.Status) bool) {
 	c.t.Helper()
 	ctx, cancel := context.WithTimeout(c.t.Context(), timeout)
@@ -221,13 +223,13 @@ func (c *Cluster) running(k wire.Kind) int {
 	return n
 }
 
-// Kill ends a daemon, such as osd.1 or mon.a, as a crash does.
+// Kill stops a daemon, such as osd.1 or mon.a, abruptly, as if it had crashed.
 func (c *Cluster) Kill(name string) {
 	c.t.Helper()
 	c.daemon(name).kill()
 }
 
-// Stop ends a daemon as SIGTERM does. An OSD reports to the cluster that it stops.
+// Stop shuts a daemon down gracefully, as SIGTERM does. An OSD tells the cluster that it is stopping.
 func (c *Cluster) Stop(name string) {
 	c.t.Helper()
 	d := c.daemon(name)

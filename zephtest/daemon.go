@@ -22,14 +22,16 @@ import (
 
 // daemon is a monitor or an OSD, running or not.
 type daemon struct {
-	name    string
-	make    func() (*world.World, core.Core, func() error, error) // returns a new world and core, and a function that closes their store
-	discard func()                                                // releases what all runs of the daemon share, such as a store in memory
+	name string
+	// make returns a new world and core, and a function that closes their store.
+	make func() (*world.World, core.Core, func() error, error)
+	// discard releases what the daemon's incarnations share, such as an in-memory store.
+	discard func()
 
-	world  *world.World // nil: the daemon does not run
+	world  *world.World // nil while the daemon is not running
 	cancel context.CancelFunc
-	ended  chan struct{} // closed when the run has ended
-	err    error         // result of the last run
+	ended  chan struct{} // closed when the current incarnation has exited
+	err    error         // result of the last incarnation
 }
 
 func (d *daemon) start() error {
@@ -81,7 +83,8 @@ func (c *Cluster) planMon() world.ClusterMon {
 	}
 }
 
-// AddMon adds a monitor to the cluster, and returns its name. Daemons and clients get its address from the other monitors.
+// AddMon adds a monitor to the cluster, and returns its name. Daemons and clients get its address from the other
+// monitors.
 func (c *Cluster) AddMon() string {
 	c.t.Helper()
 	m := c.planMon()
@@ -90,7 +93,7 @@ func (c *Cluster) AddMon() string {
 	return "mon." + m.Name
 }
 
-// RemoveMon removes a monitor from the cluster, and ends it.
+// RemoveMon removes a monitor from the cluster, and stops it.
 func (c *Cluster) RemoveMon(name string) {
 	c.t.Helper()
 	c.Command(nil, "mon rm", client.Args{"name": name, "yes": "true"})
@@ -98,7 +101,7 @@ func (c *Cluster) RemoveMon(name string) {
 	c.daemons = slices.DeleteFunc(c.daemons, func(d *daemon) bool { return d.name == name })
 }
 
-// newMon creates one of the cluster's first monitors, which are in the cluster file.
+// newMon creates one of the cluster's initial monitors, which are in the cluster file.
 func (c *Cluster) newMon(m world.ClusterMon) *daemon {
 	var first []core.Member
 	var mons []mon.Mon
@@ -109,8 +112,8 @@ func (c *Cluster) newMon(m world.ClusterMon) *daemon {
 	return c.createMon(m, first, mons)
 }
 
-// createMon creates a monitor. first and mons describe the monitors of a new cluster. Without them, the monitor waits until it is
-// added to the running cluster. Its log is not synced, because that matters only if the machine crashes.
+// createMon creates a monitor. first and mons describe the monitors of a new cluster. Without them, the monitor waits
+// until it is added to the running cluster. Its log is not synced, because that matters only if the machine crashes.
 func (c *Cluster) createMon(m world.ClusterMon, first []core.Member, mons []mon.Mon) *daemon {
 	c.t.Helper()
 	dir := filepath.Join(c.dir, "mon."+m.Name)
@@ -186,8 +189,8 @@ func (c *Cluster) AddOSD() string {
 // storeSize is the capacity of an OSD's store in memory.
 const storeSize = 1 << 30
 
-// newStore creates an OSD's store, which is used by all runs of the OSD. open opens it for a run, and discard releases it at
-// the end of the test.
+// newStore creates an OSD's store, which all incarnations of the OSD share. open opens it for one incarnation, and
+// discard releases it at the end of the test.
 func (c *Cluster) newStore(id osdmap.OSDID) (open func() (store.Store, func() error, error), discard func(), err error) {
 	if !c.opts.disk {
 		st := lock(mem.New(mem.Config{Size: storeSize}))

@@ -1,5 +1,5 @@
-// Package zephtest runs a whole Zeph cluster inside a Go test. The monitors and OSDs are the real ones. They run in the test's
-// process, with connections and stores in memory.
+// Package zephtest runs a whole Zeph cluster inside a Go test. The monitors and OSDs are the real ones. They run in the
+// test's process, with connections and stores in memory.
 //
 //	func TestMine(t *testing.T) {
 //		c := zephtest.Start(t, 1, 3)
@@ -8,15 +8,15 @@
 //		c.Kill("osd.1")
 //	}
 //
-// Start returns when the cluster is healthy. When the test ends, the cluster and all its goroutines end, too. A daemon that
-// ends by itself fails the test. The output of a failing test contains the daemons' logs.
+// Start returns once the cluster is healthy. The cluster and all its goroutines stop when the test ends. A daemon that
+// exits on its own fails the test. The output of a failing test includes the daemons' logs.
 //
-// The methods fail the test if something does not work. So call them only from the test's own goroutine.
+// The methods fail the test on error, so call them only from the test's own goroutine.
 //
 // # Files
 //
-//	cluster.go    Start, clients, pools, commands, waiting, and ending and restarting daemons
+//	cluster.go    Start, clients, pools, commands, waiting, and stopping and restarting daemons
 //	daemon.go     how monitors and OSDs are created and run
 //	network.go    the network between the daemons, and its faults
-//	store.go      a store in memory for several goroutines
+//	store.go      an in-memory store that is safe for concurrent use
 package zephtest

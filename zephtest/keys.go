@@ -11,17 +11,18 @@ import (
 	"zeph/pkg/world"
 )
 
-// Auth makes the cluster demand keys of all daemons and clients. By default it serves clients without a key, too.
+// Auth makes the cluster require authentication from all daemons and clients. By default it also serves clients without
+// a key.
 func Auth() Option { return func(o *options) { o.strict = true } }
 
-// keys are the keys of a cluster. Its cluster file has that of client.admin.
+// keys holds a cluster's keys. The key of client.admin is in the cluster file.
 type keys struct {
 	signer auth.ClusterKey
 	first  []mon.AuthEntity
 	osds   map[osdmap.OSDID]auth.Key
 }
 
-// makeKeys draws the cluster key, and the keys of client.admin and of the first OSDs.
+// makeKeys generates the cluster key, and the keys of client.admin and of the initial OSDs.
 func (c *Cluster) makeKeys(osds int) {
 	c.keys = keys{signer: auth.NewClusterKey(), osds: make(map[osdmap.OSDID]auth.Key)}
 	admin := auth.Entry{Name: "client.admin", Key: auth.NewKey(), Cluster: []auth.ClusterPublic{c.keys.signer.Public()}}
@@ -33,7 +34,7 @@ func (c *Cluster) makeKeys(osds int) {
 	}
 }
 
-// ofOSD returns the key of an OSD, and draws it if necessary.
+// ofOSD returns an OSD's key, generating it if necessary.
 func (k *keys) ofOSD(id osdmap.OSDID) auth.Key {
 	key, ok := k.osds[id]
 	if !ok {
@@ -43,7 +44,7 @@ func (k *keys) ofOSD(id osdmap.OSDID) auth.Key {
 	return key
 }
 
-// enroll registers the key of an OSD that was not planned at the start.
+// enroll registers the key of an OSD that is added after the cluster has started.
 func (c *Cluster) enroll(id osdmap.OSDID) {
 	c.t.Helper()
 	if _, ok := c.keys.osds[id]; !ok {
@@ -51,7 +52,8 @@ func (c *Cluster) enroll(id osdmap.OSDID) {
 	}
 }
 
-var untilTold = core.Demand{Mons: true, OSDs: true, Clients: true} // what a daemon demands until it learns what the cluster demands
+// A daemon requires every peer to authenticate until it learns the cluster's own policy.
+var untilTold = core.Demand{Mons: true, OSDs: true, Clients: true}
 
 // monAuth returns the keys of a monitor, for its core and for its world.
 func (k *keys) monAuth() (*mon.Auth, *world.Auth) {
@@ -65,7 +67,7 @@ func (k *keys) osdAuth(id osdmap.OSDID) *world.Auth {
 	return &world.Auth{Key: k.ofOSD(id), Cluster: []auth.ClusterPublic{k.signer.Public()}, Demand: untilTold}
 }
 
-// demands returns the settings of a new cluster that demand keys.
+// demands returns the settings that make a new cluster require authentication, if Auth was requested.
 func (o *options) demands() []wire.Setting {
 	if !o.strict {
 		return nil

@@ -11,25 +11,25 @@ import (
 	"zeph/pkg/messenger/inproc"
 )
 
-// Fault is a fault of the network between two daemons, in one direction.
+// Fault is a network fault between two daemons, in one direction.
 type Fault int
 
 // The faults.
 const (
 	None    Fault = iota
 	Silence       // nothing passes, but connections stay open, as when a cable is pulled
-	Refusal       // connections end, and new ones are refused, as by a firewall that rejects packets
+	Refusal       // connections are closed and new ones refused, as by a firewall that rejects packets
 )
 
-// network connects the daemons and clients, and can inject faults. Each daemon has its own transport, so the network knows both
-// ends of each connection.
+// network connects the daemons and clients, and can inject faults. Each daemon has its own transport, so the network
+// knows both ends of each connection.
 type network struct {
 	inner messenger.Transport
 
 	mu      sync.Mutex
 	owners  map[string]string // by endpoint: the daemon that listens there
 	faults  map[way]Fault
-	changed chan struct{} // closed at the next change of faults
+	changed chan struct{} // closed when the faults next change
 	conns   map[*conn]bool
 }
 
@@ -121,17 +121,17 @@ func (n *network) keep(c *conn) *conn {
 	return c
 }
 
-// conn is the end of a connection at the daemon that opened it. All data passes through it in both directions, so it applies
-// the faults.
+// conn is the dialing side of a connection. All data passes through it in both directions, so it is where faults are
+// applied.
 type conn struct {
 	messenger.Conn
 	network     *network
-	there, back way // from the side that opened the connection to the other one, and from there back
+	there, back way // there is from the dialer to the listener, back is the reverse
 	closed      chan struct{}
 	once        sync.Once
 }
 
-// pass returns when there is no Silence on a way, or with an error when the connection is closed.
+// pass blocks while there is a Silence on a way. It returns an error if the connection is closed meanwhile.
 func (c *conn) pass(w way) error {
 	for {
 		f, changed := c.network.fault(w)
@@ -151,7 +151,7 @@ func (c *conn) Read(p []byte) (int, error) {
 		return 0, err
 	}
 	n, err := c.Conn.Read(p)
-	if err == nil { // a Silence may have begun while Read waited for data
+	if err == nil { // a Silence may have started while Read waited for data
 		err = c.pass(c.back)
 	}
 	return n, err
@@ -177,8 +177,8 @@ func (c *conn) Close() error {
 	return c.Conn.Close()
 }
 
-// Cut injects a fault between a daemon and others, in both directions. Without others, it affects all other daemons. Clients
-// can still reach the daemon.
+// Cut partitions a daemon from others by injecting a fault in both directions. If no others are given, it affects all
+// other daemons. Clients can still reach the daemon.
 func (c *Cluster) Cut(f Fault, name string, others ...string) {
 	c.t.Helper()
 	c.daemon(name)
@@ -196,8 +196,8 @@ func (c *Cluster) Cut(f Fault, name string, others ...string) {
 	c.network.set(f, ways...)
 }
 
-// CutOneWay makes the network silent from one daemon to another, but not in the other direction. It has no parameter for the
-// fault, because a Refusal always affects both directions.
+// CutOneWay injects a one-way partition: a Silence from one daemon to another, but not in the other direction. It takes
+// no Fault, because a Refusal always affects both directions.
 func (c *Cluster) CutOneWay(from, to string) {
 	c.t.Helper()
 	c.daemon(from)
@@ -205,7 +205,7 @@ func (c *Cluster) CutOneWay(from, to string) {
 	c.network.set(Silence, way{from, to})
 }
 
-// Heal removes all faults of the network.
+// Heal removes all network faults.
 func (c *Cluster) Heal() {
 	c.network.mu.Lock()
 	var ways []way

@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/store/mem"
 )
 
-// locked is a store in memory that several goroutines can use. It runs one operation at a time.
+// locked is an in-memory store that is safe for concurrent use. It runs one operation at a time.
 type locked struct {
 	mu sync.Mutex
 	st *mem.Store
@@ -17,7 +17,7 @@ type locked struct {
 
 func lock(st *mem.Store) *locked { return &locked{st: st} }
 
-// Submit carries out the transaction, and calls done after the lock is released.
+// Submit applies the transaction, and calls done after the lock is released.
 func (l *locked) Submit(t *store.Txn, done func(error)) error {
 	var outcome error
 	l.mu.Lock()
