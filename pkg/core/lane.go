@@ -2,15 +2,15 @@ package core
 
 import "zeph/pkg/wire"
 
-// Lane is one of the queues in which events wait for a core. Urgent events come first, but no lane starves. All messages of one
-// session wait in the same lane, and so does its reset.
+// Lane is one of the queues in which events wait for a core. Urgent events come first, but no lane starves. All
+// messages of one session wait in the same lane, and so does its reset.
 type Lane uint8
 
 // The lanes, most urgent first.
 const (
 	Urgent      Lane = iota // maps, peering, leases, acks, commits, timers
-	Replication             // writes to copies
-	Clients                 // operations of clients
+	Replication             // writes to replicas
+	Clients                 // client operations
 	Background              // recovery, scrub, Continue
 	lanes
 )
@@ -40,13 +40,13 @@ func laneOf(c wire.Class, from Peer) Lane {
 	return Clients
 }
 
-// share is the largest number of events that one turn takes from a lane.
+// share is the maximum number of events that one turn takes from a lane.
 var share = [lanes]int{Urgent: 64, Replication: 32, Clients: 32, Background: 8}
 
-// MaxTurn is the largest number of events in one turn.
+// MaxTurn is the maximum number of events in one turn.
 const MaxTurn = 64
 
-// Inbox holds the events that wait for a core. It must not be used by several goroutines at once.
+// Inbox holds the events that wait for a core. It is not safe for concurrent use.
 type Inbox struct {
 	waiting [lanes]waiting
 	n       int
@@ -87,8 +87,8 @@ func (in *Inbox) Put(ev Event) {
 // Len returns the number of waiting events.
 func (in *Inbox) Len() int { return in.n }
 
-// Take appends the events of the next turn to dst. A few events of each turn are reserved for the less urgent lanes, so that many
-// urgent events do not starve them.
+// Take appends the events of the next turn to dst. A few events of each turn are reserved for the less urgent lanes, so
+// that many urgent events do not starve them.
 func (in *Inbox) Take(dst []Event) []Event {
 	left := MaxTurn
 	for l := Urgent; l < lanes; l++ {

@@ -2,14 +2,14 @@ package core
 
 import "zeph/pkg/wire"
 
-// Machine computes a state from the commands of a replicated log. It is a pure function of these commands. A State is never
-// modified, so it may be kept.
+// Machine computes a state from the commands of a replicated log. It is a pure function of these commands. A State is
+// never modified, so it may be kept.
 type Machine interface {
 	// New returns the state before the first command.
 	New() State
 
-	// Apply returns the state after one more command, and the result for the proposer. It must not fail: an invalid command
-	// changes nothing, and the result gives the reason.
+	// Apply returns the state after one more command, and the result for the proposer. It must not fail: an invalid
+	// command changes nothing, and the result gives the reason.
 	Apply(s State, index uint64, command []byte) (State, any)
 
 	// Encode and Decode convert a state to and from the bytes of a snapshot.
@@ -20,24 +20,25 @@ type Machine interface {
 // State is a state of a Machine. It may also implement Excluder.
 type State any
 
-// Excluder is a State that excludes members for ever, because the log was recovered without them.
+// Excluder is a State that permanently excludes members, because the log was recovered without them.
 type Excluder interface {
 	Excludes(member string) bool
 }
 
-// Propose appends a command to the log, once the members agree. Only the leader can do that. It ends with Proposed.
+// Propose appends a command to the log, once the members agree. Only the leader can do that. It completes with
+// Proposed.
 type Propose struct {
 	Token   Token
 	Command []byte
 }
 
-// Barrier ends with Proposed once the local state includes every command that any member had acknowledged before the Barrier was
-// requested.
+// Barrier completes with Proposed once the local state includes every command that any member had acknowledged before
+// the Barrier was requested.
 type Barrier struct {
 	Token Token
 }
 
-// Proposed ends a Propose, Barrier or ChangeMembers.
+// Proposed completes a Propose, Barrier or ChangeMembers.
 type Proposed struct {
 	Token   Token
 	Outcome Outcome
@@ -51,9 +52,10 @@ type Outcome uint8
 
 // The outcomes.
 const (
-	Committed Outcome = iota + 1 // the members agreed, and the command was applied here: its Applied event came before
-	Refused                      // the command will never be applied: this member does not lead, or its queue is full
-	Unknown                      // the command may have been committed, or may be later
+	Committed Outcome = iota + 1 // the members agreed, and its Applied event has already been delivered here
+	// The command will never be applied: this member is not the leader, or its queue is full.
+	Refused
+	Unknown // the command may have been committed, or may yet be
 )
 
 // String returns the outcome's name.
@@ -67,22 +69,22 @@ func (o Outcome) String() string {
 	return "unknown"
 }
 
-// Leading reports which member leads, as far as this one is informed. Such an event may come late, stand for several changes, or
-// be lost.
+// Leading reports which member is the leader, as far as this member knows. The event may arrive late, cover several
+// changes, or be lost.
 type Leading struct {
 	Term   uint64
-	Me     bool        // this member leads, so it may propose
-	Leader wire.Entity // zero: unknown
+	Me     bool        // this member is the leader, so it may propose
+	Leader wire.Entity // zero if unknown
 }
 
-// Applied reports that the state now includes the commands From to To. After a restart, or when a snapshot has replaced the state,
-// From is To+1: the event names no command.
+// Applied reports that the state now includes the commands From to To. After a restart, or when a snapshot has replaced
+// the state, From is To+1: the range is empty.
 type Applied struct {
 	From, To uint64
 	State    State
 }
 
-// Members lists the members of the log: at the start, and after each change.
+// Members lists the members of the log. It is delivered at startup and after each change.
 type Members struct {
 	Members []Member
 }
@@ -90,16 +92,17 @@ type Members struct {
 // Member is a member of the log.
 type Member struct {
 	Name  string // name of the monitor, such as "a"
-	ID    string // name and UUID of the store, so a monitor that has lost its folder returns as another member
+	ID    string // name and store UUID, so a monitor that loses its data directory returns as a different member
 	Addr  string // endpoint of its control class
 	Voter bool
 }
 
-// LostMonitors is the advice to operators when the members cannot agree, because most monitors have lost their folders.
+// LostMonitors is the advice to operators when the members cannot agree, because most monitors have lost their data
+// directories.
 const LostMonitors = "if most monitors are lost for good, stop all monitors, run zeph-mon recover on the one with the newest state, " +
 	"and start it again; monitors with new folders then join it automatically"
 
-// ChangeMembers adds or removes a member, or transfers the leadership. It ends with Proposed.
+// ChangeMembers adds or removes a member, or transfers leadership. It completes with Proposed.
 type ChangeMembers struct {
 	Token  Token
 	Action MemberAction

@@ -5,13 +5,14 @@ import (
 	"zeph/pkg/wire"
 )
 
-// NewMonmap replaces the list of monitors that the daemon started with. The world receives hints from these monitors from now on,
-// and contacts them first at the next start.
+// NewMonmap replaces the list of monitors that the daemon started with. From then on the world subscribes to hints from
+// these monitors, and it contacts them first at the next startup.
 type NewMonmap struct {
 	Monmap wire.Monmap
 }
 
-// MonDests returns a Dest for each monitor of a monmap, without a gid. It skips monitors with an invalid name or without an address.
+// MonDests returns a Dest for each monitor of a monmap, without a gid. It skips monitors with an invalid name or
+// without an address.
 func MonDests(m *wire.Monmap) []Dest {
 	var all []Dest
 	for i := range m.Mons {

@@ -2,14 +2,14 @@ package core
 
 import "math/bits"
 
-// Rand is a small random number generator (PCG XSL-RR 128/64, O'Neill 2014). Its numbers depend only on its seed and name, and are
-// the same on every machine.
+// Rand is a small random number generator (PCG XSL-RR 128/64, O'Neill 2014). Its numbers depend only on its seed and
+// name, and are the same on every machine.
 type Rand struct {
 	hi, lo uint64
 }
 
-// RandFor returns the generator for a seed and a name. Each name has its own sequence, so an additional draw from one generator
-// does not change the numbers of the others.
+// RandFor returns the generator for a seed and a name. Each name has its own sequence, so taking an extra number from
+// one generator does not affect the others.
 func RandFor(seed uint64, name string) *Rand {
 	h := uint64(14695981039346656037) // FNV-1a
 	for i := range len(name) {

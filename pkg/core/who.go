@@ -5,20 +5,20 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Who is what the sender of a message has proven about itself: that it holds the private key of Key, and that the monitors
-// vouch for the claims of its ticket. The world makes it once for each session. It is never modified.
+// Who is the authenticated identity of a message's sender: the sender holds the private key for Key, and the monitors
+// vouch for the claims in its ticket. The world creates one per session, and it is immutable.
 type Who struct {
 	wire.Who
-	OSD *caps.Caps // caps at OSDs, from the ticket; nil: the sender showed no ticket
+	OSD *caps.Caps // OSD caps from the ticket; nil if the sender presented no ticket
 }
 
-// HasTicket reports whether the sender showed a ticket.
+// HasTicket reports whether the sender presented a ticket.
 func (w *Who) HasTicket() bool { return w != nil && w.OSD != nil }
 
-// Demand selects the peers that must prove who they are to open a session. Until the first Demand, the world's configuration
-// decides. Sessions that do not meet a new demand end.
+// Demand selects which peers must authenticate to open a session. Until the first Demand, the world's configuration
+// decides. Sessions that do not satisfy a new Demand are closed.
 type Demand struct {
 	Mons    bool
 	OSDs    bool
-	Clients bool // except by class control, which logins and health checks use
+	Clients bool // except on the control class, which logins and health checks use
 }
