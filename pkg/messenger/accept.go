@@ -10,8 +10,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// acceptor accepts the connections to one endpoint. The handshake with each peer runs on a goroutine of its
-// own, so that a peer that hangs delays no other.
+// acceptor accepts connections on one endpoint. Each handshake runs on its own goroutine, so that a hung peer cannot
+// delay the others.
 type acceptor struct {
 	m         *Messenger
 	endpoint  string
@@ -20,8 +20,7 @@ type acceptor struct {
 	strangers *strangers
 }
 
-// acceptPause is the time between two attempts when accepting fails. Usually there are no file descriptors
-// left.
+// acceptPause is the delay before retrying a failed Accept. The usual cause is running out of file descriptors.
 const acceptPause = 20 * time.Millisecond
 
 // run accepts connections until the listener is closed.
@@ -63,7 +62,7 @@ func (a *acceptor) handshake(st *stranger) {
 	a.serve(st)
 }
 
-// advice returns what a person can do about an error of Accept, or nothing.
+// advice returns a hint on how to fix an Accept error, or "" if there is none.
 func advice(err error) string {
 	if errors.Is(err, syscall.EMFILE) {
 		return ": the process has too many open files, raise its limit (ulimit -n, LimitNOFILE= of systemd, --ulimit nofile= of docker)"
@@ -71,8 +70,8 @@ func advice(err error) string {
 	return ""
 }
 
-// countRefused counts and logs a connection that did not become a session. If the peer lacks a key, that is a warning, because
-// a daemon of the first release does not print why it waits.
+// countRefused counts and logs a connection that did not become a session. A peer without a key is logged as a warning,
+// because daemons from the first release do not print why they are waiting.
 func (m *Messenger) countRefused(endpoint string, c Conn, err error) {
 	m.stats.refused.Add(1)
 	level, refusal := slog.LevelDebug, (*wire.Error)(nil)
@@ -82,16 +81,17 @@ func (m *Messenger) countRefused(endpoint string, c Conn, err error) {
 	m.logger.Log(m.ctx, level, "connection refused", "endpoint", endpoint, "peer", c.Remote(), "err", err)
 }
 
-// warningInterval is the least time between two warnings about peers without a key.
+// warningInterval is the minimum time between two warnings about peers without a key.
 const warningInterval = 10 * time.Second
 
-// isWarningDue reports whether a warning about a peer without a key may be logged now, and begins the next interval if so.
+// isWarningDue reports whether a warning about a peer without a key may be logged now, and starts the next interval if
+// so.
 func (m *Messenger) isWarningDue() bool {
 	now, last := time.Now().UnixNano(), m.warned.Load()
 	return now-last >= int64(warningInterval) && m.warned.CompareAndSwap(last, now)
 }
 
-// serveSessions returns the function that runs the sessions which peers dial for a class.
+// serveSessions returns the function that runs the inbound sessions of a class.
 func (m *Messenger) serveSessions(c wire.Class) func(*stranger) {
 	return func(st *stranger) {
 		s := m.newSession(nil, c)
@@ -113,9 +113,9 @@ func (m *Messenger) serveSessions(c wire.Class) func(*stranger) {
 	}
 }
 
-// registerInbound makes the session the current one of its peer and class. If there was an earlier one, it
-// ends that session, and waits until its last message and event were delivered. It returns an error if the
-// hello came too late, or if the peer has proven nothing and the earlier session's peer has.
+// registerInbound makes s the current session for its peer and class. If there was an earlier one, it closes that
+// session and waits until its last message and event have been delivered. It returns an error if the hello came too
+// late, or if the peer is unauthenticated while the earlier session was authenticated.
 func (m *Messenger) registerInbound(s *Session, t *terms, st *stranger) error {
 	if !st.promote() {
 		return errLateHello
@@ -128,7 +128,7 @@ func (m *Messenger) registerInbound(s *Session, t *terms, st *stranger) error {
 	return err
 }
 
-// removeInbound removes a session that has ended.
+// removeInbound removes a session that has closed.
 func (m *Messenger) removeInbound(s *Session) {
 	m.inbound.remove(s)
 	close(s.finished)

@@ -6,22 +6,22 @@ import (
 	"zeph/pkg/wire"
 )
 
-// batch is a sequence of encoded frames, written to the connection together. Small parts are copied into
-// chunks, one after the other. Large bulk data is not copied.
+// batch is a sequence of encoded frames that are written to the connection together. Small parts are copied back to
+// back into chunks. Large bulk data is not copied.
 type batch struct {
-	bytes      int           // of its messages that still count as queued
+	bytes      int           // message bytes that still count as queued
 	count      int           // number of messages
 	urgent     int           // bytes of urgent frames, which do not count as queued
 	parts      [][]byte      // what to write, in order
 	next       int           // index of the first part that is not fully written
-	chunks     []*slab       // memory of the copied parts
+	chunks     []*slab       // buffers that hold the copied parts
 	frees      []pendingFree // functions to call for the parts that were not copied
 	freed      int           // how many of frees were called
 	plain      []plainBulk   // parts that must be encrypted before they are written, in order
 	sealed     int           // how many of plain were encrypted
-	partStart  int           // where the last part begins in the last chunk
+	partStart  int           // offset of the last part in the last chunk
 	used       int           // bytes of the last chunk that are in use
-	extendable bool          // the last part ends where the last chunk's used bytes end, so more bytes can join it
+	extendable bool          // the last part ends at offset used, so more bytes can be appended to it
 }
 
 // pendingFree is a function to call when a part has been written.
@@ -30,7 +30,7 @@ type pendingFree struct {
 	free func()
 }
 
-// chunkSize is the smallest size in bytes of all chunks except the first.
+// chunkSize is the minimum size in bytes of all chunks except the first.
 const chunkSize = 64 * kib
 
 // reserve returns an empty slice with a capacity of n bytes at the end of the last chunk. It adds a chunk if
@@ -53,7 +53,7 @@ func (b *batch) nextChunkSize() int {
 	return chunkSize
 }
 
-// commit adds p to the batch: the slice from reserve, to which the caller has appended.
+// commit adds p to the batch. p is the slice that reserve returned, after the caller has appended to it.
 func (b *batch) commit(p []byte) {
 	if !b.extendable {
 		b.parts = append(b.parts, nil)
@@ -76,10 +76,10 @@ func (b *batch) addReference(p []byte, free func()) {
 type plainBulk struct {
 	part int
 	key  *auth.LaterBulk
-	free func() // called when the part was encrypted, or is not needed any more; nil: nothing to call
+	free func() // optional; called once the part has been encrypted or is no longer needed
 }
 
-// addPlain adds bytes that are encrypted later, without copying them before.
+// addPlain adds bytes that will be encrypted later, without copying them first.
 func (b *batch) addPlain(p []byte, key *auth.LaterBulk, free func()) {
 	b.addReference(p, nil)
 	b.plain = append(b.plain, plainBulk{len(b.parts) - 1, key, free})
@@ -88,8 +88,8 @@ func (b *batch) addPlain(p []byte, key *auth.LaterBulk, free func()) {
 // isSealed reports whether no part has to be encrypted before it is written.
 func (b *batch) isSealed() bool { return b.sealed == len(b.plain) }
 
-// sealNext encrypts the next plain part when the one before it was written. So a batch needs memory for one at a time. What was
-// encrypted once is never encrypted again, even if it is written in several pieces.
+// sealNext encrypts the next plaintext part once the previous one has been written, so a batch needs memory for only
+// one at a time. A part is never encrypted twice, even if it takes several writes.
 func (b *batch) sealNext() {
 	if b.isSealed() || b.sealed > 0 && b.plain[b.sealed-1].part >= b.next {
 		return
@@ -104,7 +104,7 @@ func (b *batch) sealNext() {
 	}
 }
 
-// unwritten returns the parts that are still to be written, as far as they are encrypted.
+// unwritten returns the parts that remain to be written, up to the first one that is not encrypted yet.
 func (b *batch) unwritten() [][]byte {
 	if !b.isSealed() {
 		return b.parts[b.next:b.plain[b.sealed].part]
@@ -130,8 +130,8 @@ func (b *batch) advance(n int) {
 	}
 }
 
-// deductWritten subtracts n written bytes from the batch's message bytes, and returns how many it subtracted.
-// That can be fewer, because n includes the headers of frames.
+// deductWritten subtracts n written bytes from the batch's message bytes, and returns how many it subtracted. That can
+// be fewer, because n includes frame headers.
 func (b *batch) deductWritten(n int) int {
 	n = min(n, b.bytes)
 	if b.empty() {
@@ -143,9 +143,8 @@ func (b *batch) deductWritten(n int) int {
 
 func (b *batch) empty() bool { return b.next == len(b.parts) }
 
-// isWorthSending reports whether the batch is large enough to write it although more messages are coming. The
-// peer can then start with these messages. Otherwise the two sides would work in turns instead of at the same
-// time.
+// isWorthSending reports whether the batch is large enough to write even though more messages are coming. The peer can
+// then start on these messages, so that the two sides work in parallel instead of taking turns.
 func (b *batch) isWorthSending() bool {
 	return b.bytes >= worthSendingBytes || b.count >= worthSendingCount
 }
@@ -175,7 +174,7 @@ func (b *batch) release(poison bool) {
 	*b = batch{parts: b.parts[:0], chunks: b.chunks[:0], frees: b.frees[:0], plain: b.plain[:0]}
 }
 
-// queue is a first-in-first-out queue of messages.
+// queue is a FIFO queue of messages.
 type queue struct {
 	items []outgoing
 	head  int

@@ -8,13 +8,12 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Budget limits the received bytes that a daemon holds at a time. The messengers of a daemon may share one.
-// Each kind of traffic has a part of its own, which other kinds cannot fill. So two daemons never wait for
-// each other: a daemon whose memory is full of clients' writes still accepts the writes that other daemons
-// replicate to it.
+// Budget limits how many received bytes a daemon holds at once. A daemon's messengers may share one. Each kind of
+// traffic has its own part, which other kinds cannot fill. This keeps two daemons from deadlocking: a daemon whose
+// memory is full of client writes still accepts the writes that other daemons replicate to it.
 type Budget struct {
 	parts [wire.NumClasses][2]*budget // for clients, for daemons
-	small [wire.NumClasses][2]*budget // for small messages; nil: these are counted in parts
+	small [wire.NumClasses][2]*budget // for small messages; if nil, they count against parts
 }
 
 // NewBudget returns a budget of the given size, divided among the kinds of traffic.
@@ -30,8 +29,8 @@ func NewBudget(bytes int64) *Budget {
 	return b
 }
 
-// budgetByClass returns a budget in which the clients of each class have a part of ClassLimits.Receive bytes,
-// and the daemons another one.
+// budgetByClass returns a budget that gives each class ClassLimits.Receive bytes for clients and as many again for
+// daemons.
 func budgetByClass(l *Limits) *Budget {
 	b := new(Budget)
 	for c := range wire.NumClasses {
@@ -49,7 +48,7 @@ func (b *Budget) Held() int64 {
 	return sum
 }
 
-// held returns the number of bytes of a class that are held.
+// held returns the number of bytes held for a class.
 func (b *Budget) held(c wire.Class) int64 {
 	sum := b.parts[c][0].used.Load()
 	if b.parts[c][1] != b.parts[c][0] {
@@ -78,7 +77,7 @@ func (b *Budget) partFor(c wire.Class, k wire.Kind, n int) *budget {
 	return b.parts[c][from]
 }
 
-// budget is one part of a Budget. Readers that find it full wait in a line.
+// budget is one part of a Budget. Readers that find it full wait in a FIFO queue, the line.
 type budget struct {
 	limit   int64
 	used    atomic.Int64
@@ -88,10 +87,10 @@ type budget struct {
 	line []*claim
 }
 
-// claim is a reader that waits in the line.
+// claim is a reader waiting in the line.
 type claim struct {
 	n       int
-	granted chan struct{} // closed when the reader has got its bytes
+	granted chan struct{} // closed when the bytes have been granted
 }
 
 func newBudget(limit int) *budget { return &budget{limit: int64(limit)} }
@@ -99,9 +98,8 @@ func newBudget(limit int) *budget { return &budget{limit: int64(limit)} }
 // evictInterval is the time between two calls of evict while a reader waits.
 const evictInterval = 100 * time.Millisecond
 
-// acquire takes n bytes. It waits until they are free and all earlier claims are served. While it waits, it
-// calls evict at regular intervals. It returns false if done was closed first. If nothing is held, any number
-// of bytes is allowed.
+// acquire takes n bytes, waiting until they are free and all earlier claims have been served. While it waits, it calls
+// evict periodically. It returns false if done is closed first. If nothing is held, a request of any size succeeds.
 func (b *budget) acquire(n int, done <-chan struct{}, evict func()) bool {
 	if b.tryAcquire(n) {
 		return true

@@ -5,7 +5,7 @@ import (
 	"sync"
 )
 
-// slab is a piece of memory that is reused. Long bulk data does not use slabs: see package buffers.
+// slab is a reusable buffer. Large payloads do not use slabs; see package buffers.
 type slab struct {
 	b     []byte
 	order int // index of its pool in slabs
@@ -28,7 +28,7 @@ func getSlab(n int) *slab {
 	return &slab{b: make([]byte, 1<<order), order: order}
 }
 
-// put makes the memory available again. It must not be used after that.
+// put returns the slab to its pool. It must not be used afterwards.
 func (s *slab) put(poison bool) {
 	if poison {
 		overwrite(s.b)
@@ -36,7 +36,7 @@ func (s *slab) put(poison bool) {
 	slabs[s.order].Put(s)
 }
 
-// overwrite fills memory with a value by which tests notice a use after the release.
+// overwrite fills a buffer with a poison value, so that tests detect use after release.
 func overwrite(b []byte) {
 	for i := range b {
 		b[i] = 0xDB

@@ -8,39 +8,40 @@ import (
 	"zeph/pkg/wire"
 )
 
-// calls are the open requests of a session. The session's mu guards them. A call ends once, because only the
-// goroutine that takes it out of pending may end it.
+// calls holds a session's outstanding requests, guarded by the session's mu. A call completes only once, because only
+// the goroutine that removes it from pending may complete it.
 type calls struct {
 	pending  callTable
 	lastID   uint64
 	timer    *time.Timer
-	timerAt  time.Time      // when the timer fires; zero: it is not set
-	calledAt time.Time      // when the last call with a deadline began
-	rare     bool           // the call before that one began much earlier
-	expiring sync.WaitGroup // counts the runs of expire that are in progress
+	timerAt  time.Time      // when the timer fires; zero if it is not set
+	calledAt time.Time      // when the last call with a deadline started
+	rare     bool           // the call before that one started much earlier
+	expiring sync.WaitGroup // counts the calls to expire that are in progress
 
 	roundTrip time.Duration // moving average
 }
 
-// call is one open request.
+// call is one outstanding request.
 type call struct {
-	done           func(*Message, error)
-	timeout        time.Duration
-	patience       time.Duration // see Message.Patience
-	deadline       time.Time     // zero: none
-	latestDeadline time.Time     // the peer's reports of progress cannot move the deadline beyond this; zero: they cannot move it at all
-	startedAt      time.Time     // zero: the round trip of this call is not measured
-	cost           int           // credit for its answer, in bytes
-	sent           bool          // the request was encoded, and the cost counts against the credit
-	expect         int           // most bytes of bulk in the answer
+	done     func(*Message, error)
+	timeout  time.Duration
+	patience time.Duration // see Message.Patience
+	deadline time.Time     // zero means no deadline
+	// The peer's progress reports cannot extend the deadline beyond this. If zero, they cannot extend it at all.
+	latestDeadline time.Time
+	startedAt      time.Time // zero if this call's round trip is not measured
+	cost           int       // credit reserved for the reply, in bytes
+	sent           bool      // the request was encoded, and the cost counts against the credit
+	expect         int       // maximum bulk bytes in the reply
 	id             uint64
 }
 
 // ownIDBit is set in the request ids that the messenger chooses, and not in those that its callers choose.
 const ownIDBit = 1 << 63
 
-// One of timedEvery calls has its round trip measured. To measure them all would cost too much: it reads the
-// clock twice for each call.
+// Only one in timedEvery calls has its round trip measured, because reading the clock twice for every call would cost
+// too much.
 const timedEvery = 16
 
 // register stores a call, and chooses the request's id if it has none. mu is held.
@@ -70,7 +71,7 @@ func (s *Session) register(w *outgoing, c *call, at time.Time) error {
 	return nil
 }
 
-// setTimer makes expire run at a given time. mu is held.
+// setTimer schedules expire to run at the given time. mu is held.
 func (s *Session) setTimer(at time.Time) {
 	s.timerAt = at
 	if s.timer == nil {
@@ -83,8 +84,8 @@ func (s *Session) setTimer(at time.Time) {
 // rareAfter is the time without a call after which a session counts as rarely used.
 const rareAfter = 250 * time.Millisecond
 
-// stopTimer stops the timer when no call is left, if the session is rarely used. Otherwise the timer would wake an idle
-// process for nothing. In a busy session it fires seldom, and stopping it after each call would cost more. mu is held.
+// stopTimer stops the timer of a rarely used session once no calls remain, so that it does not wake an idle process for
+// nothing. In a busy session the timer seldom fires, and stopping it after each call would cost more. mu is held.
 func (s *Session) stopTimer() {
 	if s.rare && !s.timerAt.IsZero() && s.pending.len() == 0 {
 		s.timer.Stop()
@@ -92,8 +93,8 @@ func (s *Session) stopTimer() {
 	}
 }
 
-// expire ends the calls whose deadline has passed, and sets the timer for the next deadline. One timer for
-// all calls is enough: most calls are answered long before their deadline, which then costs nothing.
+// expire fails the calls whose deadline has passed, and sets the timer for the next deadline. One timer is enough for
+// all calls, because most get their reply long before their deadline, which then costs nothing.
 func (s *Session) expire() {
 	now := time.Now()
 	var late []func(*Message, error)
@@ -106,7 +107,7 @@ func (s *Session) expire() {
 	defer s.expiring.Done()
 	s.timerAt = time.Time{}
 	var next time.Time
-	arriving := s.in.item.Load() != 0 // an incomplete message may be an answer, or delay the answers behind it
+	arriving := s.in.item.Load() != 0 // a partly received message may be a reply, or delay the replies behind it
 	for _, id := range s.pending.ids() {
 		c := s.pending.get(id)
 		if arriving && !c.deadline.After(now) {
@@ -131,7 +132,7 @@ func (s *Session) expire() {
 	}
 }
 
-// takeCall removes an open call. The caller must end it. mu is held.
+// takeCall removes an outstanding call, which the caller must complete. mu is held.
 func (s *Session) takeCall(id uint64) (call, bool) {
 	c, ok := s.pending.take(id)
 	if ok && c.sent {
@@ -140,7 +141,7 @@ func (s *Session) takeCall(id uint64) (call, bool) {
 	return c, ok
 }
 
-// takeAllCalls removes all open calls. mu is held.
+// takeAllCalls removes all outstanding calls. mu is held.
 func (s *Session) takeAllCalls() []call {
 	var all []call
 	for _, id := range s.pending.ids() {
@@ -153,7 +154,8 @@ func (s *Session) takeAllCalls() []call {
 	return all
 }
 
-// handleAnswer ends the call that the message answers. If that call has already ended, the answer is dropped.
+// handleAnswer completes the call that the message replies to. If that call has already completed, the reply is
+// dropped.
 func (s *Session) handleAnswer(m *Message) {
 	s.mu.Lock()
 	c, ok := s.takeCall(m.Request)
@@ -187,7 +189,7 @@ func (s *Session) addRoundTrip(d time.Duration) {
 	s.roundTrip += (d - s.roundTrip) / 8
 }
 
-// cancelCall removes an open call. It returns false if the call has already ended.
+// cancelCall removes an outstanding call. It returns false if the call has already completed.
 func (s *Session) cancelCall(id uint64) bool {
 	s.mu.Lock()
 	_, ok := s.takeCall(id)
@@ -222,7 +224,7 @@ func newWaiter() *waiter {
 	return w
 }
 
-// callAndWait sends a request and waits for its answer: see Link.Call.
+// callAndWait sends a request and waits for its reply: see Link.Call.
 func (s *Session) callAndWait(ctx context.Context, m *Message) (*Message, error) {
 	if err := ctx.Err(); err != nil {
 		m.free()
@@ -241,7 +243,7 @@ func (s *Session) callAndWait(ctx context.Context, m *Message) (*Message, error)
 		if s.cancelCall(c.id) {
 			return nil, ctx.Err()
 		}
-		<-w.ch // the call has just ended, and done is about to signal
+		<-w.ch // the call has just completed, and done is about to signal
 	}
 	answer, err := w.m, w.err
 	w.m, w.err = nil, nil

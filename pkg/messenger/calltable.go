@@ -1,10 +1,10 @@
 package messenger
 
-// callTable finds open calls by their request ids.
+// callTable looks up outstanding calls by request id.
 //
-// The ids that the messenger chooses are consecutive, and calls end nearly in the order in which they began.
-// So the calls are in a ring, at the slot that their id selects. A call that is still in its slot when a
-// newer one needs it moves to a map. The map also has the calls whose ids the caller chose.
+// The ids that the messenger chooses are consecutive, and calls complete roughly in the order in which they started, so
+// calls are kept in a ring indexed by id. A call that still occupies its slot when a newer one needs it moves to a map.
+// The map also holds the calls whose ids the caller chose.
 type callTable struct {
 	ring   []call // its length is a power of two; a slot without a done function is free
 	inRing int
@@ -15,7 +15,7 @@ const minRing = 16
 
 func (t *callTable) len() int { return t.inRing + len(t.others) }
 
-// get returns the call with an id, or nil if there is none.
+// get returns the call with the given id, or nil if there is none.
 func (t *callTable) get(id uint64) *call {
 	if c := t.slot(id); c != nil && c.id == id && c.done != nil {
 		return c
@@ -60,7 +60,7 @@ func (t *callTable) grow() {
 	old := t.ring
 	t.ring, t.inRing = make([]call, max(minRing, 2*len(old))), 0
 	for i := range old {
-		if c := &old[i]; c.done != nil { // two calls that had different slots have different ones here, too
+		if c := &old[i]; c.done != nil { // calls that had distinct slots before still do
 			*t.slot(c.id) = *c
 			t.inRing++
 		}

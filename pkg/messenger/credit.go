@@ -6,24 +6,24 @@ import (
 	"zeph/pkg/wire"
 )
 
-// grants are the limits that the two sides of a session set for each other. The session's mu guards them.
+// grants are the flow control limits that the two sides of a session set for each other. The session's mu guards them.
 //
-// The hello of each side contains the number of bytes that this side is ready to hold. Later the side reports
-// how many bytes it has dealt with. The other side never has more than the agreed number of bytes in flight.
+// Each side's hello advertises how many bytes it is prepared to hold. Later it reports how many bytes it has processed.
+// The other side never has more than the advertised number of bytes in flight.
 //
-// A side that sends requests also keeps the sum of the answers that it expects below the size of the peer's
-// queue. So a side that respects these limits is never disconnected for reading slowly.
+// A side that sends requests also keeps the total size of the replies that it expects below the size of the peer's
+// queue, so a side that respects these limits is never disconnected for reading slowly.
 type grants struct {
 	window  uint64 // bytes from this side that the peer is ready to hold
 	sentSum uint64 // bytes sent so far
-	doneSum uint64 // bytes that the peer has dealt with so far
+	doneSum uint64 // bytes that the peer has processed so far
 
-	replies  int // bytes of answers that the peer queues for this side; 0: unknown, so only one call may be open at a time
-	expected int // bytes of answers that the open calls expect
+	replies  int // reply bytes that the peer will queue for this side; if 0 (unknown), one call at a time
+	expected int // reply bytes that the outstanding calls expect
 }
 
-// canSend reports whether there is credit for a message of n bytes whose answer costs cost bytes. One message
-// and one call are always allowed, whatever their size.
+// canSend reports whether there is credit for a message of n bytes whose reply costs cost bytes. One message and one
+// call are always allowed, regardless of size.
 func (g *grants) canSend(n, cost int) bool {
 	inFlight := g.sentSum - g.doneSum
 	return (inFlight == 0 || inFlight+uint64(n) <= g.window) && (cost == 0 || g.expected == 0 || g.expected+cost <= g.replies)
@@ -34,7 +34,7 @@ func (g *grants) spend(n, cost int) {
 	g.expected += cost
 }
 
-// answerCost returns the number of bytes that a call reserves for its answer.
+// answerCost returns the number of bytes that a call reserves for its reply.
 func (s *Session) answerCost(c *call) int {
 	if c == nil {
 		return 0
@@ -42,8 +42,8 @@ func (s *Session) answerCost(c *call) int {
 	return wire.HeaderSize + min(wire.ReplyAllowance, s.limits.Message) + c.expect
 }
 
-// pausedCost returns the cost of a call whose request waits in paused. wanted is false if the call has ended.
-// mu is held.
+// pausedCost returns the cost of a call whose request waits in paused. wanted is false if the call has completed. mu is
+// held.
 func (s *Session) pausedCost(id uint64) (cost int, wanted bool) {
 	if c := s.pending.get(id); c != nil {
 		return c.cost, true
@@ -51,15 +51,14 @@ func (s *Session) pausedCost(id uint64) (cost int, wanted bool) {
 	return 0, false
 }
 
-// markSent notes that a request which waited in paused was encoded, so its cost counts now. mu is held.
+// markSent records that a request which waited in paused was encoded, so its cost counts now. mu is held.
 func (s *Session) markSent(id uint64) {
 	if c := s.pending.get(id); c != nil {
 		c.sent = true
 	}
 }
 
-// applyCredit handles the peer's report that it has dealt with done bytes. The peer cannot have dealt with
-// more than was sent.
+// applyCredit handles the peer's report that it has processed done bytes, which cannot be more than was sent.
 func (s *Session) applyCredit(done uint64) error {
 	s.mu.Lock()
 	if done < s.doneSum || done > s.sentSum {
@@ -72,8 +71,7 @@ func (s *Session) applyCredit(done uint64) error {
 	return nil
 }
 
-// returnCredit adds n bytes to those that this side has dealt with. It sends a Credit when enough have
-// accumulated.
+// returnCredit adds n bytes to the total that this side has processed. It sends a Credit when enough have accumulated.
 func (s *Session) returnCredit(n int) {
 	done := s.in.done.Add(uint64(n))
 	if done-s.in.reported.Load() < s.limits.creditStep() {
@@ -88,9 +86,8 @@ func (s *Session) returnCredit(n int) {
 	s.unlockAndWrite(true)
 }
 
-// creditStep returns the number of bytes that must accumulate before a Credit is sent: a quarter of the
-// window. The rest of the window must always have space for the longest message, or the peer could wait for
-// ever.
+// creditStep returns the number of bytes that must accumulate before a Credit is sent: a quarter of the window. The
+// rest of the window must always have space for the longest message, or the peer could wait forever.
 func (l *ClassLimits) creditStep() uint64 {
 	return uint64(max(1, min(l.Window/4, l.Window-l.Message)))
 }
@@ -105,9 +102,9 @@ func (s *Session) encodeUrgent(h *wire.Header, body []byte) []byte {
 	return s.appendFront(appendFrameHeader(make([]byte, 0, maxFrameHeader+n), 0, n), h, body)
 }
 
-// waitForMemory waits until the budget has n free bytes. It returns false if the session ends first.
-// Meanwhile it reports the lack of memory to the peer. Otherwise the peer would close the session as stalled,
-// or send again what is still on its way.
+// waitForMemory waits until the budget has n free bytes. It returns false if the session closes first. Meanwhile it
+// tells the peer that it is out of memory, because otherwise the peer would close the session as stalled, or resend
+// requests that are still in flight.
 func (s *Session) waitForMemory(b *budget, n int) bool {
 	s.sendFull()
 	return b.acquire(n, s.ctx.Done(), func() {
@@ -116,8 +113,8 @@ func (s *Session) waitForMemory(b *budget, n int) bool {
 	})
 }
 
-// sendFull reports to the peer that there is no memory for what it sends, at most once a second. The reading
-// goroutine calls it.
+// sendFull tells the peer, at most once a second, that there is no memory for its messages. The reading goroutine calls
+// it.
 func (s *Session) sendFull() {
 	if now := time.Now(); now.Sub(s.in.fullSentAt) >= time.Second {
 		s.in.fullSentAt = now
@@ -125,8 +122,8 @@ func (s *Session) sendFull() {
 	}
 }
 
-// ReportInProgress reports to the peer that its requests with these ids are being worked on. Without such a
-// report, the peer takes a request for lost after a while and sends it again.
+// ReportInProgress tells the peer that its requests with these ids are still being processed. Without such a report,
+// the peer eventually assumes that a request was lost and resends it.
 func (s *Session) ReportInProgress(requests []uint64) {
 	for len(requests) > 0 {
 		n := min(len(requests), maxOpenIDs)
@@ -149,8 +146,8 @@ func (s *Session) sendCredit(c *wire.Credit) {
 	s.unlockAndWrite(false)
 }
 
-// extendDeadlines moves the deadlines of the calls that the peer still works on. If the peer has no memory to
-// read on, it moves those of all calls, and restarts the time after which the session counts as stalled.
+// extendDeadlines extends the deadlines of the calls that the peer is still working on. If the peer has no memory to
+// keep reading, it extends the deadlines of all calls and restarts the session's stall timer.
 func (s *Session) extendDeadlines(c *wire.Credit) {
 	if len(c.Open) == 0 && !c.Full {
 		return
@@ -172,7 +169,7 @@ func (s *Session) extendDeadlines(c *wire.Credit) {
 	}
 }
 
-// extendDeadline gives the call its whole timeout again, but not beyond its latest deadline.
+// extendDeadline gives the call its full timeout again, but not beyond its latest deadline.
 func (c *call) extendDeadline(now time.Time) {
 	if next := now.Add(c.timeout); !c.latestDeadline.IsZero() && next.After(c.deadline) {
 		c.deadline = next

@@ -5,8 +5,8 @@ import (
 	"fmt"
 )
 
-// The ways in which a message or call can fail. After ErrDown, ErrQueueFull and ErrTooLarge nothing was sent.
-// After ErrReset, ErrClosed and a deadline, the peer may or may not have carried out the request.
+// The ways in which a message or call can fail. After ErrDown, ErrQueueFull and ErrTooLarge nothing was sent. After
+// ErrReset, ErrClosed and a deadline, the peer may or may not have executed the request.
 var (
 	ErrDown      = errors.New("peer not connected")
 	ErrReset     = errors.New("session reset")
@@ -18,11 +18,10 @@ var (
 	ErrRequestID = errors.New("request id is in use, or reserved for the messenger")
 )
 
-// errStalled is the cause of closing a connection whose peer moves no bytes.
+// errStalled is the cause when a connection is closed because its peer transfers nothing.
 var errStalled = errors.New("peer stalled")
 
-// withCause returns the ending wrapped together with its cause. It returns the ending alone if the cause adds
-// nothing.
+// withCause wraps the error ending together with its cause. It returns ending alone if the cause adds nothing.
 func withCause(ending, cause error) error {
 	if cause == nil || errors.Is(cause, ending) {
 		return ending

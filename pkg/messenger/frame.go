@@ -75,8 +75,8 @@ func parseCommand(b []byte) (name string, data []byte, err error) {
 	return string(b[1 : 1+n]), b[1+n:], nil
 }
 
-// pong returns the frame that answers a PING. The data of a PING are a time to live of two bytes and a
-// context of at most 16 bytes, which the answer repeats.
+// pong returns the frame that replies to a PING. A PING carries a two-byte TTL and a context of at most 16 bytes, which
+// the PONG echoes.
 func pong(ping []byte) ([]byte, error) {
 	if len(ping) < 2 || len(ping) > 18 {
 		return nil, fmt.Errorf("PING of %d bytes", len(ping))

@@ -16,12 +16,11 @@ type frameReader struct {
 	filled bool // the last read filled the buffer, so more bytes are probably waiting
 
 	frames uint64        // number of complete frames so far
-	item   atomic.Uint64 // number of the frame that has arrived in part; 0: there is no such frame
+	item   atomic.Uint64 // number of the partly received frame; 0 if there is none
 	moved  atomic.Uint64 // bytes read so far
 }
 
-// The buffer is small at first, because thousands of sessions may be idle. It grows when a read has filled
-// it.
+// The buffer starts small, because thousands of sessions may be idle. It grows when a read fills it.
 const (
 	minReadBuffer = 4 * kib
 	maxReadBuffer = wire.MaxHintFrame + 8*kib // enough for the longest frame that is read into the buffer
@@ -36,8 +35,8 @@ func (f *frameReader) readMore() error {
 	return err
 }
 
-// read reads at least one byte. If begun is set, the bytes belong to a frame that is incomplete. Then the
-// watchdog measures the time, and the end of the connection is io.ErrUnexpectedEOF.
+// read reads at least one byte. If begun is set, the bytes belong to a partly received frame, so the watchdog times the
+// read and EOF becomes io.ErrUnexpectedEOF.
 func (f *frameReader) read(p []byte, begun bool) (int, error) {
 	if begun {
 		f.item.Store(f.frames + 1)
@@ -77,14 +76,14 @@ func (f *frameReader) received(fr frame) []byte {
 	return b
 }
 
-// skip goes on to the next frame. The current one must have arrived completely.
+// skip advances to the next frame. The current one must have arrived completely.
 func (f *frameReader) skip(fr frame) {
 	f.r += fr.header + int(fr.length)
 	f.frames++
 }
 
-// readInto copies the frame to two pieces of memory, which together have the frame's length. It waits for bytes
-// that have not arrived yet.
+// readInto copies the frame into two buffers whose lengths add up to the frame's length. It waits for bytes that have
+// not arrived yet.
 func (f *frameReader) readInto(fr frame, front, rest []byte) error {
 	have := f.received(fr)
 	f.r += fr.header + len(have)
@@ -103,8 +102,8 @@ func (f *frameReader) readInto(fr frame, front, rest []byte) error {
 	return nil
 }
 
-// next waits for the next frame and returns it. A frame longer than longest is an error. The bytes are valid
-// until the next call of a method.
+// next waits for the next frame and returns it. A frame longer than longest is an error. The bytes are valid until the
+// next method call.
 func (f *frameReader) next(longest int) (fr frame, b []byte, err error) {
 	for {
 		fr, ok, err := f.peek()

@@ -10,16 +10,16 @@ import (
 	"zeph/pkg/wire"
 )
 
-// hello is the first message of a session, or the answer to it.
+// hello is the first message of a session, or the reply to it.
 type hello struct {
 	wire.Header
 	body    []byte
 	message []byte // header and body, as they arrived
-	bulk    []byte // message of the handshake that proves keys; empty: none
+	bulk    []byte // authentication handshake message; empty if there is none
 }
 
-// openDialled opens a session over a connection that this side dialled: it sends the hello and reads the
-// welcome. proof is what this side shows to the peer; nil: nothing.
+// openDialled opens a session over a connection that this side dialled: it sends the hello and reads the welcome. proof
+// is the credential to present to the peer, or nil.
 func (s *Session) openDialled(to Peer, proof *wire.HelloProof) error {
 	timer := time.AfterFunc(s.m.limits.Hello, func() { s.conn.Close() })
 	defer timer.Stop()
@@ -46,7 +46,7 @@ func (s *Session) openDialled(to Peer, proof *wire.HelloProof) error {
 	return s.open(t)
 }
 
-// checkWelcome checks the answer to the hello that this side sent.
+// checkWelcome checks the reply to the hello that this side sent.
 func (s *Session) checkWelcome(a hello, to Peer) (terms, error) {
 	var w wire.Welcome
 	var refusal wire.Error
@@ -79,11 +79,11 @@ func (s *Session) checkWelcome(a hello, to Peer) (terms, error) {
 	return terms{peer: Peer{Entity: a.Entity, GID: a.GID}, id: w.Session, longest: clamp(uint64(w.Max)), window: clamp(w.Window), replies: clamp(w.Replies), sealed: w.Features&wire.FeatureSealed != 0}, nil
 }
 
-// clamp limits a number that a peer chose, so that sums of such numbers fit into an int.
+// clamp limits a peer-supplied number, so that sums of such numbers fit into an int.
 func clamp(n uint64) int { return int(min(n, 1<<40)) }
 
-// openAccepted opens a session over a connection that the peer dialled: it reads the hello and answers it. It
-// calls take when the peer's identity is known: before it sends the welcome, or after the peer has proven its key.
+// openAccepted opens a session over a connection that the peer dialled: it reads the hello and replies. It calls take
+// when the peer's identity is known: before it sends the welcome, or after the peer has authenticated.
 func (s *Session) openAccepted(take func(*terms) error) error {
 	ask, err := s.readHello()
 	var t terms
@@ -156,8 +156,8 @@ func sameCluster[U comparable](a, b U) bool {
 	return a == b || a == unknown || b == unknown
 }
 
-// encodeHello returns the header and the body of a hello, or of the answer to one, which is followed by bulk of the given
-// length.
+// encodeHello returns the header and the body of a hello, or of the reply to one, which is followed by bulk of the
+// given length.
 func (s *Session) encodeHello(h *wire.Header, body []byte, bulk int) []byte {
 	s.sender.fillHeader(h, 1, time.Now(), len(body), bulk)
 	s.log(logSent, h, nil)
@@ -181,7 +181,7 @@ func writeAll(c Conn, b []byte) error {
 	return nil
 }
 
-// readHello reads a hello or the answer to one. It answers PINGs that come first.
+// readHello reads a hello or the reply to one. It responds to any PINGs that precede it.
 func (s *Session) readHello() (hello, error) {
 	for {
 		fr, b, err := s.in.next(wire.MaxHelloFrame)
@@ -205,8 +205,8 @@ func (s *Session) readHello() (hello, error) {
 	}
 }
 
-// answerCommand answers a command on a connection that no other goroutine writes to. Until the peer has taken
-// the answer, the watchdog sees a frame that is not complete.
+// answerCommand replies to a command on a connection that no other goroutine writes to. Until the peer has accepted the
+// reply, the watchdog sees an incomplete frame.
 func (f *frameReader) answerCommand(command []byte) error {
 	answer, err := commandReply(command)
 	if err != nil {
@@ -217,7 +217,7 @@ func (f *frameReader) answerCommand(command []byte) error {
 	return writeAll(f.conn, answer)
 }
 
-// commandReply returns the PONG that answers a PING. It returns nil for a PONG.
+// commandReply returns the PONG for a PING. It returns nil for a PONG.
 func commandReply(command []byte) ([]byte, error) {
 	name, data, err := parseCommand(command)
 	switch {

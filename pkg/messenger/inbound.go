@@ -6,12 +6,13 @@ import (
 	"zeph/pkg/wire"
 )
 
-// inbound has the sessions that peers dialled: at most one for each class and run of an entity. Any key can call itself a
-// daemon, until the core compares it with the entity's. So runs with different keys are different runs.
+// inbound holds the sessions that peers dialled: at most one for each class and incarnation of an entity. Any key can
+// claim to be a daemon until the core compares it with that entity's key, so peers with different keys count as
+// different incarnations.
 type inbound struct {
 	mu     sync.Mutex
 	by     map[inboundKey]*Session
-	proven map[inboundKey]int          // number of sessions that have proven a key, by keys without it
+	proven map[inboundKey]int          // number of authenticated sessions, by inboundKey with proof zeroed
 	byID   map[wire.SessionID]*Session // the sessions of class control, for reports
 }
 
@@ -19,11 +20,11 @@ type inboundKey struct {
 	entity wire.Entity
 	gid    wire.GID
 	class  wire.Class
-	proof  wire.PublicKey // zero: the peer has proven nothing
+	proof  wire.PublicKey // the peer's public key; zero if it is unauthenticated
 }
 
-// put makes a session the current one of its peer and class. It returns the one that it replaces, or nil. It returns an error
-// if the peer has proven nothing although it has proven a key in another session.
+// put makes a session the current one for its peer and class. It returns the one that it replaces, or nil. It returns
+// an error if the peer is unauthenticated although it has authenticated in another session.
 func (in *inbound) put(s *Session, p Peer, who *wire.Who) (old *Session, err error) {
 	in.mu.Lock()
 	defer in.mu.Unlock()

@@ -9,17 +9,17 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Link keeps one session of a class open with a peer. When a session ends, the link makes another one.
-// Messages wait while it connects. Between two attempts to connect they fail with ErrDown. With Config.Lazy,
-// a link connects again only when there is a message to send.
+// Link keeps one session of a class open with a peer, and opens a new one whenever it closes. Messages are queued while
+// it is connecting, and fail with ErrDown between connection attempts. With Config.Lazy, a link reconnects only when
+// there is a message to send.
 type Link struct {
 	m     *Messenger
 	to    Peer
 	class wire.Class
 
 	session   atomic.Pointer[Session] // the current session, or the last one
-	dialNow   chan struct{}           // has a token when the link should not wait before it dials
-	needed    chan struct{}           // has a token when a message was sent while no session was open
+	dialNow   chan struct{}           // signaled when the link should dial without delay
+	needed    chan struct{}           // signaled when a message was sent while no session was open
 	closed    chan struct{}
 	closeOnce sync.Once
 }
@@ -33,14 +33,14 @@ func (m *Messenger) newLink(to Peer, c wire.Class) *Link {
 // Send sends a one-way message. It never waits for the network.
 func (l *Link) Send(m *Message) error { return l.use().Send(m) }
 
-// Call sends a request and waits for its answer, which the caller must release. If the peer answers with an
-// error, Call returns it as a *Refusal.
+// Call sends a request and waits for its reply, which the caller must release. If the peer replies with an error, Call
+// returns it as a *Refusal.
 func (l *Link) Call(ctx context.Context, m *Message) (*Message, error) {
 	return l.use().callAndWait(ctx, m)
 }
 
-// Go sends a request and calls done exactly once, with the answer or with an error. done must release the
-// answer and must not block. It may run before Go returns. A timeout of 0 means none.
+// Go sends a request and calls done exactly once, with the reply or with an error. done must release the reply and must
+// not block. It may run before Go returns. A timeout of 0 means none.
 func (l *Link) Go(m *Message, timeout time.Duration, done func(*Message, error)) {
 	l.use().startCall(m, timeout, done)
 }
@@ -63,7 +63,7 @@ func wake(c chan struct{}) {
 	}
 }
 
-// Session returns the current session. While the link pauses, that is the last one, which has ended.
+// Session returns the current session. Between connection attempts, it returns the previous, closed session.
 func (l *Link) Session() *Session { return l.session.Load() }
 
 // Peer returns the peer that the link connects to.
@@ -72,17 +72,16 @@ func (l *Link) Peer() Peer { return l.to }
 // Up reports whether a session is open.
 func (l *Link) Up() bool { return l.session.Load().isOpen() }
 
-// Wake ends the pause between two attempts to connect. It is called when the osdmap shows that the peer is
-// up.
+// Wake cuts short the delay between connection attempts. It is called when the osdmap shows that the peer is up.
 func (l *Link) Wake() { wake(l.dialNow) }
 
-// Reset ends the current session and drops what is queued for it. The link makes another session at once.
+// Reset closes the current session and drops what is queued for it. The link reconnects immediately.
 func (l *Link) Reset(cause error) {
 	l.session.Load().end(cause)
 	l.Wake()
 }
 
-// Close ends the link for good. A later call of Messenger.Link for the same peer makes a new one.
+// Close closes the link permanently. A later call to Messenger.Link for the same peer creates a new one.
 func (l *Link) Close() {
 	l.m.removeLink(l)
 	l.stop()
@@ -103,7 +102,7 @@ func (l *Link) Closed() bool {
 	}
 }
 
-// run makes one session after another until the link is closed.
+// run opens one session after another until the link is closed.
 func (l *Link) run() {
 	pause := redial{limits: l.m.limits}
 	for {
@@ -133,7 +132,7 @@ func (l *Link) waitUntilNeeded() bool {
 	}
 }
 
-// runSession dials, and reads the session until it ends. It returns false if the session was never open.
+// runSession dials, and reads the session until it closes. It returns false if the session was never open.
 func (l *Link) runSession(s *Session) (opened bool) {
 	if err := l.connect(s); err != nil {
 		s.end(err)
@@ -173,12 +172,12 @@ func (l *Link) connect(s *Session) error {
 	return s.openDialled(l.to, proof)
 }
 
-// prepareSession makes the next session, in which messages can already be queued. It returns false if the
-// link was closed.
+// prepareSession creates the next session, in which messages can already be queued. It returns false if the link was
+// closed.
 func (l *Link) prepareSession() bool {
 	next := l.m.newSession(l, l.class)
 	l.session.Store(next)
-	if l.Closed() { // Close may have ended the previous session instead of this one
+	if l.Closed() { // Close may have closed the previous session instead of this one
 		next.end(ErrClosed)
 		next.finish(false)
 		return false

@@ -14,42 +14,41 @@ import (
 
 // Message is a message to send, or one that was received.
 //
-// To send a message, set Type, the other header fields that matter, Body (CBOR, made by wire.AppendBody) and
-// Bulk. The messenger fills in the rest of the header. Body and Bulk must not change until Free is called.
-// Free is called exactly once, whether or not the message was sent. The Message struct itself may be used
-// again at once.
+// To send a message, set Type, the other header fields that matter, Body (CBOR, made by wire.AppendBody) and Bulk. The
+// messenger fills in the rest of the header. Body and Bulk must not change until Free is called. Free is called exactly
+// once, whether or not the message was sent. The Message struct itself may be reused immediately.
 //
-// A received message belongs to the handler until Release. After that, the memory of Body and Bulk is used
-// for other messages.
+// A received message belongs to the handler until Release. After that, the buffers behind Body and Bulk are reused for
+// other messages.
 type Message struct {
 	wire.Header
 	Body []byte // one CBOR map
-	Bulk []byte // plain bytes behind the body; large ones are not copied
+	Bulk []byte // raw bytes after the body; large payloads are not copied
 
-	// Expect is for requests: the most bytes of bulk that the answer may have.
+	// Expect applies to requests. It is the maximum number of bulk bytes in the reply.
 	Expect int
 
-	// Fill is for messages without Bulk: the size in bytes to which the message is padded with zeros. A message
-	// does not get longer than wire.FullPacket, or than the peer accepts. 0 means no padding.
+	// Fill applies to messages without Bulk. It is the size in bytes to which the message is padded with zeros, capped
+	// at wire.FullPacket and at what the peer accepts. 0 means no padding.
 	Fill int
 
-	// Patience is for requests with a timeout: the longest time to wait in all, while the peer reports that it
-	// still works on the request.
+	// Patience applies to requests with a timeout. It is the maximum total time to wait while the peer reports that it
+	// is still working on the request.
 	Patience time.Duration
 
-	// Turn is for goroutines that send several messages in a row: the message is written by Turn.Write, or earlier.
-	// Nil: it is written at once.
+	// Turn batches the messages that a goroutine sends in a row: the message is written by Turn.Write at the latest. If
+	// it is nil, the message is written immediately.
 	Turn *Turn
 
-	Reserved bool   // the message may use the part of the queue that is kept for answers
-	Free     func() // called when Body and Bulk are no longer needed; nil: nothing to call
+	Reserved bool   // the message may use the part of the queue that is reserved for replies
+	Free     func() // optional; called when Body and Bulk are no longer needed
 
 	session  *Session
 	counted  int // bytes of credit and budget that Release returns
 	budget   *budget
-	own      []byte // memory for a small message, which stays with the Message struct
-	mem      *slab  // memory for a larger message
-	long     []byte // memory for long bulk, from package buffers
+	own      []byte // buffer for a small message, which stays with the Message struct
+	mem      *slab  // buffer for a larger message
+	long     []byte // buffer for a large payload, from package buffers
 	refs     atomic.Int32
 	answered atomic.Bool
 }
@@ -65,27 +64,26 @@ func (m *Message) free() {
 	}
 }
 
-// Session returns the session by which the message arrived. For a report it is the sender's control session,
-// for a hint nil.
+// Session returns the session on which the message arrived. For a report it is the sender's control session, and for a
+// hint it is nil.
 func (m *Message) Session() *Session { return m.session }
 
-// From returns the sender's identity, as the header gives it.
+// From returns the sender's identity, as stated in the header.
 func (m *Message) From() Peer { return Peer{Entity: m.Entity, GID: m.GID} }
 
-// Parse decodes the message's body into the struct that body points to. Its errors are of type *wire.Error,
-// and can be sent as the answer.
+// Parse decodes the message's body into the struct that body points to. Its errors are of type *wire.Error, and can be
+// sent as the reply.
 func (m *Message) Parse(body any) error {
 	return wire.ParseBody(m.Body, body, m.Flags&wire.MustUnderstand != 0)
 }
 
-// Retain keeps the message for one more user. Each user must call Release.
+// Retain adds a reference to the message. Each reference must be dropped with Release.
 func (m *Message) Retain() *Message {
 	m.refs.Add(1)
 	return m
 }
 
-// Release ends the use of the message. The last call makes the memory available again, and returns the
-// sender's credit.
+// Release drops a reference to the message. The last call frees its memory for reuse and returns the sender's credit.
 func (m *Message) Release() {
 	switch n := m.refs.Add(-1); {
 	case n > 0:
@@ -119,19 +117,19 @@ func (m *Message) Release() {
 	}
 }
 
-// TakeBulk returns the bulk, in memory that now belongs to the caller. The caller may pass it to buffers.Put after its
-// last use. The message has no Bulk afterwards, but counts against its sender's credit until Release. The caller must be
-// the only one that holds the message.
+// TakeBulk returns the bulk, and transfers ownership of its buffer to the caller. The caller may pass it to buffers.Put
+// after its last use. The message has no Bulk afterwards, but counts against its sender's credit until Release. The
+// caller must be the message's only holder.
 func (m *Message) TakeBulk() []byte {
 	bulk := m.long
-	if bulk == nil { // the memory has the header and the body, too, or belongs to the Message struct
+	if bulk == nil { // the buffer also holds the header and body, or belongs to the Message struct
 		bulk = bytes.Clone(m.Bulk)
 	}
 	m.Bulk, m.long = nil, nil
 	return bulk
 }
 
-// memory returns n bytes or more for the message's header and body, and for bulk that is not long.
+// memory returns a buffer of at least n bytes for the message's header and body, and for its bulk unless that is large.
 func (m *Message) memory(n int) []byte {
 	if n > smallMessage {
 		m.mem = getSlab(n)
@@ -146,7 +144,7 @@ func (m *Message) memory(n int) []byte {
 // smallMessage is the largest size in bytes for which a Message struct keeps its own memory.
 const smallMessage = 512
 
-// isRequest reports whether the sender waits for an answer.
+// isRequest reports whether the sender is waiting for a reply.
 func (m *Message) isRequest() bool { return m.Request != 0 && m.Flags&wire.Reply == 0 }
 
 func (m *Message) reset() {
@@ -158,8 +156,8 @@ func (m *Message) reset() {
 	}
 }
 
-// Reply answers a request. It may be called once, before Release, from any goroutine. It never blocks. The
-// answer gets the type and id of the request.
+// Reply responds to a request. It may be called once, before Release, from any goroutine. It never blocks. The reply
+// gets the type and id of the request.
 func (m *Message) Reply(r *Message) error {
 	if err := m.claimAnswer(); err != nil {
 		r.free()
@@ -175,7 +173,7 @@ func (m *Message) Reply(r *Message) error {
 	return err
 }
 
-// Fail answers a request with an error. An error that is neither a *wire.Error nor a wire.Code is sent as an
+// Fail responds to a request with an error. An error that is neither a *wire.Error nor a wire.Code is sent as an
 // internal error with the same text.
 func (m *Message) Fail(err error) error {
 	return m.Reply(&Message{Header: wire.Header{Flags: wire.Failed}, Body: errorBody(err)})
@@ -205,10 +203,10 @@ func errorBody(err error) []byte {
 	return wire.AppendBody(nil, e)
 }
 
-// Refusal is the error that a peer answered with. It wraps a *wire.Error.
+// Refusal is the error that a peer replied with. It wraps a *wire.Error.
 type Refusal struct {
 	Why   *wire.Error
-	Epoch osdmap.Epoch // of the peer's osdmap, so that the caller learns when its own is older
+	Epoch osdmap.Epoch // epoch of the peer's osdmap, so that the caller notices when its own is older
 }
 
 func (r *Refusal) Error() string { return r.Why.Error() }
@@ -216,7 +214,7 @@ func (r *Refusal) Error() string { return r.Why.Error() }
 // Unwrap returns the *wire.Error.
 func (r *Refusal) Unwrap() error { return r.Why }
 
-// Err returns a *Refusal if the answer is an error, and otherwise nil.
+// Err returns a *Refusal if the reply is an error, and otherwise nil.
 func (m *Message) Err() error {
 	if m.Flags&wire.Failed == 0 {
 		return nil

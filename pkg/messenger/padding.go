@@ -4,9 +4,8 @@ import "zeph/pkg/wire"
 
 var zeros [wire.FullPacket]byte
 
-// pad adds zeros to a message until it has the size that it asks for, or the largest that the peer accepts.
-// It returns the number of bytes added. What the peer accepts is known only when the session is open, so pad
-// does nothing before that.
+// pad adds zeros to a message until it reaches its requested size, or the maximum that the peer accepts. It returns the
+// number of bytes added. What the peer accepts is known only when the session is open, so pad does nothing before that.
 func (s *Session) pad(w *outgoing) int {
 	if w.fill == 0 || s.state != open {
 		return 0
@@ -18,8 +17,8 @@ func (s *Session) pad(w *outgoing) int {
 
 // Gauge is a Conn that can tell how many of the written bytes have arrived.
 type Gauge interface {
-	// Unacknowledged returns the number of written bytes that the peer's machine has not acknowledged yet.
-	// lost is true if the kernel has sent some of them several times without an acknowledgement.
+	// Unacknowledged returns the number of written bytes that the peer's machine has not acknowledged yet. lost is true
+	// if the kernel has retransmitted some of them without an acknowledgement.
 	Unacknowledged() (bytes int, lost bool)
 }
 
@@ -27,7 +26,7 @@ type Gauge interface {
 type Transit struct {
 	Open  bool
 	Moved uint64 // bytes received from the peer, plus sent bytes that its machine has acknowledged
-	Lost  bool   // sent bytes are not acknowledged although they were sent several times
+	Lost  bool   // sent bytes remain unacknowledged despite retransmissions
 }
 
 // Transit returns how much of the session's data has arrived. On a connection that is not a Gauge, every written

@@ -8,32 +8,36 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Party proves this process to its peers, and decides which peers must prove themselves. The functions may be called at any
-// time, from several goroutines.
+// Party authenticates this process to its peers, and decides which peers must authenticate. Its functions may be called
+// at any time, from several goroutines.
 type Party struct {
-	Key     auth.Key             // of this process's entity
-	Salt    []byte               // of a client: Config.GID must be auth.GID(Key.Public(), Salt), so that no other key can use the gid
-	Cluster []auth.ClusterPublic // keys of the cluster, which check tickets
+	Key auth.Key // the key of this process's entity
+	// For clients: Config.GID must be auth.GID(Key.Public(), Salt), so that no other key can use the gid.
+	Salt    []byte
+	Cluster []auth.ClusterPublic // the cluster's public keys, which verify tickets
 
-	// Ticket returns the ticket to show to a peer, before this side dials it or answers its hello. Before dialling, it may wait.
-	// For an answer the context has ended already, so Ticket returns what there is. Nil: show none.
+	// Ticket returns the ticket to present to a peer, before this side dials it or replies to its hello. Before
+	// dialling, it may block. When replying, the context is already cancelled, so Ticket returns whatever it has. If
+	// Ticket is nil, no ticket is presented.
 	Ticket func(context.Context, wire.Entity) ([]byte, error)
 
-	// Insist reports whether a peer that this side dials must prove itself. The entity is zero if any would do. Nil: none must.
+	// Insist reports whether a peer that this side dials must authenticate. The entity is zero if any entity is
+	// acceptable. If Insist is nil, no peer has to.
 	Insist func(wire.Entity) bool
 
-	// Demand reports whether peers of a kind must prove themselves to open a session of a class. Nil: none must.
+	// Demand reports whether peers of a kind must authenticate to open a session of a class. If it is nil, no peer has
+	// to.
 	Demand func(wire.Kind, wire.Class) bool
 
-	// Starting reports whether it is not known yet what to demand. Peers that Demand refuses meanwhile are asked to come again.
-	// Nil: it is known.
+	// Starting reports whether the authentication policy is still unknown. Until it is known, peers that Demand rejects
+	// are asked to retry. If Starting is nil, the policy is always known.
 	Starting func() bool
 }
 
-// ErrUnproven is the error of a session with a peer that must prove itself and has not.
+// ErrUnproven is the error for a session whose peer is required to authenticate and has not.
 var ErrUnproven = errors.New("it has not proven that it belongs to this cluster")
 
-// validate returns an error if the party's key does not fit the messenger.
+// validate returns an error if the party's key is missing or does not match the messenger's gid.
 func (p *Party) validate(e wire.Entity, gid wire.GID) error {
 	switch {
 	case p == nil:

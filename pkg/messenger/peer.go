@@ -6,10 +6,10 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Peer identifies one run of a daemon or client, and has the addresses at which it listens.
+// Peer identifies one incarnation of a daemon or client, and holds the addresses that it listens on.
 type Peer struct {
-	Entity wire.Entity       // zero, when dialling: accept any entity
-	GID    wire.GID          // 0, when dialling: accept any run
+	Entity wire.Entity       // when dialling, zero accepts any entity
+	GID    wire.GID          // when dialling, 0 accepts any incarnation
 	Addrs  map[string]string // endpoints by name: see Config.Listen
 }
 
@@ -21,14 +21,14 @@ func (p Peer) String() string {
 	return fmt.Sprintf("%v/%v", p.Entity, p.GID)
 }
 
-// PeerEvent reports that a session with a peer began or ended, or that the peer cannot be reached.
+// PeerEvent reports that a session with a peer opened or closed, or that the peer cannot be reached.
 type PeerEvent struct {
 	Kind     EventKind
 	Peer     Peer
 	Endpoint string   // the endpoint's name: a class such as "data", or Hints
 	Session  *Session // nil for Unreachable and for Hints
 	Link     *Link    // the link that the session belongs to; nil if the peer dialled
-	Cause    error    // of Reset and Unreachable; nil for Up
+	Cause    error    // the reason for Reset and Unreachable; nil for Up
 }
 
 // EventKind is the kind of a PeerEvent.
@@ -36,9 +36,11 @@ type EventKind uint8
 
 // The kinds of event.
 const (
-	Up          EventKind = iota + 1 // a session began
-	Reset                            // a session ended; no message of it follows
-	Unreachable                      // dialling failed, and will be tried again; the cause wraps syscall.ECONNREFUSED if the connection was refused
+	Up    EventKind = iota + 1 // a session opened
+	Reset                      // a session closed; none of its messages follow
+	// Unreachable means that dialling failed and will be retried. The cause wraps syscall.ECONNREFUSED if the
+	// connection was refused.
+	Unreachable
 )
 
 // String returns the event's name.

@@ -9,18 +9,19 @@ import (
 	"zeph/pkg/wire"
 )
 
-// proofQueue lets few goroutines at once compute handshakes, so that strangers cannot keep all cores busy. The newest waits
-// least. Otherwise, when strangers send more hellos than the daemon can check, each peer would wait longer than it is patient,
-// and the daemon would only answer peers that have left.
+// proofQueue limits how many goroutines compute handshakes at once, so that unauthenticated peers cannot saturate the
+// CPUs. Waiters are served newest first. Otherwise, when hellos arrive faster than the daemon can verify them, every
+// peer would time out in the queue, and the daemon would only ever reply to peers that have already left.
 type proofQueue struct {
 	mu      sync.Mutex
-	free    int             // further goroutines that may compute
-	waiting []chan struct{} // the newest last; a channel is closed when its goroutine may compute
+	free    int             // number of additional goroutines that may start computing
+	waiting []chan struct{} // newest last; a channel is closed when its goroutine may proceed
 }
 
 func newProofQueue() *proofQueue { return &proofQueue{free: max(1, runtime.GOMAXPROCS(0)/2)} }
 
-// begin waits for the caller's turn. The caller calls end when it has computed. After the given time, begin returns an error.
+// begin waits for the caller's turn, and returns an error if it does not come within the given time. The caller calls
+// end when it has finished computing.
 func (q *proofQueue) begin(patience time.Duration) error {
 	q.mu.Lock()
 	if q.free > 0 {
@@ -53,7 +54,7 @@ func (q *proofQueue) leave(turn chan struct{}) error {
 	return wire.Busy.Errorf("too many peers prove their keys at once: dial again")
 }
 
-// end lets the newest goroutine compute that waits, if any.
+// end lets the newest waiting goroutine proceed, if there is one.
 func (q *proofQueue) end() {
 	q.mu.Lock()
 	defer q.mu.Unlock()

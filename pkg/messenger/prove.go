@@ -11,9 +11,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// The bulk of hello and welcome has the two messages of a handshake by which both sides prove their keys: see package auth.
-// A hello can be recorded and sent again. So until the dialler has sent a confirm, which is sealed, the answering side sends
-// nothing but the welcome, delivers nothing, and replaces no earlier session.
+// In their bulk, the hello and the welcome carry the two messages of a handshake that authenticates both sides; see
+// package auth. A hello can be recorded and replayed, so until the dialler has sent a sealed confirm, the accepting
+// side sends nothing but the welcome, delivers nothing, and replaces no earlier session.
 //
 //	hello    message 1: key, salt, ticket
 //	welcome  message 2: key, ticket, digest of the welcome
@@ -22,7 +22,7 @@ import (
 // confirmCounter is the counter of the confirm.
 const confirmCounter = 2
 
-// ownProof returns what this side shows to a peer that it is about to dial. It waits for the ticket.
+// ownProof returns the credential that this side presents to a peer that it is about to dial. It waits for the ticket.
 func (m *Messenger) ownProof(ctx context.Context, to wire.Entity) (*wire.HelloProof, error) {
 	if m.cfg.Auth == nil {
 		return nil, nil
@@ -38,7 +38,7 @@ func (p *Party) ticketFor(ctx context.Context, to wire.Entity) ([]byte, error) {
 	return p.Ticket(ctx, to)
 }
 
-// ticketDigest returns the digest by which headers name a ticket.
+// ticketDigest returns the digest by which headers refer to a ticket.
 func ticketDigest(ticket []byte) (d wire.CapsDigest) {
 	if len(ticket) > 0 {
 		sum := sha256.Sum256(ticket)
@@ -47,7 +47,7 @@ func ticketDigest(ticket []byte) (d wire.CapsDigest) {
 	return d
 }
 
-// greet sends the hello, with message 1 if there is something to prove.
+// greet sends the hello, with message 1 if this side has a credential.
 func (s *Session) greet(h *wire.Header, body []byte, proof *wire.HelloProof) (greeted auth.Handshake, err error) {
 	if proof == nil {
 		return greeted, s.writeHello(s.encodeHello(h, body, 0), nil)
@@ -61,8 +61,8 @@ func (s *Session) greet(h *wire.Header, body []byte, proof *wire.HelloProof) (gr
 	return greeted, s.writeHello(message, greeting)
 }
 
-// checkAnswer checks what the peer that this side dialled has proven, and sends the confirm. It returns an error if the peer
-// must prove itself and has not.
+// checkAnswer verifies the credential of the peer that this side dialled, and sends the confirm. It returns an error if
+// the peer is required to authenticate and has not.
 func (s *Session) checkAnswer(greeted auth.Handshake, a hello, to Peer, t *terms) error {
 	party := s.m.cfg.Auth
 	if party == nil {
@@ -94,7 +94,8 @@ func (s *Session) checkAnswer(greeted auth.Handshake, a hello, to Peer, t *terms
 
 func (p *Party) insistsOn(e wire.Entity) bool { return p.Insist != nil && p.Insist(e) }
 
-// check returns what a peer has proven that has a key and has shown a ticket, or none. A wrong ticket is an error.
+// check returns the identity of a peer that holds key and has presented a ticket, which may be empty. An invalid ticket
+// is an error.
 func (p *Party) check(e wire.Entity, key wire.PublicKey, ticket []byte) (*wire.Who, error) {
 	who := &wire.Who{Key: key}
 	if len(ticket) == 0 {
@@ -111,7 +112,7 @@ func (p *Party) check(e wire.Entity, key wire.PublicKey, ticket []byte) (*wire.W
 	return who, nil
 }
 
-// confirm proves to the peer that this side has its key: only the keys of this session seal the frame.
+// confirm proves to the peer that this side holds its key, because only this session's keys can seal the frame.
 func (s *Session) confirm(channel *auth.Channel) error {
 	h := wire.Header{Type: wire.TypeHello}
 	s.sender.fillHeader(&h, confirmCounter, time.Now(), 0, 0)
@@ -124,11 +125,12 @@ func (s *Session) confirm(channel *auth.Channel) error {
 // meeting is the handshake with a peer that has sent message 1.
 type meeting struct {
 	auth.Handshake
-	ticket []byte // of this side
+	ticket []byte // this side's ticket
 }
 
-// meet reads message 1 from a hello, and checks what the peer claims: it is proven only with the confirm. It returns nil if
-// the peer has sent none. It returns an error if the peer must prove itself and does not.
+// meet reads message 1 from a hello and checks the peer's claims, which are authenticated only once the confirm
+// arrives. It returns nil if the peer sent no message 1, and an error if the peer is required to authenticate and does
+// not.
 func (s *Session) meet(a hello, t *terms) (*meeting, error) {
 	party := s.m.cfg.Auth
 	if party == nil {
@@ -212,8 +214,8 @@ func (s *Session) answerGreeting(met *meeting, h *wire.Header, w *wire.Welcome, 
 	return nil
 }
 
-// mustSeal reports whether a session with a peer that has proven its key is sealed. Class control carries keys and tokens.
-// Other classes are sealed where the peer had to prove itself.
+// mustSeal reports whether a session with an authenticated peer is sealed. The control class always is, because it
+// carries keys and tokens. Other classes are sealed if the peer was required to authenticate.
 func (m *Messenger) mustSeal(p Peer, c wire.Class) bool {
 	return c == wire.Control || m.demands(p, c)
 }
@@ -223,8 +225,8 @@ func (m *Messenger) demands(p Peer, c wire.Class) bool {
 	return party != nil && party.Demand != nil && party.Demand(p.Entity.Kind(), c)
 }
 
-// checkDemand returns an error if a peer that dials must prove itself and has not. Monitors know the keys of all entities. At
-// other daemons a key alone proves nothing, without a ticket.
+// checkDemand returns an error if a dialling peer is required to authenticate and has not. Monitors know the keys of
+// all entities, but other daemons accept a key only together with a ticket.
 func (m *Messenger) checkDemand(p Peer, c wire.Class, who *wire.Who) error {
 	isProven := who != nil && (who.Claims.Entity != "" || m.cfg.Entity.Kind() == wire.Mon)
 	switch {
@@ -238,8 +240,9 @@ func (m *Messenger) checkDemand(p Peer, c wire.Class, who *wire.Who) error {
 	return wire.WantsKey(p.Entity)
 }
 
-// Recheck ends the sessions whose peers have not proven themselves, and now must: by Party.Demand if they dialled, by
-// Party.Insist if this side did. It also ends those that must now be sealed. Call it when one of these functions has changed.
+// Recheck closes the sessions whose peers are unauthenticated and are now required to authenticate: by Party.Demand if
+// they dialled, or by Party.Insist if this side did. It also closes the sessions that must now be sealed. Call it when
+// the result of either function has changed.
 func (m *Messenger) Recheck() {
 	for c := range wire.NumClasses {
 		for _, s := range m.watchdog.sessions(c) {
@@ -248,7 +251,7 @@ func (m *Messenger) Recheck() {
 	}
 }
 
-// recheck ends the session if its peer must prove itself and has not.
+// recheck closes the session if its peer is required to authenticate and has not.
 func (s *Session) recheck() {
 	if s.m.cfg.Auth == nil || !s.isOpen() {
 		return

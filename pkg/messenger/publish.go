@@ -28,8 +28,8 @@ func (p *publisher) init(m *Messenger) { p.m = m }
 // hint is an encoded frame. Several subscribers may share it.
 type hint []byte
 
-// Publish sends a hint to all subscribers of its type. The hint may be lost, so the receiver should only take
-// it as a reason to ask for the current state. Body and Bulk are copied.
+// Publish sends a hint to all subscribers of its type. The hint may be lost, so the receiver should only treat it as a
+// reason to ask for the current state. Body and Bulk are copied.
 func (m *Messenger) Publish(msg *Message) error {
 	defer msg.free()
 	n := msg.size()
@@ -55,7 +55,7 @@ func (m *Messenger) Publish(msg *Message) error {
 	return nil
 }
 
-// serve reads the subscriptions of one subscriber and sends it hints, until the connection ends.
+// serve reads the subscriptions of one subscriber and sends it hints, until the connection closes.
 func (p *publisher) serve(st *stranger) {
 	s := &subscriber{conn: st.conn, limit: p.m.limits.HintBytes, queueFilled: make(chan struct{}, 1)}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
@@ -121,7 +121,7 @@ type subscriber struct {
 	topics  [][]byte
 	queue   []hint
 	queued  int
-	item    uint64 // number of the batch being written; 0: none
+	item    uint64 // number of the batch being written; 0 if none
 	items   uint64
 	written uint64
 }
@@ -155,7 +155,7 @@ func (s *subscriber) push(f hint) (dropped uint64) {
 	return dropped
 }
 
-// write writes the queued hints until the connection ends.
+// write writes the queued hints until the connection closes.
 func (s *subscriber) write() {
 	for {
 		select {
@@ -206,7 +206,7 @@ func (s *subscriber) writeAll(bufs [][]byte) error {
 	return nil
 }
 
-// read handles one frame: a subscription, the end of one, or a PING.
+// read handles one frame: a subscription, a cancellation, or a PING.
 func (s *subscriber) read() error {
 	fr, b, err := s.reader.next(wire.MaxCommand)
 	if err != nil {

@@ -5,17 +5,16 @@ import (
 	"time"
 )
 
-// redial chooses the pauses between attempts to reach a peer. They get longer from attempt to attempt.
+// redial chooses the delays between attempts to reach a peer, with exponential backoff.
 type redial struct {
 	limits  *Limits
-	longest time.Duration // upper bound of the next pause; zero: the shortest pause
+	longest time.Duration // upper bound of the next delay; zero means the minimum delay
 }
 
-// reset makes the next pause the shortest one. Call it after an attempt that worked.
+// reset returns to the minimum delay. Call it after a successful attempt.
 func (r *redial) reset() { r.longest = 0 }
 
-// wait pauses before the next attempt. A token in now ends the pause early. If closed was closed, wait
-// returns false.
+// wait sleeps until the next attempt, or until now is signaled. It returns false if closed is closed.
 func (r *redial) wait(closed <-chan struct{}, now <-chan struct{}) bool {
 	timer := time.NewTimer(r.next(rand.Int64N))
 	defer timer.Stop()
@@ -28,9 +27,8 @@ func (r *redial) wait(closed <-chan struct{}, now <-chan struct{}) bool {
 	return true
 }
 
-// next returns the next pause. It is drawn from the range between the shortest pause and an upper bound,
-// which doubles each time. So if thousands of peers lose a daemon at the same moment, they do not return all
-// at once.
+// next returns the next delay, picked at random between the minimum and an upper bound that doubles each time. The
+// jitter keeps thousands of peers that lose a daemon at the same moment from all reconnecting at once.
 func (r *redial) next(draw func(int64) int64) time.Duration {
 	shortest := r.limits.RedialMin
 	longest := max(r.longest, shortest)

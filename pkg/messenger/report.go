@@ -9,9 +9,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// reporter sends reports to one peer: one-way messages that may be lost. Each report names the sender's
-// session of class control with that peer, which proves the sender's identity. Without such a session,
-// reports are dropped.
+// reporter sends reports to one peer: one-way messages that may be lost. Each report carries the id of the sender's
+// control session with that peer, which identifies the sender. Without such a session, reports are dropped.
 type reporter struct {
 	m           *Messenger
 	to          Peer
@@ -23,19 +22,18 @@ type reporter struct {
 
 	mu      sync.Mutex
 	conn    Conn
-	ended   bool // run has ended, and frees no more reports
+	ended   bool // run has returned, and frees no more reports
 	queue   []outgoing
 	queued  int
-	pong    []byte // answer to a PING, not sent yet
+	pong    []byte // unsent reply to a PING
 	dropped uint64
 	item    uint64
 	items   uint64
 	written uint64
 }
 
-// Report sends a message that may be lost. When the queue is full, the oldest report is dropped. Without a
-// session of class control with the peer, all are dropped. Body and Bulk must not change until Free is
-// called.
+// Report sends a message that may be lost. When the queue is full, the oldest report is dropped. Without a control
+// session with the peer, all are dropped. Body and Bulk must not change until Free is called.
 func (m *Messenger) Report(to Peer, msg *Message) error {
 	if msg.size() > wire.MaxHintFrame {
 		msg.free()
@@ -50,8 +48,7 @@ func (m *Messenger) Report(to Peer, msg *Message) error {
 	return nil
 }
 
-// reporter returns the reporter for a peer, and makes it if necessary. It returns nil if the messenger is
-// closed.
+// reporter returns the reporter for a peer, creating it if necessary. It returns nil if the messenger is closed.
 func (m *Messenger) reporter(to Peer) *reporter {
 	control := m.Link(to, wire.Control)
 	key := linkKey{entity: to.Entity, gid: to.GID, endpoint: to.Addrs[Reports]}
@@ -126,7 +123,7 @@ func (r *reporter) run() {
 	}
 }
 
-// serve connects and writes the queued reports until the connection ends.
+// serve connects and writes the queued reports until the connection closes.
 func (r *reporter) serve() error {
 	ctx, cancel := context.WithTimeout(r.ctx, r.m.limits.Hello)
 	defer cancel()
@@ -160,7 +157,7 @@ func (r *reporter) serve() error {
 	}
 }
 
-// listen answers PINGs, and returns when the connection ends. The peer sends nothing else.
+// listen replies to PINGs, and returns when the connection closes. The peer sends nothing else.
 func (r *reporter) listen(c Conn) error {
 	in := frameReader{conn: c}
 	for {
@@ -176,13 +173,13 @@ func (r *reporter) listen(c Conn) error {
 			return err
 		}
 		r.mu.Lock()
-		r.pong = answer // if PINGs arrive faster than they are answered, only the last one is
+		r.pong = answer // if PINGs arrive faster than they are handled, only the last one gets a reply
 		r.mu.Unlock()
 		r.wake()
 	}
 }
 
-// takeQueue returns the queued reports and the answer to a PING, and clears both.
+// takeQueue returns the queued reports and the reply to a PING, and clears both.
 func (r *reporter) takeQueue() (q []outgoing, pong []byte) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -191,7 +188,7 @@ func (r *reporter) takeQueue() (q []outgoing, pong []byte) {
 	return q, pong
 }
 
-// write writes the queued reports. It drops them if no control session is open, because each report must name it.
+// write writes the queued reports. It drops them if no control session is open, because each report must carry its id.
 func (r *reporter) write(c Conn) error {
 	q, pong := r.takeQueue()
 	defer freeAll(q)
@@ -268,11 +265,11 @@ func (r *reporter) progress() (in, out progress) {
 	return progress{}, progress{r.item, r.written}
 }
 
-// puller is a connection by which reports arrive.
+// puller is a connection on which reports arrive.
 type puller struct {
 	m    *Messenger
 	in   frameReader
-	seen map[wire.SessionID]uint64 // last counter, by the session that the reports name
+	seen map[wire.SessionID]uint64 // last counter, by the session id in the reports
 }
 
 // servePusher handles the reports of one connection.
@@ -296,8 +293,9 @@ func (m *Messenger) servePusher(st *stranger) {
 	}
 }
 
-// deliver passes a report to the handler and returns true. It drops the report if its sender has no session. It also drops it
-// if the sender has proven its key in that session, because a report proves nothing: others can see the session's id.
+// deliver passes a report to the handler and returns true. It drops the report if its sender has no session. It also
+// drops it if the sender authenticated that session, because a report is not authenticated and others can see the
+// session's id.
 func (p *puller) deliver(b []byte) bool {
 	h, err := wire.ParseHeader(b, len(b))
 	s := p.m.inbound.reporting(h.Session)

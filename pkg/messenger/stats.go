@@ -8,27 +8,27 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Stats has the numbers of a messenger since it was made.
+// Stats holds a messenger's statistics since it was created.
 type Stats struct {
 	Classes [wire.NumClasses]ClassStats `json:"classes"`
-	Links   []LinkStats                 `json:"links"` // of the open sessions, in the order in which they began
+	Links   []LinkStats                 `json:"links"` // the open sessions, oldest first
 
 	Refused        uint64 `json:"refused"`     // connections that did not become a session
 	Strangers      int    `json:"strangers"`   // connections without a hello
-	Subscribers    int    `json:"subscribers"` // to hints
+	Subscribers    int    `json:"subscribers"` // hint subscribers
 	HintsPublished uint64 `json:"hints_published"`
 	HintsDropped   uint64 `json:"hints_dropped"`   // for slow subscribers
-	ReportsDropped uint64 `json:"reports_dropped"` // not sent, because there was no session or the queue was full
+	ReportsDropped uint64 `json:"reports_dropped"` // not sent: there was no session, or the queue was full
 	ReportsUnheard uint64 `json:"reports_unheard"` // received from a sender without a session, and dropped
 }
 
-// ClassStats has the numbers of one class.
+// ClassStats holds the statistics of one class.
 type ClassStats struct {
 	Traffic
-	Sessions  uint64 `json:"sessions"`     // begun so far
-	Resets    uint64 `json:"resets"`       // sessions ended so far
-	Held      int64  `json:"held_bytes"`   // received and not released yet, except answers
-	HeldLimit int64  `json:"held_limit"`   // for the clients, and the same again for the daemons
+	Sessions  uint64 `json:"sessions"`     // sessions opened so far
+	Resets    uint64 `json:"resets"`       // sessions closed so far
+	Held      int64  `json:"held_bytes"`   // received and not released yet, except replies
+	HeldLimit int64  `json:"held_limit"`   // applies to clients and to daemons separately
 	Queued    int64  `json:"queued_bytes"` // waiting to be written
 	Limit     int64  `json:"queued_limit"`
 }
@@ -39,8 +39,8 @@ type Traffic struct {
 	SentBytes        uint64 `json:"sent_bytes"`
 	ReceivedMessages uint64 `json:"received_messages"`
 	ReceivedBytes    uint64 `json:"received_bytes"`
-	LateAnswers      uint64 `json:"late_answers"` // answers to calls that had already ended
-	Dropped          uint64 `json:"dropped"`      // one-way messages that were refused
+	LateAnswers      uint64 `json:"late_answers"` // replies to calls that had already completed
+	Dropped          uint64 `json:"dropped"`      // one-way messages that were rejected
 	CreditWaits      uint64 `json:"credit_waits"` // messages that had to wait for credit, or for the session to open
 }
 
@@ -54,22 +54,22 @@ func (t *Traffic) add(o Traffic) {
 	t.CreditWaits += o.CreditWaits
 }
 
-// LinkStats has the numbers of one session.
+// LinkStats holds the statistics of one session.
 type LinkStats struct {
 	Traffic
 	Peer      string        `json:"peer"`
 	Class     string        `json:"class"`
 	Session   uint64        `json:"session"`
-	Dialled   bool          `json:"dialled"` // by this side
+	Dialled   bool          `json:"dialled"` // this side dialled
 	Open      bool          `json:"open"`
 	Queued    int           `json:"queued_bytes"`
 	Held      int64         `json:"held_bytes"`    // received and not released yet
-	Credit    int64         `json:"credit_bytes"`  // that may be sent now
-	Calls     int           `json:"calls"`         // open calls
+	Credit    int64         `json:"credit_bytes"`  // bytes that may be sent now
+	Calls     int           `json:"calls"`         // outstanding calls
 	RoundTrip time.Duration `json:"round_trip_ns"` // moving average
 }
 
-// totals has the numbers that are counted as things happen, and the sums over the sessions that have ended.
+// totals holds the counters that are updated directly, and the sums over closed sessions.
 type totals struct {
 	refused, droppedReports atomic.Uint64
 	class                   [wire.NumClasses]classTotals
@@ -80,7 +80,7 @@ type classTotals struct {
 	past         [7]atomic.Uint64
 }
 
-// addEnded adds the numbers of a session that has ended.
+// addEnded adds the counters of a closed session.
 func (t *classTotals) addEnded(o Traffic, opened bool) {
 	if opened {
 		t.ended.Add(1)
@@ -99,7 +99,7 @@ func (t *classTotals) traffic() Traffic {
 	return Traffic{p[0].Load(), p[1].Load(), p[2].Load(), p[3].Load(), p[4].Load(), p[5].Load(), p[6].Load()}
 }
 
-// Stats returns the numbers so far.
+// Stats returns the current statistics.
 func (m *Messenger) Stats() Stats {
 	st := Stats{Refused: m.stats.refused.Load(), ReportsUnheard: m.stats.droppedReports.Load()}
 	for c := range wire.NumClasses {
@@ -128,7 +128,7 @@ func (m *Messenger) Stats() Stats {
 	return st
 }
 
-// Stats returns the session's numbers so far.
+// Stats returns the session's current statistics.
 func (s *Session) Stats() LinkStats {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -9,16 +9,15 @@ import (
 // strangers are the connections to an endpoint whose peers have not sent a hello yet. Their number is
 // limited.
 //
-// When the limit is reached, the oldest silent connection is closed, or else the oldest one that has taken
-// too long. If there is neither, the next connection waits until there is space, and others wait in the
-// listener's queue. So even when too many peers connect at once, a peer that has begun its handshake can
-// finish it.
+// When the limit is reached, the oldest silent connection is closed, or else the oldest one that has taken too long. If
+// there is neither, the next connection waits until there is space, and others wait in the listen backlog. This way a
+// peer that has started its handshake can finish it even when too many peers connect at once.
 type strangers struct {
 	limits *Limits
 
 	mu      sync.Mutex
 	order   list.List     // of *stranger, the oldest first
-	removed chan struct{} // has a token when a stranger was removed
+	removed chan struct{} // signaled when a stranger is removed
 	stopped bool
 }
 
@@ -26,28 +25,28 @@ type strangers struct {
 type stranger struct {
 	conn       Conn
 	set        *strangers
-	element    *list.Element // its entry in order; nil: it was removed
+	element    *list.Element // its entry in order; nil once removed
 	acceptedAt time.Time
-	timer      *time.Timer // closes the connection when its time is over
+	timer      *time.Timer // closes the connection on timeout
 	silent     bool        // the peer has sent nothing yet
 }
 
 // peeker is a Conn that can wait for its peer's first byte without reading it. Other connections never count
 // as silent.
 type peeker interface {
-	// AwaitPeer waits until the peer has sent something, or the connection has ended.
+	// AwaitPeer waits until the peer has sent something, or the connection has closed.
 	AwaitPeer() error
 
 	// Silent reports whether there is nothing to read.
 	Silent() bool
 }
 
-// maxHelloTimes is the longest time that a stranger may take while there is space, in multiples of
-// Limits.Hello. Its peer's machine may be busy, and starting again would cost both sides more.
+// maxHelloTimes is the longest time that a stranger may take while there is space, in multiples of Limits.Hello. Its
+// peer's machine may be busy, and starting over would cost both sides more.
 const maxHelloTimes = 5
 
-// minSilence is the time for which a connection may be silent before it can be closed to make space. The peer
-// learns a little later than this side that it is connected, and then needs time to send its first byte.
+// minSilence is how long a connection may be silent before it can be closed to make space. The peer learns a little
+// later than this side that it is connected, and then needs time to send its first byte.
 const minSilence = 250 * time.Millisecond
 
 func newStrangers(l *Limits) *strangers {

@@ -11,36 +11,36 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Subscription receives the hints of a publisher. When the connection ends, it connects again. The
-// messenger's Handler receives the hints as messages without a Session. Hints that are published while it is
-// not connected are lost. So after each event Up for Hints, the receiver must ask for the current state.
+// Subscription receives the hints of a publisher, and reconnects when the connection closes. The messenger's Handler
+// receives the hints as messages without a Session. Hints published while it is disconnected are lost, so after each Up
+// event for Hints, the receiver must ask for the current state.
 type Subscription struct {
 	m            *Messenger
 	peers        []Peer // any of them can be used
-	to           Peer   // the one that is connected, or was last
+	to           Peer   // the current or most recent publisher
 	types        []wire.Type
 	topics       []byte // the frames that subscribe to the types
 	ctx          context.Context
 	cancel       context.CancelFunc
-	counter      uint64      // of the last hint
-	silenceTimer *time.Timer // closes a silent connection; nil: the connection may be silent
+	counter      uint64      // counter of the last hint
+	silenceTimer *time.Timer // closes a silent connection; nil if silence is allowed
 
 	mu     sync.Mutex
 	conn   Conn
 	reader *frameReader
 }
 
-// hintSilence is how long a publisher may send nothing if there are others to use. A monitor repeats its last
-// hint every second.
+// hintSilence is how long a publisher may send nothing before the subscription switches to another one. A monitor
+// repeats its last hint every second.
 const hintSilence = 5 * time.Second
 
-// Subscribe starts to receive the hints of the given types that a peer publishes.
+// Subscribe starts receiving the hints of the given types that a peer publishes.
 func (m *Messenger) Subscribe(to Peer, types ...wire.Type) *Subscription {
 	return m.SubscribeToAny([]Peer{to}, types...)
 }
 
-// SubscribeToAny starts to receive the hints of the given types from one of several peers that publish the
-// same. When its connection ends, or is silent for hintSilence, the subscription turns to the next peer.
+// SubscribeToAny starts receiving the hints of the given types from one of several peers that publish the same hints.
+// When its connection closes, or is silent for hintSilence, the subscription switches to the next peer.
 func (m *Messenger) SubscribeToAny(peers []Peer, types ...wire.Type) *Subscription {
 	s := &Subscription{m: m, peers: peers, types: types}
 	s.ctx, s.cancel = context.WithCancel(m.ctx)
@@ -57,7 +57,7 @@ func (m *Messenger) SubscribeToAny(peers []Peer, types ...wire.Type) *Subscripti
 	return s
 }
 
-// Close ends the subscription.
+// Close cancels the subscription.
 func (s *Subscription) Close() {
 	s.cancel()
 	s.end(ErrClosed)
@@ -79,7 +79,7 @@ func (s *Subscription) run() {
 	}
 }
 
-// receive connects, subscribes, and delivers hints until the connection ends.
+// receive connects, subscribes, and delivers hints until the connection closes.
 func (s *Subscription) receive() error {
 	ctx, cancel := context.WithTimeout(s.ctx, s.m.limits.Hello)
 	defer cancel()
@@ -149,7 +149,7 @@ func (s *Subscription) deliver(b []byte) error {
 		return wire.BadSession.Errorf("hint %d after %d", h.Counter, s.counter)
 	}
 	s.counter = h.Counter
-	if !slices.Contains(s.types, h.Type) || s.m.cfg.Handler == nil { // nothing proves who sent a hint, so no other type gets through
+	if !slices.Contains(s.types, h.Type) || s.m.cfg.Handler == nil { // hints are not authenticated, so drop other types
 		return nil
 	}
 	s.m.cfg.Handler(s.m.messageOutsideSession(&h, b, nil, Hints))
@@ -162,8 +162,8 @@ func allowedOutsideSession(t wire.Type) bool {
 	return t.Known() && t != wire.TypeHello && t != wire.TypeCredit
 }
 
-// messageOutsideSession makes a Message of a received hint or report. It needs no credit. s is the session of
-// its sender; nil for a hint.
+// messageOutsideSession builds a Message from a received hint or report, which needs no credit. s is the sender's
+// session, or nil for a hint.
 func (m *Messenger) messageOutsideSession(h *wire.Header, b []byte, s *Session, endpoint string) *Message {
 	msg := messages.Get().(*Message)
 	msg.Header, msg.session = *h, s

@@ -10,24 +10,26 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Tap keeps the newest messages of a process while a client watches them. Otherwise it costs an atomic load for each message. The
-// messengers of a process may share it.
+// Tap keeps the newest messages of a process while a client is watching them. Otherwise it costs an atomic load for
+// each message. The messengers of a process may share it.
 type Tap struct {
-	wanted atomic.Bool // a client has read the tap lately
+	wanted atomic.Bool // a client has read the tap recently
 
 	mu    sync.Mutex
-	until time.Time // the tap stops to keep messages then, unless a client reads it before
+	until time.Time // when the tap stops keeping messages, unless a client reads it first
 	kept  []seen    // message n is at n % maxKept
-	count uint64    // messages kept so far; their numbers begin at 1
-	since uint64    // count when kept was made: older messages are gone
+	count uint64    // messages kept so far; their numbers start at 1
+	since uint64    // value of count when kept was allocated; older messages are gone
 	asked map[exchange]question
 }
 
 const (
-	tapLife  = 5 * time.Second
-	maxKept  = 8 << 10
-	maxAsked = 32 << 10  // requests without an answer; beyond it all are forgotten, and their answers lack PG, object and duration
-	maxTaken = 384 << 10 // most bytes of JSON in the answer to one Read
+	tapLife = 5 * time.Second
+	maxKept = 8 << 10
+	// maxAsked limits the tracked requests that have no reply yet. Beyond it all are forgotten, and their replies are
+	// shown without PG, object and duration.
+	maxAsked = 32 << 10
+	maxTaken = 384 << 10 // maximum bytes of JSON in the result of one Read
 
 	// TapCommand is the name of the command by which clients read a tap. The tap does not keep these messages.
 	TapCommand = "tap"
@@ -41,18 +43,18 @@ type seen struct {
 	peer     Peer
 	endpoint string
 	header   wire.Header
-	subject  wire.Subject  // of an answer: that of its request, and the result
-	took     time.Duration // of an answer: since the request; 0: the request was not seen
+	subject  wire.Subject  // for a reply, the subject of its request plus the result
+	took     time.Duration // for a reply, the time since the request; 0 if the request was not seen
 }
 
-// exchange identifies a request and its answer.
+// exchange identifies a request and its reply.
 type exchange struct {
 	session wire.SessionID
 	request uint64
 	sent    bool // the request was sent, not received
 }
 
-// question is a request that has no answer yet.
+// question is a request that has no reply yet.
 type question struct {
 	at      time.Time
 	subject wire.Subject
@@ -62,8 +64,8 @@ type question struct {
 type TapFilter struct {
 	Types  []wire.Type
 	PG     osdmap.PGID
-	HasPG  bool          // PG selects
-	Pool   osdmap.PoolID // of the PG
+	HasPG  bool          // whether to filter by PG
+	Pool   osdmap.PoolID // the PG's pool
 	Object string
 }
 
@@ -79,12 +81,12 @@ func (f *TapFilter) selects(v *seen) bool {
 type Tapped struct {
 	Next     uint64     `json:"next"` // number of the message at which to continue
 	Lost     uint64     `json:"lost"` // messages that were overwritten before this request
-	More     bool       `json:"more"` // there are further messages already
+	More     bool       `json:"more"` // more messages are already available
 	Messages []WireLine `json:"messages"`
 }
 
-// Read returns the messages from a number on that a filter selects. For the number 0 it returns none, but the number of the next
-// message. The tap keeps messages for some seconds after each Read.
+// Read returns the messages that a filter selects, starting at number from. If from is 0, it returns only the number of
+// the next message. The tap keeps messages for a few seconds after each Read.
 func (t *Tap) Read(from uint64, f *TapFilter) *Tapped {
 	selected, a := t.take(from, f)
 	for i := range selected {
@@ -124,14 +126,15 @@ func (v *seen) longestLine() int {
 	return 1024 + escaped*(len(v.subject.Object)+len(v.subject.Namespace))
 }
 
-// add completes a message, and keeps it if a client watches.
+// add completes a message, and keeps it if a client is watching.
 func (t *Tap) add(v *seen) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	matched := t.match(v)
 	switch {
 	case !t.wanted.Load() || v.subject.Command == TapCommand:
-	case !matched && (v.header.Type == wire.TypeCommand || v.header.Type == wire.TypeForward): // probably the answer to the first Read
+	// Probably the reply to the first Read.
+	case !matched && (v.header.Type == wire.TypeCommand || v.header.Type == wire.TypeForward):
 	case v.at.After(t.until):
 		t.wanted.Store(false)
 		t.kept, t.asked, t.since = nil, nil, t.count
@@ -144,7 +147,8 @@ func (t *Tap) add(v *seen) {
 	}
 }
 
-// match notes a request, and adds to an answer what its request was about. It returns false if the request was not seen.
+// match records a request, or copies a request's subject to its reply. It returns false for a reply whose request was
+// not seen.
 func (t *Tap) match(v *seen) bool {
 	h := &v.header
 	if h.Request == 0 {

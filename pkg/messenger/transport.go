@@ -11,7 +11,7 @@ type Pattern uint8
 // The patterns, in pairs: the dialling side, then the listening side.
 const (
 	Dealer Pattern = iota // sends requests to a Router
-	Router                // answers requests
+	Router                // replies to requests
 	Sub                   // receives hints from a Pub
 	Pub                   // publishes hints
 	Push                  // sends reports to a Pull
@@ -23,7 +23,7 @@ var patternNames = [...]string{"DEALER", "ROUTER", "SUB", "PUB", "PUSH", "PULL"}
 // String returns the socket type as ZMTP spells it.
 func (p Pattern) String() string { return patternNames[p] }
 
-// Transport makes the connections that sessions use. A connection is a stream of bytes in each direction. Its
+// Transport creates the connections that sessions use. A connection is a stream of bytes in each direction. Its
 // handshake agrees on ZMTP 3.0 with mechanism NULL, and after that it carries ZMTP frames.
 type Transport interface {
 	// Name returns the transport's name in configurations: "zmq" or "inproc".
@@ -39,8 +39,8 @@ type Transport interface {
 
 // Listener accepts connections.
 type Listener interface {
-	// Accept waits for a connection, and returns it before the handshake. After a temporary error, such as a
-	// lack of file descriptors, Accept may be called again. After Close it returns net.ErrClosed.
+	// Accept waits for a connection, and returns it before the handshake. After a temporary error, such as running out
+	// of file descriptors, Accept may be called again. After Close it returns net.ErrClosed.
 	Accept() (Conn, error)
 
 	// Endpoint returns the address to dial, with the port that was chosen.
@@ -51,25 +51,24 @@ type Listener interface {
 
 // Conn is one connection.
 type Conn interface {
-	// Handshake exchanges greeting and READY with the peer, checks every byte that the peer sends, and ends
-	// by the deadline. It is called once, before any other method. It takes as long as the peer likes, so the
-	// loop that accepts must not call it.
+	// Handshake exchanges greeting and READY with the peer, checks every byte that the peer sends, and returns by the
+	// deadline. It is called once, before any other method. The peer controls how long it takes, so the accept loop
+	// must not call it.
 	Handshake(deadline time.Time) error
 
 	// Read reads what the peer sent after the handshake. Only one goroutine may read.
 	Read(p []byte) (int, error)
 
-	// Writev writes a part of bufs, in order, and returns the number of bytes written. If nothing can be
-	// written now, it waits when wait is set, and otherwise returns 0. It returns as soon as some bytes are
-	// written, and never waits to write them all. Only one goroutine may write at a time. Writev changes
-	// neither the outer slice nor the bytes.
+	// Writev writes a prefix of bufs, in order, and returns the number of bytes written. If nothing can be written now,
+	// it blocks if wait is set, and otherwise returns 0. It returns as soon as some bytes are written, and never waits
+	// to write them all. Only one goroutine may write at a time. Writev changes neither the outer slice nor the bytes.
 	Writev(bufs [][]byte, wait bool) (int, error)
 
-	// Close ends the connection. Calls of Read and Writev in progress return an error. Close may be called
-	// more than once and at any time, also during the handshake.
+	// Close closes the connection. Read and Writev calls in progress return an error. Close may be called more than
+	// once and at any time, even during the handshake.
 	Close() error
 
-	// Local and Remote return the addresses of the two ends, for people to read.
+	// Local and Remote return the addresses of the two ends, for display.
 	Local() string
 	Remote() string
 }

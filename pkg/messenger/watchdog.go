@@ -12,18 +12,18 @@ import (
 type watchdog struct {
 	mu      sync.Mutex
 	all     map[watchedConn]*stalls
-	evicted watchedConn // the session that was closed to free memory, until it has ended; nil: there is none
+	evicted watchedConn // the session that was evicted to free memory, until it has finished closing; otherwise nil
 }
 
 // watchedConn is a connection that the watchdog can close.
 type watchedConn interface {
-	// progress returns how far each direction is.
+	// progress returns the progress in each direction.
 	progress() (in, out progress)
 	end(cause error)
 }
 
-// progress describes how far one direction is. item is the number of the frame or batch that is being moved, 0 if
-// none is. moved is the number of bytes moved so far.
+// progress is the progress of one direction. item is the number of the frame or batch being transferred, or 0 if there
+// is none. moved is the number of bytes transferred so far.
 type progress struct{ item, moved uint64 }
 
 type stalls struct{ in, out, credit stall }
@@ -35,11 +35,11 @@ type stall struct {
 	begun time.Time // when the item was first seen
 }
 
-// minProgress is the number of bytes that a peer must move in Limits.Stall to stay connected.
+// minProgress is the number of bytes that a peer must transfer within Limits.Stall to stay connected.
 const minProgress = wire.StallBytes
 
-// observe updates the stall with the current progress. The time starts again if enough bytes have moved, or
-// another item is being moved.
+// observe updates the stall with the current progress. The timer restarts if enough bytes have been transferred, or if
+// another item is being transferred.
 func (w *stall) observe(p progress, now time.Time) {
 	if p.item == 0 || p.item != w.item {
 		w.begun = now
@@ -49,10 +49,10 @@ func (w *stall) observe(p progress, now time.Time) {
 	w.progress, w.since = p, now
 }
 
-// stalledFor returns for how long the current item has moved less than minProgress.
+// stalledFor returns how long the current item has moved less than minProgress.
 func (w *stall) stalledFor(now time.Time) time.Duration { return now.Sub(w.since) }
 
-// runningFor returns the time since the current item began, however fast it moves. It returns 0 if that is
+// runningFor returns the time since the current item started, regardless of its transfer rate. It returns 0 if that is
 // below limit.
 func (w *stall) runningFor(now time.Time, limit time.Duration) time.Duration {
 	if d := now.Sub(w.begun); w.item != 0 && d >= limit {
@@ -116,12 +116,11 @@ func (w *watchdog) isSending() bool {
 	return false
 }
 
-// blockedFunc returns for how long a session has been blocked, and how many bytes it keeps from others.
+// blockedFunc returns how long a session has been blocked, and how many bytes it withholds from others.
 type blockedFunc func(s *Session, st *stalls, now time.Time) (time.Duration, int)
 
-// startEviction returns the session to close so that the others of its class get its memory: see mostBlocked.
-// It returns nil while the last session that it returned has not ended, because the memory of that one may be
-// enough.
+// startEviction returns the session to close so that the others of its class get its memory: see mostBlocked. It
+// returns nil until the previously returned session has finished closing, because that one may free enough memory.
 func (w *watchdog) startEviction(class wire.Class, shortest time.Duration, blocked blockedFunc) *Session {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -171,8 +170,8 @@ func (w *watchdog) mostBlocked(class wire.Class, shortest time.Duration, blocked
 	return worst
 }
 
-// runWatchdog closes connections that stall. It also closes the slowest session when the queues of a class
-// are full. While nothing is being moved or queued, it checks less often, because each check wakes the process.
+// runWatchdog closes connections that stall. It also closes the slowest session when the queues of a class are full.
+// While nothing is being transferred or queued, it checks less often, because each check wakes the process.
 func (m *Messenger) runWatchdog() {
 	every := min(max(m.limits.Stall/20, 5*time.Millisecond), 250*time.Millisecond)
 	pause := every
@@ -195,14 +194,14 @@ func (m *Messenger) runWatchdog() {
 			idle = idle && queued == 0
 		}
 		if pause = every; idle {
-			long := 4 * every // a second, by default; periodic work of package daemon begins at full seconds, too
+			long := 4 * every // a second by default; package daemon's periodic work is also aligned to whole seconds
 			pause = now.Truncate(long).Add(long).Sub(now)
 		}
 	}
 }
 
-// addPause moves the start times of all stalls by a time in which this process did not run, so that it does
-// not count against the peers.
+// addPause shifts the start times of all stalls by a period in which this process was not running, so that the pause
+// does not count against the peers.
 func (w *watchdog) addPause(lost time.Duration) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -213,8 +212,8 @@ func (w *watchdog) addPause(lost time.Duration) {
 	}
 }
 
-// restartOutput starts the time again after which the connection's output counts as stalled, because the peer
-// has a reason not to read.
+// restartOutput restarts the stall timer for a connection's output, because the peer has a legitimate reason not to
+// read.
 func (w *watchdog) restartOutput(c watchedConn) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -224,7 +223,8 @@ func (w *watchdog) restartOutput(c watchedConn) {
 	}
 }
 
-// stalled returns the connections that have stalled for at least limit. idle means that no connection moves anything.
+// stalled returns the connections that have stalled for at least limit. idle means that no connection is transferring
+// anything.
 func (w *watchdog) stalled(now time.Time, limit time.Duration) (found []watchedConn, idle bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -241,10 +241,10 @@ func (w *watchdog) stalled(now time.Time, limit time.Duration) (found []watchedC
 	return found, idle
 }
 
-// minBlocked returns for how long a session must be blocked before it can be closed in favour of others.
+// minBlocked returns how long a session must be blocked before it can be closed in favour of others.
 func (m *Messenger) minBlocked() time.Duration { return min(m.limits.Stall/10, 500*time.Millisecond) }
 
-// evictSlowest closes the session that keeps the most of the budget which s waits for.
+// evictSlowest closes the session that withholds the most of the budget that s is waiting for.
 func (m *Messenger) evictSlowest(s *Session) {
 	m.evict(s.class, m.minBlocked(), func(x *Session, st *stalls, now time.Time) (time.Duration, int) {
 		d, _ := x.blockedOutput(st, now)
@@ -252,8 +252,8 @@ func (m *Messenger) evictSlowest(s *Session) {
 	})
 }
 
-// blockedOutput returns for how long a session has written nothing of what is queued for its peer, and the
-// number of queued bytes.
+// blockedOutput returns how long a session has written nothing of what is queued for its peer, and the number of queued
+// bytes.
 func (s *Session) blockedOutput(st *stalls, now time.Time) (time.Duration, int) {
 	return max(st.out.stalledFor(now), st.credit.stalledFor(now)), s.queuedBytes()
 }

@@ -12,12 +12,12 @@ import (
 	"zeph/pkg/wire"
 )
 
-// wireLog writes every message as one JSON line, without body and bulk. It is for debugging, not for
-// production: it writes each line at once.
+// wireLog writes every message as one JSON line, without body and bulk. It is for debugging, not for production: it
+// writes each line unbuffered.
 type wireLog struct {
 	mu   sync.Mutex
 	enc  *json.Encoder
-	file *os.File // the file to close; nil: the writer belongs to the caller
+	file *os.File // the file to close; nil if the writer belongs to the caller
 }
 
 // WireLogVariable is the environment variable that names the log file for all messages of a process.
@@ -56,7 +56,8 @@ const (
 	logReceived direction = "received"
 )
 
-// WireLine describes a message, without its content. It is a line of the file that ZEPH_WIRE_LOG names, and what a Tap returns.
+// WireLine describes a message, without its content. It is a line of the file that ZEPH_WIRE_LOG names, and what a Tap
+// returns.
 type WireLine struct {
 	Time    time.Time `json:"time"`
 	Dir     direction `json:"dir"`
@@ -74,17 +75,17 @@ type WireLine struct {
 	Trace   uint64    `json:"trace,omitempty"`
 	Sealed  bool      `json:"sealed,omitempty"` // body and bulk were encrypted
 
-	// An answer has these fields from its request.
+	// A reply takes these fields from its request.
 	PG        string `json:"pg,omitempty"`
 	Namespace string `json:"namespace,omitempty"`
 	Object    string `json:"object,omitempty"`
 	Command   string `json:"command,omitempty"`
 
-	Result string `json:"result,omitempty"`  // of an answer: ok, or why the request failed
-	Took   int64  `json:"took_us,omitempty"` // of an answer: microseconds since the request; 0: the request was not seen
+	Result string `json:"result,omitempty"`  // for a reply: ok, or why the request failed
+	Took   int64  `json:"took_us,omitempty"` // for a reply: microseconds since the request; 0 if that was not seen
 }
 
-// log shows a message of a session to the wire log and to the tap. body is not encrypted.
+// log passes a session's message to the wire log and to the tap. body is not encrypted.
 func (s *Session) log(d direction, h *wire.Header, body []byte) {
 	if s.m.isWatched() {
 		s.m.watch(d, s.peer, s.class.String(), h, body)
@@ -135,7 +136,7 @@ func (v *seen) line() WireLine {
 func (l *wireLog) write(line WireLine) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.enc.Encode(line) // an error, such as a full disk, must not stop the messages
+	l.enc.Encode(line) // an error, such as a full disk, must not interrupt messaging
 }
 
 func flagNames(f wire.Flags) (names []string) {

@@ -2,17 +2,17 @@ package messenger
 
 import "time"
 
-// maxInline is the largest number of open calls at which a sender writes to the socket itself. With more, it
-// is faster to leave the writing to the flusher, which combines several messages into one system call.
+// maxInline is the maximum number of outstanding calls at which a sender writes to the socket itself. With more, it is
+// faster to leave the writing to the flusher, which combines several messages into one system call.
 const maxInline = 2
 
-// isQuiet reports whether the session has so few open calls that the sender should write by itself.
+// isQuiet reports whether the session has so few outstanding calls that the sender should do the write itself.
 func (s *Session) isQuiet() bool {
 	return s.pending.len() <= maxInline && s.in.unanswered.Load() <= maxInline
 }
 
-// unlockAndWrite releases mu, which must be held. Then it starts writing what is ready, and runs the
-// callbacks. If inline is set, it writes on this goroutine, as much as is possible without waiting.
+// unlockAndWrite releases mu, which must be held. Then it starts writing what is ready, and runs the callbacks. If
+// inline is set, it writes on this goroutine, as much as is possible without blocking.
 func (s *Session) unlockAndWrite(inline bool) {
 	due := s.callbacks
 	s.callbacks = nil
@@ -47,7 +47,7 @@ func (s *Session) startWriting(inline bool) *batch {
 	if (inline || s.corked) && s.ready.isSealed() {
 		return s.takeReady()
 	}
-	s.token <- nil // this never blocks: only the goroutine that took the token puts it into the channel
+	s.token <- nil // this never blocks: only the goroutine that took the token sends it on the channel
 	return nil
 }
 
@@ -62,9 +62,8 @@ func (s *Session) takeReady() *batch {
 	return b
 }
 
-// write writes a batch. If wait is set, it goes on with everything that becomes ready in the meantime. The
-// caller has the token. write gives it up when nothing is left, or passes it to the flusher when it would
-// have to wait.
+// write writes a batch. If wait is set, it continues with everything that becomes ready in the meantime. The caller has
+// the token. write gives it up when nothing is left, or passes it to the flusher when it would block.
 func (s *Session) write(b *batch, wait bool) {
 	for b != nil {
 		b.sealNext()
@@ -118,7 +117,8 @@ func (s *Session) afterWrite(b *batch, n, settled int, wait bool) *batch {
 	return nil
 }
 
-// awaitDrained waits until another goroutine has written what is ready, but not for a peer that does not read.
+// awaitDrained waits until another goroutine has written what is ready. It gives up after Limits.Linger, in case the
+// peer is not reading.
 func (s *Session) awaitDrained() {
 	s.mu.Lock()
 	if s.state != open || !s.writing {
@@ -139,7 +139,7 @@ func (s *Session) awaitDrained() {
 	}
 }
 
-// runFlusher writes whatever other goroutines cannot write without waiting. It runs until the session ends.
+// runFlusher writes whatever other goroutines cannot write without blocking. It runs until the session closes.
 func (s *Session) runFlusher() {
 	for {
 		select {
@@ -158,8 +158,8 @@ func (s *Session) runFlusher() {
 	}
 }
 
-// acceptToken returns the batch that was passed with the token, or what is ready if none was. It returns nil
-// if the session has ended.
+// acceptToken returns the batch that was passed with the token, or what is ready if none was. It returns nil if the
+// session has closed.
 func (s *Session) acceptToken(b *batch) *batch {
 	s.mu.Lock()
 	hasEnded := s.state == ended
@@ -174,8 +174,8 @@ func (s *Session) acceptToken(b *batch) *batch {
 	return b
 }
 
-// cork keeps messages back until uncork writes them together. The reading goroutine calls it before it
-// handles what has arrived, so that the answers go out in one piece.
+// cork holds messages back until uncork writes them together. The reading goroutine calls it before it handles what has
+// arrived, so that the replies go out in one write.
 func (s *Session) cork() {
 	s.mu.Lock()
 	s.corked, s.in.receivedAt = true, time.Now()
