@@ -9,14 +9,15 @@ import (
 	"unsafe"
 )
 
-// lastDataReceived is the offset of a field in struct tcp_info: the time since the newest data arrived, in milliseconds.
+// lastDataReceived is the offset of a field in struct tcp_info: the time since the newest data arrived, in
+// milliseconds.
 const lastDataReceived = 52
 
-// tick is the longest unit in which Linux measures that time. The result may be one unit too long.
+// tick is the coarsest granularity with which Linux measures that time. The result may be one tick too high.
 const tick = 10 * time.Millisecond
 
-// SinceArrival implements messenger.ArrivalClock. It returns 0 for times that are shorter than two ticks, and for sockets other than
-// TCP.
+// SinceArrival implements messenger.ArrivalClock. It returns 0 for times that are shorter than two ticks, and for
+// sockets other than TCP.
 func (c *conn) SinceArrival() time.Duration {
 	tcp, ok := c.net.(*net.TCPConn)
 	if !ok {
@@ -28,7 +29,7 @@ func (c *conn) SinceArrival() time.Duration {
 	}
 	var info [lastDataReceived/4 + 1]uint32
 	size := uint32(unsafe.Sizeof(info))
-	_ = raw.Control(func(fd uintptr) { // after an error info stays zero
+	_ = raw.Control(func(fd uintptr) { // on error, info stays zero
 		syscall.RawSyscall6(syscall.SYS_GETSOCKOPT, fd, syscall.IPPROTO_TCP, syscall.TCP_INFO,
 			uintptr(unsafe.Pointer(&info)), uintptr(unsafe.Pointer(&size)), 0)
 	})

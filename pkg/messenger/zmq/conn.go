@@ -49,8 +49,8 @@ func (c *conn) Handshake(deadline time.Time) error {
 	return nil
 }
 
-// handshake lets the library do its handshake through a guard. After that, the library has no goroutine and
-// no reference to the connection.
+// handshake lets the library perform its handshake through a guard. Afterwards the library has no goroutine and no
+// reference to the connection.
 func (c *conn) handshake(deadline time.Time) error {
 	if deadline.IsZero() {
 		return errors.New("no deadline was given")
@@ -69,7 +69,7 @@ func (c *conn) handshake(deadline time.Time) error {
 	return withoutAddress(c.net.SetDeadline(time.Time{}))
 }
 
-// AwaitPeer waits until the peer has sent something, or the connection has ended. It reads nothing.
+// AwaitPeer waits until the peer has sent something, or the connection has closed. It reads nothing.
 func (c *conn) AwaitPeer() error { return waitForByte(c.net) }
 
 // Silent reports whether there is nothing to read.

@@ -1,18 +1,18 @@
-// Package zmq makes connections that speak ZeroMQ, over TCP and Unix sockets. It implements
-// messenger.Transport, and is the only package that imports the library zmq4.
+// Package zmq provides connections that speak ZeroMQ, over TCP and Unix sockets. It implements messenger.Transport, and
+// is the only package that imports the zmq4 library.
 //
 //	peer ── greeting ──▶ guard ── greeting ──▶ zmq4.Open      Handshake, with a deadline
 //	peer ── READY ─────▶ guard ── READY ─────▶ zmq4.Open
 //	peer ── frames ───────────────────────────▶ Conn.Read     after the handshake
 //	peer ◀─────────────────────────────────────  Conn.Writev
 //
-// The library trusts its peers. An invalid frame length, a property that exceeds its frame or an unknown
-// socket type ends the process, and a silent peer blocks it for ever. So during the handshake a guard stands
-// between the peer and the library. It reads the greeting and one READY, checks every byte, and passes on only
-// what it has checked. After the handshake the library is not used, and bytes go directly to and from the socket.
+// The library trusts its peers. An invalid frame length, a property that exceeds its frame or an unknown socket type
+// crashes the process, and a silent peer blocks it forever, so during the handshake a guard sits between the peer and
+// the library. The guard reads the greeting and one READY, checks every byte, and passes on only what it has checked.
+// After the handshake the library is not used, and bytes go directly to and from the socket.
 //
-// The connections use ZMTP 3.0 with the mechanism NULL. The other end may be a socket of libzmq or zmq4. The
-// identity in READY must have a valid length, and is otherwise ignored.
+// The connections use ZMTP 3.0 with the NULL mechanism. The other end may be a socket of libzmq or zmq4. The identity
+// in READY must have a valid length, and is otherwise ignored.
 //
 // # Endpoints
 //
@@ -22,14 +22,14 @@
 //	ipc:///run/zeph/osd.0   a Unix socket that only its owner can use
 //	ipc://                  a Unix socket in a new directory; only for listening
 //	ipc://@zeph-osd.0       an abstract Unix socket (Linux), which every user of the machine can dial
-//	fd://3                  a listening socket that this process was started with
+//	fd://3                  a listening socket that this process inherited
 //
 // When a socket file already exists, Listen replaces it if no process listens there. If one does, or if the file
 // is not a socket, Listen returns an error.
 //
 // # Files
 //
-//	transport.go, settings.go, endpoint.go   the Transport, its settings, and how endpoints are written
+//	transport.go, settings.go, endpoint.go   the Transport, its settings, and endpoint syntax
 //	listener.go, conn.go                     accepting, and one connection
 //	guard.go, greeting.go, ready.go,         the handshake
 //	property.go

@@ -10,8 +10,7 @@ import (
 	"syscall"
 )
 
-// inheritListener returns the listener of a socket that this process was started with. It does not close
-// descriptors of other kinds.
+// inheritListener returns the listener for an inherited socket. It does not close descriptors of other kinds.
 func inheritListener(fd int) (net.Listener, error) {
 	if err := listening(fd); err != nil {
 		return nil, fmt.Errorf("descriptor %d: %w", fd, err)

@@ -6,9 +6,9 @@ import (
 	"unsafe"
 )
 
-// minRetransmits is the number of timeouts in a row, without a new acknowledgement, from which on packets
-// count as lost. The first timeouts are 0.2, 0.6 and 1.4 s after the packet. On a link that is only slow, the
-// timeouts are longer, and acknowledgements arrive between them.
+// minRetransmits is the number of consecutive retransmission timeouts, without a new acknowledgement, at which packets
+// count as lost. The first timeouts fire 0.2, 0.6 and 1.4 s after the packet. On a link that is merely slow, the
+// timeouts are longer and acknowledgements arrive between them.
 const minRetransmits = 2
 
 // Unacknowledged implements messenger.Gauge. It returns zero for sockets other than TCP.

@@ -18,12 +18,11 @@ import (
 //	    33    31  anything
 const greetingSize = 64
 
-// mechanism is the padded name of the mechanism NULL.
+// mechanism is the padded name of the NULL mechanism.
 var mechanism = append([]byte("NULL"), make([]byte, 16)...)
 
-// readGreeting reads a greeting, and checks each piece when it arrives. It cannot wait for all of it: some
-// peers send the rest only after they have seen our greeting, and a peer that does not speak ZMTP may never
-// send as much.
+// readGreeting reads a greeting, and checks each part as it arrives. It cannot wait for all of it: some peers send the
+// rest only after they have seen our greeting, and a peer that does not speak ZMTP may never send that many bytes.
 func readGreeting(r io.Reader) ([]byte, error) {
 	var greeting [greetingSize]byte
 	for got := 0; got < greetingSize; {
@@ -39,7 +38,7 @@ func readGreeting(r io.Reader) ([]byte, error) {
 	return greeting[:], nil
 }
 
-// checkGreeting returns an error if b cannot be the beginning of a valid greeting.
+// checkGreeting returns an error if b cannot be a prefix of a valid greeting.
 func checkGreeting(b []byte) error {
 	if len(b) > 0 && b[0] != 0xFF || len(b) > 9 && b[9] != 0x7F {
 		return fmt.Errorf("not ZMTP: begins with %q", b[:min(len(b), 10)])

@@ -10,16 +10,16 @@ import (
 	"zeph/pkg/messenger"
 )
 
-// guard is the connection that the library uses for the handshake. It passes on what the library writes. What
-// the library reads was read and checked by the guard before. The guard reads nothing behind READY, so that
-// Conn.Read gets all that follows.
+// guard is the connection that the library uses for the handshake. Writes pass straight through, while reads return
+// only bytes that the guard has already validated. The guard reads nothing past READY, so that Conn.Read gets
+// everything that follows.
 type guard struct {
 	net.Conn
-	pattern messenger.Pattern // of this side
+	pattern messenger.Pattern // this side's socket type
 
 	stage   int
 	checked []byte // bytes that the library may read
-	err     error  // why the handshake failed; nil: the guard found no fault
+	err     error  // why the handshake failed; nil if the guard found nothing wrong
 }
 
 func (g *guard) Read(p []byte) (int, error) {

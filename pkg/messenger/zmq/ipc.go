@@ -15,11 +15,11 @@ import (
 // socketFile is the file of a Unix socket that this process listens on.
 type socketFile struct {
 	path string
-	made os.FileInfo // the file after its creation, to recognize it
-	dir  string      // directory that was made for the file; empty: none
+	made os.FileInfo // the file as created, so that it can be recognized later
+	dir  string      // directory that was created for the file, if any
 }
 
-// listenIPC listens on a path or on an abstract name. If path is empty, it makes a directory for the socket.
+// listenIPC listens on a path or on an abstract name. If path is empty, it creates a directory for the socket.
 func listenIPC(path string) (net.Listener, *socketFile, error) {
 	if path != "" && path[0] == '@' {
 		sock, err := listenUnix(path)
@@ -40,9 +40,9 @@ func listenIPC(path string) (net.Listener, *socketFile, error) {
 	return sock, file, nil
 }
 
-// listen creates the socket file. If there is one that no process listens on, it replaces that. The directory
-// is locked meanwhile. Otherwise two processes that start at the same time could take each other's new socket
-// for a stale one.
+// listen creates the socket file, replacing a stale one that no process listens on. It locks the directory meanwhile,
+// because otherwise two processes that start at the same time could each mistake the other's new socket for a stale
+// one.
 func (f *socketFile) listen() (net.Listener, error) {
 	defer lockDir(filepath.Dir(f.path))()
 	sock, err := listenUnix(f.path)
@@ -62,7 +62,7 @@ func (f *socketFile) listen() (net.Listener, error) {
 	return sock, nil
 }
 
-// listenUnix listens on a path. It does not remove the file at the end, because socketFile does that.
+// listenUnix listens on a path. It does not remove the file on close, because socketFile does that.
 func listenUnix(path string) (net.Listener, error) {
 	lc := net.ListenConfig{Control: restrictMode}
 	sock, err := lc.Listen(context.Background(), "unix", path)
@@ -73,7 +73,7 @@ func listenUnix(path string) (net.Listener, error) {
 	return sock, nil
 }
 
-// makePrivate lets only the owner use the socket at path. It returns the file's information.
+// makePrivate restricts the socket at path to its owner. It returns the file's information.
 func makePrivate(path string) (os.FileInfo, error) {
 	if err := os.Chmod(path, 0o600); err != nil {
 		return nil, err
@@ -81,8 +81,8 @@ func makePrivate(path string) (os.FileInfo, error) {
 	return os.Lstat(path)
 }
 
-// answerTimeout is the longest time to wait for a connection to a socket file. The kernel makes it, so a busy
-// process does not delay it.
+// answerTimeout is the timeout for connecting to a socket file. The kernel completes the connection, so a busy process
+// does not delay it.
 const answerTimeout = time.Second
 
 // removeStale removes a socket file that no process listens on. Any other file is an error.

@@ -8,22 +8,20 @@ import (
 	"time"
 )
 
-// restrictMode lets only the owner use a socket. It runs before the socket is bound. On Linux, the socket
-// file has this mode from the beginning. Elsewhere it gets it from makePrivate.
+// restrictMode restricts a socket to its owner. It runs before the socket is bound. On Linux, the socket file has this
+// mode from the start. Elsewhere it gets it from makePrivate.
 func restrictMode(_, _ string, sock syscall.RawConn) error {
 	return sock.Control(func(fd uintptr) { _ = syscall.Fchmod(int(fd), 0o600) })
 }
 
-// lockWait is the longest time to wait for the lock of a directory, and lockPause the time between two
-// attempts.
+// lockWait is the timeout for locking a directory, and lockPause is the delay between attempts.
 const (
 	lockWait  = time.Second
 	lockPause = 5 * time.Millisecond
 )
 
-// lockDir locks a directory against other processes that start to listen in it, and returns a function that
-// unlocks it. The lock is only a precaution: if the directory cannot be locked within lockWait, it is used
-// without.
+// lockDir locks a directory against other processes that start to listen in it, and returns a function that unlocks it.
+// The lock is only a precaution: if the directory cannot be locked within lockWait, it is used unlocked.
 func lockDir(dir string) (unlock func()) {
 	f, err := os.Open(dir)
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 // one.
 type listener struct {
 	sock     net.Listener
-	file     *socketFile // the file to remove in Close; nil: none
+	file     *socketFile // the file to remove in Close, if any
 	settings Settings
 	pattern  messenger.Pattern
 

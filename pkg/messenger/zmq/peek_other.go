@@ -4,7 +4,7 @@ package zmq
 
 import "net"
 
-// waitForByte returns at once: this system cannot wait for data without reading it.
+// waitForByte returns immediately, because this system cannot wait for data without reading it.
 func waitForByte(net.Conn) error { return nil }
 
 // hasByte returns true, because the answer is unknown.

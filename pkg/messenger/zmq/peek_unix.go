@@ -35,7 +35,7 @@ func hasByte(c net.Conn) bool {
 	return err == nil && failed == nil
 }
 
-// peek looks for a byte without waiting. If there is none yet, the error is syscall.EAGAIN.
+// peek looks for a byte without blocking. If there is none yet, the error is syscall.EAGAIN.
 func peek(fd uintptr) error {
 	for {
 		var b [1]byte

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Properties that ZMTP defines. Upper and lower case mean the same in their names.
+// Properties that ZMTP defines. Their names are case-insensitive.
 const (
 	keySocketType = "Socket-Type"
 	keyIdentity   = "Identity"

@@ -8,18 +8,19 @@ import (
 	"unsafe"
 )
 
-// Go's runtime has a thread that watches for goroutines in long system calls. Each ordinary system call wakes it if it
-// sleeps, and then it wakes up every 20 microseconds for a while. For an OSD with few requests at a time, that was half
-// of its processor time. Reads and writes of sockets never wait, so they can do without (RawSyscall) if they are short.
+// The Go runtime has a thread (sysmon) that watches for goroutines in long system calls. Every ordinary system call
+// wakes it if it is asleep, after which it polls every 20 microseconds for a while. For an OSD with few concurrent
+// requests, that cost half of its CPU time. Socket reads and writes never block, so short ones can bypass the runtime
+// with RawSyscall.
 
-// maxRaw is the most bytes of a system call that the runtime does not notice. To copy them takes at most some ten microseconds. Until
-// then, the thread's other goroutines and the garbage collector wait.
+// maxRaw is the maximum number of bytes that a raw system call transfers. Copying them takes at most a few tens of
+// microseconds, during which the thread's other goroutines and the garbage collector have to wait.
 const maxRaw = 128 << 10
 
 // reader reads from the socket. Only one goroutine may use it at a time.
 type reader struct {
 	sock    syscall.RawConn
-	attempt func(fd uintptr) (done bool) // the method try; storing it avoids an allocation for each read
+	attempt func(fd uintptr) (done bool) // the try method, stored to avoid an allocation per read
 
 	// Argument and results of the current call.
 	p   []byte

@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/messenger"
 )
 
-// maxReady is the longest body of a READY that is accepted, in bytes. Real ones have about fifty bytes.
+// maxReady is the maximum accepted size of a READY's body, in bytes. Real ones are about fifty bytes.
 const maxReady = 4 << 10
 
 // Flags in the first byte of a frame.
@@ -39,8 +39,8 @@ func readReady(r io.Reader, ours messenger.Pattern) (string, error) {
 	return socketType, nil
 }
 
-// partners has the socket types that may be at the other end. ZMTP allows more, such as REQ with ROUTER, but
-// a session is not possible with those.
+// partners lists the socket types that may be at the other end. ZMTP allows more, such as REQ with ROUTER, but a
+// session is not possible with those.
 var partners = map[messenger.Pattern][]string{
 	messenger.Dealer: {"ROUTER"},
 	messenger.Router: {"DEALER"},

@@ -13,48 +13,47 @@ import (
 
 // Settings configure the sockets. A zero field means its default.
 type Settings struct {
-	// TCP keepalive: when a peer has been silent for KeepaliveIdle (default 10 s), the kernel sends a probe
-	// every KeepaliveInterval (5 s). After KeepaliveCount (3) probes without an answer, it closes the
-	// connection. The kernel counts in seconds, so fractions are rounded up. Unix sockets do not need this,
-	// because the kernel knows when the other process ends.
+	// TCP keepalive: when a peer has been silent for KeepaliveIdle (default 10 s), the kernel sends a probe every
+	// KeepaliveInterval (5 s). After KeepaliveCount (3) probes without a response, it closes the connection. The kernel
+	// counts in seconds, so fractions are rounded up. Unix sockets do not need this, because the kernel knows when the
+	// other process exits.
 	KeepaliveIdle     time.Duration
 	KeepaliveInterval time.Duration
 	KeepaliveCount    int
 
-	// Unacknowledged is the longest time for which sent data may stay without an acknowledgement. After that
-	// the connection ends, and the messenger can make a new one. The default is 5 s, the time after which a
-	// peer that does not read is disconnected. The setting works only on Linux. There it also ends
-	// connections whose first keepalive probe has no answer when the second one is due.
+	// Unacknowledged is how long sent data may remain unacknowledged before the connection is closed, so that the
+	// messenger can open a new one. The default is 5 s, the time after which a peer that does not read is disconnected.
+	// The setting works only on Linux, where it also closes connections whose first keepalive probe is still unanswered
+	// when the second is due.
 	Unacknowledged time.Duration
 
 	// Nagle lets the kernel hold back small writes until the peer has acknowledged the previous one. It is
 	// off by default, because the messenger combines small messages itself.
 	Nagle bool
 
-	// SendBuffer is the size of the socket's send buffer in bytes; default 256 KiB. Linux doubles it. It
-	// limits the number of bytes that can be sent in one round trip, and so the speed. On short distances,
-	// this size moves large messages a third faster than the size that the kernel chooses: that one grows
-	// until the data no longer fits into the processor's caches (BenchmarkBuffers). On long distances,
-	// KernelSize is faster.
+	// SendBuffer is the size of the socket's send buffer in bytes; default 256 KiB. Linux doubles it. It limits the
+	// number of bytes that can be sent in one round trip, and thus the throughput. On low-latency links, this size
+	// transfers large messages a third faster than the kernel's autotuned size, which grows until the data no longer
+	// fits in the CPU caches (BenchmarkBuffers). On high-latency links, KernelSize is faster.
 	SendBuffer int
 
 	// ReceiveBuffer is the size of the socket's receive buffer in bytes. The default is KernelSize, because
 	// no fixed size was faster.
 	ReceiveBuffer int
 
-	// DialTimeout is the longest time for a dial, in addition to the deadline of its context. The default of
-	// 4 s is enough for two lost packets: the kernel repeats a SYN after 1 s and 3 s.
+	// DialTimeout limits each dial, in addition to the deadline of its context. The default of 4 s is enough for two
+	// lost packets: the kernel retransmits a SYN after 1 s and 3 s.
 	DialTimeout time.Duration
 
-	// Dial makes the TCP connections; nil: use net.Dialer. Programs can set it to dial from another network,
-	// or to measure or delay the traffic. Its context ends after DialTimeout.
+	// Dial opens the TCP connections; if it is nil, net.Dialer is used. Programs can set it to dial from another
+	// network, or to measure or delay the traffic. Its context expires after DialTimeout.
 	Dial func(ctx context.Context, network, addr string) (net.Conn, error)
 }
 
-// KernelSize, as the size of a buffer, lets the kernel choose the size and adapt it.
+// KernelSize, used as a buffer size, lets the kernel autotune the buffer.
 const KernelSize = -1
 
-// Validate returns an error that names everything that is wrong with the settings.
+// Validate returns an error that lists everything that is wrong with the settings.
 func (s Settings) Validate() error {
 	return errors.Join(
 		checkRange("KeepaliveIdle", s.KeepaliveIdle, 0, mostKeepalive),

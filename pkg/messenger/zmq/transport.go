@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/messenger"
 )
 
-// transport makes connections that have the same settings.
+// transport creates connections that share the same settings.
 type transport struct {
 	settings    Settings
 	settingsErr error // from Settings.Validate; Listen and Dial return it
@@ -97,8 +97,8 @@ func (s Settings) connect(ctx context.Context, a address) (net.Conn, error) {
 	return s.Dial(ctx, a.network, a.addr)
 }
 
-// withoutAddress removes the operation and the addresses from an error of package net. The caller adds the
-// endpoint, which says the same.
+// withoutAddress removes the operation and the addresses from an error of package net. The caller adds the endpoint,
+// which carries the same information.
 func withoutAddress(err error) error {
 	var op *net.OpError
 	if errors.As(err, &op) && op.Err != nil {

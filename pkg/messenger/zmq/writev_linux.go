@@ -11,7 +11,7 @@ const (
 	maxBytes   = 1 << 20
 )
 
-// batch is the array of buffers for writev(2). It is reused for the next call.
+// batch is the array of buffers for writev(2). It is reused across calls.
 type batch struct{ iov []syscall.Iovec }
 
 // write makes one system call, with as many of the buffers as are allowed. The first buffer must not be
@@ -32,7 +32,7 @@ func (b *batch) write(fd int, bufs [][]byte) (int, error) {
 	return int(n), nil
 }
 
-// fill sets the array, and returns how many bytes the buffers have.
+// fill populates the array, and returns the total size of its buffers.
 func (b *batch) fill(bufs [][]byte) (size int) {
 	b.iov = b.iov[:0]
 	left := maxBytes

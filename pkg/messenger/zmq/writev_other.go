@@ -4,11 +4,10 @@ package zmq
 
 import "net"
 
-// chunk is the number of bytes to write at a time, because a write waits until there is space for all of
-// them.
+// chunk is the number of bytes to write at a time, because a write blocks until there is space for all of them.
 const chunk = 64 << 10
 
-// writer writes through package net, which cannot write without waiting. So without wait, it writes nothing.
+// writer writes through package net, which cannot write without blocking, so it writes nothing unless wait is set.
 type writer struct{ net net.Conn }
 
 func (w *writer) init(nc net.Conn) error {

@@ -8,11 +8,11 @@ import (
 	"syscall"
 )
 
-// writer writes to the socket directly, through the poller of package net. A net.Conn can neither write
-// without waiting nor return after a part of the bytes. Only one goroutine may use it at a time.
+// writer writes to the socket directly, through the poller of package net. A net.Conn can neither write without
+// blocking nor return after a partial write. Only one goroutine may use it at a time.
 type writer struct {
 	sock    syscall.RawConn
-	attempt func(fd uintptr) (done bool) // the method try; storing it avoids an allocation for each write
+	attempt func(fd uintptr) (done bool) // the try method, stored to avoid an allocation per write
 	batch   batch
 
 	// Arguments and results of the current call.
