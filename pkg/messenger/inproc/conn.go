@@ -24,7 +24,7 @@ type conn struct {
 	once         sync.Once
 }
 
-// connect makes the two ends of a connection to an endpoint. near is the end that dialled.
+// connect creates the two ends of a connection to an endpoint. near is the end that dialled.
 func connect(endpoint string, number int, dials, listens messenger.Pattern) (near, far *conn) {
 	there, back := newPipe(), newPipe()
 	dialler := endpoint + "#" + strconv.Itoa(number)
@@ -102,7 +102,7 @@ func (c *conn) Close() error {
 	return nil
 }
 
-// Local returns the endpoint. On the side that dialled, a number follows it.
+// Local returns the endpoint. On the side that dialled, it has a numeric suffix.
 func (c *conn) Local() string { return c.local }
 
 // Remote returns the other end's Local.

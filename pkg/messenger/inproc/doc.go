@@ -1,11 +1,11 @@
-// Package inproc connects messengers within one process, without sockets. Go tests use it, also for whole
+// Package inproc connects messengers within one process, without sockets. Go tests use it, including to run whole
 // clusters in one process.
 //
 //	dialled Conn ── Writev ──▶ pipe, at most 256 KiB ──▶ Read ── accepted Conn
 //	             ◀── Read ──── pipe, at most 256 KiB ◀── Writev ──
 //
-// Each Transport is a separate network: a listener of one cannot be reached from another. An endpoint is
-// inproc://NAME. Listening at inproc:// or inproc://* chooses a free name.
+// Each Transport is a separate network: a listener of one cannot be reached from another. An endpoint is inproc://NAME.
+// Listening on inproc:// or inproc://* chooses a free name.
 //
 // As with TCP, a full pipe blocks its writer, an empty one blocks its reader, and both ends learn when the
 // connection is closed. The handshake compares the patterns of the two ends, and sends no bytes. Goroutines

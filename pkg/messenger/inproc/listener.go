@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/messenger"
 )
 
-// backlog is the number of connections that can wait to be accepted. After that, Dial waits, too.
+// backlog is the number of connections that can wait to be accepted. Beyond it, Dial blocks.
 const backlog = 128
 
 type listener struct {

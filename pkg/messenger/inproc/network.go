@@ -11,7 +11,7 @@ import (
 	"zeph/pkg/messenger"
 )
 
-// network has the listeners of one Transport, by name.
+// network holds the listeners of one Transport, by name.
 type network struct {
 	mu        sync.Mutex
 	listeners map[string]*listener
@@ -57,8 +57,8 @@ func (n *network) free() string {
 	}
 }
 
-// Dial connects to an endpoint. If there is no listener, the error is syscall.ECONNREFUSED. If the listener's
-// backlog is full, Dial waits until ctx ends.
+// Dial connects to an endpoint. If there is no listener, the error is syscall.ECONNREFUSED. If the listener's backlog
+// is full, Dial waits until ctx is done.
 func (n *network) Dial(ctx context.Context, endpoint string, p messenger.Pattern) (messenger.Conn, error) {
 	name, err := parse(endpoint)
 	if err != nil {

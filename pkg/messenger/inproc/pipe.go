@@ -9,9 +9,9 @@ import (
 
 // pipe carries bytes from one goroutine to another, without locks.
 //
-// It begins with a small ring. A writer that finds the ring full continues in a larger one, up to maxRing.
-// The reader follows when it has emptied the smaller ring. So a connection that carries little data needs
-// little memory.
+// It starts with a small ring buffer. A writer that finds the ring full moves on to a larger one, up to maxRing, and
+// the reader follows once it has drained the smaller ring. A connection that carries little data therefore needs little
+// memory.
 type pipe struct {
 	writing *ring // where the writer is
 	reading *ring // where the reader is: the same ring, or one from which next leads to the writer's
@@ -21,7 +21,7 @@ type pipe struct {
 	writerGone         atomic.Bool
 }
 
-// The sizes of the first and the last ring in bytes, and the factor between two rings.
+// The sizes of the first and the last ring in bytes, and the growth factor from one ring to the next.
 const (
 	minRing = 4 << 10
 	maxRing = 256 << 10
@@ -39,7 +39,7 @@ func (p *pipe) read(b []byte) (int, error) {
 		return 0, nil
 	}
 	for {
-		ended := p.writerGone.Load() // this must be read first, so that bytes written before the end are not lost
+		ended := p.writerGone.Load() // read this first, so that bytes written before the close are not lost
 		if p.readerGone.Load() {
 			return 0, net.ErrClosed
 		}
@@ -58,7 +58,7 @@ func (p *pipe) read(b []byte) (int, error) {
 // writer has left.
 func (p *pipe) take(b []byte) int {
 	for {
-		next := p.reading.next.Load() // this must be read first: if it is set, nothing more was written to this ring
+		next := p.reading.next.Load() // read this first: if it is set, nothing more is written to this ring
 		n := p.reading.take(b)
 		if n > 0 || next == nil {
 			return n
@@ -72,8 +72,7 @@ func (p *pipe) idle() bool {
 	return p.reading.empty() && p.reading.next.Load() == nil && !p.writerGone.Load() && !p.readerGone.Load()
 }
 
-// write writes the bytes for which there is space, in order. If there is space for none, it waits when wait
-// is set.
+// write writes the bytes for which there is space, in order. If there is space for none, it blocks if wait is set.
 func (p *pipe) write(bufs [][]byte, wait bool) (int, error) {
 	for {
 		switch {
@@ -108,7 +107,7 @@ func (p *pipe) put(bufs [][]byte) (n int, more bool) {
 	return n, false
 }
 
-// grow continues in a larger ring. It returns false if this is the largest.
+// grow moves the writer to a larger ring. It returns false if the current one is the largest.
 func (p *pipe) grow() bool {
 	size := len(p.writing.buf)
 	if size >= maxRing {

@@ -2,15 +2,15 @@ package inproc
 
 import "sync/atomic"
 
-// ring is a buffer that one goroutine writes and another one reads. written and taken count all their bytes
-// so far. Each goroutine changes its count only after it has copied the bytes, so the other one never uses
-// them too early.
+// ring is a buffer that one goroutine writes and another one reads. written and taken are running byte totals. Each
+// goroutine advances its total only after it has copied the bytes, so the other one never uses them too early.
 type ring struct {
 	buf     []byte // its length is a power of two
 	written atomic.Uint64
 	_       [48]byte // keeps the two counts in different cache lines
 	taken   atomic.Uint64
-	next    atomic.Pointer[ring] // the ring in which the writer continued; once it is set, nothing more is written to this one
+	// next is the ring that the writer moved on to. Once it is set, nothing more is written to this one.
+	next atomic.Pointer[ring]
 }
 
 func newRing(size int) *ring { return &ring{buf: make([]byte, size)} }

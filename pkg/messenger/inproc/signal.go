@@ -2,7 +2,7 @@ package inproc
 
 import "sync/atomic"
 
-// signal lets a goroutine wait for a change that another goroutine makes. While none waits, a wake costs only
+// signal lets a goroutine wait for a change that another goroutine makes. While no one is waiting, a wake costs only
 // one atomic load.
 type signal struct {
 	waiting atomic.Bool
@@ -11,8 +11,8 @@ type signal struct {
 
 func newSignal() signal { return signal{token: make(chan struct{}, 1)} }
 
-// wait returns when still returns false, or after a wake. Sometimes it returns without a reason, so the
-// caller must check again. It never misses a wake that follows a change of the result of still.
+// wait returns when still returns false, or after a wake. It may return spuriously, so the caller must check again. It
+// never misses a wake that follows a change of the result of still.
 func (s *signal) wait(still func() bool) {
 	s.waiting.Store(true)
 	if still() {
