@@ -1,4 +1,4 @@
-// Package backend makes a transport from its name in a configuration.
+// Package backend creates a transport from its name in a configuration.
 package backend
 
 import (
@@ -31,9 +31,8 @@ func Names() []string {
 	return names
 }
 
-// Named makes the transport with the given name; the empty name means Default. Only transports with sockets
-// use the settings. Each inproc transport is a separate network, so messengers that are to reach each other
-// must share one.
+// Named creates the transport with the given name; the empty name means Default. Only transports with sockets use the
+// settings. Each inproc transport is a separate network, so messengers that need to reach each other must share one.
 func Named(name string, s zmq.Settings) (messenger.Transport, error) {
 	if name == "" {
 		name = Default
