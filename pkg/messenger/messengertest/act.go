@@ -11,7 +11,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// do carries out a command by calling the node's messenger.
+// do executes a command by calling the node's messenger.
 func (n *node) do(c *script.Command) error {
 	switch c.Verb {
 	case script.Hold:
@@ -53,7 +53,7 @@ var classes = []string{"control", "data", "bulk", "heartbeat"}
 
 func (n *node) useLink(c *script.Command, l *messenger.Link) error {
 	switch c.Verb {
-	case script.Link: // the link was made above
+	case script.Link: // the link was created above
 	case script.Wake:
 		l.Wake()
 	case script.Drop:
@@ -76,7 +76,7 @@ func (n *node) useLink(c *script.Command, l *messenger.Link) error {
 	return nil
 }
 
-// each makes one message for each id of a command, and then passes them to do. Making them first keeps the
+// each builds one message for each of a command's ids, and then passes them to do. Building them first keeps the
 // sending fast.
 func (n *node) each(c *script.Command, event string, do func(int, *messenger.Message) error) error {
 	var all []*messenger.Message
@@ -95,7 +95,7 @@ func (n *node) each(c *script.Command, event string, do func(int, *messenger.Mes
 	return nil
 }
 
-// message makes a message, and tracks whether it is freed.
+// message builds a message, and tracks whether it is freed.
 func (n *node) message(c *script.Command, event string, id int) (*messenger.Message, error) {
 	m := new(messenger.Message)
 	m.Type = wire.TypeNote
@@ -157,7 +157,7 @@ func (n *node) addRefusal(c *script.Command, what, endpoint string, id int, err 
 	})
 }
 
-// peerName returns the name that scripts use for a peer with the identity of the given run.
+// peerName returns the name that scripts use for a peer with the identity of the given incarnation.
 func (n *node) peerName(run string) string {
 	p, err := n.world.peer(run)
 	if err != nil {
@@ -180,7 +180,7 @@ func (n *node) push(c *script.Command, peer string) error {
 	})
 }
 
-// call makes a call and logs how it ends.
+// call makes a call and logs how it completes.
 func (n *node) call(c *script.Command, l *messenger.Link, id int, m *messenger.Message) {
 	done := func(answer *messenger.Message, err error) { n.addCallEnd(c, id, answer, err) }
 	if c.Context == 0 {
@@ -194,7 +194,7 @@ func (n *node) call(c *script.Command, l *messenger.Link, id int, m *messenger.M
 	})
 }
 
-// addCallEnd logs how a call ended.
+// addCallEnd logs how a call completed.
 func (n *node) addCallEnd(c *script.Command, id int, answer *messenger.Message, err error) {
 	e := script.Event{
 		Kind: script.Ending, Peer: n.peerName(c.Peer), Endpoint: c.Endpoint, Dialled: true,
@@ -224,7 +224,7 @@ func (n *node) addCallEnd(c *script.Command, id int, answer *messenger.Message, 
 	answer.Release()
 }
 
-// answer answers requests that the node has kept.
+// answer replies to requests that the node has kept.
 func (n *node) answer(c *script.Command) error {
 	for _, id := range c.IDs {
 		n.mu.Lock()
@@ -244,7 +244,7 @@ func (n *node) answer(c *script.Command) error {
 	return nil
 }
 
-// reply answers a request. It ignores errors, because the session may have ended.
+// reply responds to a request. It ignores errors, because the session may have closed.
 func (n *node) reply(m *messenger.Message, id, bulk, size int) {
 	answer, err := n.message(&script.Command{Bulk: bulk, Size: size}, "answer", id)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// After Close, no goroutine of the messenger is left, whatever it was used for.
+// After Close, none of the messenger's goroutines remain, regardless of how it was used.
 func closeEndsGoroutines(t *testing.T, b Backend) {
 	round := func(t *testing.T) {
 		p := b.open(t, answerAll)
@@ -26,7 +26,7 @@ func closeEndsGoroutines(t *testing.T, b Backend) {
 		}
 		p.call(t, p.echo(100)).Release()
 	}
-	t.Run("first", round) // this round also starts goroutines that exist once in a process
+	t.Run("first", round) // this round also starts the goroutines that exist once per process
 	before := runtime.NumGoroutine()
 	for range 10 {
 		t.Run("again", round)
@@ -34,8 +34,8 @@ func closeEndsGoroutines(t *testing.T, b Backend) {
 	eventually(t, "as many goroutines as before", func() bool { return runtime.NumGoroutine() <= before })
 }
 
-// One side is closed while several goroutines send, call, publish and report. None of them waits for ever,
-// and every call has ended when Close returns.
+// One side is closed while several goroutines send, call, publish and report. None of them blocks forever, and every
+// call has completed when Close returns.
 func closeWhileBusy(t *testing.T, b Backend) {
 	for _, closing := range []string{"asker", "answerer"} {
 		t.Run(closing, func(t *testing.T) {
@@ -62,7 +62,7 @@ func closeWhileBusy(t *testing.T, b Backend) {
 	}
 }
 
-// useUntil uses the messengers until stop is closed. It limits the number of open calls.
+// useUntil uses the messengers until stop is closed. It limits the number of outstanding calls.
 func (p *pair) useUntil(stop chan struct{}, open *atomic.Int64) {
 	for {
 		select {
@@ -113,7 +113,7 @@ func useAfterClose(t *testing.T, b Backend) {
 	closeNow(t, p.a)
 }
 
-// Several goroutines make calls while the session is reset again and again. Every call ends exactly once.
+// Several goroutines make calls while the session is reset repeatedly. Every call completes exactly once.
 func everyCallEndsOnce(t *testing.T, b Backend) {
 	const threads, each = 4, 500
 	p := b.open(t, answerAll)
@@ -161,7 +161,7 @@ func everyCallEndsOnce(t *testing.T, b Backend) {
 	}
 }
 
-// waitUp waits for an open session, but not for long. Most calls should have a session that can end.
+// waitUp waits for an open session, but only briefly, so that most calls have a session that can be reset.
 func (p *pair) waitUp() {
 	tick := time.NewTicker(100 * time.Microsecond)
 	defer tick.Stop()
@@ -173,7 +173,7 @@ func (p *pair) waitUp() {
 	}
 }
 
-// callOnce makes a call by Go or by Call, and counts its end.
+// callOnce makes a call with Go or Call, and counts its completions.
 func (p *pair) callOnce(ended *atomic.Int32, i int) {
 	done := func(m *messenger.Message, err error) {
 		ended.Add(1)

@@ -64,7 +64,7 @@ func messageIsRetainedSeveralTimes(t *testing.T, b Backend) {
 	eventually(t, "b holds nothing", func() bool { return p.b.Stats().Classes[wire.Data].Held == 0 })
 }
 
-// A request can be answered once, and a one-way message not at all.
+// A request can be replied to only once, and a one-way message not at all.
 func requestIsAnsweredOnce(t *testing.T, b Backend) {
 	errs := make(chan error, 4)
 	var p *pair
@@ -91,7 +91,7 @@ func requestIsAnsweredOnce(t *testing.T, b Backend) {
 	}
 }
 
-// A caller may choose request ids, so that it can send the same request again after a reset.
+// A caller may choose request ids, so that it can resend the same request after a reset.
 func callerChoosesRequestIDs(t *testing.T, b Backend) {
 	asked := make(chan *messenger.Message, 4)
 	p := b.open(t, func(m *messenger.Message) { asked <- m })
@@ -123,7 +123,7 @@ func callerChoosesRequestIDs(t *testing.T, b Backend) {
 	}
 }
 
-// A call ends with the error of its context, if the context ends before or during the call.
+// A call fails with its context's error if the context is done before or during the call.
 func contextEndsCall(t *testing.T, b Backend) {
 	asked := make(chan *messenger.Message, 1)
 	p := b.open(t, func(m *messenger.Message) { asked <- m })
@@ -141,6 +141,6 @@ func contextEndsCall(t *testing.T, b Backend) {
 	if _, err := p.link().Call(ctx, p.echo(10)); !errors.Is(err, context.Canceled) {
 		t.Errorf("call = %v, want that it was cancelled before", err)
 	}
-	answerAll(m) // this answer comes too late
+	answerAll(m) // this reply comes too late
 	eventually(t, "the late answer was dropped", func() bool { return p.a.Stats().Classes[wire.Data].LateAnswers == 1 })
 }

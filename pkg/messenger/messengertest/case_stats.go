@@ -7,7 +7,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// What one side has sent, the other has received, to the byte. In the end nothing is queued or held.
+// Each side receives exactly the bytes that the other sent. At the end nothing is queued or held.
 func statsAddUp(t *testing.T, b Backend) {
 	const calls = 200
 	var limits messenger.Limits
@@ -47,7 +47,7 @@ func statsAddUp(t *testing.T, b Backend) {
 	}
 }
 
-// empty reports whether nothing is queued or held, and no call is open.
+// empty reports whether nothing is queued or held, and no call is outstanding.
 func empty(st messenger.Stats) bool {
 	for _, l := range st.Links {
 		if l.Queued != 0 || l.Held != 0 || l.Calls != 0 {

@@ -9,8 +9,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// runGo runs the cases that are not scripts, because they check memory, goroutines or numbers, or need
-// several goroutines.
+// runGo runs the cases that are not scripts, because they check memory, goroutines or statistics, or need several
+// goroutines.
 func (b Backend) runGo(t *testing.T) {
 	for name, test := range map[string]func(*testing.T, Backend){
 		"released bulk is poisoned":            releasedBulkIsPoisoned,
@@ -92,8 +92,7 @@ func closeNow(t *testing.T, m *messenger.Messenger) {
 // link returns a's link to b.
 func (p *pair) link() *messenger.Link { return p.a.Link(p.toB, wire.Data) }
 
-// echo returns a request with the given number of bytes of bulk. The test fails if it is not freed exactly
-// once.
+// echo returns a request with the given number of bulk bytes. The test fails if it is not freed exactly once.
 func (p *pair) echo(bulk int) *messenger.Message {
 	m := &messenger.Message{Body: wire.AppendBody(nil, &wire.Echo{}), Bulk: make([]byte, bulk)}
 	m.Type = wire.TypeEcho
@@ -101,7 +100,7 @@ func (p *pair) echo(bulk int) *messenger.Message {
 	return m
 }
 
-// call makes a call that must be answered.
+// call makes a call that must get a reply.
 func (p *pair) call(t *testing.T, m *messenger.Message) *messenger.Message {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), wallPatience)
@@ -113,7 +112,7 @@ func (p *pair) call(t *testing.T, m *messenger.Message) *messenger.Message {
 	return answer
 }
 
-// answerAll answers each request with the bulk that it had.
+// answerAll replies to each request with the request's own bulk.
 func answerAll(m *messenger.Message) {
 	if m.Request != 0 {
 		m.Reply(&messenger.Message{Body: m.Body, Bulk: m.Bulk, Free: m.Retain().Release})

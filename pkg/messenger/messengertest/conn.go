@@ -8,7 +8,7 @@ import (
 	"zeph/pkg/messenger"
 )
 
-// conn is a connection of a host. It moves no bytes while the host is stalled.
+// conn is a connection of a host. It transfers no bytes while the host is stalled.
 type conn struct {
 	messenger.Conn
 	host    *host
@@ -70,7 +70,7 @@ func (c *conn) gate() <-chan struct{} {
 	return c.host.gate(c.host.network.nameOf(c.to))
 }
 
-// Close ends the connection.
+// Close closes the connection.
 func (c *conn) Close() error {
 	c.once.Do(func() {
 		close(c.closed)

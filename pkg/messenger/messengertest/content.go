@@ -21,8 +21,7 @@ type content struct {
 // text returns the content as it is sent.
 func (c content) text() string { return fmt.Sprintf("%s|%v|%d", c.event, c.hold, c.bulk) }
 
-// pattern is the source of bulk data. Its length is a prime number, so that a mix-up of buffers or pages
-// changes the data.
+// pattern is the source of bulk data. Its length is prime, so that a mix-up of buffers or pages changes the data.
 var pattern = func() []byte {
 	b := make([]byte, 65521)
 	rand.NewChaCha8([32]byte{}).Read(b)

@@ -1,16 +1,16 @@
-// Package messengertest tests whether a messenger.Transport does what messengers need. The test of a transport
-// calls it in one line:
+// Package messengertest tests whether a messenger.Transport does what messengers need. The test of a transport is a
+// single call:
 //
 //	messengertest.Run(t, messengertest.Backend{Transport: …, Endpoint: …})
 //
-// Most cases are scripts in testdata, which explain what messengers do. Package script runs them. The cases that
-// check memory, goroutines or numbers, or that need several goroutines, are Go functions in case_*.go.
+// Most cases are scripts in testdata, which explain what messengers do. Package script runs them. The cases that check
+// memory, goroutines or statistics, or that need several goroutines, are Go functions in case_*.go.
 //
 //	script ── commands ──▶ world ──▶ node: a Messenger ──▶ host ──▶ the Transport under test
 //	       ◀── events ──── Log  ◀───        handler, peers   stalls, cuts, blocks, kills
 //
 // The messengers run on the wall clock, or in a synctest bubble (RunBubbles). In a bubble waiting takes no time,
-// scripts can check that nothing more happens, and a goroutine that does not end fails the test.
+// scripts can check that nothing more happens, and a goroutine that does not exit fails the test.
 //
 // For each script, the world also checks that every message is freed once, that bulk arrives as it was sent and
 // does not change before its release, and that a closed messenger reports no more events.
@@ -19,7 +19,7 @@
 //
 //	suite.go                          Run, which runs everything
 //	world.go, node.go, act.go         runs the commands of scripts with real messengers
-//	network.go, host.go, conn.go      disturbs connections between the messengers and the transport
+//	network.go, host.go, conn.go      injects faults between the messengers and the transport
 //	content.go, freetracker.go        what messages contain, and whether they are freed
 //	cases.go, case_*.go               the cases in Go
 package messengertest

@@ -15,8 +15,8 @@ type freeTracker struct {
 	freed []int
 }
 
-// track returns a Free function for a message. It clears the message's memory, because the owner may use that
-// for something else then.
+// track returns a Free function for a message. That function clears the message's buffers, as an owner that reused them
+// might.
 func (l *freeTracker) track(name string, memory ...[]byte) func() {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -8,14 +8,14 @@ import (
 	"zeph/pkg/messenger"
 )
 
-// host is the transport of one run of a node.
+// host is the transport of one incarnation of a node.
 type host struct {
 	network *network
 	node    string
 
 	mu      sync.Mutex
 	killed  bool
-	stalled map[string]chan struct{} // by endpoint, "" for all; closed when bytes move again
+	stalled map[string]chan struct{} // by endpoint, "" for all; closed when the stall ends
 }
 
 func newHost(n *network, node string) *host {
@@ -25,7 +25,7 @@ func newHost(n *network, node string) *host {
 // Name returns the name of the transport under test.
 func (h *host) Name() string { return h.network.base.Name() }
 
-// Listen listens at the endpoint, which may be one that the node's previous run had.
+// Listen listens on the endpoint, which may be one that the node's previous incarnation had.
 func (h *host) Listen(endpoint string, p messenger.Pattern) (messenger.Listener, error) {
 	l := &listener{host: h, accepted: make(chan messenger.Conn), closed: make(chan struct{})}
 	var err error
@@ -59,8 +59,8 @@ func (h *host) resume(endpoint string) {
 	}
 }
 
-// gate returns a channel that is closed when the connections of an endpoint move bytes again. It returns nil
-// if they do now.
+// gate returns a channel that is closed when the connections of an endpoint resume. It returns nil if they are not
+// stalled.
 func (h *host) gate(endpoint string) <-chan struct{} {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -76,7 +76,7 @@ func (h *host) isKilled() bool {
 	return h.killed
 }
 
-// kill closes everything that the host has open, as the end of its process would.
+// kill closes everything that the host has open, as the exit of its process would.
 func (h *host) kill() {
 	h.mu.Lock()
 	h.killed = true
@@ -91,7 +91,7 @@ func (h *host) kill() {
 	h.network.closeConns(func(c *conn) bool { return c.host == h })
 }
 
-// listener is one run's use of a sharedListener.
+// listener is one incarnation's use of a sharedListener.
 type listener struct {
 	host     *host
 	shared   *sharedListener
@@ -136,7 +136,7 @@ func (l *listener) gate() <-chan struct{} { return l.host.gate(l.host.network.na
 // Endpoint returns the address to dial.
 func (l *listener) Endpoint() string { return l.shared.base.Endpoint() }
 
-// Close leaves the endpoint to the node's next run.
+// Close leaves the endpoint to the node's next incarnation.
 func (l *listener) Close() error {
 	l.once.Do(func() {
 		close(l.closed)

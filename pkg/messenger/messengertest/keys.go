@@ -8,20 +8,21 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Keys is what the messengers under test prove to each other.
+// Keys selects how the messengers under test authenticate to each other.
 type Keys int
 
-// The kinds of proof.
+// The authentication modes.
 const (
 	NoKeys     Keys = iota
-	PlainKeys       // all prove themselves, but only class control is sealed
-	SealedKeys      // all must prove themselves, so all sessions are sealed
+	PlainKeys       // all authenticate, but only the control class is sealed
+	SealedKeys      // all must authenticate, so all sessions are sealed
 )
 
 // signer is the cluster key of all tests.
 var signer = auth.NewClusterKey()
 
-// party returns what a run of an entity proves, and its gid: the given one, unless it follows from a key.
+// party returns the credentials for an incarnation of an entity, and its gid: the given one, unless it is derived from
+// a key.
 func (k Keys) party(e wire.Entity, gid wire.GID) (*messenger.Party, wire.GID) {
 	if k == NoKeys {
 		return nil, gid

@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/messenger"
 )
 
-// network is between the messengers and the transport under test. It lets scripts disturb nodes and
+// network sits between the messengers and the transport under test. It lets scripts inject faults into nodes and
 // connections.
 //
 //	messenger of a ── host a ──┐                ┌── host b ── messenger of b
@@ -25,11 +25,12 @@ type network struct {
 	accepts   sync.WaitGroup
 }
 
-// sharedListener listens at an endpoint for all runs of a node. While no run listens, it refuses connections.
+// sharedListener listens on an endpoint for all incarnations of a node. While no incarnation is listening, it refuses
+// connections.
 type sharedListener struct {
 	node, name string
 	base       messenger.Listener
-	owner      *listener // nil: no run listens
+	owner      *listener // nil if no incarnation is listening
 }
 
 func newNetwork(base messenger.Transport) *network {
@@ -79,7 +80,7 @@ func (n *network) listen(l *listener, endpoint string, p messenger.Pattern) (*sh
 	return s, nil
 }
 
-// release leaves the endpoint to the node's next run.
+// release leaves the endpoint to the node's next incarnation.
 func (n *network) release(l *listener) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -104,7 +105,7 @@ func (n *network) setName(endpoint, name string) {
 	}
 }
 
-// dial connects a host to an endpoint, unless a script has blocked it or no run listens there.
+// dial connects a host to an endpoint, unless a script has blocked it or no incarnation is listening there.
 func (n *network) dial(ctx context.Context, h *host, endpoint string, p messenger.Pattern) (messenger.Conn, error) {
 	n.mu.Lock()
 	s := n.listeners[endpoint]
@@ -154,7 +155,7 @@ func (n *network) cut(a, b, endpoint string) {
 	})
 }
 
-// closeConns closes the connections for which which returns true.
+// closeConns closes the connections that which selects.
 func (n *network) closeConns(which func(*conn) bool) {
 	n.mu.Lock()
 	var found []*conn

@@ -13,12 +13,12 @@ import (
 	"zeph/pkg/wire"
 )
 
-// node is one run of a node of a script, with its messenger.
+// node is one incarnation of a script's node, with its messenger.
 type node struct {
 	world    *world
 	run      string
 	identity identity
-	party    *messenger.Party // nil: the run proves nothing
+	party    *messenger.Party // nil if the node does not authenticate
 	host     *host
 	m        *messenger.Messenger
 	state    atomic.Int32 // running, killed (events are ignored) or closed (events are errors)
@@ -26,7 +26,7 @@ type node struct {
 	mu       sync.Mutex
 	holding  bool
 	held     []kept
-	requests map[int]*messenger.Message        // not answered yet
+	requests map[int]*messenger.Message        // requests without a reply yet
 	sessions map[sessionKey]*messenger.Session // dialled by peers
 }
 
@@ -79,7 +79,7 @@ func limits(l *script.Limits) messenger.Limits {
 	return m
 }
 
-// kill ends the node as if its process had been killed: no events are logged after that.
+// kill stops the node as if its process had been killed: no events are logged after that.
 func (n *node) kill() error {
 	if !n.state.CompareAndSwap(running, killed) {
 		return fmt.Errorf("%s is not running", n.run)
@@ -174,7 +174,7 @@ func (n *node) dialledBy(peer string, s *messenger.Session) bool {
 	return n.sessions[sessionKey{peer, s.Class().String()}] == s
 }
 
-// handle handles a received message that is not an answer.
+// handle handles a received message that is not a reply.
 func (n *node) handle(m *messenger.Message) {
 	c, err := read(m)
 	if refusal := (*wire.Error)(nil); errors.As(err, &refusal) && m.Request != 0 {
@@ -207,8 +207,8 @@ func (n *node) delivery(m *messenger.Message, what string) script.Event {
 	return e
 }
 
-// keep retains a message if the node holds messages, or if it answers the request later. It must be called
-// before the event is logged, because the script goes on as soon as it sees the event.
+// keep retains a message if the node holds messages, or if it replies to the request later. It must be called before
+// the event is logged, because the script continues as soon as it sees the event.
 func (n *node) keep(m *messenger.Message, c content) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

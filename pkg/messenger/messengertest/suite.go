@@ -13,7 +13,7 @@ import (
 	"zeph/pkg/messenger/messengertest/script"
 )
 
-// Scripts has the scripts of the contract, which can be played in other worlds, too.
+// Scripts holds the contract's scripts, which can be run in other worlds, too.
 //
 //go:embed testdata/*.txt
 var Scripts embed.FS
@@ -26,11 +26,11 @@ type Backend struct {
 	// Endpoint returns an endpoint that is free, such as one with port 0 or a new name.
 	Endpoint func(testing.TB) string
 
-	// Keys is what the messengers prove to each other.
+	// Keys selects how the messengers authenticate to each other.
 	Keys Keys
 }
 
-// Run tests whether a transport fulfils the contract. It plays all scripts, and runs the cases in Go.
+// Run tests whether a transport fulfils the contract. It runs all scripts and the cases written in Go.
 func Run(t *testing.T, b Backend) {
 	t.Run("scripts", func(t *testing.T) {
 		RunScripts(t, func(t *testing.T, s *script.Script) { b.play(t, s, wall) })
@@ -38,8 +38,8 @@ func Run(t *testing.T, b Backend) {
 	b.runGo(t)
 }
 
-// RunBubbles plays the scripts in synctest bubbles. There, waiting takes no time, and a goroutine that does
-// not end fails the test. It does not work for transports that use sockets.
+// RunBubbles runs the scripts in synctest bubbles. There, waiting takes no time, and a goroutine that does not exit
+// fails the test. It does not work for transports that use sockets.
 func RunBubbles(t *testing.T, b Backend) {
 	RunScripts(t, func(t *testing.T, s *script.Script) {
 		synctest.Test(t, func(t *testing.T) { b.play(t, s, bubble) })
@@ -76,7 +76,7 @@ func RunScripts(t *testing.T, play func(*testing.T, *script.Script)) {
 	}
 }
 
-// play plays one script with real messengers.
+// play runs one script with real messengers.
 func (b Backend) play(t *testing.T, s *script.Script, c clock) {
 	t.Helper()
 	open := openWorld(b.Transport(t), func() string { return b.Endpoint(t) }, b.Keys, c)

@@ -14,7 +14,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// world plays scripts with real messengers, on the wall clock or on the clock of a synctest bubble.
+// world runs scripts with real messengers, on the wall clock or on the clock of a synctest bubble.
 type world struct {
 	log      *script.Log
 	network  *network
@@ -23,15 +23,15 @@ type world struct {
 	clock    clock
 	gids     wire.GID
 	tracker  freeTracker
-	calls    sync.WaitGroup // open calls of Link.Call
+	calls    sync.WaitGroup // outstanding calls to Link.Call
 
 	mu    sync.Mutex
-	nodes map[string]*node    // by run
-	names map[identity]string // runs by their identity
+	nodes map[string]*node    // by incarnation
+	names map[identity]string // incarnations by their identity
 	addrs map[string]map[string]string
 }
 
-// identity is what peers recognize a run by.
+// identity is what peers recognize an incarnation by.
 type identity struct {
 	entity wire.Entity
 	gid    wire.GID
@@ -39,18 +39,19 @@ type identity struct {
 
 // clock is the clock of a world.
 type clock struct {
-	patience time.Duration // the longest time that Wait waits
+	patience time.Duration // the timeout for Wait
 	settle   func()        // see script.World.Settle
 }
 
 // features are the optional features of scripts that real messengers have.
 var features = []string{"credit", "bytes", "budget", "hints", "reports"}
 
-// openWorld returns a function that makes worlds with the given transport.
+// openWorld returns a function that creates worlds with the given transport.
 func openWorld(transport messenger.Transport, endpoint func() string, keys Keys, c clock) script.Open {
 	return func(log *script.Log, needs []string) (script.World, bool) {
 		for _, need := range needs {
-			if !slices.Contains(features, need) || need == "reports" && keys != NoKeys { // reports prove nothing, so they are dropped
+			// Reports are not authenticated, so they are dropped when keys are in use.
+			if !slices.Contains(features, need) || need == "reports" && keys != NoKeys {
 				return nil, false
 			}
 		}
@@ -73,7 +74,7 @@ func newWorld(log *script.Log, transport messenger.Transport, endpoint func() st
 	}
 }
 
-// Do carries out a command.
+// Do executes a command.
 func (w *world) Do(c *script.Command) error {
 	if c.Verb == script.Start {
 		return w.start(c)
@@ -101,7 +102,7 @@ func (w *world) Do(c *script.Command) error {
 	return nil
 }
 
-// node returns a run that was started.
+// node returns an incarnation that was started.
 func (w *world) node(run string) (*node, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -111,13 +112,13 @@ func (w *world) node(run string) (*node, error) {
 	return nil, fmt.Errorf("%s is not running", run)
 }
 
-// nodeOf returns the name of the node that a run belongs to.
+// nodeOf returns the name of the node that an incarnation belongs to.
 func nodeOf(run string) string {
 	name, _, _ := strings.Cut(run, "@")
 	return name
 }
 
-// start starts a run of a node, at the endpoints of its previous run if there was one.
+// start starts an incarnation of a node, on the endpoints of its previous incarnation if there was one.
 func (w *world) start(c *script.Command) error {
 	name := nodeOf(c.Node)
 	entity, err := entityOf(name, c.Client)
@@ -174,7 +175,7 @@ func entityOf(node string, client bool) (wire.Entity, error) {
 	return wire.ParseEntity("osd." + node)
 }
 
-// peer returns the peer to dial for a run.
+// peer returns the peer to dial for an incarnation.
 func (w *world) peer(run string) (messenger.Peer, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
