@@ -9,19 +9,19 @@ import (
 // Command is an action of a node, or something that happens to it.
 type Command struct {
 	Verb      Verb
-	Node      string // the run that acts
-	Peer      string // a run, such as b@2; for Start, the run whose identity the new one gets, if any
-	Endpoint  string // name of an endpoint: a class, hints or reports; empty for Stall, Resume and Cut: all
-	IDs       []int  // of messages
+	Node      string // the incarnation that acts
+	Peer      string // an incarnation, such as b@2; for Start, the one whose identity to take, if any
+	Endpoint  string // a class, hints or reports; for Stall, Resume and Cut, empty means all
+	IDs       []int  // message ids
 	Client    bool   // Start: it does not listen
 	NoHandler bool   // Start: it has no handler
-	Hold      bool   // Call: the request is answered later, by Answer or Fail
+	Hold      bool   // Call: the reply comes later, from Answer or Fail
 
-	Size    int           // length of each message in bytes, with its header; 0: no given length
+	Size    int           // length of each message in bytes, including its header; 0 if unspecified
 	Bulk    int           // bytes of bulk
-	Expect  int           // Call: most bytes of bulk in the answer
-	Timeout time.Duration // Call: 0: none
-	Context time.Duration // Call: time until its context ends; 0: no limit
+	Expect  int           // Call: maximum bulk bytes in the reply
+	Timeout time.Duration // Call: 0 means no timeout
+	Context time.Duration // Call: time until its context expires; 0 means no limit
 	Odd     string        // Call: what the peer does not understand: type, class or field
 	Code    wire.Code     // Fail
 	Types   []wire.Type   // Subscribe, Publish
@@ -59,9 +59,9 @@ const (
 
 // Limits are the limits of a node's messenger. Zero means the world's default.
 type Limits struct {
-	Redial time.Duration // redial: pause between attempts to connect
-	Stall  time.Duration // stall: time after which a peer that moves no bytes is disconnected
-	Linger time.Duration // linger: time for which a closing node writes what is queued
+	Redial time.Duration // redial: delay between attempts to connect
+	Stall  time.Duration // stall: time after which a peer that transfers no bytes is disconnected
+	Linger time.Duration // linger: how long a closing node keeps flushing its queues
 	Hints  int           // hints: bytes queued for each subscriber
 	Class  [wire.NumClasses]ClassLimits
 }
@@ -70,7 +70,7 @@ type Limits struct {
 type ClassLimits struct {
 	Message int // message: longest message
 	Outbox  int // outbox: queued for one session
-	Reserve int // reserve: additional space in that queue, for answers
+	Reserve int // reserve: additional space in that queue, for replies
 	Window  int // window: sent by one session and not released yet
 	Receive int // receive: held for the sessions of all clients, and the same again for all daemons
 	Send    int // queue: queued for all sessions

@@ -9,17 +9,17 @@ import (
 type expectation struct {
 	node   string
 	groups []group // in the order in which they must happen
-	state  string  // holds, subscribers, dropped, sent or idle; empty: none of them
+	state  string  // holds, subscribers, dropped, sent, idle, or empty for none
 	count  int     // for holds, subscribers and dropped
 }
 
-// group is a set of chains that happen side by side.
+// group is a set of chains that happen concurrently.
 type group []*chain
 
 // chain is a sequence of events.
 type chain struct {
 	events  []string
-	some    bool // some events may be missing, but at least one, and not the last
+	some    bool // at least one event must be missing, but not the last
 	skipped int  // number of missing events so far
 }
 

@@ -9,10 +9,10 @@ import (
 // Event is something that a node has noticed.
 type Event struct {
 	Node     string
-	Peer     string // a run, such as b@1
+	Peer     string // an incarnation, such as b@1
 	Endpoint string // name of an endpoint: a class, hints or reports
-	Dialled  bool   // Node dialled; false: Peer did
-	Session  uint64 // number of the session, unique within the node; 0: outside of a session
+	Dialled  bool   // true if Node dialled, false if Peer did
+	Session  uint64 // number of the session, unique within the node; 0 outside a session
 	Kind     Kind
 	What     string // see the package comment; empty for Up, Reset and Unreachable
 }
@@ -22,11 +22,11 @@ type Kind uint8
 
 // The kinds.
 const (
-	Up          Kind = iota + 1 // a session began
-	Reset                       // a session ended
+	Up          Kind = iota + 1 // a session opened
+	Reset                       // a session closed
 	Unreachable                 // dialling failed
 	Delivery                    // a message was received
-	Ending                      // the node's own messenger ended a call or refused a message
+	Ending                      // the node's own messenger failed a call or rejected a message
 )
 
 // stream identifies events that have an order: those of one node about one peer and one endpoint.
@@ -35,11 +35,11 @@ type stream struct {
 	dialled              bool
 }
 
-// Log has the events of all nodes that no statement has expected yet. It may be used by several goroutines.
+// Log holds the events of all nodes that no statement has expected yet. It is safe for concurrent use.
 type Log struct {
 	mu       sync.Mutex
 	streams  map[stream]*seen
-	order    []stream // in the order in which they began, so that each run of a script looks at them in the same order
+	order    []stream // in creation order, so that every run of a script examines them in the same order
 	wrong    []string
 	happened map[string]bool // events that may happen only once, by node and event
 	ending   bool
@@ -57,7 +57,7 @@ func NewLog() *Log {
 	return &Log{streams: make(map[stream]*seen), happened: make(map[string]bool), changed: make(chan struct{}, 1)}
 }
 
-// Changed returns a channel that has a value when there may be new events.
+// Changed returns a channel that is signaled when there may be new events.
 func (l *Log) Changed() <-chan struct{} { return l.changed }
 
 // Add logs an event, and checks it.
@@ -120,7 +120,7 @@ func (l *Log) check(s *seen, e Event) {
 	l.happened[name] = true
 }
 
-// subject returns the first two words of an event, which may happen only once, whatever the rest says.
+// subject returns the first two words of an event, which may happen only once, regardless of the rest.
 func subject(what string) string {
 	f := strings.Fields(what)
 	return strings.Join(f[:min(2, len(f))], " ")

@@ -8,12 +8,12 @@ import (
 	"strings"
 )
 
-// parser has the state that earlier statements have set.
+// parser holds the state that earlier statements have set.
 type parser struct {
 	script   *Script
-	runs     map[string]int    // number of runs so far, by node
-	identity map[string]string // the run whose entity and gid a run has, by run
-	limits   Limits            // of the next node
+	runs     map[string]int    // number of incarnations so far, by node
+	identity map[string]string // by incarnation, the incarnation whose entity and gid it has
+	limits   Limits            // for the next node
 }
 
 func (p *parser) statement(line int, text string) error {
@@ -37,7 +37,7 @@ func (p *parser) statement(line int, text string) error {
 	return err
 }
 
-// run returns the run that a script names: b@2, or the newest run of b.
+// run returns the incarnation that a script names: b@2, or the newest incarnation of b.
 func (p *parser) run(name string) (string, error) {
 	node, number, given := strings.Cut(name, "@")
 	newest := p.runs[node]
@@ -56,8 +56,8 @@ func (p *parser) run(name string) (string, error) {
 	return node + "@" + number, nil
 }
 
-// identityOf returns the run whose identity the named run has. That is the run itself, unless it was started
-// with as=.
+// identityOf returns the incarnation whose identity the named incarnation has. That is the named one itself, unless it
+// was started with as=.
 func (p *parser) identityOf(name string) (string, error) {
 	run, err := p.run(name)
 	if id := p.identity[run]; id != "" {
@@ -66,7 +66,7 @@ func (p *parser) identityOf(name string) (string, error) {
 	return run, err
 }
 
-// conditions are the words after a node that begin an expectation.
+// conditions are the words after a node that start an expectation.
 var conditions = []string{"sees", "holds", "subscribers", "dropped", "sent", "idle"}
 
 // expectation parses a statement such as "N sees EVENTS".

@@ -117,7 +117,7 @@ func (p *parser) argument(c *Command, arg string, words []string) ([]string, err
 	return words[1:], nil
 }
 
-// start returns the name of a node's next run.
+// start returns the name of a node's next incarnation.
 func (p *parser) start(node string) (string, error) {
 	if node == "" || strings.ContainsAny(node, "@=.") {
 		return "", fmt.Errorf("%q is not a valid name for a node", node)
@@ -184,7 +184,7 @@ func types(words []string) ([]wire.Type, error) {
 	return list, nil
 }
 
-// code returns the error code with a name.
+// code returns the error code with the given name.
 func code(name string) (wire.Code, error) {
 	for c := wire.Code(1); c < 1000; c++ {
 		if c.Error() == name {

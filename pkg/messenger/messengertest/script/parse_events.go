@@ -24,8 +24,7 @@ func (p *parser) groups(text string) ([]group, error) {
 	return groups, nil
 }
 
-// chains parses one event or a range of events. If calls end without an answer, their events may come in any
-// order.
+// chains parses one event or a range of events. If calls fail without a reply, their events may come in any order.
 func (p *parser) chains(words []string) (group, error) {
 	var c chain
 	if len(words) > 0 && words[0] == "some" {
@@ -61,7 +60,7 @@ func (p *parser) chains(words []string) (group, error) {
 	return g, nil
 }
 
-// omitData removes the class data, which is the default.
+// omitData removes the data class, which is the default.
 func omitData(endpoint []string) []string {
 	if len(endpoint) == 1 && endpoint[0] == "data" {
 		return nil

@@ -48,7 +48,7 @@ func Parse(name, text string) (*Script, error) {
 	return p.script, nil
 }
 
-// Run runs the script, which can be done only once. It returns false if the world lacks a feature that the
+// Run runs the script, which can be done only once. It returns false if the world does not have a feature that the
 // script needs.
 func (s *Script) Run(open Open) (bool, error) {
 	log := NewLog()

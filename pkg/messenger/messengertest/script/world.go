@@ -27,11 +27,11 @@ type State struct {
 	Kept           int // messages that the node keeps because of Hold
 	Held           int // bytes that the node has received and not released
 	Queued         int // bytes that the node has to send
-	Calls          int // open calls
+	Calls          int // outstanding calls
 	Subscribers    int // peers that subscribe to the node's hints
 	DroppedReports int // reports that the node has dropped so far
 }
 
-// Open returns a world that logs the events of its nodes. It returns false if the world lacks a feature that
-// a script needs.
+// Open returns a world that logs the events of its nodes. It returns false if the world does not have a feature that a
+// script needs.
 type Open func(log *Log, needs []string) (World, bool)
