@@ -19,12 +19,12 @@ type Step struct {
 // ErrUnreadable means that a received change cannot be decoded.
 var ErrUnreadable = errors.New("unreadable change")
 
-// Apply applies received changes to a map, and yields each new epoch in order (protocol 3.1). It skips the changes that the map
-// contains already. It ends after the first error, which is one of these:
+// Apply applies received changes to a map, and yields each new epoch in order (protocol 3.1). It skips the changes that
+// the map already contains. It stops at the first error, which is one of these:
 //
 //   - ErrUnreadable;
 //   - osdmap.ErrEpochGap: an earlier change is missing, and has to be fetched;
-//   - any other: the change has the right epoch but does not apply, so its sender has another history of maps.
+//   - any other: the change has the right epoch but does not apply, so its sender has a different map history.
 func Apply(a *placement.Atlas, m *osdmap.Map, changes [][]byte) iter.Seq2[Step, error] {
 	return func(yield func(Step, error) bool) {
 		m := m
@@ -51,12 +51,12 @@ func Apply(a *placement.Atlas, m *osdmap.Map, changes [][]byte) iter.Seq2[Step, 
 	}
 }
 
-// SameHistory reports whether two maps of one epoch can be the same map, by the times at which they were made (protocol 14.13).
-// theirs is the field Made of a message; 0: its sender does not know the time.
+// SameHistory reports whether two maps with the same epoch can be the same map, judging by when they were created
+// (protocol 14.13). theirs is the Made field of a message, which is 0 if the sender does not know the time.
 func SameHistory(theirs, ours osdmap.UnixMilli) bool { return theirs == 0 || theirs == ours }
 
-// Continues reports whether pushed changes belong to the history of a map, as far as the message shows that. It does so only if
-// its first change follows the map's epoch.
+// Continues reports whether pushed changes belong to a map's history, as far as the message shows. The message can
+// reveal a different history only if its first change directly follows the map's epoch.
 func Continues(a *placement.Atlas, m *osdmap.Map, push *wire.Maps) bool {
 	if SameHistory(push.Made, m.Modified()) || len(push.Changes) == 0 {
 		return true

@@ -7,15 +7,15 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Follower knows what a daemon or client still has to fetch: changes up to the newest epoch that was mentioned, or the rest of
-// a whole map. It does not hold the map itself, so some methods take the epoch that its owner has. The zero value is ready for
-// use.
+// Follower tracks what a daemon or client still has to fetch: changes up to the newest epoch that was mentioned, or the
+// rest of a whole map. It does not hold the map itself, so some methods take its owner's current epoch. The zero value
+// is ready for use.
 type Follower struct {
 	mentioned osdmap.Epoch // newest epoch that any message mentioned
-	misses    int          // answers in a row from monitors that do not have that epoch
+	misses    int          // consecutive replies from monitors that do not have that epoch
 
 	whole bool         // a whole map is being fetched
-	epoch osdmap.Epoch // of the whole map; 0: the newest, until the first part has arrived
+	epoch osdmap.Epoch // epoch of the whole map; 0 (the newest) until the first part has arrived
 	parts []byte       // the parts of it that have arrived
 }
 
@@ -25,8 +25,8 @@ func (f *Follower) Mentioned() osdmap.Epoch { return f.mentioned }
 // Mention records that a message has mentioned an epoch.
 func (f *Follower) Mention(e osdmap.Epoch) { f.mentioned = max(f.mentioned, e) }
 
-// Miss records an answer from a monitor that does not have the mentioned epoch. That epoch may never have existed, because hints
-// prove nothing about their senders. So after limit misses in a row, Miss replaces it by the epoch has, and returns true.
+// Miss records a reply from a monitor that does not have the mentioned epoch. That epoch may never have existed,
+// because hints are not authenticated, so after limit consecutive misses, Miss resets it to has and returns true.
 func (f *Follower) Miss(has osdmap.Epoch, limit int) (forgotten bool) {
 	if f.misses++; f.misses < limit {
 		return false
@@ -35,11 +35,11 @@ func (f *Follower) Miss(has osdmap.Epoch, limit int) (forgotten bool) {
 	return true
 }
 
-// Hit records an answer that ends a series of misses.
+// Hit records a reply that ends a series of misses.
 func (f *Follower) Hit() { f.misses = 0 }
 
-// Request returns the next request: for the next part of a whole map if one is being fetched, and otherwise for the changes
-// after the epoch has. monmap is the version of the requester's list of monitors.
+// Request returns the next request: for the next part of a whole map if one is being fetched, and otherwise for the
+// changes after has, the requester's epoch. monmap is the version of the requester's list of monitors.
 func (f *Follower) Request(has osdmap.Epoch, monmap uint64) *wire.GetMaps {
 	if f.whole {
 		return &wire.GetMaps{Whole: true, Epoch: f.epoch, Offset: uint64(len(f.parts)), Mons: monmap}
@@ -47,11 +47,11 @@ func (f *Follower) Request(has osdmap.Epoch, monmap uint64) *wire.GetMaps {
 	return &wire.GetMaps{After: has, Mons: monmap}
 }
 
-// Trimmed reports whether an answer shows that its sender no longer has the changes after an epoch. Then the requester needs a
-// whole map.
+// Trimmed reports whether a reply shows that its sender no longer has the changes after an epoch, in which case the
+// requester needs a whole map.
 func Trimmed(r *wire.GetMapsReply, has osdmap.Epoch) bool { return r.Oldest > has+1 }
 
-// BeginWhole begins to fetch the whole map of an epoch; 0: the newest one.
+// BeginWhole starts fetching the whole map of an epoch, or the newest map if e is 0.
 func (f *Follower) BeginWhole(e osdmap.Epoch) { f.whole, f.epoch, f.parts = true, e, nil }
 
 // EndWhole drops the parts of a whole map, so that changes are requested again.
@@ -60,8 +60,9 @@ func (f *Follower) EndWhole() { f.whole, f.epoch, f.parts = false, 0, nil }
 // FetchesWhole reports whether a whole map is being fetched.
 func (f *Follower) FetchesWhole() bool { return f.whole }
 
-// AddPart adds the answer to a request for a whole map. It returns the encoded map if that is complete now, and nil if more parts
-// are needed. It returns an error if the part does not fit. The fetch ends with the map or the error.
+// AddPart adds the reply to a request for a whole map. It returns the encoded map if it is now complete, and nil if
+// more parts are needed. It returns an error if the part does not fit. Returning the map or an error finishes the
+// fetch.
 func (f *Follower) AddPart(r *wire.GetMapsReply, part []byte) ([]byte, error) {
 	if f.epoch == 0 {
 		f.epoch = r.Epoch

@@ -7,12 +7,12 @@ import (
 	"zeph/pkg/placement"
 )
 
-// History has the maps of consecutive epochs: the oldest one whole, the others as changes. It is a Source.
+// History holds the maps of consecutive epochs: the oldest one whole, the others as changes. It is a Source.
 type History struct {
 	atlas   *placement.Atlas // computes the maps
 	base    *osdmap.Map      // the oldest map
 	changes [][]byte         // encoded changes to the epochs after base, in order
-	marks   []*osdmap.Map    // maps of every 32nd epoch after base, at which Each can start
+	marks   []*osdmap.Map    // checkpoints for Each: the map of every 32nd epoch after base
 }
 
 const markEvery = 32
@@ -39,7 +39,7 @@ func DecodeHistory(a *placement.Atlas, base []byte, changes [][]byte) (*History,
 // Base returns the oldest map.
 func (h *History) Base() *osdmap.Map { return h.base }
 
-// Oldest returns the oldest epoch whose change is kept. It is the one after that of Base.
+// Oldest returns the oldest epoch whose change is kept, which is Base's epoch plus one.
 func (h *History) Oldest() osdmap.Epoch { return h.base.Epoch() + 1 }
 
 // Epoch returns the newest epoch.
@@ -61,7 +61,7 @@ func (h *History) Change(e osdmap.Epoch) ([]byte, bool) {
 	return h.changes[e-h.Oldest()], true
 }
 
-// MadeAt returns when the monitors made the map of an epoch, or 0 if it is not kept.
+// MadeAt returns when the monitors created the map of an epoch, or 0 if it is not kept.
 func (h *History) MadeAt(e osdmap.Epoch) osdmap.UnixMilli {
 	if e == h.base.Epoch() {
 		return h.base.Modified()

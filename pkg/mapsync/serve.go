@@ -11,25 +11,25 @@ const MaxBytes = 512 << 10
 // changeOverhead is an upper bound for the bytes that a message needs for each change, besides the change itself.
 const changeOverhead = 8
 
-// Source has the maps that a daemon passes on. It has at least one.
+// Source provides the maps that a daemon passes on. It holds at least one.
 type Source interface {
 	Oldest() osdmap.Epoch                   // the oldest epoch whose change is kept
 	Epoch() osdmap.Epoch                    // the newest epoch
 	Change(osdmap.Epoch) ([]byte, bool)     // the encoded change that led to an epoch, if it is kept
 	MapAt(osdmap.Epoch) (*osdmap.Map, bool) // the map of an epoch, if it is kept
-	MadeAt(osdmap.Epoch) osdmap.UnixMilli   // when the map of an epoch was made; 0: not known
+	MadeAt(osdmap.Epoch) osdmap.UnixMilli   // when the map of an epoch was created; 0 if unknown
 }
 
-// Server answers requests for maps. The zero value is ready for use.
+// Server serves requests for maps. The zero value is ready for use.
 type Server struct {
-	MaxChanges int // limit for the number of changes in one message; 0: only MaxBytes applies
+	MaxChanges int // maximum number of changes in one message; if 0, only MaxBytes applies
 
 	// The map that was last requested as a whole. It is kept in encoded form, because it is requested in parts.
 	epoch   osdmap.Epoch
 	encoded []byte
 }
 
-// Answer returns the body and the bulk of the answer to a request. A monitor adds its monmap to the body.
+// Answer returns the body and the bulk of the reply to a request. A monitor adds its monmap to the body.
 func (s *Server) Answer(src Source, ask *wire.GetMaps) (*wire.GetMapsReply, []byte, *wire.Error) {
 	r := &wire.GetMapsReply{Oldest: src.Oldest(), Newest: src.Epoch()}
 	if !ask.Whole {
@@ -47,8 +47,8 @@ func (s *Server) Answer(src Source, ask *wire.GetMaps) (*wire.GetMapsReply, []by
 	return r, s.encoded[from:min(from+MaxBytes, r.Size)], nil
 }
 
-// Push returns a message with changes for a peer that has an older epoch, and has not asked for them. It returns nil if the peer
-// lacks none, or if they were trimmed. Then the peer has to request a whole map.
+// Push returns an unsolicited message with changes for a peer that has an older epoch. It returns nil if the peer is
+// not missing any, or if they were trimmed, in which case the peer has to request a whole map.
 func (s *Server) Push(src Source, has osdmap.Epoch) *wire.Maps {
 	changes := s.changesAfter(src, has)
 	if len(changes) == 0 {
@@ -57,8 +57,8 @@ func (s *Server) Push(src Source, has osdmap.Epoch) *wire.Maps {
 	return &wire.Maps{Oldest: src.Oldest(), Newest: src.Epoch(), Changes: changes, Made: src.MadeAt(has)}
 }
 
-// changesAfter returns the changes after an epoch that fit into one message, or the next one if that is larger. It returns nil
-// for the first map, or if the next change was trimmed.
+// changesAfter returns the changes after an epoch that fit into one message, or the next one if that is larger. It
+// returns nil for the first map, or if the next change was trimmed.
 func (s *Server) changesAfter(src Source, e osdmap.Epoch) (changes [][]byte) {
 	size := 0
 	for s.MaxChanges == 0 || len(changes) < s.MaxChanges {
@@ -73,7 +73,7 @@ func (s *Server) changesAfter(src Source, e osdmap.Epoch) (changes [][]byte) {
 	return changes
 }
 
-// encode stores the encoded map of an epoch in s, unless it is there already.
+// encode caches the encoded map of an epoch in s, unless it is there already.
 func (s *Server) encode(src Source, e osdmap.Epoch) *wire.Error {
 	if s.epoch == e {
 		return nil
