@@ -10,22 +10,22 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// Verdict says whether a history is possible, object by object.
+// Verdict says whether a history is linearizable, object by object.
 type Verdict struct {
 	Operations int
 	Objects    int
 	Unknown    int      // operations with an unknown outcome
-	Undecided  []string // objects whose history could not be judged in the time allowed
+	Undecided  []string // objects whose history could not be checked in the time allowed
 	Violations []Violation
 }
 
 // OK reports whether no violation was found. Undecided objects do not count.
 func (v *Verdict) OK() bool { return len(v.Violations) == 0 }
 
-// Violation is an object whose history is impossible.
+// Violation is an object whose history is not linearizable.
 type Violation struct {
 	Object string
-	First  Operation   // the first operation that does not fit, in the order in which they ended
+	First  Operation   // the first operation that does not fit, in order of completion
 	Why    string      // a short explanation
 	Around []Operation // the last operations on the object before First
 }
@@ -41,7 +41,7 @@ func (v *Violation) String() string {
 	return b.String()
 }
 
-// Check judges a history. It spends at most patience on each object; 0: no limit.
+// Check checks a history for linearizability. It spends at most patience on each object; 0 means no limit.
 func Check(ops []Operation, patience time.Duration) Verdict {
 	v := Verdict{Operations: len(ops)}
 	for _, object := range byObject(ops) {
@@ -61,8 +61,7 @@ func Check(ops []Operation, patience time.Duration) Verdict {
 	return v
 }
 
-// byObject splits a history by objects. The objects are sorted by name, and the operations of each by the time when
-// they began.
+// byObject splits a history by object. The objects are sorted by name, and the operations of each by start time.
 func byObject(ops []Operation) [][]Operation {
 	all := slices.Clone(ops)
 	slices.SortStableFunc(all, func(a, b Operation) int {
@@ -83,7 +82,7 @@ func byObject(ops []Operation) [][]Operation {
 	return objects
 }
 
-// check judges the history of one object.
+// check checks the history of one object.
 func check(ops []Operation, patience time.Duration) porcupine.CheckResult {
 	history := make([]porcupine.Operation, 0, len(ops))
 	seen := evidenceOf(ops)
@@ -101,9 +100,9 @@ func check(ops []Operation, patience time.Duration) porcupine.CheckResult {
 	return porcupine.CheckOperationsTimeout(model, history, patience)
 }
 
-// explain finds the first operation that does not fit. It cuts the history off at an instant, and treats what has
-// not ended by then as unknown. If a history that was cut off is impossible, so is every longer one, which permits
-// a binary search.
+// explain finds the first operation that does not fit. It truncates the history at an instant, treating operations that
+// had not completed by then as unknown. If a truncated history is not linearizable, neither is any longer one, which
+// permits a binary search.
 func explain(ops []Operation, patience time.Duration) Violation {
 	var ends []time.Duration
 	for i := range ops {
@@ -130,7 +129,7 @@ func explain(ops []Operation, patience time.Duration) Violation {
 	return v
 }
 
-// UpTo returns a history as it was known at an instant. Operations that ended later have an unknown outcome in it.
+// UpTo returns a history as it was known at an instant. Operations that completed later have an unknown outcome in it.
 func UpTo(ops []Operation, at time.Duration) []Operation {
 	var known []Operation
 	for _, op := range ops {
@@ -148,12 +147,12 @@ func UpTo(ops []Operation, at time.Duration) []Operation {
 	return known
 }
 
-// reason describes the probable kind of violation, for people.
+// reason describes the probable kind of violation in human-readable form.
 func reason(ops []Operation, bad *Operation) string {
 	if bad.Kind != Read || bad.Outcome != Done {
 		return fmt.Sprintf("%v ended as %q, which no order of the operations allows", bad.Kind, bad.Outcome)
 	}
-	var newest *Operation // newest write that was acknowledged before the read began
+	var newest *Operation // newest write that was acknowledged before the read started
 	written := false
 	for i := range ops {
 		op := &ops[i]

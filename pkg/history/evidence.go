@@ -3,10 +3,10 @@ package history
 import "strings"
 
 // evidence shows which operations with an unknown outcome may have taken effect. Those that left no evidence can be
-// left out of the search. That matters, since the number of possible orders grows quickly with each unknown
+// left out of the search, which matters because the number of possible orders grows quickly with each unknown
 // operation.
 type evidence struct {
-	valuesOnly bool     // there was no compare and no remove, so only values that were read show which operations took effect
+	valuesOnly bool     // no compare or remove occurred, so only values read show which operations took effect
 	readValues []string // all values that were read
 }
 
@@ -27,8 +27,9 @@ func evidenceOf(ops []Operation) evidence {
 // mayMatter reports whether an operation with an unknown outcome may matter for the verdict.
 //
 // A read changes nothing. If no value that was read contains what was written or appended, then nothing was read
-// between this operation and the next write. So the history is possible with the operation if and only if it is
-// possible without it. But after a compare or remove, the operation may show by the existence of the object alone.
+// between this operation and the next write, so the history is linearizable with the operation if and only if it is
+// linearizable without it. If there are compares or removes, however, the object's mere existence may reveal the
+// operation.
 func (t *evidence) mayMatter(op *Operation) bool {
 	if op.Kind == Read {
 		return false

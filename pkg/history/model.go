@@ -26,7 +26,7 @@ func (s value) appended(more string) value {
 }
 
 // addToHash returns the hash of a value to which text is appended, given the hash sum of that value. It is FNV-1a with
-// another initial value.
+// a different initial value.
 func addToHash(sum uint64, text string) uint64 {
 	for i := range len(text) {
 		sum = (sum ^ uint64(text[i]) ^ 0xcbf29ce484222325) * 0x100000001b3

@@ -8,7 +8,7 @@ import (
 // Kind is what an operation does to its object.
 type Kind uint8
 
-// These are all kinds.
+// The kinds of operation.
 const (
 	Write  Kind = iota + 1 // replaces the value
 	Read                   // returns the value
@@ -25,11 +25,11 @@ func (k Kind) String() string { return kindNames[k] }
 // Outcome is the result that a client received.
 type Outcome uint8
 
-// These are all outcomes.
+// The outcomes.
 const (
 	Done    Outcome = iota + 1
-	Missing         // refused: there is no such object
-	Differs         // refused: a compare found another value
+	Missing         // rejected: there is no such object
+	Differs         // rejected: a compare found a different value
 	Unknown         // it may have happened, or may still happen
 )
 
@@ -44,10 +44,10 @@ type Operation struct {
 	Object   string
 	Kind     Kind
 	Value    string // what was written, appended or read
-	Expected string // for a swap: the value that it replaces if it finds it
+	Expected string // for a swap, the value that it expects to replace
 	Outcome  Outcome
 	Begin    time.Duration
-	End      time.Duration // has no meaning if the outcome is unknown
+	End      time.Duration // meaningless if the outcome is unknown
 }
 
 // String describes the operation, for reports.
@@ -70,7 +70,7 @@ func (o *Operation) String() string {
 	return fmt.Sprintf("%v to %s  %s  %s: %s", o.Begin, end, o.Client, what, outcome)
 }
 
-// short shortens a value to both of its ends. The right end shows what was appended last.
+// short abbreviates a value, keeping both ends because the right end shows what was appended last.
 func short(v string) string {
 	if len(v) > 60 {
 		return v[:20] + "…" + v[len(v)-36:]

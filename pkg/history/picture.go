@@ -16,8 +16,8 @@ type Span struct {
 	From, To time.Duration
 }
 
-// Picture writes an HTML page that shows the operations of each object, in a possible order if there is one. The spans
-// are above them. It spends at most patience on each object to find that order.
+// Picture writes an HTML page that shows the operations of each object, in a valid linearization if there is one. The
+// spans are drawn above them. It spends at most patience on each object to find that order.
 func Picture(w io.Writer, ops []Operation, spans []Span, patience time.Duration) error {
 	var all []porcupine.Operation
 	var last time.Duration
@@ -35,7 +35,7 @@ func Picture(w io.Writer, ops []Operation, spans []Span, patience time.Duration)
 		}
 		end := int64(op.End)
 		if op.Outcome == Unknown {
-			end = int64(last) + 1 // porcupine draws an operation to its end, but for the judge this one has no end
+			end = int64(last) + 1 // porcupine draws an operation up to its end, but for the checker this one never ends
 		}
 		all = append(all, porcupine.Operation{ClientId: ids[op.Client], Input: op, Call: int64(op.Begin), Return: end})
 	}
@@ -60,7 +60,7 @@ func Picture(w io.Writer, ops []Operation, spans []Span, patience time.Duration)
 	return porcupine.Visualize(m, info, w)
 }
 
-// partition splits a history by objects.
+// partition splits a history by object.
 func partition(all []porcupine.Operation) [][]porcupine.Operation {
 	var names []string
 	byName := make(map[string][]porcupine.Operation)
