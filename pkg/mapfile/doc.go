@@ -1,11 +1,12 @@
-// Package mapfile reads files with output of Ceph's tools: osdmaps, CRUSH maps, reports. People save them with support
-// tools, editors, terminals and mail programs, so a file often contains more than the map, and not always in UTF-8.
+// Package mapfile reads files that contain the output of Ceph's tools: osdmaps, CRUSH maps, reports. People save them
+// with support tools, editors, terminals and mail programs, so a file often contains more than the map, and is not
+// always in UTF-8.
 //
-//   - Text converts the content of a file to UTF-8 lines. It recognizes Ceph's binary files, and returns an error that
+//   - Text converts the contents of a file to UTF-8 lines. It recognizes Ceph's binary files, and returns an error that
 //     says how to print them as text.
 //   - Find returns the JSON object in a text that has the wanted keys. There may be other lines before and after it,
 //     and it may be part of another object.
-//   - Value is a part of that JSON. It accepts some forms that are not valid JSON but that Ceph prints: inf and nan,
+//   - Value is a part of that JSON. It accepts some syntax that are not valid JSON but that Ceph prints: inf and nan,
 //     and numbers in quotes.
 //
 // Errors with a position in the file have the type *Error. Time and memory are proportional to the size of the file.

@@ -13,7 +13,7 @@ var ErrNoJSON = errors.New("the text has no JSON object")
 // Find returns the JSON object in a text that has all the keys. It may be a field of an outer object, like the osdmap
 // in the output of "ceph report". If no object has the keys, found is false, and Find returns the largest outer object.
 func Find(text []byte, keys ...string) (v Value, found bool, err error) {
-	longest := 0 // size in bytes of the largest object, as far as it is valid
+	longest := 0 // size in bytes of the largest object, counting only its valid prefix
 	problem := ""
 	for i := 0; ; {
 		start := bytes.IndexByte(text[i:], '{')
@@ -139,8 +139,8 @@ func scan(text []byte, start int) (end int, problem string) {
 	}
 }
 
-// skipSpace returns the offset of the next character that is not blank. Non-breaking spaces are blank as well, because
-// text that was copied from a web page has them.
+// skipSpace returns the offset of the next character that is not whitespace. Non-breaking spaces count as whitespace,
+// because they appear in text copied from a web page.
 func skipSpace(text []byte, i int) int {
 	for i < len(text) {
 		switch c := text[i]; {

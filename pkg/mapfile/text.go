@@ -10,7 +10,7 @@ import (
 
 // Error is an error with its position in a file. Columns count bytes.
 type Error struct {
-	Line, Col int // from 1
+	Line, Col int // 1-based
 	Msg       string
 }
 
@@ -26,8 +26,8 @@ func errorAt(text []byte, offset int, format string, args ...any) error {
 	}
 }
 
-// Text converts the content of a file to UTF-8, without a byte-order mark and without the colour codes of terminals.
-// Lines end with "\n" or "\r\n". Bytes that are not valid UTF-8 are kept.
+// Text converts the contents of a file to UTF-8, without a byte-order mark or terminal colour codes. Lines end with
+// "\n" or "\r\n". Bytes that are not valid UTF-8 are kept.
 func Text(src []byte) ([]byte, error) {
 	if err := refuseBinary(src); err != nil {
 		return nil, err
@@ -98,7 +98,7 @@ func decodeUTF16(src []byte, high int) []byte {
 	return text
 }
 
-// withoutColours removes the codes that colour text in a terminal. For example, "jq -C" writes them into files.
+// withoutColours removes terminal colour escape sequences, such as those that "jq -C" writes.
 func withoutColours(src []byte) []byte {
 	start := []byte("\x1b[")
 	before, rest, found := bytes.Cut(src, start)
@@ -117,7 +117,7 @@ func withoutColours(src []byte) []byte {
 	return text
 }
 
-// unixLines replaces each "\r" without a "\n" after it, as in files of a classic Mac, by "\n".
+// unixLines replaces each "\r" that is not followed by "\n", as in classic Mac OS files, with "\n".
 func unixLines(text []byte) []byte {
 	if bytes.Count(text, []byte("\r")) == bytes.Count(text, []byte("\r\n")) {
 		return text

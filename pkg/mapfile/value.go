@@ -12,7 +12,7 @@ import (
 type Value struct {
 	text     []byte // the whole file, for the positions in errors
 	from, to int
-	twice    bool // the object has another value for the same key
+	twice    bool // the object has a different value for the same key
 }
 
 // Errorf returns an error about the value, with its position in the file.
@@ -28,7 +28,7 @@ func (v Value) starts(c byte) bool { return v.from < v.to && v.text[v.from] == c
 // IsNone reports whether the value is missing or null.
 func (v Value) IsNone() bool { return v.from == v.to || string(v.raw()) == "null" }
 
-// Twice reports whether the object has another value for the same key.
+// Twice reports whether the object has a different value for the same key.
 func (v Value) Twice() bool { return v.twice }
 
 // String returns the value as JSON on one line, shortened for messages.
