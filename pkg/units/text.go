@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// SizeText formats a number of bytes for people, such as 1.5 GiB. ParseSize accepts the result.
+// SizeText formats a number of bytes for display, such as 1.5 GiB. ParseSize accepts the result.
 func SizeText(n uint64) string {
 	if n < 1024 {
 		return fmt.Sprintf("%d B", n)

@@ -1,5 +1,5 @@
-// Package units parses sizes and durations, for the settings, flags and files of all programs. So a form that works in one place
-// works everywhere.
+// Package units parses sizes and durations, for the settings, flags and files of all commands, so that a format that
+// works in one place works everywhere.
 package units
 
 import (
@@ -28,8 +28,8 @@ func ParseSize(text string) (uint64, error) {
 	return n, nil
 }
 
-// parseDecimal multiplies a decimal, such as 1.5 or 2e9, by a unit, and rounds the result down. It reports false if the text is not a
-// decimal, or the result is 2^63 or more.
+// parseDecimal multiplies a decimal, such as 1.5 or 2e9, by a unit, and rounds the result down. It reports false if the
+// text is not a decimal, or the result is 2^63 or more.
 func parseDecimal(text string, unit uint64) (uint64, bool) {
 	text, exponent := strings.ToLower(text), 0
 	if mantissa, power, ok := strings.Cut(text, "e"); ok {
@@ -71,7 +71,7 @@ func parseDecimal(text string, unit uint64) (uint64, bool) {
 	return n, n < 1<<63
 }
 
-// durations has the units of durations. A name comes before those that it begins with: ms before m.
+// durations lists the duration units. A name comes before any name that is a prefix of it: ms before m.
 var durations = []struct {
 	name string
 	unit time.Duration
@@ -80,11 +80,12 @@ var durations = []struct {
 	{"s", time.Second}, {"m", time.Minute}, {"h", time.Hour}, {"d", 24 * time.Hour},
 }
 
-// longest is the longest duration that ParseDuration accepts, about a hundred years. Two of them can be added without an overflow.
+// longest is the longest duration that ParseDuration accepts, about a hundred years. Two of them can be added without
+// an overflow.
 const longest = 36_500 * 24 * time.Hour
 
-// ParseDuration parses a duration: 300ms, 1.5s, 1m30s, 7d, or a number of seconds. It accepts whatever time.Duration.String returns,
-// unless it is negative. Pure packages use it because they cannot use the parser of package time.
+// ParseDuration parses a duration: 300ms, 1.5s, 1m30s, 7d, or a number of seconds. It accepts whatever
+// time.Duration.String returns, unless it is negative. Pure packages use it because they cannot use time.ParseDuration.
 func ParseDuration(text string) (time.Duration, error) {
 	bad := fmt.Errorf("%q: expected a duration, such as 500ms, 2s or 1m30s", text)
 	rest := strings.TrimSpace(text)
