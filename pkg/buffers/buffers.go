@@ -1,8 +1,8 @@
-// Package buffers keeps the memory of long data for later use. New memory has to be filled with zeros first, which takes about
-// as long as receiving the data from a socket or from the kernel's cache.
+// Package buffers pools the buffers of large payloads for reuse. Newly allocated memory has to be zeroed first, which
+// takes about as long as receiving the data from a socket or from the page cache.
 //
-// Memory has one owner at a time. Get makes the caller the owner, and Put ends that. An owner that forgets Put does no harm: the
-// garbage collector frees the memory.
+// A buffer has one owner at a time. Get makes the caller the owner, and Put gives up ownership. Forgetting Put is
+// harmless, because the garbage collector frees the buffer.
 package buffers
 
 import (
@@ -11,20 +11,20 @@ import (
 	"unsafe"
 )
 
-// Shortest is the length in bytes from which on memory is kept.
+// Shortest is the minimum length in bytes of a pooled buffer.
 const Shortest = 32 << 10
 
 const (
 	pageSize = 4096     // alignment, so that data can be written to a disk without another copy (O_DIRECT)
-	kept     = 24 << 20 // bytes that are kept at most
+	kept     = 24 << 20 // maximum number of bytes in the pool
 )
 
-// Poison is for tests: Put overwrites the memory, so that a later use shows.
+// Poison is for tests. It makes Put overwrite the buffer, so that a use after release is detected.
 var Poison atomic.Bool
 
 var shared pool
 
-// Get returns n bytes. The memory begins at a page boundary if n is at least Shortest. Its content is undefined.
+// Get returns a buffer of n bytes with undefined contents. It is page-aligned if n is at least Shortest.
 func Get(n int) []byte {
 	if n < Shortest {
 		return make([]byte, n)
@@ -35,8 +35,8 @@ func Get(n int) []byte {
 	return newMemory(n)
 }
 
-// Put ends the use of memory that Get returned. b must begin where that memory does, but may be shorter or longer, within
-// its capacity. Put ignores memory that is short, or does not begin at a page boundary.
+// Put releases a buffer that Get returned. b must start where that buffer does, but may be shorter or longer, within
+// its capacity. Put ignores buffers that are small or not page-aligned.
 func Put(b []byte) {
 	if b = b[:cap(b)]; len(b) < Shortest || pageOffset(b) != 0 {
 		return
@@ -49,15 +49,14 @@ func Put(b []byte) {
 	shared.keep(b)
 }
 
-// pool has memory without an owner.
+// pool holds buffers that have no owner.
 type pool struct {
 	mu   sync.Mutex
-	free [][]byte // the latest last, as the processor's caches may still have it
+	free [][]byte // most recent last, since it may still be in the CPU caches
 	size int      // sum of the lengths in free, in bytes
 }
 
-// take removes memory of n bytes or a little more from the pool, and returns it. It returns nil if the pool has no memory of
-// that size.
+// take removes and returns a buffer of n bytes or slightly more. It returns nil if the pool has none of that size.
 func (p *pool) take(n int) []byte {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -72,7 +71,7 @@ func (p *pool) take(n int) []byte {
 	return nil
 }
 
-// keep adds memory. If there is too much, the oldest goes.
+// keep adds a buffer to the pool, evicting the oldest ones if the pool is over its limit.
 func (p *pool) keep(b []byte) {
 	if len(b) > kept {
 		return
@@ -94,8 +93,8 @@ func (p *pool) drop(n int) {
 	p.free = p.free[:n]
 }
 
-// newMemory allocates n bytes that begin at a page boundary. Go's allocator aligns long memory in practice, but does not
-// promise it.
+// newMemory allocates a page-aligned buffer of n bytes. Go's allocator aligns large allocations in practice, but does
+// not guarantee it.
 func newMemory(n int) []byte {
 	size := (n + pageSize - 1) &^ (pageSize - 1)
 	b := make([]byte, size)
@@ -106,5 +105,5 @@ func newMemory(n int) []byte {
 	return b[:n]
 }
 
-// pageOffset returns the distance in bytes from the last page boundary to the beginning of the slice.
+// pageOffset returns the offset in bytes of the start of the slice within its page.
 func pageOffset(b []byte) int { return int(uintptr(unsafe.Pointer(unsafe.SliceData(b))) % pageSize) }
