@@ -5,18 +5,18 @@ import (
 	"time"
 )
 
-// alarm wakes the loop at a given time. An idle daemon is woken by little else, so this must be cheap. On Linux a timer of
-// package time is not: the runtime waits for it with a precision of a millisecond, and until then its monitoring thread wakes up
-// again and again. So there the alarm is a file that the kernel makes readable at the right time.
+// alarm wakes the loop at a given time. Little else wakes an idle daemon, so this must be cheap. On Linux a time.Timer
+// is not: the runtime waits for it with millisecond precision, and its monitoring thread keeps waking up in the
+// meantime. There the alarm is a timerfd instead, which the kernel makes readable at the right time.
 type alarm struct {
-	at    time.Duration // when it rings, by the clock of the loop
-	rung  atomic.Bool   // it has rung, and was not set again
-	file  *timerFile    // nil: timer is used
+	at    time.Duration // when it rings, on the loop's clock
+	rung  atomic.Bool   // it has rung and has not been set again
+	file  *timerFile    // if nil, timer is used
 	timer *time.Timer
 }
 
-// newAlarm returns an alarm that calls ring, which must not block. Only the loop may use it. If cheap is not set, it uses package
-// time: for clients, because there may be thousands in a process, and for tests with a clock of their own.
+// newAlarm returns an alarm that calls ring, which must not block. Only the loop may use it. If cheap is not set, it
+// uses package time: for clients, because there may be thousands in a process, and for tests that have their own clock.
 func newAlarm(ring func(), cheap bool) *alarm {
 	a := new(alarm)
 	a.rung.Store(true)
@@ -33,8 +33,8 @@ func newAlarm(ring func(), cheap bool) *alarm {
 	return a
 }
 
-// set makes the alarm ring at a time, and perhaps also earlier. That saves a system call when the loop waits again for the same
-// time, which it usually does.
+// set makes the alarm ring at the given time, and possibly also earlier. Allowing that saves a system call when the
+// loop waits again for the same time, which it usually does.
 func (a *alarm) set(at, now time.Duration) {
 	if !a.rung.Load() && a.at <= at {
 		return

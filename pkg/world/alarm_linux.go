@@ -11,10 +11,10 @@ import (
 type timerFile struct {
 	fd   uintptr
 	file *os.File
-	done chan struct{} // closed when watch has ended
+	done chan struct{} // closed when watch has returned
 }
 
-// openTimerFile returns nil if the kernel does not allow such files.
+// openTimerFile returns nil if the kernel does not allow timerfds.
 func openTimerFile(ring func()) *timerFile {
 	fd, _, errno := syscall.Syscall(syscall.SYS_TIMERFD_CREATE, clockBoottime, syscall.O_NONBLOCK|syscall.O_CLOEXEC, 0)
 	if errno != 0 {
@@ -23,7 +23,7 @@ func openTimerFile(ring func()) *timerFile {
 	t := &timerFile{fd: fd, file: os.NewFile(fd, "timer"), done: make(chan struct{})}
 	sock, err := t.file.SyscallConn()
 	if err == nil {
-		err = t.file.SetReadDeadline(time.Time{}) // fails if the runtime cannot wait for this file
+		err = t.file.SetReadDeadline(time.Time{}) // fails if the runtime cannot poll this file
 	}
 	if err != nil {
 		_ = t.file.Close()
@@ -48,8 +48,8 @@ func (t *timerFile) watch(file syscall.RawConn, ring func()) {
 
 // set makes the file readable after a duration, which must not be 0.
 func (t *timerFile) set(in time.Duration) {
-	spec := [2]syscall.Timespec{1: syscall.NsecToTimespec(int64(in))} // interval and first time
-	// RawSyscall, because an ordinary system call would wake the monitoring thread
+	spec := [2]syscall.Timespec{1: syscall.NsecToTimespec(int64(in))} // interval and initial expiration
+	// Use RawSyscall, because an ordinary system call would wake the runtime's monitoring thread.
 	_, _, _ = syscall.RawSyscall6(syscall.SYS_TIMERFD_SETTIME, t.fd, 0, uintptr(unsafe.Pointer(&spec)), 0, 0, 0)
 }
 

@@ -11,22 +11,23 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Auth has the keys with which a world's core proves who it is, and by which it recognizes its peers.
+// Auth holds the keys with which a world's core authenticates itself and verifies its peers.
 type Auth struct {
-	Key     auth.Key             // of the core's entity
+	Key     auth.Key             // the key of the core's entity
 	Cluster []auth.ClusterPublic // the cluster's public keys
 
 	// Signer is the cluster key, which monitors hold. Its holder signs its own ticket, and needs no other.
 	Signer auth.ClusterKey
 
-	// Login returns the ticket of a login, which may be renewed in the meantime. Nil: tickets come from the monitors.
+	// Login returns the ticket of a login, which may be renewed in the meantime. If Login is nil, tickets come from the
+	// monitors.
 	Login func() ([]byte, error)
 
-	// Demand is in force until the core emits the first core.Demand.
+	// Demand applies until the core emits the first core.Demand.
 	Demand core.Demand
 }
 
-// NewAuth returns the Auth for a section of a keyring; nil if it has no key.
+// NewAuth returns the Auth for a section of a keyring, or nil if it has no key.
 func NewAuth(e *auth.Entry, find func() (*auth.Entry, error)) *Auth {
 	if e == nil || e.Key.IsZero() {
 		return nil
@@ -44,15 +45,15 @@ func NewAuth(e *auth.Entry, find func() (*auth.Entry, error)) *Auth {
 	return a
 }
 
-// identity proves a world's core to its peers, and says what they have proven.
+// identity authenticates a world's core to its peers, and reports their authenticated identities.
 type identity struct {
 	*Auth
 	w       *World
 	salt    []byte
 	demand  atomic.Pointer[core.Demand]
 	told    atomic.Bool // the core has emitted a core.Demand
-	daemons atomic.Bool // keys are demanded of daemons, as the monitors said with the last ticket
-	own     []byte      // ticket that this process has signed for itself; nil: none
+	daemons atomic.Bool // daemons must authenticate, according to the monitors' last ticket reply
+	own     []byte      // ticket that this process signed for itself, if any
 	tickets tickets
 	mons    atomic.Pointer[[]core.Dest]
 }
@@ -69,7 +70,7 @@ func newIdentity(w *World, a *Auth) *identity {
 	return id
 }
 
-// gid returns the gid of the first run.
+// gid returns the gid of the first incarnation.
 func (id *identity) gid() wire.GID {
 	if id.w.cfg.Entity.Kind() == wire.Client {
 		return auth.GID(id.Key.Public(), id.salt)
@@ -85,8 +86,8 @@ func (id *identity) party() *messenger.Party {
 	}
 }
 
-// insists reports whether a peer that this process dials must prove itself. A monitor accepts others without proof until the
-// cluster has an auth database, because they may not have their keys yet.
+// insists reports whether a peer that this process dials must authenticate. A monitor accepts unauthenticated monitors
+// until the cluster has an auth database, because they may not have their keys yet.
 func (id *identity) insists(peer wire.Entity) bool {
 	switch {
 	case id.w.cfg.Entity.Kind() == wire.Mon:
@@ -97,7 +98,7 @@ func (id *identity) insists(peer wire.Entity) bool {
 	return id.daemons.Load()
 }
 
-// demands reports whether peers of a kind must prove themselves to open a session of a class here.
+// demands reports whether peers of a kind must authenticate to open a session of a class here.
 func (id *identity) demands(k wire.Kind, c wire.Class) bool {
 	d := id.demand.Load()
 	switch k {
@@ -109,10 +110,10 @@ func (id *identity) demands(k wire.Kind, c wire.Class) bool {
 	return d.Clients && c != wire.Control
 }
 
-// isStarting reports whether it is not known yet what the cluster demands.
+// isStarting reports whether the cluster's authentication policy is still unknown.
 func (id *identity) isStarting() bool { return !id.told.Load() }
 
-// setDemand carries out a core.Demand. Sessions that do not meet it end.
+// setDemand applies a core.Demand, and closes the sessions that do not satisfy it.
 func (w *World) setDemand(d core.Demand) {
 	if w.identity == nil {
 		return
@@ -125,8 +126,8 @@ func (w *World) setDemand(d core.Demand) {
 	w.warnIfOpen()
 }
 
-// checkLogCaller refuses calls of the replicated log, which can replace the state, from senders that are not proven to be
-// monitors. Without an auth database the network is trusted.
+// checkLogCaller rejects calls to the replicated log, which can replace the state, from senders that are not
+// authenticated as monitors. Without an auth database the network is trusted.
 func (w *World) checkLogCaller(m *messenger.Message) error {
 	if w.identity == nil || !w.identity.demand.Load().Mons {
 		return nil
@@ -137,7 +138,7 @@ func (w *World) checkLogCaller(m *messenger.Message) error {
 	return nil
 }
 
-// whoOf returns what the peer of a new session has proven, in the form that cores use.
+// whoOf returns the authenticated identity of a new session's peer, in the form that cores use.
 func whoOf(s *messenger.Session) *core.Who {
 	proven := s.Who()
 	if proven == nil {
@@ -147,7 +148,7 @@ func whoOf(s *messenger.Session) *core.Who {
 	if proven.Claims != (wire.Claims{}) {
 		var err error
 		if who.OSD, err = caps.Parse(caps.OSD, proven.Claims.OSD); err != nil {
-			who.OSD = new(caps.Caps) // a newer release may have other caps: they permit nothing here
+			who.OSD = new(caps.Caps) // caps that only a newer release understands permit nothing here
 		}
 	}
 	return who

@@ -5,26 +5,27 @@ import (
 	"time"
 )
 
-// bootTime returns the time since the machine started, including the time that it was suspended. Leases must run out during that
-// time, too (protocol 6.2). Only a system call knows it. Go's two clocks need none, so bootTime adds up Go's monotonic clock, and
-// makes the system call only if the machine may have been suspended since the last one: then the wall clock has moved against the
-// monotonic one.
+// bootTime tracks the time since the machine booted, including time spent suspended, because leases must expire during
+// a suspend too (protocol 6.2). Reading it takes a system call, whereas Go's two clocks need none. bootTime therefore
+// extrapolates from Go's monotonic clock, and makes the system call only if the machine may have been suspended since
+// the last one, which shows as the wall clock having moved relative to the monotonic clock.
 type bootTime struct {
-	ask    func() (time.Duration, bool) // the system call; false: the system does not know
+	ask    func() (time.Duration, bool) // the system call; returns false if it is not supported
 	mono   func() time.Duration         // Go's monotonic clock
 	synced atomic.Pointer[syncedTime]
 }
 
 // syncedTime is the result of a system call.
 type syncedTime struct {
-	ahead time.Duration // how much more the result was than Go's monotonic clock
-	wall  time.Duration // how much more the wall clock was
+	ahead time.Duration // offset of the result from Go's monotonic clock
+	wall  time.Duration // offset of the wall clock from Go's monotonic clock
 }
 
-// maxApart is the difference from which on the wall clock has moved. Two readings of the clocks are never exactly simultaneous.
+// maxApart is the difference at which the wall clock counts as having moved. Some tolerance is needed because two clock
+// readings are never exactly simultaneous.
 const maxApart = time.Millisecond
 
-// maxDelay is the longest time between the readings of two clocks that are compared. In between, another process may run.
+// maxDelay is the maximum time between two clock readings that are compared. Another process may run between them.
 const maxDelay = 50 * time.Microsecond
 
 // read returns the time. wall and mono are simultaneous readings of Go's clocks.

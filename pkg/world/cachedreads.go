@@ -8,8 +8,8 @@ import (
 	"zeph/pkg/store"
 )
 
-// readCached runs a read on this goroutine. It reports false, and leaves nothing behind, if the disk or
-// more memory is needed.
+// readCached runs a read on this goroutine. It returns false, with no side effects, if the disk or more memory is
+// needed.
 func (r *readers) readCached(e core.Read) bool {
 	c := &cachedReader{Reader: r.cached}
 	m := &meteredReader{Reader: c, r: r, readMemory: readMemory{budget: r.budgetOf(&e)}}
@@ -28,13 +28,13 @@ func (r *readers) readCached(e core.Read) bool {
 	return true
 }
 
-// cachedReader notes whether a read got all its answers from memory.
+// cachedReader records whether a read was served entirely from memory.
 type cachedReader struct {
 	store.Reader
 	failed bool // the disk is needed
 }
 
-// note returns the error unchanged.
+// note records whether err means that the disk is needed, and returns it unchanged.
 func (c *cachedReader) note(err error) error {
 	c.failed = c.failed || errors.Is(err, store.ErrUncached)
 	return err

@@ -4,7 +4,6 @@ package world
 
 import "time"
 
-// sinceBoot returns the time since the process started. Whether that includes the time that the
-// machine was suspended depends on the system. Where it does not, a machine that was suspended must
-// not serve reads from the leases that it had before.
+// sinceBoot returns the time since the process started. Whether that includes time spent suspended depends on the
+// system. Where it does not, a machine that was suspended must not serve reads under the leases that it held before.
 func sinceBoot() time.Duration { return sinceStart() }

@@ -17,19 +17,19 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Config describes a world's core to its peers, and holds what the core works with. Zero numbers
-// stand for the defaults.
+// Config describes a world's core to its peers, and holds what the core works with. A zero number means the default.
 type Config struct {
-	Entity    wire.Entity
-	GID       wire.GID    // gid of the first run; 0: New draws one. That of a client with a key follows from the key
-	Auth      *Auth       // keys of the core; nil: it proves nothing, and serves everyone
-	FSID      osdmap.UUID // id of the cluster; zero: not known
+	Entity wire.Entity
+	// GID is the gid of the first incarnation. If it is 0, New generates one. For a client with a key, it is derived
+	// from the key.
+	GID       wire.GID
+	Auth      *Auth       // the core's keys; if nil, it does not authenticate and serves everyone
+	FSID      osdmap.UUID // the cluster's id; zero if unknown
 	Copy      osdmap.UUID // distinguishes a copy of a cluster from the original: see messenger.Config
 	Transport messenger.Transport
 
-	// Listen holds the endpoints to listen at, by name. A monitor has control, bulk and hints. An
-	// OSD has each class once for each network, such as public.control and cluster.control. A
-	// client has none.
+	// Listen holds the endpoints to listen on, by name. A monitor has control, bulk and hints. An OSD has each class
+	// once for each network, such as public.control and cluster.control. A client has none.
 	Listen map[string]string
 
 	// PublicHost and ClusterHost replace the host in announced endpoints that listen on all
@@ -38,30 +38,31 @@ type Config struct {
 
 	Monitors []core.Dest        // the monitors to subscribe to, until the core learns a newer monmap
 	Hear     []wire.Type        // the types of hints to subscribe to
-	Monmap   func(*wire.Monmap) // called on the loop with each newer monmap; nil: not called
+	Monmap   func(*wire.Monmap) // optional; called on the loop with each newer monmap
 
-	Store   store.Store   // nil: the core submits no transactions and reads nothing
+	Store   store.Store   // nil if the core submits no transactions and reads nothing
 	Readers int           // number of concurrent reads of the store; default 4
-	Goodbye time.Duration // how long the core may take to stop after Run's context ended; default 5 s
+	Goodbye time.Duration // how long the core may take to stop once Run's context is done; default 5 s
 
-	// Log opens this monitor's member of the replicated log, while New runs. Nil: there is no log.
-	// LogDests returns the monitors' endpoints from a state of the log, because the cluster file
-	// that Monitors comes from may be older.
+	// Log opens this monitor's member of the replicated log, and is called by New. It is nil if there is no log.
+	// LogDests returns the monitors' endpoints from a state of the log, because the cluster file that Monitors comes
+	// from may be older.
 	Log      func(LogEnv) (LogMember, error)
 	LogDests func(core.State) []core.Dest
 
-	Ready func()            // called once, on the loop, when the core is ready; nil: not called
-	Other func(core.Effect) // called on the loop, in order, with effects that package core does not define; must not block
+	Ready func() // optional; called once, on the loop, when the core is ready
+	// Other is called on the loop, in order, with the effects that package core does not define. It must not block.
+	Other func(core.Effect)
 
-	// Memory is how many bytes an OSD may hold at a time: messages that it has received, and data
-	// on the way to its peers. Default 128 MiB. Beyond that, messages wait at their senders and
-	// data in the store. For monitors and clients only Limits applies.
+	// Memory is how many bytes an OSD may hold at a time: messages that it has received, and data in flight to its
+	// peers. The default is 128 MiB. Beyond that, messages wait at their senders and data in the store. For monitors
+	// and clients only Limits applies.
 	Memory int64
 
 	Limits   messenger.Limits
 	Software string               // name and version, as announced to peers
-	Logger   *slog.Logger         // nil: no log
-	Clock    func() time.Duration // monotonic clock; nil: time since the machine started, suspended time included
+	Logger   *slog.Logger         // nil disables logging
+	Clock    func() time.Duration // monotonic clock; the default is the time since boot, including suspend
 	WallSkew time.Duration        // added to the wall clock, for tests
 	Poison   bool                 // for tests: see messenger.Config
 }
@@ -93,7 +94,7 @@ func (c *Config) Validate() error {
 	return errors.Join(errs...)
 }
 
-// setDefaults replaces each field that is not set by its default.
+// setDefaults replaces each unset field with its default.
 func (c *Config) setDefaults() {
 	c.Readers = cmp.Or(c.Readers, 4)
 	c.Memory = cmp.Or(c.Memory, 128<<20)

@@ -7,43 +7,38 @@
 //	log ────── applied ─────▶   │         ▼
 //	timers ───── due ───────────┘   messenger, store, readers, log, slog
 //
-// The loop is the only goroutine that uses the core. In each turn it takes a limited number of
-// waiting events and then reads the clock, once. It passes the events to the core, and carries out
-// the effects that the core returns, in order. The loop never waits for the network, the store or
-// the log: their results come back as events. Message bodies are decoded on the goroutines that
-// read the sessions. Pings are answered there, too. The answer contains the time for which the loop
-// and the disk have been busy with their current work. So a daemon that hangs still answers pings,
-// and the answers show that it hangs.
+// The loop is the only goroutine that uses the core. In each turn it takes a limited number of waiting events and then
+// reads the clock, once. It passes the events to the core, and executes the effects that the core returns, in order.
+// The loop never waits for the network, the store or the log: their results come back as events. Message bodies are
+// decoded on the goroutines that read the sessions. Pings are handled there too, and the reply reports how long the
+// loop and the disk have been busy with their current work. A hung daemon therefore still replies to pings, and its
+// replies reveal the hang.
 //
 // # Connections
 //
-// A core.Dest brings the endpoints of a peer, by name, as in the osdmap. An OSD connects to another
-// OSD at cluster.control, cluster.data and so on. Everything else connects to an OSD at its public
-// endpoints, and to a monitor at control, bulk and hints. There is one link for each entity and
-// class. A message for another run of the entity, or for another endpoint, replaces the link. A
-// message for any run (gid 0) uses the link that exists: a second link to the same peer and the
-// first one would keep ending each other's sessions. A message to a peer without a known endpoint
-// goes back over a session that the peer has opened, if there is one.
+// A core.Dest carries the endpoints of a peer, by name, as in the osdmap. An OSD connects to another OSD at
+// cluster.control, cluster.data and so on. Everything else connects to an OSD at its public endpoints, and to a monitor
+// at control, bulk and hints. There is one link for each entity and class. A message for another incarnation of the
+// entity, or for another endpoint, replaces the link. A message for any incarnation (gid 0) uses the existing link,
+// because two links to the same peer would keep closing each other's sessions. A message to a peer without a known
+// endpoint goes back over a session that the peer has opened, if there is one.
 //
 // # Memory
 //
-// A received message counts against its sender's credit until the core has dealt with it: until it
-// has ended the request, or processed the one-way message. So the limits of the messenger also
-// bound what waits for the core. An OSD has one memory budget for these messages and for the data
-// that it reads for its peers: see memory.go. Bulk data is not copied between the socket, the core
-// and the store.
+// A received message counts against its sender's credit until the core has completed the request or processed the
+// one-way message, so the messenger's limits also bound what is queued for the core. An OSD has one memory budget for
+// these messages and for the data that it reads for its peers: see memory.go. Bulk data is not copied between the
+// socket, the core and the store.
 //
 // # Shutdown
 //
-// Run ends when the core asks for it, when the store fails, or after its context has ended: then
-// the core gets core.Stop and has a limited time to stop serving in an orderly way. Kill ends Run
-// as a crash would. Run returns when all its goroutines have ended. It does not close the store,
-// which belongs to the caller.
+// Run stops when the core asks to exit, when the store fails, or after its context is done. In the last case the core
+// gets core.Stop and has a limited time to shut down gracefully. Kill stops Run as a crash would. Run returns once all
+// its goroutines have exited. It does not close the store, which belongs to the caller.
 //
 // # Files
 //
-//   - world.go, config.go, run.go: the World, its configuration, and the messengers of each run of
-//     the daemon
+//   - world.go, config.go, run.go: the World, its configuration, and the messengers of each incarnation of the daemon
 //   - loop.go, mailbox.go, timers.go, clock.go: the goroutine that owns the core, its queue,
 //     timers and time
 //   - receive.go, send.go, links.go, listener.go, probe.go, monmap.go, tap.go: messages, connections and

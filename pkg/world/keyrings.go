@@ -14,16 +14,18 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// Keyrings are the places where a program finds the keys of entities.
+// Keyrings are the places to search for the keys of entities.
 type Keyrings struct {
-	Ring *auth.Keyring // keys in memory, which come first; nil: none
-	Path string        // a keyring file, or a folder with keyring files; "": look beside the cluster file, and for logins
+	Ring *auth.Keyring // optional in-memory keys, which take precedence
+	// Path is a keyring file, or a directory of keyring files. If it is empty, Find looks beside the cluster file and
+	// in the login keyrings.
+	Path string
 
-	cluster string // path of the cluster file; "": there is none
+	cluster string // path of the cluster file, if any
 	fsid    osdmap.UUID
 }
 
-// KeyringVariable is the environment variable that selects a keyring file, or a folder with keyring files.
+// KeyringVariable is the environment variable that selects a keyring file, or a directory of keyring files.
 const KeyringVariable = "ZEPH_KEYRING"
 
 // KeyringsFor returns the places for a cluster file: what the environment selects, or files beside it.
@@ -31,15 +33,15 @@ func KeyringsFor(clusterFile string, fsid osdmap.UUID) Keyrings {
 	return Keyrings{Path: os.Getenv(KeyringVariable), cluster: clusterFile, fsid: fsid}
 }
 
-// KeyringOf returns the path of the keyring file of an entity that belongs to a cluster file: zeph.client.app.keyring beside
-// zeph.yaml.
+// KeyringOf returns the path of the keyring file of an entity that belongs to a cluster file: zeph.client.app.keyring
+// beside zeph.yaml.
 func KeyringOf(clusterFile, name string) string {
 	cluster := strings.TrimSuffix(clusterFile, filepath.Ext(clusterFile))
 	return cluster + "." + strings.TrimSuffix(name, ".") + ".keyring"
 }
 
-// LoginKeyring returns the path of the keyring file that a login as an entity writes. It returns "" if the user has no folder for
-// such files.
+// LoginKeyring returns the path of the keyring file that a login as an entity writes. It returns "" if the user has no
+// runtime directory.
 func LoginKeyring(fsid osdmap.UUID, name string) string {
 	dir := os.Getenv("XDG_RUNTIME_DIR")
 	if dir == "" {
@@ -73,8 +75,8 @@ func joinErrors(errs []error) string {
 	return strings.Join(texts, "; ")
 }
 
-// Find returns the section of an entity, from the first keyring that has it. If there is none, the error is a *NoKeyError. A
-// keyring that cannot be parsed is another error.
+// Find returns the section of an entity, from the first keyring that has it. If there is none, the error is a
+// *NoKeyError. A keyring that cannot be parsed gives a different error.
 func (k *Keyrings) Find(name string) (*auth.Entry, error) {
 	if k.Ring != nil {
 		if e, ok := k.Ring.Entry(name); ok {
@@ -108,8 +110,9 @@ func (k *Keyrings) Find(name string) (*auth.Entry, error) {
 	return nil, missing
 }
 
-// ClusterKeys returns the public keys that prove the monitors to an entity. They are in its section, which needs no key. If there is
-// none, those of client.admin are used, because both belong to the same cluster file.
+// ClusterKeys returns the public keys with which an entity authenticates the monitors. They are in the entity's
+// section, which need not contain a key. If there is no such section, the keys in client.admin's section are used,
+// because both belong to the same cluster file.
 func (k *Keyrings) ClusterKeys(name string) ([]auth.ClusterPublic, error) {
 	var first error
 	for _, entity := range []string{name, auth.AdminName} {
@@ -128,8 +131,8 @@ func (k *Keyrings) ClusterKeys(name string) ([]auth.ClusterPublic, error) {
 	return nil, fmt.Errorf("the public key of the cluster is not known: select the keyring file that zeph auth get %s prints (%w)", name, first)
 }
 
-// OnlyClient returns the name of the only client in the keyring file that the user has selected, without "client.". It returns "" if
-// none is selected, or if it has several clients.
+// OnlyClient returns the name of the only client in the keyring file that the user has selected, without "client.". It
+// returns "" if none is selected, or if it has several clients.
 func (k *Keyrings) OnlyClient() string {
 	if k.Path == "" {
 		return ""
@@ -145,7 +148,8 @@ func (k *Keyrings) OnlyClient() string {
 	return name
 }
 
-// NameOr returns the name for a client that belongs to the tools of a cluster: admin if client.admin has a key, else name.
+// NameOr returns the name for a client that belongs to the tools of a cluster: admin if client.admin has a key, else
+// name.
 func (k *Keyrings) NameOr(name string) string {
 	if _, err := k.Find(auth.AdminName); err != nil {
 		return name
@@ -153,7 +157,7 @@ func (k *Keyrings) NameOr(name string) string {
 	return strings.TrimPrefix(auth.AdminName, "client.")
 }
 
-// Files returns the files that may have the key of an entity, whether they exist or not.
+// Files returns the files that may contain the key of an entity, whether they exist or not.
 func (k *Keyrings) Files(name string) []string {
 	if k.Path != "" {
 		if info, err := os.Stat(k.Path); err != nil || !info.IsDir() {

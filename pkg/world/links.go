@@ -18,7 +18,7 @@ type links struct {
 
 type linkKey struct {
 	entity wire.Entity
-	gid    wire.GID // run of the peer that opened a session; 0 for links
+	gid    wire.GID // incarnation of the peer that opened a session; 0 for links
 	class  wire.Class
 }
 
@@ -59,9 +59,8 @@ func (r *run) linkTo(d core.Dest, c wire.Class) *messenger.Link {
 	return l.Link
 }
 
-// probe returns a link to an entity at an endpoint, and a function that ends the use of it. Later
-// messages to the entity do not use this link, and an existing link to another endpoint of it stays
-// as it is.
+// probe returns a link to an entity at an endpoint, and a function that releases it. Later messages to the entity do
+// not use this link, and an existing link to another endpoint of it is left alone.
 func (r *run) probe(e wire.Entity, addr string, c wire.Class) (link *messenger.Link, end func()) {
 	r.links.mu.Lock()
 	defer r.links.mu.Unlock()
@@ -72,9 +71,8 @@ func (r *run) probe(e wire.Entity, addr string, c wire.Class) (link *messenger.L
 	return link, link.Close
 }
 
-// closeRun closes the links to a run that has ended, or that is at another endpoint. If the gid of
-// the run is known, this closes the links of all classes, because the run's end concerns all of
-// them.
+// closeRun closes the links to an incarnation that has exited or moved to another endpoint. If its gid is known, the
+// links of all classes are closed, because they are all affected.
 func (ls *links) closeRun(e wire.Entity, gid wire.GID, c wire.Class) {
 	for class := range wire.NumClasses {
 		key := linkKey{entity: e, class: class}
@@ -89,8 +87,8 @@ func controlAddr(endpoint string) []osdmap.Addr {
 	return []osdmap.Addr{{Name: wire.Control.String(), Addr: endpoint}}
 }
 
-// findAddr returns the endpoint of a class on a network, such as that of public.control. It returns
-// "" if there is none.
+// findAddr returns the endpoint of a class on a network, such as the one named public.control. It returns "" if there
+// is none.
 func findAddr(addrs []osdmap.Addr, network string, c wire.Class) string {
 	name := c.String()
 	for _, a := range addrs {
@@ -101,7 +99,7 @@ func findAddr(addrs []osdmap.Addr, network string, c wire.Class) string {
 	return ""
 }
 
-// forget closes a link whose peer does not exist any more, and removes it.
+// forget closes a link whose peer no longer exists, and removes it.
 func (ls *links) forget(old *messenger.Link) {
 	ls.mu.Lock()
 	defer ls.mu.Unlock()
@@ -132,7 +130,7 @@ func (ls *links) count() int {
 	return len(ls.by)
 }
 
-// inboundSession returns the newest session that a run of a peer has opened, or nil.
+// inboundSession returns the newest session that an incarnation of a peer has opened, or nil.
 func (r *run) inboundSession(to core.Peer, c wire.Class) *messenger.Session {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -11,18 +11,16 @@ import (
 	"zeph/pkg/messenger"
 )
 
-// sharedListeners are the listeners of a daemon. They stay open when the daemon starts another run
-// of itself and replaces its messengers. So another process cannot take a port in between. A socket
-// that was passed to the process by number, which can be opened only once, stays usable. A
-// messenger uses them as a transport on which the endpoints are the listeners' names.
+// sharedListeners are a daemon's listeners. They stay open when the daemon starts a new incarnation and replaces its
+// messengers, so that no other process can take a port in between and an inherited socket, which can be opened only
+// once, remains usable. A messenger uses them as a transport whose endpoints are the listeners' names.
 type sharedListeners struct {
 	messenger.Transport
 	byName    map[string]*sharedListener
 	accepting sync.WaitGroup
 }
 
-// sharedListener is one listener. It passes each accepted connection to the messenger that uses it
-// at the time.
+// sharedListener is one listener. It passes each accepted connection to the messenger that is currently using it.
 type sharedListener struct {
 	listener messenger.Listener
 	accepted chan accepted
@@ -59,7 +57,7 @@ func patternOf(name string) messenger.Pattern {
 	return messenger.Router
 }
 
-// run starts to accept connections.
+// run starts accepting connections.
 func (s *sharedListeners) run() {
 	for _, l := range s.byName {
 		s.accepting.Go(l.run)
@@ -83,7 +81,7 @@ func (l *sharedListener) run() {
 	}
 }
 
-// close closes the listeners, and waits until their goroutines have ended.
+// close closes the listeners, and waits until their goroutines have exited.
 func (s *sharedListeners) close() {
 	for _, l := range s.byName {
 		close(l.closed)
@@ -92,7 +90,7 @@ func (s *sharedListeners) close() {
 	s.accepting.Wait()
 }
 
-// Listen returns a messenger.Listener that uses the shared listener with a name.
+// Listen returns a messenger.Listener that uses the shared listener with the given name.
 func (s *sharedListeners) Listen(name string, _ messenger.Pattern) (messenger.Listener, error) {
 	l, ok := s.byName[name]
 	if !ok {

@@ -10,19 +10,19 @@ import (
 	"zeph/pkg/wire"
 )
 
-// mailbox holds the events that wait for the loop, and the received messages until the core has
-// dealt with them. All goroutines may use it. Its methods do not block.
+// mailbox holds the events that wait for the loop, and the received messages until the core has processed them. It is
+// safe for concurrent use, and its methods do not block.
 type mailbox struct {
-	wake chan struct{} // has an element after an event was added; its capacity is 1
+	wake chan struct{} // signaled when an event is added; its capacity is 1
 
 	mu   sync.Mutex
 	in   core.Inbox
-	held map[core.Request]*messenger.Message // received messages that the core has not dealt with yet
+	held map[core.Request]*messenger.Message // received messages that the core has not processed yet
 	last core.Request                        // number of the newest message
 	mark core.Request                        // value of last at the latest call of takeStanding
 }
 
-// oneWay marks the number of a message that expects no answer. The core does not see that number.
+// oneWay marks the number of a message that expects no reply. The core does not see that number.
 const oneWay core.Request = 1 << 63
 
 func newMailbox() *mailbox {
@@ -37,7 +37,7 @@ func (b *mailbox) put(ev core.Event) {
 	b.wakeLoop()
 }
 
-// receive queues a message for the core, and keeps the messenger's message until release or answer.
+// receive queues a message for the core, and keeps the messenger's message until it is released or replied to.
 func (b *mailbox) receive(r core.Received, m *messenger.Message) {
 	b.mu.Lock()
 	b.last++
@@ -76,7 +76,7 @@ func (b *mailbox) takeMessage(r core.Request) *messenger.Message {
 	return m
 }
 
-// stats returns the number of waiting events, and of requests that the core has not ended.
+// stats returns the number of waiting events, and of requests that the core has not completed.
 func (b *mailbox) stats() (waiting, requests int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -88,7 +88,7 @@ func (b *mailbox) stats() (waiting, requests int) {
 	return b.in.Len(), requests
 }
 
-// open returns the requests that the core has not ended, in the order in which they arrived.
+// open returns the requests that the core has not completed, in the order in which they arrived.
 func (b *mailbox) open() []Request {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -101,8 +101,8 @@ func (b *mailbox) open() []Request {
 	return all
 }
 
-// takeStanding returns the open requests of class data, by session, that were already open at the
-// previous call.
+// takeStanding returns, by session, the outstanding data-class requests that were already outstanding at the previous
+// call.
 func (b *mailbox) takeStanding() map[*messenger.Session][]uint64 {
 	b.mu.Lock()
 	defer b.mu.Unlock()

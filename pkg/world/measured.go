@@ -9,7 +9,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// measured has the effects whose duration the core wants to know. Usually there is none, and then end costs one load.
+// measured tracks the effects that the core has asked to time. Usually there are none, and then end costs one atomic
+// load.
 type measured struct {
 	count atomic.Int32 // length of began
 

@@ -10,25 +10,25 @@ import (
 	"zeph/pkg/wire"
 )
 
-// The memory that an OSD may use for messages and reads (Config.Memory) has these parts. No part
-// waits until another one becomes free, so OSDs cannot wait for each other in a circle.
+// The memory that an OSD may use for messages and reads (Config.Memory) has these parts. No part waits for another to
+// become free, so OSDs cannot deadlock on each other.
 //
-//	3/4   received messages, until the core has dealt with them: see messenger.NewBudget
+//	3/4   received messages, until the core has processed them: see messenger.NewBudget
 //	3/16  data that clients read, until it has been sent
-//	1/16  data of other reads, such as those of recovery
+//	1/16  data from other reads, such as for recovery
 //
-// A write on its way from the primary to the copies still uses the memory of the client's message.
-// It is not counted again.
+// A write in flight from the primary to the replicas still uses the memory of the client's message, and is not counted
+// again.
 
-// limits returns the limits of the messengers. In an OSD, each peer may use only a share of the
-// memory for messages under way.
+// limits returns the limits of the messengers. In an OSD, each peer may use only a share of the memory for messages in
+// flight.
 func (w *World) limits() messenger.Limits {
 	l := w.cfg.Limits
 	if w.messageMemory == nil {
 		return l
 	}
 	if data := &l.Class[wire.Data]; data.Window == 0 && data.Reserve == 0 {
-		const more = 4 << 20 // if the window had space for only one longest message, each release would send a Credit
+		const more = 4 << 20 // with space for just one maximum-size message, each release would send a Credit
 		data.Window = max(wire.MaxDataFrame+more, int(w.cfg.Memory/8))
 		data.Reserve = max(wire.MaxDataFrame, int(w.cfg.Memory/8))
 	}
@@ -41,9 +41,8 @@ type dataEffect struct {
 	free func()
 }
 
-// stepRead passes the result of a read to the core. The memory of the read is released when the
-// messages that the core sends at once have been sent. Memory that these messages do not use is
-// released now.
+// stepRead passes the result of a read to the core. The memory of the read is released once the messages that the core
+// sends in response have gone out. Memory that these messages do not use is released immediately.
 func (l *loop) stepRead(now core.Time, ev core.ReadDone) {
 	from := len(l.effects)
 	l.effects = append(l.effects, l.core.Step(now, ev)...)
@@ -80,8 +79,8 @@ func (l *loop) stepRead(now core.Time, ev core.ReadDone) {
 	l.readers.release(taken, left)
 }
 
-// onlyUser returns the index of the answer that uses the memory of a client's read, or -1 if there is none, or more
-// than one. The core sends such data once and does not keep it.
+// onlyUser returns the index of the reply that uses the memory of a client's read, or -1 if there is none, or more than
+// one. The core sends such data once and does not keep it.
 func onlyUser(effects []core.Effect, memory []byte) int {
 	found := -1
 	for i, e := range effects {
@@ -115,12 +114,11 @@ func (l *loop) carryOutData(e dataEffect) {
 	}
 }
 
-// reportInProgressEvery is the time between two signs that the OSD still works on a request.
+// reportInProgressEvery is the interval between reports that the OSD is still working on a request.
 const reportInProgressEvery = time.Second
 
-// reportInProgress informs peers that the OSD still works on their requests. Without that, they
-// would send a request again after five seconds, with all its data, at a time when the OSD has the
-// least memory for it.
+// reportInProgress tells peers that the OSD is still working on their requests. Otherwise they would resend a request
+// after five seconds, with all its data, just when the OSD has the least memory for it.
 func (w *World) reportInProgress() {
 	for s, requests := range w.box.takeStanding() {
 		s.ReportInProgress(requests)
@@ -129,11 +127,11 @@ func (w *World) reportInProgress() {
 
 const (
 	evictSlowEvery = 250 * time.Millisecond
-	starvingAfter  = time.Second // after reads of clients have waited this long for memory, a slow client is disconnected
+	starvingAfter  = time.Second // disconnect a slow client once client reads have waited this long for memory
 )
 
-// evictSlowClient disconnects a client that does not receive the data that it asked for, if reads of
-// other clients wait for memory.
+// evictSlowClient disconnects a client that is not accepting the data that it asked for, if other clients' reads are
+// waiting for memory.
 func (w *World) evictSlowClient() {
 	if w.readers == nil || !w.readers.starving(starvingAfter) {
 		return

@@ -9,10 +9,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// monAddrs has the addresses at which a monitor may find the others. Its sources may disagree: the
-// cluster file may be newer or older than the monmap that the monitors agreed on, and Raft has
-// addresses of its own. So a monitor tries the addresses of each source in turn, and keeps using
-// one that answers.
+// monAddrs tracks the addresses at which a monitor may find the others. Its sources may disagree: the cluster file may
+// be newer or older than the monmap that the monitors agreed on, and Raft has its own addresses. A monitor therefore
+// tries the addresses of each source in turn, and keeps using one that responds.
 type monAddrs struct {
 	mu sync.Mutex
 	by map[wire.Entity]*knownAddrs
@@ -21,10 +20,10 @@ type monAddrs struct {
 // knownAddrs holds the addresses of one monitor, by source. A zero Dest means that the source does
 // not have the monitor.
 type knownAddrs struct {
-	file   core.Dest // from the cluster file, as read at the start
+	file   core.Dest // from the cluster file, as read at startup
 	agreed core.Dest // from the replicated state
 	raft   core.Dest // from Raft; has only a control address
-	inUse  string    // the control address in use; "": none chosen yet
+	inUse  string    // the control address in use; empty if none has been chosen yet
 }
 
 func newMonAddrs(file []core.Dest) *monAddrs {
@@ -73,8 +72,8 @@ func (a *monAddrs) current(d core.Dest) core.Dest {
 	return d
 }
 
-// switchFrom switches to the next address of a monitor that did not answer at d. It does nothing if
-// another address is in use already.
+// switchFrom switches to the next address of a monitor that did not respond at d. It does nothing if another address is
+// already in use.
 func (a *monAddrs) switchFrom(d core.Dest) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -100,8 +99,8 @@ func (k *knownAddrs) all() (all []core.Dest) {
 
 func (k *knownAddrs) isInUse(d core.Dest) bool { return findAddr(d.Addrs, "", wire.Control) == k.inUse }
 
-// choose returns the addresses to use. It stores the choice, so that a newer list does not change an
-// address that answers.
+// choose returns the addresses to use. It stores the choice, so that a newer list does not replace an address that
+// works.
 func (k *knownAddrs) choose() core.Dest {
 	all := k.all()
 	if len(all) == 0 {
@@ -112,8 +111,8 @@ func (k *knownAddrs) choose() core.Dest {
 	return all[i]
 }
 
-// locate returns a monitor's destination with the addresses at which it answers. Only monitors keep
-// track of that; elsewhere d stays as it is.
+// locate returns a monitor's destination with the addresses at which it responds. Only monitors keep track of that;
+// elsewhere d is returned unchanged.
 func (w *World) locate(d core.Dest) core.Dest {
 	if w.log == nil || d.Entity.Kind() != wire.Mon {
 		return d
@@ -121,7 +120,7 @@ func (w *World) locate(d core.Dest) core.Dest {
 	return w.log.mons.current(d)
 }
 
-// noteResult switches to another address of a monitor if a call to it brought no answer.
+// noteResult switches to another address of a monitor if a call to it got no reply.
 func (w *World) noteResult(d core.Dest, err error) {
 	if _, answered := err.(*messenger.Refusal); w.log != nil && err != nil && !answered {
 		w.log.mons.switchFrom(d)

@@ -6,7 +6,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// subscribe subscribes to the hints of the current monitors, and ends the subscriptions to former ones.
+// subscribe subscribes to the hints of the current monitors, and cancels the subscriptions to former ones.
 func (r *run) subscribe() {
 	next := make(map[string]*messenger.Subscription)
 	for at, peers := range r.publishers() {

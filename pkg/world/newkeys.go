@@ -12,16 +12,18 @@ import (
 	"zeph/pkg/durable"
 )
 
-// NewKeys describes the keyring files of a new cluster. The keyring of the monitors has all keys, so the other files can be made
-// from it.
+// NewKeys describes the keyring files of a new cluster. The monitors' keyring contains all keys, so the other files can
+// be derived from it.
 type NewKeys struct {
-	Cluster  string            // path of the cluster file; names of keyring files begin with its name
-	Dir      string            // folder for the keyrings of the monitors and of client.admin; "": that of the cluster file
-	Settings map[string]string // first values of auth_cluster_required and auth_service_required
-	Keep     bool              // existing files are no error; an interrupted run is completed
+	Cluster string // path of the cluster file; keyring file names start with its name
+	// Dir is the directory for the keyrings of the monitors and of client.admin. It defaults to the cluster file's
+	// directory.
+	Dir      string
+	Settings map[string]string // initial values of auth_cluster_required and auth_service_required
+	Keep     bool              // tolerate existing files, so that an interrupted Write can be completed
 }
 
-// KeyNames are the sections for which Write makes files.
+// KeyNames are the sections for which Write creates files.
 var KeyNames = []string{auth.MonName, auth.AdminName, auth.BootstrapName}
 
 // Files returns the paths of the keyring files, by the names in KeyNames.
@@ -31,12 +33,12 @@ func (n *NewKeys) Files() map[string]string {
 	return map[string]string{
 		auth.MonName:       KeyringOf(secret, auth.MonName),
 		auth.AdminName:     KeyringOf(secret, auth.AdminName),
-		auth.BootstrapName: KeyringOf(n.Cluster, auth.BootstrapName), // hosts of OSDs may have it, but not the others
+		auth.BootstrapName: KeyringOf(n.Cluster, auth.BootstrapName), // OSD hosts may have this key, but not the others
 	}
 }
 
-// Write draws the keys and writes the files, which only their owner can read. It never changes an existing file. made is the
-// number of files that it wrote.
+// Write generates the keys and writes the files, which only their owner can read. It never changes an existing file.
+// made is the number of files that it wrote.
 func (n *NewKeys) Write() (made int, err error) {
 	files := n.Files()
 	if !n.Keep {
@@ -60,7 +62,7 @@ func (n *NewKeys) Write() (made int, err error) {
 	for _, name := range KeyNames[1:] {
 		entry, ok := ring.Entry(name)
 		if !ok {
-			continue // the keyring of the monitors was written by hand
+			continue // the monitors' keyring was written by hand
 		}
 		one := auth.Keyring{Entries: []auth.Entry{*entry}}
 		err := create(files[name], one.Encode())
@@ -76,7 +78,7 @@ func (n *NewKeys) Write() (made int, err error) {
 func create(path string, text []byte) error {
 	err := durable.Create(path, text, 0o600)
 	if link := (*os.LinkError)(nil); errors.As(err, &link) {
-		err = link.Err // link also names a temporary file, which users do not know
+		err = link.Err // link also names a temporary file, which means nothing to users
 	}
 	if path2 := (*fs.PathError)(nil); errors.As(err, &path2) {
 		err = path2.Err

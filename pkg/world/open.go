@@ -10,7 +10,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// warnIfOpen logs once that the cluster serves everyone who reaches this daemon, if other machines can.
+// warnIfOpen warns once that the cluster serves everyone who reaches this daemon, if other machines can.
 func (w *World) warnIfOpen() {
 	if id := w.identity; w.cfg.Entity.Kind() == wire.Client || id != nil && (id.isStarting() || id.demand.Load().Clients) {
 		return

@@ -10,9 +10,9 @@ import (
 	"zeph/pkg/store"
 )
 
-// readers runs reads of the store outside of the loop: a few at a time, in the order in which they
-// were asked for. The data that they read uses memory until it has been sent, and that memory is
-// limited. A read that does not get its memory runs again when there is enough.
+// readers runs store reads off the loop, a few at a time, in request order. The data that they read occupies memory
+// until it has been sent, and that memory is limited. A read that cannot get its memory is retried when there is
+// enough.
 type readers struct {
 	w      *World
 	store  store.Reader
@@ -21,7 +21,7 @@ type readers struct {
 	mu       sync.Mutex
 	more     sync.Cond
 	queue    []reading
-	finished map[core.Token]*readMemory // memory of finished reads, until the core has dealt with the result
+	finished map[core.Token]*readMemory // memory of finished reads, until the core has processed the result
 	budgets  [2]readBudget              // for clients, and for everything else
 	last     uint64
 	stopped  bool
@@ -31,8 +31,8 @@ type readers struct {
 type reading struct {
 	core.Read
 	order uint64    // position in the order of all reads
-	needs int       // bytes that it needs in all, known after a run that did not get them; 0: it has not run yet
-	since time.Time // when it began to wait for memory
+	needs int       // total bytes that it needs, known after an attempt that could not get them; 0 before the first
+	since time.Time // when it started waiting for memory
 }
 
 // readBudget limits the bytes that reads of one kind may use.
@@ -46,7 +46,7 @@ func (l *readBudget) fits(n int) bool { return l.used == 0 || l.used+n <= l.limi
 type readMemory struct {
 	budget *readBudget
 	bytes  int
-	buffer []byte // memory from package buffers; nil: none, or the read is not a client's
+	buffer []byte // buffer from package buffers, if any; only client reads use one
 }
 
 func newReaders(w *World, s store.Store) *readers {
@@ -63,7 +63,7 @@ func (r *readers) budgetOf(e *core.Read) *readBudget {
 	return &r.budgets[1]
 }
 
-// add runs a read at once if it need not wait for the disk, and queues it otherwise. The loop calls it.
+// add runs a read immediately if it need not wait for the disk, and queues it otherwise. The loop calls it.
 func (r *readers) add(e core.Read) {
 	if r.readCached(e) {
 		return
@@ -149,7 +149,7 @@ func (r *readers) first() int {
 	return -1
 }
 
-// waits reports whether a read of this budget waits for memory. r.mu must be held.
+// waits reports whether a read of this budget is waiting for memory. r.mu must be held.
 func (r *readers) waits(l *readBudget) bool {
 	return slices.ContainsFunc(r.queue, func(e reading) bool { return e.needs > 0 && r.budgetOf(&e.Read) == l })
 }
@@ -178,7 +178,7 @@ func (r *readers) release(l *readMemory, n int) {
 	r.releaseLocked(l, n)
 }
 
-// releaseLocked does what release does; r.mu must be held.
+// releaseLocked is like release, but r.mu must be held.
 func (r *readers) releaseLocked(l *readMemory, n int) {
 	if n == 0 {
 		return
@@ -209,14 +209,14 @@ type meteredReader struct {
 	readMemory
 	left     int // bytes of readMemory that are not used yet
 	returned int // bytes that were returned
-	lacking  int // bytes for which there was no memory; not 0: the result of the read is invalid
+	lacking  int // bytes for which there was no memory; if nonzero, the result of the read is invalid
 }
 
 // fewBytes is the number of bytes that a read always gets, without waiting for memory.
 const fewBytes = 64 << 10
 
 func (m *meteredReader) Read(dst []byte, k store.Key, off, n uint64) ([]byte, store.Info, error) {
-	if n > fewBytes { // most readers ask for more than there is
+	if n > fewBytes { // most readers ask for more than the object contains
 		info, err := m.Reader.Stat(k)
 		if err != nil {
 			return dst, store.Info{}, err

@@ -16,7 +16,7 @@ import (
 type replog struct {
 	w       *World
 	node    LogMember
-	ctx     context.Context // ends when calls are no longer served
+	ctx     context.Context // cancelled when calls are no longer served
 	cancel  context.CancelFunc
 	serving sync.WaitGroup
 
@@ -28,10 +28,10 @@ type replog struct {
 
 // LogMember is a member of a replicated log: consensus.Node is one.
 type LogMember interface {
-	Do(core.Effect)                // carries out an effect of the core that concerns the log
-	Run(ctx context.Context) error // runs until ctx ends or the disk fails
+	Do(core.Effect)                // executes an effect that concerns the log
+	Run(ctx context.Context) error // runs until ctx is done or the disk fails
 	Serve(ctx context.Context, from wire.Entity, call *wire.LogCall, bulk []byte) (*wire.LogReply, []byte, error)
-	Close() error // releases the folder; may be called more than once
+	Close() error // releases the data directory; may be called more than once
 }
 
 // LogEnv provides a member of the log with its connection to the other members and to the core.
@@ -54,17 +54,17 @@ func newReplog(w *World, open func(LogEnv) (LogMember, error)) (*replog, error) 
 	return l, err
 }
 
-// run runs the member until ctx ends. If the log fails, the world ends.
+// run runs the member until ctx is done. If the log fails, the world stops.
 func (l *replog) run(ctx context.Context) {
 	if err := l.node.Run(ctx); err != nil {
 		l.w.fail(err)
 	}
 }
 
-// close releases the folder if the member did not run.
+// close releases the data directory if the member never ran.
 func (l *replog) close() { _ = l.node.Close() }
 
-// stop ends the calls that are being served, and waits for their end.
+// stop cancels the calls that are being served, and waits for them to return.
 func (l *replog) stop() {
 	l.mu.Lock()
 	l.closed = true
@@ -73,8 +73,7 @@ func (l *replog) stop() {
 	l.serving.Wait()
 }
 
-// deliver passes an event of the log to the core. It takes the monitors' addresses from a new
-// state.
+// deliver passes a log event to the core. It takes the monitors' addresses from a new state.
 func (l *replog) deliver(ev core.Event) {
 	if a, ok := ev.(core.Applied); ok && l.w.cfg.LogDests != nil {
 		l.mons.setAgreed(l.w.cfg.LogDests(a.State))
@@ -82,7 +81,7 @@ func (l *replog) deliver(ev core.Event) {
 	l.w.box.put(ev)
 }
 
-// call sends a call of the log to another member, and returns the reply.
+// call sends a log call to another member, and returns the reply.
 func (l *replog) call(ctx context.Context, to core.Member, c wire.Class, call *wire.LogCall, bulk []byte) (*wire.LogReply, []byte, error) {
 	e, err := wire.ParseEntity("mon." + to.Name)
 	if err != nil {
@@ -108,8 +107,8 @@ func (l *replog) call(ctx context.Context, to core.Member, c wire.Class, call *w
 }
 
 func exchange(ctx context.Context, link *messenger.Link, call *wire.LogCall, bulk []byte) (*wire.LogReply, []byte, error) {
-	// Padded to a full packet: otherwise small heartbeats could keep a leader in office whose
-	// appends get lost.
+	// Pad to a full packet, because otherwise small heartbeats could keep a leader in office while its appends are
+	// being lost.
 	full := *call
 	full.Pad = wire.Padding(len(call.Body) + len(bulk))
 	m := messenger.Message{
@@ -128,7 +127,7 @@ func exchange(ctx context.Context, link *messenger.Link, call *wire.LogCall, bul
 	return reply, a.TakeBulk(), nil
 }
 
-// serve answers the call of another member. That may wait for the disk.
+// serve replies to another member's call, which may have to wait for the disk.
 func (l *replog) serve(m *messenger.Message, call *wire.LogCall) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

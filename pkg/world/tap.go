@@ -21,7 +21,7 @@ func (w *World) readTap(e *core.Tap) core.Answered {
 	return core.Answered{Token: e.Token, Body: &wire.CommandReply{Size: uint64(len(b))}, Bulk: b, Err: err}
 }
 
-// tapFilter parses the arguments of the command tap.
+// tapFilter parses the arguments of the tap command.
 func tapFilter(args []wire.Setting) (from uint64, f *messenger.TapFilter, err error) {
 	f = &messenger.TapFilter{}
 	for _, a := range args {

@@ -13,35 +13,36 @@ import (
 	"zeph/pkg/wire"
 )
 
-// tickets gets the tickets that this process shows to its peers, and keeps the newest. It requests one only when a session is
-// opened, so an idle process causes no messages.
+// tickets obtains the tickets that this process presents to its peers, and caches the newest. It requests one only when
+// a session is opened, so an idle process causes no traffic.
 type tickets struct {
 	id *identity
 
 	mu      sync.Mutex
-	ticket  []byte        // nil: the monitors gave none, because the cluster has no auth database
-	got     time.Duration // when the monitors answered last, by the world's clock; 0: never
+	ticket  []byte        // nil if the monitors issued none because the cluster has no auth database
+	got     time.Duration // when the monitors last replied, on the world's clock; 0 if never
 	renewAt time.Duration // when to request another one
-	asking  chan struct{} // closed when the request that is under way has ended; nil: there is none
+	asking  chan struct{} // closed when the in-flight request completes; nil if there is none
 }
 
-// ticketTick is the time that one unit of ticket time stands for.
+// ticketTick is the time that one unit of ticket time represents.
 const ticketTick = 10 * time.Minute
 
-// noMonitorFor is how long an old ticket remains in use after no monitor has answered.
+// noMonitorFor is how long an old ticket remains in use when no monitor replies.
 const noMonitorFor = 10 * time.Second
 
-// noTicketFor is how long no ticket is requested after the monitors have answered that there are none.
+// noTicketFor is how long to wait before asking again after the monitors have replied that they issue no tickets.
 const noTicketFor = 10 * time.Second
 
-// ticketError reports that the monitors refused a ticket.
+// ticketError reports that the monitors denied a ticket.
 type ticketError struct{ why *wire.Error }
 
 func (e *ticketError) Error() string { return "no ticket: " + e.why.Error() }
 
 func (e *ticketError) Unwrap() error { return e.why }
 
-// forPeer returns the ticket to show to a peer. Monitors know the key of an entity, so they need to see only that of a login.
+// forPeer returns the ticket to present to a peer. Monitors know every entity's key, so they need a ticket only for a
+// login.
 func (t *tickets) forPeer(ctx context.Context, peer wire.Entity) ([]byte, error) {
 	switch {
 	case t.id.own != nil:
@@ -54,9 +55,9 @@ func (t *tickets) forPeer(ctx context.Context, peer wire.Entity) ([]byte, error)
 	return t.current(ctx)
 }
 
-// current returns a ticket, and requests one if necessary. Of several callers one does that, and the others wait for it. If ctx has
-// ended, the caller cannot wait: it gets the ticket that there is, and the next caller a newer one. This matters for an OSD
-// without others, which answers clients and never dials.
+// current returns a ticket, requesting one if necessary. Among concurrent callers, one makes the request and the others
+// wait for it. If ctx is already done, the caller cannot wait: it gets the existing ticket, and the next caller gets a
+// newer one. This matters for a lone OSD, which accepts sessions from clients but never dials.
 func (t *tickets) current(ctx context.Context) ([]byte, error) {
 	for {
 		t.mu.Lock()
@@ -87,8 +88,8 @@ func (t *tickets) current(ctx context.Context) ([]byte, error) {
 	}
 }
 
-// request gets a ticket from a monitor and stores it. If no monitor answers, the old one remains in use: the receiver decides
-// whether it has ended.
+// request gets a ticket from a monitor and stores it. If no monitor replies, the old one remains in use: the receiver
+// decides whether it has expired.
 func (t *tickets) request(ctx context.Context) ([]byte, error) {
 	r, err := t.ask(ctx)
 	t.mu.Lock()
@@ -98,7 +99,7 @@ func (t *tickets) request(ctx context.Context) ([]byte, error) {
 	now := t.id.w.cfg.Clock()
 	switch {
 	case errors.Is(err, wire.NoHandler), errors.Is(err, wire.UnknownType), err == nil && len(r.Ticket) == 0:
-		// The cluster has no auth database, or its monitors are older than that.
+		// The cluster has no auth database, or its monitors predate authentication.
 		t.ticket, t.got, t.renewAt = nil, now, now+noTicketFor
 		return nil, nil
 	case err != nil && t.ticket != nil && !errors.As(err, new(*ticketError)):
@@ -117,7 +118,7 @@ func (t *tickets) request(ctx context.Context) ([]byte, error) {
 	return t.ticket, nil
 }
 
-// ask requests a ticket from one monitor after another, beginning with those that are connected.
+// ask requests a ticket from one monitor after another, starting with those that are connected.
 func (t *tickets) ask(ctx context.Context) (*wire.TicketReply, error) {
 	r := t.id.w.currentRun()
 	if r == nil {
@@ -160,8 +161,8 @@ func askOne(ctx context.Context, l *messenger.Link) (*wire.TicketReply, error) {
 	return reply, a.Parse(reply)
 }
 
-// renew replaces a ticket that an OSD did not accept for a request, and the session that showed it. began is when the request was
-// sent. Other requests may have had the same result before, so a newer ticket or session stays in use.
+// renew replaces a ticket that an OSD did not accept for a request, and the session that presented it. began is when
+// the request was sent. Other requests may already have triggered a renewal, so a newer ticket or session stays in use.
 func (t *tickets) renew(l *messenger.Link, s *messenger.Session, began time.Duration) {
 	t.mu.Lock()
 	if t.got < began {

@@ -7,8 +7,8 @@ import (
 	"zeph/pkg/core"
 )
 
-// timers holds the timers that the core has set. The earliest fires first; of timers with the same
-// time, the one that was set first. The zero value is empty.
+// timers holds the timers that the core has set. The earliest fires first, and ties fire in the order in which they
+// were set. The zero value is empty.
 type timers struct {
 	heap  timerHeap
 	count uint64 // number of timers set so far

@@ -17,34 +17,36 @@ import (
 
 // World runs one core. New creates it. Run runs it, and may be called once.
 type World struct {
-	cfg           Config
-	listeners     *sharedListeners
-	identity      *identity // nil: Config.Auth is nil
-	box           *mailbox
-	turnBegan     atomic.Int64   // when the present turn began, by the clock; noTurn: the loop is waiting
-	lastTurn      atomic.Int64   // when the latest turn began
-	sending       messenger.Turn // messages of the present turn; used only by the loop
-	store         *storage       // nil: the core has no store
-	readers       *readers
-	measured      measured
-	log           *replog           // nil: the core has no log
-	messageMemory *messenger.Budget // budget for received messages that all runs of an OSD share; nil: each messenger has its own limits
-	tap           messenger.Tap     // shows the messages of all runs
+	cfg       Config
+	listeners *sharedListeners
+	identity  *identity // nil if Config.Auth is nil
+	box       *mailbox
+	turnBegan atomic.Int64   // when the current turn started, on the clock; noTurn while the loop is waiting
+	lastTurn  atomic.Int64   // when the latest turn started
+	sending   messenger.Turn // messages of the current turn; used only by the loop
+	store     *storage       // nil if the core has no store
+	readers   *readers
+	measured  measured
+	log       *replog // nil if the core has no log
+	// messageMemory is the budget for received messages, which all incarnations of an OSD share. If it is nil, each
+	// messenger has its own limits.
+	messageMemory *messenger.Budget
+	tap           messenger.Tap // shows the messages of all incarnations
 	tapReads      sync.WaitGroup
 	ready         sync.Once
-	open          sync.Once // a warning that everyone is served was logged
+	open          sync.Once // guards the warning that the cluster serves everyone
 	cheapAlarm    bool      // see newAlarm
 
-	killed     chan struct{} // closed when the loop must end
+	killed     chan struct{} // closed when the loop must stop
 	killOnce   sync.Once
-	cause      error       // why; nil: no error
+	cause      error       // why it must stop; nil if there was no error
 	dropQueued atomic.Bool // drop queued messages instead of sending them
 	closing    sync.Once
 
 	mu             sync.Mutex
 	run            *run           // nil before Run and after it
 	messengersMade uint64         // numbers the messengers, and so their sessions
-	endingRuns     sync.WaitGroup // earlier runs that have not ended yet
+	endingRuns     sync.WaitGroup // earlier incarnations that are still stopping
 }
 
 const noTurn = -1
@@ -70,8 +72,8 @@ func New(cfg Config) (*World, error) {
 		w.readers = newReaders(w, cfg.Store)
 	}
 	var err error
-	// The log comes first: if another process uses the folder, that is the error to report. That
-	// its ports are in use, too, is only a consequence.
+	// Open the log first. If another process is using the data directory, that is the error to report; its ports being
+	// in use is only a consequence.
 	if cfg.Log != nil {
 		if w.log, err = newReplog(w, cfg.Log); err != nil {
 			return nil, fmt.Errorf("world: %w", err)
@@ -86,7 +88,7 @@ func New(cfg Config) (*World, error) {
 	return w, nil
 }
 
-// NewGID returns a random gid for a run.
+// NewGID returns a random gid for an incarnation.
 func NewGID() wire.GID { return wire.GID(NewSeed() | 1) }
 
 // NewSeed returns a random seed for a core.
@@ -104,19 +106,19 @@ func NewUUID() osdmap.UUID {
 	return u
 }
 
-// GID returns the gid of the core's first run.
+// GID returns the gid of the core's first incarnation.
 func (w *World) GID() wire.GID { return w.cfg.GID }
 
 // Post queues an event for the core. It may be called from any goroutine, at any time.
 func (w *World) Post(ev core.Event) { w.box.put(ev) }
 
-// Kill ends the world as a crash would: peers get no notice. Run returns soon after.
+// Kill stops the world as a crash would: peers are not notified. Run returns soon after.
 func (w *World) Kill() {
 	w.dropQueued.Store(true)
 	w.fail(nil)
 }
 
-// fail ends the loop. Run returns cause, if it is not nil.
+// fail stops the loop. Run returns cause, if it is not nil.
 func (w *World) fail(cause error) {
 	w.killOnce.Do(func() {
 		w.cause = cause
@@ -124,8 +126,8 @@ func (w *World) fail(cause error) {
 	})
 }
 
-// Run runs the core until it asks to end, something fails, or ctx has ended and the core has
-// stopped. It closes the world.
+// Run runs the core until it asks to exit, something fails, or ctx is done and the core has stopped. It closes the
+// world.
 func (w *World) Run(ctx context.Context, c core.Core) error {
 	defer w.Close()
 	w.listeners.run()
@@ -158,7 +160,7 @@ func (w *World) Run(ctx context.Context, c core.Core) error {
 	return err
 }
 
-// stopCore asks the core to stop when ctx has ended, and ends the loop if the core takes too long.
+// stopCore asks the core to stop when ctx is done, and stops the loop if the core takes too long.
 func (w *World) stopCore(ctx context.Context) {
 	select {
 	case <-ctx.Done():
@@ -186,27 +188,26 @@ func (w *World) Close() {
 	})
 }
 
-// Stats holds numbers about a world.
+// Stats holds a world's statistics.
 type Stats struct {
 	Waiting  int // events that wait for the core
-	Requests int // received requests that the core has not ended
+	Requests int // received requests that the core has not completed
 	Links    int // links to peers
 	Submits  int // transactions that wait because the store is busy
 	Held     int // bytes of memory in use, in an OSD: see Config.Memory
 }
 
-// Request is a received request that the core has not ended. While it is open, its sender's credit
-// is reduced.
+// Request is a received request that the core has not completed. Until then it counts against its sender's credit.
 type Request struct {
 	From core.Peer
 	Type wire.Type
 	ID   uint64
 }
 
-// Open returns the requests that the core has not ended, in the order in which they arrived.
+// Open returns the requests that the core has not completed, in the order in which they arrived.
 func (w *World) Open() []Request { return w.box.open() }
 
-// Stats returns the present numbers.
+// Stats returns the current statistics.
 func (w *World) Stats() Stats {
 	var s Stats
 	s.Waiting, s.Requests = w.box.stats()

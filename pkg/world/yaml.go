@@ -10,8 +10,8 @@ import (
 	"github.com/goccy/go-yaml/ast"
 )
 
-// ScalarText returns a value of a YAML file as it was written. YAML would turn the name 007 into a
-// number, and null into nothing.
+// ScalarText returns a YAML scalar exactly as it was written. YAML would turn the name 007 into a number, and null into
+// nothing.
 func ScalarText(n ast.Node) string {
 	switch n := n.(type) {
 	case *ast.StringNode:
@@ -28,14 +28,13 @@ func ScalarText(n ast.Node) string {
 	return n.GetToken().Value
 }
 
-// plainName matches names that mean the same in YAML with and without quotes, except for yamlWords.
+// plainName matches names that mean the same thing in YAML with and without quotes, except for yamlWords.
 var plainName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_.-]*$`)
 
-// yamlWords have a meaning other than text in YAML 1.1 or 1.2.
+// yamlWords are the words that YAML 1.1 or 1.2 does not read as strings.
 var yamlWords = map[string]bool{"null": true, "true": true, "false": true, "yes": true, "no": true, "on": true, "off": true, "y": true, "n": true}
 
-// QuoteName returns a name as a key of a YAML file. It quotes a name that a program might read as
-// something else.
+// QuoteName returns a name as a YAML key. It quotes a name that a parser might read as something else.
 func QuoteName(name string) string {
 	if plainName.MatchString(name) && !yamlWords[strings.ToLower(name)] {
 		return name
@@ -46,7 +45,7 @@ func QuoteName(name string) string {
 // monLines holds the lines of the monitors, by name.
 type monLines map[string]monLine
 
-// UnmarshalYAML reads the lines. Names stay text, whatever they look like.
+// UnmarshalYAML reads the lines. Names remain strings, whatever they look like.
 func (l *monLines) UnmarshalYAML(n ast.Node) error {
 	*l = monLines{}
 	lines, ok := n.(ast.MapNode)
