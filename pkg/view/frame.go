@@ -5,33 +5,42 @@ import (
 	"zeph/pkg/status"
 )
 
-// Frame is everything that the page shows of one moment. Running clusters, the simulator and recordings all give frames.
+// Frame is everything that the web UI shows for one moment. Running clusters, the simulator and recordings all produce
+// frames.
 type Frame struct {
-	TimeMS  int64   `json:"time_ms"` // wall clock; in the simulator: time since the clients began
+	TimeMS  int64   `json:"time_ms"` // wall clock; in the simulator, time since the clients started
 	Verdict Verdict `json:"verdict"`
-	Gap     bool    `json:"gap,omitempty"` // nothing is known of the time since the frame before: the cluster was not asked
+	// The cluster was not polled since the previous frame, so that period is unknown.
+	Gap bool `json:"gap,omitempty"`
 
-	// Answers of the leading monitor; nil while none leads.
+	// Replies from the leading monitor; nil while there is no leader.
 	Status *status.Status  `json:"status,omitempty"`
 	Tree   *status.OSDTree `json:"tree,omitempty"`
 	PGs    *status.PGList  `json:"pgs,omitempty"`
 	Use    *status.OSDDF   `json:"use,omitempty"`
 
-	Partial bool                      `json:"partial,omitempty"` // PGs has only those that changed since the frame before
-	Home    map[string][]osdmap.OSDID `json:"home,omitempty"`    // by PG: its OSDs if all that are in were up; nil: as in the frame before
+	// PGs holds only those that changed since the previous frame.
+	Partial bool `json:"partial,omitempty"`
+	// Home maps each PG to the OSDs that it would have if every OSD that is in were up. Nil means unchanged since the
+	// previous frame.
+	Home map[string][]osdmap.OSDID `json:"home,omitempty"`
 
-	Log      []status.LogLine `json:"log,omitempty"`      // lines since the frame before; channel "step": something that was done to the cluster
-	Mons     []string         `json:"mons,omitempty"`     // names of all monitors, such as a
-	Daemons  []Daemon         `json:"daemons,omitempty"`  // as they are, whatever the monitors know; only in labs and the simulator
-	Clients  []Client         `json:"clients,omitempty"`  // only in the simulator
-	Messages []Message        `json:"messages,omitempty"` // the newest ones of the selected PG, the oldest first; only in the simulator
+	// Log holds the lines since the previous frame. The channel "step" records actions that were taken on the cluster.
+	Log  []status.LogLine `json:"log,omitempty"`
+	Mons []string         `json:"mons,omitempty"` // names of all monitors, such as a
+	// Daemons is the actual state of the daemons, regardless of what the monitors know. It is set only in labs and the
+	// simulator.
+	Daemons []Daemon `json:"daemons,omitempty"`
+	Clients []Client `json:"clients,omitempty"` // only in the simulator
+	// Messages holds the selected PG's most recent messages, oldest first. It is set only in the simulator.
+	Messages []Message `json:"messages,omitempty"`
 }
 
 // Daemon is the state of a process.
 type Daemon struct {
 	Name    string   `json:"name"`
 	State   State    `json:"state"`
-	Disk    string   `json:"disk,omitempty"`     // slow or stuck; empty: it works
+	Disk    string   `json:"disk,omitempty"`     // slow or stuck; empty if it works
 	CutFrom []string `json:"cut_from,omitempty"` // daemons that it cannot reach, or that cannot reach it
 }
 
@@ -43,13 +52,13 @@ const (
 	Runs   State = "runs"
 	Dead   State = "dead"
 	Paused State = "paused"
-	Hung   State = "hung" // its loop stands still, but it answers pings
+	Hung   State = "hung" // its loop is stalled, but it replies to pings
 )
 
-// Client is a client with its oldest operation that has not ended.
+// Client is a client with its oldest in-flight operation.
 type Client struct {
 	Name    string `json:"name"`
-	Op      string `json:"op,omitempty"` // such as write reg.4; empty: it waits for nothing
+	Op      string `json:"op,omitempty"` // such as write reg.4; empty if the client is idle
 	PG      string `json:"pg,omitempty"`
 	WaitsMS int64  `json:"waits_ms,omitempty"`
 }

@@ -5,8 +5,8 @@ import (
 	"zeph/pkg/placement"
 )
 
-// Home returns the OSDs on which each PG belongs: those that would have its copies if every OSD that is in were up. The page
-// compares them with the acting OSDs, and draws the copies that are missing.
+// Home returns the OSDs on which each PG belongs: those that would hold its replicas if every OSD that is in were up.
+// The web UI compares them with the acting OSDs, and draws the missing replicas.
 func Home(m *osdmap.Map) (map[string][]osdmap.OSDID, error) {
 	m, err := placement.InUp(m)
 	if err != nil {

@@ -11,8 +11,9 @@ import (
 	"zeph/pkg/units"
 )
 
-// JudgeFrame returns the verdict about a frame, whose PGs must be complete. Judge knows what the monitors know. JudgeFrame also uses
-// what only a lab and the simulator know: processes that do not work although the map shows them as up, and clients that wait.
+// JudgeFrame returns the verdict for a frame, whose PGs must be complete. Whereas Judge knows only what the monitors
+// know, JudgeFrame also uses what only a lab or the simulator can see: processes that are not working although the map
+// shows them as up, and clients that are waiting.
 func JudgeFrame(f *Frame) Verdict {
 	t := truth{f, make(map[osdmap.OSDID]string)}
 	if f.Status == nil {
@@ -48,7 +49,7 @@ func JudgeFrame(f *Frame) Verdict {
 	return v
 }
 
-// trouble returns a word for what is wrong with a daemon; empty if it works. all is the number of daemons.
+// trouble returns a word for what is wrong with a daemon, or "" if it works. all is the number of daemons.
 func (d *Daemon) trouble(all int) string {
 	switch {
 	case d.State != Runs:
@@ -61,16 +62,17 @@ func (d *Daemon) trouble(all int) string {
 	return ""
 }
 
-// truth is what a frame shows beyond the answers of the monitors.
+// truth is what a frame shows beyond the monitors' replies.
 type truth struct {
 	*Frame
-	unnoticed map[osdmap.OSDID]string // by OSD that the map shows as up, and that does not work: its trouble
+	unnoticed map[osdmap.OSDID]string // what is wrong with each OSD that the map shows as up but is not working
 }
 
-// maxParts is the largest number of different troubles that a headline names.
+// maxParts is the maximum number of different problems that a headline names.
 const maxParts = 2
 
-// headline names the OSDs whose trouble the map does not show. known is the headline about those that it shows as down, or empty.
+// headline names the OSDs whose problems the map does not show. known is the headline for those that it shows as down,
+// or empty.
 func (t *truth) headline(known string) string {
 	byTrouble := make(map[string][]string)
 	for _, d := range t.Daemons {
@@ -95,7 +97,7 @@ func (t *truth) headline(known string) string {
 	return strings.Join(parts, ", ")
 }
 
-// next returns what happens to OSDs whose trouble the map does not show.
+// next returns what happens to OSDs whose problems the map does not show.
 func (t *truth) next() Answer {
 	switch {
 	case len(t.unnoticed) >= t.Status.OSDs.Up:
@@ -110,7 +112,7 @@ func (t *truth) next() Answer {
 	return a
 }
 
-// tooFewWork counts the PGs that will not serve when the map shows which OSDs do not work.
+// tooFewWork counts the PGs that will not serve once the map shows which OSDs have failed.
 func (t *truth) tooFewWork() int {
 	n := 0
 	for i := range t.PGs.PGs {
@@ -128,7 +130,8 @@ func (t *truth) tooFewWork() int {
 	return n
 }
 
-// addFaults changes the headline of a cluster that is well, as far as the monitors know, if something is broken that harms nobody yet.
+// addFaults changes the headline of a cluster that the monitors consider healthy if it has a fault that is not causing
+// harm yet.
 func (t *truth) addFaults(v *Verdict) {
 	for i := range t.Daemons {
 		d := &t.Daemons[i]
@@ -151,7 +154,7 @@ func (t *truth) addFaults(v *Verdict) {
 	}
 }
 
-// listOf returns names for people. It counts them if there are many; many says what they are.
+// listOf formats a list of names. If there are too many, it returns their count followed by the noun many.
 func listOf(names []string, many string) string {
 	if len(names) > maxNamed {
 		return fmt.Sprintf("%d %s", len(names), many)
@@ -186,7 +189,7 @@ func (t *truth) withoutLeader() Verdict {
 	return v
 }
 
-// data corrects the answer about the data: copies on OSDs that do not work are missing.
+// data corrects the answer about the data: replicas on failed OSDs count as missing.
 func (t *truth) data(a Answer) Answer {
 	lacking, last, gone := 0, t.Status.PGs.LastCopy, 0
 	for i := range t.PGs.PGs {
@@ -220,10 +223,10 @@ func (t *truth) data(a Answer) Answer {
 	return a
 }
 
-// longWait is the time in milliseconds after which a client counts as one that waits.
+// longWait is the time in milliseconds after which a client counts as waiting.
 const longWait = 1000
 
-// longestWait returns what the client waits for that has waited longest; empty if none has waited for long.
+// longestWait describes what the longest-waiting client is waiting for. It returns "" if no client has waited long.
 func (t *truth) longestWait() string {
 	if len(t.Clients) == 0 {
 		return ""
@@ -245,7 +248,8 @@ func (t *truth) clients(a Answer) Answer {
 	}
 	longest := t.longestWait()
 	switch {
-	case slices.Contains(t.Status.Flags, "pauserd") || slices.Contains(t.Status.Flags, "pausewr"): // which explains the rest
+	// A pause explains the rest.
+	case slices.Contains(t.Status.Flags, "pauserd") || slices.Contains(t.Status.Flags, "pausewr"):
 	case waiting > 0:
 		return Answer{Level: Bad, Text: "Wait in " + pgsText(waiting, &t.Status.PGs), Detail: longest}
 	case longest != "" && a.Level != Bad:
@@ -254,7 +258,7 @@ func (t *truth) clients(a Answer) Answer {
 	return a
 }
 
-// waits reports whether operations in a PG wait. A write needs all acting OSDs.
+// waits reports whether operations in a PG are blocked. A write needs all acting OSDs.
 func (t *truth) waits(p *status.PG) bool {
 	words := strings.Split(p.State, "+")
 	return !slices.Contains(words, "active") || slices.Contains(words, "wait") || slices.Contains(words, "laggy") ||

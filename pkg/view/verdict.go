@@ -1,4 +1,4 @@
-// Package view says what the state of a cluster means, for people who look at it for five seconds.
+// Package view summarizes what the state of a cluster means, for someone who looks at it for five seconds.
 package view
 
 import (
@@ -27,7 +27,7 @@ type Answer struct {
 	Level   Level  `json:"level"`
 	Text    string `json:"text"`
 	Detail  string `json:"detail,omitempty"`
-	Seconds int64  `json:"seconds,omitempty"` // until what Text announces; 0: not known, or nothing is announced
+	Seconds int64  `json:"seconds,omitempty"` // until what Text announces; 0 if unknown or not applicable
 }
 
 // Level is the severity of a statement.
@@ -36,13 +36,13 @@ type Level string
 // The levels.
 const (
 	Good    Level = "good"
-	Busy    Level = "busy" // the cluster mends itself
+	Busy    Level = "busy" // the cluster is healing itself
 	Warn    Level = "warning"
 	Bad     Level = "error"
 	Unknown Level = "unknown"
 )
 
-// NoLeader returns the verdict if no monitor answers for the cluster. why is the error of the request.
+// NoLeader returns the verdict for when no monitor replies on behalf of the cluster. why is the request's error.
 func NoLeader(why string) Verdict {
 	unknown := Answer{Level: Unknown, Text: "Not known"}
 	return Verdict{
@@ -63,7 +63,7 @@ func Judge(s *status.Status) Verdict {
 	return v
 }
 
-// matchAnswers replaces a good headline if an answer is bad: health checks come a moment later than states of PGs.
+// matchAnswers replaces a good headline if an answer is bad, because health checks lag slightly behind PG states.
 func (v *Verdict) matchAnswers() {
 	switch {
 	case v.Level != Good:
@@ -104,7 +104,8 @@ func headline(s *status.Status) Verdict {
 	return Verdict{Level: Good, Headline: "All is well"}
 }
 
-// mutedHeadline returns the headline if nothing is wrong but what an operator has muted. It still tells that data is in danger.
+// mutedHeadline returns the headline for when every problem has been muted by an operator. It still warns if data is at
+// risk.
 func mutedHeadline(s *status.Status) Verdict {
 	var codes []string
 	for i := range s.Health.Checks {
@@ -122,7 +123,7 @@ func isMuted(s *status.Status, code string) bool {
 	return c != nil && c.Muted
 }
 
-// missing returns the OSDs that are down and still count as members, the one that is down for the longest time first.
+// missing returns the OSDs that are down but still in, longest down first.
 func missing(s *status.Status) []status.Going {
 	var down []status.Going
 	for _, g := range s.OSDs.Down {
@@ -134,7 +135,7 @@ func missing(s *status.Status) []status.Going {
 	return down
 }
 
-// maxNamed is the largest number of daemons or hosts that a headline names.
+// maxNamed is the maximum number of daemons or hosts that a headline names.
 const maxNamed = 3
 
 // subject returns names with a verb: osd.3 is, Hosts h1 and h2 are, 5 osds are.
@@ -149,7 +150,7 @@ func subject(one, many string, names []string) string {
 	return strings.TrimSpace(many+" "+strings.Join(names[:last], ", ")) + " and " + names[last] + " are"
 }
 
-// sinceText tells for how long OSDs have been down, and why. withHost adds the host of a single one.
+// sinceText describes how long OSDs have been down, and why. withHost adds the host of a single one.
 func sinceText(down []status.Going, withHost bool) string {
 	if len(down) == 0 {
 		return ""
@@ -164,7 +165,7 @@ func sinceText(down []status.Going, withHost bool) string {
 	return text
 }
 
-// withoutNotes returns the text without what is in parentheses.
+// withoutNotes returns the text with its parenthesized parts removed.
 func withoutNotes(text string) string {
 	for {
 		before, rest, found := strings.Cut(text, " (")
@@ -183,7 +184,7 @@ func levelOf(severity string) Level {
 	return Warn
 }
 
-// sentence returns the text with a large first letter, unless it begins with the name of a daemon.
+// sentence capitalizes the text, unless it starts with the name of a daemon.
 func sentence(text string) string {
 	if text == "" || strings.HasPrefix(text, "osd.") || strings.HasPrefix(text, "mon.") {
 		return text
@@ -216,7 +217,7 @@ func dataOf(s *status.Status) Answer {
 	return Answer{Level: Good, Text: "Safe"}
 }
 
-// lastCopy returns the answer about the data if n PGs have one copy.
+// lastCopy returns the answer about the data if n PGs have only one replica left.
 func lastCopy(n int, p *status.PGCounts) Answer {
 	return Answer{Level: Warn, Text: "One copy is left in " + pgsText(n, p), Detail: "if that disk fails before another OSD returns, data is lost"}
 }
@@ -249,7 +250,7 @@ func clientsOf(s *status.Status) Answer {
 	return a
 }
 
-// nextOf answers what happens next: what the cluster does by itself, or else what somebody should do.
+// nextOf answers what happens next: what the cluster does on its own, or else what the operator should do.
 func nextOf(s *status.Status) Answer {
 	down := missing(s)
 	soonest := -1
@@ -258,7 +259,7 @@ func nextOf(s *status.Status) Answer {
 			soonest = i
 		}
 	}
-	// Data of an OSD that is down counts as left to copy, although nothing is copied before the OSD is out.
+	// A down OSD's data counts as left to copy, although nothing is copied until the OSD is out.
 	if a, ok := recovery(s); ok && (len(down) == 0 || pgsWith(&s.PGs, "recovering", "backfilling") > 0) {
 		return a
 	}
@@ -278,7 +279,7 @@ func nextOf(s *status.Status) Answer {
 	for i := range checks {
 		next := checks[i].Next
 		if len(next) > 1 && strings.HasPrefix(next[0], "zeph ") {
-			next = next[1:] // the first one only looks at the problem
+			next = next[1:] // the first one only inspects the problem
 		}
 		if len(next) > 0 {
 			return Answer{Level: Warn, Text: "Waits for you", Detail: next[0]}
@@ -287,7 +288,8 @@ func nextOf(s *status.Status) Answer {
 	return Answer{Level: Good, Text: "Nothing to do"}
 }
 
-// startOSDs asks for the OSDs that are down. why tells why the cluster does not replace their copies.
+// startOSDs asks the operator to start the OSDs that are down. why is the reason that the cluster does not replace
+// their replicas.
 func startOSDs(down []status.Going, why string) Answer {
 	var names []string
 	for _, g := range down {
@@ -299,8 +301,8 @@ func startOSDs(down []status.Going, why string) Answer {
 	return Answer{Level: Warn, Text: "Waits for you", Detail: "start " + listOf(names, "OSDs") + ": " + why}
 }
 
-// copies reports whether the cluster makes copies, or is about to. While an OSD is down but not out, copies are missing and there is
-// no other OSD yet that should have them.
+// copies reports whether the cluster is creating replicas, or is about to. While an OSD is down but not out, replicas
+// are missing, but no other OSD is assigned to hold them yet.
 func copies(s *status.Status) bool {
 	if len(s.Moving) == 0 {
 		return false
@@ -309,7 +311,7 @@ func copies(s *status.Status) bool {
 		pgsWith(&s.PGs, "recovering", "recovery_wait", "backfilling", "backfill_wait") > 0
 }
 
-// recovery returns how long the data that moves still needs.
+// recovery returns an estimate of how long the ongoing data movement will take.
 func recovery(s *status.Status) (Answer, bool) {
 	var left, rate uint64
 	var seconds int64
@@ -333,7 +335,7 @@ func recovery(s *status.Status) (Answer, bool) {
 	return a, true
 }
 
-// checksOf returns the health checks that are not muted, and that the states of PGs do not contradict. The states may be newer.
+// checksOf returns the health checks that are not muted, and that the PG states, which may be newer, do not contradict.
 func checksOf(s *status.Status) []status.Check {
 	var all []status.Check
 	for _, c := range s.Health.Checks {
@@ -346,10 +348,10 @@ func checksOf(s *status.Status) []status.Check {
 	return all
 }
 
-// longestPeering is the time in milliseconds after a change of the map in which it is usual that PGs agree on their copies.
+// longestPeering is how long, in milliseconds, it is normal for PGs to be peering after a map change.
 const longestPeering = 10_000
 
-// agree reports whether PGs only wait because they agree on their copies after a change of the map.
+// agree reports whether PGs are blocked only because they are peering after a map change.
 func agree(s *status.Status) bool {
 	waiting := waitingPGs(&s.PGs)
 	return waiting > 0 && s.Known && s.Changed > 0 && s.TimeMS-s.Changed < longestPeering && len(missing(s)) == 0 &&
@@ -376,7 +378,7 @@ func pgsWith(p *status.PGCounts, words ...string) int {
 	return n
 }
 
-// waitingPGs counts the PGs that do not serve clients at the moment.
+// waitingPGs counts the PGs that are not currently serving clients.
 func waitingPGs(p *status.PGCounts) int {
 	return p.Total - pgsWith(p, "active") + pgsWith(p, "wait", "laggy")
 }
