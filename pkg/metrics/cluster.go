@@ -69,7 +69,8 @@ func (out output) mons(l *status.MonList) {
 	}
 }
 
-// pgWords are words of PG states that have a value also while no PG is in that state, so that graphs and alerts find them.
+// pgWords are the PG state words that are exported even when no PG is in that state, so that graphs and alerts can find
+// them.
 var pgWords = []string{
 	"active", "peered", "peering", "activating", "down", "incomplete", "unknown", "stale", "clean", "wait", "laggy",
 	"recovering", "recovery_wait", "recovery_unfound", "undersized", "degraded", "remapped", "backfilling", "backfill_wait",
@@ -79,7 +80,7 @@ var pgWords = []string{
 // pgs sends the number of PGs by pool and word.
 func (out output) pgs(l *status.PGList) {
 	type poolState struct{ pool, state string }
-	counts := map[poolState]int{} // few, also if there are many PGs
+	counts := map[poolState]int{} // few entries, even with many PGs
 	for i := range l.PGs {
 		counts[poolState{l.PGs[i].Pool, l.PGs[i].State}]++
 	}
@@ -104,7 +105,7 @@ func (out output) pgs(l *status.PGList) {
 	}
 }
 
-// space sends how much is stored, and how much can be.
+// space sends how much is stored, and how much more can be.
 func (out output) space(d *status.DF) {
 	out.set(clusterBytes, float64(d.SizeBytes))
 	out.set(clusterUsed, float64(d.UsedBytes))

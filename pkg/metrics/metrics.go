@@ -1,7 +1,7 @@
-// Package metrics shows the state of a cluster to Prometheus.
+// Package metrics exports the state of a cluster to Prometheus.
 //
-// Names follow Ceph's exporter where the meaning is the same. No label holds the name of an object, a client or a request, so
-// the number of series depends only on the numbers of daemons and pools.
+// Names follow Ceph's exporter where the meaning is the same. No label holds the name of an object, a client or a
+// request, so the number of series depends only on the numbers of daemons and pools.
 package metrics
 
 import (
@@ -17,8 +17,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 )
 
-// Handler returns a handler that answers each request with the state that a function returns at that moment. The answer has
-// status 200 also if no monitor has answered; zeph_up is 0 then.
+// Handler returns a handler that responds to each request with whatever state returns at that moment. The response has
+// status 200 even if no monitor replied, in which case zeph_up is 0.
 func Handler(state func(context.Context) State) http.Handler {
 	opts := promhttp.HandlerOpts{
 		ErrorHandling: promhttp.ContinueOnError, // one bad value must not hide all others
@@ -34,7 +34,8 @@ func Handler(state func(context.Context) State) http.Handler {
 	})
 }
 
-// inTime returns a context that ends a moment before Prometheus gives up. So it still gets an answer, with zeph_up 0.
+// inTime returns a context that expires shortly before Prometheus's scrape timeout, so that Prometheus still gets a
+// response, with zeph_up 0.
 func inTime(r *http.Request) (context.Context, context.CancelFunc) {
 	seconds, err := strconv.ParseFloat(r.Header.Get("X-Prometheus-Scrape-Timeout-Seconds"), 64)
 	if err != nil || !(seconds > 0 && seconds < 3600) {
@@ -46,7 +47,7 @@ func inTime(r *http.Request) (context.Context, context.CancelFunc) {
 // snapshot is a State as a prometheus.Collector.
 type snapshot State
 
-// Describe sends nothing: which metrics there are depends on the state.
+// Describe sends nothing, because the set of metrics depends on the state.
 func (s *snapshot) Describe(chan<- *prometheus.Desc) {}
 
 // Collect sends all metrics.
@@ -98,7 +99,7 @@ var (
 // output receives the values of metrics.
 type output chan<- prometheus.Metric
 
-// set sends the value of a metric for some values of its labels.
+// set sends the value of a metric for the given label values.
 func (out output) set(m metric, value float64, labels ...string) {
 	for i, l := range labels {
 		labels[i] = strings.ToValidUTF8(l, "\uFFFD")

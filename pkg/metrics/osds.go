@@ -48,7 +48,7 @@ func (out output) osds(l *status.OSDDF) {
 	}
 }
 
-// osdStats is the part of the answer to "osd stats" that becomes metrics. Older releases do not send the last field.
+// osdStats is the part of the reply to "osd stats" that becomes metrics. Older releases do not send the last field.
 type osdStats struct {
 	Ops     uint64  `json:"ops"`
 	Done    uint64  `json:"ops_done"`
@@ -64,11 +64,11 @@ type served struct {
 	Read    uint64   `json:"read_bytes"`
 	Written uint64   `json:"written_bytes"`
 	UpTo    []uint64 `json:"up_to_us"`
-	Ops     []uint64 `json:"ops"` // by bound in UpTo, and at the end those that exceeded all bounds
+	Ops     []uint64 `json:"ops"` // one count per bound in UpTo, then one for operations above all bounds
 	SumUS   uint64   `json:"ops_sum_us"`
 }
 
-// osdStats sends what an OSD has answered about itself.
+// osdStats sends what an OSD has reported about itself.
 func (out output) osdStats(id osdmap.OSDID, answer json.RawMessage) {
 	var s osdStats
 	name := id.String()
@@ -92,7 +92,7 @@ func (out output) osdStats(id osdmap.OSDID, answer json.RawMessage) {
 	}
 }
 
-// durations returns the histogram of an OSD. Prometheus wants each bucket to include those before it.
+// durations returns the histogram of an OSD. Prometheus expects cumulative buckets.
 func (s *served) durations(name string) prometheus.Metric {
 	const second = 1e6 // in microseconds
 	buckets := make(map[float64]uint64, len(s.UpTo))

@@ -8,19 +8,19 @@ import (
 	"zeph/pkg/status"
 )
 
-// State is what metrics are made of: answers of the monitors and the OSDs.
+// State is the input from which metrics are derived: the replies of the monitors and the OSDs.
 type State struct {
-	Err  error         // why no monitor has answered; then the other fields are nil
-	Took time.Duration // for all answers
+	Err  error         // why no monitor replied; if set, the other fields are nil
+	Took time.Duration // time to collect all replies
 
-	Version string // of the program that serves the metrics, such as v1.2.0
+	Version string // version of the binary that serves the metrics, such as v1.2.0
 
 	Status *status.Status  // status
-	Tree   *status.OSDTree // osd tree; no metric needs it, but pages do
+	Tree   *status.OSDTree // osd tree; no metric needs it, but the web UI does
 	Use    *status.OSDDF   // osd df
 	PGs    *status.PGList  // pg ls
 	Space  *status.DF      // df
 	Mons   *status.MonList // mon ls
 
-	OSDs map[osdmap.OSDID]json.RawMessage // osd stats, of the OSDs that have answered
+	OSDs map[osdmap.OSDID]json.RawMessage // osd stats, for the OSDs that replied
 }
