@@ -12,7 +12,7 @@ import (
 // laneWidth is the distance between two processes in the drawing, in columns.
 const laneWidth = 19
 
-// timeWidth is the width of the times before the first process.
+// timeWidth is the width of the time column, left of the first process.
 const timeWidth = 12
 
 // Draw returns a sequence diagram: a column for each process, time from top to bottom, and an arrow for each message.
@@ -25,7 +25,7 @@ func (t *Trace) Draw() string {
 	return d.text.String()
 }
 
-// lanes returns the processes: the client, the primary, and the copies.
+// lanes returns the processes: the client, the primary, and the replicas.
 func (t *Trace) lanes() []string {
 	var all []string
 	for _, m := range t.Messages {
@@ -65,7 +65,7 @@ func (t *Trace) events() []event {
 	return all
 }
 
-// word returns what the drawing calls a kind of stages.
+// word returns the drawing's label for a kind of stage.
 func word(k Kind) string {
 	switch k {
 	case Sending, Waiting:
@@ -152,9 +152,9 @@ func (t *Trace) Table() (rows []Row) {
 	return rows
 }
 
-// Row is the share of one OSD. Shares of different OSDs overlap.
+// Row is the time spent at one OSD. The times of different OSDs overlap.
 type Row struct {
 	At                      string
 	WireUS, QueueUS, DiskUS int64
-	Silent                  bool // the OSD measures nothing, so WireUS has its whole time
+	Silent                  bool // the OSD reports no timings, so WireUS includes all its time
 }

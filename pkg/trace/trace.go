@@ -1,7 +1,9 @@
-// Package trace tells where the time of one operation on a running cluster goes: in which queue, on which way, on which disk.
+// Package trace breaks down the latency of one operation on a running cluster: how long it spent in each queue, on each
+// network hop and on each disk.
 //
-// Each process measures durations by its own clock, so the clocks need not agree. The time on a way is what the sender of a request
-// waited, less what its receiver reports. Half of it is drawn before the request arrives, and half after the answer was sent.
+// Each process measures durations with its own clock, so the clocks need not agree. The time on the wire is how long
+// the sender of a request waited, minus the time that the receiver reports. Half of it is drawn before the request
+// arrives, and half after the reply is sent.
 package trace
 
 import (
@@ -17,54 +19,54 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Trace is an operation with its stages. Its form as JSON is the output of zeph trace.
+// Trace is an operation with its stages. Its JSON encoding is the output of zeph trace.
 type Trace struct {
 	Op       string         `json:"op"` // write or read
 	Object   string         `json:"object"`
 	Probe    string         `json:"probe,omitempty"`  // the name that was written in place of the object's
-	Pieces   uint64         `json:"pieces,omitempty"` // number of pieces that the object is stored in
-	Piece    uint64         `json:"piece,omitempty"`  // the one whose PG was traced, counted from 1
+	Pieces   uint64         `json:"pieces,omitempty"` // number of chunks that the object is stored in
+	Piece    uint64         `json:"piece,omitempty"`  // the chunk whose PG was traced, counted from 1
 	PG       string         `json:"pg"`
 	Epoch    osdmap.Epoch   `json:"epoch"`
 	Acting   []osdmap.OSDID `json:"acting"`  // the primary first
-	TimeMS   int64          `json:"time_ms"` // when the operation began; wall clock
+	TimeMS   int64          `json:"time_ms"` // wall clock time at which the operation started
 	TotalUS  int64          `json:"total_us"`
 	Sends    int            `json:"sends"`
-	Slowest  Stage          `json:"slowest"`          // the longest of the stages that the answer waited for
-	Text     string         `json:"text"`             // the same as a sentence
-	Silent   []osdmap.OSDID `json:"silent,omitempty"` // OSDs that measure nothing, because they run an older release
+	Slowest  Stage          `json:"slowest"`          // the longest stage that the reply waited for
+	Text     string         `json:"text"`             // Slowest as a sentence
+	Silent   []osdmap.OSDID `json:"silent,omitempty"` // OSDs that report no timings because they run an older release
 	Stages   []Stage        `json:"stages"`
-	Messages []view.Message `json:"messages"`           // their times count from the beginning of the operation
+	Messages []view.Message `json:"messages"`           // times are relative to the start of the operation
 	Left     []osdmap.OSDID `json:"left,omitempty"`     // OSDs that stopped serving the PG during the operation
-	TriesUS  []int64        `json:"tries_us,omitempty"` // total time of all tries, in order; this one is their median
-	Worst    string         `json:"worst,omitempty"`    // what Text is for the longest of them
+	TriesUS  []int64        `json:"tries_us,omitempty"` // total time of each try, in order; this trace is the median
+	Worst    string         `json:"worst,omitempty"`    // the Text of the slowest try
 }
 
 // Stage is a part of the operation. Stages of different OSDs overlap.
 type Stage struct {
 	At      string `json:"at"`           // where it happens: a client or OSD
-	To      string `json:"to,omitempty"` // of a way: the other end
+	To      string `json:"to,omitempty"` // for a Wire stage, the other end
 	Kind    Kind   `json:"kind"`
-	StartUS int64  `json:"start_us"` // since the beginning of the operation
-	TookUS  int64  `json:"took_us"`  // of a way: there and back
-	Awaited bool   `json:"awaited"`  // the operation would have ended earlier without it
+	StartUS int64  `json:"start_us"` // since the start of the operation
+	TookUS  int64  `json:"took_us"`  // for a Wire stage, the round trip
+	Awaited bool   `json:"awaited"`  // the operation would have completed earlier without it
 }
 
-// Kind tells what a stage consists of.
+// Kind is the type of a stage.
 type Kind string
 
-// The kinds of stages.
+// The kinds of stage.
 const (
-	Sending Kind = "sending" // the client itself, and requests that it had to send again
+	Sending Kind = "sending" // the client itself, and requests that it had to resend
 	Wire    Kind = "wire"    // between two processes: the network, and the queues of the connection
-	Inbox   Kind = "inbox"   // the OSD handled what came before the request
+	Inbox   Kind = "inbox"   // the OSD was handling earlier events
 	Waiting Kind = "waiting" // in the PG: for earlier operations on the object, a lease, recovery or free space
 	Reading Kind = "reading" // the disk
 	Storing Kind = "storing" // the disk: until the write is durable
-	Busy    Kind = "busy"    // the OSD handled other events before it sent the answer
+	Busy    Kind = "busy"    // the OSD handled other events before it sent the reply
 )
 
-// asker is the name of the process that asks.
+// asker is the name of the requesting process.
 const asker = "client"
 
 func osdName(id osdmap.OSDID) string { return id.String() }
@@ -72,12 +74,12 @@ func osdName(id osdmap.OSDID) string { return id.String() }
 // Options select what Run does.
 type Options struct {
 	client.TraceOptions
-	// Tries is the number of operations, of which the one with the median time is returned; 0: one. The first one takes longer if it
-	// has to open connections between OSDs.
+	// Tries is the number of operations to run; 0 means one. The trace with the median time is returned. The first try
+	// takes longer if it has to open connections between OSDs.
 	Tries int
 }
 
-// Run carries out an operation, and returns where its time went.
+// Run executes an operation, and returns where its time went.
 func Run(ctx context.Context, p client.Pool, name string, opt Options) (*Trace, error) {
 	var all []*Trace
 	var tries []int64
@@ -140,7 +142,7 @@ func (b *builder) build(c *client.Traced) {
 	b.message(asker, primary, b.op, sent, arrived, arrived+int64(p.Total), total)
 	ordered := b.stages(primary, arrived, true, Stage{Kind: Inbox, TookUS: int64(p.Inbox)}, Stage{Kind: Waiting, TookUS: int64(p.Wait)},
 		Stage{Kind: Reading, TookUS: int64(p.Read)})
-	end := ordered // when everything was done that the answer needs
+	end := ordered // when all the work that the reply depends on was done
 	last := last(p)
 	if p.Commit > 0 {
 		b.add(Stage{At: primary, Kind: Storing, StartUS: ordered, TookUS: int64(p.Commit), Awaited: last < 0})
@@ -152,7 +154,7 @@ func (b *builder) build(c *client.Traced) {
 	b.add(Stage{At: primary, Kind: Busy, StartUS: end, TookUS: arrived + int64(p.Total) - end, Awaited: true})
 }
 
-// last returns the index of the copy that the primary waited for longest, or -1 if its own disk took longer.
+// last returns the index of the replica that the primary waited for longest, or -1 if its own disk took longer.
 func last(p *wire.Times) int {
 	end, last := p.Inbox+p.Wait+p.Read+p.Commit, -1
 	for i, c := range p.Copies {
@@ -163,7 +165,7 @@ func last(p *wire.Times) int {
 	return last
 }
 
-// copy adds the stages of a copy. It returns when its answer reached the primary.
+// copy adds the stages of a replica. It returns the time at which its reply reached the primary.
 func (b *builder) copy(primary string, arrived int64, c *wire.CopyTimes, awaited bool) int64 {
 	name, sent, took := osdName(c.OSD), arrived+int64(c.Sent), int64(c.Took)
 	way := max(0, took-int64(c.Total))
@@ -179,7 +181,7 @@ func (b *builder) copy(primary string, arrived int64, c *wire.CopyTimes, awaited
 	return sent + took
 }
 
-// stages adds stages that follow each other, and returns when they have ended.
+// stages adds consecutive stages, and returns the time at which the last one finished.
 func (b *builder) stages(at string, from int64, awaited bool, list ...Stage) int64 {
 	for _, s := range list {
 		s.At, s.StartUS, s.Awaited = at, from, awaited
@@ -196,7 +198,7 @@ func (b *builder) add(s Stage) {
 	}
 }
 
-// message adds a request and its answer.
+// message adds a request and its reply.
 func (b *builder) message(from, to, typ string, sent, arrived, answered, back int64) {
 	n := uint64(len(b.Messages)/2 + 1)
 	b.Messages = append(b.Messages,
@@ -204,7 +206,7 @@ func (b *builder) message(from, to, typ string, sent, arrived, answered, back in
 		view.Message{From: to, To: from, Type: typ, Reply: true, Object: b.Object, Request: n, SentUS: answered, AtUS: back})
 }
 
-// slowest returns the longest stage that the answer waited for.
+// slowest returns the longest stage that the reply waited for.
 func (b *builder) slowest() (s Stage) {
 	for _, one := range b.Stages {
 		if one.Awaited && one.TookUS > s.TookUS {
