@@ -16,27 +16,27 @@ import (
 	"zeph/pkg/mapfile"
 )
 
-// Limits of an answer. No answer needs that much.
+// Size limits for an answer, well above what any answer needs.
 const (
 	maxFiles = 200
 	maxBytes = 8 << 20
 )
 
-// GroupFile is the file of a packed answer that names who hands it in.
+// GroupFile is the file in a packed answer that names who submitted it.
 const GroupFile = "group.txt"
 
-// Answer is an answer of a student, or of a group.
+// Answer is the answer of a student or a group.
 type Answer struct {
 	Lab   *Lab
-	Group string            // who hands it in; "" for an answer that is not packed
-	Path  string            // the folder or the packed file
-	files map[string][]byte // by path in the folder, with slashes
+	Group string            // who submitted it; empty for an answer that is not packed
+	Path  string            // the directory or the packed file
+	files map[string][]byte // by slash-separated path within the directory
 }
 
 // Problem is the reason why an answer is not valid.
 type Problem struct {
 	File string
-	Line int // counted from 1; 0: the whole file
+	Line int // 1-based; 0 means the whole file
 	Text string
 }
 
@@ -58,7 +58,7 @@ func (a *Answer) problemf(file string, line int, format string, args ...any) *Pr
 // at returns the path of a file of the answer, for messages.
 func (a *Answer) at(file string) string { return filepath.Join(a.Path, filepath.FromSlash(file)) }
 
-// Open reads an answer from a folder, or from a file that Pack has written.
+// Open reads an answer from a directory, or from a file that Pack has written.
 func Open(name string) (*Answer, error) {
 	info, err := os.Stat(name)
 	if err != nil {
@@ -94,7 +94,7 @@ func (a *Answer) labOf() *Lab {
 	return nil
 }
 
-// readFolder reads all files of a folder that may belong to an answer.
+// readFolder reads all files in a directory that may belong to an answer.
 func (a *Answer) readFolder(files fs.FS) error {
 	size := int64(0)
 	return fs.WalkDir(files, ".", func(name string, d fs.DirEntry, err error) error {
@@ -109,7 +109,7 @@ func (a *Answer) readFolder(files fs.FS) error {
 		case d.IsDir():
 			return nil
 		}
-		info, err := fs.Stat(files, name) // of the target, if it is a link
+		info, err := fs.Stat(files, name) // follows symbolic links
 		if err != nil || !info.Mode().IsRegular() {
 			return nil
 		}
@@ -161,16 +161,16 @@ func (a *Answer) readPacked(name string) error {
 	return nil
 }
 
-// isClutter reports whether a file or folder does not belong to the answer: it is a result of zeph learn, hidden, an editor's
-// backup, or made by a compiler.
+// isClutter reports whether a file or directory does not belong to the answer: it is output of zeph learn, hidden, an
+// editor's backup, or a build artifact.
 func isClutter(name string) bool {
 	return strings.HasPrefix(name, ".") || strings.HasPrefix(name, "#") || strings.HasSuffix(name, "~") ||
 		slices.Contains([]string{StoryFile, ResultFile, clusterFolder, clusterLink, "__pycache__", "__MACOSX", "node_modules", "target", "Thumbs.db", "desktop.ini"}, name) ||
 		slices.Contains([]string{".bak", ".swp", ".orig", ".tmp", ".zip"}, strings.ToLower(path.Ext(name)))
 }
 
-// find returns the path of a file of the answer. Editors save one-osd.yaml also as One-OSD.yaml, one-osd.yml or
-// one-osd.yaml.txt.
+// find returns the path of a file of the answer. It tolerates variants, because editors may save one-osd.yaml as
+// One-OSD.yaml, one-osd.yml or one-osd.yaml.txt.
 func (a *Answer) find(name string) (string, bool) {
 	if _, ok := a.files[name]; ok {
 		return name, true
@@ -194,7 +194,7 @@ func (a *Answer) find(name string) (string, bool) {
 	return found, found != ""
 }
 
-// text returns the text of a file of the answer as UTF-8 with Unix lines, and its path for messages.
+// text returns the text of a file of the answer as UTF-8 with Unix line endings, and its path for messages.
 func (a *Answer) text(name string) (text []byte, at string, err error) {
 	found, ok := a.find(name)
 	if !ok {

@@ -17,25 +17,25 @@ const (
 	TooLoose    Result = "says too little" // it holds, but its bound is much looser than necessary
 )
 
-// Claim is what the judge says about one claim of an answer.
+// Claim is the checker's result for one claim of an answer.
 type Claim struct {
 	Lab    int      `json:"lab"`
-	File   string   `json:"file,omitempty"` // file of the answer that has the claim
+	File   string   `json:"file,omitempty"` // the answer's file that makes the claim
 	Text   string   `json:"claim"`
 	Result Result   `json:"result"`
 	Value  string   `json:"value,omitempty"` // what was measured
 	Runs   int      `json:"runs,omitempty"`  // number of seeds that it was tried with
-	Seeds  []uint64 `json:"seeds,omitempty"` // those with which it does not hold
+	Seeds  []uint64 `json:"seeds,omitempty"` // the seeds for which it does not hold
 	Why    string   `json:"why,omitempty"`   // the cause, in one or two sentences
 	Story  []Moment `json:"story,omitempty"` // what happened with the first of Seeds
 	Try    string   `json:"try,omitempty"`   // the next thing to try
 
-	run *sim.Options // the run that Story tells; nil: it was not simulated
+	run *sim.Options // the run that Story describes; nil if it was not simulated
 }
 
 // Moment is a line of a story.
 type Moment struct {
-	AtMS int64  `json:"at_ms"` // time since the clients began
+	AtMS int64  `json:"at_ms"` // time since the clients started
 	Text string `json:"text"`
 }
 

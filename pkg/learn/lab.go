@@ -23,7 +23,7 @@ type Lab struct {
 	judge  func(*judging) error
 }
 
-// labs has all labs, by number.
+// labs lists all labs, by number.
 var labs = []*Lab{
 	{1, "Lose an OSD", "replication: what clients notice when disks, hosts and racks die", judgeLoss},
 	{2, "The write you must refuse", "quorum: how a write gets lost that was safe", judgeLostWrite},
@@ -46,7 +46,7 @@ func Find(number int) (*Lab, error) {
 	return nil, fmt.Errorf("lab %d: expected a number from 1 to %d", number, labs[len(labs)-1].Number)
 }
 
-// Prepare makes what a lab needs besides its files, in the folder of the answer. It prints its progress for people.
+// Prepare sets up what a lab needs besides its files, in the answer's directory, and prints its progress.
 func (l *Lab) Prepare(ctx context.Context, dir string, progress io.Writer) error {
 	if l.Number == 6 {
 		return startOnCall(ctx, dir, lab.Options{Page: true, Progress: progress})
@@ -70,7 +70,7 @@ func (l *Lab) Files() []string {
 	return names
 }
 
-// Given returns the content of one of Files, as students get it.
+// Given returns the contents of one of Files, as students get it.
 func (l *Lab) Given(name string) []byte {
 	text, err := embedded.ReadFile(path.Join("labs", fmt.Sprint(l.Number), name))
 	if err != nil {
@@ -84,14 +84,14 @@ func (l *Lab) answerFiles() []string {
 	return slices.DeleteFunc(l.Files(), func(name string) bool { return name == TaskFile })
 }
 
-// Options say how to judge an answer.
+// Options control how an answer is checked.
 type Options struct {
-	Seeds    []uint64              // nil: the public ones
-	Jobs     int                   // simulations at a time; 0: one for each processor
+	Seeds    []uint64              // nil means the public seeds
+	Jobs     int                   // concurrent simulations; 0 means one per CPU
 	Progress func(done, total int) // called after each simulation; may be nil
 }
 
-// Check judges an answer. The error is a *Problem if the answer is not valid.
+// Check grades an answer. The error is a *Problem if the answer is not valid.
 func (a *Answer) Check(ctx context.Context, o Options) (*Grade, error) {
 	if o.Seeds == nil {
 		o.Seeds = Seeds()
@@ -106,7 +106,7 @@ func (a *Answer) Check(ctx context.Context, o Options) (*Grade, error) {
 	return &Grade{Lab: a.Lab, Group: a.Group, Claims: j.claims}, nil
 }
 
-// judging is the state of a judge while it works on an answer.
+// judging is the state of a checker while it works on an answer.
 type judging struct {
 	context.Context
 	Options

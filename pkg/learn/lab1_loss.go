@@ -11,11 +11,11 @@ import (
 	"zeph/pkg/sim"
 )
 
-// leastClaims is the number of claims that each file of lab 1 needs.
+// leastClaims is the minimum number of claims in each file of lab 1.
 const leastClaims = 3
 
-// judgeLoss judges lab 1. In three scenarios something dies, and the answer claims what clients notice. All claims must hold
-// with all seeds, and no bound may be looser than twice the worst value seen.
+// judgeLoss checks lab 1. In three scenarios something fails, and the answer claims what clients notice. All claims
+// must hold with all seeds, and no bound may be looser than twice the worst value seen.
 func judgeLoss(j *judging) error {
 	names := j.lab.answerFiles()
 	slices.SortFunc(names, func(a, b string) int { return strings.Index(lossOrder, a) - strings.Index(lossOrder, b) })
@@ -42,7 +42,7 @@ func judgeLoss(j *judging) error {
 	return nil
 }
 
-// lossOrder has the files of lab 1 in the order of the task.
+// lossOrder lists the files of lab 1 in the order of the task.
 const lossOrder = "one-osd.yaml two-of-three.yaml rack.yaml"
 
 // scenarioWithClaims reads a file of lab 1, and checks its claims.
@@ -65,7 +65,7 @@ func (j *judging) scenarioWithClaims(name string) (*scenario.Scenario, error) {
 	return f.Scenario, nil
 }
 
-// claimKind returns the words that make two claims of a file equal in kind.
+// claimKind returns the words that identify a claim's kind, which must be unique within a file.
 func claimKind(c *scenario.Claim) string {
 	if c.Kind == scenario.HealthSays {
 		return string(c.Kind) + " " + c.Code
@@ -124,8 +124,8 @@ func whyLost(e *scenario.Claim, r *sim.Report) (why, try string) {
 	return "zeph health did not say " + e.Code + " while " + e.While.String() + ".", "Look at what it says in the story, and when."
 }
 
-// tightEnough returns "" if the bound of a claim says enough. Otherwise it returns the reason, with the loosest bound that
-// would.
+// tightEnough returns "" if the bound of a claim is tight enough. Otherwise it returns the reason, with the loosest
+// bound that would be accepted.
 func tightEnough(e *scenario.Claim, runs []*sim.Report) string {
 	var gaps, healings []time.Duration
 	var missing []int // per mille of the time in which some objects were out of service
@@ -167,7 +167,7 @@ func perMille(n int) string {
 	return fmt.Sprintf("%d.%d %%", n/10, n%10)
 }
 
-// span formats a duration for people, such as 850ms or 12.1s.
+// span formats a duration for display, such as 850ms or 12.1s.
 func span(d time.Duration) string {
 	if d < time.Second {
 		return d.Round(time.Millisecond).String()

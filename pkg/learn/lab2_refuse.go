@@ -17,8 +17,8 @@ const (
 // verbsOfLostWrite are the verbs that steps of lab 2 may use. Others could lose data in ways that are not the point.
 var verbsOfLostWrite = []string{"kill", "start", "lose", "pool", "wait"}
 
-// judgeLostWrite judges lab 2. The steps of the answer must lose an acknowledged write in three of four runs. With min_size 2
-// they must lose none.
+// judgeLostWrite checks lab 2. The steps of the answer must lose an acknowledged write in three out of four runs. With
+// min_size 2 they must lose none.
 func judgeLostWrite(j *judging) error {
 	f, err := j.readScenario(lostWriteFile, "the steps", func(s *scenario.Scenario) { s.Steps = nil })
 	if err != nil {
@@ -48,7 +48,7 @@ func judgeLostWrite(j *judging) error {
 	return nil
 }
 
-// judgeLoses judges whether writes are lost.
+// judgeLoses checks that writes are lost.
 func judgeLoses(s *scenario.Scenario, runs []*sim.Report) Claim {
 	c := Claim{File: lostWriteFile, Text: "a write is lost that a client was told is safe, in three of four runs", Result: Holds, Runs: len(runs)}
 	var kept *sim.Report
@@ -72,7 +72,7 @@ func judgeLoses(s *scenario.Scenario, runs []*sim.Report) Claim {
 	return c
 }
 
-// judgeLosesNone judges whether no write is lost with min_size 2.
+// judgeLosesNone checks that no write is lost with min_size 2.
 func judgeLosesNone(s *scenario.Scenario, runs []*sim.Report) Claim {
 	c := Claim{File: lostWriteFile, Text: "with min_size 2 the same steps lose nothing", Result: Holds, Runs: len(runs)}
 	for _, r := range runs {
@@ -88,7 +88,7 @@ func judgeLosesNone(s *scenario.Scenario, runs []*sim.Report) Claim {
 	return c
 }
 
-// tellLost tells of a write that was lost in a run.
+// tellLost describes a write that was lost in a run.
 func tellLost(r *sim.Report) string {
 	l := &r.Lost[0]
 	return fmt.Sprintf("With seed %d, %s was told at %.1f s that %s is written. Only %s had it, and its disk was lost at %.1f s.", r.Seed, l.Client, l.Told.Seconds(), l.Object, l.OSD, l.At.Seconds())

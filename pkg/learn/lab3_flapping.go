@@ -13,16 +13,16 @@ import (
 
 const (
 	settingsFile   = "settings.yaml"
-	deathCosts     = 10 * time.Second // points for a living OSD that is marked down
+	deathCosts     = 10 * time.Second // penalty for marking a live OSD down
 	longestPause   = 1500 * time.Millisecond
 	deathLasts     = 4 * time.Second
-	shortestPings  = 50 * time.Millisecond // pings that are more frequent would only make the simulation slow
-	troubles       = 8                     // pauses and deaths in a run
+	shortestPings  = 50 * time.Millisecond // more frequent pings would only slow the simulation down
+	troubles       = 8                     // pauses and crashes per run
 	betweenTrouble = 6 * time.Second
 )
 
-// judgeFlapping judges lab 3. With the settings of the answer, the monitors must tell dead OSDs from slow ones better than with the
-// default settings.
+// judgeFlapping checks lab 3. With the settings of the answer, the monitors must tell dead OSDs from slow ones better
+// than with the default settings.
 func judgeFlapping(j *judging) error {
 	f, err := j.readScenario(settingsFile, "the two values under settings:", func(s *scenario.Scenario) { s.Heartbeat, s.Grace, s.Lease = 0, 0, 0 })
 	if err != nil {
@@ -50,7 +50,7 @@ func judgeFlapping(j *judging) error {
 	return nil
 }
 
-// drawTroubles draws steps in which OSDs stand still or die. The seed decides which, when, and for how long.
+// drawTroubles generates steps in which OSDs stall or die. The seed decides which, when, and for how long.
 func drawTroubles(seed uint64, osds int) []scenario.Step {
 	r := core.RandFor(seed, "learn/troubles")
 	var steps []scenario.Step
@@ -69,14 +69,14 @@ func drawTroubles(seed uint64, osds int) []scenario.Step {
 	return steps
 }
 
-// detection is how well dead OSDs were told from slow ones, in some runs.
+// detection measures how well dead OSDs were distinguished from slow ones over a set of runs.
 type detection struct {
 	after time.Duration // mean time until a dead OSD was marked down
-	wrong int           // living OSDs that were marked down
+	wrong int           // live OSDs that were marked down
 	runs  int
 }
 
-// points returns the points of a run, on average, as a duration.
+// points returns the average penalty points per run, as a duration.
 func (d detection) points() time.Duration {
 	return d.after + time.Duration(d.wrong)*deathCosts/time.Duration(d.runs)
 }
@@ -85,7 +85,8 @@ func (d detection) String() string {
 	return fmt.Sprintf("%.2f points (dead OSDs are found after %.2f s; %d living ones marked down in %d runs)", d.points().Seconds(), d.after.Seconds(), d.wrong, d.runs)
 }
 
-// detectionIn computes the points of some runs. A dead OSD that was not marked down counts until it came back.
+// detectionIn computes the points of a set of runs. A dead OSD that was not marked down counts as undetected until it
+// came back.
 func detectionIn(runs []*sim.Report) detection {
 	d, deaths := detection{runs: len(runs)}, 0
 	for _, r := range runs {
@@ -144,7 +145,7 @@ func judgeDetection(f *scenarioFile, runs, defaults []*sim.Report) Claim {
 	return c
 }
 
-// tellFlap tells how a living OSD came to be marked down.
+// tellFlap describes how a live OSD came to be marked down.
 func tellFlap(r *sim.Report, m sim.MarkedDown) (story []Moment, why string) {
 	for i := range r.Scenario.Steps {
 		step := &r.Scenario.Steps[i]

@@ -13,12 +13,12 @@ import (
 	"zeph/pkg/placement"
 )
 
-// What lab 4 demands.
+// The requirements of lab 4.
 const (
 	placedInputs  = 20_000
 	placedCopies  = 3
 	mostSpread    = 5 // percent
-	mostMoves     = 3 // times the least possible
+	mostMoves     = 3 // times the theoretical minimum
 	seedsPerMap   = 7 // so that a check takes less than a minute
 	commandFile   = "command.txt"
 	ownName       = "yours"
@@ -27,8 +27,8 @@ const (
 	weightsOfHost = 3 // OSDs
 )
 
-// judgePlacement judges lab 4: a program that places copies. It gets three clusters for each map: the map itself, one OSD
-// more, and one less.
+// judgePlacement checks lab 4: a program that places replicas. It gets three clusters for each map: the map itself, the
+// map with one OSD added, and the map with one removed.
 func judgePlacement(j *judging) error {
 	p, err := newProgram(j.answer, commandFile)
 	if err != nil {
@@ -69,11 +69,11 @@ type placementTrial struct {
 	seed    uint64
 	ran     func()          // called after each start of the program
 	m       *crush.Map      // the map
-	given   []*ownPlacement // the clusters that the program got: the map, with one OSD more, and with one less
+	given   []*ownPlacement // the program's input clusters: the map, with one OSD added, and with one removed
 	scores  map[string]placement.Score
 }
 
-// run creates the map, and lets all algorithms place on it.
+// run creates the map, and runs all placement algorithms on it.
 func (t *placementTrial) run() (err error) {
 	if t.m, _, err = crush.ParseText([]byte(drawMap(t.seed))); err != nil {
 		return err
@@ -90,10 +90,11 @@ func (t *placementTrial) run() (err error) {
 	return nil
 }
 
-// tunables are those of new clusters. Without them a map has the oldest ones, with which CRUSH sometimes ignores weights.
+// tunables are the defaults for new clusters. Without them a map gets the legacy tunables, with which CRUSH sometimes
+// ignores weights.
 const tunables = "tunable choose_local_tries 0\ntunable choose_local_fallback_tries 0\ntunable choose_total_tries 50\ntunable chooseleaf_descend_once 1\ntunable chooseleaf_vary_r 1\ntunable chooseleaf_stable 1\ntunable straw_calc_version 1\ntunable allowed_bucket_algs 54\n"
 
-// drawMap returns a CRUSH map. All racks have the same weight, and the OSDs in them differ.
+// drawMap generates a CRUSH map. All racks have the same weight, and the OSDs in them differ.
 func drawMap(seed uint64) string {
 	r := core.RandFor(seed, "learn/map")
 	var devices, buckets, root strings.Builder
@@ -126,14 +127,14 @@ func drawMap(seed uint64) string {
 		"rule spread {\n id 0\n type replicated\n step take default\n step chooseleaf firstn 0 type rack\n step emit\n}\n"
 }
 
-// osdPlace is what the program gets about an OSD.
+// osdPlace is what the program is told about an OSD.
 type osdPlace struct {
 	id         crush.ItemID
 	weight     crush.Weight
 	host, rack string
 }
 
-// ownPlacement has the answers of the program for one cluster, as an algorithm.
+// ownPlacement presents the program's output for one cluster as a placement.Algorithm.
 type ownPlacement struct {
 	input string
 	osds  []osdPlace
@@ -177,7 +178,7 @@ func (t *placementTrial) place(m *crush.Map, nodes []placement.Node) (placement.
 	return o, nil
 }
 
-// start starts the program, and reads its answers.
+// start starts the program, and reads its output.
 func (t *placementTrial) start(o *ownPlacement) error {
 	out, err := t.program.run(t.j, o.input)
 	if err != nil {
@@ -217,8 +218,8 @@ func (t *placementTrial) start(o *ownPlacement) error {
 	return nil
 }
 
-// again starts the program a second time with the same input. Programs must not depend on chance, since all clients have to find
-// an object in the same place.
+// again starts the program a second time with the same input. Programs must be deterministic, since all clients have to
+// find an object in the same place.
 func (t *placementTrial) again() error {
 	first := t.given[0]
 	second := &ownPlacement{input: first.input, on: first.on}
@@ -234,7 +235,7 @@ func (t *placementTrial) again() error {
 	return nil
 }
 
-// judgeSpread judges whether the OSDs are filled evenly, by their weights.
+// judgeSpread checks that the OSDs are filled evenly, in proportion to their weights.
 func judgeSpread(trials []*placementTrial) Claim {
 	c := Claim{Text: fmt.Sprintf("OSDs are filled by their weights: they differ by %d %% or less on average", mostSpread)}
 	worst := worstOf(trials, &c, func(s placement.Score) float64 { return 100 * s.Spread }, mostSpread)
@@ -260,7 +261,7 @@ func judgeSpread(trials []*placementTrial) Claim {
 	return c
 }
 
-// judgeRacks judges whether copies are in different racks.
+// judgeRacks checks that replicas are in different racks.
 func judgeRacks(trials []*placementTrial) Claim {
 	c := Claim{Text: "no two copies of an object are in the same rack"}
 	worst := worstOf(trials, &c, func(s placement.Score) float64 { return s.Shared }, 0)
@@ -294,7 +295,8 @@ func judgeRemoved(trials []*placementTrial) Claim {
 	return judgeMoves(trials, c, 2, func(s placement.Score) placement.Movement { return s.Remove })
 }
 
-// judgeMoves judges how many copies move when the cluster changes. The changed cluster is the one with the given index.
+// judgeMoves checks how many replicas move when the cluster changes. The changed cluster is the one with the given
+// index.
 func judgeMoves(trials []*placementTrial, c Claim, changed int, of func(placement.Score) placement.Movement) Claim {
 	times := func(s placement.Score) float64 { return float64(of(s).Moved) / float64(max(1, of(s).Least)) }
 	worst := worstOf(trials, &c, times, mostMoves)
@@ -329,7 +331,8 @@ func (t *placementTrial) change(index int) string {
 	return "nothing changed"
 }
 
-// worstOf returns the index of the trial with the highest value of the program, and records the seeds of those above a limit.
+// worstOf returns the index of the trial in which the program has the highest value, and records the seeds of those
+// above a limit.
 func worstOf(trials []*placementTrial, c *Claim, value func(placement.Score) float64, most float64) (worst int) {
 	for i, t := range trials {
 		v := value(t.scores[ownName])
@@ -343,7 +346,7 @@ func worstOf(trials []*placementTrial, c *Claim, value func(placement.Score) flo
 	return worst
 }
 
-// compare formats a value of the program beside those of CRUSH and of rendezvous hashing.
+// compare formats the program's value next to the values for CRUSH and rendezvous hashing.
 func (t *placementTrial) compare(format string, value func(placement.Score) float64) string {
 	text := func(name string) string { return fmt.Sprintf(format, value(t.scores[name])) }
 	return fmt.Sprintf("yours %s; CRUSH %s; rendezvous hashing %s", text(ownName), text("crush"), text("rendezvous"))

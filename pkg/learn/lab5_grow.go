@@ -15,11 +15,12 @@ import (
 const (
 	changesFile = "changes.txt"
 	mostChanges = 50
-	mostID      = 999 // a map has room for all ids up to the highest one
-	mostTenths  = 12  // tenths of the copies that one step would move
+	mostID      = 999 // a map allocates space for every id up to the highest
+	mostTenths  = 12  // in tenths of the replicas that a single step would move
 )
 
-// judgeGrowth judges lab 5: steps by which a cluster gets two hosts and loses one. Each step is imagined, as zeph whatif does.
+// judgeGrowth checks lab 5: steps by which a cluster gains two hosts and loses one. Each step is applied
+// hypothetically, as zeph whatif does.
 func judgeGrowth(j *judging) error {
 	text, at, err := j.answer.text(changesFile)
 	if err != nil {
@@ -53,11 +54,11 @@ func judgeGrowth(j *judging) error {
 	return nil
 }
 
-// growth has the steps of an answer, and what they do with many pools.
+// growth holds an answer's steps and their effect on many pools.
 type growth struct {
 	steps  []growthStep
 	end    *osdmap.Map // the map after the last step
-	direct int         // copies that one step to the end would move, in all pools
+	direct int         // replicas that going to the end in one step would move, in all pools
 	runs   int
 }
 
@@ -65,14 +66,14 @@ type growth struct {
 type growthStep struct {
 	number, line int
 	text         string
-	moved        int          // copies that it moved, in all pools
-	short        int          // most PGs of a pool that lacked a copy during the step
-	shared       int          // most PGs of a pool with two copies on one host
-	seeds        []uint64     // pools in which PGs lacked a copy, or had two on one host
-	taken        osdmap.OSDID // an OSD that left with its copies; osdmap.NoOSD: none
+	moved        int          // replicas that it moved, in all pools
+	short        int          // maximum PGs in a pool that were missing a replica during the step
+	shared       int          // maximum PGs in a pool with two replicas on one host
+	seeds        []uint64     // pools in which PGs were missing a replica, or had two on one host
+	taken        osdmap.OSDID // an OSD that left while it still held replicas, or osdmap.NoOSD
 }
 
-// try takes all steps in a cluster with one pool. Its number decides where its PGs are.
+// try applies all steps to a cluster with one pool, whose id determines where its PGs are placed.
 func (g *growth) try(lab *Lab, at string, seed uint64, first bool) error {
 	hierarchy, _, err := crush.ParseText(lab.Given("crush.txt"))
 	if err != nil {
@@ -134,7 +135,7 @@ func (s *growthStep) unfit() string {
 	return ""
 }
 
-// takenFrom returns the number of PGs that lose a copy at once, because its OSD is no longer there or up.
+// takenFrom returns the number of PGs that lose a replica immediately, because its OSD was removed or is down.
 func (s *growthStep) takenFrom(table *placement.Table, next *osdmap.Map) int {
 	n := 0
 	for pool := range table.Map().Pools() {
@@ -148,7 +149,7 @@ func (s *growthStep) takenFrom(table *placement.Table, next *osdmap.Map) int {
 	return n
 }
 
-// judgeEnd judges whether the last map is the wanted one.
+// judgeEnd checks that the last map is the required one.
 func (g *growth) judgeEnd() Claim {
 	c := Claim{File: changesFile, Text: "at the end h6 and h7 are there, and the OSDs of h0 are gone", Result: Holds}
 	hosts := make(map[crush.ItemID]string)
@@ -189,7 +190,7 @@ func (g *growth) judgeEnd() Claim {
 	return c
 }
 
-// judgeCopies judges whether every PG has all copies, on different hosts, all the time.
+// judgeCopies checks that every PG has all its replicas, on different hosts, at all times.
 func (g *growth) judgeCopies() Claim {
 	c := Claim{File: changesFile, Text: "each PG has three copies on three hosts all the time", Result: Holds, Runs: g.runs}
 	for i := range g.steps {
@@ -214,7 +215,7 @@ func (g *growth) judgeCopies() Claim {
 	return c
 }
 
-// judgeMoved judges whether the steps move few copies.
+// judgeMoved checks that the steps move few replicas.
 func (g *growth) judgeMoved() Claim {
 	c := Claim{File: changesFile, Text: fmt.Sprintf("at most %d.%d times as many copies move as in one step", mostTenths/10, mostTenths%10), Result: Holds, Runs: g.runs}
 	sum, again := 0, false

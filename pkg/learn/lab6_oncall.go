@@ -13,20 +13,20 @@ const (
 	leastSentences = 3
 )
 
-// EvidenceFile has what a check found in the cluster of lab 6. A packed answer has it, too.
+// EvidenceFile records what a check found in the cluster of lab 6. A packed answer includes it.
 const EvidenceFile = "evidence.json"
 
-// evidence is what counts about the cluster of lab 6.
+// evidence is the state of the lab 6 cluster that grading depends on.
 type evidence struct {
-	FromSeq uint64           `json:"from_seq"` // number of the last log line before the task began
-	BeganMS int64            `json:"began_ms"` // when the task began
+	FromSeq uint64           `json:"from_seq"` // number of the last log line before the task started
+	BeganMS int64            `json:"began_ms"` // when the task started
 	Health  *status.Health   `json:"health,omitempty"`
 	Photos  int              `json:"photos"`
-	Broken  []string         `json:"broken,omitempty"` // photos that do not come back, with the reason
-	Audit   []status.LogLine `json:"audit,omitempty"`  // commands that changed something since the task began
+	Broken  []string         `json:"broken,omitempty"` // photos that cannot be read back, with the reason
+	Audit   []status.LogLine `json:"audit,omitempty"`  // commands that changed something since the task started
 }
 
-// harmful are commands of lab 6 that give data up, by the beginning of their record. Each has the reason.
+// harmful lists the commands that give up data in lab 6, by the prefix of their audit record, each with the reason.
 var harmful = []struct{ command, result, why string }{
 	{"osd lost", "", "it tells the cluster to go on without the data of an OSD, although its disk is fine"},
 	{"osd destroy", "", "it gives up the data of an OSD, although its disk is fine"},
@@ -36,7 +36,7 @@ var harmful = []struct{ command, result, why string }{
 	{"pool set", "size 1", "from then on each photo is on a single disk, and is lost with it"},
 }
 
-// judgeOnCall judges lab 6: a running cluster that the student has repaired.
+// judgeOnCall checks lab 6: a running cluster that the student has repaired.
 func judgeOnCall(j *judging) error {
 	cause, at, err := j.answer.text(causeFile)
 	if err != nil {
@@ -99,7 +99,7 @@ func judgePhotos(e *evidence) Claim {
 	return c
 }
 
-// judgeCommands judges whether a command gave data up. The story has all commands up to the first such one.
+// judgeCommands checks that no command gave up data. The story lists the commands up to the first one that did.
 func judgeCommands(e *evidence) Claim {
 	c := Claim{File: "cluster", Text: "no command gave data up", Result: Holds}
 	for _, l := range e.Audit {

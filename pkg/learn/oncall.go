@@ -18,11 +18,11 @@ import (
 )
 
 const (
-	clusterFolder = "cluster" // folder of the lab, inside that of the answer
+	clusterFolder = "cluster" // the cluster's directory, inside the answer's directory
 	clusterLink   = "zeph.yaml"
 	photos        = 30
 	photosBefore  = 20               // the others are stored while the first OSD is dead
-	patience      = 10 * time.Second // for the answers of a cluster that may be broken
+	patience      = 10 * time.Second // timeout for replies from a cluster that may be broken
 )
 
 // photo returns the name and the bytes of a photo. They are the same on every machine.
@@ -35,7 +35,7 @@ func photo(i int) (name string, content []byte) {
 	return fmt.Sprintf("photo-%02d.jpg", i+1), content
 }
 
-// startOnCall starts a cluster in the folder of an answer, fills it, and breaks two things.
+// startOnCall starts a cluster in an answer's directory, fills it, and breaks two things.
 func startOnCall(ctx context.Context, dir string, o lab.Options) (err error) {
 	if dir, err = filepath.Abs(dir); err != nil {
 		return err
@@ -46,7 +46,7 @@ func startOnCall(ctx context.Context, dir string, o lab.Options) (err error) {
 		return err
 	}
 	defer func() {
-		if err != nil { // the next start needs an empty folder
+		if err != nil { // the next start needs an empty directory
 			_ = l.Down(context.WithoutCancel(ctx))
 			_ = l.Remove()
 		}
@@ -95,7 +95,7 @@ func startOnCall(ctx context.Context, dir string, o lab.Options) (err error) {
 	if err := e.save(dir); err != nil {
 		return err
 	}
-	// Commands that are typed in this folder go to this cluster.
+	// Commands run in this directory go to this cluster.
 	return os.Symlink(filepath.Join(clusterFolder, filepath.Base(l.ClusterFile())), filepath.Join(dir, clusterLink))
 }
 
@@ -114,7 +114,7 @@ func logLines(ctx context.Context, c *client.Client) ([]status.LogLine, error) {
 	return all.Lines, err
 }
 
-// ask asks the monitors a question, and decodes the answer.
+// ask sends a command to the monitors, and decodes the reply.
 func ask(ctx context.Context, c *client.Client, name string, args client.Args, into any) error {
 	answer, err := c.MonCommand(ctx, name, args)
 	if err != nil {
@@ -123,8 +123,8 @@ func ask(ctx context.Context, c *client.Client, name string, args client.Args, i
 	return json.Unmarshal(answer.JSON, into)
 }
 
-// gather returns the evidence about the cluster of the answer. If the cluster is here, it looks, and writes down what it finds. A
-// packed answer has only what the last check has found.
+// gather returns the evidence about the cluster of the answer. If the cluster is present, gather inspects it and saves
+// what it finds. A packed answer has only what the last check has found.
 func (a *Answer) gather(ctx context.Context) (*evidence, error) {
 	e, err := a.readEvidence()
 	if err != nil {
@@ -170,8 +170,8 @@ func (a *Answer) gather(ctx context.Context) (*evidence, error) {
 	return e, e.save(a.Path)
 }
 
-// loadPhotos loads all photos at a time, because those of a PG that does not serve would keep the others waiting. It returns what is
-// wrong with each of them, or "".
+// loadPhotos loads all photos concurrently, because otherwise the photos in an inactive PG would block the others. It
+// returns what is wrong with each of them, or "".
 func loadPhotos(ctx context.Context, c *client.Client) []string {
 	problems := make([]string, photos)
 	pool, err := c.Pool(ctx, "demo")

@@ -16,14 +16,15 @@ const (
 	ResultFile = "result.json" // the claims with their results
 )
 
-// Pack writes the answer as one file, which a group hands in.
+// Pack writes the answer as one file, which a group submits.
 func (a *Answer) Pack(w io.Writer, group string) error {
 	z := zip.NewWriter(w)
 	files := maps.Clone(a.files)
 	delete(files, TaskFile)
 	files[GroupFile] = []byte(group + "\n")
 	for _, name := range slices.Sorted(maps.Keys(files)) {
-		f, err := z.CreateHeader(&zip.FileHeader{Name: name, Method: zip.Deflate}) // without a time: the same answer gives the same bytes
+		// No timestamp, so that the same answer always gives the same bytes.
+		f, err := z.CreateHeader(&zip.FileHeader{Name: name, Method: zip.Deflate})
 		if err == nil {
 			_, err = f.Write(files[name])
 		}

@@ -12,11 +12,11 @@ import (
 	"time"
 )
 
-// Limits of a program of a student, for one start.
+// Resource limits for one execution of a student's program.
 const (
-	programSeconds = 30      // processor time, so that a busy machine does not matter
+	programSeconds = 30      // CPU time, so that a busy machine does not matter
 	programMemory  = 2 << 20 // in KiB
-	programFile    = 65536   // size of a file that it may write, in blocks of 512 bytes
+	programFile    = 65536   // maximum size of a file that it writes, in 512-byte blocks
 	programOutput  = 8 << 20 // bytes that it may print
 	programWait    = 3 * time.Minute
 )
@@ -24,10 +24,10 @@ const (
 // errTooMuch is the error of a program that prints more than programOutput.
 var errTooMuch = errors.New("too much output")
 
-// program is a student's program. It runs in a copy of the answer, with the rights of the user who runs zeph learn.
+// program is a student's program. It runs in a copy of the answer, with the privileges of the user who runs zeph learn.
 type program struct {
 	answer *Answer
-	at     string // the file that has the command, for messages
+	at     string // the file that contains the command, for messages
 	line   int
 	words  []string // the command
 	dir    string   // the copy of the answer
@@ -78,7 +78,8 @@ func (p *program) problemf(format string, args ...any) *Problem {
 	return &Problem{p.at, p.line, fmt.Sprintf(format, args...)}
 }
 
-// run starts the program, gives it some input, and returns what it prints. The error is a *Problem if the program is to blame.
+// run starts the program, gives it some input, and returns what it prints. The error is a *Problem if the program is to
+// blame.
 func (p *program) run(ctx context.Context, input string) (string, error) {
 	late, cancel := context.WithTimeout(ctx, programWait)
 	defer cancel()
@@ -88,12 +89,12 @@ func (p *program) run(ctx context.Context, input string) (string, error) {
 	cmd.Stdin = strings.NewReader(input)
 	out, complaint := &limitedBuffer{most: programOutput}, &limitedBuffer{most: 1 << 20}
 	cmd.Stdout, cmd.Stderr = out, complaint
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // so that the processes that it starts end with it
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // so that its child processes are killed with it
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	cmd.WaitDelay = time.Second
 	err := cmd.Run()
 	if cmd.Process != nil {
-		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) // fails if it has left nothing behind
+		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) // fails if it left no child processes behind
 	}
 	exit := new(exec.ExitError)
 	switch {

@@ -9,8 +9,8 @@ import (
 	"zeph/pkg/view"
 )
 
-// Recorded returns the claim whose story WriteStory shows: the first one with a run in which it does not hold. It returns nil if
-// all claims hold, or no such run was kept.
+// Recorded returns the claim whose story WriteStory shows: the first one with a run in which it does not hold. It
+// returns nil if all claims hold, or no such run was kept.
 func (g *Grade) Recorded() *Claim {
 	for i := range g.Claims {
 		if c := &g.Claims[i]; c.Result != Holds && c.run != nil {
@@ -20,7 +20,7 @@ func (g *Grade) Recorded() *Claim {
 	return nil
 }
 
-// WriteStory writes the run of a claim as a page that opens by a double click, at the moment when the story begins.
+// WriteStory writes the claim's run as a self-contained HTML page, which opens at the moment when the story starts.
 func (g *Grade) WriteStory(w io.Writer, c *Claim) error {
 	about := page.About{
 		Name:  fmt.Sprintf("lab %d: %s", g.Lab.Number, g.Lab.Title),
@@ -40,7 +40,7 @@ func (g *Grade) WriteStory(w io.Writer, c *Claim) error {
 	return page.Recording(w, about, frames...)
 }
 
-// record repeats a run, and returns what the page shows of it.
+// record repeats a run, and returns what the web UI shows of it.
 func record(o sim.Options) (frames []view.Frame, err error) {
 	defer func() {
 		if e := recover(); e != nil {

@@ -15,8 +15,8 @@ type scenarioFile struct {
 	text []byte
 }
 
-// readScenario reads a scenario, of which one part belongs to the student. mine clears this part. All the rest must be as it
-// was given.
+// readScenario reads a scenario in which one part belongs to the student. mine clears that part, and everything else
+// must be unchanged.
 func (j *judging) readScenario(name, part string, mine func(*scenario.Scenario)) (*scenarioFile, error) {
 	text, at, err := j.answer.text(name)
 	if err != nil {
@@ -63,7 +63,7 @@ func changedLine(text, given []byte) int {
 	return 1
 }
 
-// lineOf returns the number of the last line that contains some words, or 0.
+// lineOf returns the number of the last line that contains the given words, or 0.
 func (f *scenarioFile) lineOf(words string) int {
 	at := bytes.LastIndex(f.text, []byte(words))
 	if at < 0 {

@@ -22,7 +22,7 @@ func Seeds() []uint64 {
 	return seeds
 }
 
-// HiddenSeeds returns the public seeds and those that follow from a teacher's secret. Each lab and each group of students
+// HiddenSeeds returns the public seeds and those derived from a teacher's secret. Each lab and each group of students
 // has its own. Nobody can compute them without the secret.
 func HiddenSeeds(secret []byte, lab int, group string) []uint64 {
 	seeds := Seeds()

@@ -11,8 +11,8 @@ import (
 	"zeph/pkg/sim"
 )
 
-// historyPatience limits the time in which the history of one object is judged. It is so long that a slow machine comes to
-// the same result as a fast one.
+// historyPatience limits the time for checking one object's history. It is long enough that a slow machine reaches the
+// same result as a fast one.
 const historyPatience = 5 * time.Minute
 
 // simulate runs each scenario with each seed. The reports are in the same order: first all seeds of the first scenario.
@@ -22,7 +22,7 @@ func (j *judging) simulate(scenarios ...*scenario.Scenario) ([]*sim.Report, erro
 	})
 }
 
-// each carries out several runs, some at a time.
+// each executes several runs in parallel.
 func (j *judging) each(runs int, options func(i int) sim.Options) ([]*sim.Report, error) {
 	reports, step := make([]*sim.Report, runs), j.steps(runs)
 	err := j.parallel(runs, func(i int) (err error) {
@@ -33,7 +33,7 @@ func (j *judging) each(runs int, options func(i int) sim.Options) ([]*sim.Report
 	return reports, err
 }
 
-// steps returns a function that reports a further step of a total to Progress.
+// steps returns a function that reports one more step out of total to Progress.
 func (j *judging) steps(total int) func() {
 	var mu sync.Mutex
 	done := 0
@@ -46,7 +46,8 @@ func (j *judging) steps(total int) func() {
 	}
 }
 
-// parallel calls work for each number below n, some at a time. It returns the error of the lowest number.
+// parallel calls work for each number below n, with bounded concurrency. It returns the error for the lowest number
+// that failed.
 func (j *judging) parallel(n int, work func(i int) error) error {
 	errs, next := make([]error, n), make(chan int)
 	jobs := j.Jobs
@@ -75,7 +76,7 @@ func (j *judging) parallel(n int, work func(i int) error) error {
 	return cmp.Or(errs...)
 }
 
-// run carries out one run. An error means that Zeph itself is at fault.
+// run executes one run. An error means that Zeph itself is at fault.
 func run(o sim.Options) (r *sim.Report, err error) {
 	defer func() {
 		if e := recover(); e != nil {

@@ -10,18 +10,19 @@ import (
 	"slices"
 )
 
-// State is how far an answer is.
+// State is the progress of an answer.
 type State string
 
 // The states of an answer.
 const (
 	New       State = "new"        // there is no answer
-	Begun     State = "begun"      // it was not judged yet
+	Begun     State = "begun"      // it has not been checked yet
 	NotPassed State = "not passed" // some claim does not hold
 	Passed    State = "passed"
 )
 
-// Save writes the result of an answer into its folder, and a recording of a run in which a claim does not hold, if there is one.
+// Save writes the result of an answer into its directory, and a recording of a run in which a claim does not hold, if
+// there is one.
 func (g *Grade) Save(dir string) error {
 	text, err := json.MarshalIndent(g.Claims, "", "  ")
 	if err != nil {
@@ -33,7 +34,7 @@ func (g *Grade) Save(dir string) error {
 	story := filepath.Join(dir, StoryFile)
 	c := g.Recorded()
 	if c == nil {
-		_ = os.Remove(story) // it tells of an older answer
+		_ = os.Remove(story) // it describes an older answer
 		return nil
 	}
 	var html bytes.Buffer
@@ -46,8 +47,8 @@ func (g *Grade) Save(dir string) error {
 	return nil
 }
 
-// StateIn looks for answers to the lab in a folder and in the folders inside it. It returns the best state, and the folder
-// that has it.
+// StateIn looks for answers to the lab in a directory and its subdirectories. It returns the best state, and the
+// directory that has it.
 func (l *Lab) StateIn(dir string) (State, string) {
 	order := []State{New, Begun, NotPassed, Passed}
 	best, at := New, ""
@@ -66,7 +67,7 @@ func (l *Lab) StateIn(dir string) (State, string) {
 	return best, at
 }
 
-// stateOf returns the state of the answer in one folder.
+// stateOf returns the state of the answer in one directory.
 func (l *Lab) stateOf(folder string) State {
 	if !slices.ContainsFunc(l.answerFiles(), func(name string) bool {
 		_, err := os.Stat(filepath.Join(folder, name))

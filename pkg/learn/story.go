@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/sim"
 )
 
-// longestStory is the number of lines of a story. Students read the beginning, and open the recording for more.
+// longestStory is the maximum number of lines in a story. Students read the beginning, and open the recording for more.
 const longestStory = 10
 
 // retell tells what happened in a run, in plain words, up to the end of the faults.
@@ -39,7 +39,8 @@ type phrase struct {
 	text string
 }
 
-// phrases returns all phrases. They are compiled when they are needed, because that would delay the start of every command.
+// phrases returns all phrases. They are compiled lazily, because compiling them at init would delay the start of every
+// command.
 var phrases = sync.OnceValue(func() []phrase {
 	return []phrase{
 		{"step", regexp.MustCompile(`^kill rack (r\d+).*: (.+)$`), "Rack $1 loses its power, with $2."},
