@@ -15,16 +15,16 @@ import (
 	"zeph/pkg/lab"
 )
 
-// The registry is a folder below the user's state directory with one file for each run that has not ended. A file names
-// the run's target and folder. The program that runs it holds a lock on the file. A file without a lock is left from a
-// program that was killed.
+// The registry is a directory under the user's state directory, with one file for each unfinished run. The file names
+// the run's target and directory, and the process that executes the run holds a lock on it. An unlocked file was left
+// behind by a process that was killed.
 
 func registryDir() (string, error) {
 	dir, err := lab.DefaultDir()
 	return filepath.Join(filepath.Dir(dir), "chaos", "running"), err
 }
 
-// DefaultDir returns the folder in which runs get their folders if the user names none.
+// DefaultDir returns the parent directory for runs if the user does not name one.
 func DefaultDir() (string, error) {
 	dir, err := lab.DefaultDir()
 	return filepath.Join(filepath.Dir(dir), "chaos", "runs"), err
@@ -37,7 +37,7 @@ type registration struct {
 	keep bool
 }
 
-// register makes a run's folder and registers the run. Before that it cleans up after earlier runs.
+// register creates a run's directory and registers the run. Before that it cleans up after earlier runs.
 func register(p Plan) (*registration, error) {
 	if err := os.MkdirAll(filepath.Dir(p.Folder), 0o755); err != nil {
 		return nil, err
@@ -84,8 +84,8 @@ func (o *registration) close() {
 	o.file.Close()
 }
 
-// Clean takes down the clusters of runs whose program was killed: processes, packet filter rules, data. It returns the
-// folders of those runs; their histories stay.
+// Clean tears down the clusters of runs whose process was killed, including daemons, packet filter rules and data. It
+// returns the directories of those runs, whose histories are kept.
 func Clean(ctx context.Context) ([]string, error) {
 	dir, err := registryDir()
 	if err != nil {
@@ -111,11 +111,11 @@ func Clean(ctx context.Context) ([]string, error) {
 func cleanOne(ctx context.Context, path string) (string, error) {
 	f, err := os.Open(path)
 	if err != nil {
-		return "", nil // the run has just ended
+		return "", nil // the run has just finished
 	}
 	defer f.Close()
 	if lock(f) != nil {
-		return "", nil // the run is still going on
+		return "", nil // the run is still in progress
 	}
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -123,7 +123,7 @@ func cleanOne(ctx context.Context, path string) (string, error) {
 	}
 	target, folder, _ := strings.Cut(strings.TrimSpace(string(text)), "\n")
 	if _, err := os.Stat(folder); errors.Is(err, os.ErrNotExist) && target != "compose" {
-		return "", os.Remove(path) // the folder was removed, and the cluster with it
+		return "", os.Remove(path) // the directory was removed, and the cluster with it
 	}
 	t, err := targets.Open(target, targets.Options{Folder: folder, Progress: func(string, ...any) {}})
 	if err != nil {
@@ -132,7 +132,7 @@ func cleanOne(ctx context.Context, path string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, downTimeout)
 	defer cancel()
 	if logs := filepath.Join(folder, record.LogsFolder); os.MkdirAll(logs, 0o755) == nil {
-		_ = t.Logs(ctx, logs) // as far as the daemons wrote any
+		_ = t.Logs(ctx, logs) // if the daemons wrote any
 	}
 	if err := t.Down(ctx); err != nil {
 		return "", err

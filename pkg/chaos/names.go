@@ -9,29 +9,29 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// This file has what callers need of the packages below, so that they import only this one.
+// This file re-exports what callers need from the packages below, so that they import only this one.
 
 // Targets returns the names of all kinds of targets, sorted.
 func Targets() []string { return targets.Names() }
 
-// Unsupported returns the steps and random faults of a scenario that a kind of target cannot do.
+// Unsupported returns the steps and random faults of a scenario that a kind of target does not support.
 func Unsupported(target string, s *scenario.Scenario) (steps, kinds []string) {
 	return s.Unsupported(target)
 }
 
-// Hands take single steps on a cluster that runs already.
+// Hands execute individual steps on a running cluster.
 type Hands = faults.Hands
 
 // NewHands returns hands for a lab, or for any other cluster if the lab is nil.
 func NewHands(l *lab.Lab) *Hands { return faults.NewHands(l) }
 
-// OperatorVerbs returns the verbs that hands can take on every cluster.
+// OperatorVerbs returns the verbs that hands can execute on every cluster.
 func OperatorVerbs() []string { return faults.OperatorVerbs() }
 
 type (
 	// Report is the result of a run.
 	Report = verdict.Report
-	// Row sums up the runs of one scenario.
+	// Row summarizes the runs of one scenario.
 	Row = verdict.Row
 	// Wait is how long something took; negative if it did not happen.
 	Wait = verdict.Wait
@@ -44,17 +44,17 @@ const (
 	Void = verdict.Void
 )
 
-// PictureFile is the file in a run's folder that shows its history.
+// PictureFile is the file in a run's directory that shows its history.
 const PictureFile = record.PictureFile
 
-// Verify judges the run in a folder again, and ignores the verdict in it.
+// Verify checks the run in a directory again, ignoring the stored verdict.
 func Verify(folder string) (*Report, error) { return verdict.Verify(folder) }
 
-// ReadReport reads a run's report, and judges nothing.
+// ReadReport reads a run's report without checking anything.
 func ReadReport(folder string) (*Report, error) { return verdict.ReadReport(folder) }
 
-// MissingReport returns the report for a run that left none in its folder: it counts as failed.
+// MissingReport returns the report for a run that left none in its directory, which counts as failed.
 func MissingReport(folder string) *Report { return verdict.MissingReport(folder) }
 
-// Table sums up many reports in one row for each scenario, sorted by name.
+// Table summarizes many reports in one row for each scenario, sorted by name.
 func Table(reports []*Report) []Row { return verdict.Table(reports) }

@@ -27,19 +27,19 @@ type Plan struct {
 	Name        string // the scenario file's name, for errors
 	Text        []byte // the scenario file's content
 	Seed        uint64
-	Folder      string                           // the run's folder, which must not exist yet
-	Version     string                           // version of this program, for the report
-	Source      string                           // the revision that this program was built from, for the report
-	Keep        bool                             // keep the cluster's data in the folder
-	LargeValues bool                             // clients also write values of a MiB
-	Progress    func(format string, args ...any) // prints progress for people; may be nil
+	Folder      string                           // the run's directory, which must not exist yet
+	Version     string                           // version of this binary, for the report
+	Source      string                           // the revision that this binary was built from, for the report
+	Keep        bool                             // keep the cluster's data in the directory
+	LargeValues bool                             // clients also write 1 MiB values
+	Progress    func(format string, args ...any) // prints progress messages; may be nil
 }
 
-// ErrInterrupted means that the run was ended before there was a verdict. All faults were undone, unless the error is
+// ErrInterrupted means that the run was stopped before there was a verdict. All faults were undone, unless the error is
 // ErrClusterLeft as well.
 var ErrInterrupted = errors.New("interrupted")
 
-// ErrClusterLeft means that the cluster could not be removed completely. Clean does that.
+// ErrClusterLeft means that the cluster could not be removed completely. Clean finishes the job.
 var ErrClusterLeft = errors.New("part of the cluster could not be removed")
 
 // openTarget opens the target of a run. Tests replace it.
@@ -48,8 +48,8 @@ var openTarget = targets.Open
 // extraTime is how much longer a run may take than its scenario's own durations.
 const extraTime = 5 * time.Minute
 
-// Run runs a scenario and judges the run. It always removes the cluster in the end. If this program is killed, Clean
-// does that.
+// Run runs a scenario and checks the result. It always removes the cluster at the end; if this process is killed, Clean
+// does that instead.
 func Run(ctx context.Context, p Plan) (*Report, error) {
 	s, err := Parse(p.Name, p.Text)
 	if err != nil {
@@ -103,7 +103,7 @@ func Run(ctx context.Context, p Plan) (*Report, error) {
 	return r.report()
 }
 
-// Parse reads a scenario. If it has no name, it gets that of its file.
+// Parse reads a scenario. If it has no name, it is named after its file.
 func Parse(file string, text []byte) (*scenario.Scenario, error) {
 	s, err := scenario.Parse(file, text)
 	if err == nil && s.Name == "" {
@@ -124,7 +124,7 @@ type run struct {
 	breaker  *faults.Breaker
 	journal  *faults.Journal
 	operator *client.Client
-	created  bool   // the cluster has been created; an error after that makes the run fail, and Run does not return it
+	created  bool   // the cluster exists, so later errors fail the run instead of being returned by Run
 	phase    string // what the run is doing, for the report if it does not finish
 }
 
@@ -143,8 +143,8 @@ func (r *run) createFiles() error {
 	return nil
 }
 
-// endEarly records why a run could not finish, and sets the times that are missing then. So the run can still be
-// judged, and a cluster that hangs is reported as a failure.
+// endEarly records why a run could not finish, and fills in the missing times, so that the run can still be checked and
+// a hung cluster is reported as a failure.
 func (r *run) endEarly(ctx context.Context, err error) {
 	if ctx.Err() != nil {
 		err = context.Cause(ctx)
@@ -162,7 +162,7 @@ func (r *run) endEarly(ctx context.Context, err error) {
 	}
 }
 
-// execute carries out the run, from creating the cluster to comparing all copies.
+// execute performs the run, from creating the cluster to comparing all replicas.
 func (r *run) execute(ctx context.Context) error {
 	r.plan.Progress("%s: %d monitors, %d OSDs, target %s, seed %d", r.scenario.Name, r.scenario.Mons, r.scenario.OSDs, r.plan.Target, r.plan.Seed)
 	r.phase = "the cluster was made"
@@ -245,7 +245,8 @@ func (r *run) connectOperator(ctx context.Context) (err error) {
 	return nil
 }
 
-// strike takes the scenario's steps and injects random faults, until its time is over and all steps have been taken.
+// strike executes the scenario's steps and injects random faults, until its time is over and all steps have been
+// executed.
 func (r *run) strike(ctx context.Context) error {
 	stop := r.breaker.Strike(ctx)
 	defer stop()
@@ -288,7 +289,7 @@ func (r *run) awaitHealthy(ctx context.Context) bool {
 	}
 }
 
-// loseOSD kills an OSD for good, and checks that the cluster becomes healthy without it.
+// loseOSD kills an OSD permanently, and checks that the cluster becomes healthy without it.
 func (r *run) loseOSD(ctx context.Context) error {
 	if !r.breaker.LoseOSD(ctx) {
 		return nil
@@ -314,7 +315,7 @@ func (r *run) readBack(ctx context.Context) error {
 	return nil
 }
 
-// saveMap writes the newest osdmap to the run's folder, as JSON.
+// saveMap writes the newest osdmap to the run's directory, as JSON.
 func (r *run) saveMap(ctx context.Context) error {
 	answer, err := r.operator.MonCommand(ctx, "osd dump", nil)
 	if err != nil {
@@ -323,13 +324,14 @@ func (r *run) saveMap(ctx context.Context) error {
 	return os.WriteFile(r.path(record.MapFile), append(answer.JSON, '\n'), 0o644)
 }
 
-// downTimeout limits the removal of a cluster, whatever its state.
+// downTimeout limits the removal of a cluster, regardless of its state.
 const downTimeout = time.Minute
 
-// EndTime is how long an interrupted run may take to end. An action on a daemon that has begun is finished first.
+// EndTime is how long an interrupted run may take to stop. Any daemon action that is already in progress is completed
+// first.
 const EndTime = downTimeout + targets.ReadyTimeout
 
-// takeDown saves the logs and removes the cluster, even if the run's context has ended.
+// takeDown saves the logs and removes the cluster, even if the run's context is done.
 func (r *run) takeDown() error {
 	ctx, cancel := context.WithTimeout(context.Background(), downTimeout)
 	defer cancel()
@@ -345,7 +347,7 @@ func (r *run) takeDown() error {
 	return os.RemoveAll(r.path("cluster"))
 }
 
-// closeFiles closes the run's files. It returns write errors, since judges need every line.
+// closeFiles closes the run's files. It returns write errors, since the checkers need every line.
 func (r *run) closeFiles() error {
 	var err error
 	for _, l := range r.files {
@@ -354,7 +356,7 @@ func (r *run) closeFiles() error {
 	return err
 }
 
-// report judges the files in the run's folder, as Verify does later.
+// report checks the files in the run's directory, as Verify does later.
 func (r *run) report() (*Report, error) {
 	if r.journal != nil {
 		r.facts.Failures = append(r.facts.Failures, r.journal.Failures()...)

@@ -18,7 +18,7 @@ import (
 // scrubTime limits the deep scrubs of all PGs.
 const scrubTime = 2 * time.Minute
 
-// deepScrub reads and compares all copies of all objects.
+// deepScrub reads and compares all replicas of all objects.
 func (r *run) deepScrub(ctx context.Context) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, scrubTime, fmt.Errorf("not within %v", scrubTime))
 	defer cancel()
