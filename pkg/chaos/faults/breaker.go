@@ -18,18 +18,18 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// Config has what a Breaker works on.
+// Config holds what a Breaker works on.
 type Config struct {
 	Scenario *scenario.Scenario
 	Seed     uint64
 	Target   targets.Target
 	Operator *client.Client     // sends the commands
-	Clients  *workload.Workload // its clock is that of the run
+	Clients  *workload.Workload // provides the run's clock
 	Watch    Observer
 	Journal  *Journal
 }
 
-// Observer is what faults need of a watch.Watcher.
+// Observer is what faults need from a watch.Watcher.
 type Observer interface {
 	PGs() []osdmap.PGID
 	NewestMap() *osdmap.Map
@@ -39,14 +39,14 @@ type Observer interface {
 	DiskEmptied(osd string)
 }
 
-// Breaker breaks the cluster of a run by the steps and faults of its scenario, and undoes everything in the end.
+// Breaker breaks the cluster of a run according to its scenario's steps and faults, and undoes everything at the end.
 type Breaker struct {
 	*cluster
 	seed uint64
-	lost string // the OSD that was killed for good; empty: none
+	lost string // the OSD that was killed permanently, if any
 }
 
-// cluster is what steps and random faults share: the means to look at a run's cluster, and to change it.
+// cluster is what steps and random faults share: the means to observe and change a run's cluster.
 type cluster struct {
 	scenario   *scenario.Scenario
 	target     targets.Target
@@ -55,7 +55,7 @@ type cluster struct {
 	journal    *Journal
 	injector   *injector
 	operator   *operator
-	background sync.WaitGroup // goroutines that strike, or that undo steps with `for` or `until`
+	background sync.WaitGroup // goroutines that inject faults, or that undo steps with `for` or `until`
 }
 
 // New returns a breaker.
@@ -66,8 +66,9 @@ func New(c Config) *Breaker {
 	}}
 }
 
-// Strike takes the scenario's steps and injects random faults, until its time is over and all steps have been taken. Faults
-// that have begun go on until the caller calls stop. That ends their goroutines, and undoes nothing.
+// Strike executes the scenario's steps and injects random faults, until its time is over and all steps have been
+// executed. Faults that have started continue until the caller calls stop, which stops their goroutines but undoes
+// nothing.
 func (b *Breaker) Strike(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	steps := &stepper{cluster: b.cluster, rand: rand.New(rand.NewPCG(b.seed, 1))}
@@ -83,7 +84,7 @@ func (b *Breaker) Strike(ctx context.Context) (stop func()) {
 	}
 }
 
-// UndoAll undoes all faults and commands, and restarts clients that were killed. The journal gets what fails.
+// UndoAll undoes all faults and commands, and restarts clients that were killed. Failures are recorded in the journal.
 func (b *Breaker) UndoAll(ctx context.Context) {
 	b.journal.logMark(record.Mark{Text: "undo all faults", Ended: true})
 	if err := b.injector.undoAll(ctx); err != nil {
@@ -99,15 +100,16 @@ func (b *Breaker) UndoAll(ctx context.Context) {
 	}
 }
 
-// IsHealthy reports whether every PG is active+clean, a monitor leads, and all OSDs are up that are not lost for good.
+// IsHealthy reports whether every PG is active+clean, there is a leader, and all OSDs are up except one that is
+// permanently lost.
 func (b *Breaker) IsHealthy(s *record.Sample) bool { return b.isHealthy(s, b.lost) }
 
-// isHealthy is like IsHealthy. The OSD lost, if not empty, must be down.
+// isHealthy is like IsHealthy. If lost is not empty, that OSD must be down.
 func (c *cluster) isHealthy(s *record.Sample, lost string) bool {
 	return s.IsClean() && len(s.PGs) == len(c.watch.PGs()) && s.Leader != "" && len(s.Up) == len(c.injector.otherDaemons(lost, "osd."))
 }
 
-// LoseOSD kills an OSD for good and marks it out. It reports whether there was a healthy one.
+// LoseOSD kills an OSD permanently and marks it out. It reports whether there was a healthy one.
 func (b *Breaker) LoseOSD(ctx context.Context) bool {
 	victims := b.injector.pickHealthy(rand.New(rand.NewPCG(b.seed, 2)), 1, true)
 	if len(victims) == 0 {
@@ -122,11 +124,11 @@ func (b *Breaker) LoseOSD(ctx context.Context) bool {
 	return true
 }
 
-// expectedWarnings are health warnings that a healthy cluster has when its scenario wants few OSDs or copies.
+// expectedWarnings are health warnings that a healthy cluster has when its scenario asks for few OSDs or replicas.
 var expectedWarnings = []string{"TOO_FEW_OSDS", "POOL_NO_REDUNDANCY"}
 
-// PurgeLost purges the OSD that LoseOSD has killed, and checks that the maps have no trace of it and that the cluster is
-// healthy.
+// PurgeLost purges the OSD that LoseOSD has killed, and checks that the maps have no trace of it and that the cluster
+// is healthy.
 func (b *Breaker) PurgeLost(ctx context.Context) {
 	name := b.lost
 	if err := b.operator.purge(ctx, name); err != nil {

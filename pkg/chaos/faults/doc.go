@@ -1,20 +1,20 @@
-// Package faults carries out the steps and random faults of a scenario on real processes. pkg/scenario has their catalogue;
-// stepFuncs and randomKinds map its entries to actions.
+// Package faults executes the steps and random faults of a scenario on real processes. pkg/scenario has their
+// catalogue; stepFuncs and randomKinds map its entries to actions.
 //
-//	       Breaker                the time of faults; undoes everything; loses an OSD for good
+//	       Breaker                the fault phase; undoes everything; loses an OSD permanently
 //	stepper       striker         the scenario's steps │ its random faults
 //	injector      operator        faults of daemons, and which are active │ commands, and what to restore
 //	       Journal                the faults file, and the failures
 //
-// A step or a fault that fails does not end the run. The journal records it, and the run then fails in its verdict.
+// A step or a fault that fails does not stop the run. The journal records it, and the run then fails in its verdict.
 //
 // Files:
 //
 //	breaker.go                  Breaker, and what its parts share
 //	steps.go, step_faults.go    steps; layout.go has the cluster as their selectors see it
-//	random.go, random_*.go      random faults: when they strike, and what each kind does
+//	random.go, random_*.go      random faults: when they occur, and what each kind does
 //	injector.go, operator.go    the two ways to change a cluster
 //	journal.go                  Journal
 //	support.go                  which scenarios a target can run on this machine
-//	hands.go                    single steps on a cluster that runs already
+//	hands.go                    individual steps on a running cluster
 package faults

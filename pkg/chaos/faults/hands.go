@@ -15,10 +15,10 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// Hands take single steps of scenarios on a cluster that runs already, for a person who decides from moment to moment. What a step does
-// stays until another step undoes it. On a lab they can inject faults; on any cluster they can do what an operator does by commands.
+// Hands execute individual scenario steps on a running cluster, for a person who decides interactively. A step's effect
+// lasts until another step undoes it. On a lab they can inject faults; on any cluster they can run operator commands.
 type Hands struct {
-	target *targets.Attached // nil: the cluster is no lab
+	target *targets.Attached // nil if the cluster is not a lab
 }
 
 // NewHands returns hands for a lab, or for any other cluster if the lab is nil.
@@ -32,7 +32,7 @@ func NewHands(l *lab.Lab) *Hands {
 // The verbs of hands.
 var operatorVerbs, faultVerbs = verbsByHand()
 
-// verbsByHand returns the verbs that a person can take: operators' commands, and the others.
+// verbsByHand returns the verbs that a person can use: operator commands, and the others.
 func verbsByHand() (commands, others []string) {
 	for i := range scenario.Verbs {
 		switch v := &scenario.Verbs[i]; {
@@ -48,7 +48,8 @@ func verbsByHand() (commands, others []string) {
 // OperatorVerbs returns the verbs that are possible on every cluster.
 func OperatorVerbs() []string { return slices.Clone(operatorVerbs) }
 
-// FaultVerbs returns the verbs that are possible on this lab, and for others the reasons why they are not, such as a missing tool.
+// FaultVerbs returns the verbs that are possible on this lab, and for others the reasons why they are not, such as a
+// missing tool.
 func (h *Hands) FaultVerbs() (can []string, cannot map[string]string) {
 	cannot = map[string]string{"rot": "a lab does not know which data is on a disk; scenarios do: zeph chaos run"}
 	for _, verb := range faultVerbs {
@@ -68,8 +69,8 @@ func (h *Hands) can(verb string) error {
 	return h.target.Can(verb)
 }
 
-// Take takes a step at once. leader is the name of the leading monitor, such as a, or empty. The returned function undoes the step;
-// it is nil if the step cannot be undone.
+// Take executes a step immediately. leader is the name of the leading monitor, such as a, or empty. The returned
+// function undoes the step; it is nil if the step cannot be undone.
 func (h *Hands) Take(ctx context.Context, step *scenario.Step, c *client.Client, leader string) (undo func(context.Context) error, err error) {
 	if err := step.Validate(); err != nil {
 		return nil, err
@@ -121,7 +122,7 @@ func (h *Hands) Take(ctx context.Context, step *scenario.Step, c *client.Client,
 	}, err
 }
 
-// layout returns a function that returns the cluster's layout with some daemons, its present map, and a leader.
+// layout returns a function that returns the cluster's layout with the given daemons, its current map, and a leader.
 func (h *Hands) layout(ctx context.Context, c *client.Client, leader string) (func([]targets.Daemon) *scenario.Layout, error) {
 	m, err := c.Map(ctx, client.MapOptions{})
 	if err != nil && h.target == nil {

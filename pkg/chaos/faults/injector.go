@@ -15,15 +15,17 @@ import (
 	"zeph/pkg/lab"
 )
 
-// injector injects faults into the daemons of a target, and undoes them. It tracks which faults are active, so that random
-// faults choose only healthy daemons, and not too many.
+// injector injects faults into the daemons of a target, and undoes them. It tracks which faults are active, so that
+// random faults choose only healthy daemons, and not too many.
 type injector struct {
 	target  targets.Target
 	journal *Journal
 
-	mu       sync.Mutex
-	active   map[string][]record.Mark // by daemon: faults that have been injected and not undone yet
-	excluded map[string]int           // by daemon: above 0, no random strike may choose it, because a fault of it is being undone or exclude was called
+	mu     sync.Mutex
+	active map[string][]record.Mark // by daemon, the faults that have been injected and not yet undone
+	// excluded is keyed by daemon. While the count is above 0, no random fault may choose the daemon, because one of
+	// its faults is being undone or exclude was called.
+	excluded map[string]int
 }
 
 func newInjector(t targets.Target, j *Journal) *injector {
@@ -33,7 +35,7 @@ func newInjector(t targets.Target, j *Journal) *injector {
 // undoFunc undoes a fault or a step.
 type undoFunc = func(context.Context) error
 
-// inject carries out faults in parallel. It returns a function that undoes those of them that are still active.
+// inject injects faults in parallel. It returns a function that undoes the ones that are still active.
 func (in *injector) inject(ctx context.Context, faults []targets.Fault) undoFunc {
 	var done []record.Mark
 	for _, f := range faults {
@@ -104,12 +106,13 @@ func (in *injector) undoFaults(ctx context.Context, done []record.Mark) error {
 	})
 }
 
-// isUntouched reports whether a daemon may be struck: no fault of it is active or being undone. Otherwise the second
-// fault would find what the first one, or its undo, has half done. The caller holds mu.
+// isUntouched reports whether a fault may be injected into a daemon, which requires that none of its faults is active
+// or being undone. Otherwise the second fault would run into the half-finished work of the first, or of its undo. The
+// caller holds mu.
 func (in *injector) isUntouched(name string) bool { return len(in.active[name])+in.excluded[name] == 0 }
 
-// exclude keeps other random strikes away from a daemon until the returned function is called. A strike needs that if
-// it injects several faults with pauses between them.
+// exclude keeps other random faults away from a daemon until the returned function is called. A random fault needs this
+// if it consists of several injections with pauses between them.
 func (in *injector) exclude(name string) (include func()) {
 	add := func(n int) {
 		in.mu.Lock()
@@ -132,7 +135,7 @@ func (in *injector) excludeIfHealthy(name string) (include func(), ok bool) {
 	return include, ok
 }
 
-// undoVerbs undoes the active faults of some daemons whose verbs are given.
+// undoVerbs undoes the active faults with the given verbs on the given daemons.
 func (in *injector) undoVerbs(ctx context.Context, names []string, verbs ...string) error {
 	var done []record.Mark
 	in.mu.Lock()
@@ -147,7 +150,8 @@ func (in *injector) undoVerbs(ctx context.Context, names []string, verbs ...stri
 	return in.undoFaults(ctx, done)
 }
 
-// undoAll undoes all faults, also those that the target has from elsewhere. After it, every daemon counts as healthy.
+// undoAll undoes all faults, including those that were injected into the target from elsewhere. Afterwards, every
+// daemon counts as healthy.
 func (in *injector) undoAll(ctx context.Context) error {
 	err := in.target.Mend(ctx)
 	in.mu.Lock()
@@ -156,8 +160,8 @@ func (in *injector) undoAll(ctx context.Context) error {
 	return err
 }
 
-// maxBroken is how many OSDs random faults may break at a time. With three copies and min_size 2, some PGs then have to
-// wait, but none may give a wrong answer.
+// maxBroken is how many OSDs random faults may break at a time. With three replicas and min_size 2, some PGs then have
+// to wait, but none may return a wrong result.
 const maxBroken = 2
 
 // pickHealthy returns up to n running daemons without a fault: OSDs, or monitors as long as a majority stays healthy.
@@ -192,7 +196,7 @@ func (in *injector) pickHealthy(r *rand.Rand, n int, osds bool, wanted ...string
 	return names[:max(0, min(n, allowed-broken, len(names)))]
 }
 
-// untouchedOSDs returns all OSDs that may be struck, however many are broken already.
+// untouchedOSDs returns all OSDs that a fault may be injected into, regardless of how many are already broken.
 func (in *injector) untouchedOSDs() []string {
 	osds := in.otherDaemons("", "osd.")
 	in.mu.Lock()
@@ -213,8 +217,7 @@ func (in *injector) daemonNames() []string {
 	return names
 }
 
-// otherDaemons returns the daemons whose names begin with a prefix, such as "mon.", without the one with the given
-// name.
+// otherDaemons returns the daemons whose names start with a prefix, such as "mon.", except the one with the given name.
 func (in *injector) otherDaemons(name, begin string) []string {
 	return slices.DeleteFunc(in.daemonNames(), func(other string) bool { return other == name || !strings.HasPrefix(other, begin) })
 }

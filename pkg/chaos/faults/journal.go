@@ -21,12 +21,13 @@ type Journal struct {
 	failures  []string
 }
 
-// NewJournal returns a journal that writes to a file, and prints its messages with progress. now is the clock of the run.
+// NewJournal returns a journal that writes to a file, and prints its messages with progress. now is the clock of the
+// run.
 func NewJournal(file *record.Lines, now func() time.Duration, progress func(format string, args ...any)) *Journal {
 	return &Journal{file: file, now: now, progress: progress}
 }
 
-// mark sets the time of m, numbers it if it begins a fault, and appends it to the run's faults file.
+// mark sets the time of m, numbers it if it starts a fault, and appends it to the run's faults file.
 func (j *Journal) mark(m record.Mark) record.Mark {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -67,7 +68,7 @@ func (j *Journal) Marks() []record.Mark {
 	return slices.Clone(j.marks)
 }
 
-// Failures returns the texts of all calls of Fail.
+// Failures returns the messages of all calls to Fail.
 func (j *Journal) Failures() []string {
 	j.mu.Lock()
 	defer j.mu.Unlock()

@@ -14,8 +14,8 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// layout returns the cluster as the selectors of a step see it now. It has no clients: they are not the target's.
-// r draws `any osd`. After an error the layout lacks the list of daemons.
+// layout returns the cluster as the selectors of a step see it now. It has no clients: they are not the target's. r
+// picks `any osd`. On error, the layout has no list of daemons.
 func (c *cluster) layout(r *rand.Rand) (*scenario.Layout, error) {
 	daemons, err := c.target.Daemons(context.Background())
 	l := newLayout(daemons, c.watch.NewestMap(), c.watch.PGs(), c.watch.LastSample().Leader, r)
@@ -23,7 +23,8 @@ func (c *cluster) layout(r *rand.Rand) (*scenario.Layout, error) {
 	return l, err
 }
 
-// newLayout returns the layout of a cluster. m may be nil. leader is the name of the leading monitor, such as a, or empty.
+// newLayout returns the layout of a cluster. m may be nil. leader is the name of the leading monitor, such as a, or
+// empty.
 func newLayout(daemons []targets.Daemon, m *osdmap.Map, pgs []osdmap.PGID, leader string, r *rand.Rand) *scenario.Layout {
 	l := &scenario.Layout{Rand: r, Acting: func(pg string) []string {
 		id, err := osdmap.ParsePGID(pg)
@@ -61,7 +62,8 @@ func actingNames(m *osdmap.Map, pg osdmap.PGID) []string {
 }
 
 // awaitVictims returns a layout in which each selector of a step matches a daemon. There may be none for a moment, such
-// as no leader, or the target may fail to list them: then it waits for up to targets.OpTimeout, as long as a client would.
+// as no leader, or the target may fail to list them. In that case it waits for up to targets.OpTimeout, as long as a
+// client would.
 func awaitVictims(ctx context.Context, s *scenario.Step, layout func() (*scenario.Layout, error)) (*scenario.Layout, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, targets.OpTimeout, fmt.Errorf("for %v", targets.OpTimeout))
 	defer cancel()

@@ -16,7 +16,7 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// operator changes a cluster by commands, as a person would. It keeps a list of what to restore at the end of a run.
+// operator changes a cluster with commands, as a person would. It keeps a list of what to restore at the end of a run.
 type operator struct {
 	client *client.Client
 
@@ -24,13 +24,13 @@ type operator struct {
 	restores []restore
 }
 
-// restore undoes a change by commands.
+// restore undoes a change that was made with commands.
 type restore struct {
 	key  string // given to restoreOnce; empty otherwise
 	undo undoFunc
 }
 
-// takeStep takes a step whose verb is a command. It returns a function that undoes the step, or nil.
+// takeStep executes a step whose verb is a command. It returns a function that undoes the step, or nil.
 func (o *operator) takeStep(ctx context.Context, s *scenario.Step, l *scenario.Layout) (undoFunc, error) {
 	do, back := s.Commands(l, l.Select(s.Selectors()...))
 	if back == nil {
@@ -61,7 +61,7 @@ func (o *operator) send(ctx context.Context, all ...scenario.Command) error {
 	})
 }
 
-// command sends a command to the monitors. While no monitor leads it retries, for up to targets.OpTimeout.
+// command sends a command to the monitors. While there is no leader it retries, for up to targets.OpTimeout.
 func (o *operator) command(ctx context.Context, name string, args client.Args) error {
 	ctx, cancel := context.WithTimeout(ctx, targets.OpTimeout)
 	defer cancel()
@@ -80,8 +80,8 @@ func (o *operator) removePool(ctx context.Context, name string) error {
 // needs it.
 const purgeTimeout = 15 * time.Second
 
-// purge removes an OSD from the cluster; its process must have ended, and its data must be elsewhere. The end of ctx
-// does not interrupt a command under way: the caller must know whether the OSD may start again.
+// purge removes an OSD from the cluster; its process must have exited, and its data must be elsewhere. Cancelling ctx
+// does not interrupt a command in flight, because the caller must know whether the OSD may start again.
 func (o *operator) purge(ctx context.Context, name string) error {
 	ctx, cancel := context.WithTimeout(ctx, purgeTimeout)
 	defer cancel()
@@ -93,10 +93,11 @@ func (o *operator) purge(ctx context.Context, name string) error {
 	}
 }
 
-// restoreLater adds to what restoreAll does. The change may have been undone by then, so undo must be harmless to repeat.
+// restoreLater adds to what restoreAll does. The change may have been undone by then, so undo must be idempotent.
 func (o *operator) restoreLater(undo undoFunc) { o.restoreOnce("", undo) }
 
-// restoreOnce is like restoreLater, but keeps only the first call with a key. That one has the original value of a setting.
+// restoreOnce is like restoreLater, but keeps only the first call with a given key, because that one has the original
+// value of a setting.
 func (o *operator) restoreOnce(key string, undo undoFunc) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -105,7 +106,7 @@ func (o *operator) restoreOnce(key string, undo undoFunc) {
 	}
 }
 
-// restoreAll restores everything that steps and strikes have changed by commands, in the order of the changes.
+// restoreAll restores everything that steps and random faults have changed with commands, in the order of the changes.
 func (o *operator) restoreAll(ctx context.Context) error {
 	o.mu.Lock()
 	all := o.restores

@@ -16,17 +16,17 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// striker carries out random faults.
+// striker injects random faults.
 type striker struct {
 	*cluster
 
 	replacing  sync.Mutex // held while an OSD's disk is replaced
-	recreating sync.Mutex // held while a pool is made and removed
+	recreating sync.Mutex // held while a pool is created and removed
 	crowding   sync.Mutex // held while strikeLoad runs extra clients
 }
 
-// strike is a random fault. Its time and the seed of its random numbers are drawn before the run begins, so that they
-// depend only on the run's seed. Its victims also depend on which daemons are healthy at that time.
+// strike is a random fault. Its time and the seed of its random numbers are generated before the run starts, so that
+// they depend only on the run's seed. Its victims also depend on which daemons are healthy at that time.
 type strike struct {
 	kind string
 	at   time.Duration
@@ -93,7 +93,7 @@ var randomKinds = map[string]struct {
 	}},
 }
 
-// planStrikes draws all strikes of a run, and sorts them by time.
+// planStrikes generates all random faults of a run, and sorts them by time.
 func planStrikes(s *scenario.Scenario, seed uint64) []strike {
 	var all []strike
 	for i, f := range s.Faults {
@@ -110,7 +110,7 @@ func planStrikes(s *scenario.Scenario, seed uint64) []strike {
 	return all
 }
 
-// runStrikes starts each strike at its time.
+// runStrikes starts each random fault at its time.
 func (st *striker) runStrikes(ctx context.Context, all []strike) {
 	for _, s := range all {
 		kind, ok := randomKinds[s.kind]
@@ -132,8 +132,8 @@ func (st *striker) strikeOSDs(ctx context.Context, r *rand.Rand, n int, f target
 	st.injector.injectFor(ctx, f, st.injector.pickHealthy(r, n, true), randomDuration(r, low, high))
 }
 
-// strikeCrash kills an OSD at a random time. If the target supports it, every other time the OSD instead crashes as
-// soon as one of its PGs gets a certain state. So it crashes in the middle of peering, activation, recovery or
+// strikeCrash kills an OSD at a random time. If the target supports it, half of the time the OSD instead crashes as
+// soon as one of its PGs enters a certain state, which puts the crash in the middle of peering, activation, recovery or
 // backfill.
 func (st *striker) strikeCrash(ctx context.Context, r *rand.Rand) {
 	f := targets.Fault{Verb: "kill"}
@@ -183,9 +183,9 @@ func (st *striker) strikeDelay(ctx context.Context, r *rand.Rand) {
 	st.strikeBetween(ctx, r, targets.Fault{Verb: "delay", Way: "out", By: randomDuration(r, 5, 1500)}, 500, 5000)
 }
 
-// strikeIsolate cuts a primary off from everything except the clients, by dropping or refusing packets, and has it
-// marked down. The primary must not return old values to clients that have an old map. Every other time, the OSDs with
-// copies of its PG restart within its lease: they must not forget that they granted it.
+// strikeIsolate partitions a primary from everything except the clients, by dropping or rejecting packets, and has it
+// marked down. The primary must not return stale values to clients that have an old map. Half of the time, the replicas
+// of its PG restart during its lease, and must not forget that they granted it.
 func (st *striker) strikeIsolate(ctx context.Context, r *rand.Rand) {
 	pg := st.watch.PGs()[r.IntN(len(st.watch.PGs()))]
 	f := targets.Fault{Verb: []string{"cut", "cut", "refuse"}[r.IntN(3)]}
@@ -226,8 +226,8 @@ func (st *striker) strikeDisk(ctx context.Context, r *rand.Rand) {
 	st.injector.injectFor(ctx, f, st.injector.pickHealthy(r, 1, true), randomDuration(r, 500, 5000))
 }
 
-// strikeMon kills a monitor, pauses it, cuts it off from the others, makes its disk hang, or makes it the leader. Every
-// other time the victim is the leading monitor.
+// strikeMon kills a monitor, pauses it, partitions it from the others, makes its disk hang, or makes it the leader.
+// Half of the time the victim is the leading monitor.
 func (st *striker) strikeMon(ctx context.Context, r *rand.Rand) {
 	f := targets.Fault{Verb: []string{"kill", "pause", "cut", "stick", "transfer"}[r.IntN(5)]}
 	var wanted []string
@@ -254,7 +254,8 @@ func (st *striker) strikeMon(ctx context.Context, r *rand.Rand) {
 	if f.Verb != "stick" || ctx.Err() != nil {
 		return
 	}
-	if err := st.target.Undo(ctx, targets.Fault{Verb: "kill", Daemon: names[0]}); err != nil && ctx.Err() == nil { // it may have exited because of the hanging disk
+	// Restart the monitor in case it exited because its disk hung.
+	if err := st.target.Undo(ctx, targets.Fault{Verb: "kill", Daemon: names[0]}); err != nil && ctx.Err() == nil {
 		st.journal.Fail("undo stick %s: %v", names[0], err)
 	}
 }

@@ -14,8 +14,8 @@ import (
 	"zeph/pkg/status"
 )
 
-// strikeChurn moves two to six OSDs to other hosts, or changes their CRUSH weights, in quick succession. So data that
-// is being copied to one OSD then belongs on another. Every third time an OSD joins instead, and leaves again.
+// strikeChurn moves two to six OSDs to other hosts, or changes their CRUSH weights, in quick succession, so that data
+// that is being copied to one OSD then belongs on another. One time in three, an OSD joins instead, and leaves again.
 func (st *striker) strikeChurn(ctx context.Context, r *rand.Rand) {
 	if r.IntN(3) == 0 && st.target.Can("leave") == nil {
 		st.strikeJoinAndLeave(ctx, r)
@@ -31,7 +31,7 @@ func (st *striker) strikeChurn(ctx context.Context, r *rand.Rand) {
 		st.operator.restoreOnce("crush "+name, st.crushRestorer(id))
 		st.journal.Log("%s %s %s", command, name, args["weight"]+args["location"])
 		if err := st.operator.command(ctx, command, args); err != nil && ctx.Err() == nil {
-			st.journal.Log("%v", err) // such as: no monitor leads
+			st.journal.Log("%v", err) // for example, there is no leader
 		}
 		if lab.Sleep(ctx, randomDuration(r, 100, 400)) != nil {
 			return
@@ -39,8 +39,7 @@ func (st *striker) strikeChurn(ctx context.Context, r *rand.Rand) {
 	}
 }
 
-// crushRestorer returns a function that gives an OSD its present CRUSH weight again, and its location from when the cluster
-// was made.
+// crushRestorer returns a function that restores an OSD's current CRUSH weight and its original location.
 func (st *striker) crushRestorer(id int) undoFunc {
 	name, weight := fmt.Sprint("osd.", id), ""
 	if m := st.watch.NewestMap(); m != nil {
@@ -92,7 +91,7 @@ func (st *striker) strikeJoinAndLeave(ctx context.Context, r *rand.Rand) {
 	}
 	include, ok := st.injector.excludeIfHealthy(name)
 	if !ok {
-		return // another fault of it is active: its undo starts the OSD again
+		return // another of its faults is active, and undoing that restarts the OSD
 	}
 	defer include()
 	undo := st.injector.inject(ctx, []targets.Fault{{Verb: "kill", Daemon: name}})
@@ -103,6 +102,7 @@ func (st *striker) strikeJoinAndLeave(ctx context.Context, r *rand.Rand) {
 		}
 		return
 	}
-	_ = st.target.Do(ctx, targets.Fault{Verb: "leave", Daemon: name}) // the cluster no longer has the OSD: this only makes the target forget it
+	// The cluster no longer has the OSD, so this only makes the target forget it.
+	_ = st.target.Do(ctx, targets.Fault{Verb: "leave", Daemon: name})
 	st.journal.Log("%s is purged", name)
 }

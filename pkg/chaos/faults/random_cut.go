@@ -48,8 +48,8 @@ func (st *striker) strikeCut(ctx context.Context, r *rand.Rand) {
 // maxUpDownChanges is how many maps within a minute may mark an OSD with a flapping link down or up (protocol 15.8).
 const maxUpDownChanges = 12
 
-// strikeFlappingLink cuts an OSD off and connects it again, every 0.2 to 5 seconds. Each time that the OSD goes down
-// and comes up, its PGs peer again, so the monitors must mark it less often than its link flaps.
+// strikeFlappingLink disconnects and reconnects an OSD, every 0.2 to 5 seconds. Each time that the OSD goes down and
+// comes up, its PGs peer again, so the monitors must change its state less often than its link flaps.
 func (st *striker) strikeFlappingLink(ctx context.Context, r *rand.Rand, f targets.Fault, name string) {
 	defer st.injector.exclude(name)()
 	counting, stop := context.WithCancel(ctx)
@@ -68,7 +68,7 @@ func (st *striker) strikeFlappingLink(ctx context.Context, r *rand.Rand, f targe
 	}
 }
 
-// countUpDownChanges counts how often an OSD goes down or comes up, until ctx ends.
+// countUpDownChanges counts how often an OSD goes down or comes up, until ctx is done.
 func (st *striker) countUpDownChanges(ctx context.Context, name string) (n int) {
 	isUp := func() bool {
 		return slices.ContainsFunc(st.watch.LastSample().Up, func(id int) bool { return fmt.Sprint("osd.", id) == name })

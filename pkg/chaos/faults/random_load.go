@@ -14,8 +14,8 @@ import (
 // crowdFactor is how many extra clients strikeLoad adds for each client of the workload.
 const crowdFactor = 10
 
-// The objects that the extra clients use: one that all of them use, and some large ones. Their operations are in no
-// history.
+// The objects that the extra clients use: one that all of them use, and some large ones. Their operations are not
+// recorded in the history.
 const (
 	hotObject   = "crowd.hot"
 	hugeObjects = 4
@@ -48,7 +48,7 @@ func (st *striker) strikeLoad(ctx context.Context, r *rand.Rand) {
 	}
 }
 
-// runCrowdClient is one of the extra clients. It works until ctx ends.
+// runCrowdClient is one of the extra clients. It works until ctx is done.
 func (st *striker) runCrowdClient(ctx context.Context, i int, r *rand.Rand) error {
 	c, err := st.target.Connect(ctx, targets.ClientOptions{Name: fmt.Sprint("crowd", i), KeepOldMap: i%2 == 0})
 	if err != nil {
@@ -95,8 +95,8 @@ func (st *striker) removeCrowdObjects(ctx context.Context) error {
 // maxMemory is how much memory a daemon may use: the limit of the containers in docker-compose.yml.
 const maxMemory = 512 << 20
 
-// checkMemory logs which daemon has used most memory so far, where the target can tell, and fails the run if it was too
-// much.
+// checkMemory logs which daemon has used the most memory so far, where the target can tell, and fails the run if it was
+// too much.
 func (st *striker) checkMemory() {
 	t, ok := st.target.(targets.Meter)
 	if !ok {
@@ -110,7 +110,7 @@ func (st *striker) checkMemory() {
 }
 
 // strikeChoke makes everything that an OSD sends to another OSD, to all OSDs, to the monitors or to the clients share a
-// line that is far too narrow. The queues to these receivers fill, and that must not affect other receivers.
+// severely throttled link. The queues to these receivers fill, and that must not affect other receivers.
 func (st *striker) strikeChoke(ctx context.Context, r *rand.Rand) {
 	names := st.injector.pickHealthy(r, 2, true)
 	f := targets.Fault{Verb: "choke", Way: "out", Rate: 20_000 << r.IntN(5)} // up to 2.5 Mbit/s

@@ -17,9 +17,9 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// The random faults in this file are what an operator does by commands, rightly or wrongly.
+// The random faults in this file are operator commands, sensible or not.
 
-// strikeOut takes an OSD out, lowers its weight or primary affinity, or has it marked down although it runs.
+// strikeOut takes an OSD out, lowers its weight or primary affinity, or has it marked down while it is running.
 func (st *striker) strikeOut(ctx context.Context, r *rand.Rand) {
 	change := []struct{ do, undo string }{
 		{"osd down", ""},
@@ -52,8 +52,8 @@ func (st *striker) strikeOut(ctx context.Context, r *rand.Rand) {
 	}
 }
 
-// strikePool changes a pool's size, min_size, lease duration or rule under load. The pool never gets fewer copies than
-// the scenario's min_size.
+// strikePool changes a pool's size, min_size, lease duration or rule under load. The pool never gets fewer replicas
+// than the scenario's min_size.
 func (st *striker) strikePool(ctx context.Context, r *rand.Rand) {
 	pools := st.scenario.AllPools()
 	p := pools[r.IntN(len(pools))]
@@ -74,7 +74,7 @@ func (st *striker) strikePool(ctx context.Context, r *rand.Rand) {
 	}
 }
 
-// changeRule makes a pool spread its copies over OSDs, not hosts or racks, so that nearly all of its data moves.
+// changeRule makes a pool spread its replicas over OSDs, not hosts or racks, so that nearly all of its data moves.
 func (st *striker) changeRule(ctx context.Context, pool string) {
 	const rule = "spread-osd"
 	st.journal.Log("set pool %s to rule %s", pool, rule)
@@ -112,7 +112,7 @@ func (st *striker) strikeRecreate(ctx context.Context, _ *rand.Rand) {
 	if err == nil {
 		second, err = st.createPool(ctx, watch.IgnoredPool)
 	}
-	if err != nil { // such as: no monitor leads, or OSDs are down, because of another fault
+	if err != nil { // for example, no leader or down OSDs because of another fault
 		st.journal.Log("%v", err)
 		return
 	}
@@ -125,7 +125,7 @@ func (st *striker) strikeRecreate(ctx context.Context, _ *rand.Rand) {
 	_ = st.operator.removePool(ctx, watch.IgnoredPool) // restoreAll does it if this fails
 }
 
-// withTimeout calls a function with a context that ends after targets.OpTimeout.
+// withTimeout calls a function with a context that expires after targets.OpTimeout.
 func withTimeout(ctx context.Context, do func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, targets.OpTimeout)
 	defer cancel()
@@ -143,7 +143,7 @@ func (st *striker) createPool(ctx context.Context, name string) (p client.Pool, 
 }
 
 // strikePurge tries to destroy or purge an OSD that PGs need: while it runs, and while it is down. The monitors must
-// refuse both times.
+// reject both attempts.
 func (st *striker) strikePurge(ctx context.Context, r *rand.Rand) {
 	command := []string{"osd destroy", "osd purge"}[r.IntN(2)]
 	names := st.injector.pickHealthy(r, 1, true)
@@ -173,8 +173,8 @@ func (st *striker) strikePurge(ctx context.Context, r *rand.Rand) {
 	}
 }
 
-// isNeeded reports whether some PG has a copy on an OSD, and still wants it there while the OSD is down. That is so if
-// the OSD is in, and among the first min_size members: then it stays a member when the pool's size changes.
+// isNeeded reports whether some PG has a replica on an OSD, and still wants it there while the OSD is down. That is the
+// case if the OSD is in, and among the first min_size members, so that it stays a member when the pool's size changes.
 func (st *striker) isNeeded(name string) bool {
 	m := st.watch.NewestMap()
 	if m == nil || !st.isIn(name) {
@@ -191,8 +191,8 @@ func (st *striker) isIn(name string) bool {
 }
 
 // strikeReplace gives an OSD an empty disk, and reports the old data as lost, as an operator would. It destroys one
-// copy at a time, and only while all others are complete. It also needs a min_size of at least 2: otherwise the
-// destroyed copy may be the only one with an acknowledged write.
+// replica at a time, and only while all others are complete. It also needs a min_size of at least 2, because otherwise
+// the destroyed replica may be the only one with an acknowledged write.
 func (st *striker) strikeReplace(ctx context.Context, r *rand.Rand) {
 	m := st.watch.NewestMap()
 	if m == nil || !st.replacing.TryLock() {
@@ -213,12 +213,13 @@ func (st *striker) strikeReplace(ctx context.Context, r *rand.Rand) {
 	st.journal.Log("replace the disk of %s", names[0])
 	undo := st.injector.inject(ctx, []targets.Fault{{Verb: "kill", Daemon: names[0]}})
 	id := client.Args{"id": names[0][len("osd."):], "yes": "true"}
-	for st.operator.command(ctx, "osd lost", id) != nil { // refused until the map says that the OSD is down
+	for st.operator.command(ctx, "osd lost", id) != nil { // rejected until the map says that the OSD is down
 		if lab.Sleep(ctx, 100*time.Millisecond) != nil {
-			return // the run's end starts the OSD again with its old disk
+			return // the end of the run restarts the OSD with its old disk
 		}
 	}
-	emptied := st.injector.inject(context.WithoutCancel(ctx), []targets.Fault{{Verb: "replace", Daemon: names[0]}}) // not interrupted by the end of ctx: a half-replaced disk would not start
+	// Ignore cancellation, because an OSD with a half-replaced disk would not start.
+	emptied := st.injector.inject(context.WithoutCancel(ctx), []targets.Fault{{Verb: "replace", Daemon: names[0]}})
 	st.watch.DiskEmptied(names[0])
 	if lab.Sleep(ctx, duration) != nil {
 		return

@@ -20,7 +20,8 @@ func faultsOf(s *scenario.Step, daemons []string) []targets.Fault {
 	return all
 }
 
-// linkFaultsOf returns the faults of a step on the links of some daemons, and on those of the clients if it selects them.
+// linkFaultsOf returns the faults of a step on the links of some daemons, and on those of the clients if it selects
+// them.
 func linkFaultsOf(s *scenario.Step, l *scenario.Layout, daemons []string) ([]targets.Fault, error) {
 	var all []targets.Fault
 	for _, f := range faultsOf(s, daemons) {
@@ -28,11 +29,11 @@ func linkFaultsOf(s *scenario.Step, l *scenario.Layout, daemons []string) ([]tar
 			f.Way = s.Way
 		}
 		if f.From = otherSide(s, l, daemons, f.Daemon); f.From != nil && len(f.From) == 0 {
-			continue // the daemon is on both sides of the cut, and stays connected
+			continue // the daemon is on both sides of the partition, and stays connected
 		}
 		all = append(all, f)
 	}
-	if s.Selectors().Has(scenario.Clients) { // each is a fault of the daemon on the other side, with the direction reversed
+	if s.Selectors().Has(scenario.Clients) { // each is a fault of the daemon on the other side, in reverse direction
 		way := map[string]string{"in": "out", "out": "in"}[s.Way]
 		for _, name := range sortedSet(l.OtherSide(s, nil)) {
 			all = append(all, targets.Fault{Verb: s.Do, Daemon: name, From: []string{lab.Clients}, Way: way, By: s.By})
@@ -44,7 +45,7 @@ func linkFaultsOf(s *scenario.Step, l *scenario.Layout, daemons []string) ([]tar
 	return all, nil
 }
 
-// otherSide returns the names on the other side of a daemon's cut, lab.Clients among them. Nil means everything,
+// otherSide returns the names on the other side of a daemon's partition, lab.Clients among them. Nil means everything,
 // clients included.
 func otherSide(s *scenario.Step, l *scenario.Layout, daemons []string, name string) []string {
 	clients := s.From.Has(scenario.Clients)

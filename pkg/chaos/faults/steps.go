@@ -13,13 +13,13 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// stepper takes the steps of a scenario.
+// stepper executes the steps of a scenario.
 type stepper struct {
 	*cluster
 	rand *rand.Rand // only for the goroutine of takeSteps
 }
 
-// takeSteps takes a scenario's steps in order, each when its time has come.
+// takeSteps executes a scenario's steps in order, each when its time has come.
 func (st *stepper) takeSteps(ctx context.Context) {
 	last := st.clients.Now()
 	for i := range st.scenario.Steps {
@@ -78,7 +78,7 @@ func (st *stepper) undoLater(ctx context.Context, step *scenario.Step, undo func
 	}
 }
 
-// takeStep carries out a step, and returns a function that undoes it; nil if there is nothing to undo.
+// takeStep executes a step, and returns a function that undoes it, or nil if there is nothing to undo.
 func (st *stepper) takeStep(ctx context.Context, s *scenario.Step) (undoFunc, error) {
 	l, err := awaitVictims(ctx, s, func() (*scenario.Layout, error) { return st.layout(st.rand) })
 	if err != nil {
@@ -155,7 +155,7 @@ func (st *stepper) check(ctx context.Context, s *scenario.Step, _ *scenario.Layo
 	return nil, err
 }
 
-// addOSDs adds OSDs in parallel where the target can. One after the other, each would make its PGs peer again.
+// addOSDs adds OSDs in parallel where the target can. Added one at a time, each would make its PGs peer again.
 func (st *stepper) addOSDs(ctx context.Context, s *scenario.Step, _ *scenario.Layout) (undoFunc, error) {
 	host := ""
 	for _, t := range s.Selectors() {

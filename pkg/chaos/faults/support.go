@@ -10,8 +10,8 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// CheckSupport returns an error if a target cannot run a scenario on this machine. Otherwise it returns what is left
-// out of the scenario.
+// CheckSupport returns an error if a target cannot run a scenario on this machine. Otherwise it returns the parts of
+// the scenario that will be skipped.
 func CheckSupport(name string, t targets.Target, s *scenario.Scenario) (left []string, err error) {
 	steps, faults := s.Unsupported(name)
 	if len(steps) > 0 {
