@@ -12,20 +12,20 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// The files of a run's folder. All times in them are counted from the start of the clients.
+// The files in a run's directory. All times in them are counted from the start of the clients.
 const (
 	ScenarioFile = "scenario.yaml"
-	HistoryFile  = "history.jsonl" // one Op a line, in the order in which they ended
-	FaultsFile   = "faults.jsonl"  // one Mark a line: each fault before it is injected, each undo, and messages
-	SamplesFile  = "samples.jsonl" // one Sample a line: the cluster's state, whenever it changed
+	HistoryFile  = "history.jsonl" // one Op per line, in order of completion
+	FaultsFile   = "faults.jsonl"  // one Mark per line: each fault before it is injected, each undo, and messages
+	SamplesFile  = "samples.jsonl" // one Sample per line: the cluster's state, whenever it changed
 	ReportFile   = "report.json"
 	TextFile     = "report.txt"
-	PictureFile  = "history.html" // a page for people; Verify does not make it
+	PictureFile  = "history.html" // an HTML page; Verify does not create it
 	MapFile      = "map.json"
 	LogsFolder   = "logs"
 )
 
-// Read reads a run's folder.
+// Read reads a run's directory.
 func Read(folder string) (*Record, error) {
 	text, err := os.ReadFile(filepath.Join(folder, ScenarioFile))
 	if err != nil {

@@ -23,7 +23,7 @@ func CreateLines(path string) (*Lines, error) {
 	return &Lines{file: f}, err
 }
 
-// Write appends a line. Close returns an error that occurs.
+// Write appends a line. Any error is reported by Close.
 func (l *Lines) Write(value any) {
 	text, err := json.Marshal(value)
 	l.mu.Lock()

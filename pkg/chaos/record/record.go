@@ -12,23 +12,24 @@ import (
 
 // Op is a client's operation, a line of history.jsonl.
 type Op struct {
-	Client   string        `json:"client"`
-	Object   string        `json:"object"`
-	Kind     string        `json:"kind"`
-	Value    string        `json:"value,omitempty"`    // what was written, appended or read
-	Expected string        `json:"expected,omitempty"` // swap: the value to replace
-	Outcome  string        `json:"outcome"`            // done, missing, differs, unknown, or nothing: it failed and changed nothing
-	Error    string        `json:"error,omitempty"`
-	Begin    time.Duration `json:"begin_ns"`
-	End      time.Duration `json:"end_ns"` // if the outcome is unknown: when the client gave up
+	Client   string `json:"client"`
+	Object   string `json:"object"`
+	Kind     string `json:"kind"`
+	Value    string `json:"value,omitempty"`    // what was written, appended or read
+	Expected string `json:"expected,omitempty"` // swap: the value to replace
+	// Outcome is done, missing, differs, unknown, or nothing (it failed and changed nothing).
+	Outcome string        `json:"outcome"`
+	Error   string        `json:"error,omitempty"`
+	Begin   time.Duration `json:"begin_ns"`
+	End     time.Duration `json:"end_ns"` // if the outcome is unknown: when the client gave up
 }
 
-// IsAnswered reports whether the client got an answer, such as "there is no such object". A refusal or a timeout is no
-// answer.
+// IsAnswered reports whether the client got a definite result, such as "there is no such object". A rejection or a
+// timeout does not count.
 func (o *Op) IsAnswered() bool { return o.Outcome != "unknown" && o.Outcome != Unchanged }
 
-// Unchanged is the outcome of an Op that failed and changed nothing. Such an Op is left out of the history that
-// is judged.
+// Unchanged is the outcome of an Op that failed and changed nothing. Such an Op is left out of the history that is
+// checked.
 const Unchanged = "nothing"
 
 var outcomes = map[string]history.Outcome{"done": history.Done, "missing": history.Missing, "differs": history.Differs, "unknown": history.Unknown}
@@ -37,7 +38,7 @@ var kinds = map[string]history.Kind{
 	"write": history.Write, "read": history.Read, "append": history.Append, "swap": history.Swap, "remove": history.Remove,
 }
 
-// ToOperation converts an Op for the judge of the history. It returns false if the Op does not belong in the history.
+// ToOperation converts an Op for the history checker. It returns false if the Op does not belong in the history.
 func (o *Op) ToOperation() (history.Operation, bool) {
 	outcome, ok := outcomes[o.Outcome]
 	return history.Operation{
@@ -48,8 +49,9 @@ func (o *Op) ToOperation() (history.Operation, bool) {
 
 // Mark is a line of faults.jsonl: a fault, its undo, or a message.
 type Mark struct {
-	At    time.Duration  `json:"at_ns"`
-	What  string         `json:"what"`            // do: the fault begins; undo: its undo begins; undone: the undo has ended; say: a message
+	At time.Duration `json:"at_ns"`
+	// What is do (the fault starts), undo (its undo starts), undone (the undo has finished) or say (a message).
+	What  string         `json:"what"`
 	N     int            `json:"n,omitempty"`     // number of the fault, the same in do, undo and undone
 	Fault *targets.Fault `json:"fault,omitempty"` // do, undo: the fault
 	Text  string         `json:"text,omitempty"`  // say: the message
@@ -60,29 +62,37 @@ type Mark struct {
 // Facts are what a run found out, besides its history, faults and samples. Durations are counted from the start of the
 // clients.
 type Facts struct {
-	Scenario     string            `json:"scenario"`
-	Target       string            `json:"target"`
-	Seed         uint64            `json:"seed"`
-	Version      string            `json:"version,omitempty"`
-	Source       string            `json:"source,omitempty"` // the revision that this program was built from
-	Image        *targets.Image    `json:"image,omitempty"`  // image that the daemons run, if they are in containers
-	Began        time.Time         `json:"began"`
-	FaultsEnd    time.Duration     `json:"struck_ns"`           // when the time of the steps and random faults was over
-	Undone       time.Duration     `json:"mended_ns"`           // when all faults were undone
-	Clean        time.Duration     `json:"clean_ns"`            // when every PG was active+clean; 0: never
-	WorkloadEnd  time.Duration     `json:"quiet_ns"`            // when the clients had ended, and every object was read once more
-	Unfinished   string            `json:"cut_short,omitempty"` // why the run did not finish, and what it was doing; empty: it did
-	Failures     []string          `json:"broken"`              // steps that failed, conditions that did not hold, faults that could not be undone
-	Beside       map[string]string `json:"beside,omitempty"`    // by client: the daemon in whose network it is; while that daemon is cut off, the client's waits say nothing about the cluster
-	SampleGap    time.Duration     `json:"apart_ns"`            // longest time between two polls of the states of all PGs while faults were injected
-	LeftOut      []string          `json:"left_out"`            // parts of the scenario that this target or machine cannot do
-	Scrubbed     int               `json:"scrubbed"`            // number of PGs whose copies were read and compared in the end
-	Moved        uint64            `json:"moved_bytes"`         // copied between OSDs by recovery and backfill
-	LeastMoved   uint64            `json:"least_bytes"`         // how much of Moved was necessary, given what was written and which OSDs were away
-	Inconsistent []string          `json:"unequal"`             // what the scrubs in the end found
+	Scenario  string         `json:"scenario"`
+	Target    string         `json:"target"`
+	Seed      uint64         `json:"seed"`
+	Version   string         `json:"version,omitempty"`
+	Source    string         `json:"source,omitempty"` // the revision that this binary was built from
+	Image     *targets.Image `json:"image,omitempty"`  // image that the daemons run, if they are in containers
+	Began     time.Time      `json:"began"`
+	FaultsEnd time.Duration  `json:"struck_ns"` // when the fault phase ended
+	Undone    time.Duration  `json:"mended_ns"` // when all faults were undone
+	Clean     time.Duration  `json:"clean_ns"`  // when every PG was active+clean; 0 if never
+	// When the clients had stopped and all objects were read back.
+	WorkloadEnd time.Duration `json:"quiet_ns"`
+	// Why and where the run stopped early; empty if it finished.
+	Unfinished string   `json:"cut_short,omitempty"`
+	Failures   []string `json:"broken"` // failed steps, unmet conditions and failed undos
+	// Beside maps a client to the daemon whose network it shares. While that daemon is partitioned, the client's waits
+	// say nothing about the cluster.
+	Beside map[string]string `json:"beside,omitempty"`
+	// Longest time between two polls of all PG states during the fault phase.
+	SampleGap time.Duration `json:"apart_ns"`
+	// Parts of the scenario that this target or machine does not support.
+	LeftOut  []string `json:"left_out"`
+	Scrubbed int      `json:"scrubbed"`    // number of PGs whose replicas were compared at the end
+	Moved    uint64   `json:"moved_bytes"` // copied between OSDs by recovery and backfill
+	// How much of Moved was necessary, given the writes and the OSDs' downtime.
+	LeastMoved   uint64   `json:"least_bytes"`
+	Inconsistent []string `json:"unequal"` // what the final scrubs found
 }
 
-// ImageWarning returns a warning if the daemons may be built from other sources than this program, and "" otherwise.
+// ImageWarning returns a warning if the daemons may have been built from different sources than this binary, and ""
+// otherwise.
 func (f *Facts) ImageWarning() string {
 	switch i := f.Image; {
 	case i == nil:
@@ -95,7 +105,7 @@ func (f *Facts) ImageWarning() string {
 	return ""
 }
 
-// Record is everything in a run's folder that the judges look at.
+// Record is everything in a run's directory that the checkers use.
 type Record struct {
 	Scenario *scenario.Scenario
 	Facts    Facts

@@ -14,15 +14,18 @@ import (
 
 // Sample is the observed state of the cluster at one time.
 type Sample struct {
-	At     time.Duration     `json:"at_ns"`
-	Epoch  uint32            `json:"epoch"`
-	Up     []int             `json:"up"`
-	In     []int             `json:"in"`
-	PGs    map[string]string `json:"pgs,omitempty"` // by PG: its state, as its primary reports it; unknown if the primary does not run or no state was reported
+	At    time.Duration `json:"at_ns"`
+	Epoch uint32        `json:"epoch"`
+	Up    []int         `json:"up"`
+	In    []int         `json:"in"`
+	// PGs maps each PG to the state that its primary reports, or to unknown if the primary is not running or no state
+	// was reported.
+	PGs    map[string]string `json:"pgs,omitempty"`
 	Health []string          `json:"health,omitempty"`
-	Leader string            `json:"leader,omitempty"` // the leading monitor; empty if no monitor answers
+	Leader string            `json:"leader,omitempty"` // the leading monitor; empty if no monitor replies
 
-	HealthUnknown bool `json:"health_unknown,omitempty"` // no fault is known, but some OSDs have not reported to the leader yet
+	// No problem is known, but some OSDs have not reported to the leader yet.
+	HealthUnknown bool `json:"health_unknown,omitempty"`
 }
 
 // EqualExceptTime reports whether two samples are equal, apart from their times.
@@ -34,7 +37,7 @@ func (s *Sample) EqualExceptTime(o *Sample) bool {
 	return bytes.Equal(x, y)
 }
 
-// Summary describes the state of the cluster for people.
+// Summary describes the state of the cluster in human-readable form.
 func (s *Sample) Summary() string {
 	count := map[string]int{}
 	for _, state := range s.PGs {
@@ -47,7 +50,7 @@ func (s *Sample) Summary() string {
 	return text + fmt.Sprintf(" health %v", s.Health)
 }
 
-// IsClean reports whether no PG is in another state than active+clean.
+// IsClean reports whether every PG is active+clean.
 func (s *Sample) IsClean() bool {
 	for _, state := range s.PGs {
 		if !scenario.HasWord(state, "active") || !scenario.HasWord(state, "clean") {
@@ -69,7 +72,8 @@ func (s *Sample) IsUp(osd int) bool { return slices.Contains(s.Up, osd) }
 // IsIn reports whether an OSD is in.
 func (s *Sample) IsIn(osd int) bool { return slices.Contains(s.In, osd) }
 
-// HealthCodes returns the codes of the health, which is known if a monitor leads and can judge it.
+// HealthCodes returns the health check codes. They are known if there is a leader and it can assess the cluster's
+// health.
 func (s *Sample) HealthCodes() (codes []string, known bool) {
 	return s.Health, s.Leader != "" && !s.HealthUnknown
 }
