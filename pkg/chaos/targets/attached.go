@@ -8,13 +8,14 @@ import (
 	"zeph/pkg/lab"
 )
 
-// Attached is the target of a lab that runs already. It is for faults only: Up and Add need a scenario.
+// Attached is the target of a lab that is already running. It is for faults only: Up and Add need a scenario.
 type Attached struct{ *labTarget }
 
-// Attach returns the target of a lab that runs already.
+// Attach returns the target of a lab that is already running.
 func Attach(l *lab.Lab) *Attached { return &Attached{&labTarget{folder: l.Dir()}} }
 
-// Can returns why this lab cannot carry out a verb; nil if it can. Cuts work only if the lab was started for them.
+// Can returns why this lab cannot execute a verb, or nil if it can. Partitions work only if the lab was started with
+// support for them.
 func (t Attached) Can(verb string) error {
 	if !slices.Contains([]string{"cut", "refuse", "heal"}, verb) {
 		return t.labTarget.Can(verb)
@@ -26,7 +27,7 @@ func (t Attached) Can(verb string) error {
 	return l.CanCut()
 }
 
-// Heal removes all cuts.
+// Heal removes all partitions.
 func (t Attached) Heal(ctx context.Context) error {
 	l, err := t.open()
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 
 // These functions help to call a target and its cluster.
 
-// InParallel calls a function for all elements of a list at once, and returns all errors.
+// InParallel calls a function for all elements of a list concurrently, and returns all errors.
 func InParallel[T any](list []T, do func(T) error) error {
 	results := make(chan error, len(list))
 	for _, one := range list {
@@ -26,7 +26,7 @@ func InParallel[T any](list []T, do func(T) error) error {
 	return err
 }
 
-// Query sends a command to the monitors and decodes the JSON answer.
+// Query sends a command to the monitors and decodes the JSON reply.
 func Query[T any](ctx context.Context, c *client.Client, command string, args client.Args) (*T, error) {
 	answer, err := c.MonCommand(ctx, command, args)
 	if err != nil {

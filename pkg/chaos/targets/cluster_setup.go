@@ -14,21 +14,22 @@ import (
 	"zeph/pkg/status"
 )
 
-// These functions set up a new cluster once its monitors answer. All targets use them.
+// These functions set up a new cluster once its monitors respond. All targets use them.
 
-// settingsOf returns the cluster settings that a scenario wants, each as daemon type, name and value. Real OSDs have no
-// setting for the length of a PG's log, so it keeps its default.
+// settingsOf returns the cluster settings that a scenario asks for, each as daemon type, name and value. Real OSDs have
+// no setting for the length of a PG's log, so it keeps its default.
 func settingsOf(s *scenario.Scenario) [][3]string {
 	return [][3]string{
 		{"osd", "osd_heartbeat_interval", scenario.Millis(s.Heartbeat)},
 		{"osd", "osd_heartbeat_grace", scenario.Millis(s.Grace)},
 		{"mon", "mon_osd_down_out_interval", scenario.Millis(s.DownOut)},
 		{"mon", "mon_min_osdmap_epochs", fmt.Sprint(s.MinMaps)},
-		{"osd", "osd_max_scrubs", "4"}, // more than the default, as the run ends by scrubbing all PGs, when no client waits for the disks
+		// Higher than the default, because the run ends by scrubbing all PGs, when no client is waiting for the disks.
+		{"osd", "osd_max_scrubs", "4"},
 	}
 }
 
-// LocationOf returns the CRUSH location of one of a scenario's first OSDs, in the form of --crush-location.
+// LocationOf returns the CRUSH location of one of a scenario's initial OSDs, in the format of --crush-location.
 func LocationOf(s *scenario.Scenario, id int) string { return scenario.Location(id%s.Hosts, s.Racks) }
 
 // locationOn returns the CRUSH location of an OSD that is added on a host, such as h3.

@@ -23,8 +23,8 @@ import (
 	"zeph/pkg/status"
 )
 
-// composeTarget is a cluster of containers. It is made from docker-compose.yml, with as many monitors and OSDs as the
-// scenario wants, and is a project of its own, with its own networks and volumes. Its folder contains:
+// composeTarget is a cluster of containers. It is derived from docker-compose.yml, with as many monitors and OSDs as
+// the scenario asks for, and is a project of its own, with its own networks and volumes. Its directory contains:
 //
 //	docker-compose.json   the services, for docker-compose
 //	compose.json          the active changes (composeState), written before they are made
@@ -32,28 +32,28 @@ import (
 type composeTarget struct {
 	opts Options
 
-	inspected atomic.Pointer[[]container] // the containers as last inspected, from which clients take the addresses to dial
+	inspected atomic.Pointer[[]container] // the containers as last inspected; clients dial their addresses
 
 	delays delayQueues // queues of delayed links
 
 	networkMu sync.Mutex // held while the packet filter or the services change
 
 	mu    sync.Mutex   // guards state, as calls may run in parallel
-	state composeState // as in compose.json; its slices and maps are replaced, never changed
+	state composeState // as in compose.json; its slices and maps are immutable
 }
 
-// composeState is the content of compose.json.
+// composeState is the contents of compose.json.
 type composeState struct {
 	Project string            `json:"project"`
-	Source  string            `json:"source"`            // the folder of docker-compose.yml
+	Source  string            `json:"source"`            // the directory of docker-compose.yml
 	Public  string            `json:"public_network"`    // subnet of the monitors, and of OSDs towards clients
 	Cluster string            `json:"cluster_network"`   // subnet of the OSDs among themselves
 	Hosts   int               `json:"hosts"`             // number of hosts in the scenario
 	Racks   int               `json:"racks,omitempty"`   // number of racks in the scenario
 	Extra   map[string]string `json:"extra,omitempty"`   // OSDs that joined later, by service
-	Cuts    []lab.Cut         `json:"cuts,omitempty"`    // active cuts and delays
+	Cuts    []lab.Cut         `json:"cuts,omitempty"`    // active partitions and delays
 	Held    []heldDisk        `json:"held,omitempty"`    // disks that hang or are slow
-	Resized []string          `json:"resized,omitempty"` // OSDs whose disk capacity differs from that of the others
+	Resized []string          `json:"resized,omitempty"` // OSDs whose disk capacity differs from the default
 }
 
 // heldDisk is a disk that hangs or is slow.
@@ -199,14 +199,14 @@ func (t *composeTarget) prepare(s *scenario.Scenario) error {
 	})
 }
 
-// chooseSubnets draws the project's subnets at random.
+// chooseSubnets picks the project's subnets at random.
 func (c *composeState) chooseSubnets() {
 	n := 10 + rand.N(240)
 	c.Public, c.Cluster = fmt.Sprintf("10.77.%d.0/24", n), fmt.Sprintf("10.78.%d.0/24", n)
 }
 
-// findComposeDir returns the folder with docker-compose.yml: the working directory, or the nearest folder above that
-// has the file.
+// findComposeDir returns the directory that contains docker-compose.yml: the working directory, or the nearest ancestor
+// that has the file.
 func findComposeDir() (string, error) {
 	dir, err := os.Getwd()
 	if err != nil {
@@ -288,7 +288,8 @@ func (t *composeTarget) startContainers(ctx context.Context, s *scenario.Scenari
 	}
 }
 
-// awaitUp waits until a number of OSDs are up. Before that, a pool cannot be created, as CRUSH could not place it.
+// awaitUp waits until the given number of OSDs are up. Before that, a pool cannot be created, as CRUSH could not place
+// it.
 func awaitUp(ctx context.Context, c *client.Client, osds int) error {
 	for {
 		s, err := Query[status.Status](ctx, c, "status", nil)
@@ -301,7 +302,7 @@ func awaitUp(ctx context.Context, c *client.Client, osds int) error {
 	}
 }
 
-// pollInterval is the pause between two looks at containers that are starting.
+// pollInterval is the interval for polling containers that are starting.
 const pollInterval = 100 * time.Millisecond
 
 // Add starts a service like osd-extra, whose OSD asks the monitors for its id.
@@ -334,8 +335,8 @@ func (t *composeTarget) Add(ctx context.Context, host string) (string, error) {
 	return name, t.applyCuts(ctx)
 }
 
-// startService creates a service's container, or replaces it if the service has changed. The end of ctx does not
-// interrupt this: a half-made container would be neither the old one nor the new one.
+// startService creates a service's container, or replaces it if the service has changed. Cancelling ctx does not
+// interrupt this, because a half-created container would be neither the old one nor the new one.
 func (t *composeTarget) startService(ctx context.Context, service string) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
@@ -406,7 +407,7 @@ func (t *composeTarget) awaitName(ctx context.Context, service string) (string, 
 // ReadyTimeout limits how long a daemon may take to start. It allows for a busy machine.
 const ReadyTimeout = 2 * time.Minute
 
-// Down removes the containers, networks and volumes, and keeps the image. It also works if the run's folder has been
+// Down removes the containers, networks and volumes, and keeps the image. It also works if the run's directory has been
 // removed.
 func (t *composeTarget) Down(ctx context.Context) error {
 	err := t.releaseAll(ctx)
@@ -473,7 +474,7 @@ func (t *composeTarget) Mend(ctx context.Context) error {
 	return errors.Join(append(errs, err)...)
 }
 
-// releaseAll removes all cuts, releases hanging disks, and resumes paused containers.
+// releaseAll removes all partitions, releases hung disks, and resumes paused containers.
 func (t *composeTarget) releaseAll(ctx context.Context) error {
 	t.networkMu.Lock()
 	defer t.networkMu.Unlock()

@@ -15,8 +15,8 @@ import (
 	"zeph/pkg/messenger/zmq"
 )
 
-// Connect connects a client of this process that dials from a container's network: the client container's, or that of
-// the daemon that the client is to be next to. So cuts affect it like any client, and its traffic stays in the
+// Connect connects a client of this process that dials from a container's network: the client container's, or the
+// network of the daemon in options.Beside. Partitions therefore affect it like any client, and its traffic stays in the
 // project's networks.
 func (t *composeTarget) Connect(ctx context.Context, options ClientOptions) (*client.Client, error) {
 	dialler := func(ctx context.Context, network, addr string) (net.Conn, error) {
@@ -34,7 +34,7 @@ func (t *composeTarget) dialFrom(ctx context.Context, beside, network, addr stri
 }
 
 // route returns the network namespace to dial from, and the address to dial. The cluster file names monitors by their
-// services, so route replaces such a name by the container's address.
+// services, so route replaces such a name with the container's address.
 func (t *composeTarget) route(beside, addr string) (from, to string, err error) {
 	var c container
 	if beside == "" {

@@ -10,9 +10,9 @@ import (
 	"zeph/pkg/lab"
 )
 
-// Packets between containers of a network pass a bridge of the host and the host's packet filter: the chain
-// DOCKER-USER, which the engine does not change. A container has an address in each of its networks, and may get
-// another when it starts again, so the rules are then made again. Clients next to a daemon have the daemon's addresses.
+// Packets between containers of a network pass through a bridge on the host and through the DOCKER-USER chain of its
+// packet filter, which the engine does not change. A container has an address in each of its networks, and may get a
+// new one when it restarts, so the rules are then regenerated. Clients next to a daemon have the daemon's addresses.
 
 // checkBridgeFilter returns an error if packets over a bridge do not pass the packet filter.
 func checkBridgeFilter() error {
@@ -27,7 +27,7 @@ func (t *composeTarget) filter() lab.Filter {
 	return lab.Filter{Hook: "DOCKER-USER", Owner: "zeph chaos " + t.current().Project}
 }
 
-// addCut adds a cut.
+// addCut adds a partition.
 func (t *composeTarget) addCut(ctx context.Context, cut lab.Cut) error {
 	t.networkMu.Lock()
 	defer t.networkMu.Unlock()
@@ -37,7 +37,7 @@ func (t *composeTarget) addCut(ctx context.Context, cut lab.Cut) error {
 	return t.applyCuts(ctx)
 }
 
-// addDelay delays the packets that an equal cut would drop.
+// addDelay delays the packets that the equivalent partition would drop.
 func (t *composeTarget) addDelay(ctx context.Context, f Fault) error {
 	q, err := lab.OpenQueue("", f.By)
 	if err != nil {
@@ -49,7 +49,7 @@ func (t *composeTarget) addDelay(ctx context.Context, f Fault) error {
 	return t.addCut(ctx, cut)
 }
 
-// removeCut removes a cut, if there is one.
+// removeCut removes a partition, if there is one.
 func (t *composeTarget) removeCut(ctx context.Context, cut lab.Cut) error {
 	t.networkMu.Lock()
 	defer t.networkMu.Unlock()
@@ -69,15 +69,15 @@ func (t *composeTarget) removeCut(ctx context.Context, cut lab.Cut) error {
 	return t.applyCuts(ctx)
 }
 
-// updateAddresses applies the cuts again after a container has started, as its addresses may be new.
+// updateAddresses reapplies the partitions after a container has started, as its addresses may be new.
 func (t *composeTarget) updateAddresses(ctx context.Context) error {
 	t.networkMu.Lock()
 	defer t.networkMu.Unlock()
 	return t.applyCuts(ctx)
 }
 
-// applyCuts makes the packet filter's rules from the cuts and the containers' current addresses. The caller holds
-// networkMu.
+// applyCuts generates the packet filter's rules from the partitions and the containers' current addresses. The caller
+// holds networkMu.
 func (t *composeTarget) applyCuts(ctx context.Context) error {
 	containers, err := t.inspect(ctx)
 	cuts := t.current().Cuts
@@ -91,7 +91,7 @@ func (t *composeTarget) applyCuts(ctx context.Context) error {
 	return t.filter().Set(rules.All())
 }
 
-// bridgeRules returns rules that match the packets of a cut, in both networks.
+// bridgeRules returns rules that match the packets of a partition, in both networks.
 func bridgeRules(cut lab.Cut, containers []container) []string {
 	var rules []string
 	for _, network := range []string{"public", "cluster"} {
@@ -103,7 +103,7 @@ func bridgeRules(cut lab.Cut, containers []container) []string {
 		}
 		of := addresses[cut.Daemon]
 		if of == "" {
-			continue // the container does not run, or is not in this network
+			continue // the container is not running, or is not in this network
 		}
 		for _, other := range peerAddresses(cut, addresses) {
 			if cut.Direction != lab.In {
@@ -117,7 +117,7 @@ func bridgeRules(cut lab.Cut, containers []container) []string {
 	return rules
 }
 
-// peerAddresses returns the addresses on the other side of a cut.
+// peerAddresses returns the addresses on the other side of a partition.
 func peerAddresses(cut lab.Cut, addresses map[string]string) []string {
 	if len(cut.From) == 0 {
 		return []string{"0.0.0.0/0"}

@@ -28,7 +28,7 @@ type container struct {
 	}
 
 	service string // its service in the project
-	daemon  string // mon.a, osd.3; empty: the container runs no daemon
+	daemon  string // mon.a, osd.3; empty if the container runs no daemon
 }
 
 func (c *container) state() State {
@@ -62,7 +62,7 @@ func (c *container) address(network string) string {
 	return ""
 }
 
-// dataDir returns the folder on the host with the daemon's data.
+// dataDir returns the host directory that holds the daemon's data.
 func (c *container) dataDir() string {
 	for _, m := range c.Mounts {
 		if m.Destination == "/data" {
@@ -129,7 +129,7 @@ func (t *composeTarget) findInspected(what string, is func(*container) bool) (co
 	return container{}, fmt.Errorf("%s: has no container", what)
 }
 
-// docker runs a command of the engine, and compose one of the project.
+// docker runs a container engine command, and compose runs a docker-compose command for the project.
 
 func (t *composeTarget) docker(ctx context.Context, args ...string) ([]byte, error) {
 	return t.command(ctx, "docker", args...)

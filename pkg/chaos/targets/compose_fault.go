@@ -11,7 +11,7 @@ import (
 	"zeph/pkg/lab"
 )
 
-// Do injects a fault by commands for the container, or on the host: into the process, its packets, or its volume.
+// Do injects a fault, either with a container command or from the host into the container's process, packets or volume.
 func (t *composeTarget) Do(ctx context.Context, f Fault) error {
 	if _, err := t.inspect(ctx); err != nil {
 		return err
@@ -81,7 +81,7 @@ func (t *composeTarget) Undo(ctx context.Context, f Fault) error {
 	return nil
 }
 
-// control runs an engine's command on a container, and inspects the result.
+// control runs an engine command on a container, and inspects the result.
 func (t *composeTarget) control(ctx context.Context, c container, command ...string) error {
 	if _, err := t.docker(ctx, append(command, c.ID)...); err != nil {
 		return err
@@ -90,7 +90,7 @@ func (t *composeTarget) control(ctx context.Context, c container, command ...str
 	return err
 }
 
-// endProcess ends a container's process. It resumes a paused container first, as the engine refuses to end it
+// endProcess stops a container's process. It resumes a paused container first, as the engine refuses to stop it
 // otherwise.
 func (t *composeTarget) endProcess(ctx context.Context, c container, command ...string) error {
 	if c.state() == Paused {
@@ -101,8 +101,8 @@ func (t *composeTarget) endProcess(ctx context.Context, c container, command ...
 	return t.control(ctx, c, command...)
 }
 
-// resize replaces an OSD's container by one with another disk capacity in bytes; 0 restores the capacity that the other
-// OSDs have.
+// resize replaces an OSD's container with one that has a different disk capacity in bytes; 0 restores the capacity that
+// the other OSDs have.
 func (t *composeTarget) resize(ctx context.Context, c container, capacity uint64) error {
 	if err := t.recreate(ctx, c, capacity); err != nil {
 		return err
@@ -144,7 +144,7 @@ func (t *composeTarget) recreate(ctx context.Context, c container, capacity uint
 	return t.applyCuts(ctx)
 }
 
-// startContainer starts a container and waits until its daemon answers. Addresses and process id may be new.
+// startContainer starts a container and waits until its daemon responds. Addresses and process id may be new.
 func (t *composeTarget) startContainer(ctx context.Context, c container) error {
 	if _, err := t.docker(ctx, "start", c.ID); err != nil {
 		return err
@@ -155,7 +155,7 @@ func (t *composeTarget) startContainer(ctx context.Context, c container) error {
 	return t.awaitAnswer(ctx, c)
 }
 
-// awaitAnswer waits until the container's daemon answers.
+// awaitAnswer waits until the container's daemon responds.
 func (t *composeTarget) awaitAnswer(ctx context.Context, c container) error {
 	ctx, cancel := context.WithTimeout(ctx, ReadyTimeout)
 	defer cancel()

@@ -11,7 +11,7 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// composeFile is the content of docker-compose.json. JSON is valid YAML, so docker-compose reads it.
+// composeFile is the contents of docker-compose.json. JSON is valid YAML, so docker-compose reads it.
 type composeFile struct {
 	Services map[string]service `json:"services" yaml:"services"`
 	Networks map[string]any     `json:"networks" yaml:"networks"`
@@ -21,7 +21,7 @@ type composeFile struct {
 type service map[string]any
 
 // buildComposeFile derives a file from the shipped docker-compose.yml, with as many monitors and OSDs as a scenario
-// wants. Each is like the shipped ones. Variables stay as they are, for docker-compose to replace.
+// asks for. Each is like the shipped ones. Variables are left for docker-compose to substitute.
 func buildComposeFile(shipped []byte, source string, s *scenario.Scenario) (*composeFile, error) {
 	file := &composeFile{}
 	if err := yaml.Unmarshal(shipped, file); err != nil {
@@ -55,7 +55,8 @@ func buildComposeFile(shipped []byte, source string, s *scenario.Scenario) (*com
 		file.add(fmt.Sprint("osd-", i), like["h1-osd-0"], service{"depends_on": started},
 			map[string]any{"ZEPH_ID": i, "ZEPH_CRUSH_LOCATION": LocationOf(s, i)})
 	}
-	file.Services["osd-extra"] = like["osd-extra"].withChanges(service{"depends_on": started, "scale": 0}) // no OSD of this service, even if ZEPH_EXTRA is set: the scenario adds OSDs
+	// Scale to 0 even if ZEPH_EXTRA is set, because the scenario adds the OSDs.
+	file.Services["osd-extra"] = like["osd-extra"].withChanges(service{"depends_on": started, "scale": 0})
 	file.Volumes["osd-extra"] = nil
 	return file, nil
 }

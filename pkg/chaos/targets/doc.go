@@ -1,5 +1,5 @@
-// Package targets makes and breaks the clusters of real processes that chaos runs use. A Target starts the cluster of a
-// scenario, and injects a Fault into one daemon or undoes it. It does not decide which faults strike, or when.
+// Package targets creates and breaks the clusters of real processes that chaos runs use. A Target starts the cluster of
+// a scenario, and injects a Fault into one daemon or undoes it. It does not decide which faults to inject, or when.
 //
 //	lab       processes of this machine, on loopback
 //	netns     the same, each in a network namespace
@@ -8,11 +8,11 @@
 // Files:
 //
 //	target.go           Target: what every target can do; Open
-//	fault.go            Fault, and which targets lack which faults
-//	calls.go            calls in parallel, and questions to a cluster
+//	fault.go            Fault, and which faults each target does not support
+//	calls.go            parallel calls, and cluster queries
 //	cluster_setup.go    settings and pools of a new cluster
-//	lab.go, netns.go    processes of this machine; attached.go is for a lab that runs already
+//	lab.go, netns.go    processes of this machine; attached.go is for a lab that is already running
 //	compose*.go         containers
-//	network_fault.go    cuts and delays, for all targets
-//	fill.go, rot.go     full disks, damaged blocks
+//	network_fault.go    partitions and delays, for all targets
+//	fill.go, rot.go     full disks, corrupt blocks
 package targets

@@ -10,21 +10,30 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// Fault is something bad that is done to a daemon, and can be undone. It is written to the run's folder before it is
-// injected, so that it can be undone even if this program is killed.
+// Fault is a reversible failure that is injected into a daemon. It is written to the run's directory before it is
+// injected, so that it can be undone even if this process is killed.
 type Fault struct {
-	Verb   string           `json:"verb"`            // one of scenario.Verbs (kill, stop, pause, cut, refuse, delay, slow, stick, fill, rot), or block, choke, eio, leave, point, repeat, replace, shrink, twin, wall
-	Daemon string           `json:"of"`              // the daemon's name
-	From   []string         `json:"from,omitempty"`  // cut, refuse, delay, choke: daemons on the other side; empty: all daemons and clients
-	Way    string           `json:"way,omitempty"`   // cut, delay, choke: "" both directions, out (what the daemon sends), in (what it receives)
-	By     time.Duration    `json:"by,omitempty"`    // slow: added to each commit; delay: added to each message; wall: offset of the clock
-	Rate   int              `json:"rate,omitempty"`  // choke: shared bandwidth in bytes a second
-	To     scenario.Percent `json:"to,omitempty"`    // fill: share of the disk that is used
-	Power  bool             `json:"power,omitempty"` // kill: the machine loses power, so that no connection is refused
-	Text   string           `json:"text,omitempty"`  // rot: text in the block to damage; point: state of a PG at which to crash; block: name of the port
+	// Verb is one of scenario.Verbs (kill, stop, pause, cut, refuse, delay, slow, stick, fill, rot), or block, choke,
+	// eio, leave, point, repeat, replace, shrink, twin or wall.
+	Verb   string `json:"verb"`
+	Daemon string `json:"of"` // the daemon's name
+	// From applies to cut, refuse, delay and choke. It lists the daemons on the other side; empty means all daemons and
+	// clients.
+	From []string `json:"from,omitempty"`
+	// Way applies to cut, delay and choke. It is out (what the daemon sends), in (what it receives), or empty for both
+	// directions.
+	Way string `json:"way,omitempty"`
+	// By is added to each commit for slow and to each message for delay. For wall it is the clock offset.
+	By    time.Duration    `json:"by,omitempty"`
+	Rate  int              `json:"rate,omitempty"`  // choke: shared bandwidth in bytes per second
+	To    scenario.Percent `json:"to,omitempty"`    // fill: share of the disk that is used
+	Power bool             `json:"power,omitempty"` // kill: the machine loses power, so that no connection is refused
+	// Text is the text in the block to corrupt for rot, the PG state at which to crash for point, and the name of the
+	// port for block.
+	Text string `json:"text,omitempty"`
 }
 
-// String describes the fault for people.
+// String describes the fault in human-readable form.
 func (f Fault) String() string {
 	text := f.Verb + " " + f.Daemon
 	if f.Power {
@@ -62,10 +71,11 @@ func (t Notice) Error() string { return string(t) }
 // ErrCannot means that the target does not support a fault. Nothing was done.
 var ErrCannot = errors.New("this target does not support that")
 
-// unsupported has the verbs of faults that a kind of target cannot inject on any machine.
+// unsupported lists the verbs of faults that a kind of target cannot inject on any machine.
 var unsupported = map[string][]string{
-	scenario.Netns:   {"repeat"},
-	scenario.Compose: {"block", "choke", "eio", "leave", "point", "repeat", "replace", "shrink", "twin", "wall"}, // these need processes that this program starts itself
+	scenario.Netns: {"repeat"},
+	// These need processes that this binary starts itself.
+	scenario.Compose: {"block", "choke", "eio", "leave", "point", "repeat", "replace", "shrink", "twin", "wall"},
 }
 
 // Supports reports whether a kind of target can inject the faults with a verb, on a machine that has all tools.

@@ -14,11 +14,11 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// A `fill` fault writes no data. It restarts the OSD with a capacity so small that the stored data fills the wanted
-// share.
+// A `fill` fault writes no data. It restarts the OSD with a capacity so small that the stored data fills the requested
+// fraction.
 
-// writeBallast writes some objects if the scenario fills disks. Without them, a share of the stored bytes would be too
-// little to work with.
+// writeBallast writes some objects if the scenario fills disks. Without them, there would be too few stored bytes to
+// work with.
 func writeBallast(ctx context.Context, c *client.Client, s *scenario.Scenario) error {
 	if !slices.ContainsFunc(s.Steps, func(step scenario.Step) bool { return step.Do == "fill" }) {
 		return nil
@@ -30,7 +30,7 @@ func writeBallast(ctx context.Context, c *client.Client, s *scenario.Scenario) e
 	return err
 }
 
-// capacityFor returns the capacity in bytes at which an OSD's data fills the share that a fault wants.
+// capacityFor returns the capacity in bytes at which an OSD's data fills the fraction that a fault asks for.
 func capacityFor(ctx context.Context, t Target, f Fault) (uint64, error) {
 	c, err := t.Connect(ctx, ClientOptions{Name: "filler"})
 	if err != nil {

@@ -20,7 +20,7 @@ import (
 // labTarget is a lab: processes of this machine, on loopback or each in a network namespace.
 type labTarget struct {
 	opts      Options
-	folder    string             // of the lab; empty: it is in the folder of opts
+	folder    string             // the lab's directory; if empty, it is inside opts.Folder
 	netns     bool               // each daemon runs in a network namespace: see netns.go
 	scenario  *scenario.Scenario // set by Up
 	added     atomic.Int32       // number of OSDs that joined later
@@ -143,7 +143,7 @@ func (t *labTarget) Do(ctx context.Context, f Fault) error {
 	return fmt.Errorf("%v: %w", f, ErrCannot)
 }
 
-// repeatsPerMillion is how many of a million messages are sent twice. It is small, as each repeated message ends its
+// repeatsPerMillion is how many messages per million are sent twice. It is small, as each repeated message closes its
 // session.
 const repeatsPerMillion = 3000
 
@@ -156,8 +156,8 @@ func (t *labTarget) closeRepeater(name string) error {
 	return r.(*lab.Repeater).Close()
 }
 
-// crashAt restarts an OSD so that it crashes when one of its PGs gets the state that the fault names. If none does
-// within a second, it kills the OSD. The Notice says which of both happened.
+// crashAt restarts an OSD so that it crashes when one of its PGs enters the state that the fault names. If none does
+// within a second, it kills the OSD. The Notice says which of the two happened.
 func (t *labTarget) crashAt(ctx context.Context, l *lab.Lab, f Fault) error {
 	err := l.SetEnv(ctx, f.Daemon, "ZEPH_FAIL="+f.Text)
 	for end := time.Now().Add(time.Second); time.Now().Before(end); {

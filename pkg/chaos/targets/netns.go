@@ -6,7 +6,8 @@ import (
 )
 
 // netnsTarget is a lab whose daemons each run in a network namespace with an address of its own. The packet filter of a
-// router between them makes the cuts. A client can run in a daemon's namespace, and is then cut off with the daemon.
+// router between them creates the partitions. A client can run in a daemon's namespace, and is then partitioned along
+// with the daemon.
 type netnsTarget struct{ *labTarget }
 
 func openNetns(o Options) (Target, error) { return netnsTarget{&labTarget{opts: o, netns: true}}, nil }

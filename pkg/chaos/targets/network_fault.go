@@ -8,8 +8,8 @@ import (
 	"zeph/pkg/lab"
 )
 
-// labCut returns the cut that carries out a network fault in a lab. A machine without power is cut off in silence:
-// otherwise the system would refuse connections to the killed process.
+// labCut returns the partition that implements a network fault in a lab. A machine without power is partitioned
+// silently, because otherwise the kernel would refuse connections to the killed process.
 func (f *Fault) labCut() lab.Cut {
 	c := lab.Cut{Daemon: f.Daemon, From: f.From, Direction: lab.Direction(f.Way), Refuse: f.Verb == "refuse", Large: f.Verb == "shrink"}
 	if f.Verb == "block" {
@@ -35,7 +35,7 @@ func (d *delayQueues) add(f Fault, q *lab.Queue) {
 	d.all = append(d.all, delayQueue{f.String(), q})
 }
 
-// undo ends a fault. It closes the fault's queue after heal has removed the rules that lead packets to it.
+// undo undoes a fault. It closes the fault's queue after heal has removed the rules that direct packets to it.
 func (d *delayQueues) undo(f Fault, heal func(lab.Cut) error) error {
 	d.mu.Lock()
 	i := slices.IndexFunc(d.all, func(one delayQueue) bool { return one.fault == f.String() })
@@ -51,7 +51,7 @@ func (d *delayQueues) undo(f Fault, heal func(lab.Cut) error) error {
 	return errors.Join(heal(cut), q.Close())
 }
 
-// close closes all queues. No rule may lead packets to them any more.
+// close closes all queues. No rule may still direct packets to them.
 func (d *delayQueues) close() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()

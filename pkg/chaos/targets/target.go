@@ -17,32 +17,33 @@ import (
 
 // Target is a cluster of real processes that a run breaks: a lab, containers, or processes in network namespaces.
 //
-// A target belongs to a folder, and stores there what it needs to find its processes again. After a crash, another
-// process can open a target for the same folder and undo everything.
+// A target belongs to a directory, and stores there what it needs to find its processes again. After a crash, another
+// process can open a target for the same directory and undo everything.
 //
 // Calls may run in parallel, except for Do and Undo on the same daemon. Undo of a kill waits until the daemon is ready.
 // An OSD becomes ready only after the monitors, so a waiting Undo must not block the start of other daemons.
 type Target interface {
-	// Can returns why this machine cannot carry out a verb, such as missing root rights or a missing strace; nil if it
-	// can. It is not called for verbs that this kind of target never supports, by scenario.Verb.Where.
+	// Can returns why this machine cannot execute a verb, such as missing root privileges or a missing strace, or nil
+	// if it can. It is not called for verbs that this kind of target never supports, according to scenario.Verb.Where.
 	Can(verb string) error
 
-	// Up makes the cluster that a scenario wants, with all its daemons, settings and pools, and waits until it is
+	// Up creates the cluster that a scenario asks for, with all its daemons, settings and pools, and waits until it is
 	// healthy. OSD n is on host n modulo Hosts, and host h is in rack h modulo Racks.
 	Up(ctx context.Context, s *scenario.Scenario) error
 
 	// Do injects a fault into one daemon. If the error is a Notice, the fault was injected.
 	Do(ctx context.Context, f Fault) error
 
-	// Undo undoes a fault: it starts a daemon that was killed or stopped, resumes a paused one, and heals the cut that
-	// an equal fault made. It returns nil if the fault is no longer active.
+	// Undo undoes a fault: it starts a daemon that was killed or stopped, resumes a paused one, and heals the partition
+	// that an equal fault created. It returns nil if the fault is no longer active.
 	Undo(ctx context.Context, f Fault) error
 
-	// Add adds an OSD and returns its name. Host is such as "h3"; if it is empty the OSD gets a host of its own.
+	// Add adds an OSD and returns its name. host is a name such as "h3"; if it is empty, the OSD gets a host of its
+	// own.
 	Add(ctx context.Context, host string) (string, error)
 
-	// Mend undoes all faults, also those of another process. After it, all daemons run, are connected, and have working
-	// disks.
+	// Mend undoes all faults, including those injected by another process. Afterwards, all daemons are running, are
+	// connected, and have working disks.
 	Mend(ctx context.Context) error
 
 	// Down undoes all faults and removes the cluster. It works after a crash, too, and does nothing if there is no
@@ -55,7 +56,7 @@ type Target interface {
 	// Connect connects a client. Targets find out the monitors' addresses and call dial.
 	Connect(ctx context.Context, options ClientOptions) (*client.Client, error)
 
-	// Logs copies each daemon's log into a folder, as NAME.log.
+	// Logs copies each daemon's log into a directory, as NAME.log.
 	Logs(ctx context.Context, folder string) error
 }
 
@@ -65,12 +66,13 @@ type Containers interface {
 	Image(ctx context.Context) (*Image, error)
 }
 
-// Image is the container image that the daemons run. It may have been built at any time, from other sources than this
-// program.
+// Image is the container image that the daemons run. It may have been built at any time, from different sources than
+// this binary.
 type Image struct {
-	Name     string `json:"name"`
-	ID       string `json:"id"`
-	Revision string `json:"revision"` // source revision, from the image's label; empty or "unknown" if the build did not set it
+	Name string `json:"name"`
+	ID   string `json:"id"`
+	// Revision is the source revision from the image's label. It is empty or "unknown" if the build did not set it.
+	Revision string `json:"revision"`
 }
 
 // Meter is a target that can measure the memory of its daemons.
@@ -104,14 +106,16 @@ type State string
 const (
 	Running State = "running"
 	Paused  State = "paused"
-	Gone    State = "gone" // killed, stopped, or exited by itself
+	Gone    State = "gone" // killed, stopped, or exited on its own
 )
 
 // ClientOptions describe a client that a target connects.
 type ClientOptions struct {
-	Name       string // such as w0
-	Beside     string // a daemon in whose network the client is, so that cuts of the daemon affect it too; targets without namespaces ignore it
-	KeepOldMap bool   // the client gets new maps only from OSDs, so it uses an old one for as long as that works
+	Name string // such as w0
+	// Beside names a daemon whose network the client shares, so that partitions of the daemon affect it too. Targets
+	// without namespaces ignore it.
+	Beside     string
+	KeepOldMap bool // the client gets new maps only from OSDs, so it uses an old one for as long as that works
 }
 
 // OpTimeout is how long a client tries an operation. After that its outcome is unknown.
@@ -128,11 +132,11 @@ func dial(ctx context.Context, clusterFile string, settings zmq.Settings, option
 
 // Options are a target's options.
 type Options struct {
-	Folder   string               // the run's folder; the target stores its files in Folder/cluster
-	Progress func(string, ...any) // prints progress for people; may be nil
+	Folder   string               // the run's directory; the target stores its files in Folder/cluster
+	Progress func(string, ...any) // prints progress messages; may be nil
 }
 
-// openers has the function that opens each kind of target.
+// openers holds the function that opens each kind of target.
 var openers = map[string]func(Options) (Target, error){
 	scenario.Lab:     openLab,
 	scenario.Netns:   openNetns,
@@ -142,7 +146,7 @@ var openers = map[string]func(Options) (Target, error){
 // Names returns the names of all kinds of targets, sorted.
 func Names() []string { return slices.Sorted(maps.Keys(openers)) }
 
-// Open opens the target of a folder, which may be new or left from an earlier run.
+// Open opens the target of a directory, which may be new or left over from an earlier run.
 func Open(name string, o Options) (Target, error) {
 	open, ok := openers[name]
 	if !ok {
