@@ -30,10 +30,10 @@ func (v *Verdict) checkReadBack(r *run) {
 // minReaders is how many clients must read each object after the cluster has healed.
 const minReaders = 2
 
-// checkObject checks that the object was read after the healing and after its last change, and that the last read fits
-// the changes.
+// checkObject checks that the object was read after the cluster healed and after its last change, and that the last
+// read is consistent with the changes.
 func (v *Verdict) checkObject(object string, ops []*record.Op, healed time.Duration) {
-	var last, change *record.Op // the read, and the change, that began last
+	var last, change *record.Op // the read, and the change, that started last
 	clients := map[string]bool{}
 	for _, op := range ops {
 		switch {
@@ -69,7 +69,7 @@ func (v *Verdict) checkObject(object string, ops []*record.Op, healed time.Durat
 	v.checkRegister(object, ops, last)
 }
 
-// changesBefore returns the operations that may have changed an object before a read ended.
+// changesBefore returns the operations that may have changed an object before a read completed.
 func changesBefore(ops []*record.Op, read *record.Op) []*record.Op {
 	var all []*record.Op
 	for _, op := range ops {
@@ -83,7 +83,7 @@ func changesBefore(ops []*record.Op, read *record.Op) []*record.Op {
 // checkRegister checks that the last read returned the result of a change that no later acknowledged change replaced.
 func (v *Verdict) checkRegister(object string, ops []*record.Op, last *record.Op) {
 	writers := changesBefore(ops, last)
-	var newest *record.Op // of those acknowledged before the read began, the one that began last
+	var newest *record.Op // the last to start of those acknowledged before the read started
 	for _, op := range writers {
 		if op.Outcome == "done" && op.End < last.Begin && (newest == nil || op.Begin > newest.Begin) {
 			newest = op
@@ -114,7 +114,8 @@ func (v *Verdict) checkRegister(object string, ops []*record.Op, last *record.Op
 	}
 }
 
-// checkAppends checks that the object contains each acknowledged append exactly once, and nothing that was never appended.
+// checkAppends checks that the object contains each acknowledged append exactly once, and nothing that was never
+// appended.
 func (v *Verdict) checkAppends(object string, ops []*record.Op, last *record.Op) {
 	at := map[string]int{}
 	parts := workload.SplitValues(last.Value)
@@ -145,7 +146,7 @@ func (v *Verdict) checkAppends(object string, ops []*record.Op, last *record.Op)
 	}
 }
 
-// shorten cuts off the end of a long text.
+// shorten truncates a long text.
 func shorten(text string) string {
 	if len(text) > 80 {
 		return text[:60] + "…"

@@ -15,9 +15,11 @@ import (
 )
 
 const (
-	waitThreshold  = time.Second            // an operation that takes longer had to wait for something
-	delayThreshold = 250 * time.Millisecond // an operation that takes longer was delayed by a fault that began during it or shortly before
-	effectTime     = 15 * time.Second       // operations that begin later than this after a fault are not delayed by it
+	waitThreshold = time.Second // an operation that takes longer had to wait for something
+	// delayThreshold is the latency above which an operation counts as delayed by a fault that started during it or
+	// shortly before.
+	delayThreshold = 250 * time.Millisecond
+	effectTime     = 15 * time.Second // operations that start later than this after a fault are not delayed by it
 )
 
 // Wait is how long something took; `never` if it did not happen.
@@ -25,7 +27,7 @@ type Wait time.Duration
 
 const never Wait = -1
 
-// MarshalJSON encodes never as null, so that no program calculates with -1.
+// MarshalJSON encodes never as null, so that consumers do not compute with -1.
 func (w Wait) MarshalJSON() ([]byte, error) {
 	if w < 0 {
 		return []byte("null"), nil
@@ -58,7 +60,9 @@ func (v *Verdict) measureFaults(r *run) {
 		if i+1 < len(strikes) {
 			next = strikes[i+1].start
 		}
-		effectEnd := s.start + waitThreshold // end of the fault's effect, as far as known; operations that begin later wait for something else
+		// The end of the fault's effect, as far as is known. Operations that start later are waiting for something
+		// else.
+		effectEnd := s.start + waitThreshold
 		held := 0
 		for _, op := range ops {
 			if op.End-op.Begin >= delayThreshold && op.End > s.start && op.Begin < min(next, s.end, s.start+effectTime, effectEnd) {
@@ -77,7 +81,7 @@ func (v *Verdict) measureFaults(r *run) {
 }
 
 // connectedOps returns the operations whose clients were connected to the cluster. It leaves out clients in the network
-// of a daemon that was cut off during the operation.
+// of a daemon that was partitioned during the operation.
 func (r *run) connectedOps(strikes []faultGroup) []*record.Op {
 	var all []*record.Op
 	for i := range r.Ops {
@@ -93,8 +97,8 @@ func (r *run) connectedOps(strikes []faultGroup) []*record.Op {
 	return all
 }
 
-// measureAvailability measures in which share of the fault time no operation took longer than a second, and the longest
-// time in which some did.
+// measureAvailability measures the fraction of the fault phase in which no operation took longer than a second, and the
+// longest period in which some did.
 func (v *Verdict) measureAvailability(r *run, ops []*record.Op) {
 	type span struct{ from, to time.Duration }
 	var spans []span
@@ -123,8 +127,8 @@ func (v *Verdict) measureAvailability(r *run, ops []*record.Op) {
 	}
 }
 
-// measureActive measures in which share of the fault time every PG was active, and the longest time in which some was
-// not. The monitors learn the states of PGs a moment later. Scenarios make their claims about these figures.
+// measureActive measures the fraction of the fault phase in which every PG was active, and the longest period in which
+// some PG was not. The monitors learn PG states with a slight delay. Scenarios make their claims about these figures.
 func (v *Verdict) measureActive(r *run) {
 	var lost, from time.Duration
 	broken := false
@@ -155,13 +159,13 @@ func (v *Verdict) measureActive(r *run) {
 	}
 }
 
-// faultGroup is one or more faults with the same verb that began at the same moment.
+// faultGroup is one or more faults with the same verb that started at the same moment.
 type faultGroup struct {
 	text     string
 	verb     string
 	isolates bool // clients in a victim's network are affected, too
 	start    time.Duration
-	end      time.Duration // when the undo began; if no undo was recorded, when all faults were undone
+	end      time.Duration // when the undo started; if none was recorded, when all faults were undone
 	undone   time.Duration // when the undo was finished
 	daemons  []string
 }
@@ -172,7 +176,7 @@ const groupWindow = 50 * time.Millisecond
 // faultGroups returns the faults of a run, grouped.
 func (r *run) faultGroups() []faultGroup {
 	var all []faultGroup
-	rest := r.Facts.Undone // when the final undo began: it undoes all faults that are still active
+	rest := r.Facts.Undone // start of the final undo, which undoes all faults that are still active
 	ends, overs := map[int]time.Duration{}, map[int]time.Duration{}
 	for _, m := range r.Marks {
 		switch m.What {
@@ -214,8 +218,8 @@ func (r *run) faultGroups() []faultGroup {
 	return all
 }
 
-// detectTime returns how long it took until a map said that all victims are down, or until another monitor led. An
-// event after the next fault of a victim counts for that fault.
+// detectTime returns how long it took until a map said that all victims are down, or until another monitor became
+// leader. An event after the next fault of a victim counts for that fault.
 func (r *run) detectTime(s faultGroup, next []faultGroup) Wait {
 	until := s.end + effectTime
 	for _, n := range next {
@@ -312,8 +316,8 @@ func (v *Verdict) findFalseDowns(r *run) {
 	}
 }
 
-// isPeer reports whether a daemon is on the other side of one of the group's cuts. Then the monitors may mark either
-// side down.
+// isPeer reports whether a daemon is on the other side of one of the group's partitions, in which case the monitors may
+// mark either side down.
 func (s *faultGroup) isPeer(r *run, name string) bool {
 	for _, m := range r.Marks {
 		if m.What == "do" && m.Fault != nil && m.At >= s.start && m.At < s.start+groupWindow && slices.Contains(s.daemons, m.Fault.Daemon) {
@@ -353,7 +357,7 @@ func (v *Verdict) checkClaims(r *run) {
 	}
 }
 
-// hadWarning reports whether the health had a warning while a condition held.
+// hadWarning reports whether a health warning was raised while a condition held.
 func (r *run) hadWarning(c *scenario.Claim) bool {
 	return slices.ContainsFunc(r.Samples, func(s record.Sample) bool { return slices.Contains(s.Health, c.Code) && c.While.Holds(&s) })
 }

@@ -19,7 +19,7 @@ type Report struct {
 	Verdict *Verdict     `json:"verdict"`
 }
 
-// ReadReport reads a run's report, and judges nothing.
+// ReadReport reads a run's report without checking anything.
 func ReadReport(folder string) (*Report, error) {
 	report := &Report{}
 	if err := record.ReadReport(folder, report); err != nil {
@@ -28,7 +28,7 @@ func ReadReport(folder string) (*Report, error) {
 	return report, nil
 }
 
-// Text returns the report as text for people.
+// Text returns the report in human-readable form.
 func (r *Report) Text() string {
 	f, v := &r.Facts, r.Verdict
 	var b strings.Builder
@@ -79,7 +79,7 @@ func secondsOrDash(d Wait) string {
 	return seconds(d)
 }
 
-// Row sums up the runs of one scenario.
+// Row summarizes the runs of one scenario.
 type Row struct {
 	Scenario   string `json:"scenario"`
 	Runs       int    `json:"runs"`
@@ -95,7 +95,7 @@ type Row struct {
 	LeastMoved uint64 `json:"least_bytes"`
 }
 
-// MissingReport returns the report for a run that left none in its folder: it counts as failed.
+// MissingReport returns the report for a run that left none in its directory, which counts as failed.
 func MissingReport(folder string) *Report {
 	name := strings.TrimRight(filepath.Base(folder), "-0123456789") // without the seed at the end
 	if text, err := os.ReadFile(filepath.Join(folder, record.ScenarioFile)); err == nil {
@@ -106,7 +106,7 @@ func MissingReport(folder string) *Report {
 	return &Report{Facts: record.Facts{Scenario: name}, Verdict: &Verdict{Result: Fail, Problems: []Problem{{"steps", "there is no report"}}, Heal: never}}
 }
 
-// Table sums up many reports in one row for each scenario, sorted by name.
+// Table summarizes many reports in one row for each scenario, sorted by name.
 func Table(reports []*Report) []Row {
 	byName := map[string][]*Report{}
 	for _, r := range reports {

@@ -20,10 +20,10 @@ type Result string
 const (
 	Pass Result = "pass"
 	Fail Result = "fail"
-	Void Result = "does not count" // too few operations, no faults, or the judges could not decide in time
+	Void Result = "does not count" // too few operations, no faults, or the checkers could not decide in time
 )
 
-// judgeExpected is the judge that checks the scenario's expectations. Most are limits on durations, which a busy
+// judgeExpected is the name of the checker for the scenario's expectations. Most are limits on durations, which a busy
 // machine may miss.
 const judgeExpected = "expected"
 
@@ -35,30 +35,32 @@ func (v *Verdict) Late() bool {
 // linearizeTimeout limits the search for a valid order of one object's operations.
 const linearizeTimeout = 20 * time.Second
 
-// Verdict is the judges' opinion of a run.
+// Verdict is the checkers' result for a run.
 type Verdict struct {
 	Result   Result    `json:"result"`
 	Problems []Problem `json:"problems"` // reasons why the run failed
 	Void     []string  `json:"void"`     // reasons why the run does not count
 
-	Operations int     `json:"operations"` // answered while faults were injected
+	Operations int     `json:"operations"` // completed while faults were being injected
 	Rate       float64 `json:"operations_per_second"`
 	Acked      int     `json:"acknowledged_writes"`
 	Unknown    int     `json:"unknown"`
 	Unchanged  int     `json:"failed"` // operations that failed without changing anything
 	Objects    int     `json:"objects"`
 
-	Availability float64       `json:"availability"`   // share of the fault time in which no operation took longer than a second
-	ClientGap    time.Duration `json:"longest_gap_ns"` // longest time in which some operation did
-	Active       float64       `json:"active"`         // share of the fault time in which every PG was active, by the monitors' status
-	InactiveGap  time.Duration `json:"inactive_gap_ns"`
-	Heal         Wait          `json:"heal_ns"` // time from when all faults were undone until every PG was active+clean
+	// Fraction of the fault phase in which no operation took longer than a second.
+	Availability float64       `json:"availability"`
+	ClientGap    time.Duration `json:"longest_gap_ns"` // longest period in which some operation did
+	// Fraction of the fault phase in which the monitors reported every PG active.
+	Active      float64       `json:"active"`
+	InactiveGap time.Duration `json:"inactive_gap_ns"`
+	Heal        Wait          `json:"heal_ns"` // time from when all faults were undone until every PG was active+clean
 
 	Faults []FaultEffect `json:"faults"`
 	Downs  []FalseDown   `json:"false_downs"` // OSDs that were marked down without a fault
 }
 
-// Problem is something that is wrong, and the judge that found it.
+// Problem is something that is wrong, and the checker that found it.
 type Problem struct {
 	Judge string `json:"judge"` // linearizable, lost, returned, read back, copies, expected, steps, failure reports
 	Text  string `json:"text"`
@@ -67,11 +69,15 @@ type Problem struct {
 // FaultEffect shows how long a fault affected the cluster and its clients. A duration is `never` if its event did not
 // happen while the fault was its likely cause.
 type FaultEffect struct {
-	What   string        `json:"what"`
-	At     time.Duration `json:"at_ns"`
-	Detect Wait          `json:"detect_ns"` // from the fault until the map says that the OSD is down; for a leading monitor, until another one leads
-	Serve  Wait          `json:"serve_ns"`  // from the fault until the last operation that it delayed was answered; 0: none was delayed; never: all that were delayed timed out
-	Heal   Wait          `json:"heal_ns"`   // from the undo until every PG is active+clean
+	What string        `json:"what"`
+	At   time.Duration `json:"at_ns"`
+	// Detect is the time from the fault until the map marks the OSD down or, for the leading monitor, until another one
+	// is elected.
+	Detect Wait `json:"detect_ns"`
+	// Serve is the time from the fault until the last operation that it delayed got its reply. It is 0 if none was
+	// delayed, and never if all delayed operations timed out.
+	Serve Wait `json:"serve_ns"`
+	Heal  Wait `json:"heal_ns"` // from the undo until every PG is active+clean
 }
 
 // FalseDown is an OSD that was marked down although no fault had been injected into it.
@@ -84,7 +90,7 @@ func (v *Verdict) addProblem(judge, format string, args ...any) {
 	v.Problems = append(v.Problems, Problem{judge, fmt.Sprintf(format, args...)})
 }
 
-// run is the record of a run, with the methods that the judges need.
+// run is the record of a run, with the methods that the checkers need.
 type run record.Record
 
 // Judge returns the verdict on a run.
@@ -95,7 +101,7 @@ func Judge(recorded *record.Record) *Verdict {
 	v.checkLinearizable(r)
 	if r.Facts.Unfinished == "" {
 		v.checkReadBack(r)
-	} else { // some of the last reads are missing; all earlier reads are in the history that checkLinearizable judges
+	} else { // some final reads are missing; checkLinearizable covers all earlier reads
 		v.addProblem("steps", "the run did not finish: %s", r.Facts.Unfinished)
 	}
 	for _, text := range r.Facts.Inconsistent {
@@ -154,14 +160,15 @@ func (v *Verdict) countOperations(r *run) {
 	if v.Rate < workload.MinRate {
 		v.Void = append(v.Void, fmt.Sprintf("only %.0f operations a second were answered: a run with fewer than %d does not count", v.Rate, workload.MinRate))
 	}
-	breaks := func(f scenario.Fault) bool { return f.Kind != "ask" && f.Kind != "scrub" } // these two kinds leave no mark in the faults file
+	// These two kinds leave no mark in the faults file.
+	breaks := func(f scenario.Fault) bool { return f.Kind != "ask" && f.Kind != "scrub" }
 	if slices.ContainsFunc(r.Scenario.Faults, breaks) && !r.hadFault() {
 		v.Void = append(v.Void, "no random fault was injected: the scenario is too short for their intervals, or no daemon could be struck")
 	}
 }
 
-// hadFault reports whether any fault was injected. Random faults log a message; a step that could not be taken is a
-// problem already.
+// hadFault reports whether any fault was injected. Random faults log a message; a step that could not be executed is
+// already reported as a problem.
 func (r *run) hadFault() bool {
 	for _, m := range r.Marks {
 		if m.Ended {
@@ -174,7 +181,7 @@ func (r *run) hadFault() bool {
 	return false
 }
 
-// checkLinearizable searches with porcupine for an order of each object's operations that explains all answers.
+// checkLinearizable searches with porcupine for an order of each object's operations that explains all results.
 func (v *Verdict) checkLinearizable(r *run) {
 	found := history.Check(r.operations(), linearizeTimeout)
 	for i := range found.Violations {
@@ -196,7 +203,7 @@ func (r *run) operations() []history.Operation {
 	return all
 }
 
-// Verify judges the run in a folder again, and ignores the verdict in it.
+// Verify checks the run in a directory again, ignoring the stored verdict.
 func Verify(folder string) (*Report, error) {
 	r, err := record.Read(folder)
 	if err != nil {
@@ -205,8 +212,8 @@ func Verify(folder string) (*Report, error) {
 	return &Report{Facts: r.Facts, Verdict: Judge(r)}, nil
 }
 
-// Conclude judges a run that has just ended, from the files in its folder, as Verify does later. It writes the reports
-// and the picture there.
+// Conclude checks a run that has just finished, from the files in its directory, as Verify does later. It writes the
+// reports and the picture there.
 func Conclude(folder string, facts record.Facts) (*Report, error) {
 	if err := record.WriteReport(folder, Report{Facts: facts}); err != nil {
 		return nil, err
