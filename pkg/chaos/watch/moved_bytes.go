@@ -14,24 +14,25 @@ import (
 )
 
 // movedBytes counts how many bytes are copied between OSDs, and how many had to be. When a PG becomes clean, an OSD
-// that held no copy at the last clean time has received all objects. An OSD that was away in between has received the
-// objects written in that time.
+// that held no replica at the last clean time has received all objects. An OSD that was down in between has received
+// the objects written in that time.
 type movedBytes struct {
 	copied    uint64
 	pgs       map[string]*pgCopies
-	downSince map[osdmap.OSDID]time.Duration // since when an OSD is down; maps say so earlier than the states of PGs
+	downSince map[osdmap.OSDID]time.Duration // when each OSD went down; maps show this earlier than PG states do
 	upSince   map[osdmap.OSDID]time.Duration // when an OSD came up again, and received all writes from then on
 	absences  []absence
 }
 
 // pgCopies is what movedBytes knows about a PG.
 type pgCopies struct {
-	counters  map[osdmap.OSDID]uint64        // by primary: its counter of recovered bytes at the last look
-	holders   []osdmap.OSDID                 // OSDs with a copy at the last clean time
+	counters  map[osdmap.OSDID]uint64        // by primary, its counter of recovered bytes at the last poll
+	holders   []osdmap.OSDID                 // OSDs with a replica at the last clean time
 	awaySince map[osdmap.OSDID]time.Duration // holders that left the acting set since then, and when
 }
 
-// absence is a time in which an OSD missed the writes to a PG. For an OSD without a copy it begins before all writes.
+// absence is a period in which an OSD missed the writes to a PG. For an OSD without a replica it starts before all
+// writes.
 type absence struct {
 	pg       string
 	from, to time.Duration
@@ -82,8 +83,9 @@ func (m *movedBytes) updatePGs(now time.Duration, list *status.PGList) {
 
 func (m *movedBytes) updatePG(now time.Duration, pg *status.PG) {
 	was := m.pgs[pg.PG]
-	clean := scenario.HasWord(pg.State, "clean") && pg.Epoch >= pg.Interval // otherwise the state is from an earlier interval
-	if was == nil {                                                         // the first look: nothing has moved yet
+	// If the epoch is older, the state is from an earlier interval.
+	clean := scenario.HasWord(pg.State, "clean") && pg.Epoch >= pg.Interval
+	if was == nil { // first poll: nothing has moved yet
 		if clean {
 			m.pgs[pg.PG] = &pgCopies{map[osdmap.OSDID]uint64{pg.Primary: pg.Recovered}, pg.Up, map[osdmap.OSDID]time.Duration{}}
 		}
@@ -123,7 +125,7 @@ func (m *movedBytes) updatePG(now time.Duration, pg *status.PG) {
 	was.holders, was.awaySince = pg.Up, map[osdmap.OSDID]time.Duration{}
 }
 
-// least returns how many bytes had to be copied: what OSDs missed, and objects that a fault damaged. It uses the
+// least returns how many bytes had to be copied: what OSDs missed, and objects that a fault corrupted. It uses the
 // current map to find the PG of an object.
 func (m *movedBytes) least(omap *osdmap.Map, poolOf func(object string) string, ops []record.Op, marks []record.Mark) uint64 {
 	n := uint64(0)

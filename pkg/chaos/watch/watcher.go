@@ -26,15 +26,15 @@ type Watcher struct {
 
 	mu        sync.Mutex
 	last      record.Sample
-	lastStart time.Duration // when the last poll of all PGs began
-	maxGap    time.Duration // longest time between the beginnings of two such polls
+	lastStart time.Duration // when the last poll of all PGs started
+	maxGap    time.Duration // longest time between the starts of two such polls
 	updated   chan struct{} // closed and replaced by each such poll
-	osdMap    *osdmap.Map   // the newest map; nil: none yet
+	osdMap    *osdmap.Map   // the newest map; nil if there is none yet
 	moved     movedBytes
 }
 
-// IgnoredPool is the name of a pool whose PGs are in no sample. No client of the workload uses it, so a fault may create
-// and remove it.
+// IgnoredPool is the name of a pool whose PGs are left out of samples. No client of the workload uses it, so a fault
+// may create and remove it.
 const IgnoredPool = "short-lived"
 
 // The watcher's intervals. It takes the newest map from its own client, but has to ask the monitors for the status.
@@ -57,7 +57,7 @@ func New(t targets.Target, c *client.Client, s *scenario.Scenario, now func() ti
 	return w
 }
 
-// Run polls until ctx ends.
+// Run polls until ctx is done.
 func (w *Watcher) Run(ctx context.Context) {
 	var wg sync.WaitGroup
 	wg.Go(func() {
@@ -109,7 +109,7 @@ func (w *Watcher) update(s record.Sample) {
 	w.last = s
 }
 
-// pollStatus asks the monitors for the state of all PGs. If they do not answer, it asks the PGs' primaries.
+// pollStatus asks the monitors for the state of all PGs. If they do not reply, it asks the PGs' primaries.
 func (w *Watcher) pollStatus(ctx context.Context) {
 	began := w.now()
 	short, cancel := context.WithTimeout(ctx, statusTimeout)
@@ -181,7 +181,7 @@ func (w *Watcher) askPrimaries(ctx context.Context) map[string]string {
 	return states
 }
 
-// notRunning reports for each daemon whether its process is paused or does not run.
+// notRunning reports for each daemon whether its process is paused or not running.
 func (w *Watcher) notRunning(ctx context.Context) map[string]bool {
 	daemons, err := w.target.Daemons(ctx)
 	if err != nil {
@@ -194,7 +194,8 @@ func (w *Watcher) notRunning(ctx context.Context) map[string]bool {
 	return all
 }
 
-// markStopped sets the state of PGs whose primary does not run to unknown, since the monitors may not have noticed yet.
+// markStopped sets the state of PGs whose primary is not running to unknown, since the monitors may not have noticed
+// yet.
 func markStopped(pgs map[string]string, m *osdmap.Map, all []osdmap.PGID, gone map[string]bool) {
 	for _, id := range all {
 		if acting := targets.Acting(m, id); len(acting) == 0 || gone[acting[0].String()] {
@@ -203,7 +204,7 @@ func markStopped(pgs map[string]string, m *osdmap.Map, all []osdmap.PGID, gone m
 	}
 }
 
-// NextSample waits for a poll that begins after this call, and returns its sample.
+// NextSample waits for a poll that starts after this call, and returns its sample.
 func (w *Watcher) NextSample(ctx context.Context) (record.Sample, error) {
 	from := w.now()
 	for {
@@ -221,8 +222,8 @@ func (w *Watcher) NextSample(ctx context.Context) (record.Sample, error) {
 	}
 }
 
-// AwaitCondition waits until a condition holds. Samples from before the call do not count: the step before may have
-// changed the state.
+// AwaitCondition waits until a condition holds. Samples from before the call do not count, because the previous step
+// may have changed the state.
 func (w *Watcher) AwaitCondition(ctx context.Context, c *scenario.Condition) error {
 	for {
 		s, err := w.NextSample(ctx)
@@ -267,7 +268,7 @@ func (w *Watcher) DiskEmptied(osd string) {
 }
 
 // Moved returns how many bytes were copied between OSDs, and how many had to be, given the operations and faults of the
-// Run. poolOf returns the name of an object's pool.
+// run. poolOf returns the name of an object's pool.
 func (w *Watcher) Moved(poolOf func(object string) string, ops []record.Op, marks []record.Mark) (copied, least uint64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
