@@ -20,15 +20,15 @@ type Client struct {
 	w           *Workload
 	options     targets.ClientOptions
 	readPercent int      // share of reads among its operations, in percent
-	onlyReads   []string // objects that it reads, and does nothing else; nil: it works on all objects
+	onlyReads   []string // if set, the client does nothing but read these objects
 	incarnation int      // counts its starts
 
-	restarting sync.Mutex // held while an incarnation starts: a random fault and the final undo may both want to start it
+	restarting sync.Mutex // held while an incarnation starts, because a random fault and the final undo may both try
 
 	mu     sync.Mutex
 	conn   *client.Client
 	pools  map[string]client.Pool
-	closed chan struct{} // closed when this incarnation ends
+	closed chan struct{} // closed when this incarnation stops
 }
 
 // Name returns the name of the client, such as w0.
@@ -66,7 +66,7 @@ func (u *Client) startLanes(ctx context.Context) {
 	}
 }
 
-// runLane does one operation after the other, with pauses. It shortens the pauses while the rate of answers is too low
+// runLane executes operations one at a time, with pauses. It shortens the pauses while the completion rate is too low
 // for the run to count.
 func (u *Client) runLane(ctx context.Context, r *rand.Rand, lane int, name string, ended chan struct{}) {
 	think := u.w.scenario.Workload.Think
@@ -91,7 +91,7 @@ func (u *Client) runLane(ctx context.Context, r *rand.Rand, lane int, name strin
 	}
 }
 
-// chooseOperation draws the next operation and its object.
+// chooseOperation picks the next operation and its object.
 func (u *Client) chooseOperation(r *rand.Rand, lane int) (history.Kind, string) {
 	if len(u.onlyReads) > 0 {
 		return history.Read, u.onlyReads[lane%len(u.onlyReads)]
@@ -127,7 +127,7 @@ func (u *Client) chooseOperation(r *rand.Rand, lane int) (history.Kind, string) 
 	return history.Remove, object
 }
 
-// Kill ends a client together with its operations under way, as if its process were killed.
+// Kill stops a client and aborts its in-flight operations, as if its process had been killed.
 func (u *Client) Kill() {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -138,8 +138,8 @@ func (u *Client) Kill() {
 	}
 }
 
-// Restart starts a new incarnation of a client that was killed. It does nothing if the client runs, or if the workload
-// is stopping.
+// Restart starts a new incarnation of a client that was killed. It does nothing if the client is running, or if the
+// workload is stopping.
 func (u *Client) Restart(ctx context.Context) error {
 	u.restarting.Lock()
 	defer u.restarting.Unlock()
@@ -156,10 +156,10 @@ func (u *Client) Restart(ctx context.Context) error {
 	return nil
 }
 
-// valueAttr is the attribute with an object's value, which swaps compare. The object's data begins with the value, too.
+// valueAttr is the attribute with an object's value, which swaps compare. The object's data starts with the value, too.
 const valueAttr = "v"
 
-// execute carries out an operation and records its outcome. A value must not be used twice.
+// execute performs an operation and records its outcome. A value must not be used twice.
 func (u *Client) execute(ctx context.Context, lane string, kind history.Kind, object, value string) {
 	pool, ok := u.pool(object)
 	if !ok {

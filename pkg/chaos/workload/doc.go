@@ -1,7 +1,8 @@
-// Package workload runs the clients of a chaos run, and records each operation with its outcome. It judges nothing.
+// Package workload runs the clients of a chaos run, and records each operation with its outcome. It checks nothing.
 //
-// Clients use three kinds of objects: registers (reg.N) are replaced as a whole, logs (log.N) are appended to, and static
-// objects (still.N) are written once, before any fault. No value is written twice, so each read shows which write it saw.
+// Clients use three kinds of objects: registers (reg.N) are replaced as a whole, logs (log.N) are appended to, and
+// static objects (still.N) are written once, before any fault. No value is written twice, so each read shows which
+// write it saw.
 //
 // Files:
 //

@@ -11,8 +11,8 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// staticObjects is the number of objects that are written once, before any fault. No later write replaces damage to
-// them.
+// staticObjects is the number of objects that are written once, before any fault. No later write overwrites corruption
+// in them.
 const staticObjects = 8
 
 // objectCounts returns how many registers and logs the clients work on. A register is an object that is replaced as a
@@ -43,9 +43,10 @@ func (w *Workload) PoolOf(object string) string {
 	return w.pools[Hash(object)%uint64(len(w.pools))]
 }
 
-// objectsLedBy returns the objects whose primary is an OSD. A reader in that OSD's network reads only these: an
-// operation on another OSD would block until the cut is over, and the reader would never see an old value. Each object
-// gets a lane of its own, because a read of an object that was being written when the cut came blocks as well.
+// objectsLedBy returns the objects whose primary is the given OSD. A reader in that OSD's network reads only these,
+// because an operation on another OSD would block until the partition heals, and the reader would never see a stale
+// value. Each object gets a lane of its own, because a read of an object that was being written when the partition
+// started blocks as well.
 func (w *Workload) objectsLedBy(m *osdmap.Map, osd string) []string {
 	var all []string
 	for _, object := range ObjectNames(w.scenario) {
@@ -83,7 +84,7 @@ func (w *Workload) TextOnDisk(m *osdmap.Map, osd string, r *rand.Rand) string {
 	return ""
 }
 
-// Hash returns a hash of 16 bits of a name, for seeds and for choices that must be the same in every run.
+// Hash returns a 16-bit hash of a name, for seeds and for choices that must be the same in every run.
 func Hash(text string) uint64 {
 	h := uint64(2166136261)
 	for i := range len(text) {

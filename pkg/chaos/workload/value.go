@@ -6,11 +6,11 @@ import (
 	"strings"
 )
 
-// A value is a unique name that ends with a semicolon, such as `w0.1.1.17;`. The object that it is written to begins
+// A value is a unique name that ends with a semicolon, such as `w0.1.1.17;`. The object that it is written to starts
 // with it. In many objects, records follow that are computed from the value, so that a reader can check every byte.
 // Objects that are appended to contain only values, one after the other.
 
-// ValueBody returns the content of an object that was written with a value.
+// ValueBody returns the contents of an object that was written with a value.
 func ValueBody(value string) []byte {
 	var b bytes.Buffer
 	b.WriteString(value)
@@ -23,11 +23,11 @@ func ValueBody(value string) []byte {
 // BodySize returns the length of ValueBody in bytes.
 func BodySize(value string) int { return len(value) + recordCount(value)*len(valueRecord(value, 0)) }
 
-// largePrefix begins the values whose records fill a MiB.
+// largePrefix is the prefix of values whose records fill 1 MiB.
 const largePrefix = "large."
 
 // recordCount returns how many records follow a value. Most values have none, since small objects are the usual ones;
-// others have up to about 100 KiB, unless they begin with largePrefix.
+// others have up to about 100 KiB, unless they start with largePrefix.
 func recordCount(value string) int {
 	if strings.HasPrefix(value, largePrefix) {
 		return 1<<20/len(valueRecord(value, 0)) + 1
@@ -44,8 +44,8 @@ func recordCount(value string) int {
 // valueRecord returns record i of a value. Its text occurs nowhere else on a disk.
 func valueRecord(value string, i int) string { return fmt.Sprintf("%s%05d;", value, i) }
 
-// ReadValue returns the value that an object's content encodes. If the content fits no value, it returns a description
-// of the damage.
+// ReadValue returns the value that an object's contents encode. If the contents match no value, it returns a
+// description of the corruption.
 func ReadValue(object string, data []byte) string {
 	if strings.HasPrefix(object, "log.") {
 		return string(data)

@@ -16,14 +16,14 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// MinRate is how many operations a second must be answered for a run to count: with fewer, clients would not notice
-// what a fault does. If a scenario stops the cluster for a while, clients pause less before and after it.
+// MinRate is how many operations per second must complete for a run to count, because with fewer, clients would not
+// notice what a fault does. If a scenario stops the cluster for a while, clients pause less before and after it.
 const MinRate = 50
 
-// Workload runs the clients of a run. Each client has a few lanes, and each lane does one operation after the other.
-// All operations and their outcomes are recorded.
+// Workload runs the clients of a run. Each client has a few lanes, and each lane executes one operation at a time. All
+// operations and their outcomes are recorded.
 type Workload struct {
-	LargeValues bool // one in eight values of registers has a MiB; set it before Start
+	LargeValues bool // one in eight register values is 1 MiB; set it before Start
 
 	target   targets.Target
 	scenario *scenario.Scenario
@@ -32,8 +32,8 @@ type Workload struct {
 	started  time.Time
 	history  *record.Lines
 
-	answered atomic.Int64 // number of operations that got an answer
-	stopping atomic.Bool  // clients begin no new operation
+	answered atomic.Int64 // number of operations that got a definite result
+	stopping atomic.Bool  // clients start no new operation
 	wg       sync.WaitGroup
 
 	mu          sync.Mutex
@@ -51,7 +51,7 @@ func New(t targets.Target, s *scenario.Scenario, seed uint64, history *record.Li
 	return w
 }
 
-// Now returns the time since the clients began. It is the clock of the whole run.
+// Now returns the time since the clients started. It is the clock of the whole run.
 func (w *Workload) Now() time.Duration { return time.Since(w.started) }
 
 // Start connects the clients, writes the static objects, and starts the lanes. The map must be the current one.
@@ -91,7 +91,7 @@ func (w *Workload) Start(ctx context.Context, m *osdmap.Map) error {
 // Clients returns all clients, once Start has returned.
 func (w *Workload) Clients() []*Client { return w.clients }
 
-// Ops returns the operations that have ended so far.
+// Ops returns the operations that have completed so far.
 func (w *Workload) Ops() []record.Op {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -99,8 +99,8 @@ func (w *Workload) Ops() []record.Op {
 }
 
 // readerDaemons returns the daemons in whose networks readers are placed in turn. These are the OSDs that the scenario
-// will cut off, and at last "", for a reader in no daemon's network. A reader next to an OSD that is cut off reaches
-// only that OSD. A reader in no daemon's network reaches both the old primary and the new one.
+// will partition, followed by "" for a reader in no daemon's network. A reader next to a partitioned OSD reaches only
+// that OSD. A reader in no daemon's network reaches both the old primary and the new one.
 func (w *Workload) readerDaemons(m *osdmap.Map) []string {
 	var all []string
 	for i := range w.scenario.Steps {
@@ -137,7 +137,7 @@ func (w *Workload) ClientsBeside() map[string]string {
 	return all
 }
 
-// isSlow reports whether so few operations were answered that the run might not count if clients paused.
+// isSlow reports whether so few operations have completed that the run might not count if clients paused.
 func (w *Workload) isSlow() bool {
 	return float64(w.answered.Load()) < 2*MinRate*w.Now().Seconds()
 }
@@ -165,13 +165,13 @@ func (w *Workload) add(op record.Op) {
 	}
 }
 
-// Stop ends the workload after all operations under way have ended.
+// Stop stops the workload once all in-flight operations have completed.
 func (w *Workload) Stop() {
 	w.stopping.Store(true)
 	w.wg.Wait()
 }
 
-// Close ends all clients with their operations under way.
+// Close stops all clients and aborts their in-flight operations.
 func (w *Workload) Close() {
 	w.stopping.Store(true)
 	for _, u := range w.clients {
@@ -180,7 +180,7 @@ func (w *Workload) Close() {
 	w.wg.Wait()
 }
 
-// ReadBack reads every object once more, by two clients. Some objects are changed and read again.
+// ReadBack reads every object once morefrom two clients. Some objects are changed and read again.
 func (w *Workload) ReadBack(ctx context.Context) {
 	registers, _ := objectCounts(w.scenario)
 	var wg sync.WaitGroup
