@@ -78,7 +78,7 @@ func (o *Objecter) settle(op *op, c *call, ev core.Answered) {
 	op.lastError, op.lastErrorBy = failed, op.sentTo.Entity
 	op.loggedOut = failed.Code == wire.LogInAgain
 	outcome := failed.Code.Outcome()
-	if failed.Code == wire.Expired {
+	if failed.Code == wire.Expired || failed.Code == wire.Forgotten && op.kind == write {
 		outcome = wire.Retry // this only holds for this send, not for earlier ones
 	}
 	if outcome != wire.Ambiguous {
@@ -90,7 +90,8 @@ func (o *Objecter) settle(op *op, c *call, ev core.Answered) {
 	switch {
 	case outcome == wire.Definite && (c.n == op.lastCall || op.kind == read || op.kind == list):
 		o.refused(op, ev.Body, failed)
-	case failed.Code == wire.Forgotten && op.kind == write:
+	case failed.Code == wire.Forgotten && op.kind == write && op.openSends > len(op.calledPeers):
+		// An earlier send will never get a reply. Otherwise the replies tell whether one was executed (protocol 9.3).
 		o.finish(op, Done{Err: fmt.Errorf("%w: %w", ErrUnknown, failed)})
 	case failed.Code == wire.Expired && op.openSends == 0:
 		o.giveUp(op, ErrTimeout)
