@@ -13,7 +13,10 @@ func (c *Core) addPG(id osdmap.PGID, at osdmap.Epoch) *localPG {
 }
 
 func (c *Core) pgConfig(id osdmap.PGID) pg.Config {
-	return pg.Config{PG: id, OSD: c.cfg.ID, GID: c.gid, Store: c.super.Store, Seed: c.cfg.Seed, Space: c.space, Rare: c.cfg.Rare, Settings: c.pgSettings()}
+	return pg.Config{
+		PG: id, OSD: c.cfg.ID, GID: c.gid, Store: c.super.Store, Seed: c.cfg.Seed, Space: c.space, Rare: c.cfg.Rare,
+		UncleanStops: c.stats.UncleanStops, Settings: c.pgSettings(),
+	}
 }
 
 // give passes an event to a PG. Before that, the PG gets all epochs that it has not processed yet. So a PG never handles an event with an older

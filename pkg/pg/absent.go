@@ -13,7 +13,8 @@ func AnswerWithoutCopy(cfg Config, view View, r core.Received) []core.Effect {
 	pg.m = view.Map
 	switch b := r.Body.(type) {
 	case *wire.PGQuery:
-		pg.sendAbsent(r, &b.PGHead, wire.Control, wire.TypePGNotify, &wire.PGNotify{None: true})
+		info := wire.PGInfo{Unconfirmed: pg.own.isUnconfirmed()} // the store may have lost the PG's creation
+		pg.sendAbsent(r, &b.PGHead, wire.Control, wire.TypePGNotify, &wire.PGNotify{Info: info, None: true})
 	case *wire.PGPull:
 		pg.sendAbsent(r, &b.PGHead, wire.Bulk, wire.TypePGPush, &wire.PGPush{
 			Object: b.Object, Version: b.Need, Pulled: true, Part: b.Part, Absent: true,

@@ -17,6 +17,7 @@ func (p *peering) activate() {
 	}
 	p.own.mergeHistory(&p.auth.info)
 	p.own.info.LES = p.iv.First
+	p.own.confirm()
 	p.own.putInfo(&t)
 	p.setPhase(activating)
 	p.submit(&t, func() {

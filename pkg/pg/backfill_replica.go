@@ -55,6 +55,7 @@ func (rr *recoveryReplica) handleCursor(c *wire.PGCursor) {
 		rr.own.info.Cursor, rr.own.info.Incomplete = c.To, !c.Done
 		if c.Done {
 			rr.own.info.Cursor, rr.own.info.Damaged = wire.Cursor{}, false
+			rr.own.confirm()
 		}
 		var t store.Txn
 		rr.own.putInfo(&t)

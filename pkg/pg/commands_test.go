@@ -68,6 +68,10 @@ func (w *world) command(name string, args []string) {
 			keep, _ = strconv.Atoi(strings.TrimPrefix(args[1], "keep="))
 		}
 		w.crash(w.osd(args[0]), keep)
+	case "stop": // the store is closed cleanly
+		o := w.osd(args[0])
+		w.crash(o, o.store.Pending())
+		o.uncleanStops--
 	case "start":
 		w.start(w.osd(args[0]))
 	case "pause", "resume":
@@ -175,6 +179,10 @@ func (w *world) diskCommand(o *testOSD, args []string) {
 			n, _ = strconv.Atoi(args[1])
 		}
 		o.store.Commit(n)
+	case "mark":
+		o.marked = o.store.Clone()
+	case "revert": // the end of the journal is corrupt: everything since the mark is lost
+		o.store = o.marked
 	case "wipe":
 		*o = testOSD{id: o.id, store: mem.New(mem.Config{Stepped: true}), uuid: o.uuid, gid: o.gid, reqs: o.reqs, printed: o.printed}
 		o.uuid[0]++

@@ -48,6 +48,7 @@ func (c *localCopy) describe() wire.PGInfo {
 	info.Missing = uint64(c.missing.len())
 	info.Objects, info.Bytes = c.stats.Objects, c.stats.Bytes
 	info.Unsure = c.unsure
+	info.Confirmed, info.Unconfirmed = 0, c.isUnconfirmed()
 	return info
 }
 

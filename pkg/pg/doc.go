@@ -73,6 +73,7 @@
 //	missing.go          the set of missing objects
 //	image.go            reads a copy from the store
 //	group.go            the other copies, as the primary sees them
+//	witness.go          which members can vouch for a past interval, also after an unclean stop
 //	unsure.go           copies that may have lost objects without a trace
 //	keyrange.go         ranges of objects, for scrub and backfill
 //	space.go            free space in stores, for all PGs of an OSD

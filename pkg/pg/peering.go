@@ -24,6 +24,7 @@ type peering struct {
 	disjoint []osdmap.OSDID // OSDs whose logs do not overlap with the authoritative one
 
 	blocked       []osdmap.OSDID // OSDs that the PG waits for
+	unconfirmed   []osdmap.OSDID // while the PG is down: members that have replied, but do not suffice (5.12)
 	why           string         // text with the reason for waiting
 	assumedLeases []osdmap.Epoch // first epochs of the intervals whose leases were assumed, because no member can answer
 
@@ -40,7 +41,7 @@ type phase uint8
 
 const (
 	getInfo    phase = iota
-	down             // no member of an interval that may have written can answer
+	down             // too few members of an interval that may have written can reply
 	incomplete       // no copy is complete and new enough
 	waitActing       // other OSDs should be acting
 	getLog
@@ -115,6 +116,7 @@ func (p *peering) refreshPeers() {
 // chooseAuthority requests the infos that peering needs. When it has them, it chooses the authoritative copy and the OSDs that
 // should be acting.
 func (p *peering) chooseAuthority() {
+	p.unconfirmed = nil
 	p.mergeHistories()
 	need := p.neededIntervals()
 	for _, id := range p.iv.Up {
@@ -135,13 +137,10 @@ func (p *peering) chooseAuthority() {
 		if p.phase != waitActing {
 			p.setPhase(getInfo)
 		}
-		if down, iv := p.blockedInterval(need); len(down) > 0 {
-			p.becomeDown(down, iv)
-		}
+		p.checkWitnesses(need)
 		return
 	}
-	if downs, iv := p.blockedInterval(need); len(downs) > 0 {
-		p.becomeDown(downs, iv)
+	if !p.checkWitnesses(need) {
 		return
 	}
 	p.assumeLeasesOfLost(need)
@@ -168,12 +167,32 @@ func (p *peering) chooseAuthority() {
 	p.setPhase(getLog)
 }
 
-// becomeDown ends peering for now, because no member of a past interval can answer. downs are the members that have to return.
-func (p *peering) becomeDown(downs []osdmap.OSDID, iv wire.PGInterval) {
-	p.blocked = downs
-	p.why = fmt.Sprintf("there may have been writes in epochs %d to %d, and no OSD that served then can answer", iv.First, iv.Last)
+// checkWitnesses puts the PG down, and returns false, if a past interval has too few members that can reply (5.3, 5.12).
+func (p *peering) checkWitnesses(need []wire.PGInterval) bool {
+	for i := range slices.Backward(need) { // the newest interval has the newest writes, so it is the one to name
+		iv := &need[i]
+		w := p.group.witnessesOf(iv)
+		if awaited := w.awaited(); len(awaited) > 0 {
+			p.blocked, p.unconfirmed = awaited, w.unconfirmed
+			p.becomeDown(iv)
+			return false
+		}
+	}
+	return true
+}
+
+// becomeDown suspends peering until a member of a past interval returns, and explains why.
+func (p *peering) becomeDown(iv *wire.PGInterval) {
+	p.why = fmt.Sprintf("there may have been writes in epochs %d to %d, and ", iv.First, iv.Last)
 	p.sometimes("pg is down")
-	for _, id := range downs {
+	if len(p.unconfirmed) > 0 {
+		p.sometimes("pg waits for a second log after an unclean stop")
+		p.why += fmt.Sprintf("%s may have lost the newest ones in an unclean stop: a second OSD that served then must return, "+
+			"or all others be marked lost", namesOf(p.unconfirmed))
+	} else {
+		p.why += "no OSD that served then can answer"
+	}
+	for _, id := range p.blocked {
 		if p.group.isDamagedAt(id) {
 			p.why += fmt.Sprintf("; the copy on %v is damaged: to give it up, use zeph osd lost and create a new store", id)
 		}
@@ -220,54 +239,10 @@ func (p *peering) requestInfos() []osdmap.OSDID {
 	return waiting
 }
 
-// blockedInterval returns the first interval of which no member can answer, and those members that would have to return. It
-// skips intervals whose members were all marked lost since they began.
-func (p *peering) blockedInterval(need []wire.PGInterval) ([]osdmap.OSDID, wire.PGInterval) {
-	for _, iv := range need {
-		answered, lost := p.survivorAnswered(&iv)
-		if answered || lost {
-			continue
-		}
-		var downs []osdmap.OSDID
-		for _, m := range iv.Acting {
-			if isUpOnSameStore(p.m, m) && !p.group.isDamagedAt(m.OSD) {
-				downs = nil
-				break
-			}
-			if !isLost(p.m, m, iv.First) {
-				downs = append(downs, m.OSD)
-			}
-		}
-		if len(downs) > 0 {
-			return downs, iv
-		}
-	}
-	return nil, wire.PGInterval{}
-}
-
-// survivorAnswered reports whether a member of an interval has answered, and whether all members were marked lost.
-func (p *peering) survivorAnswered(iv *wire.PGInterval) (answered, lost bool) {
-	lost = true
-	for _, m := range iv.Acting {
-		if p.group.isDamagedAt(m.OSD) { // a damaged copy has forgotten what it had
-			lost = lost && isLost(p.m, m, iv.First)
-			continue
-		}
-		if m.OSD == p.cfg.OSD && m.Store == p.cfg.Store {
-			return true, false
-		}
-		if q := p.group.peerOf(m.OSD); q != nil && q.store == m.Store && q.info != nil {
-			return true, false
-		}
-		lost = lost && isLost(p.m, m, iv.First)
-	}
-	return false, lost
-}
-
-// assumeLeasesOfLost assumes that leases were granted in intervals of which no member can answer (6.3).
+// assumeLeasesOfLost assumes that leases were granted in intervals whose witnesses do not suffice (6.3).
 func (p *peering) assumeLeasesOfLost(need []wire.PGInterval) {
 	for _, iv := range need {
-		if answered, _ := p.survivorAnswered(&iv); answered || slices.Contains(p.assumedLeases, iv.First) {
+		if p.group.witnessesOf(&iv).suffice() || slices.Contains(p.assumedLeases, iv.First) {
 			continue
 		}
 		p.assumedLeases = append(p.assumedLeases, iv.First)

@@ -73,13 +73,17 @@ func (p *peering) state() states {
 // blockedBy returns the OSDs that peering waits for.
 func (p *peering) blockedBy() []osdmap.OSDID { return slices.Clone(p.blocked) }
 
+// unconfirmedOSDs returns the OSDs whose logs need a second witness, if the PG is down for that reason.
+func (p *peering) unconfirmedOSDs() []osdmap.OSDID { return slices.Clone(p.unconfirmed) }
+
 // describe adds the phase and what it waits for to the answer to "pg query". q.Past must be set.
 func (p *peering) describe(q *Query) {
 	q.Phase, q.Why, q.Blocked, q.Want = p.phase.String(), p.why, p.blockedBy(), slices.Clone(p.wantActing)
+	q.Unconfirmed = p.unconfirmedOSDs()
 	for i := range p.own.info.Past {
 		past := &p.own.info.Past[i]
 		q.Past[i].Needed = p.isNeeded(past)
-		q.Past[i].Answers, _ = p.survivorAnswered(past)
+		q.Past[i].Answers = p.group.witnessesOf(past).suffice()
 	}
 }
 

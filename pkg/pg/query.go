@@ -30,6 +30,9 @@ type Query struct {
 	Waiting int             `json:"operations_waiting"`
 	Flight  int             `json:"writes_under_way"`
 	Want    []osdmap.OSDID  `json:"want_acting,omitempty"`
+
+	// Unconfirmed has the OSDs whose logs do not suffice after an unclean stop, if the PG is down for that reason.
+	Unconfirmed []osdmap.OSDID `json:"unconfirmed,omitempty"`
 }
 
 // QueryInfo describes a copy.

@@ -173,6 +173,7 @@ func (rep *replica) handleActivate(from core.Peer, a *wire.PGActivate) {
 		return
 	}
 	rep.own.info.LES = rep.iv.First
+	rep.own.confirm()
 	rep.own.putInfo(&t)
 	rep.submit(&t, nil)
 	rep.activated, rep.round = true, a.Round

@@ -34,8 +34,10 @@ import (
 // Machines and disks:
 //
 //	crash 0 [keep=N]     ends the process; of the transactions that are not durable, the first N are kept
+//	stop 0               ends the process, and closes the store cleanly
 //	start 0              starts a new run, which the map does not show as up yet
 //	disk 0 hold          transactions do not become durable until "disk 0 go", or "disk 0 step [N]"
+//	disk 0 mark          remembers what is durable; "disk 0 revert" loses everything since (the OSD must not be running)
 //	disk 0 wipe          replaces the store by an empty one with a new uuid (the OSD must not be running)
 //	scrubs 0 hold|go     osd.0 grants no reservations for scrubs, or grants them again
 //	disk 0 full|empty    osd.0 reports a full disk, or free space again

@@ -18,6 +18,9 @@ type Config struct {
 	Seed  uint64        // for random delays of scrubs
 	Space *SpaceTracker // shared by all PGs of the OSD; nil: the PG gets one of its own
 	Rare  core.Rare     // counts rare states in simulations; nil: no count
+
+	UncleanStops uint64 // store.Stats.UncleanStops of this OSD's store (5.12)
+
 	Settings
 }
 

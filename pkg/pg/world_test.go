@@ -45,6 +45,8 @@ type world struct {
 type testOSD struct {
 	id                osdmap.OSDID
 	store             *mem.Store
+	marked            *mem.Store // the store as it was at "disk N mark"
+	uncleanStops      uint64
 	uuid              osdmap.UUID
 	gid               wire.GID
 	pg                *PG
@@ -231,8 +233,10 @@ func (w *world) giveMaps(o *testOSD) {
 	}
 }
 
-func (w *world) makePG(o *testOSD) {
-	o.pg = New(Config{PG: thePG, OSD: o.id, GID: o.gid, Store: o.uuid, Settings: w.set})
+func (w *world) makePG(o *testOSD) { o.pg = New(w.config(o)) }
+
+func (w *world) config(o *testOSD) Config {
+	return Config{PG: thePG, OSD: o.id, GID: o.gid, Store: o.uuid, UncleanStops: o.uncleanStops, Settings: w.set}
 }
 
 // start starts a new run of an OSD: it reads the store, and then passes the maps after that.
@@ -270,6 +274,7 @@ func (w *world) startDamaged(o *testOSD, last osdmap.Epoch) {
 
 func (w *world) crash(o *testOSD, keep int) {
 	o.store.Crash(keep)
+	o.uncleanStops++
 	o.running, o.pg, o.queue, o.paused = false, nil, nil, false
 	o.ownReservation, o.remoteReservation = false, false
 	o.scrubs, o.wantScrub = [2]bool{}, nil
@@ -309,7 +314,7 @@ func (w *world) settle() {
 func (w *world) step(o *testOSD, ev any) {
 	if o.pg == nil {
 		if r, ok := ev.(core.Received); ok && o.running {
-			w.carryOut(o, AnswerWithoutCopy(Config{PG: thePG, OSD: o.id, GID: o.gid, Store: o.uuid}, w.view(o.epoch), r))
+			w.carryOut(o, AnswerWithoutCopy(w.config(o), w.view(o.epoch), r))
 		}
 		return
 	}

@@ -175,33 +175,34 @@ type Drift struct {
 
 // PGStat has the statistics of a PG, from its primary.
 type PGStat struct {
-	PG         PG             `cbor:"1,keyasint"`
-	State      string         `cbor:"2,keyasint"`            // such as active+undersized+degraded
-	Epoch      osdmap.Epoch   `cbor:"3,keyasint"`            // of the primary's map
-	Interval   osdmap.Epoch   `cbor:"4,keyasint"`            // first epoch of the interval
-	Up         []osdmap.OSDID `cbor:"5,keyasint,omitempty"`  //
-	Acting     []osdmap.OSDID `cbor:"6,keyasint,omitempty"`  // the first one is the primary
-	Version    PGVersion      `cbor:"7,keyasint,omitzero"`   // of the last write
-	Clean      osdmap.Epoch   `cbor:"8,keyasint"`            // last_epoch_clean: maps before it are not needed for this PG
-	Objects    uint64         `cbor:"9,keyasint,omitzero"`   //
-	Bytes      uint64         `cbor:"10,keyasint,omitzero"`  //
-	Degraded   uint64         `cbor:"11,keyasint,omitzero"`  // copies of objects that are missing
-	Misplaced  uint64         `cbor:"12,keyasint,omitzero"`  // copies on other OSDs than CRUSH maps them to
-	Unfound    uint64         `cbor:"13,keyasint,omitzero"`  // objects whose newest version no reachable OSD has
-	Damaged    uint64         `cbor:"14,keyasint,omitzero"`  // objects that scrub found inconsistent
-	ReadOps    uint64         `cbor:"15,keyasint,omitzero"`  // operations since this run began
-	ReadBytes  uint64         `cbor:"16,keyasint,omitzero"`  // since this run began
-	WriteOps   uint64         `cbor:"17,keyasint,omitzero"`  // since this run began
-	WriteBytes uint64         `cbor:"18,keyasint,omitzero"`  // since this run began
-	Recovered  uint64         `cbor:"19,keyasint,omitzero"`  // bytes copied to OSDs that lacked them, since this run began
-	ToRecover  uint64         `cbor:"20,keyasint,omitzero"`  // known bytes that are still to be copied
-	Cause      string         `cbor:"21,keyasint,omitempty"` // change of the osdmap because of which data moves
-	Blocked    []osdmap.OSDID `cbor:"22,keyasint,omitempty"` // OSDs that peering waits for
-	Scrubbed   uint64         `cbor:"23,keyasint,omitzero"`  // time of the last scrub, in milliseconds since 1970
-	DeepScrub  uint64         `cbor:"24,keyasint,omitzero"`  // time of the last deep scrub, in milliseconds since 1970
-	Log        uint64         `cbor:"25,keyasint,omitzero"`  // entries in the log
-	Anew       []osdmap.OSDID `cbor:"26,keyasint,omitempty"` // OSDs whose copy could not be read, and is being replaced
-	Uncounted  bool           `cbor:"27,keyasint,omitzero"`  // Objects and Bytes are too low: the primary lacks some objects, or has not counted them since it leads
+	PG          PG             `cbor:"1,keyasint"`
+	State       string         `cbor:"2,keyasint"`            // such as active+undersized+degraded
+	Epoch       osdmap.Epoch   `cbor:"3,keyasint"`            // of the primary's map
+	Interval    osdmap.Epoch   `cbor:"4,keyasint"`            // first epoch of the interval
+	Up          []osdmap.OSDID `cbor:"5,keyasint,omitempty"`  //
+	Acting      []osdmap.OSDID `cbor:"6,keyasint,omitempty"`  // the first one is the primary
+	Version     PGVersion      `cbor:"7,keyasint,omitzero"`   // of the last write
+	Clean       osdmap.Epoch   `cbor:"8,keyasint"`            // last_epoch_clean: maps before it are not needed for this PG
+	Objects     uint64         `cbor:"9,keyasint,omitzero"`   //
+	Bytes       uint64         `cbor:"10,keyasint,omitzero"`  //
+	Degraded    uint64         `cbor:"11,keyasint,omitzero"`  // copies of objects that are missing
+	Misplaced   uint64         `cbor:"12,keyasint,omitzero"`  // copies on other OSDs than CRUSH maps them to
+	Unfound     uint64         `cbor:"13,keyasint,omitzero"`  // objects whose newest version no reachable OSD has
+	Damaged     uint64         `cbor:"14,keyasint,omitzero"`  // objects that scrub found inconsistent
+	ReadOps     uint64         `cbor:"15,keyasint,omitzero"`  // operations since this run began
+	ReadBytes   uint64         `cbor:"16,keyasint,omitzero"`  // since this run began
+	WriteOps    uint64         `cbor:"17,keyasint,omitzero"`  // since this run began
+	WriteBytes  uint64         `cbor:"18,keyasint,omitzero"`  // since this run began
+	Recovered   uint64         `cbor:"19,keyasint,omitzero"`  // bytes copied to OSDs that lacked them, since this run began
+	ToRecover   uint64         `cbor:"20,keyasint,omitzero"`  // known bytes that are still to be copied
+	Cause       string         `cbor:"21,keyasint,omitempty"` // change of the osdmap because of which data moves
+	Blocked     []osdmap.OSDID `cbor:"22,keyasint,omitempty"` // OSDs that peering waits for
+	Scrubbed    uint64         `cbor:"23,keyasint,omitzero"`  // time of the last scrub, in milliseconds since 1970
+	DeepScrub   uint64         `cbor:"24,keyasint,omitzero"`  // time of the last deep scrub, in milliseconds since 1970
+	Log         uint64         `cbor:"25,keyasint,omitzero"`  // entries in the log
+	Anew        []osdmap.OSDID `cbor:"26,keyasint,omitempty"` // OSDs whose copy could not be read, and is being replaced
+	Uncounted   bool           `cbor:"27,keyasint,omitzero"`  // Objects and Bytes are too low: the primary lacks some objects, or has not counted them since it leads
+	Unconfirmed []osdmap.OSDID `cbor:"28,keyasint,omitempty"` // the PG is down because the logs of these OSDs do not suffice after an unclean stop
 }
 
 // Equal reports whether two PGStats are the same. An OSD compares those of each PG every second, so this must be quick.
@@ -213,7 +214,7 @@ func (s *PGStat) Equal(o *PGStat) bool {
 		s.Recovered == o.Recovered && s.ToRecover == o.ToRecover && s.Cause == o.Cause && s.Scrubbed == o.Scrubbed &&
 		s.DeepScrub == o.DeepScrub && s.Log == o.Log && slices.Equal(s.Up, o.Up) && slices.Equal(s.Acting, o.Acting) &&
 		slices.Equal(s.Blocked, o.Blocked) && slices.Equal(s.Anew, o.Anew) &&
-		s.Uncounted == o.Uncounted
+		s.Uncounted == o.Uncounted && slices.Equal(s.Unconfirmed, o.Unconfirmed)
 }
 
 // BeaconReply is the answer to a Beacon.

@@ -62,6 +62,8 @@ type PGInfo struct {
 	BeingRemoved bool         `cbor:"21,keyasint,omitzero"`  // its objects are being deleted
 	Damaged      bool         `cbor:"22,keyasint,omitzero"`  // the copy could not be read, and is being replaced: until then it does not count for past intervals
 	Unsure       bool         `cbor:"23,keyasint,omitzero"`  // its store may have lost objects; only in messages
+	Confirmed    uint64       `cbor:"24,keyasint,omitzero"`  // the store's count of unclean stops when peering last confirmed the log; only in the store
+	Unconfirmed  bool         `cbor:"25,keyasint,omitzero"`  // its store has stopped uncleanly since, so its newest writes may be lost; only in messages
 }
 
 // PGBound is the time for which a run may still use a lease.

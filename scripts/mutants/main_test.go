@@ -57,7 +57,7 @@ func (m *mutant) scriptFile() string {
 // hazards returns the hazards of the table. H33 is missing, since it needs a placement group that splits.
 func hazards() []string {
 	var all []string
-	for n := 1; n <= 44; n++ {
+	for n := 1; n <= 45; n++ {
 		if n != 33 {
 			all = append(all, fmt.Sprintf("H%d", n))
 		}

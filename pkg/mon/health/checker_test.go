@@ -151,6 +151,11 @@ var checkCases = []struct {
 		[]string{"WARN PG_AVAILABILITY 1: 1 PG does not serve clients"}, []string{"pg 1.1 of data is peering, acting [osd.1 osd.2 osd.3]\n", "zeph pg query 1.1", "wait some seconds"}},
 	{"PG down", func(c *cluster) { c.Down(3); c.PGs[1].State, c.PGs[1].Blocked = "down", []osdmap.OSDID{3} },
 		[]string{"ERR PG_AVAILABILITY 1: 1 PG does not serve clients", "WARN OSD_DOWN 1: osd.3 (host h3) is down"}, []string{"start the OSDs that they wait for: osd.3"}},
+	{"PG needs a second log", func(c *cluster) {
+		c.Down(2, 3)
+		c.PGs[1].State, c.PGs[1].Blocked, c.PGs[1].Unconfirmed = "down", []osdmap.OSDID{2, 3}, []osdmap.OSDID{1}
+	}, []string{"ERR PG_AVAILABILITY 1: 1 PG does not serve clients", "WARN OSD_DOWN 2: 2 OSDs are down: osd.2, osd.3"},
+		[]string{"waits for osd.2, osd.3: osd.1 stopped uncleanly", "zeph osd lost ID"}},
 	{"PG below min_size", func(c *cluster) { c.Down(2, 3); c.PGs[1].State = "peered" },
 		[]string{"WARN OSD_DOWN 2: 2 OSDs are down: osd.2, osd.3", "WARN PG_AVAILABILITY 1: 1 PG does not serve clients"}, []string{"it has 1 copy, and min_size is 2"}},
 	{name: "PG not reported yet", setup: func(c *cluster) { delete(c.Beacons, 0) }},

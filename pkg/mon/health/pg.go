@@ -34,7 +34,7 @@ func checkAvailability(v *soft.View, pgs []pgWithState) *status.Check {
 	c := &status.Check{Code: "PG_AVAILABILITY", Severity: status.Warn, Why: "clients wait until these PGs serve again"}
 	tooFew, agreeing := 0, 0
 	waiting := len(v.Unreported()) > 0
-	look := ""
+	look, unconfirmed := "", false
 	var needed []osdmap.OSDID
 	var d details
 	for _, one := range pgs {
@@ -54,6 +54,7 @@ func checkAvailability(v *soft.View, pgs []pgWithState) *status.Check {
 		p := v.PGs[pg]
 		if p != nil {
 			needed = append(needed, p.Blocked...)
+			unconfirmed = unconfirmed || len(p.Unconfirmed) > 0
 		}
 		if look == "" && answers(v, pg) {
 			look = fmt.Sprintf("zeph pg query %v", pg)
@@ -64,6 +65,10 @@ func checkAvailability(v *soft.View, pgs []pgWithState) *status.Check {
 		text, mapping := pgText(v, pool, pg, state)
 		if p != nil && len(p.Blocked) > 0 {
 			text += ", waits for " + status.OSDNames(p.Blocked)
+		}
+		if p != nil && len(p.Unconfirmed) > 0 {
+			text += fmt.Sprintf(": %s stopped uncleanly and may have lost its newest writes, so a second replica must confirm its log",
+				status.OSDNames(p.Unconfirmed))
 		}
 		if status.HasState(state, "peered") && len(mapping.Acting) < int(pool.MinSize) {
 			text += fmt.Sprintf(": it has %s, and min_size is %d", status.CopiesText(uint64(len(mapping.Acting))), pool.MinSize)
@@ -86,6 +91,9 @@ func checkAvailability(v *soft.View, pgs []pgWithState) *status.Check {
 		c.Next = append(c.Next, "start the OSDs that they wait for: "+status.OSDNames(needed))
 	default:
 		c.Next = append(c.Next, startDown(v, ""))
+	}
+	if unconfirmed {
+		c.Next = append(c.Next, "if those OSDs are gone permanently, accept the unconfirmed logs: zeph osd lost ID, for each of them")
 	}
 	return c
 }

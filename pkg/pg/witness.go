@@ -1,0 +1,83 @@
+package pg
+
+import (
+	"zeph/pkg/osdmap"
+	"zeph/pkg/wire"
+)
+
+// Every member of an interval has stored every write that was acknowledged in it, so one member is normally enough to
+// vouch for the interval (5.3).
+//
+// An unclean stop changes that (5.12, H45). A store cannot tell a corrupt end of its journal from a write that the crash
+// tore, so it drops both, and the replica may come back without its newest writes. Its log is unconfirmed until peering
+// has compared it with another. Of two unconfirmed logs at most one is short, as long as only one disk is faulty.
+
+// isUnconfirmed reports whether the store has stopped uncleanly since peering last confirmed this replica's log.
+func (c *localCopy) isUnconfirmed() bool { return c.info.Confirmed != c.cfg.UncleanStops }
+
+// confirm records that this replica has the authoritative log; the caller stores the info. A backfill target stays
+// unconfirmed until it is complete, because its log and its les do not count before that (5.5).
+func (c *localCopy) confirm() {
+	if !c.info.Incomplete {
+		c.info.Confirmed = c.cfg.UncleanStops
+	}
+}
+
+// witnesses are the members of a past interval, by what they can contribute. Lost members are left out.
+type witnesses struct {
+	confirmed   bool           // a member with a confirmed log has replied
+	expected    bool           // a member is up and has not replied yet
+	unconfirmed []osdmap.OSDID // members that have replied with an unconfirmed log
+	down        []osdmap.OSDID // members that may return
+	silent      []osdmap.OSDID // the members that are down, and those that are corrupt and so know nothing (5.11)
+}
+
+// witnessesOf classifies the members of a past interval.
+func (g *group) witnessesOf(iv *wire.PGInterval) witnesses {
+	var w witnesses
+	for _, m := range iv.Acting {
+		replied, unconfirmed := g.replyOf(m)
+		switch {
+		case g.isDamagedAt(m.OSD):
+			if !isLost(g.m, m, iv.First) {
+				w.silent = append(w.silent, m.OSD)
+			}
+		case replied && unconfirmed:
+			w.unconfirmed = append(w.unconfirmed, m.OSD)
+		case replied:
+			w.confirmed = true
+		case isUpOnSameStore(g.m, m):
+			w.expected = true
+		case !isLost(g.m, m, iv.First):
+			w.down, w.silent = append(w.down, m.OSD), append(w.silent, m.OSD)
+		}
+	}
+	return w
+}
+
+// replyOf reports whether the primary has the info of a member, and whether the member's log is unconfirmed.
+func (g *group) replyOf(m wire.PGMember) (replied, unconfirmed bool) {
+	if m.OSD == g.cfg.OSD && m.Store == g.cfg.Store {
+		return true, g.own.isUnconfirmed()
+	}
+	q := g.peerOf(m.OSD)
+	if q == nil || q.store != m.Store || q.info == nil {
+		return false, false
+	}
+	return true, q.info.Unconfirmed
+}
+
+// suffice reports whether one of the replies is sure to contain every write that was acknowledged in the interval.
+func (w witnesses) suffice() bool { return w.confirmed || len(w.unconfirmed) >= 2 }
+
+// awaited returns the members of which one must return before peering can continue. An unconfirmed log has to do if no
+// other member can ever reply.
+func (w witnesses) awaited() []osdmap.OSDID {
+	switch {
+	case w.suffice() || w.expected:
+		return nil
+	case len(w.unconfirmed) > 0:
+		return w.down
+	}
+	return w.silent
+}
