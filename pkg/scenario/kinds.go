@@ -16,6 +16,7 @@ var Kinds = []Kind{
 	{Name: "atlas", Where: onlySim, Doc: "every copy of a placement group is damaged, each in another object"},
 	{Name: "away", Where: onlySim, Doc: "an OSD is down while the map goes through many epochs"},
 	{Name: "bereave", Where: onlySim, Doc: "an OSD gets an empty disk while all others with a copy are down"},
+	{Name: "blackout", Where: onlySim, Doc: "all OSDs crash at once, one disk loses its newest durable transactions, and they restart one by one"},
 	{Name: "block", Where: notInContainers, Doc: "a firewall blocks one port of an OSD: it gets no data from other OSDs, or from clients, but answers pings"},
 	{Name: "choke", Where: notInContainers, Doc: "the send queues of an OSD are full for a while"},
 	{Name: "churn", Where: everywhere, Doc: "operators move OSDs between hosts and change their CRUSH weights"},

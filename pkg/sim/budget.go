@@ -25,6 +25,7 @@ func (c *Cluster) loseOSD(from int) {
 		if id := (from + i) % len(c.osds); c.canLose(id) {
 			c.lost, c.gone[id] = id, true
 			c.osds[id].Crash(true)
+			c.giveUpIfAwaited(id)
 			return
 		}
 	}
@@ -44,6 +45,28 @@ func (st *striker) gone() {
 	c.lost, c.gone[id] = id, true
 	c.osds[id].Crash(true)
 	st.after(0, 3*time.Second, func() { c.operator.command(nil, "osd out", "id", strconv.Itoa(id)) })
+	c.giveUpIfAwaited(id)
+}
+
+// giveUpIfAwaited marks an OSD that is gone as lost when a PG needs it as a second witness (protocol 5.12), as health
+// advises. Operators do not mark it lost for any other reason, so the checkers notice a PG that waits without need.
+func (c *Cluster) giveUpIfAwaited(id int) {
+	c.w.After(time.Second, func() {
+		if slices.ContainsFunc(c.allPGs(), func(pgid osdmap.PGID) bool { return c.awaitsSecondWitness(pgid, osdmap.OSDID(id)) }) {
+			c.operator.command(nil, "osd lost", "id", strconv.Itoa(id), "yes", "true")
+		}
+		c.giveUpIfAwaited(id)
+	})
+}
+
+// awaitsSecondWitness reports whether a PG is down because of an unconfirmed log, and waits for this OSD alone.
+func (c *Cluster) awaitsSecondWitness(pgid osdmap.PGID, id osdmap.OSDID) bool {
+	primary := c.osdCore(c.mapping(pgid).ActingPrimary)
+	if primary == nil || primary.PG(pgid) == nil || primary.PG(pgid).IsActive() {
+		return false
+	}
+	q := primary.PG(pgid).Query()
+	return len(q.Unconfirmed) > 0 && slices.Equal(q.Blocked, []osdmap.OSDID{id})
 }
 
 // canLose reports whether an OSD may go away for good. All copies that were destroyed before must have been restored.

@@ -12,20 +12,21 @@ import (
 // disk is the store of a node, with the time that commits take. Transactions that arrive during one commit make up
 // the next. The disk outlives the process; what was not durable does not.
 type disk struct {
-	n           *Node
-	store       *mem.Store
-	queued      []core.Submit // not taken by the store yet
-	outcomes    []*outcome    // of all transactions whose outcome the core does not have yet, in the order of Submit
-	committing  bool
-	commitBegan time.Duration // when the present commit began
-	stuck       bool
-	slow        time.Duration // added to each commit
-	onResume    []func()      // called when the disk and the process run again
-	crashes     int           // number of crashes of the process so far
-	failed      bool          // it reported an error, so the process ends
-	decayed     bool          // its records of some PG are damaged
-	stale       bool          // it has an older state, or is a copy
-	home        *Node         // the node where a core last served from it, or where it was created
+	n            *Node
+	store        *mem.Store
+	queued       []core.Submit // not taken by the store yet
+	outcomes     []*outcome    // of all transactions whose outcome the core does not have yet, in the order of Submit
+	committing   bool
+	commitBegan  time.Duration // when the present commit began
+	stuck        bool
+	slow         time.Duration // added to each commit
+	onResume     []func()      // called when the disk and the process run again
+	crashes      int           // number of crashes of the process so far
+	uncleanStops uint64        // see store.Stats
+	failed       bool          // it reported an error, so the process ends
+	decayed      bool          // its records of some PG are damaged
+	stale        bool          // it has an older state, or is a copy
+	home         *Node         // the node where a core last served from it, or where it was created
 }
 
 // outcome is the outcome of a submitted transaction.
@@ -152,6 +153,7 @@ func (d *disk) sendStats(proc *process) {
 // stats returns the statistics of the store, with the duration of the present commit.
 func (d *disk) stats() store.Stats {
 	s := d.store.Stats()
+	s.UncleanStops = d.uncleanStops
 	if d.committing {
 		s.Stalled = d.n.w.now - d.commitBegan
 	}
@@ -160,19 +162,35 @@ func (d *disk) stats() store.Stats {
 
 // Stick makes the node's disk hang until Unstick.
 func (n *Node) Stick() {
-	n.disk.stuck = true
+	n.disk.stuck, n.fault().stuck = true, true
 	n.w.Note(n.name, "disk", "stuck")
 }
 
 // Unstick makes the node's disk work again.
 func (n *Node) Unstick() {
 	n.disk.stuck = false
+	n.faults.edit(func(f *nodeFaults) { f.stuck = false })
 	n.w.Note(n.name, "disk", "moves")
 	n.disk.resume()
 }
 
-// SlowDisk adds d to the duration of each commit.
+// SlowDisk adds d to the duration of each commit; 0 ends that.
 func (n *Node) SlowDisk(d time.Duration) {
+	if n.fault().slow = d; d == 0 {
+		n.faults.edit(func(f *nodeFaults) { f.slow = 0 })
+	}
+	n.setSlow(d)
+}
+
+func (n *Node) setSlow(d time.Duration) {
 	n.disk.slow = d
 	n.w.Note(n.name, "disk", "slower by "+d.String())
+}
+
+// limitDisk limits the size of the disk; 0 ends all limits.
+func (n *Node) limitDisk(size uint64) {
+	if n.fault().size = size; size == 0 {
+		n.faults.edit(func(f *nodeFaults) { f.size = 0 })
+	}
+	n.Store().SetSize(size)
 }

@@ -25,6 +25,7 @@
 //	node.go, disk.go, log.go         machines, their disks, and the replicated log of the monitors
 //	link.go, session.go, message.go  connections; index.go finds them
 //	link_faults.go, queue_full.go    what may happen to messages
+//	overlap.go                       several faults on one link or node, each with its own end
 //	cluster.go, pools.go             the cluster; pg_state.go has the state of its placement groups
 //	client.go, op.go, commands.go    operations of clients, and commands of operators
 //	keys.go, tenants.go              how nodes prove who they are; clients with few permissions

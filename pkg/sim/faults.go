@@ -46,6 +46,7 @@ var strikeFuncs = map[string]func(*striker){
 	"atlas":    (*striker).atlas,
 	"away":     (*striker).away,
 	"bereave":  (*striker).bereave,
+	"blackout": (*striker).blackout,
 	"block":    (*striker).block,
 	"choke":    (*striker).choke,
 	"churn":    (*striker).churn,
@@ -107,6 +108,15 @@ func (st *striker) runHasFault(kinds ...string) bool {
 // drawOSD draws an OSD.
 func (st *striker) drawOSD() *Node { return st.c.osds[st.rand.IntN(len(st.c.osds))] }
 
+// drawOtherOSD picks an OSD other than o, unless there is no other.
+func (st *striker) drawOtherOSD(o *Node) *Node {
+	for {
+		if other := st.drawOSD(); other != o || len(st.c.osds) == 1 {
+			return other
+		}
+	}
+}
+
 // chance returns true with a probability in percent.
 func (st *striker) chance(percent int) bool { return st.rand.IntN(100) < percent }
 
@@ -114,6 +124,9 @@ func (st *striker) chance(percent int) bool { return st.rand.IntN(100) < percent
 func (st *striker) after(lo, hi time.Duration, do func()) {
 	st.c.w.After(drawDuration(st.rand, lo, hi), func() { st.recording(do) })
 }
+
+// injectFor calls do, and after a random time from lo to hi ends the faults that it has injected.
+func (st *striker) injectFor(lo, hi time.Duration, do func()) { st.after(lo, hi, st.c.w.inject(do)) }
 
 // kill crashes a node, and restarts it after a random time.
 func (st *striker) kill(o *Node, lo, hi time.Duration) {
@@ -157,7 +170,8 @@ func (st *striker) stop() {
 }
 
 func (st *striker) double() {
-	a, b := st.drawOSD(), st.drawOSD()
+	a := st.drawOSD()
+	b := st.drawOtherOSD(a)
 	lo, hi := st.drawDowntime()
 	st.kill(a, lo, hi)
 	st.after(0, time.Second, func() { st.kill(b, lo, hi) })
@@ -177,37 +191,25 @@ func (st *striker) flap() {
 	st.after(300*time.Millisecond, time.Second, func() { st.kill(o, 20*time.Millisecond, 300*time.Millisecond) })
 }
 
-func (st *striker) pause() {
-	o := st.drawOSD()
-	o.Pause()
-	st.after(100*time.Millisecond, 6*time.Second, o.Resume)
-}
+func (st *striker) pause() { st.injectFor(100*time.Millisecond, 6*time.Second, st.drawOSD().Pause) }
 
-func (st *striker) hang() {
-	o := st.drawOSD()
-	o.Hang()
-	st.after(500*time.Millisecond, 5*time.Second, o.Resume)
-}
+func (st *striker) hang() { st.injectFor(500*time.Millisecond, 5*time.Second, st.drawOSD().Hang) }
 
 func (st *striker) disk() {
 	o := st.drawOSD()
 	if st.chance(50) {
-		o.Stick()
-		st.after(200*time.Millisecond, 5*time.Second, o.Unstick)
+		st.injectFor(200*time.Millisecond, 5*time.Second, o.Stick)
 		return
 	}
-	o.SlowDisk(drawDuration(st.rand, 2*time.Millisecond, 300*time.Millisecond))
-	st.after(time.Second, 8*time.Second, func() { o.SlowDisk(0) })
+	st.injectFor(time.Second, 8*time.Second, func() { o.SlowDisk(drawDuration(st.rand, 2*time.Millisecond, 300*time.Millisecond)) })
 }
 
 // full shrinks a disk until it is nearly full, full, or holds more than its size.
 func (st *striker) full() {
 	o := st.drawOSD()
-	o.disk.store.SetSize(o.disk.store.Stats().Used * 100 / uint64(80+st.rand.IntN(25)))
-	st.c.w.Note(o.name, "disk", "is full")
-	st.after(time.Second, 8*time.Second, func() {
-		o.disk.store.SetSize(0)
-		st.c.w.Note(o.name, "disk", "has space")
+	st.injectFor(time.Second, 8*time.Second, func() {
+		o.limitDisk(o.Store().Stats().Used * 100 / uint64(80+st.rand.IntN(25)))
+		st.c.w.Note(o.name, "disk", "is full")
 	})
 }
 
@@ -218,9 +220,10 @@ func (st *striker) reset() {
 }
 
 func (st *striker) delay() {
-	a, b := st.drawOSD(), st.drawOSD()
-	st.c.w.Delay(a, b, drawDuration(st.rand, 5*time.Millisecond, 1500*time.Millisecond))
-	st.after(500*time.Millisecond, 5*time.Second, func() { st.c.w.Heal(a, b) })
+	a := st.drawOSD()
+	b := st.drawOtherOSD(a)
+	by := drawDuration(st.rand, 5*time.Millisecond, 1500*time.Millisecond)
+	st.injectFor(500*time.Millisecond, 5*time.Second, func() { st.c.w.Delay(a, b, by) })
 }
 
 // splitOSDs draws some of the OSDs, and also returns the others.
@@ -237,24 +240,19 @@ func (st *striker) splitOSDs() (in, rest []*Node) {
 
 // cutBetween cuts messages from one group of nodes to another, or in both directions, for a random time.
 func (st *striker) cutBetween(from, to []*Node, both bool, lo, hi time.Duration) {
-	w := st.c.w
-	for _, a := range from {
-		for _, b := range to {
-			if a == b {
-				continue
-			}
-			w.Cut(a, b, wire.AllClasses)
-			if both {
-				w.Cut(b, a, wire.AllClasses)
-			}
-		}
-	}
-	st.after(lo, hi, func() {
-		for _, a := range from {
-			for _, b := range to {
-				w.Heal(a, b)
-				w.Heal(b, a)
-			}
+	st.injectFor(lo, hi, func() { eachLink(from, to, both, st.c.w.partition) })
+}
+
+// partition stops all messages from one node to another.
+func (w *World) partition(from, to *Node) { w.Cut(from, to, wire.AllClasses) }
+
+// eachLink calls do for the link from each node of one group to each other node of a second one, and if both is set,
+// for the link back.
+func eachLink(from, to []*Node, both bool, do func(from, to *Node)) {
+	eachPair(from, to, func(a, b *Node) {
+		do(a, b)
+		if both {
+			do(b, a)
 		}
 	})
 }
@@ -273,7 +271,7 @@ func (st *striker) cut() {
 	case 3: // the other OSDs from one
 		st.cutBetween(st.c.osds, []*Node{o}, both, lo, hi)
 	case 4: // two OSDs
-		st.cutBetween([]*Node{o}, []*Node{st.drawOSD()}, both, lo, hi)
+		st.cutBetween([]*Node{o}, []*Node{st.drawOtherOSD(o)}, both, lo, hi)
 	default: // two groups of OSDs
 		a, b := st.splitOSDs()
 		st.cutBetween(a, b, both, lo, hi)
@@ -288,8 +286,8 @@ func (st *striker) mute() {
 		return
 	}
 	from, to := acting[0], acting[1+st.rand.IntN(len(acting)-1)]
-	st.c.w.Cut(from, to, wire.AllClasses&^wire.Classes(0).With(wire.Heartbeat))
-	st.after(500*time.Millisecond, 15*time.Second, func() { st.c.w.Heal(from, to) })
+	classes := wire.AllClasses &^ wire.Classes(0).With(wire.Heartbeat)
+	st.injectFor(500*time.Millisecond, 15*time.Second, func() { st.c.w.Cut(from, to, classes) })
 }
 
 func (st *striker) refuse() {
@@ -297,25 +295,14 @@ func (st *striker) refuse() {
 	o := st.drawOSD()
 	var others []*Node
 	if st.chance(50) {
-		others = []*Node{st.drawOSD()}
+		others = []*Node{st.drawOtherOSD(o)}
 	} else {
 		others = st.c.osds
 		if st.chance(50) {
 			others = append(append([]*Node(nil), others...), st.c.mons...)
 		}
 	}
-	for _, b := range others {
-		if b != o {
-			w.Refuse(o, b)
-			w.Refuse(b, o)
-		}
-	}
-	st.after(200*time.Millisecond, 6*time.Second, func() {
-		for _, b := range others {
-			w.Heal(o, b)
-			w.Heal(b, o)
-		}
-	})
+	st.injectFor(200*time.Millisecond, 6*time.Second, func() { eachLink([]*Node{o}, others, true, w.Refuse) })
 }
 
 func (st *striker) mon() {
@@ -328,13 +315,11 @@ func (st *striker) mon() {
 	case 0:
 		st.kill(m, lo, hi)
 	case 1:
-		m.Pause()
-		st.after(lo, hi, m.Resume)
+		st.injectFor(lo, hi, m.Pause)
 	case 2:
 		st.cutBetween([]*Node{m}, st.c.mons, st.chance(70), lo, hi)
 	case 3:
-		m.StickLog(true)
-		st.after(lo, hi, func() { m.StickLog(false) })
+		st.injectFor(lo, hi, func() { m.StickLog(true) })
 	default:
 		st.c.log.elect(nil)
 	}
@@ -445,7 +430,7 @@ func (st *striker) endFaults() {
 		o.onEvent = nil
 		o.Unstick()
 		o.SlowDisk(0)
-		o.Store().SetSize(0)
+		o.limitDisk(0)
 		o.Resume()
 		c.restart(o)
 		if name := strconv.Itoa(id); id == c.lost {

@@ -3,8 +3,6 @@ package sim
 import (
 	"slices"
 	"time"
-
-	"zeph/pkg/wire"
 )
 
 // pair cuts a primary off together with one of its replicas, and has both marked down. These two alone are enough
@@ -29,31 +27,15 @@ func (st *striker) turn() {
 		return
 	}
 	first := acting[0]
-	others := st.allExcept(first)
-	for _, o := range others {
-		st.c.w.Cut(first, o, wire.AllClasses)
-		st.c.w.Cut(o, first, wire.AllClasses)
-	}
-	heal := func() {
-		for _, o := range others {
-			st.c.w.Heal(first, o)
-			st.c.w.Heal(o, first)
-		}
-	}
+	heal := st.c.w.inject(func() { eachLink([]*Node{first}, st.allExcept(first), true, st.c.w.partition) })
 	st.c.operator.command(nil, "osd down", "id", idOf(first))
-	turned := false
 	st.whenTrue(4*time.Second, func() bool { return st.activePrimary(pg) != nil && st.activePrimary(pg) != first }, func() {
-		turned = true
 		second := st.activePrimary(pg)
 		heal()
 		st.leaveOnlyClients(second, 2*time.Second, 8*time.Second)
 		st.c.operator.command(nil, "osd down", "id", idOf(second))
 	})
-	st.after(5*time.Second, 6*time.Second, func() {
-		if !turned {
-			heal()
-		}
-	})
+	st.after(5*time.Second, 6*time.Second, heal)
 }
 
 // relay cuts a primary off and has it marked out. Once a newcomer is in the acting set, the old members crash and
@@ -92,12 +74,9 @@ func (st *striker) straggle() {
 	p := acting[0]
 	lag := drawDuration(st.rand, 300*time.Millisecond, 2500*time.Millisecond)
 	back := st.chance(30)
-	for _, o := range acting[1:] {
-		st.c.w.Delay(p, o, lag)
-		if back {
-			st.c.w.Delay(o, p, lag)
-		}
-	}
+	heal := st.c.w.inject(func() {
+		eachLink(acting[:1], acting[1:], back, func(from, to *Node) { st.c.w.Delay(from, to, lag) })
+	})
 	st.after(lag/8, lag/2, func() {
 		st.cutBetween([]*Node{p}, st.c.mons, true, lag, 2*lag)
 		st.c.operator.command(nil, "osd down", "id", idOf(p))
@@ -109,12 +88,7 @@ func (st *striker) straggle() {
 			}
 		})
 	}
-	st.after(2*lag, 3*lag, func() {
-		for _, o := range acting[1:] {
-			st.c.w.Heal(p, o)
-			st.c.w.Heal(o, p)
-		}
-	})
+	st.after(2*lag, 3*lag, heal)
 }
 
 // bereave gives an OSD an empty disk, while all other OSDs with a copy are down and out. What is left are newcomers

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"zeph/pkg/scenario"
+	"zeph/pkg/store/mem"
 )
 
 // lie gives a crashed OSD an older state of its disk, under the same id. That happens when a disk reports writes as
@@ -29,12 +30,62 @@ func (st *striker) lie() {
 		}
 		c.mayDestroy = false
 		o.Crash(st.chance(50))
-		c.watchStaleDisk(id)
-		d.store, d.stale = old, true
-		clear(c.copies.records[id])
-		c.w.Note(o.name, "disk", "is as it was "+ago.String()+" ago")
+		c.rollBack(id, old, ago)
 		st.after(20*time.Millisecond, 3*time.Second, func() { c.restart(o) })
 	})
+}
+
+// blackout crashes all OSDs at once, and one disk loses its newest durable transactions, as when the end of its journal is
+// corrupt. The OSDs restart one by one, and often the faulty one is first. Some may have been down before. Nothing may be
+// lost, in any order of starts (protocol 5.12).
+func (st *striker) blackout() {
+	c := st.c
+	_, acting := st.drawActing()
+	if len(acting) < 2 || c.smallestMinSize() < 2 {
+		return
+	}
+	at := st.rand.IntN(len(acting))
+	faulty := acting[at]
+	id, d, old := slices.Index(c.osds, faulty), faulty.disk, faulty.Store().Clone()
+	ago := drawDuration(st.rand, time.Millisecond, pick(st.rand, 50*time.Millisecond, time.Second, 4*time.Second))
+	if other := acting[(at+1)%len(acting)]; st.chance(40) { // the lost writes then have one replica less
+		st.after(0, ago/2, func() {
+			if !st.faultsEnded {
+				other.Crash(false)
+			}
+		})
+	}
+	st.after(ago, ago, func() {
+		if st.faultsEnded {
+			return
+		}
+		power := st.chance(50)
+		for _, o := range c.osds {
+			o.Crash(power)
+		}
+		if faulty.disk == d && !c.gone[id] && c.canLose(id) {
+			c.mayDestroy = false
+			c.rollBack(id, old, ago)
+		}
+		first := pick(st.rand, faulty, faulty, st.drawOSD())
+		for _, o := range c.osds {
+			lo, hi := 200*time.Millisecond, 8*time.Second
+			if o == first {
+				lo, hi = 20*time.Millisecond, 200*time.Millisecond
+			}
+			st.after(lo, hi, func() { c.restart(o) })
+		}
+	})
+}
+
+// rollBack returns the disk of a stopped OSD to a state that it had while it was open.
+func (c *Cluster) rollBack(id int, old *mem.Store, ago time.Duration) {
+	o := c.osds[id]
+	old.SetSize(o.Store().Stats().Size)
+	o.disk.store, o.disk.stale = old, true
+	o.disk.uncleanStops++
+	clear(c.copies.records[id])
+	c.w.Note(o.name, "disk", "is as it was "+ago.String()+" ago")
 }
 
 // deceive exceeds the budget of faults: the power fails, and each disk comes back in an older state, each from
@@ -51,9 +102,7 @@ func (st *striker) deceive() {
 			c.mayDestroy = false
 			c.exceedBudget("all disks came back with an older state")
 			o.Crash(true)
-			d.store, d.stale = old, true
-			clear(c.copies.records[id])
-			c.w.Note(o.name, "disk", "is as it was "+ago.String()+" ago")
+			c.rollBack(id, old, ago)
 			st.after(20*time.Millisecond, 3*time.Second, func() { c.restart(o) })
 		})
 	}

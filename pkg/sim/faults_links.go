@@ -11,7 +11,8 @@ import (
 // link breaks and repairs a link again and again for some time, as with a cable that is about to fail (R12). It is
 // the link between two OSDs, or all links of one OSD.
 func (st *striker) link() {
-	a, b := []*Node{st.drawOSD()}, []*Node{st.drawOSD()}
+	a := []*Node{st.drawOSD()}
+	b := []*Node{st.drawOtherOSD(a[0])}
 	if st.chance(50) {
 		b = st.allExcept(a[0])
 	}
@@ -77,17 +78,7 @@ func (st *striker) block() {
 
 // alterLinks changes the links between a node and others, and heals them after a random time.
 func (st *striker) alterLinks(o *Node, others []*Node, lo, hi time.Duration, do func(w *World, other *Node)) {
-	w := st.c.w
-	others = slices.DeleteFunc(slices.Clone(others), func(other *Node) bool { return other == o })
-	for _, other := range others {
-		do(w, other)
-	}
-	st.after(lo, hi, func() {
-		for _, other := range others {
-			w.Heal(o, other)
-			w.Heal(other, o)
-		}
-	})
+	st.injectFor(lo, hi, func() { eachPair([]*Node{o}, others, func(_, other *Node) { do(st.c.w, other) }) })
 }
 
 // clientNodes returns the nodes of all clients.

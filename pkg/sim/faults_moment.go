@@ -31,7 +31,7 @@ func (st *striker) moment() {
 		}
 	}
 	st.after(12*time.Second, 12*time.Second, func() { over = true })
-	if other := st.drawOSD(); other != o {
+	if other := st.drawOtherOSD(o); other != o {
 		st.after(0, time.Second, func() { st.kill(other, 100*time.Millisecond, 2*time.Second) })
 	}
 }

@@ -29,23 +29,10 @@ func (st *striker) choke() {
 			to = append(to, cl.n)
 		}
 	default:
-		to = []*Node{st.drawOSD()}
+		to = []*Node{st.drawOtherOSD(from)}
 	}
 	back := st.chance(30)
-	for _, o := range to {
-		if o != from {
-			w.Choke(from, o)
-			if back {
-				w.Choke(o, from)
-			}
-		}
-	}
-	st.after(50*time.Millisecond, 4*time.Second, func() {
-		for _, o := range to {
-			w.Heal(from, o)
-			w.Heal(o, from)
-		}
-	})
+	st.injectFor(50*time.Millisecond, 4*time.Second, func() { eachLink([]*Node{from}, to, back, w.Choke) })
 }
 
 // late makes the timers of a node late, as when the processor is busy or the garbage collector runs.
@@ -54,8 +41,7 @@ func (st *striker) late() {
 	if st.chance(20) {
 		o = st.c.mons[st.rand.IntN(len(st.c.mons))]
 	}
-	o.LateTimers(drawDuration(st.rand, 10*time.Millisecond, 2*time.Second))
-	st.after(500*time.Millisecond, 6*time.Second, func() { o.LateTimers(0) })
+	st.injectFor(500*time.Millisecond, 6*time.Second, func() { o.LateTimers(drawDuration(st.rand, 10*time.Millisecond, 2*time.Second)) })
 }
 
 // wall sets the wall clock of a node. Nothing may depend on it.
@@ -73,8 +59,15 @@ func (st *striker) rate() {
 	st.drawOSD().SetRate(int64(st.rand.IntN(200_001)) - 100_000)
 }
 
-// LateTimers makes timers that the node sets from now on late, by a random time up to by.
+// LateTimers makes timers that the node sets from now on late, by a random time up to by; 0 ends that.
 func (n *Node) LateTimers(by time.Duration) {
+	if n.fault().late = by; by == 0 {
+		n.faults.edit(func(f *nodeFaults) { f.late = 0 })
+	}
+	n.setLate(by)
+}
+
+func (n *Node) setLate(by time.Duration) {
 	n.timerDelay = by
 	n.w.Note(n.name, "timers", "late by "+by.String())
 }

@@ -33,16 +33,7 @@ func (st *striker) leaveOnlyClients(p *Node, lo, hi time.Duration) {
 		st.cutBetween([]*Node{p}, others, true, lo, hi)
 		return
 	}
-	for _, o := range others {
-		st.c.w.Refuse(p, o)
-		st.c.w.Refuse(o, p)
-	}
-	st.after(lo, hi, func() {
-		for _, o := range others {
-			st.c.w.Heal(p, o)
-			st.c.w.Heal(o, p)
-		}
-	})
+	st.injectFor(lo, hi, func() { eachLink([]*Node{p}, others, true, st.c.w.Refuse) })
 }
 
 // acklag delays acknowledgements to a primary, then cuts its own messages off, and has it marked down.
@@ -53,11 +44,13 @@ func (st *striker) acklag() {
 	}
 	p := acting[0]
 	lag := drawDuration(st.rand, 300*time.Millisecond, 2500*time.Millisecond)
-	for _, o := range acting[1:] {
-		st.c.w.Delay(o, p, lag)
-	}
+	heal := st.c.w.inject(func() {
+		eachPair(acting[1:], acting[:1], func(from, to *Node) { st.c.w.Delay(from, to, lag) })
+	})
 	st.after(lag/2, 2*lag, func() {
-		st.cutBetween([]*Node{p}, st.allExcept(p), false, time.Second, 5*time.Second)
+		cutFor := drawDuration(st.rand, time.Second, 5*time.Second)
+		st.cutBetween([]*Node{p}, st.allExcept(p), false, cutFor, cutFor)
+		st.after(cutFor, cutFor, heal)
 		st.cutBetween(st.c.mons, []*Node{p}, false, time.Second, 5*time.Second) // so it does not receive the map that marks it down
 		st.c.operator.command(nil, "osd down", "id", idOf(p))
 	})

@@ -22,16 +22,9 @@ func (st *striker) replay() {
 // alterMessages changes for a while what happens to messages from a node to all others.
 func (st *striker) alterMessages(from *Node, what string, with func(*linkFaults)) {
 	w := st.c.w
-	for _, to := range w.nodes {
-		if to != from {
-			with(&w.linkFaults[from.index][to.index])
-		}
-	}
-	w.Note(from.name, what, "")
-	st.after(200*time.Millisecond, 6*time.Second, func() {
-		for _, to := range w.nodes {
-			w.Heal(from, to)
-		}
+	st.injectFor(200*time.Millisecond, 6*time.Second, func() {
+		eachPair([]*Node{from}, w.nodes, func(from, to *Node) { w.alterLink(from, to, with) })
+		w.Note(from.name, what, "")
 	})
 }
 

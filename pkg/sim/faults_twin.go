@@ -35,6 +35,7 @@ func (st *striker) twin() {
 		c.watchStaleDisk(id)
 		t := c.w.addTwin(o, c.osdSpec(id))
 		t.disk.store, t.disk.stale, t.disk.home = copied, true, o.disk.home
+		t.disk.uncleanStops = d.uncleanStops + 1 // the store was open when it was copied
 		t.Start()
 		st.after(500*time.Millisecond, 6*time.Second, func() { c.endTwin(id) })
 	})

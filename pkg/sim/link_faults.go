@@ -18,41 +18,64 @@ type linkFaults struct {
 	garble    int           // messages in a million that arrive truncated
 }
 
+// alterLink changes the link's layer for the current injection.
+func (w *World) alterLink(from, to *Node, do func(*linkFaults)) {
+	all := w.linkLayers[[2]*Node{from, to}]
+	if all == nil {
+		all = new(layers[linkFaults])
+		w.linkLayers[[2]*Node{from, to}] = all
+	}
+	do(all.of(w.injecting, func(linkFaults) { w.healTo(from, to, sumOfLinkFaults(*all)) }))
+	w.linkFaults[from.index][to.index] = sumOfLinkFaults(*all)
+}
+
 // Cut stops messages of some classes from one node to another. Hints are lost if all classes are cut.
 func (w *World) Cut(from, to *Node, classes wire.Classes) {
-	r := &w.linkFaults[from.index][to.index]
-	r.cut |= classes
-	r.loseHints = r.loseHints || classes == wire.AllClasses
+	w.alterLink(from, to, func(f *linkFaults) {
+		f.cut |= classes
+		f.loseHints = f.loseHints || classes == wire.AllClasses
+	})
 	w.Note(from.name, "cut", to.name)
 }
 
 // Shrink makes the link from one node to another lose large packets, as a wrong MTU does.
 func (w *World) Shrink(from, to *Node) {
-	w.linkFaults[from.index][to.index].shrink = true
+	w.alterLink(from, to, func(f *linkFaults) { f.shrink = true })
 	w.Note(from.name, "shrink", to.name)
 }
 
 // Refuse puts a firewall between two nodes that rejects: connections end, and new ones are refused.
 func (w *World) Refuse(from, to *Node) {
-	w.linkFaults[from.index][to.index].refuse = true
-	w.linkFaults[from.index][to.index].loseHints = true
+	w.alterLink(from, to, func(f *linkFaults) { f.refuse, f.loseHints = true, true })
 	w.Note(from.name, "refuse", to.name)
 	w.resetBetween(from, to)
 }
 
 // Delay makes all messages from one node to another take longer.
 func (w *World) Delay(from, to *Node, d time.Duration) {
-	w.linkFaults[from.index][to.index].delay = d
+	w.alterLink(from, to, func(f *linkFaults) { f.delay = d })
 	w.Note(from.name, "delay", to.name+" "+d.String())
 }
 
 // Heal ends all faults of the link from one node to another.
 func (w *World) Heal(from, to *Node) {
-	if w.linkFaults[from.index][to.index] == (linkFaults{}) {
+	if all := w.linkLayers[[2]*Node{from, to}]; all != nil {
+		*all = nil
+		w.healTo(from, to, linkFaults{})
+	}
+}
+
+// healTo leaves a link with the given faults, after others have ended.
+func (w *World) healTo(from, to *Node, rest linkFaults) {
+	if w.linkFaults[from.index][to.index] == rest {
 		return
 	}
-	w.linkFaults[from.index][to.index] = linkFaults{}
-	w.Note(from.name, "heal", to.name)
+	w.linkFaults[from.index][to.index] = rest
+	what := "heal"
+	if rest.cut != 0 || rest.refuse {
+		what = "partly heal"
+	}
+	w.Note(from.name, what, to.name)
 	w.resumePipes()
 }
 

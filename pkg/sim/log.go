@@ -373,6 +373,9 @@ func (m *member) change(e core.ChangeMembers) {
 
 // StickLog makes the disk of a monitor hang, or work again.
 func (n *Node) StickLog(stuck bool) {
+	if n.fault().logStuck = stuck; !stuck {
+		n.faults.edit(func(f *nodeFaults) { f.logStuck = false })
+	}
 	n.member.stuck = stuck
 	n.w.Note(n.name, "log disk", map[bool]string{true: "stuck", false: "moves"}[stuck])
 }

@@ -50,6 +50,7 @@ type Node struct {
 	silent     bool     // while it is down, attempts to connect time out instead of being refused
 	starts     int
 	rand       *core.Rand
+	faults     layers[nodeFaults]
 	paused     bool
 	hung       bool // the loop stands still, while the messenger still answers pings
 	hungSince  time.Duration
@@ -158,7 +159,8 @@ func (n *Node) Start() {
 		return
 	}
 	n.starts++
-	n.paused, n.hung, n.silent, n.exited = false, false, false, nil
+	n.silent, n.exited = false, nil
+	n.endStalls()
 	seed := n.rand.Uint64()
 	proc := &process{n: n, gid: wire.GID(core.RandFor(seed, "gid").Uint64() | 1), requests: make(map[core.Request]*call), index: newIndex(), tickets: newTickets(n)}
 	proc.event = proc.takeTurn
@@ -186,6 +188,14 @@ func (n *Node) Start() {
 // Crash kills the process. With power the machine loses power, too: connections are not refused, and peers are not
 // told that the old ones ended.
 func (n *Node) Crash(power bool) {
+	if n.process != nil && n.disk != nil {
+		n.disk.uncleanStops++
+	}
+	n.endProcess(power)
+}
+
+// endProcess ends the process, whether it was killed or has exited.
+func (n *Node) endProcess(power bool) {
 	proc := n.process
 	if proc == nil {
 		return
@@ -195,7 +205,8 @@ func (n *Node) Crash(power bool) {
 		what = "power cut"
 	}
 	n.w.Note(n.name, what, "")
-	n.process, n.silent, n.paused, n.hung = nil, power, false, false
+	n.process, n.silent = nil, power
+	n.endStalls()
 	for _, s := range proc.sessions {
 		s.abandon(proc, !power)
 	}
@@ -215,20 +226,36 @@ func (n *Node) Wipe() {
 
 // Pause stops the process as SIGSTOP does.
 func (n *Node) Pause() {
-	n.paused = true
+	n.paused, n.fault().paused = true, true
 	n.w.Note(n.name, "pause", "")
 }
 
 // Hang stops the loop, while the messenger still answers pings.
 func (n *Node) Hang() {
-	n.hung, n.hungSince = true, n.w.now
+	if !n.hung {
+		n.hungSince = n.w.now
+	}
+	n.hung, n.fault().hung = true, true
 	n.w.Note(n.name, "hang", "")
 }
 
 // Resume continues a paused or hung process.
 func (n *Node) Resume() {
+	n.endStalls()
+	n.wake()
+}
+
+// endStalls ends every pause and hang of the process.
+func (n *Node) endStalls() {
 	n.paused, n.hung = false, false
-	n.w.Note(n.name, "resume", "")
+	n.faults.edit(func(f *nodeFaults) { f.paused, f.hung = false, false })
+}
+
+// wake continues what a pause or hang has held up, unless another one still does.
+func (n *Node) wake() {
+	if !n.paused && !n.hung {
+		n.w.Note(n.name, "resume", "")
+	}
 	if n.disk != nil {
 		n.disk.resume()
 	}
@@ -353,7 +380,11 @@ func (proc *process) exit(err error) {
 		text = err.Error()
 	}
 	n.w.trace.begin(n.w.now, n.name, "exit").text("text", text).end(nil)
-	n.Crash(false)
+	if err != nil {
+		n.Crash(false)
+	} else {
+		n.endProcess(false)
+	}
 	n.exited = err
 	if n.w.onExit != nil {
 		n.w.onExit(n, err)

@@ -38,7 +38,7 @@ func (proc *process) drawSendRefused(e *core.Send) bool {
 
 // Choke makes the queues from one node to another full, most of the time, until Heal.
 func (w *World) Choke(from, to *Node) {
-	w.linkFaults[from.index][to.index].queueFull = true
+	w.alterLink(from, to, func(f *linkFaults) { f.queueFull = true })
 	w.Note(from.name, "choke", to.name)
 }
 

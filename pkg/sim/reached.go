@@ -16,6 +16,7 @@ var Rare = []string{
 	"pg stray is removed",
 	"pg takes over a log that reaches further back",
 	"pg undoes divergent entries",
+	"pg waits for a second log after an unclean stop",
 	"pg waits for an older lease to run out",
 }
 

@@ -8,7 +8,7 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// staleDisk is a disk with an older state than its OSD expects. Nothing may be lost as long as at least one OSD
+// staleDisk is a copy of an OSD's disk from which a second daemon runs. Nothing may be lost as long as at least one OSD
 // that had all of a placement group's data is up besides it. Otherwise the placement group relies on the old state,
 // and no running OSD has the writes after it. That is beyond the budget of faults (protocol 18).
 type staleDisk struct {

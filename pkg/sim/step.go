@@ -30,27 +30,21 @@ var stepFuncs = map[string]stepFunc{
 	"cut":    onLinks(func(w *World, _ *scenario.Step, a, b *Node) { w.Cut(a, b, wire.AllClasses) }),
 	"delay":  onLinks(func(w *World, s *scenario.Step, a, b *Node) { w.Delay(a, b, s.By) }),
 	"fill":   (*striker).fill,
-	"hang":   onNodes(func(_ *striker, _ *scenario.Step, o *Node) { o.Hang() }, resumeNode),
+	"hang":   faultOnNodes(func(_ *scenario.Step, o *Node) { o.Hang() }),
 	"heal":   once(func(st *striker, _ *scenario.Step) { st.c.w.HealAll() }),
 	"kill":   onNodes(func(st *striker, s *scenario.Step, o *Node) { st.c.hold(o); st.c.crash(o, s.Power) }, releaseNode),
 	"lose":   onNodes(func(st *striker, _ *scenario.Step, o *Node) { st.c.loseDisk(o) }, nil),
-	"pause":  onNodes(func(_ *striker, _ *scenario.Step, o *Node) { o.Pause() }, resumeNode),
+	"pause":  faultOnNodes(func(_ *scenario.Step, o *Node) { o.Pause() }),
 	"refuse": onLinks(func(w *World, _ *scenario.Step, a, b *Node) { w.Refuse(a, b) }),
-	"resume": onNodes(resumeNode, nil),
+	"resume": onNodes(func(_ *striker, _ *scenario.Step, o *Node) { o.Resume() }, nil),
 	"rot":    onNodes(func(st *striker, _ *scenario.Step, o *Node) { st.rotOn(o) }, nil),
-	"slow": onNodes(
-		func(_ *striker, s *scenario.Step, o *Node) { o.SlowDisk(s.By) },
-		func(_ *striker, _ *scenario.Step, o *Node) { o.SlowDisk(0) }),
-	"start": onNodes(releaseNode, nil),
-	"stick": onNodes(
-		func(_ *striker, _ *scenario.Step, o *Node) { o.setDiskStuck(true) },
-		func(_ *striker, _ *scenario.Step, o *Node) { o.setDiskStuck(false) }),
+	"slow":   faultOnNodes(func(s *scenario.Step, o *Node) { o.SlowDisk(s.By) }),
+	"start":  onNodes(releaseNode, nil),
+	"stick":  faultOnNodes(func(_ *scenario.Step, o *Node) { o.stickDisk() }),
 	"stop":   onNodes(func(st *striker, _ *scenario.Step, o *Node) { st.c.hold(o); o.Put(core.Stop{}) }, releaseNode),
 	"strike": once((*striker).strikeOnce),
 	"wait":   once(func(*striker, *scenario.Step) {}),
 }
-
-func resumeNode(_ *striker, _ *scenario.Step, o *Node) { o.Resume() }
 
 func releaseNode(st *striker, _ *scenario.Step, o *Node) { st.c.release(o) }
 
@@ -79,25 +73,32 @@ func onNodes(do, undo func(*striker, *scenario.Step, *Node)) stepFunc {
 	}
 }
 
+// faultOnNodes returns the function for a verb that injects the same lasting fault into each node.
+func faultOnNodes(do func(*scenario.Step, *Node)) stepFunc {
+	return func(st *striker, s *scenario.Step, nodes []*Node) func() {
+		return st.c.w.inject(func() {
+			for _, o := range nodes {
+				do(s, o)
+			}
+		})
+	}
+}
+
 // onLinks returns the function for a verb that disturbs the links between two sides. do disturbs one direction of a link.
 func onLinks(do func(w *World, s *scenario.Step, from, to *Node)) stepFunc {
 	return func(st *striker, s *scenario.Step, nodes []*Node) func() {
 		w := st.c.w
 		from := st.c.nodesNamed(st.layout().OtherSide(s, namesOf(nodes)))
-		eachPair(nodes, from, func(a, b *Node) {
-			if s.Way != "in" {
-				do(w, s, a, b)
-			}
-			if s.Way != "out" {
-				do(w, s, b, a)
-			}
-		})
-		return func() {
+		return w.inject(func() {
 			eachPair(nodes, from, func(a, b *Node) {
-				w.Heal(a, b)
-				w.Heal(b, a)
+				if s.Way != "in" {
+					do(w, s, a, b)
+				}
+				if s.Way != "out" {
+					do(w, s, b, a)
+				}
 			})
-		}
+		})
 	}
 }
 
@@ -167,15 +168,12 @@ func (c *Cluster) crash(o *Node, power bool) {
 	o.Crash(power)
 }
 
-// setDiskStuck makes the disk of an OSD or monitor hang, or work again.
-func (n *Node) setDiskStuck(stuck bool) {
-	switch {
-	case n.member != nil:
-		n.StickLog(stuck)
-	case stuck:
+// stickDisk makes the disk of an OSD or monitor hang.
+func (n *Node) stickDisk() {
+	if n.member != nil {
+		n.StickLog(true)
+	} else {
 		n.Stick()
-	default:
-		n.Unstick()
 	}
 }
 
@@ -198,7 +196,7 @@ func (st *striker) fill(s *scenario.Step, nodes []*Node) (undo func()) {
 	return func() {
 		full = false
 		for _, o := range nodes {
-			o.Store().SetSize(0)
+			o.Store().SetSize(sumOfNodeFaults(o.faults).size)
 		}
 	}
 }

@@ -52,3 +52,20 @@ func TestCatalogue(t *testing.T) {
 		t.Errorf("stepFuncs has\n%v, but scenario.Verbs has\n%v", have, verbs)
 	}
 }
+
+// TestUnknownHealthIsNotOK checks that "health ok" does not hold while the monitors reply HEALTH_UNKNOWN.
+func TestUnknownHealthIsNotOK(t *testing.T) {
+	t.Parallel()
+	s, err := scenario.Parse("f", []byte(`cluster: {mons: 1, pg_num: 1}
+steps:
+  - {at: 1s, on: osd.0, do: cut, from: mons}
+  - {at: 1s, on: mon.a, do: kill, for: 100ms}
+  - {at: 5s, do: check, that: health ok}
+seconds: 6`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if r := Run(Options{Seed: 1, Scenario: s}); r.OK {
+		t.Errorf("the health was ok although osd.0 has not reported to the new leader: %v", r.Story)
+	}
+}

@@ -263,7 +263,7 @@ func (c *Cluster) askHealth() {
 		h.pending = false
 		var answer status.Health
 		_, isReply := d.Body.(*wire.CommandReply)
-		if d.Err != nil || !isReply || json.Unmarshal(d.Bulk, &answer) != nil {
+		if d.Err != nil || !isReply || json.Unmarshal(d.Bulk, &answer) != nil || answer.Status == status.Unknown {
 			c.noteHealth(nil, false)
 			return
 		}
@@ -276,13 +276,13 @@ func (c *Cluster) askHealth() {
 	}, "health")
 }
 
-// noteHealth records an answer of the monitors. known is false if there was none.
+// noteHealth records an answer of the monitors. known is false if there was none, or if they do not know the health.
 func (c *Cluster) noteHealth(codes []string, known bool) {
 	h := &c.story.health
 	if known != h.known || !slices.Equal(codes, h.codes) {
 		switch {
 		case !known:
-			c.narrate("health", "no answer")
+			c.narrate("health", "unknown")
 		case len(codes) == 0:
 			c.narrate("health", "HEALTH_OK")
 		default:

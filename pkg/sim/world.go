@@ -40,10 +40,12 @@ type World struct {
 	queue        queue
 	trace        *trace
 	nodes        []*Node
-	byEntity     map[wire.Entity]*Node // the same nodes; only looked up, never iterated
-	linkFaults   [][]linkFaults        // by index of the sender, then of the receiver
-	stoppedPipes []*pipe               // pipes that deliver nothing until resumePipes, in the order in which they stopped
-	lastID       uint64                // newest id of a session or request; ids are never reused
+	byEntity     map[wire.Entity]*Node            // the same nodes; only looked up, never iterated
+	linkFaults   [][]linkFaults                   // by index of the sender, then of the receiver
+	linkLayers   map[[2]*Node]*layers[linkFaults] // what linkFaults is the sum of; only looked up, never iterated
+	injecting    *injection                       // the call of inject that is running; nil: none
+	stoppedPipes []*pipe                          // pipes that deliver nothing until resumePipes, in the order in which they stopped
+	lastID       uint64                           // newest id of a session or request; ids are never reused
 	rand         *core.Rand
 	stopped      bool
 	steps        uint64
@@ -56,6 +58,7 @@ type World struct {
 func New(cfg Config) *World {
 	cfg.defaults()
 	w := &World{cfg: cfg, byEntity: make(map[wire.Entity]*Node), rand: core.RandFor(cfg.Seed, "network")}
+	w.linkLayers = make(map[[2]*Node]*layers[linkFaults])
 	if !cfg.NoTrace {
 		w.trace = newTrace(cfg.Trace)
 	}

@@ -1,0 +1,128 @@
+package sim
+
+import (
+	"cmp"
+	"slices"
+	"time"
+)
+
+// Faults overlap: a link may be delayed by one fault and partitioned by another, and a hung process may be paused as well.
+// So each link and node keeps one layer for every injection that affects it, and the end of an injection removes only its own
+// layers. Heal, Resume, Unstick and the like end a kind of fault in all layers.
+
+// injection is a group of faults that end together.
+type injection struct {
+	undo []func()
+}
+
+// inject calls do, and returns a function that ends the faults that do has injected, and no others.
+func (w *World) inject(do func()) (end func()) {
+	in, outer := new(injection), w.injecting
+	w.injecting = in
+	do()
+	w.injecting = outer
+	return func() {
+		for _, undo := range in.undo {
+			undo()
+		}
+		in.undo = nil
+	}
+}
+
+// layers holds the faults of one link or node by injection, oldest first.
+type layers[F any] []layer[F]
+
+type layer[F any] struct {
+	by     *injection // nil: the faults were injected outside of World.inject
+	faults F
+}
+
+// of returns the layer of an injection, which it adds if necessary. When the injection ends, the layer is removed and
+// passed to ended.
+func (l *layers[F]) of(in *injection, ended func(F)) *F {
+	isOwn := func(x layer[F]) bool { return x.by == in }
+	if i := slices.IndexFunc(*l, isOwn); i >= 0 {
+		return &(*l)[i].faults
+	}
+	*l = append(*l, layer[F]{by: in})
+	if in != nil {
+		in.undo = append(in.undo, func() {
+			if i := slices.IndexFunc(*l, isOwn); i >= 0 {
+				gone := (*l)[i].faults
+				*l = slices.Delete(*l, i, i+1)
+				ended(gone)
+			}
+		})
+	}
+	return &(*l)[len(*l)-1].faults
+}
+
+// edit changes every layer.
+func (l layers[F]) edit(do func(*F)) {
+	for i := range l {
+		do(&l[i].faults)
+	}
+}
+
+// sumOfLinkFaults returns the effect of all layers. Of two amounts, the newer one counts.
+func sumOfLinkFaults(all layers[linkFaults]) (sum linkFaults) {
+	for _, l := range all {
+		f := l.faults
+		sum = linkFaults{
+			cut: sum.cut | f.cut, shrink: sum.shrink || f.shrink, loseHints: sum.loseHints || f.loseHints,
+			refuse: sum.refuse || f.refuse, queueFull: sum.queueFull || f.queueFull,
+			delay: cmp.Or(f.delay, sum.delay), repeat: cmp.Or(f.repeat, sum.repeat), garble: cmp.Or(f.garble, sum.garble),
+		}
+	}
+	return sum
+}
+
+// nodeFaults are the faults of a node that last for a while. The zero value is a healthy node.
+type nodeFaults struct {
+	paused, hung    bool
+	stuck, logStuck bool          // the disk of an OSD, or of a monitor, hangs
+	slow, late      time.Duration // added to each commit; most by which timers are late
+	size            uint64        // bytes to which the disk is limited
+}
+
+// sumOfNodeFaults returns the effect of all layers. Of two amounts, the newer one counts.
+func sumOfNodeFaults(all layers[nodeFaults]) (sum nodeFaults) {
+	for _, l := range all {
+		f := l.faults
+		sum = nodeFaults{
+			paused: sum.paused || f.paused, hung: sum.hung || f.hung, stuck: sum.stuck || f.stuck, logStuck: sum.logStuck || f.logStuck,
+			slow: cmp.Or(f.slow, sum.slow), late: cmp.Or(f.late, sum.late), size: cmp.Or(f.size, sum.size),
+		}
+	}
+	return sum
+}
+
+// fault returns the node's layer for the current injection.
+func (n *Node) fault() *nodeFaults { return n.faults.of(n.w.injecting, n.faultsEnded) }
+
+// faultsEnded undoes the faults of a removed layer, unless another layer has them too.
+func (n *Node) faultsEnded(gone nodeFaults) {
+	rest := sumOfNodeFaults(n.faults)
+	if gone.paused && !rest.paused || gone.hung && !rest.hung {
+		n.paused, n.hung = rest.paused, rest.hung
+		n.wake()
+	}
+	if gone.stuck && !rest.stuck {
+		n.Unstick()
+	}
+	if gone.logStuck && !rest.logStuck {
+		n.StickLog(false)
+	}
+	if gone.slow != 0 {
+		n.setSlow(rest.slow)
+	}
+	if gone.late != 0 {
+		n.setLate(rest.late)
+	}
+	if gone.size != 0 {
+		n.Store().SetSize(rest.size)
+		if rest.size == 0 {
+			n.w.Note(n.name, "disk", "has space")
+		}
+	}
+}
