@@ -21,6 +21,7 @@ import (
 type OpenOptions struct {
 	ClusterFile string // path of the cluster file; default: $ZEPH_CLUSTER, then ./zeph.yaml, then the file of the running lab, then InstalledClusterFile
 	Keyring     string // path of a keyring file, or of a folder with such files; default: $ZEPH_KEYRING, then beside the cluster file, then that of a login
+	KeyFile     string // path of a file with only the client's key, which overrides the keyring's; "": none
 
 	// Config has all other settings. Name may begin with "client.". Cluster and Transport have defaults here: the content of the
 	// cluster file, and ZeroMQ.
@@ -47,6 +48,13 @@ func Open(ctx context.Context, change ...func(*OpenOptions)) (*Client, error) {
 		c.Keys.Path = o.Keyring
 		o.Cluster = &c
 	}
+	if o.KeyFile != "" {
+		c, err := o.withKeyFile(*o.Cluster)
+		if err != nil {
+			return nil, fmt.Errorf("key file: %w", err)
+		}
+		o.Cluster, o.Name = c, o.Entity()
+	}
 	if err := o.CheckKeyring(o.Cluster); err != nil {
 		return nil, o.adviseOnKeys(err)
 	}
@@ -64,6 +72,23 @@ func Open(ctx context.Context, change ...func(*OpenOptions)) (*Client, error) {
 		return nil, err
 	}
 	return nil, &OpenError{err, "check that the cluster runs; the monitors' addresses are from " + path}
+}
+
+// withKeyFile returns c with the key in KeyFile. The public keys that authenticate the monitors still come from a keyring.
+func (o *OpenOptions) withKeyFile(c world.Cluster) (*world.Cluster, error) {
+	text, err := os.ReadFile(o.KeyFile)
+	if err != nil {
+		return nil, err
+	}
+	e := auth.Entry{Name: o.Entity()}
+	if e.Key, err = auth.ParseKey(strings.TrimSpace(strings.TrimPrefix(string(text), "\ufeff"))); err != nil {
+		return nil, fmt.Errorf("%s: %w", o.KeyFile, err)
+	}
+	if e.Cluster, err = c.Keys.ClusterKeys(e.Name); err != nil {
+		return nil, err
+	}
+	c.Keys.Ring = &auth.Keyring{Entries: []auth.Entry{e}}
+	return &c, nil
 }
 
 // newTransport returns the transport of a client that selects none. Tests replace it.
@@ -120,7 +145,7 @@ func SelectedClusterFile() string {
 		return path
 	}
 	const here = "zeph.yaml"
-	if _, err := os.Stat(here); err == nil {
+	if _, err := os.Lstat(here); err == nil { // a dangling link is an error, not a reason to use another cluster
 		return here
 	}
 	return ""

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"zeph/pkg/auth"
 	"zeph/pkg/lab/running"
 	"zeph/pkg/world"
 )
@@ -113,5 +114,35 @@ func TestOpenCanceled(t *testing.T) {
 	_, err := Open(ctx, func(o *OpenOptions) { o.Cluster, o.Transport = f.cluster, f.transport })
 	if !errors.Is(err, context.Canceled) || errors.As(err, new(*OpenError)) {
 		t.Errorf("%v", err)
+	}
+}
+
+// TestKeyFile checks that a key file replaces the key, takes the cluster's public key from a keyring, and is never skipped.
+func TestKeyFile(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	write := func(name, text string) string {
+		path := filepath.Join(dir, name)
+		wantError(t, os.WriteFile(path, []byte(text), 0o600), nil)
+		return path
+	}
+	key, public := auth.NewKey(), auth.NewClusterKey().Public()
+	good := write("app.key", key.Text()+"\r\n")
+	ring := write("ring", "[client.admin]\ncluster = "+public.String()+"\n")
+	o := OpenOptions{KeyFile: good, Config: Config{Name: "app"}}
+	c, err := o.withKeyFile(world.Cluster{Keys: world.Keyrings{Path: ring}})
+	wantError(t, err, nil)
+	if e, err := c.Keys.Find("client.app"); err != nil || e.Key.Public() != key.Public() || e.Cluster[0] != public {
+		t.Errorf("%+v, %v", e, err)
+	}
+	for _, tt := range []struct{ file, keyring, want string }{
+		{filepath.Join(dir, "missing"), ring, "no such file"},
+		{ring, ring, "base64"},
+		{good, write("empty", ""), "the public key of the cluster is not known"},
+	} {
+		_, err := Open(t.Context(), func(o *OpenOptions) { o.Cluster, o.KeyFile, o.Keyring = &world.Cluster{}, tt.file, tt.keyring })
+		if err == nil || !strings.Contains(err.Error(), tt.want) {
+			t.Errorf("%+v: %v", tt, err)
+		}
 	}
 }
