@@ -135,3 +135,12 @@ func TestCopy(t *testing.T) {
 	wantError(t, err, ErrNotFound)
 	_ = f
 }
+
+// TestCopyIsNotOvertaken checks that a copy does not yield to a large put, which would drop the omap that it brings.
+func TestCopyIsNotOvertaken(t *testing.T) {
+	t.Parallel()
+	before, now := &head{}, &head{manifest: &manifest{}}
+	if !new(PutOptions).overtaken(before, now) || (&PutOptions{omap: &omapPage{}}).overtaken(before, now) {
+		t.Error("only the put without an omap may be overtaken")
+	}
+}

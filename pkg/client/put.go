@@ -44,6 +44,9 @@ type Info struct {
 //
 // A large Put leaves a note in the object while it is under way, which changes the object's version. So another large Put with
 // IfVersion may fail with ErrMismatch.
+//
+// A Put without conditions or attributes may be replaced by a concurrent large Put before anyone can read it. It then returns
+// a version that no IfVersion accepts, which may be zero.
 func (p Pool) Put(ctx context.Context, name string, r io.Reader, opt PutOptions) (Info, error) {
 	if err := errors.Join(checkName(name), opt.check()); err != nil {
 		return Info{}, p.wrap("put", name, err)
@@ -164,7 +167,7 @@ func (p Pool) putPlain(ctx context.Context, name string, c *content, opt PutOpti
 			return Info{}, err
 		}
 		if opt.overtaken(before, h) {
-			return done(before.version)
+			return done(Version{}) // nothing was written, and every real version belongs to other content
 		}
 		before = h
 		if err := opt.checkConditions(h); err != nil {

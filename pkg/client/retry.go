@@ -90,10 +90,10 @@ func (h *head) sameLayout(r *retries) steps {
 
 // overtaken reports whether another large put has switched the manifest since the object was read before. Then this put can
 // end: it counts as done just before the other one, which replaced its bytes. So 100 simultaneous puts need not switch the
-// manifest one after the other. This does not apply to puts with conditions or attributes, because their order matters.
+// manifest one after the other. This does not apply to puts with conditions, attributes or an omap, whose order matters.
 func (o *PutOptions) overtaken(before, now *head) bool {
 	switch {
-	case o.IfAbsent, o.IfExists, o.IfVersion != nil, len(o.Xattrs) > 0, before == nil, now.manifest == nil:
+	case o.IfAbsent, o.IfExists, o.IfVersion != nil, len(o.Xattrs) > 0, o.omap != nil, before == nil, now.manifest == nil:
 		return false
 	}
 	return before.manifest == nil || before.manifest.Generation != now.manifest.Generation

@@ -1,6 +1,7 @@
 """A Connection whose objects are in memory, for tests of what happens between two requests."""
 from __future__ import annotations
 
+import itertools
 import threading
 from datetime import datetime, timezone
 from typing import Callable, Sequence
@@ -33,7 +34,13 @@ class FakeConnection:
         self.before_read: Callable[[str, Sequence[Step]], None] = lambda name, todo: None
         self.before_write: Callable[[str, Sequence[Step]], None] = lambda name, todo: None
         self.after_write: Callable[[str, Sequence[Step]], None] = lambda name, todo: None
-        self._lock, self._writes = threading.RLock(), 0
+        self._lock, self._writes = threading.RLock(), itertools.count(1)
+
+    def another(self) -> FakeConnection:
+        """Returns a connection to the same objects, with its own hooks."""
+        other = FakeConnection()
+        other.objects, other._lock, other._writes = self.objects, self._lock, self._writes
+        return other
 
     def read(self, pool: int, namespace: str, name: str, todo: Sequence[Step], *, expect: int = 0) -> Reply:
         self.before_read(name, todo)
@@ -51,12 +58,11 @@ class FakeConnection:
             new = found.copy() if found else None
             for i, step in enumerate(todo):
                 new = _write(new, step, i)
-            self._writes += 1
+            version = Version(1, next(self._writes))
             self.objects.pop((namespace, name), None)
             if new:
-                new.version = Version(1, self._writes)
+                new.version = version
                 self.objects[namespace, name] = new
-            version = Version(1, self._writes)
         self.after_write(name, todo)
         return Reply(version, len(new.data) if new else 0, None, [])
 

@@ -1,6 +1,7 @@
 """Stores objects: small ones in one piece, others in several with a manifest. docs/striping.md describes the format."""
 from __future__ import annotations
 
+import logging
 import secrets
 from concurrent.futures import FIRST_COMPLETED, Future, ThreadPoolExecutor, wait
 from dataclasses import dataclass, field
@@ -140,7 +141,7 @@ def _put_plain(records: Records, name: str, data: memoryview, conditions: Condit
     while True:
         record, _ = records.look(name)
         if conditions.overtaken(before, record):
-            return done(record.version)
+            return done(Version())  # nothing was written, and every real version belongs to other content
         before = record
         conditions.check(record)
         if record.exists and record.has_kind and record.manifest is None and conditions.if_version is None:
@@ -302,7 +303,8 @@ class _StripedPut:
                     break
                 except Error as error:
                     retries.after(error)
-        except Error:
+        except Error as error:
+            _log_leftovers(self._name, error)
             return
         remove_pieces(self._records, self._name, Manifest(self._generation, self._sent, 1, ""))
 
@@ -339,8 +341,14 @@ def remove_pieces(records: Records, name: str, manifest: Manifest) -> None:
         try:
             for _ in team.map(remove, range(manifest.pieces())):
                 pass
-        except Error:
+        except Error as error:
             team.shutdown(cancel_futures=True)
+            _log_leftovers(name, error)
+
+
+def _log_leftovers(name: str, error: Error) -> None:
+    """Reports a failed cleanup, which does not change the result of the call."""
+    logging.getLogger("zeph").warning("zeph: unused chunks of %r stay until `zeph gc`: %s", name, error)
 
 
 def remove(records: Records, name: str) -> None:

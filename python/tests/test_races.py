@@ -1,0 +1,123 @@
+"""Executes pkg/client/testdata/races.txt, which the Go client must pass too."""
+from __future__ import annotations
+
+import re
+import threading
+import unittest
+from typing import Sequence
+
+import zeph
+from tests import lab
+from tests.fake import FakeConnection
+from zeph._connection import Step
+from zeph._record import NOTE, PIECE
+from zeph._wire import Op
+
+SIZES = {"empty": 0, "small": 5, "medium": 200_000, "full": PIECE, "large": PIECE + 1}
+ERRORS = {zeph.NotFound: "not-found", zeph.Exists: "exists", zeph.Mismatch: "mismatch", zeph.Striped: "striped", zeph.TryAgain: "swept"}
+
+
+class Racer:
+    """A client in a case. The other client uses the same objects through a connection without hooks."""
+
+    def __init__(self, test: unittest.TestCase, other: Racer | None = None) -> None:
+        self.test, self.other = test, other
+        self.osds: FakeConnection = other.osds.another() if other else FakeConnection()
+        self.versions: dict[str, zeph.Version] = other.versions if other else {}
+        self.pool = zeph.Pool(self.osds, 1, "demo", "", 30)  # type: ignore[arg-type]
+
+    def run(self, text: str) -> None:
+        for line, meanwhile in re.findall(r"^(\S.*)\n((?:  .*\n)*)", text, re.MULTILINE):
+            call, _, want = line.partition(" -> ")
+            verb, *words = call.split()
+            args = {key: value for key, _, value in (word.rpartition("=") for word in words)}
+            reached = self.interrupt(args.get("at", ""), re.sub(r"(?m)^  ", "", meanwhile))
+            try:
+                got = self.call(verb, args)
+            except zeph.Error as error:
+                got = ERRORS.get(type(error), repr(error))
+            self.test.assertEqual(want or "ok", got, line)
+            self.test.assertEqual("at" in args, reached.is_set(), f"{line}: the call did not reach that point")
+
+    def interrupt(self, point: str, text: str) -> threading.Event:
+        """Makes the other client execute lines when this one reaches a point. The result is set when it has."""
+        reached, lock, reads = threading.Event(), threading.Lock(), 0
+
+        def before(name: str, steps: Sequence[Step], read: bool) -> None:
+            nonlocal reads
+            with lock:
+                if self.other and not reached.is_set() and point_of(name, steps[-1], read, reads) == point:
+                    reached.set()
+                    self.other.run(text)
+                reads += read
+
+        self.osds.before_read = lambda name, steps: before(name, steps, True)
+        self.osds.before_write = lambda name, steps: before(name, steps, False)
+        return reached
+
+    def call(self, verb: str, args: dict[str, str]) -> str:
+        letter, _, size = args.get("", "").partition(":")
+        pool, data, condition = self.pool, letter.encode() * SIZES.get(size, 0), args.get("if", "")
+        record = self.osds.objects.get(("", "doc"))
+        notes = [name for name in record.xattrs if name.startswith(NOTE)] if record else []
+        match verb:
+            case "put":
+                info = pool.put("doc", data, if_absent=condition == "absent", if_exists=condition == "exists",
+                                if_version=self.versions.get(condition), xattrs={args["xattr"]: b""} if "xattr" in args else None)
+                if f"put {info.version}" in self.versions:
+                    return "the version of another put"
+                self.versions[f"put {info.version}"] = self.versions[args.get("as", "unnamed")] = info.version
+            case "get":
+                data, info = pool.get_with_info("doc")
+                self.versions[args.get("as", "unnamed")] = info.version
+                return content(data)
+            case "read":
+                return content(pool.read("doc", 0, 2 * PIECE))
+            case "append":
+                pool.append("doc", data)
+            case "setxattr":
+                pool.set_xattr("doc", args[""], b"")
+            case "remove":
+                pool.remove("doc")
+            case "xattrs":
+                return ",".join(sorted(pool.xattrs("doc"))) or "none"
+            case "foreign":
+                self.osds.write(1, "", "doc", [Step(Op.WRITE_FULL, data=data)])
+            case "sweep":
+                self.osds.write(1, "", "doc", [Step(Op.REMOVE_XATTR, name=note) for note in notes])
+            case "stored":
+                return str(len(self.osds.objects) + len(notes))
+            case _:
+                return "unknown call"
+        return "ok"
+
+
+def point_of(name: str, last: Step, read: bool, reads: int) -> str | None:
+    """Names a request that follows a number of reads."""
+    if name != "doc":
+        return "chunk"
+    if not reads:
+        return None
+    if read:
+        return "reread"
+    return "note" if last.op == Op.SET_XATTR and last.name.startswith(NOTE) else "commit"
+
+
+def content(data: bytes) -> str:
+    """Describes data as races.txt does, such as a:small+b:small."""
+    names, runs = {size: name for name, size in SIZES.items()}, []
+    while data:
+        rest = data.lstrip(data[:1])
+        runs.append(f"{chr(data[0])}:{names.get(len(data) - len(rest))}")
+        data = rest
+    return "+".join(runs) or "empty"
+
+
+class Races(unittest.TestCase):
+    def test_table(self) -> None:
+        cases = (lab.ROOT / "pkg/client/testdata/races.txt").read_text(encoding="utf-8").split("\ncase ")[1:]
+        self.assertTrue(cases)
+        for case in cases:
+            title, _, text = case.partition("\n")
+            with self.subTest(title):
+                Racer(self, Racer(self)).run(text)
