@@ -4,7 +4,7 @@ import tempfile
 import unittest
 from unittest import mock
 
-from zeph import _cluster, errors
+from zeph import _cluster, _lab, errors
 
 FSID = "fsid: 6f1c0a52-3a0c-4cc8-b1f0-6f4f2c1f8a11\n"
 FLOW = FSID + """mons:
@@ -54,7 +54,10 @@ class TestClusterFile(unittest.TestCase):
     def test_errors_name_the_cause(self) -> None:
         for text, why in {"": "fsid", "fsid: x\n": "fsid", FSID: "mons", FSID + "mons: {a: {}}": "mon.a", FSID + "mons: [1]": "mons",
                           FSID + "mons:\n  a {control": "line 3", FSID + "mons: {a: {control: x": "line 2", FSID + FSID: "twice",
-                          FSID + "  mons: 1": "line 2", FSID + "mons:\n  a: {control: 10.0.0.1:7100}": "tcp://"}.items():
+                          FSID + "  mons: 1": "line 2", FSID + "mons:\n  a: {control: 10.0.0.1:7100}": "tcp://",
+                          FLOW + "keyring: k": "unknown key 'keyring'", FLOW.replace("bulk", "blk"): "mon.a: unknown key 'blk'",
+                          FLOW + "---\nversion: 2": "line 6: a second YAML document", JSON + "\nversion: 2": "line 4",
+                          JSON.replace('"b"', '"a"'): "a is there twice", BLOCK.replace("03'", "03"): "closing quote"}.items():
             with self.subTest(text), self.assertRaises(errors.Failed) as caught:
                 self.read(text.encode())
             self.assertIn(why, str(caught.exception))
@@ -67,9 +70,26 @@ class TestClusterFile(unittest.TestCase):
         with open(os.path.join(self.folder, "lab.json"), "w", encoding="utf-8"):
             self.assertIn("zeph lab up --dir " + self.folder, _cluster.find(self.path).advice())
 
+    def test_a_dangling_link_does_not_lead_to_another_cluster(self) -> None:
+        os.symlink("moved.yaml", self.path)
+        self.addCleanup(os.chdir, os.getcwd())
+        os.chdir(self.folder)
+        with mock.patch.dict(os.environ, ZEPH_CLUSTER=""), self.assertRaisesRegex(errors.Failed, "cluster file zeph.yaml: No such file"):
+            _cluster.find()
+
+    def test_an_unreadable_registration_does_not_hide_other_labs(self) -> None:
+        registry = os.path.join(self.folder, "zeph", "labs")
+        os.makedirs(registry)
+        with open(os.path.join(registry, "b"), "w", encoding="utf-8") as f:
+            f.write("/lab\n")
+        with mock.patch.dict(os.environ, XDG_RUNTIME_DIR=self.folder, XDG_STATE_HOME=self.folder), \
+                mock.patch("os.listdir", return_value=["gone", "b"]), mock.patch("zeph._lab._has_daemon", return_value=True):
+            self.assertEqual(["/lab"], _lab.running())
+
     def test_without_a_cluster(self) -> None:
         nowhere = {"HOME": self.folder, "XDG_RUNTIME_DIR": self.folder, "XDG_STATE_HOME": self.folder}
-        with mock.patch.dict(os.environ, nowhere), mock.patch("os.path.exists", return_value=False):
+        with mock.patch.dict(os.environ, nowhere), mock.patch("os.path.exists", return_value=False), \
+                mock.patch("os.path.lexists", return_value=False):
             os.environ.pop("ZEPH_CLUSTER", None)
             with self.assertRaises(errors.Failed) as caught:
                 _cluster.find()

@@ -15,7 +15,7 @@ from typing import Optional
 
 from zeph import _lab, errors
 from zeph._files import read_text
-from zeph._yaml import parse
+from zeph._yaml import Map, parse
 
 INSTALLED = "/etc/zeph/zeph.yaml"   # the cluster file of the daemons that systemd runs
 
@@ -51,7 +51,7 @@ def find(path: Optional[str] = None) -> ClusterFile:
 
 def _default() -> str:
     """Returns the path of ./zeph.yaml, or of the running lab's file, or of the installed one."""
-    if os.path.exists("zeph.yaml"):
+    if os.path.lexists("zeph.yaml"):  # a dangling link is an error, not a reason to use another cluster
         return "zeph.yaml"
     labs = _lab.running()
     if len(labs) > 1:
@@ -70,6 +70,7 @@ def _read(path: str) -> ClusterFile:
         cluster = uuid.UUID(fsid if isinstance(fsid, str) else "")
     except ValueError as e:
         raise ValueError("expected a line such as fsid: 6f1c0a52-3a0c-4cc8-b1f0-6f4f2c1f8a11") from e
+    _check_keys("", content, ("fsid", "version", "mons"))
     if not isinstance(mons, dict) or not mons:
         raise ValueError("mons: expected a line for each monitor, such as a: {control: tcp://10.0.0.1:7100}")
     monitors = {}
@@ -77,5 +78,13 @@ def _read(path: str) -> ClusterFile:
         control = line.get("control") if isinstance(line, dict) else None
         if not isinstance(control, str) or not re.match(r"(tcp|ipc)://.", control):
             raise ValueError(f"mon.{name}: expected its address, such as control: tcp://10.0.0.1:7100")
+        _check_keys(f"mon.{name}: ", line, ("control", "bulk", "hints", "store"))
         monitors[f"mon.{name}"] = control
     return ClusterFile(path, cluster.bytes, monitors)
+
+
+def _check_keys(where: str, content: Map, known: tuple[str, ...]) -> None:
+    """Rejects unknown keys, because one may be misspelled, or a monitor at the wrong indentation."""
+    for key in content:
+        if key not in known:
+            raise ValueError(f"{where}unknown key {key!r}: expected {', '.join(known)}")

@@ -29,6 +29,8 @@ from zeph._wire import Body, body_of, dumps
 SIGNATURE = 64      # bytes at the end of a ticket
 PURPOSE = b"zeph ticket"
 NAME = re.compile(r"(?:(?:client|osd|mon)\.[!-~]+|mon\.)\Z")
+# Lines of a keyring that only monitors, people or Ceph use.
+_OF_OTHERS = ("caps mon", "caps osd", "caps mds", "caps mgr", "auid", "auth cluster required", "auth service required")
 
 
 class Key:
@@ -100,16 +102,18 @@ def parse(text: str) -> dict[str, Entry]:
         field, equals, value = line.partition("=")
         if entry is None or not equals or line[0] == "[":
             raise ValueError(f"line {number}: expected a section such as [client.app], then lines such as key = …")
-        field, value = field.strip(), value.strip().removeprefix('"').removesuffix('"')
+        field, value = " ".join(field.replace("_", " ").split()), value.strip().removeprefix('"').removesuffix('"')
         if field == "key":
             entry.key = value
         elif field == "cluster":
             entry.cluster = value
         elif field == "ticket":
             try:
-                entry.ticket = base64.b64decode(value)
+                entry.ticket = base64.b64decode(value, validate=True)
             except ValueError as e:
                 raise ValueError(f"line {number}: ticket: expected base64") from e
+        elif field not in _OF_OTHERS:
+            raise ValueError(f"line {number}: unknown line; expected key = …, cluster = …, caps mon = … or caps osd = …")
     return entries
 
 
@@ -194,6 +198,16 @@ class Keyrings:
             else:
                 tried.append(f"{path}: it has no section [{name}]")
         return None, f"there is no key for {name}: {'; '.join(tried)}{self._others()}"
+
+    def with_key(self, name: str, key: str) -> Entry:
+        """Returns an entry for a key that was given as text. The cluster's public keys still come from a keyring."""
+        for entity in (name, "client.admin"):
+            for path in self._files(entity):
+                entry = read(path).get(entity) if os.access(path, os.R_OK) else None
+                if entry and entry.cluster:
+                    return Entry(name, key, entry.cluster, file=f"{path} with the given key")
+        raise errors.Failed(f"a key alone cannot authenticate the monitors, and there is no readable keyring with a line cluster = … "
+                            f"at {', '.join(self._files(name))} (select the keyring that this prints: zeph auth get {name})")
 
     def _others(self) -> str:
         """Returns the end of an error that names the clients whose keys are beside the cluster file."""

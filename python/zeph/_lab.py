@@ -1,6 +1,7 @@
 """Finds the user's labs (zeph lab up) that run on this machine, as pkg/lab/running does."""
 from __future__ import annotations
 
+import contextlib
 import json
 import os
 
@@ -10,11 +11,13 @@ def running() -> list[str]:
     folders = set()
     for registry in _registries():
         try:
-            for name in os.listdir(registry):
-                with open(os.path.join(registry, name), encoding="utf-8") as f:
-                    folders.add(f.read().strip())
-        except (OSError, UnicodeDecodeError):
-            pass
+            names = os.listdir(registry)
+        except OSError:
+            continue    # no lab was ever registered there
+        for name in names:
+            # A lab may unregister meanwhile, which must not hide the others.
+            with contextlib.suppress(OSError), open(os.path.join(registry, name), "rb") as f:
+                folders.add(os.fsdecode(f.read().strip()))
     return sorted(folder for folder in folders if _has_daemon(folder))
 
 

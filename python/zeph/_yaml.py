@@ -16,15 +16,18 @@ FLOW_VALUE = re.compile(rf"\s*({QUOTED}|[^{{}},\[\]]*)\s*")
 
 def parse(text: str) -> Map:
     """Returns the content of a file. Numbers and words such as true stay text."""
-    lines = []
+    lines: list[tuple[int, str]] = []
+    ended = False
     for number, line in enumerate(text.split("\n"), 1):
         kept = COMMENT.match(line)
         line = (kept[1] if kept else line).rstrip()
-        if line.strip() and line not in ("---", "..."):
+        if line in ("---", "..."):
+            ended = bool(lines)
+        elif line.strip():
+            if ended:
+                raise ValueError(f"line {number}: a second YAML document: expected only one")
             lines.append((number, line))
-    if lines and lines[0][1].lstrip().startswith("{"):
-        return _flow(lines)
-    content = _block(lines)
+    content = _flow(lines) if lines and lines[0][1].lstrip().startswith("{") else _block(lines)
     if lines:
         raise _unexpected(lines)
     return content
@@ -88,6 +91,8 @@ def _braces(text: str, at: int, number: int) -> tuple[Map, int]:
         if not key:
             raise ValueError(f"line {number}: {text[at:at + 40]!r}: expected NAME: VALUE")
         name, at = _scalar(key[1] or key[2]), key.end()
+        if name in content:
+            raise ValueError(f"line {number}: {name} is there twice")
         if text[at:at + 1] == "{":
             content[name], at = _braces(text, at + 1, number)
             continue
@@ -99,6 +104,8 @@ def _braces(text: str, at: int, number: int) -> tuple[Map, int]:
 
 def _scalar(text: str) -> str:
     """Returns the value of a text with or without quotes."""
+    if text[:1] in ("'", '"') and not re.fullmatch(QUOTED, text):
+        raise ValueError(f"{text[:60]}: expected a closing quote at the end of the value")
     if text[:1] == "'":
         return text[1:-1].replace("''", "'")
     if text[:1] == '"':
