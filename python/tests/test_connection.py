@@ -10,7 +10,7 @@ from concurrent import futures
 from unittest import mock
 
 from tests import lab
-from zeph import _cluster, errors
+from zeph import _cluster, errors, rados
 from zeph._connection import Connection, Step
 from zeph._wire import Code, Op
 
@@ -139,6 +139,16 @@ class TestConnection(ConnectionCase):
 class TestStrictCluster(ConnectionCase):
     """A cluster that serves only clients with keys, and seals everything."""
 
+    def check_keys_as_options(self, cluster: lab.Lab) -> None:
+        """client.app may only read, so a write shows whether zeph.rados has used its key."""
+        key = cluster.zeph("auth", "get-key", "client.app")
+        for conf in ({"key": key.decode()}, {"keyfile": self.keyring(key), "auth_client_required": "cephx"}):
+            with rados.Rados("app", conffile=cluster.file, conf=conf) as c, c.open_ioctx("demo") as ioctx:
+                self.assertRaises(rados.PermissionDeniedError, ioctx.write_full, "a", b"")
+        for conf, why in (({"key": "AQAAAA=="}, "88 characters"), ({"key": key.decode(), "keyring": self.keyring()}, "cluster = "),
+                          ({"auth_client_required": "cephx"}, "auth_client_required")):
+            self.assertRaisesRegex(rados.Error, why, rados.Rados("app", conffile=cluster.file, conf=conf).connect)
+
     def test_strict_cluster(self) -> None:
         cluster = lab.Lab(lab.program(), "--auth", "cephx", "--osds", "2")
         admin = self.connect(cluster)
@@ -162,6 +172,7 @@ class TestStrictCluster(ConnectionCase):
         with self.assertRaises(errors.NoAccess) as caught:
             app.write(pool, "", "a", [Step(Op.REMOVE)])
         self.assertEqual(caught.exception.code, Code.NO_ACCESS)
+        self.check_keys_as_options(cluster)
         cluster.zeph("auth", "caps", "client.app", "mon", "allow r", "osd", "allow rw pool=demo")
         while True:     # OSDs learn of new caps within seconds
             try:

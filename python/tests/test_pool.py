@@ -188,6 +188,18 @@ class Objects(unittest.TestCase):
         self.pool.truncate("a", 2)
         self.assertEqual(b"ra", self.pool.read("a"))
 
+    def test_a_removed_pool_is_not_a_missing_object(self) -> None:
+        self.osds.before_read = self.osds.before_write = lambda *_: self.fail(zeph.NoPool("pool 1 was removed"))()
+        for call in (self.pool.exists, self.pool.get, lambda name: self.pool.put(name, b""), lambda name: self.pool.append(name, b"")):
+            self.assertRaises(zeph.NoPool, call, "a")
+
+    def test_a_failed_cleanup_is_logged(self) -> None:
+        self.pool.put("film", BIG)
+        self.on_write(Op.REMOVE, "", self.fail(zeph.TryAgain("no answer")))
+        with self.assertLogs("zeph") as logs:
+            self.pool.put("film", b"small")
+        self.assertIn("zeph gc", logs.output[0])
+
     def test_mistakes(self) -> None:
         pool = self.pool
         with self.assertRaisesRegex(TypeError, r"text needs \.encode\(\)"):

@@ -27,7 +27,9 @@ class Rados(unittest.TestCase):
         with self.cluster.open_ioctx("test") as ioctx:
             self.assertEqual([], ioctx.application_list())
             ioctx.application_enable("films")
+            self.assertRaises(rados.PermissionError, ioctx.application_enable, "music")
             self.assertEqual(["films"], ioctx.application_list())
+        self.assertRaisesRegex(rados.InvalidArgumentError, "auid", self.cluster.create_pool, "other", auid=5)
         with self.assertRaises(rados.ObjectExists):
             self.cluster.create_pool("test")
         self.assertEqual("test", self.cluster.pool_reverse_lookup(self.cluster.pool_lookup("test")))
@@ -124,6 +126,28 @@ class Rados(unittest.TestCase):
         result, _, text = self.cluster.mon_command(json.dumps({"prefix": "make coffee"}), b"")
         self.assertLess(result, 0)
         self.assertIn("make coffee", text)
+
+    def test_arguments_of_commands_are_not_ignored(self) -> None:
+        command = self.cluster.mon_command
+        self.assertEqual(0, command('{"prefix": "status"}', b"", timeout=60, target="a")[0])
+        self.assertEqual(-errno.ENOENT, command('{"prefix": "status"}', b"", target="z")[0])
+        self.assertEqual(-errno.ETIMEDOUT, command('{"prefix": "status"}', b"", timeout=-1)[0])
+        self.assertEqual(-errno.EINVAL, command('{"prefix": "status"}', b"data")[0])
+        self.assertEqual(-errno.EINVAL, command('{"prefix": "status", "format": "xml"}', b"")[0])
+
+    def test_timeouts_and_identity_after_connect(self) -> None:
+        self.ioctx.write_full("a", b"")
+        self.assertRaises(rados.IsConnected, self.cluster.conf_set, "keyring", "other")
+        self.assertRaises(rados.IsConnected, self.cluster.conf_parse_argv, ["--id", "app"])
+        self.assertIsNone(self.cluster.conf_get("keyring"))
+        self.cluster.conf_set("rados_osd_op_timeout", "0")  # no limit
+        self.ioctx.write_full("a", b"")
+        lab.start().zeph("flag", "set", "pause")
+        self.addCleanup(lab.start().zeph, "flag", "unset", "pause")
+        self.cluster.wait_for_latest_osdmap()
+        self.cluster.conf_set("rados_osd_op_timeout", "0.1")
+        self.assertEqual((0.1, 30), (self.cluster._connected()._connection.osd_timeout, self.cluster._connected()._connection.mon_timeout))
+        self.assertRaises(rados.TimedOut, self.ioctx.write_full, "a", b"")
 
     def test_mistakes(self) -> None:
         with self.assertRaisesRegex(TypeError, "must be bytes, not str"):

@@ -26,6 +26,7 @@ from zeph._tickets import Tickets
 from zeph._wire import Body, Op, Type, Version
 
 MARGIN = 0.25                       # seconds that an OSD gives up earlier than the client, so that its answer arrives in time
+LONGEST_TIMEOUT = 24 * 86400.0      # seconds; a request has 32 bits for its timeout in milliseconds
 MAY_READ, MAY_WRITE = 1, 2          # authority that a request needs
 TAKES_DATA = {Op.WRITE, Op.WRITE_FULL, Op.APPEND, Op.SET_XATTR, Op.SET_OMAP, Op.IS_XATTR}
 
@@ -90,16 +91,21 @@ class Page:
 class Connection:
     """A connection to a cluster, which threads may share."""
 
-    def __init__(self, cluster: Optional[str] = None, name: Optional[str] = None, keyring: Optional[str] = None, timeout: float = 30.0) -> None:
+    def __init__(self, cluster: Optional[str] = None, name: Optional[str] = None, keyring: Optional[str] = None, timeout: float = 30.0,
+                 key: Optional[str] = None) -> None:
+        """zeph.connect describes the arguments. key is the output of `zeph auth get-key`, and overrides the one in the keyring."""
+        if not timeout > 0:
+            raise ValueError(f"timeout {timeout}: expected a positive number of seconds")
         file = _cluster.find(cluster)
         keyrings = Keyrings(keyring, file.path, file.fsid)
         self.name = "client." + (name or keyrings.only_client() or "admin").removeprefix("client.")
-        entry, no_key = keyrings.find(self.name)
+        entry, no_key = (keyrings.with_key(self.name, key), "") if key else keyrings.find(self.name)
         if entry is None and keyring:
             raise errors.Failed(no_key)
         sender = _sender(self.name, file.fsid, entry)
         tickets = Tickets(sender, functools.partial(keyrings.find, self.name) if entry and entry.ticket else None)
-        self._timeout = timeout
+        self.no_key = no_key                    # where a key was looked for; empty: the connection has one
+        self.osd_timeout = self.mon_timeout = timeout
         self._client = Client(Network(sender), tickets, no_key)
         self._finalizer = weakref.finalize(self, self._client.network.close)
         self._monitors = Monitors(self._client, file.monitors, file.advice())
@@ -115,20 +121,25 @@ class Connection:
         """Ends the connection. Requests of other threads end with errors.Closed."""
         self._finalizer()
 
-    def _deadline(self) -> float:
-        return time.monotonic() + self._timeout
-
     def pool(self, name: str) -> int:
         """Returns the id of a pool."""
-        return self._places.pool_named(name, self._deadline()).id
+        return self._places.pool_named(name, _deadline(self.mon_timeout)).id
 
     def command(self, name: str, /, **args: str) -> CommandAnswer:
         """Sends a command to the monitors, such as "osd out" with id="3"."""
-        return self._monitors.command(name, args, self._deadline())
+        return self.command_to(None, name, args, self.mon_timeout)
+
+    def command_to(self, monitor: Optional[str], name: str, args: dict[str, str], timeout: float) -> CommandAnswer:
+        """Sends a command to one monitor, such as mon.a; None: to any."""
+        return self._monitors.command(name, args, _deadline(timeout), only=monitor)
+
+    def forget_map(self) -> None:
+        """Makes later requests use the newest osdmap."""
+        self._places.forget_all()
 
     def _pg_num(self, pool: int) -> int:
         """Returns the number of PGs of a pool."""
-        return self._places.pool(pool, self._deadline()).pg_num
+        return self._places.pool(pool, _deadline(self.osd_timeout)).pg_num
 
     def read(self, pool: int, namespace: str, name: str, steps: Sequence[Step], *, expect: int = 0) -> Reply:
         """Carries out reads and conditions on an object. expect is the most bytes that the steps read; 0: as the steps say."""
@@ -157,7 +168,7 @@ class Connection:
 
     def _ask_osd(self, type: Type, pg: PG, body: Body, steps: Sequence[Step] = (), expect: int = 0) -> Answer:
         """Sends a request to the primary of a PG, until it has an answer."""
-        request = Request(next(self._client.ids), type == Type.WRITE, self._deadline())
+        request = Request(next(self._client.ids), type == Type.WRITE, _deadline(self.osd_timeout))
         need, bulk = MAY_READ | MAY_WRITE if request.changes else MAY_READ, b"".join(s.data for s in steps)
         try:
             while True:
@@ -219,6 +230,10 @@ class Connection:
     def position_after(self, pool: int, namespace: str, name: str) -> Position:
         """Returns the position behind an object, whether it still exists or not."""
         return Position(pg_of(namespace, name, self._pg_num(pool)), object_hash(namespace, name), name + "\0")
+
+
+def _deadline(timeout: float) -> float:
+    return time.monotonic() + min(timeout, LONGEST_TIMEOUT)
 
 
 def _check_results(results: Optional[list[Body]], steps: Sequence[Step]) -> None:

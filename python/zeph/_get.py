@@ -127,25 +127,25 @@ def _in_order(n: int, fetch: Callable[[int], T]) -> Iterator[T]:
                 part.cancel()
 
 
-def read(records: Records, name: str, offset: int, length: int | None) -> bytes:
-    """Reads a range of an object. At the end of the object it returns fewer bytes."""
+def read(records: Records, name: str, offset: int, length: int | None) -> tuple[bytes, Record]:
+    """Reads a range of an object, and returns its record too. At the end of the object it returns fewer bytes."""
     most, retries = PIECE, Retries(records.timeout)
     while True:
         try:
-            return _read(records, name, offset, length, most)
+            record, results = records.find(name, steps.read_range(offset, most if length is None else max(1, min(length, most))))
+            return _read(records, name, record, results[0], offset, length), record
         except _Replaced:
             most = _ANSWER  # a single request cannot conflict with a write
             retries.pause()
 
 
-def _read(records: Records, name: str, offset: int, length: int | None, most: int) -> bytes:
-    """Makes one attempt to read a range. Up to `most` bytes are read together with the record."""
-    record, results = records.find(name, steps.read_range(offset, most if length is None else max(1, min(length, most))))
+def _read(records: Records, name: str, record: Record, first: bytes, offset: int, length: int | None) -> bytes:
+    """Makes one attempt to read a range. first is the part of it that was read together with the record."""
     end = record.size if length is None else min(record.size, offset + length)
     if offset >= end:
         return b""
     if not record.manifest:
-        first = results[0][:end - offset]
+        first = first[:end - offset]
         guard = steps.is_version(record.version)
         rest = range(offset + len(first), end, PIECE)
 

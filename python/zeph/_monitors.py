@@ -44,30 +44,43 @@ class Monitors:
         """Sends a command that changes nothing. Returns the decoded JSON."""
         return self.command(name, args, deadline, changes=False).json()
 
-    def command(self, name: str, args: dict[str, str], deadline: float, changes: bool = True) -> CommandAnswer:
-        """Sends a command. A long answer comes in parts, for which the command is repeated."""
+    def command(self, name: str, args: dict[str, str], deadline: float, changes: bool = True, only: str | None = None) -> CommandAnswer:
+        """Sends a command, to any monitor or only to one. A long answer comes in parts, for which the command is repeated."""
+        to = self._named(only) if only else None
         text, raw = None, b""
         while True:
             given = {**args, "offset": str(len(raw))} if raw else args
-            answer = self._ask(Type.COMMAND, {1: name, 2: [{1: k, 2: v} for k, v in sorted(given.items())]}, deadline, changes)
+            answer = self._ask(Type.COMMAND, {1: name, 2: [{1: k, 2: v} for k, v in sorted(given.items())]}, deadline, changes, to)
             text = answer.body.get(1) or "" if text is None else text
             raw += bytes(answer.bulk)
             if len(raw) >= (answer.body.get(3) or 0) or not answer.bulk:
                 return CommandAnswer(text, raw.strip())
 
+    def _named(self, entity: str) -> Peer:
+        """Returns a monitor, which may be newer than the cluster file."""
+        with self._lock:
+            if all(peer.entity != entity for peer in self._peers):
+                self._learn_at = 0.0
+        self._learn()
+        with self._lock:
+            for peer in self._peers:
+                if peer.entity == entity:
+                    return peer
+        raise errors.NotFound(f"there is no monitor {entity} (to list them: zeph mon ls)")
+
     def ticket(self, deadline: float) -> Body:
         """Requests a ticket for the key of this client. Returns the body of the answer, which is empty if the cluster has no keys."""
         return self._ask(Type.TICKET, {}, deadline, False).body
 
-    def _ask(self, type: Type, body: Body, deadline: float, changes: bool) -> Answer:
-        """Sends a request to the monitors in turn, until one answers."""
+    def _ask(self, type: Type, body: Body, deadline: float, changes: bool, to: Peer | None = None) -> Answer:
+        """Sends a request to the monitors in turn, or only to one, until one answers."""
         request = Request(0, changes, deadline, self._advice)
         try:
             while True:
                 if not request.open:
                     request.id = next(self._client.ids)     # a monitor repeats its answer to an id
                 with self._lock:
-                    monitor = self._peers[0]
+                    monitor = to or self._peers[0]
                 call = Call(type, body, request=request.id, expect=JSON_PART, need=ADMIN if type == Type.COMMAND else 0)
                 answer = self._client.send(monitor, call, request, SILENCE)
                 if answer:

@@ -117,6 +117,11 @@ class Places:
             if self._places.get(pg) is place:
                 del self._places[pg]
 
+    def forget_all(self) -> None:
+        """Removes the places of all PGs, and the flags."""
+        with self._lock:
+            self._places, self._flags_at = {}, -1
+
     def has_moved(self, pg: PG, place: Place) -> bool:
         """Reports whether another OSD serves a PG now."""
         try:

@@ -9,7 +9,7 @@ from datetime import datetime
 from zeph import _steps as steps
 from zeph._connection import Connection, Reply, Step
 from zeph._wire import Op, Version, loads
-from zeph.errors import Failed, NotFound
+from zeph.errors import Failed, NoPool, NotFound
 
 PIECE = 4 << 20                  # bytes in each piece of a large object
 PIECES = ".zeph.pieces"          # the namespace of pieces; those of another namespace follow after a slash
@@ -122,6 +122,8 @@ class Records:
         """Reads an object's record, and in the same request carries out further steps. Returns their results, too."""
         try:
             reply = self.read(name, Step(Op.LIST_XATTRS), *more)
+        except NoPool:
+            raise
         except NotFound:
             return Record(), []
         attributes, incomplete = parse_pairs(reply.parts[0])

@@ -4,7 +4,7 @@ from __future__ import annotations
 import random
 import time
 
-from zeph.errors import Changed, Error, Exists, Failed, Mismatch, NotFound, TryAgain
+from zeph.errors import Changed, Error, Exists, Failed, Mismatch, NoPool, NotFound, TryAgain
 
 _LONGEST_PAUSE = 0.25
 _MIN_TRIES = 20        # a call has at least this number of attempts, even if its time is over
@@ -13,7 +13,7 @@ _UNKNOWN_STEP = 18     # the code of an OSD that does not support a step
 
 def is_conflict(error: Error) -> bool:
     """Reports whether a write was refused because the object was not in the expected state."""
-    return isinstance(error, (Exists, NotFound, Mismatch))
+    return isinstance(error, (Exists, NotFound, Mismatch)) and not isinstance(error, NoPool)
 
 
 class Retries:

@@ -2,7 +2,7 @@
 from __future__ import annotations
 
 from types import TracebackType
-from typing import Any, Sequence, Union
+from typing import Any, Mapping, Sequence, Union
 
 from zeph._connection import Connection
 from zeph.pool import Pool
@@ -57,7 +57,10 @@ class Cluster:
         Returns the decoded JSON of the answer, as `zeph COMMAND --json` prints it. If there is none, it returns the text. A command
         that changes something is carried out at most once.
         """
-        answer = self._connection.command(command, **{name: _text(name, value) for name, value in args.items()})
+        return self._command(None, command, args, self._connection.mon_timeout)
+
+    def _command(self, monitor: str | None, command: str, args: Mapping[str, Argument], timeout: float) -> Any:
+        answer = self._connection.command_to(monitor, command, {name: _text(name, value) for name, value in args.items()}, timeout)
         return answer.json() or answer.text
 
 

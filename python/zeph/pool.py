@@ -12,7 +12,7 @@ from zeph._put import Conditions, Data
 from zeph._record import PIECES, Record, Records, parse_pairs
 from zeph._wire import Bytes, Op, Version
 from zeph._write import Write, apply, check_xattr
-from zeph.errors import BadName, Error, NotFound
+from zeph.errors import BadName, Error, NoPool, NotFound
 
 _MAX_NAME = 1024 - 42       # bytes; the names of pieces are 42 bytes longer
 _MAX_NAMESPACE = 255 - len(PIECES)
@@ -59,6 +59,9 @@ class Pool:
         If the object exists, its bytes are replaced, and its attributes and omap stay. Readers get either the old bytes or the new
         ones, at any size, even if this program crashes. Only a few pieces of a file are in memory at a time.
 
+        A put without conditions or attributes may be replaced by a concurrent large put before anyone can read it. It then returns
+        a version that no cas accepts, which may be zero.
+
         if_absent:  raise Exists if the object exists
         if_exists:  raise NotFound if it does not exist
         if_version: raise Mismatch if it has another version
@@ -97,10 +100,13 @@ class Pool:
 
     def read(self, name: str, offset: int = 0, length: int | None = None) -> bytes:
         """Reads a range of an object. At the end of the object it returns fewer bytes. None: to the end."""
+        return self._read(name, offset, length)[0] if length != 0 or offset < 0 else b""
+
+    def _read(self, name: str, offset: int, length: int | None) -> tuple[bytes, Record]:
         with self._doing("read", name):
             if offset < 0 or length is not None and length < 0:
                 raise ValueError(f"offset {offset}, length {length}: they must not be negative")
-            return _get.read(self._records, name, offset, length) if length != 0 else b""
+            return _get.read(self._records, name, offset, length)
 
     def stat(self, name: str) -> Info:
         """Describes an object."""
@@ -112,6 +118,8 @@ class Pool:
         """Reports whether an object exists."""
         try:
             self.stat(name)
+        except NoPool:
+            raise
         except NotFound:
             return False
         return True
@@ -158,8 +166,11 @@ class Pool:
 
     def xattrs(self, name: str) -> dict[str, bytes]:
         """Returns an object's attributes."""
+        return self._record(name).xattrs
+
+    def _record(self, name: str) -> Record:
         with self._doing("read the attributes of", name):
-            return self._records.find(name)[0].xattrs
+            return self._records.find(name)[0]
 
     def get_xattr(self, name: str, key: str) -> bytes:
         """Returns the value of an attribute."""

@@ -1,18 +1,26 @@
 """Rados: a connection to a cluster, with the names of Ceph's module."""
 from __future__ import annotations
 
+import copy
 import errno
 import json
-import os
 import re
+from contextlib import contextmanager
 from types import TracebackType
-from typing import Callable, Mapping, NoReturn
+from typing import Callable, Iterator, Mapping, NoReturn, Sequence
 
 import zeph
-from zeph import _cluster, errors
-from zeph.rados._errors import Error, RadosStateError, refusal, translate, translated
+from zeph import errors
+from zeph._connection import Connection
+from zeph.rados._background import Background
+from zeph.rados._config import Config
+from zeph.rados._errors import (Error, IsConnected, ObjectNotFound, PermissionDeniedError, RadosStateError, invalid, refusal, translate,
+                                translated, unsupported)
 from zeph.rados._ioctx import Ioctx
 from zeph.rados._locks import Locks
+
+_DEFAULT_TIMEOUT = 30.0     # seconds
+_NO_AUID = 2 ** 64 - 1
 
 
 class Version:
@@ -29,8 +37,9 @@ class Rados:
     """A connection to a cluster: configuring, then connected, and finally shutdown.
 
     rados_id, name: whose key to use: "bob", or "client.bob". Default: as the command line
-    conffile:       a cluster file of Zeph. Without one, or with Ceph's own ceph.conf, the cluster is found as the command line does
-    conf:           options. Only keyring has an effect
+    clustername:    NAME selects /etc/ceph/NAME.conf or ~/.ceph/NAME.conf, unless conffile names a file
+    conffile:       a cluster file of Zeph, or a ceph.conf that describes the cluster which the command line uses
+    conf:           options. docs/python.md lists them; any other is rejected
     """
 
     def __init__(self, rados_id: str | None = None, name: str | None = None, clustername: str | None = None,
@@ -41,12 +50,15 @@ class Rados:
                 raise TypeError(f"{key} must be a string, not {type(value).__name__}")
         if rados_id and name:
             raise Error("Rados: name and rados_id are two forms of the same; give one of them")
-        if name and not name.startswith("client."):
-            raise Error(f"Rados: name {name!r}: expected client.ID, such as client.admin")
+        if flags or context:
+            raise unsupported("Rados: Zeph has no flags for a connection, and no contexts of librados")
+        self._config = Config(f"client.{rados_id.removeprefix('client.')}" if rados_id else name, clustername)
+        self._config.read_environment(conffile)
+        for option, value in {**(conf_defaults or {}), **(conf or {})}.items():
+            self._config.set(option, value)
         self.state, self.rados_id, self.conffile = "configuring", rados_id or (name or "").removeprefix("client.") or None, conffile
-        self._options = {**(conf_defaults or {}), **(conf or {})}
         self._cluster: zeph.Cluster | None = None
-        self._locks = Locks()
+        self._timeout, self._locks, self._background = _DEFAULT_TIMEOUT, Locks(), Background()
 
     def __enter__(self) -> Rados:
         if self.state != "connected":
@@ -57,26 +69,34 @@ class Rados:
         self.shutdown()
 
     def connect(self, timeout: float = 0) -> None:
-        """Connects to the cluster. The timeout limits each request; 0: 30 seconds."""
+        """Connects to the cluster. The timeout limits each request that no option limits; 0: 30 seconds."""
         self.require_state("configuring")
-        keyring = self._options.get("keyring")
-        if keyring and os.path.basename(keyring).startswith("ceph.") and not os.path.exists(keyring):
-            keyring = None  # programs for Ceph name Ceph's keyring, which is not needed here
+        if timeout and not timeout > 0:
+            raise invalid(f"timeout {timeout}: expected a positive number of seconds")
+        self._timeout = timeout or _DEFAULT_TIMEOUT
         with translated():
-            self._cluster = zeph.connect(self._cluster_file(), name=self.rados_id, keyring=keyring, timeout=timeout or 30.0)
-        self.state = "connected"
-
-    def _cluster_file(self) -> str | None:
-        """Returns the path of the cluster file that the program names. None: it names none, or Ceph's configuration."""
-        if self.conffile and self.conffile.endswith(".conf"):
+            target = self._config.target()
+            connection = Connection(target.file, target.name, target.keyring, self._timeout, target.key)
             try:
-                _cluster.find(self.conffile)  # may be a link to a cluster file
-            except errors.Failed:
-                return None
-        return self.conffile or None
+                if target.needs_key and connection.no_key:
+                    raise PermissionDeniedError(f"auth_client_required is cephx, but {connection.no_key}", errno.EACCES)
+                connection.command_to(None, "pool ls", {}, self._config.timeout("client_mount_timeout") or self._timeout)
+            except BaseException:
+                connection.close()
+                raise
+        self._cluster = zeph.Cluster(connection, self._config.timeout("rados_osd_op_timeout") or self._timeout)
+        self.state = "connected"
+        self._set_timeouts()
+
+    def _set_timeouts(self) -> None:
+        connection = self._connected()._connection
+        self._background.timeout = self._config.timeout("rados_osd_op_timeout")
+        connection.osd_timeout = self._background.timeout or self._timeout
+        connection.mon_timeout = self._config.timeout("rados_mon_op_timeout") or self._timeout
 
     def shutdown(self) -> None:
-        """Ends the connection."""
+        """Closes the connection, after the operations in the background have completed."""
+        self._background.flush()
         if self._cluster:
             self._cluster.close()
         self._cluster, self.state = None, "shutdown"
@@ -96,31 +116,46 @@ class Rados:
         numbers = [int(n) for n in re.findall(r"\d+", zeph.__version__)]
         return Version(*(numbers + [0, 0, 0])[:3])
 
-    # Options. They are kept, and have no effect except for the keyring.
+    # Options
+
+    @contextmanager
+    def _configuring(self) -> Iterator[Config]:
+        """Yields the configuration for a change, which takes effect entirely or not at all."""
+        self.require_state("configuring", "connected")
+        config = copy.deepcopy(self._config)
+        yield config
+        if self.state == "connected" and config.identity() != self._config.identity():
+            raise IsConnected("the cluster, the client and its key cannot change after connect()", errno.EISCONN)
+        self._config = config
+        if self.state == "connected":
+            self._set_timeouts()
 
     def conf_read_file(self, path: str | None = None) -> None:
-        """Selects the file, like conffile."""
-        self.require_state("configuring", "connected")
+        """Reads a file, like conffile. None: the default one."""
+        with self._configuring() as config:
+            config.read_file(path)
         self.conffile = path
 
-    def conf_parse_env(self, var: str = "CEPH_ARGS") -> None:
-        """Does nothing: $ZEPH_CLUSTER and $ZEPH_KEYRING are always used."""
-        self.require_state("configuring", "connected")
+    def conf_parse_env(self, var: str | None = "CEPH_ARGS") -> None:
+        """Applies the arguments in an environment variable. CEPH_ARGS applies even without this call."""
+        with self._configuring() as config:
+            if var:
+                config.parse_variable(var)
 
-    def conf_parse_argv(self, args: list[str]) -> list[str]:
-        """Returns all arguments, because it uses none of them."""
-        self.require_state("configuring", "connected")
-        return args
+    def conf_parse_argv(self, args: Sequence[str]) -> list[str]:
+        """Applies arguments such as --id app or --keyring=FILE, and returns the others."""
+        with self._configuring() as config:
+            return config.parse_argv(args)
 
     def conf_get(self, option: str) -> str | None:
         """Returns an option that was set, or None."""
         self.require_state("configuring", "connected")
-        return self._options.get(option)
+        return self._config.get(option)
 
     def conf_set(self, option: str, val: str) -> None:
-        """Sets an option."""
-        self.require_state("configuring", "connected")
-        self._options[option] = val
+        """Sets an option. Raises ObjectNotFound if Zeph does not support it."""
+        with self._configuring() as config:
+            config.set(option, val)
 
     # The cluster
 
@@ -137,23 +172,31 @@ class Rados:
                 "num_objects": use["objects"]}
 
     def wait_for_latest_osdmap(self) -> int:
-        """Returns 0: each request finds the newest map itself."""
-        self._connected()
+        """Makes later requests use the newest osdmap. Returns 0."""
+        self._connected()._connection.forget_map()
         return 0
 
     def mon_command(self, cmd: str, inbuf: bytes = b"", timeout: float = 0, target: str | None = None) -> tuple[int, bytes, str]:
         """Sends a command to the monitors: JSON with its name in "prefix". Returns a number, JSON, and text for people.
 
         The number is 0, or the negative number of an error. Commands, arguments and answers are those of Zeph.
+
+        timeout: in seconds; 0: rados_mon_op_timeout
+        target:  the name of the monitor to ask; None: any
         """
+        cluster = self._connected()
         try:
-            args = json.loads(cmd if isinstance(cmd, str) else cmd[0])
+            args = json.loads("".join(cmd))
             name = args.pop("prefix")
         except (ValueError, KeyError, AttributeError, TypeError):
             return -errno.EINVAL, b"", f'{cmd!r}: expected JSON such as {{"prefix": "status"}}'
-        args.pop("format", None)
+        if args.pop("format", None) not in (None, "json", "json-pretty"):
+            return -errno.EINVAL, b"", f"{name}: the only format is json"
+        if inbuf:
+            return -errno.EINVAL, b"", f"{name}: no command reads inbuf; pass the data as an argument"
+        monitor = None if target in (None, "") else "mon." + str(target).removeprefix("mon.")
         try:
-            answer = self._connected().command(name, **args)
+            answer = cluster._command(monitor, name, args, timeout or cluster._connection.mon_timeout)
         except TypeError as error:
             return -errno.EINVAL, b"", str(error)
         except errors.Error as error:
@@ -190,6 +233,8 @@ class Rados:
 
     def create_pool(self, pool_name: str, crush_rule: int | None = None, auid: int | None = None) -> None:
         """Creates a pool."""
+        if auid not in (None, _NO_AUID):
+            raise invalid(f"create pool {pool_name}: pools have no auid; give the client caps for the pool instead")
         args = {}
         if crush_rule is not None:
             with translated():
@@ -208,13 +253,13 @@ class Rados:
     def open_ioctx(self, ioctx_name: str) -> Ioctx:
         """Returns the objects of a pool."""
         with translated():
-            return Ioctx(self._connected(), self._connected().pool(ioctx_name), self._locks)
+            return Ioctx(self._connected(), self._connected().pool(ioctx_name), self._locks, self._background)
 
     def open_ioctx2(self, pool_id: int) -> Ioctx:
         """Returns the objects of the pool with an id."""
         name = self.pool_reverse_lookup(pool_id)
         if name is None:
-            raise Error(f"there is no pool with id {pool_id}", errno.ENOENT)
+            raise ObjectNotFound(f"there is no pool with id {pool_id}", errno.ENOENT)
         return self.open_ioctx(name)
 
     def __getattr__(self, name: str) -> Callable[..., NoReturn]:

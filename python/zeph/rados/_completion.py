@@ -1,43 +1,54 @@
-"""Operations that run in the background, as in Ceph's module."""
+"""Completion: the result of an operation that runs in the background."""
 from __future__ import annotations
 
 import errno
+import logging
 import threading
-from concurrent.futures import Future, ThreadPoolExecutor, wait
 from typing import Any, Callable
 
-from zeph.rados._errors import Error
+from zeph.rados._errors import Error, translated
 
 Callback = Callable[..., Any]
+Result = tuple[int, tuple[Any, ...]]    # the return value of an operation, and further arguments for its callbacks
+
+# Errors that programs provoke on purpose, to test for an object or a version.
+_EXPECTED = (errno.ENOENT, errno.EEXIST, errno.ERANGE)
 
 
 class Completion:
     """An operation that runs in the background."""
 
     def __init__(self, oncomplete: Callback | None, onsafe: Callback | None) -> None:
+        for callback in (oncomplete, onsafe):
+            if callback and not callable(callback):
+                raise TypeError(f"a callback must be callable, not {type(callback).__name__}")
         self.oncomplete, self.onsafe = oncomplete, onsafe
         self._done, self._called, self._value = threading.Event(), threading.Event(), 0
+        self._results: tuple[Any, ...] = ()
 
-    def run(self, work: Callable[[], tuple[int, tuple[Any, ...]]], failed: tuple[Any, ...]) -> None:
-        """Carries out the operation, and then calls the program back.
-
-        The work returns the operation's value, and further arguments for the program. If it fails, these are the ones in failed.
-        """
+    def run(self, work: Callable[[], Result], failed: tuple[Any, ...]) -> None:
+        """Executes the operation. If it fails, the callbacks get the arguments in failed."""
         try:
-            self._value, results = work()
+            with translated():
+                self._value, self._results = work()
         except Error as error:
-            self._value, results = -(error.errno or errno.EINVAL), failed
-        except BaseException:
-            self._value, results = -errno.EINVAL, failed
-            raise
+            self._value, self._results = -(error.errno or errno.EINVAL), failed
+            if error.errno not in _EXPECTED:  # the number alone does not give the cause, and the program may never look at it
+                logging.getLogger("zeph").warning("zeph: an operation in the background failed: %s", error)
+        except BaseException as error:
+            self._value, self._results = -errno.EIO, failed
+            _report(error)
         finally:
             self._done.set()
-        try:
-            for call in (self.oncomplete, self.onsafe):
-                if call:
-                    call(self, *results)
-        finally:
-            self._called.set()
+
+    def _call_back(self) -> None:
+        for callback in filter(None, (self.oncomplete, self.onsafe)):
+            try:
+                callback(self, *self._results)
+            except BaseException as error:
+                _report(error)
+        self._results = ()
+        self._called.set()
 
     def is_complete(self) -> bool:
         """Reports whether the operation has ended."""
@@ -59,31 +70,6 @@ class Completion:
         return self._value
 
 
-class Background:
-    """Runs operations in the background. Those on one object keep their order, as in Ceph."""
-
-    def __init__(self) -> None:
-        self._lock = threading.Lock()
-        self._lines: list[ThreadPoolExecutor | None] = [None] * 8  # each one carries out one operation at a time
-        self._pending: set[Future[None]] = set()
-
-    def start(self, name: str, completion: Completion, work: Callable[[], tuple[int, tuple[Any, ...]]],
-              failed: tuple[Any, ...] = ()) -> Completion:
-        """Starts an operation on an object."""
-        with self._lock:
-            number = hash(name) % len(self._lines)
-            line = self._lines[number] = self._lines[number] or ThreadPoolExecutor(1)
-            future = line.submit(completion.run, work, failed)
-            self._pending.add(future)
-        future.add_done_callback(self._ended)
-        return completion
-
-    def _ended(self, future: Future[None]) -> None:
-        with self._lock:
-            self._pending.discard(future)
-
-    def flush(self) -> None:
-        """Waits for all operations."""
-        with self._lock:
-            pending = set(self._pending)
-        wait(pending)
+def _report(error: BaseException) -> None:
+    """Reports an exception that no caller can catch, like one that ends a thread: by default with a traceback on stderr."""
+    threading.excepthook(threading.ExceptHookArgs((type(error), error, error.__traceback__, threading.current_thread())))

@@ -129,12 +129,22 @@ def translated() -> Iterator[None]:
         raise translate(error) from error
 
 
+def unsupported(what: str) -> OSError:
+    """Returns the error for something that Ceph does and Zeph cannot."""
+    return OSError(what, _errno.EOPNOTSUPP)
+
+
+def invalid(what: str) -> InvalidArgumentError:
+    """Returns the error for an argument that cannot be used."""
+    return InvalidArgumentError(what, _errno.EINVAL)
+
+
 def refusal(kind: str, name: str, missing: Mapping[str, str]) -> Callable[..., NoReturn]:
     """Returns a function that raises an error, for one that Ceph has and Zeph cannot offer. missing says what Zeph lacks for it."""
     if name not in missing:
         raise AttributeError(f"'{kind}' object has no attribute '{name}'")
 
     def refuse(*_: Any, **__: Any) -> NoReturn:
-        raise OSError(f"{name}: Zeph has no {missing[name]}", _errno.EOPNOTSUPP)
+        raise unsupported(f"{name}: Zeph has no {missing[name]}")
 
     return refuse

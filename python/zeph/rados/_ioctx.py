@@ -4,25 +4,29 @@ from __future__ import annotations
 import errno
 import time
 from types import TracebackType
-from typing import Any, Callable, Iterator, NoReturn, Sequence
+from typing import Callable, Iterator, NoReturn, Sequence
 
-from zeph import Cluster, Exists, Mismatch, NotFound, Pool, Striped, Version
-from zeph.rados._completion import Background, Callback, Completion
-from zeph.rados._errors import IoctxStateError, NoData, ObjectNotFound, ObjectStateError, OSError, refusal, translated
+from zeph import Cluster, Pool, Version, Write
+from zeph.rados import _objects
+from zeph.rados._arguments import check_bytes, check_sizes, check_text
+from zeph.rados._background import Background, key_of
+from zeph.rados._completion import Callback, Completion, Result
+from zeph.rados._errors import (IoctxStateError, NoData, ObjectNotFound, ObjectStateError, OSError, PermissionError, refusal, translated,
+                                unsupported)
+from zeph.rados._flags import check_operation_flags
 from zeph.rados._locks import Locks
-from zeph.rados._operations import ReadOp, Rows, WriteOp, number_of, omap_page
+from zeph.rados._operations import Missing, ReadOp, Rows, WriteOp, number_of, omap_page, omap_values
 
 LIBRADOS_ALL_NSPACES = "\001"
-_LONGEST = 16_000_000   # bytes of an object in one request
 
 
 class Ioctx:
     """The objects of a pool."""
 
-    def __init__(self, cluster: Cluster, pool: Pool, locks: Locks) -> None:
+    def __init__(self, cluster: Cluster, pool: Pool, locks: Locks, background: Background | None = None) -> None:
         self.name, self.state, self.nspace = pool.name, "open", pool.namespace
         self._cluster, self._pool, self._locks = cluster, pool, locks
-        self._background, self._version = Background(), Version()
+        self._background, self._version = background or Background(), Version()
 
     def __enter__(self) -> Ioctx:
         return self
@@ -32,7 +36,7 @@ class Ioctx:
 
     def close(self) -> None:
         """Ends the use of the pool, after all operations in the background."""
-        self._background.flush()
+        self._background.flush(self)
         self.state = "closed"
 
     def require_ioctx_open(self) -> None:
@@ -44,6 +48,13 @@ class Ioctx:
         self.require_ioctx_open()
         return self._pool
 
+    def _in_turn(self, name: str) -> Pool:
+        """Returns the current namespace, after the operations that were started on an object in it have completed."""
+        check_text(key=name)
+        pool = self._open()
+        self._background.wait_for(key_of(pool, name))
+        return pool
+
     def get_pool_id(self) -> int:
         """Returns the id of the pool."""
         return self._pool.id
@@ -53,7 +64,7 @@ class Ioctx:
         return self.name
 
     def get_last_version(self) -> int:
-        """Returns the version of the object that was written or described last."""
+        """Returns the version of the object that the last synchronous call read or wrote."""
         self.require_ioctx_open()
         return number_of(self._version)
 
@@ -61,7 +72,7 @@ class Ioctx:
         """Selects a namespace."""
         self.require_ioctx_open()
         if nspace == LIBRADOS_ALL_NSPACES:
-            raise OSError("set_namespace: Zeph uses and lists one namespace at a time", errno.EOPNOTSUPP)
+            raise unsupported("set_namespace: Zeph uses and lists one namespace at a time")
         with translated():
             self._pool = self._pool.in_namespace(nspace or "")
         self.nspace = self._pool.namespace
@@ -72,90 +83,58 @@ class Ioctx:
 
     def of_namespace(self, nspace: str) -> Ioctx:
         """Returns an Ioctx of a namespace, for an Object that was found there."""
-        return self if nspace == self.nspace else Ioctx(self._cluster, self._pool.in_namespace(nspace), self._locks)
+        with translated():
+            return self if nspace == self.nspace else Ioctx(self._cluster, self._pool.in_namespace(nspace), self._locks, self._background)
 
     # Bytes
 
+    def _execute(self, key: str, work: Callable[[Pool], Version | None]) -> int:
+        """Executes a synchronous call that returns the object's version, if it knows it."""
+        pool = self._in_turn(key)
+        with translated():
+            self._version = work(pool) or self._version
+        return 0
+
     def write(self, key: str, data: bytes, offset: int = 0) -> int:
         """Writes data at an offset. Creates the object if there is none."""
-        _check_bytes("data", data)
-
-        def change(old: bytearray) -> None:
-            old.extend(bytes(max(0, offset - len(old))))
-            old[offset:offset + len(data)] = data
-
-        return self._change(key, lambda pool: pool.write(key, data, offset), change, len(data))
+        check_bytes(data=data)
+        check_sizes(offset=offset)
+        return self._execute(key, lambda pool: _objects.write(pool, key, data, offset))
 
     def append(self, key: str, data: bytes) -> int:
         """Writes data at the end. Creates the object if there is none."""
-        _check_bytes("data", data)
-        return self._change(key, lambda pool: pool.append(key, data), lambda old: old.extend(data), len(data))
+        check_bytes(data=data)
+        return self._execute(key, lambda pool: _objects.append(pool, key, data))
 
     def trunc(self, key: str, size: int) -> int:
         """Sets the size of an object. Does nothing if there is none."""
-        def change(old: bytearray) -> None:
-            old.extend(bytes(max(0, size - len(old))))
-            del old[size:]
-
-        try:
-            return self._change(key, lambda pool: pool.truncate(key, size), change)
-        except ObjectNotFound:
-            return 0
-
-    def _change(self, key: str, write: Callable[[Pool], Version], change: Callable[[bytearray], None], length: int = 0) -> int:
-        """Writes length bytes into an object.
-
-        If these do not fit into a request, or the object is in several pieces, it is read, changed in memory, and replaced.
-        """
-        pool = self._open()
-        with translated():
-            if length <= _LONGEST:
-                try:
-                    self._version = write(pool)
-                    return 0
-                except Striped:
-                    pass
-            while True:
-                content, version = bytearray(), None
-                try:
-                    data, info = pool.get_with_info(key)
-                    content, version = bytearray(data), info.version
-                except NotFound:
-                    pass
-                change(content)
-                try:
-                    self._version = pool.cas(key, version, content).version
-                    return 0
-                except (Exists, Mismatch, NotFound):
-                    continue  # another program was faster
+        check_sizes(size=size)
+        return self._execute(key, lambda pool: _objects.truncate(pool, key, size))
 
     def write_full(self, key: str, data: bytes) -> int:
         """Replaces an object, or creates it."""
-        _check_bytes("data", data)
-        pool = self._open()
-        with translated():
-            self._version = pool.put(key, data).version
-        return 0
+        check_bytes(data=data)
+        return self._execute(key, lambda pool: pool.put(key, data).version)
 
     def read(self, key: str, length: int = 8192, offset: int = 0) -> bytes:
         """Reads a range of an object, by default its first 8192 bytes."""
-        pool = self._open()
+        pool = self._in_turn(key)
         with translated():
-            return pool.read(key, offset, length)
+            data, record = pool._read(key, offset, length)
+        self._version = record.version
+        return data
 
     def stat(self, key: str) -> tuple[int, time.struct_time]:
         """Returns the size of an object, and the local time of its last write."""
-        pool = self._open()
+        pool = self._in_turn(key)
         with translated():
             info = pool.stat(key)
         self._version = info.version
-        return info.size, time.localtime(info.modified.timestamp() if info.modified else 0)
+        return _objects.size_and_time(info)
 
     def remove_object(self, key: str) -> bool:
         """Removes an object."""
-        pool = self._open()
-        with translated():
-            pool.remove(key)
+        self._execute(key, lambda pool: pool.remove(key))
         return True
 
     def list_objects(self) -> Iterator[Object]:
@@ -171,40 +150,41 @@ class Ioctx:
         """Returns the use of the pool."""
         pool = self._open()
         with translated():
-            use = next(use for use in self._cluster.command("df")["pools"] if use["id"] == pool.id)
+            use = next((use for use in self._cluster.command("df")["pools"] if use["id"] == pool.id), None)
+        if use is None:
+            raise ObjectNotFound(f"pool {self.name} was removed", errno.ENOENT)
         return {"num_bytes": use["stored_bytes"], "num_kb": -(-use["stored_bytes"] // 1024), "num_objects": use["objects"]}
 
     # Attributes
 
+    def _xattrs(self, key: str) -> dict[str, bytes]:
+        pool = self._in_turn(key)
+        with translated():
+            record = pool._record(key)
+        self._version = record.version
+        return record.xattrs
+
     def get_xattr(self, key: str, xattr_name: str) -> bytes:
         """Returns the value of an attribute."""
-        pool = self._open()
-        with translated():
-            try:
-                return pool.get_xattr(key, xattr_name)
-            except NotFound as error:
-                pool.stat(key)  # raises NotFound if the object is missing
-                raise NoData(str(error), errno.ENODATA) from error
+        check_text(xattr_name=xattr_name)
+        value = self._xattrs(key).get(xattr_name)
+        if value is None:
+            raise NoData(f"object {key} has no attribute '{xattr_name}'", errno.ENODATA)
+        return value
 
     def get_xattrs(self, oid: str) -> Iterator[tuple[str, bytes]]:
         """Returns the names and values of all attributes."""
-        pool = self._open()
-        with translated():
-            return iter(pool.xattrs(oid).items())
+        return iter(self._xattrs(oid).items())
 
     def set_xattr(self, key: str, xattr_name: str, xattr_value: bytes) -> bool:
         """Sets an attribute."""
-        _check_bytes("xattr_value", xattr_value)
-        pool = self._open()
-        with translated():
-            pool.set_xattr(key, xattr_name, xattr_value)
+        check_bytes(xattr_value=xattr_value)
+        self._execute(key, lambda pool: pool.apply(key, Write().set_xattr(xattr_name, xattr_value)))
         return True
 
     def rm_xattr(self, key: str, xattr_name: str) -> bool:
         """Removes an attribute."""
-        pool = self._open()
-        with translated():
-            pool.remove_xattr(key, xattr_name)
+        self._execute(key, lambda pool: pool.apply(key, Write().remove_xattr(xattr_name)))
         return True
 
     # Several operations at a time, and the omap
@@ -218,82 +198,88 @@ class Ioctx:
         return ReadOp()
 
     def release_write_op(self, write_op: WriteOp) -> None:
-        """Does nothing."""
+        """Releases a list of writes."""
+        write_op.release()
 
     def release_read_op(self, read_op: ReadOp) -> None:
-        """Does nothing."""
+        """Releases a list of reads."""
+        read_op.release()
 
     def set_omap(self, write_op: WriteOp, keys: Sequence[str], values: Sequence[bytes | str]) -> None:
         """Adds the setting of keys in the omap."""
         if len(keys) != len(values):
             raise OSError(f"there are {len(keys)} keys and {len(values)} values", errno.EINVAL)
+        write = Write()
         for key, value in zip(keys, values):
-            write_op.write_steps.set_omap(key, value.encode() if isinstance(value, str) else value)
+            write.set_omap(key, value.encode() if isinstance(value, str) else value)
+        write_op._add(write if write else write.create(), Missing.CREATE)
 
     def remove_omap_keys(self, write_op: WriteOp, keys: Sequence[str]) -> None:
         """Adds the removal of keys from the omap."""
+        write = Write()
         for key in keys:
-            write_op.write_steps.remove_omap(key)
+            write.remove_omap(key)
+        write_op._add(write if write else write.exists(), Missing.FAIL)
 
     def clear_omap(self, write_op: WriteOp) -> None:
         """Adds the removal of all keys from the omap."""
-        write_op.write_steps.clear_omap()
+        write_op._add(Write().clear_omap(), Missing.FAIL)
+
+    def _submit(self, write_op: WriteOp, oid: str, mtime: int, flags: int) -> Callable[[Pool], Version | None]:
+        check_text(oid=oid)
+        check_operation_flags(flags)
+        if mtime:
+            raise unsupported(f"{oid}: mtime cannot be set: it is always the time of the write")
+        return write_op._submit(self._open(), oid)
 
     def operate_write_op(self, write_op: WriteOp, oid: str, mtime: int = 0, flags: int = 0) -> None:
-        """Carries out all writes, or none."""
-        pool = self._open()
-        with translated():
-            if write_op.removes and len(write_op.write_steps):
-                raise OSError(f"{oid}: remove cannot be combined with other operations", errno.EOPNOTSUPP)
-            if write_op.removes:
-                pool.remove(oid)
-            else:
-                self._version = pool.apply(oid, write_op.write_steps)
+        """Executes all writes, or none."""
+        self._execute(oid, self._submit(write_op, oid, mtime, flags))
 
     def get_omap_vals(self, read_op: ReadOp, start_after: str, filter_prefix: str, max_return: int) -> tuple[Rows, int]:
-        """Adds a read of keys and values, of at most max_return rows after a key."""
-        return read_op.add(lambda pool, name: omap_page(pool, name, start_after or "", filter_prefix or "", max_return))
+        """Adds a read of at most max_return keys and values after a key; negative: all."""
+        after, prefix = start_after or "", filter_prefix or ""
+        check_text(start_after=after, filter_prefix=prefix)
+        return read_op.add(lambda pool, name: omap_page(pool, name, after, prefix, max_return))
 
     def get_omap_keys(self, read_op: ReadOp, start_after: str, max_return: int) -> tuple[Rows, int]:
         """Adds a read of keys. Their values are None."""
-        return read_op.add(lambda pool, name: ((key, None) for key, _ in omap_page(pool, name, start_after or "", "", max_return)))
+        after = start_after or ""
+        check_text(start_after=after)
+        return read_op.add(lambda pool, name: ((key, None) for key, _ in omap_page(pool, name, after, "", max_return)))
 
     def get_omap_vals_by_keys(self, read_op: ReadOp, keys: Sequence[str]) -> tuple[Rows, int]:
-        """Adds a read of the values of some keys. Those that do not exist are left out."""
-        return read_op.add(lambda pool, name: _rows_of(pool, name, keys))
+        """Adds a read of the values of some keys, in the order of the keys. Those that do not exist are left out."""
+        wanted = sorted(set(keys))
+        for key in wanted:
+            check_text(key=key)
+        return read_op.add(lambda pool, name: omap_values(pool, name, wanted))
 
     def operate_read_op(self, read_op: ReadOp, oid: str, flag: int = 0) -> None:
-        """Carries out the reads."""
-        pool = self._open()
-        with translated():
-            for rows in read_op.results:
-                rows.fill(pool, oid)
+        """Executes the reads."""
+        check_operation_flags(flag)
+        self._execute(oid, read_op._submit(oid))
 
     # Locks
 
     def lock_exclusive(self, key: str, name: str, cookie: str, desc: str = "", duration: int | None = None, flags: int = 0) -> None:
         """Takes a lock that no other program has. Raises ObjectBusy if one does. It ends after a duration in seconds."""
-        pool = self._open()
-        with translated():
-            self._locks.take(pool, key, name, cookie, None, duration, flags)
+        self._execute(key, lambda pool: self._locks.take(pool, key, name, cookie, None, desc, duration, flags))
 
     def lock_shared(self, key: str, name: str, cookie: str, tag: str, desc: str = "", duration: int | None = None, flags: int = 0) -> None:
         """Takes a lock that programs with the same tag may share."""
-        pool = self._open()
-        with translated():
-            self._locks.take(pool, key, name, cookie, tag, duration, flags)
+        self._execute(key, lambda pool: self._locks.take(pool, key, name, cookie, tag, desc, duration, flags))
 
     def unlock(self, key: str, name: str, cookie: str) -> None:
         """Gives a lock back."""
-        pool = self._open()
-        with translated():
-            self._locks.release(pool, key, name, cookie)
+        self._execute(key, lambda pool: self._locks.release(pool, key, name, cookie))
 
     # The pool's application, such as rbd
 
     def application_enable(self, app_name: str, force: bool = False) -> None:
-        """Sets the application of the pool, which has one."""
-        self.require_ioctx_open()
+        """Sets the application of the pool. A pool has only one, so force is needed to replace another."""
+        if (current := self.application_list()) not in ([], [app_name]) and not force:
+            raise PermissionError(f"pool {self.name} has the application {current[0]}; force=True replaces it", errno.EPERM)
         with translated():
             self._cluster.command("pool set", name=self.name, application=app_name)
 
@@ -304,62 +290,74 @@ class Ioctx:
             [pool] = self._cluster.command("pool get", name=self.name)["pools"]
         return [pool["application"]] if pool.get("application") else []
 
-    # Operations in the background. They return at once; the program's functions are called when they have ended.
+    # Operations in the background. The call checks and fixes the arguments, the namespace and the order on the object.
+
+    def _start(self, name: str, work: Callable[[Pool], Result], completion: Completion, failed: tuple[None, ...] = ()) -> Completion:
+        check_text(object_name=name)
+        pool = self._open()
+        self._background.start(self, key_of(pool, name), completion, lambda: work(pool), failed)
+        return completion
+
+    def _start_plain(self, name: str, work: Callable[[Pool], object], completion: Completion) -> Completion:
+        """Starts an operation whose callbacks get only the completion."""
+        def run(pool: Pool) -> Result:
+            work(pool)
+            return 0, ()
+
+        return self._start(name, run, completion)
 
     def aio_write(self, object_name: str, to_write: bytes, offset: int = 0, oncomplete: Callback | None = None,
                   onsafe: Callback | None = None) -> Completion:
         """Writes at an offset, in the background."""
-        return self._start(object_name, lambda: self.write(object_name, to_write, offset), oncomplete, onsafe)
+        check_bytes(to_write=to_write)
+        check_sizes(offset=offset)
+        return self._start_plain(object_name, lambda pool: _objects.write(pool, object_name, to_write, offset), Completion(oncomplete, onsafe))
 
     def aio_write_full(self, object_name: str, to_write: bytes, oncomplete: Callback | None = None,
                        onsafe: Callback | None = None) -> Completion:
         """Replaces an object, in the background."""
-        return self._start(object_name, lambda: self.write_full(object_name, to_write), oncomplete, onsafe)
+        check_bytes(to_write=to_write)
+        return self._start_plain(object_name, lambda pool: pool.put(object_name, to_write), Completion(oncomplete, onsafe))
 
     def aio_append(self, object_name: str, to_append: bytes, oncomplete: Callback | None = None,
                    onsafe: Callback | None = None) -> Completion:
         """Writes at the end, in the background."""
-        return self._start(object_name, lambda: self.append(object_name, to_append), oncomplete, onsafe)
+        check_bytes(to_append=to_append)
+        return self._start_plain(object_name, lambda pool: _objects.append(pool, object_name, to_append), Completion(oncomplete, onsafe))
 
     def aio_remove(self, object_name: str, oncomplete: Callback | None = None, onsafe: Callback | None = None) -> Completion:
         """Removes an object, in the background."""
-        return self._start(object_name, lambda: self.remove_object(object_name), oncomplete, onsafe)
+        return self._start_plain(object_name, lambda pool: pool.remove(object_name), Completion(oncomplete, onsafe))
 
     def operate_aio_write_op(self, write_op: WriteOp, oid: str, oncomplete: Callback | None = None, onsafe: Callback | None = None,
                              mtime: int = 0, flags: int = 0) -> Completion:
-        """Carries out writes, in the background."""
-        return self._start(oid, lambda: self.operate_write_op(write_op, oid), oncomplete, onsafe)
+        """Executes writes, in the background."""
+        completion = Completion(oncomplete, onsafe)  # may raise, so it comes before the steps are consumed
+        return self._start_plain(oid, self._submit(write_op, oid, mtime, flags), completion)
 
     def operate_aio_read_op(self, read_op: ReadOp, oid: str, oncomplete: Callback | None = None, onsafe: Callback | None = None,
                             flag: int = 0) -> Completion:
-        """Carries out reads, in the background."""
-        return self._start(oid, lambda: self.operate_read_op(read_op, oid), oncomplete, onsafe)
+        """Executes reads, in the background."""
+        check_operation_flags(flag)
+        return self._start_plain(oid, read_op._submit(oid), Completion(oncomplete, onsafe))
 
-    def _start(self, name: str, work: Callable[[], Any], oncomplete: Callback | None, onsafe: Callback | None) -> Completion:
-        def run() -> tuple[int, tuple[Any, ...]]:
-            work()
-            return 0, ()
-
-        self.require_ioctx_open()
-        return self._background.start(name, Completion(oncomplete, onsafe), run)
-
-    def aio_read(self, object_name: str, length: int, offset: int, oncomplete: Callback) -> Completion:
+    def aio_read(self, object_name: str, length: int, offset: int, oncomplete: Callback | None = None) -> Completion:
         """Reads a range, in the background. Calls oncomplete(completion, data), with None after an error."""
-        def run() -> tuple[int, tuple[Any, ...]]:
-            data = self.read(object_name, length, offset)
+        def run(pool: Pool) -> Result:
+            data, _ = pool._read(object_name, offset, length)
             return len(data), (data,)
 
-        self.require_ioctx_open()
-        return self._background.start(object_name, Completion(oncomplete, None), run, (None,))
+        check_sizes(length=length, offset=offset)
+        return self._start(object_name, run, Completion(oncomplete, None), (None,))
 
     def aio_stat(self, object_name: str, oncomplete: Callback) -> Completion:
         """Describes an object, in the background. Calls oncomplete(completion, size, time), with None after an error."""
-        self.require_ioctx_open()
-        return self._background.start(object_name, Completion(oncomplete, None), lambda: (0, self.stat(object_name)), (None, None))
+        return self._start(object_name, lambda pool: (0, _objects.size_and_time(pool.stat(object_name))), Completion(oncomplete, None),
+                           (None, None))
 
     def aio_flush(self) -> None:
-        """Waits for all operations in the background."""
-        self._background.flush()
+        """Waits for the operations that this Ioctx has started, and for their callbacks."""
+        self._background.flush(self)
 
     def __getattr__(self, name: str) -> Callable[..., NoReturn]:
         return refusal("Ioctx", name, _MISSING)
@@ -378,6 +376,8 @@ class Object:
     """An object, used like a file."""
 
     def __init__(self, ioctx: Ioctx, key: str, locator_key: str | None = None, nspace: str | None = None) -> None:
+        if locator_key:
+            raise unsupported(f"object {key}: Zeph has no locator keys")
         self.ioctx, self.key, self.locator_key, self.nspace = ioctx, key, locator_key, nspace or ""
         self.offset, self.state = 0, "exists"
 
@@ -431,17 +431,3 @@ class Object:
     def rm_xattr(self, xattr_name: str) -> bool:
         """Removes an attribute."""
         return self._here().rm_xattr(self.key, xattr_name)
-
-
-def _check_bytes(name: str, value: Any) -> None:
-    if not isinstance(value, bytes):
-        raise TypeError(f"{name} must be bytes, not {type(value).__name__}" + ("; text needs .encode()" if isinstance(value, str) else ""))
-
-
-def _rows_of(pool: Pool, name: str, keys: Sequence[str]) -> Iterator[tuple[str, bytes]]:
-    pool.stat(name)  # raises NotFound if the object is missing
-    for key in keys:
-        try:
-            yield key, pool.get_omap(name, key)
-        except NotFound:
-            pass

@@ -11,10 +11,12 @@ import secrets
 import time
 from typing import Any, Callable
 
-from zeph import Exists, Mismatch, NotFound, Pool, Write
-from zeph.rados._errors import ObjectBusy, ObjectExists, ObjectNotFound
+from zeph import Error, NoPool, NotFound, Pool, Write
+from zeph._retry import Retries
+from zeph.rados._errors import ObjectBusy, ObjectExists, ObjectNotFound, invalid
 
-LOCK_FLAG_RENEW = 1
+LOCK_FLAG_RENEW = 1         # the caller may already hold the lock
+LOCK_FLAG_MUST_RENEW = 2    # the caller must still hold it
 
 
 class Locks:
@@ -23,18 +25,27 @@ class Locks:
     def __init__(self) -> None:
         self._program = secrets.token_hex(8)
 
-    def take(self, pool: Pool, key: str, name: str, cookie: str, tag: str | None, duration: float | None, flags: int) -> None:
+    def take(self, pool: Pool, key: str, name: str, cookie: str, tag: str | None, description: str, duration: float | None,
+             flags: int) -> None:
         """Takes a lock, or raises ObjectBusy. tag None: an exclusive one. Otherwise programs with the same tag share it."""
+        if flags not in (0, LOCK_FLAG_RENEW, LOCK_FLAG_MUST_RENEW):
+            raise invalid(f"lock {name} of {key}: flags {flags}: expected 0, 1 (may renew) or 2 (must renew)")
+        if not name or duration is not None and not duration >= 0:
+            raise invalid(f"lock {name!r} of {key}: it needs a name, and its duration must not be negative")
         me = f"{self._program}.{cookie}"
 
         def add(lock: dict[str, Any]) -> None:
             holders = lock["holders"]
-            if me in holders and not flags & LOCK_FLAG_RENEW:
+            if holders and (lock["tag"] or "") != (tag or ""):
+                raise ObjectBusy(f"lock {name} of {key}: it is held with another tag", errno.EBUSY)
+            if me not in holders and flags == LOCK_FLAG_MUST_RENEW:
+                raise ObjectNotFound(f"lock {name} of {key}: this program does not hold it, so it cannot renew it", errno.ENOENT)
+            if me in holders and not flags:
                 raise ObjectExists(f"lock {name} of {key}: this program has it", errno.EEXIST)
             if holders.keys() - {me} and (tag is None or lock["tag"] != tag):
                 raise ObjectBusy(f"lock {name} of {key}: {len(holders)} others have it", errno.EBUSY)
             holders[me] = time.time() + duration if duration else None
-            lock["tag"] = tag
+            lock["tag"], lock["description"] = tag, description
 
         self._change(pool, key, name, add)
 
@@ -52,11 +63,13 @@ class Locks:
     @staticmethod
     def _change(pool: Pool, key: str, name: str, change: Callable[[dict[str, Any]], None]) -> None:
         """Changes a lock. Repeats that when another program has changed the object meanwhile."""
-        attribute = f"lock.{name}"
+        attribute, retries = f"lock.{name}", Retries(pool._timeout)
         while True:
             try:
                 unchanged = Write().is_version(pool.stat(key).version)
                 value = pool.xattrs(key).get(attribute)
+            except NoPool:
+                raise
             except NotFound:
                 unchanged, value = Write().absent(), None
             lock = json.loads(value) if value else {"tag": None, "holders": {}}
@@ -69,5 +82,5 @@ class Locks:
                 else:
                     pool.apply(key, unchanged.remove_xattr(attribute))
                 return
-            except (Mismatch, Exists, NotFound):
-                continue  # another program has changed the object
+            except Error as error:
+                retries.after(error)

@@ -1,0 +1,143 @@
+"""Runs the aio calls of one connection, with the guarantees of librados.
+
+Operations on one object execute in the order of their calls, whichever Ioctx makes them, and a synchronous call waits for those
+before it. Callbacks run one at a time in a separate thread, so a callback may make further calls, even on its own object.
+"""
+from __future__ import annotations
+
+import collections
+import contextlib
+import dataclasses
+import errno
+import threading
+import time
+from typing import Any, Callable
+
+from zeph import Pool
+from zeph.rados._completion import Completion, Result
+from zeph.rados._errors import TimedOut
+
+Key = tuple[int, str, str]  # pool, namespace and name of an object
+
+_THREADS = 16
+_MOST_IN_FLIGHT = 1024      # as objecter_inflight_ops in Ceph; further calls block
+
+
+def key_of(pool: Pool, name: str) -> Key:
+    """Identifies an object."""
+    return pool.id, pool.namespace, name
+
+
+class _Workers:
+    """Runs jobs in order of arrival, in threads that exist only while there is work.
+
+    Unlike an executor it accepts jobs after the main thread has returned, so the interpreter waits for all of them.
+    """
+
+    def __init__(self, most: int) -> None:
+        self._lock, self._most = threading.Lock(), most
+        self._jobs: collections.deque[Callable[[], None]] = collections.deque()
+        self._threads: set[threading.Thread] = set()
+
+    def submit(self, job: Callable[[], None]) -> None:
+        with self._lock:
+            if len(self._threads) < self._most:
+                thread = threading.Thread(target=self._run, name="zeph.rados", daemon=False)
+                try:
+                    thread.start()
+                    self._threads.add(thread)
+                except RuntimeError:
+                    if not self._threads:  # otherwise one of those will run the job
+                        raise
+            self._jobs.append(job)
+
+    def is_current(self) -> bool:
+        """Reports whether the caller is one of the jobs."""
+        return threading.current_thread() in self._threads
+
+    def _run(self) -> None:
+        while True:
+            with self._lock:
+                if not self._jobs:
+                    self._threads.discard(threading.current_thread())
+                    return
+                job = self._jobs.popleft()
+            job()
+
+
+@dataclasses.dataclass
+class _Operation:
+    completion: Completion
+    work: Callable[[], Result]
+    failed: tuple[Any, ...]
+    deadline: float | None  # on the monotonic clock; None: it may wait in the queue indefinitely
+
+    def execute(self) -> Result:
+        if self.deadline is not None and time.monotonic() >= self.deadline:
+            raise TimedOut("the operation was not sent, because earlier ones used up rados_osd_op_timeout", errno.ETIMEDOUT)
+        return self.work()
+
+
+class Background:
+    """The operations of a connection that have not completed."""
+
+    def __init__(self) -> None:
+        self.timeout: float | None = None   # seconds that an operation may wait for its turn; None: no limit
+        self._workers, self._callbacks = _Workers(_THREADS), _Workers(1)
+        self._lock = threading.Condition()  # guards the fields below; notified when an operation completes
+        self._queues: dict[Key, collections.deque[_Operation]] = {}     # the first of each is being executed
+        self._owners: dict[Completion, object] = {}                     # until the callbacks have returned
+        self._in_flight = 0
+
+    def start(self, owner: object, key: Key, completion: Completion, work: Callable[[], Result], failed: tuple[Any, ...]) -> None:
+        """Queues an operation behind the others on its object. Completion.run describes work and failed."""
+        with self._lock:
+            self._lock.wait_for(lambda: self._in_flight < _MOST_IN_FLIGHT)
+            if key not in self._queues:
+                self._workers.submit(lambda: self._run_first(key))
+                self._queues[key] = collections.deque()
+            self._queues[key].append(_Operation(completion, work, failed, self.timeout and time.monotonic() + self.timeout))
+            self._owners[completion] = owner
+            self._in_flight += 1
+
+    def _run_first(self, key: Key) -> None:
+        with self._lock:
+            queue = self._queues[key]
+            operation = queue[0]
+        completion = operation.completion
+        completion.run(operation.execute, operation.failed)
+        with self._lock:
+            queue.popleft()
+            if queue:
+                self._workers.submit(lambda: self._run_first(key))
+            else:
+                del self._queues[key]
+            self._in_flight -= 1
+            self._lock.notify()
+            if completion.oncomplete or completion.onsafe:
+                with contextlib.suppress(RuntimeError):  # Python 3.12 starts no thread after the main one, so call back here
+                    self._callbacks.submit(lambda: self._call_back(completion))  # under the lock, which keeps their order
+                    return
+        self._call_back(completion)
+
+    def _call_back(self, completion: Completion) -> None:
+        completion._call_back()
+        with self._lock:
+            del self._owners[completion]
+
+    def wait_for(self, key: Key) -> None:
+        """Waits for the operations that were started on an object, but not for their callbacks."""
+        with self._lock:
+            last = self._queues[key][-1] if key in self._queues else None
+        if last:
+            last.completion.wait_for_complete()
+
+    def flush(self, owner: object = None) -> None:
+        """Waits for the operations of an owner, or of all. Unless a callback is the caller, it waits for their callbacks too."""
+        with self._lock:
+            pending = [completion for completion, its in self._owners.items() if owner is None or its is owner]
+        for completion in pending:
+            if self._callbacks.is_current():
+                completion.wait_for_complete()
+            else:
+                completion.wait_for_complete_and_cb()
