@@ -58,7 +58,7 @@ func TestUnknownHealthIsNotOK(t *testing.T) {
 	t.Parallel()
 	s, err := scenario.Parse("f", []byte(`cluster: {mons: 1, pg_num: 1}
 steps:
-  - {at: 1s, on: osd.0, do: cut, from: mons}
+  - {at: 1s, on: osd.0, do: cut, from: all mons}
   - {at: 1s, on: mon.a, do: kill, for: 100ms}
   - {at: 5s, do: check, that: health ok}
 seconds: 6`))
