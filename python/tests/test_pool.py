@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import io
+import os
 import pathlib
 import unittest
 from typing import Callable, Sequence
@@ -172,6 +173,13 @@ class Objects(unittest.TestCase):
         with self.assertRaises(zeph.Changed):
             self.pool.get_to("film", File())
         self.assertEqual({ord("a")}, set(wrote.getvalue()))
+
+    def test_a_file_that_would_block_is_an_error(self) -> None:
+        self.pool.put("film", BIG)
+        out, into = os.pipe()
+        os.set_blocking(into, False)
+        with open(out, "rb"), open(into, "wb", buffering=0) as file:
+            self.assertRaises(BlockingIOError, self.pool.get_to, "film", file)
 
     def test_large_objects_cannot_be_changed_in_part(self) -> None:
         self.pool.put("film", BIG)

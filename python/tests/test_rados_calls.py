@@ -224,6 +224,15 @@ class Flags(Case):
             self.io.operate_write_op(op, "a")
         self.assertEqual({"a": b"12"}, self.content())
 
+    def test_an_operation_can_be_mirrored_to_another_cluster(self) -> None:
+        other = Case()
+        other.setUp()
+        with rados.WriteOpCtx() as op:
+            op.append(b"1")
+            for case in (self, other):
+                case.io.operate_write_op(op, "a")
+                self.assertEqual({"a": b"1"}, case.content())
+
     def test_what_cannot_be_honored_is_rejected(self) -> None:
         with rados.WriteOpCtx() as op:
             op.write_full(b"new")

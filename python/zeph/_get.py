@@ -66,6 +66,8 @@ def _write(file: BinaryIO, data: bytes | memoryview) -> None:
     rest = memoryview(data)
     while rest:
         n = file.write(rest)
+        if n is None and isinstance(file, io.RawIOBase):  # it has taken nothing; other objects return None when they have taken all
+            raise BlockingIOError("the file cannot take data now: it must not be in non-blocking mode")
         rest = rest[len(rest) if n is None else n:]
 
 

@@ -11,7 +11,7 @@ import secrets
 import time
 from typing import Any, Callable
 
-from zeph import Error, NoPool, NotFound, Pool, Write
+from zeph import Error, NoPool, NotFound, Pool, Version, Write
 from zeph._retry import Retries
 from zeph.rados._errors import ObjectBusy, ObjectExists, ObjectNotFound, invalid
 
@@ -26,7 +26,7 @@ class Locks:
         self._program = secrets.token_hex(8)
 
     def take(self, pool: Pool, key: str, name: str, cookie: str, tag: str | None, description: str, duration: float | None,
-             flags: int) -> None:
+             flags: int) -> Version:
         """Takes a lock, or raises ObjectBusy. tag None: an exclusive one. Otherwise programs with the same tag share it."""
         if flags not in (0, LOCK_FLAG_RENEW, LOCK_FLAG_MUST_RENEW):
             raise invalid(f"lock {name} of {key}: flags {flags}: expected 0, 1 (may renew) or 2 (must renew)")
@@ -47,9 +47,9 @@ class Locks:
             holders[me] = time.time() + duration if duration else None
             lock["tag"], lock["description"] = tag, description
 
-        self._change(pool, key, name, add)
+        return self._change(pool, key, name, add)
 
-    def release(self, pool: Pool, key: str, name: str, cookie: str) -> None:
+    def release(self, pool: Pool, key: str, name: str, cookie: str) -> Version:
         """Gives a lock back."""
         me = f"{self._program}.{cookie}"
 
@@ -58,10 +58,10 @@ class Locks:
                 raise ObjectNotFound(f"lock {name} of {key}: this program does not have it", errno.ENOENT)
             del lock["holders"][me]
 
-        self._change(pool, key, name, remove)
+        return self._change(pool, key, name, remove)
 
     @staticmethod
-    def _change(pool: Pool, key: str, name: str, change: Callable[[dict[str, Any]], None]) -> None:
+    def _change(pool: Pool, key: str, name: str, change: Callable[[dict[str, Any]], None]) -> Version:
         """Changes a lock. Repeats that when another program has changed the object meanwhile."""
         attribute, retries = f"lock.{name}", Retries(pool._timeout)
         while True:
@@ -78,9 +78,7 @@ class Locks:
             change(lock)
             try:
                 if lock["holders"]:
-                    pool.apply(key, unchanged.set_xattr(attribute, json.dumps(lock).encode()))
-                else:
-                    pool.apply(key, unchanged.remove_xattr(attribute))
-                return
+                    return pool.apply(key, unchanged.set_xattr(attribute, json.dumps(lock).encode()))
+                return pool.apply(key, unchanged.remove_xattr(attribute))
             except Error as error:
                 retries.after(error)

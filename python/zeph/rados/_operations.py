@@ -77,7 +77,7 @@ class WriteOp(_Operation):
     def __init__(self, *_: object) -> None:
         super().__init__()
         self._steps: list[_Step] = []
-        self._sent: set[Key] = set()    # objects on which these steps have succeeded or are in flight
+        self._sent: set[tuple[object, Key]] = set()     # connections and objects on which these steps have succeeded or are in flight
 
     @property
     def write_steps(self) -> Write:
@@ -177,7 +177,7 @@ class WriteOp(_Operation):
         """
         if self.removes and (len(self._steps) > 1 or self._steps[0].exclusive):
             raise unsupported(f"{name}: remove cannot be combined with other operations")
-        key, sent = key_of(pool, name), self._sent
+        key, sent = (pool._connection, key_of(pool, name)), self._sent
         steps = [] if key in sent else self._steps
         sent.add(key)
         self._consumed = True
