@@ -5,11 +5,12 @@ import io
 import os
 import pathlib
 import unittest
+from datetime import datetime
 from typing import Callable, Sequence
 
 import zeph
 from tests.fake import FakeConnection
-from zeph._connection import Step
+from zeph._connection import Listed, Page, Step
 from zeph._record import PIECE
 from zeph._wire import Bytes, Op
 
@@ -200,6 +201,42 @@ class Objects(unittest.TestCase):
         self.osds.before_read = self.osds.before_write = lambda *_: self.fail(zeph.NoPool("pool 1 was removed"))()
         for call in (self.pool.exists, self.pool.get, lambda name: self.pool.put(name, b""), lambda name: self.pool.append(name, b"")):
             self.assertRaises(zeph.NoPool, call, "a")
+
+    def corrupt(self, name: str) -> None:
+        """Corrupts a record as in a pool of size 1: it has version zero, and permits only its removal."""
+        self.pool.put(name, b"old")
+        record = self.osds.objects["", name]
+        record.version = zeph.Version()
+
+        def check(at: str, steps: Sequence[Step]) -> None:
+            if self.osds.objects.get(("", at)) is record and steps[-1].op != Op.REMOVE:
+                raise zeph.Damaged("the record is corrupt")
+
+        self.osds.before_read = self.osds.before_write = check
+
+    def test_a_corrupt_object_can_be_removed_or_replaced(self) -> None:
+        self.corrupt("a")
+        self.assertRaises(zeph.Damaged, self.pool.put, "a", b"new", if_exists=True)
+        self.assertRaises(zeph.Damaged, self.pool.cas, "a", zeph.Version(), b"new")
+        self.pool.remove("a")
+        self.assertEqual({}, self.osds.objects)
+        for data in (b"new", BIG):
+            self.corrupt("a")
+            self.pool.put("a", data)
+            self.assertEqual(data, self.pool.get("a"))
+
+    def test_a_listing_names_corrupt_objects_after_the_others(self) -> None:
+        self.corrupt("unmarked")
+        listed = [Listed(name, size, zeph.Version(), datetime.min, name == "marked")
+                  for name, size in (("marked", 1), ("a", 1), ("unmarked", 0), ("gone", 0), ("b", 1))]
+        self.osds.list = lambda *_: Page(listed, None)  # type: ignore[attr-defined]
+        for limit, good, bad in ((0, ["a", "b"], ("marked", "unmarked")), (1, ["a"], ("marked",))):
+            names = []
+            with self.assertRaisesRegex(zeph.Damaged, "'marked'") as caught:
+                for info in self.pool.list(limit=limit):
+                    names.append(info.name)
+            self.assertEqual((good, bad), (names, caught.exception.names))
+        self.assertEqual(["a"], [info.name for info in self.pool.list("a")])
 
     def test_a_failed_cleanup_is_logged(self) -> None:
         self.pool.put("film", BIG)

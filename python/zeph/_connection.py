@@ -70,6 +70,7 @@ class Listed:
     size: int
     version: Version
     modified: datetime.datetime
+    corrupt: bool = False   # its record is corrupt, so only the name is valid
 
 
 class Position(NamedTuple):
@@ -217,11 +218,11 @@ class Connection:
         """
         pgs = sorted(range(self._pg_num(pool)), key=_reversed)     # the order of their hashes, even after PGs have split
         pg, hash, name = after or Position(pgs[0])
-        body: Body = {1: {1: pool, 2: pg}, 2: namespace, 5: limit}
+        body: Body = {1: {1: pool, 2: pg}, 2: namespace, 5: limit, 7: True}  # 7: this client understands Listed.corrupt
         if hash or name:
             body[4] = {1: hash, 2: namespace, 3: name}
         answer = self._ask_osd(Type.LIST, (pool, pg), body).body
-        objects = [Listed(o[2], o.get(3) or 0, _version(o.get(4)), _time(o.get(5))) for o in answer.get(1) or []]
+        objects = [Listed(o[2], o.get(3) or 0, _version(o.get(4)), _time(o.get(5)), bool(o.get(6))) for o in answer.get(1) or []]
         if answer.get(3):
             return Page(objects, Position(pg, answer[2].get(1) or 0, answer[2].get(3) or ""))
         rest = pgs[pgs.index(pg) + 1:]

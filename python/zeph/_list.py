@@ -6,33 +6,53 @@ from itertools import islice
 from typing import Iterator, Optional
 
 from zeph._connection import Listed
-from zeph._record import Record, Records
+from zeph._record import PLAIN, Record, Records
+from zeph.errors import Damaged
 
 _PAGE = 1000        # the most objects that an OSD returns at a time
 _PARALLEL = 16      # number of records that are read at a time
+_NAMED = 10         # the most corrupt objects that the text of an error names
 
 
 def objects(records: Records, prefix: str, after: str, limit: int) -> Iterator[tuple[str, Record]]:
-    """Returns names and records of objects. A limit of 0 means all."""
+    """Returns names and records of objects. A limit of 0 means all.
+
+    A generator cannot continue after an exception, so corrupt records are reported together, after the last object.
+    """
+    corrupt: list[str] = []
     with ThreadPoolExecutor(_PARALLEL) as team:
-        found = _objects(records, prefix, after, 0 if prefix else min(limit, _PAGE), team)
+        found = _objects(records, prefix, after, 0 if prefix else min(limit, _PAGE), team, corrupt)
         yield from islice(found, limit) if limit else found
+    if corrupt:
+        more = f" and {len(corrupt) - _NAMED} more" if len(corrupt) > _NAMED else ""
+        error = Damaged(f"the records of {', '.join(map(repr, corrupt[:_NAMED]))}{more} are corrupt, so only the other objects were listed "
+                        "(remove or replace them)")
+        error.names = tuple(corrupt)
+        raise error
 
 
-def _objects(records: Records, prefix: str, after: str, page_size: int, team: ThreadPoolExecutor) -> Iterator[tuple[str, Record]]:
+def _objects(records: Records, prefix: str, after: str, page_size: int, team: ThreadPoolExecutor,
+             corrupt: list[str]) -> Iterator[tuple[str, Record]]:
     def describe(listed: Listed) -> tuple[str, Optional[Record]]:
+        """Returns None for a corrupt record."""
+        if listed.corrupt:
+            return listed.name, None
         if listed.size:
-            return listed.name, Record(True, version=listed.version, size=listed.size, modified=listed.modified)
+            return listed.name, Record(True, PLAIN, version=listed.version, size=listed.size, modified=listed.modified)
         # An empty record may be that of an object in pieces, or void: its attributes tell.
-        record, _ = records.look(listed.name)
-        return listed.name, record if record.exists else None
+        try:
+            return listed.name, records.look(listed.name)[0]
+        except Damaged:  # older OSDs do not mark corrupt records
+            return listed.name, None
 
     connection = records.connection
     position = connection.position_after(records.pool, records.namespace, after) if after else None
     while True:
         page = connection.list(records.pool, records.namespace, position, page_size)
         for name, record in team.map(describe, [listed for listed in page.objects if listed.name.startswith(prefix)]):
-            if record:
+            if record is None:
+                corrupt.append(name)
+            elif record.exists:
                 yield name, record
         if page.next is None:
             return

@@ -15,7 +15,7 @@ from zeph._connection import Step
 from zeph._record import KIND, MANIFEST, NOTE, PIECE, PLAIN, STRIPED, SUM, VOID, Manifest, Record, Records, piece_name
 from zeph._retry import Retries, is_conflict
 from zeph._wire import Bytes, Op, Version
-from zeph.errors import Error, Exists, Mismatch, NotFound, TryAgain, Unknown
+from zeph.errors import Damaged, Error, Exists, Mismatch, NotFound, TryAgain, Unknown
 
 PARALLEL = 4        # number of pieces that are sent or read at a time
 _BLIND = 64 << 10   # largest object that is sent without reading the record first, which saves a round trip
@@ -31,6 +31,16 @@ class Conditions:
     if_exists: bool = False
     if_version: Version | None = None
     xattrs: dict[str, bytes] = field(default_factory=dict)  # attributes to set in the same step
+
+    def look(self, records: Records, name: str) -> Record:
+        """Reads the record of the object. Conditions cannot be checked against a corrupt one, so only a put without any replaces it."""
+        try:
+            return records.look(name)[0]
+        except Damaged:
+            if self.if_absent or self.if_exists or self.if_version is not None:
+                raise
+        _remove_corrupt(records, name)
+        return records.look(name)[0]
 
     def check(self, record: Record) -> None:
         """Raises an error if an object does not meet the conditions."""
@@ -134,12 +144,14 @@ def _put_plain(records: Records, name: str, data: memoryview, conditions: Condit
         for attempt in attempts:
             try:
                 return done(records.write(name, *attempt))
+            except Damaged:
+                break
             except Error as error:
                 if not is_conflict(error):
                     raise
     before, retries = None, Retries(records.timeout)
     while True:
-        record, _ = records.look(name)
+        record = conditions.look(records, name)
         if conditions.overtaken(before, record):
             return done(Version())  # nothing was written, and every real version belongs to other content
         before = record
@@ -191,7 +203,7 @@ class _StripedPut:
     def _add_note(self) -> None:
         retries = Retries(self._records.timeout)
         while True:
-            record, _ = self._records.look(self._name)
+            record = self._conditions.look(self._records, self._name)
             self._conditions.check(record)
             if not record.stored:
                 todo = [record.unchanged(), Step(Op.CREATE), steps.set_xattr(KIND, VOID)]
@@ -351,11 +363,27 @@ def _log_leftovers(name: str, error: Error) -> None:
     logging.getLogger("zeph").warning("zeph: unused chunks of %r stay until `zeph gc`: %s", name, error)
 
 
+def _remove_corrupt(records: Records, name: str) -> bool:
+    """Removes an object whose record is corrupt beyond repair, and leaves its chunks to `zeph gc`. False: another client was faster."""
+    try:
+        records.write(name, steps.is_version(Version()), Step(Op.REMOVE))  # only a corrupt object has the zero version
+    except Error as error:
+        if not is_conflict(error):
+            raise
+        return False
+    return True
+
+
 def remove(records: Records, name: str) -> None:
     """Removes an object, but keeps the notes of puts that are under way, so that these can finish."""
     retries = Retries(records.timeout)
     while True:
-        record, _ = records.find(name)
+        try:
+            record, _ = records.find(name)
+        except Damaged:
+            if _remove_corrupt(records, name):
+                return
+            record, _ = records.find(name)
         guard = [record.unchanged()]
         if retries.may_count:
             guard = [*record.same_layout(True), steps.count_xattrs(NOTE, len(record.notes)),

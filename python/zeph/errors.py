@@ -68,6 +68,8 @@ class NoAccess(Failed):
 class Damaged(Failed):
     """The object's bytes are damaged, or a part of them is missing."""
 
+    names: tuple[str, ...] = ()  #: after a listing: the objects that it left out, because their records are corrupt
+
 
 class Striped(Failed):
     """The operation needs an object in one piece, and this one is in several."""

@@ -125,7 +125,7 @@ class Pool:
         return True
 
     def remove(self, name: str) -> None:
-        """Removes an object with its attributes and omap."""
+        """Removes an object with its attributes and omap. In a pool of size 1, that also works if its record is corrupt."""
         with self._doing("remove", name):
             _put.remove(self._records, name)
 
@@ -135,6 +135,8 @@ class Pool:
         It reads them page by page, so it may or may not include objects that are created or removed meanwhile. It returns every other
         object once. The order of two objects never changes, so a program can continue later, after the last object that it has seen.
         The sum is set only for objects in pieces and for empty ones.
+
+        If records are corrupt, it returns the other objects and then raises Damaged, whose attribute names has the corrupt ones.
 
         after: only objects that follow the one with this name, even if that one was removed
         limit: the most objects to return; 0: all
