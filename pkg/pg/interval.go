@@ -20,7 +20,7 @@ func (pg *PG) open(ev Open) {
 		pg.rep = newReplica(&pg.own, &pg.bounds) // this run has no part in the interval: the next map begins a new one
 	}
 	if pg.own.info.BeingRemoved {
-		pg.removing = &removal{}
+		pg.removing = &removal{slice: firstRemoveSlice}
 		pg.removeSlice()
 	}
 }

@@ -2,6 +2,7 @@ package pg
 
 import (
 	"errors"
+	"time"
 
 	"zeph/pkg/store"
 	"zeph/pkg/wire"
@@ -9,18 +10,35 @@ import (
 
 // removal is the state of a copy that is being removed.
 type removal struct {
-	poolRemoved bool // the pool does not exist any more, so the removal cannot be cancelled
+	poolRemoved bool   // the pool does not exist any more, so the removal cannot be cancelled
+	slice       uint32 // number of objects that the next transaction removes
 }
 
-// maxRemoveSlice is the number of objects that one transaction removes.
-const maxRemoveSlice = 64
+// The number of objects that one transaction removes adapts to how long the previous one took. All PGs of a removed
+// pool queue their slices in the same store, and a client's write waits behind all of them.
+const (
+	minRemoveSlice   = 2
+	firstRemoveSlice = 16
+	maxRemoveSlice   = 64
+	slowRemoveSlice  = 100 * time.Millisecond
+)
+
+// adapt sets the size of the next slice from the latency of the previous one.
+func (r *removal) adapt(took time.Duration) {
+	switch {
+	case took > slowRemoveSlice:
+		r.slice = max(minRemoveSlice, r.slice/2)
+	case took < slowRemoveSlice/2:
+		r.slice = min(maxRemoveSlice, r.slice*2)
+	}
+}
 
 // removeSliceSize returns the number of objects to remove next.
 func (pg *PG) removeSliceSize() uint32 {
 	if pg.buggify(50) {
 		return 1
 	}
-	return maxRemoveSlice
+	return pg.removing.slice
 }
 
 // handleRemove removes this copy on request of the primary. The copy must be a stray in this OSD's own map (11.3).
@@ -36,7 +54,7 @@ func (pg *PG) handleRemove() {
 // startRemoval begins to remove the copy. The first transaction marks it as incomplete and without a log, so that it is never
 // taken for a complete one.
 func (pg *PG) startRemoval() {
-	pg.removing = &removal{}
+	pg.removing = &removal{slice: firstRemoveSlice}
 	var t store.Txn
 	t.RewindLog(pg.cfg.PG, store.Version{})
 	t.DeleteRows(pg.cfg.PG, missingPrefix, afterPrefix(missingPrefix))
@@ -65,7 +83,9 @@ func (pg *PG) resumeRemoval() {
 func (pg *PG) removeSlice() {
 	var t store.Txn
 	t.RemovePG(pg.cfg.PG, pg.removeSliceSize())
+	removing, started := pg.removing, pg.now.Mono
 	pg.submit(&t, func() {
+		removing.adapt(pg.now.Mono - started)
 		id := pg.cfg.PG
 		pg.read(func(r store.Reader) any {
 			_, err := r.PG(id)

@@ -33,7 +33,7 @@ func (c cachedReader) look(k store.Key, read func(r *reader, o *object) error) e
 		return err
 	}
 	defer c.s.release(v)
-	r := &reader{view: &view{v.recent, v.frozen, &index{Reader: v.index.cached}}, blocks: c.s.blocks, way: fromMemory}
+	r := &reader{view: &view{v.recent, v.frozen, &index{Reader: v.index.cached}, v.tombstones}, blocks: c.s.blocks, way: fromMemory}
 	o, err := r.find(k)
 	if err == nil {
 		err = read(r, o)

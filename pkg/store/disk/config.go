@@ -1,6 +1,7 @@
 package disk
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -34,6 +35,8 @@ type Config struct {
 	fullPause  time.Duration                                    // for tests: how long the mover of old objects waits for space; default 10 s
 	dirtyLimit int                                              // for tests: size of changed rows at which a checkpoint begins, in bytes; default 16 MiB
 	sliceRows  int                                              // for tests: number of rows in one commit of the index; default 4,096
+	eagerBytes int                                              // for tests: bytes of rows that a transaction deletes without a tombstone; default 32 KiB
+	mostPurged int                                              // for tests: bytes of rows that a batch purges at most; default 4 MiB
 	recorder   recorder                                         // for tests: receives all changes of files; may be nil
 }
 
@@ -88,6 +91,8 @@ func (c Config) withDefaults() Config {
 	if c.sliceRows == 0 {
 		c.sliceRows = 4096
 	}
+	c.eagerBytes = cmp.Or(c.eagerBytes, defaultEagerBytes)
+	c.mostPurged = cmp.Or(c.mostPurged, batchBytes)
 	if c.fullPause == 0 {
 		c.fullPause = 10 * time.Second
 	}

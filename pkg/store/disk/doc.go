@@ -40,6 +40,7 @@
 //   - blockfile.go, space.go, blocks.go, measure.go: data in blocks, and which of them are free
 //   - indexspace.go: space that the index has in reserve, for a full disk
 //   - view.go, table.go: the rows in memory and in the index as one
+//   - tombstone.go, purge.go: large ranges of rows, deleted at once and purged in slices
 //   - read.go, readpg.go, cached.go, verify.go, fsck.go: reads and checks
 //   - folder.go, inspect.go, usage.go, compact.go: the folder of a stopped store, for operators
 //   - keys.go, record.go, seal.go: the format of keys and values

@@ -123,7 +123,7 @@ func (f *Folder) openIndex() error {
 		return fmt.Errorf("open %s: %w", dbName, errors.Join(err, guard(db.Close), file.Close()))
 	}
 	s := &Store{dir: f.dir, cfg: Config{}.withDefaults(), id: f.id, start: time.Now(), working: newTable(), db: db, indexFile: file}
-	s.shown, s.openIndexes = &view{newTable(), nil, newest}, 1
+	s.shown, s.openIndexes = &view{recent: newTable(), index: newest}, 1
 	s.blocks = &blockFile{above: make(map[uint64][]byte)}
 	f.store = s
 	if f.format == 0 {

@@ -41,12 +41,19 @@ const (
 	mostKept  = 256 << 20 // in bytes
 )
 
-// measureIndex returns the space that the index takes, without its reserve and the holes in the file.
+// measureIndex returns the space that the index takes, without its reserve, its free pages and the holes in the file.
+// No checkpoint may be running.
 func (s *Store) measureIndex() uint64 {
 	info, err := s.indexFile.Stat()
 	if err != nil {
 		return s.indexBytes.Load()
 	}
 	size := allocated(info)
-	return size - min(size, s.indexSpare.Load())
+	size -= min(size, s.indexSpare.Load())
+	s.mu.Lock()
+	inTree := s.shown.index.Bytes()
+	s.mu.Unlock()
+	st := s.db.Stats()
+	free := int64(st.FreePageN+st.PendingPageN) * int64(s.db.Info().PageSize)
+	return min(size, uint64(max(0, inTree-free)))
 }

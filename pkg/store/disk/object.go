@@ -137,7 +137,7 @@ func (b *batch) remove(o *object) error {
 		if !rows.may {
 			continue
 		}
-		if _, err := b.deleteRange(rows.bucket, o.row, after(o.row)); err != nil {
+		if err := b.deleteRange(rows.bucket, o.row, after(o.row)); err != nil {
 			return err
 		}
 	}
@@ -196,29 +196,4 @@ func (b *batch) setRows(bucket, owner []byte, rows []store.Row) (added uint64, e
 		b.put(row{bucket[0], key, sealed(bucket, key, r.Value)})
 	}
 	return added, nil
-}
-
-// deleteRows deletes rows of an owner, and returns their number.
-func (b *batch) deleteRows(bucket, owner []byte, from, to string) (uint64, error) {
-	end := after(owner)
-	if to != "" {
-		end = rowKey(owner, to)
-	}
-	return b.deleteRange(bucket, rowKey(owner, from), end)
-}
-
-// deleteRange deletes the rows with from <= key < to, and returns their number.
-func (b *batch) deleteRange(bucket, from, to []byte) (n uint64, err error) {
-	var keys [][]byte // collected first, because rows must not be deleted under a cursor
-	c := b.view.cursor(bucket)
-	for k, _ := c.seek(from); k != nil && bytes.Compare(k, to) < 0; k, _ = c.next() {
-		keys = append(keys, bytes.Clone(k))
-	}
-	if err := c.err(); err != nil {
-		return 0, err
-	}
-	for _, k := range keys {
-		b.delete(bucket, k)
-	}
-	return uint64(len(keys)), nil
 }

@@ -121,7 +121,7 @@ func (s *Store) openIndex(isOld bool) (err error) {
 	}
 	newest, err := openIndexCommit(s.db, s.indexFile)
 	if err == nil {
-		s.shown, s.openIndexes = &view{newTable(), nil, newest}, 1
+		s.shown, s.openIndexes = &view{recent: newTable(), index: newest}, 1
 		if err = s.checkSelf(); err != nil {
 			err = errors.Join(err, newest.Close())
 		}
@@ -212,6 +212,10 @@ func (s *Store) readAll() (err error) {
 
 func (s *Store) readRecords() (err error) {
 	s.shown.recent = s.working.copy()
+	if s.tombstones, err = loadTombstones(s.shown); err != nil {
+		return err
+	}
+	s.shown.tombstones = s.tombstones.copy()
 	if s.pgs, err = loadPGs(s.shown); err != nil {
 		return err
 	}

@@ -16,8 +16,11 @@ type row struct {
 	value  []byte // in its stored form; nil: the row was deleted
 }
 
+// rowOverhead is roughly how much memory a row uses apart from its key and value, in bytes.
+const rowOverhead = 100
+
 // bytes returns roughly how much memory the row uses.
-func (r row) bytes() int { return len(r.key) + len(r.value) + 100 }
+func (r row) bytes() int { return len(r.key) + len(r.value) + rowOverhead }
 
 // table contains rows, sorted by bucket and key. A copy takes no time, and the two then change
 // independently. A copy that does not change can be read by any number of goroutines.

@@ -100,7 +100,7 @@ func (s *Store) renewIndex(last bool) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	before := s.shown
-	s.shown = &view{before.recent, before.frozen, newest}
+	s.shown = &view{before.recent, before.frozen, newest, before.tombstones}
 	s.openIndexes++
 	if last {
 		s.shown.frozen = nil

@@ -1,0 +1,93 @@
+package disk
+
+import "bytes"
+
+// All transactions share one committer, so none of them may delete an unbounded number of rows. Large ranges get a
+// tombstone instead, and their rows are purged in slices. The limits are in bytes, as row.bytes counts them.
+const (
+	defaultEagerBytes = 32 << 10  // rows that one transaction deletes directly
+	purgeBytes        = 256 << 10 // rows that one batch purges, in addition to what its transactions change
+)
+
+// deleteRange deletes the rows with from <= key < to. Its cost does not depend on their number.
+func (b *batch) deleteRange(bucket, from, to []byte) error {
+	if bytes.Compare(from, to) >= 0 {
+		return nil
+	}
+	keys, size, more, err := firstKeys(b.view.cursor(bucket).until(to), from, b.eager)
+	if err != nil {
+		return err
+	}
+	b.eager -= size
+	if more {
+		b.cover(tombstone{bucket[0], from, to})
+		return nil
+	}
+	for _, k := range keys {
+		b.delete(bucket, k)
+	}
+	return nil
+}
+
+// deleteCounted is deleteRange for callers that need the number of deleted rows, which it has to read for that.
+func (b *batch) deleteCounted(bucket, from, to []byte) (n uint64, err error) {
+	c := b.view.cursor(bucket).until(to)
+	for k, _ := c.seek(from); k != nil; k, _ = c.next() {
+		if n++; n%1024 == 0 {
+			b.s.progress()
+		}
+	}
+	if err := c.err(); err != nil || n == 0 {
+		return 0, err
+	}
+	return n, b.deleteRange(bucket, from, to)
+}
+
+// firstKeys returns the keys of a cursor's rows from a key on, until the size of these rows reaches limit.
+func firstKeys(c *cursor, from []byte, limit int) (keys [][]byte, size int, more bool, err error) {
+	k, value := c.seek(from)
+	for ; k != nil && size < limit; k, value = c.next() {
+		keys = append(keys, bytes.Clone(k))
+		size += row{key: k, value: value}.bytes()
+	}
+	return keys, size, k != nil, c.err()
+}
+
+// isPurgeDue reports whether a batch should purge rows even if it has no transactions. Purging pauses during a
+// checkpoint, so that it never makes writers wait for one.
+func (s *Store) isPurgeDue() bool { return !s.tombstones.isEmpty() && s.running == nil }
+
+// purge deletes a slice of the rows under tombstones. It purges at least as much as the batch has changed, so that it
+// keeps up with writers that never let the store rest. room is what the batch may still add to the journal, in bytes.
+func (b *batch) purge(room int) error {
+	limit := b.bytes + len(b.changed)*rowOverhead
+	if b.s.isPurgeDue() {
+		limit += purgeBytes
+	}
+	limit = min(limit, max(room, 1), b.s.cfg.mostPurged)
+	all := &view{recent: b.view.recent, frozen: b.view.frozen, index: b.view.index} // hides nothing
+	for limit > 0 {
+		t, ok := b.view.tombstones.from(0, nil)
+		if !ok {
+			break
+		}
+		bucket := []byte{t.bucket}
+		keys, size, more, err := firstKeys(all.cursor(bucket).until(t.to), t.from, limit)
+		if err != nil {
+			return err
+		}
+		for _, k := range keys {
+			b.delete(bucket, k)
+		}
+		if more {
+			b.shorten(t, successor(keys[len(keys)-1]))
+		} else {
+			b.dropTombstone(t)
+		}
+		if t.bucket == bucketOmap[0] {
+			b.s.purged += size
+		}
+		limit -= size + row{key: t.to, value: t.from}.bytes()
+	}
+	return nil
+}
