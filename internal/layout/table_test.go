@@ -51,8 +51,9 @@ pkg/messenger/inproc io    messenger                                         -
 pkg/messenger/backend       io  messenger/zmq,messenger/inproc               -
 pkg/messenger/messengertest/script io wire,internal/script                   -
 pkg/messenger/messengertest io  messenger,messenger/messengertest/script     -
+internal/diskspace   io    -                                                 -
 pkg/durable          io    -                                                 -
-pkg/blockio          io    -                                                 -
+pkg/blockio          io    internal/diskspace                                -
 pkg/blockio/powerloss io   blockio                                           -
 pkg/boltmeta         io    blockio                                           bbolt
 pkg/store/journal    io    blockio,durable                                   xxhash
@@ -62,9 +63,9 @@ pkg/world            io    core,messenger,store,durable                      yam
 pkg/lab/running      io    durable                                           -
 pkg/client           io    objecter,world,status,messenger/zmq,lab/running   xxhash
 pkg/trace            io    client,view                                       -
-pkg/daemon           io    client,messenger/backend,units                     cobra,pflag,yaml
+pkg/daemon           io    client,messenger/backend,units,internal/diskspace  cobra,pflag,yaml
 pkg/salvage          io    daemon,osd,store/disk                             -
-pkg/lab              io    client                                            -
+pkg/lab              io    client,internal/diskspace                         -
 pkg/chaos/targets    io    lab,scenario                                      yaml
 pkg/chaos/record     io    chaos/targets,history                             -
 pkg/chaos/workload   io    chaos/record                                      -
@@ -94,6 +95,7 @@ pkg/cli/labcmd       io    cli/clustercmd,cli/simcmd,serve,learn             cob
 pkg/cli/cephcmd      io    cli/clustercmd                                    cobra
 pkg/cli              io    cli/objectcmd,cli/authcmd,cli/crushcmd,cli/labcmd,cli/cephcmd,mondaemon,osddaemon  cobra
 internal/idp         io    -                                                 -
+internal/smalldisk   io    -                                                 -
 internal/programs    io    -                                                 -
 zephtest             io    world,consensus,mon,osd,client,store/mem,store/disk,messenger/inproc                    -
 

@@ -218,7 +218,7 @@ func (f *File) Extend(size int64) error {
 	if f.recorder != nil {
 		f.recorder.Resized(f.name, size)
 	}
-	if err := reserve(f.random, size); err != nil {
+	if err := extend(f.random, before, size); err != nil {
 		if f.recorder != nil {
 			f.recorder.Resized(f.name, before)
 		}

@@ -71,18 +71,10 @@ func writeDurable(f *os.File, b []byte, off int64) (done bool, err error) {
 	switch e {
 	case 0:
 		return int(n) == len(b), nil
-	case syscall.EINTR, syscall.ENOSPC, syscall.ENOSYS, syscall.EOPNOTSUPP, syscall.EINVAL:
+	case syscall.EINTR, syscall.ENOSPC, syscall.EDQUOT, syscall.ENOSYS, syscall.EOPNOTSUPP, syscall.EINVAL:
 		return false, nil
 	}
 	return false, os.NewSyscallError("pwritev2", e)
-}
-
-// reserve falls back to a file with a hole if the file system cannot reserve space.
-func reserve(f *os.File, size int64) error {
-	if err := Reserve(f, 0, size); !errors.Is(err, errors.ErrUnsupported) {
-		return err
-	}
-	return f.Truncate(size)
 }
 
 // Reserve reserves space on the disk for a part of a file, and enlarges the file if necessary. It returns

@@ -19,8 +19,6 @@ func readCached(*os.File, []byte, int64) bool { return false }
 
 func writeDurable(*os.File, []byte, int64) (done bool, err error) { return false, nil }
 
-func reserve(f *os.File, size int64) error { return f.Truncate(size) }
-
 // Reserve reports that space cannot be reserved.
 func Reserve(*os.File, int64, int64) error { return errors.ErrUnsupported }
 

@@ -22,6 +22,7 @@
 //     ends with ErrDisk.
 //   - A member whose disk fails does the same at once. Raft does not get the error, because it
 //     would panic.
+//   - A member whose disk is full uses preallocated space, and then stays silent until there is more.
 //   - A vote is for an id, not for an address. The id consists of a name and a store, so a monitor
 //     that has lost its store is another member.
 //   - Pipelining, VerifyLeader and the time of the last contact are not used.
@@ -47,6 +48,7 @@
 //   - fsm.go, snapshots.go: the state that the entries lead to, and its snapshots
 //   - logstore.go, openlog.go, bounds.go, row.go, stable.go: the log on disk
 //   - writetimer.go, lock.go: a disk that hangs, and a folder that is in use
+//   - space.go, unsaved.go: a full disk
 //   - transport.go, serve.go, codec.go, peer.go: calls to other members, calls from them, and
 //     their format
 //   - make.go, origin.go, newlog.go, prepare.go: new folders, which members may vote in a new

@@ -24,7 +24,8 @@ import (
 // missing row is always noticed.
 //
 // A write that fails does not return: raft would panic, or draw a wrong conclusion about the entry.
-// The store treats it as a write that hangs, and the process ends (ErrDisk).
+// The store treats it as a write that hangs, and the process ends (ErrDisk). A write that a full
+// disk rejects is repeated instead: see space.go.
 type logStore struct {
 	db         *bbolt.DB
 	writeTimer *writeTimer
@@ -35,6 +36,8 @@ type logStore struct {
 	writing     chan struct{} // holds an element during a write
 	beforeWrite func()        // for tests: called before each write
 	staged      atomic.Uint64 // commit index for the next write
+	reserve     int64         // bytes to preallocate past the last page; 0: none
+	reservedTo  int64         // end of the preallocated part of the file
 
 	isLeader func() bool // reports whether this member leads; nil: it does not run yet
 	added    func()      // called when entries were added; nil: it does not run yet
@@ -253,8 +256,9 @@ func (s *logStore) write(do func(*bbolt.Tx, *bounds) error) error {
 		s.beforeWrite()
 	}
 	was := s.currentBounds()
-	b := was
-	err := boltmeta.Update(s.db, func(tx *bbolt.Tx) error {
+	var b bounds
+	err := s.commit(func(tx *bbolt.Tx) error {
+		b = was
 		if err := do(tx, &b); err != nil || b == was {
 			return err
 		}
@@ -263,6 +267,7 @@ func (s *logStore) write(do func(*bbolt.Tx, *bounds) error) error {
 	if err != nil {
 		s.fail(fmt.Errorf("write: %w", err))
 	}
+	s.reserveSpace()
 	s.mu.Lock()
 	s.bounds = b
 	if b.first == 0 && was.last > 0 {

@@ -319,15 +319,9 @@ func TestNoSpace(t *testing.T) {
 		errors.New("file resize error: truncate x: no space left on device"), // an error of bbolt that wraps nothing
 		fmt.Errorf("sync: %w", syscall.EDQUOT),
 	} {
-		got := asDamage(explainNoSpace(err, "/data/mon.a/log.db", 5000<<10))
-		if !errors.Is(got, ErrNoSpace) || errors.Is(got, ErrDamaged) || !strings.Contains(got.Error(), "up to 6024 KiB in /data/mon.a ") {
+		got := asDamage(err)
+		if !errors.Is(got, ErrNoSpace) || errors.Is(got, ErrDamaged) || !strings.Contains(got.Error(), "free some space") {
 			t.Errorf("%v: %v", err, got)
 		}
-	}
-	if err := explainNoSpace(ErrForeign, "x", 1); err != ErrForeign {
-		t.Errorf("%v", err)
-	}
-	if err := explainNoSpace(nil, "x", 1); err != nil {
-		t.Errorf("%v", err)
 	}
 }

@@ -80,6 +80,8 @@ func (n *Node) open() error {
 	if err != nil {
 		return errors.Join(err, unlock(n.lock))
 	}
+	n.store.reserve = logReserve
+	n.store.reserveSpace()
 	n.snaps, err = openSnapshots(n.cfg.Dir, !n.cfg.NoSync, n.cfg.Log, n.store.setSnapshotEnd)
 	if err == nil {
 		err = prepare(n.store, n.snaps, n.cfg.Machine)
@@ -186,6 +188,10 @@ func (n *Node) startRaft(ctx context.Context) error {
 			if err := n.checkDisk(); err != nil {
 				return err
 			}
+			if ctx.Err() != nil && n.store.writeTimer.full.Load() {
+				n.abandon()
+				return context.Canceled
+			}
 		}
 	}
 }
@@ -247,9 +253,12 @@ func (n *Node) supervise(ctx context.Context) error {
 		}
 		if hung := n.hung(); hung != silent {
 			silent = hung
-			if hung {
+			switch {
+			case hung && n.store.writeTimer.full.Load():
+				n.cfg.Log.Warn("the disk of the monitor's log is full: this monitor sends nothing until there is space")
+			case hung:
 				n.cfg.Log.Warn("the disk of the monitor's log hangs: this monitor sends nothing until it works again")
-			} else {
+			default:
 				n.cfg.Log.Warn("the disk of the monitor's log works again")
 			}
 		}
@@ -326,6 +335,10 @@ func (n *Node) stop(err error, working *sync.WaitGroup) error {
 	idle := n.refuseNew()
 	close(n.stopping)
 	if errors.Is(err, ErrDisk) {
+		return err
+	}
+	if n.store.writeTimer.full.Load() {
+		n.abandon()
 		return err
 	}
 	ended := make(chan struct{})

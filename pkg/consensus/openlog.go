@@ -6,14 +6,13 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
-	"syscall"
 	"time"
 
 	"github.com/hashicorp/raft"
 	"go.etcd.io/bbolt"
 	bbolterrors "go.etcd.io/bbolt/errors"
 
+	"zeph/internal/diskspace"
 	"zeph/pkg/boltmeta"
 	"zeph/pkg/durable"
 )
@@ -36,7 +35,7 @@ const (
 // openLog opens the log store in a locked folder. First it reads every row and writes all of them
 // to a new file, which replaces the old one. Bbolt trusts the pages of a file that it writes to,
 // and they have no checksums. So the store that openLog returns is intact, and a damaged file is an
-// error.
+// error. On a disk that is nearly full, it checks all pages in place instead.
 //
 // failed is called once if the disk fails later.
 func openLog(dir, member string, sync bool, failed func(error)) (*logStore, error) {
@@ -89,7 +88,10 @@ func openNew(name string, sync bool) (*bbolt.DB, error) {
 
 // asDamage wraps an error as ErrDamaged, except for errors with another meaning.
 func asDamage(err error) error {
-	for _, other := range []error{ErrForeign, ErrDamaged, ErrNoSpace, os.ErrPermission, os.ErrNotExist, syscall.ENOSPC} {
+	if diskspace.Caused(err) {
+		return fmt.Errorf("%w: free some space, or move the directory to a larger disk: %w", ErrNoSpace, err)
+	}
+	for _, other := range []error{ErrForeign, ErrDamaged, os.ErrPermission, os.ErrNotExist} {
 		if errors.Is(err, other) {
 			return err
 		}
@@ -112,7 +114,11 @@ func makeBuckets(tx *bbolt.Tx, member string) error {
 		self.Put(keyMember, sealRow(bucketSelf, keyMember, []byte(member))))
 }
 
-// rewrite checks a log store, and replaces it by a copy.
+// copyMargin is the free space in bytes that a copy of the log must leave. With less, the copy might not get the
+// preallocated space that the old file has.
+const copyMargin = 4 * logReserve
+
+// rewrite checks a log store, and replaces it by a copy if the disk has space for one.
 func rewrite(name, member string, sync bool) error {
 	info, err := os.Stat(name)
 	if err != nil {
@@ -128,16 +134,33 @@ func rewrite(name, member string, sync bool) error {
 	if err != nil {
 		return err
 	}
-	copied := name + unfinished
+	free, err := durable.FreeSpace(filepath.Dir(name))
+	copied, inPlace := name+unfinished, err == nil && free < uint64(info.Size())+copyMargin
 	err = boltmeta.View(from, func(tx *bbolt.Tx) error {
 		if tx.Size() > info.Size() {
 			return fmt.Errorf("the file has %d bytes, expected %d", info.Size(), tx.Size())
 		}
-		return copyLog(tx, copied, member)
+		b, kept, err := readSelf(tx, member)
+		if err != nil {
+			return err
+		}
+		if !inPlace {
+			err = copyLog(tx, copied, member, b, kept)
+			if inPlace = diskspace.Caused(err); !inPlace { // a quota does not show in the free space
+				return err
+			}
+		}
+		return eachEntry(tx.Bucket(bucketLog), b, func(_, _ []byte) error { return nil })
 	})
-	if err = errors.Join(err, boltmeta.Guard(from.Close)); err != nil {
+	if err = errors.Join(err, boltmeta.Guard(from.Close)); err != nil || inPlace {
 		_ = os.Remove(copied)
-		return explainNoSpace(err, name, info.Size())
+	}
+	if err != nil {
+		return err
+	}
+	if inPlace {
+		_, err := boltmeta.Repair(name, true, isIntactRow)
+		return err
 	}
 	if err := os.Rename(copied, name); err != nil {
 		return err
@@ -148,15 +171,10 @@ func rewrite(name, member string, sync bool) error {
 // ErrNoSpace means that opening the log needs more disk space than there is. The log is unchanged.
 var ErrNoSpace = errors.New("not enough disk space to open it")
 
-// explainNoSpace adds to the error of a full disk how much space is needed. Some errors of bbolt do
-// not wrap that of the system.
-func explainNoSpace(err error, name string, size int64) error {
-	full := errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) || err != nil && strings.Contains(err.Error(), syscall.ENOSPC.Error())
-	if !full {
-		return err
-	}
-	return fmt.Errorf("%w: the check copies the log, which needs up to %d KiB in %s for a moment: free some space there, or move the folder to a larger disk, and start again; the log is unchanged: %w",
-		ErrNoSpace, (size+1023)/1024+int64(allocSize)/1024, filepath.Dir(name), err)
+// isIntactRow implements boltmeta.Rows.
+func isIntactRow(bucket, key, row []byte, _ func(bucket, key []byte) []byte) bool {
+	_, err := openRow(bucket, key, row)
+	return err == nil
 }
 
 func syncFolder(dir string, sync bool) error {
@@ -166,16 +184,18 @@ func syncFolder(dir string, sync bool) error {
 	return durable.SyncDir(dir)
 }
 
-// copyLog copies the rows that a transaction sees to a new file, and checks them.
-func copyLog(tx *bbolt.Tx, name, member string) error {
+// readSelf checks the bucket self, and returns its content.
+func readSelf(tx *bbolt.Tx, member string) (b bounds, kept stable, err error) {
 	if tx.Bucket(bucketLog) == nil || tx.Bucket(bucketSelf) == nil {
-		return errors.New("a bucket is missing")
+		return b, nil, errors.New("a bucket is missing")
 	}
-	var b bounds
-	kept, err := readStable(tx)
-	if err = errors.Join(checkSelf(tx, keyFormat, logFormat, "format"), checkSelf(tx, keyMember, member, "owner"), err, b.get(tx)); err != nil {
-		return err
-	}
+	kept, err = readStable(tx)
+	err = errors.Join(checkSelf(tx, keyFormat, logFormat, "format"), checkSelf(tx, keyMember, member, "owner"), err, b.get(tx))
+	return b, kept, err
+}
+
+// copyLog copies the rows that a transaction sees to a new file, and checks them.
+func copyLog(tx *bbolt.Tx, name, member string, b bounds, kept stable) error {
 	if err := os.RemoveAll(name); err != nil {
 		return err
 	}
@@ -187,7 +207,9 @@ func copyLog(tx *bbolt.Tx, name, member string) error {
 		if err := errors.Join(makeBuckets(w, member), kept.put(w), b.put(w)); err != nil {
 			return err
 		}
-		return copyEntries(w.Bucket(bucketLog), tx.Bucket(bucketLog), b)
+		entries := w.Bucket(bucketLog)
+		entries.FillPercent = fill
+		return eachEntry(tx.Bucket(bucketLog), b, entries.Put)
 	})
 	if err == nil {
 		err = to.Sync()
@@ -195,10 +217,9 @@ func copyLog(tx *bbolt.Tx, name, member string) error {
 	return errors.Join(err, to.Close())
 }
 
-// copyEntries copies the entries. It checks that they match the bounds, that each is intact, and
+// eachEntry visits the entries. It checks that they match the bounds, that each is intact, and
 // that terms never decrease.
-func copyEntries(to, from *bbolt.Bucket, b bounds) error {
-	to.FillPercent = fill
+func eachEntry(from *bbolt.Bucket, b bounds, visit func(key, row []byte) error) error {
 	next, term := b.first, uint64(0)
 	err := from.ForEach(func(key, row []byte) error {
 		if len(key) != 8 || next == 0 || binary.BigEndian.Uint64(key) != next {
@@ -216,7 +237,7 @@ func copyEntries(to, from *bbolt.Bucket, b bounds) error {
 			return fmt.Errorf("entry %d: %w", next, err)
 		}
 		next, term = next+1, e.Term
-		return to.Put(key, row)
+		return visit(key, row)
 	})
 	if err == nil && b.first > 0 && next != b.last+1 {
 		err = fmt.Errorf("entries %d to %d are missing", next, b.last)

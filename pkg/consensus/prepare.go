@@ -6,6 +6,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"zeph/internal/diskspace"
 	"zeph/pkg/core"
 )
 
@@ -104,10 +105,16 @@ func replay(s *logStore, snaps *snapshots, machine core.Machine, newest *raft.Sn
 		return err
 	}
 	sink, err := snaps.Create(1, commit, e.Term, configuration, index, nil)
-	if err != nil {
+	if err == nil {
+		err = snapshot.Persist(sink)
+	}
+	if !diskspace.IsFull(err) {
 		return err
 	}
-	return snapshot.Persist(sink)
+	return snapshot.Persist(&unsavedSnapshot{store: snaps, meta: raft.SnapshotMeta{
+		Version: 1, ID: snapshotID(e.Term, commit), Index: commit, Term: e.Term,
+		Configuration: configuration, ConfigurationIndex: index,
+	}})
 }
 
 // lastConfiguration returns the last committed configuration with its index, and whether it is

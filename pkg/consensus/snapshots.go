@@ -2,6 +2,7 @@ package consensus
 
 import (
 	"bufio"
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/hashicorp/raft"
 )
@@ -29,6 +31,8 @@ type snapshots struct {
 	sync      bool
 	log       *slog.Logger
 	onCreated func(index, term uint64) // called after each new snapshot
+
+	unsaved atomic.Pointer[unsavedSnapshot] // newer than all files; nil: there is none
 }
 
 const (
@@ -83,6 +87,9 @@ func (s *snapshots) List() ([]*raft.SnapshotMeta, error) {
 		return nil, err
 	}
 	var metas []*raft.SnapshotMeta
+	if u := s.unsaved.Load(); u != nil {
+		metas = append(metas, &u.meta)
+	}
 	for _, id := range ids {
 		file, meta, err := s.open(id)
 		if err != nil {
@@ -110,6 +117,9 @@ func (s *snapshots) ids() ([]string, error) {
 
 // Open checks a snapshot, and opens its state for reading.
 func (s *snapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
+	if u := s.unsaved.Load(); u != nil && u.meta.ID == id {
+		return &u.meta, io.NopCloser(bytes.NewReader(u.Bytes())), nil
+	}
 	file, meta, err := s.open(id)
 	if err != nil {
 		return nil, nil, fmt.Errorf("snapshot %s: %w", id, err)
@@ -229,11 +239,12 @@ func (s *snapshotSink) Close() error {
 	}
 	s.ended = true
 	if err := os.Rename(s.file.Name(), filepath.Join(s.store.dir, s.id)); err != nil {
-		return err
+		return errors.Join(err, os.Remove(s.file.Name()))
 	}
 	if err := syncFolder(s.store.dir, s.store.sync); err != nil {
 		return err
 	}
+	s.store.unsaved.Store(nil)
 	s.store.onCreated(s.index, s.term)
 	return s.store.removeOld()
 }

@@ -12,6 +12,7 @@ type writeTimer struct {
 	clock  runningClock
 	begun  atomic.Int64 // when the write began, by the clock, plus one; 0: no write is under way
 	failed atomic.Bool  // a write has failed, which counts as one that hangs for ever
+	full   atomic.Bool  // the write waits for space on the disk
 
 	started chan struct{} // has an element after a write has begun; its capacity is 1
 }
@@ -35,7 +36,7 @@ func (w *writeTimer) isRunning() bool { return w.begun.Load() != 0 }
 
 // hung reports whether the present write takes longer than limit, or the disk has failed.
 func (w *writeTimer) hung(limit time.Duration) bool {
-	return w.failed.Load() || w.age() > limit
+	return w.failed.Load() || w.full.Load() || w.age() > limit
 }
 
 // age returns how long the present write has taken, without the time in which this process was

@@ -8,15 +8,13 @@ import (
 	"io/fs"
 	"log/slog"
 	"os"
-	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/spf13/pflag"
 
-	"zeph/pkg/durable"
 	"zeph/pkg/messenger"
 	"zeph/pkg/messenger/backend"
 	"zeph/pkg/messenger/zmq"
@@ -38,6 +36,10 @@ type Common struct {
 	CopyID    string        // UUID that all daemons of a copied cluster share; "": the cluster is not a copy
 
 	openFiles []fs.FileInfo // files in Data that the daemon has open, see Hold
+
+	announcements map[string][]byte // by file name: what Announce could not write yet
+	announcedOnce atomic.Bool       // the daemon has opened Data
+	spareSockets  map[string]int    // by endpoint: see reusable
 
 	// For tests of clusters. Help texts do not list these settings.
 	WallSkew time.Duration // added to the wall clock, to test a machine whose clock is wrong
@@ -148,6 +150,7 @@ func (c *Common) Endpoints(names []string, otherwise func(name string) string) m
 		if listen[name] == "" {
 			listen[name] = otherwise(name)
 		}
+		listen[name] = c.reusable(listen[name])
 	}
 	return listen
 }
@@ -181,7 +184,8 @@ func (c *Common) Logger(w io.Writer) *slog.Logger {
 	return slog.New(h)
 }
 
-// Announce writes the daemon's endpoints and process id to files in the data folder.
+// Announce writes the daemon's endpoints and process id to files in the data folder. If the disk is too full
+// for that, Serve writes them later.
 func (c *Common) Announce(addrs []osdmap.Addr) error {
 	where := make(map[string]string)
 	for _, a := range addrs {
@@ -191,8 +195,7 @@ func (c *Common) Announce(addrs []osdmap.Addr) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(
-		durable.WriteFile(filepath.Join(c.Data, "addrs.json"), append(text, '\n'), 0o644),
-		durable.WriteFile(filepath.Join(c.Data, "pid"), []byte(strconv.Itoa(os.Getpid())+"\n"), 0o644),
-	)
+	c.announcedOnce.Store(true)
+	c.announcements = map[string][]byte{"addrs.json": append(text, '\n'), "pid": fmt.Appendln(nil, os.Getpid())}
+	return c.writeAnnouncements()
 }

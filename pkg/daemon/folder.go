@@ -59,6 +59,7 @@ func (c *Common) watchFolder(ctx context.Context) error {
 		if err := c.CheckFolder(); err != nil {
 			return err
 		}
+		_ = c.writeAnnouncements() // the next round tries again
 	}
 	return nil
 }

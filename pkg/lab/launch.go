@@ -13,6 +13,7 @@ import (
 	"strings"
 	"syscall"
 
+	"zeph/internal/diskspace"
 	"zeph/pkg/durable"
 )
 
@@ -56,7 +57,7 @@ func (l *Lab) startProcess(s *state, d *Daemon, socks *sockets) error {
 		return err
 	}
 	defer log.Close()
-	out, err := os.Create(d.stdout()) // removes the "ready" of an earlier run
+	out, err := openBlank(d.stdout())
 	if err != nil {
 		return err
 	}
@@ -73,6 +74,15 @@ func (l *Lab) startProcess(s *state, d *Daemon, socks *sockets) error {
 	}
 	d.Addresses = socks.addrs
 	return nil
+}
+
+// openBlank opens a daemon's stdout, and erases the "ready" of an earlier run. It overwrites the file rather than
+// truncating it, so that the daemon can report "ready" on a full disk.
+func openBlank(name string) (*os.File, error) {
+	if err := diskspace.Overwrite(name, paddedToFile(nil, name), 0o666); err != nil {
+		return os.Create(name)
+	}
+	return os.OpenFile(name, os.O_WRONLY, 0)
 }
 
 // processors returns the variable that makes a daemon use its share of the processors. With more threads, daemons

@@ -1,6 +1,7 @@
 package lab
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"zeph/internal/diskspace"
 	"zeph/pkg/durable"
 	"zeph/pkg/lab/running"
 )
@@ -65,7 +67,7 @@ func (l *Lab) load() (*state, error) {
 	return s, s.adoptFolder(l.dir)
 }
 
-// save replaces lab.json atomically.
+// save replaces lab.json, atomically unless the disk is full.
 func (l *Lab) save(s *state) error {
 	var err error
 	if s.Home, err = running.FolderIDOf(l.dir); err != nil {
@@ -75,7 +77,31 @@ func (l *Lab) save(s *state) error {
 	if err != nil {
 		return err
 	}
-	return durable.WriteFile(filepath.Join(l.dir, "lab.json"), append(text, '\n'), 0o644)
+	name := filepath.Join(l.dir, "lab.json")
+	if err := durable.WriteFile(name, append(text, '\n'), 0o644); !diskspace.IsFull(err) {
+		return err
+	}
+	// Without its indentation, the state fits into the old file. Padding keeps the file's blocks for the next time.
+	if text, err = json.Marshal(s); err != nil {
+		return err
+	}
+	text = paddedToFile(text, name)
+	err = diskspace.Overwrite(name, text, 0o644)
+	for _, d := range s.Daemons { // on a copy-on-write file system, even that needs space
+		if diskspace.IsFull(err) && diskspace.BallastOf(d.Folder).Adjust(0) == nil {
+			err = diskspace.Overwrite(name, text, 0o644)
+		}
+	}
+	return err
+}
+
+// paddedToFile appends newlines to text until it is as long as a file.
+func paddedToFile(text []byte, name string) []byte {
+	info, err := os.Stat(name)
+	if err != nil {
+		return text
+	}
+	return append(text, bytes.Repeat([]byte{'\n'}, max(0, int(info.Size())-len(text)))...)
 }
 
 // find returns the daemon with a name.

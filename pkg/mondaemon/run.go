@@ -54,8 +54,9 @@ func (s *settings) run(ctx context.Context, stdout, stderr io.Writer) error {
 		fmt.Fprintf(stdout, "ready mon.%s\n", s.name)
 		serves()
 	})
+	serve := func() error { return s.serve(ctx, ready, stderr) }
 	for {
-		err := s.serve(ctx, ready, stderr)
+		err := s.Supervise(ctx, s.Logger(stderr).With("mon", s.name), serve, consensus.ErrDisk)
 		if !errors.Is(err, consensus.ErrEmptied) {
 			return err
 		}

@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"strconv"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -48,7 +50,7 @@ beside zeph.yaml. Clusters that demand no keys need neither.`,
 }
 
 // run runs the OSD until ctx ends or something fails.
-func (s *settings) run(ctx context.Context, stdout, stderr io.Writer) (err error) {
+func (s *settings) run(ctx context.Context, stdout, stderr io.Writer) error {
 	serves := daemon.ReportStart()
 	cluster, err := s.ReadCluster()
 	if err != nil {
@@ -59,9 +61,19 @@ func (s *settings) run(ctx context.Context, stdout, stderr io.Writer) (err error
 	}
 	id := osdmap.OSDID(s.id)
 	log := s.Logger(stderr).With("osd", int32(id))
+	ready := sync.OnceFunc(func() {
+		fmt.Fprintf(stdout, "ready %v\n", id)
+		serves()
+	})
+	return s.Supervise(ctx, log, func() error { return s.serve(ctx, cluster, log, ready) })
+}
+
+// serve opens the store, and runs one incarnation of the OSD.
+func (s *settings) serve(ctx context.Context, cluster *world.Cluster, log *slog.Logger, ready func()) (err error) {
+	id := osdmap.OSDID(s.id)
 	mons, known := s.Monitors(cluster, log)
 	size, _ := s.size() // complete has checked it
-	cfg := disk.Config{Want: &disk.Identity{FSID: cluster.FSID, OSD: id}, Size: size}
+	cfg := disk.Config{Want: &disk.Identity{FSID: cluster.FSID, OSD: id}, Size: size, Strict: true}
 	st, err := openStore(s.Data, cfg, log, func() ([]osdmap.Pool, error) { return s.currentPools(ctx, cluster) })
 	if err != nil {
 		return err
@@ -105,8 +117,7 @@ func (s *settings) run(ctx context.Context, stdout, stderr io.Writer) (err error
 			if err != nil {
 				log.Warn("cannot record the folder's location: the next start will treat it as moved again", "err", err)
 			}
-			fmt.Fprintf(stdout, "ready %v\n", id)
-			serves()
+			ready()
 		},
 	})
 	if err != nil {

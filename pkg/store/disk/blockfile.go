@@ -1,12 +1,13 @@
 package disk
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"path/filepath"
 
+	"zeph/internal/diskspace"
 	"zeph/pkg/blockio"
 	"zeph/pkg/store"
 )
@@ -18,7 +19,9 @@ const blockName = "block"
 type blockFile struct {
 	*blockio.File
 	space
-	above map[uint64][]byte // blocks from the journal that a file without changes lacks, see Folder; nil: the file may change
+	held      heldBlocks
+	readOnly  bool // see Folder
+	ownsSpace bool // its free blocks can be written on a full disk
 }
 
 func openBlocks(dir string, cfg Config) (*blockFile, error) {
@@ -26,11 +29,12 @@ func openBlocks(dir string, cfg Config) (*blockFile, error) {
 	if err != nil {
 		return nil, err
 	}
-	size, err := f.Size()
+	info, err := os.Stat(f.Name())
 	if err != nil {
 		return nil, errors.Join(err, f.Close())
 	}
-	b := &blockFile{File: f}
+	size := uint64(info.Size())
+	b := &blockFile{File: f, ownsSpace: allocated(info) >= size && diskspace.CopyOnWrite(f.Name()) == ""}
 	b.extend = func(blocks uint64) error { return f.Extend(int64(blocks * store.BlockSize)) }
 	b.disk = func() uint64 {
 		free, err := cfg.freeSpace(dir)
@@ -43,7 +47,7 @@ func openBlocks(dir string, cfg Config) (*blockFile, error) {
 	if cfg.Size > 0 {
 		b.step = min(growthStep, max(16, cfg.Size/store.BlockSize/32))
 	}
-	b.resize(uint64(size) / store.BlockSize)
+	b.resize(size / store.BlockSize)
 	return b, nil
 }
 
@@ -90,7 +94,10 @@ func (b *blockFile) read(into []byte, at uint64, total int, way readWay) error {
 	if at >= lostBlock {
 		return errors.New("its place is not known any more")
 	}
-	if b.above != nil {
+	if b.readOnly || b.held.any.Load() {
+		if way == fromMemory {
+			return store.ErrUncached
+		}
 		return b.readBelow(into, at)
 	}
 	off := int64(at * store.BlockSize)
@@ -110,21 +117,10 @@ func (b *blockFile) read(into []byte, at uint64, total int, way readWay) error {
 	return err
 }
 
-// restore writes a block that the journal contains.
-func (b *blockFile) restore(at uint64, content []byte) error {
-	if b.above != nil {
-		b.above[at] = bytes.Clone(content)
-		return nil
-	}
-	_, err := b.WriteAt(content, int64(at*store.BlockSize))
-	return err
-}
-
-// readBelow reads adjacent blocks of a file that does not change. Those that the journal contains are
-// newer there.
+// readBelow reads adjacent blocks, of which some may be held in memory.
 func (b *blockFile) readBelow(into []byte, at uint64) error {
 	for ; len(into) > 0; into, at = into[store.BlockSize:], at+1 {
-		if copy(into, b.above[at]) > 0 {
+		if b.copyHeld(into, at) {
 			continue
 		}
 		if b.File == nil {

@@ -27,6 +27,10 @@ type Config struct {
 	QueueBytes uint64    // size of queued transactions at which Submit returns ErrBusy; default 128 MiB
 	QueueTxns  int       // number of queued transactions at which Submit returns ErrBusy; default 4,096
 
+	// Strict is for callers whose transactions build on each other. After one of them has ended with ErrFull, so do all
+	// that are not durable yet, until the store is opened again. Otherwise the store would contain a history with a gap.
+	Strict bool
+
 	acceptLoss bool // see AcceptLoss
 
 	freeSpace  func(path string) (uint64, error)                // for tests: in bytes; default durable.FreeSpace

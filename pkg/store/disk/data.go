@@ -133,7 +133,7 @@ func (b *batch) content(o *object, g *blockGroup, i int, block uint64) (content 
 	case at >= b.s.blocks.blocks():
 		return content, true, nil
 	default:
-		if _, err := b.s.blocks.ReadAt(content, int64(at*store.BlockSize)); err != nil {
+		if err := b.s.blocks.readBelow(content, at); err != nil {
 			return nil, false, err
 		}
 	}

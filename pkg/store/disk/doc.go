@@ -38,7 +38,7 @@
 //   - submit.go, stage.go, commit.go, checkpoint.go, writeindex.go, meter.go: the path of a transaction
 //   - batch.go, object.go, data.go, pg.go, pgtable.go: the changes of a batch to objects and PGs
 //   - blockfile.go, space.go, blocks.go, measure.go: data in blocks, and which of them are free
-//   - indexspace.go: space that the index has in reserve, for a full disk
+//   - indexspace.go, heldblocks.go, quota.go: a full disk
 //   - view.go, table.go: the rows in memory and in the index as one
 //   - tombstone.go, purge.go: large ranges of rows, deleted at once and purged in slices
 //   - read.go, readpg.go, cached.go, verify.go, fsck.go: reads and checks

@@ -124,7 +124,7 @@ func (f *Folder) openIndex() error {
 	}
 	s := &Store{dir: f.dir, cfg: Config{}.withDefaults(), id: f.id, start: time.Now(), working: newTable(), db: db, indexFile: file}
 	s.shown, s.openIndexes = &view{recent: newTable(), index: newest}, 1
-	s.blocks = &blockFile{above: make(map[uint64][]byte)}
+	s.blocks = &blockFile{readOnly: true}
 	f.store = s
 	if f.format == 0 {
 		s.id, err = s.storedIdentity()
@@ -159,7 +159,7 @@ func (f *Folder) openJournal() error {
 		f.problem(errors.New("the journal is missing; it held nothing that is needed, and the next start creates it again"))
 	}
 	end := uint64(size) / store.BlockSize
-	for at := range s.blocks.above { // a start would write there, and enlarge the file
+	for at := range s.blocks.held.at { // a start would write there, and enlarge the file
 		end = max(end, at+1)
 	}
 	s.blocks.resize(end)

@@ -1,12 +1,10 @@
 package disk
 
 import (
-	"errors"
-	"io/fs"
 	"os"
-	"syscall"
 	"time"
 
+	"zeph/internal/diskspace"
 	"zeph/pkg/blockio"
 	"zeph/pkg/store"
 )
@@ -26,10 +24,7 @@ const (
 
 // hasNoSpace reports whether a write to the index has failed because the disk is full. Bbolt has undone
 // its commit then. A failed sync is another matter: it is unknown what is on the disk.
-func hasNoSpace(err error) bool {
-	var write *fs.PathError
-	return errors.As(err, &write) && write.Op == "write" && errors.Is(write.Err, syscall.ENOSPC)
-}
+func hasNoSpace(err error) bool { return diskspace.IsRejectedCommit(err) }
 
 // commitSome writes the first of some rows to the index, as many as the disk has space for. It waits if
 // it has no space at all, and returns the error if the store is closed in the meantime.
@@ -43,18 +38,33 @@ func (s *Store) commitSome(rows []row) (n int, err error) {
 			return 0, err
 		case n > fewestRows:
 			n = max(fewestRows, n/4)
-		default:
-			s.indexFull.Store(true)
-			select {
-			case s.indexWaits <- struct{}{}:
-			default:
-			}
-			select {
-			case <-time.After(min(spacePause, s.cfg.fullPause)):
-			case <-s.committerEnded:
-				return 0, err
-			}
+		case !s.awaitSpace():
+			return 0, err
 		}
+	}
+}
+
+// writeHeldBlocks writes the blocks that a full disk has rejected, and waits for space as commitSome does.
+func (s *Store) writeHeldBlocks() error {
+	for {
+		if err := s.blocks.writeHeld(); !hasNoSpace(err) || !s.awaitSpace() {
+			return err
+		}
+	}
+}
+
+// awaitSpace pauses a checkpoint that a full disk has rejected. It reports false if the store is being closed.
+func (s *Store) awaitSpace() bool {
+	s.indexFull.Store(true)
+	select {
+	case s.indexWaits <- struct{}{}:
+	default:
+	}
+	select {
+	case <-time.After(min(spacePause, s.cfg.fullPause)):
+		return true
+	case <-s.committerEnded:
+		return false
 	}
 }
 
@@ -101,7 +111,7 @@ func (s *Store) extendIndex(n int64) bool {
 		return false
 	}
 	defer f.Close()
-	if blockio.Reserve(f, s.indexOwned, n) != nil {
+	if blockio.Preallocate(f, s.indexOwned, n) != nil {
 		return false
 	}
 	s.indexOwned += n

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"syscall"
 
+	"zeph/internal/diskspace"
 	"zeph/pkg/durable"
 )
 
@@ -22,7 +23,7 @@ func lockDir(dir string) (*os.File, error) {
 	}
 	err = syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
 	if err == nil {
-		err = errors.Join(file.Truncate(0), writePID(file))
+		err = writePID(file)
 	} else if errors.Is(err, syscall.EWOULDBLOCK) {
 		err = fmt.Errorf("folder %s%s: %w", dir, holder(file), ErrInUse)
 	}
@@ -60,8 +61,13 @@ func unlock(file *os.File) error {
 	return errors.Join(syscall.Flock(int(file.Fd()), syscall.LOCK_UN), file.Close())
 }
 
+// writePID overwrites the file in place, so that it keeps its block. The pid only improves an error message, so a full
+// disk is no reason to fail.
 func writePID(file *os.File) error {
-	_, err := fmt.Fprintln(file, os.Getpid())
+	n, err := fmt.Fprintln(file, os.Getpid())
+	if err = errors.Join(err, file.Truncate(int64(n))); diskspace.IsFull(err) {
+		return nil
+	}
 	return err
 }
 

@@ -66,7 +66,7 @@ func (s *Store) move(k store.Key) error {
 	t, outcome := new(store.Txn), make(chan error, 1)
 	t.Zero(k, 0, 0)
 	for {
-		err := s.Submit(t, func(err error) { outcome <- err })
+		err := s.submit(t, func(err error) { outcome <- err }, true)
 		if err == nil {
 			return <-outcome
 		}

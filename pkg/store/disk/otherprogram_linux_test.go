@@ -2,72 +2,21 @@ package disk
 
 import (
 	"bytes"
-	"errors"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
+	"zeph/internal/smalldisk"
 	"zeph/pkg/store"
 )
-
-// smallTmpfsEnv is set in a process that may mount file systems, because it has a namespace of its own.
-const smallTmpfsEnv = "ZEPH_SMALL_TMPFS"
-
-// onSmallDisk runs the test again in a process of its own, with a small file system at dir.
-func onSmallDisk(t *testing.T, size string, test func(t *testing.T, dir string)) {
-	if dir := os.Getenv(smallTmpfsEnv); dir != "" {
-		if err := syscall.Mount("tmpfs", dir, "tmpfs", 0, "size="+size); err != nil {
-			t.Skip("this test needs to mount a tmpfs: ", err)
-		}
-		test(t, dir)
-		return
-	}
-	again := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v", "-test.timeout=20s")
-	again.Env = append(os.Environ(), smallTmpfsEnv+"="+t.TempDir())
-	again.SysProcAttr = &syscall.SysProcAttr{
-		Cloneflags:  syscall.CLONE_NEWNS | syscall.CLONE_NEWUSER,
-		UidMappings: []syscall.SysProcIDMap{{HostID: os.Getuid(), Size: 1}},
-		GidMappings: []syscall.SysProcIDMap{{HostID: os.Getgid(), Size: 1}},
-	}
-	out, err := again.CombinedOutput()
-	exited := (*exec.ExitError)(nil)
-	switch {
-	case errors.As(err, &exited):
-		t.Fatalf("%v\n%s", err, out)
-	case err != nil:
-		t.Skip("this test needs a user namespace, to mount a small file system: ", err)
-	case bytes.Contains(out, []byte("--- SKIP")):
-		t.Skipf("%s", out)
-	}
-}
-
-// fillDisk writes to a file until the disk has no space left.
-func fillDisk(t *testing.T, name string) {
-	t.Helper()
-	f, err := os.Create(name)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer f.Close()
-	for n := 1 << 20; n > 0; n /= 4 {
-		for err = nil; err == nil; {
-			_, err = f.Write(make([]byte, n))
-		}
-		if !errors.Is(err, syscall.ENOSPC) {
-			t.Fatal(err)
-		}
-	}
-}
 
 // TestOtherProgramFillsDisk fills the disk to its last byte while the store writes, and removes the file
 // later. The store must count as full in the meantime, and still remove and return objects. Then it
 // gets more log entries than its index has space for. They must wait, and be durable in the end.
 func TestOtherProgramFillsDisk(t *testing.T) {
-	onSmallDisk(t, "96m", func(t *testing.T, dir string) {
+	smalldisk.Run(t, "96m", func(t *testing.T, dir string) {
 		other := filepath.Join(dir, "other")
 		folder := filepath.Join(dir, "osd.3")
 		cfg := Config{dirtyLimit: 100 << 10, fullPause: time.Millisecond}
@@ -78,7 +27,7 @@ func TestOtherProgramFillsDisk(t *testing.T) {
 		for i := range objects {
 			do(t, s, func(t *store.Txn) { t.WriteFull(key(i), noise(100, uint64(i))) })
 		}
-		fillDisk(t, other)
+		smalldisk.Fill(t, other)
 
 		var seq, durable atomic.Uint64
 		entry := func(t *store.Txn) {
@@ -136,11 +85,11 @@ func TestOtherProgramFillsDisk(t *testing.T) {
 // TestRestartOnFullDisk closes a store whose last checkpoint finds no space, and opens it again. The journal
 // must still have what the index lacks.
 func TestRestartOnFullDisk(t *testing.T) {
-	onSmallDisk(t, "64m", func(t *testing.T, dir string) {
+	smalldisk.Run(t, "64m", func(t *testing.T, dir string) {
 		folder, cfg := filepath.Join(dir, "osd.3"), Config{dirtyLimit: 100 << 10, fullPause: time.Millisecond}
 		s := openNew(t, folder, cfg)
 		do(t, s, func(t *store.Txn) { t.MakePG(pgOne, 1) })
-		fillDisk(t, filepath.Join(dir, "other"))
+		smalldisk.Fill(t, filepath.Join(dir, "other"))
 		last := uint64(0)
 		for !s.indexFull.Load() {
 			last++

@@ -54,8 +54,10 @@ func firstKeys(c *cursor, from []byte, limit int) (keys [][]byte, size int, more
 }
 
 // isPurgeDue reports whether a batch should purge rows even if it has no transactions. Purging pauses during a
-// checkpoint, so that it never makes writers wait for one.
-func (s *Store) isPurgeDue() bool { return !s.tombstones.isEmpty() && s.running == nil }
+// checkpoint, so that it never makes writers wait for one, and while it would use up the last space of the disk.
+func (s *Store) isPurgeDue() bool {
+	return !s.tombstones.isEmpty() && s.running == nil && !s.diskLow.Load()
+}
 
 // purge deletes a slice of the rows under tombstones. It purges at least as much as the batch has changed, so that it
 // keeps up with writers that never let the store rest. room is what the batch may still add to the journal, in bytes.

@@ -31,7 +31,7 @@ func (s *Store) replay(body []byte) error {
 		if len(scan.rest) < store.BlockSize {
 			return errBatch
 		}
-		if err := s.blocks.restore(at, scan.rest[:store.BlockSize]); err != nil {
+		if err := s.blocks.write(at, scan.rest[:store.BlockSize]); err != nil {
 			return err
 		}
 		s.replayed = append(s.replayed, at)

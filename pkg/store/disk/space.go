@@ -113,6 +113,9 @@ func (s *space) ensure(n uint64) error {
 			return err
 		}
 	}
+	if n > 0 && s.size-s.inUse < n+s.step/4 { // early, so that there are blocks for osdmaps when the disk is full
+		_ = s.grow(1, n, s.keep)
+	}
 	s.reserve = n
 	return nil
 }

@@ -7,8 +7,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"syscall"
 
+	"zeph/internal/diskspace"
 	"zeph/pkg/blockio"
 	"zeph/pkg/durable"
 	"zeph/pkg/store/journal"
@@ -124,7 +124,7 @@ func (f *stateFile) save(st state) (err error) {
 // isRejected reports whether a full disk has rejected the file or a write to it. A failed sync is another matter.
 func isRejected(err error) bool {
 	var op *fs.PathError
-	return errors.As(err, &op) && op.Op != "sync" && (errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT))
+	return errors.As(err, &op) && op.Op != "sync" && diskspace.IsFull(err)
 }
 
 // advance records that a batch is durable, without a sync.

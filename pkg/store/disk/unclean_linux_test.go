@@ -3,12 +3,14 @@ package disk
 import (
 	"path/filepath"
 	"testing"
+
+	"zeph/internal/smalldisk"
 )
 
 // TestUncleanStopOnFullDisk checks that the store marks itself as open without any free space, even if the file state
 // does not exist yet.
 func TestUncleanStopOnFullDisk(t *testing.T) {
-	onSmallDisk(t, "32m", func(t *testing.T, dir string) {
+	smalldisk.Run(t, "32m", func(t *testing.T, dir string) {
 		folder := filepath.Join(dir, "osd.3")
 		s := openNew(t, folder, Config{})
 		writeNumber(t, s, 1)
@@ -18,7 +20,7 @@ func TestUncleanStopOnFullDisk(t *testing.T) {
 			func() { deleteRow(t, folder, bucketSelf, stopsKey); must(t, remove(stateName)(folder)) },
 		} {
 			prepare()
-			fillDisk(t, filepath.Join(dir, "other"))
+			smalldisk.Fill(t, filepath.Join(dir, "other"))
 			s = reopen(t, folder, Config{})
 			if stops := s.Stats().UncleanStops; stops != 0 {
 				t.Errorf("%d unclean stops", stops)

@@ -10,6 +10,9 @@ import (
 // the newest batch that the checkpoint covers. Before that, a replay of the journal must repeat all of
 // them.
 func (s *Store) writeIndex(frozen *table, covering uint64) error {
+	if err := s.writeHeldBlocks(); err != nil {
+		return err
+	}
 	if err := s.blocks.Sync(); err != nil { // the rows refer to blocks that were written without a sync
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 	"syscall"
 	"unsafe"
 
+	"zeph/internal/diskspace"
 	"zeph/pkg/blockio"
 	"zeph/pkg/durable"
 )
@@ -105,7 +106,7 @@ func (j *Journal) Begin() []byte {
 }
 
 // Append makes a batch durable. b is what Begin has returned, with the body appended. If there is no
-// space for a further segment, the error is syscall.ENOSPC. Then nothing was written, and Append can
+// space for a further segment, the error is syscall.ENOSPC or EDQUOT. Then nothing was written, and Append can
 // be called again after Trim. After another error the journal must not be used any more.
 func (j *Journal) Append(b []byte) error {
 	length := aligned(len(b))
@@ -158,7 +159,7 @@ func (j *Journal) turn(length int64) error {
 	}
 	m := <-j.next
 	j.next = nil
-	if errors.Is(m.err, syscall.ENOSPC) && needed && !m.needed {
+	if diskspace.IsFull(m.err) && needed && !m.needed {
 		return j.turn(length)
 	}
 	if m.err != nil {

@@ -11,8 +11,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
-	"syscall"
 
+	"zeph/internal/diskspace"
 	"zeph/pkg/blockio"
 	"zeph/pkg/durable"
 )
@@ -98,7 +98,7 @@ func (j *Journal) prepare() error {
 	for len(j.used)+len(j.free) < fewestSegments {
 		j.makeNext(0, true)
 		m := <-j.next
-		if j.next = nil; errors.Is(m.err, syscall.ENOSPC) {
+		if j.next = nil; diskspace.IsFull(m.err) {
 			break
 		} else if m.err != nil {
 			return m.err

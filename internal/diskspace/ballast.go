@@ -1,0 +1,51 @@
+package diskspace
+
+import (
+	"crypto/rand"
+	"errors"
+	"os"
+	"path/filepath"
+	"strconv"
+)
+
+// Ballast is the path of a directory whose files only occupy space, to be given back when the disk is full.
+type Ballast string
+
+// BallastOf returns the ballast of a daemon's data directory.
+func BallastOf(data string) Ballast { return Ballast(filepath.Join(data, "ballast")) }
+
+const (
+	ballastFiles = 8
+	ballastStep  = 2 << 20   // size of each file in bytes; one is removed when less than this is free
+	ballastAbove = 128 << 20 // files are added only while more than this is free
+)
+
+// Adjust removes or adds at most one file, given the free space of the disk in bytes. Giving the space back in steps
+// leaves some for later if the process that has filled the disk takes the first.
+func (b Ballast) Adjust(free uint64) error {
+	if free >= ballastStep && free <= ballastAbove {
+		return nil
+	}
+	for i := range ballastFiles {
+		name := filepath.Join(string(b), strconv.Itoa(i))
+		switch _, err := os.Stat(name); {
+		case err == nil && free < ballastStep:
+			return os.Remove(name)
+		case err != nil && free > ballastAbove:
+			return b.add(name)
+		}
+	}
+	return nil
+}
+
+func (b Ballast) add(name string) error {
+	if err := os.Mkdir(string(b), 0o700); err != nil && !os.IsExist(err) {
+		return err
+	}
+	data := make([]byte, ballastStep)
+	_, _ = rand.Read(data) // never fails; a file system that compresses would not store zeros
+	if err := Overwrite(name, data, 0o600); err != nil {
+		return errors.Join(err, os.Remove(name))
+	}
+	return nil
+}

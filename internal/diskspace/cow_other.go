@@ -1,0 +1,9 @@
+//go:build !linux
+
+package diskspace
+
+import "runtime"
+
+// CopyOnWrite returns the name of the file system if overwriting a file at path needs free space, and otherwise "".
+// Outside Linux, Zeph cannot preallocate, so every file system counts as one of these.
+func CopyOnWrite(string) string { return "this file system of " + runtime.GOOS }

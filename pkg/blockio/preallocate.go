@@ -1,0 +1,34 @@
+package blockio
+
+import (
+	"errors"
+	"os"
+
+	"zeph/internal/diskspace"
+)
+
+// Preallocate is like Reserve, but writes zeros where the file system has no faster way, as on ext3. So the range must
+// not contain data. It returns errors.ErrUnsupported if zeros would not reserve anything either.
+func Preallocate(f *os.File, off, n int64) error {
+	if err := Reserve(f, off, n); !errors.Is(err, errors.ErrUnsupported) || diskspace.CopyOnWrite(f.Name()) != "" {
+		return err
+	}
+	zeros := make([]byte, min(n, bounceBytes))
+	for end := off + n; off < end; off += int64(len(zeros)) {
+		if _, err := f.WriteAt(zeros[:min(end-off, int64(len(zeros)))], off); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// extend enlarges a file, with a hole if the file system cannot reserve space.
+func extend(f *os.File, from, to int64) error {
+	if to <= from {
+		return nil
+	}
+	if err := Preallocate(f, from, to-from); !errors.Is(err, errors.ErrUnsupported) {
+		return err
+	}
+	return f.Truncate(to)
+}

@@ -1,0 +1,65 @@
+package consensus
+
+import (
+	"os"
+	"time"
+
+	"go.etcd.io/bbolt"
+
+	"zeph/internal/diskspace"
+	"zeph/pkg/blockio"
+	"zeph/pkg/boltmeta"
+)
+
+// Monitors often share a disk with each other or with OSDs, and clients need a quorum even to delete. So the log
+// preallocates space for some thousand entries. When that is used up, writes wait for space (protocol 14.5).
+const (
+	logReserve = 4 << 20 // bytes past the log's last page
+	spacePause = 200 * time.Millisecond
+)
+
+// reserveSpace tops up the preallocated space when half of it is used. A failure is not an error, because the next
+// write tries again. No write may be in progress.
+func (s *logStore) reserveSpace() {
+	var end int64
+	if s.reserve == 0 || boltmeta.View(s.db, func(tx *bbolt.Tx) error { end = tx.Size(); return nil }) != nil {
+		return
+	}
+	if s.reservedTo-end >= s.reserve/2 {
+		return
+	}
+	f, err := os.OpenFile(s.db.Path(), os.O_RDWR, 0)
+	if err != nil {
+		return
+	}
+	defer f.Close()
+	from := max(end, s.reservedTo)
+	if blockio.Preallocate(f, from, end+s.reserve-from) == nil {
+		s.reservedTo = end + s.reserve
+	}
+}
+
+// commit runs a transaction, and repeats it for as long as a full disk rejects it. Meanwhile the member counts as hung,
+// but the time does not count towards ExitAfter.
+func (s *logStore) commit(do func(*bbolt.Tx) error) error {
+	defer s.writeTimer.full.Store(false)
+	for {
+		s.writeTimer.begin()
+		err := boltmeta.Update(s.db, do)
+		if !diskspace.IsRejectedCommit(err) {
+			return err
+		}
+		s.writeTimer.full.Store(true)
+		time.Sleep(spacePause)
+		if s.writeTimer.failed.Load() { // see Node.abandon
+			select {}
+		}
+	}
+}
+
+// abandon gives up a member that waits for space. Raft cannot be shut down in the middle of a write, so its goroutines
+// stay blocked and the directory stays locked until the process exits.
+func (n *Node) abandon() {
+	n.store.writeTimer.failed.Store(true)
+	n.closed.Do(func() {})
+}

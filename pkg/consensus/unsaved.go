@@ -1,0 +1,29 @@
+package consensus
+
+import (
+	"bytes"
+
+	"github.com/hashicorp/raft"
+)
+
+// unsavedSnapshot is the snapshot that prepare needs for a start, kept in memory because the disk is full. That is
+// safe, because the log still has all its entries, and raft removes entries only after it has saved another snapshot.
+type unsavedSnapshot struct {
+	bytes.Buffer
+	meta  raft.SnapshotMeta
+	store *snapshots
+}
+
+// ID returns the name of the snapshot.
+func (u *unsavedSnapshot) ID() string { return u.meta.ID }
+
+// Cancel does nothing, because the snapshot is not listed before Close.
+func (u *unsavedSnapshot) Cancel() error { return nil }
+
+// Close makes the snapshot the newest one, until another one is saved.
+func (u *unsavedSnapshot) Close() error {
+	u.meta.Size = int64(u.Len())
+	u.store.unsaved.Store(u)
+	u.store.onCreated(u.meta.Index, u.meta.Term)
+	return nil
+}

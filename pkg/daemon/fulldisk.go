@@ -1,0 +1,129 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"zeph/internal/diskspace"
+	"zeph/pkg/durable"
+	"zeph/pkg/store"
+)
+
+const (
+	ballastEvery = 500 * time.Millisecond // how often the ballast is adjusted; writes may wait that long for it
+	restartPause = time.Second
+	fullBelow    = 1 << 20  // free bytes below which the log calls the disk full
+	freeAbove    = 32 << 20 // free bytes above which the log says that it has space again
+)
+
+// Supervise calls run, which opens the data directory and serves. If run fails because the disk is full, Supervise
+// calls it again, so that the daemon resumes by itself, unless the error is one of final. Meanwhile it logs when the
+// disk fills, and manages the ballast on a copy-on-write file system.
+func (c *Common) Supervise(ctx context.Context, log *slog.Logger, run func() error, final ...error) error {
+	ctx, cancel := context.WithCancel(ctx)
+	var watch sync.WaitGroup
+	defer watch.Wait()
+	defer cancel()
+	watch.Go(func() { c.watchSpace(ctx, log) })
+	for logged := ""; ; {
+		err := run()
+		if !isForLackOfSpace(err, final) {
+			return err
+		}
+		if err.Error() != logged {
+			logged = err.Error()
+			log.Warn("the disk is full; restarting until the daemon can serve again", "data", c.Data, "err", err)
+		}
+		select {
+		case <-time.After(restartPause):
+		case <-ctx.Done():
+			return nil
+		}
+	}
+}
+
+// isForLackOfSpace reports whether a daemon has stopped because of a full disk, and can open its directory again.
+func isForLackOfSpace(err error, final []error) bool {
+	if errors.Is(err, ErrFolderGone) || slices.ContainsFunc(final, func(f error) bool { return errors.Is(err, f) }) {
+		return false
+	}
+	return errors.Is(err, store.ErrFull) || diskspace.Caused(err)
+}
+
+// watchSpace follows the free space of the disk until ctx is done.
+func (c *Common) watchSpace(ctx context.Context, log *slog.Logger) {
+	every, cow := checkFolderEvery, diskspace.CopyOnWrite(c.Data)
+	if cow != "" {
+		every = ballastEvery
+		log.Warn("the file system cannot reserve space for overwrites: if another process fills the disk, "+
+			"deletes work only while the ballast lasts, and then wait for space", "file_system", cow, "data", c.Data)
+	}
+	for full := false; sleepUntilNext(ctx, every); {
+		free, err := durable.FreeSpace(c.Data)
+		if err != nil {
+			continue // CheckFolder reports a missing directory
+		}
+		switch {
+		case !full && free < fullBelow:
+			full = true
+			log.Warn("the disk is full: the daemon continues on its reserved space; free some space", "data", c.Data)
+		case full && free > freeAbove:
+			full = false
+			log.Info("the disk has free space again", "data", c.Data)
+		}
+		if cow != "" && (free < freeAbove || c.announcedOnce.Load()) { // add none to a directory that may not be ours
+			if err := diskspace.BallastOf(c.Data).Adjust(free); err != nil {
+				log.Debug("cannot adjust the ballast", "err", err)
+			}
+		}
+	}
+}
+
+// writeAnnouncements writes the files that Announce has not written yet. On a full disk it overwrites them in place,
+// and if even that fails, they stay pending.
+func (c *Common) writeAnnouncements() error {
+	for name, text := range c.announcements {
+		path := filepath.Join(c.Data, name)
+		err := durable.WriteFile(path, text, 0o644)
+		if diskspace.IsFull(err) {
+			err = diskspace.Overwrite(path, text, 0o644)
+		}
+		if err == nil {
+			delete(c.announcements, name)
+		} else if !diskspace.IsFull(err) {
+			return err
+		}
+	}
+	return nil
+}
+
+// reusable returns an endpoint for one more listener. Listening at an inherited socket closes its descriptor, so a
+// duplicate is kept for the next restart.
+func (c *Common) reusable(endpoint string) string {
+	number, inherited := strings.CutPrefix(endpoint, Inherited)
+	fd, err := strconv.Atoi(number)
+	if !inherited || err != nil {
+		return endpoint
+	}
+	if spare, ok := c.spareSockets[endpoint]; ok {
+		fd = spare
+	}
+	spare, err := syscall.Dup(fd)
+	if err != nil {
+		return endpoint // listening reports the cause
+	}
+	syscall.CloseOnExec(spare)
+	if c.spareSockets == nil {
+		c.spareSockets = make(map[string]int)
+	}
+	c.spareSockets[endpoint] = spare
+	return Inherited + strconv.Itoa(fd)
+}

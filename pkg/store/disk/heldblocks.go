@@ -1,0 +1,75 @@
+package disk
+
+import (
+	"bytes"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"zeph/internal/diskspace"
+	"zeph/pkg/store"
+)
+
+// heldBlocks are blocks that are durable in the journal but missing from the file block, because the file is read-only
+// or a full disk has rejected them. The latter happens on copy-on-write file systems and in holes. Reads find them
+// here, and no checkpoint trims the journal before it has written them.
+type heldBlocks struct {
+	any atomic.Bool // at is not empty
+
+	mu sync.RWMutex
+	at map[uint64][]byte // content by place
+}
+
+// write writes adjacent blocks that the journal contains, or holds them in memory. Only one goroutine may call it.
+func (b *blockFile) write(at uint64, content []byte) error {
+	h := &b.held
+	if !b.readOnly && !h.any.Load() {
+		if _, err := b.WriteAt(content, int64(at*store.BlockSize)); !diskspace.IsFull(err) {
+			return err
+		}
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.at == nil {
+		h.at = make(map[uint64][]byte)
+	}
+	for block := range slices.Chunk(content, store.BlockSize) {
+		h.at[at] = bytes.Clone(block)
+		at++
+	}
+	h.any.Store(true)
+	return nil
+}
+
+// writeHeld writes the blocks that are held when it is called.
+func (b *blockFile) writeHeld() error {
+	b.held.mu.RLock()
+	places := slices.Sorted(maps.Keys(b.held.at))
+	b.held.mu.RUnlock()
+	for _, at := range places {
+		if err := b.writeOneHeld(at); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (b *blockFile) writeOneHeld(at uint64) error {
+	h := &b.held
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if _, err := b.WriteAt(h.at[at], int64(at*store.BlockSize)); err != nil {
+		return err
+	}
+	delete(h.at, at)
+	h.any.Store(len(h.at) > 0)
+	return nil
+}
+
+// copyHeld copies a block, and reports false if it is not held.
+func (b *blockFile) copyHeld(into []byte, at uint64) bool {
+	b.held.mu.RLock()
+	defer b.held.mu.RUnlock()
+	return copy(into, b.held.at[at]) > 0
+}

@@ -1,0 +1,40 @@
+package disk
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"syscall"
+	"time"
+
+	"zeph/pkg/blockio"
+)
+
+// A user's quota does not show in the free space of the file system, so the store finds it by allocating a file.
+const (
+	probeName  = "probe"
+	probeBytes = 32 << 20 // more than one step of the file block
+	probeEvery = time.Second
+)
+
+// isOverQuota reports whether a quota keeps the store from growing. It checks when the store opens, and then only
+// for as long as the answer is yes: a strict store is opened again after a write has run into the quota.
+func (s *Store) isOverQuota(free uint64) bool {
+	if s.cfg.Strict && (s.probedAt.IsZero() || s.overQuota && time.Since(s.probedAt) >= probeEvery) {
+		s.probedAt = time.Now()
+		s.overQuota = errors.Is(probe(filepath.Join(s.dir, probeName), min(probeBytes, int64(free/2))), syscall.EDQUOT)
+	}
+	return s.overQuota
+}
+
+func probe(name string, n int64) error {
+	f, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o600)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	if err := os.Remove(name); err != nil {
+		return err
+	}
+	return blockio.Preallocate(f, 0, n)
+}
