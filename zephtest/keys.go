@@ -58,7 +58,7 @@ var untilTold = core.Demand{Mons: true, OSDs: true, Clients: true}
 // monAuth returns the keys of a monitor, for its core and for its world.
 func (k *keys) monAuth() (*mon.Auth, *world.Auth) {
 	public := k.signer.Public()
-	return &mon.Auth{Cluster: public.String(), ID: public.ID(), Sign: k.signer.Sign, First: k.first},
+	return &mon.Auth{Cluster: public.String(), ID: public.ID(), Sign: k.signer.Sign, Derive: k.signer.Derive, First: k.first},
 		&world.Auth{Key: auth.NewKey(), Cluster: []auth.ClusterPublic{public}, Signer: k.signer, Demand: untilTold}
 }
 

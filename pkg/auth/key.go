@@ -9,7 +9,9 @@ package auth
 import (
 	"crypto/ecdh"
 	"crypto/ed25519"
+	"crypto/hkdf"
 	"crypto/rand"
+	"crypto/sha256"
 	"encoding/base64"
 	"errors"
 	"fmt"
@@ -104,6 +106,16 @@ func (k ClusterKey) Public() ClusterPublic {
 		return ClusterPublic{}
 	}
 	return ClusterPublic((*k.private)[ed25519.SeedSize:])
+}
+
+// Derive returns a secret of 32 bytes for a purpose. It reveals nothing about the cluster key or about the secrets for
+// other purposes. Stored data is encrypted with these secrets, so the derivation must never change.
+func (k ClusterKey) Derive(purpose string) []byte {
+	secret, err := hkdf.Key(sha256.New, k.private.Seed(), nil, "zeph derived secret: "+purpose, 32)
+	if err != nil {
+		panic("auth: " + err.Error()) // only for invalid lengths
+	}
+	return secret
 }
 
 // IsZero reports whether there is no key.

@@ -1,7 +1,10 @@
 package auth
 
 import (
+	"crypto/ed25519"
+	"encoding/hex"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -84,5 +87,17 @@ func TestGIDIsStable(t *testing.T) {
 	}
 	if GID(wire.PublicKey{1}, nil) == GID(wire.PublicKey{2}, nil) || GID(wire.PublicKey{1}, nil) == GID(wire.PublicKey{1}, []byte{0}) {
 		t.Error("the gid does not depend on key and salt")
+	}
+}
+
+// TestDerive pins the derivation, because stored secrets are encrypted with its results.
+func TestDerive(t *testing.T) {
+	private := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
+	k := ClusterKey{&private}
+	if got := hex.EncodeToString(k.Derive("pool 1")); got != "665370e1d6b571e816eebf68f110ad7afbb362198820cfb4b9b2c620febb1ef8" {
+		t.Errorf("got %s", got)
+	}
+	if slices.Equal(k.Derive("pool 1"), k.Derive("pool 2")) || slices.Equal(k.Derive("pool 1"), NewClusterKey().Derive("pool 1")) {
+		t.Error("the secret must depend on both the purpose and the cluster key")
 	}
 }

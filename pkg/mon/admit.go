@@ -14,6 +14,7 @@ import (
 //	maps, queries                 unless clients must have keys    mon r
 //	commands that change things   unless clients must have keys    mon w
 //	auth, config set auth_…       never                            mon x
+//	auth pool-keys                never                            mon r, and osd rw for the pool: see poolKeys
 //	mon backup                    never                            mon rwx
 //	requests of OSDs              unless daemons must have keys    to be that OSD
 //	ticket                        never                            its entity's key, or a login

@@ -19,6 +19,9 @@ type Auth struct {
 	ID      []byte                    // its first 8 bytes, by which monitors compare their keys
 	Sign    func(*wire.Claims) []byte // returns a ticket; it always returns the same one for the same claims
 	First   []AuthEntity              // of a new auth database
+
+	// Derive returns a secret that depends only on the cluster key and the purpose. If it is nil, pools have no keys.
+	Derive func(purpose string) []byte
 }
 
 // AuthEntity is an entity of a new auth database.
@@ -34,6 +37,7 @@ type authDB struct {
 	Version  uint64       `cbor:"2,keyasint"`           // of the state after the last change of an entity; never 0
 	Entities []authEntity `cbor:"3,keyasint,omitempty"` // ascending by name
 	Changed  []authChange `cbor:"4,keyasint,omitempty"` // entities that changed or were removed while older tickets may be valid
+	PoolKeys []poolKey    `cbor:"5,keyasint,omitempty"` // oldest first
 }
 
 // authEntity is the record of an entity.
@@ -71,6 +75,7 @@ type authEdit struct {
 	Time     uint32       `cbor:"1,keyasint,omitzero"` // ticket time from now on; 0: no change
 	Entities []entityEdit `cbor:"2,keyasint,omitempty"`
 	Used     []entityUse  `cbor:"3,keyasint,omitempty"`
+	PoolKeys []poolKey    `cbor:"4,keyasint,omitempty"` // to record; only if all monitors know this field
 }
 
 // entityEdit replaces or removes the record of an entity.
@@ -115,6 +120,9 @@ func (db *authDB) edited(e *authEdit, version uint64, now osdmap.UnixMilli) *aut
 	next.Entities, next.Changed = slices.Clone(next.Entities), slices.Clone(next.Changed)
 	for _, edit := range e.Entities {
 		next.edit(&edit, now)
+	}
+	for _, k := range e.PoolKeys {
+		next.PoolKeys = withPoolKey(next.PoolKeys, k)
 	}
 	for _, u := range e.Used {
 		if one := next.entity(u.Name); one != nil {

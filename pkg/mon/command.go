@@ -238,6 +238,10 @@ func (l *leader) answerQuery(a asker, c *command, cmd *wire.Command) {
 		return
 	}
 	v, err := c.query(l.viewFor(&a, &l.checker), args{cmd, &a})
+	if errors.Is(err, wire.NoAccess) {
+		l.refused(&a, commandError(cmd, err))
+		return
+	}
 	if err != nil {
 		l.c.fail(a, commandError(cmd, err))
 		return

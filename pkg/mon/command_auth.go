@@ -25,6 +25,7 @@ var authCommands = map[string]command{
 	"auth rm":            {args: "name yes", change: authRemove},
 	"auth trust":         {args: "name claims ttl", change: authTrust},
 	"auth untrust":       {args: "name iss", change: authUntrust},
+	poolKeysCommand:      {args: "pool force", query: poolKeys, answered: notePoolKeys},
 	"osd enroll":         {args: "osd key", change: osdEnroll},
 }
 
@@ -172,6 +173,9 @@ func authCreate(_ *view, d *draft, a args) (outcome, error) {
 		if old.Mon != e.Mon && e.Mon != "" || old.OSD != e.OSD && e.OSD != "" {
 			return outcome{}, wire.Exists.Errorf("%s exists with the caps mon %q, osd %q; zeph auth caps changes them", name, old.Mon, old.OSD)
 		}
+		if a.isTrue("no_key") && !old.Public.IsZero() {
+			return outcome{}, wire.Exists.Errorf("%s exists and has a key; omit --no-key, or choose another name", name)
+		}
 		return outcome{text: "the key of " + name + " was read", value: old.describe()}, nil
 	}
 	text := fmt.Sprintf("%s was created with the caps mon %q, osd %q", name, e.Mon, e.OSD)
@@ -247,11 +251,21 @@ func authTrust(_ *view, d *draft, a args) (outcome, error) {
 		return outcome{}, errors.New("expected the claims iss, aud and one more, such as groups=writers or sub=…; otherwise each user of the issuer could log in")
 	}
 	slices.SortFunc(rule.Claims, func(a, b wire.Setting) int { return strings.Compare(a.Name, b.Name) })
-	if slices.ContainsFunc(e.Trust, func(r authRule) bool { return r.TTL == rule.TTL && slices.Equal(r.Claims, rule.Claims) }) {
+	// The longest matching rule wins, so a shorter ttl only takes effect if it replaces the rule with the same claims.
+	others := slices.DeleteFunc(slices.Clone(e.Trust), func(r authRule) bool { return slices.Equal(r.Claims, rule.Claims) })
+	same := func(r authRule) bool { return r.TTL == rule.TTL && slices.Equal(r.Claims, rule.Claims) }
+	if len(others) == len(e.Trust)-1 && slices.ContainsFunc(e.Trust, same) {
 		return outcome{text: e.Name + " has this rule already", unchanged: true}, nil
 	}
-	e.Trust = append(slices.Clone(e.Trust), rule)
-	return outcome{text: fmt.Sprintf("%s can be used by logins with %v", e.Name, rule)}, d.editEntity(a, entityEdit{Entity: e})
+	o := outcome{text: fmt.Sprintf("%s can be used by logins with %v", e.Name, rule)}
+	if len(others) < len(e.Trust) {
+		o.text += ", now for " + units.SecondsText(int64(rule.TTL))
+	}
+	if !rule.selects() {
+		o.warning = "; but no claim selects a person or role, so every user of the application can log in"
+	}
+	e.Trust = append(others, rule)
+	return o, d.editEntity(a, entityEdit{Entity: e})
 }
 
 // claim returns the value of a claim; empty if the rule does not have it.

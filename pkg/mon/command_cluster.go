@@ -184,7 +184,11 @@ func logLines(v *view, a args) (any, error) {
 	}
 	r := &status.LogLines{Lines: []status.LogLine{}}
 	for _, line := range lines.slice() {
-		r.Lines = append(r.Lines, *describeLine(&line))
+		described, err := v.st.describe(&line)
+		if err != nil {
+			return nil, err
+		}
+		r.Lines = append(r.Lines, *described)
 	}
 	return r, nil
 }

@@ -61,6 +61,7 @@
 //	settings.go, poollease.go                   settings, and the leases that fit them
 //	auth.go, authswitch.go, command_auth.go     entities with their keys and caps; how a cluster begins to demand keys
 //	identity.go, admit.go, ticket.go, login.go  what a sender has proven, and what it may do; tickets and logins
+//	trust.go, poolkey.go                        which tokens a rule admits; keys that encrypt a gateway's secrets
 //	audit.go, refusals.go, record.go            lines about what clients did or were refused; the chain of their hashes
 //	outdated.go, rebuild.go, recover.go         monitors with an old state, and recovery of lost ones
 //	backup.go                                   backups of the state

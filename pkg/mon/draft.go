@@ -135,10 +135,13 @@ func (d *draft) entry() (*entry, error) {
 		}
 	}
 	if d.st.auth != nil || d.auth != nil {
+		before := d.st.lastLine()
 		for i := range e.Lines {
 			l := &e.Lines[i]
 			l.Seq, l.Time = d.st.lines.end()+uint64(i), d.time
-			e.Records = append(e.Records, recordOf(l))
+			record := recordOf(l, before)
+			e.Records = append(e.Records, record)
+			before = &wire.LogLine{Time: l.Time, Head: chainHead(before.Head, record)}
 		}
 		e.Lines = nil
 	}

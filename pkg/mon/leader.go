@@ -32,6 +32,8 @@ type leader struct {
 	settings soft.Settings
 	tree     *soft.Tree
 
+	poolKeyMons map[string]bool // by name: whether a monitor has reported in this term that it supports pool keys
+
 	joins      joins // boots that wait for others
 	membership membership
 	audit      audit
@@ -46,6 +48,7 @@ type leader struct {
 
 func newLeader(c *Core, term uint64) *leader {
 	l := &leader{c: c, term: term, soft: soft.New(term, c.now.Mono), audit: newAudit(c.now.Mono)}
+	l.poolKeyMons = make(map[string]bool)
 	l.membership = membership{c: c, lead: l, changes: make(map[wire.Asker][]asker)}
 	return l
 }
@@ -169,6 +172,7 @@ func (l *leader) carryOut(a asker, body any) {
 func (l *leader) follow(a asker, f *wire.Follow) {
 	if a.entity == entityOf(f.Name) {
 		l.soft.Follow(l.c.now, f)
+		l.poolKeyMons[f.Name] = f.PoolKeys
 	}
 	l.c.reply(a, &wire.Followed{Term: l.term, Epoch: l.c.st.Epoch()}, nil)
 }

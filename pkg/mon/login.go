@@ -100,16 +100,9 @@ func (in *login) plan(l *leader, d *draft) verdict {
 	}
 	db, person := d.st.auth, personIn(in.claims)
 	e := db.entity(in.name())
-	var ttl uint32
-	if e != nil {
-		for i := range e.Trust {
-			if r := &e.Trust[i]; r.covers(in.claims) {
-				ttl = max(ttl, r.TTL)
-			}
-		}
-	}
+	ttl, why := e.loginTTL(in.claims)
 	if ttl == 0 {
-		l.refused(&in.asker, wire.NoAccess.Errorf("%s may not log in as %v: no rule has all its claims; zeph auth ls shows the rules", person, in.entity))
+		l.refused(&in.asker, wire.NoAccess.Errorf("%s may not log in as %v: %s; zeph auth ls shows the rules", person, in.entity, why))
 		return done
 	}
 	// The present unit of ticket time may end at any moment, so it does not count.
@@ -122,11 +115,6 @@ func (in *login) plan(l *leader, d *draft) verdict {
 	reply := &wire.TicketReply{Ticket: l.c.cfg.Auth.Sign(claims), Time: db.Time, Daemons: d.st.demandsDaemons()}
 	d.onCommit = append(d.onCommit, func(osdmap.Epoch) { l.c.reply(in.asker, reply, nil) })
 	return planned
-}
-
-// covers reports whether a token has all claims of the rule. Of a claim with several values, one must be that of the rule.
-func (r *authRule) covers(token []wire.Claim) bool {
-	return !slices.ContainsFunc(r.Claims, func(c wire.Setting) bool { return !slices.Contains(valuesOf(token, c.Name), c.Value) })
 }
 
 // valuesOf returns the values of a claim.
@@ -144,7 +132,7 @@ func valuesOf(claims []wire.Claim, name string) []string {
 func personIn(claims []wire.Claim) string {
 	name := strings.Join(valuesOf(claims, "sub"), " ")
 	known := valuesOf(claims, "email")
-	if len(known) == 0 || slices.Equal(valuesOf(claims, "email_verified"), []string{"false"}) {
+	if len(known) == 0 || unverified(claims, "email") != "" {
 		known = valuesOf(claims, "preferred_username")
 	}
 	if len(known) > 0 && known[0] != name {

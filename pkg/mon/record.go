@@ -15,7 +15,8 @@ import (
 
 // In a cluster with an auth database, the lines of the cluster log form a chain: the head of a line is the SHA-256 of the head
 // before it and of the line's record. A record is JSON. The leader that proposes a line encodes it, and nothing encodes it again.
-// So all monitors hash the same bytes, even if their releases differ.
+// So all monitors hash the same bytes, even if their releases differ. A record repeats the head and time of its
+// predecessor, so that the first record of a file can be verified without the preceding file.
 
 // Archive is an effect with new records of the cluster log, for files that outlive the monitor's state. After a start it brings
 // the old ones again that the state still has. Monitors emit it only if Config.Archive is set.
@@ -51,8 +52,29 @@ func ParseRecord(line []byte) (Record, error) {
 // an empty one.
 func (r *Record) Follows(before []byte) bool { return bytes.Equal(r.Head, chainHead(before, r.JSON)) }
 
-// recordOf returns the record of a line, with its number and time.
-func recordOf(l *wire.LogLine) []byte { return jsonOf(describeLine(l)) }
+// recordOf returns the record of a line that has its number and time. before is the preceding line.
+func recordOf(l, before *wire.LogLine) []byte {
+	r := describeLine(l)
+	if len(before.Head) > 0 {
+		r.Prev, r.PrevTimeMS = hex.EncodeToString(before.Head), before.Time
+	}
+	return jsonOf(r)
+}
+
+// lastLine returns the newest line of the cluster log, or the zero line.
+func (s *State) lastLine() *wire.LogLine {
+	l, _ := s.lines.at(s.lines.end() - 1)
+	return &l
+}
+
+// describe returns a line of the cluster log with all fields of its record, if it has one.
+func (s *State) describe(l *wire.LogLine) (*status.LogLine, error) {
+	r := describeLine(l)
+	if record, ok := s.records.at(l.Seq); ok {
+		return r, json.Unmarshal(record, r)
+	}
+	return r, nil
+}
 
 func describeLine(l *wire.LogLine) *status.LogLine {
 	return &status.LogLine{
@@ -70,8 +92,7 @@ func (s *State) addRecord(record []byte) error {
 	if r.Seq != s.lines.end() {
 		return fmt.Errorf("line %d of the cluster log has the number %d", s.lines.end(), r.Seq)
 	}
-	last, _ := s.lines.at(r.Seq - 1)
-	s.appendRecord(&r, chainHead(last.Head, record), record)
+	s.appendRecord(&r, chainHead(s.lastLine().Head, record), record)
 	return nil
 }
 
@@ -96,7 +117,7 @@ func chainHead(before, record []byte) []byte {
 func (s *State) addLine(l wireLine) error {
 	l.Seq, l.Time = s.lines.end(), s.time
 	if s.auth != nil {
-		return s.addRecord(recordOf(&l))
+		return s.addRecord(recordOf(&l, s.lastLine()))
 	}
 	s.lines = s.lines.appended(l)
 	return nil

@@ -250,6 +250,7 @@ func (c *Core) reportToLeader() {
 		return
 	}
 	body := &wire.Follow{Name: c.cfg.Name, Epoch: c.st.Epoch(), Clock: c.now.Wall, Term: c.term, Hears: c.ownHeartbeats(), Software: c.cfg.Software}
+	body.PoolKeys = c.cfg.Auth != nil && c.cfg.Auth.Derive != nil
 	c.call(core.Call{Send: core.Send{To: to, Class: wire.Control, Type: wire.TypeFollow, Body: body, Full: true}, Timeout: time.Second},
 		func(core.Answered) {})
 }

@@ -15,6 +15,9 @@ type view struct {
 	*soft.View
 	st     *State
 	health func() status.Health // runs the checks; the result has only what the sender may see
+
+	auth        *Auth           // this monitor's keys; nil if it has none
+	poolKeyMons map[string]bool // see leader
 }
 
 // view returns the cluster as the leader knows it now. Plans, health checks and queries all read it.
@@ -55,7 +58,7 @@ func (l *leader) viewFor(from *asker, checker *health.Checker) *view {
 	mayName := func(pool string) bool {
 		return from == nil || !st.demandsClients() || st.identify(from.entity, from.who).osd.AllowsPool(caps.Read, pool)
 	}
-	return &view{v, st, func() status.Health { return checker.Health(v, st.mutes(), mayName) }}
+	return &view{v, st, func() status.Health { return checker.Health(v, st.mutes(), mayName) }, l.c.cfg.Auth, l.poolKeyMons}
 }
 
 // softSettings returns the values of the settings that a soft.View has.

@@ -2,6 +2,7 @@ package mon
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"encoding/base64"
 	"fmt"
 	"strings"
@@ -27,10 +28,19 @@ func keyFor(name string) string {
 func authFor() *Auth {
 	return &Auth{
 		Cluster: "CLUSTER", ID: []byte("cluster1"), Sign: func(c *wire.Claims) []byte { return wire.AppendBody(nil, c) },
+		Derive: deriveFrom("cluster1"),
 		First: []AuthEntity{
 			{Name: "client.admin", Key: keyFor("client.admin"), Mon: "allow *", OSD: "allow *"},
 			{Name: "client.bootstrap-osd", Key: keyFor("client.bootstrap-osd"), Mon: "profile bootstrap-osd"},
 		},
+	}
+}
+
+// deriveFrom returns the derivation of secrets from a cluster key. They are short, to keep scripts readable.
+func deriveFrom(clusterKey string) func(string) []byte {
+	return func(purpose string) []byte {
+		sum := sha256.Sum256([]byte(clusterKey + purpose))
+		return sum[:3]
 	}
 }
 
@@ -56,6 +66,7 @@ func argument(text string) string {
 //	refused osd.1 why= [who=client.x count=]           requests that it refused
 //	archived                         print the records that the first monitor has archived
 //	forge mon.x [proof=]             mon.x forwards a command that client.admin has not sent, and reports itself to the leader
+//	derive b KEY                     b derives pool keys from this cluster key; none: its release has no pool keys
 //	lag b                            b applies no entries until it leads
 func (w *world) authCommand(verb string, plain []string, opts options) bool {
 	switch verb {
@@ -82,6 +93,12 @@ func (w *world) authCommand(verb string, plain []string, opts options) bool {
 		}
 	case "stop":
 		w.queueEvent(w.mons[plain[0]], core.Stop{})
+	case "derive":
+		keys := authFor()
+		if keys.Derive = nil; plain[1] != "none" {
+			keys.Derive = deriveFrom(plain[1])
+		}
+		w.mons[plain[0]].core.cfg.Auth = keys
 	case "lag":
 		w.mons[plain[0]].lags = true
 	case "forge":

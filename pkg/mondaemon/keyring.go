@@ -70,7 +70,7 @@ func coreKeys(ring *auth.Keyring) (*mon.Auth, []wire.Setting) {
 		return nil, nil
 	}
 	public := e.Signer.Public()
-	keys := &mon.Auth{Cluster: public.String(), ID: public.ID(), Sign: e.Signer.Sign}
+	keys := &mon.Auth{Cluster: public.String(), ID: public.ID(), Sign: e.Signer.Sign, Derive: e.Signer.Derive}
 	for _, c := range ring.Entries {
 		if c.Name != auth.MonName {
 			keys.First = append(keys.First, mon.AuthEntity{Name: c.Name, Key: c.Key.Text(), Mon: c.Caps[caps.Mon], OSD: c.Caps[caps.OSD]})

@@ -1,5 +1,7 @@
 package status
 
+import "zeph/pkg/osdmap"
+
 // AuthEntity is an entity of the auth database: a client or daemon with its caps.
 type AuthEntity struct {
 	Entity   string            `json:"entity"`              // such as client.app
@@ -32,4 +34,11 @@ type Identity struct {
 	Caps   map[string]string `json:"caps"`            // by service; what the cluster permits an entity without a key, if Proof is none
 	Until  int64             `json:"until,omitempty"` // when the login ends, in milliseconds since 1970; 0: it does not end
 	Auth   string            `json:"auth"`            // keys that the cluster demands: none, daemons, all
+}
+
+// PoolKeys is the answer to "auth pool-keys": the keys with which a gateway encrypts the secrets that it stores in a pool.
+type PoolKeys struct {
+	Pool osdmap.PoolID `json:"pool"`
+	Name string        `json:"name"` // of the pool
+	Keys [][]byte      `json:"keys"` // secret, 32 bytes each; the first one is current, and the others only decrypt
 }

@@ -11,6 +11,7 @@ type Follow struct {
 	Hears []HeardMon       `cbor:"5,keyasint,omitempty"` // the other monitors
 
 	Software string `cbor:"6,keyasint,omitempty"` // name and version of its program
+	PoolKeys bool   `cbor:"7,keyasint,omitzero"`  // it can store and hand out the keys of pools
 }
 
 // HeardMon is the state of the pings to another monitor.

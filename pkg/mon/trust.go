@@ -1,0 +1,71 @@
+package mon
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"zeph/pkg/wire"
+)
+
+// covers reports whether a token has all claims of the rule. A claim with several values must include the rule's value.
+func (r *authRule) covers(token []wire.Claim) bool {
+	return !slices.ContainsFunc(r.Claims, func(c wire.Setting) bool { return !slices.Contains(valuesOf(token, c.Name), c.Value) })
+}
+
+// objection returns why the rule rejects a token that it covers, or "" if it admits the token.
+func (r *authRule) objection(token []wire.Claim) string {
+	for _, c := range r.Claims {
+		if flag := unverified(token, c.Name); flag != "" {
+			return fmt.Sprintf("the issuer has not verified its %s (%s is not true)", c.Name, flag)
+		}
+	}
+	// Another program could replay a token that was issued to it or is also meant for it, so the rule must name the party.
+	party, audience := valuesOf(token, "azp"), valuesOf(token, "aud")
+	if r.claim("azp") == "" && (len(audience) > 1 || len(party) > 0 && !slices.Equal(party, audience)) {
+		return "its token was issued to another program or for several audiences, so the rule must include azp=" +
+			escaped(strings.Join(party, ","), maxPerson)
+	}
+	return ""
+}
+
+// unverified returns the name of the flag that marks a claim as unverified, or "" if there is none. OpenID Connect
+// defines email_verified and phone_number_verified, and Entra ID uses xms_edov for email addresses. Some issuers send
+// the value as a string. A missing flag does not count against the claim, because Okta omits it from most ID tokens.
+func unverified(token []wire.Claim, name string) string {
+	for _, c := range token {
+		isFlag := c.Name == name+"_verified" || name == "email" && c.Name == "xms_edov"
+		isTrue := len(c.Values) == 1 && (strings.EqualFold(c.Values[0], "true") || c.Values[0] == "1")
+		if isFlag && !isTrue {
+			return c.Name
+		}
+	}
+	return ""
+}
+
+// selects reports whether the rule has a claim that tells the users of an issuer apart.
+func (r *authRule) selects() bool {
+	return slices.ContainsFunc(r.Claims, func(c wire.Setting) bool {
+		common := c.Name == "iss" || c.Name == "aud" || c.Name == "azp" || c.Name == "xms_edov"
+		return !common && !strings.HasSuffix(c.Name, "_verified")
+	})
+}
+
+// loginTTL returns the longest duration in seconds for which a rule admits a token. If none does, it returns 0 and why.
+func (e *authEntity) loginTTL(token []wire.Claim) (ttl uint32, why string) {
+	why = "no rule has all its claims"
+	if e == nil {
+		return 0, why
+	}
+	for _, r := range e.Trust {
+		if !r.covers(token) {
+			continue
+		}
+		if objection := r.objection(token); objection != "" {
+			why = objection
+		} else {
+			ttl = max(ttl, r.TTL)
+		}
+	}
+	return ttl, why
+}
