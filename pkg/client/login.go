@@ -59,6 +59,7 @@ func LogIn(ctx context.Context, cfg Config, l Login) (*auth.Entry, error) {
 	}()
 
 	ask := &wire.TicketAsk{Token: l.Token, Begin: l.Token == ""}
+	every := wire.Millis(5000) // the default of RFC 8628; older monitors send the interval only when it changes
 	for {
 		w.Post(ticketRequest{ask, cmp.Or(cfg.Timeout, 30*time.Second)})
 		var a ticketAnswer
@@ -81,9 +82,9 @@ func LogIn(ctx context.Context, cfg Config, l Login) (*auth.Entry, error) {
 		case a.reply.URL != "":
 			l.Show(a.reply.URL, a.reply.Code)
 		}
-		ask = &wire.TicketAsk{Device: a.reply.Device}
+		ask, every = &wire.TicketAsk{Device: a.reply.Device}, cmp.Or(a.reply.Every, every)
 		select {
-		case <-time.After(time.Duration(cmp.Or(a.reply.Every, 5000)) * time.Millisecond):
+		case <-time.After(time.Duration(every) * time.Millisecond):
 		case <-ctx.Done():
 			return nil, fmt.Errorf("log in: %w", context.Cause(ctx))
 		}

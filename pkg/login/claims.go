@@ -42,7 +42,11 @@ func parseClaims(payload []byte) (claims, error) {
 		if err := d.Decode(&value); err != nil {
 			return nil, fmt.Errorf("claim %.80q: %w", name, err)
 		}
-		if texts := textsOf(value); len(texts) > 0 {
+		texts := textsOf(value)
+		if len(texts) == 0 && strings.HasSuffix(name, "_verified") {
+			texts = []string{"false"} // rules tolerate a missing flag, so one that is null or malformed must not disappear
+		}
+		if len(texts) > 0 {
 			all = append(all, wire.Claim{Name: name, Values: texts})
 		}
 	}

@@ -5,8 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/coreos/go-oidc/v3/oidc"
@@ -18,8 +20,44 @@ import (
 // scopes are what a login on another device asks an issuer for, as far as the issuer knows them.
 var scopes = []string{oidc.ScopeOpenID, oidc.ScopeProfile, oidc.ScopeEmail, "groups"}
 
-// pollTime is the time between two requests of a program that waits for a person, if the issuer names none.
-const pollTime = 5 * time.Second
+// Polling follows RFC 8628, section 3.5.
+const (
+	pollTime    = 5 * time.Second // default interval, and how much slow_down adds to it
+	maxInterval = time.Hour       // bounds the values that issuers and clients send
+	maxBackoff  = time.Minute     // failures do not stretch the interval beyond this
+	maxFailures = 8               // consecutive failed polls after which the login fails: several minutes
+)
+
+// deviceLogin is the state of a login on another device. Monitors do not store it: the client sends it back with each
+// poll, so any monitor can continue the login.
+type deviceLogin struct {
+	from     Trust
+	code     string        // the issuer's device code
+	interval time.Duration // between polls
+	failures int           // consecutive polls that the issuer has not answered
+}
+
+// reply tells the client to poll again after the interval, but not before the given delay.
+func (d deviceLogin) reply(delay time.Duration) *wire.TicketReply {
+	state := url.Values{
+		"iss": {d.from.Issuer}, "aud": {d.from.Audience}, "code": {d.code},
+		"every": {d.interval.String()}, "failures": {strconv.Itoa(d.failures)},
+	}
+	every := min(max(d.interval, min(d.interval<<d.failures, maxBackoff), delay), maxInterval)
+	return &wire.TicketReply{Device: state.Encode(), Every: wire.Millis(every.Milliseconds())}
+}
+
+// parseDevice parses the state in a reply. The state from a monitor of release 0.2 has no interval or failure count.
+func parseDevice(text string) (deviceLogin, error) {
+	v, err := url.ParseQuery(text)
+	interval, badInterval := time.ParseDuration(cmp.Or(v.Get("every"), pollTime.String()))
+	failures, badCount := strconv.ParseUint(cmp.Or(v.Get("failures"), "0"), 10, 8)
+	d := deviceLogin{
+		from: Trust{v.Get("iss"), v.Get("aud")}, code: v.Get("code"),
+		interval: min(max(interval, time.Second), maxInterval), failures: min(int(failures), maxFailures),
+	}
+	return d, errors.Join(err, badInterval, badCount)
+}
 
 // begin starts a login on another device, at the first trusted issuer that offers this.
 func (c *Checker) begin(ctx context.Context, trusted []Trust) (*wire.TicketReply, error) {
@@ -40,49 +78,75 @@ func (c *Checker) begin(ctx context.Context, trusted []Trust) (*wire.TicketReply
 			errs = append(errs, fmt.Errorf("issuer %s: its answer to the request for a login on another device is incomplete", t.Issuer))
 			continue
 		}
-		every := time.Duration(d.Interval) * time.Second
-		if every <= 0 || every > time.Minute {
-			every = pollTime
+		login := deviceLogin{from: t, code: d.DeviceCode, interval: pollTime}
+		if d.Interval > 0 {
+			login.interval = seconds(d.Interval)
 		}
-		return &wire.TicketReply{URL: page.String(), Code: d.UserCode, Device: device(t, d.DeviceCode), Every: wire.Millis(every.Milliseconds())}, nil
+		reply := login.reply(0)
+		reply.URL, reply.Code = page.String(), d.UserCode
+		return reply, nil
 	}
 	return nil, errors.Join(errs...)
 }
 
 // poll asks whether the person has agreed. If so, it returns the claims of the person's token.
 func (c *Checker) poll(ctx context.Context, text string, trusted []Trust) ([]wire.Claim, *wire.TicketReply, error) {
-	from, code, err := parseDevice(text)
-	if err != nil || !slices.Contains(trusted, from) {
+	d, err := parseDevice(text)
+	if err != nil || !slices.Contains(trusted, d.from) {
 		return nil, nil, errors.New("this login was not begun here, or its issuer is not trusted any more: begin again")
 	}
-	config, err := configOf(ctx, from)
+	token, err := d.exchange(ctx)
 	if err != nil {
-		return nil, nil, err
-	}
-	token, err := config.Exchange(ctx, "",
-		oauth2.SetAuthURLParam("grant_type", "urn:ietf:params:oauth:grant-type:device_code"), oauth2.SetAuthURLParam("device_code", code))
-	var answer *oauth2.RetrieveError
-	if errors.As(err, &answer) {
-		switch answer.ErrorCode {
-		case "authorization_pending":
-			return nil, &wire.TicketReply{Device: text}, nil
-		case "slow_down":
-			return nil, &wire.TicketReply{Device: text, Every: wire.Millis((2 * pollTime).Milliseconds())}, nil
-		case "access_denied":
-			return nil, nil, errors.New("the login was declined on the other device")
-		case "expired_token":
-			return nil, nil, errors.New("nobody agreed on the other device in time: begin again")
-		}
-	}
-	if err != nil {
-		return nil, nil, refused(from, err)
+		wait, err := d.next(err)
+		return nil, wait, err
 	}
 	proof, _ := token.Extra("id_token").(string)
 	if proof == "" {
-		return nil, nil, fmt.Errorf("issuer %s: it sent no ID token", from.Issuer)
+		return nil, nil, fmt.Errorf("issuer %s: it sent no ID token", d.from.Issuer)
 	}
-	all, err := c.check(ctx, proof, []Trust{from})
+	// The device code is spent, so a further poll could not fetch the token again.
+	all, err := retry(ctx, func() ([]wire.Claim, error) { return c.check(ctx, proof, []Trust{d.from}) })
 	return all, nil, err
+}
+
+// exchange asks the issuer once for the person's token.
+func (d deviceLogin) exchange(ctx context.Context) (*oauth2.Token, error) {
+	config, err := configOf(ctx, d.from)
+	if err != nil {
+		return nil, err
+	}
+	return config.Exchange(ctx, "",
+		oauth2.SetAuthURLParam("grant_type", "urn:ietf:params:oauth:grant-type:device_code"),
+		oauth2.SetAuthURLParam("device_code", d.code))
+}
+
+// next returns when to poll again after a poll that failed with err, or an error if the login has failed.
+func (d deviceLogin) next(err error) (*wire.TicketReply, error) {
+	var code string
+	if answer, ok := errors.AsType[*oauth2.RetrieveError](err); ok {
+		code = answer.ErrorCode
+	}
+	var delay time.Duration
+	if busy, ok := errors.AsType[*busyError](err); ok {
+		if delay = busy.wait; busy.code == http.StatusTooManyRequests {
+			code = "slow_down" // some issuers send that error with this status
+		}
+	}
+	switch {
+	case code == "authorization_pending":
+		d.failures = 0
+	case code == "slow_down":
+		d.failures, d.interval = 0, d.interval+pollTime
+	case code == "access_denied":
+		return nil, errors.New("the login was declined on the other device")
+	case code == "expired_token":
+		return nil, errors.New("nobody agreed on the other device in time: begin again")
+	case d.failures < maxFailures && (code == "temporarily_unavailable" || errors.As(err, new(*IssuerError))):
+		d.failures++
+	default:
+		return nil, refused(d.from, err)
+	}
+	return d.reply(delay), nil
 }
 
 // configOf returns how to ask an issuer for a login on another device.
@@ -117,14 +181,4 @@ func refused(t Trust, err error) error {
 		return fmt.Errorf("issuer %s refused the login of client id %.80q: %.40q, %.200q", t.Issuer, t.Audience, answer.ErrorCode, answer.ErrorDescription)
 	}
 	return fmt.Errorf("issuer %s: %w", t.Issuer, clip(err))
-}
-
-// device returns the text by which a program repeats its request. Every monitor can continue the login with it.
-func device(t Trust, code string) string {
-	return url.Values{"iss": {t.Issuer}, "aud": {t.Audience}, "code": {code}}.Encode()
-}
-
-func parseDevice(text string) (t Trust, code string, err error) {
-	v, err := url.ParseQuery(text)
-	return Trust{v.Get("iss"), v.Get("aud")}, v.Get("code"), err
 }

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -34,6 +35,8 @@ type Trust struct {
 type Checker struct {
 	client *http.Client
 	now    func() time.Time
+
+	anyParty bool // see AnyParty
 }
 
 // New returns a Checker.
@@ -47,6 +50,14 @@ func newChecker(base http.RoundTripper, now func() time.Time, limit time.Duratio
 	return &Checker{client: &http.Client{Transport: newTransport(base, now, limit)}, now: now}
 }
 
+// AnyParty returns a Checker that also accepts tokens whose authorized party (azp) differs from the audience, and tokens
+// for several audiences that name such a party. The caller must then decide from the claims whether it trusts the party.
+func (c *Checker) AnyParty() *Checker {
+	lenient := *c
+	lenient.anyParty = true
+	return &lenient
+}
+
 // Ask carries out a request to log in. It returns the claims of a token that is genuine and trusted. If a person has to agree on
 // another device first, it returns what to show, or that the person has not agreed yet, in place of claims.
 func (c *Checker) Ask(ctx context.Context, ask *wire.TicketAsk, trusted []Trust) (all []wire.Claim, wait *wire.TicketReply, err error) {
@@ -55,11 +66,11 @@ func (c *Checker) Ask(ctx context.Context, ask *wire.TicketAsk, trusted []Trust)
 	case len(trusted) == 0:
 		return nil, nil, errors.New("no issuer is trusted for this name: see zeph auth trust")
 	case ask.Token != "":
-		all, err = c.check(ctx, ask.Token, trusted)
+		all, err = retry(ctx, func() ([]wire.Claim, error) { return c.check(ctx, ask.Token, trusted) })
 	case ask.Device != "":
 		all, wait, err = c.poll(ctx, ask.Device, trusted)
 	default:
-		wait, err = c.begin(ctx, trusted)
+		wait, err = retry(ctx, func() (*wire.TicketReply, error) { return c.begin(ctx, trusted) })
 	}
 	var issuer *IssuerError
 	if errors.As(err, &issuer) {
@@ -75,7 +86,7 @@ func (c *Checker) check(ctx context.Context, token string, trusted []Trust) ([]w
 	if err != nil {
 		return nil, fmt.Errorf("token: %w", err)
 	}
-	from, err := find(unproven, trusted)
+	from, err := c.find(unproven, trusted)
 	if err != nil {
 		return nil, fmt.Errorf("token: %w", err)
 	}
@@ -109,7 +120,7 @@ func (c *Checker) check(ctx context.Context, token string, trusted []Trust) ([]w
 	if err != nil {
 		return nil, fmt.Errorf("token: %w", err)
 	}
-	if err := all.validate(from, c.now()); err != nil {
+	if err := c.validate(all, from); err != nil {
 		return nil, fmt.Errorf("token: %w", err)
 	}
 	return all, nil
@@ -153,12 +164,13 @@ func read(token string) (claims, error) {
 }
 
 // find returns the trust that covers a token.
-func find(all claims, trusted []Trust) (Trust, error) {
+func (c *Checker) find(all claims, trusted []Trust) (Trust, error) {
 	issuer, audience := all.one("iss"), all.get("aud")
+	acceptable := len(audience) == 1 || c.anyParty && all.one("azp") != ""
 	known := false
 	for _, t := range trusted {
 		if t.Issuer != "" && t.Issuer == issuer {
-			if known = true; len(audience) == 1 && audience[0] == t.Audience {
+			if known = true; acceptable && slices.Contains(audience, t.Audience) {
 				return t, nil
 			}
 		}
@@ -170,20 +182,20 @@ func find(all claims, trusted []Trust) (Trust, error) {
 }
 
 // validate checks what the library does not.
-func (c claims) validate(from Trust, now time.Time) error {
-	issued, ok := c.seconds("iat")
-	end, ok2 := c.seconds("exp")
-	party := c.get("azp")
-	switch t, err := find(c, []Trust{from}); {
+func (c *Checker) validate(all claims, from Trust) error {
+	issued, ok := all.seconds("iat")
+	end, ok2 := all.seconds("exp")
+	party := all.get("azp")
+	switch t, err := c.find(all, []Trust{from}); {
 	case err != nil || t != from:
 		return err
-	case c.one("sub") == "":
+	case all.one("sub") == "":
 		return errors.New("it names no subject (sub)")
-	case len(party) > 0 && (len(party) != 1 || party[0] != from.Audience):
+	case len(party) > 0 && (len(party) != 1 || party[0] != from.Audience && !c.anyParty):
 		return fmt.Errorf("it was issued to another program, %.200q", strings.Join(party, ", "))
 	case !ok || !ok2:
 		return errors.New("it does not say when it was issued (iat) and when it ends (exp)")
-	case time.Unix(issued, 0).After(now.Add(maxAhead)):
+	case time.Unix(issued, 0).After(c.now().Add(maxAhead)):
 		return fmt.Errorf("it was issued in the future, at %s: compare the clocks of the monitor and the issuer", time.Unix(issued, 0).UTC().Format(time.RFC3339))
 	case end-issued > int64(maxValid/time.Second):
 		return fmt.Errorf("it is valid for %d hours, and at most %d are allowed", (end-issued)/3600, int(maxValid.Hours()))

@@ -270,3 +270,36 @@ func FuzzClaims(f *testing.F) {
 		}
 	})
 }
+
+func TestAnyParty(t *testing.T) {
+	t.Parallel()
+	f := newFakeIssuer(t, ownKey())
+	c := newLocalChecker(t, f, time.Now).AnyParty()
+	for _, test := range []struct {
+		claims map[string]any
+		ok     bool
+	}{
+		{map[string]any{"azp": "ci"}, true},
+		{map[string]any{"azp": "ci", "aud": []string{"account", "zeph"}}, true},
+		{map[string]any{"aud": []string{"account", "zeph"}}, false},
+		{map[string]any{"azp": "zeph", "aud": "other"}, false},
+		{map[string]any{"azp": []string{"ci", "zeph"}}, false},
+	} {
+		if _, err := checkToken(t, c, f, f.token(test.claims)); (err == nil) != test.ok {
+			t.Errorf("%v: %v, want accepted: %v", test.claims, err, test.ok)
+		}
+	}
+}
+
+// TestVerifiedFlags checks that no form of a flag disappears, because a missing flag does not count against a claim.
+func TestVerifiedFlags(t *testing.T) {
+	t.Parallel()
+	for value, want := range map[string]string{
+		`true`: "true", `"true"`: "true", `false`: "false", `"false"`: "false", `null`: "false", `[]`: "false", `{}`: "false",
+	} {
+		got, err := parseClaims([]byte(`{"email_verified":` + value + `}`))
+		if err != nil || got.one("email_verified") != want {
+			t.Errorf("%s: %v, %v; want %s", value, got, err, want)
+		}
+	}
+}

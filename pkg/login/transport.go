@@ -38,7 +38,7 @@ func (e *IssuerError) Error() string {
 func (e *IssuerError) Unwrap() error { return e.Err }
 
 // transport carries out all requests to issuers. It limits their number, duration and size, follows no redirect, and uses the answer
-// to a GET again for a minute, failures included. Its answers are JSON.
+// to a GET again for a minute, failures included, unless the issuer is only busy. Its answers are JSON.
 type transport struct {
 	base  http.RoundTripper
 	slots chan struct{}
@@ -56,6 +56,18 @@ type answer struct {
 	resp *http.Response
 	body []byte
 	err  error
+}
+
+// lifetime returns how long the answer is reused.
+func (a *answer) lifetime() time.Duration {
+	select {
+	case <-a.done:
+		if busy, ok := errors.AsType[*busyError](a.err); ok {
+			return min(busy.wait, keepTime)
+		}
+	default:
+	}
+	return keepTime
 }
 
 func newTransport(base http.RoundTripper, now func() time.Time, limit time.Duration) *transport {
@@ -99,7 +111,7 @@ func (t *transport) keep(address string) (a *answer, first bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	now := t.now()
-	maps.DeleteFunc(t.kept, func(_ string, a *answer) bool { return now.Sub(a.at) >= keepTime })
+	maps.DeleteFunc(t.kept, func(_ string, a *answer) bool { return now.Sub(a.at) >= a.lifetime() })
 	if a = t.kept[address]; a != nil {
 		return a, false
 	}
@@ -126,6 +138,9 @@ func (t *transport) ask(ctx context.Context, req *http.Request) (*http.Response,
 		return nil, nil, cmp.Or(context.Cause(ctx), err)
 	}
 	defer resp.Body.Close()
+	if busy := busyErrorOf(resp, t.now()); busy != nil {
+		return nil, nil, busy
+	}
 	if resp.StatusCode != http.StatusOK && (req.Method == http.MethodGet || resp.StatusCode/100 != 4) { // 4xx has the reason why a POST was refused
 		return nil, nil, fmt.Errorf("it answered %.60q", resp.Status)
 	}

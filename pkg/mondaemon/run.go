@@ -106,7 +106,7 @@ func (s *settings) serve(ctx context.Context, ready func(), stderr io.Writer) er
 	ended := make(chan struct{})
 	defer close(ended)
 	background.Go(func() { lines.run(ended) })
-	checker := login.New()
+	checker := login.New().AnyParty() // the rules decide about azp
 	checking, stopChecking := context.WithCancel(ctx)
 	defer stopChecking()
 	var w *world.World

@@ -1,0 +1,66 @@
+package login
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"strconv"
+	"time"
+)
+
+// retryTime is the total time for which a request waits for a busy issuer. It leaves room for the last attempt within the
+// time that a monitor allows for a login.
+const retryTime = 6 * time.Second
+
+// busyError is an issuer's response that asks the caller to try again later.
+type busyError struct {
+	code int           // HTTP status
+	wait time.Duration // from Retry-After, but at least a second
+}
+
+func (e *busyError) Error() string {
+	return fmt.Sprintf("it answered \"%d %s\"; try again in %v", e.code, http.StatusText(e.code), e.wait)
+}
+
+// busyErrorOf returns the error for a response with a transient status, and nil for any other.
+func busyErrorOf(resp *http.Response, now time.Time) *busyError {
+	switch resp.StatusCode {
+	case http.StatusTooManyRequests, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout:
+	default:
+		return nil
+	}
+	var wait time.Duration
+	header := resp.Header.Get("Retry-After")
+	if n, err := strconv.ParseInt(header, 10, 64); err == nil {
+		wait = seconds(n)
+	} else if at, err := http.ParseTime(header); err == nil {
+		wait = at.Sub(now.Truncate(time.Second))
+	}
+	return &busyError{resp.StatusCode, max(wait, time.Second)}
+}
+
+// seconds converts a number that an issuer sent, without overflow.
+func seconds(n int64) time.Duration {
+	return time.Duration(min(max(n, 0), int64(maxInterval/time.Second))) * time.Second
+}
+
+// retry calls f again while the issuer is busy, with exponential backoff, until retryTime is used up.
+func retry[T any](ctx context.Context, f func() (T, error)) (T, error) {
+	for left, backoff := retryTime, time.Second; ; backoff *= 2 {
+		result, err := f()
+		busy, ok := errors.AsType[*busyError](err)
+		if !ok {
+			return result, err
+		}
+		wait := max(busy.wait, backoff)
+		if left -= wait; left < 0 {
+			return result, err
+		}
+		select {
+		case <-time.After(wait):
+		case <-ctx.Done():
+			return result, err
+		}
+	}
+}
