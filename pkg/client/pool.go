@@ -47,6 +47,9 @@ func (c *Client) Pool(ctx context.Context, name string) (Pool, error) {
 	return Pool{c: c, id: found.ID, name: found.Name}, nil
 }
 
+// Client returns the client through which the pool is used.
+func (p Pool) Client() *Client { return p.c }
+
 // ID returns the pool's id.
 func (p Pool) ID() osdmap.PoolID { return p.id }
 

@@ -29,6 +29,8 @@ type access struct {
 	keys     Keys
 	entities recent[map[string]entity]
 
+	encrypter encrypter
+
 	mu    sync.Mutex
 	known map[string]*knownKey // the keys that were used lately
 }
@@ -59,6 +61,10 @@ func newAccess(cfg *Config) (*access, error) {
 	}
 	a := &access{store: cfg.Store, pool: cfg.Pool, root: cfg.Root, keys: NewKeys(pool), known: map[string]*knownKey{}}
 	a.entities.read = func(ctx context.Context) (map[string]entity, error) { return readEntities(ctx, cfg.Client) }
+	a.encrypter = encrypter{keys: a.keys, log: cfg.Log}
+	ctx, cancel = context.WithTimeout(ctx, encryptFirst)
+	defer cancel()
+	a.encrypter.check(ctx)
 	return a, nil
 }
 

@@ -31,6 +31,8 @@ type Key struct {
 	UserID    int    `json:"user_id,omitempty"`
 	GroupID   int    `json:"group_id,omitempty"`
 	ProjectID int    `json:"project_id,omitempty"`
+
+	Encrypted bool `json:"-"` // the secret is stored encrypted; only Keys.List sets this
 }
 
 // NewKey returns a new access key for an entity.
@@ -51,30 +53,118 @@ func (c Credentials) Check() error {
 	return nil
 }
 
-// Keys are the access keys for the buckets of a pool. They are rows of the object keys, in the default namespace.
-type Keys struct{ pool client.Pool }
+// Keys are the access keys for the buckets of a pool. They are rows of the object keys, in the default namespace. Once
+// the secrets are encrypted (see Encrypt), only a client with a gateway's caps can read or add them.
+type Keys struct {
+	pool   client.Pool
+	cipher *poolKeys
+}
 
 const keysObject = "keys"
 
 // NewKeys returns the access keys for the buckets of a pool.
-func NewKeys(pool client.Pool) Keys { return Keys{pool} }
+func NewKeys(pool client.Pool) Keys {
+	return Keys{pool, &poolKeys{pool: pool, missing: map[string]time.Time{}}}
+}
+
+// keyEntry is a key as it is stored.
+type keyEntry struct {
+	Key                     // without SecretKey if that is encrypted
+	Secret *encryptedSecret // nil: the secret is stored in clear
+}
+
+// encryptedKey is the encoding of an entry with an encrypted secret. An entry in clear is encoded as a Key.
+type encryptedKey struct {
+	// Release 0.2 must fail to parse the entry, because it would otherwise accept requests signed with an empty secret.
+	// It expects a time in this field, and quotes the value in its error.
+	Notice string `json:"created"`
+
+	Key    *Key             `json:"key"`
+	Secret *encryptedSecret `json:"encrypted"`
+}
+
+func (e *keyEntry) encode() ([]byte, error) {
+	if e.Secret == nil {
+		return json.Marshal(&e.Key)
+	}
+	return json.Marshal(encryptedKey{"the secret is encrypted: use a newer release of zeph-s3", &e.Key, e.Secret})
+}
+
+func parseKey(row client.Row) (*keyEntry, error) {
+	e := &keyEntry{Key: Key{AccessKey: row.Key}}
+	encrypted := encryptedKey{Key: &e.Key}
+	err := json.Unmarshal(row.Value, &encrypted)
+	if e.Secret = encrypted.Secret; err == nil && e.Secret == nil {
+		err = json.Unmarshal(row.Value, &e.Key)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("access key %s: %w", row.Key, err)
+	}
+	return e, nil
+}
+
+// seal returns the entry for a key, whose secret is encrypted if the pool requires that.
+func (k Keys) seal(ctx context.Context, key Key) (*keyEntry, error) {
+	encrypts, err := k.encrypts(ctx)
+	if err != nil && !errors.Is(err, errPostponed) {
+		return nil, err
+	}
+	e := &keyEntry{Key: key}
+	if encrypts {
+		e.Secret, e.SecretKey = k.cipher.encrypt(&key), ""
+	}
+	return e, nil
+}
+
+// open returns the key in an entry, with its secret.
+func (k Keys) open(ctx context.Context, e *keyEntry) (*Key, error) {
+	key := e.Key
+	var err error
+	if e.Secret != nil {
+		key.SecretKey, err = k.cipher.decrypt(ctx, e.AccessKey, e.Secret)
+	} else if key.SecretKey == "" {
+		err = fmt.Errorf("access key %s: %w: its entry has none; replace it: zeph-s3 key rm, zeph-s3 key add",
+			e.AccessKey, errUndecryptable)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return &key, nil
+}
 
 // Add stores a new key. It returns ErrKeyExists if the access key is taken.
 func (k Keys) Add(ctx context.Context, key Key) error {
 	if err := (Credentials{key.AccessKey, key.SecretKey}).Check(); err != nil {
 		return err
 	}
-	return k.change(ctx, key.AccessKey, func(old *Key) (*Key, error) {
+	return k.change(ctx, key.AccessKey, func(old *keyEntry) (*keyEntry, error) {
 		if old != nil {
 			return nil, ErrKeyExists
 		}
-		return &key, nil
+		return k.seal(ctx, key)
+	})
+}
+
+// update edits a key. It returns ErrNoKey if the key does not exist, and may call edit several times.
+func (k Keys) update(ctx context.Context, accessKey string, edit func(*Key) error) error {
+	return k.change(ctx, accessKey, func(old *keyEntry) (*keyEntry, error) {
+		if old == nil {
+			return nil, ErrNoKey
+		}
+		key, err := k.open(ctx, old)
+		if err != nil {
+			return nil, err
+		}
+		if err := edit(key); err != nil {
+			return nil, err
+		}
+		return k.seal(ctx, *key)
 	})
 }
 
 // Remove removes a key. It returns ErrNoKey if the key does not exist.
 func (k Keys) Remove(ctx context.Context, accessKey string) error {
-	return k.change(ctx, accessKey, func(old *Key) (*Key, error) {
+	return k.change(ctx, accessKey, func(old *keyEntry) (*keyEntry, error) {
 		if old == nil {
 			return nil, ErrNoKey
 		}
@@ -84,6 +174,15 @@ func (k Keys) Remove(ctx context.Context, accessKey string) error {
 
 // Get returns a key, or nil if the key does not exist.
 func (k Keys) Get(ctx context.Context, accessKey string) (*Key, error) {
+	e, err := k.entry(ctx, accessKey)
+	if e == nil {
+		return nil, err
+	}
+	return k.open(ctx, e)
+}
+
+// entry returns the entry of a key, or nil if the key does not exist.
+func (k Keys) entry(ctx context.Context, accessKey string) (*keyEntry, error) {
 	if accessKey == "" {
 		return nil, nil
 	}
@@ -99,7 +198,32 @@ func (k Keys) Get(ctx context.Context, accessKey string) (*Key, error) {
 
 // All returns all keys, in the order of their names.
 func (k Keys) All(ctx context.Context) ([]Key, error) {
+	entries, err := k.entries(ctx)
 	var all []Key
+	for _, e := range entries {
+		key, err := k.open(ctx, e)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, *key)
+	}
+	return all, err
+}
+
+// List is like All, but leaves out the secrets, so it needs only read access.
+func (k Keys) List(ctx context.Context) ([]Key, error) {
+	entries, err := k.entries(ctx)
+	var all []Key
+	for _, e := range entries {
+		e.SecretKey, e.Encrypted = "", e.Secret != nil
+		all = append(all, e.Key)
+	}
+	return all, err
+}
+
+// entries returns the entries of all keys, in the order of their names.
+func (k Keys) entries(ctx context.Context) ([]*keyEntry, error) {
+	var all []*keyEntry
 	for row, err := range k.pool.Omap(ctx, keysObject, "") {
 		if errors.Is(err, client.ErrNotFound) {
 			return nil, nil
@@ -107,32 +231,24 @@ func (k Keys) All(ctx context.Context) ([]Key, error) {
 		if err != nil {
 			return nil, err
 		}
-		key, err := parseKey(row)
+		e, err := parseKey(row)
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, *key)
+		all = append(all, e)
 	}
 	return all, nil
 }
 
-func parseKey(row client.Row) (*Key, error) {
-	key := &Key{AccessKey: row.Key}
-	if err := json.Unmarshal(row.Value, key); err != nil {
-		return nil, fmt.Errorf("access key %s: %w", row.Key, err)
-	}
-	return key, nil
-}
-
 // change replaces a key by what f returns; nil removes it. It may call f several times, because other programs may change keys, too.
-func (k Keys) change(ctx context.Context, accessKey string, f func(old *Key) (*Key, error)) error {
+func (k Keys) change(ctx context.Context, accessKey string, f func(old *keyEntry) (*keyEntry, error)) error {
 	for {
 		info, err := k.pool.Stat(ctx, keysObject)
 		absent := errors.Is(err, client.ErrNotFound)
 		if err != nil && !absent {
 			return err
 		}
-		old, err := k.Get(ctx, accessKey)
+		old, err := k.entry(ctx, accessKey)
 		if err != nil {
 			return err
 		}
@@ -149,7 +265,7 @@ func (k Keys) change(ctx context.Context, accessKey string, f func(old *Key) (*K
 		if now == nil {
 			w.RemoveOmap(accessKey)
 		} else {
-			text, err := json.Marshal(now)
+			text, err := now.encode()
 			if err != nil {
 				return err
 			}

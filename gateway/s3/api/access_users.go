@@ -49,11 +49,10 @@ func (a *access) CreateAccount(u auth.Account) error {
 func (a *access) UpdateUserAccount(accessKey string, props auth.MutableProps) error {
 	accessKey = strings.Clone(accessKey)
 	defer a.forget(accessKey)
-	return a.keys.change(context.Background(), accessKey, func(old *Key) (*Key, error) {
-		if old == nil || old.Entity != "" {
-			return nil, auth.ErrNoSuchUser
+	err := a.keys.update(context.Background(), accessKey, func(now *Key) error {
+		if now.Entity != "" {
+			return ErrNoKey
 		}
-		now := *old
 		set(&now.SecretKey, props.Secret)
 		set(&now.UserID, props.UserID)
 		set(&now.GroupID, props.GroupID)
@@ -61,8 +60,12 @@ func (a *access) UpdateUserAccount(accessKey string, props auth.MutableProps) er
 		if props.Role != "" {
 			now.Role = string(props.Role)
 		}
-		return &now, Credentials{now.AccessKey, now.SecretKey}.Check()
+		return Credentials{now.AccessKey, now.SecretKey}.Check()
 	})
+	if errors.Is(err, ErrNoKey) {
+		return auth.ErrNoSuchUser
+	}
+	return err
 }
 
 func set[T any](to, value *T) {
@@ -75,7 +78,7 @@ func set[T any](to, value *T) {
 func (a *access) DeleteUserAccount(accessKey string) error {
 	accessKey = strings.Clone(accessKey)
 	defer a.forget(accessKey)
-	return a.keys.change(context.Background(), accessKey, func(old *Key) (*Key, error) {
+	return a.keys.change(context.Background(), accessKey, func(old *keyEntry) (*keyEntry, error) {
 		if old != nil && old.Entity != "" {
 			return nil, s3err.GetAPIError(s3err.ErrAdminUserNotFound)
 		}

@@ -160,9 +160,10 @@ func appOf(s *s3api.S3ApiServer) (*fiber.App, error) {
 // Serve serves the connections of l until Close is called. It closes l. Meanwhile it removes objects whose lifecycles say so.
 func (s *Server) Serve(l net.Listener) error {
 	ctx, stop := context.WithCancel(s.backend.ctx)
-	var expiry sync.WaitGroup
-	expiry.Go(func() { s.backend.runLifecycles(ctx, s.log) })
-	defer expiry.Wait()
+	var background sync.WaitGroup
+	background.Go(func() { s.backend.runLifecycles(ctx, s.log) })
+	background.Go(func() { s.backend.access.encrypter.run(ctx) })
+	defer background.Wait()
 	defer stop()
 	return s.app.Listener(l, fiber.ListenConfig{DisableStartupMessage: true})
 }

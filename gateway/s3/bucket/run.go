@@ -58,6 +58,8 @@ type runRow struct {
 	Left  bool      `json:"left,omitempty"`  // there may be old data that no row names
 	Ended bool      `json:"ended,omitempty"` // the gateway has ended, and what it has left behind is in the indexes
 	Dead  bool      `json:"dead,omitempty"`  // another run removes the data that no row names
+
+	Decrypts bool `json:"decrypts,omitempty"` // the gateway can decrypt secret keys; false in release 0.2
 }
 
 func (r *runRow) encode() []byte {
@@ -66,26 +68,6 @@ func (r *runRow) encode() []byte {
 		panic(err)
 	}
 	return b
-}
-
-// The format of what this package stores. It is an attribute of runsObject, so a gateway of an older release can refuse the pool.
-const (
-	attrFormat = "s3.format"
-	format     = "1"
-)
-
-// checkFormat returns an error if a newer release has stored the buckets in another format. In a new pool it notes the format.
-func checkFormat(ctx context.Context, pool client.Pool) error {
-	has, err := pool.GetXattr(ctx, runsObject, attrFormat)
-	switch {
-	case errors.Is(err, client.ErrNotFound):
-		return pool.SetXattr(ctx, runsObject, attrFormat, []byte(format))
-	case err != nil:
-		return err
-	case string(has) != format:
-		return fmt.Errorf("the buckets in the pool %s have the format %q, and this gateway knows %q: use a newer release of zeph-s3", pool.Name(), has, format)
-	}
-	return nil
 }
 
 func newRun(pool client.Pool, t times) *run {
@@ -106,7 +88,7 @@ func (r *run) leave() { r.left.Store(true) }
 func (r *run) beat(ctx context.Context) error {
 	start := time.Now()
 	id, begun := r.now()
-	next := runRow{Begun: begun, Last: start.UTC(), Left: r.left.Load()}
+	next := runRow{Begun: begun, Last: start.UTC(), Left: r.left.Load(), Decrypts: true}
 	if begun.IsZero() {
 		next.Begun = next.Last
 	}
@@ -199,7 +181,7 @@ func (r *run) touch(ctx context.Context, bucket string) (id string, err error) {
 func (r *run) end(ctx context.Context, garbage map[string]time.Time) error {
 	id, begun := r.now()
 	if left := r.left.Load(); left || len(garbage) > 0 {
-		next := runRow{Begun: begun, Last: time.Now().UTC(), Left: left, Ended: !left}
+		next := runRow{Begun: begun, Last: time.Now().UTC(), Left: left, Ended: !left, Decrypts: true}
 		if err := r.pool.SetOmap(ctx, runsObject, map[string][]byte{rowRun + id: next.encode()}); err != nil || left {
 			return err
 		}
@@ -251,18 +233,25 @@ func bucketsOf(ctx context.Context, pool client.Pool, id string) (buckets []stri
 
 // others returns the rows of all other runs, by ID.
 func (r *run) others(ctx context.Context) (map[string]runRow, error) {
-	all := map[string]runRow{}
 	mine, _ := r.now()
-	for row, err := range r.pool.Omap(ctx, runsObject, rowRun) {
+	all, err := readRuns(ctx, r.pool)
+	delete(all, mine)
+	return all, err
+}
+
+// readRuns returns the rows of all runs, by ID.
+func readRuns(ctx context.Context, pool client.Pool) (map[string]runRow, error) {
+	all := map[string]runRow{}
+	for row, err := range pool.Omap(ctx, runsObject, rowRun) {
+		if errors.Is(err, client.ErrNotFound) {
+			break
+		}
 		if err != nil {
 			return nil, err
 		}
 		id, ok := strings.CutPrefix(row.Key, rowRun)
 		if !ok {
 			break
-		}
-		if id == mine {
-			continue
 		}
 		var other runRow
 		if err := json.Unmarshal(row.Value, &other); err != nil {

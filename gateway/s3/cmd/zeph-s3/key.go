@@ -69,6 +69,7 @@ type shownKey struct {
 	AccessKey string    `json:"access_key"`
 	SecretKey string    `json:"secret_key,omitempty"` // only of a new key
 	Created   time.Time `json:"created"`
+	Encrypted bool      `json:"encrypted,omitempty"` // the secret is stored encrypted; only in listings
 }
 
 func keyAddCommand() *cobra.Command {
@@ -96,7 +97,11 @@ func keyAddCommand() *cobra.Command {
 			if err := keys.Add(ctx, key); err != nil {
 				return fmt.Errorf("key add %s: %w", key.AccessKey, err)
 			}
-			return out.print(cmd, shownKey{entity, key.AccessKey, key.SecretKey, key.Created}, func(w io.Writer) {
+			if _, err := keys.Encrypt(ctx); err != nil {
+				fmt.Fprintf(cmd.ErrOrStderr(), "zeph-s3: warning: %v\n", err)
+			}
+			shown := shownKey{Entity: entity, AccessKey: key.AccessKey, SecretKey: key.SecretKey, Created: key.Created}
+			return out.print(cmd, shown, func(w io.Writer) {
 				fmt.Fprintf(w, "access key\t%s\nsecret key\t%s\n", key.AccessKey, key.SecretKey)
 			})
 		}),
@@ -116,13 +121,13 @@ func keyListCommand() *cobra.Command {
 		Short: "List the access keys, without their secrets; those without entity belong to users that versitygw's tools have created",
 		Args:  daemon.NoArgs,
 		RunE: c.withKeys(c.existingPool, func(ctx context.Context, cmd *cobra.Command, _ *client.Client, keys api.Keys, _ string) error {
-			all, err := keys.All(ctx)
+			all, err := keys.List(ctx)
 			if err != nil {
 				return err
 			}
 			shown := []shownKey{}
 			for _, k := range all {
-				shown = append(shown, shownKey{Entity: k.Entity, AccessKey: k.AccessKey, Created: k.Created})
+				shown = append(shown, shownKey{Entity: k.Entity, AccessKey: k.AccessKey, Created: k.Created, Encrypted: k.Encrypted})
 			}
 			return out.print(cmd, shown, func(w io.Writer) {
 				fmt.Fprintln(w, "ACCESS KEY\tENTITY\tCREATED")

@@ -149,7 +149,7 @@ func (s *settings) advise(ctx context.Context, log *slog.Logger, pool client.Poo
 	if s.root != (api.Credentials{}) {
 		return nil
 	}
-	all, err := api.NewKeys(pool).All(ctx)
+	all, err := api.NewKeys(pool).List(ctx)
 	if err == nil && len(all) == 0 {
 		log.Warn("there is no access key yet: create one by zeph-s3 key add client.NAME, or set ZEPH_S3_ACCESS_KEY and ZEPH_S3_SECRET_KEY for a root user")
 	}

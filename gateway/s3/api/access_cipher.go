@@ -1,0 +1,131 @@
+package api
+
+import (
+	"context"
+	"crypto/aes"
+	"crypto/cipher"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"strconv"
+	"sync"
+	"time"
+
+	"zeph/pkg/client"
+	"zeph/pkg/status"
+)
+
+// encryptedSecret is a secret key encrypted with AES-256-GCM. The access key is authenticated along with it, so it is
+// useless in any other entry.
+type encryptedSecret struct {
+	PoolKey string `json:"pool_key"` // ID of the key that encrypted it
+	Data    []byte `json:"data"`     // nonce, ciphertext and tag
+}
+
+// poolKeys caches the keys that the monitors hand out for a pool. It is safe for concurrent use.
+type poolKeys struct {
+	pool client.Pool
+
+	mu      sync.Mutex
+	current string                 // ID of the key that encrypts; empty before the first fetch
+	ciphers map[string]cipher.AEAD // by ID
+	missing map[string]time.Time   // by ID: when the monitors last turned out not to have a key
+}
+
+// missingTime is how long a key is assumed to stay missing. Each fetch is an audit record, and anyone who knows an
+// access key can trigger one.
+const missingTime = 10 * time.Minute
+
+// fetch asks the monitors for the keys. Unless force is set, they fail with ErrDenied while one of them is too old.
+func (p *poolKeys) fetch(ctx context.Context, force bool) error {
+	name := p.pool.Name()
+	answer, err := p.pool.Client().MonCommand(ctx, "auth pool-keys", client.Args{"pool": name, "force": strconv.FormatBool(force)})
+	if err != nil {
+		return fmt.Errorf("get the encryption key of pool %s, which monitors after release 0.2 hand out: %w", name, err)
+	}
+	var got status.PoolKeys
+	if err := json.Unmarshal(answer.JSON, &got); err != nil {
+		return fmt.Errorf("auth pool-keys: %w", err)
+	}
+	if got.Pool != p.pool.ID() || len(got.Keys) == 0 {
+		return fmt.Errorf("got no encryption key for pool %s; if it was renamed, restart with the new name", name)
+	}
+	ciphers := make(map[string]cipher.AEAD)
+	for _, key := range got.Keys {
+		block, err := aes.NewCipher(key)
+		if err == nil {
+			ciphers[poolKeyID(key)], err = cipher.NewGCMWithRandomNonce(block)
+		}
+		if err != nil {
+			return fmt.Errorf("auth pool-keys: %w", err)
+		}
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.current, p.ciphers = poolKeyID(got.Keys[0]), ciphers
+	return nil
+}
+
+func poolKeyID(key []byte) string {
+	sum := sha256.Sum256(key)
+	return hex.EncodeToString(sum[:8])
+}
+
+// load fetches the keys unless they are cached.
+func (p *poolKeys) load(ctx context.Context, force bool) error {
+	if p.currentID() != "" {
+		return nil
+	}
+	return p.fetch(ctx, force)
+}
+
+func (p *poolKeys) currentID() string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.current
+}
+
+// encrypt encrypts the secret of a key. The keys must have been loaded.
+func (p *poolKeys) encrypt(key *Key) *encryptedSecret {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return &encryptedSecret{p.current, p.ciphers[p.current].Seal(nil, nil, []byte(key.SecretKey), []byte(key.AccessKey))}
+}
+
+// decrypt returns the secret of an access key.
+func (p *poolKeys) decrypt(ctx context.Context, accessKey string, s *encryptedSecret) (string, error) {
+	aead, err := p.find(ctx, s.PoolKey)
+	if err != nil {
+		return "", fmt.Errorf("access key %s: %w", accessKey, err)
+	}
+	if aead == nil {
+		return "", fmt.Errorf("access key %s: %w: it is from another pool, or the cluster key was lost; "+
+			"restore a backup of the monitors, or replace it: zeph-s3 key rm, zeph-s3 key add", accessKey, errUndecryptable)
+	}
+	secret, err := aead.Open(nil, nil, s.Data, []byte(accessKey))
+	if err != nil {
+		return "", fmt.Errorf("access key %s: %w: its entry is corrupt; replace it: zeph-s3 key rm, zeph-s3 key add",
+			accessKey, errUndecryptable)
+	}
+	return string(secret), nil
+}
+
+// find returns the cipher for a key ID, or nil if the monitors do not have that key.
+func (p *poolKeys) find(ctx context.Context, id string) (cipher.AEAD, error) {
+	p.mu.Lock()
+	aead, since := p.ciphers[id], p.missing[id]
+	p.mu.Unlock()
+	if aead != nil || time.Since(since) < missingTime {
+		return aead, nil
+	}
+	if err := p.fetch(ctx, true); err != nil {
+		return nil, err
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.ciphers[id] == nil {
+		p.missing[id] = time.Now()
+	}
+	return p.ciphers[id], nil
+}

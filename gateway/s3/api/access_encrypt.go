@@ -1,0 +1,153 @@
+package api
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"zeph/gateway/s3/bucket"
+	"zeph/pkg/client"
+	"zeph/pkg/status"
+)
+
+// In a cluster that requires authentication, secret keys are encrypted so that read-only clients cannot use them.
+// This file decides when that starts, and migrates existing keys. Decision 0015 has the design.
+
+var (
+	errPostponed     = errors.New("secret keys are not encrypted yet")
+	errUndecryptable = errors.New("its secret cannot be decrypted")
+)
+
+// encrypts reports whether secrets must be stored encrypted, and enables that for the pool if the time has come. If it
+// returns true, the pool's keys are loaded. It returns errPostponed while older daemons are in the way.
+func (k Keys) encrypts(ctx context.Context) (bool, error) {
+	enabled, err := bucket.KeyEncryptionEnabled(ctx, k.pool)
+	if err != nil {
+		return false, err
+	}
+	if enabled {
+		return true, k.cipher.load(ctx, true)
+	}
+	if required, err := requiresAuth(ctx, k.pool.Client()); !required || err != nil {
+		return false, err
+	}
+	if err = k.cipher.load(ctx, false); err == nil {
+		err = bucket.EnableKeyEncryption(ctx, k.pool)
+	}
+	if errors.Is(err, client.ErrDenied) || errors.Is(err, bucket.ErrOlderGateway) {
+		return false, fmt.Errorf("%w: %w", errPostponed, err)
+	}
+	return err == nil, err
+}
+
+// requiresAuth reports whether a cluster serves only clients that authenticate.
+func requiresAuth(ctx context.Context, c *client.Client) (bool, error) {
+	answer, err := c.MonCommand(ctx, "auth whoami", nil)
+	if errors.Is(err, client.ErrDenied) { // release 0.1 has neither this command nor authentication
+		return false, nil
+	}
+	if err != nil {
+		return false, err
+	}
+	var id status.Identity
+	if err := json.Unmarshal(answer.JSON, &id); err != nil {
+		return false, fmt.Errorf("auth whoami: %w", err)
+	}
+	return id.Auth == "all", nil
+}
+
+// Encrypt encrypts the secret keys that are stored in clear or under an earlier key of the pool, and returns their
+// number. It does nothing in a cluster that has never required authentication. While gateways or monitors of an older
+// release may be running, it returns an error that says so. Servers call it periodically.
+func (k Keys) Encrypt(ctx context.Context) (int, error) {
+	if encrypts, err := k.encrypts(ctx); !encrypts || err != nil {
+		return 0, err
+	}
+	return k.encryptAll(ctx)
+}
+
+// encryptAll migrates each key atomically, so it may be interrupted or run concurrently with other changes.
+func (k Keys) encryptAll(ctx context.Context) (n int, err error) {
+	all, err := k.entries(ctx)
+	if err != nil {
+		return 0, err
+	}
+	var lost error // one key that cannot be decrypted must not keep the others in clear
+	for _, e := range all {
+		if e.Secret != nil && e.Secret.PoolKey == k.cipher.currentID() {
+			continue
+		}
+		switch err := k.update(ctx, e.AccessKey, func(*Key) error { return nil }); {
+		case err == nil:
+			n++
+		case errors.Is(err, errUndecryptable):
+			lost = err
+		case !errors.Is(err, ErrNoKey):
+			return n, err
+		}
+	}
+	return n, lost
+}
+
+const (
+	encryptEvery = 5 * time.Second // between two checks for keys to encrypt
+	encryptFirst = 3 * time.Second // longest time by which the first check delays the start of a server
+)
+
+// encrypter keeps the keys of a server's pool encrypted. It also catches keys that an older zeph-s3 key add stores.
+type encrypter struct {
+	keys Keys
+	log  *slog.Logger
+
+	checked client.Version // of the keys object when it last had nothing to encrypt
+	problem string         // the last one that was logged
+}
+
+// run checks periodically until ctx is done.
+func (e *encrypter) run(ctx context.Context) {
+	ticks := time.NewTicker(encryptEvery)
+	defer ticks.Stop()
+	for {
+		select {
+		case <-ticks.C:
+			e.check(ctx)
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// check encrypts what needs it, and logs a problem unless it is the same as last time.
+func (e *encrypter) check(ctx context.Context) {
+	switch err := e.encrypt(ctx); {
+	case err == nil:
+		e.problem = ""
+	case ctx.Err() == nil && err.Error() != e.problem:
+		e.problem = err.Error()
+		e.log.Warn("cannot encrypt the secret keys; retrying in the background", "err", err)
+	}
+}
+
+func (e *encrypter) encrypt(ctx context.Context) error {
+	if encrypts, err := e.keys.encrypts(ctx); !encrypts || err != nil {
+		return err
+	}
+	info, err := e.keys.pool.Stat(ctx, keysObject)
+	if errors.Is(err, client.ErrNotFound) || err == nil && info.Version == e.checked {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	n, err := e.keys.encryptAll(ctx)
+	if n > 0 {
+		e.log.Info("encrypted secret keys", "count", n)
+	}
+	if err == nil {
+		e.checked = info.Version
+	}
+	return err
+}
