@@ -2,22 +2,30 @@ package cli
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/mon"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/status"
 )
 
-// chain returns lines of an audit file with right hashes. Only text of the numbered record differs from the others.
+// chain returns lines of an audit file as release 0.2 writes them. Only text of the numbered record differs from the others.
 func chain(n, changed int) []string {
 	var lines []string
 	var head []byte
@@ -57,7 +65,7 @@ func TestAttack36_ChangedAuditFiles(t *testing.T) {
 		want  string
 	}{
 		{"unchanged", []string{write("good.jsonl", good...)}, "records 1 to 9 are unchanged   head " + head},
-		{"from the middle", []string{write("end.jsonl", good[4:]...)}, "records 5 to 9 are unchanged"},
+		{"from the middle", []string{write("end.jsonl", good[4:]...)}, "records 6 to 9 are unchanged   head " + head + "\nrecord 5 was NOT verified"},
 		{"two monitors", []string{write("a.jsonl", good[:6]...), write("b.jsonl", good[3:]...)}, "records 1 to 9 are unchanged"},
 	} {
 		stdout, stderr, code := zeph(append([]string{"audit", "verify", "--offline", "--head", head}, c.files...)...)
@@ -71,6 +79,7 @@ func TestAttack36_ChangedAuditFiles(t *testing.T) {
 		want   string
 	}{
 		{"text", func(l []string) []string { l[4] = strings.Replace(l[4], "created", "removed", 1); return l }, "edited.jsonl:5: record 5 was changed"},
+		{"first", func(l []string) []string { l[0] = strings.Replace(l[0], "created", "removed", 1); return l }, "edited.jsonl:1: record 1 was changed"},
 		{"hash", func(l []string) []string {
 			l[4] = hex.EncodeToString(bytes.Repeat([]byte{1}, 32)) + l[4][64:]
 			return l
@@ -97,32 +106,104 @@ func TestAttack36_ChangedAuditFiles(t *testing.T) {
 	}
 }
 
-// newerCluster is a cluster whose log goes on after the files of the test.
-type newerCluster struct {
+// linkedChain returns records as monitors write them, numbered from 3: four from January, then five from February.
+func linkedChain(t *testing.T) (lines []string, log []status.LogLine) {
+	var head []byte
+	var before status.LogLine
+	for i := range 9 {
+		at := time.Date(2020, 1, 28+i, 12, 0, 0, 0, time.UTC).UnixMilli()
+		l := status.LogLine{Seq: uint64(3 + i), TimeMS: osdmap.UnixMilli(at), Text: "created", Prev: before.Head, PrevTimeMS: before.TimeMS}
+		record, err := json.Marshal(l)
+		if err != nil {
+			t.Fatal(err)
+		}
+		sum := sha256.Sum256(slices.Concat(head, record))
+		head, l.Head = sum[:], hex.EncodeToString(sum[:])
+		before = l
+		lines, log = append(lines, string((&mon.Record{Head: head, JSON: record}).Line())), append(log, l)
+	}
+	return lines, log
+}
+
+// loggingCluster is a cluster with these lines in its log.
+type loggingCluster struct {
 	recorded
-	head string
+	lines []status.LogLine
 }
 
-func (c newerCluster) MonCommand(context.Context, string, map[string]string) ([]byte, string, error) {
-	return fmt.Appendf(nil, `{"lines": [{"seq": 9, "head": %q}, {"seq": 300, "head": "00"}]}`, c.head), "", nil
+func (c loggingCluster) MonCommand(_ context.Context, _ string, args map[string]string) ([]byte, string, error) {
+	after, err := strconv.ParseUint(args["after"], 10, 64)
+	if err != nil {
+		return nil, "", err
+	}
+	lines := slices.DeleteFunc(slices.Clone(c.lines), func(l status.LogLine) bool { return l.Seq <= after })
+	b, err := json.Marshal(status.LogLines{Lines: lines})
+	return b, "", err
 }
 
-// TestAttack36_EndOfFileRemoved compares files that lack the newest records with the cluster.
-func TestAttack36_EndOfFileRemoved(t *testing.T) {
+// TestAttack36_EndsOfAuditFiles checks the first and last records of files, which no neighbor in the chain protects.
+func TestAttack36_EndsOfAuditFiles(t *testing.T) {
 	t.Parallel()
-	good := chain(9, 0)
-	file := filepath.Join(t.TempDir(), "short.jsonl")
-	if err := os.WriteFile(file, []byte(strings.Join(good, "")), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	var stdout, stderr bytes.Buffer
-	a := &app.App{Stdout: &stdout, Stderr: &stderr, Connect: func(context.Context, *app.App) (app.Commander, error) { return newerCluster{head: good[8][:64]}, nil }}
-	code := runApp(t.Context(), a, []string{"audit", "verify", file, "-o", "json"})
-	var v struct {
-		OK       bool
-		Compared int
-	}
-	if err := json.Unmarshal(stdout.Bytes(), &v); err != nil || code != cmdline.ExitDone || !v.OK || v.Compared != 1 || !strings.Contains(stderr.String(), "up to 300") {
-		t.Errorf("exit code %d, %+v, %v, stderr %s", code, v, err, &stderr)
+	lines, log := linkedChain(t)
+	jan, feb := strings.Join(lines[:4], ""), strings.Join(lines[4:], "")
+	edited := func(text string) string { return strings.Replace(text, "created", "removed", 1) }
+	unlinked := regexp.MustCompile(`,"prev":"\w+"`).ReplaceAllString(lines[4], "") + strings.Join(lines[5:], "")
+	old := chain(9, 0)
+	const absent = "absent"
+	for name, c := range map[string]struct {
+		jan, feb string // contents of the files
+		args     string // JAN and FEB stand for their paths
+		dropped  int    // the cluster has dropped this many lines
+		copied   bool   // February's file was copied before the last record was logged
+		ok       bool
+		want     string
+	}{
+		"intact":                  {jan: jan, feb: feb, args: "JAN FEB", ok: true, want: "records 3 to 11 are unchanged"},
+		"first month only":        {jan: jan, feb: feb, args: "JAN", ok: true, want: "records 3 to 6 are unchanged"},
+		"last month only":         {feb: feb, args: "FEB --offline", ok: true, want: "records 7 to 11 are unchanged"},
+		"first of the chain":      {jan: edited(jan), feb: feb, args: "JAN FEB --offline", want: "01.jsonl:1: record 3 was changed"},
+		"first of a month":        {feb: edited(feb), args: "FEB --offline", want: "02.jsonl:1: record 7 was changed"},
+		"link edited out":         {feb: unlinked, args: "FEB --offline", want: "02.jsonl:1: record 7 was changed"},
+		"only record":             {jan: edited(lines[0]), args: "JAN --offline", want: "record 3 was changed"},
+		"start removed":           {feb: feb[len(lines[4]):], args: "FEB --offline", want: "before record 8 are missing"},
+		"start noted":             {feb: feb[len(lines[4]):], args: "FEB --offline --head 7:" + log[4].Head, ok: true, want: "records 8 to 11"},
+		"empty":                   {args: "JAN", want: "01.jsonl: the file is empty"},
+		"empty beside another":    {jan: jan, args: "JAN FEB --offline", want: "02.jsonl: the file is empty"},
+		"line end removed":        {feb: strings.TrimSpace(feb), args: "FEB --offline", want: "02.jsonl:5: the file is truncated"},
+		"last record removed":     {feb: strings.Join(lines[4:8], ""), args: "FEB", want: "records 11 to 11 are missing"},
+		"truncated long ago":      {feb: lines[4], args: "FEB", dropped: 7, want: "02.jsonl was truncated"},
+		"recent copy":             {feb: strings.Join(lines[4:8], ""), args: "FEB", copied: true, ok: true, want: "they are newer than"},
+		"earlier month truncated": {jan: strings.Join(lines[:3], ""), feb: feb, args: "JAN FEB --offline", want: "records 6 to 6 are missing"},
+		"last month removed":      {jan: jan, feb: absent, args: "JAN", want: "there is no file 2020-02.jsonl"},
+		"0.2, start noted": {
+			feb: edited(strings.Join(old[4:], "")), args: "FEB --offline --head 4:" + old[3][:64], want: "record 5 was changed",
+		},
+	} {
+		dir := t.TempDir()
+		paths := map[string]string{"JAN": filepath.Join(dir, "2020-01.jsonl"), "FEB": filepath.Join(dir, "2020-02.jsonl")}
+		for month, text := range map[string]string{"JAN": c.jan, "FEB": c.feb} {
+			if text == absent {
+				continue
+			}
+			at := time.UnixMilli(int64(log[8].TimeMS)).Add(time.Hour)
+			if c.copied {
+				at = at.Add(-2 * time.Hour)
+			}
+			if err := errors.Join(os.WriteFile(paths[month], []byte(text), 0o600), os.Chtimes(paths[month], at, at)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		args := []string{"audit", "verify"}
+		for _, arg := range strings.Fields(c.args) {
+			args = append(args, cmp.Or(paths[arg], arg))
+		}
+		var out bytes.Buffer
+		connect := func(context.Context, *app.App) (app.Commander, error) {
+			return loggingCluster{lines: log[c.dropped:]}, nil
+		}
+		code := runApp(t.Context(), &app.App{Stdout: &out, Stderr: &out, Connect: connect}, args)
+		if (code == cmdline.ExitDone) != c.ok || !strings.Contains(out.String(), c.want) {
+			t.Errorf("%s: exit code %d, no %q in\n%s", name, code, c.want, &out)
+		}
 	}
 }

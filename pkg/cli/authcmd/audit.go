@@ -3,6 +3,7 @@ package authcmd
 import (
 	"bufio"
 	"context"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"strconv"
@@ -121,22 +122,25 @@ func auditVerifyCommand(a *app.App) *cobra.Command {
 	var heads []string
 	var offline bool
 	cmd := cmdline.Verb("verify FILE...", "Check that no record in files of monitors was changed, added or removed", cmdline.AtLeastOneArg("FILE"), func(cmd *cobra.Command, args []string) error {
-		trail := new(trail)
+		var noted []notedHead
 		for _, h := range heads {
 			seq, hash, ok := strings.Cut(h, ":")
 			n, err := strconv.ParseUint(seq, 10, 63)
-			if !ok || err != nil || len(hash) != 64 {
+			if _, notHex := hex.DecodeString(hash); !ok || err != nil || notHex != nil || len(hash) != 64 {
 				return cmdline.Usagef(cmd, "--head %q: expected what zeph audit head printed, such as 812:3f…", h)
 			}
-			trail.noted = append(trail.noted, notedHead{n, strings.ToLower(hash), "the noted one"})
+			noted = append(noted, notedHead{n, strings.ToLower(hash), "the noted one"})
 		}
-		for _, file := range args {
-			if err := trail.read(file); err != nil {
+		trail, err := readTrail(args, noted)
+		if err != nil {
+			return err
+		}
+		if !offline && len(trail.records) > 0 {
+			err := a.WithCluster(cmd, func(ctx context.Context, c app.Commander) (err error) {
+				trail, err = compareWithCluster(ctx, a, c, trail)
 				return err
-			}
-		}
-		if !offline {
-			if err := addClusterHead(a, cmd, trail); err != nil {
+			})
+			if err != nil {
 				return cmdline.WithAdvice(err, "to check the files without the cluster: --offline")
 			}
 		}
@@ -153,42 +157,11 @@ func auditVerifyCommand(a *app.App) *cobra.Command {
 
 FILE is one of the files audit/YYYY-MM.jsonl in the folder of a monitor. Give those of several months and monitors
 together: what one lacks because its monitor was away is taken from the others. Each record has a hash over all
-records before it. The newest is compared with that of the cluster.`
+records before it. The newest is compared with that of the cluster.
+
+The command fails if a file is empty, or if records are missing at the start of a month, in between, or at the end.
+With --offline, only --head can show that whole records were removed from the end.`
 	cmd.Flags().StringArrayVar(&heads, "head", nil, "`SEQ:HASH` that zeph audit head printed earlier; may be repeated")
 	cmd.Flags().BoolVar(&offline, "offline", false, "do not ask the cluster for the hash of the newest record")
 	return cmd
-}
-
-// unfiled is how many of the newest records may be missing in a monitor's file, because it is written once a second.
-const unfiled = 20
-
-// addClusterHead asks the cluster for the hash of the newest record in the files.
-func addClusterHead(a *app.App, cmd *cobra.Command, t *trail) error {
-	newest := t.newest()
-	if newest == 0 {
-		return nil
-	}
-	return a.WithCluster(cmd, func(ctx context.Context, c app.Commander) error {
-		raw, _, err := c.MonCommand(ctx, "log", map[string]string{"after": fmt.Sprint(newest - 1)})
-		if err != nil {
-			return err
-		}
-		var lines status.LogLines
-		if err := app.UnmarshalAnswer(raw, &lines); err != nil {
-			return err
-		}
-		switch {
-		case len(lines.Lines) == 0:
-			t.problem("record %d: the cluster never had it", newest)
-			return nil
-		case lines.Lines[0].Seq != newest:
-			a.Warn("the cluster does not have record %d any more: add newer files, or compare with a hash that you have noted: --head", newest)
-			return nil
-		}
-		t.noted = append(t.noted, notedHead{newest, lines.Lines[0].Head, "that of the cluster"})
-		if last := lines.Lines[len(lines.Lines)-1].Seq; last > newest+unfiled {
-			a.Warn("the files end with record %d, and the cluster has records up to %d: if the files are not old copies, their end was removed", newest, last)
-		}
-		return nil
-	})
 }

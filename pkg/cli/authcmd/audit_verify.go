@@ -3,28 +3,51 @@ package authcmd
 import (
 	"bufio"
 	"encoding/hex"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"os"
 	"slices"
+	"time"
 
 	"zeph/pkg/cli/localfile"
 	"zeph/pkg/cli/render"
 	"zeph/pkg/mon"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/status"
 )
 
 // trail is the audit trail as files of monitors have it.
 type trail struct {
+	files    []string
 	records  map[uint64][]filedRecord // by number; several files may have the same record
 	noted    []notedHead
+	before   *status.LogLine // the cluster's line before the oldest record; nil if unknown
 	problems []string
 }
 
 // filedRecord is a record with its place.
 type filedRecord struct {
 	mon.Record
-	at string // such as 2026-12.jsonl:17
+	file string
+	line int
 }
+
+// at returns the place, such as 2026-12.jsonl:17.
+func (r *filedRecord) at() string { return fmt.Sprintf("%s:%d", r.file, r.line) }
+
+// previous returns the hash and time that the record states for its predecessor. The hash is empty in the first record
+// of a chain, and in records of release 0.2.
+func (r *filedRecord) previous() (hash string, at osdmap.UnixMilli) {
+	var l status.LogLine
+	if json.Unmarshal(r.JSON, &l) != nil {
+		return "", 0
+	}
+	return l.Prev, l.PrevTimeMS
+}
+
+// monthOf returns the name of the file for a time, without its extension.
+func monthOf(t osdmap.UnixMilli) string { return time.UnixMilli(int64(t)).UTC().Format("2006-01") }
 
 // notedHead is the hash that a record must have.
 type notedHead struct {
@@ -42,6 +65,8 @@ type trailVerdict struct {
 	Head     string   `json:"head,omitempty"`  // hash of the newest record
 	Compared int      `json:"compared"`        // number of hashes from elsewhere that were found
 	Problems []string `json:"problems"`
+
+	Unverified uint64 `json:"unverified,omitempty"` // number of the oldest record if nothing proves its content
 }
 
 func (v *trailVerdict) WriteText(w *bufio.Writer) {
@@ -54,7 +79,11 @@ func (v *trailVerdict) WriteText(w *bufio.Writer) {
 	case !v.OK:
 		fmt.Fprintf(w, "%s in records %d to %d\n", render.Plural(len(v.Problems), "problem"), v.First, v.Last)
 	default:
-		fmt.Fprintf(w, "records %d to %d are unchanged   head %d:%s\n", v.First, v.Last, v.Last, v.Head)
+		fmt.Fprintf(w, "records %d to %d are unchanged   head %d:%s\n", max(v.First, v.Unverified+1), v.Last, v.Last, v.Head)
+		if v.Unverified != 0 {
+			fmt.Fprintf(w, "record %d was NOT verified: add the file of the previous month, or --head for record %d\n",
+				v.Unverified, v.Unverified-1)
+		}
 		if v.Compared == 0 {
 			fmt.Fprintln(w, "this was not compared with the cluster or a noted head: whoever replaced all files could have made new hashes")
 		}
@@ -68,57 +97,106 @@ func (t *trail) problem(format string, args ...any) {
 // maxRecord is the largest length of a line in bytes.
 const maxRecord = 1 << 20
 
+// readTrail reads the records of files.
+func readTrail(files []string, noted []notedHead) (*trail, error) {
+	t := &trail{files: files, records: make(map[uint64][]filedRecord), noted: noted}
+	for _, path := range files {
+		if err := t.read(path); err != nil {
+			return nil, localfile.Error(path, localfile.Cause(err))
+		}
+	}
+	return t, nil
+}
+
 // read adds the records of a file.
 func (t *trail) read(path string) error {
 	f, err := os.Open(path)
 	if err != nil {
-		return localfile.Error(path, localfile.Cause(err))
+		return err
 	}
 	defer f.Close()
-	if t.records == nil {
-		t.records = make(map[uint64][]filedRecord)
-	}
 	lines := bufio.NewScanner(f)
 	lines.Buffer(nil, maxRecord)
-	before := uint64(0)
-	for n := 1; lines.Scan(); n++ {
-		at := fmt.Sprintf("%s:%d", path, n)
-		r, err := mon.ParseRecord(slices.Clone(lines.Bytes()))
+	terminated := true
+	lines.Split(func(data []byte, atEOF bool) (int, []byte, error) {
+		n, line, err := bufio.ScanLines(data, atEOF)
+		if n > 0 {
+			terminated = data[n-1] == '\n'
+		}
+		return n, line, err
+	})
+	n, before := 0, uint64(0)
+	for lines.Scan() {
+		n++
+		r := filedRecord{file: path, line: n}
+		r.Record, err = mon.ParseRecord(slices.Clone(lines.Bytes()))
 		switch {
 		case err != nil:
-			t.problem("%s: %v", at, err)
+			t.problem("%s: %v", r.at(), err)
 			continue
 		case r.Seq <= before:
-			t.problem("%s: record %d stands after record %d", at, r.Seq, before)
+			t.problem("%s: record %d stands after record %d", r.at(), r.Seq, before)
 		}
 		before = r.Seq
-		t.records[r.Seq] = append(t.records[r.Seq], filedRecord{r, at})
+		t.records[r.Seq] = append(t.records[r.Seq], r)
 	}
-	if err := lines.Err(); err != nil {
-		return localfile.Error(path, localfile.Cause(err))
+	if n == 0 {
+		t.problem("%s: the file is empty", path)
+	} else if !terminated {
+		t.problem("%s:%d: the file is truncated: its last line has no end", path, n)
 	}
-	return nil
+	return lines.Err()
 }
 
-// newest returns the number of the newest record, or 0 if the files have no records.
-func (t *trail) newest() uint64 {
-	newest := uint64(0)
-	for seq := range t.records {
-		newest = max(newest, seq)
+// ends returns the oldest and the newest record. The trail must have records.
+func (t *trail) ends() (oldest, newest *filedRecord) {
+	numbers := slices.Collect(maps.Keys(t.records))
+	return &t.records[slices.Min(numbers)][0], &t.records[slices.Max(numbers)][0]
+}
+
+// anchor returns the hash that the oldest record must follow, which is empty at the start of a chain. ok is false if
+// nothing tells. It also checks that the record is the first of its month.
+func (t *trail) anchor(v *trailVerdict) (head []byte, ok bool) {
+	copies := t.records[v.First]
+	r := &copies[0]
+	hash, at := r.previous()
+	if t.before != nil {
+		hash, at = t.before.Head, t.before.TimeMS
 	}
-	return newest
+	if i := slices.IndexFunc(t.noted, func(n notedHead) bool { return n.seq+1 == v.First }); i >= 0 {
+		hash = t.noted[i].hash
+	} else if hash != "" && monthOf(at) == monthOf(r.Time) {
+		t.problem("%s: the records of this month before record %d are missing; "+
+			"if its monitor joined later, add the file of another one", r.at(), v.First)
+	}
+	if hash != "" || t.before != nil || v.First <= 1 || slices.ContainsFunc(copies, func(r filedRecord) bool { return r.Follows(nil) }) {
+		head, _ = hex.DecodeString(hash) // the record does not follow a malformed hash
+		return head, true
+	}
+	// Only release 0.2 writes records without the previous hash. Before a newer record, it may have been edited out.
+	next := t.records[v.First+1]
+	if len(next) > 0 {
+		hash, _ = next[0].previous()
+	}
+	if len(next) == 0 || hash != "" {
+		t.problem("%s: record %d was changed, or can only be verified with the file of the previous month", r.at(), v.First)
+	}
+	v.Unverified = v.First
+	return nil, false
 }
 
 // verify follows the chain of hashes, and compares it with the noted ones.
 func (t *trail) verify() *trailVerdict {
 	v := &trailVerdict{Records: len(t.records)}
-	var head []byte // of the record before; nil: not known
+	var head []byte // of the record before
+	var known bool  // whether head is known
 	for i, seq := range slices.Sorted(maps.Keys(t.records)) {
 		if i == 0 {
 			v.First = seq
+			head, known = t.anchor(v)
 		} else if seq > v.Last+1 {
 			t.problem("records %d to %d are missing", v.Last+1, seq-1)
-			head = nil
+			known = false
 		}
 		v.Last = seq
 		genuine := t.records[seq][0]
@@ -128,23 +206,22 @@ func (t *trail) verify() *trailVerdict {
 			}
 		}
 		for _, r := range t.records[seq] {
-			// The hash before the first record is not known, unless the cluster's chain begins with it.
-			if !r.Follows(head) && (head != nil || string(r.Line()) != string(genuine.Line())) {
-				t.problem("%s: record %d was changed, or the one before it", r.at, seq)
+			if !r.Follows(head) && (known || string(r.Line()) != string(genuine.Line())) {
+				t.problem("%s: record %d was changed, or the one before it", r.at(), seq)
 			}
 		}
-		head = genuine.Head
+		head, known = genuine.Head, true
 		for _, n := range t.noted {
 			if n.seq == seq {
 				v.Compared++
 				if n.hash != hex.EncodeToString(head) {
-					t.problem("%s: record %d has another hash than %s: this record or older ones were replaced", genuine.at, seq, n.from)
+					t.problem("%s: record %d has another hash than %s: this record or older ones were replaced", genuine.at(), seq, n.from)
 				}
 			}
 		}
 	}
 	for _, n := range t.noted {
-		if _, ok := t.records[n.seq]; !ok {
+		if _, ok := t.records[n.seq]; !ok && n.seq+1 != v.First {
 			t.problem("record %d is missing, whose hash was to be compared", n.seq)
 		}
 	}

@@ -153,6 +153,8 @@ func authTrustCommand(a *app.App) *cobra.Command {
 			switch {
 			case !ok || name == "" || value == "" || strings.Contains(word, "\n"):
 				return cmdline.Usagef(cmd, "%q: expected CLAIM=VALUE, such as groups=writers", word)
+			case name == "ttl" && asked["ttl"] != "":
+				return cmdline.Usagef(cmd, "ttl is given twice")
 			case name == "ttl":
 				asked["ttl"] = value
 			default:
@@ -168,7 +170,10 @@ func authTrustCommand(a *app.App) *cobra.Command {
 
 A token of the provider must have all these claims: iss, aud, and at least one that selects persons or services.
 Where the claim is a list, VALUE must be in it. A login lasts 8 hours, or as long as ttl=2h says. Several rules may
-exist for a NAME, and one of them must fit.`
+exist for a NAME, and one of them must fit. Repeating a rule replaces its ttl.
+
+A rule on email does not admit a token whose email_verified is false; add email_verified=true to reject tokens without
+that claim, too. A token whose azp differs from its audience needs a rule with azp=VALUE.`
 	cmd.Example = "  zeph auth trust client.app iss=https://example.okta.com/oauth2/default aud=0oa1 groups=app-writers ttl=2h"
 	return cmd
 }

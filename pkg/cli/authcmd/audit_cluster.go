@@ -1,0 +1,95 @@
+package authcmd
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/status"
+)
+
+const (
+	// filingDelay is how long a monitor collects records before it appends them to its file.
+	filingDelay = time.Second
+	// maxBehind is how many records a copy may be missing because they were logged after it was made.
+	maxBehind = 20
+)
+
+// compareWithCluster checks both ends of the trail against the records that the cluster still has. It returns the trail
+// to verify, because it reads the files again if their monitor may just be writing them.
+func compareWithCluster(ctx context.Context, a *app.App, c app.Commander, t *trail) (*trail, error) {
+	oldest, newest := t.ends()
+	ask := func() ([]status.LogLine, error) {
+		log, err := app.Ask[status.LogLines](ctx, c, "log", app.Arguments{"after": fmt.Sprint(max(oldest.Seq, 2) - 2)})
+		if err != nil {
+			return nil, err
+		}
+		return log.Lines, nil
+	}
+	lines, err := ask()
+	if err != nil {
+		return nil, err
+	}
+	var due status.LogLine // the files must reach this record
+	if len(lines) > 0 {
+		due = lines[len(lines)-1]
+	}
+	if due.Seq > newest.Seq && time.Since(time.UnixMilli(int64(due.TimeMS))).Abs() < time.Minute {
+		select {
+		case <-time.After(3 * filingDelay):
+		case <-ctx.Done():
+			return nil, context.Cause(ctx)
+		}
+		if t, err = readTrail(t.files, t.noted); err != nil || len(t.records) == 0 {
+			return t, err
+		}
+		if lines, err = ask(); err != nil {
+			return nil, err
+		}
+		oldest, newest = t.ends()
+	}
+
+	if i := slices.IndexFunc(lines, func(l status.LogLine) bool { return l.Seq+1 == oldest.Seq }); i >= 0 {
+		t.before = &lines[i]
+	}
+	i := slices.IndexFunc(lines, func(l status.LogLine) bool { return l.Seq >= newest.Seq })
+	switch {
+	case i < 0:
+		t.problem("record %d: the cluster never had it", newest.Seq)
+		return t, nil
+	case lines[i].Seq == newest.Seq:
+		t.noted = append(t.noted, notedHead{newest.Seq, lines[i].Head, "that of the cluster"})
+		i++
+	default:
+		a.Warn("the cluster no longer has record %d: add newer files, or compare with a hash that you have noted: --head",
+			newest.Seq)
+	}
+	if due.Seq > newest.Seq && i < len(lines) {
+		t.checkEnd(a, &lines[i], due.Seq)
+	}
+	return t, nil
+}
+
+// checkEnd reports why the files end before record due. next is the cluster's first record after their end.
+func (t *trail) checkEnd(a *app.App, next *status.LogLine, due uint64) {
+	const advice = "to check old copies, use --offline and --head"
+	_, last := t.ends()
+	missing := fmt.Sprintf("records %d to %d are missing", last.Seq+1, due)
+	if month := monthOf(next.TimeMS); month != monthOf(last.Time) {
+		// If the later file exists, the user has chosen to verify only earlier months.
+		if _, err := os.Stat(filepath.Join(filepath.Dir(last.file), month+".jsonl")); err != nil {
+			t.problem("%s: there is no file %s.jsonl; %s", missing, month, advice)
+		}
+		return
+	}
+	info, err := os.Stat(last.file)
+	if err == nil && due-last.Seq <= maxBehind && info.ModTime().Before(time.UnixMilli(int64(next.TimeMS)).Add(filingDelay)) {
+		a.Warn("%s: they are newer than %s", missing, last.file)
+		return
+	}
+	t.problem("%s: %s was truncated, or its monitor is behind; %s", missing, last.file, advice)
+}
