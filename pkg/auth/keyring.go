@@ -86,20 +86,21 @@ func ParseKeyring(text []byte) (*Keyring, error) {
 	if err != nil || !utf8.Valid(text) {
 		return nil, errors.New("not a keyring: expected text in UTF-8")
 	}
-	k := new(Keyring)
+	k, seen := new(Keyring), make(map[[2]string]string)
 	for i, line := range strings.Split(string(text), "\n") {
 		line = strings.TrimSpace(line)
 		if line == "" || line[0] == '#' || line[0] == ';' {
 			continue
 		}
-		if err := k.addLine(line); err != nil {
+		if err := k.addLine(line, seen); err != nil {
 			return nil, fmt.Errorf("line %d: %w", i+1, err)
 		}
 	}
 	return k, nil
 }
 
-func (k *Keyring) addLine(line string) error {
+// addLine parses a line. seen has the values of the earlier lines, by section and name.
+func (k *Keyring) addLine(line string, seen map[[2]string]string) error {
 	if name, ok := strings.CutPrefix(line, "["); ok {
 		name, ok = strings.CutSuffix(name, "]")
 		name = strings.TrimSpace(name)
@@ -117,7 +118,16 @@ func (k *Keyring) addLine(line string) error {
 		return errors.New("expected a section such as [client.app], then lines such as key = …") // the line may have a secret
 	}
 	name = strings.Join(strings.FieldsFunc(name, func(r rune) bool { return strings.ContainsRune(" \t_", r) }), " ")
-	return k.Entries[len(k.Entries)-1].set(name, unquote(strings.TrimSpace(value)))
+	e, value := &k.Entries[len(k.Entries)-1], unquote(strings.TrimSpace(value))
+	if err := e.set(name, value); err != nil {
+		return err
+	}
+	id := [2]string{e.Name, name}
+	if old, twice := seen[id]; twice && old != value {
+		return fmt.Errorf("[%s]: %s is given twice, with different values; remove the line that is out of date", e.Name, name)
+	}
+	seen[id] = value
+	return nil
 }
 
 func (e *Entry) set(name, value string) (err error) {

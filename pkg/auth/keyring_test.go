@@ -51,11 +51,12 @@ func TestKeyringErrors(t *testing.T) {
 	key := NewKey().Text()
 	mixed := key[:44] + NewKey().Text()[44:] // the public half belongs to another key
 	for text, why := range map[string]string{
-		"key = " + key:                              "expected a section",
-		"[client.a]\n" + key:                        "unknown line",
-		"[client.a]\nkey = " + key[1:]:              "characters of base64",
-		"[client.a]\nkey = " + mixed:                "halves do not match",
-		"[client.a]\n[client.a]":                    "second section",
+		"key = " + key:                 "expected a section",
+		"[client.a]\n" + key:           "unknown line",
+		"[client.a]\nkey = " + key[1:]: "characters of base64",
+		"[client.a]\nkey = " + mixed:   "halves do not match",
+		"[client.a]\n[client.a]":       "second section",
+		"[client.a]\nkey = " + NewKey().Text() + "\nkey = " + key: "key is given twice",
 		"[app]":                                     "such as [client.app]",
 		"[client.a]\ncaps osd = allow q":            "letters of rwx",
 		"[client.a]\ncolour = red":                  "unknown line",
