@@ -1,4 +1,5 @@
-# One image for all of Zeph: a static program that is zeph, zeph-mon and zeph-osd, another one that serves S3, and nothing else.
+# One image for all of Zeph: a static program that is zeph, zeph-mon and zeph-osd, another one that serves S3, and root
+# certificates, with which monitors verify identity providers.
 #
 #   docker run -p 8080:9283 zeph                              starts a cluster in one container, and its page
 #   docker run -p 9000:9000 zeph s3                           the same with an S3 server, for development
@@ -25,6 +26,7 @@ EXPOSE 9283 9000
 CMD ["zeph", "lab", "up", "--foreground", "--page-listen", "0.0.0.0:9283"]
 
 FROM base AS local
+COPY dist/ca-certificates.crt /etc/ssl/certs/
 COPY dist/image/ /usr/bin/
 
 FROM golang:1.26 AS build
@@ -33,6 +35,7 @@ COPY go.mod go.sum ./
 COPY gateway/s3/go.mod gateway/s3/go.sum gateway/s3/
 RUN go mod download && go -C gateway/s3 mod download
 COPY cmd cmd
+COPY internal internal
 COPY pkg pkg
 COPY gateway gateway
 # There is no git here: the programs' version is what the labels say.
@@ -44,4 +47,5 @@ RUN mkdir /out && flags="-s -w -X zeph/pkg/daemon.release=$VERSION+$REVISION" &&
       ln -s zeph /out/zeph-mon && ln -s zeph /out/zeph-osd && ln -s zeph /out/s3
 
 FROM base AS image
+COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/
 COPY --from=build /out/ /usr/bin/

@@ -77,6 +77,7 @@ image-binaries: ## build the static programs for a container image into dist/ima
 	@CGO_ENABLED=0 go build -trimpath -buildvcs=$(VCS) -ldflags='-s -w' -o dist/image/zeph ./cmd/zeph
 	@cd gateway/s3 && CGO_ENABLED=0 go build -trimpath -buildvcs=$(VCS) -ldflags='-s -w' -o ../../dist/image/zeph-s3 ./cmd/zeph-s3
 	@ln -s zeph dist/image/zeph-mon && ln -s zeph dist/image/zeph-osd && ln -s zeph dist/image/s3
+	@go run ./scripts/image-tar -certificates dist/ca-certificates.crt
 
 image-tar: image-binaries ## write dist/zeph-image.tar for docker load, without a container engine
 	@go run ./scripts/image-tar -version "$$(git describe --tags --always --dirty 2>/dev/null || echo unknown)" \

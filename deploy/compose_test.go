@@ -155,6 +155,14 @@ func TestImage(t *testing.T) {
 			t.Errorf("user %q: expected one that is not root", i.Config.User)
 		}
 	}
+	for _, image := range []string{tarred, built} {
+		id := strings.TrimSpace(string(run(t, root, nil, "docker", "create", image)))
+		t.Cleanup(func() { exec.Command("docker", "rm", "-v", id).Run() })
+		certs := run(t, root, nil, "docker", "cp", id+":/etc/ssl/certs/ca-certificates.crt", "-")
+		if !strings.Contains(string(certs), "BEGIN CERTIFICATE") {
+			t.Errorf("%s has no root certificates", image)
+		}
+	}
 	testRun(t, tarred)
 	testS3(t, tarred)
 }

@@ -120,6 +120,7 @@ scripts/bench-crowd         io  lab,internal/loadgen                         -
 scripts/soak-heartbeat      io  lab,internal/loadgen                         -
 scripts/soak-lab     io    chaos                                             -
 scripts/hunt         io    sim                                               -
+scripts/image-tar    io    -                                                 x509roots
 scripts/release      io    cli,mondaemon,osddaemon                           cobra,pflag
 `
 
@@ -145,6 +146,7 @@ var libraries = map[string]string{
 	"porcupine":  "github.com/anishathalye/porcupine",
 	"raft":       "github.com/hashicorp/raft",
 	"versitygw":  "github.com/versity/versitygw",
+	"x509roots":  "golang.org/x/crypto/x509roots/fallback",
 	"xxhash":     "github.com/cespare/xxhash/v2",
 	"zmq4":       "github.com/go-zeromq/zmq4",
 }

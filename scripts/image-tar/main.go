@@ -34,8 +34,15 @@ func main() {
 	name := flag.String("name", "zeph:latest", "`name` of the image")
 	version := flag.String("version", "unknown", "`version` to put into a label")
 	revision := flag.String("revision", "unknown", "`commit` to put into a label")
+	certs := flag.String("certificates", "", "only write the image's root certificates to this `file`, for the Dockerfile")
 	flag.Parse()
-	if err := run(*from, *to, *name, *arch, *version, *revision); err != nil {
+	var err error
+	if *certs != "" {
+		err = writeCertificates(*certs)
+	} else {
+		err = run(*from, *to, *name, *arch, *version, *revision)
+	}
+	if err != nil {
 		fmt.Fprintln(os.Stderr, "image-tar:", err)
 		os.Exit(1)
 	}
@@ -80,6 +87,14 @@ func layer(from string) ([]byte, error) {
 		if err := w.WriteHeader(&tar.Header{Name: dir, Mode: 0o755, Uid: user, Gid: user, Typeflag: tar.TypeDir}); err != nil {
 			return nil, err
 		}
+	}
+	for _, dir := range []string{"etc/", "etc/ssl/", "etc/ssl/certs/"} {
+		if err := w.WriteHeader(&tar.Header{Name: dir, Mode: 0o755, Typeflag: tar.TypeDir}); err != nil {
+			return nil, err
+		}
+	}
+	if err := put(w, certificatesPath, 0o644, certificates()); err != nil {
+		return nil, err
 	}
 	for _, program := range []string{"zeph", "zeph-s3"} {
 		text, err := os.ReadFile(filepath.Join(from, program))

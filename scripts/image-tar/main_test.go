@@ -1,14 +1,19 @@
 package main
 
 import (
+	"archive/tar"
 	"bytes"
+	"crypto/x509"
+	"encoding/pem"
+	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 )
 
-// TestComplete checks that both tar files have their end, 1024 zero bytes: tar refuses them without it.
-func TestComplete(t *testing.T) {
+// testLayer returns the file system of an image with placeholder binaries.
+func testLayer(t *testing.T) []byte {
 	from := t.TempDir()
 	for _, program := range []string{"zeph", "zeph-s3"} {
 		if err := os.WriteFile(filepath.Join(from, program), []byte("program"), 0o755); err != nil {
@@ -19,6 +24,46 @@ func TestComplete(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	return layer
+}
+
+// TestRootCertificates checks that the image's user can verify the public CAs that Okta and AWS use.
+func TestRootCertificates(t *testing.T) {
+	files := tar.NewReader(bytes.NewReader(testLayer(t)))
+	for {
+		h, err := files.Next()
+		if err != nil {
+			t.Fatalf("no root certificates: %v", err)
+		}
+		if h.Mode&0o004 == 0 {
+			t.Errorf("%s has the mode %o", h.Name, h.Mode)
+		}
+		if h.Name == "etc/ssl/certs/ca-certificates.crt" {
+			break
+		}
+	}
+	text, err := io.ReadAll(files)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var names []string
+	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
+		cert, err := x509.ParseCertificate(block.Bytes)
+		if err != nil {
+			t.Fatal(err)
+		}
+		names = append(names, cert.Subject.CommonName)
+	}
+	for _, want := range []string{"Amazon Root CA 1", "DigiCert Global Root G2", "ISRG Root X1"} {
+		if !slices.Contains(names, want) {
+			t.Errorf("%s is not among the %d certificates", want, len(names))
+		}
+	}
+}
+
+// TestComplete checks that both tar files have their end, 1024 zero bytes: tar refuses them without it.
+func TestComplete(t *testing.T) {
+	layer := testLayer(t)
 	image, err := archive("zeph", layer, []byte("{}"))
 	if err != nil {
 		t.Fatal(err)

@@ -59,7 +59,7 @@ func TestDebianPackage(t *testing.T) {
 		flag string
 		want []string
 	}{
-		{"--info", []string{"Version: 1.2.0~rc1\n", "Architecture: arm64\n", "postinst", "conffiles"}},
+		{"--info", []string{"Version: 1.2.0~rc1\n", "Architecture: arm64\n", "ca-certificates", "postinst", "conffiles"}},
 		{"--contents", []string{
 			"-rwxr-xr-x root/root         7 2026-01-02 03:04 ./usr/bin/zeph\n", "./usr/bin/zeph-osd -> zeph\n", "./usr/bin/zeph-s3\n", "./etc/default/zeph\n",
 			"./usr/lib/systemd/system/zeph-mon@.service\n", "./usr/share/man/man1/zeph.1.gz\n", "./usr/share/doc/zeph/README.md.gz\n",

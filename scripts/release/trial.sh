@@ -22,7 +22,7 @@ fi
 base=dist/trial/debian
 if [ ! -e "$base/complete" ]; then
 	rm -rf "$base" && mkdir -p "$base"
-	debootstrap --variant=minbase --include=systemd-sysv,dbus bookworm "$base"
+	debootstrap --variant=minbase --include=systemd-sysv,dbus,ca-certificates bookworm "$base"
 	touch "$base/complete"
 fi
 host=$PWD/dist/trial/host
