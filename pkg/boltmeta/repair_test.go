@@ -229,3 +229,19 @@ func TestFailedSync(t *testing.T) {
 		t.Errorf("the disk has commit %d, the start found %d: %v", kept.commit(), next.commit(), err)
 	}
 }
+
+// TestRepairKey flips two bits of a key, each of which alone breaks the order of the keys.
+func TestRepairKey(t *testing.T) {
+	name := makeTree(t)
+	whole, err := os.ReadFile(name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := rowsOf(t, name)
+	if err := os.WriteFile(name, bytes.ReplaceAll(whole, []byte("two 00707round"), []byte("TWo 00707round")), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if r, err := Repair(name, true, endsInKey); err != nil || len(r.Bits) != 2 || !slices.Equal(rowsOf(t, name), want) {
+		t.Errorf("%+v, %v, or other entries", r, err)
+	}
+}

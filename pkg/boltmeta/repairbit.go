@@ -3,7 +3,7 @@ package boltmeta
 // repairBit repairs a node that is invalid because of one wrong bit, in the node itself or in the
 // one above. Several changes may make the node valid, for example several bits of a key. So it
 // chooses the bit after whose change the fewest rows are invalid, and changes it in data. It
-// returns false if no single bit makes the node valid.
+// returns false if neither a single bit nor repairKey makes the node valid.
 func (t *tree) repairBit(p position, above *parent) bool {
 	best, least := -1, 0
 	try := func(id uint64, check func() (bad int, ok bool)) {
@@ -28,12 +28,51 @@ func (t *tree) repairBit(p position, above *parent) bool {
 			return t.isRight(below, &parent{above.position, up, above.i})
 		})
 	}
+	if (best < 0 || least > 0) && t.repairKey(p, above) {
+		return true
+	}
 	if best < 0 {
 		return false
 	}
 	t.flip(best)
 	t.flipped = append(t.flipped, best)
 	return true
+}
+
+// mostKeyBytes is the length of the part of a key in which repairKey tries every pair of bits.
+const mostKeyBytes = 96
+
+// repairKey repairs a leaf that is invalid because of two wrong bits in one key. The entry's own checksum confirms the pair.
+func (t *tree) repairKey(p position, above *parent) bool {
+	n, err := t.node(p.id)
+	if err != nil || !n.leaf || p.bucket == nil {
+		return false
+	}
+	isIntact := func(i int) bool { return t.rows(p.bucket, n.key(i), n.value(i), t.get) }
+	i := 0
+	for i < n.count && isIntact(i) {
+		i++
+	}
+	if i == n.count {
+		return false
+	}
+	at, length, _ := n.row(i)
+	start := 8 * (int(p.id)*t.size + at)
+	end := start + 8*min(length, mostKeyBytes)
+	for a := start; a < end; a++ {
+		t.flip(a)
+		for b := a + 1; b < end; b++ {
+			if t.flip(b); isIntact(i) {
+				if _, ok := t.isRight(p, above); ok {
+					t.flipped = append(t.flipped, a, b)
+					return true
+				}
+			}
+			t.flip(b)
+		}
+		t.flip(a)
+	}
+	return false
 }
 
 // isRight reports whether the node at a position is valid, and whether it and the node above match

@@ -28,7 +28,10 @@ type ListOptions struct {
 }
 
 // List returns the objects of the pool's namespace, in the order of their hashes. It reads them page by page, so it may or may
-// not include objects that are created or removed meanwhile. It returns every other object once. It ends at the first error.
+// not include objects that are created or removed meanwhile. It returns every other object once.
+//
+// For an object whose record is corrupt, List returns an Info with only its name, and an error that wraps ErrDamaged. The
+// caller may continue after that. Every other error comes with an empty Info, and ends the listing.
 //
 // The order of two objects never changes, whatever happens to other objects, to PGs or to OSDs. So a program can continue a
 // listing at any later time: After is the name of the last object that it has seen.
@@ -47,7 +50,7 @@ func (p Pool) List(ctx context.Context, opt ListOptions) iter.Seq2[Info, error] 
 		}
 		left := opt.Limit
 		for page, err := range p.listPages(ctx, what, opt.After) {
-			var infos []Info
+			var infos []listedInfo
 			if err == nil {
 				infos, err = p.infosOf(ctx, page, &opt)
 			}
@@ -56,7 +59,10 @@ func (p Pool) List(ctx context.Context, opt ListOptions) iter.Seq2[Info, error] 
 				return
 			}
 			for _, info := range infos {
-				if left--; !yield(info, nil) || left == 0 {
+				if info.err == nil {
+					left--
+				}
+				if !yield(info.Info, info.err) || left == 0 && opt.Limit > 0 {
 					return
 				}
 			}
@@ -117,9 +123,15 @@ func (p Pool) listPages(ctx context.Context, what *wire.List, after string) iter
 	}
 }
 
+// listedInfo is an element of a listing. err is set for an object whose record is corrupt.
+type listedInfo struct {
+	Info
+	err error
+}
+
 // infosOf returns an Info for each object on a page that the options select. It leaves out void records.
-func (p Pool) infosOf(ctx context.Context, page []wire.Listed, opt *ListOptions) ([]Info, error) {
-	infos := make([]Info, len(page))
+func (p Pool) infosOf(ctx context.Context, page []wire.Listed, opt *ListOptions) ([]listedInfo, error) {
+	infos := make([]listedInfo, len(page))
 	team := newTeam(ctx, 4*p.c.cfg.Parallel)
 	for i, o := range page {
 		if !strings.HasPrefix(o.Name, opt.Prefix) || opt.AllNamespaces && strings.HasPrefix(o.Namespace, wire.PiecesNamespace) {
@@ -127,14 +139,22 @@ func (p Pool) infosOf(ctx context.Context, page []wire.Listed, opt *ListOptions)
 		}
 		in := p
 		in.ns = o.Namespace
+		if o.Corrupt {
+			infos[i] = listedInfo{Info{Name: o.Name}, in.wrap("list", o.Name, errCorruptRecord)}
+			continue
+		}
 		if o.Size > 0 {
-			infos[i] = Info{Name: o.Name, Size: o.Size, Version: o.Version, Modified: time.UnixMilli(int64(o.Modified))}
+			infos[i].Info = Info{Name: o.Name, Size: o.Size, Version: o.Version, Modified: time.UnixMilli(int64(o.Modified))}
 			continue
 		}
 		ok := team.start(func(ctx context.Context) error {
 			h, _, err := in.readHead(ctx, o.Name)
+			if errors.Is(err, ErrDamaged) { // older OSDs do not mark corrupt records
+				infos[i] = listedInfo{Info{Name: o.Name}, in.wrap("list", o.Name, err)}
+				return nil
+			}
 			if err == nil && h.exists() {
-				infos[i] = h.info(o.Name)
+				infos[i].Info = h.info(o.Name)
 			}
 			return err
 		})
@@ -150,18 +170,5 @@ func (p Pool) infosOf(ctx context.Context, page []wire.Listed, opt *ListOptions)
 			infos[i].Namespace = o.Namespace
 		}
 	}
-	return infos[:removeUnnamed(infos)], nil
-}
-
-// removeUnnamed moves the Infos that have a name to the front, and returns their number. The others were never set, because
-// infosOf leaves these objects out.
-func removeUnnamed(infos []Info) int {
-	n := 0
-	for _, info := range infos {
-		if info.Name != "" {
-			infos[n] = info
-			n++
-		}
-	}
-	return n
+	return slices.DeleteFunc(infos, func(l listedInfo) bool { return l.Name == "" }), nil // those that were left out
 }

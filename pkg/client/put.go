@@ -38,6 +38,7 @@ type Info struct {
 }
 
 // Put stores the bytes of r as an object. If the object exists, Put replaces its bytes, and keeps its attributes and omap.
+// In a pool of size 1, a Put without conditions first removes an object whose record is corrupt.
 //
 // Put is atomic at any size: readers get either the old bytes or the new ones, even if this program crashes. Put reads a large
 // object piece by piece, and keeps only a few pieces in memory.
@@ -155,6 +156,9 @@ func (p Pool) putPlain(ctx context.Context, name string, c *content, opt PutOpti
 			if err == nil {
 				return done(v)
 			}
+			if errors.Is(err, ErrDamaged) && !errors.Is(err, ErrUnknown) {
+				break
+			}
 			if !isConflict(err) {
 				return Info{}, err
 			}
@@ -162,7 +166,7 @@ func (p Pool) putPlain(ctx context.Context, name string, c *content, opt PutOpti
 	}
 	var before *head
 	for r := (retries{c: p.c}); ; {
-		h, _, err := p.readHead(ctx, name)
+		h, err := opt.readHead(ctx, p, name)
 		if err != nil {
 			return Info{}, err
 		}

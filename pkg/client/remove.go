@@ -6,10 +6,13 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Remove removes an object with its attributes and omap.
+// Remove removes an object with its attributes and omap. In a pool of size 1, that also works if its record is corrupt.
 func (p Pool) Remove(ctx context.Context, name string) error {
 	for r := (retries{c: p.c}); ; {
-		h, _, err := p.readHead(ctx, name)
+		h, removed, err := p.readHeadToReplace(ctx, name)
+		if removed {
+			return nil
+		}
 		if err == nil && !h.exists() {
 			err = ErrNotFound
 		}

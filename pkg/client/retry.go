@@ -93,7 +93,7 @@ func (h *head) sameLayout(r *retries) steps {
 // manifest one after the other. This does not apply to puts with conditions, attributes or an omap, whose order matters.
 func (o *PutOptions) overtaken(before, now *head) bool {
 	switch {
-	case o.IfAbsent, o.IfExists, o.IfVersion != nil, len(o.Xattrs) > 0, o.omap != nil, before == nil, now.manifest == nil:
+	case o.isConditional(), len(o.Xattrs) > 0, o.omap != nil, before == nil, now.manifest == nil:
 		return false
 	}
 	return before.manifest == nil || before.manifest.Generation != now.manifest.Generation

@@ -52,7 +52,7 @@ func (p Pool) putStriped(ctx context.Context, name string, first []byte, r io.Re
 // addNote adds the note to the object's record. If there is no record, it creates a void one.
 func (s *stripedPut) addNote(ctx context.Context) error {
 	for r := (retries{c: s.p.c}); ; {
-		h, _, err := s.p.readHead(ctx, s.name)
+		h, err := s.opt.readHead(ctx, s.p, s.name)
 		if err != nil {
 			return err
 		}

@@ -121,7 +121,7 @@ func newOp(ev core.Event) (*op, time.Duration) {
 			steps: ev.Steps, bulk: ev.Bulk, reply: cmp.Or(ev.Expect, expect(ev.Steps))}, ev.Timeout
 	case List:
 		return &op{token: ev.Token, kind: list, what: "list", pool: Pool{ID: ev.PG.Pool}, pg: ev.PG, reply: 256 << 10,
-			body: &wire.List{PG: wire.PG(ev.PG), Namespace: ev.Namespace, All: ev.All, From: ev.From, Max: ev.Max}}, ev.Timeout
+			body: &wire.List{PG: wire.PG(ev.PG), Namespace: ev.Namespace, All: ev.All, From: ev.From, Max: ev.Max, Corrupt: true}}, ev.Timeout
 	case MonCommand:
 		return &op{token: ev.Token, kind: monCommand, what: ev.Name,
 			body: &wire.Command{Name: ev.Name, Args: ev.Args}, reply: maxPart}, ev.Timeout

@@ -53,6 +53,7 @@
 //	pg.go               PG, Step, and the dispatch of events
 //	interval.go         start, new maps, and the beginning and end of intervals
 //	remove.go           removal of a copy
+//	corrupt.go          corrupt records in pools of size 1
 //	damaged.go          copies that cannot be read, or have lost data
 //	event.go            events that the OSD passes to a PG, and effects that it carries out
 //	settings.go         configuration and defaults

@@ -77,6 +77,11 @@ func (li *lister) endListing(l *listing, res any) {
 		l.reading = false // it starts again after the repair
 		return
 	}
+	if page.hidden != nil && !l.list.Corrupt {
+		li.dropListing(l)
+		li.fail(l.request, wire.Damaged.Errorf("pg %v: the key of the record %v is corrupt", li.cfg.PG, *page.hidden))
+		return
+	}
 	l.page, l.shownUpto = page.reply, li.own.info.LastUpdate
 	li.answerLists()
 }
@@ -134,6 +139,7 @@ func (li *lister) failAll(err *wire.Error) {
 type listed struct {
 	reply   *wire.ListReply
 	damaged []store.Key // objects whose records do not match their checksums
+	hidden  *store.Key  // one of them whose key is corrupt, which older clients might skip silently
 }
 
 // listPage reads a page of a listing from the store. It runs outside the core.
@@ -159,16 +165,21 @@ func listPage(r store.Reader, span store.Span, pool *osdmap.Pool, l *wire.List) 
 				return page
 			}
 			from = it.Key.Next()
+			k := it.Key
 			if it.Damaged {
-				page.damaged = append(page.damaged, it.Key)
-				if isMisnamed(it.Key, pool) {
-					continue
+				page.damaged = append(page.damaged, k)
+				if isMisnamed(k, pool) {
+					if pool.Size > 1 {
+						continue // the object itself is restored from another replica
+					}
+					k = originalKey(k, pool)
+					page.hidden = new(k)
 				}
 			}
-			if l.All || it.Key.Namespace == l.Namespace {
+			if l.All || k.Namespace == l.Namespace {
 				reply.Objects = append(reply.Objects, wire.Listed{
-					Namespace: it.Key.Namespace, Name: it.Key.Name, Size: it.Info.Size,
-					Version: wire.PGVersion(it.Info.Version), Modified: it.Info.Modified,
+					Namespace: k.Namespace, Name: k.Name, Size: it.Info.Size,
+					Version: wire.PGVersion(it.Info.Version), Modified: it.Info.Modified, Corrupt: it.Damaged && l.Corrupt,
 				})
 			}
 		}

@@ -155,7 +155,7 @@ func (qu *queue) run(o *object) {
 // start starts the first operation of a queue. It returns false if the operation has to wait.
 func (qu *queue) start(o *object, op *operation) bool {
 	switch {
-	case qu.recovery.isDamagedEverywhere(o.key):
+	case qu.recovery.isDamagedEverywhere(o.key) && (qu.iv.Size > 1 || qu.own.missing.has(o.key)): // see 8.6
 		qu.endOp(op, nil, nil, wire.Damaged.Errorf("object %v: all copies are damaged", o.key))
 		return true
 	case qu.own.missing.has(o.key):
@@ -185,9 +185,13 @@ func (qu *queue) load(o *object) {
 		p   projected
 		err error
 	}
-	k := o.key
+	k, span, pool := o.key, qu.own.span(), qu.pool
+	removes := qu.iv.Size == 1 && o.queue[0].write != nil && startsWithRemoval(o.queue[0].write.Steps)
 	qu.read(func(r store.Reader) any {
 		p, err := project(r, k)
+		if removes && isCorruptRecord(err) {
+			p.misplaced = findMisplaced(r, span, &pool, k)
+		}
 		return loaded{p, err}
 	}, func(res any) {
 		got := res.(loaded)
@@ -198,9 +202,13 @@ func (qu *queue) load(o *object) {
 		if got.err == nil {
 			got.err = qu.group.checkAgainstLog(k, got.p.version)
 		}
-		if got.err == nil {
+		switch {
+		case got.err == nil:
 			o.proj, o.known = got.p, true
-		} else if !qu.handleReadError(k, got.err) && len(o.queue) > 0 && !o.queue[0].done {
+		case qu.handleReadError(k, got.err):
+		case removes && isCorruptRecord(got.err):
+			o.proj, o.known = projected{exists: true, corrupt: true, misplaced: got.p.misplaced}, true
+		case len(o.queue) > 0 && !o.queue[0].done:
 			qu.endOp(o.queue[0], nil, nil, wire.Damaged.Errorf("object %v: %v", k, got.err))
 		}
 		qu.run(o)

@@ -135,11 +135,11 @@ func equalObjects(all []wire.PGScrubObj) bool {
 }
 
 // isNoObject reports whether a damaged record probably belongs to no object, because rot has changed the key of another
-// object's record. Then the name does not match the hash, and at least one copy lacks the object. The caller has checked that
-// the log has no entry of it.
+// object's record. Then the name does not match the hash, and any other replica is missing the object. The caller has checked
+// that the log has no entry of it.
 func (s *scrubber) isNoObject(k store.Key) bool {
 	lacks := func(c chunkCopy) bool { _, there := c.objects[k]; return !there }
-	return isMisnamed(k, &s.pool) && slices.ContainsFunc(s.copies, lacks)
+	return isMisnamed(k, &s.pool) && (s.iv.Size == 1 || slices.ContainsFunc(s.copies, lacks))
 }
 
 // authoritativeVersion returns the version that an object should have: that in the log, or otherwise the highest one of all

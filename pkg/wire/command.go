@@ -100,6 +100,7 @@ type List struct {
 	From      Cursor `cbor:"4,keyasint,omitzero"`  // where to begin
 	Max       uint32 `cbor:"5,keyasint,omitzero"`  // 0: as many as fit
 	Timeout   Millis `cbor:"6,keyasint,omitzero"`  // how long the client still waits, in milliseconds; 0: the daemon decides
+	Corrupt   bool   `cbor:"7,keyasint,omitzero"`  // the client understands that field of the listed objects
 }
 
 // Cursor is a position in the order of a PG's objects.
@@ -123,4 +124,5 @@ type Listed struct {
 	Size      uint64           `cbor:"3,keyasint,omitzero"`
 	Version   PGVersion        `cbor:"4,keyasint,omitzero"`
 	Modified  osdmap.UnixMilli `cbor:"5,keyasint,omitzero"`
+	Corrupt   bool             `cbor:"6,keyasint,omitzero"` // its record is corrupt, so only its name is known
 }

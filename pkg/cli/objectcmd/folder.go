@@ -166,7 +166,7 @@ func (o *objects) getFolder(cmd *cobra.Command, t target, folder string, paralle
 	return o.with(cmd, t.pool, func(ctx context.Context, p client.Pool) error {
 		var found []client.Info
 		for info, err := range p.List(ctx, client.ListOptions{Prefix: t.name}) {
-			if err != nil {
+			if err != nil && !isCorrupt(info, err) { // a corrupt object fails by itself, and the others are copied
 				return err
 			}
 			found = append(found, info)

@@ -40,6 +40,10 @@ func lsCommand(a *app.App) *cobra.Command {
 		return o.with(cmd, t.pool, func(ctx context.Context, p client.Pool) error {
 			list := &objectList{long: long}
 			for info, err := range p.List(ctx, opt) {
+				if isCorrupt(info, err) {
+					list.Corrupt = append(list.Corrupt, info.Name)
+					continue
+				}
 				if err != nil {
 					return err
 				}
@@ -54,11 +58,15 @@ func lsCommand(a *app.App) *cobra.Command {
 			if !paged {
 				slices.SortFunc(list.Objects, func(x, y objectInfo) int { return strings.Compare(x.Object, y.Object) })
 			}
-			if err := a.Print(list); err != nil || list.Next == "" || a.Output != render.FormatTable {
+			if err := a.Print(list); err != nil {
 				return err
 			}
-			_, err := fmt.Fprintf(a.Stderr, "there are more: --after %s\n", list.Next)
-			return err
+			if list.Next != "" && a.Output == render.FormatTable {
+				if _, err := fmt.Fprintf(a.Stderr, "there are more: --after %s\n", list.Next); err != nil {
+					return err
+				}
+			}
+			return reportCorrupt(a, t.pool, list.Corrupt)
 		})
 	})
 	cmd.Long = "List objects, sorted by name. Names that contain line breaks, tabs or other unprintable characters are shown in the\n" +
@@ -74,8 +82,24 @@ func lsCommand(a *app.App) *cobra.Command {
 
 type objectList struct {
 	Objects []objectInfo `json:"objects"`
-	Next    string       `json:"next,omitempty"` // continues the listing; empty: there are no more objects
+	Next    string       `json:"next,omitempty"`    // continues the listing; empty: there are no more objects
+	Corrupt []string     `json:"corrupt,omitempty"` // names of further objects, whose records are corrupt
 	long    bool
+}
+
+// isCorrupt reports whether an element of a listing names an object whose record is corrupt. The listing continues after it.
+func isCorrupt(info client.Info, err error) bool { return err != nil && info.Name != "" }
+
+// reportCorrupt names the objects that a listing had to leave out, and returns an error if there are any.
+func reportCorrupt(a *app.App, pool string, names []string) error {
+	if len(names) == 0 {
+		return nil
+	}
+	for _, name := range names {
+		a.Warn("%s: its record is corrupt", target{pool, name}.shown())
+	}
+	return cmdline.WithAdvice(fmt.Errorf("left out %s that cannot be read or repaired", objectsText(len(names))),
+		"restore with zeph put, or remove with zeph rm; if the name itself is garbled, zeph pg repair removes the record")
 }
 
 func (l *objectList) WriteText(w *bufio.Writer) {

@@ -121,7 +121,7 @@ func (o *objects) removeAll(cmd *cobra.Command, t target, yes bool) error {
 	return o.with(cmd, t.pool, func(ctx context.Context, p client.Pool) error {
 		var names []string
 		for info, err := range p.List(ctx, client.ListOptions{Prefix: t.name}) {
-			if err != nil {
+			if err != nil && !isCorrupt(info, err) {
 				return err
 			}
 			names = append(names, info.Name)

@@ -1,0 +1,40 @@
+package client
+
+import (
+	"context"
+	"errors"
+
+	"zeph/pkg/wire"
+)
+
+// errCorruptRecord is the error with which a listing names an object whose record is corrupt.
+var errCorruptRecord = wire.Damaged.Errorf("its record is corrupt, and no replica can repair it")
+
+// readHeadToReplace reads the record of an object that is about to be replaced or removed. If the record is corrupt beyond
+// repair, it removes the object first, and reports that. GC collects the chunks of a large one.
+func (p Pool) readHeadToReplace(ctx context.Context, name string) (h *head, removed bool, err error) {
+	h, _, err = p.readHead(ctx, name)
+	if !errors.Is(err, ErrDamaged) {
+		return h, false, err
+	}
+	// Only a corrupt object has the zero version, so a conflict means that another client was faster.
+	_, _, err = p.write(ctx, name, all(isVersion(Version{}), step(wire.StepRemove)))
+	if removed = err == nil; !removed && !isConflict(err) {
+		return nil, false, err
+	}
+	h, _, err = p.readHead(ctx, name)
+	return h, removed, err
+}
+
+// readHead reads the record of the object that a put is for. Conditions cannot be checked against a corrupt record, so only
+// an unconditional put replaces one.
+func (o *PutOptions) readHead(ctx context.Context, p Pool, name string) (h *head, err error) {
+	if o.isConditional() {
+		h, _, err = p.readHead(ctx, name)
+	} else {
+		h, _, err = p.readHeadToReplace(ctx, name)
+	}
+	return h, err
+}
+
+func (o *PutOptions) isConditional() bool { return o.IfAbsent || o.IfExists || o.IfVersion != nil }

@@ -1,0 +1,88 @@
+package client_test
+
+import (
+	"bytes"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"zeph/pkg/client"
+	"zeph/zephtest"
+)
+
+// TestCorruptRecordWithoutReplica flips two bits in the records of a pool of size 1, in their values and in their keys.
+func TestCorruptRecordWithoutReplica(t *testing.T) {
+	t.Parallel()
+	c, ctx := zephtest.Start(t, 1, 1, zephtest.Disk()), t.Context()
+	c.Command(nil, "pool create", client.Args{"name": "single", "size": "1", "pg_num": "1"})
+	pool, err := c.Client().Pool(ctx, "single")
+	if err != nil {
+		t.Fatal(err)
+	}
+	put := func(name, data string, opt client.PutOptions) error {
+		_, err := pool.Put(ctx, name, strings.NewReader(data), opt)
+		return err
+	}
+	flips := map[string]int{"key-put": -4, "key-rm": -4, "large": 9, "value-put": 9, "value-rm": 2} // offset from the key's end
+	for _, name := range []string{"intact", "key-put", "key-rm", "large", "value-put", "value-rm"} {
+		if err := put(name, "old", client.PutOptions{}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	c.Stop("osd.0")
+	files, _ := filepath.Glob(filepath.Join(filepath.Dir(t.TempDir()), "*", "osd.0", "kv.db"))
+	if len(files) != 1 {
+		t.Fatalf("indexes: %v", files)
+	}
+	index, err := os.ReadFile(files[0])
+	for name, offset := range flips {
+		key := []byte(name + "\x00\x01")
+		for at := bytes.LastIndex(index, key); at >= 0; at = bytes.LastIndex(index[:at], key) {
+			index[at+len(key)+offset] ^= 0x06
+		}
+	}
+	if err := errors.Join(err, os.WriteFile(files[0], index, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	c.Restart("osd.0")
+
+	expect := func(intact, corrupt string) {
+		t.Helper()
+		names := map[bool][]string{}
+		for info, err := range pool.List(ctx, client.ListOptions{}) {
+			if err != nil && !errors.Is(err, client.ErrDamaged) {
+				t.Fatal(err)
+			}
+			names[err == nil] = append(names[err == nil], info.Name)
+		}
+		sorted := func(ok bool) string { return strings.Join(slices.Sorted(slices.Values(names[ok])), " ") }
+		if sorted(true) != intact || sorted(false) != corrupt {
+			t.Errorf("intact: %q, corrupt: %q; want %q and %q", sorted(true), sorted(false), intact, corrupt)
+		}
+	}
+	expect("intact", "key-put key-rm large value-put value-rm")
+	_, _, read := pool.Get(ctx, "value-put")
+	_, appended := pool.Append(ctx, "value-put", []byte("more"))
+	for i, err := range []error{read, appended, put("value-put", "new", client.PutOptions{IfAbsent: true})} {
+		if !errors.Is(err, client.ErrDamaged) {
+			t.Errorf("call %d, which depends on the old content: %v", i, err)
+		}
+	}
+	err = errors.Join(pool.Remove(ctx, "key-rm"), pool.Remove(ctx, "value-rm"), put("key-put", "new", client.PutOptions{}),
+		put("value-put", "new", client.PutOptions{}), put("large", strings.Repeat("x", client.PieceSize+1), client.PutOptions{}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.Stop("osd.0")
+	c.Restart("osd.0")
+	expect("intact key-put large value-put", "")
+	if data, _, err := pool.Get(ctx, "key-put"); err != nil || string(data) != "new" {
+		t.Errorf("%q, %v", data, err)
+	}
+	if err := pool.Remove(ctx, "key-rm"); !errors.Is(err, client.ErrNotFound) {
+		t.Errorf("removed twice: %v", err)
+	}
+}

@@ -1,0 +1,91 @@
+package pg
+
+import (
+	"errors"
+	"math/bits"
+
+	"zeph/pkg/osdmap"
+	"zeph/pkg/placement"
+	"zeph/pkg/store"
+	"zeph/pkg/wire"
+)
+
+// In a pool of size 1, nothing can repair an object whose record is corrupt. Listings name it, reads fail, and a write that
+// starts by removing it succeeds, so that its name can be used again (8.6).
+
+// isCorruptRecord reports whether an error means that nothing is known about an object.
+func isCorruptRecord(err error) bool {
+	var corrupt *store.CorruptError
+	return errors.As(err, &corrupt) && corrupt.Part == store.PartObject
+}
+
+// startsWithRemoval reports whether steps do not depend on the object's content. The removal may follow a comparison with
+// the zero version, which no intact object has. A client can use that to remove an object only while it is corrupt.
+func startsWithRemoval(steps []wire.Step) bool {
+	if len(steps) > 0 && steps[0].Op == wire.StepIsVersion && steps[0].Version.IsZero() {
+		steps = steps[1:]
+	}
+	return len(steps) > 0 && steps[0].Op == wire.StepRemove
+}
+
+// findMisplaced returns the records of a PG that belong to an object, but whose keys are corrupt. It runs outside the core.
+func findMisplaced(r store.Reader, span store.Span, pool *osdmap.Pool, k store.Key) (found []store.Key) {
+	from, to := span.Bounds()
+	for more := true; more; {
+		var items []store.Item
+		items, more, _ = r.List(from, to, 0) // after an error they stay, and listings keep naming the object
+		for _, it := range items {
+			if it.Damaged && it.Key != k && originalKey(it.Key, pool) == k {
+				found = append(found, it.Key)
+			}
+			from = it.Key.Next()
+		}
+	}
+	return found
+}
+
+// removeMisplaced removes what findMisplaced has found. These records belong to no object, so the log does not mention them.
+func (ws *writer) removeMisplaced(keys []store.Key) {
+	if len(keys) == 0 {
+		return
+	}
+	var t store.Txn
+	for _, k := range keys {
+		t.Remove(k)
+	}
+	ws.submit(&t, nil)
+}
+
+const (
+	mostFlips     = 2   // number of wrong bits in a key that originalKey corrects
+	mostFlipBytes = 128 // longest name for which it tries every pair of bits
+)
+
+// originalKey returns the key that a corrupt record had. A key contains the hash of its name, so a few flipped bits can be
+// found by trial. If that fails, the result is k.
+func originalKey(k store.Key, pool *osdmap.Pool) store.Key {
+	text := []byte(k.Namespace + k.Name)
+	var search func(from, flips, left int) (store.Key, bool)
+	search = func(from, flips, left int) (store.Key, bool) {
+		if left == 0 {
+			c := store.Key{Pool: k.Pool, Namespace: string(text[:len(k.Namespace)]), Name: string(text[len(k.Namespace):])}
+			c.Hash = placement.Object{Name: c.Name, Namespace: c.Namespace}.Hash(pool)
+			return c, flips+bits.OnesCount32(c.Hash^k.Hash) <= mostFlips
+		}
+		for bit := from; bit < 8*len(text); bit++ {
+			text[bit/8] ^= 1 << (bit % 8)
+			c, ok := search(bit+1, flips, left-1)
+			text[bit/8] ^= 1 << (bit % 8)
+			if ok {
+				return c, true
+			}
+		}
+		return k, false
+	}
+	for flips := 0; flips < mostFlips || flips == mostFlips && len(text) <= mostFlipBytes; flips++ {
+		if c, ok := search(0, flips, flips); ok {
+			return c
+		}
+	}
+	return k
+}
