@@ -503,3 +503,18 @@ func TestTruncatedBlocks(t *testing.T) {
 	}
 	fsckClean(t, s)
 }
+
+// TestWriteBesideCorruptKey writes an object of the OSD's own, such as an osdmap, next to a record whose key is corrupt.
+// The object might be that record's, but the write must not be dropped.
+func TestWriteBesideCorruptKey(t *testing.T) {
+	dir, own := t.TempDir(), store.Key{Name: "map"}
+	s := openNew(t, dir, Config{})
+	do(t, s, func(t *store.Txn) { t.MakePG(pgOne, 1); t.Touch(keyA) })
+	must(t, s.Close())
+	damage(t, dir, storetest.Target{Part: store.PartObject, Key: keyA, As: store.Key{Pool: 1, Hash: 1, Name: "c"}})
+	s = reopen(t, dir, Config{})
+	do(t, s, func(t *store.Txn) { t.WriteFull(own, []byte("epoch 5")) })
+	if got, _, err := s.Read(nil, own, 0, 10); err != nil || string(got) != "epoch 5" {
+		t.Errorf("%q, %v", got, err)
+	}
+}
