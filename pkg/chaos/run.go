@@ -33,6 +33,9 @@ type Plan struct {
 	Keep        bool                             // keep the cluster's data in the directory
 	LargeValues bool                             // clients also write 1 MiB values
 	Progress    func(format string, args ...any) // prints progress messages; may be nil
+
+	// Deprecated: use Progress.
+	Talk func(format string, args ...any)
 }
 
 // ErrInterrupted means that the run was stopped before there was a verdict. All faults were undone, unless the error is
@@ -60,6 +63,9 @@ func Run(ctx context.Context, p Plan) (*Report, error) {
 	}
 	if p.Folder, err = filepath.Abs(p.Folder); err != nil {
 		return nil, err
+	}
+	if p.Progress == nil {
+		p.Progress = p.Talk
 	}
 	if p.Progress == nil {
 		p.Progress = func(string, ...any) {}

@@ -18,6 +18,11 @@ type Cut struct {
 	Large     bool      `json:"large,omitempty"`  // only packets of more than 1,000 bytes are lost, as with a wrong MTU
 	Port      string    `json:"port,omitempty"`   // only packets for this port of the daemon are lost; a listener's name, such as cluster.data
 	Queue     int       `json:"queue,omitempty"`  // packets are not lost, but pass this queue of the packet filter, which delays them (see Delay)
+
+	// Deprecated: use Daemon.
+	Of string `json:"-"`
+	// Deprecated: use Direction.
+	Way Direction `json:"-"`
 }
 
 // Direction is the direction of the packets that a cut affects, from the view of the cut's daemon.
@@ -31,6 +36,7 @@ const (
 )
 
 func (c Cut) String() string {
+	c = c.upgraded()
 	text := "cut off"
 	if c.Queue > 0 {
 		text = "delayed"
@@ -56,6 +62,7 @@ func (c Cut) String() string {
 // Cut makes a cut, which stays until Heal or Rejoin, even if the daemon restarts. The lab must support cuts
 // (Options.Cuts or Options.Netns).
 func (l *Lab) Cut(ctx context.Context, c Cut) error {
+	c = c.upgraded()
 	return l.update(ctx, func(s *state) error {
 		if !s.supportsCuts() {
 			return fmt.Errorf("%s: %w", l.dir, ErrNoCuts)
@@ -117,7 +124,9 @@ func (l *Lab) Heal(ctx context.Context, c Cut) error {
 
 // RemoveFrom returns a list of cuts without one that equals c.
 func (c Cut) RemoveFrom(cuts []Cut) []Cut {
+	c = c.upgraded()
 	for i, o := range cuts {
+		o = o.upgraded()
 		if c.Daemon == o.Daemon && c.Direction == o.Direction && c.Refuse == o.Refuse && c.Queue == o.Queue && slices.Equal(c.From, o.From) {
 			return slices.Concat(cuts[:i], cuts[i+1:])
 		}

@@ -41,6 +41,9 @@ type Options struct {
 	Bin              Binaries  // default: FindBinaries
 	Progress         io.Writer // Up prints its progress here, for people; default: nowhere
 
+	// Deprecated: use Progress.
+	Talk io.Writer
+
 	connect dialer // default: dial; tests without a real cluster replace it
 }
 
@@ -71,9 +74,7 @@ func (o *Options) setDefaults() error {
 	o.Pool.MinSize = cmp.Or(o.Pool.MinSize, o.Pool.Size/2+1)
 	o.Pool.PGs = cmp.Or(o.Pool.PGs, 32)
 	o.Timeout = cmp.Or(o.Timeout, time.Minute)
-	if o.Progress == nil {
-		o.Progress = io.Discard
-	}
+	o.Progress = cmp.Or(o.Progress, o.Talk, io.Discard)
 	return o.validate()
 }
 

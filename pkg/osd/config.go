@@ -44,6 +44,9 @@ type Config struct {
 	Rare core.Rare // records which rare cases a simulation has reached; nil: not recorded
 
 	Atlas *placement.Atlas // cache of computed maps, may be shared with other OSDs on the same goroutine; nil: a new one
+
+	// Deprecated: use MonmapVersion.
+	Know uint64
 }
 
 // Validate returns all errors of the configuration.

@@ -42,7 +42,7 @@ type Core struct {
 // New returns the core of an OSD. The configuration must be valid.
 func New(cfg Config) *Core {
 	c := &Core{env: newEnv(cfg)}
-	c.mons = &monitors{env: c.env, all: cfg.Mons, version: cfg.MonmapVersion}
+	c.mons = &monitors{env: c.env, all: cfg.Mons, version: max(cfg.MonmapVersion, cfg.Know)}
 	c.pgs = &pgSet{byID: map[osdmap.PGID]*localPG{}}
 	c.maps = &maps{env: c.env, onDurable: c.enforce}
 	c.server = newMapServer(c.env, c.maps)

@@ -1,6 +1,7 @@
 package pg
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"time"
@@ -67,7 +68,7 @@ type callback[T any] struct {
 
 // newHost returns the host of a PG that keeps its interval at iv.
 func newHost(cfg Config, iv *wire.PGInterval) host {
-	if cfg.Space == nil {
+	if cfg.Space = cmp.Or(cfg.Space, cfg.Room); cfg.Space == nil {
 		cfg.Space = NewSpaceTracker()
 	}
 	return host{

@@ -77,6 +77,9 @@ type QueryPeer struct {
 	Missing   int          `json:"missing"`
 	Reserved  string       `json:"reservation,omitempty"` // granted, asked or refused
 	Info      *QueryInfo   `json:"info,omitempty"`
+
+	// Deprecated: use Reserved.
+	Slot string `json:"-"`
 }
 
 // QueryBound is a lease of an older interval that may still be valid.
@@ -125,6 +128,7 @@ func (p *primary) describe(q *Query) {
 			qp.Acked = peer.acked.String()
 		}
 		qp.Reserved = p.recovery.reservationAt(peer)
+		qp.Slot = qp.Reserved
 		if peer.info != nil && !peer.hasNoCopy {
 			qp.Info = queryInfo(peer.info)
 		}

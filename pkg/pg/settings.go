@@ -22,6 +22,9 @@ type Config struct {
 	UncleanStops uint64 // store.Stats.UncleanStops of this OSD's store (5.12)
 
 	Settings
+
+	// Deprecated: use Space.
+	Room *SpaceTracker
 }
 
 // Settings can change at any time: a Settings value is also an event. A zero stands for the default.

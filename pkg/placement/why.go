@@ -28,6 +28,9 @@ type ExplainedStep struct {
 type Event struct {
 	Draw     *crush.Draw
 	Decision *crush.Decision
+
+	// Deprecated: use Decision.
+	Judgement *judgement
 }
 
 // Why explains how the OSDs of an object in a pool were chosen.
@@ -63,7 +66,7 @@ func (r recorder) Step(s crush.Step) {
 
 func (r recorder) Draw(d crush.Draw) { r.add(Event{Draw: &d}) }
 
-func (r recorder) Decide(d crush.Decision) { r.add(Event{Decision: &d}) }
+func (r recorder) Decide(d crush.Decision) { r.add(Event{Decision: &d, Judgement: judgementOf(d)}) }
 
 func (r recorder) add(ev Event) {
 	last := &r.e.Steps[len(r.e.Steps)-1]

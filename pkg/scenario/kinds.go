@@ -6,6 +6,9 @@ type Kind struct {
 	Doc           string
 	Where         []string // targets that can cause it
 	OnlyOnRequest bool     // never drawn by seed: it breaks an assumption on which the cluster relies, to test that the judges notice
+
+	// Deprecated: use OnlyOnRequest.
+	Asked bool `json:"-"`
 }
 
 // Kinds lists all kinds of random faults, by name. The simulator draws from this list, so its order decides what a seed does.

@@ -25,6 +25,11 @@ type Spec struct {
 
 	// CarryOut carries out effects that only this kind of core has. It may be nil.
 	CarryOut func(n *Node, effect core.Effect)
+
+	// Deprecated: use Hints.
+	Hears bool
+	// Deprecated: use CarryOut.
+	Own func(n *Node, effect core.Effect)
 }
 
 // Start is passed to Spec.Make.
@@ -82,6 +87,7 @@ type process struct {
 
 // Add adds a node, which is down at first.
 func (w *World) Add(spec Spec) *Node {
+	spec.upgrade()
 	entity, err := wire.ParseEntity(spec.Entity)
 	if err != nil {
 		panic("sim: Add: " + err.Error())

@@ -33,6 +33,9 @@ type Options struct {
 	Quiet    bool      // report only violations: write no story, unless the scenario has steps, and no hash of the trace
 	// HistoryTimeout limits the time in which the history of one object is judged; default 10 s.
 	HistoryTimeout time.Duration
+
+	// Deprecated: use HistoryTimeout.
+	Check time.Duration
 }
 
 // settings returns the settings that the options select.
@@ -76,6 +79,11 @@ type Report struct {
 	Lost         []LostWrite       `json:"lost,omitempty"`        // acknowledged writes that went with the disks that steps destroyed
 	MarkedDown   []MarkedDown      `json:"marked_down,omitempty"` // OSDs that were marked down, in this order; not with Quiet
 	Last         []string          `json:"-"`                     // newest lines of the trace; nil if nothing is wrong
+
+	// Deprecated: use BeyondBudget.
+	Beyond string `json:"-"`
+	// Deprecated: use BegunOps.
+	Begun []Op `json:"-"`
 }
 
 // Run carries out one run. It passes on the panic of a core; Running.Last then shows what happened before.
@@ -90,6 +98,7 @@ type Running struct {
 
 // NewRunning prepares a run.
 func NewRunning(o Options) *Running {
+	o.upgrade()
 	cfg := o.settings()
 	cfg.World.Detail, cfg.World.NoTrace = o.Detail, o.Quiet
 	c := newCluster(cfg, o.Trace)
@@ -255,6 +264,7 @@ func (r *Running) report(v *history.Verdict) *Report {
 		}
 	}
 	rep.Began, rep.BegunOps = c.began, c.begunOps
+	rep.Beyond, rep.Begun = rep.BeyondBudget, rep.BegunOps
 	if c.observed.lookCount > 0 {
 		rep.Available = 1000 * c.observed.activeLooks / c.observed.lookCount
 	}

@@ -37,6 +37,7 @@ var ErrNothingWrong = errors.New("nothing is wrong in this run")
 // without changing the result. After each batch it calls tell, which returns false to stop. Then the result is the
 // smallest run so far.
 func Shrink(o Options, jobs int, try func([]Options) []*Report, tell func(*Shrinking) bool) (*Shrinking, error) {
+	o.upgrade()
 	s := &Shrinking{Best: o, try: try, progress: tell, jobs: jobs}
 	s.Last = try([]Options{o})[0]
 	s.Runs = 1

@@ -25,6 +25,15 @@ type Config struct {
 	Commit         time.Duration // shortest time that a disk takes for a commit; default 300 µs
 	DriftPPM       int           // most by which a clock runs faster or slower, in parts per million
 	SameWallClocks bool          // all wall clocks show the same time at first
+
+	// Deprecated: use NoTrace.
+	Blind bool
+	// Deprecated: use EncodeMessages.
+	Codec bool
+	// Deprecated: use SlowMessages.
+	Slow int
+	// Deprecated: use SameWallClocks.
+	Together bool
 }
 
 func (c *Config) defaults() {
@@ -56,6 +65,7 @@ type World struct {
 
 // New returns a world without nodes.
 func New(cfg Config) *World {
+	cfg.upgrade()
 	cfg.defaults()
 	w := &World{cfg: cfg, byEntity: make(map[wire.Entity]*Node), rand: core.RandFor(cfg.Seed, "network")}
 	w.linkLayers = make(map[[2]*Node]*layers[linkFaults])

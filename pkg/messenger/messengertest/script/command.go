@@ -26,6 +26,11 @@ type Command struct {
 	Code    wire.Code     // Fail
 	Types   []wire.Type   // Subscribe, Publish
 	Limits  *Limits       // Start
+
+	// Deprecated: use Endpoint.
+	Place string
+	// Deprecated: use NoHandler.
+	Deaf bool
 }
 
 // Verb identifies a command. The package comment describes each.

@@ -1,6 +1,7 @@
 package script
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 )
@@ -42,7 +43,8 @@ func (x *expectation) missing(w World) string {
 		return "never seen: " + x.groups[0].String()
 	}
 	st := w.State(x.node)
-	counts := map[string]int{"holds": st.Kept, "subscribers": st.Subscribers, "dropped": st.DroppedReports}
+	counts := map[string]int{"holds": st.Kept, "subscribers": cmp.Or(st.Subscribers, st.Heard),
+		"dropped": cmp.Or(st.DroppedReports, st.Lost)}
 	if n, ok := counts[x.state]; ok && n != x.count {
 		return fmt.Sprintf("%s %d", x.state, n)
 	}

@@ -1,6 +1,7 @@
 package script
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"sync"
@@ -15,6 +16,9 @@ type Event struct {
 	Session  uint64 // number of the session, unique within the node; 0 outside a session
 	Kind     Kind
 	What     string // see the package comment; empty for Up, Reset and Unreachable
+
+	// Deprecated: use Endpoint.
+	Place string
 }
 
 // Kind is the kind of an event, as far as the log checks it.
@@ -62,6 +66,7 @@ func (l *Log) Changed() <-chan struct{} { return l.changed }
 
 // Add logs an event, and checks it.
 func (l *Log) Add(e Event) {
+	e.Endpoint = cmp.Or(e.Endpoint, e.Place)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	key := stream{e.Node, e.Peer, e.Endpoint, e.Dialled}
@@ -128,6 +133,7 @@ func subject(what string) string {
 
 // String returns the event as scripts write it.
 func (e Event) String() string {
+	e.Endpoint = cmp.Or(e.Endpoint, e.Place)
 	word := ""
 	switch e.Kind {
 	case Up:

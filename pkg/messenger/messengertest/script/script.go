@@ -88,7 +88,9 @@ func (st *statement) run(w World, log *Log) error {
 		w.Settle()
 		return nil
 	case st.command != nil:
-		return w.Do(st.command)
+		c := *st.command
+		c.Place, c.Deaf = c.Endpoint, c.NoHandler
+		return w.Do(&c)
 	}
 	w.Wait(func() bool { return st.expect.advance(w, log) || log.Err() != nil })
 	if why := st.expect.missing(w); why != "" && log.Err() == nil {

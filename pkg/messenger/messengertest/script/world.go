@@ -30,6 +30,11 @@ type State struct {
 	Calls          int // outstanding calls
 	Subscribers    int // peers that subscribe to the node's hints
 	DroppedReports int // reports that the node has dropped so far
+
+	// Deprecated: use Subscribers.
+	Heard int
+	// Deprecated: use DroppedReports.
+	Lost int
 }
 
 // Open returns a world that logs the events of its nodes. It returns false if the world does not have a feature that a
