@@ -1,162 +1,186 @@
 package v1
 
 import (
-	"encoding/json"
-	"errors"
-	"fmt"
+	"bytes"
 	"go/importer"
 	"go/token"
 	"go/types"
 	"io"
+	"maps"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"reflect"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
+
+	"golang.org/x/exp/apidiff"
 )
 
-// promised are the packages that programs outside of this tree import. Package status has the JSON answers of the monitors,
-// which scripts read.
-var promised = []string{"zeph/zephtest", "zeph/pkg/client", "zeph/pkg/status"}
-
-// TestAPI compares all that programs can use of the promised packages, with the types that occur there, whichever package they
-// are from. Whatever the first release had must be there, with the same type.
+// TestAPI compares every importable package with both releases. Nothing of 0.2 may change incompatibly. What 0.1 had
+// and 0.2 made impossible to keep must be exactly what the upgrade notes list.
 func TestAPI(t *testing.T) {
-	t.Parallel()
-	old, now := readAPI(t, releasedSource(t)), readAPI(t, root)
-	for line := range old {
-		if !now[line] {
-			t.Errorf("the first release had, and this tree does not have: %s", line)
+	begin(t)
+	old, now := v02.source(t), readPackages(t, root)
+	t.Run("0.2", func(t *testing.T) {
+		for _, change := range incompatible(readPackages(t, old), now) {
+			t.Error(change)
 		}
-	}
-	if len(old) < 500 {
-		t.Errorf("the first release has only %d names", len(old))
-	}
+	})
+	t.Run("0.2 gateway", func(t *testing.T) {
+		const module = "gateway/s3"
+		was, is := readPackages(t, filepath.Join(old, module)), readPackages(t, filepath.Join(root, module))
+		for _, change := range incompatible(was, is) {
+			t.Error(change)
+		}
+	})
+	t.Run("0.1", func(t *testing.T) {
+		changes, listed := incompatible(readPackages(t, v01.source(t)), now), upgradeNotes(t)
+		for _, name := range slices.Sorted(maps.Keys(changes)) {
+			if !slices.Contains(listed, name) {
+				t.Errorf("%s; restore it in the package's deprecated.go", changes[name])
+			}
+		}
+		for _, name := range listed {
+			if changes[name] == "" {
+				t.Errorf("docs/upgrade.md lists %s, which is compatible with 0.1", name)
+			}
+		}
+	})
 }
 
-// api is a set of lines: functions, types, fields, methods, constants and variables, with their types.
-type api struct {
-	lines map[string]bool
-	seen  map[*types.TypeName]bool
-}
-
-// readAPI compiles the promised packages of a tree, and returns what they export.
-func readAPI(t *testing.T, tree string) map[string]bool {
+// upgradeNotes returns the names in the first column of the table of changes since 0.1.
+func upgradeNotes(t *testing.T) (names []string) {
 	t.Helper()
-	cmd := exec.Command("go", append([]string{"list", "-trimpath", "-export", "-deps", "-json=ImportPath,Export"}, promised...)...)
-	cmd.Dir, cmd.Stderr = tree, t.Output()
-	out, err := cmd.Output()
+	text, err := os.ReadFile(filepath.Join(root, "docs/upgrade.md"))
 	must(t, err)
+	_, table, _ := strings.Cut(string(text), "| name in 0.1 |")
+	for _, row := range regexp.MustCompile(`(?m)^\| (.+?) \| .+ \|$`).FindAllStringSubmatch(table, -1) {
+		names = append(names, strings.Split(strings.ReplaceAll(row[1], "`", ""), ", ")...)
+	}
+	return names
+}
+
+// readPackages compiles the importable packages of a module, and returns them by import path.
+func readPackages(t *testing.T, module string) map[string]*types.Package {
+	t.Helper()
+	goList := func(args ...string) []byte {
+		return run(t, exec.Command("go", append([]string{"list", "-C", module, "-trimpath", "-buildvcs=false"}, args...)...))
+	}
+	paths := strings.Fields(string(goList("-f", `{{if and .GoFiles (ne .Name "main")}}{{.ImportPath}}{{end}}`, "./...")))
+	paths = slices.DeleteFunc(paths, func(path string) bool { return strings.Contains(path+"/", "/internal/") })
+	if len(paths) == 0 {
+		t.Fatalf("%s has no importable packages", module)
+	}
 	compiled := make(map[string]string)
-	for list := json.NewDecoder(strings.NewReader(string(out))); ; {
-		var p struct{ ImportPath, Export string }
-		if err := list.Decode(&p); errors.Is(err, io.EOF) {
-			break
-		} else if err != nil {
-			t.Fatal(err)
-		}
-		compiled[p.ImportPath] = p.Export
+	for line := range bytes.Lines(goList(append([]string{"-export", "-f", "{{.ImportPath}} {{.Export}}"}, paths...)...)) {
+		path, file, _ := strings.Cut(strings.TrimSpace(string(line)), " ")
+		compiled[path] = file
 	}
-	packages := importer.ForCompiler(token.NewFileSet(), "gc", func(path string) (io.ReadCloser, error) { return os.Open(compiled[path]) })
-	a := api{make(map[string]bool), make(map[*types.TypeName]bool)}
-	for _, path := range promised {
-		p, err := packages.Import(path)
+	open := func(path string) (io.ReadCloser, error) { return os.Open(compiled[path]) }
+	packages, from := make(map[string]*types.Package), importer.ForCompiler(token.NewFileSet(), "gc", open)
+	for _, path := range paths {
+		p, err := from.Import(path)
 		must(t, err)
-		for _, name := range p.Scope().Names() {
-			if o := p.Scope().Lookup(name); o.Exported() {
-				a.object(o)
+		packages[path] = p
+	}
+	return packages
+}
+
+// incompatible describes the changes that can break a program, by a name such as crush.Map.Rules.
+func incompatible(old, now map[string]*types.Package) map[string]string {
+	changes := make(map[string]string)
+	for path, was := range old {
+		is := now[path]
+		if is == nil {
+			changes[path] = "package " + path + ": removed"
+			continue
+		}
+		messages := changedMembers(was, is)
+		for _, c := range apidiff.Changes(was, is).Changes {
+			if !c.Compatible && !harmless(c.Message, was, is) {
+				messages = append(messages, c.Message)
+			}
+		}
+		for _, message := range messages {
+			name := message[:strings.IndexAny(message, ":,")]
+			name = was.Name() + "." + strings.NewReplacer("(*", "", ")", "").Replace(name)
+			changes[name] = path + ": " + message
+		}
+	}
+	return changes
+}
+
+// movedTo returns the type in another package of which a name has become an alias, or nil.
+func movedTo(name string, old, now *types.Package) *types.Named {
+	was, _ := old.Scope().Lookup(name).(*types.TypeName)
+	is, _ := now.Scope().Lookup(name).(*types.TypeName)
+	if was == nil || is == nil || was.IsAlias() || !is.IsAlias() {
+		return nil
+	}
+	if named, ok := types.Unalias(is.Type()).(*types.Named); ok && named.Obj().Pkg() != now {
+		return named
+	}
+	return nil
+}
+
+// harmless recognizes two false alarms of apidiff: an unexported type that is no longer comparable, and a type that moved
+// to another package and left an alias behind. changedMembers checks the moved types.
+func harmless(message string, old, now *types.Package) bool {
+	name, change, _ := strings.Cut(message, ": ")
+	if change == "old is comparable, new is not" {
+		return !token.IsExported(name)
+	}
+	from, to, ok := strings.Cut(strings.TrimPrefix(change, "changed from "), " to ")
+	if !ok || !strings.HasPrefix(change, "changed from ") {
+		return false
+	}
+	mentionsMoved := false
+	for _, name := range old.Scope().Names() {
+		if moved := movedTo(name, old, now); moved != nil {
+			to = strings.ReplaceAll(to, moved.String(), name)
+			mentionsMoved = mentionsMoved || strings.Contains(from, name)
+		}
+	}
+	return mentionsMoved && from == to
+}
+
+// changedMembers describes what apidiff does not see: JSON keys that a struct no longer has, and fields and methods that
+// a type lost when it moved to another package.
+func changedMembers(old, now *types.Package) (messages []string) {
+	for _, name := range old.Scope().Names() {
+		was, is := old.Scope().Lookup(name), now.Scope().Lookup(name)
+		if _, isType := was.(*types.TypeName); !isType || !was.Exported() || is == nil {
+			continue
+		}
+		kept := members(is.Type())
+		for member, tag := range members(was.Type()) {
+			switch newTag, ok := kept[member]; {
+			case !ok && movedTo(name, old, now) != nil:
+				messages = append(messages, name+"."+member+": removed")
+			case ok && tag != "" && tag != "-" && !slices.Contains(slices.Collect(maps.Values(kept)), tag):
+				messages = append(messages, name+"."+member+": JSON tag changed from "+tag+" to "+newTag)
 			}
 		}
 	}
-	return a.lines
+	return messages
 }
 
-func (a *api) add(format string, args ...any) { a.lines[fmt.Sprintf(format, args...)] = true }
-
-// object adds an exported name of a package.
-func (a *api) object(o types.Object) {
-	name := o.Pkg().Path() + "." + o.Name()
-	switch o := o.(type) {
-	case *types.TypeName:
-		a.typeName(o)
-	case *types.Const:
-		a.add("const %s %s = %s", name, a.text(o.Type()), o.Val())
-	case *types.Var:
-		a.add("var %s %s", name, a.text(o.Type()))
-	case *types.Func:
-		a.add("func %s %s", name, a.text(o.Type()))
-	}
-}
-
-// typeName adds a type of this project: its fields, methods and constants.
-func (a *api) typeName(o *types.TypeName) {
-	if o.Pkg() == nil || !strings.HasPrefix(o.Pkg().Path(), "zeph/") || !o.Exported() || a.seen[o] {
-		return
-	}
-	a.seen[o] = true
-	name := o.Pkg().Path() + "." + o.Name()
-	if types.Comparable(o.Type()) {
-		a.add("comparable %s", name)
-	}
-	if s, ok := o.Type().Underlying().(*types.Struct); ok {
-		a.add("type %s struct", name)
+// members returns the exported fields and methods of a type, with the fields' JSON tags.
+func members(t types.Type) map[string]string {
+	tags := make(map[string]string)
+	if s, ok := t.Underlying().(*types.Struct); ok {
 		for i := range s.NumFields() {
-			if f := s.Field(i); f.Exported() {
-				a.add("field %s.%s %s %q", name, f.Name(), a.text(f.Type()), reflect.StructTag(s.Tag(i)).Get("json"))
-			}
-		}
-	} else {
-		a.add("type %s %s", name, a.text(o.Type().Underlying())) // an interface with its methods, because programs may implement it
-	}
-	values := types.NewMethodSet(o.Type())
-	for m := range types.NewMethodSet(types.NewPointer(o.Type())).Methods() {
-		if m := m.Obj(); m.Exported() {
-			pointer := ""
-			if values.Lookup(m.Pkg(), m.Name()) == nil {
-				pointer = "*"
-			}
-			a.add("method %s%s.%s %s", pointer, name, m.Name(), a.text(m.Type()))
+			tags[s.Field(i).Name()] = reflect.StructTag(s.Tag(i)).Get("json")
 		}
 	}
-	for _, other := range o.Pkg().Scope().Names() {
-		if c, ok := o.Pkg().Scope().Lookup(other).(*types.Const); ok && c.Exported() && types.Identical(c.Type(), o.Type()) {
-			a.object(c)
+	for _, receiver := range []types.Type{t, types.NewPointer(t)} {
+		for m := range types.NewMethodSet(receiver).Methods() {
+			tags[m.Obj().Name()] = ""
 		}
 	}
-}
-
-// text returns a type as text, without the names of parameters, and adds the types that occur in it.
-func (a *api) text(t types.Type) string {
-	switch t := t.(type) {
-	case *types.Named:
-		a.typeName(t.Obj())
-		for arg := range t.TypeArgs().Types() {
-			a.text(arg)
-		}
-	case *types.Pointer:
-		return "*" + a.text(t.Elem())
-	case *types.Slice:
-		return "[]" + a.text(t.Elem())
-	case *types.Array:
-		return fmt.Sprintf("[%d]%s", t.Len(), a.text(t.Elem()))
-	case *types.Map:
-		return "map[" + a.text(t.Key()) + "]" + a.text(t.Elem())
-	case *types.Signature:
-		return fmt.Sprintf("func%s %s variadic=%t", a.tuple(t.Params()), a.tuple(t.Results()), t.Variadic())
-	case *types.Interface:
-		var methods []string
-		for m := range t.Methods() {
-			methods = append(methods, m.Name()+" "+a.text(m.Type()))
-		}
-		return "interface{" + strings.Join(methods, "; ") + "}"
-	}
-	return types.TypeString(t, nil)
-}
-
-func (a *api) tuple(t *types.Tuple) string {
-	var all []string
-	for v := range t.Variables() {
-		all = append(all, a.text(v.Type()))
-	}
-	return "(" + strings.Join(all, ", ") + ")"
+	maps.DeleteFunc(tags, func(name, _ string) bool { return !token.IsExported(name) })
+	return tags
 }

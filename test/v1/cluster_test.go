@@ -25,7 +25,7 @@ type cluster struct {
 	bin string // a folder with links to the programs that the next start uses
 }
 
-// startReleased starts a cluster as users of the first release did: by zeph lab up. It ends with the test.
+// startReleased starts a cluster as users of a release did, with its zeph lab up. It ends with the test.
 func startReleased(t *testing.T, p programs, flags ...string) *cluster {
 	t.Helper()
 	c := &cluster{t: t, bin: t.TempDir()}
@@ -44,7 +44,7 @@ func startReleased(t *testing.T, p programs, flags ...string) *cluster {
 func startPresent(t *testing.T, opts lab.Options) *cluster {
 	t.Helper()
 	c := &cluster{t: t, bin: t.TempDir()}
-	c.use(present(t))
+	c.use(current.programs(t))
 	opts.Dir, opts.Bin, opts.Progress = filepath.Join(t.TempDir(), "lab"), programs(c.bin).daemons(), t.Output()
 	opts.OSDs, opts.Pool.PGs = 3, 8
 	var err error
@@ -113,6 +113,18 @@ func (c *cluster) waitHealthy(others int) {
 	}
 }
 
+// waitFor polls a condition for up to a minute.
+func (c *cluster) waitFor(what string, holds func() bool) {
+	c.t.Helper()
+	ctx, cancel := context.WithTimeout(c.t.Context(), time.Minute)
+	defer cancel()
+	for !holds() {
+		if lab.Sleep(ctx, 100*time.Millisecond) != nil {
+			c.t.Fatalf("not within a minute: %s", what)
+		}
+	}
+}
+
 func (c *cluster) connect() *client.Client {
 	c.t.Helper()
 	conn, err := c.Connect(c.t.Context())
@@ -128,6 +140,24 @@ func (c *cluster) withPool(do func(client.Pool)) {
 	pool, err := conn.Pool(c.t.Context(), "demo")
 	must(c.t, err)
 	do(pool)
+}
+
+// fill stores objects of all sizes in the cluster's pool, including demo/x, which the commands in looks name.
+func (c *cluster) fill() objects {
+	c.t.Helper()
+	stored := make(objects)
+	c.withPool(func(pool client.Pool) {
+		stored.fill(c.t, pool)
+		stored.put(c.t, pool, "x", 1000)
+	})
+	return stored
+}
+
+// addClient creates a client with OSD caps, and saves its keyring beside the cluster file.
+func (c *cluster) addClient(p programs, name, caps string) {
+	c.t.Helper()
+	keyring := filepath.Join(c.Dir(), "zeph."+name+".keyring")
+	c.run(p.zeph(), "auth", "get-or-create", name, "mon", "allow r", "osd", caps, "--out", keyring)
 }
 
 func (c *cluster) printLogs() {
@@ -166,11 +196,23 @@ func (c *cluster) load(program, namespace string) (end func()) {
 	}
 }
 
+// command returns a command that uses this cluster.
+func (c *cluster) command(program string, args ...string) *exec.Cmd {
+	cmd := exec.Command(program, args...)
+	cmd.Env = append(os.Environ(), "ZEPH_CLUSTER="+c.ClusterFile())
+	return cmd
+}
+
+// run runs a binary that must succeed with this cluster, and returns its standard output.
+func (c *cluster) run(program string, args ...string) []byte {
+	c.t.Helper()
+	return run(c.t, c.command(program, args...))
+}
+
 // zeph runs the command line of a release, and returns what it prints on stdout. Its exit code may be 1, which is an answer.
 func (c *cluster) zeph(p programs, args ...string) []byte {
 	c.t.Helper()
-	cmd := exec.Command(p.zeph(), args...)
-	cmd.Env = append(os.Environ(), "ZEPH_CLUSTER="+c.ClusterFile())
+	cmd := c.command(p.zeph(), args...)
 	var log strings.Builder
 	cmd.Stderr = &log
 	out, err := cmd.Output()
@@ -185,9 +227,9 @@ func (c *cluster) script(p programs) {
 	c.t.Helper()
 	script, err := filepath.Abs("testdata/daily.sh")
 	must(c.t, err)
-	cmd := exec.Command("sh", "-x", script, "daily")
+	cmd := c.command("sh", "-x", script, "daily")
 	cmd.Dir = c.t.TempDir()
-	cmd.Env = append(os.Environ(), "ZEPH_CLUSTER="+c.ClusterFile(), "PATH="+string(p)+":"+os.Getenv("PATH"))
+	cmd.Env = append(cmd.Env, "PATH="+string(p)+":"+os.Getenv("PATH"))
 	var log strings.Builder
 	cmd.Stdout, cmd.Stderr = io.Discard, &log
 	if err := cmd.Run(); err != nil {

@@ -12,10 +12,7 @@ import (
 // TestCommands checks that all commands of the first release exist, with their flags. File testdata/commands.txt has a line for
 // each, with a value for each flag that needs one. With --help, programs parse the flags and do nothing else.
 func TestCommands(t *testing.T) {
-	t.Parallel()
-	if testing.Short() {
-		t.Skip("builds programs")
-	}
+	begin(t)
 	lines, err := os.ReadFile("testdata/commands.txt")
 	must(t, err)
 	for line := range strings.Lines(string(lines)) {
@@ -25,7 +22,7 @@ func TestCommands(t *testing.T) {
 			flags = len(words)
 		}
 		name := strings.Join(words[:flags], " ")
-		out, err := exec.Command(filepath.Join(string(present(t)), words[0]), slices.Insert(words, flags, "--help")[1:]...).CombinedOutput()
+		out, err := exec.Command(filepath.Join(string(current.programs(t)), words[0]), slices.Insert(words, flags, "--help")[1:]...).CombinedOutput()
 		if err != nil || !strings.Contains(string(out), "Usage:\n  "+name) {
 			t.Errorf("%s: %v: %s", strings.TrimSpace(line), err, strings.SplitN(string(out), "\n", 2)[0])
 		}

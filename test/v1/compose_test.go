@@ -27,15 +27,12 @@ type service struct {
 // engine: mounts give each service its volumes, and all share a network namespace, from which nothing leads out. The tests of
 // folder deploy start containers.
 func TestAttack38_ComposeFile(t *testing.T) {
-	t.Parallel()
-	if testing.Short() {
-		t.Skip("builds programs and starts processes")
-	}
+	begin(t)
 	namespaces := []string{"unshare", "--net", "--mount", "--pid", "--fork", "--kill-child"}
 	if err := exec.Command(namespaces[0], append(namespaces[1:], "true")...).Run(); err != nil {
 		t.Skipf("needs Linux and root, to make namespaces: %v", err)
 	}
-	text, err := os.ReadFile(filepath.Join(releasedSource(t), "docker-compose.yml"))
+	text, err := os.ReadFile(filepath.Join(v01.source(t), "docker-compose.yml"))
 	must(t, err)
 	var file struct{ Services map[string]*service }
 	must(t, yaml.UnmarshalWithOptions(variable.ReplaceAll(text, []byte("$1")), &file, yaml.AllowDuplicateMapKey())) // services replace some values that they merge
@@ -80,7 +77,7 @@ var variable = regexp.MustCompile(`\$\{\w+:-([^}]*)\}`)
 
 // mounts returns the commands that give a service its folders: volumes, which it shares with others, and those of the system.
 func (s *service) mounts(t *testing.T, dir, hosts string) []string {
-	from := map[string]string{"programs": string(present(t))}
+	from := map[string]string{"programs": string(current.programs(t))}
 	for _, system := range []string{"usr", "lib", "lib64"} {
 		if _, err := os.Stat("/" + system); err == nil {
 			from[system] = "/" + system

@@ -10,23 +10,21 @@ import (
 	"zeph/pkg/lab"
 )
 
-// TestAttack38_NewCluster starts a cluster of this release, and works with it by what users of the first release have: scripts,
-// programs, the client in Python, and an OSD, which joins.
+// TestAttack38_NewCluster starts a current cluster and uses it with what users of both releases have: scripts, programs,
+// the Python client of 0.1, and an OSD of each, which joins.
 func TestAttack38_NewCluster(t *testing.T) {
-	t.Parallel()
-	if testing.Short() {
-		t.Skip("builds programs and starts processes")
-	}
-	old := released(t)
-	oldNotes, newNotes := notes(t)
+	begin(t)
+	oldest, previous := v01.programs(t), v02.programs(t)
+	notes := map[string]string{v01.name: v01.notes(t), v02.name: v02.notes(t), current.name: current.notes(t)}
 	c := startPresent(t, lab.Options{})
-	endOld, endNew := c.load(oldNotes, "released"), c.load(newNotes, "present")
-	c.script(old)
+	for namespace, program := range notes {
+		defer c.load(program, namespace)()
+	}
+	c.script(oldest)
 	c.python()
-	c.join(old, "osd.3")
-	c.waitHealthy(1)
-	endOld()
-	endNew()
+	c.join(oldest, "osd.3")
+	c.join(previous, "osd.4")
+	c.waitHealthy(2)
 }
 
 // join starts an OSD of a release that the lab does not know, with a new store.
@@ -43,14 +41,12 @@ func (c *cluster) join(p programs, name string) {
 	})
 }
 
-const python = "/usr/bin/python3"
-
 // hasZMQ reports whether Python has the binding for libzmq.
 func hasZMQ() bool { return exec.Command(python, "-c", "import zmq").Run() == nil }
 
 // pyclient returns a command of the client in Python of the first release.
 func (c *cluster) pyclient(args ...string) *exec.Cmd {
-	script := filepath.Join(releasedSource(c.t), "scripts", "pyclient.py")
+	script := filepath.Join(v01.source(c.t), "scripts", "pyclient.py")
 	return exec.Command(python, append([]string{"-B", script, "--cluster", c.ClusterFile()}, args...)...)
 }
 

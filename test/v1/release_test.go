@@ -1,5 +1,6 @@
-// Package v1 tests that all that users of the first release have goes on working: programs, scripts, files, data folders, and
-// clusters that are updated one daemon at a time. Most tests need the released programs, and build them from their commit.
+// Package v1 tests the compatibility promises: whatever users of releases 0.1 and 0.2 have keeps working, including
+// programs, scripts, files, data directories, and clusters that are upgraded one daemon at a time. Most tests need the
+// released binaries, and build them once from their commits.
 package v1
 
 import (
@@ -8,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"sync"
 	"testing"
 
@@ -15,12 +17,22 @@ import (
 	"zeph/pkg/lab"
 )
 
-// release is the commit of the first release.
-const release = "4f25ed0"
-
 const root = "../.."
 
-// work is a folder for what the tests share. It is removed at the end.
+// release is a version of the source tree.
+type release struct {
+	name   string
+	commit string // empty for the working tree
+}
+
+// .ci/run names the same commits, to download their modules.
+var (
+	v01     = release{"0.1", "4f25ed0"}
+	v02     = release{"0.2", "0ec64774"}
+	current = release{name: "current"}
+)
+
+// work is a directory for what the tests share. It is removed at the end.
 var work string
 
 func TestMain(m *testing.M) {
@@ -29,90 +41,105 @@ func TestMain(m *testing.M) {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
+	os.Setenv("XDG_RUNTIME_DIR", work) // where labs register, so that the user's commands do not find these
 	code := m.Run()
 	os.RemoveAll(work)
 	os.Exit(code)
 }
 
-// errNoHistory means that the source of the first release is not here.
-var errNoHistory = errors.New("needs git, and a complete clone")
-
-// extract writes the source of the first release to a folder of its own.
-var extract = sync.OnceValues(func() (string, error) {
-	dir, archive := filepath.Join(work, "source"), filepath.Join(work, "source.tar")
-	if out, err := exec.Command("git", "-C", root, "archive", "-o", archive, release).CombinedOutput(); err != nil {
-		return "", fmt.Errorf("the history does not have commit %s: %w: %s", release, errNoHistory, out)
-	}
-	if err := os.Mkdir(dir, 0o755); err != nil {
-		return "", err
-	}
-	return dir, command(dir, "tar", "-xf", archive)
-})
-
-// releasedSource returns a folder with the source of the first release. It skips the test if the history is not complete.
-func releasedSource(t *testing.T) string {
+// begin starts a parallel test that compiles code or runs processes, which -short skips.
+func begin(t *testing.T) {
 	t.Helper()
-	dir, err := extract()
-	if errors.Is(err, errNoHistory) {
-		t.Skip(err)
+	if testing.Short() {
+		t.Skip("compiles code and starts processes")
 	}
-	must(t, err)
-	return dir
+	t.Parallel()
 }
 
-// programs is a folder with the programs of a release: zeph, zeph-mon and zeph-osd.
+// artifacts maps a path below work to the function that creates it once.
+var artifacts sync.Map
+
+// artifact returns the path of a file or directory that all tests share. The first caller creates it.
+func (r release) artifact(t *testing.T, name string, create func(path string) error) string {
+	t.Helper()
+	path := filepath.Join(work, r.name+"-"+name)
+	once, _ := artifacts.LoadOrStore(path, sync.OnceValue(func() error { return create(path) }))
+	must(t, once.(func() error)())
+	return path
+}
+
+// source returns the release's source tree. Without git history it skips the test, or fails it in CI.
+func (r release) source(t *testing.T) string {
+	t.Helper()
+	if r == current {
+		return root
+	}
+	if err := command(root, "git", "cat-file", "-e", r.commit+"^{commit}"); err != nil {
+		unavailable(t, "release %s needs git and a clone with its commit, %s: %v", r.name, r.commit, err)
+	}
+	return r.artifact(t, "source", func(dir string) error {
+		err := errors.Join(os.Mkdir(dir, 0o755), command(root, "git", "archive", "-o", dir+".tar", r.commit))
+		if err != nil {
+			return err
+		}
+		return command(dir, "tar", "-xf", dir+".tar")
+	})
+}
+
+// unavailable skips a test that lacks a prerequisite. CI has them all, so there it fails.
+func unavailable(t *testing.T, format string, args ...any) {
+	t.Helper()
+	if os.Getenv("CI") != "" {
+		t.Fatalf(format, args...)
+	}
+	t.Skipf(format, args...)
+}
+
+// programs is a directory with the binaries of a release: zeph, zeph-mon and zeph-osd.
 type programs string
 
-var (
-	buildReleased = sync.OnceValues(func() (programs, error) {
-		source, err := extract()
-		if err != nil {
-			return "", err
-		}
-		return build(source, "released")
-	})
-	buildPresent = sync.OnceValues(func() (programs, error) {
-		dir := filepath.Join(work, "present")
+func (r release) programs(t *testing.T) programs {
+	t.Helper()
+	source := r.source(t)
+	return programs(r.artifact(t, "bin", func(dir string) error {
 		err := os.Mkdir(dir, 0o755)
-		for from, to := range names {
-			if err == nil {
-				err = shared.Put(from, filepath.Join(dir, to))
+		for from, to := range map[string]string{"client": "zeph", "mon": "zeph-mon", "osd": "zeph-osd"} {
+			if r == current {
+				err = errors.Join(err, shared.Put(from, filepath.Join(dir, to)))
+			} else {
+				err = errors.Join(err, build(source, "./cmd/"+from, filepath.Join(dir, to)))
 			}
 		}
-		return programs(dir), err
-	})
-)
-
-// released returns the programs of the first release. It skips the test if the history is not complete.
-func released(t *testing.T) programs {
-	t.Helper()
-	releasedSource(t)
-	p, err := buildReleased()
-	must(t, err)
-	return p
+		return err
+	}))
 }
 
-// present returns the programs of this tree.
-func present(t *testing.T) programs {
+// gateway returns the path of the release's zeph-s3.
+func (r release) gateway(t *testing.T) string {
 	t.Helper()
-	p, err := buildPresent()
-	must(t, err)
-	return p
+	module := filepath.Join(r.source(t), "gateway/s3")
+	return r.artifact(t, "zeph-s3", func(file string) error { return build(module, "./cmd/zeph-s3", file) })
 }
 
-// names has the names of the programs, by those of their main packages.
-var names = map[string]string{"client": "zeph", "mon": "zeph-mon", "osd": "zeph-osd"}
-
-// build builds the programs of a tree into a folder below work.
-func build(tree, name string) (programs, error) {
-	dir := filepath.Join(work, name)
-	err := command(tree, "go", "build", "-trimpath", "-buildvcs=false", "-o", dir+"/", "./cmd/client", "./cmd/mon", "./cmd/osd") // with trimpath, the build cache serves every folder
-	for from, to := range names {
-		if err == nil {
-			err = os.Rename(filepath.Join(dir, from), filepath.Join(dir, to))
+// notes returns the path of the program in testdata/notes, built with the release's client library.
+func (r release) notes(t *testing.T) string {
+	t.Helper()
+	source := r.source(t)
+	return r.artifact(t, "notes", func(file string) error {
+		if r == current {
+			return build(".", "./testdata/notes", file)
 		}
-	}
-	return programs(dir), err
+		if err := os.CopyFS(filepath.Join(source, "testdata/notes"), os.DirFS("testdata/notes")); err != nil {
+			return err
+		}
+		return build(source, "./testdata/notes", file)
+	})
+}
+
+// build compiles a main package. With -trimpath the build cache serves every directory, so a release is compiled once
+// on a machine. Leaving out the debug information makes linking faster.
+func build(module, pkg, file string) error {
+	return command(module, "go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", file, pkg)
 }
 
 func (p programs) zeph() string { return filepath.Join(string(p), "zeph") }
@@ -121,7 +148,7 @@ func (p programs) daemons() lab.Binaries {
 	return lab.Binaries{Mon: filepath.Join(string(p), "zeph-mon"), OSD: filepath.Join(string(p), "zeph-osd")}
 }
 
-// command runs a program in a folder. Its error has what the program printed.
+// command runs a binary in a directory. Its error includes the binary's output.
 func command(dir, program string, args ...string) error {
 	cmd := exec.Command(program, args...)
 	cmd.Dir = dir
@@ -129,6 +156,18 @@ func command(dir, program string, args ...string) error {
 		return fmt.Errorf("%s: %w: %s", cmd, err, out)
 	}
 	return nil
+}
+
+// run returns the standard output of a command that must succeed.
+func run(t *testing.T, cmd *exec.Cmd) []byte {
+	t.Helper()
+	var log strings.Builder
+	cmd.Stderr = &log
+	out, err := cmd.Output()
+	if err != nil {
+		t.Fatalf("%s: %v: %s%s", cmd, err, out, &log)
+	}
+	return out
 }
 
 func must(t *testing.T, err error) {

@@ -19,11 +19,10 @@ func TestSoakUpdate(t *testing.T) {
 	if *soak == 0 {
 		t.Skip("takes minutes: make soak-update")
 	}
-	old, now := released(t), present(t)
-	oldNotes, newNotes := notes(t)
+	old, now := v01.programs(t), current.programs(t)
+	oldNotes, newNotes := v01.notes(t), current.notes(t)
 	c := startReleased(t, old, "--osds", "6", "--hosts", "3")
-	stored := make(objects)
-	c.withPool(func(pool client.Pool) { stored.fill(t, pool) })
+	stored := c.fill()
 	endOld, endNew := c.load(oldNotes, "released"), c.load(newNotes, "present")
 	daemons, err := c.List()
 	must(t, err)

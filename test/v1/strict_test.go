@@ -1,12 +1,11 @@
 package v1
 
 import (
-	"context"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"zeph/pkg/lab"
 )
@@ -15,12 +14,9 @@ import (
 // reason. An OSD of that release does not, so the monitors log it. A program that is built again works, because its key lies beside
 // the cluster file.
 func TestAttack38_StrictCluster(t *testing.T) {
-	t.Parallel()
-	if testing.Short() {
-		t.Skip("builds programs and starts processes")
-	}
-	old := released(t)
-	_, newNotes := notes(t)
+	begin(t)
+	old := v01.programs(t)
+	newNotes := current.notes(t)
 	c := startPresent(t, lab.Options{Auth: true})
 	end := c.load(newNotes, "present")
 	for _, refused := range []*exec.Cmd{
@@ -34,7 +30,7 @@ func TestAttack38_StrictCluster(t *testing.T) {
 	}
 	c.join(old, "osd.3")
 	c.waitForLog("mon.", "osd.3 has shown none")
-	c.script(present(t))
+	c.script(current.programs(t))
 	c.waitHealthy(0)
 	end()
 }
@@ -42,20 +38,14 @@ func TestAttack38_StrictCluster(t *testing.T) {
 // waitForLog waits until one of the daemons whose names begin with a prefix has logged a text.
 func (c *cluster) waitForLog(prefix, text string) {
 	c.t.Helper()
-	ctx, cancel := context.WithTimeout(c.t.Context(), time.Minute)
-	defer cancel()
 	daemons, err := c.List()
 	must(c.t, err)
-	for {
-		for _, d := range daemons {
-			if log, _ := os.ReadFile(d.Log()); strings.HasPrefix(d.Name, prefix) && strings.Contains(string(log), text) {
-				return
-			}
-		}
-		if lab.Sleep(ctx, 50*time.Millisecond) != nil {
-			c.t.Fatalf("no %s has logged in a minute: %s", prefix, text)
-		}
-	}
+	c.waitFor(prefix+" logs "+text, func() bool {
+		return slices.ContainsFunc(daemons, func(d lab.Daemon) bool {
+			log, _ := os.ReadFile(d.Log())
+			return strings.HasPrefix(d.Name, prefix) && strings.Contains(string(log), text)
+		})
+	})
 }
 
 // refuse checks that a program fails, and prints that it needs a key.

@@ -28,10 +28,10 @@ func (c *cluster) switchToKeys(p programs, notes string) {
 	set("add --force", "auth_service_required", "cephx") // it would lock out a program that is at work
 	endWithout()
 	set("", "auth_service_required", "cephx", "--force")
-	c.refuse(exec.Command(released(c.t).zeph(), "--cluster", c.ClusterFile(), "--timeout", "1s", "status"))
+	c.refuse(exec.Command(v01.programs(c.t).zeph(), "--cluster", c.ClusterFile(), "--timeout", "1s", "status"))
 	c.waitHealthy(0)
 	set("", "auth_service_required", "none")
 	set("", "auth_cluster_required", "none")
-	c.zeph(released(c.t), "status") // served again
+	c.zeph(v01.programs(c.t), "status") // served again
 	endWith()
 }

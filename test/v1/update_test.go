@@ -19,19 +19,12 @@ import (
 // down, and killed several times while its store moves the data to the present format. A script works meanwhile, and commands
 // print the same JSON afterwards. In the end the cluster gets keys, as docs/security.md describes.
 func TestAttack39_DaemonsReplacedOneByOne(t *testing.T) {
-	t.Parallel()
-	if testing.Short() {
-		t.Skip("builds programs and starts processes")
-	}
-	old, now := released(t), present(t)
-	oldNotes, newNotes := notes(t)
+	begin(t)
+	old, now := v01.programs(t), current.programs(t)
+	oldNotes, newNotes := v01.notes(t), current.notes(t)
 
 	c := startReleased(t, old, "--osds", "3")
-	stored := make(objects)
-	c.withPool(func(pool client.Pool) {
-		stored.fill(t, pool)
-		stored.put(t, pool, "x", 1000)
-	})
+	stored := c.fill()
 	printed := c.output(old)
 
 	endOld, endNew := c.load(oldNotes, "released"), c.load(newNotes, "present")

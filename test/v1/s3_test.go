@@ -1,0 +1,88 @@
+package v1
+
+import (
+	"bufio"
+	"encoding/json"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+)
+
+// TestBuckets02 fills buckets through the gateway of 0.2, with an access key of that release, in a cluster that requires
+// authentication. The current gateway must serve the same contents to the same key: beside the old gateway on old
+// daemons, after the daemons are upgraded, and after the secret keys are encrypted.
+func TestBuckets02(t *testing.T) {
+	begin(t)
+	needPython(t, "boto3")
+	old, now := v02.programs(t), current.programs(t)
+	oldGateway, newGateway := v02.gateway(t), current.gateway(t)
+	c := startReleased(t, old, "--mons", "1", "--osds", "3", "--auth", "cephx", "--no-page", "--pool", "s3")
+	c.addClient(old, "client.s3", "allow rw pool=s3")
+	c.addClient(old, "client.app", "allow rw pool=s3 namespace=app-*")
+	var key accessKey
+	must(t, json.Unmarshal(c.run(oldGateway, "key", "add", "client.app", "-o", "json"), &key))
+
+	oldURL, stopOld := c.startGateway(oldGateway)
+	want := key.use(t, oldURL, "fill", "dump")
+	check := func(when, url string, more ...string) {
+		t.Helper()
+		got := key.use(t, url, append([]string{"dump"}, more...)...)
+		for _, line := range want {
+			if !slices.Contains(got, line) {
+				t.Errorf("%s, this is missing: %s\nfrom:\n%s", when, line, strings.Join(got, "\n"))
+				return
+			}
+		}
+	}
+	newURL, stopNew := c.startGateway(newGateway)
+	check("with old daemons", newURL)
+	for _, name := range []string{"osd.0", "mon.a", "osd.1", "osd.2"} {
+		c.replace(name, now)
+	}
+	check("through the old gateway, with upgraded daemons", oldURL)
+	stopOld()
+	c.waitFor("the secret key is encrypted", func() bool {
+		return strings.Contains(string(c.run(newGateway, "key", "ls", "-o", "json")), `"encrypted": true`)
+	})
+	stopNew()
+	newURL, _ = c.startGateway(newGateway)
+	check("after the upgrade", newURL, "resume")
+}
+
+// accessKey is what zeph-s3 key add prints.
+type accessKey struct {
+	ID     string `json:"access_key"`
+	Secret string `json:"secret_key"`
+}
+
+// use runs steps of testdata/buckets.py, and returns the lines that they print.
+func (k accessKey) use(t *testing.T, url string, steps ...string) []string {
+	t.Helper()
+	cmd := exec.Command(python, append([]string{"-B", "testdata/buckets.py", url, k.ID, k.Secret}, steps...)...)
+	cmd.Env = []string{"AWS_EC2_METADATA_DISABLED=true", "AWS_CONFIG_FILE=" + os.DevNull}
+	return strings.Split(string(run(t, cmd)), "\n")
+}
+
+// startGateway starts a zeph-s3 as client.s3. It runs until stop is called or the test ends.
+func (c *cluster) startGateway(program string) (url string, stop func()) {
+	c.t.Helper()
+	cmd := c.command(program, "run", "--name", "client.s3", "--listen", "127.0.0.1:0")
+	cmd.Stderr = c.t.Output()
+	out, err := cmd.StdoutPipe()
+	must(c.t, err)
+	must(c.t, cmd.Start())
+	stop = sync.OnceFunc(func() {
+		cmd.Process.Signal(syscall.SIGTERM)
+		if err := cmd.Wait(); err != nil {
+			c.t.Errorf("%s: %v", cmd, err)
+		}
+	})
+	c.t.Cleanup(stop)
+	line, err := bufio.NewReader(out).ReadString('\n')
+	must(c.t, err)
+	return strings.TrimSpace(strings.TrimPrefix(line, "s3 ")), stop
+}
