@@ -18,12 +18,16 @@ const Align = 4 << 10
 // A failed sync poisons the file: every later write and sync fails, too. Linux reports a writeback error only once for
 // a descriptor and then treats the pages as clean, so the next sync would succeed although the data is not on the disk.
 type File struct {
-	name     string
-	random   *os.File // through the page cache, without reading ahead
-	long     *os.File // through the page cache, with reading ahead
-	direct   *os.File // past the page cache; the same as random if the file system has no direct access
-	recorder Recorder
+	name       string
+	random     *os.File // through the page cache, without reading ahead
+	long       *os.File // through the page cache, with reading ahead
+	direct     *os.File // past the page cache; the same as random if the file system has no direct access
+	recorder   Recorder
+	*syncState // behind a pointer, so that File stays comparable
+}
 
+// syncState serializes the syncs of a file and remembers their failure.
+type syncState struct {
 	datasync func(*os.File) error  // Datasync, or a substitute in tests
 	syncing  sync.Mutex            // held during a sync: of two concurrent ones, only one would see the error
 	poison   atomic.Pointer[error] // the error of all calls after a failed sync
@@ -47,7 +51,7 @@ func OpenReadOnly(name string) (*File, error) { return open(name, os.O_RDONLY, 0
 
 // open opens a file with an access mode. create is os.O_CREATE, or 0.
 func open(name string, access, create int, recorder Recorder) (*File, error) {
-	f := &File{name: name, recorder: recorder, datasync: Datasync}
+	f := &File{name: name, recorder: recorder, syncState: &syncState{datasync: Datasync}}
 	var err error
 	if f.random, err = os.OpenFile(name, access|create, 0o644); err != nil {
 		return nil, err

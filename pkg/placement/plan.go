@@ -12,12 +12,14 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// PlanHelp lists the edits that Imagine accepts, one per line.
+// EditHelp returns all edits that Imagine accepts, one per line.
+func EditHelp() string { return PlanHelp + "\ncrush create-or-move OSD W TYPE=NAME..." }
+
+// PlanHelp lists the edits that Imagine has accepted since 0.2, one per line. EditHelp includes later ones.
 const PlanHelp = `osd out|in|down|drain|remove ID...
 osd reweight ID W            (0 to 1)
 osd add ID W [CLASS] TYPE=NAME...
 crush add OSD W [CLASS] TYPE=NAME...
-crush create-or-move OSD W TYPE=NAME...
 crush weight OSD W
 crush move NAME TYPE=NAME...
 crush rm NAME
@@ -56,7 +58,7 @@ func ImagineEdit(m *osdmap.Map, words []string) (*osdmap.Map, error) {
 }
 
 // errUnknownEdit is the error for an edit that Imagine does not accept.
-var errUnknownEdit = errors.New("not understood; expected one of\n  " + strings.ReplaceAll(PlanHelp, "\n", "\n  "))
+var errUnknownEdit = errors.New("not understood; expected one of\n  " + strings.ReplaceAll(EditHelp(), "\n", "\n  "))
 
 // osdEdits holds the OSD edits, keyed by verb. Each is applied to the listed OSDs in turn.
 var osdEdits = map[string]func(*osdmap.Map, osdmap.OSDID) (*osdmap.Map, error){

@@ -29,7 +29,7 @@ func Command(a *app.App, translate func(words []string) []string) *cobra.Command
 		Short: "Show what would move if the cluster changed; the cluster itself stays as it is",
 		Long: "Compute what would move if the cluster changed. The cluster itself stays as it is. With --osdmap and --crush, the command\n" +
 			"uses maps in files, and needs no cluster.\n\n" +
-			"Changes, separated by semicolons:\n  " + strings.ReplaceAll(placement.PlanHelp, "\n", "\n  "),
+			"Changes, separated by semicolons:\n  " + strings.ReplaceAll(placement.EditHelp(), "\n", "\n  "),
 		Example: "  zeph whatif 'osd out 3'\n" +
 			"  zeph whatif 'crush move h1 rack=r2; osd drain 4 5'\n" +
 			"  zeph whatif ceph osd crush reweight osd.3 0       the words of ceph are understood, too",
