@@ -41,7 +41,7 @@ type Recorder interface {
 	Synced(name string)
 }
 
-// Open opens a file, and creates it if necessary. recorder may be nil.
+// Open opens a file, and creates it if necessary, without access for other users. recorder may be nil.
 func Open(name string, recorder Recorder) (*File, error) {
 	return open(name, os.O_RDWR, os.O_CREATE, recorder)
 }
@@ -53,7 +53,7 @@ func OpenReadOnly(name string) (*File, error) { return open(name, os.O_RDONLY, 0
 func open(name string, access, create int, recorder Recorder) (*File, error) {
 	f := &File{name: name, recorder: recorder, syncState: &syncState{datasync: Datasync}}
 	var err error
-	if f.random, err = os.OpenFile(name, access|create, 0o644); err != nil {
+	if f.random, err = os.OpenFile(name, access|create, 0o640); err != nil {
 		return nil, err
 	}
 	if f.long, err = os.Open(name); err != nil {

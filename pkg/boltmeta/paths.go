@@ -45,7 +45,7 @@ func (p *Paths) Begin() error {
 		return err
 	}
 	if need := int(m.pages()) * m.pageSize(); need > len(p.tree.data) {
-		if err := errors.Join(syscall.Munmap(p.tree.data), p.mapFile(2*need)); err != nil {
+		if err := errors.Join(syscall.Munmap(p.tree.data), p.mapFile(need+need/4)); err != nil {
 			return err
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"syscall"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -90,6 +91,9 @@ func openNew(name string, sync bool) (*bbolt.DB, error) {
 func asDamage(err error) error {
 	if diskspace.Caused(err) {
 		return fmt.Errorf("%w: free some space, or move the directory to a larger disk: %w", ErrNoSpace, err)
+	}
+	if errors.Is(err, syscall.ENOMEM) {
+		return fmt.Errorf("map the file: %w: raise ulimit -v or systemd's LimitAS", err)
 	}
 	for _, other := range []error{ErrForeign, ErrDamaged, os.ErrPermission, os.ErrNotExist} {
 		if errors.Is(err, other) {

@@ -36,6 +36,7 @@ type Common struct {
 	CopyID    string        // UUID that all daemons of a copied cluster share; "": the cluster is not a copy
 
 	openFiles []fs.FileInfo // files in Data that the daemon has open, see Hold
+	private   bool          // see MakePrivate
 
 	announcements map[string][]byte // by file name: what Announce could not write yet
 	announcedOnce atomic.Bool       // the daemon has opened Data

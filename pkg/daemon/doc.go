@@ -22,7 +22,7 @@
 //
 //   - main.go, stopwait.go: the start of a program, and its end after a signal
 //   - common.go, settings.go, decimal.go, network.go: settings and their sources
-//   - folder.go, monmap.go: the data folder while the daemon uses it, and the last known monitors
+//   - folder.go, private.go, monmap.go: the data folder while the daemon uses it, and the last known monitors
 //   - fulldisk.go: how a daemon survives a full disk
 //   - check.go: questions to a running daemon
 //   - memory.go: the memory limit of the process

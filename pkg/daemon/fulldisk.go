@@ -92,9 +92,9 @@ func (c *Common) watchSpace(ctx context.Context, log *slog.Logger) {
 func (c *Common) writeAnnouncements() error {
 	for name, text := range c.announcements {
 		path := filepath.Join(c.Data, name)
-		err := durable.WriteFile(path, text, 0o644)
+		err := durable.WriteFile(path, text, c.fileMode())
 		if diskspace.IsFull(err) {
-			err = diskspace.Overwrite(path, text, 0o644)
+			err = diskspace.Overwrite(path, text, c.fileMode())
 		}
 		if err == nil {
 			delete(c.announcements, name)

@@ -49,5 +49,5 @@ func (c *Common) KeepMonmap(file *world.Cluster, m *wire.Monmap) error {
 		return err
 	}
 	kept := world.ClusterOf(file.FSID, m)
-	return durable.WriteFile(filepath.Join(c.Data, MonmapName), append([]byte("# The monitors as this daemon knew them last.\n"), kept.Encode()...), 0o644)
+	return durable.WriteFile(filepath.Join(c.Data, MonmapName), append([]byte("# The monitors as this daemon knew them last.\n"), kept.Encode()...), c.fileMode())
 }

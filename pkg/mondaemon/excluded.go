@@ -35,7 +35,7 @@ func (s *settings) noteExcluded(err error) error {
 	if !errors.Is(err, consensus.ErrExcluded) {
 		return err
 	}
-	return errors.Join(s.excluded(err), durable.WriteFile(filepath.Join(s.Data, excludedName), []byte(err.Error()+"\n"), 0o644))
+	return errors.Join(s.excluded(err), durable.WriteFile(filepath.Join(s.Data, excludedName), []byte(err.Error()+"\n"), 0o640))
 }
 
 func (s *settings) excluded(why error) error {

@@ -99,7 +99,7 @@ func readIdentity(dir string) (identity, error) {
 // write writes the identity, in one step. mkfs does this last, because a folder with an identity
 // counts as complete.
 func (id identity) write(dir string) error {
-	return durable.WriteFile(filepath.Join(dir, identityName), []byte(id.text()), 0o644)
+	return durable.WriteFile(filepath.Join(dir, identityName), []byte(id.text()), 0o640)
 }
 
 // check returns an error if the folder belongs to another monitor, cluster or store.

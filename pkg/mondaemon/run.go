@@ -93,6 +93,7 @@ func (s *settings) serve(ctx context.Context, ready func(), stderr io.Writer) er
 	if err != nil {
 		return err
 	}
+	s.MakePrivate(s.Logger(stderr))
 	cfg := mon.Config{
 		Name: s.name, FSID: cluster.FSID, Seed: world.NewSeed(), Mons: mons(cluster), Settings: keys.settings, Store: id.store, Joins: id.joins,
 		Auth: keys.core, Archive: true, Logins: true, Software: daemon.Software("zeph-mon"),

@@ -34,7 +34,7 @@ the meantime. The file contains no objects.`,
 				_, err := cmd.OutOrStdout().Write(kept.Encode())
 				return err
 			}
-			if err := durable.WriteFile(args[0], kept.Encode(), 0o644); err != nil {
+			if err := durable.WriteFile(args[0], kept.Encode(), 0o600); err != nil {
 				return fmt.Errorf("export maps: %w", err)
 			}
 			fmt.Fprintf(cmd.OutOrStdout(), "%v: wrote the maps up to epoch %d to %s\n", kept.OSD, kept.Newest, args[0])

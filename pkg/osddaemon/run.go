@@ -85,6 +85,7 @@ func (s *settings) serve(ctx context.Context, cluster *world.Cluster, log *slog.
 	if err := s.enroll(ctx, cluster, log, s.register); err != nil {
 		return err
 	}
+	s.MakePrivate(log)
 	keys, err := s.Auth(id.String())
 	if err != nil {
 		return err

@@ -41,6 +41,7 @@ type Config struct {
 	sliceRows  int                                              // for tests: number of rows in one commit of the index; default 4,096
 	eagerBytes int                                              // for tests: bytes of rows that a transaction deletes without a tombstone; default 32 KiB
 	mostPurged int                                              // for tests: bytes of rows that a batch purges at most; default 4 MiB
+	mapBytes   int                                              // for tests: size of the memory map of the index; default: see mapSize
 	recorder   recorder                                         // for tests: receives all changes of files; may be nil
 }
 

@@ -33,7 +33,8 @@
 // # Files
 //
 //   - disk.go, config.go, mkfs.go, super.go, lock.go: a store, and how it is made and closed
-//   - open.go, replay.go, guard.go: a start, and what it checks and repairs
+//   - open.go, replay.go, guard.go, indexmap.go: a start, and what it checks and repairs
+//   - state.go, unclean.go, loss.go: unclean stops, and batches that the journal has lost
 //   - location.go, volume.go, leftover.go: a moved folder, and one without the file super
 //   - submit.go, stage.go, commit.go, checkpoint.go, writeindex.go, meter.go: the path of a transaction
 //   - batch.go, object.go, data.go, pg.go, pgtable.go: the changes of a batch to objects and PGs

@@ -53,7 +53,7 @@ func (s *Store) noteDamage(err error) error {
 }
 
 func noteSuspect(dir string, why error) error {
-	return durable.WriteFile(filepath.Join(dir, suspectName), fmt.Appendln(nil, why), 0o644)
+	return durable.WriteFile(filepath.Join(dir, suspectName), fmt.Appendln(nil, why), fileMode)
 }
 
 func isSuspect(dir string) bool {

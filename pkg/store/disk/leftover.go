@@ -45,7 +45,7 @@ func removeUnused(dir string) error {
 // holdsData reports whether an index has rows other than its identity.
 func holdsData(name string) (used bool, err error) {
 	err = guard(func() error {
-		db, err := bbolt.Open(name, 0o644, &bbolt.Options{ReadOnly: true, Timeout: time.Second})
+		db, err := bbolt.Open(name, fileMode, &bbolt.Options{ReadOnly: true, Timeout: time.Second})
 		if err != nil {
 			return err
 		}

@@ -99,7 +99,7 @@ func writeLocation(dir string, lock *os.File) error {
 	if err != nil {
 		return err
 	}
-	return durable.WriteFile(filepath.Join(dir, locationName), []byte(p.text()), 0o644)
+	return durable.WriteFile(filepath.Join(dir, locationName), []byte(p.text()), fileMode)
 }
 
 // findLocation finds out whether the folder is where it was. If so, it stores the location again

@@ -43,7 +43,7 @@ func mkfs(dir string, id Identity, lock *os.File) error {
 	if err := removeUnused(dir); err != nil {
 		return fmt.Errorf("folder %s: %w", dir, err)
 	}
-	db, err := bbolt.Open(filepath.Join(dir, dbName), 0o644, nil)
+	db, err := bbolt.Open(filepath.Join(dir, dbName), fileMode, nil)
 	if err != nil {
 		return fmt.Errorf("folder %s: create %s: %w", dir, dbName, err)
 	}

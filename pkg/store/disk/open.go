@@ -1,10 +1,10 @@
 package disk
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
-	"math"
 	"os"
 	"path/filepath"
 	"time"
@@ -44,7 +44,7 @@ func openOnce(dir string, cfg Config) (*Store, error) {
 		indexWaits: make(chan struct{}, 1),
 	}
 	if err := s.openIndex(isOld); err != nil {
-		return nil, fmt.Errorf("folder %s: open %s: %w", dir, dbName, err)
+		return nil, fmt.Errorf("folder %s: open %s: %w", dir, dbName, explainMap(err))
 	}
 	err = s.openData(isOld)
 	if err == nil {
@@ -71,10 +71,6 @@ func (s *Store) closeOpened() error {
 	return err
 }
 
-// leastMap is the least address space in bytes that is reserved for the index at the start. To extend
-// the mapping later, bbolt would have to wait for all readers, and there always is one.
-const leastMap = 64 << 30
-
 func (s *Store) openIndex(isOld bool) (err error) {
 	name := filepath.Join(s.dir, dbName)
 	info, err := os.Stat(name)
@@ -95,11 +91,12 @@ func (s *Store) openIndex(isOld bool) (err error) {
 			return err
 		}
 	}
-	space := int(min(max(leastMap, 4*info.Size()), math.MaxInt/2))
-	s.db, err = boltmeta.Open(name, 0o644, bbolt.Options{
+	space := cmp.Or(s.cfg.mapBytes, mapSize(info.Size(), addressLimit()))
+	s.db, err = boltmeta.Open(name, fileMode, bbolt.Options{
 		Timeout:         time.Second, // the folder is locked already, so nothing else should have the file open
 		FreelistType:    bbolt.FreelistMapType,
 		InitialMmapSize: space,
+		MaxSize:         space,
 		OpenFile:        s.cfg.openFile,
 	})
 	if err != nil {
@@ -111,7 +108,7 @@ func (s *Store) openIndex(isOld bool) (err error) {
 		s.cfg.committed(name)
 	}
 	if err == nil {
-		s.paths, err = boltmeta.OpenPaths(name, space)
+		s.paths, err = boltmeta.OpenPaths(name, int(info.Size()))
 	}
 	if err != nil {
 		return errors.Join(err, guard(s.db.Close))

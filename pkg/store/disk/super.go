@@ -32,6 +32,7 @@ const (
 	dbName    = "kv.db"
 	format    = 2 // a folder with format 1 gets format 2 when it is opened
 	oldFormat = 1
+	fileMode  = 0o640 // other users must not read objects past the cluster's access control
 )
 
 // text returns the content of the file super, such as
@@ -115,7 +116,7 @@ func readSuper(dir string) (id Identity, isOld bool, err error) {
 }
 
 func writeSuper(dir string, id Identity) error {
-	return durable.WriteFile(filepath.Join(dir, superName), []byte(id.text()), 0o644)
+	return durable.WriteFile(filepath.Join(dir, superName), []byte(id.text()), fileMode)
 }
 
 // check returns an error if the store is not the expected one.

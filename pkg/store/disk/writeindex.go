@@ -48,7 +48,7 @@ func (s *Store) writeIndex(frozen *table, covering uint64) error {
 // commitRows writes rows to the index in one commit.
 func (s *Store) commitRows(rows []row) error {
 	if err := s.paths.Begin(); err != nil {
-		return err
+		return explainMap(err)
 	}
 	s.cfg.committing(s.db.Path())
 	err := boltmeta.Update(s.db, func(tx *bbolt.Tx) error {
@@ -68,7 +68,7 @@ func (s *Store) commitRows(rows []row) error {
 		s.cfg.committed(s.db.Path())
 		s.keepAlive()
 	}
-	return err
+	return explainMap(err)
 }
 
 // shrinkIndex gives the space of deleted chunks back to the file system. Bbolt would only use it for

@@ -24,7 +24,7 @@ const fewestSegments = 2
 // Create makes an empty journal in a folder, which it creates.
 func Create(dir string, cfg Config) error {
 	cfg = cfg.withDefaults()
-	if err := durable.MkdirAll(dir, 0o755); err != nil {
+	if err := durable.MkdirAll(dir, 0o750); err != nil {
 		return err
 	}
 	for name := range fewestSegments {
@@ -84,7 +84,7 @@ func (j *Journal) recover(segments []*segment, replay func(body []byte) error) (
 // prepare makes the journal ready for Append. It replaces missing segments as far as there is space, and syncs what
 // the replay has found, because a process that was killed may have left its last batch in a cache.
 func (j *Journal) prepare() error {
-	if err := durable.MkdirAll(j.dir, 0o755); err != nil {
+	if err := durable.MkdirAll(j.dir, 0o750); err != nil {
 		return err
 	}
 	for i := len(j.free) - 1; i >= 0; i-- {

@@ -1,0 +1,58 @@
+package daemon
+
+import (
+	"errors"
+	"io/fs"
+	"log/slog"
+	"os"
+	"path/filepath"
+)
+
+// otherUsers are the permission bits of users who are neither a file's owner nor in its group.
+const otherUsers fs.FileMode = 0o007
+
+// MakePrivate closes the data directory and everything in it to other users if the daemon has a key, because reading the
+// files would bypass authentication. That also covers files from older releases. The group keeps its access, for backups.
+func (c *Common) MakePrivate(log *slog.Logger) {
+	if _, err := os.Stat(c.KeyringPath()); err != nil {
+		return
+	}
+	c.private = true
+	if err := makePrivate(c.Data); err != nil {
+		log.Warn("other users may be able to read the data directory: run chmod -R o-rwx on it", "data", c.Data, "err", err)
+	}
+}
+
+// makePrivate leaves the targets of symbolic links in the directory alone, because others may share them.
+func makePrivate(dir string) error {
+	var errs []error
+	_ = fs.WalkDir(os.DirFS(dir), ".", func(path string, d fs.DirEntry, err error) error {
+		if path == "lost+found" && d.IsDir() {
+			return fs.SkipDir
+		}
+		if err == nil && d.Type()&fs.ModeSymlink == 0 {
+			err = closeToOthers(filepath.Join(dir, path))
+		}
+		if !errors.Is(err, fs.ErrNotExist) {
+			errs = append(errs, err)
+		}
+		return nil
+	})
+	return errors.Join(errs...)
+}
+
+func closeToOthers(path string) error {
+	info, err := os.Stat(path)
+	if err != nil || info.Mode()&otherUsers == 0 {
+		return err
+	}
+	return os.Chmod(path, info.Mode()&^otherUsers)
+}
+
+// fileMode returns the permissions for a new file in the data directory.
+func (c *Common) fileMode() fs.FileMode {
+	if c.private {
+		return 0o644 &^ otherUsers
+	}
+	return 0o644
+}

@@ -1,0 +1,44 @@
+package disk
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"syscall"
+
+	bbolterrors "go.etcd.io/bbolt/errors"
+)
+
+// bbolt maps the index into memory. To enlarge the map it would wait for all readers, and the store always has one. So
+// the store reserves ample address space when it opens, and forbids the index to outgrow it.
+const (
+	usualMap  = 64 << 30 // in bytes
+	mapMargin = 64 << 20 // room for growth in the smallest map, in bytes; bbolt grows its file by 16 MiB
+	mapShare  = 8        // with limited address space, the map takes one part in so many
+)
+
+// mapSize returns the size of the map for an index, given the limit of the process's address space. All are in bytes.
+func mapSize(index int64, limit uint64) int {
+	ample := min(max(usualMap, 4*uint64(index)), limit/mapShare)
+	return int(min(max(ample, 2*uint64(index)+mapMargin), math.MaxInt/2))
+}
+
+// addressLimit returns what ulimit -v has set, in bytes.
+func addressLimit() uint64 {
+	var limit syscall.Rlimit
+	if syscall.Getrlimit(syscall.RLIMIT_AS, &limit) != nil {
+		return math.MaxUint64
+	}
+	return limit.Cur
+}
+
+// explainMap adds the cause and the next step to errors that concern the map.
+func explainMap(err error) error {
+	switch {
+	case errors.Is(err, bbolterrors.ErrMaxSizeReached):
+		return fmt.Errorf("%s has outgrown its memory map; nothing is lost: restart the OSD, which maps more: %w", dbName, err)
+	case errors.Is(err, syscall.ENOMEM):
+		return fmt.Errorf("%w: mapping %s needs about four times its size in address space: raise ulimit -v or systemd's LimitAS", err, dbName)
+	}
+	return err
+}
