@@ -124,7 +124,7 @@ func (k *Keyring) addLine(line string, seen map[[2]string]string) error {
 	}
 	id := [2]string{e.Name, name}
 	if old, twice := seen[id]; twice && old != value {
-		return fmt.Errorf("[%s]: %s is given twice, with different values; remove the line that is out of date", e.Name, name)
+		return fmt.Errorf("[%s]: %s is given twice, with different values; remove the outdated line", e.Name, name)
 	}
 	seen[id] = value
 	return nil

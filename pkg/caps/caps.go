@@ -110,6 +110,17 @@ func (c *Caps) AllowsCommand(name string) bool {
 	return false
 }
 
+// Commands returns the names of the commands that grants permit individually.
+func (c *Caps) Commands() []string {
+	var names []string
+	for i := range c.grants {
+		if name := c.grants[i].command; name != "" {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
 // Scope is what a request to an OSD concerns.
 type Scope struct {
 	Pool       string

@@ -25,7 +25,8 @@ import (
 	"zeph/pkg/status"
 )
 
-// chain returns lines of an audit file as release 0.2 writes them. Only text of the numbered record differs from the others.
+// chain returns lines of an audit file as release 0.2 writes them. Only text of the numbered record differs from the
+// others.
 func chain(n, changed int) []string {
 	var lines []string
 	var head []byte

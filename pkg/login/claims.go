@@ -44,7 +44,8 @@ func parseClaims(payload []byte) (claims, error) {
 		}
 		texts := textsOf(value)
 		if len(texts) == 0 && strings.HasSuffix(name, "_verified") {
-			texts = []string{"false"} // rules tolerate a missing flag, so one that is null or malformed must not disappear
+			// Rules tolerate a missing flag, so one that is null or malformed must not disappear.
+			texts = []string{"false"}
 		}
 		if len(texts) > 0 {
 			all = append(all, wire.Claim{Name: name, Values: texts})

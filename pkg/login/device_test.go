@@ -15,8 +15,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// scriptedIssuer is an issuer without a network. Each endpoint first gives its scripted responses, then a successful one.
-// A response is an OAuth error code, an HTTP status with an optional Retry-After ("429 30"), or "hang".
+// scriptedIssuer is an issuer without a network. Each endpoint first gives its scripted responses, then a successful
+// one. A response is an OAuth error code, an HTTP status with an optional Retry-After ("429 30"), or "hang".
 type scriptedIssuer struct {
 	signer   *fakeIssuer
 	interval int

@@ -50,8 +50,9 @@ func newChecker(base http.RoundTripper, now func() time.Time, limit time.Duratio
 	return &Checker{client: &http.Client{Transport: newTransport(base, now, limit)}, now: now}
 }
 
-// AnyParty returns a Checker that also accepts tokens whose authorized party (azp) differs from the audience, and tokens
-// for several audiences that name such a party. The caller must then decide from the claims whether it trusts the party.
+// AnyParty returns a Checker that also accepts tokens whose authorized party (azp) differs from the audience, and
+// tokens for several audiences that name such a party. The caller must then decide from the claims whether it trusts
+// the party.
 func (c *Checker) AnyParty() *Checker {
 	lenient := *c
 	lenient.anyParty = true

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// retryTime is the total time for which a request waits for a busy issuer. It leaves room for the last attempt within the
-// time that a monitor allows for a login.
+// retryTime is the total time for which a request waits for a busy issuer. It leaves room for the last attempt within
+// the time that a monitor allows for a login.
 const retryTime = 6 * time.Second
 
 // busyError is an issuer's response that asks the caller to try again later.

@@ -43,6 +43,12 @@ var commands = join(
 	statusCommands, osdCommands, crushCommands, poolCommands, pgCommands, clusterCommands, monCommands, authCommands,
 )
 
+// IsCommand reports whether the monitors have a command of this name, such as "osd out".
+func IsCommand(name string) bool {
+	_, ok := commands[name]
+	return ok || name == tapCommand
+}
+
 func join(tables ...map[string]command) map[string]command {
 	all := make(map[string]command)
 	for _, t := range tables {

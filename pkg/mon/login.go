@@ -102,7 +102,8 @@ func (in *login) plan(l *leader, d *draft) verdict {
 	e := db.entity(in.name())
 	ttl, why := e.loginTTL(in.claims)
 	if ttl == 0 {
-		l.refused(&in.asker, wire.NoAccess.Errorf("%s may not log in as %v: %s; zeph auth ls shows the rules", person, in.entity, why))
+		l.refused(&in.asker, wire.NoAccess.Errorf("%s may not log in as %v: %s; zeph auth ls shows the rules",
+			person, in.entity, why))
 		return done
 	}
 	// The present unit of ticket time may end at any moment, so it does not count.

@@ -10,7 +10,8 @@ import (
 
 // covers reports whether a token has all claims of the rule. A claim with several values must include the rule's value.
 func (r *authRule) covers(token []wire.Claim) bool {
-	return !slices.ContainsFunc(r.Claims, func(c wire.Setting) bool { return !slices.Contains(valuesOf(token, c.Name), c.Value) })
+	missing := func(c wire.Setting) bool { return !slices.Contains(valuesOf(token, c.Name), c.Value) }
+	return !slices.ContainsFunc(r.Claims, missing)
 }
 
 // objection returns why the rule rejects a token that it covers, or "" if it admits the token.
@@ -20,7 +21,8 @@ func (r *authRule) objection(token []wire.Claim) string {
 			return fmt.Sprintf("the issuer has not verified its %s (%s is not true)", c.Name, flag)
 		}
 	}
-	// Another program could replay a token that was issued to it or is also meant for it, so the rule must name the party.
+	// Another program could replay a token that was issued to it or is also meant for it, so the rule must name the
+	// party.
 	party, audience := valuesOf(token, "azp"), valuesOf(token, "aud")
 	if r.claim("azp") == "" && (len(audience) > 1 || len(party) > 0 && !slices.Equal(party, audience)) {
 		return "its token was issued to another program or for several audiences, so the rule must include azp=" +

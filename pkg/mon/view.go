@@ -58,7 +58,8 @@ func (l *leader) viewFor(from *asker, checker *health.Checker) *view {
 	mayName := func(pool string) bool {
 		return from == nil || !st.demandsClients() || st.identify(from.entity, from.who).osd.AllowsPool(caps.Read, pool)
 	}
-	return &view{v, st, func() status.Health { return checker.Health(v, st.mutes(), mayName) }, l.c.cfg.Auth, l.poolKeyMons}
+	check := func() status.Health { return checker.Health(v, st.mutes(), mayName) }
+	return &view{v, st, check, l.c.cfg.Auth, l.poolKeyMons}
 }
 
 // softSettings returns the values of the settings that a soft.View has.

@@ -36,7 +36,8 @@ type Identity struct {
 	Auth   string            `json:"auth"`            // keys that the cluster demands: none, daemons, all
 }
 
-// PoolKeys is the answer to "auth pool-keys": the keys with which a gateway encrypts the secrets that it stores in a pool.
+// PoolKeys is the answer to "auth pool-keys": the keys with which a gateway encrypts the secrets that it stores in a
+// pool.
 type PoolKeys struct {
 	Pool osdmap.PoolID `json:"pool"`
 	Name string        `json:"name"` // of the pool

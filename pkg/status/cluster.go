@@ -74,7 +74,8 @@ type LogLine struct {
 	Epoch   osdmap.Epoch     `json:"epoch,omitempty"`
 	Head    string           `json:"head,omitempty"` // SHA-256 of the head before and of this line without its head, in hexadecimal
 
-	// The head and time of the preceding line. They are zero in a chain's first line, and in lines that release 0.2 wrote.
+	// The head and time of the preceding line. They are zero in a chain's first line, and in lines that release 0.2
+	// wrote.
 	Prev       string           `json:"prev,omitempty"`
 	PrevTimeMS osdmap.UnixMilli `json:"prev_time_ms,omitempty"`
 }

@@ -45,6 +45,7 @@ class TestKeys(unittest.TestCase):
     def test_keyrings_that_are_wrong_do_not_show_secrets(self) -> None:
         key = RING.split()[3]
         for text, why in {"key = " + key: "expected a section", "[app]\n": "such as [client.app]", RING + RING: "second section",
+                          RING + "key = A" + key[1:]: "key is given twice",
                           RING.replace("key =", "kee ="): "line 2: unknown line", RING.replace("ticket = ", "ticket = ?"): "expected base64",
                           RING.replace(key, key[4:]): "88 characters", RING.replace(key, "A" + key[1:]): "halves do not match"}.items():
             with self.assertRaises(ValueError) as caught:

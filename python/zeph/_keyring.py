@@ -89,6 +89,7 @@ def parse(text: str) -> dict[str, Entry]:
     """Returns the sections of a keyring file, by name. Errors do not show lines, because these may have secrets."""
     entries: dict[str, Entry] = {}
     entry = None
+    seen: dict[tuple[str, str], str] = {}
     for number, line in enumerate(text.split("\n"), 1):
         line = line.strip()
         if not line or line[0] in "#;":
@@ -114,6 +115,8 @@ def parse(text: str) -> dict[str, Entry]:
                 raise ValueError(f"line {number}: ticket: expected base64") from e
         elif field not in _OF_OTHERS:
             raise ValueError(f"line {number}: unknown line; expected key = …, cluster = …, caps mon = … or caps osd = …")
+        if seen.setdefault((entry.name, field), value) != value:
+            raise ValueError(f"line {number}: {field} is given twice, with different values; remove the outdated line")
     return entries
 
 

@@ -11,8 +11,8 @@ import (
 // certificatesPath is where Go programs on Linux look for root certificates first.
 const certificatesPath = "etc/ssl/certs/ca-certificates.crt"
 
-// certificates returns Mozilla's root certificates as PEM. Monitors need them to reach an identity provider. They come from
-// a pinned module, not from this machine, so that releases are reproducible and never include a private CA.
+// certificates returns Mozilla's root certificates as PEM. Monitors need them to reach an identity provider. They come
+// from a pinned module, not from this machine, so that releases are reproducible and never include a private CA.
 func certificates() []byte {
 	var text []byte
 	for root := range bundle.Roots() {

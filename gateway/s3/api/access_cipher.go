@@ -40,7 +40,8 @@ const missingTime = 10 * time.Minute
 // fetch asks the monitors for the keys. Unless force is set, they fail with ErrDenied while one of them is too old.
 func (p *poolKeys) fetch(ctx context.Context, force bool) error {
 	name := p.pool.Name()
-	answer, err := p.pool.Client().MonCommand(ctx, "auth pool-keys", client.Args{"pool": name, "force": strconv.FormatBool(force)})
+	args := client.Args{"pool": name, "force": strconv.FormatBool(force)}
+	answer, err := p.pool.Client().MonCommand(ctx, "auth pool-keys", args)
 	if err != nil {
 		return fmt.Errorf("get the encryption key of pool %s, which monitors after release 0.2 hand out: %w", name, err)
 	}
@@ -90,7 +91,8 @@ func (p *poolKeys) currentID() string {
 func (p *poolKeys) encrypt(key *Key) *encryptedSecret {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return &encryptedSecret{p.current, p.ciphers[p.current].Seal(nil, nil, []byte(key.SecretKey), []byte(key.AccessKey))}
+	data := p.ciphers[p.current].Seal(nil, nil, []byte(key.SecretKey), []byte(key.AccessKey))
+	return &encryptedSecret{p.current, data}
 }
 
 // decrypt returns the secret of an access key.
@@ -101,7 +103,8 @@ func (p *poolKeys) decrypt(ctx context.Context, accessKey string, s *encryptedSe
 	}
 	if aead == nil {
 		return "", fmt.Errorf("access key %s: %w: it is from another pool, or the cluster key was lost; "+
-			"restore a backup of the monitors, or replace it: zeph-s3 key rm, zeph-s3 key add", accessKey, errUndecryptable)
+			"restore a backup of the monitors, or replace it: zeph-s3 key rm, zeph-s3 key add",
+			accessKey, errUndecryptable)
 	}
 	secret, err := aead.Open(nil, nil, s.Data, []byte(accessKey))
 	if err != nil {

@@ -31,7 +31,8 @@ func readFormat(ctx context.Context, pool client.Pool) (string, error) {
 	return string(has), err
 }
 
-// checkFormat returns an error if a newer release has stored the buckets in another format. In a new pool it sets the format.
+// checkFormat returns an error if a newer release has stored the buckets in another format. In a new pool it sets the
+// format.
 func checkFormat(ctx context.Context, pool client.Pool) error {
 	if has, err := readFormat(ctx, pool); has != "" || err != nil {
 		return err
@@ -45,8 +46,8 @@ func KeyEncryptionEnabled(ctx context.Context, pool client.Pool) (bool, error) {
 	return has == formatEncrypted, err
 }
 
-// EnableKeyEncryption permanently marks a pool so that gateways which cannot decrypt secret keys fail to start. It returns
-// ErrOlderGateway and changes nothing if such a gateway is registered.
+// EnableKeyEncryption permanently marks a pool so that gateways which cannot decrypt secret keys fail to start. It
+// returns ErrOlderGateway and changes nothing if such a gateway is registered.
 func EnableKeyEncryption(ctx context.Context, pool client.Pool) error {
 	for {
 		w := new(client.Write)

@@ -65,7 +65,7 @@ func compareWithCluster(ctx context.Context, a *app.App, c app.Commander, t *tra
 		t.noted = append(t.noted, notedHead{newest.Seq, lines[i].Head, "that of the cluster"})
 		i++
 	default:
-		a.Warn("the cluster no longer has record %d: add newer files, or compare with a hash that you have noted: --head",
+		a.Warn("the cluster no longer has record %d: add newer files, or compare with a noted hash: --head",
 			newest.Seq)
 	}
 	if due.Seq > newest.Seq && i < len(lines) {
@@ -87,7 +87,8 @@ func (t *trail) checkEnd(a *app.App, next *status.LogLine, due uint64) {
 		return
 	}
 	info, err := os.Stat(last.file)
-	if err == nil && due-last.Seq <= maxBehind && info.ModTime().Before(time.UnixMilli(int64(next.TimeMS)).Add(filingDelay)) {
+	filed := time.UnixMilli(int64(next.TimeMS)).Add(filingDelay)
+	if err == nil && due-last.Seq <= maxBehind && info.ModTime().Before(filed) {
 		a.Warn("%s: they are newer than %s", missing, last.file)
 		return
 	}

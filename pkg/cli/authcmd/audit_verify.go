@@ -79,7 +79,8 @@ func (v *trailVerdict) WriteText(w *bufio.Writer) {
 	case !v.OK:
 		fmt.Fprintf(w, "%s in records %d to %d\n", render.Plural(len(v.Problems), "problem"), v.First, v.Last)
 	default:
-		fmt.Fprintf(w, "records %d to %d are unchanged   head %d:%s\n", max(v.First, v.Unverified+1), v.Last, v.Last, v.Head)
+		fmt.Fprintf(w, "records %d to %d are unchanged   head %d:%s\n",
+			max(v.First, v.Unverified+1), v.Last, v.Last, v.Head)
 		if v.Unverified != 0 {
 			fmt.Fprintf(w, "record %d was NOT verified: add the file of the previous month, or --head for record %d\n",
 				v.Unverified, v.Unverified-1)
@@ -169,7 +170,8 @@ func (t *trail) anchor(v *trailVerdict) (head []byte, ok bool) {
 		t.problem("%s: the records of this month before record %d are missing; "+
 			"if its monitor joined later, add the file of another one", r.at(), v.First)
 	}
-	if hash != "" || t.before != nil || v.First <= 1 || slices.ContainsFunc(copies, func(r filedRecord) bool { return r.Follows(nil) }) {
+	startsChain := v.First <= 1 || slices.ContainsFunc(copies, func(r filedRecord) bool { return r.Follows(nil) })
+	if hash != "" || t.before != nil || startsChain {
 		head, _ = hex.DecodeString(hash) // the record does not follow a malformed hash
 		return head, true
 	}
@@ -179,7 +181,8 @@ func (t *trail) anchor(v *trailVerdict) (head []byte, ok bool) {
 		hash, _ = next[0].previous()
 	}
 	if len(next) == 0 || hash != "" {
-		t.problem("%s: record %d was changed, or can only be verified with the file of the previous month", r.at(), v.First)
+		t.problem("%s: record %d was changed, or can only be verified with the file of the previous month",
+			r.at(), v.First)
 	}
 	v.Unverified = v.First
 	return nil, false
@@ -215,7 +218,8 @@ func (t *trail) verify() *trailVerdict {
 			if n.seq == seq {
 				v.Compared++
 				if n.hash != hex.EncodeToString(head) {
-					t.problem("%s: record %d has another hash than %s: this record or older ones were replaced", genuine.at(), seq, n.from)
+					t.problem("%s: record %d has another hash than %s: this record or older ones were replaced",
+						genuine.at(), seq, n.from)
 				}
 			}
 		}

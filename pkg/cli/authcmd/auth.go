@@ -16,6 +16,7 @@ import (
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/localfile"
 	"zeph/pkg/cli/render"
+	"zeph/pkg/mon"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 	"zeph/pkg/units"
@@ -153,6 +154,8 @@ func authTrustCommand(a *app.App) *cobra.Command {
 			switch {
 			case !ok || name == "" || value == "" || strings.Contains(word, "\n"):
 				return cmdline.Usagef(cmd, "%q: expected CLAIM=VALUE, such as groups=writers", word)
+			case name == "iss" && !strings.HasPrefix(value, "https://") && !strings.HasPrefix(value, "http://"):
+				return cmdline.Usagef(cmd, "%q: expected the issuer's URL as its tokens have it, with https://", word)
 			case name == "ttl" && asked["ttl"] != "":
 				return cmdline.Usagef(cmd, "ttl is given twice")
 			case name == "ttl":
@@ -223,6 +226,11 @@ func capsArguments(a *app.App, cmd *cobra.Command, args []string) (app.Arguments
 		c, err := caps.Parse(caps.Service(service), pairs[1])
 		if err != nil {
 			return nil, cmdline.Usagef(cmd, "%w", err)
+		}
+		for _, name := range c.Commands() {
+			if !mon.IsCommand(name) {
+				a.Warn("allow command %q permits nothing: the monitors have no command of that name", name)
+			}
 		}
 		asked[service] = c.String()
 	}
