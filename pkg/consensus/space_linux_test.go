@@ -27,6 +27,9 @@ func TestFullDisk(t *testing.T) {
 			a.restart(0, 1, 2)
 			leader := a.leader()
 			a.commit(leader)
+			if a.c.members[leader].node.snaps.unsaved.Load() == nil {
+				t.Error("the start has not needed a snapshot in memory")
+			}
 
 			for n := range uint64(6) {
 				a.c.Do(leader, core.Propose{Token: core.Token{N: 1000 + n}, Command: logtest.Command(1000+n, logReserve/4)})

@@ -10,7 +10,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/spf13/pflag"
@@ -39,7 +38,6 @@ type Common struct {
 	private   bool          // see MakePrivate
 
 	announcements map[string][]byte // by file name: what Announce could not write yet
-	announcedOnce atomic.Bool       // the daemon has opened Data
 	spareSockets  map[string]int    // by endpoint: see reusable
 
 	// For tests of clusters. Help texts do not list these settings.
@@ -196,7 +194,6 @@ func (c *Common) Announce(addrs []osdmap.Addr) error {
 	if err != nil {
 		return err
 	}
-	c.announcedOnce.Store(true)
 	c.announcements = map[string][]byte{"addrs.json": append(text, '\n'), "pid": fmt.Appendln(nil, os.Getpid())}
 	return c.writeAnnouncements()
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -79,11 +80,18 @@ func (c *Common) watchSpace(ctx context.Context, log *slog.Logger) {
 			full = false
 			log.Info("the disk has free space again", "data", c.Data)
 		}
-		if cow != "" && (free < freeAbove || c.announcedOnce.Load()) { // add none to a directory that may not be ours
-			if err := diskspace.BallastOf(c.Data).Adjust(free); err != nil {
-				log.Debug("cannot adjust the ballast", "err", err)
-			}
+		if cow != "" {
+			c.adjustBallast(free, log)
 		}
+	}
+}
+
+func (c *Common) adjustBallast(free uint64, log *slog.Logger) {
+	if _, err := os.Stat(filepath.Join(c.Data, "pid")); err != nil {
+		return // no daemon has served from this directory, so the path may be a mistake
+	}
+	if err := diskspace.BallastOf(c.Data).Adjust(free); err != nil {
+		log.Debug("cannot adjust the ballast", "err", err)
 	}
 }
 
