@@ -39,6 +39,7 @@ type Config struct {
 	fullPause  time.Duration                                    // for tests: how long the mover of old objects waits for space; default 10 s
 	dirtyLimit int                                              // for tests: size of changed rows at which a checkpoint begins, in bytes; default 16 MiB
 	sliceRows  int                                              // for tests: number of rows in one commit of the index; default 4,096
+	closePurge time.Duration                                    // for tests: how long Close purges at most; default 1 s
 	eagerBytes int                                              // for tests: bytes of rows that a transaction deletes without a tombstone; default 32 KiB
 	mostPurged int                                              // for tests: bytes of rows that a batch purges at most; default 4 MiB
 	mapBytes   int                                              // for tests: size of the memory map of the index; default: see mapSize
@@ -97,6 +98,7 @@ func (c Config) withDefaults() Config {
 		c.sliceRows = 4096
 	}
 	c.eagerBytes = cmp.Or(c.eagerBytes, defaultEagerBytes)
+	c.closePurge = cmp.Or(c.closePurge, time.Second)
 	c.mostPurged = cmp.Or(c.mostPurged, batchBytes)
 	if c.fullPause == 0 {
 		c.fullPause = 10 * time.Second

@@ -127,7 +127,7 @@ func recordRun(t *testing.T, dir string, work workload, n int) recorded {
 		t.Fatal(err)
 	}
 	r.first = r.Len()
-	s := reopen(t, dir, Config{Size: 32 << 20, recorder: r, dirtyLimit: 100 << 10, sliceRows: 50, eagerBytes: 1, mostPurged: 1})
+	s := reopen(t, dir, Config{Size: 32 << 20, recorder: r, dirtyLimit: 100 << 10, sliceRows: 50, eagerBytes: 1, mostPurged: 1, closePurge: -1})
 	last, err := soakLast(s)
 	if err != nil {
 		t.Fatal(err)

@@ -1,6 +1,9 @@
 package disk
 
-import "bytes"
+import (
+	"bytes"
+	"time"
+)
 
 // All transactions share one committer, so none of them may delete an unbounded number of rows. Large ranges get a
 // tombstone instead, and their rows are purged in slices. The limits are in bytes, as row.bytes counts them.
@@ -56,7 +59,17 @@ func firstKeys(c *cursor, from []byte, limit int) (keys [][]byte, size int, more
 // isPurgeDue reports whether a batch should purge rows even if it has no transactions. Purging pauses during a
 // checkpoint, so that it never makes writers wait for one, and while it would use up the last space of the disk.
 func (s *Store) isPurgeDue() bool {
-	return !s.tombstones.isEmpty() && s.running == nil && !s.diskLow.Load()
+	return !s.tombstones.isEmpty() && !s.diskLow.Load() && (s.running == nil || s.isClosing() && !s.indexFull.Load())
+}
+
+// purgeBeforeClose purges for a moment, so that a clean stop rarely leaves tombstones, which release 0.2 rejects.
+func (s *Store) purgeBeforeClose() error {
+	for started := time.Now(); s.isPurgeDue() && time.Since(started) < s.cfg.closePurge; {
+		if _, err := s.commit(nil); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // purge deletes a slice of the rows under tombstones. It purges at least as much as the batch has changed, so that it

@@ -15,7 +15,7 @@ import (
 )
 
 // slowPurge uses a tombstone for nearly every range, and purges one row per batch.
-var slowPurge = Config{eagerBytes: 1, mostPurged: 1, dirtyLimit: 8 << 10}
+var slowPurge = Config{eagerBytes: 1, mostPurged: 1, closePurge: -1, dirtyLimit: 8 << 10}
 
 func TestContractWithTombstones(t *testing.T) {
 	t.Parallel()
@@ -153,6 +153,17 @@ func TestTombstonesSplitAndMerge(t *testing.T) {
 		}
 	}
 	fsckClean(t, s)
+}
+
+func TestCloseFinishesPurge(t *testing.T) {
+	t.Parallel()
+	s := openNew(t, t.TempDir(), Config{eagerBytes: 1, mostPurged: 1, closePurge: time.Hour})
+	do(t, s, func(t *store.Txn) { t.MakePG(pgOne, 1) })
+	fillOmap(t, s, keyA, 20)
+	do(t, s, func(t *store.Txn) { t.Remove(keyA) })
+	if err := s.Close(); err != nil || !s.tombstones.isEmpty() {
+		t.Errorf("%d tombstones are left, %v", s.tombstones.byEnd.tree.Len(), err)
+	}
 }
 
 func TestCorruptTombstoneIsRejected(t *testing.T) {
