@@ -264,3 +264,29 @@ func TestLossBehindCheckpoint(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+// TestOverwrittenByLostBatch loses a batch whose blocks are in the file block already. The OSD's own objects must stay
+// readable, because it cannot start without them. A client's object must not pass for its older version.
+func TestOverwrittenByLostBatch(t *testing.T) {
+	t.Parallel()
+	s, own := openNew(t, t.TempDir(), Config{}), store.Key{Name: "super"}
+	do(t, s, func(t *store.Txn) {
+		t.MakePG(pgOne, 1)
+		t.WriteFull(own, []byte("old"))
+		t.WriteFull(keyA, []byte("old"))
+	})
+	must(t, s.Close())
+	s = reopen(t, s.dir, Config{})
+	do(t, s, func(t *store.Txn) { t.WriteFull(own, []byte("lost")); t.WriteFull(keyA, []byte("lost")) })
+	dir := killed(t, s)
+	must(t, remove(journalName)(dir))
+	_, err := AcceptLoss(dir, Config{})
+	must(t, err)
+	s = reopen(t, dir, Config{})
+	if got, _, err := s.Read(nil, own, 0, 10); err != nil || string(got) != "old" {
+		t.Errorf("the OSD's own object: %q, %v", got, err)
+	}
+	if got, _, err := s.Read(nil, keyA, 0, 10); !isDamage(err) {
+		t.Errorf("a client's object: %q, %v", got, err)
+	}
+}
