@@ -5,31 +5,43 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
+
+	"zeph/pkg/store"
 )
 
 // Copy copies an object's bytes, attributes and omap to another object, in this pool or another one. An existing object is
 // replaced, but keeps attributes that the source does not have. All that is copied belongs to one version of the source. The
 // bytes pass through this program, a few pieces at a time.
 //
-// The copy appears in one atomic step, with one exception: if the omap has more than 1000 rows or 1 MiB, its remaining rows
-// follow afterwards.
+// The copy appears in one atomic step, with one exception: of more than 1000 attributes and omap entries, or more than
+// 1 MiB of them, the rest follows afterwards. If that fails, Copy returns the Info of the incomplete copy with the error.
+//
+// An object that has grown by appends or partial writes is not striped. Up to 14 MiB neither is its copy, which
+// therefore accepts such writes, too.
 func (p Pool) Copy(ctx context.Context, name string, to Pool, toName string, opt PutOptions) (Info, error) {
+	var created Info
 	for r := (retries{c: p.c}); ; {
 		info, err := p.copyOnce(ctx, name, to, toName, opt)
+		if info.Version != (Version{}) { // the copy was created, so the conditions were met
+			created, opt.IfAbsent, opt.IfVersion = info, false, nil
+		}
 		if !errors.Is(err, ErrChanged) || ctx.Err() != nil {
-			return info, err
+			return created, err
 		}
 		if err := r.pause(ctx, ErrChanged); err != nil {
-			return info, p.wrap("copy", name, err)
-		}
-		if info.Version != (Version{}) { // the copy was created, so the conditions were met; only the rest of its omap is missing
-			opt.IfAbsent, opt.IfVersion = false, nil
+			return created, p.wrap("copy", name, err)
 		}
 	}
 }
 
-// maxSets is the number of attributes and rows in the write that creates a copy. OSDs accept 1024 steps in a request.
-const maxSets = 1000
+const (
+	// maxSets is the number of attributes and rows in the write that creates a copy. OSDs accept 1024 steps in a request.
+	maxSets = 1000
+
+	// maxPlainCopy is how much data fits into one request beside the attributes and a page of the omap.
+	maxPlainCopy = store.MaxWrite - 2*store.MaxPageBytes
+)
 
 func (p Pool) copyOnce(ctx context.Context, name string, to Pool, toName string, opt PutOptions) (Info, error) {
 	first := uint64(min(firstBytes, p.c.piece))
@@ -50,7 +62,20 @@ func (p Pool) copyOnce(ctx context.Context, name string, to Pool, toName string,
 	for k, v := range opt.Xattrs {
 		attrs[k] = v
 	}
+	chunks := slices.Collect(slices.Chunk(sortedKeys(attrs), maxSets))
+	var later []*Write // set the attributes that do not fit into the first write
+	for _, names := range chunks[min(1, len(chunks)):] {
+		w := new(Write).Exists()
+		for _, name := range names {
+			w.SetXattr(name, attrs[name])
+			delete(attrs, name)
+		}
+		later = append(later, w)
+	}
 	opt.Xattrs = attrs
+	if h.manifest == nil && h.size <= maxPlainCopy {
+		opt.plainSize = int(h.size)
+	}
 	if p.object(name) == to.object(toName) {
 		opt.omap = nil // the object is copied to itself: its omap stays
 	} else if n := max(0, maxSets-len(attrs)); len(opt.omap.rows) > n {
@@ -61,6 +86,11 @@ func (p Pool) copyOnce(ctx context.Context, name string, to Pool, toName string,
 		info, err = to.Put(ctx, toName, bytes.NewReader(a.parts[1]), opt)
 	} else {
 		info, err = p.copyBytes(ctx, name, h.version, to, toName, opt)
+	}
+	for _, w := range later {
+		if err == nil {
+			_, err = to.Apply(ctx, toName, w)
+		}
 	}
 	if err == nil && opt.omap != nil && opt.omap.more {
 		err = p.copyRows(ctx, name, h.version, to, toName, opt.omap)

@@ -23,6 +23,8 @@ type PutOptions struct {
 	Progress func(bytes int)   // called when bytes have been stored, from several goroutines; may be nil
 
 	omap *omapPage // replaces the omap; nil: the omap stays
+
+	plainSize int // of a copy's source that is larger than a piece, but not striped; the copy is not striped either
 }
 
 // Info describes an object.
@@ -52,14 +54,18 @@ func (p Pool) Put(ctx context.Context, name string, r io.Reader, opt PutOptions)
 	if err := errors.Join(checkName(name), opt.check()); err != nil {
 		return Info{}, p.wrap("put", name, err)
 	}
-	first, err := readContent(r, p.c.piece)
+	limit := max(p.c.piece, opt.plainSize)
+	first, err := readContent(r, limit)
 	if err != nil {
 		return Info{}, p.wrap("put", name, fmt.Errorf("read the data to put: %w", err))
 	}
 	var info Info
-	if len(first.bytes) <= p.c.piece {
+	switch {
+	case len(first.bytes) <= limit:
 		info, err = p.putPlain(ctx, name, first, opt)
-	} else {
+	case limit > p.c.piece:
+		err = ErrChanged // the source has grown
+	default:
 		info, err = p.putStriped(ctx, name, first.bytes, r, opt)
 	}
 	if err != nil {

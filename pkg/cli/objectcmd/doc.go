@@ -6,7 +6,8 @@
 //	commands.go                           the list of commands
 //	target.go                             POOL/NAME, and what all commands share
 //	put.go, get.go, range.go              whole objects, and parts of them
-//	object.go                             stat, rm, cp, append, cas, gc
+//	object.go                             stat, rm, append, cas, gc
+//	copy.go                               cp of an object, a prefix or a pool
 //	ls.go, du.go, xattr.go                listings, space, xattrs and omaps
 //	folder.go, filenames.go               puts and gets of whole folders, and the file of each object
 //	inputfile.go                          files that are stored

@@ -186,42 +186,6 @@ func someOf(names []string, prefix string) string {
 	return strings.Join(some, ", ")
 }
 
-func cpCommand(a *app.App) *cobra.Command {
-	return objectCommand(a, "cp POOL/NAME POOL/NAME", "Copy an object with its attributes and omap", cmdline.ExactArgs("POOL/NAME", "POOL/NAME"),
-		func(cmd *cobra.Command, o *objects, args []string) error {
-			from, err := objectTarget(cmd, args[0])
-			if err != nil {
-				return err
-			}
-			to, err := objectTarget(cmd, parseTarget(args[1]).namedAfter(from.name).String())
-			if err != nil {
-				return err
-			}
-			return withClient(a, cmd, func(ctx context.Context, c *client.Client) error {
-				src, err := o.pool(ctx, c, from.pool)
-				if err != nil {
-					return err
-				}
-				dst, err := o.pool(ctx, c, to.pool)
-				if err != nil {
-					return err
-				}
-				stat, err := src.Stat(ctx, from.name)
-				if err != nil {
-					return err
-				}
-				bar := startProgress(a, from.name, int64(stat.Size))
-				defer bar.end()
-				info, err := src.Copy(ctx, from.name, dst, to.name, client.PutOptions{Progress: bar.add})
-				if err != nil {
-					return err
-				}
-				bar.end()
-				return printTransfer(a, to, "", info, bar)
-			})
-		})
-}
-
 // maxAppend is the largest number of bytes that one command appends, or sets as a value.
 const maxAppend = 16 << 20
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"slices"
 	"sync"
 	"syscall"
@@ -99,6 +100,11 @@ func (o *objects) each(ctx context.Context, c *client.Client, targets []target, 
 
 // forEachParallel calls work for each thing, with several calls at a time, until one returns an error.
 func forEachParallel[T any](ctx context.Context, parallel int, things []T, work func(context.Context, T) error) error {
+	return forAllParallel(ctx, parallel, slices.Values(things), work)
+}
+
+// forAllParallel is forEachParallel for a sequence, which it reads only as fast as the work is done.
+func forAllParallel[T any](ctx context.Context, parallel int, things iter.Seq[T], work func(context.Context, T) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	line := make(chan T)
@@ -113,7 +119,7 @@ func forEachParallel[T any](ctx context.Context, parallel int, things []T, work 
 		})
 	}
 feeding:
-	for _, thing := range things {
+	for thing := range things {
 		select {
 		case line <- thing:
 		case <-ctx.Done():

@@ -63,6 +63,13 @@ func (p *progress) add(n int) {
 	}
 }
 
+// label replaces the text before the bar.
+func (p *progress) label(what string) {
+	if p.bar != nil {
+		p.bar.Set("prefix", render.OneLine(what))
+	}
+}
+
 // clear clears the bar's line, so that other text can be printed there. The bar appears again below that text.
 func (p *progress) clear() {
 	if p != nil && p.bar != nil {

@@ -1,0 +1,257 @@
+package objectcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/render"
+	"zeph/pkg/client"
+	"zeph/pkg/wire"
+)
+
+const flagToNamespace = "to-namespace"
+
+func cpCommand(a *app.App) *cobra.Command {
+	var recursive bool
+	var parallel int
+	var toNamespace string
+	cmd := objectCommand(a, "cp POOL/NAME POOL/NAME", "Copy an object with its attributes and omap, or with -r a prefix or a whole pool",
+		cmdline.ExactArgs("POOL/NAME", "POOL/NAME"), func(cmd *cobra.Command, o *objects, args []string) error {
+			dest := *o
+			if cmd.Flags().Changed(flagToNamespace) {
+				dest.namespace = toNamespace
+			}
+			switch {
+			case parallel < 1:
+				return cmdline.Usagef(cmd, "--parallel %d: expected at least 1", parallel)
+			case recursive:
+				return o.copyAll(cmd, &dest, parseTarget(args[0]), parseTarget(args[1]), parallel)
+			}
+			return o.copyOne(cmd, &dest, parseTarget(args[0]), parseTarget(args[1]))
+		})
+	cmd.Long = `Copy an object with its data, attributes and omap. An existing object is replaced, but keeps attributes that the
+source does not have. The data passes through this command.
+
+With -r, copy all objects whose names begin with NAME, and replace that prefix by the destination's. A whole pool is
+copied with all its namespaces, unless a flag selects one. Each copy has one version of its source, but the whole is
+not a snapshot. After a failure or Ctrl-C, the finished copies stay and unfinished ones are removed.`
+	cmd.Example = "  zeph cp demo/cat.jpg backup               to backup/cat.jpg\n" +
+		"  zeph cp -r demo backup                    the whole pool\n" +
+		"  zeph cp -r demo/photos/ backup/2024/      photos/cat.jpg becomes 2024/cat.jpg"
+	cmd.Flags().BoolVarP(&recursive, "recursive", "r", false, "copy all objects whose names begin with NAME")
+	cmd.Flags().IntVar(&parallel, "parallel", 8, "`number` of objects at a time")
+	cmd.Flags().StringVar(&toNamespace, flagToNamespace, "", "copy into the namespace `NAME` (default that of the source)")
+	return cmd
+}
+
+// withPools connects to the cluster, and calls work with the pools of a copy. dest has the destination's namespace.
+func (o *objects) withPools(cmd *cobra.Command, dest *objects, from, to target, work func(ctx context.Context, src, dst client.Pool) error) error {
+	return withClient(o.a, cmd, func(ctx context.Context, c *client.Client) error {
+		src, err := o.pool(ctx, c, from.pool)
+		if err != nil {
+			return err
+		}
+		dst, err := dest.pool(ctx, c, to.pool)
+		if err != nil {
+			return err
+		}
+		return work(ctx, src, dst)
+	})
+}
+
+func (o *objects) copyOne(cmd *cobra.Command, dest *objects, from, to target) error {
+	if _, err := from.named(cmd); err != nil {
+		return cmdline.WithAdvice(err, "expected POOL/NAME, such as demo/cat.jpg; to copy a whole pool, add -r")
+	}
+	to, err := to.namedAfter(from.name).named(cmd)
+	if err != nil {
+		return err
+	}
+	return o.withPools(cmd, dest, from, to, func(ctx context.Context, src, dst client.Pool) error {
+		stat, err := src.Stat(ctx, from.name)
+		if err != nil {
+			return err
+		}
+		bar := startProgress(o.a, from.name, int64(stat.Size))
+		defer bar.end()
+		info, err := o.copyObject(ctx, src, from.name, dst, to.name, bar)
+		if err != nil {
+			return err
+		}
+		bar.end()
+		return printTransfer(o.a, to, "", info, bar)
+	})
+}
+
+// undoTimeout limits the removal of an unfinished copy.
+const undoTimeout = 10 * time.Second
+
+// copyObject copies one object. It removes a copy that has got only part of a large omap, which would pass for a whole one.
+func (o *objects) copyObject(ctx context.Context, src client.Pool, name string, dst client.Pool, toName string, bar *progress) (client.Info, error) {
+	info, err := src.Copy(ctx, name, dst, toName, client.PutOptions{Progress: bar.add})
+	if err == nil || info.Version == (client.Version{}) || src == dst && name == toName {
+		return info, err
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), undoTimeout)
+	defer cancel()
+	if left := dst.Remove(ctx, toName); left != nil && !errors.Is(left, client.ErrNotFound) {
+		bar.clear()
+		o.a.Warn("%s has only part of its omap or attributes, and cannot be removed: %v", target{dst.Name(), toName}.shown(), left)
+	}
+	return client.Info{}, err
+}
+
+// prefixAt returns the prefix that replaces that of the source. As with cp of directories, a/b to c/ gives c/b, and a/b/ to c gives c/.
+func prefixAt(from, to target) string {
+	switch {
+	case !from.wantsName():
+		return to.namedAfter(from.name).name
+	case !to.wantsName():
+		return to.name + "/"
+	}
+	return to.name
+}
+
+// treeCopy is one run of cp -r.
+type treeCopy struct {
+	o             *objects
+	from, to      target // their names are prefixes
+	src, dst      client.Pool
+	allNamespaces bool
+	fails         *failures
+
+	mu     sync.Mutex
+	result copyResult
+}
+
+// copyResult is the result of cp -r.
+type copyResult struct {
+	Source   string        `json:"source"`
+	Target   string        `json:"target"`
+	Objects  int           `json:"objects"` // number of objects that were copied
+	Bytes    uint64        `json:"bytes"`
+	Failed   int           `json:"failed"`
+	Failures []copyFailure `json:"failures,omitempty"` // the first maxFailures; stderr has all
+	Complete bool          `json:"complete"`           // every object was copied
+	Seconds  float64       `json:"seconds"`
+}
+
+type copyFailure struct {
+	Object    string `json:"object"`
+	Namespace string `json:"namespace,omitempty"`
+	Error     string `json:"error"`
+}
+
+const maxFailures = 100
+
+func (o *objects) copyAll(cmd *cobra.Command, dest *objects, from, to target, parallel int) error {
+	if from.pool == "" || to.pool == "" {
+		return cmdline.Usagef(cmd, "a pool is missing")
+	}
+	to.name = prefixAt(from, to)
+	return o.withPools(cmd, dest, from, to, func(ctx context.Context, src, dst client.Pool) error {
+		if src == dst && strings.HasPrefix(to.name, from.name) {
+			err := fmt.Errorf("cp: cannot copy %s into itself: the names of the copies would begin with %q, too", from.shown(), from.name)
+			return cmdline.WithAdvice(err, "choose another pool, prefix or --%s; a prefix that ends in a slash selects only that directory", flagToNamespace)
+		}
+		t := &treeCopy{o: o, from: from, to: to, src: src, dst: dst, fails: &failures{a: o.a, bar: startProgress(o.a, from.shown(), -1)}}
+		t.allNamespaces = from.name == "" && !cmd.Flags().Changed("namespace") && !cmd.Flags().Changed(flagToNamespace)
+		defer t.fails.bar.end()
+		return t.run(ctx, parallel)
+	})
+}
+
+// run copies the objects while it lists them, so its memory does not grow with their number.
+func (t *treeCopy) run(ctx context.Context, parallel int) error {
+	var listErr error
+	listed := 0
+	objects := func(yield func(client.Info) bool) {
+		for info, err := range t.src.List(ctx, client.ListOptions{Prefix: t.from.name, AllNamespaces: t.allNamespaces}) {
+			if err != nil {
+				listErr = errors.Join(listErr, err)
+			} else if listed++; !yield(info) {
+				return
+			}
+		}
+	}
+	stopped := forAllParallel(ctx, parallel, objects, t.copy)
+	t.fails.bar.end()
+	if stopped == nil {
+		stopped = listErr
+	}
+	switch {
+	case listed == 0 && t.allNamespaces && errors.Is(stopped, wire.NoAccess):
+		return cmdline.WithAdvice(stopped, "a whole pool is copied with all namespaces; to copy only the default one, add --namespace ''")
+	case listed == 0 && stopped != nil:
+		return stopped
+	case listed == 0 && t.from.name != "":
+		return noMatchError("cp", t.from)
+	}
+	if err := t.printResult(stopped == nil); err != nil {
+		return err
+	}
+	if failed := t.fails.end(); stopped == nil {
+		return failed
+	}
+	return stopped
+}
+
+// copy copies one listed object, and counts the outcome. It returns an error if the command must stop.
+func (t *treeCopy) copy(ctx context.Context, object client.Info) error {
+	info, err := t.copyListed(ctx, object)
+	if errors.Is(err, client.ErrNotFound) {
+		return nil // it was removed since it was listed
+	}
+	t.mu.Lock()
+	switch r := &t.result; {
+	case err == nil:
+		r.Objects++
+		r.Bytes += info.Size
+		t.fails.bar.label(fmt.Sprintf("%s: %s,", t.from.shown(), objectsText(r.Objects)))
+	case !errors.Is(err, context.Canceled):
+		if r.Failed++; r.Failed <= maxFailures {
+			r.Failures = append(r.Failures, copyFailure{object.Name, object.Namespace, err.Error()})
+		}
+	}
+	t.mu.Unlock()
+	return t.fails.add(err)
+}
+
+func (t *treeCopy) copyListed(ctx context.Context, object client.Info) (_ client.Info, err error) {
+	src, dst, toName := t.src, t.dst, t.to.name+strings.TrimPrefix(object.Name, t.from.name)
+	if t.allNamespaces {
+		if src, err = src.Namespace(object.Namespace); err != nil {
+			return client.Info{}, err
+		}
+		if dst, err = dst.Namespace(object.Namespace); err != nil {
+			return client.Info{}, err
+		}
+	}
+	if src == dst && strings.HasPrefix(toName, t.from.name) { // as when a/a/x of the prefix a/ would become a/x
+		return client.Info{}, fmt.Errorf("copy %s: its copy %s would be among the objects that are being copied",
+			target{t.from.pool, object.Name}.shown(), client.QuoteName(toName))
+	}
+	return t.o.copyObject(ctx, src, object.Name, dst, toName, t.fails.bar)
+}
+
+// printResult prints what was copied. finished is false if some objects were not even tried.
+func (t *treeCopy) printResult(finished bool) error {
+	r, took := &t.result, time.Since(t.fails.bar.begun)
+	r.Source, r.Target, r.Seconds, r.Complete = t.from.String(), t.to.String(), took.Seconds(), finished && r.Failed == 0
+	line := fmt.Sprintf("copied %s, %s in %s, %s", objectsText(r.Objects), render.Size(r.Bytes), render.Took(took), render.Rate(r.Bytes, took))
+	if r.Failed > 0 {
+		line += fmt.Sprintf("   failed: %s", render.Count(uint64(r.Failed)))
+	}
+	if !r.Complete {
+		line += "\nthe copy is incomplete; repeating the command is safe"
+	}
+	return t.o.a.PrintSummary(app.Summary{JSON: r, Line: line})
+}
