@@ -52,18 +52,12 @@ var cephOSDTree = &cephAnswer{json: func(ctx context.Context, q cephQuestion) (a
 
 // cephOSDsBelow lists the OSDs of a bucket.
 var cephOSDsBelow = &cephAnswer{plain: linesOf[int32], json: func(ctx context.Context, q cephQuestion) (any, error) {
-	t, err := clustercmd.AskOSDTree(ctx, q, nil)
+	t, err := clustercmd.AskSubtree(ctx, q, q.given["BUCKET"][0], nil)
 	if err != nil {
 		return nil, err
 	}
-	ids, top := []int32{}, slices.IndexFunc(t.Nodes, func(n status.TreeNode) bool { return n.Name == q.given["BUCKET"][0] })
-	if top < 0 {
-		return nil, cmdline.WithAdvice(fmt.Errorf("bucket %q does not exist", q.given["BUCKET"][0]), "list the buckets: zeph osd tree")
-	}
-	for _, n := range t.Nodes[top+1:] { // what is in a bucket comes after it, and is deeper
-		if n.Depth <= t.Nodes[top].Depth {
-			break
-		}
+	ids := []int32{}
+	for _, n := range t.Nodes {
 		if n.ID >= 0 {
 			ids = append(ids, n.ID)
 		}
@@ -97,7 +91,11 @@ func treeObject(n *status.TreeNode, types map[string]crush.TypeID) object {
 	return node
 }
 
-var cephOSDDF = &cephAnswer{json: answerFrom("osd df", func(d *status.OSDDF) any {
+var cephOSDDF = &cephAnswer{json: func(ctx context.Context, q cephQuestion) (any, error) {
+	d, err := clustercmd.AskOSDDF(ctx, q, strings.Join(q.given["FILTER"], ""))
+	if err != nil {
+		return nil, err
+	}
 	average := percent(d.All.UsedBytes, d.All.SizeBytes)
 	nodes := []object{}
 	least, most, squares := math.Inf(1), 0.0, 0.0
@@ -123,8 +121,8 @@ var cephOSDDF = &cephAnswer{json: answerFrom("osd df", func(d *status.OSDDF) any
 	return object{"nodes": nodes, "stray": []any{}, "summary": object{
 		"total_kb": d.All.SizeBytes >> 10, "total_kb_used": d.All.UsedBytes >> 10, "total_kb_avail": d.All.AvailBytes >> 10,
 		"average_utilization": average, "min_var": min(least, most), "max_var": most, "dev": math.Sqrt(squares / float64(max(len(nodes), 1))),
-	}}
-})}
+	}}, nil
+}}
 
 func percent(part, whole uint64) float64 {
 	if whole == 0 {
@@ -198,6 +196,9 @@ var cephDF = &cephAnswer{plain: dfText, json: func(ctx context.Context, q cephQu
 	classes := object{}
 	for class, sum := range byClass {
 		classes[class] = space(sum[0], sum[1], sum[2])
+	}
+	if d.Pools, err = onlyPool(q, d.Pools, func(p status.PoolUse) string { return p.Name }); err != nil {
+		return nil, err
 	}
 	pools := []object{}
 	for _, p := range d.Pools {

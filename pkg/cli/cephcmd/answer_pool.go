@@ -67,13 +67,32 @@ func poolObject(p *status.Pool) object {
 
 // cephPoolStats lists the pools. The cluster measures clients and recovery for all pools together, so each pool has empty rates, as
 // pools without load have in Ceph.
-var cephPoolStats = &cephAnswer{json: answerFrom("pool ls", func(l *status.Pools) any {
+var cephPoolStats = &cephAnswer{json: func(ctx context.Context, q cephQuestion) (any, error) {
+	l, err := app.Ask[status.Pools](ctx, q, "pool ls", nil)
+	if err == nil {
+		l.Pools, err = onlyPool(q, l.Pools, func(p status.Pool) string { return p.Name })
+	}
+	if err != nil {
+		return nil, err
+	}
 	pools := []object{}
 	for _, p := range l.Pools {
 		pools = append(pools, object{"pool_name": p.Name, "pool_id": p.ID, "recovery": object{}, "recovery_rate": object{}, "client_io_rate": object{}})
 	}
-	return pools
-})}
+	return pools, nil
+}}
+
+// onlyPool returns the pool that the command line names, or all pools if it names none.
+func onlyPool[T any](q cephQuestion, pools []T, nameOf func(T) string) ([]T, error) {
+	wanted := strings.Join(q.given["POOL"], "")
+	if wanted == "" {
+		return pools, nil
+	}
+	if pools = slices.DeleteFunc(pools, func(p T) bool { return nameOf(p) != wanted }); len(pools) == 0 {
+		return nil, cmdline.WithAdvice(fmt.Errorf("pool %q does not exist", wanted), "list the pools: zeph pool ls")
+	}
+	return pools, nil
+}
 
 // cephPoolGet has one property of a pool, or all. Its text has a line for each, such as "size: 3".
 var cephPoolGet = &cephAnswer{json: func(ctx context.Context, q cephQuestion) (any, error) {

@@ -1,6 +1,7 @@
 package cephcmd
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -15,6 +16,8 @@ type cephLine struct {
 	words  []string            // without flags
 	given  map[string][]string // by argument: its values; a flag without a value has none
 	odd    string              // a flag that is in no table
+
+	inherited map[string]bool // the arguments in given that come from the environment
 }
 
 // parseCeph separates the flags of a command line from its words.
@@ -52,14 +55,61 @@ func parseCeph(args []string, rados bool) (*cephLine, error) {
 			l.given[argument] = []string{}
 		} else if command := keyOf(cephWords, name); command != "" && !joined {
 			l.words = append(l.words, command)
+		} else if level, ok := strings.CutPrefix(name, "--watch-"); ok && !joined {
+			l.given["LEVEL"] = []string{level}
 		} else if l.odd == "" {
 			l.odd = word
 		}
 	}
-	if _, watches := l.given["WATCH"]; watches && len(l.words) == 0 {
+	if len(l.words) == 0 && (l.given["WATCH"] != nil || l.given["LEVEL"] != nil || l.given["CHANNEL"] != nil) {
 		l.words = []string{"-w"}
+		delete(l.given, "WATCH")
+	}
+	if size := l.given["OBJECT_SIZE"]; size != nil && (l.given["BLOCK"] == nil || slices.Equal(size, l.given["BLOCK"])) {
+		l.given["BLOCK"] = size
+		delete(l.given, "OBJECT_SIZE")
 	}
 	return l, nil
+}
+
+// inherit adds what Ceph's environment variables select, unless the line overrides it. The flags in CEPH_ARGS
+// override the other variables.
+func (l *cephLine) inherit(getenv func(string) string, rados bool) error {
+	env, err := parseCeph(strings.Fields(getenv("CEPH_ARGS")), rados)
+	if err != nil {
+		return cmdline.Usage(fmt.Errorf("CEPH_ARGS: %w", err))
+	}
+	if len(env.words) > 0 || env.odd != "" {
+		return cmdline.Usage(fmt.Errorf("CEPH_ARGS: %q is not supported: remove it from the variable", cmp.Or(env.odd, strings.Join(env.words, " "))))
+	}
+	for name, variable := range map[string]string{"CONF": "CEPH_CONF", "KEYRING": "CEPH_KEYRING"} {
+		if value := getenv(variable); value != "" && env.given[name] == nil {
+			env.given[name] = []string{value}
+		}
+	}
+	if l.given["ID"] != nil {
+		delete(env.given, "NAME")
+	}
+	if l.cluster() != "" {
+		delete(env.given, "CONF")
+	}
+	l.inherited = make(map[string]bool)
+	for name, values := range env.given {
+		if l.given[name] == nil {
+			l.given[name], l.inherited[name] = values, true
+		}
+	}
+	return nil
+}
+
+// cluster returns the cluster file that the line selects, or "". In Ceph, --cluster is a name, and -c overrides it.
+func (l *cephLine) cluster() string {
+	for _, name := range []string{"CONF", "CLUSTER"} {
+		if value := strings.Join(l.given[name], ""); value != "" && value != "ceph" { // the default name of Ceph's clusters
+			return value
+		}
+	}
+	return ""
 }
 
 // keyOf returns the key whose list contains a flag, or "".
@@ -90,10 +140,11 @@ func injected(args []string) []string {
 // argumentForms describes the arguments of cephCommands that not every word can be.
 var argumentForms = map[string]*regexp.Regexp{
 	"PG_NUM": digits, "PGP_NUM": digits, "SECONDS": digits, "LINES": digits, "EPOCH": digits, "COUNT": digits,
-	"PG":   regexp.MustCompile(`^\d+\.[0-9a-f]+$`),
-	"OSD":  regexp.MustCompile(`^(osd\.)?\d+$`),
-	"MON":  regexp.MustCompile(`^(mon\.)?[\w-]+$`),
-	"UUID": regexp.MustCompile(`^[0-9a-fA-F-]{36}$`),
+	"PG":    regexp.MustCompile(`^\d+\.[0-9a-f]+$`),
+	"OSD":   regexp.MustCompile(`^(osd\.)?\d+$`),
+	"MON":   regexp.MustCompile(`^(mon\.)?[\w-]+$`),
+	"LEVEL": regexp.MustCompile(`^(debug|info|sec|warn|error)$`),
+	"UUID":  regexp.MustCompile(`^[0-9a-fA-F-]{36}$`),
 }
 
 var digits = regexp.MustCompile(`^\d+$`)
@@ -127,6 +178,9 @@ func fits(pattern, words []string) (given map[string][]string, same []string, ok
 }
 
 func isForm(argument, word string) bool {
+	if argument == "SUBTREE" {
+		return !isForm("OSD", word)
+	}
 	form := argumentForms[argument]
 	return form == nil || form.MatchString(word)
 }

@@ -18,9 +18,13 @@ import (
 type translation struct {
 	args   []string
 	common []string // flags that select cluster, client and time limit; args contains them, too
+	watch  []string // the flag --watch, if it was given; args contains it, too
 	format string   // json, yaml, or "" for text
 	pretty bool     // JSON on several lines
 	out    string   // file for the output; "": stdout
+
+	dropped  []string // values of the line's words that args has no place for; the command's cephAnswer applies them
+	warnings []string // about flags without an effect, and other differences from Ceph
 }
 
 // cephRefused lists flags that Zeph refuses, by the argument that they set, with the reason.
@@ -36,6 +40,37 @@ var cephRefused = map[string]string{
 	"KEEP":        "this command leaves no objects",
 	"SIZE":        "this command has no size",
 	"OFFSET":      "this command has no offset",
+	"OBJECT_SIZE": "each operation is on a whole object, so -b and -O must be equal",
+	"USER":        "--setuser and --setgroup are not supported: run the command as that user",
+}
+
+// cephHints lists flags that only tune Ceph or its output, with a warning that says why they have no effect.
+var cephHints = map[string]string{
+	"AUTOSCALE": "--autoscale-mode has no effect: the number of PGs of a pool is fixed",
+	"BULK":      "--bulk has no effect: the number of PGs of a pool is fixed",
+	"RUN":       "--run-name has no effect: each benchmark creates its own objects",
+	"SHOW_TIME": "--show-time has no effect",
+	"VERBOSE":   "--verbose has no effect",
+	"NO_VERIFY": "--no-verify has no effect: reads always verify checksums",
+}
+
+// isImplied reports whether a flag asks for what a command does anyway, or only tunes how data is transferred. c may be nil.
+func (l *cephLine) isImplied(name string, c *cephCommand, verb string) bool {
+	switch name {
+	case "ALWAYS", "DEFAULT", "NAME", "ID", "KEYRING", "CONF", "CLUSTER", "TIMEOUT": // commonFlags has the latter
+		return true
+	case "ALL":
+		return l.given["DEFAULT"] != nil
+	case "AUTOSCALE":
+		return l.given[name][0] == "off"
+	case "FORCE_FULL":
+		return verb == "rm"
+	case "THREADS", "BLOCK", "OBJECT_SIZE":
+		return verb == "put" || verb == "get" || verb == "append"
+	case "POOL": // rados accepts one for all its commands
+		return l.inherited[name] || c != nil && slices.Contains(radosCommands, *c)
+	}
+	return false
 }
 
 // translate returns the command line of Zeph for a line that fits c. If c is nil, the words are Zeph's own, and only the flags are
@@ -64,12 +99,20 @@ func (tr *translator) translate(l *cephLine, c *cephCommand, given map[string][]
 	if c != nil && cephHarm[c.ceph] != "" && l.given["YES"] == nil && l.given["DRY-RUN"] == nil {
 		return nil, cmdline.WithAdvice(fmt.Errorf("%s: refused: %s", strings.Join(l.words, " "), cephHarm[c.ceph]), "to confirm, add --yes")
 	}
-	t := &translation{}
+	if pgp := given["PGP_NUM"]; pgp != nil && !slices.Equal(pgp, given["PG_NUM"]) {
+		return nil, refuse("pgp_num must equal pg_num")
+	}
+	t := &translation{common: l.commonFlags(), dropped: l.dropped(c, given, used)}
+	if c != nil && cephDiffers[c.ceph] != "" {
+		t.warnings = append(t.warnings, cephDiffers[c.ceph])
+	}
 	cmd, _, _ := tr.zeph.Root().Find(words)
 	for _, name := range slices.Sorted(maps.Keys(l.given)) {
 		value := strings.Join(l.given[name], "")
 		switch {
-		case slices.Contains(used, name):
+		case slices.Contains(used, name), l.isImplied(name, c, cmd.Name()):
+		case cephHints[name] != "":
+			t.warnings = append(t.warnings, cephHints[name])
 		case cephRefused[name] != "":
 			return nil, refuse("%s", cephRefused[name])
 		case name == "FORMAT":
@@ -88,12 +131,15 @@ func (tr *translator) translate(l *cephLine, c *cephCommand, given map[string][]
 			}
 		case name == "YES" || name == "FORCE" || name == "WATCH" || name == "DRY-RUN":
 			if flag := strings.ToLower(name); cmd.Flags().Lookup(flag) != nil {
+				if name == "WATCH" {
+					t.watch = []string{strings.TrimSuffix("--watch="+value, "=")}
+				}
 				flags = append(flags, strings.TrimSuffix("--"+flag+"="+value, "="))
 			} else if name != "YES" {
 				return nil, refuse("unknown flag: --%s", flag)
 			}
-		default:
-			t.common = append(t.common, commonFlag(name, value)...)
+		case c != nil || accepts(tr.zeph.Root(), words): // otherwise Zeph's error about the words is more helpful
+			return nil, refuse("%s does not apply to this command", flagOf(name))
 		}
 	}
 	flags = append(flags, t.common...)
@@ -104,26 +150,45 @@ func (tr *translator) translate(l *cephLine, c *cephCommand, given map[string][]
 	return t, nil
 }
 
-// commonFlag returns the flag of Zeph that selects the cluster, the client or the time limit, for an argument of cephFlags.
-func commonFlag(name, value string) []string {
-	switch name {
-	case "NAME":
-		return []string{"--name", value}
-	case "ID":
-		return []string{"--name", "client." + value}
-	case "KEYRING":
-		return []string{"--keyring", value}
-	case "CONF":
-		if value != "ceph" { // the name that Ceph's clusters have by default
-			return []string{"--cluster", value}
-		}
-	case "TIMEOUT":
-		if digits.MatchString(value) {
-			value += "s"
-		}
-		return []string{"--timeout", value}
+// flagOf returns the long form of the flag that sets an argument.
+func flagOf(argument string) string {
+	flags := slices.Concat([]string{"--watch-LEVEL"}, cephFlags[argument], cephSwitches[argument]) // only LEVEL is in neither table
+	return flags[len(flags)-1]
+}
+
+// dropped returns the values of a line's arguments that the command of Zeph does not get.
+func (l *cephLine) dropped(c *cephCommand, given map[string][]string, used []string) (values []string) {
+	if c == nil {
+		return nil
 	}
-	return nil
+	names := argument.FindAllString(c.ceph, -1)
+	if c.answer == cephDF { // rados df -p POOL
+		names = append(names, "POOL")
+	}
+	for _, name := range names {
+		if name != "PGP_NUM" && !slices.Contains(used, name) {
+			values = append(values, given[name]...)
+		}
+	}
+	return values
+}
+
+// commonFlags returns the flags of Zeph that select the cluster, the client and the time limit.
+func (l *cephLine) commonFlags() (flags []string) {
+	value := func(name string) string { return strings.Join(l.given[name], "") }
+	name, timeout := value("NAME"), value("TIMEOUT")
+	if name == "" && value("ID") != "" {
+		name = "client." + value("ID")
+	}
+	if digits.MatchString(timeout) {
+		timeout += "s"
+	}
+	for _, f := range [][]string{{"--cluster", l.cluster()}, {"--name", name}, {"--keyring", value("KEYRING")}, {"--timeout", timeout}} {
+		if f[1] != "" {
+			flags = append(flags, f...)
+		}
+	}
+	return flags
 }
 
 // argument matches an argument in cephCommand.zeph, with its value for the case that it is missing.

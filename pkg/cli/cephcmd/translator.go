@@ -5,12 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/localfile"
 	"zeph/pkg/cli/render"
 )
@@ -71,7 +73,7 @@ func (tr *translator) foreignCommand(program, short string, table []cephCommand,
 }
 
 // shortForm leaves out of a line of Zeph what a reader can guess.
-var shortForm = strings.NewReplacer(" --namespace NAMESPACE", "", "=4M", "", "=-", "")
+var shortForm = strings.NewReplacer(" --namespace NAMESPACE", "", " --to-namespace TARGET_NS", "", " --show-shadow SHADOW", "", "=4M", "", "=-", "")
 
 // cephHelp lists the lines of a table that have another name in Zeph.
 func cephHelp(table []cephCommand) string {
@@ -113,6 +115,9 @@ func (tr *translator) runCeph(ctx context.Context, args []string, rados bool) er
 	if err != nil {
 		return err
 	}
+	if err := l.inherit(os.Getenv, rados); err != nil {
+		return err
+	}
 	table := cephCommands
 	if rados {
 		table = radosCommands
@@ -122,7 +127,11 @@ func (tr *translator) runCeph(ctx context.Context, args []string, rados bool) er
 	case err != nil:
 		return err
 	case c == nil && l.odd != "":
-		return tr.zeph.Execute(ctx, args)
+		env := &cephLine{given: make(map[string][]string)}
+		for name := range l.inherited {
+			env.given[name] = l.given[name]
+		}
+		return tr.zeph.Execute(ctx, append(env.commonFlags(), args...))
 	}
 	l.strict = true
 	t, err := tr.translate(l, c, given)
@@ -135,14 +144,23 @@ func (tr *translator) runCeph(ctx context.Context, args []string, rados bool) er
 	if c != nil && c.answer.fits(t.format) && (len(given["OUT"]) == 0 || t.out != "") { // else the command itself writes the file
 		return tr.runTranslation(ctx, t, answerCommand(tr.app, c.answer, given, t))
 	}
+	if dropped := quotedLine(t.dropped); dropped != "" && t.format != "" { // a program would take the whole for the part
+		err := fmt.Errorf("%s: the output cannot be limited to %s", strings.Join(l.words, " "), dropped)
+		return cmdline.WithAdvice(cmdline.Usage(err), "for all of it: zeph %s", quotedLine(t.args))
+	} else if dropped != "" {
+		t.warnings = append(t.warnings, "the output is not limited to "+dropped)
+	}
 	return tr.runTranslation(ctx, t, nil)
 }
 
 // runTranslation runs a translation, with its output in a file if the line says so. If answer is not nil, it is run instead.
 func (tr *translator) runTranslation(ctx context.Context, t *translation, answer *cobra.Command) error {
+	for _, warning := range t.warnings {
+		tr.app.Warn("%s", warning)
+	}
 	args, more := t.args, []*cobra.Command(nil)
 	if answer != nil {
-		args, more = append([]string{answer.Use}, t.common...), append(more, answer)
+		args, more = slices.Concat([]string{answer.Use}, t.common, t.watch), append(more, app.AddWatch(answer))
 	}
 	if t.out == "" || t.out == "-" {
 		return tr.zeph.Execute(ctx, args, more...)

@@ -6,6 +6,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"math"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -19,33 +21,70 @@ import (
 func logCommand(a *app.App) *cobra.Command {
 	var last uint
 	var follow bool
+	var only logFilter
 	cmd := cmdline.Verb("log", "Print the cluster log: what happened, when, and what caused it", cmdline.ExactArgs(), func(cmd *cobra.Command, _ []string) error {
+		if err := only.check(); err != nil {
+			return cmdline.Usagef(cmd, "%w", err)
+		}
 		if follow {
-			return followLog(a, cmd, last)
+			return followLog(a, cmd, last, only)
+		}
+		if only != (logFilter{}) {
+			return a.PrintFromCluster(cmd, func(ctx context.Context, c app.Commander) (render.Result, error) {
+				all, err := app.Ask[status.LogLines](ctx, c, "log", app.Arguments{"last": fmt.Sprint(math.MaxInt32)})
+				if err != nil {
+					return nil, err
+				}
+				all.Lines = slices.DeleteFunc(all.Lines, only.hides)
+				all.Lines = all.Lines[len(all.Lines)-int(min(last, uint(len(all.Lines)))):]
+				return filteredAnswer(all, showLog)
+			})
 		}
 		return app.RunQuery(a, "log", func([]string) (app.Arguments, error) { return app.Arguments{"last": fmt.Sprint(last)}, nil }, showLog)(cmd, nil)
 	})
 	cmd.Flags().UintVar(&last, "last", 20, "`number` of lines, from the end")
 	cmd.Flags().BoolVarP(&follow, "follow", "f", false, "continue with new lines until interrupted")
+	cmd.Flags().StringVar(&only.level, "level", "", "only lines of at least this `LEVEL`: info, warn, error")
+	cmd.Flags().StringVar(&only.channel, "channel", "", "only lines of this `CHANNEL`: cluster, audit")
 	return cmd
+}
+
+// logFilter selects lines of the log. The zero value selects all.
+type logFilter struct{ level, channel string }
+
+// logLevels are Ceph's levels, in ascending order. The monitors log at info, warn and error.
+var logLevels = []string{"debug", "info", "sec", "warn", "error"}
+
+func (f logFilter) check() error {
+	if f.level != "" && !slices.Contains(logLevels, f.level) {
+		return fmt.Errorf("level %q: expected info, warn or error", f.level)
+	}
+	if !slices.Contains([]string{"", "*", "cluster", "audit"}, f.channel) {
+		return fmt.Errorf("channel %q: expected cluster or audit", f.channel)
+	}
+	return nil
+}
+
+func (f logFilter) hides(l status.LogLine) bool {
+	return slices.Index(logLevels, l.Level) < slices.Index(logLevels, f.level) || f.channel != "" && f.channel != "*" && f.channel != l.Channel
 }
 
 // logPause is the interval at which --follow asks for new lines.
 const logPause = 500 * time.Millisecond
 
 // followLog prints new lines as they appear. In JSON it prints one object for each line.
-func followLog(a *app.App, cmd *cobra.Command, last uint) error {
+func followLog(a *app.App, cmd *cobra.Command, last uint, only logFilter) error {
 	ctx := cmd.Context()
 	c, err := a.Dial(ctx)
 	if err != nil {
 		return err
 	}
 	defer c.Close()
-	return printLog(ctx, a, c, app.Arguments{"last": fmt.Sprint(last)})
+	return printLog(ctx, a, c, app.Arguments{"last": fmt.Sprint(last)}, only)
 }
 
 // printLog prints the lines of the log that the arguments ask for, and then new ones until ctx ends.
-func printLog(ctx context.Context, a *app.App, c app.Commander, asked app.Arguments) error {
+func printLog(ctx context.Context, a *app.App, c app.Commander, asked app.Arguments, only logFilter) error {
 	for {
 		lines, err := logLines(ctx, a, c, asked)
 		if ctx.Err() != nil {
@@ -55,10 +94,13 @@ func printLog(ctx context.Context, a *app.App, c app.Commander, asked app.Argume
 			fmt.Fprintf(a.Stderr, "zeph: %v\n", err) // continue: the cluster may elect a leader soon
 		}
 		for _, l := range lines {
+			asked = app.Arguments{"after": fmt.Sprint(l.Seq)}
+			if only.hides(l) {
+				continue
+			}
 			if err := printLine(a, &logOne{l}); err != nil {
 				return err
 			}
-			asked = app.Arguments{"after": fmt.Sprint(l.Seq)}
 		}
 		select {
 		case <-ctx.Done():
@@ -128,5 +170,5 @@ func PrintNewLog(ctx context.Context, a *app.App) error {
 	if len(old) > 0 {
 		asked = app.Arguments{"after": fmt.Sprint(old[0].Seq)}
 	}
-	return printLog(ctx, a, c, asked)
+	return printLog(ctx, a, c, asked, logFilter{})
 }

@@ -17,7 +17,7 @@ import (
 func osdCommand(a *app.App) *cobra.Command {
 	return cmdline.Group("osd", "Show, change and remove OSDs",
 		osdTreeCommand(a),
-		app.AddWatch(cmdline.Verb("df", "Show how full each OSD is", cmdline.ExactArgs(), app.RunQuery(a, "osd df", nil, showOSDDF))),
+		osdDFCommand(a),
 		app.AddWatch(cmdline.Verb("ls", "List the OSDs", cmdline.ExactArgs(), app.RunQuery(a, "osd ls", nil, showOSDList))),
 		osdStatsCommand(a),
 		osdOpsCommand(a),

@@ -1,6 +1,7 @@
 package clustercmd
 
 import (
+	"bufio"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -19,28 +20,70 @@ var osdStates = []string{"up", "down", "in", "out", "destroyed"}
 
 func osdTreeCommand(a *app.App) *cobra.Command {
 	var states []string
+	var from string
 	cmd := cmdline.Verb("tree", "Show the hierarchy with the state of its OSDs", cmdline.ExactArgs(), func(cmd *cobra.Command, _ []string) error {
 		return a.PrintFromCluster(cmd, func(ctx context.Context, c app.Commander) (render.Result, error) {
-			if len(states) == 0 {
+			if len(states) == 0 && from == "" {
 				raw, _, err := c.MonCommand(ctx, "osd tree", nil)
 				if err != nil {
 					return nil, err
 				}
 				return app.NewAnswer(raw, showOSDTree, new(status.OSDTree))
 			}
-			t, err := AskOSDTree(ctx, c, states)
+			t, err := AskSubtree(ctx, c, from, states)
 			if err != nil {
 				return nil, err
 			}
-			raw, err := json.Marshal(t)
-			if err != nil {
-				return nil, err
-			}
-			return app.NewAnswer(raw, showOSDTree, t)
+			return filteredAnswer(t, showOSDTree)
 		})
 	})
 	cmd.Flags().StringSliceVar(&states, "state", nil, "show only OSDs in all of these `STATES`: up, down, in, out, destroyed")
+	cmd.Flags().StringVar(&from, "from", "", "show only this `BUCKET` and what is below it")
 	return app.AddWatch(cmd)
+}
+
+// filteredAnswer returns an answer of the cluster from which the client has removed something.
+func filteredAnswer[T any](value *T, show func(*bufio.Writer, *T)) (render.Result, error) {
+	raw, err := json.Marshal(value)
+	return app.Answer{Raw: raw, Show: func(w *bufio.Writer) { show(w, value) }}, err
+}
+
+// subtree returns the part of the hierarchy that starts at a bucket or an OSD, and false if there is no such item.
+func subtree(t *status.OSDTree, name string) ([]status.TreeNode, bool) {
+	top := slices.IndexFunc(t.Nodes, func(n status.TreeNode) bool { return n.Name == name })
+	if top < 0 {
+		return nil, false
+	}
+	end := top + 1
+	for end < len(t.Nodes) && t.Nodes[end].Depth > t.Nodes[top].Depth { // the items of a bucket follow it, and are deeper
+		end++
+	}
+	return t.Nodes[top:end], true
+}
+
+// AskSubtree returns a bucket and what is below it, or for "" the whole hierarchy. States select OSDs as in AskOSDTree.
+func AskSubtree(ctx context.Context, c app.Commander, bucket string, states []string) (*status.OSDTree, error) {
+	if bucket == "" {
+		return AskOSDTree(ctx, c, states)
+	}
+	t, err := AskOSDTree(ctx, c, nil)
+	if err != nil {
+		return nil, err
+	}
+	if _, ok := subtree(t, bucket); !ok {
+		return nil, cmdline.WithAdvice(fmt.Errorf("bucket %q does not exist", bucket), "list the buckets: zeph osd tree")
+	}
+	if len(states) > 0 {
+		if t, err = AskOSDTree(ctx, c, states); err != nil {
+			return nil, err
+		}
+	}
+	nodes, _ := subtree(t, bucket) // it is missing if none of its OSDs has the states
+	t.Nodes, t.Stray = append([]status.TreeNode{}, nodes...), t.Stray[:0]
+	for i := len(t.Nodes) - 1; i >= 0; i-- {
+		t.Nodes[i].Depth -= t.Nodes[0].Depth
+	}
+	return t, nil
 }
 
 // AskOSDTree returns the hierarchy. With states, it has only OSDs in all of these, and the buckets above them.

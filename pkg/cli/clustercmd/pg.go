@@ -2,7 +2,10 @@ package clustercmd
 
 import (
 	"bufio"
+	"cmp"
 	"context"
+	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -12,6 +15,7 @@ import (
 	"zeph/pkg/cli/render"
 	"zeph/pkg/client"
 	"zeph/pkg/osdmap"
+	"zeph/pkg/status"
 )
 
 func pgCommand(a *app.App) *cobra.Command {
@@ -28,22 +32,63 @@ func pgCommand(a *app.App) *cobra.Command {
 	)
 }
 
-func pgListCommand(a *app.App) *cobra.Command {
-	var pool, osd, state string
-	cmd := cmdline.Verb("ls", "List PGs", cmdline.ExactArgs(), func(cmd *cobra.Command, _ []string) error {
-		asked := app.Arguments{"pool": pool, "state": state}
-		if osd != "" {
-			id, err := cmdline.OSDNumber(osd)
-			if err != nil {
-				return cmdline.Usagef(cmd, "--osd: %w", err)
-			}
-			asked["osd"] = id
+// pgStates are the words in the states of PGs, including those that only Ceph has and scripts ask for.
+const pgStates = "active activating backfill_toofull backfill_unfound backfill_wait backfilling clean creating deep degraded down " +
+	"failed_repair forced_backfill forced_recovery incomplete inconsistent laggy peered peering premerge recovering recovery_toofull " +
+	"recovery_unfound recovery_wait remapped repair scrubbing snaptrim_error snaptrim_wait stale undersized unknown"
+
+const inactiveStates = "peer,activating,down,incomplete,unknown"
+
+// pgStateGroups are Ceph's names for several states.
+var pgStateGroups = map[string]string{
+	"inactive": inactiveStates,
+	"unclean":  inactiveStates + ",undersized,degraded,remapped,recover,backfill",
+}
+
+// expandStates checks the value of --state, because an unknown state would select no PG and look like good news.
+func expandStates(list string) (string, error) {
+	states := strings.Split(list, ",")
+	for i, state := range states {
+		state = strings.TrimSpace(state)
+		if group := pgStateGroups[state]; group != "" {
+			states[i] = group
+		} else if slices.ContainsFunc(strings.Split(state, "+"), func(word string) bool { return !strings.Contains(pgStates, word) }) {
+			return "", fmt.Errorf("state %q: expected one such as active, degraded, down, inactive or unclean", state)
 		}
-		return app.RunQuery(a, "pg ls", func([]string) (app.Arguments, error) { return asked, nil }, showPGs)(cmd, nil)
+	}
+	return strings.Join(states, ","), nil
+}
+
+func pgListCommand(a *app.App) *cobra.Command {
+	var pool, osd, primary, state string
+	cmd := cmdline.Verb("ls", "List PGs", cmdline.ExactArgs(), func(cmd *cobra.Command, _ []string) error {
+		states, err := expandStates(state)
+		if err != nil {
+			return cmdline.Usagef(cmd, "%w", err)
+		}
+		asked := app.Arguments{"pool": pool, "state": states}
+		if name := cmp.Or(osd, primary); name != "" {
+			if asked["osd"], err = cmdline.OSDNumber(name); err != nil {
+				return cmdline.Usagef(cmd, "%w", err)
+			}
+		}
+		if primary == "" {
+			return app.RunQuery(a, "pg ls", func([]string) (app.Arguments, error) { return asked, nil }, showPGs)(cmd, nil)
+		}
+		return a.PrintFromCluster(cmd, func(ctx context.Context, c app.Commander) (render.Result, error) {
+			l, err := app.Ask[status.PGList](ctx, c, "pg ls", asked)
+			if err != nil {
+				return nil, err
+			}
+			l.PGs = slices.DeleteFunc(l.PGs, func(p status.PG) bool { return fmt.Sprint(int32(p.Primary)) != asked["osd"] })
+			return filteredAnswer(l, showPGs)
+		})
 	})
+	cmd.Flags().StringVar(&primary, "primary", "", "only PGs whose primary is this `OSD`")
 	cmd.Flags().StringVar(&pool, "pool", "", "only PGs of this `POOL`")
 	cmd.Flags().StringVar(&osd, "osd", "", "only PGs that this `OSD` has or should have")
 	cmd.Flags().StringVar(&state, "state", "", "only PGs with one of these `STATES`, such as peering,down")
+	cmd.MarkFlagsMutuallyExclusive("osd", "primary")
 	_ = cmd.RegisterFlagCompletionFunc("pool", a.CompletePools)
 	_ = cmd.RegisterFlagCompletionFunc("osd", a.CompleteOSDs)
 	return app.AddWatch(cmd)
