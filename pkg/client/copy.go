@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"slices"
+	"time"
 
 	"zeph/pkg/store"
 )
@@ -81,11 +82,17 @@ func (p Pool) copyOnce(ctx context.Context, name string, to Pool, toName string,
 	} else if n := max(0, maxSets-len(attrs)); len(opt.omap.rows) > n {
 		opt.omap = &omapPage{rows: opt.omap.rows[:n], more: true}
 	}
+	putCtx := ctx
+	if len(later) > 0 || opt.omap != nil && opt.omap.more { // the caller must learn whether an incomplete copy exists
+		var cancel context.CancelFunc
+		putCtx, cancel = withGrace(ctx)
+		defer cancel()
+	}
 	var info Info
 	if small := h.manifest == nil && h.size <= first; small && (h.sum == "" || h.sum == sumOf(a.parts[1])) {
-		info, err = to.Put(ctx, toName, bytes.NewReader(a.parts[1]), opt)
+		info, err = to.Put(putCtx, toName, bytes.NewReader(a.parts[1]), opt)
 	} else {
-		info, err = p.copyBytes(ctx, name, h.version, to, toName, opt)
+		info, err = p.copyBytes(ctx, putCtx, name, h.version, to, toName, opt)
 	}
 	for _, w := range later {
 		if err == nil {
@@ -98,8 +105,18 @@ func (p Pool) copyOnce(ctx context.Context, name string, to Pool, toName string,
 	return info, err
 }
 
+// cancelGrace is how long a write in flight may wait for its reply after the caller has canceled.
+const cancelGrace = 5 * time.Second
+
+// withGrace returns a context that is canceled cancelGrace after ctx.
+func withGrace(ctx context.Context) (context.Context, context.CancelFunc) {
+	graceful, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	stop := context.AfterFunc(ctx, func() { time.AfterFunc(cancelGrace, cancel) })
+	return graceful, func() { stop(); cancel() }
+}
+
 // copyBytes copies an object that has version v. If the object has another version, it returns ErrChanged.
-func (p Pool) copyBytes(ctx context.Context, name string, v Version, to Pool, toName string, opt PutOptions) (Info, error) {
+func (p Pool) copyBytes(ctx, putCtx context.Context, name string, v Version, to Pool, toName string, opt PutOptions) (Info, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	r, w := io.Pipe()
 	ended := make(chan struct{})
@@ -111,7 +128,7 @@ func (p Pool) copyBytes(ctx context.Context, name string, v Version, to Pool, to
 		}
 		w.CloseWithError(err)
 	}()
-	info, err := to.Put(ctx, toName, r, opt)
+	info, err := to.Put(putCtx, toName, r, opt)
 	cancel()
 	r.Close()
 	<-ended
