@@ -247,7 +247,8 @@ var cephHarm = map[string]string{
 
 // cephDiffers lists lines that run, but do something other than in Ceph. The difference is printed as a warning.
 var cephDiffers = map[string]string{
-	"tell|daemon DAEMON config set SETTING VALUE": "the setting is stored by the monitors, so unlike in Ceph it outlasts a restart; to undo it: zeph config rm",
+	"tell|daemon DAEMON config set SETTING VALUE":                  "the setting is stored by the monitors, so unlike in Ceph it outlasts a restart; to undo it: zeph config rm",
+	"tell|daemon MON mon_status|quorum_status|status|sessions|ops": "this is the leader's view of all monitors",
 }
 
 // cephFlags lists flags of ceph and rados that have a value, by the argument that they set.

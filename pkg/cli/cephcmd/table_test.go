@@ -18,7 +18,7 @@ func sample(pattern string, full bool) []string {
 		"PG": "1.0", "OSD": "osd.0", "MON": "a", "UUID": "0b2ad5f0-9a3e-4d0c-8a55-1e0f6d5d6c10", "FLAG": "noout", "KEY": "size", "VALUE": "2",
 		"PG_NUM": "8", "PGP_NUM": "8", "SECONDS": "1", "LINES": "3", "EPOCH": "1", "COUNT": "1000", "BYTES": "1G", "ITEM": "osd.0", "WEIGHT": "1",
 		"PLACE": "host=host0", "ENTITY": "client.app", "DAEMON": "osd.0", "SETTING": "osd_max_backfills", "POOL": "demo", "AGAIN": "demo", "STATE": "down",
-		"RULE": "replicated_rule", "ROOT": "default", "TYPE": "host", "CLASS": "ssd", "PART": "all", "CAPS": "mon", "FILE": "-",
+		"RULE": "replicated_rule", "ROOT": "default", "TYPE": "host", "CLASS": "ssd", "LEVEL": "warn", "CAPS": "mon", "FILE": "-",
 	}
 	var words []string
 	for part := range strings.FieldsSeq(pattern) {

@@ -158,7 +158,7 @@ func flagOf(argument string) string {
 
 // dropped returns the values of a line's arguments that the command of Zeph does not get.
 func (l *cephLine) dropped(c *cephCommand, given map[string][]string, used []string) (values []string) {
-	if c == nil {
+	if c == nil || cephDiffers[c.ceph] != "" { // that warning says it better
 		return nil
 	}
 	names := argument.FindAllString(c.ceph, -1)
@@ -166,7 +166,7 @@ func (l *cephLine) dropped(c *cephCommand, given map[string][]string, used []str
 		names = append(names, "POOL")
 	}
 	for _, name := range names {
-		if name != "PGP_NUM" && !slices.Contains(used, name) {
+		if name != "PGP_NUM" && !slices.Contains(used, name) && !slices.Equal(given[name], []string{"all"}) {
 			values = append(values, given[name]...)
 		}
 	}
