@@ -14,6 +14,7 @@ package              kind  ours, without pkg/                                lib
 
 pkg/units            core  -                                                 -
 pkg/mapfile          pure  -                                                 -
+internal/yamlfile    core  mapfile                                           yaml
 pkg/crush            pure  mapfile                                           xxhash,cbor
 pkg/osdmap           pure  crush                                             cbor
 pkg/placement        pure  osdmap                                            -
@@ -36,7 +37,7 @@ pkg/mon              core  mapsync,mon/query                                 cbo
 pkg/objecter         core  core,mapsync,placement                            -
 pkg/osd              core  core,mapsync,pg,units                             -
 pkg/history          core  -                                                 porcupine
-pkg/scenario         core  status,units                                      yaml
+pkg/scenario         core  status,units,internal/yamlfile                    yaml
 pkg/sim              core  core,mon,osd,objecter,store/mem,history,scenario,view  -
 
 internal/script      io    -                                                 -
@@ -59,7 +60,7 @@ pkg/boltmeta         io    blockio                                           bbo
 pkg/store/journal    io    blockio,durable                                   xxhash
 pkg/consensus        io    core,messenger,boltmeta,durable                   raft,hclog,bbolt
 pkg/store/disk       io    store,store/journal,boltmeta,durable              bbolt,xxhash,btree
-pkg/world            io    core,messenger,store,durable                      yaml
+pkg/world            io    core,messenger,store,durable,internal/yamlfile    yaml
 pkg/lab/running      io    durable                                           -
 pkg/client           io    objecter,world,status,messenger/zmq,lab/running   xxhash
 pkg/trace            io    client,view                                       -

@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"log/slog"
+	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -152,6 +153,27 @@ func (c *Common) Endpoints(names []string, otherwise func(name string) string) m
 		listen[name] = c.reusable(listen[name])
 	}
 	return listen
+}
+
+// TryListen checks that the daemon could listen at endpoints, so that it need not create its data to find out. It
+// skips empty endpoints and inherited sockets.
+func (c *Common) TryListen(endpoints map[string]string) error {
+	transport, err := c.Transport()
+	if err != nil {
+		return err
+	}
+	var errs []error
+	for _, name := range slices.Sorted(maps.Keys(endpoints)) {
+		if at := endpoints[name]; at != "" && !strings.HasPrefix(at, Inherited) {
+			l, err := transport.Listen(at, messenger.Router)
+			if err != nil {
+				errs = append(errs, fmt.Errorf("listen for %s on %s: %w", name, at, err))
+				continue
+			}
+			defer l.Close() // only at the end, so that two names with one port are noticed
+		}
+	}
+	return errors.Join(errs...)
 }
 
 // ReadCluster reads the cluster file.

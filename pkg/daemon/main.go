@@ -52,6 +52,7 @@ func execute(ctx context.Context, root *cobra.Command, args []string, stdout, st
 	root.Args = cobra.ArbitraryArgs // so that unknown commands reach OneOf, which lists the known ones
 	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return Usage(err) })
 	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
+		warnOfVariables(cmd, os.Environ())
 		return Usage(applySettings(cmd.Flags(), os.LookupEnv))
 	}
 	ctx, cancel := withShutdown(ctx)

@@ -3,16 +3,11 @@ package daemon
 import (
 	"errors"
 	"fmt"
-	"maps"
-	"os"
-	"slices"
+	"regexp"
 	"strings"
 
-	"github.com/goccy/go-yaml"
-	"github.com/goccy/go-yaml/ast"
+	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
-
-	"zeph/pkg/world"
 )
 
 // applySettings sets the flags that are missing on the command line, from the environment and the
@@ -86,47 +81,29 @@ func fill(flags *pflag.FlagSet, origin string, find func(name string) ([]string,
 	return errs
 }
 
-// fromFile sets flags from a YAML file. The keys are the names of the flags.
-func fromFile(flags *pflag.FlagSet, path string) []error {
-	text, err := os.ReadFile(path)
-	if err != nil {
-		return []error{fmt.Errorf("--config: %w", err)}
+// sharedVariables match the variables that are not flags of every daemon, but belong in an environment that all share.
+var sharedVariables = regexp.MustCompile(`^ZEPH_(S3_.*|TEST_.*|KEYRING|WIRE_LOG|AUTH|(PUBLIC|CLUSTER)_(NETWORK|ADDR))$`)
+
+// warnOfVariables logs the ZEPH_ variables that no command of this binary reads. They are probably misspelled, but not
+// an error, because an environment is shared with other software.
+func warnOfVariables(cmd *cobra.Command, environ []string) {
+	format := cmd.Flags().Lookup("log-format")
+	if format == nil {
+		return
 	}
-	var file map[string]settingValues
-	if err := yaml.Unmarshal(text, &file); err != nil {
-		return []error{fmt.Errorf("%s: %s", path, yaml.FormatError(err, false, false))}
+	known := make(map[string]bool)
+	for _, c := range cmd.Root().Commands() {
+		c.Flags().VisitAll(func(f *pflag.Flag) { known[Variable(f.Name)] = true })
 	}
-	var errs []error
-	for _, name := range slices.Sorted(maps.Keys(file)) {
-		if flags.Lookup(name) == nil {
-			errs = append(errs, fmt.Errorf("%s: unknown setting %q", path, name))
+	cmd.Flags().VisitAll(func(f *pflag.Flag) { known[Variable(f.Name)] = true })
+	var unknown []string
+	for _, pair := range environ {
+		if name, _, _ := strings.Cut(pair, "="); strings.HasPrefix(name, "ZEPH_") && !known[name] && !sharedVariables.MatchString(name) {
+			unknown = append(unknown, name)
 		}
 	}
-	return append(errs, fill(flags, path, func(name string) ([]string, bool) {
-		v, ok := file[name]
-		return v, ok && v != nil
-	})...)
-}
-
-// settingValues are the values of a setting in a file: the items of a list, or a single value. They
-// are kept as they are written, so a name such as 007 does not become a number. Nil: the setting
-// has no value.
-type settingValues []string
-
-// UnmarshalYAML reads the values.
-func (w *settingValues) UnmarshalYAML(n ast.Node) error {
-	switch n := n.(type) {
-	case *ast.NullNode:
-		*w = nil
-	case *ast.SequenceNode:
-		*w = settingValues{}
-		for _, v := range n.Values {
-			*w = append(*w, world.ScalarText(v))
-		}
-	case ast.ScalarNode, *ast.LiteralNode, *ast.TagNode, *ast.AnchorNode:
-		*w = settingValues{world.ScalarText(n)}
-	default:
-		return fmt.Errorf("expected a text, a number or a list, not a %s", strings.ToLower(n.Type().String()))
+	if len(unknown) > 0 {
+		log := (&Common{LogFormat: format.Value.String()}).Logger(cmd.ErrOrStderr())
+		log.Warn("these environment variables are not settings of "+cmd.Root().Name()+", and have no effect", "variables", strings.Join(unknown, " "))
 	}
-	return nil
 }

@@ -34,6 +34,9 @@ func runCommand() *cobra.Command {
 				return err
 			}
 			if _, err := os.Stat(filepath.Join(s.Data, identityName)); first && errors.Is(err, fs.ErrNotExist) {
+				if err := s.TryListen(s.Endpoints(listenerNames, func(string) string { return "" })); err != nil {
+					return err
+				}
 				if _, err := s.mkfs(false, consensus.MakeUnverified); err != nil {
 					return err
 				}

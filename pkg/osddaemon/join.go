@@ -29,6 +29,9 @@ func (s *settings) join(ctx context.Context, stderr io.Writer) error {
 	case !s.make:
 		return fmt.Errorf("%w: zeph-osd mkfs creates one, and so does run --mkfs", err)
 	}
+	if err := s.preflight(ctx); err != nil {
+		return err
+	}
 	if err := s.chooseID(ctx, stderr); err != nil {
 		return err
 	}
@@ -54,6 +57,9 @@ func (s *settings) chooseID(ctx context.Context, stderr io.Writer) error {
 		return fmt.Errorf("ask the monitors for an id: %w", err)
 	}
 	defer c.Close()
+	if err := s.checkWithCluster(ctx, c); err != nil {
+		return err
+	}
 	answer, err := c.MonCommand(ctx, "osd new", nil)
 	if err != nil {
 		return fmt.Errorf("ask the monitors for an id: %w", err)

@@ -3,6 +3,7 @@ package osddaemon
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -22,6 +23,11 @@ func mkfsCommand() *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := s.complete(); err != nil {
 				return err
+			}
+			for _, v := range daemon.Settings(cmd.Flags()) {
+				if v.From == "command line" && slices.Contains([]string{"class", "crush-location", "weight"}, v.Name) {
+					s.Logger(cmd.ErrOrStderr()).Warn("mkfs does not store --" + v.Name + ": pass it to zeph-osd run, too")
+				}
 			}
 			if err := s.chooseID(cmd.Context(), cmd.ErrOrStderr()); err != nil {
 				return err

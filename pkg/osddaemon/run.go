@@ -61,6 +61,9 @@ func (s *settings) run(ctx context.Context, stdout, stderr io.Writer) error {
 	}
 	id := osdmap.OSDID(s.id)
 	log := s.Logger(stderr).With("osd", int32(id))
+	for _, text := range s.overridden {
+		log.Warn(text)
+	}
 	ready := sync.OnceFunc(func() {
 		fmt.Fprintf(stdout, "ready %v\n", id)
 		serves()
@@ -144,7 +147,7 @@ func (s *settings) core(cluster *world.Cluster, mons []core.Dest, known uint64, 
 	cfg := osd.Config{
 		ID: osdmap.OSDID(s.id), FSID: cluster.FSID, Seed: world.NewSeed(),
 		Mons: mons, MonmapVersion: known, Addrs: w.Addrs(), HasKey: hasKey,
-		Location: s.crushLocation(), Weight: s.crushWeight(st.Stats().Size), Class: s.class,
+		Location: s.crushLocation(), Weight: s.crushWeight(st.Stats().Size), ZeroWeight: s.hasZeroWeight(), Class: s.class,
 		Host: hostname(), Software: daemon.Software("zeph-osd"), Moved: st.Moved(), Started: s.started,
 	}
 	if err := cfg.Validate(); err != nil {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"regexp"
 	"strings"
 
 	"github.com/spf13/pflag"
@@ -13,12 +14,20 @@ import (
 	"zeph/pkg/daemon"
 	"zeph/pkg/osd"
 	"zeph/pkg/osdmap"
+	"zeph/pkg/store/disk"
 	"zeph/pkg/units"
 )
 
 // listenerNames are the names of an OSD's listeners. Clients and monitors connect to the public
 // ones, and other OSDs to the cluster ones.
 var listenerNames = []string{"public.control", "public.data", "cluster.control", "cluster.data", "cluster.bulk", "cluster.heartbeat"}
+
+const defaultAddr = "127.0.0.1"
+
+// crushName matches the names of classes, types and buckets in a CRUSH map.
+var crushName = regexp.MustCompile(`^[A-Za-z0-9_.-]+$`)
+
+const crushNameText = "letters, digits, '-', '_' and '.'"
 
 // settings are the settings of an OSD.
 type settings struct {
@@ -30,18 +39,20 @@ type settings struct {
 	location                string
 	weight, capacity, class string
 
-	started []osd.ShownSetting // all settings, with their origins, for operators
+	overridden []string           // settings that others override, for a warning
+	started    []osd.ShownSetting // all settings, with their origins, for operators
 }
 
 func (s *settings) flags(f *pflag.FlagSet) {
 	s.Common.Flags(f)
 	f.Int32Var(&s.id, "id", -1, "`number` of the OSD; default: that of the store in the folder, or a new one from the monitors")
 	f.Lookup("id").DefValue = "0" // otherwise pflag would add "(default -1)" to the help text
-	f.StringVar(&s.publicAddr, "public-addr", "127.0.0.1", "`host` at which clients and monitors reach the OSD")
+	f.StringVar(&s.publicAddr, "public-addr", defaultAddr, "`host` at which clients and monitors reach the OSD")
 	f.StringVar(&s.clusterAddr, "cluster-addr", "", "`host` at which other OSDs reach it; default: --public-addr")
 	f.StringVar(&s.publicNet, "public-network", "", "set --public-addr to this machine's address in the `network`, such as 10.0.0.0/24")
 	f.StringVar(&s.clusterNet, "cluster-network", "", "set --cluster-addr to this machine's address in the `network`")
 	f.StringVar(&s.location, "crush-location", "", "`position` of a new OSD in the hierarchy, such as \"host=h1 rack=r1\"; default: host=(name of this machine)")
+	f.Lookup("crush-location").Annotations = map[string][]string{daemon.Words: {}}
 	f.StringVar(&s.weight, "weight", "", "CRUSH `weight` of a new OSD; default: 1 for each TiB of capacity")
 	f.StringVar(&s.capacity, "capacity", "", "`bytes` that the store may use, such as 100G; default: the free space in the folder's file system")
 	f.StringVar(&s.class, "class", "", "device `class` of a new OSD, such as ssd")
@@ -66,18 +77,31 @@ func (s *settings) complete() error {
 		if err != nil {
 			wrong("%s: %w", n.flag, err)
 		}
+		if *n.addr != addr && *n.addr != "" && *n.addr != defaultAddr {
+			s.overridden = append(s.overridden, fmt.Sprintf("%s %s overrides the address %s", n.flag, n.network, *n.addr))
+		}
 		*n.addr = addr
 	}
-	if _, err := s.size(); err != nil {
+	if size, err := s.size(); err != nil {
 		wrong("--capacity %w", err)
+	} else if size > 0 && size < disk.MinSize {
+		wrong("--capacity %q: expected at least %s", s.capacity, units.SizeText(disk.MinSize))
 	}
 	if _, err := crush.ParseWeight(s.weight); s.weight != "" && err != nil {
 		wrong("--weight: %w", err)
 	}
+	if s.class != "" && !crushName.MatchString(s.class) {
+		wrong("--class %q: expected %s, such as ssd", s.class, crushNameText)
+	}
+	kinds := make(map[string]bool)
 	for _, l := range strings.Fields(s.location) {
-		if kind, name, ok := strings.Cut(l, "="); !ok || kind == "" || name == "" {
-			wrong("--crush-location %q: expected type=name", l)
+		kind, name, _ := strings.Cut(l, "=")
+		if !crushName.MatchString(kind) || !crushName.MatchString(name) {
+			wrong("--crush-location %q: expected type=name, made of %s", l, crushNameText)
+		} else if kinds[kind] {
+			wrong("--crush-location %q: the type %s is repeated", l, kind)
 		}
+		kinds[kind] = true
 	}
 	return daemon.Usage(errors.Join(errs...))
 }
@@ -94,10 +118,16 @@ func (s *settings) size() (uint64, error) {
 func (s *settings) crushWeight(size uint64) uint32 {
 	if s.weight != "" {
 		w, _ := crush.ParseWeight(s.weight) // complete has checked it
-		return uint32(w)
+		return uint32(max(w, 1))            // the closest to 0 for monitors that do not know ZeroWeight
 	}
 	const unit = 1 << 40 / uint64(crush.One)
 	return uint32(min(max(size/unit, 1), 1<<32-1))
+}
+
+// hasZeroWeight reports whether a new OSD is to get no data yet.
+func (s *settings) hasZeroWeight() bool {
+	w, err := crush.ParseWeight(s.weight)
+	return err == nil && w == 0
 }
 
 // crushLocation returns where a new OSD goes in the hierarchy: by default in the bucket of its

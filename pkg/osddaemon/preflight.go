@@ -1,0 +1,65 @@
+package osddaemon
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"zeph/pkg/client"
+	"zeph/pkg/crush"
+	"zeph/pkg/daemon"
+	"zeph/pkg/osdmap"
+)
+
+// preflightWait is how long an OSD that was given its id waits for the monitors before it creates its store unchecked.
+const preflightWait = 5 * time.Second
+
+// preflight finds the mistakes that would stop a new OSD only after its store and key were created.
+func (s *settings) preflight(ctx context.Context) error {
+	if err := s.TryListen(s.Endpoints(listenerNames, s.endpoint)); err != nil || s.id < 0 { // chooseID asks the monitors
+		return err
+	}
+	cluster, err := s.ReadCluster()
+	if err != nil {
+		return err
+	}
+	limited, cancel := context.WithTimeout(ctx, preflightWait)
+	defer cancel()
+	c, err := s.connect(limited, cluster)
+	if err != nil {
+		return ctx.Err() // an OSD may start before the monitors, which repeat the checks when it boots
+	}
+	defer c.Close()
+	return s.checkWithCluster(limited, c)
+}
+
+// checkWithCluster returns an error if the OSD's id is up elsewhere, or its location does not fit the CRUSH map. It
+// returns nil if it cannot find out.
+func (s *settings) checkWithCluster(ctx context.Context, c *client.Client) error {
+	m, err := c.Map(ctx, client.MapOptions{Fresh: true})
+	if err != nil || m.Crush() == nil {
+		return nil
+	}
+	if s.id >= 0 && m.IsUp(osdmap.OSDID(s.id)) { // the monitors know where it runs, and which id is free
+		_, err := c.MonCommand(ctx, "osd new", client.Args{"id": strconv.Itoa(int(s.id)), "dry_run": "true"})
+		if errors.Is(err, client.ErrExists) {
+			return fmt.Errorf("--id %d: %w", s.id, err)
+		}
+	}
+	var at crush.Location
+	for word := range strings.FieldsSeq(s.location) {
+		kind, name, _ := strings.Cut(word, "=")
+		at = append(at, crush.Place{Type: kind, Name: name})
+	}
+	if len(at) == 0 {
+		return nil
+	}
+	unused := osdmap.OSDID(max(m.MaxOSD(), len(m.Crush().Holds())))
+	if _, err := m.Crush().AddDevice(crush.Device{ID: crush.ItemID(unused), Name: unused.String()}, crush.One, at); errors.Unwrap(err) != nil {
+		return daemon.Usage(fmt.Errorf("--crush-location: %w", errors.Unwrap(err)))
+	}
+	return nil
+}
