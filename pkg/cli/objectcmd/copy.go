@@ -175,8 +175,8 @@ func (t *treeCopy) run(ctx context.Context, parallel int) error {
 	listed := 0
 	objects := func(yield func(client.Info) bool) {
 		for info, err := range t.src.List(ctx, client.ListOptions{Prefix: t.from.name, AllNamespaces: t.allNamespaces}) {
-			if err != nil {
-				listErr = errors.Join(listErr, err)
+			if err != nil && info.Name == "" { // with a name, that object is corrupt, and its copy fails like any other
+				listErr = err
 			} else if listed++; !yield(info) {
 				return
 			}
