@@ -60,8 +60,8 @@ func (l *Lab) load() (*state, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &state{}
-	if err := json.Unmarshal(text, s); err != nil {
+	s, err := parseState(text)
+	if err != nil {
 		return nil, fmt.Errorf("%s: %w", filepath.Join(l.dir, "lab.json"), err)
 	}
 	return s, s.adoptFolder(l.dir)

@@ -49,6 +49,7 @@
 //	create.go                                   the first entry of a cluster
 //	boot.go, goodbye.go, upthru.go, pgtemp.go   what OSDs ask for
 //	joins.go                                    gathers the boots of OSDs that join together
+//	osdid.go                                    errors for an OSD id that is taken
 //	beacon.go, trim.go                          answers beacons; removes maps that no PG needs
 //	failure.go, beacontimeout.go, autoout.go    marks OSDs down and out
 //	downtime.go                                 how long OSDs have been down, whichever monitor leads

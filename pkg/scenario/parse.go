@@ -6,14 +6,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/goccy/go-yaml"
-	"github.com/goccy/go-yaml/ast"
-	"github.com/goccy/go-yaml/parser"
 	"github.com/goccy/go-yaml/token"
-)
 
-// maxFile limits the size of a file. No scenario is that large.
-const maxFile = 1 << 20
+	"zeph/internal/yamlfile"
+	"zeph/pkg/mapfile"
+)
 
 // Problem is a mistake in a scenario file.
 type Problem struct {
@@ -51,7 +48,8 @@ func (p *Problems) Error() string {
 
 // Parse parses and checks a scenario, and sets its defaults. The error is *Problems, with all mistakes at once.
 func Parse(file string, text []byte) (s *Scenario, err error) {
-	d := &decoder{lines: strings.Split(string(text), "\n"), positions: make(map[string]token.Position)}
+	shown, _ := mapfile.Text(text) // yamlfile reports the error
+	d := &decoder{lines: strings.Split(string(shown), "\n"), positions: make(map[string]token.Position)}
 	fail := func() error {
 		slices.SortStableFunc(d.problems, func(a, b Problem) int {
 			if a.Line != b.Line {
@@ -61,23 +59,18 @@ func Parse(file string, text []byte) (s *Scenario, err error) {
 		})
 		return &Problems{file, d.problems}
 	}
-	if len(text) > maxFile {
-		d.problem(token.Position{Line: 1, Column: 1}, "the file is larger than %d KiB", maxFile>>10)
+	body, err := yamlfile.Parse(text)
+	if e := new(yamlfile.Error); errors.As(err, &e) {
+		first, _, _ := strings.Cut(e.Text, "\n")
+		d.problem(token.Position{Line: e.Line, Column: e.Column}, "%s", first)
 		return nil, fail()
 	}
-	defer func() {
-		if e := recover(); e != nil { // the YAML library is known to panic on some invalid files
-			d.problem(token.Position{Line: 1, Column: 1}, "invalid YAML")
-			s, err = nil, fail()
-		}
-	}()
-	tree, err := parser.ParseBytes(text, 0)
-	if err != nil {
-		d.syntaxProblem(err)
+	if body == nil {
+		d.problem(token.Position{Line: 1, Column: 1}, "the file is empty")
 		return nil, fail()
 	}
 	s = new(Scenario)
-	d.document(tree, s)
+	d.decode(body, s)
 	for i := range s.Steps {
 		s.Steps[i].Line = d.positions[fmt.Sprintf("steps[%d]", i)].Line
 	}
@@ -95,38 +88,6 @@ func Parse(file string, text []byte) (s *Scenario, err error) {
 		return nil, fail()
 	}
 	return s, nil
-}
-
-// syntaxProblem records an error of the YAML library.
-func (d *decoder) syntaxProblem(err error) {
-	at := token.Position{Line: 1, Column: 1}
-	text := err.Error()
-	if e := new(yaml.SyntaxError); errors.As(err, &e) {
-		text = e.Message
-		if e.Token != nil && e.Token.Position != nil {
-			at = *e.Token.Position
-		}
-	}
-	text, _, _ = strings.Cut(text, "\n")
-	d.problem(at, "invalid YAML: %s", text)
-}
-
-// document decodes the single document of a file.
-func (d *decoder) document(tree *ast.File, s *Scenario) {
-	var bodies []ast.Node
-	for _, doc := range tree.Docs {
-		if doc.Body != nil {
-			bodies = append(bodies, doc.Body)
-		}
-	}
-	switch len(bodies) {
-	case 0:
-		d.problem(token.Position{Line: 1, Column: 1}, "the file is empty")
-	case 1:
-		d.decode(bodies[0], s)
-	default:
-		d.problem(*bodies[1].GetToken().Position, "a second document: expected only one")
-	}
 }
 
 // checkWhole checks the scenario as a whole.

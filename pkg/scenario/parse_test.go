@@ -114,7 +114,7 @@ func TestProblems(t *testing.T) {
 		{"workload: {writers: 0, readers: 0, objects: 1}\nname: A", `2:1: name "A": expected lower-case letters`},
 		{"name: a\n---\nname: b", "a second document"},
 		{"name: a\nname: b", "invalid YAML: "},
-		{"name: &x a", "expected one value"},
+		{"name: *x", `1:7: alias *x: no such anchor`},
 	} {
 		_, err := Parse("f", []byte(tt.text))
 		var p *Problems
@@ -175,5 +175,16 @@ func TestTables(t *testing.T) {
 		if err != nil || got.Kind != r || got.String() != text {
 			t.Errorf("%q: %v (%s), %v", text, got, got.Kind, err)
 		}
+	}
+}
+
+// TestParseAsSaved checks a file with a byte-order mark, CRLF and an alias, and that no document is dropped.
+func TestParseAsSaved(t *testing.T) {
+	const text = "\xef\xbb\xbfname: a\r\ncluster: {mons: &n 3, osds: *n}\r\n"
+	if s, err := Parse("f.yaml", []byte(text)); err != nil || s.OSDs != 3 {
+		t.Errorf("%+v, %v", s, err)
+	}
+	if _, err := Parse("f.yaml", []byte(text+"---\n---\nname: b\n")); err == nil || !strings.Contains(err.Error(), "5:1: a second document") {
+		t.Error(err)
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/goccy/go-yaml"
 
+	"zeph/internal/yamlfile"
 	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
@@ -77,8 +78,15 @@ func ParseCluster(text []byte) (*Cluster, error) {
 	if len(text) > maxClusterFile {
 		return nil, fmt.Errorf("not a cluster file: larger than %d KiB", maxClusterFile>>10)
 	}
+	body, err := yamlfile.Parse(text)
+	if err != nil {
+		return nil, err
+	}
+	if body == nil {
+		return nil, errors.New("the file is empty: expected fsid and mons")
+	}
 	var file clusterFile
-	if err := yaml.UnmarshalWithOptions(text, &file, yaml.Strict()); err != nil {
+	if err := yaml.NodeToValue(body, &file, yaml.Strict()); err != nil {
 		return nil, errors.New(yaml.FormatError(err, false, false))
 	}
 	fsid, err := osdmap.ParseUUID(file.FSID)

@@ -72,3 +72,23 @@ func TestInvalidClusterFiles(t *testing.T) {
 		}
 	}
 }
+
+// TestClusterFileAsSaved checks that nothing in a cluster file is dropped, however it was saved.
+func TestClusterFileAsSaved(t *testing.T) {
+	const head = "fsid: 6f1c0a52-3a0c-4cc8-b1f0-6f4f2c1f8a11\r\nmons:\r\n"
+	c, err := ParseCluster([]byte("\xef\xbb\xbf---\r\n" + head + "  a: &same {control: tcp://h:1}\r\n  b: *same\r\n"))
+	if err != nil || len(c.Mons) != 2 || c.Mons[1].Control != "tcp://h:1" {
+		t.Errorf("%+v, %v", c, err)
+	}
+	for mons, want := range map[string]string{
+		"  a: {control: x}\n---\n" + head:        "a second document",
+		"  1: {control: x}\n  '1': {control: y}": `"1"`,
+		"  a: {control: [x, y]}":                 "[3:16]",
+		"  a: {control: !env X}":                 "the tag !env",
+		"  a:":                                   "mapping is expected",
+	} {
+		if _, err := ParseCluster([]byte(head + mons)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: %v, want %s", mons, err, want)
+		}
+	}
+}

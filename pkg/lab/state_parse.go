@@ -1,0 +1,58 @@
+package lab
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+
+	"zeph/pkg/mapfile"
+)
+
+// parseState parses lab.json, which users edit to change the daemons' flags. It rejects unknown and repeated keys,
+// because the next save would remove them unnoticed.
+func parseState(text []byte) (*state, error) {
+	text, err := mapfile.Text(text)
+	if err != nil {
+		return nil, errors.New("not a text file: expected JSON")
+	}
+	if err := json.Unmarshal(text, new(json.RawMessage)); err != nil { // unlike a Decoder, it rejects trailing data
+		return nil, err
+	}
+	if err := checkKeysOnce(json.NewDecoder(bytes.NewReader(text))); err != nil {
+		return nil, err
+	}
+	s, in := &state{}, json.NewDecoder(bytes.NewReader(text))
+	in.DisallowUnknownFields()
+	if err := in.Decode(s); err != nil {
+		return nil, fmt.Errorf("%w: correct the file, or use the release that wrote it", err)
+	}
+	return s, nil
+}
+
+// checkKeysOnce reads one value, and returns an error if an object in it has a key twice.
+func checkKeysOnce(in *json.Decoder) error {
+	open, err := in.Token()
+	if _, nests := open.(json.Delim); err != nil || !nests {
+		return err
+	}
+	for seen := make(map[string]bool); in.More(); {
+		if open == json.Delim('{') {
+			token, err := in.Token()
+			if err != nil {
+				return err
+			}
+			key := strings.ToLower(fmt.Sprint(token)) // package json ignores the case
+			if seen[key] {
+				return fmt.Errorf("the key %q is repeated", token)
+			}
+			seen[key] = true
+		}
+		if err := checkKeysOnce(in); err != nil {
+			return err
+		}
+	}
+	_, err = in.Token()
+	return err
+}
