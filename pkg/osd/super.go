@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math/bits"
+	"slices"
 
 	"zeph/pkg/mapsync"
 	"zeph/pkg/osdmap"
@@ -45,6 +46,21 @@ func Mkfs(fsid osdmap.UUID, id osdmap.OSDID, uuid osdmap.UUID) *store.Txn {
 	t := new(store.Txn)
 	(&superblock{FSID: fsid, ID: id, Store: uuid}).put(t)
 	return t
+}
+
+// AdoptIncarnation returns the transaction with which a store claims the OSD's newest gid in an osdmap. A store that has lost
+// its newest transactions may have forgotten that gid, and the monitors would reject it as an old copy (protocol 1.3).
+func AdoptIncarnation(r store.Reader, m *osdmap.Map) (*store.Txn, error) {
+	s, err := readSuper(r)
+	if err != nil {
+		return nil, err
+	}
+	t := new(store.Txn)
+	if o, ok := m.OSD(s.ID); ok && o.Store == s.Store && o.GID != 0 && !slices.Contains(s.GIDs, wire.GID(o.GID)) {
+		s.GIDs = append(s.GIDs, wire.GID(o.GID))
+		s.put(t)
+	}
+	return t, nil
 }
 
 const superVersion = 1

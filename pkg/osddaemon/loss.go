@@ -6,25 +6,34 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"slices"
+	"os"
+	"path/filepath"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"zeph/pkg/client"
 	"zeph/pkg/daemon"
+	"zeph/pkg/durable"
+	"zeph/pkg/osd"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/store/disk"
 	"zeph/pkg/world"
 )
 
+// acceptedName is a file that store accept-loss leaves in the data directory, until the OSD has adopted its last incarnation.
+const acceptedName = "loss-accepted"
+
 // openStore opens the OSD's store. If only the end of its journal is lost and every acknowledged write has another
 // replica, it accepts the loss: peering treats the store like any other after an unclean stop, and recovers the writes.
-func openStore(dir string, cfg disk.Config, log *slog.Logger, pools func() ([]osdmap.Pool, error)) (*disk.Store, error) {
+func openStore(dir string, cfg disk.Config, log *slog.Logger, currentMap func() (*osdmap.Map, error)) (*disk.Store, error) {
+	marker := filepath.Join(dir, acceptedName)
+	_, err := os.Stat(marker)
+	adopts := err == nil
 	st, err := disk.Open(dir, cfg)
 	if loss := (*disk.LossError)(nil); errors.As(err, &loss) && loss.LikeTornWrite() {
 		log.Error("the journal has lost writes; asking the monitors whether they have other replicas", "loss", loss.Journal)
-		if why := checkReplicated(pools); why != nil {
+		if why := checkReplicated(currentMap); why != nil {
 			return nil, fmt.Errorf("cannot recover automatically, because %w: %w", why, err)
 		}
 		if _, err := disk.AcceptLoss(dir, cfg); err != nil {
@@ -32,6 +41,7 @@ func openStore(dir string, cfg disk.Config, log *slog.Logger, pools func() ([]os
 		}
 		log.Warn("continuing without the lost writes, which peering recovers from the other replicas: check the disk")
 		st, err = disk.Open(dir, cfg)
+		adopts = adopts || err == nil && !st.Moved() // a copy of a running OSD's directory looks the same, and must not take over
 	}
 	if err != nil {
 		return nil, err
@@ -39,16 +49,37 @@ func openStore(dir string, cfg disk.Config, log *slog.Logger, pools func() ([]os
 	for _, text := range st.Warnings() {
 		log.Warn(text)
 	}
+	if adopts {
+		if err := adoptIncarnation(st, currentMap, marker); err != nil {
+			return nil, errors.Join(fmt.Errorf("rejoin the cluster after the loss of writes: %w", err), st.Close())
+		}
+	}
 	return st, nil
 }
 
+// adoptIncarnation lets the store claim the OSD's last incarnation, whose record may be among the lost writes.
+func adoptIncarnation(st *disk.Store, currentMap func() (*osdmap.Map, error), marker string) error {
+	m, err := currentMap()
+	if err != nil {
+		return err
+	}
+	t, err := osd.AdoptIncarnation(st, m)
+	if err != nil {
+		return err
+	}
+	if err := submit(st, t); err != nil {
+		return err
+	}
+	return os.RemoveAll(marker)
+}
+
 // checkReplicated returns an error unless every pool acknowledges a write only after two OSDs have stored it.
-func checkReplicated(currentPools func() ([]osdmap.Pool, error)) error {
-	pools, err := currentPools()
+func checkReplicated(currentMap func() (*osdmap.Map, error)) error {
+	m, err := currentMap()
 	if err != nil {
 		return fmt.Errorf("it is unknown whether other replicas exist (%w)", err)
 	}
-	for _, pool := range pools {
+	for pool := range m.Pools() {
 		if pool.MinSize < 2 {
 			return fmt.Errorf("pool %s accepts writes with a single replica", pool.Name)
 		}
@@ -59,8 +90,8 @@ func checkReplicated(currentPools func() ([]osdmap.Pool, error)) error {
 // mapWait is how long an OSD with a corrupt journal waits for the monitors, which may be starting, too.
 const mapWait = 30 * time.Second
 
-// currentPools gets the pools from the monitors. The store's own maps will not do: the newest ones may be lost.
-func (s *settings) currentPools(ctx context.Context, cluster *world.Cluster) ([]osdmap.Pool, error) {
+// currentMap gets the osdmap from the monitors. The store's own maps will not do: the newest ones may be lost.
+func (s *settings) currentMap(ctx context.Context, cluster *world.Cluster) (*osdmap.Map, error) {
 	ctx, cancel := context.WithTimeout(ctx, mapWait)
 	defer cancel()
 	c, err := s.ConnectAsDaemon(ctx, cluster, "starting")
@@ -68,11 +99,7 @@ func (s *settings) currentPools(ctx context.Context, cluster *world.Cluster) ([]
 		return nil, err
 	}
 	defer c.Close()
-	m, err := c.Map(ctx, client.MapOptions{Fresh: true})
-	if err != nil {
-		return nil, err
-	}
-	return slices.Collect(m.Pools()), nil
+	return c.Map(ctx, client.MapOptions{Fresh: true})
 }
 
 // acceptedLoss is the result of store accept-loss.
@@ -105,10 +132,11 @@ store instead. The command discards nothing if the journal is intact.`,
 			err := untilInterrupted(cmd.Context(), func() error {
 				line.show("replaying the journal of %s", f.Data)
 				loss, err := disk.AcceptLoss(f.Data, disk.Config{})
-				if loss != nil {
-					result.Lost, result.Loss, result.Partial = true, loss.Journal.Error(), loss.Partial
+				if loss == nil || err != nil {
+					return err
 				}
-				return err
+				result.Lost, result.Loss, result.Partial = true, loss.Journal.Error(), loss.Partial
+				return durable.WriteFile(filepath.Join(f.Data, acceptedName), []byte(result.Loss+"\n"), 0o640)
 			})
 			line.end()
 			if err != nil {

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"zeph/pkg/crush"
+	"zeph/pkg/osd"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/store"
 	"zeph/pkg/store/disk"
@@ -35,12 +37,53 @@ func storeWithLostTail(t *testing.T) string {
 	return killed
 }
 
+// mapOf returns an osdmap with a pool, in which the OSD of a store is up with a gid that the store does not know.
+func mapOf(t *testing.T, data string, minSize uint32) *osdmap.Map {
+	t.Helper()
+	id, err := disk.ReadSuper(data)
+	if err != nil {
+		t.Fatal(err)
+	}
+	m := osdmap.New(id.FSID, 1)
+	apply := func(change func(c *osdmap.Change)) {
+		c := m.Next(2)
+		change(c)
+		if m, err = m.Apply(c); err != nil {
+			t.Fatal(err)
+		}
+	}
+	apply(func(c *osdmap.Change) {
+		c.MaxOSD, c.OSDs[id.OSD] = new(int32(id.OSD)+1), osdmap.OSDChange{Create: true}
+		c.Crush = &crush.Map{
+			Tunables: crush.DefaultTunables(), Types: []crush.Type{{Name: "osd"}},
+			Rules: []crush.Rule{{Name: "r", Type: crush.Replicated, MinSize: 1, MaxSize: 10}},
+		}
+		c.Pools = []osdmap.Pool{{
+			ID: 1, Name: "p", Type: osdmap.Replicated, Size: 3, MinSize: minSize, PGNum: 1, PGPNum: 1, ObjectHash: osdmap.HashRJenkins,
+		}}
+	})
+	apply(func(c *osdmap.Change) {
+		c.OSDs[id.OSD] = osdmap.OSDChange{Up: &osdmap.Boot{GID: 7, Store: id.Store, Addrs: []osdmap.Addr{{Name: "a", Addr: "h:1"}}}}
+	})
+	return m
+}
+
+// knowsIncarnation reports whether a store has the gid of mapOf.
+func knowsIncarnation(t *testing.T, st *disk.Store, data string) bool {
+	t.Helper()
+	txn, err := osd.AdoptIncarnation(st, mapOf(t, data, 1))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return len(txn.Ops) == 0
+}
+
 func TestOpenStoreAfterLoss(t *testing.T) {
 	t.Parallel()
 	data := storeWithLostTail(t)
 	open := func(minSize uint32, mapErr error) (*disk.Store, error) {
-		return openStore(data, disk.Config{}, slog.New(slog.DiscardHandler), func() ([]osdmap.Pool, error) {
-			return []osdmap.Pool{{Name: "safe", MinSize: 2}, {Name: "p", MinSize: minSize}}, mapErr
+		return openStore(data, disk.Config{}, slog.New(slog.DiscardHandler), func() (*osdmap.Map, error) {
+			return mapOf(t, data, minSize), mapErr
 		})
 	}
 	if _, err := open(1, nil); err == nil || !strings.Contains(err.Error(), "pool p accepts writes with a single replica") {
@@ -54,8 +97,8 @@ func TestOpenStoreAfterLoss(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer st.Close()
-	if n := st.Stats().UncleanStops; n != 1 {
-		t.Errorf("%d unclean stops", n)
+	if n := st.Stats().UncleanStops; n != 1 || knowsIncarnation(t, st, data) {
+		t.Errorf("%d unclean stops, or the copy has taken over", n)
 	}
 }
 
@@ -78,5 +121,13 @@ func TestAcceptLoss(t *testing.T) {
 		if code != step.code || !strings.Contains(out, step.want) {
 			t.Errorf("store %s: exit code %d: %s", step.args, code, out)
 		}
+	}
+	st, err := openStore(data, disk.Config{}, slog.New(slog.DiscardHandler), func() (*osdmap.Map, error) { return mapOf(t, data, 1), nil })
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer st.Close()
+	if _, err := os.Stat(filepath.Join(data, acceptedName)); err == nil || !knowsIncarnation(t, st, data) {
+		t.Error("the monitors would reject the store, or the marker is still there")
 	}
 }

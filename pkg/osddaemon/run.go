@@ -77,7 +77,7 @@ func (s *settings) serve(ctx context.Context, cluster *world.Cluster, log *slog.
 	mons, known := s.Monitors(cluster, log)
 	size, _ := s.size() // complete has checked it
 	cfg := disk.Config{Want: &disk.Identity{FSID: cluster.FSID, OSD: id}, Size: size, Strict: true}
-	st, err := openStore(s.Data, cfg, log, func() ([]osdmap.Pool, error) { return s.currentPools(ctx, cluster) })
+	st, err := openStore(s.Data, cfg, log, func() (*osdmap.Map, error) { return s.currentMap(ctx, cluster) })
 	if err != nil {
 		return err
 	}
