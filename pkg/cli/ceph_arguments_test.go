@@ -78,6 +78,8 @@ func TestCephEnvironment(t *testing.T) {
 		{"--id app", "ceph audit ls --last 3", "conf client.app ring"},
 		{"-p demo", "rados -c line --cluster ceph ls", "line client.admin ring"},
 		{"--id app", "status", " client.admin "},
+		{"", "ceph status --id app --keyfile key", "conf client.app ring+key"},
+		{"--keyfile key", "ceph audit ls --last 3", "conf client.admin ring+key"},
 		{"--key secret", "ceph status", "nothing"},
 		{"-m 127.0.0.1", "ceph status", "nothing"},
 	} {
@@ -85,6 +87,9 @@ func TestCephEnvironment(t *testing.T) {
 		got := "nothing"
 		record := func(a *app.App) error {
 			got = strings.Join([]string{a.Cluster, a.ClientName(), a.Options().Keyring}, " ")
+			if file := a.Options().KeyFile; file != "" {
+				got += "+" + file
+			}
 			return errors.New("no cluster")
 		}
 		runApp(t.Context(), &app.App{Stdout: io.Discard, Stderr: io.Discard,

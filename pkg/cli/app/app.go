@@ -22,6 +22,7 @@ type App struct {
 	Cluster        string        // the cluster file of --cluster; "": not given
 	Name           string        // the client of --name, such as client.bob; "": not given
 	keyring        string        // the file or folder of --keyring; "": not given
+	KeyFile        string        // the file of --keyfile, a flag of ceph and rados; "": not given
 	Timeout        time.Duration // limit for each request to a cluster
 	waitQuota      bool          // writes to a pool that has reached its quota wait for space
 

@@ -14,7 +14,7 @@ import (
 
 // Options returns the options with which this run connects to the cluster.
 func (a *App) Options() client.OpenOptions {
-	return client.OpenOptions{ClusterFile: a.Cluster, Keyring: a.keyring, Config: client.Config{
+	return client.OpenOptions{ClusterFile: a.Cluster, Keyring: a.keyring, KeyFile: a.KeyFile, Config: client.Config{
 		Name: a.Name, Timeout: a.Timeout, Software: "zeph " + ThisBuild().Version, OnWaiting: a.waitPrinter(), RefuseQuota: !a.waitQuota,
 	}}
 }

@@ -259,6 +259,7 @@ var cephFlags = map[string][]string{
 	"THREADS": {"-t", "--concurrent-ios"}, "BLOCK": {"-b", "--block-size"}, "OBJECT_SIZE": {"-O", "--object-size"}, "COUNT": {"--max-objects"},
 	"SIZE": {"--size"}, "OFFSET": {"--offset"}, "CHANNEL": {"-W", "--watch-channel"}, "AUTOSCALE": {"--autoscale-mode"}, "RUN": {"--run-name"},
 	"MONITOR": {"-m", "--mon-host"}, "IN": {"-i", "--in-file"}, "SOCKET": {"--admin-daemon"}, "SNAP": {"--snap"}, "USER": {"--setuser", "--setgroup"},
+	"KEYFILE": {"--keyfile"},
 }
 
 // cephSwitches lists flags of ceph and rados without a value. Some are words of commands, such as -s.

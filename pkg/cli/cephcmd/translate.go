@@ -23,6 +23,7 @@ type translation struct {
 	pretty bool     // JSON on several lines
 	out    string   // file for the output; "": stdout
 
+	keyFile  string   // file with the client's key, for which zeph has no flag; "": none
 	dropped  []string // values of the line's words that args has no place for; the command's cephAnswer applies them
 	warnings []string // about flags without an effect, and other differences from Ceph
 }
@@ -57,7 +58,7 @@ var cephHints = map[string]string{
 // isImplied reports whether a flag asks for what a command does anyway, or only tunes how data is transferred. c may be nil.
 func (l *cephLine) isImplied(name string, c *cephCommand, verb string) bool {
 	switch name {
-	case "ALWAYS", "DEFAULT", "NAME", "ID", "KEYRING", "CONF", "CLUSTER", "TIMEOUT": // commonFlags has the latter
+	case "ALWAYS", "DEFAULT", "NAME", "ID", "KEYRING", "CONF", "CLUSTER", "TIMEOUT", "KEYFILE": // translate applies the latter
 		return true
 	case "ALL":
 		return l.given["DEFAULT"] != nil
@@ -102,7 +103,7 @@ func (tr *translator) translate(l *cephLine, c *cephCommand, given map[string][]
 	if pgp := given["PGP_NUM"]; pgp != nil && !slices.Equal(pgp, given["PG_NUM"]) {
 		return nil, refuse("pgp_num must equal pg_num")
 	}
-	t := &translation{common: l.commonFlags(), dropped: l.dropped(c, given, used)}
+	t := &translation{common: l.commonFlags(), dropped: l.dropped(c, given, used), keyFile: strings.Join(l.given["KEYFILE"], "")}
 	if c != nil && cephDiffers[c.ceph] != "" {
 		t.warnings = append(t.warnings, cephDiffers[c.ceph])
 	}

@@ -131,7 +131,8 @@ func (tr *translator) runCeph(ctx context.Context, args []string, rados bool) er
 		for name := range l.inherited {
 			env.given[name] = l.given[name]
 		}
-		return tr.zeph.Execute(ctx, append(env.commonFlags(), args...))
+		t := &translation{args: append(env.commonFlags(), args...), keyFile: strings.Join(env.given["KEYFILE"], "")}
+		return tr.runTranslation(ctx, t, nil)
 	}
 	l.strict = true
 	t, err := tr.translate(l, c, given)
@@ -158,6 +159,7 @@ func (tr *translator) runTranslation(ctx context.Context, t *translation, answer
 	for _, warning := range t.warnings {
 		tr.app.Warn("%s", warning)
 	}
+	tr.app.KeyFile = t.keyFile
 	args, more := t.args, []*cobra.Command(nil)
 	if answer != nil {
 		args, more = slices.Concat([]string{answer.Use}, t.common, t.watch), append(more, app.AddWatch(answer))
