@@ -73,10 +73,13 @@ func query(ctx context.Context, name string) string {
 	return ""
 }
 
-// isForm reports whether a request is a form that a browser has sent.
-func isForm(ctx context.Context) bool {
-	r, ok := ctx.(*fasthttp.RequestCtx)
-	return ok && r.IsPost()
+// header returns a copy of a request's header that versitygw does not pass on. In a form it is the field of that name.
+func header(ctx context.Context, name string) string {
+	r := requestOf(ctx)
+	if r == nil {
+		return ""
+	}
+	return strings.Clone(r.Get(name, r.fields()[name]))
 }
 
 // with returns a map with one more entry, and leaves the given map as it is.

@@ -1,11 +1,14 @@
 package api
 
 import (
+	"cmp"
+	"context"
 	"encoding/base64"
 	"fmt"
 	"hash"
 	"io"
 	"reflect"
+	"slices"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
@@ -13,6 +16,7 @@ import (
 	"github.com/versity/versitygw/s3api/middlewares"
 	"github.com/versity/versitygw/s3api/utils"
 	"github.com/versity/versitygw/s3err"
+	"github.com/versity/versitygw/s3response"
 )
 
 // checksumType is the entry of Object.Checksums with one of types.ChecksumType. The other entry has the name of the algorithm.
@@ -99,6 +103,21 @@ func newBody(r io.Reader, request any, algorithm string) (*body, error) {
 		return nil, fmt.Errorf("checksum %s: %w", algorithm, err)
 	}
 	return &body{h, algorithm, given != "", h.Sum}, nil
+}
+
+// uploadAlgorithm returns the checksum algorithm of a PutObject request or a form.
+func uploadAlgorithm(ctx context.Context, in *s3response.PutObjectInput) (string, error) {
+	given, _, _ := givenChecksum(in)
+	given = cmp.Or(given, text(&in.ChecksumAlgorithm))
+	named := strings.ToUpper(header(ctx, "x-amz-checksum-algorithm"))
+	if named != "" && (!slices.Contains(algorithms, named) || given != "" && given != named) {
+		return "", s3err.GetInvalidChecksumHeaderErr("x-amz-checksum-algorithm")
+	}
+	kind := header(ctx, "x-amz-checksum-type")
+	if kind != "" && !strings.EqualFold(kind, string(types.ChecksumTypeFullObject)) {
+		return "", s3err.GetInvalidChecksumHeaderErr("x-amz-checksum-type")
+	}
+	return cmp.Or(given, named, defaultAlgorithm), nil
 }
 
 // crcReader computes the default checksum. The library's reader does, too, but it is much slower, and nearly all objects have

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"time"
@@ -15,7 +16,7 @@ import (
 )
 
 // source returns the object that a copy reads, and checks what the request expects of it.
-func (b *s3Backend) source(path, owner *string, cond backend.PreConditions) (subject, bucket.Object, error) {
+func (b *s3Backend) source(ctx context.Context, path, owner *string, cond backend.PreConditions) (subject, bucket.Object, error) {
 	name, key, id, err := backend.ParseCopySource(text(path))
 	if err != nil {
 		return subject{}, bucket.Object{}, err
@@ -34,17 +35,19 @@ func (b *s3Backend) source(path, owner *string, cond backend.PreConditions) (sub
 	if err != nil {
 		return of, o, err
 	}
-	return of, o, backend.EvaluatePreconditions(o.ETag, o.Modified, cond)
+	return of, o, cmp.Or(checkPrivate(ctx, of, &o), checkRead(&o, cond))
 }
 
 // CopyObject copies an object, or changes what belongs to it besides its bytes.
 func (b *s3Backend) CopyObject(ctx context.Context, in s3response.CopyObjectInput) (s3response.CopyObjectOutput, error) {
 	var none s3response.CopyObjectOutput
 	to := subject{bucket: text(in.Bucket), key: text(in.Key)}
-	from, src, err := b.source(in.CopySource, in.ExpectedSourceBucketOwner, backend.PreConditions{
-		IfMatch: in.CopySourceIfMatch, IfNoneMatch: in.CopySourceIfNoneMatch,
-		IfModSince: in.CopySourceIfModifiedSince, IfUnmodeSince: in.CopySourceIfUnmodifiedSince,
-	})
+	from, src, err := b.source(ctx, in.CopySource, in.ExpectedSourceBucketOwner,
+		sourceConditions(ctx, in.CopySourceIfMatch, in.CopySourceIfNoneMatch))
+	if err != nil {
+		return none, err
+	}
+	c, err := conditions(new(header(ctx, "If-Match")), new(header(ctx, "If-None-Match")))
 	if err != nil {
 		return none, err
 	}
@@ -60,7 +63,9 @@ func (b *s3Backend) CopyObject(ctx context.Context, in s3response.CopyObjectInpu
 
 	o := bucket.Object{Key: to.key, Owner: caller(ctx), Headers: without(src.Headers, headerRedirect), Meta: src.Meta, Tags: src.Tags}
 	if replace {
-		o.Meta = texts(in.Metadata)
+		if o.Meta, err = metadata(ctx, in.Metadata); err != nil {
+			return none, err
+		}
 		o.Headers = headers(in.ContentType, in.ContentEncoding, in.ContentDisposition, in.ContentLanguage, in.CacheControl, in.Expires, in.WebsiteRedirectLocation)
 	} else if redirect := text(in.WebsiteRedirectLocation); redirect != "" {
 		o.Headers = with(o.Headers, headerRedirect, redirect)
@@ -70,7 +75,7 @@ func (b *s3Backend) CopyObject(ctx context.Context, in s3response.CopyObjectInpu
 			return none, err
 		}
 	}
-	if o.Extra, err = b.locks(to.bucket, in.ObjectLockMode, in.ObjectLockRetainUntilDate, in.ObjectLockLegalHoldStatus); err != nil {
+	if o.Extra, err = b.extra(ctx, to.bucket, in.ObjectLockMode, in.ObjectLockRetainUntilDate, in.ObjectLockLegalHoldStatus); err != nil {
 		return none, err
 	}
 
@@ -82,14 +87,16 @@ func (b *s3Backend) CopyObject(ctx context.Context, in s3response.CopyObjectInpu
 	result := &s3response.CopyObjectResult{}
 	out := s3response.CopyObjectOutput{CopyObjectResult: result}
 	if from.version != "" || src.Version != "" {
-		out.CopySourceVersionId = b.versionID(from.bucket, src)
+		if out.CopySourceVersionId, err = b.versionID(from.bucket, src); err != nil {
+			return none, err
+		}
 	}
 	if same && target.Versioning == "" && (wanted == "" || wanted == algorithm) {
-		changed, err := b.describe(to, src, o)
+		changed, err := b.describe(to, src, o, c)
 		if err != nil {
 			return none, err
 		}
-		result.ETag, result.LastModified = quoted(changed.ETag), shownTime(changed.Modified)
+		result.ETag, result.LastModified = quoted(changed.ETag), &changed.Modified
 		setChecksums(result, changed.Checksums)
 		return out, nil
 	}
@@ -101,11 +108,11 @@ func (b *s3Backend) CopyObject(ctx context.Context, in s3response.CopyObjectInpu
 		return none, apiError(err, from)
 	}
 	defer r.Close()
-	stored, err := b.put(to, o, r, &struct{}{}, algorithm, &src.Size, bucket.Conditions{})
+	stored, err := b.put(to, o, r, &struct{}{}, algorithm, &src.Size, c)
 	if err != nil {
 		return none, err
 	}
-	result.ETag, result.LastModified = quoted(stored.ETag), shownTime(stored.Modified)
+	result.ETag, result.LastModified = quoted(stored.ETag), &stored.Modified
 	setChecksums(result, stored.Checksums)
 	out.VersionId = optionalText(stored.Version)
 	return out, nil
@@ -113,9 +120,12 @@ func (b *s3Backend) CopyObject(ctx context.Context, in s3response.CopyObjectInpu
 
 // describe gives an object new headers, metadata and tags. Clients do this often, for example to set the time of a file. So the bytes
 // stay where they are.
-func (b *s3Backend) describe(of subject, old, o bucket.Object) (bucket.Object, error) {
+func (b *s3Backend) describe(of subject, old, o bucket.Object, c bucket.Conditions) (bucket.Object, error) {
 	var changed bucket.Object
 	err := b.edit(of, func(current *bucket.Object) error {
+		if c.IfNoneMatch != "" || c.IfMatch != "" && c.IfMatch != "*" && c.IfMatch != current.ETag {
+			return writeError(bucket.ErrCondition, of, c)
+		}
 		if current.ETag != old.ETag || !current.Modified.Equal(old.Modified) {
 			return s3err.APIError{
 				Code:           "OperationAborted",
@@ -124,7 +134,7 @@ func (b *s3Backend) describe(of subject, old, o bucket.Object) (bucket.Object, e
 			}
 		}
 		current.Headers, current.Meta, current.Tags, current.Owner = o.Headers, o.Meta, o.Tags, o.Owner
-		current.Modified = time.Now()
+		current.Extra, current.Modified = o.Extra, time.Now().UTC()
 		changed = *current
 		return nil
 	})
@@ -132,13 +142,11 @@ func (b *s3Backend) describe(of subject, old, o bucket.Object) (bucket.Object, e
 }
 
 // UploadPartCopy stores a range of an object as a part of an upload.
-func (b *s3Backend) UploadPartCopy(_ context.Context, in *s3.UploadPartCopyInput) (s3response.CopyPartResult, error) {
+func (b *s3Backend) UploadPartCopy(ctx context.Context, in *s3.UploadPartCopyInput) (s3response.CopyPartResult, error) {
 	var none s3response.CopyPartResult
 	to := subject{bucket: text(in.Bucket), key: text(in.Key), upload: text(in.UploadId)}
-	from, src, err := b.source(in.CopySource, in.ExpectedSourceBucketOwner, backend.PreConditions{
-		IfMatch: in.CopySourceIfMatch, IfNoneMatch: in.CopySourceIfNoneMatch,
-		IfModSince: in.CopySourceIfModifiedSince, IfUnmodeSince: in.CopySourceIfUnmodifiedSince,
-	})
+	from, src, err := b.source(ctx, in.CopySource, in.ExpectedSourceBucketOwner,
+		sourceConditions(ctx, in.CopySourceIfMatch, in.CopySourceIfNoneMatch))
 	if err != nil {
 		return none, err
 	}

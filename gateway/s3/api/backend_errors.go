@@ -22,6 +22,13 @@ func invalid(code, format string, args ...any) error {
 	return s3err.APIError{Code: code, Description: fmt.Sprintf(format, args...), HTTPStatusCode: http.StatusBadRequest}
 }
 
+// notImplemented returns an error about a request for something that the gateway does not do.
+func notImplemented(format string, args ...any) error {
+	return s3err.APIError{
+		Code: "NotImplemented", Description: fmt.Sprintf(format, args...), HTTPStatusCode: http.StatusNotImplemented,
+	}
+}
+
 // subject names what a request is about, for errors.
 type subject struct{ bucket, key, version, upload string }
 
@@ -62,8 +69,6 @@ func apiError(err error, of subject) error {
 		return s3err.GetAPIError(s3err.ErrInvalidURI)
 	case errors.Is(err, bucket.ErrTooLarge):
 		return invalid("MetadataTooLarge", "%v", err)
-	case errors.Is(err, index.ErrKey):
-		return invalid("InvalidArgument", "%v", err)
 	case errors.Is(err, io.ErrUnexpectedEOF): // from the body, when the client's connection has broken
 		return s3err.GetAPIError(s3err.ErrContentLengthMismatch)
 	case errors.Is(err, client.ErrFull):

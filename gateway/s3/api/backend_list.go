@@ -72,7 +72,7 @@ func (b *s3Backend) list(name string, opt bucket.ListOptions, encode func(string
 	}
 	for _, o := range page.Objects {
 		shown := s3response.Object{
-			Key: encode(o.Key), ETag: quoted(o.ETag), Size: &o.Size, LastModified: shownTime(o.Modified), StorageClass: types.ObjectStorageClassStandard,
+			Key: encode(o.Key), ETag: quoted(o.ETag), Size: &o.Size, LastModified: &o.Modified, StorageClass: types.ObjectStorageClassStandard,
 		}
 		shown.ChecksumAlgorithm, shown.ChecksumType = shownAlgorithm(o)
 		if owners {
@@ -156,6 +156,9 @@ func (b *s3Backend) ListObjectVersions(ctx context.Context, in *s3.ListObjectVer
 	opt := bucket.ListOptions{
 		Prefix: text(in.Prefix), Delimiter: text(in.Delimiter), After: text(in.KeyMarker), AfterID: text(in.VersionIdMarker), Limit: int(*in.MaxKeys),
 	}
+	if opt.After == "" && opt.AfterID != "" {
+		return none, invalid("InvalidArgument", "A version-id marker cannot be specified without a key marker.")
+	}
 	page := &bucket.Page{}
 	if opt.Limit > 0 {
 		if page, err = b.store.ListVersions(b.ctx, name, opt); err != nil {
@@ -178,12 +181,12 @@ func (b *s3Backend) ListObjectVersions(ctx context.Context, in *s3.ListObjectVer
 		}
 		if o.Marker {
 			out.DeleteMarkers = append(out.DeleteMarkers, types.DeleteMarkerEntry{
-				Key: encode(o.Key), VersionId: &id, IsLatest: &o.Latest, LastModified: shownTime(o.Modified), Owner: owner,
+				Key: encode(o.Key), VersionId: &id, IsLatest: &o.Latest, LastModified: &o.Modified, Owner: owner,
 			})
 			continue
 		}
 		shown := s3response.ObjectVersion{
-			Key: encode(o.Key), VersionId: &id, IsLatest: &o.Latest, LastModified: shownTime(o.Modified), Owner: owner,
+			Key: encode(o.Key), VersionId: &id, IsLatest: &o.Latest, LastModified: &o.Modified, Owner: owner,
 			ETag: quoted(o.ETag), Size: &o.Size, StorageClass: types.ObjectVersionStorageClassStandard,
 		}
 		shown.ChecksumAlgorithm, shown.ChecksumType = shownAlgorithm(o)

@@ -19,7 +19,19 @@ import (
 const (
 	extraRetention = "retention" // JSON of types.ObjectLockRetention
 	extraHold      = "hold"      // 1: the object has a legal hold, 0: it had one
+	extraACL       = "acl"       // the canned ACL that the client sent; none of those that are accepted grants to others
 )
+
+// extra returns the Extra of a new object.
+func (b *s3Backend) extra(
+	ctx context.Context, name string, mode types.ObjectLockMode, until *time.Time, hold types.ObjectLockLegalHoldStatus,
+) (map[string][]byte, error) {
+	extra, err := b.locks(name, mode, until, hold)
+	if acl := header(ctx, "x-amz-acl"); acl != "" {
+		extra = with(extra, extraACL, []byte(acl))
+	}
+	return extra, err
+}
 
 // locks returns the locks of a new object: those that its request wants, or the default retention of the bucket.
 func (b *s3Backend) locks(name string, mode types.ObjectLockMode, until *time.Time, hold types.ObjectLockLegalHoldStatus) (map[string][]byte, error) {
@@ -103,10 +115,21 @@ func retentionOf(extra map[string][]byte) *types.ObjectLockRetention {
 	return &r
 }
 
-// isLocked reports whether a lock forbids to remove a version of an object.
-func isLocked(o bucket.Object, now time.Time) bool {
-	r := retentionOf(o.Extra)
-	return string(o.Extra[extraHold]) == "1" || r != nil && r.RetainUntilDate != nil && now.Before(*r.RetainUntilDate)
+// isLocked reports whether a lock forbids removing a version. bypass overrides retention in governance mode.
+func isLocked(o bucket.Object, now time.Time, bypass bool) bool {
+	return string(o.Extra[extraHold]) == "1" || retains(retentionOf(o.Extra), now, bypass)
+}
+
+// retains reports whether a retention, which may be nil, is in force.
+func retains(r *types.ObjectLockRetention, now time.Time, bypass bool) bool {
+	return r != nil && r.RetainUntilDate != nil && now.Before(*r.RetainUntilDate) &&
+		(!bypass || r.Mode != types.ObjectLockRetentionModeGovernance)
+}
+
+// weakens reports whether a new retention would shorten one that is in force, or change its mode.
+func weakens(old, next *types.ObjectLockRetention, bypass bool) bool {
+	return retains(old, time.Now(), bypass) &&
+		(next == nil || next.Mode != old.Mode || next.RetainUntilDate.Before(*old.RetainUntilDate))
 }
 
 // edit changes what belongs to a version besides its bytes.
@@ -117,15 +140,18 @@ func (b *s3Backend) edit(of subject, f func(*bucket.Object) error) error {
 	return apiError(b.store.Edit(b.ctx, of.bucket, of.key, of.version, f), of)
 }
 
-// setLock stores a lock of a version.
-func (b *s3Backend) setLock(of subject, name string, doc []byte) error {
+// setLock stores a lock of a version. It checks within the index update that the retention is not weakened.
+func (b *s3Backend) setLock(of subject, name string, doc []byte, bypass bool) error {
 	if config, err := b.lockConfig(of.bucket); err != nil {
 		return err
 	} else if config == nil {
 		return s3err.GetAPIError(s3err.ErrMissingObjectLockConfiguration)
 	}
 	return b.edit(of, func(o *bucket.Object) error {
-		o.Extra = with(o.Extra, name, doc)
+		old := retentionOf(o.Extra)
+		if o.Extra = with(o.Extra, name, doc); weakens(old, retentionOf(o.Extra), bypass) {
+			return s3err.GetAPIError(s3err.ErrObjectLocked)
+		}
 		return nil
 	})
 }
@@ -159,8 +185,9 @@ func version(bucket, key, id string) subject {
 	return subject{bucket: strings.Clone(bucket), key: strings.Clone(key), version: strings.Clone(id)}
 }
 
-func (b *s3Backend) PutObjectRetention(_ context.Context, bucket, key, id string, retention []byte) error {
-	return b.setLock(version(bucket, key, id), extraRetention, retention)
+func (b *s3Backend) PutObjectRetention(ctx context.Context, bucket, key, id string, retention []byte) error {
+	of := version(bucket, key, id)
+	return b.setLock(of, extraRetention, retention, mayBypass(ctx, of))
 }
 
 func (b *s3Backend) GetObjectRetention(_ context.Context, bucket, key, id string) ([]byte, error) {
@@ -172,7 +199,7 @@ func (b *s3Backend) PutObjectLegalHold(_ context.Context, bucket, key, id string
 	if on {
 		doc = []byte{'1'}
 	}
-	return b.setLock(version(bucket, key, id), extraHold, doc)
+	return b.setLock(version(bucket, key, id), extraHold, doc, false)
 }
 
 func (b *s3Backend) GetObjectLegalHold(_ context.Context, bucket, key, id string) (*bool, error) {

@@ -18,8 +18,10 @@ import (
 	"zeph/gateway/s3/bucket"
 )
 
-// maxParts is the largest number of parts of an upload.
-const maxParts = 10000
+const (
+	maxParts     = 10000 // of an upload
+	partsPerPage = 1000  // in a response, unless the request asks for fewer
+)
 
 // CreateMultipartUpload begins an upload. Its parts become an object when it is complete.
 func (b *s3Backend) CreateMultipartUpload(ctx context.Context, in s3response.CreateMultipartUploadInput) (s3response.InitiateMultipartUploadResult, error) {
@@ -30,10 +32,13 @@ func (b *s3Backend) CreateMultipartUpload(ctx context.Context, in s3response.Cre
 		return none, err
 	}
 	o := bucket.Object{
-		Key: of.key, Owner: caller(ctx), Tags: tags, Meta: texts(in.Metadata),
+		Key: of.key, Owner: caller(ctx), Tags: tags,
 		Headers: headers(in.ContentType, in.ContentEncoding, in.ContentDisposition, in.ContentLanguage, in.CacheControl, in.Expires, in.WebsiteRedirectLocation),
 	}
-	if o.Extra, err = b.locks(of.bucket, in.ObjectLockMode, in.ObjectLockRetainUntilDate, in.ObjectLockLegalHoldStatus); err != nil {
+	if o.Meta, err = metadata(ctx, in.Metadata); err != nil {
+		return none, err
+	}
+	if o.Extra, err = b.extra(ctx, of.bucket, in.ObjectLockMode, in.ObjectLockRetainUntilDate, in.ObjectLockLegalHoldStatus); err != nil {
 		return none, err
 	}
 	if in.ChecksumAlgorithm != "" { // the sum follows when the upload is complete
@@ -227,7 +232,11 @@ func (c *completion) checksums(parts []bucket.Part) (map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	if given, sum, _ := givenChecksum(c.request); given != "" && given == wanted {
+	if given, sum, _ := givenChecksum(c.request); given != "" {
+		if given != algorithm {
+			return nil, invalid("InvalidRequest", "The %s checksum cannot be verified, because the upload was not created "+
+				"with that algorithm.", strings.ToLower(given))
+		}
 		if kind == types.ChecksumTypeComposite && !strings.Contains(sum, "-") {
 			sum = fmt.Sprintf("%s-%d", sum, len(parts))
 		}
@@ -263,9 +272,9 @@ func (c *completion) checkPart(p bucket.Part, asked types.CompletedPart, wanted 
 }
 
 // AbortMultipartUpload ends an upload, and removes its parts.
-func (b *s3Backend) AbortMultipartUpload(_ context.Context, in *s3.AbortMultipartUploadInput) error {
+func (b *s3Backend) AbortMultipartUpload(ctx context.Context, in *s3.AbortMultipartUploadInput) error {
 	of := subject{bucket: text(in.Bucket), key: text(in.Key), upload: text(in.UploadId)}
-	if want := in.IfMatchInitiatedTime; want != nil {
+	if want := dateHeader(ctx, "x-amz-if-match-initiated-time"); want != nil { // an upload never changes its time
 		u, err := b.store.Upload(b.ctx, of.bucket, of.key, of.upload)
 		if err != nil {
 			return apiError(err, of)

@@ -1,17 +1,18 @@
 package api
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"slices"
 	"strings"
-	"sync"
-	"time"
 
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"github.com/versity/versitygw/backend"
+	"github.com/versity/versitygw/s3api/utils"
 	"github.com/versity/versitygw/s3err"
 	"github.com/versity/versitygw/s3response"
 
@@ -40,36 +41,39 @@ func headers(kind, encoding, disposition, language, cache, expires, redirect *st
 			h[name] = text(value)
 		}
 	}
+	if e := contentEncoding(h); e != nil {
+		h[headerEncoding] = *e
+	} else {
+		delete(h, headerEncoding)
+	}
 	return h
+}
+
+// contentEncoding returns an object's Content-Encoding without aws-chunked, which is only the framing of an upload, or
+// nil if nothing else is left. Objects that earlier releases stored may still have it.
+func contentEncoding(h map[string]string) *string {
+	codings := slices.DeleteFunc(strings.Split(h[headerEncoding], ","), func(coding string) bool {
+		return strings.EqualFold(strings.TrimSpace(coding), "aws-chunked")
+	})
+	return optionalText(strings.TrimSpace(strings.Join(codings, ",")))
+}
+
+// metadata returns the user metadata of a new object: those in the request's headers and those in its URL.
+func metadata(ctx context.Context, inHeaders map[string]string) (map[string]string, error) {
+	r := requestOf(ctx)
+	if r == nil || r.meta == nil {
+		return texts(inHeaders), nil
+	}
+	all := maps.Clone(r.meta)
+	for name, value := range texts(inHeaders) {
+		all["x-amz-meta-"+name] = value
+	}
+	return utils.ExtractMetadataFromFields(all)
 }
 
 // quoted returns an ETag as S3 shows it.
 func quoted(etag string) *string {
 	return new(`"` + etag + `"`)
-}
-
-// conditions returns the conditions of a write.
-func conditions(match, noneMatch *string) (bucket.Conditions, error) {
-	c := bucket.Conditions{IfMatch: strings.Trim(text(match), `"`), IfNoneMatch: strings.Trim(text(noneMatch), `"`)}
-	if c.IfNoneMatch != "" && c.IfNoneMatch != "*" {
-		return c, s3err.GetNotImplementedErr("If-None-Match", s3err.NmpAdditionalMessageIfNoneMatch)
-	}
-	if c.IfMatch != "" && c.IfNoneMatch != "" {
-		return c, s3err.GetNotImplementedErr("If-Match,If-None-Match", s3err.NmpAdditionalMessageMultipleCondHeaders)
-	}
-	return c, nil
-}
-
-// writeError returns the error of a write with conditions.
-func writeError(err error, of subject, c bucket.Conditions) error {
-	if errors.Is(err, bucket.ErrCondition) {
-		failed := s3err.ConditionIfNoneMatch
-		if c.IfMatch != "" {
-			failed = s3err.ConditionIfMatch
-		}
-		return s3err.GetPreconditionFailedErr(failed)
-	}
-	return apiError(err, of)
 }
 
 // PutObject stores an object.
@@ -81,25 +85,24 @@ func (b *s3Backend) PutObject(ctx context.Context, in s3response.PutObjectInput)
 		return none, err
 	}
 	o := bucket.Object{
-		Key: of.key, Owner: caller(ctx), Tags: tags, Meta: texts(in.Metadata),
+		Key: of.key, Owner: caller(ctx), Tags: tags,
 		Headers: headers(in.ContentType, in.ContentEncoding, in.ContentDisposition, in.ContentLanguage, in.CacheControl, in.Expires, in.WebsiteRedirectLocation),
 	}
-	if o.Extra, err = b.locks(of.bucket, in.ObjectLockMode, in.ObjectLockRetainUntilDate, in.ObjectLockLegalHoldStatus); err != nil {
+	if o.Meta, err = metadata(ctx, in.Metadata); err != nil {
+		return none, err
+	}
+	if o.Extra, err = b.extra(ctx, of.bucket, in.ObjectLockMode, in.ObjectLockRetainUntilDate, in.ObjectLockLegalHoldStatus); err != nil {
 		return none, err
 	}
 	c, err := conditions(in.IfMatch, in.IfNoneMatch)
 	if err != nil {
 		return none, err
 	}
-	algorithm := text(&in.ChecksumAlgorithm)
-	if algorithm == "" {
-		algorithm = defaultAlgorithm
+	algorithm, err := uploadAlgorithm(ctx, &in)
+	if err != nil {
+		return none, err
 	}
-	length := in.ContentLength
-	if isForm(ctx) {
-		length = nil // it includes what follows the file in the form
-	}
-	stored, err := b.put(of, o, in.Body, &in, algorithm, length, c)
+	stored, err := b.put(of, o, in.Body, &in, algorithm, in.ContentLength, c)
 	if err != nil {
 		return none, err
 	}
@@ -125,14 +128,14 @@ func (b *s3Backend) put(of subject, o bucket.Object, r io.Reader, request any, a
 }
 
 // versionID returns the version of an object as S3 shows it. Buckets that have never kept versions show none.
-func (b *s3Backend) versionID(name string, o bucket.Object) *string {
+func (b *s3Backend) versionID(name string, o bucket.Object) (*string, error) {
 	if o.Version != "" {
-		return &o.Version
+		return &o.Version, nil
 	}
-	if e, err := b.store.Bucket(b.ctx, name); err != nil || e.Versioning == "" {
-		return nil
+	if e, err := b.bucket(name); err != nil || e.Versioning == "" {
+		return nil, err
 	}
-	return new(nullVersion)
+	return new(nullVersion), nil
 }
 
 // nullVersion is the version of objects that were stored while their bucket kept no versions.
@@ -141,6 +144,7 @@ const nullVersion = "null"
 // selected is the part of an object that a request wants.
 type selected struct {
 	bucket.Object
+	version        *string // as versionID returns it
 	offset, length int64
 	contentRange   *string // nil: the whole object
 	parts          *int32  // number of parts of the object, if the request wants one
@@ -167,7 +171,7 @@ func (b *s3Backend) head(of subject) (bucket.Object, error) {
 }
 
 // find returns what a GET or HEAD wants. For a delete marker it returns the marker, and an error.
-func (b *s3Backend) find(of subject, cond backend.PreConditions, ranges string, part *int32, sums bool) (*selected, error) {
+func (b *s3Backend) find(ctx context.Context, of subject, cond backend.PreConditions, ranges string, part *int32, sums bool) (*selected, error) {
 	o, err := b.head(of)
 	if err != nil {
 		if o.Marker {
@@ -175,10 +179,16 @@ func (b *s3Backend) find(of subject, cond backend.PreConditions, ranges string, 
 		}
 		return nil, err
 	}
-	if err := backend.EvaluatePreconditions(o.ETag, o.Modified, cond); err != nil {
+	if err := cmp.Or(checkPrivate(ctx, of, &o), checkRead(&o, cond)); err != nil {
 		return nil, err
 	}
 	s := &selected{Object: o, length: o.Size}
+	if s.version, err = b.versionID(of.bucket, o); err != nil {
+		return nil, err
+	}
+	if !rangeApplies(header(ctx, "If-Range"), &o) {
+		ranges = ""
+	}
 	switch {
 	case part != nil && o.Parts == 0:
 		if *part > 1 {
@@ -224,22 +234,22 @@ func optional(m map[string]string, name string) *string {
 }
 
 // HeadObject returns what is known about an object.
-func (b *s3Backend) HeadObject(_ context.Context, in *s3.HeadObjectInput) (*s3.HeadObjectOutput, error) {
+func (b *s3Backend) HeadObject(ctx context.Context, in *s3.HeadObjectInput) (*s3.HeadObjectOutput, error) {
 	of := subject{bucket: text(in.Bucket), key: text(in.Key), version: text(in.VersionId)}
-	s, err := b.find(of, backend.PreConditions{
+	s, err := b.find(ctx, of, backend.PreConditions{
 		IfMatch: in.IfMatch, IfNoneMatch: in.IfNoneMatch, IfModSince: in.IfModifiedSince, IfUnmodeSince: in.IfUnmodifiedSince,
 	}, text(in.Range), in.PartNumber, in.ChecksumMode == types.ChecksumModeEnabled)
 	if err != nil {
 		if s == nil {
 			return nil, err
 		}
-		return &s3.HeadObjectOutput{DeleteMarker: new(true), LastModified: shownTime(s.Modified), VersionId: b.versionID(of.bucket, s.Object)}, err
+		return &s3.HeadObjectOutput{DeleteMarker: new(true), LastModified: &s.Modified, VersionId: new(versionOf(&s.Object))}, err
 	}
 	out := &s3.HeadObjectOutput{
 		AcceptRanges: new("bytes"), ContentLength: &s.length, ContentRange: s.contentRange, PartsCount: s.parts,
-		ETag: quoted(s.ETag), LastModified: shownTime(s.Modified), VersionId: b.versionID(of.bucket, s.Object),
+		ETag: quoted(s.ETag), LastModified: &s.Modified, VersionId: s.version,
 		Metadata: s.Meta, TagCount: tagCount(s.Tags), StorageClass: types.StorageClassStandard,
-		ContentType: optional(s.Headers, headerType), ContentEncoding: optional(s.Headers, headerEncoding),
+		ContentType: optional(s.Headers, headerType), ContentEncoding: contentEncoding(s.Headers),
 		ContentDisposition: optional(s.Headers, headerDisposition), ContentLanguage: optional(s.Headers, headerLanguage),
 		CacheControl: optional(s.Headers, headerCache), ExpiresString: optional(s.Headers, headerExpires),
 		WebsiteRedirectLocation: optional(s.Headers, headerRedirect),
@@ -250,16 +260,16 @@ func (b *s3Backend) HeadObject(_ context.Context, in *s3.HeadObjectInput) (*s3.H
 }
 
 // GetObject returns the bytes of an object, and what is known about it.
-func (b *s3Backend) GetObject(_ context.Context, in *s3.GetObjectInput) (*s3.GetObjectOutput, error) {
+func (b *s3Backend) GetObject(ctx context.Context, in *s3.GetObjectInput) (*s3.GetObjectOutput, error) {
 	of := subject{bucket: text(in.Bucket), key: text(in.Key), version: text(in.VersionId)}
-	s, err := b.find(of, backend.PreConditions{
+	s, err := b.find(ctx, of, backend.PreConditions{
 		IfMatch: in.IfMatch, IfNoneMatch: in.IfNoneMatch, IfModSince: in.IfModifiedSince, IfUnmodeSince: in.IfUnmodifiedSince,
 	}, text(in.Range), in.PartNumber, in.ChecksumMode == types.ChecksumModeEnabled)
 	if err != nil {
 		if s == nil {
 			return nil, err
 		}
-		return &s3.GetObjectOutput{DeleteMarker: new(true), LastModified: shownTime(s.Modified), VersionId: b.versionID(of.bucket, s.Object)}, err
+		return &s3.GetObjectOutput{DeleteMarker: new(true), LastModified: &s.Modified, VersionId: new(versionOf(&s.Object))}, err
 	}
 	r, err := b.store.Read(b.ctx, of.bucket, s.Object, s.offset, s.length)
 	if err != nil {
@@ -268,9 +278,9 @@ func (b *s3Backend) GetObject(_ context.Context, in *s3.GetObjectInput) (*s3.Get
 	out := &s3.GetObjectOutput{
 		Body:         r,
 		AcceptRanges: new("bytes"), ContentLength: &s.length, ContentRange: s.contentRange, PartsCount: s.parts,
-		ETag: quoted(s.ETag), LastModified: shownTime(s.Modified), VersionId: b.versionID(of.bucket, s.Object),
+		ETag: quoted(s.ETag), LastModified: &s.Modified, VersionId: s.version,
 		Metadata: s.Meta, TagCount: tagCount(s.Tags), StorageClass: types.StorageClassStandard,
-		ContentType: optional(s.Headers, headerType), ContentEncoding: optional(s.Headers, headerEncoding),
+		ContentType: optional(s.Headers, headerType), ContentEncoding: contentEncoding(s.Headers),
 		ContentDisposition: optional(s.Headers, headerDisposition), ContentLanguage: optional(s.Headers, headerLanguage),
 		CacheControl: optional(s.Headers, headerCache), ExpiresString: optional(s.Headers, headerExpires),
 		WebsiteRedirectLocation: optional(s.Headers, headerRedirect),
@@ -281,62 +291,55 @@ func (b *s3Backend) GetObject(_ context.Context, in *s3.GetObjectInput) (*s3.Get
 }
 
 // GetObjectAttributes returns the ETag, size and checksum of an object. versitygw removes what the request does not want.
-func (b *s3Backend) GetObjectAttributes(_ context.Context, in *s3.GetObjectAttributesInput) (s3response.GetObjectAttributesResponse, error) {
+func (b *s3Backend) GetObjectAttributes(ctx context.Context, in *s3.GetObjectAttributesInput) (s3response.GetObjectAttributesResponse, error) {
 	var none s3response.GetObjectAttributesResponse
 	of := subject{bucket: text(in.Bucket), key: text(in.Key), version: text(in.VersionId)}
 	o, err := b.head(of)
 	if err != nil && o.Marker {
-		return s3response.GetObjectAttributesResponse{DeleteMarker: new(true), VersionId: b.versionID(of.bucket, o)}, s3err.GetAPIError(s3err.ErrNoSuchKey)
+		return s3response.GetObjectAttributesResponse{DeleteMarker: new(true), VersionId: new(versionOf(&o))}, s3err.GetAPIError(s3err.ErrNoSuchKey)
 	}
 	if err != nil {
 		return none, err
 	}
+	if err := checkPrivate(ctx, of, &o); err != nil {
+		return none, err
+	}
+	id, err := b.versionID(of.bucket, o)
+	if err != nil {
+		return none, err
+	}
+	if r := requestOf(ctx); r != nil && o.Parts > 0 && r.wantsParts() {
+		if r.parts, err = b.objectParts(of, o, text(in.PartNumberMarker), in.MaxParts); err != nil {
+			return none, err
+		}
+	}
 	out := s3response.GetObjectAttributesResponse{
 		ETag: &o.ETag, ObjectSize: &o.Size, StorageClass: types.StorageClassStandard,
-		LastModified: shownTime(o.Modified), VersionId: b.versionID(of.bucket, o), Checksum: &types.Checksum{},
+		LastModified: new(o.Modified.UTC()), VersionId: id, Checksum: &types.Checksum{},
 	}
 	setChecksums(out.Checksum, o.Checksums)
 	return out, nil
 }
 
-// DeleteObject removes an object, or a version of it, or adds a delete marker. It succeeds if there is no such object.
-func (b *s3Backend) DeleteObject(_ context.Context, in *s3.DeleteObjectInput) (*s3.DeleteObjectOutput, error) {
-	of := subject{bucket: text(in.Bucket), key: text(in.Key), version: text(in.VersionId)}
-	if err := checkVersion(of.version); err != nil {
-		return nil, err
+// objectParts returns a page of the parts of an object that was a multipart upload. nil is the default limit.
+func (b *s3Backend) objectParts(of subject, o bucket.Object, marker string, limit *int32) (*objectParts, error) {
+	page := &objectParts{PartsCount: o.Parts}
+	page.MaxParts = int(*cmp.Or(limit, new(int32(partsPerPage))))
+	if after := parseCount(marker); after != nil {
+		page.PartNumberMarker = int(min(*after, maxParts))
 	}
-	var (
-		o   bucket.Object
-		err error
-	)
-	if in.IfMatch == nil && in.IfMatchLastModifiedTime == nil && in.IfMatchSize == nil {
-		o, err = b.store.Delete(b.ctx, of.bucket, of.key, of.version, bucket.Conditions{})
-	} else {
-		match := strings.Trim(text(in.IfMatch), `"`)
-		want := backend.ObjectDeletePreconditions{IfMatchLastModTime: in.IfMatchLastModifiedTime, IfMatchSize: in.IfMatchSize}
-		if match != "" && match != "*" {
-			want.IfMatch = &match
+	last := min(o.Parts, page.PartNumberMarker+page.MaxParts)
+	for number := page.PartNumberMarker + 1; number <= last; number++ {
+		_, p, err := b.store.PartOf(b.ctx, of.bucket, o, number)
+		if err != nil {
+			return nil, apiError(err, of)
 		}
-		o, err = b.store.DeleteIf(b.ctx, of.bucket, of.key, of.version, func(o bucket.Object) error {
-			return backend.EvaluateObjectDeletePreconditions(o.ETag, o.Modified, o.Size, want)
-		})
+		shown := types.ObjectPart{PartNumber: new(int32(number)), Size: &p.Size}
+		setChecksums(&shown, p.Checksums)
+		page.Parts, page.NextPartNumberMarker = append(page.Parts, shown), number
 	}
-	switch {
-	case isMissing(err): // with conditions
-		return &s3.DeleteObjectOutput{VersionId: optionalText(of.version)}, nil
-	case err != nil:
-		return nil, apiError(err, of)
-	case of.version != "": // the marker or the version that was removed, if there was one
-		return &s3.DeleteObjectOutput{DeleteMarker: &o.Marker, VersionId: &of.version}, nil
-	case o.Marker:
-		return &s3.DeleteObjectOutput{DeleteMarker: new(true), VersionId: b.versionID(of.bucket, o)}, nil
-	}
-	return &s3.DeleteObjectOutput{}, nil
-}
-
-// isMissing reports whether an error says that there is nothing to delete.
-func isMissing(err error) bool {
-	return errors.Is(err, bucket.ErrNoKey) || errors.Is(err, bucket.ErrNoVersion)
+	page.IsTruncated = last < o.Parts
+	return page, nil
 }
 
 // optionalText returns a pointer to a string, and nil if that is empty.
@@ -345,55 +348,4 @@ func optionalText(s string) *string {
 		return nil
 	}
 	return &s
-}
-
-// deletesAtOnce is the number of objects of one request that are deleted at the same time.
-const deletesAtOnce = 32
-
-// DeleteObjects deletes up to 1000 objects. Each of them succeeds or fails by itself.
-func (b *s3Backend) DeleteObjects(ctx context.Context, in *s3.DeleteObjectsInput) (s3response.DeleteResult, error) {
-	type result struct {
-		out *s3.DeleteObjectOutput
-		err error
-	}
-	results := make([]result, len(in.Delete.Objects))
-	inParallel(len(results), deletesAtOnce, func(i int) {
-		o := in.Delete.Objects[i]
-		results[i].out, results[i].err = b.DeleteObject(ctx, &s3.DeleteObjectInput{Bucket: in.Bucket, Key: o.Key, VersionId: o.VersionId})
-	})
-	var all s3response.DeleteResult
-	for i, r := range results {
-		o := in.Delete.Objects[i]
-		if r.err != nil {
-			all.Error = append(all.Error, s3err.ObjectDeleteError(o.Key, o.VersionId, r.err))
-			continue
-		}
-		d := types.DeletedObject{Key: o.Key, VersionId: o.VersionId, DeleteMarker: r.out.DeleteMarker}
-		if d.DeleteMarker != nil && *d.DeleteMarker {
-			d.DeleteMarkerVersionId = r.out.VersionId
-		}
-		all.Deleted = append(all.Deleted, d)
-	}
-	return all, nil
-}
-
-// inParallel calls f with 0 to n-1, at most limit times at once, and returns when all calls have.
-func inParallel(n, limit int, f func(i int)) {
-	var wg sync.WaitGroup
-	free := make(chan struct{}, limit)
-	for i := range n {
-		free <- struct{}{}
-		wg.Go(func() {
-			defer func() { <-free }()
-			f(i)
-		})
-	}
-	wg.Wait()
-}
-
-// shownTime returns the time at which an object was stored, for clients. versitygw cuts off the fraction of the second. Then the time can
-// be before that of a file that has just been uploaded, and aws s3 sync would upload the file again. So it is made to round up.
-func shownTime(t time.Time) *time.Time {
-	t = t.Add(time.Second - time.Nanosecond)
-	return &t
 }

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/service/s3"
@@ -19,14 +20,15 @@ import (
 
 // The names of documents in the settings of a bucket. They are stored, so they must not change.
 const (
-	settingACL       = "acl"       // JSON of auth.ACL
-	settingPolicy    = "policy"    // JSON, as the client has sent it
-	settingCORS      = "cors"      // XML, as the client has sent it
-	settingOwnership = "ownership" // one of types.ObjectOwnership
-	settingTags      = "tags"      // JSON of a map
-	settingLock      = "lock"      // JSON of auth.BucketLockConfig
-	settingLifecycle = "lifecycle" // XML of lifecycle
-	settingNextPass  = "next-pass" // time of the next pass of the lifecycle, as RFC 3339; none: now
+	settingACL         = "acl"          // JSON of auth.ACL
+	settingPolicy      = "policy"       // JSON, as the client has sent it
+	settingCORS        = "cors"         // XML, as the client has sent it
+	settingOwnership   = "ownership"    // one of types.ObjectOwnership
+	settingTags        = "tags"         // JSON of a map
+	settingLock        = "lock"         // JSON of auth.BucketLockConfig
+	settingLifecycle   = "lifecycle"    // XML of lifecycle
+	settingMinimumSize = "minimum-size" // the lifecycle's minimumSizeHeader; none: the default
+	settingNextPass    = "next-pass"    // time of the next pass of the lifecycle, as RFC 3339; none: now
 )
 
 // packFrom is the length in bytes from which documents are compressed. All settings of a bucket share one row of 64 KiB, and some
@@ -123,11 +125,19 @@ func (b *s3Backend) GetBucketAcl(_ context.Context, in *s3.GetBucketAclInput) ([
 }
 
 func (b *s3Backend) PutBucketPolicy(_ context.Context, name string, policy []byte) error {
+	if err := checkPolicy(policy, name); err != nil {
+		return err
+	}
 	return b.set(name, settingPolicy, policy)
 }
 
+// GetBucketPolicy returns the policy that versitygw enforces.
 func (b *s3Backend) GetBucketPolicy(_ context.Context, name string) ([]byte, error) {
-	return b.get(name, settingPolicy, s3err.ErrNoSuchBucketPolicy)
+	doc, err := b.get(name, settingPolicy, s3err.ErrNoSuchBucketPolicy)
+	if err != nil {
+		return nil, err
+	}
+	return enforceable(doc, name)
 }
 
 func (b *s3Backend) DeleteBucketPolicy(_ context.Context, name string) error {
@@ -146,8 +156,24 @@ func (b *s3Backend) DeleteBucketCors(_ context.Context, name string) error {
 	return b.set(name, settingCORS, nil)
 }
 
+// PutBucketOwnershipControls rejects disabling ACLs while the ACL has grants, because they would stay in force.
 func (b *s3Backend) PutBucketOwnershipControls(_ context.Context, name string, o types.ObjectOwnership) error {
-	return b.set(name, settingOwnership, []byte(o))
+	return b.change(name, func(e *bucket.Bucket) error {
+		doc, err := unpack(e.Settings[settingACL])
+		if err != nil {
+			return err
+		}
+		acl, err := auth.ParseACL(doc)
+		if err != nil {
+			return err
+		}
+		shared := slices.ContainsFunc(acl.Grantees, func(g auth.Grantee) bool { return g.Access != acl.Owner })
+		if shared && o == types.ObjectOwnershipBucketOwnerEnforced {
+			return s3err.GetAPIError(s3err.ErrInvalidBucketAclWithObjectOwnership)
+		}
+		setSetting(e, settingOwnership, []byte(o))
+		return nil
+	})
 }
 
 func (b *s3Backend) GetBucketOwnershipControls(_ context.Context, name string) (types.ObjectOwnership, error) {
@@ -185,6 +211,13 @@ func (b *s3Backend) DeleteBucketTagging(_ context.Context, name string) error {
 
 // PutObjectLockConfiguration sets the object lock of a bucket. Locks protect versions, so the bucket must keep them.
 func (b *s3Backend) PutObjectLockConfiguration(_ context.Context, name string, config []byte) error {
+	var parsed auth.BucketLockConfig
+	if err := json.Unmarshal(config, &parsed); err != nil {
+		return fmt.Errorf("bucket %s: read its new object lock: %w", name, err)
+	}
+	if d := parsed.DefaultRetention; d != nil && d.Days == nil && d.Years == nil {
+		return invalid("MalformedXML", "<DefaultRetention> needs <Days> or <Years>.")
+	}
 	return b.change(name, func(e *bucket.Bucket) error {
 		if e.Versioning != string(types.BucketVersioningStatusEnabled) {
 			return s3err.GetAPIError(s3err.ErrObjectLockConfigurationNotAllowed)

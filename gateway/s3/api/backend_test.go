@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"log/slog"
 	"slices"
@@ -45,6 +46,8 @@ func TestBackend(t *testing.T) {
 		"lifecycle":             testLifecyclePass,
 		"lifecycle-of-versions": testLifecycleOfVersions,
 		"changed-since-listing": testChangedSinceListing,
+		"locks-in-update":       testLocksInUpdate,
+		"version-lookup-error":  testVersionLookupError,
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := &requester{t, b, name}
@@ -142,14 +145,16 @@ func testLifecyclePass(c *requester) {
 	up, err := c.b.CreateMultipartUpload(c.Context(), s3response.CreateMultipartUploadInput{Bucket: &c.bucket, Key: new("big")})
 	c.check(err)
 
+	// Passes are due at midnight, so their times are relative to it. The clock may have passed one since the puts.
+	midnight := time.Now().UTC().Truncate(24*time.Hour).AddDate(0, 0, 1)
 	pass := func(after time.Duration, want ...string) {
 		c.Helper()
-		c.check(c.b.expire(context.Background(), time.Now().Add(after), slog.New(slog.NewTextHandler(c.Output(), nil))))
+		c.check(c.b.expire(context.Background(), midnight.Add(after), slog.New(slog.NewTextHandler(c.Output(), nil))))
 		if keys := c.keys(); !slices.Equal(keys, want) {
 			c.Errorf("after %v the bucket has %q, want %q", after, keys, want)
 		}
 	}
-	pass(0, "logs/1", "logs/2", "photo")
+	pass(-24*time.Hour, "logs/1", "logs/2", "photo")
 	pass(48*time.Hour, "photo")
 	_, err = c.b.ListParts(c.Context(), &s3.ListPartsInput{Bucket: &c.bucket, Key: new("big"), UploadId: &up.UploadId, MaxParts: new(int32(1))})
 	c.wantCode(err, "NoSuchUpload")
@@ -159,7 +164,7 @@ func testLifecyclePass(c *requester) {
 	pass(72*time.Hour, "photo")
 }
 
-// testChangedSinceListing checks that a pass leaves an object that was replaced, or locked, after the pass has listed it.
+// testChangedSinceListing checks that a pass leaves an object that was replaced, locked or tagged after the pass has listed it.
 func testChangedSinceListing(c *requester) {
 	_, err := c.put("a", "x")
 	c.check(err)
@@ -179,6 +184,9 @@ func testChangedSinceListing(c *requester) {
 		return nil
 	}))
 	p.remove(c.Context(), []removal{{locked, nullVersion}})
+	untagged := list()
+	c.check(c.b.PutObjectTagging(c.Context(), c.bucket, "a", "", map[string]string{"keep": "yes"}))
+	p.remove(c.Context(), []removal{{untagged, ""}})
 	if p.removed != 0 || c.get("a") != "x" {
 		c.Errorf("the pass has removed %d objects", p.removed)
 	}
@@ -194,7 +202,7 @@ func testLifecycleOfVersions(c *requester) {
 	c.check(c.b.set(c.bucket, settingLifecycle, []byte(`<LifecycleConfiguration><Rule><ID>1</ID><Status>Enabled</Status><Prefix/>
 		<Expiration><Days>3</Days></Expiration><NoncurrentVersionExpiration><NoncurrentDays>1</NoncurrentDays></NoncurrentVersionExpiration>
 		</Rule></LifecycleConfiguration>`)))
-	now := time.Now()
+	now := time.Now().UTC() // in UTC, days have 24 hours
 	for _, step := range []struct {
 		days              int
 		versions, markers int
@@ -205,5 +213,45 @@ func testLifecycleOfVersions(c *requester) {
 		if len(out.Versions) != step.versions || len(out.DeleteMarkers) != step.markers {
 			c.Errorf("after %d days there are %d versions and %d markers, want %d and %d", step.days, len(out.Versions), len(out.DeleteMarkers), step.versions, step.markers)
 		}
+	}
+}
+
+// testLocksInUpdate checks that the backend enforces locks itself. versitygw checks them only before it calls the
+// backend, and overlooks a legal hold once the retention has expired.
+func testLocksInUpdate(c *requester) {
+	c.check(c.b.PutBucketVersioning(c.Context(), c.bucket, types.BucketVersioningStatusEnabled))
+	c.check(c.b.PutObjectLockConfiguration(c.Context(), c.bucket, []byte(`{"Enabled":true}`)))
+	retention := func(mode string, year int) []byte {
+		return fmt.Appendf(nil, `{"Mode":%q,"RetainUntilDate":"%d-01-01T00:00:00Z"}`, mode, year)
+	}
+	out, err := c.put("a", "x")
+	c.check(err)
+	remove := func() error {
+		_, err := c.b.DeleteObject(c.Context(), &s3.DeleteObjectInput{Bucket: &c.bucket, Key: new("a"), VersionId: &out.VersionID})
+		return err
+	}
+	retain := func(mode string, year int) error {
+		return c.b.PutObjectRetention(c.Context(), c.bucket, "a", "", retention(mode, year))
+	}
+	c.check(retain("COMPLIANCE", 2001))
+	c.check(c.b.PutObjectLegalHold(c.Context(), c.bucket, "a", "", true))
+	c.wantCode(remove(), "AccessDenied")
+	c.check(c.b.PutObjectLegalHold(c.Context(), c.bucket, "a", "", false))
+	c.check(retain("GOVERNANCE", 2200))
+	c.wantCode(remove(), "AccessDenied")
+	c.wantCode(retain("GOVERNANCE", 2199), "AccessDenied")
+	c.check(retain("GOVERNANCE", 2201))
+	if c.get("a") != "x" {
+		c.Error("the locked version has changed")
+	}
+}
+
+// testVersionLookupError checks that a failure to read the bucket is not reported as an object without a version.
+func testVersionLookupError(c *requester) {
+	stopped := newBackend(c.b.store)
+	stopped.Shutdown()
+	id, err := stopped.versionID("not-cached", bucket.Object{})
+	if id != nil || err == nil {
+		c.Errorf("got %v, %v, want an error", id, err)
 	}
 }

@@ -1,13 +1,15 @@
-// Package api serves S3 from the buckets of a cluster: github.com/versity/versitygw reads requests, checks signatures and
-// writes answers, and this package carries them out.
+// Package api serves S3 from the buckets of a cluster. It routes and validates requests itself, and uses
+// github.com/versity/versitygw to verify signatures, evaluate policies and encode responses.
 //
-//	request → versitygw → access: who is it, and what do its caps permit?
-//	                    → backend → bucket.Store
+//	request → route: which operation? → authenticate → check inputs and document against the allow-list
+//	        → versitygw's controller: may the caller do this? → backend → bucket.Store
 //
 // The files:
 //
 //   - server*.go: the HTTP server, buckets that exist from the start, and clients of any region
+//   - request*.go: the steps above; request_operations.go has the table of operations and their inputs
 //   - access*.go: access keys, the caps of the entities to which they belong, and users of the gateway
-//   - backend*.go: the requests that versitygw has read and permitted
-//   - lifecycle*.go: the requests for lifecycles, which versitygw lacks, and the removal of what has expired
+//   - policy.go: the parts of bucket policies that versitygw would skip
+//   - backend*.go: executing requests that have been validated and authorized
+//   - lifecycle*.go: lifecycle rules, which versitygw does not have, and the removal of what has expired
 package api

@@ -3,7 +3,6 @@ package api
 import (
 	"encoding/xml"
 	"fmt"
-	"net/http"
 	"strings"
 	"time"
 
@@ -12,8 +11,10 @@ import (
 	"zeph/gateway/s3/bucket"
 )
 
-// maxRules is the largest number of rules of a bucket.
-const maxRules = 1000
+const (
+	maxRules = 1000      // of a bucket
+	maxDays  = 1<<31 - 1 // in a rule, as on AWS; far more would overflow into a date in the past
+)
 
 // lifecycleName is the name of the element with a lifecycle.
 var lifecycleName = xml.Name{Space: "http://s3.amazonaws.com/doc/2006-03-01/", Local: "LifecycleConfiguration"}
@@ -33,10 +34,6 @@ type rule struct {
 	Expiration *expiration `xml:"Expiration"` // of current versions
 	Noncurrent *noncurrent `xml:"NoncurrentVersionExpiration"`
 	Abort      *abort      `xml:"AbortIncompleteMultipartUpload"`
-
-	// Zeph has one storage class.
-	Transitions []struct{} `xml:"Transition"`
-	Moves       []struct{} `xml:"NoncurrentVersionTransition"`
 }
 
 // ruleFilter selects objects. It has one condition, or And with several.
@@ -121,13 +118,6 @@ func parseLifecycle(doc []byte) (*lifecycle, error) {
 // check returns an error if a rule makes no sense, or needs what Zeph does not have.
 func (r *rule) check() error {
 	malformed := s3err.GetAPIError(s3err.ErrMalformedXML)
-	if len(r.Transitions)+len(r.Moves) > 0 {
-		return s3err.APIError{
-			Code:           "NotImplemented",
-			Description:    "Transitions are not implemented, because there is only one storage class. Use expirations.",
-			HTTPStatusCode: http.StatusNotImplemented,
-		}
-	}
 	if r.Status != "Enabled" && r.Status != "Disabled" || r.Prefix != nil && r.Filter != nil || len(r.ID) > 255 {
 		return malformed
 	}
@@ -183,8 +173,8 @@ func (r *rule) check() error {
 		days["AbortIncompleteMultipartUpload"] = r.Abort.Days
 	}
 	for action, n := range days {
-		if *n < 1 {
-			return invalid("InvalidArgument", "The number of days for the action %s must be a positive integer", action)
+		if *n < 1 || *n > maxDays {
+			return invalid("InvalidArgument", "The number of days for the action %s must be from 1 to %d", action, maxDays)
 		}
 	}
 	return nil
@@ -224,7 +214,7 @@ func (r *rule) selects(o *bucket.Object) bool {
 
 // due reports whether a number of days have passed since a time. As on AWS, the last of them ends at midnight UTC.
 func due(since time.Time, days int, now time.Time) bool {
-	end := since.UTC().AddDate(0, 0, days)
+	end := since.UTC().AddDate(0, 0, min(days, maxDays))
 	midnight := end.Truncate(24 * time.Hour)
 	if midnight.Before(end) {
 		midnight = midnight.AddDate(0, 0, 1)

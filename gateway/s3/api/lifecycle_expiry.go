@@ -5,6 +5,7 @@ import (
 	"errors"
 	"iter"
 	"log/slog"
+	"maps"
 	"strings"
 	"time"
 
@@ -21,7 +22,7 @@ const (
 
 var (
 	errNotDue  = errors.New("the pass is not due")
-	errChanged = errors.New("the object was replaced or locked since it was listed")
+	errChanged = errors.New("the object was replaced, tagged or locked since it was listed")
 )
 
 // runLifecycles removes objects as the lifecycles of their buckets say, until ctx ends.
@@ -175,7 +176,7 @@ func (p *pass) versions(ctx context.Context) error {
 			// The key has changed during the listing. The next pass sees it in order.
 		default:
 			marker = nil
-			if p.rules.expiresOlder(&o, last.Modified, older, p.now) && !isLocked(o, p.now) {
+			if p.rules.expiresOlder(&o, last.Modified, older, p.now) && !isLocked(o, p.now, false) {
 				batch = append(batch, removal{o, versionOf(&o)})
 			}
 			older++
@@ -227,7 +228,7 @@ func (p *pass) remove(ctx context.Context, batch []removal) []error {
 	inParallel(len(batch), deletesAtOnce, func(i int) {
 		r := batch[i]
 		_, results[i] = p.store.DeleteIf(ctx, p.bucket, r.Key, r.id, func(now bucket.Object) error {
-			if !now.Modified.Equal(r.Modified) || r.id != "" && isLocked(now, p.now) {
+			if !now.Modified.Equal(r.Modified) || !maps.Equal(now.Tags, r.Tags) || r.id != "" && isLocked(now, p.now, false) {
 				return errChanged
 			}
 			return nil

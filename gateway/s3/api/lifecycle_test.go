@@ -36,7 +36,7 @@ func TestParseLifecycle(t *testing.T) {
 		{`<Rule><Status>Enabled</Status><Expiration><Days>0</Days></Expiration></Rule>`, "InvalidArgument"},
 		{`<Rule><Status>Enabled</Status><Expiration><Date>2026-12-31T12:00:00Z</Date></Expiration></Rule>`, "InvalidArgument"},
 		{strings.Repeat(`<Rule><ID>x</ID><Status>Enabled</Status><Expiration><Days>1</Days></Expiration></Rule>`, 2), "InvalidArgument"},
-		{`<Rule><Status>Enabled</Status><Transition><Days>1</Days><StorageClass>GLACIER</StorageClass></Transition></Rule>`, "NotImplemented"},
+		{`<Rule><Status>Enabled</Status><Expiration><Days>9223372036854775807</Days></Expiration></Rule>`, "InvalidArgument"},
 	} {
 		_, err := parseLifecycle([]byte("<LifecycleConfiguration>" + c.doc + "</LifecycleConfiguration>"))
 		code := ""

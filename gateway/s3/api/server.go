@@ -15,6 +15,7 @@ import (
 	"github.com/gofiber/fiber/v3"
 	"github.com/valyala/fasthttp"
 	"github.com/versity/versitygw/s3api"
+	"github.com/versity/versitygw/s3api/controllers"
 	"github.com/versity/versitygw/s3api/middlewares"
 	"github.com/versity/versitygw/s3api/utils"
 
@@ -106,12 +107,13 @@ func New(cfg Config) (*Server, error) {
 // newApp returns an HTTP server for a region. more are options that come first.
 func (s *Server) newApp(cfg *Config, region string, more ...s3api.Option) (*fiber.App, error) {
 	root := middlewares.RootUserConfig{Access: cfg.Root.AccessKey, Secret: cfg.Root.SecretKey}
-	lifecycles := &lifecycleRequests{s.backend, s.backend.s3Backend, root, s.backend.access, region, cfg.Domain}
+	controller := controllers.New(s.backend, s.backend.access, nil, nil, nil, false, false, cfg.Domain, 0)
+	requests := &router{s.backend, controller, root, region, cfg.Domain, cfg.Origin}
 	presigned := &oldPresigned{s.backend.access, region}
 	options := append(more,
 		s3api.WithQuiet(), s3api.WithKeepAlive(), s3api.WithAdminServer(), s3api.WithConcurrencyLimiter(maxConnections, cfg.requests()),
-		s3api.WithMiddleware("/", s.backend.access.simplify), s3api.WithMiddleware("/", presigned.handle), s3api.WithMiddleware("/", lifecycles.handle),
-		s3api.WithRoute(fiber.MethodPut, "/:bucket", lifecycles.createWithoutRegion))
+		s3api.WithMiddleware("/", s.backend.access.simplify), s3api.WithMiddleware("/", presigned.handle),
+		s3api.WithMiddleware("/", requests.handle))
 	options = append(options, healthChecks()...)
 	if cfg.Origin != "" {
 		options = append(options, s3api.WithCORSAllowOrigin(cfg.Origin))

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -41,6 +42,9 @@ func ParseBuckets(list string) ([]BucketSpec, error) {
 		if _, ok := publicActions[b.Policy]; !ok && b.Policy != "" {
 			return nil, fmt.Errorf("bucket %s: unknown policy %q; expected none, download, upload or public", b.Name, b.Policy)
 		}
+		if slices.ContainsFunc(all, func(other BucketSpec) bool { return other.Name == b.Name && other != b }) {
+			return nil, fmt.Errorf("bucket %s is listed with two policies", b.Name)
+		}
 		all = append(all, b)
 	}
 	return all, nil
@@ -56,7 +60,7 @@ func (s *Server) CreateBucket(ctx context.Context, b BucketSpec) error {
 	request.SetUserValue(string(utils.ContextKeyBucketOwner), auth.Account{Access: s.root})
 	err = s.backend.CreateBucket(request, &s3.CreateBucketInput{Bucket: &b.Name, ObjectOwnership: types.ObjectOwnershipBucketOwnerEnforced}, acl)
 	if e, ok := err.(s3err.S3Error); ok && slices.Contains([]string{"BucketAlreadyExists", "BucketAlreadyOwnedByYou"}, e.BaseError().Code) {
-		return nil
+		return s.reportPolicy(b)
 	}
 	if err != nil {
 		return fmt.Errorf("create bucket %s: %w", b.Name, err)
@@ -70,6 +74,28 @@ func (s *Server) CreateBucket(ctx context.Context, b BucketSpec) error {
 	}
 	if err := s.backend.PutBucketPolicy(ctx, b.Name, policy); err != nil {
 		return fmt.Errorf("let everybody use bucket %s: %w", b.Name, err)
+	}
+	return nil
+}
+
+// reportPolicy logs a warning if an existing bucket does not have the policy that its BucketSpec asks for.
+func (s *Server) reportPolicy(b BucketSpec) error {
+	if b.Policy == "" {
+		return nil
+	}
+	e, err := s.backend.bucket(b.Name)
+	if err != nil {
+		return fmt.Errorf("read bucket %s: %w", b.Name, err)
+	}
+	var want []byte
+	if len(publicActions[b.Policy]) > 0 {
+		if want, err = publicPolicy(b); err != nil {
+			return err
+		}
+	}
+	if !bytes.Equal(e.Settings[settingPolicy], pack(want)) {
+		s.log.Warn("the bucket exists with another policy and keeps it; change it with aws s3api put-bucket-policy",
+			"bucket", b.Name, "requested", b.Policy)
 	}
 	return nil
 }

@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
@@ -34,27 +33,6 @@ func TestRegions(t *testing.T) {
 		answer.Body.Close()
 		if string(body) != region || answer.Header.Get("Server") != "Zeph" {
 			t.Errorf("%s: got %q, %v, %v", region, body, answer.Header, err)
-		}
-	}
-}
-
-// aws s3 sync uploads a file again if the object seems to be older.
-func TestTimeIsNotBeforeUpload(t *testing.T) {
-	s := s3test.Start(t, s3test.OSDs(1))
-	c, err := minio.New(s.Addr, &minio.Options{Creds: credentials.NewStaticV4(s.AccessKey, s.SecretKey, "")})
-	if err != nil {
-		t.Fatal(err)
-	}
-	permitted(t, "create", c.MakeBucket(t.Context(), "photos", minio.MakeBucketOptions{}))
-	written := time.Now()
-	_, err = c.PutObject(t.Context(), "photos", "one", strings.NewReader("1"), 1, minio.PutObjectOptions{})
-	permitted(t, "put", err)
-	head, err := c.StatObject(t.Context(), "photos", "one", minio.StatObjectOptions{})
-	permitted(t, "head", err)
-	for o := range c.ListObjectsIter(t.Context(), "photos", minio.ListObjectsOptions{}) {
-		permitted(t, "list", o.Err)
-		if o.LastModified.Before(written) || !o.LastModified.Equal(head.LastModified) {
-			t.Errorf("a file written at %v is an object of %v in the listing, and of %v by itself", written, o.LastModified, head.LastModified)
 		}
 	}
 }

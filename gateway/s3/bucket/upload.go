@@ -199,8 +199,12 @@ func (s *Store) Parts(ctx context.Context, bucket, key, id string, after, limit 
 func (s *Store) Complete(ctx context.Context, bucket, key, id string, parts []Part, c Conditions, finish func(*Object, []Part) error) (Object, error) {
 	o, err := s.complete(ctx, bucket, key, id, parts, c, finish)
 	if errors.Is(err, ErrNoUpload) {
-		if now, e := s.Head(ctx, bucket, key, ""); e == nil && now.Upload == id {
+		now, e := s.Head(ctx, bucket, key, "")
+		if e == nil && now.Upload == id {
 			return now, nil
+		}
+		if e != nil && !errors.Is(e, ErrNoKey) && checkKey(key) == nil { // the upload may be complete
+			return Object{}, e
 		}
 	}
 	return o, err

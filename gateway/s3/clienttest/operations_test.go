@@ -11,6 +11,25 @@ import (
 
 var operationsTable = regexp.MustCompile(`(?s)\n## Operations\n.*?\n(\|.*?)\n\n`)
 
+// documentedOperations returns the operations that docs/s3.md lists as implemented.
+func documentedOperations(t *testing.T) map[string]bool {
+	text, err := os.ReadFile("../../../docs/s3.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	table := operationsTable.FindStringSubmatch(string(text))
+	if table == nil {
+		t.Fatal("docs/s3.md has no table of operations")
+	}
+	documented := map[string]bool{}
+	for row := range strings.Lines(table[1]) {
+		for _, operation := range regexp.MustCompile(`\b[A-Z]\w+`).FindAllString(strings.Split(row, "|")[2], -1) {
+			documented[operation] = true
+		}
+	}
+	return documented
+}
+
 // TestOperations calls all operations that boto3 has, and compares the results with the table in docs/s3.md.
 func TestOperations(t *testing.T) {
 	need(t, "import boto3", "python3-boto3")
@@ -21,29 +40,11 @@ func TestOperations(t *testing.T) {
 	if err != nil {
 		t.Fatalf("%v\n%s%s", err, output, stderr.String())
 	}
-	text, err := os.ReadFile("../../../docs/s3.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	table := operationsTable.FindStringSubmatch(string(text))
-	if table == nil {
-		t.Fatal("docs/s3.md has no table of operations")
-	}
-	documented := make(map[string]string)
-	for row := range strings.Lines(table[1]) {
-		cells := strings.Split(row, "|")
-		result := "yes"
-		if strings.Contains(cells[1], "NotImplemented") {
-			result = "NotImplemented"
-		}
-		for _, operation := range regexp.MustCompile(`\b[A-Z]\w+`).FindAllString(cells[2], -1) {
-			documented[operation] = result
-		}
-	}
+	documented := documentedOperations(t)
 	for line := range strings.Lines(string(output)) {
 		operation, result, _ := strings.Cut(strings.TrimSpace(line), " ")
-		if documented[operation] != result {
-			t.Errorf("%s: %s; the docs have %q", operation, result, documented[operation])
+		if want := map[bool]string{true: "yes", false: "NotImplemented"}[documented[operation]]; result != want {
+			t.Errorf("%s: %s; according to the docs: %s", operation, result, want)
 		}
 		delete(documented, operation)
 	}

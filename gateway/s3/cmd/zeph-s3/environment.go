@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -32,8 +33,7 @@ func useEnvironment(cmd *cobra.Command) {
 			if f.Changed || f.Name == "help" {
 				return
 			}
-			own := "ZEPH_S3_" + strings.ToUpper(strings.ReplaceAll(f.Name, "-", "_"))
-			for _, name := range append([]string{own}, ofMinIO[f.Name]...) {
+			for _, name := range variablesOf(f) {
 				value, err := variable(name)
 				if err == nil && value != "" {
 					err = cmd.Flags().Set(f.Name, value)
@@ -50,7 +50,27 @@ func useEnvironment(cmd *cobra.Command) {
 	}
 }
 
-// variable returns the value of an environment variable, or the first line of the file that NAME_FILE names. It may be empty.
+// variablesOf returns the environment variables that set a flag.
+func variablesOf(f *pflag.Flag) []string {
+	return append([]string{"ZEPH_S3_" + strings.ToUpper(strings.ReplaceAll(f.Name, "-", "_"))}, ofMinIO[f.Name]...)
+}
+
+// unknownVariables returns the names of the variables that look like settings but set no flag. They cannot be errors,
+// because compose files and Kubernetes services define variables with these prefixes, too.
+func unknownVariables(flags *pflag.FlagSet, environ []string) []string {
+	var known, unknown []string
+	flags.VisitAll(func(f *pflag.Flag) { known = append(known, variablesOf(f)...) })
+	for _, entry := range environ {
+		name, value, _ := strings.Cut(entry, "=")
+		ours := strings.HasPrefix(name, "ZEPH_S3_") || strings.HasPrefix(name, "MINIO_")
+		if ours && value != "" && !slices.Contains(known, strings.TrimSuffix(name, "_FILE")) {
+			unknown = append(unknown, name)
+		}
+	}
+	return unknown
+}
+
+// variable returns the value of an environment variable, or the line in the file that NAME_FILE names, or "".
 func variable(name string) (string, error) {
 	if value := os.Getenv(name); value != "" {
 		return value, nil
@@ -60,6 +80,12 @@ func variable(name string) (string, error) {
 		return "", nil
 	}
 	text, err := os.ReadFile(path)
-	line, _, _ := strings.Cut(string(text), "\n")
-	return strings.TrimSpace(line), err
+	if err != nil {
+		return "", err
+	}
+	value := strings.TrimSpace(strings.TrimPrefix(string(text), "\ufeff"))
+	if value == "" || strings.Contains(value, "\n") {
+		return "", fmt.Errorf("%s must contain exactly one line", path)
+	}
+	return value, nil
 }

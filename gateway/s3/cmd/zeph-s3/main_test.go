@@ -186,6 +186,13 @@ func TestWrongSettings(t *testing.T) {
 		{"", "run --listen 127.0.0.1:0 --tls-cert x", "TLS needs both"},
 		{"", "run --access-key admin", "root user: a secret key has 8 to 128 characters"},
 		{"MINIO_ROOT_USER_FILE=missing", "run", "MINIO_ROOT_USER: open missing: no such file"},
+		{"MINIO_ROOT_USER_FILE=" + os.DevNull, "run", "must contain exactly one line"},
+		{"MINIO_ROOT_USER_FILE=main.go", "run", "must contain exactly one line"},
+		{"MINIO_DOMAIN=a.example,b.example", "run", "expected one host name"},
+		{"", "run --domain http://s3.example", "expected one host name"},
+		{"", "run --cors-origin http://a.example,http://b.example", "expected * or one origin"},
+		{"", "run --cors-origin localhost:3000", "expected * or one origin"},
+		{"", "run --buckets photos,photos:download", "bucket photos is listed with two policies"},
 		{"", "run now", `"now": expected flags only`},
 	} {
 		t.Run(fmt.Sprint(c.env, c.args), func(t *testing.T) {

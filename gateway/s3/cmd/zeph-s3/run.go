@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"os"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -65,6 +67,12 @@ func (s *settings) run(cmd *cobra.Command) error {
 			return daemon.Usage(fmt.Errorf("root user: %w; they come from --access-key and --secret-key, or the environment", err))
 		}
 	}
+	if err := s.checkNames(); err != nil {
+		return daemon.Usage(err)
+	}
+	for _, name := range unknownVariables(cmd.Flags(), os.Environ()) {
+		log.Warn("this environment variable has no effect; zeph-s3 run --help lists the settings", "name", name)
+	}
 	serves := daemon.ReportStart()
 	l, err := listen(s.listen)
 	if err != nil {
@@ -123,6 +131,19 @@ func (s *settings) run(cmd *cobra.Command) error {
 		return err
 	}
 	return <-ended
+}
+
+// checkNames rejects a domain or an origin that no request would ever match, such as one of MinIO's lists.
+func (s *settings) checkNames() error {
+	if strings.ContainsAny(s.domain, ", /*") || strings.HasPrefix(s.domain, ".") {
+		return fmt.Errorf("--domain %q: expected one host name, such as s3.example.com", s.domain)
+	}
+	scheme, host, _ := strings.Cut(s.origin, "://")
+	if s.origin != "" && s.origin != "*" && (scheme == "" || host == "" || strings.ContainsAny(scheme+host, ", /*")) {
+		return fmt.Errorf("--cors-origin %q: expected * or one origin, such as http://localhost:3000; "+
+			"for several, give the bucket a CORS configuration", s.origin)
+	}
+	return nil
 }
 
 // endTimeout limits how long the server waits for its requests, and then for its store. Both together take less than a process has

@@ -1,0 +1,163 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/gofiber/fiber/v3"
+	"github.com/versity/versitygw/auth"
+	"github.com/versity/versitygw/s3api/controllers"
+	"github.com/versity/versitygw/s3api/middlewares"
+	"github.com/versity/versitygw/s3api/utils"
+	"github.com/versity/versitygw/s3err"
+)
+
+// router serves the S3 requests of one region. It replaces versitygw's router, which takes a request with an unknown
+// subresource for a plain PUT or DELETE, but it calls versitygw's signature checks and controllers.
+type router struct {
+	backend    *permitted
+	controller controllers.S3ApiController
+	root       middlewares.RootUserConfig
+	region     string
+	domain     string // Config.Domain
+	origin     string // Config.Origin
+}
+
+// request is an S3 request in flight. To versitygw it looks like a path-style request that its own router has matched.
+type request struct {
+	fiber.Ctx
+	*router
+	op          *operation
+	bucket, key string
+	meta        map[string]string // x-amz-meta-* parameters of the URL, by lowercase name
+	parts       *objectParts      // set by the backend for the response to GetObjectAttributes
+}
+
+// response is what an operation returns. It is ignored, except for its headers, if there is an error.
+type response = controllers.Response
+
+// requestKey is the key of the *request in the context that versitygw passes to the backend.
+type requestKey struct{}
+
+// requestOf returns the request that the backend is serving, or nil if the gateway itself is the caller.
+func requestOf(ctx context.Context) *request {
+	r, _ := ctx.Value(requestKey{}).(*request)
+	return r
+}
+
+// Params returns the bucket, which is the only route parameter that versitygw asks for.
+func (r *request) Params(string, ...string) string { return r.bucket }
+
+// Path returns the decoded path, with the bucket even if the client named it in the host.
+func (r *request) Path(...string) string {
+	if r.key == "" {
+		return "/" + r.bucket
+	}
+	return "/" + r.bucket + "/" + r.key
+}
+
+// handle is a middleware that serves all S3 requests. It passes on CORS preflights and versitygw's admin API.
+func (rt *router) handle(ctx fiber.Ctx) error {
+	if ctx.Method() == http.MethodOptions || ctx.Method() == http.MethodPatch {
+		return ctx.Next()
+	}
+	r := &request{Ctx: ctx, router: rt}
+	ctx.Locals(requestKey{}, r)
+	utils.ContextKeyRegion.Set(r, rt.region)
+	utils.ContextKeyStartTime.Set(r, time.Now())
+	utils.ContextKeyRootAccessKey.Set(r, rt.root.Access)
+	utils.ContextKeyAccount.Set(r, auth.Account{})
+	utils.ContextKeyIsRoot.Set(r, false)
+	return controllers.ProcessController(r, func(fiber.Ctx) (*response, error) {
+		res, err := r.serve()
+		return cmp.Or(res, &response{}), err
+	}, "", &controllers.Services{})
+}
+
+// serve takes a request through its steps. A signature covers the request as it was sent, so only the steps after
+// authenticate may rewrite it.
+func (r *request) serve() (*response, error) {
+	for _, step := range []func() error{
+		r.resolve, r.applyCORS, r.route, r.authenticate, r.checkInputs, r.admitAnonymous, r.checkBody, r.loadACL,
+	} {
+		if err := step(); err != nil {
+			return nil, err
+		}
+	}
+	return r.op.serve(r)
+}
+
+// resolve finds the bucket and the key in the host and the path.
+func (r *request) resolve() error {
+	if middlewares.DecodeURL(r.Ctx) != nil {
+		return s3err.GetAPIError(s3err.ErrInvalidURI)
+	}
+	path := strings.Clone(strings.TrimPrefix(r.Ctx.Path(), "/"))
+	if name, _, ok := strings.Cut(string(r.Request().Host()), "."+r.domain); ok && r.domain != "" && name != "" {
+		r.bucket, r.key = name, path
+	} else {
+		r.bucket, r.key, _ = strings.Cut(path, "/")
+	}
+	if r.bucket == "" && path == "" {
+		return nil
+	}
+	if !utils.IsValidBucketName(r.bucket) {
+		return s3err.GetBucketErr(s3err.ErrInvalidBucketName, r.bucket)
+	}
+	return middlewares.BucketObjectNameValidator()(r)
+}
+
+// applyCORS sets the CORS headers first, so that a page can read errors, too.
+func (r *request) applyCORS() error {
+	if r.bucket == "" {
+		return middlewares.ApplyDefaultCORS(r.origin)(r)
+	}
+	return middlewares.ApplyBucketCORS(r.backend, middlewares.BucketFromPath, r.origin)(r)
+}
+
+// signed reports whether the headers or the URL claim a signature.
+func (r *request) signed() bool {
+	return r.Get(fiber.HeaderAuthorization) != "" || utils.IsPresignedURLAuth(r)
+}
+
+// authenticate verifies the signature, if there is one, and sets the caller's account.
+func (r *request) authenticate() error {
+	if r.op.body == formBody {
+		return r.authenticateForm()
+	}
+	if !r.signed() {
+		return nil
+	}
+	stream := r.op.body == streamBody
+	if err := middlewares.VerifyPresignedV4Signature(r.root, r.backend.access, r.region, stream)(r); err != nil {
+		return err
+	}
+	// Clients that do not know the region yet list buckets in the default one, and curl sends no payload hash.
+	anyRegion, needsHash := r.bucket == "", r.Method() != http.MethodHead && r.op.name != "GetBucketAcl"
+	verify := middlewares.VerifyV4Signature(r.root, r.backend.access, r.region, stream, needsHash, anyRegion)
+	if err := verify(r); err != nil {
+		return err
+	}
+	utils.ContextKeyAuthenticated.Set(r, true)
+	return nil
+}
+
+// loadACL reads the ACL of the bucket for the controllers, and checks the owner that the request expects.
+func (r *request) loadACL() error {
+	if r.bucket == "" || r.op.action == auth.CreateBucketAction {
+		return nil
+	}
+	return middlewares.ParseAcl(r.backend)(r)
+}
+
+// account returns the caller, which is zero for an anonymous request.
+func (r *request) account() auth.Account {
+	account, _ := utils.ContextKeyAccount.Get(r).(auth.Account)
+	return account
+}
+
+// reads reports whether the request changes nothing.
+func (r *request) reads() bool { return r.Method() == http.MethodGet || r.Method() == http.MethodHead }

@@ -1,0 +1,191 @@
+package api
+
+import (
+	"context"
+	"encoding/json"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/gofiber/fiber/v3"
+	"github.com/versity/versitygw/auth"
+	"github.com/versity/versitygw/backend"
+	"github.com/versity/versitygw/s3api/middlewares"
+	"github.com/versity/versitygw/s3api/utils"
+	"github.com/versity/versitygw/s3err"
+
+	"zeph/gateway/s3/bucket"
+)
+
+// versionActions has the action that replaces another one when a request names a version.
+var versionActions = map[auth.Action]auth.Action{
+	auth.GetObjectAction:           auth.GetObjectVersionAction,
+	auth.GetObjectAttributesAction: auth.GetObjectVersionAttributesAction,
+	auth.GetObjectTaggingAction:    auth.GetObjectVersionTaggingAction,
+	auth.PutObjectTaggingAction:    auth.PutObjectVersionTaggingAction,
+	auth.DeleteObjectAction:        auth.DeleteObjectVersionAction,
+	auth.DeleteObjectTaggingAction: auth.DeleteObjectVersionTaggingAction,
+}
+
+// headerActions has the action that a header of a new object needs in addition to s3:PutObject.
+var headerActions = map[string]auth.Action{
+	"x-amz-tagging":                auth.PutObjectTaggingAction,
+	"x-amz-object-lock-legal-hold": auth.PutObjectLegalHoldAction,
+	"x-amz-object-lock-mode":       auth.PutObjectRetentionAction,
+}
+
+// subject returns what the URL of the request names.
+func (r *request) subject() subject {
+	return subject{bucket: r.bucket, key: r.key, version: r.Query("versionId")}
+}
+
+// actions returns all that a policy must allow for the request's own subject. The first action is the main one.
+func (r *request) actions() []auth.Action {
+	all := []auth.Action{r.op.action}
+	if action, ok := versionActions[r.op.action]; ok && r.subject().version != "" {
+		all[0] = action
+	}
+	for name, action := range headerActions {
+		if r.Get(name) != "" {
+			all = append(all, action)
+		}
+	}
+	return all
+}
+
+// permission returns what the ACL of a bucket must grant for an action on its objects.
+func permission(action auth.Action) auth.Permission {
+	switch {
+	case action == auth.GetObjectAclAction:
+		return auth.PermissionReadAcp
+	case lists("s3:Get* s3:List*", string(action)):
+		return auth.PermissionRead
+	}
+	return auth.PermissionWrite
+}
+
+// anonymous reports whether a request that has passed authenticate has no valid signature.
+func (r *request) anonymous() bool { return !utils.ContextKeyAuthenticated.IsSet(r) }
+
+// admitAnonymous authorizes an anonymous request. The controllers authorize only signed ones.
+func (r *request) admitAnonymous() error {
+	if !r.anonymous() {
+		return nil
+	}
+	if r.bucket == "" || r.signed() { // the latter is a form with a signature in the wrong place
+		return s3err.GetAPIError(s3err.ErrAccessDenied)
+	}
+	actions := r.actions()
+	err := middlewares.AuthorizePublicBucketAccess(r.backend, "s3_"+r.op.name, actions[0], permission(actions[0]),
+		r.region, r.op.body == streamBody)(r)
+	if err != nil {
+		return err
+	}
+	return r.authorize(r.backend, r.subject(), actions[1:]...)
+}
+
+// authorize returns an error unless the caller's caps, or the policy or ACL that be returns, allow all the actions.
+func (r *request) authorize(be backend.Backend, of subject, actions ...auth.Action) error {
+	ctx := versionQuery{r, of.version}
+	if r.anonymous() {
+		for _, action := range actions {
+			if err := auth.VerifyPublicAccess(ctx, be, action, permission(action), of.bucket, of.key); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	if r.account().Role == auth.RoleAdmin {
+		return nil
+	}
+	doc, err := be.GetBucketAcl(r.RequestCtx(), &s3.GetBucketAclInput{Bucket: &of.bucket})
+	if err != nil {
+		return err
+	}
+	acl, err := auth.ParseACL(doc)
+	if err != nil {
+		return err
+	}
+	return auth.VerifyAccess(ctx, be, auth.AccessOptions{
+		Acl: acl, AclPermission: permission(actions[0]), Acc: r.account(), Iam: r.backend.access,
+		Bucket: of.bucket, Object: of.key, Actions: actions,
+	})
+}
+
+// versionQuery gives the condition key s3:VersionId a version that is not in the request's own URL.
+type versionQuery struct {
+	fiber.Ctx
+	version string
+}
+
+func (q versionQuery) Query(name string, otherwise ...string) string {
+	if name == "versionId" {
+		return q.version
+	}
+	return q.Ctx.Query(name, otherwise...)
+}
+
+// withoutACLs is a backend in which no bucket's ACL grants anything, so that only caps and policies count.
+type withoutACLs struct{ backend.Backend }
+
+func (withoutACLs) GetBucketAcl(context.Context, *s3.GetBucketAclInput) ([]byte, error) {
+	return json.Marshal(auth.ACL{})
+}
+
+// authorized calls a controller for a request that authorize has allowed. The controller's own check would use the
+// wrong key, and it skips that check for the root user.
+func (r *request) authorized(controller func(ctl, fiber.Ctx) (*response, error)) (*response, error) {
+	utils.ContextKeyIsRoot.Set(r, true)
+	return controller(r.controller, r)
+}
+
+// copying returns the function that serves a copy. versitygw would take "KEY?versionId=ID" for the key of the source.
+func copying(controller func(ctl, fiber.Ctx) (*response, error)) func(*request) (*response, error) {
+	return func(r *request) (*response, error) {
+		path := strings.TrimPrefix(r.Get(copySource), "/")
+		if err := utils.ValidateCopySource(path); err != nil {
+			return nil, err
+		}
+		name, key, id, err := backend.ParseCopySource(path)
+		if err != nil {
+			return nil, err
+		}
+		read := []auth.Action{auth.GetObjectAction}
+		if id != "" {
+			read = append(read, auth.GetObjectVersionAction)
+		}
+		if err := r.authorize(r.backend, r.subject(), r.actions()...); err != nil {
+			return nil, err
+		}
+		if err := r.authorize(r.backend, version(name, key, id), read...); err != nil {
+			return nil, err
+		}
+		return r.authorized(controller)
+	}
+}
+
+// mayBypass reports whether a request asks to override governance retention, and is allowed to.
+func mayBypass(ctx context.Context, of subject) bool {
+	r := requestOf(ctx)
+	return r != nil && strings.EqualFold(r.Get(bypassHeader), "true") &&
+		r.authorize(withoutACLs{r.backend}, of, auth.BypassGovernanceRetentionAction) == nil
+}
+
+// checkPrivate returns an error if an object was stored with a private ACL and only its bucket's ACL admits the reader.
+func checkPrivate(ctx context.Context, of subject, o *bucket.Object) error {
+	r := requestOf(ctx)
+	if r == nil || o.Extra[extraACL] == nil {
+		return nil
+	}
+	e, err := r.backend.bucket(of.bucket)
+	if err != nil {
+		return err
+	}
+	if who := r.account().Access; who != "" && (who == o.Owner || who == e.Owner) {
+		return nil
+	}
+	action := auth.GetObjectAction // of a copy
+	if r.reads() {
+		action = r.actions()[0]
+	}
+	return r.authorize(withoutACLs{r.backend}, of, action)
+}

@@ -1,0 +1,44 @@
+package api
+
+import (
+	"bytes"
+	"encoding/xml"
+
+	"github.com/versity/versitygw/s3err"
+	"github.com/versity/versitygw/s3response"
+)
+
+// noRegion is how aws s3 mb asks for a bucket if no region is configured. versitygw rejects that location.
+var noRegion = []byte("<LocationConstraint>aws-global</LocationConstraint>")
+
+func (r *request) createBucket() (*response, error) {
+	r.Request().SetBody(bytes.Replace(r.BodyRaw(), noRegion, nil, 1))
+	return r.controller.CreateBucket(r)
+}
+
+// listBuckets adds the filter by region. Every bucket is in the region for which the request is served.
+func (r *request) listBuckets() (*response, error) {
+	res, err := r.controller.ListBuckets(r)
+	if list, ok := res.Data.(s3response.ListAllMyBucketsResult); ok && r.Query("bucket-region", r.region) != r.region {
+		list.Buckets.Bucket, list.ContinuationToken = nil, ""
+		res.Data = list
+	}
+	return res, err
+}
+
+func (r *request) putVersioning() (*response, error) {
+	var config struct{ MfaDelete string }
+	if xml.Unmarshal(r.BodyRaw(), &config) == nil && config.MfaDelete != "" && config.MfaDelete != "Disabled" {
+		return nil, notImplemented("MFA delete is not implemented. Use object lock to protect versions.")
+	}
+	return r.controller.PutBucketVersioning(r)
+}
+
+// getPolicy returns the policy as it was sent. The backend's GetBucketPolicy returns what is enforced.
+func (r *request) getPolicy() (*response, error) {
+	if err := r.authorize(r.backend, r.subject(), r.op.action); err != nil {
+		return nil, err
+	}
+	doc, err := r.backend.get(r.bucket, settingPolicy, s3err.ErrNoSuchBucketPolicy)
+	return &response{Data: doc}, err
+}

@@ -1,0 +1,70 @@
+package api
+
+import (
+	"encoding/xml"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/aws-sdk-go-v2/service/s3/types"
+	"github.com/versity/versitygw/auth"
+	"github.com/versity/versitygw/s3api/utils"
+	"github.com/versity/versitygw/s3err"
+)
+
+// maxDeletes is the largest number of entries in a DeleteObjects request.
+const maxDeletes = 1000
+
+// parseDeletes parses the document of DeleteObjects. versitygw drops Quiet and cannot parse the dates that SDKs send.
+func parseDeletes(doc []byte) (objects []types.ObjectIdentifier, quiet bool, err error) {
+	var parsed struct {
+		Quiet  bool
+		Object []struct{ Key, VersionId, ETag, LastModifiedTime, Size *string }
+	}
+	if xml.Unmarshal(doc, &parsed) != nil {
+		return nil, false, s3err.GetAPIError(s3err.ErrMalformedXML)
+	}
+	if len(parsed.Object) > maxDeletes {
+		return nil, false, invalid("MalformedXML", "A request can delete at most %d objects.", maxDeletes)
+	}
+	for i, e := range parsed.Object {
+		o := types.ObjectIdentifier{Key: e.Key, VersionId: e.VersionId, ETag: e.ETag}
+		o.LastModifiedTime, o.Size = parseDate(text(e.LastModifiedTime)), parseCount(text(e.Size))
+		if text(e.Key) == "" || e.ETag != nil && !isETag(*e.ETag) ||
+			e.LastModifiedTime != nil && o.LastModifiedTime == nil || e.Size != nil && o.Size == nil {
+			return nil, false, invalid("MalformedXML", "Object %d has no key or an invalid condition.", i+1)
+		}
+		objects = append(objects, o)
+	}
+	return objects, parsed.Quiet, nil
+}
+
+// deleteObjects deletes the entries that the caller may delete, and reports an error for each of the others.
+func (r *request) deleteObjects() (*response, error) {
+	objects, quiet, err := parseDeletes(r.BodyRaw())
+	if err != nil {
+		return nil, err
+	}
+	acl, _ := utils.ContextKeyParsedAcl.Get(r).(auth.ACL)
+	errs, err := auth.VerifyObjectsAccess(r, r.backend, auth.AccessOptions{
+		Acl: acl, AclPermission: auth.PermissionWrite, Acc: r.account(), Iam: r.backend.access, Bucket: r.bucket,
+	}, objects, auth.BypassModeForRequest(strings.EqualFold(r.Get(bypassHeader), "true")))
+	if err != nil {
+		return nil, err
+	}
+	var allowed []types.ObjectIdentifier
+	for i, o := range objects {
+		if id := text(o.VersionId); errs[i] == nil && id != "" { // for conditions on s3:VersionId
+			errs[i] = r.authorize(r.backend, version(r.bucket, *o.Key, id), auth.DeleteObjectVersionAction)
+		}
+		if errs[i] == nil {
+			allowed = append(allowed, o)
+		}
+	}
+	result, err := r.backend.DeleteObjects(r.RequestCtx(), &s3.DeleteObjectsInput{
+		Bucket: &r.bucket, Delete: &types.Delete{Objects: allowed},
+	})
+	if result = utils.MergeDeleteObjectsResult(objects, errs, result); quiet {
+		result.Deleted = nil
+	}
+	return &response{Data: result}, err
+}

@@ -1,0 +1,161 @@
+package api
+
+import (
+	"bytes"
+	"crypto/md5"
+	"encoding/base64"
+	"encoding/xml"
+	"io"
+
+	"github.com/versity/versitygw/s3api/middlewares"
+	"github.com/versity/versitygw/s3err"
+)
+
+// schema has the elements that an XML element may contain, by name. An element with a nil schema contains text. A name
+// that ends with * may be repeated, and one that ends with ! is valid in S3 but not implemented.
+//
+// encoding/xml skips unknown elements and keeps the last of repeated ones, so documents are checked first.
+type schema map[string]schema
+
+// leaves returns the schema of an element whose children all contain text.
+func leaves(names ...string) schema {
+	s := schema{}
+	for _, name := range names {
+		s[name] = nil
+	}
+	return s
+}
+
+var (
+	tagSchema   = leaves("Key", "Value")
+	ownerSchema = leaves("ID", "DisplayName")
+
+	aclSchema = schema{"AccessControlPolicy": {
+		"Owner": ownerSchema,
+		"AccessControlList": {
+			"Grant*": {"Grantee": leaves("ID", "DisplayName", "URI!", "EmailAddress!"), "Permission": nil},
+		},
+	}}
+	bucketSchema = schema{"CreateBucketConfiguration": {
+		"LocationConstraint": nil, "Tags": {"Tag*": tagSchema}, "Location!": nil, "Bucket!": nil,
+	}}
+	completeSchema = schema{"CompleteMultipartUpload": {"Part*": partSchema()}}
+	corsSchema     = schema{"CORSConfiguration": {
+		"CORSRule*": leaves("ID", "AllowedMethod*", "AllowedOrigin*", "AllowedHeader*", "ExposeHeader*", "MaxAgeSeconds"),
+	}}
+	deleteSchema = schema{"Delete": {
+		"Object*": leaves("Key", "VersionId", "ETag", "LastModifiedTime", "Size"), "Quiet": nil,
+	}}
+	holdSchema      = schema{"LegalHold": leaves("Status")}
+	lifecycleSchema = schema{"LifecycleConfiguration": {"Rule*": {
+		"ID": nil, "Status": nil, "Prefix": nil,
+		"Filter": {
+			"Prefix": nil, "Tag": tagSchema, "ObjectSizeGreaterThan": nil, "ObjectSizeLessThan": nil,
+			"And": {"Prefix": nil, "Tag*": tagSchema, "ObjectSizeGreaterThan": nil, "ObjectSizeLessThan": nil},
+		},
+		"Expiration":                     leaves("Days", "Date", "ExpiredObjectDeleteMarker"),
+		"NoncurrentVersionExpiration":    leaves("NoncurrentDays", "NewerNoncurrentVersions"),
+		"AbortIncompleteMultipartUpload": leaves("DaysAfterInitiation"),
+		"Transition!":                    nil,
+		"NoncurrentVersionTransition!":   nil,
+	}}}
+	lockSchema = schema{"ObjectLockConfiguration": {
+		"ObjectLockEnabled": nil, "Rule": {"DefaultRetention": leaves("Mode", "Days", "Years")},
+	}}
+	ownershipSchema  = schema{"OwnershipControls": {"Rule*": leaves("ObjectOwnership")}}
+	retentionSchema  = schema{"Retention": leaves("Mode", "RetainUntilDate")}
+	taggingSchema    = schema{"Tagging": {"TagSet": {"Tag*": tagSchema}}}
+	versioningSchema = schema{"VersioningConfiguration": leaves("Status", "MfaDelete")}
+)
+
+func partSchema() schema {
+	s := leaves("PartNumber", "ETag")
+	for _, a := range algorithms {
+		s["Checksum"+a] = nil
+	}
+	return s
+}
+
+// checkBody verifies the checksums of a request's body, and that a document contains only what the gateway acts on.
+func (r *request) checkBody() error {
+	var err error
+	switch kind := r.op.body; kind {
+	case noBody, formBody:
+	case partsBody:
+		sum := md5.Sum(r.BodyRaw())
+		if want := r.Get("Content-MD5"); want != "" && want != base64.StdEncoding.EncodeToString(sum[:]) {
+			err = invalid("BadDigest", "The Content-MD5 you specified did not match what we received.")
+		}
+	default:
+		// For a missing retention or legal hold, S3 returns MalformedXML, as their controllers do.
+		required := kind == requiredBody || kind == summedBody && r.key == ""
+		err = middlewares.VerifyChecksums(kind == streamBody, required, kind == summedBody)(r)
+	}
+	if err != nil || r.op.document == nil || len(r.BodyRaw()) == 0 {
+		return err
+	}
+	return r.op.document.check(r.BodyRaw())
+}
+
+// check returns an error unless doc is one XML element that matches the schema.
+func (s schema) check(doc []byte) error {
+	d := xml.NewDecoder(bytes.NewReader(bytes.TrimPrefix(doc, []byte("\ufeff"))))
+	return s.checkContent(d, "the document")
+}
+
+// checkContent reads the content of an element up to its end tag, or the whole document. The recursion is no deeper
+// than the schema.
+func (s schema) checkContent(d *xml.Decoder, parent string) error {
+	seen := map[string]bool{}
+	for {
+		token, err := d.Token()
+		if err == io.EOF && len(seen) > 0 { // within an element, the end of the input is a syntax error
+			return nil
+		}
+		if err != nil {
+			return s3err.GetAPIError(s3err.ErrMalformedXML)
+		}
+		switch t := token.(type) {
+		case xml.EndElement:
+			return nil
+		case xml.CharData:
+			if s != nil && len(bytes.TrimSpace(t)) > 0 {
+				return s3err.GetAPIError(s3err.ErrMalformedXML)
+			}
+		case xml.StartElement:
+			name := t.Name.Local
+			child, err := s.child(t, parent, seen[name])
+			if err == nil {
+				err = child.checkContent(d, "<"+name+">")
+			}
+			if err != nil {
+				return err
+			}
+			seen[name] = true
+		}
+	}
+}
+
+// child returns the schema of an element, or an error if it may not appear here.
+func (s schema) child(e xml.StartElement, parent string, repeated bool) (schema, error) {
+	name := e.Name.Local
+	if _, ok := s[name+"!"]; ok {
+		return nil, notImplemented("The element <%s> in %s is not implemented.", name, parent)
+	}
+	child, many := s[name+"*"]
+	if !many {
+		var ok bool
+		if child, ok = s[name]; !ok {
+			return nil, invalid("MalformedXML", "Unknown element <%s> in %s. Names are case-sensitive.", name, parent)
+		}
+		if repeated {
+			return nil, invalid("MalformedXML", "The element <%s> is repeated in %s.", name, parent)
+		}
+	}
+	for _, a := range e.Attr {
+		if a.Name.Space != "xmlns" && a.Name.Local != "xmlns" && (name != "Grantee" || a.Name.Local != "type") {
+			return nil, invalid("MalformedXML", "Unknown attribute %s of <%s>.", a.Name.Local, name)
+		}
+	}
+	return child, nil
+}

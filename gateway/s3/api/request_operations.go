@@ -1,0 +1,279 @@
+package api
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/gofiber/fiber/v3"
+	"github.com/versity/versitygw/auth"
+	"github.com/versity/versitygw/s3api/controllers"
+	"github.com/versity/versitygw/s3err"
+)
+
+// operation is an S3 operation that the gateway serves, with all the inputs that it understands.
+type operation struct {
+	name string // as in AWS's API reference
+
+	// route is the method, the kind of path, and the parameters that select the operation: "GET /bucket/key?tagging".
+	route string
+
+	// inputs lists the other query parameters and the gated headers, separated by spaces; a final * matches any
+	// suffix. An operation with x-amz-copy-source here is selected only by requests that have it.
+	inputs string
+
+	action   auth.Action // what a policy must allow
+	body     bodyKind
+	document schema // of the XML body; nil: the body is not XML
+	serve    func(*request) (*response, error)
+}
+
+// bodyKind is how the body of an operation is read and verified.
+type bodyKind int
+
+const (
+	noBody       bodyKind = iota
+	optionalBody          // a document that may be missing
+	requiredBody          // a document
+	summedBody            // a document with Content-MD5 or another checksum
+	partsBody             // a document whose x-amz-checksum-* headers describe the object, not the document
+	streamBody            // object data
+	formBody              // an HTML form
+)
+
+// ctl has versitygw's controllers as its methods.
+type ctl = controllers.S3ApiController
+
+// by returns the function that serves an operation with one of versitygw's controllers.
+func by(controller func(ctl, fiber.Ctx) (*response, error)) func(*request) (*response, error) {
+	return func(r *request) (*response, error) { return controller(r.controller, r) }
+}
+
+func unimplemented(*request) (*response, error) {
+	return nil, s3err.GetAPIError(s3err.ErrNotImplemented)
+}
+
+// Inputs that several operations share.
+const (
+	copySource = "x-amz-copy-source"
+
+	listInputs = "prefix delimiter encoding-type "
+	aclInputs  = "x-amz-acl x-amz-grant-read x-amz-grant-write x-amz-grant-read-acp x-amz-grant-write-acp " +
+		"x-amz-grant-full-control "
+	uploadInputs = "x-amz-checksum-* x-amz-sdk-checksum-algorithm x-amz-trailer x-amz-decoded-content-length " +
+		"content-md5 "
+	writeConditions = "if-match if-none-match "
+	newObjectInputs = "x-amz-meta-* x-amz-tagging x-amz-website-redirect-location x-amz-object-lock-mode " +
+		"x-amz-object-lock-retain-until-date x-amz-object-lock-legal-hold content-type content-encoding " +
+		"content-disposition content-language cache-control "
+	copyInputs = copySource + " x-amz-copy-source-if-match x-amz-copy-source-if-none-match " +
+		"x-amz-copy-source-if-modified-since x-amz-copy-source-if-unmodified-since x-amz-source-expected-bucket-owner "
+	readInputs = "versionId partNumber x-amz-checksum-mode response-cache-control response-content-disposition " +
+		"response-content-encoding response-content-language response-content-type response-expires"
+	bypassHeader = "x-amz-bypass-governance-retention"
+)
+
+// operations is the allow-list. A request is served by the first entry that matches, so an entry without selecting
+// parameters comes last among those with the same method and path.
+var operations = []operation{
+	{"ListBuckets", "GET /", "prefix continuation-token max-buckets bucket-region",
+		auth.ListAllMyBucketsAction, noBody, nil, (*request).listBuckets},
+
+	// These fail with NotImplemented, but only after the access checks and validation that S3 does first.
+	{"GetObjectAcl", "GET /bucket/key?acl", "versionId", auth.GetObjectAclAction, noBody, nil, unimplemented},
+	{"PutObjectAcl", "PUT /bucket/key?acl", aclInputs + "versionId",
+		auth.PutObjectAclAction, optionalBody, nil, unimplemented},
+	{"RestoreObject", "POST /bucket/key?restore", "versionId", auth.RestoreObjectAction, optionalBody, nil, unimplemented},
+	{"SelectObjectContent", "POST /bucket/key?select&select-type=2", "",
+		auth.GetObjectAction, optionalBody, nil, unimplemented},
+	{"GetBucketWebsite", "GET /bucket?website", "", auth.GetBucketWebsiteAction, noBody, nil, by(ctl.GetBucketWebsite)},
+	{"PutBucketWebsite", "PUT /bucket?website", "",
+		auth.PutBucketWebsiteAction, requiredBody, nil, by(ctl.PutBucketWebsite)},
+	{"DeleteBucketWebsite", "DELETE /bucket?website", "",
+		auth.DeleteBucketWebsiteAction, noBody, nil, by(ctl.DeleteBucketWebsite)},
+
+	{"GetBucketAcl", "GET /bucket?acl", "", auth.GetBucketAclAction, noBody, nil, by(ctl.GetBucketAcl)},
+	{"GetBucketCors", "GET /bucket?cors", "", auth.GetBucketCorsAction, noBody, nil, by(ctl.GetBucketCors)},
+	// minio-go always sends withUpdatedAt, which asks for an optional response header.
+	{"GetBucketLifecycleConfiguration", "GET /bucket?lifecycle", "withUpdatedAt",
+		auth.GetLifecycleConfigurationAction, noBody, nil, (*request).getLifecycle},
+	{"GetBucketLocation", "GET /bucket?location", "",
+		auth.GetBucketLocationAction, noBody, nil, by(ctl.GetBucketLocation)},
+	{"GetBucketOwnershipControls", "GET /bucket?ownershipControls", "",
+		auth.GetBucketOwnershipControlsAction, noBody, nil, by(ctl.GetBucketOwnershipControls)},
+	{"GetBucketPolicy", "GET /bucket?policy", "", auth.GetBucketPolicyAction, noBody, nil, (*request).getPolicy},
+	{"GetBucketPolicyStatus", "GET /bucket?policyStatus", "",
+		auth.GetBucketPolicyStatusAction, noBody, nil, by(ctl.GetBucketPolicyStatus)},
+	{"GetBucketTagging", "GET /bucket?tagging", "", auth.GetBucketTaggingAction, noBody, nil, by(ctl.GetBucketTagging)},
+	{"GetBucketVersioning", "GET /bucket?versioning", "",
+		auth.GetBucketVersioningAction, noBody, nil, by(ctl.GetBucketVersioning)},
+	{"GetObjectLockConfiguration", "GET /bucket?object-lock", "",
+		auth.GetBucketObjectLockConfigurationAction, noBody, nil, by(ctl.GetObjectLockConfiguration)},
+	{"ListMultipartUploads", "GET /bucket?uploads", listInputs + "key-marker upload-id-marker max-uploads",
+		auth.ListBucketMultipartUploadsAction, noBody, nil, by(ctl.ListMultipartUploads)},
+	{"ListObjectVersions", "GET /bucket?versions", listInputs + "key-marker version-id-marker max-keys",
+		auth.ListBucketVersionsAction, noBody, nil, listed(ctl.ListObjectVersions)},
+	{"ListObjectsV2", "GET /bucket?list-type=2", listInputs + "continuation-token start-after fetch-owner max-keys",
+		auth.ListBucketAction, noBody, nil, listed(ctl.ListObjectsV2)},
+	{"ListObjects", "GET /bucket", listInputs + "marker max-keys",
+		auth.ListBucketAction, noBody, nil, listed(ctl.ListObjects)},
+	{"HeadBucket", "HEAD /bucket", "", auth.ListBucketAction, noBody, nil, by(ctl.HeadBucket)},
+
+	{"PutBucketAcl", "PUT /bucket?acl", aclInputs,
+		auth.PutBucketAclAction, optionalBody, aclSchema, by(ctl.PutBucketAcl)},
+	{"PutBucketCors", "PUT /bucket?cors", "", auth.PutBucketCorsAction, summedBody, corsSchema, by(ctl.PutBucketCors)},
+	{"PutBucketLifecycleConfiguration", "PUT /bucket?lifecycle", minimumSizeHeader,
+		auth.PutLifecycleConfigurationAction, requiredBody, lifecycleSchema, (*request).putLifecycle},
+	{"PutBucketOwnershipControls", "PUT /bucket?ownershipControls", "",
+		auth.PutBucketOwnershipControlsAction, requiredBody, ownershipSchema, by(ctl.PutBucketOwnershipControls)},
+	{"PutBucketPolicy", "PUT /bucket?policy", "",
+		auth.PutBucketPolicyAction, optionalBody, nil, by(ctl.PutBucketPolicy)},
+	{"PutBucketTagging", "PUT /bucket?tagging", "",
+		auth.PutBucketTaggingAction, summedBody, taggingSchema, by(ctl.PutBucketTagging)},
+	{"PutBucketVersioning", "PUT /bucket?versioning", "",
+		auth.PutBucketVersioningAction, requiredBody, versioningSchema, (*request).putVersioning},
+	{"PutObjectLockConfiguration", "PUT /bucket?object-lock", "",
+		auth.PutBucketObjectLockConfigurationAction, summedBody, lockSchema, by(ctl.PutObjectLockConfiguration)},
+	{"CreateBucket", "PUT /bucket", aclInputs + "x-amz-bucket-object-lock-enabled x-amz-object-ownership",
+		auth.CreateBucketAction, optionalBody, bucketSchema, (*request).createBucket},
+
+	{"DeleteBucketCors", "DELETE /bucket?cors", "", auth.PutBucketCorsAction, noBody, nil, by(ctl.DeleteBucketCors)},
+	{"DeleteBucketLifecycle", "DELETE /bucket?lifecycle", "",
+		auth.PutLifecycleConfigurationAction, noBody, nil, (*request).deleteLifecycle},
+	{"DeleteBucketOwnershipControls", "DELETE /bucket?ownershipControls", "",
+		auth.PutBucketOwnershipControlsAction, noBody, nil, by(ctl.DeleteBucketOwnershipControls)},
+	{"DeleteBucketPolicy", "DELETE /bucket?policy", "",
+		auth.PutBucketPolicyAction, noBody, nil, by(ctl.DeleteBucketPolicy)},
+	{"DeleteBucketTagging", "DELETE /bucket?tagging", "",
+		auth.PutBucketTaggingAction, noBody, nil, by(ctl.DeleteBucketTagging)},
+	{"DeleteBucket", "DELETE /bucket", "", auth.DeleteBucketAction, noBody, nil, by(ctl.DeleteBucket)},
+
+	{"DeleteObjects", "POST /bucket?delete", bypassHeader,
+		auth.DeleteObjectAction, summedBody, deleteSchema, (*request).deleteObjects},
+	{"PostObject", "POST /bucket", "", auth.PutObjectAction, formBody, nil, (*request).postObject},
+
+	{"GetObjectAttributes", "GET /bucket/key?attributes",
+		"versionId x-amz-object-attributes x-amz-max-parts x-amz-part-number-marker",
+		auth.GetObjectAttributesAction, noBody, nil, (*request).getAttributes},
+	{"GetObjectLegalHold", "GET /bucket/key?legal-hold", "versionId",
+		auth.GetObjectLegalHoldAction, noBody, nil, by(ctl.GetObjectLegalHold)},
+	{"GetObjectRetention", "GET /bucket/key?retention", "versionId",
+		auth.GetObjectRetentionAction, noBody, nil, by(ctl.GetObjectRetention)},
+	{"GetObjectTagging", "GET /bucket/key?tagging", "versionId",
+		auth.GetObjectTaggingAction, noBody, nil, by(ctl.GetObjectTagging)},
+	{"ListParts", "GET /bucket/key?uploadId", "max-parts part-number-marker",
+		auth.ListMultipartUploadPartsAction, noBody, nil, by(ctl.ListParts)},
+	{"GetObject", "GET /bucket/key", readInputs, auth.GetObjectAction, noBody, nil, by(ctl.GetObject)},
+	{"HeadObject", "HEAD /bucket/key", readInputs, auth.GetObjectAction, noBody, nil, by(ctl.HeadObject)},
+
+	{"PutObjectLegalHold", "PUT /bucket/key?legal-hold", "versionId",
+		auth.PutObjectLegalHoldAction, summedBody, holdSchema, by(ctl.PutObjectLegalHold)},
+	{"PutObjectRetention", "PUT /bucket/key?retention", "versionId " + bypassHeader,
+		auth.PutObjectRetentionAction, summedBody, retentionSchema, by(ctl.PutObjectRetention)},
+	{"PutObjectTagging", "PUT /bucket/key?tagging", "versionId",
+		auth.PutObjectTaggingAction, requiredBody, taggingSchema, by(ctl.PutObjectTagging)},
+	{"UploadPartCopy", "PUT /bucket/key?uploadId&partNumber", copyInputs + "x-amz-copy-source-range",
+		auth.PutObjectAction, noBody, nil, copying(ctl.UploadPartCopy)},
+	{"UploadPart", "PUT /bucket/key?uploadId&partNumber", uploadInputs,
+		auth.PutObjectAction, streamBody, nil, by(ctl.UploadPart)},
+	{"CopyObject", "PUT /bucket/key", copyInputs + newObjectInputs + writeConditions +
+		"x-amz-metadata-directive x-amz-tagging-directive x-amz-checksum-algorithm",
+		auth.PutObjectAction, noBody, nil, copying(ctl.CopyObject)},
+	{"PutObject", "PUT /bucket/key", uploadInputs + newObjectInputs + writeConditions,
+		auth.PutObjectAction, streamBody, nil, by(ctl.PutObject)},
+
+	{"AbortMultipartUpload", "DELETE /bucket/key?uploadId", "x-amz-if-match-initiated-time",
+		auth.AbortMultipartUploadAction, noBody, nil, by(ctl.AbortMultipartUpload)},
+	{"DeleteObjectTagging", "DELETE /bucket/key?tagging", "versionId",
+		auth.DeleteObjectTaggingAction, noBody, nil, by(ctl.DeleteObjectTagging)},
+	{"DeleteObject", "DELETE /bucket/key",
+		"versionId if-match x-amz-if-match-last-modified-time x-amz-if-match-size " + bypassHeader,
+		auth.DeleteObjectAction, noBody, nil, by(ctl.DeleteObject)},
+
+	{"CompleteMultipartUpload", "POST /bucket/key?uploadId", writeConditions + "x-amz-checksum-* x-amz-mp-object-size",
+		auth.PutObjectAction, partsBody, completeSchema, by(ctl.CompleteMultipartUpload)},
+	{"CreateMultipartUpload", "POST /bucket/key?uploads", newObjectInputs + "x-amz-checksum-algorithm x-amz-checksum-type",
+		auth.PutObjectAction, noBody, nil, by(ctl.CreateMultipartUpload)},
+}
+
+// route selects the operation of a request.
+func (r *request) route() error {
+	path := "/bucket/key"
+	if r.bucket == "" {
+		path = "/"
+	} else if r.key == "" {
+		path = "/bucket"
+	}
+	want, copies := r.Method()+" "+path, r.has(copySource)
+	for i := range operations {
+		op := &operations[i]
+		if route, query, _ := strings.Cut(op.route, "?"); route == want && r.selects(query) &&
+			(copies || !op.takes(copySource)) {
+			r.op = op
+			break
+		}
+	}
+	return r.misrouted()
+}
+
+// selects reports whether the request has all the parameters of a route's query, with the values that it gives.
+func (r *request) selects(query string) bool {
+	args := r.Request().URI().QueryArgs()
+	for selector := range strings.FieldsFuncSeq(query, func(c rune) bool { return c == '&' }) {
+		name, value, exact := strings.Cut(selector, "=")
+		if !args.Has(name) || exact && string(args.Peek(name)) != value {
+			return false
+		}
+	}
+	return true
+}
+
+// misrouted returns an error if the request has no operation, or is a mistake for which S3 has an error of its own.
+func (r *request) misrouted() error {
+	args := r.Request().URI().QueryArgs()
+	name := ""
+	if r.op != nil {
+		name = r.op.name
+	}
+	neverCopies := r.Method() != http.MethodPut && (r.Method() != http.MethodPost || args.Has("uploadId"))
+	switch {
+	case neverCopies && r.Get(copySource) != "":
+		return s3err.GetInvalidArgumentErr(s3err.InvalidArgCopySource, r.Get(copySource))
+	case name == "" && r.key != "" && r.Method() == http.MethodPost && args.Len() > 0:
+		return notImplemented("POST on an object is implemented only for multipart uploads.")
+	case name == "":
+		return s3err.GetMethodNotAllowedErr(r.Method(), s3err.ResourceTypeService, nil)
+	case name == "GetObject" && args.Has("uploads"):
+		return s3err.GetAPIError(s3err.ErrGetUploadsWithKey)
+	case name == "GetObject" && args.Has("versions"):
+		return s3err.GetAPIError(s3err.ErrVersionsWithKey)
+	case name == "PutObject" && args.Has("partNumber"):
+		return s3err.GetInvalidArgumentErr(s3err.InvalidArgMissingUploadId, "partNumber")
+	case name == "PutObject" && args.Has("uploadId"):
+		return s3err.GetMethodNotAllowedErr(http.MethodPut, s3err.ResourceTypeUpload,
+			[]string{http.MethodDelete, http.MethodPost, http.MethodGet})
+	}
+	return nil
+}
+
+// takes reports whether an operation understands a query parameter, or a header with a lowercase name.
+func (op *operation) takes(name string) bool {
+	_, query, _ := strings.Cut(op.route, "?")
+	for selector := range strings.SplitSeq(query, "&") {
+		if selector, _, _ = strings.Cut(selector, "="); selector == name && name != "" {
+			return true
+		}
+	}
+	document := slices.Contains([]bodyKind{optionalBody, requiredBody, summedBody}, op.body)
+	return lists(op.inputs, name) || document && lists("x-amz-checksum-* x-amz-sdk-checksum-algorithm content-md5", name)
+}
+
+// lists reports whether a list of inputs includes a name.
+func lists(inputs, name string) bool {
+	for input := range strings.FieldsSeq(inputs) {
+		if prefix, wild := strings.CutSuffix(input, "*"); input == name || wild && strings.HasPrefix(name, prefix) {
+			return true
+		}
+	}
+	return false
+}
