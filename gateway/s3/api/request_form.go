@@ -26,6 +26,9 @@ const (
 // authenticateForm reads an upload form, verifies its signature if it has one, and checks its fields. From then on the
 // key of the request is the one in the form.
 func (r *request) authenticateForm() error {
+	if err := r.checkQuery(); err != nil { // other operations are a POST on a bucket, too
+		return err
+	}
 	if err := r.rewriteForm(); err != nil {
 		return err
 	}

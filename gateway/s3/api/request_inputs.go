@@ -192,10 +192,7 @@ func (r *request) checkQuery() error {
 func (r *request) checkParameter(name, value string) error {
 	taken := r.op.takes(name) && !lists(gatedOnWrite, name)
 	switch {
-	case name == "x-id": // SDKs name the operation
-		if value != r.op.name && r.Method() != http.MethodHead {
-			return notImplemented("%s is not implemented, or the request is missing a part of it.", value)
-		}
+	case name == "x-id": // checked by route
 		return nil
 	case !taken && value != "" && r.reads() && r.key != "" && !r.signed():
 		return nil // pages link to public objects with a cache buster such as ?v=2; a subresource has no value

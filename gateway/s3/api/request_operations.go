@@ -243,6 +243,8 @@ func (r *request) misrouted() error {
 		return notImplemented("POST on an object is implemented only for multipart uploads.")
 	case name == "":
 		return s3err.GetMethodNotAllowedErr(r.Method(), s3err.ResourceTypeService, nil)
+	case r.Query("x-id", name) != name && r.Method() != http.MethodHead: // SDKs name the operation
+		return notImplemented("%s is not implemented, or the request is missing a part of it.", r.Query("x-id"))
 	case name == "GetObject" && args.Has("uploads"):
 		return s3err.GetAPIError(s3err.ErrGetUploadsWithKey)
 	case name == "GetObject" && args.Has("versions"):

@@ -22,6 +22,7 @@ func TestEveryOperation(t *testing.T) {
 	s := start(t, s3test.OSDs(1))
 	c := s3.New(s3.Options{
 		BaseEndpoint: &s.url, Region: s.region, UsePathStyle: true, RetryMaxAttempts: 1,
+		DisableS3ExpressSessionAuth: new(true),
 		Credentials: aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) {
 			return aws.Credentials{AccessKeyID: s.accessKey, SecretAccessKey: s.secretKey}, nil
 		}),
