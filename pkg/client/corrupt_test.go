@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"zeph/pkg/client"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/status"
 	"zeph/zephtest"
 )
 
@@ -26,28 +28,30 @@ func TestCorruptRecordWithoutReplica(t *testing.T) {
 		_, err := pool.Put(ctx, name, strings.NewReader(data), opt)
 		return err
 	}
-	flips := map[string]int{"key-put": -4, "key-rm": -4, "large": 9, "value-put": 9, "value-rm": 2} // offset from the key's end
 	for _, name := range []string{"intact", "key-put", "key-rm", "large", "value-put", "value-rm"} {
 		if err := put(name, "old", client.PutOptions{}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	c.Stop("osd.0")
-	files, _ := filepath.Glob(filepath.Join(filepath.Dir(t.TempDir()), "*", "osd.0", "kv.db"))
-	if len(files) != 1 {
-		t.Fatalf("indexes: %v", files)
-	}
-	index, err := os.ReadFile(files[0])
-	for name, offset := range flips {
-		key := []byte(name + "\x00\x01")
-		for at := bytes.LastIndex(index, key); at >= 0; at = bytes.LastIndex(index[:at], key) {
-			index[at+len(key)+offset] ^= 0x06
+	corrupt := func(mask byte, flips map[string]int) {
+		c.Stop("osd.0")
+		files, _ := filepath.Glob(filepath.Join(filepath.Dir(t.TempDir()), "*", "osd.0", "kv.db"))
+		if len(files) != 1 {
+			t.Fatalf("indexes: %v", files)
 		}
+		index, err := os.ReadFile(files[0])
+		for name, offset := range flips { // from the end of the key
+			key := []byte(name + "\x00\x01")
+			for at := bytes.LastIndex(index, key); at >= 0; at = bytes.LastIndex(index[:at], key) {
+				index[at+len(key)+offset] ^= mask
+			}
+		}
+		if err := errors.Join(err, os.WriteFile(files[0], index, 0o600)); err != nil {
+			t.Fatal(err)
+		}
+		c.Restart("osd.0")
 	}
-	if err := errors.Join(err, os.WriteFile(files[0], index, 0o600)); err != nil {
-		t.Fatal(err)
-	}
-	c.Restart("osd.0")
+	corrupt(0x06, map[string]int{"key-put": -4, "key-rm": -4, "large": 9, "value-put": 9, "value-rm": 2})
 
 	expect := func(intact, corrupt string) {
 		t.Helper()
@@ -76,8 +80,7 @@ func TestCorruptRecordWithoutReplica(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c.Stop("osd.0")
-	c.Restart("osd.0")
+	corrupt(0, nil)
 	expect("intact key-put large value-put", "")
 	if data, _, err := pool.Get(ctx, "key-put"); err != nil || string(data) != "new" {
 		t.Errorf("%q, %v", data, err)
@@ -85,4 +88,19 @@ func TestCorruptRecordWithoutReplica(t *testing.T) {
 	if err := pool.Remove(ctx, "key-rm"); !errors.Is(err, client.ErrNotFound) {
 		t.Errorf("removed twice: %v", err)
 	}
+
+	corrupt(0x07, map[string]int{"intact": -3}) // too many bits to find the name
+	expect("key-put large value-put", "intacs")
+	if _, err := c.Client().PGCommand(ctx, osdmap.PGID{Pool: 1}, "pg repair", nil); err != nil {
+		t.Fatal(err)
+	}
+	c.Wait("the repair", func(*status.Status) bool {
+		for _, err := range pool.List(ctx, client.ListOptions{}) {
+			if err != nil {
+				return false
+			}
+		}
+		return true
+	})
+	expect("key-put large value-put", "")
 }

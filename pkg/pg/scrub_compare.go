@@ -63,7 +63,7 @@ func (s *scrubber) compareCopies(k store.Key) {
 		return
 	}
 	switch {
-	case len(right) == 0 && !makeWholeTogether(s.copies, k, want):
+	case len(right) == 0 && !makeWholeTogether(s.copies, k, want) && (!deleted || s.iv.Size > 1): // see 8.6
 		in.Why, in.lost = "no copy is right", true
 	case !equalObjects(right):
 		in.Why = "copies of the same version differ, and all checksums are correct"
