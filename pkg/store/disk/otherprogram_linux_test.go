@@ -109,6 +109,9 @@ func TestRestartOnFullDisk(t *testing.T) {
 				t.Errorf("the log ends with %v, %v: expected entry %d", entries, err, last)
 			}
 		}
+		if err := os.Remove(filepath.Join(dir, "other")); err != nil { // the check waits for a running checkpoint
+			t.Fatal(err)
+		}
 		fsckClean(t, s)
 	})
 }
