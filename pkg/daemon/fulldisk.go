@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -98,8 +99,8 @@ func (c *Common) adjustBallast(free uint64, log *slog.Logger) {
 // writeAnnouncements writes the files that Announce has not written yet. On a full disk it overwrites them in place,
 // and if even that fails, they stay pending.
 func (c *Common) writeAnnouncements() error {
-	for name, text := range c.announcements {
-		path := filepath.Join(c.Data, name)
+	for _, name := range slices.Sorted(maps.Keys(c.announcements)) { // pid comes last, because scripts wait for it
+		path, text := filepath.Join(c.Data, name), c.announcements[name]
 		err := durable.WriteFile(path, text, c.fileMode())
 		if diskspace.IsFull(err) {
 			err = diskspace.Overwrite(path, text, c.fileMode())
