@@ -24,7 +24,7 @@ func TestFolderGone(t *testing.T) {
 		{"index replaced by a copy", func(data string) error {
 			db := filepath.Join(data, "kv.db")
 			return exec.Command("sh", "-c", `cp "$0" "$0.copy" && mv "$0.copy" "$0"`, db).Run()
-		}, "addrs.json block journal kv.db lock pid place super"},
+		}, "addrs.json block journal kv.db lock pid place state super"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
