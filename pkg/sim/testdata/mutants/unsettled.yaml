@@ -1,12 +1,10 @@
 name: unsettled
-about: disks and links are slow, while clients compare values that others are writing
+about: primaries are isolated and clients crash, while other clients compare values that are being written
 swarm: true
 cluster: {mons: 1, osds: 4, hosts: 4, pg_num: 1, size: 3, min_size: 2}
-workload: {writers: 4, readers: 1, lanes: 2, objects: 4, think: 20ms, cas: 60 %, remove: 20 %}
+workload: {writers: 4, readers: 2, lanes: 2, objects: 4, think: 100ms, cas: 60 %, remove: 20 %}
 faults:
-  - {kind: disk, every: 3s}
-  - {kind: delay, every: 3s}
-  - {kind: isolate, every: 5s}
-  - {kind: flap, every: 5s}
+  - {kind: isolate, every: 3s}
+  - {kind: client, every: 500ms}
 seconds: 12
 end: healed
