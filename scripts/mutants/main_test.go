@@ -111,7 +111,7 @@ func scriptsOf(t *testing.T, hazard string, all []mutant) []string {
 		return nil
 	}
 	for _, m := range all {
-		if m.script != "" && slices.Contains(m.hazards, hazard) && !slices.Contains(files, m.scriptFile()) {
+		if strings.Contains(m.script, "/") && slices.Contains(m.hazards, hazard) && !slices.Contains(files, m.scriptFile()) {
 			files = append(files, m.scriptFile())
 		}
 	}
