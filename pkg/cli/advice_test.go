@@ -52,7 +52,8 @@ func allAdvice(t *testing.T) []advice {
 				if err != nil {
 					t.Fatal(err)
 				}
-				if text == "zeph monitor log 1" || text == "zeph ticket" { // not commands, but the beginnings of files and signatures
+				// These are not commands, but prefixes of files, signatures and derived keys.
+				if text == "zeph monitor log 1" || text == "zeph ticket" || text == "zeph derived secret: " {
 					return true
 				}
 				for _, m := range advised.FindAllStringSubmatch(text, -1) {
