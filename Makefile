@@ -197,7 +197,7 @@ soak-heartbeat: build ## ten minutes of full load, in which no OSD may be marked
 soak-s3: ## for MINUTES (default 10), crash S3 gateways and kill OSDs, and compare the buckets with what was answered
 	@cd gateway/s3 && go test ./bucket -run TestChaos -soak $(or $(MINUTES),10)m -timeout 0 -v
 
-soak-update: ## for MINUTES (default 10), replace daemons of the first release by present ones and back, under load
+soak-update: ## for MINUTES (default 10), replace daemons of release 0.1 by present ones and back, under load
 	@go test ./test/v1 -run TestSoakUpdate -soak $(or $(MINUTES),10)m -timeout 0 -v
 
 SEEDS = 1-200

@@ -57,6 +57,7 @@ func upgradeNotes(t *testing.T) (names []string) {
 	text, err := os.ReadFile(filepath.Join(root, "docs/upgrade.md"))
 	must(t, err)
 	_, table, _ := strings.Cut(string(text), "| name in 0.1 |")
+	table, _, _ = strings.Cut(table, "\n\n")
 	for _, row := range regexp.MustCompile(`(?m)^\| (.+?) \| .+ \|$`).FindAllStringSubmatch(table, -1) {
 		names = append(names, strings.Split(strings.ReplaceAll(row[1], "`", ""), ", ")...)
 	}

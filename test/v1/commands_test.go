@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// TestCommands checks that all commands of the first release exist, with their flags. File testdata/commands.txt has a line for
+// TestCommands checks that all commands of release 0.1 exist, with their flags. File testdata/commands.txt has a line for
 // each, with a value for each flag that needs one. With --help, programs parse the flags and do nothing else.
 func TestCommands(t *testing.T) {
 	begin(t)

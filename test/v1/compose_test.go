@@ -23,7 +23,7 @@ type service struct {
 	root        string // the folder that its program gets as /
 }
 
-// TestAttack38_ComposeFile runs the services of the first release's docker-compose.yml with the programs of this tree. It needs no container
+// TestAttack38_ComposeFile runs the services of 0.1's docker-compose.yml with the programs of this tree. It needs no container
 // engine: mounts give each service its volumes, and all share a network namespace, from which nothing leads out. The tests of
 // folder deploy start containers.
 func TestAttack38_ComposeFile(t *testing.T) {

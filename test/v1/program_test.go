@@ -2,7 +2,7 @@ package v1
 
 import "testing"
 
-// TestProgramTests runs the tests of a program that was written for the first release with the packages of this tree. They use
+// TestProgramTests runs the tests of a program that was written for release 0.1 with the packages of this tree. They use
 // a cluster of package zephtest.
 func TestProgramTests(t *testing.T) {
 	begin(t)

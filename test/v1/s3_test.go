@@ -28,6 +28,9 @@ func TestBuckets02(t *testing.T) {
 
 	oldURL, stopOld := c.startGateway(oldGateway)
 	want := key.use(t, oldURL, "fill", "dump")
+	if len(want) < 50 {
+		t.Fatalf("the dump is incomplete: %q", want)
+	}
 	check := func(when, url string, more ...string) {
 		t.Helper()
 		got := key.use(t, url, append([]string{"dump"}, more...)...)

@@ -13,8 +13,8 @@ import (
 
 var soak = flag.Duration("soak", 0, "duration of TestSoakUpdate")
 
-// TestSoakUpdate replaces daemons in random order by those of the first release and of this tree, while two programs work with
-// the cluster. An OSD gets an empty disk when it goes back, because the first release cannot read the store.
+// TestSoakUpdate replaces daemons in random order by those of release 0.1 and of this tree, while two programs work with
+// the cluster. An OSD gets an empty disk when it goes back, because release 0.1 cannot read the store.
 func TestSoakUpdate(t *testing.T) {
 	if *soak == 0 {
 		t.Skip("takes minutes: make soak-update")

@@ -10,7 +10,7 @@ import (
 	"zeph/pkg/lab"
 )
 
-// TestAttack38_StrictCluster starts a cluster that demands keys. It refuses the programs of the first release, and they print the
+// TestAttack38_StrictCluster starts a cluster that demands keys. It refuses the programs of release 0.1, and they print the
 // reason. An OSD of that release does not, so the monitors log it. A program that is built again works, because its key lies beside
 // the cluster file.
 func TestAttack38_StrictCluster(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 	"zeph/pkg/lab"
 )
 
-// TestAttack39_DaemonsReplacedOneByOne fills a cluster of the first release, and replaces its daemons one by one while two
+// TestAttack39_DaemonsReplacedOneByOne fills a cluster of release 0.1, and replaces its daemons one by one while two
 // programs work with it, one of each release. None of their operations may fail. The last OSD is replaced while the cluster is
 // down, and killed several times while its store moves the data to the present format. A script works meanwhile, and commands
 // print the same JSON afterwards. In the end the cluster gets keys, as docs/security.md describes.
@@ -69,13 +69,13 @@ func (c *cluster) osd(p programs, name string, flags ...string) (cmd *exec.Cmd, 
 	return cmd, folder, out
 }
 
-// refuseFolder checks that an OSD of the first release does not start from a folder that was converted.
+// refuseFolder checks that an OSD of release 0.1 does not start from a folder that was converted.
 func (c *cluster) refuseFolder(old programs, name string) {
 	c.t.Helper()
 	must(c.t, c.Stop(c.t.Context(), name))
 	cmd, _, out := c.osd(old, name)
 	if err := cmd.Run(); err == nil || !strings.Contains(out.String(), "format") {
-		c.t.Errorf("%s of the first release, with a converted folder: %v: %s", name, err, out)
+		c.t.Errorf("%s of release 0.1, with a converted folder: %v: %s", name, err, out)
 	}
 	must(c.t, c.Start(c.t.Context(), name))
 }

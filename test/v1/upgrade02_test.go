@@ -26,11 +26,12 @@ func TestRollingUpgrade02(t *testing.T) {
 	for _, name := range []string{"mon.a", "osd.0", "mon.b"} {
 		c.replace(name, now)
 	}
-	c.script(now)
 	for _, name := range []string{"mon.a", "osd.0"} { // both kinds of daemon can go back
 		c.replace(name, old)
 	}
-	for _, name := range []string{"osd.1", "mon.c", "osd.2", "mon.a", "osd.0"} {
+	c.replace("osd.1", now)
+	c.script(now) // with both releases among the monitors and among the OSDs
+	for _, name := range []string{"mon.c", "osd.2", "mon.a", "osd.0"} {
 		c.replace(name, now)
 	}
 	c.script(old)
@@ -75,8 +76,8 @@ func TestKilled02(t *testing.T) {
 	begin(t)
 	old, now := v02.programs(t), current.programs(t)
 	c := startReleased(t, old, "--osds", "3", "--no-page")
-	stored := c.fill()
 	head := strings.TrimSpace(string(c.run(old.zeph(), "audit", "head")))
+	stored := c.fill()
 	c.use(now)
 	for _, size := range []int{5 << 20, 100} {
 		c.killAll()

@@ -1,5 +1,5 @@
 #!/bin/sh
-# A script as users of the first release have it. It needs zeph in PATH, a cluster in ZEPH_CLUSTER, an empty folder to work in,
+# A script as users of release 0.1 have it. It needs zeph in PATH, a cluster in ZEPH_CLUSTER, an empty folder to work in,
 # and the name of a new pool.
 set -eu
 pool=$1

@@ -1,4 +1,4 @@
-// Notes is a program as users of the first release have it.
+// Notes is a program as users of release 0.1 have it.
 //
 //	notes CLUSTER-FILE POOL NAMESPACE
 //
