@@ -192,8 +192,8 @@ func (r *request) checkQuery() error {
 func (r *request) checkParameter(name, value string) error {
 	taken := r.op.takes(name) && !lists(gatedOnWrite, name)
 	switch {
-	case name == "x-id": // checked by route
-		return nil
+	case name == "x-id":
+		return r.checkID()
 	case !taken && value != "" && r.reads() && r.key != "" && !r.signed():
 		return nil // pages link to public objects with a cache buster such as ?v=2; a subresource has no value
 	case name == "versionId" && value == "" && r.op.action == auth.DeleteObjectAction: // it would delete the object

@@ -243,8 +243,8 @@ func (r *request) misrouted() error {
 		return notImplemented("POST on an object is implemented only for multipart uploads.")
 	case name == "":
 		return s3err.GetMethodNotAllowedErr(r.Method(), s3err.ResourceTypeService, nil)
-	case r.Query("x-id", name) != name && r.Method() != http.MethodHead: // SDKs name the operation
-		return notImplemented("%s is not implemented, or the request is missing a part of it.", r.Query("x-id"))
+	case name == "ListBuckets": // ListDirectoryBuckets has the same route, but is signed for another service
+		return r.checkID()
 	case name == "GetObject" && args.Has("uploads"):
 		return s3err.GetAPIError(s3err.ErrGetUploadsWithKey)
 	case name == "GetObject" && args.Has("versions"):
@@ -254,6 +254,14 @@ func (r *request) misrouted() error {
 	case name == "PutObject" && args.Has("uploadId"):
 		return s3err.GetMethodNotAllowedErr(http.MethodPut, s3err.ResourceTypeUpload,
 			[]string{http.MethodDelete, http.MethodPost, http.MethodGet})
+	}
+	return nil
+}
+
+// checkID returns an error if x-id, in which SDKs name the operation, names another one than was selected.
+func (r *request) checkID() error {
+	if id := r.Query("x-id", r.op.name); id != r.op.name && r.Method() != http.MethodHead {
+		return notImplemented("%s is not implemented, or the request is missing a part of it.", id)
 	}
 	return nil
 }
