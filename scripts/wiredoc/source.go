@@ -39,7 +39,7 @@ func (src *source) read(dir string) error {
 	}
 	var files []*ast.File
 	for _, name := range names {
-		if strings.HasSuffix(name, "_test.go") {
+		if strings.HasSuffix(name, "_test.go") || filepath.Base(name) == "deprecated.go" { // old names are not part of the format
 			continue
 		}
 		file, err := parser.ParseFile(fset, name, nil, parser.ParseComments)
