@@ -5,7 +5,8 @@ cluster: {mons: 1, osds: 5, hosts: 5, pg_num: 4, size: 2, min_size: 2, read_leas
 workload: {writers: 1, readers: 1, objects: 16, think: 80ms}
 settings: {osd_min_pg_log_entries: 2, mon_osd_down_out_interval: 1s, osd_heartbeat_interval: 100ms, osd_heartbeat_grace: 600ms}
 faults:
-  - {kind: out, every: 500ms}
-  - {kind: double, every: 1s}
+  - {kind: out, every: 400ms}
+  - {kind: crash, every: 2s}
+  - {kind: stop, every: 1s}
 seconds: 4
 end: lost
