@@ -2,9 +2,6 @@ package placement
 
 import "zeph/pkg/crush"
 
-//lint:ignore SA1019 the deprecated field Event.Judgement has this type
-type judgement = crush.Judgement
-
-func judgementOf(d crush.Decision) *judgement {
-	return &judgement{Position: d.Position, Leaf: d.Leaf, Item: d.Item, Verdict: d.Outcome}
+func judgementOf(d crush.Decision) *crush.Judgement {
+	return &crush.Judgement{Position: d.Position, Leaf: d.Leaf, Item: d.Item, Verdict: d.Outcome}
 }

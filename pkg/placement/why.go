@@ -30,7 +30,7 @@ type Event struct {
 	Decision *crush.Decision
 
 	// Deprecated: use Decision.
-	Judgement *judgement
+	Judgement *crush.Judgement
 }
 
 // Why explains how the OSDs of an object in a pool were chosen.
