@@ -2,7 +2,10 @@ package cephcmd
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
+	"io/fs"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -83,7 +86,7 @@ func (l *cephLine) inherit(getenv func(string) string, rados bool) error {
 		return cmdline.Usage(fmt.Errorf("CEPH_ARGS: %q is not supported: remove it from the variable", cmp.Or(env.odd, strings.Join(env.words, " "))))
 	}
 	for name, variable := range map[string]string{"CONF": "CEPH_CONF", "KEYRING": "CEPH_KEYRING"} {
-		if value := getenv(variable); value != "" && env.given[name] == nil {
+		if value := getenv(variable); value != "" && env.given[name] == nil && !isAbsentDefault(value) {
 			env.given[name] = []string{value}
 		}
 	}
@@ -100,6 +103,16 @@ func (l *cephLine) inherit(getenv func(string) string, rados bool) error {
 		}
 	}
 	return nil
+}
+
+// isAbsentDefault reports whether a path is one of Ceph's defaults and does not exist. Shell profiles and images export
+// them out of habit.
+func isAbsentDefault(path string) bool {
+	if path != "/etc/ceph/ceph.conf" && path != "/etc/ceph/ceph.client.admin.keyring" {
+		return false
+	}
+	_, err := os.Lstat(path)
+	return errors.Is(err, fs.ErrNotExist)
 }
 
 // cluster returns the cluster file that the line selects, or "". In Ceph, --cluster is a name, and -c overrides it.
