@@ -194,8 +194,8 @@ func (r *request) checkParameter(name, value string) error {
 	switch {
 	case name == "x-id":
 		return r.checkID()
-	case !taken && value != "" && r.reads() && r.key != "" && !r.signed():
-		return nil // pages link to public objects with a cache buster such as ?v=2; a subresource has no value
+	case !taken && (value != "" || strings.ContainsAny(name, "0123456789")) && r.reads() && r.key != "" && !r.signed():
+		return nil // pages link to public objects with a cache buster such as ?v=2; a subresource has no value or digit
 	case name == "versionId" && value == "" && r.op.action == auth.DeleteObjectAction: // it would delete the object
 		return invalid("InvalidArgument", "Version id cannot be the empty string")
 	case taken && name == "partNumber":

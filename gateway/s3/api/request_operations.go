@@ -57,7 +57,13 @@ func unimplemented(*request) (*response, error) {
 const (
 	copySource = "x-amz-copy-source"
 
-	listInputs = "prefix delimiter encoding-type "
+	// s3cmd and the AWS Common Runtime repeat these from a copy's source or from the put that they split. They mean
+	// nothing where they are listed.
+	sourceEcho = " x-amz-tagging-count"
+	putEcho    = " x-amz-sdk-checksum-algorithm"
+
+	// mc sends metadata, which asks for optional elements. A sorted listing satisfies allow-unordered and unsorted.
+	listInputs = "prefix delimiter encoding-type metadata allow-unordered unsorted "
 	aclInputs  = "x-amz-acl x-amz-grant-read x-amz-grant-write x-amz-grant-read-acp x-amz-grant-write-acp " +
 		"x-amz-grant-full-control "
 	uploadInputs = "x-amz-checksum-* x-amz-sdk-checksum-algorithm x-amz-trailer x-amz-decoded-content-length " +
@@ -161,7 +167,7 @@ var operations = []operation{
 		auth.GetObjectRetentionAction, noBody, nil, by(ctl.GetObjectRetention)},
 	{"GetObjectTagging", "GET /bucket/key?tagging", "versionId",
 		auth.GetObjectTaggingAction, noBody, nil, by(ctl.GetObjectTagging)},
-	{"ListParts", "GET /bucket/key?uploadId", "max-parts part-number-marker",
+	{"ListParts", "GET /bucket/key?uploadId", "max-parts part-number-marker" + putEcho,
 		auth.ListMultipartUploadPartsAction, noBody, nil, by(ctl.ListParts)},
 	{"GetObject", "GET /bucket/key", readInputs, auth.GetObjectAction, noBody, nil, by(ctl.GetObject)},
 	{"HeadObject", "HEAD /bucket/key", readInputs, auth.GetObjectAction, noBody, nil, by(ctl.HeadObject)},
@@ -177,12 +183,12 @@ var operations = []operation{
 	{"UploadPart", "PUT /bucket/key?uploadId&partNumber", uploadInputs,
 		auth.PutObjectAction, streamBody, nil, by(ctl.UploadPart)},
 	{"CopyObject", "PUT /bucket/key", copyInputs + newObjectInputs + writeConditions +
-		"x-amz-metadata-directive x-amz-tagging-directive x-amz-checksum-algorithm",
+		"x-amz-metadata-directive x-amz-tagging-directive x-amz-checksum-algorithm" + sourceEcho,
 		auth.PutObjectAction, noBody, nil, copying(ctl.CopyObject)},
 	{"PutObject", "PUT /bucket/key", uploadInputs + newObjectInputs + writeConditions,
 		auth.PutObjectAction, streamBody, nil, by(ctl.PutObject)},
 
-	{"AbortMultipartUpload", "DELETE /bucket/key?uploadId", "x-amz-if-match-initiated-time",
+	{"AbortMultipartUpload", "DELETE /bucket/key?uploadId", "x-amz-if-match-initiated-time" + putEcho,
 		auth.AbortMultipartUploadAction, noBody, nil, by(ctl.AbortMultipartUpload)},
 	{"DeleteObjectTagging", "DELETE /bucket/key?tagging", "versionId",
 		auth.DeleteObjectTaggingAction, noBody, nil, by(ctl.DeleteObjectTagging)},
@@ -192,7 +198,8 @@ var operations = []operation{
 
 	{"CompleteMultipartUpload", "POST /bucket/key?uploadId", writeConditions + "x-amz-checksum-* x-amz-mp-object-size",
 		auth.PutObjectAction, partsBody, completeSchema, by(ctl.CompleteMultipartUpload)},
-	{"CreateMultipartUpload", "POST /bucket/key?uploads", newObjectInputs + "x-amz-checksum-algorithm x-amz-checksum-type",
+	{"CreateMultipartUpload", "POST /bucket/key?uploads", newObjectInputs +
+		"x-amz-checksum-algorithm x-amz-checksum-type x-amz-metadata-directive" + sourceEcho + putEcho,
 		auth.PutObjectAction, noBody, nil, by(ctl.CreateMultipartUpload)},
 }
 

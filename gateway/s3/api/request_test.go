@@ -254,8 +254,20 @@ func testDefaultInputs(w *wire) {
 		w.want("200", "PUT /other?x-id=PutObject", "new", h)
 		w.want("200", "POST /other?uploads", "", h)
 	}
+	// s3cmd repeats the headers of the source in a copy, and the AWS Common Runtime those of a put in each request.
+	const algorithm = "x-amz-sdk-checksum-algorithm: CRC32"
+	w.want("200", "PUT /other", "", w.source("k"), "x-amz-metadata-directive: REPLACE", "x-amz-tagging-count: 1")
+	w.want("200", "POST /other?uploads", "", "x-amz-metadata-directive: COPY", "x-amz-tagging-count: 1")
+	w.want("200", "POST /other?uploads", "", algorithm, "x-amz-checksum-algorithm: CRC32")
+	upload := "/other?uploadId=" + w.begin("other")
+	w.want("200", "GET "+upload, "", algorithm)
+	w.want("204", "DELETE "+upload, "", algorithm)
+	for _, query := range []string{"list-type=2&metadata=true", "versions&metadata=true", "allow-unordered=true"} {
+		w.has(w.want("200", "GET /?"+query, "").body, "<Key>k</Key>")
+	}
 	w.policy(`{"Effect":"Allow","Principal":"*","Action":"s3:GetObject","Resource":"ARN/*"}`)
 	w.as(nobody).want("200", "GET /k?v=2", "")
+	w.as(nobody).want("200", "GET /k?1700000000", "")
 	w.as(nobody).want("NotImplemented", "GET /k?annotation&annotationName=n", "")
 }
 
