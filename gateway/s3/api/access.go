@@ -166,7 +166,7 @@ func (a *access) EvaluatePolicy(account, _ string, actions []auth.Action, resour
 	}
 	fill(&all.Decisions, len(resources), len(actions), func(r, i int) decision {
 		bucket, key, _ := strings.Cut(strings.TrimPrefix(resources[r], auth.ResourceArnPrefix), "/")
-		return decide(actions[i], bucket, key)
+		return decide(actions[i], bucket, strings.ReplaceAll(key, literalStar, "*"))
 	})
 	return all, nil
 }

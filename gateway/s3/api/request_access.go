@@ -83,9 +83,22 @@ func (r *request) admitAnonymous() error {
 	return r.authorize(r.backend, r.subject(), actions[1:]...)
 }
 
+// literalStar stands for an asterisk of a key while a policy is evaluated. versitygw matches a wildcard with a key's
+// own asterisk as if both were text, so that secret/* would not cover secret/*a. No policy can contain this byte.
+const literalStar = "\xff"
+
+// checkStar authorizes a key with an asterisk, for which the controllers can miss a Deny.
+func (r *request) checkStar() error {
+	if !strings.Contains(r.key, "*") {
+		return nil
+	}
+	return r.authorize(r.backend, r.subject(), r.actions()...)
+}
+
 // authorize returns an error unless the caller's caps, or the policy or ACL that be returns, allow all the actions.
 func (r *request) authorize(be backend.Backend, of subject, actions ...auth.Action) error {
 	ctx := versionQuery{r, of.version}
+	of.key = strings.ReplaceAll(of.key, "*", literalStar)
 	if r.anonymous() {
 		for _, action := range actions {
 			if err := auth.VerifyPublicAccess(ctx, be, action, permission(action), of.bucket, of.key); err != nil {

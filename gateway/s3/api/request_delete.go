@@ -55,6 +55,8 @@ func (r *request) deleteObjects() (*response, error) {
 	for i, o := range objects {
 		if id := text(o.VersionId); errs[i] == nil && id != "" { // for conditions on s3:VersionId
 			errs[i] = r.authorize(r.backend, version(r.bucket, *o.Key, id), auth.DeleteObjectVersionAction)
+		} else if errs[i] == nil && strings.Contains(*o.Key, "*") { // see literalStar
+			errs[i] = r.authorize(r.backend, version(r.bucket, *o.Key, ""), auth.DeleteObjectAction)
 		}
 		if errs[i] == nil {
 			allowed = append(allowed, o)

@@ -516,6 +516,18 @@ func testDeny(w *wire) {
 	w.as(alice).want("AccessDenied", "POST /?delete", "<Delete><Object><Key>k</Key><VersionId>null</VersionId></Object></Delete>")
 	w.intact()
 
+	w.want("200", "PUT /secret/*a", "precious")
+	w.policy(allowAll, `{"Effect":"Deny","Principal":"*","Action":"s3:*","Resource":"ARN/secret/*"}`)
+	for _, user := range []string{alice, nobody} {
+		w.as(user).want("AccessDenied", "GET /secret/*a", "")
+		w.as(user).want("AccessDenied", "PUT /secret/**b", "new")
+		w.as(user).want("AccessDenied", "PUT /copy", "", w.source("secret/*a"))
+		w.as(user).want("AccessDenied", "DELETE /secret/*a", "")
+		w.as(user).want("AccessDenied", "POST /?delete", "<Delete><Object><Key>secret/*a</Key></Object></Delete>")
+		w.as(user).post("AccessDenied", "key=secret/*c")
+		w.as(user).want("200", "PUT /open/*a", "new")
+	}
+
 	w.policy(`{"Effect":"Allow","Principal":{"AWS":"alice"},"Action":"s3:PutObject","Resource":"ARN/up/*"}`)
 	w.as(alice).post("204", "key=up/a")
 	w.as(alice).post("AccessDenied", "key=down/a")
