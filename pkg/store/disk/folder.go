@@ -158,11 +158,7 @@ func (f *Folder) openJournal() error {
 	if err == nil && s.journal.Size() == 0 {
 		f.problem(errors.New("the journal is missing; it held nothing that is needed, and the next start creates it again"))
 	}
-	end := uint64(size) / store.BlockSize
-	for at := range s.blocks.held.at { // a start would write there, and enlarge the file
-		end = max(end, at+1)
-	}
-	s.blocks.resize(end)
+	s.blocks.resize(max(uint64(size)/store.BlockSize, s.blocks.heldEnd())) // a start would write there, and enlarge the file
 	return err
 }
 

@@ -67,6 +67,16 @@ func (b *blockFile) writeOneHeld(at uint64) error {
 	return nil
 }
 
+// heldEnd returns the place after the last held block, or 0.
+func (b *blockFile) heldEnd() (end uint64) {
+	b.held.mu.RLock()
+	defer b.held.mu.RUnlock()
+	for at := range b.held.at {
+		end = max(end, at+1)
+	}
+	return end
+}
+
 // copyHeld copies a block, and reports false if it is not held.
 func (b *blockFile) copyHeld(into []byte, at uint64) bool {
 	b.held.mu.RLock()

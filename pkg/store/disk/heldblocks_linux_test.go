@@ -94,3 +94,22 @@ func TestStrictStoreLeavesNoGap(t *testing.T) {
 		}
 	})
 }
+
+// TestHeldBlocksPastTheEnd replays blocks on a full disk after a power failure has undone the growth of the file block.
+func TestHeldBlocksPastTheEnd(t *testing.T) {
+	smalldisk.Run(t, "96m", func(t *testing.T, dir string) {
+		data, other := filepath.Join(dir, "osd.3"), filepath.Join(dir, "other")
+		s, k, want := openNew(t, t.TempDir(), Config{}), store.Key{Name: "osdmap"}, noise(10_000, 1)
+		do(t, s, func(t *store.Txn) { t.WriteFull(k, want) })
+		must(t, os.CopyFS(data, os.DirFS(s.dir)), os.Truncate(filepath.Join(data, blockName), 0))
+		smalldisk.Fill(t, other)
+		for range 2 { // on the full disk, and then with space
+			s = reopen(t, data, Config{fullPause: time.Millisecond})
+			if got, _, err := s.Read(nil, k, 0, store.MaxObject); err != nil || !bytes.Equal(got, want) {
+				t.Fatalf("%d bytes, %v", len(got), err)
+			}
+			fsckClean(t, s)
+			must(t, os.RemoveAll(other), s.Close())
+		}
+	})
+}

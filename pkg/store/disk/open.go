@@ -197,6 +197,12 @@ func (s *Store) readAll() (err error) {
 	if err != nil {
 		return err
 	}
+	if end := int64(s.blocks.heldEnd()) * blockio.Align; end > size { // a power failure has undone the file's growth
+		if err := os.Truncate(s.blocks.Name(), end); err != nil { // a hole fits on a full disk
+			return err
+		}
+		size, s.blocks.ownsSpace = end, false
+	}
 	s.blocks.resize(uint64(size) / blockio.Align) // the replay may have written beyond the former end
 	if err := s.readRecords(); err != nil {
 		return err
