@@ -21,7 +21,7 @@ import (
 	"zeph/pkg/world"
 )
 
-// acceptedName is a file that store accept-loss leaves in the data directory, until the OSD has adopted its last incarnation.
+// acceptedName is a file that an accepted loss leaves in the data directory, until the OSD has adopted its last incarnation.
 const acceptedName = "loss-accepted"
 
 // openStore opens the OSD's store. If only the end of its journal is lost and every acknowledged write has another
@@ -41,7 +41,10 @@ func openStore(dir string, cfg disk.Config, log *slog.Logger, currentMap func() 
 		}
 		log.Warn("continuing without the lost writes, which peering recovers from the other replicas: check the disk")
 		st, err = disk.Open(dir, cfg)
-		adopts = adopts || err == nil && !st.Moved() // a copy of a running OSD's directory looks the same, and must not take over
+		if err == nil && !st.Moved() { // a copy of a running OSD's directory looks the same, and must not take over
+			adopts = true
+			_ = durable.WriteFile(marker, fmt.Appendln(nil, loss.Journal), 0o640) // needed only if this start fails
+		}
 	}
 	if err != nil {
 		return nil, err

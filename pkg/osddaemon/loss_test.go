@@ -15,10 +15,10 @@ import (
 	"zeph/pkg/store/disk"
 )
 
-// storeWithLostTail returns the directory of a killed store whose last batch has a flipped bit.
-func storeWithLostTail(t *testing.T) string {
+// storeWithLostTail returns a copy of a store's directory, as if it had been killed and its last batch had a flipped bit.
+func storeWithLostTail(t *testing.T, data string) string {
 	t.Helper()
-	data, killed := stoppedStore(t), t.TempDir()
+	killed := t.TempDir()
 	st, err := disk.Open(data, disk.Config{})
 	if err != nil {
 		t.Fatal(err)
@@ -80,7 +80,7 @@ func knowsIncarnation(t *testing.T, st *disk.Store, data string) bool {
 
 func TestOpenStoreAfterLoss(t *testing.T) {
 	t.Parallel()
-	data := storeWithLostTail(t)
+	data := storeWithLostTail(t, stoppedStore(t))
 	open := func(minSize uint32, mapErr error) (*disk.Store, error) {
 		return openStore(data, disk.Config{}, slog.New(slog.DiscardHandler), func() (*osdmap.Map, error) {
 			return mapOf(t, data, minSize), mapErr
@@ -102,9 +102,39 @@ func TestOpenStoreAfterLoss(t *testing.T) {
 	}
 }
 
+// TestAdoptionSurvivesRestart loses the monitors after the loss was accepted, when the store no longer shows it.
+func TestAdoptionSurvivesRestart(t *testing.T) {
+	t.Parallel()
+	original := stoppedStore(t)
+	data := storeWithLostTail(t, original)
+	if err := os.Rename(filepath.Join(original, "lock"), filepath.Join(data, "lock")); err != nil { // so it is not a copy
+		t.Fatal(err)
+	}
+	calls := 0
+	open := func() (*disk.Store, error) {
+		return openStore(data, disk.Config{}, slog.New(slog.DiscardHandler), func() (*osdmap.Map, error) {
+			if calls++; calls == 2 {
+				return nil, os.ErrDeadlineExceeded
+			}
+			return mapOf(t, data, 2), nil
+		})
+	}
+	if _, err := open(); !errors.Is(err, os.ErrDeadlineExceeded) {
+		t.Fatalf("without monitors: %v", err)
+	}
+	st, err := open()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer st.Close()
+	if !knowsIncarnation(t, st, data) {
+		t.Error("the monitors would reject the store")
+	}
+}
+
 func TestAcceptLoss(t *testing.T) {
 	t.Parallel()
-	data := storeWithLostTail(t)
+	data := storeWithLostTail(t, stoppedStore(t))
 	for _, step := range []struct {
 		args string
 		code int
