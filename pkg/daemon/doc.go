@@ -23,7 +23,7 @@
 //   - main.go, stopwait.go: the start of a program, and its end after a signal
 //   - common.go, settings.go, decimal.go, network.go: settings and their sources
 //   - folder.go, private.go, monmap.go: the data folder while the daemon uses it, and the last known monitors
-//   - fulldisk.go: how a daemon survives a full disk
+//   - fulldisk.go, dup_unix.go, dup_other.go: how a daemon survives a full disk
 //   - check.go: questions to a running daemon
 //   - memory.go: the memory limit of the process
 //   - crash.go: crashes on purpose, for tests

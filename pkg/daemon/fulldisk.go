@@ -11,7 +11,6 @@ import (
 	"strconv"
 	"strings"
 	"sync"
-	"syscall"
 	"time"
 
 	"zeph/internal/diskspace"
@@ -125,11 +124,10 @@ func (c *Common) reusable(endpoint string) string {
 	if spare, ok := c.spareSockets[endpoint]; ok {
 		fd = spare
 	}
-	spare, err := syscall.Dup(fd)
+	spare, err := dup(fd)
 	if err != nil {
 		return endpoint // listening reports the cause
 	}
-	syscall.CloseOnExec(spare)
 	if c.spareSockets == nil {
 		c.spareSockets = make(map[string]int)
 	}
