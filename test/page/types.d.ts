@@ -111,6 +111,8 @@ interface LogLine {
   text: string
   epoch?: number
   head?: string
+  prev?: string
+  prev_time_ms?: number
 }
 
 interface Message {
