@@ -58,6 +58,18 @@ func Compact(ctx context.Context, dir string, progress func(step string, done, a
 	return c, err
 }
 
+// checkOwner returns an error if the store belongs to another user, whose OSD could not open files that this one creates.
+func checkOwner(dir string) error {
+	info, err := os.Stat(filepath.Join(dir, dbName))
+	if err != nil {
+		return nil // opening the store explains what is missing
+	}
+	if st, ok := info.Sys().(*syscall.Stat_t); ok && int(st.Uid) != os.Geteuid() {
+		return fmt.Errorf("directory %s: it belongs to the user with id %d: run this command as that user", dir, st.Uid)
+	}
+	return nil
+}
+
 // mayCompact returns an error if Compact cannot succeed, before it changes anything.
 func mayCompact(dir string) error {
 	f, err := OpenFolder(dir)
@@ -68,12 +80,8 @@ func mayCompact(dir string) error {
 	if len(f.problems) > 0 {
 		return fmt.Errorf("folder %s: %s: start the OSD first, because that repairs what can be repaired", dir, f.problems[0])
 	}
-	info, err := f.store.indexFile.Stat()
-	if err != nil {
+	if err := checkOwner(dir); err != nil {
 		return err
-	}
-	if st, ok := info.Sys().(*syscall.Stat_t); ok && int(st.Uid) != os.Geteuid() { // the OSD could not open new files
-		return fmt.Errorf("folder %s: it belongs to the user with id %d: run this command as that user", dir, st.Uid)
 	}
 	u, err := f.Usage()
 	if err != nil {

@@ -77,6 +77,9 @@ func (s *Store) knownJournal(covered uint64) journal.Known {
 // first lost one, discards all later ones, and counts an unclean stop. It returns the loss, or nil if there was none.
 // After an interruption it can be called again.
 func AcceptLoss(dir string, cfg Config) (*LossError, error) {
+	if err := checkOwner(dir); err != nil {
+		return nil, err
+	}
 	cfg.acceptLoss = true
 	s, err := openLocked(dir, cfg)
 	if err != nil {
