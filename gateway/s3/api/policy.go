@@ -193,6 +193,18 @@ func (p *policy) checkCondition(condition json.RawMessage) error {
 	return nil
 }
 
+// hasPatternFor reports whether a condition matches a key against a pattern.
+func (p *policy) hasPatternFor(key string) bool {
+	for _, s := range p.statements {
+		for _, operator := range members(only(s, "Condition")) {
+			if strings.Contains(operator.name, "Like") && only(members(operator.value), key) != nil {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // isOperand reports whether versitygw can parse a value for an operator. One that it cannot parse never matches.
 func isOperand(operator, value string) bool {
 	_, notNumber := strconv.ParseFloat(value, 64)

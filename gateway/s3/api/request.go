@@ -82,7 +82,7 @@ func (rt *router) handle(ctx fiber.Ctx) error {
 func (r *request) serve() (*response, error) {
 	for _, step := range []func() error{
 		r.resolve, r.applyCORS, r.route, r.authenticate, r.checkInputs, r.admitAnonymous, r.checkBody, r.loadACL,
-		r.checkStar,
+		r.checkStar, r.checkStarInConditions,
 	} {
 		if err := step(); err != nil {
 			return nil, err

@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/service/s3"
@@ -93,6 +94,29 @@ func (r *request) checkStar() error {
 		return nil
 	}
 	return r.authorize(r.backend, r.subject(), r.actions()...)
+}
+
+// checkStarInConditions rejects an asterisk in a value that the bucket's policy matches against a pattern, because
+// StringLike has the same flaw, and its inputs cannot be replaced.
+func (r *request) checkStarInConditions() error {
+	for _, in := range [][2]string{
+		{"aws:Referer", r.Get(fiber.HeaderReferer)}, {"aws:UserAgent", r.Get(fiber.HeaderUserAgent)},
+		{"s3:prefix", r.Query("prefix")}, {"s3:delimiter", r.Query("delimiter")},
+	} {
+		if r.bucket == "" || !strings.Contains(in[1], "*") {
+			continue
+		}
+		doc, err := r.backend.GetBucketPolicy(r.RequestCtx(), r.bucket)
+		if errors.Is(err, s3err.GetAPIError(s3err.ErrNoSuchBucketPolicy)) || errors.Is(err, s3err.GetAPIError(s3err.ErrNoSuchBucket)) {
+			return nil
+		} else if err != nil {
+			return err
+		}
+		if parsePolicy(doc).hasPatternFor(in[0]) {
+			return notImplemented("The bucket's policy cannot match %s against a pattern if it contains an asterisk.", in[0])
+		}
+	}
+	return nil
 }
 
 // authorize returns an error unless the caller's caps, or the policy or ACL that be returns, allow all the actions.

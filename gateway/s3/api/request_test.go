@@ -527,6 +527,13 @@ func testDeny(w *wire) {
 		w.as(user).post("AccessDenied", "key=secret/*c")
 		w.as(user).want("200", "PUT /open/*a", "new")
 	}
+	w.policy(allowAll, `{"Effect":"Deny","Principal":"*","Action":"s3:ListBucket","Resource":"ARN",`+
+		`"Condition":{"StringLike":{"s3:prefix":"secret/*"}}}`)
+	w.as(alice).want("AccessDenied", "GET /?prefix=secret%2Fa", "")
+	w.as(alice).want("NotImplemented", "GET /?prefix=secret%2F%2Aa", "")
+	w.as(alice).want("200", "GET /?prefix=open&delimiter=%2A", "")
+	w.want("204", "DELETE /?policy", "")
+	w.want("200", "GET /?prefix=%2A", "")
 
 	w.policy(`{"Effect":"Allow","Principal":{"AWS":"alice"},"Action":"s3:PutObject","Resource":"ARN/up/*"}`)
 	w.as(alice).post("204", "key=up/a")
