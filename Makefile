@@ -6,6 +6,7 @@ S3_RACE  = ./index ./bucket
 S3_TESTS = -- -C gateway/s3 -race -vet=off $(1) $(S3_RACE) -- -C gateway/s3 -vet=off $(1) $$(cd gateway/s3 && go list ./... | grep -vE '/(index|bucket)$$')
 SIM      = zeph/pkg/sim zeph/pkg/learn# they simulate, without concurrency: the race detector would only slow them down
 VCS      = $(shell git status >/dev/null 2>&1 && echo true || echo false)
+ANEW     = -count=1 -timeout=20m# with a cold cache, test/v1 first compiles two releases
 FUZZTIME = 10s
 
 .PHONY: help demo demo-placement image-binaries image-tar release release-check release-trial test $(CHECKS) page-test metrics-test wasm-test page race build s3 s3-test wheel bench bench-messenger bench-ceph bench-growth bench-failure bench-crowd fuzz mutants sim soak bench-sim sim-scale sim-reached sim-hashes soak-crush soak-consensus soak-heartbeat soak-lab soak-update soak-s3 chaos picture picture-story clean
@@ -32,8 +33,8 @@ test: ## gofmt, vet, staticcheck, wasm build, benchmarks' tests, race tests
 		echo "check $$check"; \
 		$(MAKE) --silent --no-print-directory $$check || failed="$$failed $$check"; \
 	done; \
-	bin/testsum -failed "$$failed" -- -race -vet=off -count=1 $$(go list ./... | grep -vxF $(SIM:%=-e %)) -- -vet=off -count=1 $(SIM) \
-		$(call S3_TESTS,-count=1)
+	bin/testsum -failed "$$failed" -- -race -vet=off $(ANEW) $$(go list ./... | grep -vxF $(SIM:%=-e %)) -- -vet=off $(ANEW) $(SIM) \
+		$(call S3_TESTS,$(ANEW))
 
 gofmt: ## list files that gofmt would change
 	@files=$$(gofmt -l .) && if [ -n "$$files" ]; then echo "gofmt would change:" $$files; exit 1; fi
