@@ -71,8 +71,9 @@ func TestRot(t *testing.T) {
 	}
 }
 
-// rotTime is the timeout for all flips. Usually they take a second.
-const rotTime = 2 * time.Minute
+// rotTime limits all flips together. It is only there to catch a reader that hangs: under the race detector on a busy
+// machine, the search for the wrong bits takes minutes.
+const rotTime = 15 * time.Minute
 
 // runRotReader returns one line for each flip that the reader survived.
 func runRotReader(t *testing.T, dir string, bits rotBits) []string {
