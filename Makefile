@@ -183,9 +183,9 @@ metrics-test: ## test metrics, alerts and dashboard with a real Prometheus, in a
 	@cd test/metrics && go vet ./... && out=$$(go test -count=1 ./...) || { echo "$$out"; exit 1; }
 
 picture: ## write the README's picture: the page of a real lab with an OSD down (Debian's fonts-inter makes it nicer)
-	@cd test/page && go test -count=1 -run TestPicture -picture $(CURDIR)/docs/page.png .
+	@cd test/page && go test -count=1 -run TestPicture -picture $(CURDIR)/docs/images/page.png .
 
-mutants: ## leave out each rule of the protocol: its script and the simulator must fail (ARGS="-run H8"); writes docs/simulation.md
+mutants: ## leave out each rule of the protocol: its script and the simulator must fail (ARGS="-run H8"); writes docs/experiment/simulator.md
 	@go run ./scripts/mutants -write $(ARGS)
 
 soak-crush: ## compare with Ceph's crushtool on many random maps
@@ -239,7 +239,7 @@ soak-lab: build ## inject random faults into real processes, and check every ans
 	@go build -buildvcs=false -o bin/soak-lab ./scripts/soak-lab
 	@bin/soak-lab $(ARGS)
 
-picture-story: build ## write the picture of docs/teaching.md: the story of a claim that does not hold (needs Chromium)
+picture-story: build ## write the picture of docs/experiment/teaching.md: the story of a claim that does not hold (needs Chromium)
 	@sh scripts/story-picture.sh
 
 clean: ## remove what was built

@@ -104,7 +104,7 @@ services:
     volumes: ["cluster:/cluster:ro", "osd-5:/data"]
 
   # ZEPH_EXTRA is the number of these OSDs. Keep it in the file .env: an "up" without it removes them all at once, and so
-  # does one after --scale osd-extra=N. docs/deploy.md explains how to remove one. Each is a host of its own, asks the
+  # does one after --scale osd-extra=N. docs/operate/install.md explains how to remove one. Each is a host of its own, asks the
   # monitors for an id, and has a data folder with the container's name: /data/HOSTNAME. A new container takes over the
   # folder of a container that no longer exists.
   osd-extra:

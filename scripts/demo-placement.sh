@@ -45,4 +45,4 @@ show whatif 'osd out 10' --osdmap "$osdmap" --crush "$crush"
 tell "6. Other algorithms that place data on the same devices. Only CRUSH keeps copies in different racks."
 show place compare -i "$crush"
 
-tell "Next: docs/tour-placement.md follows photo.jpg through the code. To list the commands: bin/zeph --help."
+tell "Next: docs/internals/tour-placement.md follows photo.jpg through the code. To list the commands: bin/zeph --help."

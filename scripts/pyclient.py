@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A client of Zeph in Python, on libzmq, written from docs/wire.md.
+"""A client of Zeph in Python, on libzmq, written from docs/reference/wire.md.
 
 usage: pyclient.py [--cluster FILE] map                     print the epoch of the osdmap, and its size
        pyclient.py [--cluster FILE] where POOL/OBJECT       print the placement, which a monitor computes

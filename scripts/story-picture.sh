@@ -1,5 +1,5 @@
 #!/bin/sh
-# Write the picture of docs/teaching.md: the story that a student gets who claims that no client notices a dead OSD. "make
+# Write the picture of docs/experiment/teaching.md: the story that a student gets who claims that no client notices a dead OSD. "make
 # picture-story" builds bin/zeph and runs this script. It needs Chromium.
 set -eu
 cd "$(dirname "$0")/.."
@@ -24,5 +24,5 @@ bin/zeph learn check "$dir/lab1" >/dev/null || test $? = 1
 sandbox=
 test "$(id -u)" != 0 || sandbox=--no-sandbox # Chromium refuses to run as root with one
 chromium --headless $sandbox --user-data-dir="$dir/browser" --hide-scrollbars --window-size=1400,900 --virtual-time-budget=3000 \
-	--screenshot="$PWD/docs/story.png" "file://$dir/lab1/story.html#t=4.25&theme=light" 2>/dev/null
-echo "docs/story.png"
+	--screenshot="$PWD/docs/images/story.png" "file://$dir/lab1/story.html#t=4.25&theme=light" 2>/dev/null
+echo "docs/images/story.png"

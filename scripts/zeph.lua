@@ -1,5 +1,5 @@
 -- Shows Zeph's traffic in any version of Wireshark and tshark: ZMTP frames, and the headers of the
--- messages in them. docs/wire.md explains the fields. Wireshark 4.4 and later decode ZMTP without
+-- messages in them. docs/reference/wire.md explains the fields. Wireshark 4.4 and later decode ZMTP without
 -- this script (-d tcp.port==PORT,zmtp), but not the messages.
 --
 --   tshark -X lua_script:scripts/zeph.lua -d tcp.port==PORT,zeph -i lo -f 'tcp port PORT'

@@ -15,7 +15,7 @@ import (
 )
 
 // BenchmarkOperation writes and reads objects in a cluster with three OSDs on the disk, which keep three copies. Allocations
-// are those of the client, the OSDs and the monitor together. docs/performance.md has the figures:
+// are those of the client, the OSDs and the monitor together. docs/internals/performance.md has the figures:
 //
 //	go test -run - -bench Operation ./zephtest
 func BenchmarkOperation(b *testing.B) {

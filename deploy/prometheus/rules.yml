@@ -1,4 +1,4 @@
-# Alerts for a Zeph cluster. docs/monitoring.md says what to do about each. "run" is the first command to type.
+# Alerts for a Zeph cluster. docs/operate/monitor.md says what to do about each. "run" is the first command to type.
 groups:
   - name: zeph
     rules:

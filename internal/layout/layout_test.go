@@ -122,10 +122,10 @@ func TestMakefileListsPurePackages(t *testing.T) {
 	}
 }
 
-// TestArchitectureListsPackages checks that docs/architecture.md lists each package of the table: under "What exists",
+// TestArchitectureListsPackages checks that docs/internals/architecture.md lists each package of the table: under "What exists",
 // or under "Planned" if there is no such package yet.
 func TestArchitectureListsPackages(t *testing.T) {
-	page, err := os.ReadFile(root + "/docs/architecture.md")
+	page, err := os.ReadFile(root + "/docs/internals/architecture.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -137,7 +137,7 @@ func TestArchitectureListsPackages(t *testing.T) {
 			part, where = exist, "What exists"
 		}
 		if !strings.Contains(part, "`"+name+"`") {
-			t.Errorf("docs/architecture.md: %s is not in the section %q", name, where)
+			t.Errorf("docs/internals/architecture.md: %s is not in the section %q", name, where)
 		}
 	}
 }

@@ -50,7 +50,7 @@ func TestGoAcceptsModule(t *testing.T) {
 	}
 }
 
-// TestOtherModule checks that another module can use this one as docs/client.md describes, from a folder and from a repository.
+// TestOtherModule checks that another module can use this one as docs/use/go.md describes, from a folder and from a repository.
 func TestOtherModule(t *testing.T) {
 	t.Parallel()
 	if err := exec.Command("git", "-C", root, "rev-parse", "HEAD").Run(); err != nil {

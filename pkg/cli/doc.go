@@ -1,7 +1,7 @@
 // Package cli is the program zeph, the command line of Zeph: objects, the cluster, and tools that need no cluster.
 //
 // Results go to stdout, messages to stderr. The exit code is 0 if the command succeeded, 1 if it failed, and 2 if the
-// command line was invalid; docs/cli.md has all of them.
+// command line was invalid; docs/use/cli.md has all of them.
 //
 // This package puts the commands together (root.go), and handles the start, interrupts and the exit (main.go). The commands
 // are in the packages below it:

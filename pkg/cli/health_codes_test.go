@@ -90,10 +90,10 @@ func (c simulated) health(t *testing.T) *status.Health {
 	return h
 }
 
-// documentedLooks returns the command that docs/health.md names first for each code. The page has all codes, in order.
+// documentedLooks returns the command that docs/operate/troubleshoot.md names first for each code. The page has all codes, in order.
 func documentedLooks(t *testing.T) map[string]string {
 	t.Helper()
-	page, err := os.ReadFile("../../docs/health.md")
+	page, err := os.ReadFile("../../docs/operate/troubleshoot.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -104,7 +104,7 @@ func documentedLooks(t *testing.T) map[string]string {
 		looks[row[1]] = row[2]
 	}
 	if !slices.Equal(codes, status.Codes) {
-		t.Errorf("docs/health.md has the codes\n%v\nstatus.Codes has\n%v", codes, status.Codes)
+		t.Errorf("docs/operate/troubleshoot.md has the codes\n%v\nstatus.Codes has\n%v", codes, status.Codes)
 	}
 	return looks
 }
@@ -134,7 +134,7 @@ func TestHealthCodes(t *testing.T) {
 					c.checkAdvice(t, &one)
 				}
 				if look := withPlaceholders(h.Checks[i].Next); look != looks[code] {
-					t.Errorf("the first advice is %q, and docs/health.md has %q", look, looks[code])
+					t.Errorf("the first advice is %q, and docs/operate/troubleshoot.md has %q", look, looks[code])
 				}
 				return
 			}

@@ -21,7 +21,7 @@
 // The OSDs store an object NAME as one or more objects of their own. One of them is called NAME, too: the record. The record of
 // a plain object contains its bytes. An object that is larger than PieceSize is striped: its bytes are in pieces, and an
 // attribute of the record, the manifest, says which pieces belong to it. While a large Put is under way, the record has another
-// attribute, the note of the put. If there is no object yet, the note is in a void record. docs/striping.md describes the
+// attribute, the note of the put. If there is no object yet, the note is in a void record. docs/reference/striping.md describes the
 // format, and why a Put is atomic at any size.
 //
 // Apply carries out several steps on one object: all of them, or none. Put and Apply can have conditions. Attributes whose names

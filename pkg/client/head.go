@@ -15,7 +15,7 @@ import (
 // PieceSize is the size of the pieces in which larger objects are stored. The last one may be smaller.
 const PieceSize = 4 << 20
 
-// The library's attributes of an object. docs/striping.md describes them for other programs.
+// The library's attributes of an object. docs/reference/striping.md describes them for other programs.
 const (
 	attrOwn      = "zeph."         // the names of all these attributes begin with it
 	attrKind     = "zeph.kind"     // kindPlain, kindStriped or kindVoid; missing: plain

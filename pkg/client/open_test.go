@@ -14,7 +14,7 @@ import (
 	"zeph/pkg/world"
 )
 
-// TestOpen checks that Open finds the cluster in the places that docs/cli.md lists, in that order.
+// TestOpen checks that Open finds the cluster in the places that docs/use/cli.md lists, in that order.
 func TestOpen(t *testing.T) {
 	one, two := newFake(t), newFake(t)
 	file := func(f *fake) string {

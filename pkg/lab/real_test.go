@@ -296,7 +296,7 @@ func testSockets(t *testing.T, l *Lab) {
 	}
 }
 
-// testPython runs the client that was written from docs/wire.md alone, and reads its objects with our own client. No
+// testPython runs the client that was written from docs/reference/wire.md alone, and reads its objects with our own client. No
 // zeph is in the Python client's PATH.
 func testPython(t *testing.T, l *Lab) {
 	python := ""

@@ -101,7 +101,7 @@ func TestAnswersComeInPages(t *testing.T) {
 	w.from(t, "client.x", wire.TypeCommand, &wire.Command{Name: "status", Args: []wire.Setting{{Name: "offset", Value: "7"}}})
 }
 
-// TestChangesLeadToTheSameMaps checks hazard H30 of docs/hazards.md. A client that starts with a whole map and applies the
+// TestChangesLeadToTheSameMaps checks hazard H30 of docs/internals/hazards.md. A client that starts with a whole map and applies the
 // changes one by one must get the same maps as the monitors, byte for byte.
 func TestChangesLeadToTheSameMaps(t *testing.T) {
 	t.Parallel()

@@ -11,7 +11,7 @@ import (
 	"zeph/internal/script"
 )
 
-const settingsPage = "../../docs/settings.md"
+const settingsPage = "../../docs/reference/settings.md"
 
 // TestSettingsPage checks that the page shows the table. To write the page: go test ./pkg/mon -run TestSettingsPage -update
 func TestSettingsPage(t *testing.T) {

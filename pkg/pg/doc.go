@@ -13,7 +13,7 @@
 //
 // An interval is a range of epochs in which the same OSDs serve the PG. In each interval one OSD is the primary.
 //
-// Numbers such as 5.2 are rules in docs/protocol.md, those such as H9 are hazards in docs/hazards.md.
+// Numbers such as 5.2 are rules in docs/internals/protocol.md, those such as H9 are hazards in docs/internals/hazards.md.
 //
 // # Parts
 //

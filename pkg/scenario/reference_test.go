@@ -12,10 +12,10 @@ import (
 	"testing"
 )
 
-var update = flag.Bool("update", false, "write the reference of keys into docs/simulation.md")
+var update = flag.Bool("update", false, "write the reference of keys into docs/experiment/simulator.md")
 
 const (
-	page  = "../../docs/simulation.md"
+	page  = "../../docs/experiment/simulator.md"
 	begin = "<!-- keys: made by go test ./pkg/scenario -run Reference -update -->\n"
 	end   = "<!-- end of keys -->\n"
 )

@@ -5,7 +5,7 @@ import "time"
 // Scenario describes one run. Fill sets defaults where a value is zero. With Swarm, the simulator draws such values
 // by seed instead.
 //
-// TestReference copies the comments of all fields into docs/simulation.md.
+// TestReference copies the comments of all fields into docs/experiment/simulator.md.
 type Scenario struct {
 	Name  string `json:"name" yaml:"name"`             // lower-case letters, digits and dashes
 	About string `json:"about,omitempty" yaml:"about"` // what the scenario shows, in one line

@@ -8,7 +8,7 @@ import (
 
 // Step is something that happens to the cluster at some time. Steps are taken in the order of the file.
 //
-// TestReference copies the comments of all fields into docs/simulation.md.
+// TestReference copies the comments of all fields into docs/experiment/simulator.md.
 type Step struct {
 	At     time.Duration `json:"at,omitempty" yaml:"at"`         // time since the faults began; not before the previous step
 	After  time.Duration `json:"after,omitempty" yaml:"after"`   // or: time since the previous step

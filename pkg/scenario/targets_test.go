@@ -7,9 +7,9 @@ import (
 	"testing"
 )
 
-// docs/chaos.md lists the random faults that each target supports.
+// docs/experiment/chaos.md lists the random faults that each target supports.
 func TestDocsListRandomFaults(t *testing.T) {
-	text, err := os.ReadFile("../../docs/chaos.md")
+	text, err := os.ReadFile("../../docs/experiment/chaos.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -22,7 +22,7 @@ func TestDocsListRandomFaults(t *testing.T) {
 		_, never := (&Scenario{Faults: []Fault{{Kind: k.Name}}}).Unsupported(Lab)
 		name := "`" + k.Name + "`"
 		if strings.Contains(everywhere, name) != (len(lacks) == 0) || strings.Contains(more, name) != (len(lacks) > 0 && len(never) == 0) {
-			t.Errorf("%s: compose does not support %q, lab %q; docs/chaos.md says otherwise: %s", name, lacks, never, listed)
+			t.Errorf("%s: compose does not support %q, lab %q; docs/experiment/chaos.md says otherwise: %s", name, lacks, never, listed)
 		}
 	}
 }

@@ -15,8 +15,8 @@
 // goroutine, and iterates over no map where the order matters. Random generators are split by name: one more draw for a
 // disk does not change the numbers of the links.
 //
-// Comments name rules by their number: I1 is in docs/invariants.md, H1 in docs/hazards.md, R1 in docs/faults.md, and
-// "protocol 5.3" in docs/protocol.md.
+// Comments name rules by their number: I1 is in docs/internals/invariants.md, H1 in docs/internals/hazards.md, R1 in docs/experiment/faults.md, and
+// "protocol 5.3" in docs/internals/protocol.md.
 //
 // Files:
 //

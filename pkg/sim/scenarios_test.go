@@ -9,11 +9,11 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// TestTutorial runs the scenario that docs/simulation.md develops, assembled from its parts. It must fail when a
+// TestTutorial runs the scenario that docs/experiment/simulator.md develops, assembled from its parts. It must fail when a
 // second host also misses the OSD, as the page says.
 func TestTutorial(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../../docs/simulation.md")
+	page, err := os.ReadFile("../../docs/experiment/simulator.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -23,7 +23,7 @@ func TestTutorial(t *testing.T) {
 		text.WriteString(yaml)
 	}
 	quarrel := func(text string) *Report {
-		s, err := scenario.Parse("simulation.md", []byte(text))
+		s, err := scenario.Parse("simulator.md", []byte(text))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -23,7 +23,7 @@
 //	   104     8  trace      identifies an operation on its way through the cluster, and requests times in the answers; 0: not traced
 //	   112    16  caps       first 16 bytes of the SHA-256 of the ticket that the sender has shown; zeros: none
 //
-// docs/wire.md describes the whole format, for authors of clients in any language. Its tables are generated from this package: from
+// docs/reference/wire.md describes the whole format, for authors of clients in any language. Its tables are generated from this package: from
 // the table above, the constants with their comments, and the struct tags.
 //
 // ParseHeader and ParseBody accept any input. They return a header or body, or an *Error whose code gives the reason, and never

@@ -7,7 +7,7 @@ import (
 )
 
 // PiecesNamespace is the namespace of the pieces of large objects. Those of objects outside of the default namespace have one of
-// their own: a slash and that namespace follow. docs/striping.md describes them.
+// their own: a slash and that namespace follow. docs/reference/striping.md describes them.
 const PiecesNamespace = ".zeph.pieces"
 
 const generationSize = 32

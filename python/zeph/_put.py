@@ -1,4 +1,4 @@
-"""Stores objects: small ones in one piece, others in several with a manifest. docs/striping.md describes the format."""
+"""Stores objects: small ones in one piece, others in several with a manifest. docs/reference/striping.md describes the format."""
 from __future__ import annotations
 
 import logging

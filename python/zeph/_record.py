@@ -1,4 +1,4 @@
-"""An object's record: what its attributes say about the object. docs/striping.md describes the format."""
+"""An object's record: what its attributes say about the object. docs/reference/striping.md describes the format."""
 from __future__ import annotations
 
 import json

@@ -1,4 +1,4 @@
-"""The dialling end of a session, as docs/wire.md describes it in the section "Sessions".
+"""The dialling end of a session, as docs/reference/wire.md describes it in the section "Sessions".
 
 It opens no socket. Frames are passed as bytes:
 

@@ -1,4 +1,4 @@
-"""Makes the steps of requests, which an OSD carries out in order: all of them, or none. docs/wire.md lists them."""
+"""Makes the steps of requests, which an OSD carries out in order: all of them, or none. docs/reference/wire.md lists them."""
 from __future__ import annotations
 
 import os

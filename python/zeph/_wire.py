@@ -1,4 +1,4 @@
-"""Encodes and decodes messages: a header of 128 bytes, a body in CBOR, and bulk. docs/wire.md has the format.
+"""Encodes and decodes messages: a header of 128 bytes, a body in CBOR, and bulk. docs/reference/wire.md has the format.
 
     frame = b"".join(pack(Header(type=Type.PING, entity="client.app", gid=7), dumps({1: 0})))
     header, body, bulk = unpack(frame)
@@ -48,7 +48,7 @@ class Class(enum.IntEnum):
 
 
 class Op(enum.IntEnum):
-    """What a step does. docs/wire.md has a table of the steps."""
+    """What a step does. docs/reference/wire.md has a table of the steps."""
 
     CREATE, WRITE, WRITE_FULL, APPEND, TRUNCATE, ZERO, REMOVE = 1, 2, 3, 4, 5, 6, 7
     SET_XATTR, REMOVE_XATTR, SET_OMAP, REMOVE_OMAP, CLEAR_OMAP = 8, 9, 10, 11, 12
@@ -57,7 +57,7 @@ class Op(enum.IntEnum):
 
 
 class Code(enum.IntEnum):
-    """Some errors of messages. docs/wire.md has a table of all."""
+    """Some errors of messages. docs/reference/wire.md has a table of all."""
 
     BUSY, INTERNAL, NOT_FOUND, EXISTS, MISMATCH, WRONG_PRIMARY, INTERRUPTED = 14, 16, 19, 20, 21, 22, 23
     FORGOTTEN, NO_POOL, EXPIRED, NO_ACCESS, LOG_IN_AGAIN = 24, 25, 30, 35, 36

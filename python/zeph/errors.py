@@ -17,7 +17,7 @@ from __future__ import annotations
 class Error(Exception):
     """Any error of Zeph. Its class is Failed, TryAgain or Unknown, or one derived from them."""
 
-    code: int = 0  #: the number of the error in messages (docs/wire.md); 0: the error comes from this library
+    code: int = 0  #: the number of the error in messages (docs/reference/wire.md); 0: the error comes from this library
     step: int = -1  #: the index of the step that failed, if an object's state did not permit it; -1: no step did
 
 

@@ -14,10 +14,10 @@ import (
 
 const (
 	root = "../.."
-	page = root + "/docs/hazards.md"
+	page = root + "/docs/internals/hazards.md"
 )
 
-var update = flag.Bool("update", false, "update the tables in docs/hazards.md and docs/simulation.md")
+var update = flag.Bool("update", false, "update the tables in docs/internals/hazards.md and docs/experiment/simulator.md")
 
 func mutants(t *testing.T) []mutant {
 	t.Helper()
@@ -65,7 +65,7 @@ func hazards() []string {
 	return all
 }
 
-// TestHazards checks that docs/hazards.md lists all scripts and mutants. Each hazard needs a script with its name,
+// TestHazards checks that docs/internals/hazards.md lists all scripts and mutants. Each hazard needs a script with its name,
 // and a mutant unless no rule prevents the hazard.
 func TestHazards(t *testing.T) {
 	all := mutants(t)
@@ -192,7 +192,7 @@ func chosenToday(all []mutant, can func(*mutant) bool) []mutant {
 	return chosen
 }
 
-// TestEnough checks that the simulator notices enough mutants, each within the limits, and that docs/simulation.md
+// TestEnough checks that the simulator notices enough mutants, each within the limits, and that docs/experiment/simulator.md
 // lists them.
 func TestEnough(t *testing.T) {
 	all := mutants(t)

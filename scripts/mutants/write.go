@@ -9,7 +9,7 @@ import (
 )
 
 // simPage has the table of all mutants that the simulator notices.
-const simPage = "docs/simulation.md"
+const simPage = "docs/experiment/simulator.md"
 
 var table = regexp.MustCompile(`(?s)(<!-- planted bugs: made by make mutants -->\n\n).*?(\n<!-- end of planted bugs -->)`)
 
@@ -58,7 +58,7 @@ func writeFound(root string, tried []mutant) error {
 	return writeTable(root, all)
 }
 
-// writeTable updates the table in docs/simulation.md.
+// writeTable updates the table in docs/experiment/simulator.md.
 func writeTable(root string, all []mutant) error {
 	file := filepath.Join(root, simPage)
 	text, err := os.ReadFile(file)

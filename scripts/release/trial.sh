@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Install the Debian package of dist/release on a new Debian, and start a cluster as docs/deploy.md describes it.
+# Install the Debian package of dist/release on a new Debian, and start a cluster as docs/operate/install.md describes it.
 #
 #   make release PLATFORMS=linux/amd64 && sudo make release-trial
 #
@@ -31,7 +31,7 @@ trap 'rm -rf "$host"' EXIT
 cp -a "$base" "$host"
 cp "$package" "$host/root/"
 
-# The commands of docs/deploy.md, where the host's only address is 127.0.0.1.
+# The commands of docs/operate/install.md, where the host's only address is 127.0.0.1.
 cat >"$host/root/trial" <<'END'
 #!/bin/bash
 cd /root

@@ -4,7 +4,7 @@
 //	make soak-lab                          two minutes
 //	make soak-lab ARGS='-for 1h -seed 7'
 //
-// It draws a scenario from the seed, and pkg/chaos runs and judges it: see docs/chaos.md. The faults are SIGKILL, SIGSTOP
+// It draws a scenario from the seed, and pkg/chaos runs and judges it: see docs/experiment/chaos.md. The faults are SIGKILL, SIGSTOP
 // and SIGTERM of up to two OSDs or one monitor at a time, OSDs taken out, and now and then SIGKILL of all daemons. In the
 // end the cluster must be healthy, with all OSDs up and in. The seed fixes the order of the faults. Their effects still
 // differ from run to run, as the processes are real.

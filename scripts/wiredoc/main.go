@@ -1,4 +1,4 @@
-// Command wiredoc writes the tables, the CDDL and the example of docs/wire.md. It makes them from the values, struct
+// Command wiredoc writes the tables, the CDDL and the example of docs/reference/wire.md. It makes them from the values, struct
 // tags and comments of package wire, so that each fact is written once.
 //
 //	go run ./scripts/wiredoc    after a change of pkg/wire; go generate does the same
@@ -24,7 +24,7 @@ func main() {
 }
 
 func run(root string) error {
-	path := filepath.Join(root, "docs", "wire.md")
+	path := filepath.Join(root, "docs", "reference", "wire.md")
 	page, err := os.ReadFile(path)
 	if err != nil {
 		return err
@@ -49,13 +49,13 @@ func generate(root string, page []byte) ([]byte, error) {
 	for _, m := range section.FindAllSubmatch(page, -1) {
 		name := string(m[1])
 		if made[name] == "" || seen[name] {
-			return nil, fmt.Errorf("docs/wire.md: section %q is there twice or cannot be generated", name)
+			return nil, fmt.Errorf("docs/reference/wire.md: section %q is there twice or cannot be generated", name)
 		}
 		seen[name] = true
 	}
 	for name := range made {
 		if !seen[name] {
-			return nil, fmt.Errorf("docs/wire.md: <!-- generated: %s --> is missing", name)
+			return nil, fmt.Errorf("docs/reference/wire.md: <!-- generated: %s --> is missing", name)
 		}
 	}
 	return section.ReplaceAllFunc(page, func(old []byte) []byte {

@@ -15,14 +15,14 @@ const root = "../.."
 
 func readPage(t *testing.T) []byte {
 	t.Helper()
-	page, err := os.ReadFile(filepath.Join(root, "docs", "wire.md"))
+	page, err := os.ReadFile(filepath.Join(root, "docs", "reference", "wire.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	return page
 }
 
-// TestPageIsUpToDate fails when package wire changed and docs/wire.md did not.
+// TestPageIsUpToDate fails when package wire changed and docs/reference/wire.md did not.
 func TestPageIsUpToDate(t *testing.T) {
 	t.Parallel()
 	page := readPage(t)
@@ -33,11 +33,11 @@ func TestPageIsUpToDate(t *testing.T) {
 	had, has := strings.Split(string(page), "\n"), strings.Split(string(now), "\n")
 	for i := range min(len(had), len(has)) {
 		if had[i] != has[i] {
-			t.Fatalf("docs/wire.md line %d is\n%s\nand would be\n%s\nrun go generate ./pkg/wire", i+1, had[i], has[i])
+			t.Fatalf("docs/reference/wire.md line %d is\n%s\nand would be\n%s\nrun go generate ./pkg/wire", i+1, had[i], has[i])
 		}
 	}
 	if len(had) != len(has) {
-		t.Fatal("docs/wire.md is longer or shorter than the generated page: run go generate ./pkg/wire")
+		t.Fatal("docs/reference/wire.md is longer or shorter than the generated page: run go generate ./pkg/wire")
 	}
 }
 

@@ -94,7 +94,7 @@ var (
 	suffix     = regexp.MustCompile(`_(bucket|sum|count)$`)
 )
 
-// checkShown checks that the dashboard shows every metric in an answer of /metrics, and that docs/monitoring.md explains it,
+// checkShown checks that the dashboard shows every metric in an answer of /metrics, and that docs/operate/monitor.md explains it,
 // and no others.
 func checkShown(t *testing.T, answer string, queries map[string][]string) {
 	t.Helper()
@@ -110,12 +110,12 @@ func checkShown(t *testing.T, answer string, queries map[string][]string) {
 			t.Errorf("no panel shows %s", m[1])
 		}
 		if !slices.ContainsFunc(explained, func(e []string) bool { return e[1] == m[1] }) {
-			t.Errorf("docs/monitoring.md lacks %s", m[1])
+			t.Errorf("docs/operate/monitor.md lacks %s", m[1])
 		}
 	}
 	for _, e := range explained {
 		if !slices.Contains(names, e[1]) && e[1] != "zeph_daemon" { // a label
-			t.Errorf("docs/monitoring.md names %s, which no answer has", e[1])
+			t.Errorf("docs/operate/monitor.md names %s, which no answer has", e[1])
 		}
 	}
 }

@@ -17,7 +17,7 @@ func TestRules(t *testing.T) {
 	run(t, nil, "promtool", "test", "rules", "testdata/rules_test.yml")
 }
 
-// TestDocumented checks that docs/monitoring.md says what to do about each alert.
+// TestDocumented checks that docs/operate/monitor.md says what to do about each alert.
 func TestDocumented(t *testing.T) {
 	text, err := os.ReadFile(rules)
 	if err != nil {
@@ -26,13 +26,13 @@ func TestDocumented(t *testing.T) {
 	page := manual(t)
 	for _, m := range regexp.MustCompile(`alert: (\w+)`).FindAllSubmatch(text, -1) {
 		if !strings.Contains(page, "\n| `"+string(m[1])+"` |") {
-			t.Errorf("docs/monitoring.md lacks %s", m[1])
+			t.Errorf("docs/operate/monitor.md lacks %s", m[1])
 		}
 	}
 }
 
 func manual(t *testing.T) string {
-	text, err := os.ReadFile(root + "/docs/monitoring.md")
+	text, err := os.ReadFile(root + "/docs/operate/monitor.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -45,7 +45,7 @@ func TestAPI(t *testing.T) {
 		}
 		for _, name := range listed {
 			if changes[name] == "" {
-				t.Errorf("docs/upgrade.md lists %s, which is compatible with 0.1", name)
+				t.Errorf("docs/operate/upgrade.md lists %s, which is compatible with 0.1", name)
 			}
 		}
 	})
@@ -54,7 +54,7 @@ func TestAPI(t *testing.T) {
 // upgradeNotes returns the names in the first column of the table of changes since 0.1.
 func upgradeNotes(t *testing.T) (names []string) {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join(root, "docs/upgrade.md"))
+	text, err := os.ReadFile(filepath.Join(root, "docs/operate/upgrade.md"))
 	must(t, err)
 	_, table, _ := strings.Cut(string(text), "| name in 0.1 |")
 	table, _, _ = strings.Cut(table, "\n\n")

@@ -17,7 +17,7 @@ import (
 // TestAttack39_DaemonsReplacedOneByOne fills a cluster of release 0.1, and replaces its daemons one by one while two
 // programs work with it, one of each release. None of their operations may fail. The last OSD is replaced while the cluster is
 // down, and killed several times while its store moves the data to the present format. A script works meanwhile, and commands
-// print the same JSON afterwards. In the end the cluster gets keys, as docs/security.md describes.
+// print the same JSON afterwards. In the end the cluster gets keys, as docs/operate/secure.md describes.
 func TestAttack39_DaemonsReplacedOneByOne(t *testing.T) {
 	begin(t)
 	old, now := v01.programs(t), current.programs(t)

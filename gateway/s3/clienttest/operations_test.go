@@ -11,15 +11,15 @@ import (
 
 var operationsTable = regexp.MustCompile(`(?s)\n## Operations\n.*?\n(\|.*?)\n\n`)
 
-// documentedOperations returns the operations that docs/s3.md lists as implemented.
+// documentedOperations returns the operations that docs/use/s3.md lists as implemented.
 func documentedOperations(t *testing.T) map[string]bool {
-	text, err := os.ReadFile("../../../docs/s3.md")
+	text, err := os.ReadFile("../../../docs/use/s3.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	table := operationsTable.FindStringSubmatch(string(text))
 	if table == nil {
-		t.Fatal("docs/s3.md has no table of operations")
+		t.Fatal("docs/use/s3.md has no table of operations")
 	}
 	documented := map[string]bool{}
 	for row := range strings.Lines(table[1]) {
@@ -30,7 +30,7 @@ func documentedOperations(t *testing.T) map[string]bool {
 	return documented
 }
 
-// TestOperations calls all operations that boto3 has, and compares the results with the table in docs/s3.md.
+// TestOperations calls all operations that boto3 has, and compares the results with the table in docs/use/s3.md.
 func TestOperations(t *testing.T) {
 	need(t, "import boto3", "python3-boto3")
 	c := program(t, start(t), "operations.py")

@@ -3,7 +3,7 @@
 //	words ──▶ cephLine ──▶ a row of the table ──▶ translation ──▶ Program.Execute
 //
 // The Translator runs a line as the command of Zeph that does the same. It knows these commands only as a Program. Under the
-// name ceph, answers that scripts read have Ceph's keys. docs/ceph.md has the table.
+// name ceph, answers that scripts read have Ceph's keys. docs/use/coming-from-ceph.md has the table.
 //
 //	translator.go           "zeph ceph", "zeph rados", and lines that zeph itself has refused
 //	line.go                 parses a line, and finds its row

@@ -61,10 +61,10 @@ func CheckTables(t *testing.T, root func() *cobra.Command) {
 	}
 }
 
-// TestCephPage checks that docs/ceph.md has the tables of commands.
+// TestCephPage checks that docs/use/coming-from-ceph.md has the tables of commands.
 func TestCephPage(t *testing.T) {
 	t.Parallel()
-	const path, mark = "../../../docs/ceph.md", "-update -->\n"
+	const path, mark = "../../../docs/use/coming-from-ceph.md", "-update -->\n"
 	page, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)

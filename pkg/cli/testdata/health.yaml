@@ -1,11 +1,11 @@
 # How each health check comes about. TestHealthCodes plays these scripts on simulated clusters, and runs the first advice of the
-# check that is raised. docs/health.md says what the checks mean.
+# check that is raised. docs/operate/troubleshoot.md says what the checks mean.
 #
 #   about     what has happened
 #   cluster   the cluster, as in a scenario; default: three OSDs, which all have copies of all PGs
 #   run       commands, before the steps
 #   restore   the monitors' folders are replaced by a backup
-#   steps     faults and work of operators, as in a scenario: docs/simulation.md
+#   steps     faults and work of operators, as in a scenario: docs/experiment/simulator.md
 #   faults    random faults, as in a scenario
 #   says      the summary of the check; … stands for what differs from run to run
 

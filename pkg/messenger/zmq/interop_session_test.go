@@ -7,7 +7,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// wireSession is one end of a session. It was written from docs/wire.md, and does not use package messenger.
+// wireSession is one end of a session. It was written from docs/reference/wire.md, and does not use package messenger.
 type wireSession struct {
 	entity wire.Entity
 	gid    wire.GID

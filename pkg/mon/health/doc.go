@@ -1,10 +1,10 @@
 // Package health finds what is wrong with a cluster. Each check is a function from a soft.View to a status.Check, which has the
-// fault, its meaning, and what to do. docs/health.md lists the checks.
+// fault, its meaning, and what to do. docs/operate/troubleshoot.md lists the checks.
 //
 //	soft.View ──▶ Checker ──▶ status.Health ──▶ Watch ──▶ lines for the cluster log, mutes that end
 //
 // To add a check, write its function in the file of its subject, call it in findFaults, add its code to status.Codes, and add cases
-// to TestChecks. It also needs a script in pkg/cli/testdata/health.yaml, and a row in docs/health.md.
+// to TestChecks. It also needs a script in pkg/cli/testdata/health.yaml, and a row in docs/operate/troubleshoot.md.
 //
 // # Files
 //

@@ -120,7 +120,7 @@ func checkOutdated(v *soft.View) *status.Check {
 		Next: []string{
 			"zeph log", // its last line shows when the state was current
 			"stop all monitors; the OSDs can continue to run",
-			"recover the state of one monitor from the OSDs, as docs/daemons.md describes: zeph-mon recover --from-osds",
+			"recover the state of one monitor from the OSDs, as docs/operate/recover.md describes: zeph-mon recover --from-osds",
 		},
 	}
 }

@@ -38,7 +38,7 @@ type Self struct {
 	Heartbeats []wire.HeardMon // its pings to the other monitors
 }
 
-// Settings has the values of those settings of the cluster that answers depend on. docs/settings.md describes them.
+// Settings has the values of those settings of the cluster that answers depend on. docs/reference/settings.md describes them.
 type Settings struct {
 	Grace           time.Duration // osd_heartbeat_grace, of an OSD that has not flapped
 	AdjustGrace     bool          // mon_osd_adjust_heartbeat_grace

@@ -6,7 +6,7 @@
 //	  place     text: location of the folder; a copy of the folder has another one
 //	  journal/  the newest changes
 //	  block     the data of objects
-//	  kv.db     the index: bbolt, with one bucket for each kind of row (see docs/store-format.md)
+//	  kv.db     the index: bbolt, with one bucket for each kind of row (see docs/reference/store-format.md)
 //
 // A write takes these steps:
 //

@@ -7,10 +7,10 @@ import (
 	"testing"
 )
 
-// TestFormatIsDocumented checks that docs/store-format.md has every bucket, and the constants that
+// TestFormatIsDocumented checks that docs/reference/store-format.md has every bucket, and the constants that
 // a reader needs.
 func TestFormatIsDocumented(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/store-format.md")
+	page, err := os.ReadFile("../../../docs/reference/store-format.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -27,7 +27,7 @@ func TestFormatIsDocumented(t *testing.T) {
 	}
 	for _, want := range wanted {
 		if !strings.Contains(text, want) {
-			t.Errorf("docs/store-format.md lacks %q", want)
+			t.Errorf("docs/reference/store-format.md lacks %q", want)
 		}
 	}
 }

@@ -25,7 +25,7 @@ type SpaceUse struct {
 
 // BucketSize is the size of a bucket, without what bbolt adds.
 type BucketSize struct {
-	Bucket string `json:"bucket"` // see docs/store-format.md
+	Bucket string `json:"bucket"` // see docs/reference/store-format.md
 	Rows   uint64 `json:"rows"`
 	Keys   uint64 `json:"key_bytes"`
 	Values uint64 `json:"value_bytes"`

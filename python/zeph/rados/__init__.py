@@ -7,7 +7,7 @@
             ioctx.write_full("hello", b"Hello, Zeph!")
             print(ioctx.read("hello"))
 
-Files of Ceph are not needed: the cluster is found as the command line does. docs/python.md lists the differences from Ceph. New
+Files of Ceph are not needed: the cluster is found as the command line does. docs/use/python.md lists the differences from Ceph. New
 programs should use zeph.connect().
 """
 from zeph.rados._cluster import Rados, Version

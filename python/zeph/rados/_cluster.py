@@ -39,7 +39,7 @@ class Rados:
     rados_id, name: whose key to use: "bob", or "client.bob". Default: as the command line
     clustername:    NAME selects /etc/ceph/NAME.conf or ~/.ceph/NAME.conf, unless conffile names a file
     conffile:       a cluster file of Zeph, or a ceph.conf that describes the cluster which the command line uses
-    conf:           options. docs/python.md lists them; any other is rejected
+    conf:           options. docs/use/python.md lists them; any other is rejected
     """
 
     def __init__(self, rados_id: str | None = None, name: str | None = None, clustername: str | None = None,

@@ -1,4 +1,4 @@
-"""One end of a session, as docs/wire.md describes it in the section "Sessions".
+"""One end of a session, as docs/reference/wire.md describes it in the section "Sessions".
 
 It opens no sockets. Frames are passed as bytes, so it works with any event loop.
 
@@ -24,7 +24,7 @@ ALLOWANCE = 128 + 4096             # bytes that an answer may have in addition t
 
 
 class Refused(Exception):
-    """The peer answered with an error. docs/wire.md lists the codes."""
+    """The peer answered with an error. docs/reference/wire.md lists the codes."""
 
     def __init__(self, body):
         self.code, self.text = body[1], body.get(2, "")

@@ -1,4 +1,4 @@
-"""Encodes and decodes Zeph's messages: a header of 128 bytes, a body in CBOR, and bulk. See docs/wire.md.
+"""Encodes and decodes Zeph's messages: a header of 128 bytes, a body in CBOR, and bulk. See docs/reference/wire.md.
 
     frame = pack(Header(type=NOTE, entity="client.py", gid=7), {1: "hello"})
     header, body, bulk = unpack(frame)

@@ -1,0 +1,124 @@
+package manual
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"zeph/pkg/chaos"
+	"zeph/pkg/scenario"
+)
+
+// testsIn matches one or several tests of a package in a cell.
+var testsIn = regexp.MustCompile("((?:`Test\\w+`(?:, | and )?)+) in `([\\w/]+)`")
+
+// TestFaultsAreCaused checks that the page has all faults, that all it names exists, and that each target in the last
+// column can cause some of the fault.
+func TestFaultsAreCaused(t *testing.T) {
+	rows := regexp.MustCompile(`(?m)^\| (R\d+) \|(.*)\|$`).FindAllStringSubmatch(documents(t)["docs/experiment/faults.md"], -1)
+	if len(rows) != 45 {
+		t.Fatalf("%d rows, expected 45", len(rows))
+	}
+	for i, row := range rows {
+		cells := strings.Split(row[2], " | ")
+		if row[1] != fmt.Sprint("R", i+1) || len(cells) != 5 {
+			t.Errorf("row %d is %s, with %d cells", i+1, row[1], len(cells))
+			continue
+		}
+		simulated, real, targets := cells[2], cells[3], strings.TrimSpace(cells[4])
+		if !strings.Contains(simulated, "`") && !strings.HasPrefix(simulated, "left out: ") || !strings.Contains(real, "`") {
+			t.Errorf("%s: the row names neither a cause nor a reason why there is none", row[1])
+		}
+		for _, name := range causes(t, row[1], simulated) {
+			if can, ok := targetsOf(t, name); !ok || !slices.Contains(can, scenario.Sim) {
+				t.Errorf("%s: the simulator does not support %s", row[1], name)
+			}
+		}
+		var all []string
+		for _, name := range causes(t, row[1], real) {
+			can, ok := targetsOf(t, name)
+			if !ok || len(can) == 1 && can[0] == scenario.Sim {
+				t.Errorf("%s: no target for real processes supports %s", row[1], name)
+			}
+			all = append(all, can...)
+		}
+		checkTargets(t, row[1], targets, all)
+	}
+}
+
+// checkTargets compares the last cell of a row with can, the targets that support a cause in the row.
+func checkTargets(t *testing.T, row, cell string, can []string) {
+	named := strings.Split(cell, ", ")
+	switch cell {
+	case "all":
+		named = chaos.Targets()
+	case "–":
+		named = nil
+	}
+	for _, target := range named {
+		if !slices.Contains(can, target) {
+			t.Errorf("%s: target %s supports none of the causes", row, target)
+		}
+	}
+	if len(named) == 0 && slices.Contains(can, scenario.Lab) {
+		t.Errorf("%s: the row names no target, but lab supports a cause", row)
+	}
+}
+
+// causes returns the kinds of faults, scenarios and scripts that a cell names. It also checks that the tests and files
+// that the cell names exist.
+func causes(t *testing.T, row, cell string) []string {
+	for _, m := range testsIn.FindAllStringSubmatch(cell, -1) {
+		for _, name := range matches(regexp.MustCompile("`(\\w+)`"), m[1]) {
+			if !strings.Contains(sources(t, m[2], "_test.go"), "\nfunc "+name+"(") {
+				t.Errorf("%s: %s is not in %s", row, name, m[2])
+			}
+		}
+	}
+	cell = testsIn.ReplaceAllString(cell, "")
+	return slices.DeleteFunc(matches(regexp.MustCompile("`([^`]+)`"), cell), func(name string) bool {
+		if strings.HasSuffix(name, ".txt") {
+			found, _ := filepath.Glob(filepath.Join(root, "pkg", "*", "testdata", name))
+			nested, _ := filepath.Glob(filepath.Join(root, "pkg", "*", "*", "testdata", name))
+			if len(found)+len(nested) == 0 {
+				t.Errorf("%s: script %s does not exist", row, name)
+			}
+			return true
+		}
+		return strings.Contains(name, "/") || slices.Contains(chaos.Targets(), name) // TestNamedFilesExist looks at paths
+	})
+}
+
+// targetsOf returns the targets that support a kind of random fault, a scenario or a script. It returns false if the
+// name is unknown.
+func targetsOf(t *testing.T, name string) (targets []string, ok bool) {
+	s := &scenario.Scenario{Faults: []scenario.Fault{{Kind: name}}}
+	if !slices.Contains(scenario.KindNames(), name) {
+		text, err := scenario.Text(name)
+		if strings.HasSuffix(name, ".sh") {
+			var script []byte
+			script, err = os.ReadFile(filepath.Join(root, "scripts", "chaos", name))
+			_, yaml, _ := strings.Cut(string(script), "<<'END'\n")
+			text = []byte(strings.TrimSuffix(yaml, "END\n"))
+		}
+		if err == nil {
+			s, err = scenario.Parse(name, text)
+		}
+		if err != nil {
+			return nil, false
+		}
+	}
+	if !strings.HasSuffix(name, ".sh") {
+		targets = append(targets, scenario.Sim)
+	}
+	for _, target := range chaos.Targets() {
+		if steps, faults := s.Unsupported(target); len(steps) == 0 && (len(s.Faults) == 0 || len(faults) < len(s.Faults)) {
+			targets = append(targets, target)
+		}
+	}
+	return targets, true
+}
