@@ -10,12 +10,12 @@ import (
 // Command is an operator's command.
 type Command struct {
 	Name string   // such as osd out
-	Args []string // names and values in turn
-	PG   string   // the placement group whose primary receives the command; empty: the monitors receive it
+	Args []string // alternating names and values
+	PG   string   // the PG whose primary receives the command; empty for the monitors
 }
 
-// Commands returns the commands that take a step whose verb is ByCommand, and those that undo it. osds are the OSDs that
-// the step has selected.
+// Commands returns the commands that apply a step whose verb is ByCommand, and the commands that undo it. osds lists
+// the OSDs that the step selected.
 func (s *Step) Commands(l *Layout, osds []string) (do, undo []Command) {
 	toOSDs := func(name string, args ...string) (all []Command) {
 		for _, osd := range osds {
@@ -54,8 +54,8 @@ func (s *Step) Commands(l *Layout, osds []string) (do, undo []Command) {
 	return nil, nil
 }
 
-// SetPool returns the command that changes a pool's size, min_size and read_lease_interval. Those that are 0 stay as
-// they are.
+// SetPool returns the command that changes a pool's size, min_size and read_lease_interval. Zero values are left
+// unchanged.
 func SetPool(name string, size, minSize int, lease time.Duration) Command {
 	args := []string{"name", name, "yes", "true"}
 	if size > 0 {

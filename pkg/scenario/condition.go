@@ -10,10 +10,10 @@ import (
 
 // Condition is a state of the cluster that steps and claims refer to.
 //
-//	pg 1.0 [not] active       the placement group's state has this word; without a primary it has none
-//	all pgs [not] clean       the same for every placement group; with "not": at least one is not clean
-//	osd.3 [not] up            by the newest map; also: in
-//	health [not] OSD_DOWN     zeph health has this code; also: ok
+//	pg 1.0 [not] active       the PG's state contains this word; a PG without a primary has no state
+//	all pgs [not] clean       the same for every PG; with "not", at least one PG is not clean
+//	osd.3 [not] up            according to the newest map; likewise "in"
+//	health [not] OSD_DOWN     zeph health reports this code; likewise "ok"
 type Condition struct {
 	Of  string // what the condition is about: pg, pgs, osd or health
 	PG  string
@@ -79,13 +79,13 @@ func (c *Condition) String() string {
 // MarshalText returns the same as String.
 func (c Condition) MarshalText() ([]byte, error) { return []byte(c.String()), nil }
 
-// State is a cluster at one moment, as far as conditions refer to it.
+// State is a snapshot of the cluster, against which conditions are evaluated.
 type State interface {
 	PGState(pg string) string // such as active+clean
 	PGStates() iter.Seq[string]
 	IsUp(osd int) bool
 	IsIn(osd int) bool
-	HealthCodes() (codes []string, known bool) // known is false while no monitor reports the health
+	HealthCodes() (codes []string, known bool) // known is false while no monitor reports health
 }
 
 // Holds reports whether the condition holds in a state.
@@ -119,12 +119,12 @@ func HasWord(state, word string) bool { return slices.Contains(strings.Split(sta
 
 // Claim is an expectation about a whole run.
 //
-//	healthy within 30s                        after the faults, every placement group is active+clean within that time
-//	available at least 99 %                   every placement group is active for that share of the time of faults
-//	available at most 90 %                    the opposite: some placement group must be inactive
-//	no gap over 2s                            some placement group is inactive for at most that long at a time
-//	a gap over 2s                             the opposite
-//	health says OSD_DOWN while osd.3 not up   zeph health has the code at least once while the condition holds
+//	healthy within 30s                        every PG is active+clean this soon after the faults end
+//	available at least 99 %                   every PG is active for this share of the fault phase
+//	available at most 90 %                    the opposite: some PG must be inactive for the rest
+//	no gap over 2s                            no period with an inactive PG lasts longer than this
+//	a gap over 2s                             the opposite: at least one does
+//	health says OSD_DOWN while osd.3 not up   zeph health reports the code at least once while the condition holds
 type Claim struct {
 	Kind  ClaimKind
 	Span  time.Duration
@@ -133,10 +133,10 @@ type Claim struct {
 	While Condition
 }
 
-// ClaimKind is a kind of claim, named by the words with which its sentence begins.
+// ClaimKind identifies a kind of claim by its opening words.
 type ClaimKind string
 
-// These are all kinds of claims.
+// The kinds of claims.
 const (
 	Healthy    ClaimKind = "healthy within"
 	AtLeast    ClaimKind = "available at least"
@@ -196,12 +196,12 @@ func (c *Claim) String() string {
 // MarshalText returns the same as String.
 func (c Claim) MarshalText() ([]byte, error) { return []byte(c.String()), nil }
 
-// Outcome is what a world has measured in a run, for claims.
+// Outcome holds the measurements of a run, against which claims are evaluated.
 type Outcome struct {
-	Healing time.Duration // from the end of the faults until every placement group was active+clean; negative: never
-	Active  Percent       // share of the time of faults in which every placement group was active
-	Gap     time.Duration // longest time in which some placement group was not
-	Warned  bool          // the health had the claim's code while the claim's condition held
+	Healing time.Duration // from the end of the faults until every PG was active+clean; negative if never
+	Active  Percent       // share of the fault phase in which every PG was active
+	Gap     time.Duration // longest period in which some PG was inactive
+	Warned  bool          // health reported the claim's code while the claim's condition held
 }
 
 // Holds reports whether the claim holds for a run.

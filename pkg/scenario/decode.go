@@ -12,11 +12,11 @@ import (
 	"github.com/goccy/go-yaml/token"
 )
 
-// decoder fills structs from YAML, and records where each key is. The yaml tag of a field names its key. Dots in a
-// tag separate a key from the keys inside it.
+// decoder fills structs from YAML and records the position of each key. A field's yaml tag names its key, with dots
+// separating nested keys.
 type decoder struct {
 	lines     []string
-	positions map[string]token.Position // by path, such as steps[2].do; only looked up, never iterated
+	positions map[string]token.Position // by path, such as steps[2].do; never iterated
 	problems  []Problem
 }
 
@@ -29,7 +29,7 @@ func (d *decoder) problem(at token.Position, format string, args ...any) {
 	d.problems = append(d.problems, p)
 }
 
-// positionOf returns the position of a path, or of the nearest enclosing one that the file has.
+// positionOf returns the position of a path, or of the nearest enclosing path that is present in the file.
 func (d *decoder) positionOf(path string) token.Position {
 	for path != "" {
 		if at, ok := d.positions[path]; ok {
@@ -43,7 +43,7 @@ func (d *decoder) positionOf(path string) token.Position {
 // position returns the position of a node's first token.
 func position(n ast.Node) token.Position {
 	if m, ok := n.(*ast.MappingNode); ok && len(m.Values) > 0 && !m.IsFlowStyle {
-		n = m.Values[0].Key // the token of the mapping itself is its first colon
+		n = m.Values[0].Key // the mapping's own token is its first colon
 	}
 	if m, ok := n.(*ast.MappingValueNode); ok {
 		n = m.Key
@@ -57,8 +57,8 @@ func position(n ast.Node) token.Position {
 // decode fills a struct from a document.
 func (d *decoder) decode(n ast.Node, into any) { d.fillStruct(n, "", "", reflect.ValueOf(into).Elem()) }
 
-// fields returns the keys that a mapping may have, by the tags of a struct that begin with the prefix. For each key it
-// returns the index of its field, or -1 if the key contains further keys instead of a value.
+// fields returns the keys allowed in a mapping, taken from the struct tags that start with prefix. index maps each key
+// to its field's index, or to -1 if the key holds nested keys instead of a value.
 func fields(t reflect.Type, prefix string) (names []string, index map[string]int) {
 	index = make(map[string]int)
 	for i := range t.NumField() {
@@ -95,7 +95,7 @@ func (d *decoder) mappingOf(n ast.Node, path string) ([]*ast.MappingValueNode, b
 	return nil, false
 }
 
-// fillStruct fills the fields of a struct whose tags begin with prefix.
+// fillStruct fills the fields of a struct whose tags start with prefix.
 func (d *decoder) fillStruct(n ast.Node, path, prefix string, into reflect.Value) {
 	pairs, _ := d.mappingOf(n, path)
 	names, index := fields(into.Type(), prefix)
@@ -120,7 +120,7 @@ func (d *decoder) fillStruct(n ast.Node, path, prefix string, into reflect.Value
 	}
 }
 
-// unknown reports an unknown key, with the most similar known key, or with all of them.
+// unknown reports an unknown key, and either suggests the closest known key or lists them all.
 func (d *decoder) unknown(at token.Position, path, key string, names []string) {
 	where := ""
 	if path != "" {
@@ -177,7 +177,7 @@ func (d *decoder) fillList(n ast.Node, path string, into reflect.Value) {
 	}
 }
 
-// words fills a list that may also be written as a single value, or as several values with commas.
+// words fills a list that may also be written as a single value, or as comma-separated values.
 func (d *decoder) words(n ast.Node, path string, into reflect.Value) {
 	nodes := []ast.Node{n}
 	if seq, ok := n.(*ast.SequenceNode); ok {
@@ -214,7 +214,7 @@ func (d *decoder) scalar(n ast.Node, path string) (string, bool) {
 	return "", false
 }
 
-// fillScalar fills a number, boolean, duration or text.
+// fillScalar fills a number, boolean, duration or string.
 func (d *decoder) fillScalar(n ast.Node, path string, into reflect.Value) {
 	text, ok := d.scalar(n, path)
 	if !ok {

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Fill sets everything that is missing to its default, which is that of a new cluster if it has one.
+// Fill sets every unset value to its default. Cluster settings default to the values of a new cluster.
 func (s *Scenario) Fill() {
 	s.Mons = cmp.Or(s.Mons, 3)
 	s.OSDs = cmp.Or(s.OSDs, 5)
@@ -27,7 +27,7 @@ func (s *Scenario) Fill() {
 	s.End = cmp.Or(s.End, Healed)
 }
 
-// fillPools sets the defaults of pools. PGs, Size and MinSize of the scenario are those of the first pool.
+// fillPools sets the pools' defaults. The scenario's PGs, Size and MinSize describe the first pool.
 func (s *Scenario) fillPools() {
 	for i := range s.Pools {
 		p := &s.Pools[i]
@@ -59,7 +59,7 @@ func (s *Scenario) AllPools() []Pool {
 	return append([]Pool{first}, others...)
 }
 
-// fill sets the defaults of a workload. Clients have defaults only if neither writers nor readers are set.
+// fill sets a workload's defaults. Writers and Readers get defaults only if neither is set.
 func (w *Workload) fill() {
 	if *w == (Workload{Tenants: w.Tenants, Objects: w.Objects, Hot: w.Hot, Lanes: w.Lanes, Think: w.Think, Rate: w.Rate, Append: w.Append, Swap: w.Swap, Remove: w.Remove}) {
 		w.Writers, w.Readers = 2, 2

@@ -10,14 +10,14 @@ import (
 	"time"
 )
 
-// Format returns a scenario as a file that Parse reads. It leaves out values that Parse would add.
+// Format returns a scenario as a file that Parse accepts, omitting values that Parse would fill in by default.
 func (s *Scenario) Format() []byte {
 	short := *s
 	if len(s.Pools) > 0 {
 		short.Pools = s.AllPools()
 		short.PGs, short.Size, short.MinSize = 0, 0, 0 // a file has either these or pools
 	}
-	if !s.Swarm { // with swarm, the seed would draw what is missing
+	if !s.Swarm { // in swarm mode, omitted values would be generated from the seed
 		short.dropDefaults()
 	}
 	var b strings.Builder
@@ -46,7 +46,7 @@ func (s *Scenario) Format() []byte {
 	return []byte(b.String())
 }
 
-// dropDefaults sets all values to zero that Fill would set again, except the duration of the run.
+// dropDefaults zeroes every value that Fill would restore, except the duration of the run.
 func (s *Scenario) dropDefaults() {
 	full := *s
 	full.Fill()
@@ -71,8 +71,8 @@ func (s *Scenario) dropDefaults() {
 	drop(reflect.ValueOf(s).Elem())
 }
 
-// flowMapping returns the fields of a struct that are not zero, as a mapping on one line. With a prefix, it takes the fields whose
-// tags begin with it.
+// flowMapping formats a struct's nonzero fields as a one-line mapping. It includes only the fields whose tags start
+// with prefix.
 func flowMapping(v reflect.Value, prefix string) string {
 	var pairs []string
 	for i := range v.NumField() {
@@ -84,12 +84,12 @@ func flowMapping(v reflect.Value, prefix string) string {
 	return "{" + strings.Join(pairs, ", ") + "}"
 }
 
-// flowValue returns a value on one line.
+// flowValue formats a value on one line.
 func flowValue(v reflect.Value) string {
 	if t, ok := v.Interface().(encoding.TextMarshaler); ok {
 		text, err := t.MarshalText()
 		if err != nil {
-			panic("scenario: Format: " + err.Error()) // no type of this package returns one
+			panic("scenario: Format: " + err.Error()) // no type in this package returns an error
 		}
 		return yamlText(string(text))
 	}
@@ -100,7 +100,7 @@ func flowValue(v reflect.Value) string {
 	case reflect.Struct:
 		return flowMapping(v, "")
 	case reflect.Slice:
-		if v.Len() == 1 && v.Type().Elem().Kind() != reflect.Struct { // Parse takes one text for a list of one
+		if v.Len() == 1 && v.Type().Elem().Kind() != reflect.Struct { // Parse accepts a scalar as a list
 			return flowValue(v.Index(0))
 		}
 		var all []string
@@ -116,10 +116,10 @@ func flowValue(v reflect.Value) string {
 	return yamlText(v.String())
 }
 
-// plainText matches text that means itself in YAML, also inside brackets.
+// plainText matches strings that need no quoting in YAML, even inside brackets.
 var plainText = regexp.MustCompile(`^[A-Za-z0-9]([A-Za-z0-9 ._%-]*[A-Za-z0-9._%-])?$`)
 
-// yamlText returns a text as YAML, in quotes if it could mean something else.
+// yamlText formats a string as YAML, quoting it if necessary.
 func yamlText(text string) string {
 	if plainText.MatchString(text) && !strings.EqualFold(text, "null") {
 		return text

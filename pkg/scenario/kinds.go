@@ -2,16 +2,18 @@ package scenario
 
 // Kind describes a kind of random fault.
 type Kind struct {
-	Name          string
-	Doc           string
-	Where         []string // targets that can cause it
-	OnlyOnRequest bool     // never drawn by seed: it breaks an assumption on which the cluster relies, to test that the judges notice
+	Name  string
+	Doc   string
+	Where []string // targets that can inject it
+	// OnlyOnRequest kinds are never chosen by a seed. They violate an assumption that the cluster relies on, in order
+	// to test that the checkers notice.
+	OnlyOnRequest bool
 
 	// Deprecated: use OnlyOnRequest.
 	Asked bool `json:"-"`
 }
 
-// Kinds lists all kinds of random faults, by name. The simulator draws from this list, so its order decides what a seed does.
+// Kinds lists all kinds of random faults. The simulator picks from this list, so its order determines what a seed does.
 var Kinds = []Kind{
 	{Name: "acklag", Where: onlySim, Doc: "acknowledgements of a primary's leases are delayed; then the primary is cut off and marked down"},
 	{Name: "all", Where: everywhere, Doc: "all OSDs crash at once, as in a power failure"},

@@ -6,28 +6,28 @@ import (
 	"strings"
 )
 
-// Layout is a cluster at one moment, as far as the selectors of a step refer to it. Each world fills it in; what a
-// selector means is decided here. Daemons and clients have names such as osd.3 and mon.a.
+// Layout is a snapshot of the cluster, against which a step's selectors are resolved. Each runner fills it in, so that
+// selectors mean the same everywhere. Daemons and clients have names such as osd.3 and mon.a.
 type Layout struct {
 	OSDs    []OSD
 	Mons    []string
-	Leader  string   // the leading monitor; empty: none
-	Clients []string // empty in a world that treats its clients separately
+	Leader  string   // the leading monitor; empty if there is none
+	Clients []string // empty if the runner handles clients separately
 
 	FirstPool string                   // the name of pool 1
 	PGs       []string                 // ids of all placement groups, such as 1.0
-	Acting    func(pg string) []string // returns the acting set by the newest map, the primary first
+	Acting    func(pg string) []string // returns the acting set in the newest map, primary first
 
-	Rand interface{ IntN(int) int } // draws `any osd`
+	Rand interface{ IntN(int) int } // picks `any osd`
 }
 
-// OSD is an OSD of a Layout.
+// OSD is an OSD in a Layout.
 type OSD struct {
 	Name     string
 	Location string // such as host=h3 rack=r1
 }
 
-// Location returns the CRUSH location of an OSD on a host, in a cluster with a number of racks.
+// Location returns the CRUSH location of an OSD on the given host, in a cluster with the given number of racks.
 func Location(host, racks int) string {
 	if racks == 0 {
 		return hostLocation(host)
@@ -39,8 +39,8 @@ func hostLocation(n int) string { return "host=h" + strconv.Itoa(n) }
 
 func rackLocation(n int) string { return "rack=r" + strconv.Itoa(n) }
 
-// Select returns the daemons and clients that any of the selectors names, each once. It returns a daemon that is given
-// by name even if it does not exist.
+// Select returns the daemons and clients that match any of the selectors, without duplicates. A daemon that is named
+// explicitly is returned even if it does not exist.
 func (l *Layout) Select(ts ...Selector) []string {
 	var all []string
 	for _, t := range ts {
@@ -81,7 +81,7 @@ func (l *Layout) selectOne(t Selector) []string {
 	return nil
 }
 
-// osdsIn returns the OSDs in a bucket, such as host=h3; all OSDs if bucket is empty.
+// osdsIn returns the OSDs in a bucket such as host=h3, or all OSDs if bucket is empty.
 func (l *Layout) osdsIn(bucket string) []string {
 	var names []string
 	for _, o := range l.OSDs {
@@ -105,8 +105,8 @@ func partOf(acting []string, t Selector) []string {
 	return acting[:min(t.N, len(acting))]
 }
 
-// OtherSide returns the other side of a step on links, such as cut. own is the side that the step's `on` has selected.
-// A daemon occurs twice if `from` names it and also has `others`.
+// OtherSide returns the far side of a network step such as cut. own is the side that the step's `on` selected. A daemon
+// appears twice if `from` both names it and includes `others`.
 func (l *Layout) OtherSide(s *Step, own []string) []string {
 	from := l.Select(s.From...)
 	if s.IsFromOthers() {

@@ -9,8 +9,8 @@ import (
 type Lesson struct {
 	Name  string   `json:"name"`
 	About string   `json:"about"`
-	Intro string   `json:"intro"` // what to know first
-	Look  []string `json:"look"`  // what to look at, one paragraph each
+	Intro string   `json:"intro"` // background to read first
+	Look  []string `json:"look"`  // things to watch for, one paragraph each
 	Text  string   `json:"text"`  // the file
 }
 
@@ -32,10 +32,10 @@ func Lessons() []Lesson {
 	return all
 }
 
-// lookHeading is the comment above the list of what to look at.
+// lookHeading is the comment that introduces the list of things to watch for.
 const lookHeading = "What to look at"
 
-// ParseLesson parses a scenario, and reads its explanation. That is in comments which begin in the first column.
+// ParseLesson parses a scenario and extracts its explanation from the comments that start in the first column.
 func ParseLesson(file string, text []byte) (*Lesson, error) {
 	s, err := Parse(file, text)
 	if err != nil {

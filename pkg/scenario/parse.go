@@ -12,20 +12,20 @@ import (
 	"zeph/pkg/mapfile"
 )
 
-// Problem is a mistake in a scenario file.
+// Problem is an error in a scenario file.
 type Problem struct {
 	Line, Column int // counted from 1
 	Text         string
-	Source       string // the line of the file
+	Source       string // the offending line
 }
 
-// Problems has all mistakes of a file, in order. As an error it shows each line with a mark below.
+// Problems holds all errors in a file, in order.
 type Problems struct {
 	File string
 	List []Problem
 }
 
-// Error returns all problems, each with its position, its line, and a mark below the column.
+// Error formats each problem with its position, the offending line, and a caret under the column.
 func (p *Problems) Error() string {
 	var b strings.Builder
 	for i, one := range p.List {
@@ -34,7 +34,7 @@ func (p *Problems) Error() string {
 		}
 		fmt.Fprintf(&b, "%s:%d:%d: %s", p.File, one.Line, one.Column, one.Text)
 		if one.Source != "" {
-			lead := strings.Map(func(r rune) rune { // tabs stay, so that the mark is in the right column
+			lead := strings.Map(func(r rune) rune { // keep tabs, so that the caret lines up
 				if r == '\t' {
 					return r
 				}
@@ -46,7 +46,8 @@ func (p *Problems) Error() string {
 	return b.String()
 }
 
-// Parse parses and checks a scenario, and sets its defaults. The error is *Problems, with all mistakes at once.
+// Parse parses and validates a scenario and fills in its defaults. The error is a *Problems that lists every problem at
+// once.
 func Parse(file string, text []byte) (s *Scenario, err error) {
 	shown, _ := mapfile.Text(text) // yamlfile reports the error
 	d := &decoder{lines: strings.Split(string(shown), "\n"), positions: make(map[string]token.Position)}
@@ -77,7 +78,7 @@ func Parse(file string, text []byte) (s *Scenario, err error) {
 	misread := len(d.problems)
 	d.checkWhole(s)
 	problems := slices.Clone(d.problems[:misread])
-	// Leave out problems in lines that already have one, since they follow from that.
+	// Skip problems on lines that already have one, since they are a consequence of it.
 	for _, p := range d.problems[misread:] {
 		if !slices.ContainsFunc(problems[:misread], func(q Problem) bool { return p.Line == q.Line }) {
 			problems = append(problems, p)
@@ -100,7 +101,7 @@ func (d *decoder) checkWhole(s *Scenario) {
 		d.checkShortSelectors(fmt.Sprintf("steps[%d]", i), &s.Steps[i])
 	}
 	if s.Swarm {
-		return // with swarm the simulator draws what is missing, and then checks the whole
+		return // the simulator validates the scenario after generating the missing values
 	}
 	s.Fill()
 	for _, p := range s.problems() {

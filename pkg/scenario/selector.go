@@ -10,19 +10,19 @@ import (
 // SelectorKind is one of the forms in which a step names what it acts on.
 type SelectorKind string
 
-// These are all kinds of selectors, as people write them.
+// The kinds of selectors, as written in a scenario file.
 const (
 	OneOSD   SelectorKind = "osd.N"  // one OSD
 	OneMon   SelectorKind = "mon.X"  // one monitor, such as mon.a
-	Host     SelectorKind = "host N" // the OSDs of a host
-	Rack     SelectorKind = "rack N" // the OSDs of a rack
+	Host     SelectorKind = "host N" // the OSDs on a host
+	Rack     SelectorKind = "rack N" // the OSDs in a rack
 	AllOSDs  SelectorKind = "all osds"
 	AllMons  SelectorKind = "all mons"
 	Leader   SelectorKind = "the leader"       // the leading monitor
-	AnyOSD   SelectorKind = "any osd"          // an OSD drawn by seed
-	Primary  SelectorKind = "primary of pg P"  // the primary of a placement group by the newest map
+	AnyOSD   SelectorKind = "any osd"          // a random OSD
+	Primary  SelectorKind = "primary of pg P"  // a placement group's primary in the newest map
 	Replicas SelectorKind = "replicas of pg P" // the other members of its acting set
-	Members  SelectorKind = "N of pg P"        // that many members of its acting set, the primary first
+	Members  SelectorKind = "N of pg P"        // the first N members of its acting set, primary first
 	Others   SelectorKind = "others"           // only for `from`: all other OSDs and monitors, but no clients
 	Clients  SelectorKind = "clients"          // all clients
 	PG       SelectorKind = "pg P"             // only for scrub and repair: a placement group
@@ -32,11 +32,11 @@ const (
 // SelectorKinds lists all kinds.
 var SelectorKinds = []SelectorKind{OneOSD, OneMon, Host, Rack, AllOSDs, AllMons, Leader, AnyOSD, Primary, Replicas, Members, Others, Clients, PG, AllPGs}
 
-// Selector names the daemons, clients or placement groups that a step acts on. What it names may change during a run,
+// Selector names the daemons, clients or placement groups that a step acts on. What it matches may change during a run,
 // as with `the leader`.
 type Selector struct {
 	Kind SelectorKind
-	N    int    // number of the OSD, host or rack; for Members the number of members
+	N    int    // number of the OSD, host or rack; for Members, how many
 	Name string // name of the monitor, or id of the placement group
 }
 
@@ -99,8 +99,7 @@ func parseMembers(text string) (Selector, bool) {
 	return Selector{Kind: Members, N: n, Name: pg}, n > 0
 }
 
-// parsePGName checks the form of a placement group's id: the pool's number, a dot, and the group's number in
-// hexadecimal.
+// parsePGName checks the syntax of a PG id: the pool id, a dot, and the PG number in hexadecimal.
 func parsePGName(id string) error {
 	pool, seed, ok := strings.Cut(id, ".")
 	_, err := strconv.ParseUint(pool, 10, 31)
@@ -137,15 +136,15 @@ func (t Selector) String() string {
 	return string(t.Kind)
 }
 
-// Selectors are several selectors. In a file they are a list, or are separated by commas.
+// Selectors is a list of selectors, written in a file as a YAML list or separated by commas.
 type Selectors []Selector
 
-// Has reports whether one of the selectors is of a kind.
+// Has reports whether any selector is of the given kind.
 func (ts Selectors) Has(kind SelectorKind) bool {
 	return slices.ContainsFunc(ts, func(t Selector) bool { return t.Kind == kind })
 }
 
-// UnmarshalText appends selectors that are separated by commas.
+// UnmarshalText parses comma-separated selectors and appends them.
 func (ts *Selectors) UnmarshalText(text []byte) error {
 	for one := range strings.SplitSeq(string(text), ",") {
 		t, err := ParseSelector(one)
@@ -160,7 +159,7 @@ func (ts *Selectors) UnmarshalText(text []byte) error {
 // MarshalText returns the form that UnmarshalText parses.
 func (ts Selectors) MarshalText() ([]byte, error) { return []byte(ts.String()), nil }
 
-// String returns the selectors with commas between them.
+// String returns the selectors separated by commas.
 func (ts Selectors) String() string {
 	var all []string
 	for _, t := range ts {

@@ -9,7 +9,7 @@ import (
 //go:embed shipped
 var shipped embed.FS
 
-// Shipped returns the names of the scenarios that come with Zeph, in order.
+// Shipped returns the sorted names of the built-in scenarios.
 func Shipped() []string {
 	files, err := shipped.ReadDir("shipped")
 	if err != nil {

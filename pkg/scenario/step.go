@@ -6,43 +6,71 @@ import (
 	"time"
 )
 
-// Step is something that happens to the cluster at some time. Steps are taken in the order of the file.
+// Step is a scripted event. Steps are taken in the order in which the file lists them.
 //
 // TestReference copies the comments of all fields into docs/experiment/simulator.md.
 type Step struct {
-	At     time.Duration `json:"at,omitempty" yaml:"at"`         // time since the faults began; not before the previous step
-	After  time.Duration `json:"after,omitempty" yaml:"after"`   // or: time since the previous step
-	When   *Condition    `json:"when,omitempty" yaml:"when"`     // or: take the step as soon as this condition holds
-	Within time.Duration `json:"within,omitempty" yaml:"within"` // longest time to wait for `when`; after it the run fails; default 30s
+	// When to take the step, measured from the start of the fault phase. Must not be before the previous step.
+	At time.Duration `json:"at,omitempty" yaml:"at"`
+	// Alternative to `at`: the delay after the previous step.
+	After time.Duration `json:"after,omitempty" yaml:"after"`
+	// Alternative to `at`: take the step as soon as this condition holds.
+	When *Condition `json:"when,omitempty" yaml:"when"`
+	// How long to wait for `when` before the run fails. Default 30s.
+	Within time.Duration `json:"within,omitempty" yaml:"within"`
 
-	Do string `json:"do" yaml:"do"` // a verb: see below
+	// A verb; see below.
+	Do string `json:"do" yaml:"do"`
 
-	On   Selectors `json:"on,omitempty" yaml:"on"`     // what the step acts on: see below
-	OSD  []string  `json:"osd,omitempty" yaml:"osd"`   // short for `on: osd.N`; a number or a list
-	Mon  []string  `json:"mon,omitempty" yaml:"mon"`   // short for `on: mon.X`
-	Host []string  `json:"host,omitempty" yaml:"host"` // short for `on: host N`
-	Rack []string  `json:"rack,omitempty" yaml:"rack"` // short for `on: rack N`
+	// What the step acts on; see below.
+	On Selectors `json:"on,omitempty" yaml:"on"`
+	// Shorthand for `on: osd.N`; a number or a list.
+	OSD []string `json:"osd,omitempty" yaml:"osd"`
+	// Shorthand for `on: mon.X`.
+	Mon []string `json:"mon,omitempty" yaml:"mon"`
+	// Shorthand for `on: host N`.
+	Host []string `json:"host,omitempty" yaml:"host"`
+	// Shorthand for `on: rack N`.
+	Rack []string `json:"rack,omitempty" yaml:"rack"`
 
-	From Selectors `json:"from,omitempty" yaml:"from"` // cut, refuse, delay: the other side; default others
-	Way  string    `json:"way,omitempty" yaml:"way"`   // cut, delay: which messages are affected: both (default), out (those that `on` sends) or in (those that it receives)
+	// For cut, refuse and delay: the other side. Default `others`.
+	From Selectors `json:"from,omitempty" yaml:"from"`
+	// For cut and delay: the affected direction, which is both (the default), out (sent by `on`) or in (received by
+	// `on`).
+	Way string `json:"way,omitempty" yaml:"way"`
 
-	By     time.Duration `json:"by,omitempty" yaml:"by"`                                   // slow: time added to each commit; delay: time added to each message
-	To     string        `json:"to,omitempty" yaml:"to"`                                   // fill: how full the disk is, such as 97 %; reweight: a weight, such as 0.5
-	Count  int           `json:"count,omitempty" yaml:"count"`                             // add: number of OSDs
-	Power  bool          `json:"power,omitempty" yaml:"power"`                             // kill: the machine loses power, too, so that connections time out instead of being refused
-	Pool   string        `json:"pool,omitempty" yaml:"pool"`                               // pool: name of the pool; default the first one
-	Size   int           `json:"size,omitempty" yaml:"size"`                               // pool: copies of each object
-	Min    int           `json:"min_size,omitempty" yaml:"min_size"`                       // pool: copies that must be available for clients to be served
-	Lease  time.Duration `json:"read_lease_interval,omitempty" yaml:"read_lease_interval"` // pool: duration of leases
-	Flag   string        `json:"flag,omitempty" yaml:"flag"`                               // flag: name of the flag, such as noout
-	Deep   bool          `json:"deep,omitempty" yaml:"deep"`                               // scrub: read all data, instead of comparing only metadata
-	Random string        `json:"random,omitempty" yaml:"random"`                           // strike: a kind of random fault
-	That   *Condition    `json:"that,omitempty" yaml:"that"`                               // check: the condition that must hold now
+	// For slow: latency added to each commit. For delay: latency added to each message.
+	By time.Duration `json:"by,omitempty" yaml:"by"`
+	// For fill: how full the disk becomes, such as 97 %. For reweight: a weight, such as 0.5.
+	To string `json:"to,omitempty" yaml:"to"`
+	// For add: the number of OSDs.
+	Count int `json:"count,omitempty" yaml:"count"`
+	// For kill: also cut the machine's power, so that connections time out instead of being refused.
+	Power bool `json:"power,omitempty" yaml:"power"`
+	// For pool: the name of the pool. Default: the first pool.
+	Pool string `json:"pool,omitempty" yaml:"pool"`
+	// For pool: the number of replicas of each object.
+	Size int `json:"size,omitempty" yaml:"size"`
+	// For pool: the number of replicas that must be available to serve clients.
+	Min int `json:"min_size,omitempty" yaml:"min_size"`
+	// For pool: the lease duration.
+	Lease time.Duration `json:"read_lease_interval,omitempty" yaml:"read_lease_interval"`
+	// For flag: the name of the flag, such as noout.
+	Flag string `json:"flag,omitempty" yaml:"flag"`
+	// For scrub: read all data instead of comparing only metadata.
+	Deep bool `json:"deep,omitempty" yaml:"deep"`
+	// For strike: the kind of random fault to inject.
+	Random string `json:"random,omitempty" yaml:"random"`
+	// For check: the condition that must hold now.
+	That *Condition `json:"that,omitempty" yaml:"that"`
 
-	For   time.Duration `json:"for,omitempty" yaml:"for"`     // undo the step after this time
-	Until *Condition    `json:"until,omitempty" yaml:"until"` // or: undo the step as soon as this condition holds
+	// Undo the step after this long.
+	For time.Duration `json:"for,omitempty" yaml:"for"`
+	// Alternative to `for`: undo the step as soon as this condition holds.
+	Until *Condition `json:"until,omitempty" yaml:"until"`
 
-	Line int `json:"-" yaml:"-"` // number of the line in the file
+	// Line is the step's line number in the file.
+	Line int `json:"-" yaml:"-"`
 }
 
 // AsWait returns a step that does nothing, at the same time or on the same condition.
@@ -85,17 +113,17 @@ func (s *Step) Selectors() Selectors {
 	return all
 }
 
-// Share returns how full a valid step `fill` makes the disks; 0 if the step has no key `to`.
+// Share returns how full a valid `fill` step makes the disks, or 0 if the step has no `to` key.
 func (s *Step) Share() Percent {
 	var p Percent
 	_ = p.UnmarshalText([]byte(s.To)) // Validate has checked it
 	return p
 }
 
-// IsFromOthers reports whether the other side of a step on links includes `others`, which is the default.
+// IsFromOthers reports whether the other side of a network step includes `others`, which is the default.
 func (s *Step) IsFromOthers() bool { return s.From == nil || s.From.Has(Others) }
 
-// String describes the step for people.
+// String returns a human-readable description of the step.
 func (s *Step) String() string {
 	text := s.Do
 	add := func(word, value string) {

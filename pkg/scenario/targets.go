@@ -2,7 +2,7 @@ package scenario
 
 import "slices"
 
-// These are the targets: the kinds of clusters that can run scenarios.
+// The targets, that is, the kinds of clusters that can run scenarios.
 const (
 	Sim     = "sim"     // the simulator, in virtual time
 	Lab     = "lab"     // processes on this machine
@@ -10,7 +10,7 @@ const (
 	Netns   = "netns"   // processes in network namespaces
 )
 
-// These are the values of Verb.Where and Kind.Where.
+// The values of Verb.Where and Kind.Where.
 var (
 	everywhere      = []string{Sim, Lab, Compose, Netns}
 	notInContainers = []string{Sim, Lab, Netns} // the runner must start the processes itself
@@ -20,8 +20,8 @@ var (
 // defaultMinLog is how many entries a PG's log keeps by default. Real OSDs have no setting for it.
 const defaultMinLog = 1000
 
-// Unsupported returns what a target cannot do of a valid scenario. A scenario with unsupported steps is refused.
-// Unsupported random faults are left out, and so is a setting that only simulated OSDs have.
+// Unsupported returns the parts of a valid scenario that a target does not support. A scenario with unsupported steps
+// is rejected. Unsupported random faults are skipped, as is the one setting that only simulated OSDs have.
 func (s *Scenario) Unsupported(target string) (steps, faults []string) {
 	for i := range s.Steps {
 		verb := VerbNamed(s.Steps[i].Do)

@@ -12,13 +12,13 @@ import (
 	"zeph/pkg/status"
 )
 
-// problem is a mistake in a part of a scenario.
+// problem is an error in one part of a scenario.
 type problem struct {
 	path string // path of the key, such as steps[2].do
 	text string
 }
 
-// Validate checks a scenario after Fill. The error names all mistakes.
+// Validate checks a scenario after Fill. The error lists every problem.
 func (s *Scenario) Validate() error {
 	var errs []error
 	for _, p := range s.problems() {
@@ -27,7 +27,8 @@ func (s *Scenario) Validate() error {
 	return errors.Join(errs...)
 }
 
-// Validate checks a single step, for a cluster that no scenario describes. It does not check whether what the step names exists.
+// Validate checks a single step without reference to a cluster, so it does not check that the daemons or PGs it names
+// exist.
 func (s *Step) Validate() error {
 	verb := VerbNamed(s.Do)
 	if verb == nil {
@@ -47,10 +48,10 @@ func (s *Step) Validate() error {
 // checker collects problems.
 type checker struct {
 	problems   []problem
-	anyCluster bool // the cluster is not known, so everything may exist
+	anyCluster bool // the cluster is unknown, so assume that everything exists
 }
 
-// exists records a problem unless something that a scenario names exists.
+// exists records a problem unless ok is true or the cluster is unknown.
 func (c *checker) exists(ok bool, path, format string, args ...any) {
 	c.want(ok || c.anyCluster, path, format, args...)
 }
@@ -96,7 +97,7 @@ func (s *Scenario) problems() []problem {
 	return c.problems
 }
 
-// checkPools checks the pools. There must be a host, or another failure domain, for each copy.
+// checkPools checks the pools. There must be a host, or another failure domain, for each replica.
 func (s *Scenario) checkPools(c *checker) {
 	for i, p := range s.AllPools() {
 		at := func(key string) string {
@@ -163,7 +164,7 @@ func (s *Scenario) checkSteps(c *checker) {
 	}
 }
 
-// checkKeys checks that a step has all keys that its verb requires, and no others than those it accepts.
+// checkKeys checks that a step has every key that its verb requires and none that the verb does not accept.
 func (s *Scenario) checkKeys(c *checker, path string, step *Step, verb *Verb) {
 	for _, k := range []struct {
 		name  string
@@ -187,7 +188,7 @@ func (s *Scenario) checkKeys(c *checker, path string, step *Step, verb *Verb) {
 	s.checkSelectors(c, path+".from", verb, step.From, append(slices.Clone(onProcesses), Others))
 }
 
-// checkSelectors checks that what selectors name exists, and that a verb can act on it.
+// checkSelectors checks that the selectors refer to things that exist and that the verb can act on.
 func (s *Scenario) checkSelectors(c *checker, path string, verb *Verb, ts Selectors, may []SelectorKind) {
 	for _, t := range ts {
 		c.want(slices.Contains(may, t.Kind), path, "%s: this verb cannot act on %s", verb.Name, t)

@@ -41,7 +41,7 @@ func (p Percent) MarshalText() ([]byte, error) { return []byte(p.String()), nil 
 // longestDuration is longer than any run. The limit prevents an overflow when durations are added.
 const longestDuration = 10_000 * time.Hour
 
-// ParseDuration parses a duration of a scenario, see units.ParseDuration.
+// ParseDuration parses a duration in a scenario; see units.ParseDuration.
 func ParseDuration(text string) (time.Duration, error) {
 	d, err := units.ParseDuration(text)
 	if err == nil && d > longestDuration {
@@ -59,8 +59,9 @@ func unknownWord(what, word string, names []string) error {
 	return err
 }
 
-// Nearest returns the candidate that a person most likely meant by word, or "". That is the first one that begins
-// with word, or else the one with the fewest typing errors: at most two, and not in every letter.
+// Nearest returns the candidate that the user most likely meant by word, or "". It prefers the first candidate that
+// starts with word, and otherwise the one with the smallest edit distance, which must be at most two and less than the
+// whole word.
 func Nearest(word string, candidates []string) string {
 	best, fewest := "", min(2, (len(word)+1)/2)+1
 	for _, c := range candidates {
@@ -74,7 +75,7 @@ func Nearest(word string, candidates []string) string {
 	return best
 }
 
-// distance returns the number of bytes to add, drop or change to get from a to b (Levenshtein).
+// distance returns the Levenshtein distance between a and b, in bytes.
 func distance(a, b string) int {
 	row := make([]int, len(b)+1)
 	for j := range row {

@@ -6,16 +6,16 @@ import "slices"
 type Verb struct {
 	Name string
 	Doc  string
-	Undo string // what `for` and `until` do to undo it; empty: it cannot be undone
+	Undo string // how `for` and `until` undo it; empty if it cannot be undone
 
-	Needs []string       // keys that it requires
-	Takes []string       // further keys that it accepts
-	On    []SelectorKind // what it can act on; nil: it has no key `on`
+	Needs []string       // required keys
+	Takes []string       // optional keys
+	On    []SelectorKind // what it can act on; nil if it has no `on` key
 
-	Where     []string // targets that can do it
-	ByHand    bool     // a person can also take it on real processes that run already
-	ByCommand bool     // it is an operator's command, so it needs no access to processes, disks or links
-	NoFault   bool     // the step does not count as a fault; strike leaves the counting to its random fault
+	Where     []string // targets that support it
+	ByHand    bool     // it can also be applied manually to a running cluster
+	ByCommand bool     // it is an operator command, which needs no access to processes, disks or links
+	NoFault   bool     // it does not count as a fault; for strike, the injected fault counts instead
 }
 
 var (
@@ -25,7 +25,7 @@ var (
 	onPGs       = []SelectorKind{PG, AllPGs}
 )
 
-// Verbs lists all verbs, by name.
+// Verbs lists all verbs, sorted by name.
 var Verbs = []Verb{
 	{Name: "add", Doc: "empty OSDs join, on new hosts or on the given one",
 		Needs: []string{"count"}, On: []SelectorKind{Host}, Where: everywhere},

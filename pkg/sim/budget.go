@@ -15,11 +15,12 @@ import (
 	"zeph/pkg/wire"
 )
 
-// This file decides which OSDs may be lost, so that no run exceeds the budget of faults (protocol 18): for each
-// placement group, and each interval that may have written, one intact copy stays able to answer. Within this
-// budget the cluster must lose nothing, and the judges demand no more than that.
+// This file decides which OSDs may be lost without exceeding the fault budget (protocol 18): for every PG and every
+// interval that may have accepted writes, at least one intact replica must remain reachable. Within that budget the
+// cluster must not lose data, and the checkers expect nothing more.
 
-// loseOSD takes an OSD away for good. It tries them in order from the given id, and takes none if none can be lost.
+// loseOSD removes one OSD permanently: the first one, counting from the given id, that the budget allows. It removes
+// none if none qualifies.
 func (c *Cluster) loseOSD(from int) {
 	for i := range c.osds {
 		if id := (from + i) % len(c.osds); c.canLose(id) {
@@ -33,8 +34,8 @@ func (c *Cluster) loseOSD(from int) {
 	c.w.Note("nemesis", "ends", "no osd can be lost")
 }
 
-// gone takes an OSD away for good while faults go on (R9). Operators mark it out, and others take its place. It
-// does so once in a run.
+// gone removes an OSD permanently while other faults continue (R9). An operator marks it out so that other OSDs take
+// over. This happens at most once per run.
 func (st *striker) gone() {
 	c := st.c
 	id := st.rand.IntN(len(c.osds))
@@ -48,8 +49,9 @@ func (st *striker) gone() {
 	c.giveUpIfAwaited(id)
 }
 
-// giveUpIfAwaited marks an OSD that is gone as lost when a PG needs it as a second witness (protocol 5.12), as health
-// advises. Operators do not mark it lost for any other reason, so the checkers notice a PG that waits without need.
+// giveUpIfAwaited marks a permanently removed OSD as lost when a PG needs it as a second witness (protocol 5.12), as
+// the health message advises. It is never marked lost for any other reason, so the checkers catch a PG that waits
+// needlessly.
 func (c *Cluster) giveUpIfAwaited(id int) {
 	c.w.After(time.Second, func() {
 		if slices.ContainsFunc(c.allPGs(), func(pgid osdmap.PGID) bool { return c.awaitsSecondWitness(pgid, osdmap.OSDID(id)) }) {
@@ -59,7 +61,7 @@ func (c *Cluster) giveUpIfAwaited(id int) {
 	})
 }
 
-// awaitsSecondWitness reports whether a PG is down because of an unconfirmed log, and waits for this OSD alone.
+// awaitsSecondWitness reports whether a PG is down because of an unconfirmed log and is waiting only for this OSD.
 func (c *Cluster) awaitsSecondWitness(pgid osdmap.PGID, id osdmap.OSDID) bool {
 	primary := c.osdCore(c.mapping(pgid).ActingPrimary)
 	if primary == nil || primary.PG(pgid) == nil || primary.PG(pgid).IsActive() {
@@ -69,25 +71,25 @@ func (c *Cluster) awaitsSecondWitness(pgid osdmap.PGID, id osdmap.OSDID) bool {
 	return len(q.Unconfirmed) > 0 && slices.Equal(q.Blocked, []osdmap.OSDID{id})
 }
 
-// canLose reports whether an OSD may go away for good. All copies that were destroyed before must have been restored.
-// No placement group may need its answer in order to peer, and some other disk must have every acknowledged write and
-// every object that another OSD still misses.
+// canLose reports whether an OSD may be removed permanently. That requires that every replica destroyed earlier has
+// been restored, that no PG needs the OSD in order to peer, and that other disks hold every acknowledged write and
+// every object that another OSD is still missing.
 //
-// With few copies this is often false. A write in progress overwrites the acknowledged version on one member, a
-// second member is not recovered yet, and then only the third one has that version.
+// With few replicas this is often false: an in-flight write overwrites the acknowledged version on one member, a second
+// member has not recovered yet, and only the third still has that version.
 func (c *Cluster) canLose(id int) bool {
 	return c.mayDestroy && !c.isOnlyWitness(id) && c.hasBackups(id, sameVersion, func(string) bool { return false })
 }
 
-// sameVersion and notOlder report whether the copy of an object on another disk can replace one at the wanted
-// version. An OSD is only taken away when another disk has the same version, since a newer one may still be undone.
-// For data that the cluster itself gave up, a newer version elsewhere is enough.
+// sameVersion and notOlder report whether the version on another disk can stand in for the wanted one. Removing an OSD
+// requires the same version elsewhere, because a newer one may still be rolled back. For data that the cluster itself
+// discarded, a newer version is enough.
 func sameVersion(has, wanted store.Version) bool { return has == wanted }
 func notOlder(has, wanted store.Version) bool    { return has.Compare(wanted) >= 0 }
 
-// judgeDamagedCopies checks whether a damaged copy is now the last one of an acknowledged write, which exceeds the
-// budget. All other copies were intact when it was damaged. But each may have been overwritten since, by a write
-// that was never acknowledged and then undone.
+// judgeDamagedCopies checks whether a corrupt replica has become the last one with an acknowledged write, which exceeds
+// the budget. The other replicas were intact when the corruption was injected, but each may since have been overwritten
+// by a write that was never acknowledged and was later rolled back.
 func (c *Cluster) judgeDamagedCopies() {
 	for _, r := range c.damaged {
 		w, known := c.acked[r.key.Name]
@@ -97,8 +99,8 @@ func (c *Cluster) judgeDamagedCopies() {
 	}
 }
 
-// hasBackups reports whether other disks have all acknowledged objects, and all objects that some OSD misses.
-// counts decides which versions are good enough. Objects for which without returns true are left out.
+// hasBackups reports whether other disks hold every acknowledged object and every object that some OSD is missing.
+// counts decides which versions are acceptable, and objects for which without returns true are skipped.
 func (c *Cluster) hasBackups(id int, counts func(has, wanted store.Version) bool, without func(object string) bool) bool {
 	for _, name := range c.names {
 		if v, known := c.acked[name]; known && !v.removed && !without(name) && !c.existsElsewhere(id, c.keyOf(name), v.version, counts) {
@@ -121,14 +123,14 @@ func (c *Cluster) hasBackups(id int, counts func(has, wanted store.Version) bool
 	return true
 }
 
-// removedSince reports whether an object was removed after a version that some disk misses. An OSD that has been
-// away does not know that yet.
+// removedSince reports whether an object was removed after version v, which some disk is missing. An OSD that has been
+// down does not know about the removal yet.
 func (c *Cluster) removedSince(object string, v wire.PGVersion) bool {
 	w := c.acked[object]
 	return w.removed && w.version.Compare(v) > 0
 }
 
-// existsElsewhere reports whether another OSD has an object at a version that counts.
+// existsElsewhere reports whether another OSD has the object at a version that counts accepts.
 func (c *Cluster) existsElsewhere(except int, key store.Key, v wire.PGVersion, counts func(has, wanted store.Version) bool) bool {
 	for id, o := range c.osds {
 		if id != except && !c.gone[id] {
@@ -144,7 +146,7 @@ func (c *Cluster) existsElsewhere(except int, key store.Key, v wire.PGVersion, c
 func missingObjects(o *Node, id osdmap.PGID) []wire.PGMissing {
 	rows, _, err := o.Store().Rows(id, "missing/", "missing0", 0)
 	if err != nil {
-		return nil // the OSD has no copy of the placement group
+		return nil // the OSD has no replica of the PG
 	}
 	var all []wire.PGMissing
 	for _, row := range rows {
@@ -157,8 +159,8 @@ func missingObjects(o *Node, id osdmap.PGID) []wire.PGMissing {
 	return all
 }
 
-// isOnlyWitness reports whether a placement group would be down without an OSD. That is so if an interval may have
-// written, no later interval has superseded it, and no other member of it is left (protocol 5.3).
+// isOnlyWitness reports whether some PG would be down without this OSD. That is the case if an interval may have
+// accepted writes, no later interval supersedes it, and none of its other members is left (protocol 5.3).
 func (c *Cluster) isOnlyWitness(id int) bool {
 	return slices.ContainsFunc(c.allPGs(), func(pgid osdmap.PGID) bool {
 		pool, _ := c.state().Map().Pool(pgid.Pool)
@@ -168,7 +170,7 @@ func (c *Cluster) isOnlyWitness(id int) bool {
 			return true
 		}
 		var past []wire.PGInterval
-		var started osdmap.Epoch // intervals that ended before it are superseded, as far as the other OSDs know
+		var started osdmap.Epoch // as far as the other OSDs know, intervals that ended earlier are superseded
 		for other := range c.osds {
 			if h := c.pgHistory(other, pgid); h != nil && !c.gone[other] {
 				for i := range h.Past {
@@ -197,9 +199,9 @@ func (c *Cluster) isOnlyWitness(id int) bool {
 	})
 }
 
-// mayHaveWritten reports whether a past interval may have written (protocol 4.2), according to both an OSD's record and
-// the maps. If only the record says so, it is wrong, and the placement group would wait for members that it does not
-// need. Faults do not spare these members, so the judges notice such a record.
+// mayHaveWritten reports whether both an OSD's record and the maps say that a past interval may have accepted writes
+// (protocol 4.2). If only the record says so, it is wrong, and the PG would wait for members that it does not need.
+// Faults do not spare those members, so the checkers catch such a record.
 func (c *Cluster) mayHaveWritten(iv *wire.PGInterval) bool {
 	at, known := slices.BinarySearchFunc(c.log.states, iv.Last, func(s core.State, e osdmap.Epoch) int { return cmp.Compare(s.(*mon.State).Epoch(), e) })
 	if iv.CutOff || !known {
@@ -209,13 +211,13 @@ func (c *Cluster) mayHaveWritten(iv *wire.PGInterval) bool {
 	return iv.Wrote && len(iv.Acting) >= int(iv.MinSize) && o.UpFrom <= iv.First && iv.First <= o.UpThru
 }
 
-// hasOthers reports whether one of some OSDs, other than the one with the given id, is not gone for good.
+// hasOthers reports whether the list contains an OSD other than id that has not been removed permanently.
 func (c *Cluster) hasOthers(of []osdmap.OSDID, id int) bool {
 	return slices.ContainsFunc(of, func(o osdmap.OSDID) bool { return o >= 0 && int(o) != id && !c.gone[o] })
 }
 
-// pgHistory returns what an OSD knows of a placement group's past, or nil. If the OSD is down, that is what its
-// disk has.
+// pgHistory returns what an OSD knows about a PG's history, or nil. If the OSD is down, it reads the history from the
+// OSD's disk.
 func (c *Cluster) pgHistory(id int, pgid osdmap.PGID) *wire.PGInfo {
 	if core := c.osdCore(osdmap.OSDID(id)); core != nil {
 		if p := core.PG(pgid); p != nil {

@@ -15,33 +15,33 @@ import (
 	"zeph/pkg/wire"
 )
 
-// client is a program that uses the cluster. It runs a few lanes of operations side by side, one operation at a
-// time in each. All results go into the history.
+// client simulates an application. It runs several lanes concurrently, each issuing one operation at a time, and
+// records every result in the history.
 type client struct {
 	c               *Cluster
 	n               *Node
 	next            uint64
-	open            map[uint64]*request // only looked up by token, never iterated
-	lanes           int                 // number of operations that it runs at a time
-	readsPerMillion int                 // reads in a million operations
-	longestPause    time.Duration       // longest pause between two operations of a lane
-	stopped         bool                // it begins no new operations
-	ops             int                 // number of operations so far; each has its own number
-	valueNumber     int                 // number in the values of the present operation
-	epoch           osdmap.Epoch        // epoch of its map, in this process
-	lastSeen        map[string]string   // by object: newest value that it has read or written, which swaps expect
-	process         int                 // number of processes so far
-	tenant          *tenant             // nil: its caps permit everything
+	open            map[uint64]*request // in-flight requests by token; never iterated
+	lanes           int                 // number of concurrent operations
+	readsPerMillion int                 // reads per million operations
+	longestPause    time.Duration       // longest pause between two operations in a lane
+	stopped         bool                // whether it has stopped issuing operations
+	ops             int                 // number of operations so far, used to number them
+	valueNumber     int                 // number embedded in the values that the current operation writes
+	epoch           osdmap.Epoch        // epoch of the current process's map
+	lastSeen        map[string]string   // by object, the last value read or written; the expected value of a swap
+	process         int                 // incarnation number, incremented by each crash
+	tenant          *tenant             // nil if its caps allow everything
 }
 
-// request is an operation or command of a client that has not ended.
+// request is an in-flight operation or command.
 type request struct {
 	op   history.Operation
 	done func(objecter.Done)
 	lane bool
 }
 
-// addClient adds a client that runs a real objecter. With hints it subscribes to hints about new maps.
+// addClient adds a client that runs a real objecter. If hints is set, it subscribes to hints about new maps.
 func (c *Cluster) addClient(name string, hints bool) *client {
 	cl := &client{c: c, open: make(map[uint64]*request), lastSeen: make(map[string]string)}
 	cl.n = c.w.Add(Spec{
@@ -56,7 +56,7 @@ func (c *Cluster) addClient(name string, hints bool) *client {
 	return cl
 }
 
-// carryOut carries out the effects that only an objecter has.
+// carryOut executes the effects that are specific to the objecter.
 func (cl *client) carryOut(_ *Node, e core.Effect) {
 	switch e := e.(type) {
 	case objecter.Done:
@@ -83,8 +83,8 @@ func (cl *client) carryOut(_ *Node, e core.Effect) {
 	}
 }
 
-// start begins the operations of all lanes. Operations that Options.Ops lists are scheduled only once, since they stay
-// scheduled when the client crashes.
+// start starts issuing operations in every lane. Operations listed in Options.Ops are scheduled only once, because they
+// stay scheduled when the client crashes.
 func (cl *client) start() {
 	if cl.c.opt.Ops != nil {
 		if cl.ops == 0 {
@@ -109,7 +109,7 @@ func (cl *client) scheduleNext() {
 	})
 }
 
-// crash ends the client's process. Its open operations may have happened, or may still happen.
+// crash kills the client's process. Its in-flight operations may already have taken effect, or may do so later.
 func (cl *client) crash() {
 	cl.n.Crash(false)
 	cl.process++
@@ -124,7 +124,7 @@ func (cl *client) crash() {
 	}
 }
 
-// beginRandom begins a random operation on a random object.
+// beginRandom starts a random operation on a random object.
 func (cl *client) beginRandom(number int, r *core.Rand, lane bool) {
 	if cl.stopped || !cl.n.Up() {
 		return
@@ -161,13 +161,13 @@ func (cl *client) beginRandom(number int, r *core.Rand, lane bool) {
 	cl.begin(kind, object, lane, 0)
 }
 
-// newValue returns a value that was never used before.
+// newValue returns a unique value.
 func (cl *client) newValue() string {
 	return fmt.Sprint(strings.TrimPrefix(cl.n.name, "client."), ".", cl.valueNumber, ";")
 }
 
-// repeats returns how many more copies of a value follow the first one in an object's data. So some objects are longer
-// than a block. The number depends only on the value.
+// repeats returns how many extra times a value is repeated in an object's data, so that some objects span several
+// blocks. The count depends only on the value.
 func repeats(value string) int {
 	h := uint32(2166136261)
 	for i := range len(value) {
@@ -179,7 +179,7 @@ func repeats(value string) int {
 	return int(h >> 8 % 2000)
 }
 
-// isRepeated reports whether data is a value with as many copies behind it as repeats returns.
+// isRepeated reports whether data consists of value followed by exactly repeats(value) repetitions.
 func isRepeated(data []byte, value string) bool {
 	if len(data) != len(value)*(1+repeats(value)) {
 		return false
@@ -193,10 +193,10 @@ func isRepeated(data []byte, value string) bool {
 	return true
 }
 
-// valueAttr is the name of the attribute and omap row that have the value of an object.
+// valueAttr names the xattr and the omap entry that hold an object's value.
 const valueAttr = "v"
 
-// begin begins an operation.
+// begin starts an operation.
 func (cl *client) begin(kind history.Kind, object string, lane bool, timeout time.Duration) {
 	op := history.Operation{Client: cl.n.name, Object: object, Kind: kind, Begin: cl.c.w.Now()}
 	switch kind {
@@ -214,7 +214,7 @@ func (cl *client) begin(kind history.Kind, object string, lane bool, timeout tim
 	cl.n.Put(cl.eventFor(&op, core.Token{N: cl.next}, timeout))
 }
 
-// eventFor returns the event that makes the objecter carry out an operation.
+// eventFor returns the objecter event that executes an operation.
 func (cl *client) eventFor(op *history.Operation, token core.Token, timeout time.Duration) core.Event {
 	at := objecter.Object{Pool: objecter.Pool{Name: cl.c.poolOf(op.Object).Name}, Name: op.Object}
 	if op.Kind == history.Read {
@@ -240,8 +240,8 @@ func (cl *client) eventFor(op *history.Operation, token core.Token, timeout time
 	return write
 }
 
-// stepsToSet returns the steps of a write or swap, with their data. They set the content of the object and an
-// attribute to the same value, and in some runs also an omap row.
+// stepsToSet returns the steps and the payload of a write or swap. They store the same value in the object's data, in
+// an xattr and, in some runs, in an omap entry.
 func (cl *client) stepsToSet(op *history.Operation) (steps []wire.Step, bulk []byte) {
 	if op.Kind == history.Swap {
 		steps = append(steps, wire.Step{Op: wire.StepExists}, wire.Step{Op: wire.StepIsXattr, Name: valueAttr, Length: uint64(len(op.Expected))})
@@ -251,7 +251,7 @@ func (cl *client) stepsToSet(op *history.Operation) (steps []wire.Step, bulk []b
 	steps = append(steps, wire.Step{Op: wire.StepWriteFull, Length: uint64(times * len(op.Value))},
 		wire.Step{Op: wire.StepSetXattr, Name: valueAttr, Length: uint64(len(op.Value))})
 	bulk = slices.Grow(bulk, (times+1)*len(op.Value))
-	for range times + 1 { // the last one is the attribute
+	for range times + 1 { // the extra one is for the xattr
 		bulk = append(bulk, op.Value...)
 	}
 	if cl.c.useOmap {
@@ -261,7 +261,7 @@ func (cl *client) stepsToSet(op *history.Operation) (steps []wire.Step, bulk []b
 	return steps, bulk
 }
 
-// operationEnded records the result of an operation, and lets judges check it.
+// operationEnded records the result of an operation and runs the checkers on it.
 func (cl *client) operationEnded(r *request, d objecter.Done) {
 	op := r.op
 	op.End = cl.c.w.Now()
@@ -281,7 +281,7 @@ func (cl *client) operationEnded(r *request, d objecter.Done) {
 	cl.c.w.trace.begin(cl.c.w.now, cl.n.name, "ended").str("type", op.Kind.String()).str("object", op.Object).str("value", op.Value).num("outcome", uint64(op.Outcome)).text("error", errorText(d.Err)).end(nil)
 	cl.c.count(&op)
 	if cl.tenant != nil && !cl.c.judgeAccess(cl.tenant, &op, d.Err) || op.Outcome == 0 {
-		return // nothing happened, and the client knows it
+		return // the operation had no effect, and the client knows that
 	}
 	cl.c.judgeSinglePrimary(op.Object)
 	if op.Outcome == history.Done && op.Kind != history.Remove {
@@ -294,7 +294,7 @@ func (cl *client) operationEnded(r *request, d objecter.Done) {
 	cl.c.history = append(cl.c.history, op)
 }
 
-// parseValue returns the value of an object that was read, and checks that its parts belong together.
+// parseValue extracts the value from a read reply and checks that data, xattr and omap agree.
 func (cl *client) parseValue(op *history.Operation, d objecter.Done) string {
 	reply := d.Body.(*wire.ReadReply)
 	if len(reply.Results) < 2 {
@@ -302,7 +302,7 @@ func (cl *client) parseValue(op *history.Operation, d objecter.Done) string {
 	}
 	n := min(uint64(len(d.Bulk)), reply.Results[0].Length)
 	data, attr := d.Bulk[:n], string(d.Bulk[n:])
-	if len(reply.Results) > 2 { // the omap row must have the same value
+	if len(reply.Results) > 2 { // the omap entry must hold the same value
 		at := min(uint64(len(attr)), reply.Results[1].Length)
 		row := attr[at:]
 		if attr = attr[:at]; row != attr {

@@ -2,21 +2,21 @@ package sim
 
 import "time"
 
-// clock is the clock of a node. It runs a little faster or slower than the time of the world.
+// clock is a node's clock, which runs slightly faster or slower than world time.
 type clock struct {
-	start time.Duration // world time at which the clock began to run at this rate
-	base  time.Duration // what it showed then
-	ppm   int64         // how much faster than the world it runs, in parts per million
-	wall  time.Duration // added to the world time for the wall clock
+	start time.Duration // world time at which the current rate took effect
+	base  time.Duration // the clock's reading at start
+	ppm   int64         // drift relative to world time, in parts per million
+	wall  time.Duration // offset of the wall clock from world time
 }
 
-// monoAt returns what the monotonic clock shows at a time of the world.
+// monoAt returns the monotonic clock's reading at the given world time.
 func (c *clock) monoAt(now time.Duration) time.Duration {
 	d := int64(now - c.start)
 	return c.base + time.Duration(d+d/1_000_000*c.ppm+d%1_000_000*c.ppm/1_000_000)
 }
 
-// worldTime returns the first time of the world at which the clock shows at least mono.
+// worldTime returns the earliest world time at which the clock reads at least mono.
 func (c *clock) worldTime(mono time.Duration) time.Duration {
 	d := int64(mono - c.base)
 	if d <= 0 {

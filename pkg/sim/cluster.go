@@ -38,12 +38,12 @@ func (s *settings) worldSeed() uint64 {
 	return core.RandFor(s.Seed, "luck/"+strconv.FormatUint(s.Luck, 10)).Uint64()
 }
 
-// Cluster is a cluster of monitors, OSDs and clients in a world, with the records of its judges.
+// Cluster is a simulated cluster of monitors, OSDs and clients, together with the state of its checkers.
 type Cluster struct {
 	w              *World
 	cfg            settings
 	opt            Options
-	began          time.Duration // when clients and faults began
+	began          time.Duration // when the workload and the faults started
 	fsid           osdmap.UUID
 	dests          []core.Dest
 	monList        []mon.Mon
@@ -53,43 +53,44 @@ type Cluster struct {
 	clients        []*client
 	operator       *client
 	tenants        []*tenant
-	capsDelay      time.Duration // longest time after a change of caps in which OSDs may still act on the old ones
+	capsDelay      time.Duration // how long OSDs may keep honoring old caps after a change
 	rand           *core.Rand
 	pool           osdmap.PoolID
-	atlas          *placement.Atlas // shared by all OSDs: they compute the same mappings, so each is computed once
-	placementTable *placement.Table // mappings by the newest map; nil: not computed yet
+	atlas          *placement.Atlas // shared by all OSDs, so that each mapping is computed only once
+	placementTable *placement.Table // mappings in the newest map; nil until computed
 
-	stores          []osdmap.UUID // by OSD: UUID of its present disk
-	gone            []bool        // by OSD: it does not restart, for a while or for good
-	barred          []bool        // by OSD: it must stay down while leaveTooFew runs
-	held            []*Node       // nodes that a step stopped, and that only a step may start
-	hosts           []int         // by OSD: number of its host
+	stores          []osdmap.UUID // by OSD, the UUID of its current disk
+	gone            []bool        // by OSD, whether it must not restart, temporarily or permanently
+	barred          []bool        // by OSD, whether leaveTooFew keeps it down
+	held            []*Node       // nodes that a step stopped and only a step may restart
+	hosts           []int         // by OSD, the number of its host
 	story           narrator
-	timeline        *timeline               // nil: the scenario has no steps
-	pools           []createdPool           // the scenario's pools; makePools sets their ids
-	longestSetLease time.Duration           // longest read_lease_interval that any pool was set to during the run
-	lost            int                     // the OSD that is gone for good; -1: none
-	mayDestroy      bool                    // a fault may destroy a copy, because all PGs have been clean since the last time
-	excess          excess                  // why and when more was destroyed than the cluster promises to survive
-	staleDisks      []*staleDisk            // disks with an older state than their OSDs expect
-	declaredLost    map[*Node]time.Duration // when operators last declared an OSD's old disk lost; only looked up, never iterated
-	lostWrites      []LostWrite
-	faults          int
+	timeline        *timeline     // nil if the scenario has no steps
+	pools           []createdPool // the scenario's pools; makePools sets their ids
+	longestSetLease time.Duration // longest read_lease_interval set on any pool during the run
+	lost            int           // the OSD that was removed permanently, or -1
+	// Whether a fault may destroy a replica: all PGs have been clean since the last one did.
+	mayDestroy   bool
+	excess       excess                  // why and when the fault budget was exceeded
+	staleDisks   []*staleDisk            // disks whose state is older than their OSDs expect
+	declaredLost map[*Node]time.Duration // when each OSD's old disk was last declared lost; never iterated
+	lostWrites   []LostWrite
+	faults       int
 
-	useOmap        bool       // clients also store values in omaps
-	recreating     bool       // a pool is being created, removed and created again
-	strikeRun      *strikeRun // nil: faults have not begun
-	begunOps       []Op       // operations that clients began while faults struck
+	useOmap        bool       // whether clients also store values in omaps
+	recreating     bool       // whether the recreate fault is in progress
+	strikeRun      *strikeRun // nil until the faults start
+	begunOps       []Op       // operations that clients started during the fault phase
 	healing        time.Duration
 	history        []history.Operation
 	names          []string       // names of the objects that clients use
 	nameIndex      map[string]int // index of each name in names
 	keyByObject    map[string]store.Key
 	pgByObject     map[string]osdmap.PGID
-	acked          map[string]ackedWrite    // by object: the newest acknowledged write
-	lastRemove     map[string]time.Duration // by object: when a client last began to remove it
-	unknownRemoves map[string]time.Duration // by object: when the last remove with an unknown outcome began
-	damaged        []damagedObject          // objects that were damaged and may not be repaired yet
+	acked          map[string]ackedWrite    // by object, the newest acknowledged write
+	lastRemove     map[string]time.Duration // by object, when the last remove started
+	unknownRemoves map[string]time.Duration // by object, when the last remove with an unknown outcome started
+	damaged        []damagedObject          // corrupted objects that may not have been repaired yet
 	counts         Counts
 	violations     []Violation
 	observed       observations
@@ -102,35 +103,35 @@ type Cluster struct {
 type ackedWrite struct {
 	version  wire.PGVersion
 	removed  bool
-	begun    time.Duration // when the write began
+	begun    time.Duration // when the write started
 	interval osdmap.Epoch  // first epoch of the interval that acknowledged it
 }
 
-// damagedObject is an object that was damaged on one disk.
+// damagedObject is an object that was corrupted on one disk.
 type damagedObject struct {
 	n   *Node
 	key store.Key
 }
 
-// Counts are the numbers of operations by outcome.
+// Counts holds the number of operations with each outcome.
 type Counts struct {
 	Done    int `json:"done"`    // reads and writes that succeeded
-	Refused int `json:"refused"` // refused because of the object's state: it does not exist, or a compare failed
-	Unknown int `json:"unknown"` // may or may not have happened
-	Failed  int `json:"failed"`  // did not happen
+	Refused int `json:"refused"` // rejected because the object does not exist or a comparison failed
+	Unknown int `json:"unknown"` // may or may not have taken effect
+	Failed  int `json:"failed"`  // did not take effect
 }
 
-// Violation is a rule that was broken, or an expectation that was not met.
+// Violation is a broken invariant or an unmet expectation.
 type Violation struct {
 	At   time.Duration `json:"at"` // virtual time
 	What string        `json:"what"`
 	Text string        `json:"text"`
 
-	PG     string `json:"pg,omitempty"` // the placement group concerned; empty: none in particular
+	PG     string `json:"pg,omitempty"` // the affected placement group, if any
 	Object string `json:"object,omitempty"`
 }
 
-// violation records a violation, and optionally the placement group or object that it concerns.
+// violation records a violation and, optionally, the affected placement group or object.
 func (c *Cluster) violation(what, text string, about ...subject) {
 	if c.isExcusable(what) {
 		return
@@ -177,7 +178,7 @@ func drawUUID(r *core.Rand) osdmap.UUID {
 	return u
 }
 
-// newCluster creates the nodes, and starts none.
+// newCluster creates the nodes without starting them.
 func newCluster(cfg settings, trace io.Writer) *Cluster {
 	cfg.World.Seed, cfg.World.Trace = cfg.worldSeed(), trace
 	c := &Cluster{w: New(cfg.World), cfg: cfg, atlas: new(placement.Atlas), rand: core.RandFor(cfg.Seed, "cluster"), mayDestroy: true, lost: -1, capsDelay: capsDelayFaulty,
@@ -240,7 +241,7 @@ func (c *Cluster) addMon(i int) {
 	}))
 }
 
-// monSettings returns the scenario's settings of the monitors.
+// monSettings returns the monitor settings that the scenario specifies.
 func (c *Cluster) monSettings() []wire.Setting {
 	list := []wire.Setting{
 		{Name: "osd_heartbeat_interval", Value: scenario.Millis(c.cfg.Heartbeat)},
@@ -299,7 +300,7 @@ func (c *Cluster) mkfs(id int) {
 	s.Commit(1)
 }
 
-// daemonExited handles the exit of a daemon that nothing killed.
+// daemonExited handles a daemon that exited on its own.
 func (c *Cluster) daemonExited(n *Node, err error) {
 	if err != nil {
 		expected, repair := c.expectedExit(n, err)
@@ -331,7 +332,7 @@ func (c *Cluster) restart(n *Node) {
 	n.Start()
 }
 
-// state returns the newest state that the monitors have agreed on.
+// state returns the monitors' newest committed state.
 func (c *Cluster) state() *mon.State { return c.log.State().(*mon.State) }
 
 // osdCore returns the core of an OSD, or nil if the OSD is down.
@@ -343,7 +344,7 @@ func (c *Cluster) osdCore(id osdmap.OSDID) *osd.Core {
 	return core
 }
 
-// runUntil lets time pass until a condition holds, and reports whether it does. It gives up after patience.
+// runUntil advances time until the condition holds or patience runs out, and reports whether it holds.
 func (c *Cluster) runUntil(patience time.Duration, condition func() bool) bool {
 	for end := c.w.now + patience; c.w.now < end; {
 		if condition() {
@@ -383,13 +384,13 @@ func (c *Cluster) startCluster() bool {
 	return true
 }
 
-// mapping returns the mapping of a PG by the newest map.
+// mapping returns a PG's mapping in the newest map.
 func (c *Cluster) mapping(id osdmap.PGID) placement.Mapping {
 	mapping, _ := c.table().PG(id)
 	return mapping
 }
 
-// table returns the mappings of all PGs by the newest map.
+// table returns the mappings of all PGs in the newest map.
 func (c *Cluster) table() *placement.Table {
 	m := c.state().Map()
 	if c.placementTable == nil || c.placementTable.Map() != m {

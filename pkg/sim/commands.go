@@ -8,7 +8,7 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// runCommand sends a command to the monitors, and runs the world until it has an answer.
+// runCommand sends a command to the monitors and runs the world until the reply arrives.
 func (c *Cluster) runCommand(name string, args ...string) {
 	over := false
 	c.operator.command(func(objecter.Done) { over = true }, name, args...)
@@ -26,7 +26,7 @@ func (c *Cluster) sendCommands(all []scenario.Command) {
 	}
 }
 
-// repeatCommand sends a command, and repeats it until it succeeds or the faults end.
+// repeatCommand sends a command and retries until it succeeds or the fault phase ends.
 func (c *Cluster) repeatCommand(name string, args ...string) {
 	c.operator.command(func(d objecter.Done) {
 		if d.Err != nil && !c.strikeRun.faultsEnded {
@@ -36,8 +36,8 @@ func (c *Cluster) repeatCommand(name string, args ...string) {
 	}, name, args...)
 }
 
-// narrateRefusal adds to the story that a command is refused. It does so once, although the command is repeated, since
-// it may be accepted later.
+// narrateRefusal notes in the story that a command was rejected. The command is retried, since it may be accepted
+// later, but the rejection is noted only once.
 func (c *Cluster) narrateRefusal(name string, err error) {
 	text := name + " is refused: " + err.Error()
 	if !slices.ContainsFunc(c.story.lines, func(t StoryLine) bool { return t.Text == text }) {
@@ -45,7 +45,7 @@ func (c *Cluster) narrateRefusal(name string, err error) {
 	}
 }
 
-// commandUntilDone sends a command, and repeats it until it succeeds.
+// commandUntilDone sends a command and retries until it succeeds.
 func (c *Cluster) commandUntilDone(name string, args ...string) {
 	c.operator.command(func(d objecter.Done) {
 		if d.Err != nil {
@@ -54,8 +54,8 @@ func (c *Cluster) commandUntilDone(name string, args ...string) {
 	}, name, args...)
 }
 
-// awaitCommands waits for the commands that operators sent during the faults. If they were carried out later, they
-// would undo what endFaults does.
+// awaitCommands waits for the operator commands sent during the fault phase, which would undo the work of endFaults if
+// they were applied later.
 func (c *Cluster) awaitCommands() {
 	if len(c.operator.open) == 0 {
 		return

@@ -12,7 +12,7 @@ import (
 // holds reports whether a condition holds now.
 func (c *Cluster) holds(cond *scenario.Condition) bool { return cond.Holds(presentState{c}) }
 
-// presentState is a cluster as a scenario.State.
+// presentState adapts a cluster to scenario.State.
 type presentState struct{ c *Cluster }
 
 func (s presentState) PGState(pg string) string {
@@ -40,7 +40,7 @@ func (s presentState) HealthCodes() (codes []string, known bool) {
 	return s.c.story.health.codes, s.c.story.health.known
 }
 
-// describeState returns the present state of what a condition is about.
+// describeState describes the current state of a condition's subject.
 func (c *Cluster) describeState(cond *scenario.Condition) string {
 	switch cond.Of {
 	case "pg":
@@ -58,7 +58,7 @@ func (c *Cluster) describeState(cond *scenario.Condition) string {
 	return fmt.Sprintf("health says %v", c.story.health.codes)
 }
 
-// judgeExpectations compares the run with the claims of the scenario.
+// judgeExpectations checks the scenario's claims against the run.
 func (c *Cluster) judgeExpectations() {
 	w := &c.observed
 	share := scenario.Percent(100_00)

@@ -9,24 +9,24 @@ import (
 	"zeph/pkg/store/mem"
 )
 
-// disk is the store of a node, with the time that commits take. Transactions that arrive during one commit make up
-// the next. The disk outlives the process; what was not durable does not.
+// disk is a node's store together with a model of commit latency. Transactions that arrive during one commit are
+// batched into the next. The disk outlives the process, but a crash loses whatever was not yet durable.
 type disk struct {
 	n            *Node
 	store        *mem.Store
-	queued       []core.Submit // not taken by the store yet
-	outcomes     []*outcome    // of all transactions whose outcome the core does not have yet, in the order of Submit
+	queued       []core.Submit // not yet accepted by the store
+	outcomes     []*outcome    // outcomes not yet delivered to the core, in Submit order
 	committing   bool
-	commitBegan  time.Duration // when the present commit began
+	commitBegan  time.Duration // when the current commit started
 	stuck        bool
 	slow         time.Duration // added to each commit
-	onResume     []func()      // called when the disk and the process run again
-	crashes      int           // number of crashes of the process so far
+	onResume     []func()      // called once neither the disk nor the process is stalled
+	crashes      int           // how often the process has crashed
 	uncleanStops uint64        // see store.Stats
-	failed       bool          // it reported an error, so the process ends
-	decayed      bool          // its records of some PG are damaged
-	stale        bool          // it has an older state, or is a copy
-	home         *Node         // the node where a core last served from it, or where it was created
+	failed       bool          // it reported an error, so the process must exit
+	decayed      bool          // the metadata of some PG is corrupt
+	stale        bool          // it was rolled back, or is a clone
+	home         *Node         // the node on which it was last served, or created
 }
 
 // outcome is the outcome of a submitted transaction.
@@ -40,7 +40,7 @@ func newDisk(n *Node) *disk {
 	return &disk{n: n, home: n, store: mem.New(mem.Config{Stepped: true})}
 }
 
-// crash loses the transactions that are not durable yet, except for a random number of the oldest ones.
+// crash discards the transactions that are not yet durable, except for a prefix of random length.
 func (d *disk) crash() {
 	keep := 0
 	if p := d.store.Pending(); p > 0 {
@@ -51,13 +51,13 @@ func (d *disk) crash() {
 	d.crashes++
 }
 
-// submit submits a transaction of the core.
+// submit queues a transaction from the core.
 func (d *disk) submit(e core.Submit) {
 	d.queued = append(d.queued, e)
 	d.submitQueued()
 }
 
-// submitQueued submits waiting transactions, in order, until the store takes no more.
+// submitQueued submits the queued transactions in order until the store is busy.
 func (d *disk) submitQueued() {
 	for len(d.queued) > 0 {
 		e := d.queued[0]
@@ -77,7 +77,7 @@ func (d *disk) submitQueued() {
 	d.commit()
 }
 
-// passOutcomes passes outcomes to the core, in the order of Submit, up to the first one that is not known yet.
+// passOutcomes delivers outcomes to the core in Submit order, stopping at the first one that is still pending.
 func (d *disk) passOutcomes() {
 	for len(d.outcomes) > 0 && d.outcomes[0].done {
 		o := d.outcomes[0]
@@ -86,7 +86,7 @@ func (d *disk) passOutcomes() {
 	}
 }
 
-// commit begins to commit what waits, unless a commit is in progress.
+// commit starts committing the pending transactions, unless a commit is already in progress.
 func (d *disk) commit() {
 	n := d.store.Pending()
 	if d.committing || n == 0 {
@@ -102,8 +102,8 @@ func (d *disk) commit() {
 	})
 }
 
-// after calls do after a while, unless the process crashes before. While the disk is stuck, or the process is
-// paused, do waits.
+// after calls do after a delay, unless the process crashes first. The call is deferred while the disk is stuck or the
+// process is paused.
 func (d *disk) after(after time.Duration, do func()) {
 	life := d.crashes
 	d.n.w.After(after, func() {
@@ -117,7 +117,7 @@ func (d *disk) after(after time.Duration, do func()) {
 	})
 }
 
-// resume calls what has waited while the disk was stuck or the process was paused.
+// resume runs the calls that were deferred while the disk was stuck or the process was paused.
 func (d *disk) resume() {
 	if d.stuck || d.n.paused {
 		return
@@ -129,7 +129,7 @@ func (d *disk) resume() {
 	}
 }
 
-// read reads for the core, which takes a moment.
+// read executes a read for the core after a short delay.
 func (d *disk) read(proc *process, e core.Read) {
 	d.after(drawDuration(d.n.rand, 5*time.Microsecond, 2*d.n.w.cfg.Commit), func() {
 		result := e.Do(d.store)
@@ -141,7 +141,7 @@ func (d *disk) read(proc *process, e core.Read) {
 	})
 }
 
-// sendStats passes the statistics of the store to the core, each second.
+// sendStats sends the store's statistics to the core once a second.
 func (d *disk) sendStats(proc *process) {
 	if !proc.alive() {
 		return
@@ -150,7 +150,7 @@ func (d *disk) sendStats(proc *process) {
 	d.n.w.After(time.Second, func() { d.sendStats(proc) })
 }
 
-// stats returns the statistics of the store, with the duration of the present commit.
+// stats returns the store's statistics, including how long the current commit has been running.
 func (d *disk) stats() store.Stats {
 	s := d.store.Stats()
 	s.UncleanStops = d.uncleanStops
@@ -174,7 +174,7 @@ func (n *Node) Unstick() {
 	n.disk.resume()
 }
 
-// SlowDisk adds d to the duration of each commit; 0 ends that.
+// SlowDisk adds d to the latency of each commit. Zero restores normal speed.
 func (n *Node) SlowDisk(d time.Duration) {
 	if n.fault().slow = d; d == 0 {
 		n.faults.edit(func(f *nodeFaults) { f.slow = 0 })
@@ -187,7 +187,7 @@ func (n *Node) setSlow(d time.Duration) {
 	n.w.Note(n.name, "disk", "slower by "+d.String())
 }
 
-// limitDisk limits the size of the disk; 0 ends all limits.
+// limitDisk limits the size of the disk. Zero removes all limits.
 func (n *Node) limitDisk(size uint64) {
 	if n.fault().size = size; size == 0 {
 		n.faults.edit(func(f *nodeFaults) { f.size = 0 })

@@ -1,43 +1,43 @@
-// Package sim simulates whole clusters in virtual time. It runs the cores of monitors, OSDs and clients exactly as they
-// are shipped, with models of links, disks, clocks and the replicated log around them.
+// Package sim simulates whole clusters in virtual time. It runs the unmodified cores of monitors, OSDs and clients
+// against models of the network, disks, clocks and the replicated log.
 //
-//	World   one queue of events, ordered by time and insertion; one seed; a trace with a line for each event
-//	Node    a machine: a clock that drifts, a disk, and a process that can crash, pause or hang
-//	links   sessions by class: messages in order; resets at any point, silent cuts, refused connections
-//	disk    transactions that arrive during one commit make up the next; a crash keeps a prefix of what is not durable
-//	Log     one order of commands for all members, and no more promises than hashicorp/raft keeps
+//	World   one seed and one event queue, ordered by time and then by insertion; traces every event
+//	Node    a machine with a drifting clock, a disk, and a process that can crash, pause or hang
+//	links   one ordered session per message class; subject to resets, silent partitions and refused connections
+//	disk    group commit; a crash keeps a random prefix of the transactions that are not yet durable
+//	Log     a total order of commands for all members, with no stronger guarantees than hashicorp/raft gives
 //
-// A Cluster runs in the world. Random faults and the steps of a scenario disturb it, and clients use it. Judges check the
-// histories of the clients, invariants at every virtual second, and the state at the end. Run does all of this for one
-// seed.
+// A Cluster runs inside a World. Clients issue operations while random faults and a scenario's steps are injected.
+// Checkers (the functions named judge…) verify the clients' histories, the invariants at least once per virtual second,
+// and the final state. Run does all of this for one seed.
 //
-// The same seed gives the same run, byte for byte, which World.Hash shows. So this package reads no clock, starts no
-// goroutine, and iterates over no map where the order matters. Random generators are split by name: one more draw for a
-// disk does not change the numbers of the links.
+// The same seed produces the same run, byte for byte, as World.Hash confirms. The package therefore never reads a
+// clock, starts a goroutine, or iterates over a map where order matters. Random generators are derived by name, so that
+// consuming one more random number for a disk does not change the numbers that the links get.
 //
 // Comments name rules by their number: I1 is in docs/internals/invariants.md, H1 in docs/internals/hazards.md, R1 in docs/experiment/faults.md, and
 // "protocol 5.3" in docs/internals/protocol.md.
 //
 // Files:
 //
-//	run.go, settings.go              options, what is drawn by seed, the order of a run, its report
+//	run.go, settings.go              options, randomized settings, the phases of a run, its report
 //	world.go, queue.go, clock.go     virtual time
-//	node.go, disk.go, log.go         machines, their disks, and the replicated log of the monitors
-//	link.go, session.go, message.go  connections; index.go finds them
-//	link_faults.go, queue_full.go    what may happen to messages
-//	overlap.go                       several faults on one link or node, each with its own end
-//	cluster.go, pools.go             the cluster; pg_state.go has the state of its placement groups
-//	client.go, op.go, commands.go    operations of clients, and commands of operators
-//	keys.go, tenants.go              how nodes prove who they are; clients with few permissions
-//	strike.go, faults.go, faults_*   random faults: when they strike, and what each kind does
-//	timeline.go, step.go             steps of scenarios; selectors.go finds the nodes that they act on
-//	conditions.go                    the state that conditions of scenarios see, and the check of claims
-//	budget.go, stale_disk.go         how much may be destroyed; excess.go handles the case that it was more
-//	lost.go                          disks that steps destroy, and the writes that only they had
-//	judge*.go, reached.go            judges, and rare states that runs should reach
-//	story.go                         what happened, for people
-//	live.go, live_step.go            runs that a person watches, and takes steps in
-//	frame*.go, recording.go          what the page shows of a run
-//	shrink.go, try.go                makes a failing run smaller
-//	trace*.go                        the trace, its hash, and diagrams of it
+//	node.go, disk.go, log.go         machines, their disks, and the monitors' replicated log
+//	link.go, session.go, message.go  connections; index.go looks them up
+//	link_faults.go, queue_full.go    network faults
+//	overlap.go                       overlapping faults on one link or node, which end independently
+//	cluster.go, pools.go             the cluster; pg_state.go reports the state of its placement groups
+//	client.go, op.go, commands.go    client operations and operator commands
+//	keys.go, tenants.go              authentication; clients with restricted caps
+//	strike.go, faults.go, faults_*   random faults: when they are injected and what each kind does
+//	timeline.go, step.go             scenario steps; selectors.go finds the nodes that they act on
+//	conditions.go                    evaluation of a scenario's conditions and claims
+//	budget.go, stale_disk.go         the fault budget; excess.go handles runs that exceed it
+//	lost.go                          disks destroyed by steps, and the writes lost with them
+//	judge*.go, reached.go            checkers, and the rare states that runs should reach
+//	story.go                         a human-readable account of the run
+//	live.go, live_step.go            interactive runs
+//	frame*.go, recording.go          snapshots of a run for the web UI
+//	shrink.go, try.go                minimization of failing runs
+//	trace*.go                        the trace, its hash, and sequence diagrams
 package sim

@@ -8,16 +8,16 @@ import (
 	"zeph/pkg/history"
 )
 
-// excess records that more was destroyed than the cluster promises to survive.
+// excess records that the fault budget was exceeded.
 type excess struct {
-	why string // empty: the budget was not exceeded
+	why string // empty while the run is within budget
 	at  time.Duration
 }
 
-// isBeyondBudget reports whether more was destroyed than the cluster promises to survive.
+// isBeyondBudget reports whether more was destroyed than the cluster is guaranteed to survive.
 func (c *Cluster) isBeyondBudget() bool { return c.excess.why != "" }
 
-// exceedBudget records that the budget is exceeded. From then on judges only check what holds in any case.
+// exceedBudget records that the budget has been exceeded. From then on, only the unconditional invariants are checked.
 func (c *Cluster) exceedBudget(why string) {
 	if !c.isBeyondBudget() {
 		c.w.Note("nemesis", "beyond the budget", why)
@@ -25,8 +25,8 @@ func (c *Cluster) exceedBudget(why string) {
 	}
 }
 
-// historyWithinBudget returns the operations up to the moment at which the budget was exceeded. The judges notice
-// that a little late, hence the margin.
+// historyWithinBudget returns the operations up to the point where the budget was exceeded, less a margin because the
+// checkers detect that slightly late.
 func (c *Cluster) historyWithinBudget() []history.Operation {
 	if !c.isBeyondBudget() {
 		return c.history
@@ -34,12 +34,12 @@ func (c *Cluster) historyWithinBudget() []history.Operation {
 	return history.UpTo(c.history, c.excess.at-2*lookEvery)
 }
 
-// losses are the invariants that may break once the budget is exceeded: they concern lost data, and waiting for it.
-// All others hold whatever is destroyed: no daemon gives up, no map goes back, no data is invented, and copies
-// agree.
+// losses lists the invariants that may be violated once the budget is exceeded, all of which concern lost data or
+// waiting for it. The others hold no matter what is destroyed: no daemon aborts, no map regresses, no data is invented,
+// and replicas agree.
 var losses = []string{"I1", "I2", "I3", "I4", "I5", "I7", "I10"}
 
-// isExcusable reports whether a violation is a loss that the cluster does not promise to prevent.
+// isExcusable reports whether a violation is a loss that the cluster is not required to prevent.
 func (c *Cluster) isExcusable(what string) bool {
 	return c.isBeyondBudget() && slices.ContainsFunc(losses, func(rule string) bool {
 		return strings.Contains(what, "("+rule+")") || strings.Contains(what, "("+rule+",")

@@ -13,18 +13,18 @@ import (
 	"zeph/pkg/wire"
 )
 
-// strikeRun is the state that all strikes of a run share.
+// strikeRun is the state shared by all strikes (fault injections) of a run.
 type strikeRun struct {
 	c           *Cluster
 	faultsEnded bool
-	strikes     []*Strike // those that were carried out, in this order
+	strikes     []*Strike // the strikes executed so far, in order
 }
 
-// striker carries out one strike, with random numbers of its own.
+// striker executes one strike, using its own random generator.
 type striker struct {
 	*strikeRun
 	rand   *core.Rand
-	strike *Strike // nil: it takes the scenario's steps, or ends the faults
+	strike *Strike // nil if the striker executes scenario steps or ends the faults
 }
 
 // startStrikes schedules all strikes. It returns the striker that will end the faults.
@@ -37,8 +37,8 @@ func (c *Cluster) startStrikes() *striker {
 	return &striker{strikeRun: all, rand: core.RandFor(c.cfg.Seed, "end")}
 }
 
-// strikeFuncs has a function for each kind of fault, which scenario.Kinds describes. Each function also schedules the end
-// of the fault.
+// strikeFuncs maps each fault kind in scenario.Kinds to the function that injects it. Each function also schedules the
+// end of its fault.
 var strikeFuncs = map[string]func(*striker){
 	"acklag":   (*striker).acklag,
 	"all":      (*striker).all,
@@ -105,7 +105,7 @@ func (st *striker) runHasFault(kinds ...string) bool {
 	return slices.ContainsFunc(st.c.cfg.Faults, func(f scenario.Fault) bool { return slices.Contains(kinds, f.Kind) })
 }
 
-// drawOSD draws an OSD.
+// drawOSD picks a random OSD.
 func (st *striker) drawOSD() *Node { return st.c.osds[st.rand.IntN(len(st.c.osds))] }
 
 // drawOtherOSD picks an OSD other than o, unless there is no other.
@@ -117,15 +117,15 @@ func (st *striker) drawOtherOSD(o *Node) *Node {
 	}
 }
 
-// chance returns true with a probability in percent.
+// chance returns true with the given probability, in percent.
 func (st *striker) chance(percent int) bool { return st.rand.IntN(100) < percent }
 
-// after calls do after a random time from lo to hi, and records in the strike what do does.
+// after calls do after a random delay between lo and hi, and attributes its actions to the strike.
 func (st *striker) after(lo, hi time.Duration, do func()) {
 	st.c.w.After(drawDuration(st.rand, lo, hi), func() { st.recording(do) })
 }
 
-// injectFor calls do, and after a random time from lo to hi ends the faults that it has injected.
+// injectFor calls do, and ends the faults that it injected after a random time between lo and hi.
 func (st *striker) injectFor(lo, hi time.Duration, do func()) { st.after(lo, hi, st.c.w.inject(do)) }
 
 // kill crashes a node, and restarts it after a random time.
@@ -134,8 +134,7 @@ func (st *striker) kill(o *Node, lo, hi time.Duration) {
 	st.after(lo, hi, func() { st.c.restart(o) })
 }
 
-// drawDowntime draws the range of times for which a process is away. Often that is only a moment, as with a
-// supervisor that restarts it.
+// drawDowntime picks the range for a process's downtime. It is often very short, as it would be under a supervisor.
 func (st *striker) drawDowntime() (lo, hi time.Duration) {
 	switch st.rand.IntN(3) {
 	case 0:
@@ -151,8 +150,7 @@ func (st *striker) crash() {
 	st.kill(st.drawOSD(), lo, hi)
 }
 
-// stop sends SIGTERM: the daemon exits by itself, and is restarted. If it has not exited after five seconds, it is
-// killed.
+// stop sends SIGTERM to a daemon, which exits and is restarted. It is killed if it has not exited after five seconds.
 func (st *striker) stop() {
 	o := st.drawOSD()
 	st.c.w.notify(o.name, "is asked to end", "")
@@ -204,7 +202,7 @@ func (st *striker) disk() {
 	st.injectFor(time.Second, 8*time.Second, func() { o.SlowDisk(drawDuration(st.rand, 2*time.Millisecond, 300*time.Millisecond)) })
 }
 
-// full shrinks a disk until it is nearly full, full, or holds more than its size.
+// full shrinks a disk until it is nearly full, full, or over capacity.
 func (st *striker) full() {
 	o := st.drawOSD()
 	st.injectFor(time.Second, 8*time.Second, func() {
@@ -226,7 +224,7 @@ func (st *striker) delay() {
 	st.injectFor(500*time.Millisecond, 5*time.Second, func() { st.c.w.Delay(a, b, by) })
 }
 
-// splitOSDs draws some of the OSDs, and also returns the others.
+// splitOSDs divides the OSDs into two random groups.
 func (st *striker) splitOSDs() (in, rest []*Node) {
 	for _, o := range st.c.osds {
 		if st.rand.IntN(2) == 0 {
@@ -238,7 +236,7 @@ func (st *striker) splitOSDs() (in, rest []*Node) {
 	return in, rest
 }
 
-// cutBetween cuts messages from one group of nodes to another, or in both directions, for a random time.
+// cutBetween partitions one group of nodes from another for a random time, in one direction or both.
 func (st *striker) cutBetween(from, to []*Node, both bool, lo, hi time.Duration) {
 	st.injectFor(lo, hi, func() { eachLink(from, to, both, st.c.w.partition) })
 }
@@ -246,8 +244,8 @@ func (st *striker) cutBetween(from, to []*Node, both bool, lo, hi time.Duration)
 // partition stops all messages from one node to another.
 func (w *World) partition(from, to *Node) { w.Cut(from, to, wire.AllClasses) }
 
-// eachLink calls do for the link from each node of one group to each other node of a second one, and if both is set,
-// for the link back.
+// eachLink calls do for every link from a node in from to a different node in to, and also for the reverse link if both
+// is set.
 func eachLink(from, to []*Node, both bool, do func(from, to *Node)) {
 	eachPair(from, to, func(a, b *Node) {
 		do(a, b)
@@ -268,9 +266,9 @@ func (st *striker) cut() {
 		st.cutBetween([]*Node{o}, st.c.osds, both, lo, hi)
 	case 2: // one OSD from the monitors
 		st.cutBetween([]*Node{o}, st.c.mons, both, lo, hi)
-	case 3: // the other OSDs from one
+	case 3: // the other OSDs from one OSD
 		st.cutBetween(st.c.osds, []*Node{o}, both, lo, hi)
-	case 4: // two OSDs
+	case 4: // one OSD from another
 		st.cutBetween([]*Node{o}, []*Node{st.drawOtherOSD(o)}, both, lo, hi)
 	default: // two groups of OSDs
 		a, b := st.splitOSDs()
@@ -278,8 +276,8 @@ func (st *striker) cut() {
 	}
 }
 
-// mute cuts all messages from a primary to another member, except heartbeats. Pings of the class heartbeat still
-// arrive, so the OSDs must notice the fault by pings of the other classes (R17).
+// mute blocks everything except heartbeats from a primary to another member. Since heartbeat-class pings still arrive,
+// the OSDs have to detect the fault with pings of the other classes (R17).
 func (st *striker) mute() {
 	_, acting := st.drawActing()
 	if len(acting) < 2 {
@@ -341,8 +339,8 @@ func (st *striker) out() {
 	}
 }
 
-// replace takes an OSD's disk away, and gives it an empty one under the same id. An operator declares the old disk
-// lost. No other copy is destroyed until all placement groups are clean again.
+// replace swaps an OSD's disk for an empty one under the same id, and has an operator declare the old disk lost. No
+// other replica is destroyed until all PGs are clean again.
 func (st *striker) replace() {
 	c := st.c
 	if !c.mayDestroy || !c.allIntact() {
@@ -358,7 +356,7 @@ func (st *striker) replace() {
 	c.replaceDisk(id, func(start func()) { st.after(0, 2*time.Second, start) })
 }
 
-// client crashes a client with all its open operations, whose outcome then remains unknown.
+// client crashes a client, leaving the outcome of its in-flight operations unknown.
 func (st *striker) client() {
 	cl := st.c.clients[st.rand.IntN(len(st.c.clients))]
 	cl.crash()
@@ -370,11 +368,11 @@ func (st *striker) client() {
 	})
 }
 
-// pool changes the size and min_size of the pool, but never below the scenario's min_size. It may also change the
-// duration of leases, so that an interval with long leases is followed by one with short leases, or the reverse.
+// pool changes the pool's size and min_size, never going below the scenario's min_size. It may also change the lease
+// duration, so that an interval with long leases is followed by one with short leases, or vice versa.
 func (st *striker) pool() {
 	least, most := st.c.cfg.MinSize, st.c.cfg.Size
-	if st.runHasFault("rot", "omap", "decay") { // the single copy that remains might be the damaged one, which is not noticed yet
+	if st.runHasFault("rot", "omap", "decay") { // a sole remaining replica could have undetected corruption
 		least = max(least, min(2, most))
 	}
 	size := least + st.rand.IntN(most-least+1)
@@ -392,17 +390,17 @@ func (st *striker) setPool(size, least int, lease time.Duration, command func(fu
 		"read_lease_interval", scenario.Millis(lease), "yes", "true")
 }
 
-// scrub scrubs or repairs a placement group, as operators do.
+// scrub has an operator scrub or repair a placement group.
 func (st *striker) scrub() {
 	id, what := st.drawPG(), pick(st.rand, "pg scrub", "pg deep-scrub", "pg deep-scrub", "pg repair")
 	st.c.w.notify("operators", what, st.c.pgName(id))
 	st.c.operator.commandPG(id, what)
 }
 
-// drawPG draws a placement group of any pool.
+// drawPG picks a random placement group from any pool.
 func (st *striker) drawPG() osdmap.PGID { return st.c.pgAt(st.rand.IntN(st.c.pgCount())) }
 
-// endFaults ends all faults, and starts everything that is not gone for good.
+// endFaults ends all faults and restarts every node that has not been removed permanently.
 func (st *striker) endFaults() {
 	st.faultsEnded = true
 	c := st.c
@@ -417,7 +415,7 @@ func (st *striker) endFaults() {
 		}
 	}
 	c.awaitCommands()
-	if c.cfg.Steps == nil || st.runHasFault("pool") { // what a step has changed in a pool stays
+	if c.cfg.Steps == nil || st.runHasFault("pool") { // changes that a step made to a pool are kept
 		st.setPool(c.cfg.Size, c.cfg.MinSize, c.cfg.Lease, func(_ func(objecter.Done), name string, args ...string) { c.commandUntilDone(name, args...) })
 	}
 	for _, m := range c.mons {

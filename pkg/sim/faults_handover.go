@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// pair cuts a primary off together with one of its replicas, and has both marked down. These two alone are enough
-// for a write, and the other OSDs only know an old lease.
+// pair partitions a primary and one of its replicas from the rest and has both marked down. The two are enough to
+// complete a write, while the other OSDs know only of an old lease.
 func (st *striker) pair() {
 	_, acting := st.drawActing()
 	if len(acting) < 2 {
@@ -19,8 +19,8 @@ func (st *striker) pair() {
 	}
 }
 
-// turn cuts a primary off. Once the next primary is active, that one is cut off instead, and the first one comes
-// back. So the new primary has never granted a lease to the one before it.
+// turn partitions a primary. Once its successor is active, the successor is partitioned instead and the first primary
+// returns, so the new primary has never granted a lease to its predecessor.
 func (st *striker) turn() {
 	pg, acting := st.drawActing()
 	if len(acting) == 0 {
@@ -38,8 +38,8 @@ func (st *striker) turn() {
 	st.after(5*time.Second, 6*time.Second, heal)
 }
 
-// relay cuts a primary off and has it marked out. Once a newcomer is in the acting set, the old members crash and
-// are marked out, too.
+// relay partitions a primary and has it marked out. Once a new OSD has joined the acting set, the remaining old members
+// crash and are marked out too.
 func (st *striker) relay() {
 	pg, acting := st.drawActing()
 	if len(acting) == 0 {
@@ -64,8 +64,8 @@ func (st *striker) relay() {
 	})
 }
 
-// straggle delays the messages from a primary to its peers, and has it marked down without its knowledge. So
-// messages arrive in a later interval than the one they were sent in.
+// straggle delays messages from a primary to its peers and has it marked down without its knowledge, so that messages
+// arrive in a later interval than they were sent in.
 func (st *striker) straggle() {
 	pg, acting := st.drawActing()
 	if len(acting) < 2 {
@@ -91,8 +91,8 @@ func (st *striker) straggle() {
 	st.after(2*lag, 3*lag, heal)
 }
 
-// bereave gives an OSD an empty disk, while all other OSDs with a copy are down and out. What is left are newcomers
-// and the OSD with the empty disk, and none of them has any data.
+// bereave gives an OSD an empty disk while the PG's other members are down and out. That leaves only new members and
+// the OSD with the empty disk, none of which has any data.
 func (st *striker) bereave() {
 	c := st.c
 	if !c.mayDestroy || !c.allIntact() {

@@ -8,10 +8,9 @@ import (
 	"zeph/pkg/store/mem"
 )
 
-// lie gives a crashed OSD an older state of its disk, under the same id. That happens when a disk reports writes as
-// durable too early, or when an operator restores an old copy of the disk. At that moment all other copies exist
-// and are intact, and no placement group serves from this copy alone. So nothing may be lost, and the judges demand
-// that.
+// lie rolls a crashed OSD's disk back to an older state, as happens when a disk reports writes as durable too early or
+// an operator restores an old image. At that point all other replicas are intact and no PG is served from this replica
+// alone, so the checkers require that nothing is lost.
 func (st *striker) lie() {
 	c := st.c
 	id := st.rand.IntN(len(c.osds))
@@ -35,9 +34,9 @@ func (st *striker) lie() {
 	})
 }
 
-// blackout crashes all OSDs at once, and one disk loses its newest durable transactions, as when the end of its journal is
-// corrupt. The OSDs restart one by one, and often the faulty one is first. Some may have been down before. Nothing may be
-// lost, in any order of starts (protocol 5.12).
+// blackout crashes all OSDs at once, and one disk loses its newest durable transactions, as when the tail of its
+// journal is corrupt. The OSDs restart one by one, often starting with the faulty one. Some may already have been down.
+// No data may be lost, whatever the restart order (protocol 5.12).
 func (st *striker) blackout() {
 	c := st.c
 	_, acting := st.drawActing()
@@ -48,7 +47,7 @@ func (st *striker) blackout() {
 	faulty := acting[at]
 	id, d, old := slices.Index(c.osds, faulty), faulty.disk, faulty.Store().Clone()
 	ago := drawDuration(st.rand, time.Millisecond, pick(st.rand, 50*time.Millisecond, time.Second, 4*time.Second))
-	if other := acting[(at+1)%len(acting)]; st.chance(40) { // the lost writes then have one replica less
+	if other := acting[(at+1)%len(acting)]; st.chance(40) { // so the lost writes have one replica fewer
 		st.after(0, ago/2, func() {
 			if !st.faultsEnded {
 				other.Crash(false)
@@ -78,7 +77,7 @@ func (st *striker) blackout() {
 	})
 }
 
-// rollBack returns the disk of a stopped OSD to a state that it had while it was open.
+// rollBack reverts a stopped OSD's disk to a snapshot taken while the store was open.
 func (c *Cluster) rollBack(id int, old *mem.Store, ago time.Duration) {
 	o := c.osds[id]
 	old.SetSize(o.Store().Stats().Size)
@@ -88,8 +87,7 @@ func (c *Cluster) rollBack(id int, old *mem.Store, ago time.Duration) {
 	c.w.Note(o.name, "disk", "is as it was "+ago.String()+" ago")
 }
 
-// deceive exceeds the budget of faults: the power fails, and each disk comes back in an older state, each from
-// another time.
+// deceive exceeds the fault budget: the power fails, and every disk is rolled back, each to a different point in time.
 func (st *striker) deceive() {
 	c := st.c
 	for id, o := range c.osds {
@@ -108,7 +106,7 @@ func (st *striker) deceive() {
 	}
 }
 
-// neverTrustsOneCopy reports whether every pool has at least three copies, and never serves from one copy alone.
+// neverTrustsOneCopy reports whether every pool has at least three replicas and never serves from a single one.
 func (c *Cluster) neverTrustsOneCopy() bool {
 	return !slices.ContainsFunc(c.cfg.AllPools(), func(p scenario.Pool) bool { return p.MinSize < 2 || p.Size < 3 }) &&
 		!slices.ContainsFunc(c.cfg.Faults, func(f scenario.Fault) bool { return f.Kind == "pool" })

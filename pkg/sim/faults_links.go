@@ -8,8 +8,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// link breaks and repairs a link again and again for some time, as with a cable that is about to fail (R12). It is
-// the link between two OSDs, or all links of one OSD.
+// link makes the network flap for a while, like a failing cable (R12). It affects either the link between two OSDs or
+// all links of one OSD.
 func (st *striker) link() {
 	a := []*Node{st.drawOSD()}
 	b := []*Node{st.drawOtherOSD(a[0])}
@@ -28,8 +28,8 @@ func (st *striker) link() {
 	}
 }
 
-// swizzle cuts several OSDs off one after the other, and connects them again in another order (R13). So an OSD sees
-// some peers go while it still receives messages from those that are next.
+// swizzle partitions several OSDs one after another and reconnects them in a different order (R13), so that an OSD sees
+// some peers disappear while it still hears from those about to follow.
 func (st *striker) swizzle() {
 	some, _ := st.splitOSDs()
 	for _, o := range some {
@@ -41,7 +41,7 @@ func (st *striker) swizzle() {
 	}
 }
 
-// shrink makes the links of an OSD or a monitor lose large packets for a while, as a wrong MTU does (R44).
+// shrink makes the links of an OSD or a monitor drop large packets for a while, like an MTU mismatch (R44).
 func (st *striker) shrink() {
 	var o *Node
 	if o = st.drawOSD(); st.chance(20) {
@@ -66,8 +66,8 @@ func (st *striker) shrink() {
 	})
 }
 
-// block makes a firewall drop what is sent to one port of an OSD (R45). Other OSDs, or clients, then get no
-// messages of that class through.
+// block simulates a firewall that drops traffic to one port of an OSD (R45), so that other OSDs, or clients, cannot
+// send it messages of that class.
 func (st *striker) block() {
 	o, class, others := st.drawOSD(), pick(st.rand, wire.Data, wire.Data, wire.Control, wire.Bulk), st.c.osds
 	if st.chance(40) {
@@ -97,8 +97,8 @@ func (st *striker) garble() {
 	st.alterMessages(from, "garble", func(r *linkFaults) { r.garble = share })
 }
 
-// drawGarbled draws whether a message arrives truncated. It panics if a truncated message can be decoded. The
-// receiver must end the connection.
+// drawGarbled decides at random whether a message arrives truncated, in which case the receiver must close the
+// connection. It panics if the truncated message still decodes.
 func (s *session) drawGarbled(side int, m *message) bool {
 	w := s.w
 	share := w.linkFaults[s.process[side].n.index][s.process[1-side].n.index].garble

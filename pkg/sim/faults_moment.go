@@ -7,16 +7,16 @@ import (
 	"zeph/pkg/wire"
 )
 
-// moments are messages with which peering, activation, recovery, backfill or a write begins or goes on. An OSD that
-// crashes right after one of them has stored only a part of the work.
+// moments lists the messages that start or advance peering, activation, recovery, backfill or a write. An OSD that
+// crashes right after one of them has persisted only part of the work.
 var moments = []wire.Type{
 	wire.TypePGQuery, wire.TypePGNotify, wire.TypePGLog, wire.TypePGActivate, wire.TypePGActivated, wire.TypePGHistory,
 	wire.TypePGReserve, wire.TypePGPull, wire.TypePGPush, wire.TypePGPushed,
 	wire.TypePGScan, wire.TypePGScanned, wire.TypePGCursor, wire.TypePGCursorAck, wire.TypePGRemove, wire.TypeSubWrite,
 }
 
-// moment crashes an OSD as soon as its core has handled a message of a drawn type. It also restarts another OSD, so
-// that such messages are sent.
+// moment crashes an OSD as soon as its core has handled a message of a randomly chosen type. It also restarts another
+// OSD to provoke such messages.
 func (st *striker) moment() {
 	o, what := st.drawOSD(), pick(st.rand, moments...)
 	over := false

@@ -15,7 +15,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// choke fills the send queues from one node to others, as when they do not read, or when the network is slow.
+// choke fills the send queues from one node to others, as a slow reader or a slow network would.
 func (st *striker) choke() {
 	from, w := st.drawOSD(), st.c.w
 	var to []*Node
@@ -35,7 +35,7 @@ func (st *striker) choke() {
 	st.injectFor(50*time.Millisecond, 4*time.Second, func() { eachLink([]*Node{from}, to, back, w.Choke) })
 }
 
-// late makes the timers of a node late, as when the processor is busy or the garbage collector runs.
+// late delays a node's timers, as a busy CPU or a garbage collection pause would.
 func (st *striker) late() {
 	o := st.drawOSD()
 	if st.chance(20) {
@@ -44,7 +44,7 @@ func (st *striker) late() {
 	st.injectFor(500*time.Millisecond, 6*time.Second, func() { o.LateTimers(drawDuration(st.rand, 10*time.Millisecond, 2*time.Second)) })
 }
 
-// wall sets the wall clock of a node. Nothing may depend on it.
+// wall steps a node's wall clock, which nothing may depend on.
 func (st *striker) wall() {
 	w := st.c.w
 	o := w.nodes[st.rand.IntN(len(w.nodes))]
@@ -53,13 +53,12 @@ func (st *striker) wall() {
 	w.Note(o.name, "wall clock", step.String())
 }
 
-// rate makes an OSD's clock run up to a tenth faster or slower than the world, which is ten times what the protocol
-// allows for.
+// rate makes an OSD's clock drift by up to 10 %, ten times what the protocol allows.
 func (st *striker) rate() {
 	st.drawOSD().SetRate(int64(st.rand.IntN(200_001)) - 100_000)
 }
 
-// LateTimers makes timers that the node sets from now on late, by a random time up to by; 0 ends that.
+// LateTimers delays each timer that the node sets from now on by a random amount of up to by. Zero ends the fault.
 func (n *Node) LateTimers(by time.Duration) {
 	if n.fault().late = by; by == 0 {
 		n.faults.edit(func(f *nodeFaults) { f.late = 0 })
@@ -72,14 +71,14 @@ func (n *Node) setLate(by time.Duration) {
 	n.w.Note(n.name, "timers", "late by "+by.String())
 }
 
-// SetRate makes the node's clock run faster than the world, by that many parts in a million.
+// SetRate makes the node's clock run faster than world time by ppm parts per million.
 func (n *Node) SetRate(ppm int64) {
 	now := n.w.now
 	n.clock.start, n.clock.base, n.clock.ppm = now, n.clock.monoAt(now), ppm
 	n.w.Note(n.name, "clock", fmt.Sprintf("%+d ppm", ppm))
 }
 
-// setTimer sets a timer. It fires when the node's clock shows the time of the timer, or later.
+// setTimer sets a timer, which fires once the node's clock has reached its deadline.
 func (proc *process) setTimer(e core.SetTimer) {
 	n := proc.n
 	at := max(n.clock.worldTime(e.At), n.w.now)
@@ -89,7 +88,7 @@ func (proc *process) setTimer(e core.SetTimer) {
 	n.w.queue.add(at, func() {
 		switch {
 		case !proc.alive():
-		case n.clock.monoAt(n.w.now) < e.At: // the clock has slowed down since
+		case n.clock.monoAt(n.w.now) < e.At: // the clock has slowed down since the timer was set
 			proc.setTimer(e)
 		default:
 			proc.put(core.Fired{Key: e.Key})
@@ -107,18 +106,18 @@ func (st *striker) eio() {
 	o.disk.fail()
 }
 
-// fail makes the disk refuse everything until the process restarts. Some of the waiting transactions are durable.
+// fail makes the disk reject all requests until the process restarts. Some of the pending transactions become durable.
 func (d *disk) fail() {
 	d.failed = true
 	d.store.Fail(d.n.rand.IntN(d.store.Pending() + 1))
 	d.submitQueued()
 }
 
-// decay damages a record of a placement group in one store: its info, an entry of its log, or another row. All
-// other copies exist and are intact. The OSD finds the damage at its next start, and cannot use the copy.
+// decay corrupts one piece of a PG's metadata in one store: its info, a log entry, or another key-value pair. All other
+// replicas are intact. The OSD detects the corruption when it next starts and cannot use the replica.
 //
-// Pools with min_size 1 are left out. There this OSD may have served alone by then, and the placement group would
-// rightly be down.
+// Pools with min_size 1 are skipped, because this OSD might have served alone by then, and the PG would then be right
+// to stay down.
 func (st *striker) decay() {
 	c := st.c
 	if !c.mayDestroy || !c.allIntact() || c.smallestMinSize() < 2 {
@@ -142,8 +141,8 @@ func (st *striker) decay() {
 	})
 }
 
-// clearDecayed waits until a node has run for long enough to read all records of its disk. If it still runs then,
-// the damaged record was overwritten before it was read, and the disk no longer counts as decayed.
+// clearDecayed waits until a node has been up long enough to read all metadata on its disk. If it is still up then, the
+// corrupt record was overwritten before it was read, so the disk no longer counts as corrupt.
 func (c *Cluster) clearDecayed(o *Node, d *disk) {
 	c.w.After(4*time.Second, func() {
 		switch {
@@ -156,7 +155,7 @@ func (c *Cluster) clearDecayed(o *Node, d *disk) {
 	})
 }
 
-// damagePG damages one record of a PG on a node. It returns which one, or "" if there was nothing to damage.
+// damagePG corrupts one of a PG's records on a node and describes which. It returns "" if there was nothing to corrupt.
 func (st *striker) damagePG(o *Node, id osdmap.PGID) string {
 	s := o.Store()
 	switch st.rand.IntN(3) {
@@ -184,16 +183,16 @@ func (st *striker) damagePG(o *Node, id osdmap.PGID) string {
 	return ""
 }
 
-// replaceDisk gives an OSD that is down an empty disk, and declares the old one lost, as an operator does. Then it
-// calls then with a function that starts the OSD.
+// replaceDisk gives a down OSD an empty disk and declares the old one lost, as an operator would. It then calls then
+// with a function that starts the OSD.
 func (c *Cluster) replaceDisk(id int, then func(start func())) {
 	c.osds[id].Wipe()
 	c.mkfs(id)
 	c.declareLost(id, then)
 }
 
-// declareLost declares the former disk of an OSD lost, and repeats that until the monitors have accepted it. Then
-// it calls then with a function that starts the OSD.
+// declareLost declares an OSD's former disk lost, retrying until the monitors accept. It then calls then with a
+// function that starts the OSD.
 func (c *Cluster) declareLost(id int, then func(start func())) {
 	o := c.osds[id]
 	c.gone[id] = true
@@ -212,8 +211,8 @@ func (c *Cluster) declareLost(id int, then func(start func())) {
 	say()
 }
 
-// expectedExit reports whether a daemon ended because of what was done to its disk. Then repair, unless it is nil, has
-// to be called before the daemon can go on.
+// expectedExit reports whether a daemon's exit is explained by a fault injected into its disk. If repair is not nil, it
+// must be called before the daemon can run again.
 func (c *Cluster) expectedExit(n *Node, err error) (expected bool, repair func()) {
 	restart := func(start func()) { c.w.After(time.Second, start) }
 	switch {
@@ -223,15 +222,15 @@ func (c *Cluster) expectedExit(n *Node, err error) (expected bool, repair func()
 		return true, nil
 	case n.disk.failed && errors.Is(err, store.ErrDead):
 		return true, func() { n.disk.failed = false }
-	case n.twin != nil && errors.Is(err, wire.WrongStore): // the twin is the OSD now
+	case n.twin != nil && errors.Is(err, wire.WrongStore): // the twin took over
 		return true, nil
-	case n.disk.home != n && errors.Is(err, osd.ErrElsewhere): // an operator starts it again, or notices the other one
+	case n.disk.home != n && errors.Is(err, osd.ErrElsewhere): // an operator restarts it or finds the twin
 		return true, nil
-	case n.disk.decayed, n.disk.stale && errors.Is(err, wire.WrongStore): // an empty disk replaces it
+	case n.disk.decayed, n.disk.stale && errors.Is(err, wire.WrongStore): // replace the disk
 		return true, func() { c.replaceDisk(slices.Index(c.osds, n), restart) }
 	case errors.Is(err, wire.WrongStore) && c.declaredLost[n] > 0 && c.w.now < c.declaredLost[n]+5*time.Second:
-		// A boot with the old disk was under way when the disk was declared lost, and has brought it back. The error
-		// tells operators to declare it lost again.
+		// A boot from the old disk was in flight when that disk was declared lost, and reinstated it. The error tells
+		// the operator to declare it lost again.
 		return true, func() { c.declareLost(slices.Index(c.osds, n), restart) }
 	}
 	return errors.Is(err, store.ErrFull), nil // the OSD protects its store (protocol 7.4)

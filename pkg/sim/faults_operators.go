@@ -21,7 +21,7 @@ func (st *striker) churn() {
 			args = []string{"crush move", "name", fmt.Sprint("osd.", id), "location", fmt.Sprint("host=h", st.rand.IntN(st.c.cfg.Hosts))}
 		}
 		st.after(time.Duration(i)*100*time.Millisecond, time.Duration(i+1)*400*time.Millisecond, func() {
-			if !st.faultsEnded { // after the faults the change would stay
+			if !st.faultsEnded { // a later change would never be undone
 				st.c.operator.command(nil, args[0], args[1:]...)
 			}
 		})
@@ -35,13 +35,13 @@ func (c *Cluster) unchurn(id int) {
 	c.commandUntilDone("crush weight", "name", name, "weight", "1")
 }
 
-// transfer hands leadership of the monitors over.
+// transfer hands monitor leadership to a random monitor.
 func (st *striker) transfer() {
 	m := st.c.monList[st.rand.IntN(len(st.c.mons))]
 	st.c.operator.command(nil, "mon transfer", "name", m.Name)
 }
 
-// away takes an OSD down while the map goes through many epochs, maybe more than the monitors keep.
+// away keeps an OSD down while the map advances by many epochs, possibly more than the monitors retain.
 func (st *striker) away() {
 	c := st.c
 	id := st.rand.IntN(len(c.osds))
@@ -66,8 +66,8 @@ func (st *striker) grow() {
 	}
 }
 
-// purge tries to destroy an OSD that may still be needed, which the monitors must refuse. If they accept, the OSD
-// loses its disk and comes back with an empty one.
+// purge tries to destroy an OSD that may still be needed, in which case the monitors must reject the command. If they
+// accept it, the OSD loses its disk and comes back with an empty one.
 func (st *striker) purge() {
 	c := st.c
 	id := st.rand.IntN(len(c.osds))
@@ -82,7 +82,7 @@ func (st *striker) purge() {
 		starts := o.starts
 		c.operator.command(nil, "osd out", "id", name)
 		st.after(6*time.Second, 15*time.Second, func() {
-			if c.gone[id] && o.starts == starts { // otherwise it has been back, and is down for another reason
+			if c.gone[id] && o.starts == starts { // otherwise it has restarted and is down for another reason
 				c.gone[id] = false
 				c.restart(o)
 			}
@@ -102,13 +102,13 @@ func (st *striker) purge() {
 	}
 }
 
-// osdDestroyed handles that the monitors let an OSD be destroyed. It checks that other disks have all of its data
-// (I10).
+// osdDestroyed is called when the monitors have allowed an OSD to be destroyed. It checks that other disks hold all of
+// its data (I10).
 func (c *Cluster) osdDestroyed(id int) {
 	if o, ok := c.state().Map().OSD(osdmap.OSDID(id)); !ok || !o.Destroyed {
-		return // the answer is outdated
+		return // the reply is stale
 	}
-	// No placement group depends on its answer, since the map shows that it has no data
+	// No PG needs this OSD in order to peer, since the map shows that it has no data.
 	if c.mayDestroy && !c.hasBackups(id, notOlder, c.mayHaveBeenRemoved) {
 		c.violation("destroyed, and needed (I10)", c.osds[id].name+" has data that no other disk has")
 	}
@@ -123,8 +123,8 @@ func (c *Cluster) osdDestroyed(id int) {
 	c.w.After(time.Second, func() { c.restart(c.osds[id]) })
 }
 
-// recreate removes a pool with an object in it, and creates another pool with the same name. The new pool must not
-// have the object (R32).
+// recreate removes a pool that contains an object and creates a new pool with the same name, in which the object must
+// not appear (R32).
 func (st *striker) recreate() {
 	c := st.c
 	if c.recreating {
@@ -161,7 +161,7 @@ func (st *striker) recreate() {
 	}, "pool create", pool...)
 }
 
-// load makes clients run more operations at a time for a while, without pauses.
+// load adds a burst of concurrent client operations.
 func (st *striker) load() {
 	st.c.w.notify("clients", "want more", "")
 	for _, cl := range st.c.clients {
@@ -169,9 +169,9 @@ func (st *striker) load() {
 	}
 }
 
-// beginExtraOperations begins some more operations within a short time.
+// beginExtraOperations starts a few extra operations in quick succession.
 func (cl *client) beginExtraOperations(st *striker) {
-	if cl.c.opt.Ops != nil { // the given operations include the extra ones
+	if cl.c.opt.Ops != nil { // Options.Ops already includes the extra operations
 		return
 	}
 	life := cl.process
@@ -187,7 +187,7 @@ func (cl *client) beginExtraOperations(st *striker) {
 	}
 }
 
-// write writes one byte to an object, and calls then with the result. The history does not include it.
+// write writes one byte to an object and calls then with the result. The write is not recorded in the history.
 func (cl *client) write(pool, object string, then func(objecter.Done)) {
 	cl.submit(func(t core.Token) core.Event {
 		return objecter.Write{Token: t, Object: objecter.Object{Pool: objecter.Pool{Name: pool}, Name: object}, Timeout: 5 * time.Second,
@@ -195,7 +195,7 @@ func (cl *client) write(pool, object string, then func(objecter.Done)) {
 	}, then)
 }
 
-// read reads an object, and calls then with the result. The history does not include it.
+// read reads an object and calls then with the result. The read is not recorded in the history.
 func (cl *client) read(pool, object string, then func(objecter.Done)) {
 	cl.submit(func(t core.Token) core.Event {
 		return objecter.Read{Token: t, Object: objecter.Object{Pool: objecter.Pool{Name: pool}, Name: object}, Timeout: 5 * time.Second,

@@ -6,11 +6,11 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// idOf returns the id of an OSD as an argument of commands, such as 3.
+// idOf returns an OSD's id as a command argument, such as "3".
 func idOf(o *Node) string { return o.name[len("osd."):] }
 
-// isolate cuts a primary off from all except clients, and has it marked down. It may also restart the other members
-// while the primary's lease runs.
+// isolate partitions a primary from everything but clients and has it marked down. It may also restart the other
+// members while the primary's lease is still valid.
 func (st *striker) isolate() {
 	_, acting := st.drawActing()
 	if len(acting) == 0 {
@@ -26,7 +26,8 @@ func (st *striker) isolate() {
 	}
 }
 
-// leaveOnlyClients cuts a node off from all except clients. Its messages get lost, or its connections are refused.
+// leaveOnlyClients partitions a node from everything but clients, by either dropping its messages or refusing its
+// connections.
 func (st *striker) leaveOnlyClients(p *Node, lo, hi time.Duration) {
 	others := st.allExcept(p)
 	if st.chance(60) {
@@ -36,7 +37,7 @@ func (st *striker) leaveOnlyClients(p *Node, lo, hi time.Duration) {
 	st.injectFor(lo, hi, func() { eachLink([]*Node{p}, others, true, st.c.w.Refuse) })
 }
 
-// acklag delays acknowledgements to a primary, then cuts its own messages off, and has it marked down.
+// acklag delays acknowledgements to a primary, then blocks its outgoing messages and has it marked down.
 func (st *striker) acklag() {
 	_, acting := st.drawActing()
 	if len(acting) < 2 {
@@ -51,13 +52,13 @@ func (st *striker) acklag() {
 		cutFor := drawDuration(st.rand, time.Second, 5*time.Second)
 		st.cutBetween([]*Node{p}, st.allExcept(p), false, cutFor, cutFor)
 		st.after(cutFor, cutFor, heal)
-		st.cutBetween(st.c.mons, []*Node{p}, false, time.Second, 5*time.Second) // so it does not receive the map that marks it down
+		st.cutBetween(st.c.mons, []*Node{p}, false, time.Second, 5*time.Second) // hide the map that marks it down
 		st.c.operator.command(nil, "osd down", "id", idOf(p))
 	})
 }
 
-// rotate cuts a primary off, waits until the next interval is active, and kills the members of that interval. So a
-// newcomer becomes the primary.
+// rotate partitions a primary, waits until the next interval is active, and kills that interval's members, so that an
+// OSD new to the PG becomes primary.
 func (st *striker) rotate() {
 	pg, acting := st.drawActing()
 	if len(acting) == 0 {
@@ -74,8 +75,8 @@ func (st *striker) rotate() {
 	})
 }
 
-// hles restarts the other members, so that a primary activates with few. Then it takes the primary down for a long
-// time, after the next members have learned of that interval.
+// hles targets history.last_epoch_started. It restarts the other members so that a primary activates with a small
+// acting set, and once the next members have learned of that interval, keeps the primary down for a long time.
 func (st *striker) hles() {
 	pg, acting := st.drawActing()
 	if len(acting) < 2 {
@@ -91,7 +92,7 @@ func (st *striker) hles() {
 	})
 }
 
-// activePrimary returns the primary of a PG if it is active in the newest map, or nil.
+// activePrimary returns a PG's primary in the newest map if the PG is active there, and nil otherwise.
 func (st *striker) activePrimary(id osdmap.PGID) *Node {
 	mapping := st.c.mapping(id)
 	if c := st.c.osdCore(mapping.ActingPrimary); c != nil {
@@ -102,7 +103,7 @@ func (st *striker) activePrimary(id osdmap.PGID) *Node {
 	return nil
 }
 
-// whenTrue calls do as soon as a condition holds, unless that takes longer than patience.
+// whenTrue calls do as soon as the condition holds. It gives up after patience.
 func (st *striker) whenTrue(patience time.Duration, condition func() bool, do func()) {
 	end := st.c.w.now + patience
 	var look func()
@@ -118,7 +119,7 @@ func (st *striker) whenTrue(patience time.Duration, condition func() bool, do fu
 	look()
 }
 
-// drawActing draws a PG, and returns it with its acting OSDs, the primary first.
+// drawActing picks a random PG and returns it with its acting set, primary first.
 func (st *striker) drawActing() (pg osdmap.PGID, acting []*Node) {
 	pg = st.drawPG()
 	return pg, st.c.actingNodes(pg)

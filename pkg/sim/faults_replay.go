@@ -7,19 +7,18 @@ import (
 	"zeph/pkg/wire"
 )
 
-// replay makes some messages of a node arrive a second time, as when a proxy repeats itself or an attacker replays
-// them.
+// replay duplicates some of a node's messages, as a faulty proxy or a replay attack would.
 func (st *striker) replay() {
 	w := st.c.w
 	from := w.nodes[st.rand.IntN(len(w.nodes))]
 	if st.chance(50) {
 		from = st.c.clients[st.rand.IntN(len(st.c.clients))].n
 	}
-	share := 1 + st.rand.IntN(pick(st.rand, 20_000, 500_000)) // in a million: up to half of the messages
+	share := 1 + st.rand.IntN(pick(st.rand, 20_000, 500_000)) // per million, so up to half of the messages
 	st.alterMessages(from, "replay", func(r *linkFaults) { r.repeat = share })
 }
 
-// alterMessages changes for a while what happens to messages from a node to all others.
+// alterMessages temporarily applies a fault to the links from one node to all others.
 func (st *striker) alterMessages(from *Node, what string, with func(*linkFaults)) {
 	w := st.c.w
 	st.injectFor(200*time.Millisecond, 6*time.Second, func() {
@@ -28,10 +27,10 @@ func (st *striker) alterMessages(from *Node, what string, with func(*linkFaults)
 	})
 }
 
-// replay may deliver a message a second time. In the same session its counter is too old, which ends the session. A
-// request that was carried out may also arrive by another session, much later. It must not be carried out a second
-// time. Refused requests are not replayed like that: they leave no record, and only sessions prevent that they arrive
-// twice.
+// replay may deliver a message twice. Within the same session the duplicate has a stale counter, which closes the
+// session. An executed request may also arrive much later on another session, and must not be executed again. Rejected
+// requests are not replayed that way, because they leave no record and only the session protects against their
+// duplicates.
 func (s *session) replay(side int, m *message) {
 	from, w := s.process[side], s.w
 	share := w.linkFaults[from.n.index][s.process[1-side].n.index].repeat
@@ -49,8 +48,7 @@ func (s *session) replay(side int, m *message) {
 			return
 		}
 		if m.typ == wire.TypeCommand && w.linkFaults[from.n.index][s.process[1-side].n.index].repeat == 0 {
-			// A command that changed nothing leaves no record either, and might undo what operators do after the
-			// faults
+			// A command that changed nothing leaves no record either, and could undo the cleanup after the faults.
 			return
 		}
 		again.call = &call{id: again.id, typ: again.typ, link: l, ignored: true}
@@ -58,13 +56,13 @@ func (s *session) replay(side int, m *message) {
 	})
 }
 
-// refused reports whether an answer says that the state of the object did not allow the request.
+// refused reports whether a reply rejects the request because of the object's state.
 func refused(reply any) bool {
 	w, ok := reply.(*wire.WriteReply)
 	return ok && len(w.Results) > 0
 }
 
-// resent returns the body of a request as a client sends it again.
+// resent returns a request body as a client would resend it.
 func resent(body any) any {
 	if b, ok := body.(*wire.Write); ok {
 		again := *b
@@ -74,7 +72,7 @@ func resent(body any) any {
 	return body
 }
 
-// replayHint may make a hint arrive a second time, later than newer ones.
+// replayHint may deliver a hint a second time, after newer ones.
 func (proc *process) replayHint(to *Node, ev core.Received) {
 	w := proc.n.w
 	if share := w.linkFaults[proc.n.index][to.index].repeat; share > 0 && w.rand.Chance(share) {

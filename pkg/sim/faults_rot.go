@@ -10,37 +10,37 @@ import (
 	"zeph/pkg/store/mem"
 )
 
-// rot damages a block of an object on one disk, or the object's record, or a bit of the record's key.
+// rot corrupts an object on one disk: a data block, the object's record, or a bit in the record's key.
 func (st *striker) rot() {
 	st.damageObject(func(s *mem.Store, key store.Key) bool {
 		return st.chance(25) && s.DamageRecord(key) || st.chance(25) && s.DamageKey(key, damagedKey(key)) || s.Damage(key, 0, 1)
 	})
 }
 
-// damagedKey returns what a key becomes when it is damaged. The object is then found under that key.
+// damagedKey returns the corrupted form of a key, under which the object is then found.
 func damagedKey(k store.Key) store.Key {
 	k.Name += "?"
 	return k
 }
 
-// omap damages a row in the omap of an object. In runs with this fault, clients also store values there.
+// omap corrupts an entry in an object's omap. In runs with this fault, clients also store their values there.
 func (st *striker) omap() {
 	st.damageObject(func(s *mem.Store, key store.Key) bool { return s.DamageRow(key, valueAttr) })
 }
 
-// damageObject damages an object on one disk. All other copies exist and are intact.
+// damageObject corrupts an object on one disk, provided that all other replicas are intact.
 func (st *striker) damageObject(damage func(*mem.Store, store.Key) bool) {
 	if !st.c.mayDestroy || !st.c.allIntact() {
 		return
 	}
-	// With fewer copies, a write that is never acknowledged may overwrite the other intact copy
+	// With only two replicas, a write that is never acknowledged could overwrite the one intact replica.
 	if pg, acting := st.drawActing(); len(acting) > 2 {
 		st.damageObjectOn(acting[st.rand.IntN(len(acting))], pg, acting, damage)
 	}
 }
 
-// atlas damages every copy of a placement group, each in another object. No copy is intact, but together they have
-// all data (R22).
+// atlas corrupts a different object in each replica of a PG, so that no replica is intact but together they hold all
+// the data (R22).
 func (st *striker) atlas() {
 	if !st.c.mayDestroy || !st.c.allIntact() {
 		return
@@ -52,7 +52,7 @@ func (st *striker) atlas() {
 	}
 }
 
-// damageObjectOn damages one object of a placement group on one disk. All other copies of the object are intact.
+// damageObjectOn corrupts one of a PG's objects on one disk, provided that the object's other replicas are intact.
 func (st *striker) damageObjectOn(o *Node, pg osdmap.PGID, acting []*Node, damage func(*mem.Store, store.Key) bool) {
 	c := st.c
 	pool, _ := c.state().Map().Pool(pg.Pool)
@@ -64,8 +64,8 @@ func (st *striker) damageObjectOn(o *Node, pg osdmap.PGID, acting []*Node, damag
 	item := items[st.rand.IntN(len(items))]
 	key := item.Key
 	switch {
-	case strings.HasPrefix(key.Name, "log."): // the next append would build on a damaged copy first
-	case !st.allHave(key, item.Info.Version, acting): // a write is in progress, and this may be the only copy
+	case strings.HasPrefix(key.Name, "log."): // the next append would build on the corrupt replica
+	case !st.allHave(key, item.Info.Version, acting): // a write is in flight, so this may be the only replica
 	case slices.ContainsFunc(c.damaged, func(r damagedObject) bool { return r.key == key }):
 	case damage(o.Store(), key):
 		c.mayDestroy = false

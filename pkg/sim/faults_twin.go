@@ -9,12 +9,12 @@ import (
 	"zeph/pkg/wire"
 )
 
-// twin starts an OSD a second time, from a copy of its folder, while the first one runs. The copy is on another
-// machine, so the lock of the folder does not prevent that.
+// twin starts a second daemon for a running OSD from a copy of its data directory. The copy is on another machine, so
+// the directory lock does not prevent this.
 //
-// The second daemon must wait, and the first one must go on. If the first one is marked down, the second may take over
-// the id once the first one can have no lease any more. Then the first one must stop. After a while operators end the
-// second daemon, and keep the folder of the one that was marked up last.
+// The second daemon must wait while the first keeps serving. If the first is marked down, the second may take over the
+// id once all leases of the first have expired, and the first must then exit. After a while, an operator stops the
+// second daemon and keeps the directory of whichever was marked up last.
 func (st *striker) twin() {
 	c := st.c
 	id := st.rand.IntN(len(c.osds))
@@ -41,7 +41,7 @@ func (st *striker) twin() {
 	})
 }
 
-// addTwin adds a second node for the entity of a first one.
+// addTwin adds a second node that runs the same entity as an existing one.
 func (w *World) addTwin(of *Node, spec Spec) *Node {
 	t := w.Add(spec)
 	w.byEntity[of.entity] = of
@@ -51,8 +51,8 @@ func (w *World) addTwin(of *Node, spec Spec) *Node {
 	return t
 }
 
-// endTwin ends the second daemon of an OSD. The first one continues with the folder of the daemon that was marked up
-// last: its own, or the copy.
+// endTwin stops an OSD's second daemon. The first continues with the directory of whichever daemon was marked up last,
+// either its own or the copy.
 func (c *Cluster) endTwin(id int) {
 	o := c.osds[id]
 	t := o.twin
@@ -63,10 +63,10 @@ func (c *Cluster) endTwin(id int) {
 	if in, ok := c.state().Map().OSD(osdmap.OSDID(id)); ok {
 		gid = wire.GID(in.GID)
 	}
-	won := slices.Contains(t.renamedTo, gid) // the second daemon was marked up last, and the first one has been refused since
+	won := slices.Contains(t.renamedTo, gid) // it was marked up last, and the first daemon is now rejected
 	t.Crash(false)
 	o.twin = nil
-	// A boot of the second daemon may still be in transit. If the monitors accept it, they refuse the first one,
+	// The second daemon's boot message may still be in flight. If the monitors accept it, they reject the first daemon,
 	// which then gets an empty disk.
 	if !won || c.gone[id] {
 		o.disk.stale = true
@@ -81,13 +81,12 @@ func (c *Cluster) endTwin(id int) {
 	c.restart(o)
 }
 
-// hasTwins reports whether some OSD has a second daemon. While that waits with its old disk, it may still take over
-// the id.
+// hasTwins reports whether any OSD has a second daemon, which could still take over the id with its stale disk.
 func (c *Cluster) hasTwins() bool {
 	return slices.ContainsFunc(c.osds, func(o *Node) bool { return o.twin != nil })
 }
 
-// endAllTwins ends the second daemons of all OSDs.
+// endAllTwins stops all second daemons.
 func (c *Cluster) endAllTwins() {
 	for id := range c.osds {
 		c.endTwin(id)

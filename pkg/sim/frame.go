@@ -12,7 +12,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// viewer makes frames of a cluster. That changes nothing in it.
+// viewer takes snapshots (frames) of a cluster without affecting it.
 type viewer struct {
 	c        *Cluster
 	messages messageLog
@@ -20,15 +20,15 @@ type viewer struct {
 	log      frameLog
 }
 
-// newViewer returns a viewer that keeps messages from now on.
+// newViewer returns a viewer and starts recording messages.
 func newViewer(c *Cluster) *viewer {
 	v := &viewer{c: c, messages: make(messageLog)}
 	c.w.onMessage = v.noteMessage
 	return v
 }
 
-// Frame returns what the page shows now. The log has the lines from a number on; the first line has the number 1. The messages are
-// those of a PG, or none if pg is empty.
+// Frame returns a snapshot of the cluster for the web UI. It contains the log from line number from (counted from 1)
+// and the recent messages of pg, or no messages if pg is empty.
 func (v *viewer) Frame(from uint64, pg string) *view.Frame {
 	c := v.c
 	v.log.update(c)
@@ -47,8 +47,8 @@ func (v *viewer) Frame(from uint64, pg string) *view.Frame {
 	return f
 }
 
-// askLeader adds the answers of the monitor that leads. The states of PGs are those that their primaries have at this moment,
-// while the leader's are up to a second old.
+// askLeader adds the leading monitor's view of the cluster. PG states are taken directly from the primaries, because
+// the leader's can be up to a second old.
 func (v *viewer) askLeader(f *view.Frame) {
 	leader := v.c.log.servingLeader()
 	if leader == nil {
@@ -63,25 +63,26 @@ func (v *viewer) askLeader(f *view.Frame) {
 	}
 }
 
-// homes has the OSDs on which PGs belong, which change only with the map.
+// homes caches the OSDs on which each PG belongs, which change only with the map.
 type homes struct {
 	m    *osdmap.Map
 	osds map[string][]osdmap.OSDID
 }
 
-// homeOf returns the OSDs on which each PG belongs by a map.
+// homeOf returns the OSDs on which each PG belongs according to a map.
 func (v *viewer) homeOf(m *osdmap.Map) map[string][]osdmap.OSDID {
 	if v.homes.m != m {
 		osds, err := view.Home(m)
 		if err != nil {
-			panic("sim: " + err.Error()) // osdmap has checked the map
+			panic("sim: " + err.Error()) // osdmap has validated the map
 		}
 		v.homes = homes{m, osds}
 	}
 	return v.homes.osds
 }
 
-// look returns the answer to a query. A monitor that has answered one query answers all that need no arguments.
+// look returns the result of a query. It panics on error, because a monitor that has answered one query can answer
+// every query that takes no arguments.
 func look[T any](core *mon.Core, name string) T {
 	v, err := core.Look(name)
 	if err != nil {
@@ -90,7 +91,7 @@ func look[T any](core *mon.Core, name string) T {
 	return v.(T)
 }
 
-// updateStates replaces the states of PGs by the present ones.
+// updateStates replaces the PG states in a frame with the current ones.
 func (c *Cluster) updateStates(f *view.Frame) {
 	counts := make(map[string]int)
 	for i := range f.PGs.PGs {
@@ -110,7 +111,7 @@ func (c *Cluster) updateStates(f *view.Frame) {
 	f.Status.PGs.States = states
 }
 
-// shownState returns the state of a PG in words that clients would agree with. believed is the state that the leader knows.
+// shownState returns a PG's state as clients experience it. believed is the state known to the leader.
 func (c *Cluster) shownState(id osdmap.PGID, believed string) string {
 	primary := c.mapping(id).ActingPrimary
 	if primary == osdmap.NoOSD {
@@ -118,7 +119,7 @@ func (c *Cluster) shownState(id osdmap.PGID, believed string) string {
 	}
 	core := c.osdCore(primary)
 	if core == nil {
-		return "peering" // it is about to: the map does not show yet that its primary is dead
+		return "peering" // not yet, but soon: the map does not show that the primary is dead
 	}
 	state, ok := core.PGState(id)
 	if !ok || core.Epoch() != c.state().Epoch() {
@@ -130,7 +131,7 @@ func (c *Cluster) shownState(id osdmap.PGID, believed string) string {
 	return state
 }
 
-// daemon returns the state of a process, whatever the monitors know about it.
+// daemon returns the actual state of a process, regardless of what the monitors believe.
 func (c *Cluster) daemon(n *Node) view.Daemon {
 	d := view.Daemon{Name: n.name, State: view.Runs}
 	switch {
@@ -156,7 +157,7 @@ func (c *Cluster) daemon(n *Node) view.Daemon {
 	return d
 }
 
-// waits returns a client with its oldest operation that has not ended.
+// waits describes a client and its oldest in-flight operation.
 func (cl *client) waits() view.Client {
 	v := view.Client{Name: shortName(cl.n.name)}
 	for token := cl.oldestOpen(); token <= cl.next; token++ {
@@ -169,7 +170,7 @@ func (cl *client) waits() view.Client {
 	return v
 }
 
-// oldestOpen returns the lowest token of an operation that has not ended, or a higher one than any if all have ended.
+// oldestOpen returns the lowest token in flight, or the next unused token if there is none.
 func (cl *client) oldestOpen() uint64 {
 	oldest := cl.next + 1
 	for token := range cl.open {
@@ -178,5 +179,5 @@ func (cl *client) oldestOpen() uint64 {
 	return oldest
 }
 
-// shortName returns the name of a node as the page shows it: osd.3, mon.a, or w0 for a client.
+// shortName returns a node's name as the web UI shows it: osd.3, mon.a, or w0 for a client.
 func shortName(name string) string { return strings.TrimPrefix(name, "client.") }

@@ -10,11 +10,11 @@ import (
 	"zeph/pkg/status"
 )
 
-// frameLog has what happened, as lines of a cluster log. It joins the story with the random faults.
+// frameLog merges the story and the random faults into a cluster log.
 type frameLog struct {
 	lines   []status.LogLine
-	told    int // number of lines of the story that it has
-	strikes int // number of random faults that it has
+	told    int // number of story lines merged so far
+	strikes int // number of random faults merged so far
 }
 
 // update adds what has happened since the last update.
@@ -46,7 +46,7 @@ func (g *frameLog) update(c *Cluster) {
 	}
 }
 
-// from returns the lines from a number on. The first line has the number 1.
+// from returns the lines starting at number seq, counted from 1.
 func (g *frameLog) from(seq uint64) []status.LogLine {
 	first := min(max(seq, 1)-1, uint64(len(g.lines)))
 	return slices.Clone(g.lines[first:])

@@ -6,15 +6,15 @@ import (
 	"zeph/pkg/wire"
 )
 
-// keptMessages is the number of newest messages that are kept for each PG.
+// keptMessages is how many recent messages are kept per PG.
 const keptMessages = 80
 
-// messageLog keeps the newest messages of each PG, so that a page shows the last write as soon as somebody selects a PG.
+// messageLog keeps each PG's recent messages, so that the web UI can show the last write as soon as a PG is selected.
 type messageLog map[osdmap.PGID]*messageRing
 
-// messageRing has the newest messages of one PG.
+// messageRing holds the recent messages of one PG.
 type messageRing struct {
-	kept []view.Message // in a circle, once there are keptMessages
+	kept []view.Message // a ring buffer of up to keptMessages entries
 	next int            // number of messages so far
 }
 
@@ -27,7 +27,8 @@ func (r *messageRing) add(m view.Message) {
 	r.next++
 }
 
-// noteMessage keeps a message that has arrived, if it concerns a PG. Leases are left out: they are renewed all the time.
+// noteMessage records a delivered message if it belongs to a PG. It skips lease renewals, which would crowd out the
+// rest.
 func (v *viewer) noteMessage(from, to *Node, m *message, about subject) {
 	if about.pg == (osdmap.PGID{}) || m.typ == wire.TypePGLeases {
 		return
@@ -43,12 +44,12 @@ func (v *viewer) noteMessage(from, to *Node, m *message, about subject) {
 		SentUS: (m.sent - began).Microseconds(), AtUS: (v.c.w.now - began).Microseconds(),
 	}
 	if m.call != nil {
-		one.Request = m.call.id & (1<<53 - 1) // JavaScript has no larger whole numbers
+		one.Request = m.call.id & (1<<53 - 1) // must fit in a JavaScript number
 	}
 	ring.add(one)
 }
 
-// of returns the newest messages of a PG, the oldest first.
+// of returns a PG's recent messages, oldest first.
 func (g messageLog) of(pg string) []view.Message {
 	id, err := osdmap.ParsePGID(pg)
 	ring := g[id]

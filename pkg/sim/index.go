@@ -5,12 +5,12 @@ import (
 	"zeph/pkg/wire"
 )
 
-// index finds links and sessions of a process quickly, since in a large cluster it has many. It is only looked up,
-// never iterated. Each key has one value at most: a new session replaces the one before it.
+// index speeds up the lookup of a process's links and sessions, of which it has many in a large cluster. Its maps are
+// never iterated. Each key has at most one value, since a new session replaces the previous one.
 type index struct {
 	links    map[linkKey]*link
-	diallers map[diallerKey]*session  // accepted sessions, by the dialling process
-	accepted map[acceptedKey]*session // the same, by the dialler's entity and gid when it connected
+	diallers map[diallerKey]*session  // accepted sessions, by dialing process
+	accepted map[acceptedKey]*session // the same, by the dialer's entity and gid at connect time
 }
 
 type linkKey struct {

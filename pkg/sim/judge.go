@@ -9,22 +9,22 @@ import (
 	"zeph/pkg/pg"
 )
 
-// observations are what judges remember from one look at the running cluster to the next.
+// observations is the state that the checkers carry from one poll of the cluster to the next.
 type observations struct {
-	epochs      []osdmap.Epoch // by OSD, in its present process
+	epochs      []osdmap.Epoch // by OSD, the map epoch of its current process
 	starts      []int
 	lookCount   int
-	activeLooks int           // number of looks at which every PG was active
-	gap         time.Duration // longest time in which not every PG was active
-	gapSince    time.Duration // when a PG ceased to be active; 0: all are active
-	servers     []string      // by index of the PG: the OSD that serves it at this look
+	activeLooks int           // number of polls at which every PG was active
+	gap         time.Duration // longest period in which some PG was inactive
+	gapSince    time.Duration // when the current gap started; 0 while all PGs are active
+	servers     []string      // by PG index, the OSD that serves it in this poll
 }
 
-// lookEvery is the time between two looks of the judges.
+// lookEvery is the checkers' polling interval.
 const lookEvery = 50 * time.Millisecond
 
-// judgeMapsAndPrimaries checks that no OSD's map goes back (I6), and that no two primaries serve one PG (I2). It
-// also measures availability.
+// judgeMapsAndPrimaries checks that no OSD's map regresses (I6) and that no PG is served by two primaries (I2). It also
+// measures availability.
 func (c *Cluster) judgeMapsAndPrimaries() {
 	seen := &c.observed
 	for len(seen.epochs) < len(c.osds) { // some OSDs may have joined
@@ -54,7 +54,7 @@ func (c *Cluster) judgeMapsAndPrimaries() {
 	}
 }
 
-// judgePrimaries checks that no two OSDs serve one PG. It returns how many PGs are active on the primaries of the
+// judgePrimaries checks that no two OSDs serve one PG. It returns how many PGs are active on their primaries in the
 // newest map.
 func (c *Cluster) judgePrimaries() (active int) {
 	seen, newest := &c.observed, c.state().Epoch()
@@ -102,8 +102,8 @@ func (c *Cluster) judgePrimaries() (active int) {
 	return active
 }
 
-// judgeSinglePrimary checks that no two OSDs serve an object's PG. It runs when a client has an answer, in addition
-// to the periodic look.
+// judgeSinglePrimary checks that at most one OSD serves an object's PG. It runs whenever a client gets a reply, in
+// addition to the periodic poll.
 func (c *Cluster) judgeSinglePrimary(object string) {
 	id, server := c.pgOf(object), ""
 	for _, first := range c.osds {
@@ -122,7 +122,7 @@ func (c *Cluster) judgeSinglePrimary(object string) {
 	}
 }
 
-// runJudges runs the judges that check what must always hold, and repeats that after lookEvery.
+// runJudges checks the invariants and reschedules itself after lookEvery.
 func (c *Cluster) runJudges() {
 	c.judgeStaleDisks()
 	c.judgeDamagedCopies()

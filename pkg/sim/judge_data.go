@@ -15,8 +15,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// judgeDurability checks that enough disks have a write at the moment when its client receives the acknowledgement
-// (I3).
+// judgeDurability checks that a write is on enough disks by the time the client receives its acknowledgement (I3).
 func (c *Cluster) judgeDurability(op *history.Operation, v wire.PGVersion) {
 	if at, ever := c.lastRemove[op.Object]; !c.mayDestroy || op.Kind == history.Remove || ever && at+20*time.Second > op.Begin {
 		return // another client may have removed the object meanwhile
@@ -37,15 +36,15 @@ func (c *Cluster) judgeDurability(op *history.Operation, v wire.PGVersion) {
 	c.violation("acknowledged, and not durable (I3)", fmt.Sprintf("%s of %s as %v is on %d disks, min_size is %d", op.Kind, op.Object, v, have, need), c.objectSubject(op.Object))
 }
 
-// firstActingWithout returns an acting member, of the interval in which a write was made, that does not have the
-// write. It returns "" if all have it, or if that interval has ended.
+// firstActingWithout returns an acting member of the write's interval that does not have the write. It returns "" if
+// every member has it or the interval has ended.
 func (c *Cluster) firstActingWithout(id osdmap.PGID, key store.Key, v wire.PGVersion) (name string, interval osdmap.Epoch) {
 	primary := c.osdCore(c.mapping(id).ActingPrimary)
 	if primary == nil || primary.PG(id) == nil {
 		return "", 0
 	}
 	iv := &primary.PG(id).History().Interval
-	if iv.First > v.Epoch || primary.PG(id).Epoch() < v.Epoch { // it was made in an older interval, or in one that this OSD does not know yet
+	if iv.First > v.Epoch || primary.PG(id).Epoch() < v.Epoch { // an older interval, or one not yet known here
 		return "", 0
 	}
 	for _, m := range iv.Acting {
@@ -71,7 +70,7 @@ func (c *Cluster) readBack(name string, patience time.Duration) {
 	}
 }
 
-// compareCopies checks that all copies of every PG are equal, byte for byte (I8).
+// compareCopies checks that the replicas of every PG are identical, byte for byte (I8).
 func (c *Cluster) compareCopies() {
 	for _, id := range c.allPGs() {
 		pool, _ := c.state().Map().Pool(id.Pool)
@@ -89,7 +88,7 @@ func (c *Cluster) compareCopies() {
 	}
 }
 
-// contents formats a copy of a PG as text, with the digests of each object.
+// contents formats one replica of a PG as text, with each object's digests.
 func (c *Cluster) contents(member osdmap.OSDID, from, to store.Key) string {
 	s := c.osds[member].Store()
 	var b strings.Builder
@@ -110,7 +109,7 @@ func (c *Cluster) contents(member osdmap.OSDID, from, to store.Key) string {
 	}
 }
 
-// judgeHistory checks whether the results that clients received are possible (I1, I5).
+// judgeHistory checks that the results that clients received are linearizable (I1, I5).
 func (c *Cluster) judgeHistory(patience time.Duration) history.Verdict {
 	c.judgeReadValues()
 	v := history.Check(c.historyWithinBudget(), patience)
@@ -122,8 +121,8 @@ func (c *Cluster) judgeHistory(patience time.Duration) history.Verdict {
 	return v
 }
 
-// judgeReadValues checks that every value that was read had been written to that object (I9). It may be old, and
-// parts may be lost, but nothing may be invented.
+// judgeReadValues checks that every value read from an object was once written to it (I9). Data may be stale or partly
+// lost, but never invented.
 func (c *Cluster) judgeReadValues() {
 	written := map[string]bool{}
 	for i := range c.history {
@@ -145,20 +144,20 @@ func (c *Cluster) judgeReadValues() {
 	}
 }
 
-// forgetRepaired removes repaired objects from the front of the list of damaged ones.
+// forgetRepaired drops repaired objects from the front of c.damaged.
 func (c *Cluster) forgetRepaired() {
 	for len(c.damaged) > 0 && !c.damaged[0].isDamaged() {
 		c.damaged = c.damaged[1:]
 	}
 }
 
-// isDamaged reports whether the object still exists and is damaged.
+// isDamaged reports whether the object still exists and is corrupt.
 func (d damagedObject) isDamaged() bool {
 	v, err := d.n.Store().Verify(d.key)
 	return !errors.Is(err, store.ErrNotFound) && (err != nil || len(v.Damage) > 0)
 }
 
-// keyOf returns the key under which stores have an object.
+// keyOf returns an object's key in the stores.
 func (c *Cluster) keyOf(object string) store.Key {
 	in := c.poolOf(object).id
 	key, known := c.keyByObject[object]
@@ -170,8 +169,8 @@ func (c *Cluster) keyOf(object string) store.Key {
 	return key
 }
 
-// objectNames returns the names of the objects that clients use: some that are written, and a quarter as many that
-// are appended to.
+// objectNames returns the names of the workload's objects: registers, which are overwritten, and a quarter as many
+// logs, which are appended to.
 func objectNames(objects int) []string {
 	var names []string
 	for i := range objects {

@@ -10,18 +10,18 @@ import (
 
 const firstFinalValue = 1_000_000_000
 
-// judgeAnswerTimes writes and reads every object once more, after the faults, when all PGs are clean. It reports an
-// operation that takes too long, with the placement group that it waits for.
+// judgeAnswerTimes writes and reads every object once more, after the faults have ended and all PGs are clean. It
+// reports any operation that takes too long, along with the PG that it is waiting for.
 func (c *Cluster) judgeAnswerTimes() {
 	began, from := c.w.now, len(c.history)
 	patience := c.answerTimeout()
-	for i, object := range c.names { // few clients use each object, so that its history can be judged quickly
+	for i, object := range c.names { // few clients per object keep its history quick to check
 		kind := history.Write
 		if strings.HasPrefix(object, "log.") {
 			kind = history.Append
 		}
 		writer, reader := c.clients[i%max(1, c.cfg.Workload.Writers)], c.clients[len(c.clients)-1-i%len(c.clients)]
-		writer.valueNumber = firstFinalValue + i // higher than all numbers before
+		writer.valueNumber = firstFinalValue + i // higher than any number used so far
 		writer.begin(kind, object, false, 2*patience)
 		reader.begin(history.Read, object, false, 2*patience)
 	}
@@ -43,10 +43,10 @@ func (c *Cluster) judgeAnswerTimes() {
 	}
 }
 
-// answerTimeout returns how long an operation may take without faults: two leases and some repeats.
+// answerTimeout returns how long an operation may take in the absence of faults: two leases plus a few retries.
 func (c *Cluster) answerTimeout() time.Duration { return 3*time.Second + 2*c.longestLease() }
 
-// openOperations returns the number of operations that have not ended.
+// openOperations returns the number of operations in flight.
 func (c *Cluster) openOperations() int {
 	n := 0
 	for _, cl := range c.clients {

@@ -10,17 +10,17 @@ import (
 	"zeph/pkg/wire"
 )
 
-// commands is what the judge of the monitors remembers.
+// commands is the state of the monitor checker.
 type commands struct {
-	nextState   int // number of states that were checked
+	nextState   int // number of states checked so far
 	time        osdmap.UnixMilli
-	nextAnswer  uint64                // index of the next answer to check
-	done        map[wire.Asker]uint64 // the version that carried out each request
-	newestEpoch osdmap.Epoch          // newest epoch in the answer to any command
+	nextAnswer  uint64                // index of the next reply to check
+	done        map[wire.Asker]uint64 // the version that executed each request
+	newestEpoch osdmap.Epoch          // newest epoch seen in any command reply
 }
 
-// judgeCommands checks each change that the monitors have agreed on. No request may be carried out twice, and the
-// time of a change may not be earlier than that of the one before (H34).
+// judgeCommands checks each change that the monitors have committed. No request may be executed twice, and the
+// timestamps of changes must not go backwards (H34).
 func (c *Cluster) judgeCommands() {
 	k := &c.commands
 	if k.done == nil {
@@ -43,8 +43,8 @@ func (c *Cluster) judgeCommands() {
 	}
 }
 
-// judgeAnswer checks that the answer to a command is not outdated. Its epoch must not be older than any epoch that
-// was in an answer before the command was sent.
+// judgeAnswer checks that a command's reply is not stale: its epoch must be at least as new as every epoch seen in a
+// reply before the command was sent.
 func (cl *client) judgeAnswer(name string, before osdmap.Epoch, d *objecter.Done) {
 	reply, ok := d.Body.(*wire.CommandReply)
 	if !ok || d.Err != nil {
@@ -57,7 +57,7 @@ func (cl *client) judgeAnswer(name string, before osdmap.Epoch, d *objecter.Done
 	}
 }
 
-// ask sends harmless commands from operators and clients again and again, while others change the cluster.
+// ask sends a series of read-only commands from operators and clients while other faults change the cluster.
 func (st *striker) ask() {
 	for range 3 + st.rand.IntN(12) {
 		cl := st.c.operator

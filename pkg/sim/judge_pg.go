@@ -12,16 +12,16 @@ import (
 	"zeph/pkg/wire"
 )
 
-// copies is what the judge of placement groups remembers of every copy.
+// copies is the PG checker's state for every replica.
 type copies struct {
-	nextFullLook time.Duration  // when all copies are checked again
-	records      [][]copyRecord // by OSD, then by index of the PG
-	judged       []judged       // by index of the PG
-	looks        uint64         // number of complete looks at the copies of one OSD
+	nextFullLook time.Duration  // when the next full check is due
+	records      [][]copyRecord // by OSD, then by PG index
+	judged       []judged       // by PG index
+	looks        uint64         // number of full scans of an OSD's replicas so far
 	seen         []seenOSD      // by OSD
 
-	contents [][]content                  // by index of the object's name: its contents on each disk
-	maps     map[osdmap.Epoch]*osdmap.Map // by epoch: the first map that an OSD had
+	contents [][]content                  // by object index, the object's contents on each disk
+	maps     map[osdmap.Epoch]*osdmap.Map // by epoch, the first map seen on any OSD
 }
 
 // content is an object on one disk.
@@ -33,35 +33,34 @@ type content struct {
 // seenOSD is the state of an OSD when its PGs were last checked.
 type seenOSD struct {
 	heldPGs     heldPGs
-	eventsGiven uint64 // number of events that its PGs were given
+	eventsGiven uint64 // number of events delivered to its PGs
 }
 
-// heldPGs changes whenever an OSD may have lost a PG.
+// heldPGs is a fingerprint that changes whenever an OSD may have dropped a PG.
 type heldPGs struct {
 	core    *osd.Core
 	up      bool
 	dropped uint64
 }
 
-// judged says up to which interval the activation of a PG was checked.
+// judged records the newest interval in which a PG's activation was checked.
 type judged struct {
 	pg       osdmap.PGID
 	interval osdmap.Epoch
 }
 
-// copyRecord is the state of a copy at the last look. Later the copy must still have the acknowledged writes that
-// it had.
+// copyRecord is a replica's state at the last poll. The replica must never lose acknowledged writes that it once had.
 type copyRecord struct {
 	pg       osdmap.PGID
-	machine  *pg.PG // the machine that was checked, after this many steps
+	machine  *pg.PG // the state machine that was checked; steps is its step count then
 	steps    uint64
 	store    osdmap.UUID
-	acked    wire.PGVersion // newest acknowledged write that was in its log; zero: none
+	acked    wire.PGVersion // newest acknowledged write in its log; zero if none
 	removing bool
-	seenAt   uint64 // number of the last look that found the copy
+	seenAt   uint64 // number of the last scan that found the replica
 }
 
-// judgeCopies checks a PG's activation at the first look after it, and everything else each second (I1, I2, I4, I10).
+// judgeCopies checks a PG's activation at the first poll after it, and everything else once a second (I1, I2, I4, I10).
 func (c *Cluster) judgeCopies() {
 	k := &c.copies
 	if k.maps == nil {
@@ -77,7 +76,7 @@ func (c *Cluster) judgeCopies() {
 	if all {
 		c.judgeContents()
 	}
-	var acked map[osdmap.PGID][]write // computed when it is first needed
+	var acked map[osdmap.PGID][]write // computed on first use
 	for id := range c.osds {
 		core := c.osdCore(osdmap.OSDID(id))
 		if core == nil {
@@ -85,7 +84,7 @@ func (c *Cluster) judgeCopies() {
 		}
 		was, now := k.seen[id], seenOSD{heldPGs{core, core.IsUp(), core.Dropped()}, core.Given()}
 		k.seen[id] = now
-		some := !all && now.heldPGs == was.heldPGs // it has lost no PG, so only those that were given an event can have changed
+		some := !all && now.heldPGs == was.heldPGs // no PG was dropped, so only those that got an event can differ
 		if some && now.eventsGiven == was.eventsGiven {
 			continue
 		}
@@ -118,13 +117,13 @@ func (c *Cluster) judgeCopies() {
 		}
 		k.looks++
 		core.Each(look)
-		if core.IsUp() { // before that it may not have read its copies yet
+		if core.IsUp() { // until then it may not have loaded its PGs
 			c.judgeVanishedCopies(id)
 		}
 	}
 }
 
-// judgeVanishedCopies checks copies that were removed completely between two looks.
+// judgeVanishedCopies checks replicas that were removed entirely between two polls.
 func (c *Cluster) judgeVanishedCopies(id int) {
 	for pgIndex := range c.copies.records[id] {
 		was := &c.copies.records[id][pgIndex]
@@ -138,8 +137,8 @@ func (c *Cluster) judgeVanishedCopies(id int) {
 	}
 }
 
-// hasNews reports whether a copy must be checked at once: it has just become active, is being removed, or its log ends
-// earlier than before.
+// hasNews reports whether a replica must be checked immediately, because it has just become active, its removal has
+// started, or its log head has moved backwards.
 func (c *Cluster) hasNews(id, pgIndex int, pgid osdmap.PGID, p *pg.PG) bool {
 	was := c.recordOf(id, pgIndex, pgid)
 	if was.machine == p && was.steps == p.Steps() {
@@ -149,7 +148,7 @@ func (c *Cluster) hasNews(id, pgIndex int, pgid osdmap.PGID, p *pg.PG) bool {
 	return now.Active && now.Interval > c.copies.newestJudged(pgIndex, pgid) || now.Removing != was.removing || now.Head.Compare(was.acked) < 0
 }
 
-// recordOf returns the record of a copy. It clears the record first if that is of a PG whose pool is gone.
+// recordOf returns a replica's record, resetting it first if it belongs to a PG whose pool no longer exists.
 func (c *Cluster) recordOf(id, pgIndex int, pgid osdmap.PGID) *copyRecord {
 	was := &c.copies.records[id][pgIndex]
 	if was.pg != pgid {
@@ -181,8 +180,8 @@ type write struct {
 	ackedWrite
 }
 
-// ackedByPG returns the acknowledged writes of each PG, in the order of the objects' names. It leaves out objects
-// that may have been removed meanwhile.
+// ackedByPG returns each PG's acknowledged writes in object name order, omitting objects that may have been removed
+// since.
 func (c *Cluster) ackedByPG() map[osdmap.PGID][]write {
 	by := make(map[osdmap.PGID][]write)
 	for _, name := range c.names {
@@ -194,16 +193,16 @@ func (c *Cluster) ackedByPG() map[osdmap.PGID][]write {
 	return by
 }
 
-// mayHaveBeenRemoved reports whether an object may have been removed. A client tried that recently, or did not learn the
-// outcome, and no write has been acknowledged for sure since.
+// mayHaveBeenRemoved reports whether an object may have been removed: a client tried to remove it recently, or a remove
+// had an unknown outcome and no acknowledged write is known to have followed it.
 func (c *Cluster) mayHaveBeenRemoved(name string) bool {
-	const late = 30 * time.Second // an operation is carried out within this time after its begin, or never
+	const late = 30 * time.Second // an operation takes effect within this time of its start, or never
 	at, ever := c.lastRemove[name]
 	began, unknown := c.unknownRemoves[name]
 	return ever && c.w.now < at+late || unknown && c.acked[name].begun < began+late
 }
 
-// judgeCopy checks one copy of a PG. If all is set, it also makes the checks that take longer.
+// judgeCopy checks one replica of a PG. If all is set, it also runs the expensive checks.
 func (c *Cluster) judgeCopy(id, pgIndex int, pgid osdmap.PGID, p *pg.PG, acked []write, all bool) {
 	k := &c.copies
 	now := p.Look()
@@ -215,7 +214,7 @@ func (c *Cluster) judgeCopy(id, pgIndex int, pgid osdmap.PGID, p *pg.PG, acked [
 	if was.store != c.stores[id] {
 		*was = copyRecord{pg: pgid, store: c.stores[id], seenAt: was.seenAt}
 	}
-	recreated := now.Head.IsZero() && !was.acked.IsZero() // since the last look the copy was removed and created again
+	recreated := now.Head.IsZero() && !was.acked.IsZero() // removed and recreated since the last poll
 	if now.Removing && !was.removing || recreated {
 		c.judgeRemoval(id, pgid, acked)
 	}
@@ -227,9 +226,9 @@ func (c *Cluster) judgeCopy(id, pgIndex int, pgid osdmap.PGID, p *pg.PG, acked [
 		was.acked = wire.PGVersion{}
 	}
 	if all && len(acked) > 0 && !now.Removing && !now.Incomplete {
-		onDisk, _ := c.osds[id].Store().PG(pgid) // a stuck disk may never store what the other copies acknowledge
+		onDisk, _ := c.osds[id].Store().PG(pgid) // a stuck disk may never persist what the other replicas acknowledge
 		for _, w := range acked {
-			// An OSD that is still in an older interval may undo a write that was only acknowledged in a later one.
+			// An OSD that is still in an older interval may roll back a write that was acknowledged in a later one.
 			if now.Interval >= w.interval && store.Version(w.version).Compare(onDisk.Head) <= 0 && w.version.Compare(was.acked) > 0 && p.Knows(w.version) {
 				was.acked = w.version
 			}
@@ -240,8 +239,8 @@ func (c *Cluster) judgeCopy(id, pgIndex int, pgid osdmap.PGID, p *pg.PG, acked [
 	}
 }
 
-// judgeActivation checks that a PG which becomes active has every acknowledged write in its log (I2). Writes of
-// later intervals, which this OSD does not know yet, are left out.
+// judgeActivation checks that a PG has every acknowledged write in its log when it activates (I2). Writes from later
+// intervals, which this OSD does not know about yet, are ignored.
 func (c *Cluster) judgeActivation(id int, pgid osdmap.PGID, p *pg.PG, acked []write) {
 	for _, w := range acked {
 		if w.version.Epoch <= p.Epoch() && !p.Knows(w.version) {
@@ -253,13 +252,13 @@ func (c *Cluster) judgeActivation(id int, pgid osdmap.PGID, p *pg.PG, acked []wr
 	}
 }
 
-// judgePrimary checks that an OSD which serves has every acknowledged write, or knows that it misses it (I1).
+// judgePrimary checks that a serving OSD either has each acknowledged write or knows that it is missing (I1).
 func (c *Cluster) judgePrimary(id int, pgid osdmap.PGID, p *pg.PG, acked []write) {
 	for _, w := range acked {
 		key := c.keyOf(w.object)
 		info, err := c.osds[id].Store().Stat(key)
 		if slices.Contains(c.damaged, damagedObject{c.osds[id], key}) {
-			continue // the object is there with a damaged record, and its readers are served from another copy
+			continue // its record is corrupt here, so reads are served from another replica
 		}
 		if (err != nil || info.Version.Compare(store.Version(w.version)) < 0) && !p.Lacks(key) {
 			c.violation("an acknowledged write is gone (I1)", fmt.Sprintf("%s serves pg %v with %s at %v (%v), but %v was acknowledged",
@@ -269,7 +268,7 @@ func (c *Cluster) judgePrimary(id int, pgid osdmap.PGID, p *pg.PG, acked []write
 	}
 }
 
-// judgeRemoval checks that a copy is only removed when enough other disks have every acknowledged write (I10).
+// judgeRemoval checks that a replica is removed only when enough other disks have every acknowledged write (I10).
 func (c *Cluster) judgeRemoval(id int, pgid osdmap.PGID, acked []write) {
 	if !c.mayDestroy {
 		return
@@ -289,9 +288,9 @@ func (c *Cluster) judgeRemoval(id int, pgid osdmap.PGID, acked []write) {
 	}
 }
 
-// judgeMap checks that all OSDs have the same map of an epoch (I6).
+// judgeMap checks that all OSDs have the same map for a given epoch (I6).
 func (c *Cluster) judgeMap(id int, m *osdmap.Map) {
-	if m == nil || len(c.osds) > 50 { // encoding the map of a large cluster takes long
+	if m == nil || len(c.osds) > 50 { // encoding a large cluster's map is too slow
 		return
 	}
 	other := c.copies.maps[m.Epoch()]
@@ -309,11 +308,10 @@ func (c *Cluster) judgeMap(id int, m *osdmap.Map) {
 	}
 }
 
-// judgeContents checks that two disks which have an object at the same version have the same bytes (I9). That is so
-// if recovery copies correctly, and if no version is given to two writes. Copies that report their own damage are
-// left out.
+// judgeContents checks that disks holding the same version of an object hold the same bytes (I9), which is true if
+// recovery copies data correctly and no version is assigned to two writes. Replicas that report corruption are skipped.
 func (c *Cluster) judgeContents() {
-	if len(c.osds) > 50 { // reading all objects takes long
+	if len(c.osds) > 50 { // reading every object is too slow
 		return
 	}
 	k := &c.copies
@@ -327,7 +325,7 @@ func (c *Cluster) judgeContents() {
 	for _, o := range c.osds {
 		o.Store().EachVerified(func(key store.Key, v store.Verified) {
 			i, known := c.nameIndex[key.Name]
-			// An object that is pushed in parts gets its version with the last one
+			// An object that is pushed in chunks gets its version only with the last chunk.
 			if !known || bad || key != c.keyOf(key.Name) || len(v.Damage) > 0 || v.Info.Version == (store.Version{}) {
 				return
 			}

@@ -10,15 +10,15 @@ import (
 	"zeph/pkg/wire"
 )
 
-// An OSD notices a change of caps with its next beacon. If faults cut it off from the monitors, it serves by the old ones until it is
-// marked down, and its lease has ended.
+// An OSD learns of changed caps with its next beacon. If it is partitioned from the monitors, it keeps honoring the old
+// caps until it is marked down and its lease expires.
 const (
 	capsDelay       = 3 * time.Second  // without faults
 	capsDelayFaulty = 30 * time.Second // with faults
 )
 
-// judgeAccess checks that an operation of a tenant had no result that its caps forbid, and was not refused if they permit it. It
-// reports whether the operation may have had an effect.
+// judgeAccess checks that a tenant's operation did not succeed against its caps and was not rejected in spite of them.
+// It reports whether the operation may have had an effect.
 func (c *Cluster) judgeAccess(t *tenant, op *history.Operation, err error) bool {
 	always, ever := t.permits(op)
 	refused := errors.Is(err, wire.NoAccess)
@@ -29,17 +29,18 @@ func (c *Cluster) judgeAccess(t *tenant, op *history.Operation, err error) bool 
 	case always && refused:
 		c.violation("a client was refused what its caps permit (H38)", fmt.Sprintf("%s: %s of %s: %v", t.n.name, op.Kind, op.Object, err), c.objectSubject(op.Object))
 	}
-	return ever // if it still has an effect, other clients read a value that was never written
+	return ever // if a forbidden write takes effect anyway, readers see a value that was never written
 }
 
-// permits reports whether the caps that may have been in force during an operation permit it: always, or at least for a while. If they
-// have changed it is never always, since faults may keep the tenant from getting another ticket.
+// permits reports whether the caps that may have been in force during an operation allowed it the whole time (always)
+// or at some point (ever). If the caps changed, always is false, because faults may keep the tenant from getting a new
+// ticket.
 func (t *tenant) permits(op *history.Operation) (always, ever bool) {
 	need := caps.Write
 	switch op.Kind {
 	case history.Read:
 		need = caps.Read
-	case history.Swap, history.Remove: // they have conditions
+	case history.Swap, history.Remove: // conditional writes
 		need = caps.Read | caps.Write
 	}
 	scope := caps.Scope{Pool: t.c.poolOf(op.Object).Name, Object: op.Object}
@@ -54,7 +55,7 @@ func (t *tenant) permits(op *history.Operation) (always, ever bool) {
 	return ever && candidates == 1, ever
 }
 
-// judgeTenants changes the caps of all tenants after the faults, and checks that the OSDs act on that soon.
+// judgeTenants changes every tenant's caps after the faults and checks that the OSDs enforce the new ones promptly.
 func (c *Cluster) judgeTenants() {
 	if !c.hasKeys() {
 		return

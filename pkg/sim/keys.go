@@ -9,20 +9,21 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Identity is how a node proves who it is. Sessions refuse no peer that has none, so that the cores have to.
+// Identity is a node's credentials. Simulated sessions accept peers that have none, so the cores must reject them.
 type Identity struct {
 	Key wire.PublicKey
 
-	// Mons are monitors that give the node tickets for OSDs. Empty: the node holds the cluster key, and its own ticket permits everything.
+	// Mons lists the monitors that issue the node's tickets for OSDs. If it is empty, the node holds the cluster key
+	// and issues itself a ticket that allows everything.
 	Mons []core.Dest
 }
 
-// tickets has the ticket of a process, as package world does.
+// tickets manages a process's ticket, mirroring package world.
 type tickets struct {
-	who     *core.Who     // what the process shows to OSDs; nil: it needs a ticket first
-	got     time.Duration // when it got the ticket
-	mon     int           // index of the monitor that is asked next
-	waiting []func(error) // called when the request that is under way has ended; nil: there is none
+	who     *core.Who     // the ticket presented to OSDs; nil until one is obtained
+	got     time.Duration // when the ticket was obtained
+	mon     int           // index of the monitor to ask next
+	waiting []func(error) // called when the in-flight request completes; nil if there is none
 }
 
 // newTickets returns the tickets of a process that has just started.
@@ -33,10 +34,10 @@ func newTickets(n *Node) (t tickets) {
 	return t
 }
 
-// signTicket stands for the signature of the cluster key.
+// signTicket stands in for signing with the cluster key.
 func signTicket(c *wire.Claims) []byte { return wire.AppendBody(nil, c) }
 
-// whoOf returns what the owner of a ticket proves with it.
+// whoOf returns the identity that a ticket authenticates.
 func whoOf(c *wire.Claims) *core.Who {
 	permits, err := caps.Parse(caps.OSD, c.OSD)
 	if err != nil {
@@ -45,7 +46,8 @@ func whoOf(c *wire.Claims) *core.Who {
 	return &core.Who{Who: wire.Who{Key: c.Key, Claims: *c}, OSD: permits}
 }
 
-// shownTo returns what the process proves to a peer. Monitors know the keys of clients, and need no tickets from them.
+// shownTo returns the identity that the process presents to a peer. Clients need no ticket for monitors, which know
+// their keys.
 func (proc *process) shownTo(peer *Node) *core.Who {
 	id := proc.n.spec.Identity
 	if id != nil && len(id.Mons) > 0 && peer.entity.Kind() == wire.Mon {
@@ -54,7 +56,8 @@ func (proc *process) shownTo(peer *Node) *core.Who {
 	return proc.tickets.who
 }
 
-// awaitTicket reports whether the link needs a ticket before it can connect. It dials again when there is one.
+// awaitTicket reports whether the link needs a ticket before it can connect. If so, the link redials once the ticket
+// arrives.
 func (l *link) awaitTicket() bool {
 	proc := l.from
 	id, t := proc.n.spec.Identity, &proc.tickets
@@ -80,7 +83,7 @@ func (l *link) awaitTicket() bool {
 	return true
 }
 
-// endWaiting ends the calls that wait for the link to connect.
+// endWaiting fails the calls that are waiting for the link to connect.
 func (l *link) endWaiting(err error) {
 	waiting := l.waiting
 	l.waiting = nil
@@ -91,7 +94,8 @@ func (l *link) endWaiting(err error) {
 	}
 }
 
-// askForTicket requests a ticket from one monitor after another, until one decides about it or a number of them have been asked.
+// askForTicket requests a ticket from one monitor after another, until one grants or denies it or most monitors have
+// been asked.
 func (proc *process) askForTicket(most int) {
 	w, t, mons := proc.n.w, &proc.tickets, proc.n.spec.Identity.Mons
 	if most == 0 {
@@ -132,7 +136,7 @@ func (proc *process) endTicketRequest(err error) {
 	}
 }
 
-// renewTicket replaces a ticket that an OSD did not accept for a call, and the session that showed it.
+// renewTicket discards a ticket that an OSD rejected, and closes the session on which it was presented.
 func (proc *process) renewTicket(c *call) {
 	t := &proc.tickets
 	if id := proc.n.spec.Identity; id == nil || len(id.Mons) == 0 || c.session == nil {

@@ -7,30 +7,30 @@ import (
 	"zeph/pkg/wire"
 )
 
-// These durations are those of the real messenger.
+// These durations match the real messenger's.
 const (
 	redialMin = 20 * time.Millisecond
 	redialMax = 500 * time.Millisecond
-	idleLink  = 20 * time.Second // an unused link is removed after this time when it cannot connect
+	idleLink  = 20 * time.Second // a link that cannot connect is dropped after being unused this long
 )
 
-// link is the side of a connection that dials. It opens a new session when one ends.
+// link is the dialing side of a connection. It opens a new session whenever the previous one closes.
 type link struct {
 	from     *process
 	to       core.Peer
 	class    wire.Class
-	session  *session      // nil: it is connecting, or waits before it tries again
-	opening  *session      // the session that waits for the peer's welcome; nil: none
-	dialing  bool          // it is connecting, and messages wait for the session
-	waiting  []*message    // messages that wait for the session
-	pause    time.Duration // before the next attempt to connect
+	session  *session      // nil while connecting or backing off
+	opening  *session      // the session that is waiting for the peer's welcome, if any
+	dialing  bool          // whether it is connecting, in which case messages are queued
+	waiting  []*message    // messages queued until the session opens
+	pause    time.Duration // backoff before the next connection attempt
 	lastUsed time.Duration
-	closed   bool // it sends nothing any more: the peer has ended, or this process has a new gid
+	closed   bool // permanently closed, because the peer exited or this process has a new gid
 }
 
-// linkTo returns the link to a peer, and opens it if there is none. There is one link for each entity and class. A
-// link to a newer run of the peer replaces one to an older run. A message for no particular run uses the link that
-// exists.
+// linkTo returns the link to a peer, opening it if necessary. There is one link per entity and class. A link to a newer
+// incarnation of the peer replaces the link to an older one, and a message that names no incarnation uses whichever
+// link exists.
 func (proc *process) linkTo(to core.Peer, c wire.Class) *link {
 	if l := proc.index.links[linkKey{to.Entity, c}]; l != nil {
 		if to.GID == 0 || to.GID == l.to.GID {
@@ -45,8 +45,8 @@ func (proc *process) linkTo(to core.Peer, c wire.Class) *link {
 	return l
 }
 
-// closeLinks closes the links to a run that has ended: those of all classes if the gid is known, otherwise only that of
-// the given class.
+// closeLinks closes the links to an incarnation that has exited: all of them if its gid is known, and otherwise only
+// the link of the given class.
 func (proc *process) closeLinks(to core.Peer, c wire.Class) {
 	for _, l := range append([]*link(nil), proc.links...) {
 		if l.to == to && (l.class == c || to.GID != 0) {
@@ -55,7 +55,7 @@ func (proc *process) closeLinks(to core.Peer, c wire.Class) {
 	}
 }
 
-// close closes the link and its session for good.
+// close closes the link and its session permanently.
 func (l *link) close() {
 	l.closed = true
 	l.from.forget(l)
@@ -94,7 +94,8 @@ func (l *link) dial() {
 			w.After(wire.HelloTimeout, func() { l.dialFailed(false) })
 		case !to.Up():
 			l.dialFailed(true)
-		case l.to.GID != 0 && to.process.gid != l.to.GID: // another run listens there, and the wanted one will not come back
+		// A different incarnation is listening, so the wanted one is dead.
+		case l.to.GID != 0 && to.process.gid != l.to.GID:
 			l.dialFailed(false)
 			l.close()
 		case l.awaitTicket():
@@ -104,7 +105,7 @@ func (l *link) dial() {
 	})
 }
 
-// dialFailed ends the waiting calls, tells the core, and schedules the next attempt.
+// dialFailed fails the waiting calls, notifies the core and schedules the next attempt.
 func (l *link) dialFailed(refused bool) {
 	proc := l.from
 	if !proc.alive() {
@@ -119,7 +120,7 @@ func (l *link) dialFailed(refused bool) {
 	l.redial()
 }
 
-// sessionEnded handles the end of a session of this link.
+// sessionEnded is called when one of the link's sessions closes.
 func (l *link) sessionEnded(s *session) {
 	if l.closed || l.session != s && l.opening != s {
 		return
@@ -129,7 +130,7 @@ func (l *link) sessionEnded(s *session) {
 	l.redial()
 }
 
-// redial schedules the next attempt to connect. Pauses grow with each failure.
+// redial schedules the next connection attempt, with exponential backoff.
 func (l *link) redial() {
 	proc, w := l.from, l.from.n.w
 	if l.closed || w.now-l.lastUsed > idleLink {
@@ -145,7 +146,7 @@ func (l *link) redial() {
 	})
 }
 
-// forget removes a link of the process.
+// forget removes a link from the process.
 func (proc *process) forget(l *link) {
 	for i, other := range proc.links {
 		if other == l {
@@ -156,7 +157,7 @@ func (proc *process) forget(l *link) {
 	}
 }
 
-// open creates the session. The peer can use it at once, the dialler when the welcome arrives.
+// open creates the session. The peer can use it immediately, and the dialer once the welcome arrives.
 func (l *link) open(to *process) {
 	w := l.from.n.w
 	s := &session{w: w, id: w.nextID(), class: l.class, link: l, process: [2]*process{l.from, to}, gid: [2]wire.GID{l.from.gid, to.gid}}
@@ -185,15 +186,15 @@ func (l *link) open(to *process) {
 	})
 }
 
-// closeOlderSession closes the older session of the same run and class. There is only one at a time.
+// closeOlderSession closes any earlier session from the same incarnation and class, since there may be only one.
 func (proc *process) closeOlderSession(by *session) {
 	if s := proc.index.diallers[diallerKey{by.process[dialler], by.class}]; s != nil && s.up[listener] {
 		s.close(listener, false)
 	}
 }
 
-// send sends a one-way message. A peer without addresses cannot be dialled, so the message uses the session that
-// the peer opened.
+// send sends a one-way message. A peer without addresses cannot be dialed, so the message uses the session that the
+// peer opened.
 func (proc *process) send(e *core.Send) {
 	m := &message{kind: oneWay, typ: e.Type, epoch: e.Epoch, body: e.Body, bulk: e.Bulk, trace: e.Trace}
 	if proc.drawSendRefused(e) {
@@ -239,7 +240,7 @@ func (proc *process) call(e *core.Call) {
 	}
 }
 
-// hasCall reports whether a request with the id is in progress.
+// hasCall reports whether a request with this id is in flight.
 func (l *link) hasCall(id uint64) bool {
 	for _, m := range l.waiting {
 		if m.call != nil && !m.call.ended && m.id == id {
@@ -249,8 +250,8 @@ func (l *link) hasCall(id uint64) bool {
 	return l.session != nil && l.session.hasCall(id)
 }
 
-// send sends a message over the session, or lets it wait while the link connects. Otherwise the message is lost,
-// and its call fails.
+// send sends a message on the session, or queues it while the link is connecting. In any other state the message is
+// dropped and its call fails.
 func (l *link) send(m *message) {
 	l.lastUsed = l.from.n.w.now
 	switch {
@@ -263,7 +264,7 @@ func (l *link) send(m *message) {
 	}
 }
 
-// rename gives the process a new gid, which ends all of its sessions and links.
+// rename gives the process a new gid, which closes all of its sessions and links.
 func (proc *process) rename(gid wire.GID) {
 	proc.n.w.trace.begin(proc.n.w.now, proc.n.name, "rename").hex("gid", uint64(gid)).end(nil)
 	for _, l := range append([]*link(nil), proc.links...) {

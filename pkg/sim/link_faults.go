@@ -6,16 +6,16 @@ import (
 	"zeph/pkg/wire"
 )
 
-// linkFaults describes what happens to messages from one node to another. Zero is a healthy link.
+// linkFaults describes what happens to messages from one node to another. The zero value is a healthy link.
 type linkFaults struct {
-	cut       wire.Classes  // messages of these classes do not arrive before Heal, and the sender is not told
-	shrink    bool          // messages that fill a packet do not arrive, nor do those behind them on their connection
-	loseHints bool          // hints get lost
-	refuse    bool          // connections end, and new ones are refused
-	queueFull bool          // send queues are full, nearly always
+	cut       wire.Classes  // messages of these classes are silently held until Heal
+	shrink    bool          // full-size packets are blocked, along with everything queued behind them
+	loseHints bool          // hints are dropped
+	refuse    bool          // connections are closed and new ones refused
+	queueFull bool          // send queues are almost always full
 	delay     time.Duration // added to the latency
-	repeat    int           // messages in a million that are sent a second time
-	garble    int           // messages in a million that arrive truncated
+	repeat    int           // duplicated messages per million
+	garble    int           // truncated messages per million
 }
 
 // alterLink changes the link's layer for the current injection.
@@ -29,7 +29,7 @@ func (w *World) alterLink(from, to *Node, do func(*linkFaults)) {
 	w.linkFaults[from.index][to.index] = sumOfLinkFaults(*all)
 }
 
-// Cut stops messages of some classes from one node to another. Hints are lost if all classes are cut.
+// Cut blocks messages of the given classes from one node to another. If all classes are blocked, hints are dropped too.
 func (w *World) Cut(from, to *Node, classes wire.Classes) {
 	w.alterLink(from, to, func(f *linkFaults) {
 		f.cut |= classes
@@ -38,26 +38,26 @@ func (w *World) Cut(from, to *Node, classes wire.Classes) {
 	w.Note(from.name, "cut", to.name)
 }
 
-// Shrink makes the link from one node to another lose large packets, as a wrong MTU does.
+// Shrink makes the link from one node to another drop large packets, like an MTU mismatch.
 func (w *World) Shrink(from, to *Node) {
 	w.alterLink(from, to, func(f *linkFaults) { f.shrink = true })
 	w.Note(from.name, "shrink", to.name)
 }
 
-// Refuse puts a firewall between two nodes that rejects: connections end, and new ones are refused.
+// Refuse puts a rejecting firewall between two nodes: existing connections are closed and new ones are refused.
 func (w *World) Refuse(from, to *Node) {
 	w.alterLink(from, to, func(f *linkFaults) { f.refuse, f.loseHints = true, true })
 	w.Note(from.name, "refuse", to.name)
 	w.resetBetween(from, to)
 }
 
-// Delay makes all messages from one node to another take longer.
+// Delay adds latency to all messages from one node to another.
 func (w *World) Delay(from, to *Node, d time.Duration) {
 	w.alterLink(from, to, func(f *linkFaults) { f.delay = d })
 	w.Note(from.name, "delay", to.name+" "+d.String())
 }
 
-// Heal ends all faults of the link from one node to another.
+// Heal ends all faults on the link from one node to another.
 func (w *World) Heal(from, to *Node) {
 	if all := w.linkLayers[[2]*Node{from, to}]; all != nil {
 		*all = nil
@@ -65,7 +65,7 @@ func (w *World) Heal(from, to *Node) {
 	}
 }
 
-// healTo leaves a link with the given faults, after others have ended.
+// healTo sets a link's faults to those that remain after others have ended.
 func (w *World) healTo(from, to *Node, rest linkFaults) {
 	if w.linkFaults[from.index][to.index] == rest {
 		return
@@ -79,7 +79,7 @@ func (w *World) healTo(from, to *Node, rest linkFaults) {
 	w.resumePipes()
 }
 
-// HealAll ends the faults of all links.
+// HealAll ends the faults on all links.
 func (w *World) HealAll() {
 	for _, from := range w.nodes {
 		for _, to := range w.nodes {
@@ -94,8 +94,8 @@ func (w *World) Reaches(from, to *Node, c wire.Class) bool {
 	return !r.cut.Has(c) && !r.refuse && !w.linkFaults[to.index][from.index].refuse
 }
 
-// passesLargePackets reports whether messages of a class that fill a packet get from one node to another. The
-// messages of the replicated log do fill packets.
+// passesLargePackets reports whether full-size packets of a class get from one node to another. The replicated log
+// depends on such packets.
 func (w *World) passesLargePackets(from, to *Node, c wire.Class) bool {
 	return w.Reaches(from, to, c) && !w.linkFaults[from.index][to.index].shrink
 }
@@ -106,7 +106,7 @@ func (w *World) isBlocked(from, to *Node, c wire.Class, queue []*message) bool {
 	return r.cut.Has(c) || r.shrink && len(queue) > 0 && queue[0].isLarge()
 }
 
-// resumePipes lets all stopped pipes try again. Those that are still blocked stop again.
+// resumePipes retries all stopped pipes. Any that are still blocked stop again.
 func (w *World) resumePipes() {
 	still := w.stoppedPipes
 	w.stoppedPipes = nil

@@ -7,27 +7,28 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// Live is a run in progress, for a page: it shows the cluster at each moment, and takes steps that somebody wants now. Looking
-// changes nothing, and Done returns the steps so far as a scenario. Run from its beginning, that scenario gives the same trace.
+// Live is an interactive run, as used by the web UI: it can be inspected at any moment and accepts steps on the fly.
+// Inspecting it has no side effects. Done returns the steps taken so far as a scenario, which reproduces the same trace
+// when it is run from the start.
 type Live struct {
 	*viewer
 	run     *Running
-	striker *striker          // will end the faults; nil: the cluster has not started
-	first   scenario.Scenario // as it was before steps changed the pools
-	length  int               // seconds that the scenario itself lasts
-	changed bool              // somebody has taken a step, so the scenario's own expectations do not count
-	report  *Report           // the result of Finish; nil: the run goes on
+	striker *striker          // ends the faults; nil until the cluster has started
+	first   scenario.Scenario // the scenario before any step changed the pools
+	length  int               // the scenario's own duration, in seconds
+	changed bool              // the user has taken a step, so the scenario's claims no longer apply
+	report  *Report           // the result of Finish; nil while the run is in progress
 	whole   scenario.Scenario // what Done returned at the end
 }
 
-// LongestLive is the longest virtual time that a live run may take.
+// LongestLive is the maximum duration of a live run, in virtual time.
 const LongestLive = 10 * time.Minute
 
 // NewLive prepares a live run.
 //
-// Random faults are planned for the longest time, because it is not known yet when the run ends. The scenario has at least one
-// step, since only then do the monitors get questions about their health, which are a part of the trace. Steps wait for their
-// conditions as long as the run lasts: the steps of a person may have put them off.
+// Random faults are planned for the maximum duration, because the end of the run is not known yet. The scenario is
+// given at least one step, because health is polled only in scenarios with steps, and those polls are part of the
+// trace. Steps wait for their conditions for the whole run, since the user's steps may delay them.
 func NewLive(o Options) *Live {
 	s := o.settings().Scenario
 	l := &Live{length: s.Seconds}
@@ -49,7 +50,7 @@ func NewLive(o Options) *Live {
 	return l
 }
 
-// Begin starts the cluster, and then clients and faults.
+// Begin starts the cluster, and then the workload and the faults.
 func (l *Live) Begin() error {
 	if l.striker = l.run.begin(); l.striker == nil {
 		return errors.New(l.run.c.violations[0].Text)
@@ -58,23 +59,23 @@ func (l *Live) Begin() error {
 	return nil
 }
 
-// Now returns the time since clients and faults began.
+// Now returns the time since the workload and the faults started.
 func (l *Live) Now() time.Duration { return l.run.c.w.now - l.run.c.began }
 
-// Advance lets time pass until an instant, given as the time since clients and faults began. It goes no further than LongestLive.
+// Advance runs the simulation until Now reaches to, or LongestLive if that is earlier.
 func (l *Live) Advance(to time.Duration) {
 	if l.report == nil {
 		l.run.c.w.Run(l.run.c.began + min(to, LongestLive))
 	}
 }
 
-// Finish ends the faults at the next full second, and judges the run.
+// Finish ends the faults at the next whole second and checks the run.
 func (l *Live) Finish() *Report {
 	if l.report != nil {
 		return l.report
 	}
 	done, c := l.Done(), l.run.c
-	if l.isCut(done.Seconds) { // the steps that wait are not taken any more
+	if l.isCut(done.Seconds) { // cancel the pending steps
 		c.timeline.plan++
 		c.timeline.taken = len(done.Steps)
 	}

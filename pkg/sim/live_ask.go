@@ -8,18 +8,18 @@ import (
 	"zeph/pkg/objecter"
 )
 
-// Ask passes a request to the operator's client, and lets time pass until it has an answer. request returns the event for the
-// token that it gets. Such a run cannot be repeated, because its scenario does not have the requests.
+// Ask submits a request through the operator's client and runs the simulation until it completes. request builds the
+// event for a given token. A run that uses Ask cannot be reproduced, because the requests are not part of its scenario.
 func (l *Live) Ask(request func(core.Token) core.Event) objecter.Done {
 	var answer *objecter.Done
 	l.run.c.operator.submit(request, func(d objecter.Done) { answer = &d })
-	for answer == nil { // the objecter ends each request at its timeout
+	for answer == nil { // the objecter times out every request eventually
 		l.run.c.w.Run(l.run.c.w.now + time.Millisecond)
 	}
 	return *answer
 }
 
-// RestoreMonitors replaces the folders of all monitors by a backup from the epoch before the newest one.
+// RestoreMonitors restores every monitor's data directory from a backup taken in the previous epoch.
 func (l *Live) RestoreMonitors() {
 	c := l.run.c
 	for _, m := range c.mons {

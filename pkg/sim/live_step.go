@@ -9,13 +9,14 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// stepDelay is the time from the present to a step that somebody takes now.
+// stepDelay is how far in the future an interactive step is scheduled.
 const stepDelay = time.Millisecond
 
-// Do takes a step now, before the steps of the scenario that still wait.
+// Do takes a step now, ahead of the scenario's pending steps.
 //
-// The order of events at one instant depends on when each was scheduled, which differs between this run and its repetition. So
-// the step gets an instant for itself. That is never a full second, because a run may end there.
+// Simultaneous events run in the order in which they were scheduled, and that order differs between this run and its
+// replay, so the step is given an instant of its own. That instant is never a whole second, because a run may end
+// there.
 func (l *Live) Do(s scenario.Step) error {
 	c, t := l.run.c, l.run.c.timeline
 	if err := l.checkStep(s); err != nil {
@@ -27,12 +28,12 @@ func (l *Live) Do(s scenario.Step) error {
 	}
 	s.At, s.After, s.When, s.Within = at-c.began, 0, nil, 0
 	waiting := slices.Clone(c.cfg.Steps[t.taken:])
-	if len(waiting) > 0 && waiting[0].When == nil && waiting[0].At == 0 { // it keeps its time
+	if len(waiting) > 0 && waiting[0].When == nil && waiting[0].At == 0 { // preserve its absolute time
 		waiting[0].At, waiting[0].After = t.lastTaken+waiting[0].After-c.began, 0
 	}
 	for i := range waiting {
 		if waiting[i].At < s.At {
-			waiting[i].At = 0 // a condition held it up, so it follows the step before it at once
+			waiting[i].At = 0 // a condition delayed it, so it immediately follows the previous step
 		}
 	}
 	c.cfg.Steps = slices.Concat(c.cfg.Steps[:t.taken], []scenario.Step{s}, waiting)
@@ -62,11 +63,11 @@ func (l *Live) checkStep(s scenario.Step) error {
 	return alone.Validate()
 }
 
-// isCut reports whether a run that ends after some seconds is another one than its scenario describes.
+// isCut reports whether a run that ends after the given number of seconds departs from its scenario.
 func (l *Live) isCut(seconds int) bool { return l.changed || seconds < l.length }
 
-// Done returns the run so far as a scenario, with the cluster as it was at first. It has the steps that were taken. The
-// expectations are about the whole scenario, and are left out if this run is another one.
+// Done returns the run so far as a scenario, consisting of the initial cluster and the steps taken. The claims apply to
+// the original scenario as a whole, so they are omitted if the run has departed from it.
 func (l *Live) Done() scenario.Scenario {
 	if l.report != nil {
 		return l.whole

@@ -8,28 +8,28 @@ import (
 	"zeph/pkg/wire"
 )
 
-// LogConfig sets how the modelled log misbehaves. With zero values it behaves well.
+// LogConfig controls how the simulated log misbehaves. The zero value is a well-behaved log.
 type LogConfig struct {
-	Commit  time.Duration // shortest time that a commit takes; default 1 ms
-	Slow    time.Duration // most that is added to Commit; default 2 ms
-	Lag     time.Duration // most that a member applies later than the leader commits; default 5 ms
-	Refuse  int           // proposals in a million that are refused for no reason
-	Depose  int           // chance in a million, each 50 ms, that the leader changes for no reason
-	Skip    int           // announcements of a leader in a million that get lost
-	Install int           // chance in a million that a member which is behind installs a snapshot
+	Commit  time.Duration // minimum commit latency; default 1 ms
+	Slow    time.Duration // maximum random addition to Commit; default 2 ms
+	Lag     time.Duration // maximum delay between a commit and a member applying it; default 5 ms
+	Refuse  int           // proposals per million that are spuriously rejected
+	Depose  int           // chance per million, every 50 ms, of a spurious leader change
+	Skip    int           // leader announcements per million that are lost
+	Install int           // chance per million that a lagging member installs a snapshot
 }
 
-// Log models a replicated log. It promises no more than hashicorp/raft keeps:
+// Log models a replicated log, with no stronger guarantees than hashicorp/raft gives:
 //
-//   - A proposal ends as committed, refused or unknown. An unknown one is committed before any of the next term, or
-//     never.
-//   - Two members may believe that they lead. Proposals to the older one are in vain.
-//   - Announcements of a leader come late, merged with later ones, or never.
-//   - Members apply commands at different times, fall back when they restart, and install snapshots.
+//   - A proposal is committed, is rejected, or has an unknown outcome. In the last case it commits either before any
+//     proposal of the next term or not at all.
+//   - Two members may both believe that they are the leader. Proposals to the older one never commit.
+//   - Leader announcements may be late, coalesced with later ones, or lost.
+//   - Members apply commands at different times, regress when they restart, and install snapshots.
 //   - Without a majority nothing is committed.
 //
-// It does promise one order of commands, and that a barrier covers everything that was acknowledged before the
-// barrier was proposed.
+// It does guarantee a total order of commands, and that a barrier covers everything acknowledged before the barrier was
+// proposed.
 type Log struct {
 	w               *World
 	cfg             LogConfig
@@ -38,26 +38,26 @@ type Log struct {
 	rand            *core.Rand
 	states          []core.State // states[i] is the result of the first i commands
 	term            uint64
-	leader          *member       // leader of the term; nil: none
+	leader          *member       // leader of the current term, if any
 	lastContact     time.Duration // when the leader last had a majority
-	electionTimeout time.Duration // how long the leader may lack a majority before another one is elected
-	pending         []*proposal   // proposals to the present leader that are not committed yet, in order
-	lastDue         time.Duration // when the last of them will be committed
-	commitScheduled bool          // an event will call commitDue
+	electionTimeout time.Duration // how long the leader may be without a majority before it is replaced
+	pending         []*proposal   // the current leader's uncommitted proposals, in order
+	lastDue         time.Duration // when the last pending proposal will commit
+	commitScheduled bool          // whether a call to commitDue is scheduled
 }
 
 // member is the part of the log that runs on one node.
 type member struct {
 	l         *Log
 	n         *Node
-	ledTerm   uint64 // the term that it believes to lead; 0: none
+	ledTerm   uint64 // the term in which it believes it is the leader, or 0
 	knownTerm uint64 // the newest term whose leader it knows
 	applied   uint64
-	persisted uint64      // after a restart it has at least the commands up to this index
-	committed []*proposal // own proposals that are committed and not applied here yet, in order
-	stale     []*proposal // proposals to a term that is over, which will end as unknown
+	persisted uint64      // the commands up to this index survive a restart
+	committed []*proposal // its proposals that are committed but not yet applied here, in order
+	stale     []*proposal // proposals from a past term, whose outcome will be reported as unknown
 	applying  bool
-	stuck     bool // its disk hangs
+	stuck     bool // whether its disk is hung
 }
 
 // proposal is a proposed command, or a barrier if the command is nil.
@@ -66,7 +66,7 @@ type proposal struct {
 	run     *process
 	token   core.Token
 	command []byte
-	due     time.Duration // when it is on the disks of a majority
+	due     time.Duration // when a majority will have it on disk
 	index   uint64
 	result  any
 }
@@ -85,10 +85,10 @@ func (w *World) NewLog(machine core.Machine, cfg LogConfig) *Log {
 // Tune changes how the log misbehaves.
 func (l *Log) Tune(change func(*LogConfig)) { change(&l.cfg) }
 
-// State returns the newest committed state, for judges.
+// State returns the newest committed state, for checkers.
 func (l *Log) State() core.State { return l.states[len(l.states)-1] }
 
-// Leader returns the node that leads, or nil.
+// Leader returns the leader's node, or nil.
 func (l *Log) Leader() *Node {
 	if l.leader == nil {
 		return nil
@@ -96,7 +96,8 @@ func (l *Log) Leader() *Node {
 	return l.leader.n
 }
 
-// servingLeader returns the node that leads and reaches a majority, or nil. Without a majority a leader can answer no request.
+// servingLeader returns the leader's node if it can reach a majority, and nil otherwise. A leader without a majority
+// cannot serve requests.
 func (l *Log) servingLeader() *Node {
 	if l.leader == nil || !l.leader.hasMajority() {
 		return nil
@@ -134,7 +135,7 @@ func (m *member) hasMajority() bool {
 	return 2*count > len(m.l.members)
 }
 
-// tick runs each 50 ms. It elects leaders, and tells members who leads.
+// tick runs every 50 ms to elect leaders and announce them to the members.
 func (l *Log) tick() {
 	w := l.w
 	w.After(50*time.Millisecond, l.tick)
@@ -158,7 +159,7 @@ func (l *Log) tick() {
 	l.commitDue()
 }
 
-// elect begins a new term under another leader: want, or any member with a majority if want is nil.
+// elect starts a new term under a different leader: want, or any member that reaches a majority if want is nil.
 func (l *Log) elect(want *member) {
 	var can []*member
 	for _, m := range l.members {
@@ -177,7 +178,7 @@ func (l *Log) elect(want *member) {
 	l.term += 1 + uint64(l.rand.IntN(3)/2)
 	l.leader, l.lastContact = next, l.w.now
 	if next.ledTerm != 0 {
-		next.stepDown() // its earlier proposals end as unknown
+		next.stepDown() // its earlier proposals get an unknown outcome
 	}
 	l.electionTimeout = drawDuration(l.rand, 500*time.Millisecond, 2*time.Second)
 	next.ledTerm, next.knownTerm = l.term, l.term
@@ -185,7 +186,7 @@ func (l *Log) elect(want *member) {
 	next.n.process.put(core.Leading{Term: l.term, Me: true, Leader: next.n.entity})
 }
 
-// endTerm ends the term. A random first part of the pending proposals is still committed, the rest never.
+// endTerm ends the term. A random prefix of the pending proposals still commits, and the rest never do.
 func (l *Log) endTerm() {
 	keep := l.rand.IntN(len(l.pending) + 1)
 	for i, p := range l.pending {
@@ -293,14 +294,14 @@ func (m *member) propose(t core.Token, command []byte) {
 	}
 }
 
-// fail ends a proposal that is not committed, or whose outcome is unknown.
+// fail completes a proposal as rejected or as having an unknown outcome.
 func (p *proposal) fail(o core.Outcome) {
 	if p.run.alive() {
 		p.run.put(core.Proposed{Token: p.token, Outcome: o, Err: core.ErrReset})
 	}
 }
 
-// stepDown ends a member's belief that it leads.
+// stepDown makes a member stop acting as leader.
 func (m *member) stepDown() {
 	m.ledTerm = 0
 	stale := append(m.committed, m.stale...)
@@ -311,7 +312,8 @@ func (m *member) stepDown() {
 	m.n.process.put(core.Leading{Term: m.knownTerm})
 }
 
-// learnLeader makes a member notice a new term. Now and then (LogConfig.Skip) its core is not told which monitor leads.
+// learnLeader makes a member notice a new term. Occasionally (see LogConfig.Skip) its core is not told who the leader
+// is.
 func (m *member) learnLeader() {
 	l := m.l
 	if m.ledTerm != 0 {
@@ -323,7 +325,7 @@ func (m *member) learnLeader() {
 	}
 }
 
-// start restarts the member with all commands that it had persisted, and maybe some more.
+// start restarts the member with all the commands that it had persisted, and possibly a few more.
 func (m *member) start() {
 	l := m.l
 	m.ledTerm, m.knownTerm, m.committed, m.stale, m.applying = 0, 0, nil, nil, false
@@ -353,7 +355,7 @@ func (m *member) crash() {
 	m.ledTerm, m.committed, m.stale = 0, nil, nil
 }
 
-// change hands leadership over. It refuses any change of the members themselves.
+// change transfers leadership. It rejects all changes to the membership itself.
 func (m *member) change(e core.ChangeMembers) {
 	l := m.l
 	p := &proposal{m: m, run: m.n.process, token: e.Token}
@@ -371,7 +373,7 @@ func (m *member) change(e core.ChangeMembers) {
 	p.fail(core.Refused)
 }
 
-// StickLog makes the disk of a monitor hang, or work again.
+// StickLog makes a monitor's disk hang, or ends the hang.
 func (n *Node) StickLog(stuck bool) {
 	if n.fault().logStuck = stuck; !stuck {
 		n.faults.edit(func(f *nodeFaults) { f.logStuck = false })
@@ -380,7 +382,7 @@ func (n *Node) StickLog(stuck bool) {
 	n.w.Note(n.name, "log disk", map[bool]string{true: "stuck", false: "moves"}[stuck])
 }
 
-// restore returns the log to its newest state that is old enough. No member may run.
+// restore rolls the log back to the newest state for which isOld returns true. All members must be down.
 func (l *Log) restore(isOld func(core.State) bool) {
 	n := len(l.states)
 	for n > 1 && !isOld(l.states[n-1]) {

@@ -11,24 +11,24 @@ import (
 	"zeph/pkg/store"
 )
 
-// LostWrite is a write that was acknowledged to a client, and that no disk has any more.
+// LostWrite is an acknowledged write that is no longer on any disk.
 type LostWrite struct {
 	Object string        `json:"object"`
 	Client string        `json:"client"`
-	Told   time.Duration `json:"told"` // when the client got the acknowledgement; since clients and faults began
-	OSD    string        `json:"osd"`  // the last one that had the write
+	Told   time.Duration `json:"told"` // when the client got the acknowledgement, since Report.Began
+	OSD    string        `json:"osd"`  // the last OSD that had the write
 	At     time.Duration `json:"at"`   // when that OSD lost its disk
 }
 
 // MarkedDown is an OSD that the monitors marked down.
 type MarkedDown struct {
 	OSD  osdmap.OSDID  `json:"osd"`
-	At   time.Duration `json:"at"`   // since clients and faults began
-	Dead bool          `json:"dead"` // its process had ended; otherwise it was slow, paused or cut off
+	At   time.Duration `json:"at"`   // time since Report.Began
+	Dead bool          `json:"dead"` // its process had exited, as opposed to being slow, paused or partitioned
 }
 
-// loseDisk destroys the disk of an OSD with everything on it. An operator declares it lost, and the OSD comes back with an
-// empty one. It records acknowledged writes that no other disk has.
+// loseDisk destroys an OSD's disk and records the acknowledged writes that no other disk has. An operator declares the
+// disk lost, and the OSD comes back with an empty one.
 func (c *Cluster) loseDisk(o *Node) {
 	id := slices.Index(c.osds, o)
 	before := len(c.lostWrites)
@@ -39,7 +39,7 @@ func (c *Cluster) loseDisk(o *Node) {
 			continue
 		}
 		if info, err := o.Store().Stat(key); err != nil || !notOlder(info.Version, store.Version(w.version)) {
-			continue // it was lost before
+			continue // already lost earlier
 		}
 		lost := LostWrite{Object: name, OSD: o.name, At: c.w.now - c.began}
 		for i := range c.history {

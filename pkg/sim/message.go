@@ -10,14 +10,14 @@ import (
 	"zeph/pkg/wire"
 )
 
-// kind says what a message means for its session.
+// kind is a message's role within its session.
 type kind uint8
 
 const (
 	oneWay    kind = iota
-	requested      // begins a call
-	replied        // ends a call
-	failed         // ends a call, with a *wire.Error
+	requested      // starts a call
+	replied        // completes a call
+	failed         // completes a call with a *wire.Error
 	ended          // the sender has closed its end; this is its last message
 )
 
@@ -34,7 +34,7 @@ func (k kind) flags() wire.Flags {
 	return 0
 }
 
-// message is a message in transit.
+// message is a message in flight.
 type message struct {
 	kind    kind
 	typ     wire.Type
@@ -49,24 +49,24 @@ type message struct {
 	arrives time.Duration // time of arrival, unless the link is blocked then
 }
 
-// call is a request without an answer, on the side that sent it.
+// call is the sender's record of an outstanding request.
 type call struct {
 	token      core.Token
 	id         uint64
 	link       *link
-	session    *session // the session that carried the request; nil: the request waits for one
-	ended      bool     // the caller has its answer or error
-	hasTimeout bool     // the queue has a timeout for it
+	session    *session // the session that carried the request; nil while waiting for one
+	ended      bool     // the caller has received a reply or an error
+	hasTimeout bool     // a timeout is pending in the event queue
 	began      time.Duration
-	then       func(core.Answered) // gets the answer in place of the core; nil: the core gets it
+	then       func(core.Answered) // if set, receives the reply instead of the core
 
-	executed bool // it was carried out, and the caller knows
-	ignored  bool // no core waits for its answer
+	executed bool // the request was executed, and the caller knows that
+	ignored  bool // no core is waiting for the reply
 	typ      wire.Type
 	subject  subject // set when the request arrives
 }
 
-// end passes the result of the call to the core of the caller, unless the call has ended before.
+// end delivers the call's result to the calling core, unless the call has already completed.
 func (c *call) end(a core.Answered) {
 	if c.ended {
 		return
@@ -92,8 +92,8 @@ func (c *call) end(a core.Answered) {
 	}
 }
 
-// timeout returns the error of a call that has timed out. For a ping of a class that carries data, the real
-// messenger can tell a lost ping from one that waits for a slow reader.
+// timeout returns the error for a call that has timed out. For pings on a class that carries data, the real messenger
+// can tell a lost ping from one that is queued behind a slow reader.
 func (c *call) timeout() error {
 	if c.typ == wire.TypePing && c.session != nil && c.session.class != wire.Heartbeat && c.session.up[dialler] && !c.session.pipe[dialler].stopped && !c.session.pipe[listener].stopped {
 		return core.ErrStill
@@ -101,7 +101,8 @@ func (c *call) timeout() error {
 	return core.ErrTimeout
 }
 
-// smallPacket is the largest size in bytes, header included, with which a message passes a link that loses large packets.
+// smallPacket is the size in bytes, including the header, of the largest message that passes a link that drops large
+// packets.
 const smallPacket = 1000
 
 // isLarge reports whether a message fills a packet.

@@ -18,12 +18,12 @@ type Spec struct {
 	Member string // its id in the log
 	Hints  bool   // whether it subscribes to hints
 
-	Identity *Identity // how it proves who it is; nil: not at all
+	Identity *Identity // its credentials; nil if it does not authenticate
 
-	// Make creates the core at each start, and returns the first events for it.
+	// Make creates the core each time the node starts, and returns its initial events.
 	Make func(Start) (core.Core, []core.Event)
 
-	// CarryOut carries out effects that only this kind of core has. It may be nil.
+	// CarryOut executes the effects that are specific to this kind of core. It may be nil.
 	CarryOut func(n *Node, effect core.Effect)
 
 	// Deprecated: use Hints.
@@ -36,8 +36,8 @@ type Spec struct {
 type Start struct {
 	Seed  uint64
 	GID   wire.GID
-	Store *mem.Store // nil: the node has no disk
-	Moved bool       // the disk was in another node when a core last served from it
+	Store *mem.Store // nil if the node has no disk
+	Moved bool       // whether the disk was last served from a different node
 	Time  core.Time
 }
 
@@ -51,41 +51,41 @@ type Node struct {
 	disk       *disk
 	clock      clock
 	member     *member
-	process    *process // nil: down
-	silent     bool     // while it is down, attempts to connect time out instead of being refused
+	process    *process // nil while the node is down
+	silent     bool     // while it is down, connection attempts time out instead of being refused
 	starts     int
 	rand       *core.Rand
 	faults     layers[nodeFaults]
 	paused     bool
-	hung       bool // the loop stands still, while the messenger still answers pings
+	hung       bool // the event loop is stalled, but the messenger still answers pings
 	hungSince  time.Duration
-	timerDelay time.Duration    // most by which timers are late
+	timerDelay time.Duration    // maximum delay added to timers
 	onEvent    func(core.Event) // called after each event that the core has handled; may be nil
 	exited     error
-	renamedTo  []wire.GID // gids that its processes took by core.Rename
-	twin       *Node      // a second node that runs the same entity; nil: none
-	isTwin     bool       // it is the twin of another node
+	renamedTo  []wire.GID // gids that its processes adopted through core.Rename
+	twin       *Node      // a second node that runs the same entity, if any
+	isTwin     bool       // whether it is another node's twin
 }
 
-// process is one process of a node, from its start to its end.
+// process is one incarnation of a node's process, from start to exit.
 type process struct {
 	n             *Node
 	gid           wire.GID
 	core          core.Core
 	inbox         core.Inbox
 	turn          []core.Event
-	turnScheduled bool          // an event will call takeTurn
+	turnScheduled bool          // whether a call to takeTurn is scheduled
 	busyUntil     time.Duration // when the last turn ends
 	links         []*link
 	sessions      []*session
 	index         index
 	tickets       tickets
-	requests      map[core.Request]*call // only looked up, never iterated
+	requests      map[core.Request]*call // never iterated
 	lastReq       core.Request
-	event         func() // calls takeTurn; a field, so that it is allocated only once
+	event         func() // takeTurn as a func value, cached to avoid an allocation per turn
 }
 
-// Add adds a node, which is down at first.
+// Add adds a node, which is initially down.
 func (w *World) Add(spec Spec) *Node {
 	spec.upgrade()
 	entity, err := wire.ParseEntity(spec.Entity)
@@ -110,7 +110,7 @@ func (w *World) Add(spec Spec) *Node {
 	return n
 }
 
-// drawClock draws a clock for the node.
+// drawClock generates a random clock for the node.
 func (n *Node) drawClock() clock {
 	c := clock{start: n.w.now, base: drawDuration(n.rand, time.Second, time.Hour),
 		wall: 1_700_000_000*time.Second + drawDuration(n.rand, 0, 2*time.Hour)} // nothing may depend on wall clocks
@@ -142,16 +142,16 @@ func (n *Node) GID() wire.GID {
 	return n.process.gid
 }
 
-// Up reports whether a process runs.
+// Up reports whether the node's process is running.
 func (n *Node) Up() bool { return n.process != nil }
 
 // Paused reports whether the process is paused.
 func (n *Node) Paused() bool { return n.paused }
 
-// Store returns the store of the node's disk, without the disk's delays, for judges.
+// Store gives checkers direct access to the node's store, bypassing the simulated disk latency.
 func (n *Node) Store() *mem.Store { return n.disk.store }
 
-// Time returns what the node's clocks show.
+// Time returns the readings of the node's clocks.
 func (n *Node) Time() core.Time {
 	return core.Time{
 		Mono: n.clock.monoAt(n.w.now),
@@ -159,7 +159,7 @@ func (n *Node) Time() core.Time {
 	}
 }
 
-// Start starts the process, unless it runs.
+// Start starts the process, unless it is already running.
 func (n *Node) Start() {
 	if n.process != nil {
 		return
@@ -191,8 +191,8 @@ func (n *Node) Start() {
 	proc.scheduleTurn()
 }
 
-// Crash kills the process. With power the machine loses power, too: connections are not refused, and peers are not
-// told that the old ones ended.
+// Crash kills the process. If power is set, the machine also loses power, so new connections time out instead of being
+// refused and peers are not told that existing ones have closed.
 func (n *Node) Crash(power bool) {
 	if n.process != nil && n.disk != nil {
 		n.disk.uncleanStops++
@@ -200,7 +200,7 @@ func (n *Node) Crash(power bool) {
 	n.endProcess(power)
 }
 
-// endProcess ends the process, whether it was killed or has exited.
+// endProcess cleans up after a process that was killed or has exited.
 func (n *Node) endProcess(power bool) {
 	proc := n.process
 	if proc == nil {
@@ -236,7 +236,7 @@ func (n *Node) Pause() {
 	n.w.Note(n.name, "pause", "")
 }
 
-// Hang stops the loop, while the messenger still answers pings.
+// Hang stalls the event loop. The messenger keeps answering pings.
 func (n *Node) Hang() {
 	if !n.hung {
 		n.hungSince = n.w.now
@@ -257,7 +257,7 @@ func (n *Node) endStalls() {
 	n.faults.edit(func(f *nodeFaults) { f.paused, f.hung = false, false })
 }
 
-// wake continues what a pause or hang has held up, unless another one still does.
+// wake resumes the work that a pause or hang held up, unless another one is still in effect.
 func (n *Node) wake() {
 	if !n.paused && !n.hung {
 		n.w.Note(n.name, "resume", "")
@@ -271,7 +271,7 @@ func (n *Node) wake() {
 	n.w.resumePipes()
 }
 
-// Put passes the core an event of its own kind, such as a client's request.
+// Put delivers an event that is specific to the core, such as a client request.
 func (n *Node) Put(ev core.Event) {
 	if n.process != nil {
 		n.process.put(ev)
@@ -281,13 +281,13 @@ func (n *Node) Put(ev core.Event) {
 // alive reports whether the process still runs.
 func (proc *process) alive() bool { return proc.n.process == proc }
 
-// put passes an event to the core, in its lane.
+// put queues an event in the core's inbox.
 func (proc *process) put(ev core.Event) {
 	proc.inbox.Put(ev)
 	proc.scheduleTurn()
 }
 
-// scheduleTurn schedules a turn, if events wait and none is scheduled yet.
+// scheduleTurn schedules a turn if events are waiting and none is scheduled yet.
 func (proc *process) scheduleTurn() {
 	n := proc.n
 	if proc.turnScheduled || n.paused || n.hung || proc.inbox.Len() == 0 {
@@ -324,7 +324,7 @@ func (proc *process) takeTurn() {
 	proc.scheduleTurn()
 }
 
-// carryOut carries out one effect of the core.
+// carryOut executes one of the core's effects.
 func (proc *process) carryOut(e core.Effect) {
 	n, w := proc.n, proc.n.w
 	switch e := e.(type) {
@@ -344,7 +344,7 @@ func (proc *process) carryOut(e core.Effect) {
 		proc.setTimer(e)
 	case core.Continue:
 		proc.put(e)
-	case core.Measure: // in virtual time the cores' own times are exact
+	case core.Measure: // virtual time needs no measuring: the cores' own timestamps are exact
 	case core.Submit:
 		n.disk.submit(e)
 	case core.Read:
@@ -359,9 +359,9 @@ func (proc *process) carryOut(e core.Effect) {
 		if w.trace != nil {
 			w.trace.begin(w.now, n.name, "log").text("message", e.Message).text("args", fmt.Sprint(e.Args...)).end(nil)
 		}
-	case core.Demand: // sessions of a simulation refuse no peer: see Identity
-	case core.Recycle: // the processes of a simulation share the memory of a message
-	case core.NewMonmap: // all monitors of a simulation exist from the beginning
+	case core.Demand: // simulated sessions accept every peer; see Identity
+	case core.Recycle: // simulated processes share a message's memory, so it cannot be reused
+	case core.NewMonmap: // the set of simulated monitors never changes
 	case core.Ready:
 		if n.disk != nil {
 			n.disk.home = n
@@ -378,7 +378,7 @@ func (proc *process) carryOut(e core.Effect) {
 	}
 }
 
-// exit ends the process by its own decision. Peers are told that its connections end.
+// exit handles a voluntary exit. Peers see the process's connections close.
 func (proc *process) exit(err error) {
 	n := proc.n
 	text := "well"

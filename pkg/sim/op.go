@@ -9,17 +9,16 @@ import (
 	"zeph/pkg/core"
 )
 
-// Op is an operation that a client begins. Its random numbers depend only on client and number, not on other
-// operations.
+// Op is a client operation. Its random choices depend only on the client and the number, not on other operations.
 type Op struct {
 	Client string        `json:"client"` // such as w0
 	Number int           `json:"number"`
-	At     time.Duration `json:"at"` // time since clients and faults began
+	At     time.Duration `json:"at"` // time since Report.Began
 
-	kind, object string // what it does, and to which object; empty until it begins
+	kind, object string // what it does and to which object; empty until it starts
 }
 
-// Describe returns the operation with its time, kind and object, for people.
+// Describe returns a human-readable description with the operation's time, kind and object.
 func (o Op) Describe() string {
 	return strings.TrimSpace(fmt.Sprintf("%-10v %s/%d %s %s", o.At, o.Client, o.Number, o.kind, o.object))
 }
@@ -36,7 +35,7 @@ func ParseOp(text string) (Op, error) {
 	return Op{Client: client, Number: number, At: at}, err
 }
 
-// randOf returns the random numbers of one operation.
+// randOf returns the random generator for one operation.
 func (cl *client) randOf(number int) *core.Rand {
 	return core.RandFor(cl.c.cfg.Seed, cl.n.name+"/"+strconv.Itoa(number))
 }
@@ -49,7 +48,7 @@ func (cl *client) scheduleGivenOperations() {
 		}
 		cl.ops++
 		r := cl.randOf(op.Number)
-		drawDuration(r, 0, cl.longestPause) // skip the number that the pause before it has used
+		drawDuration(r, 0, cl.longestPause) // consume the random number that the preceding pause would have used
 		cl.c.w.After(op.At, func() { cl.beginRandom(op.Number, r, false) })
 	}
 }

@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// Faults overlap: a link may be delayed by one fault and partitioned by another, and a hung process may be paused as well.
-// So each link and node keeps one layer for every injection that affects it, and the end of an injection removes only its own
-// layers. Heal, Resume, Unstick and the like end a kind of fault in all layers.
+// Faults overlap: a link may be delayed by one fault and partitioned by another, and a hung process may be paused as
+// well. So each link and node keeps one layer for every injection that affects it, and the end of an injection removes
+// only its own layers. Heal, Resume, Unstick and the like end a kind of fault in all layers.
 
 // injection is a group of faults that end together.
 type injection struct {
@@ -33,7 +33,7 @@ func (w *World) inject(do func()) (end func()) {
 type layers[F any] []layer[F]
 
 type layer[F any] struct {
-	by     *injection // nil: the faults were injected outside of World.inject
+	by     *injection // nil for faults injected outside World.inject
 	faults F
 }
 
@@ -64,7 +64,7 @@ func (l layers[F]) edit(do func(*F)) {
 	}
 }
 
-// sumOfLinkFaults returns the effect of all layers. Of two amounts, the newer one counts.
+// sumOfLinkFaults returns the combined effect of all layers. Where several set an amount, the newest wins.
 func sumOfLinkFaults(all layers[linkFaults]) (sum linkFaults) {
 	for _, l := range all {
 		f := l.faults
@@ -77,15 +77,15 @@ func sumOfLinkFaults(all layers[linkFaults]) (sum linkFaults) {
 	return sum
 }
 
-// nodeFaults are the faults of a node that last for a while. The zero value is a healthy node.
+// nodeFaults holds a node's ongoing faults. The zero value is a healthy node.
 type nodeFaults struct {
 	paused, hung    bool
-	stuck, logStuck bool          // the disk of an OSD, or of a monitor, hangs
-	slow, late      time.Duration // added to each commit; most by which timers are late
-	size            uint64        // bytes to which the disk is limited
+	stuck, logStuck bool          // the disk of an OSD, or of a monitor, is hung
+	slow, late      time.Duration // extra commit latency; maximum timer delay
+	size            uint64        // disk size limit in bytes
 }
 
-// sumOfNodeFaults returns the effect of all layers. Of two amounts, the newer one counts.
+// sumOfNodeFaults returns the combined effect of all layers. Where several set an amount, the newest wins.
 func sumOfNodeFaults(all layers[nodeFaults]) (sum nodeFaults) {
 	for _, l := range all {
 		f := l.faults

@@ -8,7 +8,7 @@ import (
 	"zeph/pkg/placement"
 )
 
-// isActive and isClean evaluate a PG's state as people see it.
+// isActive and isClean test a PG state string, such as active+clean.
 func isActive(state string) bool { return strings.HasPrefix(state, "active") }
 
 func isClean(state string) bool {
@@ -24,7 +24,7 @@ func (c *Cluster) allPGs() []osdmap.PGID {
 	return ids
 }
 
-// pgState returns the state of a PG as its primary by the newest map reports it.
+// pgState returns a PG's state as reported by its primary in the newest map.
 func (c *Cluster) pgState(id osdmap.PGID) string {
 	primary := c.mapping(id).ActingPrimary
 	if primary == osdmap.NoOSD {
@@ -59,15 +59,15 @@ func (c *Cluster) allClean() bool {
 	return true
 }
 
-// allIntact reports whether every PG is clean, and all of its copies are on the disks that the map knows. A PG
-// still seems clean after a member has lost its disk, until a map shows that.
+// allIntact reports whether every PG is clean and all of its replicas are on the disks recorded in the map. A PG still
+// appears clean after a member has lost its disk, until a new map reflects the loss.
 func (c *Cluster) allIntact() bool {
 	if !c.allClean() {
 		return false
 	}
 	m := c.state().Map()
 	for _, id := range c.allPGs() {
-		if len(c.mapping(id).Acting) < 2 { // a single copy must not be destroyed
+		if len(c.mapping(id).Acting) < 2 { // never destroy the only replica
 			return false
 		}
 		for _, member := range c.mapping(id).Acting {
@@ -79,7 +79,7 @@ func (c *Cluster) allIntact() bool {
 	return true
 }
 
-// uncleanPGs describes the PGs that are not clean, for people.
+// uncleanPGs returns a human-readable list of the PGs that are not clean.
 func (c *Cluster) uncleanPGs() string {
 	var all []string
 	for _, id := range c.allPGs() {
@@ -91,7 +91,7 @@ func (c *Cluster) uncleanPGs() string {
 	return strings.Join(all, "; ")
 }
 
-// actingNodes returns the acting OSDs of a placement group by the newest map, the primary first.
+// actingNodes returns a PG's acting set in the newest map, primary first.
 func (c *Cluster) actingNodes(id osdmap.PGID) []*Node {
 	mapping := c.mapping(id)
 	var acting []*Node
@@ -106,7 +106,7 @@ func (c *Cluster) actingNodes(id osdmap.PGID) []*Node {
 	return acting
 }
 
-// pgOf returns the placement group of an object. It is the same as long as the pool exists.
+// pgOf returns an object's placement group, which does not change for the lifetime of the pool.
 func (c *Cluster) pgOf(object string) osdmap.PGID {
 	in := c.poolOf(object).id
 	id, known := c.pgByObject[object]

@@ -10,7 +10,7 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// createdPool is a pool of the scenario, with the id that the cluster gave it.
+// createdPool is a pool of the scenario, with the id that the cluster assigned to it.
 type createdPool struct {
 	scenario.Pool
 	id osdmap.PoolID
@@ -35,7 +35,7 @@ func (c *Cluster) pgCount() int {
 	return n
 }
 
-// pgAt returns the nth placement group of all pools together, counted from 0.
+// pgAt returns the nth placement group across all pools, counting from 0.
 func (c *Cluster) pgAt(n int) osdmap.PGID {
 	for i := range c.pools {
 		p := &c.pools[i]

@@ -5,12 +5,12 @@ import (
 	"time"
 )
 
-// event is a function that will be called, or a call that will time out.
+// event is a scheduled function call or the timeout of a call.
 type event struct {
 	at   time.Duration
-	seq  uint64 // order of insertion, which decides between events at the same instant
+	seq  uint64 // insertion order, which breaks ties between simultaneous events
 	do   func()
-	call *call // the call that times out; nil: do is called
+	call *call // the call that times out; if nil, do is called instead
 }
 
 // queue holds future events in a binary heap, ordered by (at, seq). No two events are equal, so the order never
@@ -18,13 +18,13 @@ type event struct {
 type queue struct {
 	heap     []event
 	seq      uint64
-	obsolete int // number of timeouts in the heap whose calls have ended
+	obsolete int // number of timeouts in the heap whose calls have completed
 }
 
 // add schedules a call of do.
 func (q *queue) add(at time.Duration, do func()) { q.push(event{at: at, do: do}) }
 
-// timeout makes a call time out at an instant, unless it ends before.
+// timeout makes a call time out at the given instant unless it completes first.
 func (q *queue) timeout(at time.Duration, c *call) {
 	c.hasTimeout = true
 	q.push(event{at: at, call: c})
@@ -79,8 +79,8 @@ func (q *queue) siftDown(i int, ev event) {
 	}
 }
 
-// dropTimeout counts the timeout of an ended call as obsolete. Most calls end long before their timeout. So when
-// half of the heap is obsolete, all of that is removed, which saves time and memory.
+// dropTimeout marks the timeout of a completed call as obsolete. Most calls complete long before they would time out,
+// so the heap is compacted once half of it is obsolete, which saves time and memory.
 func (q *queue) dropTimeout() {
 	if q.obsolete++; q.obsolete < 64 || 2*q.obsolete < len(q.heap) {
 		return
@@ -98,7 +98,7 @@ func (q *queue) dropTimeout() {
 	}
 }
 
-// isFree reports whether nothing is to happen at an instant.
+// isFree reports whether no event is scheduled at the given instant.
 func (q *queue) isFree(at time.Duration) bool {
 	return !slices.ContainsFunc(q.heap, func(ev event) bool { return ev.at == at })
 }

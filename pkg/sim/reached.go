@@ -2,9 +2,9 @@ package sim
 
 import "slices"
 
-// Rare lists rare states of the cores, which core.Rare counts. A set of seeds that never reaches one of them proves
-// nothing about it, so a search should reach them all. The cores count more states than these. The list leaves out
-// those that about two hundred seeds did not reach.
+// Rare lists rare states of the cores, as counted by core.Rare. A set of seeds that never reaches a state says nothing
+// about it, so a search should reach them all. The cores count other states as well; the list omits those that about
+// two hundred seeds do not reach.
 var Rare = []string{
 	"osd is marked down while it runs",
 	"pg asks for writes again",
@@ -20,7 +20,7 @@ var Rare = []string{
 	"pg waits for an older lease to run out",
 }
 
-// NotReached returns the rare states that none of some runs has reached. Its argument has the sum of the runs' counts.
+// NotReached returns the rare states that a set of runs never reached, given the sum of their counts.
 func NotReached(reached map[string]int) []string {
 	return slices.DeleteFunc(slices.Clone(Rare), func(state string) bool { return reached[state] > 0 })
 }

@@ -8,14 +8,14 @@ import (
 	"zeph/pkg/view"
 )
 
-// frameEvery is the time between two frames of a recording. A second is a whole number of them.
+// frameEvery is the interval between the frames of a recording. It divides a second evenly.
 const frameEvery = 200 * time.Millisecond
 
-// Record makes Finish pass frames to a function while faults strike. The page can show them as a recording. Frames after the first
-// have only what changed.
+// Record makes Finish pass frames to add during the fault phase, for playback in the web UI. Frames after the first
+// contain only changes.
 func (r *Running) Record(add func(*view.Frame)) { r.record = add }
 
-// runFaults lets time pass until the faults end.
+// runFaults runs the simulation until the end of the fault phase.
 func (r *Running) runFaults() {
 	c := r.c
 	end := c.began + time.Duration(c.cfg.Seconds)*time.Second
@@ -30,16 +30,16 @@ func (r *Running) runFaults() {
 	}
 }
 
-// thinner makes frames that leave out most of what the frame before has.
+// thinner produces frames that omit most of what the previous frame already contained.
 type thinner struct {
 	*viewer
 	line   uint64            // number of the last log line
-	epoch  osdmap.Epoch      // of the last frame
-	states map[string]string // by PG: its state in the last frame
+	epoch  osdmap.Epoch      // map epoch of the last frame
+	states map[string]string // each PG's state in the last frame
 }
 
-// next returns a frame of the present. It has all PGs after a change of the map and at each full second, and otherwise those whose
-// state has changed.
+// next returns a frame for the current moment. It includes every PG after a map change and at each whole second, and
+// otherwise only the PGs whose state has changed.
 func (t *thinner) next() *view.Frame {
 	f := t.Frame(t.line+1, "")
 	if n := len(f.Log); n > 0 {

@@ -13,25 +13,30 @@ import (
 	"zeph/pkg/view"
 )
 
-// Options select a run. What is zero is drawn by seed, or taken from the scenario.
+// Options describes a run. Fields left at zero are taken from the scenario or generated from the seed.
 type Options struct {
 	Seed     uint64
-	Scenario *scenario.Scenario // the other options override it; nil: everything is drawn
+	Scenario *scenario.Scenario // overridden by the other options; if nil, everything is generated
 	Mons     int
 	OSDs     int
 	PGs      int
-	Seconds  int      // seconds of virtual time in which faults strike
-	Faults   []string // kinds of random faults; nil: drawn
+	Seconds  int      // duration of the fault phase, in virtual seconds
+	Faults   []string // kinds of random faults; if nil, chosen by the seed
 	End      scenario.End
-	Luck     uint64    // selects other random numbers for links, disks, clocks and daemons; the plan of faults and operations stays
-	Objects  int       // number of objects that clients use
-	Strikes  []Strike  // replace the drawn ones, unless nil
-	Ops      []Op      // operations that clients begin, each at its time; nil: clients draw them
-	Steps    []int     // steps of the scenario to take, counted from 1; the others only wait for their time or condition; nil: all
-	Trace    io.Writer // receives a line for each event
-	Detail   bool      // add the content of messages to the lines of Trace
-	Quiet    bool      // report only violations: write no story, unless the scenario has steps, and no hash of the trace
-	// HistoryTimeout limits the time in which the history of one object is judged; default 10 s.
+	// Luck selects different random numbers for links, disks, clocks and daemons while keeping the plan of faults and
+	// operations.
+	Luck    uint64
+	Objects int      // number of objects that clients use
+	Strikes []Strike // if not nil, replaces the generated strikes
+	Ops     []Op     // if not nil, replaces the generated client operations
+	// Steps lists the scenario steps to take, counted from 1; nil means all. The other steps only wait for their time
+	// or condition.
+	Steps  []int
+	Trace  io.Writer // receives a line for each event
+	Detail bool      // include message contents in the lines of Trace
+	// Quiet reports only violations: there is no trace hash, and no story unless the scenario has steps.
+	Quiet bool
+	// HistoryTimeout limits the time spent checking one object's history; default 10 s.
 	HistoryTimeout time.Duration
 
 	// Deprecated: use HistoryTimeout.
@@ -46,7 +51,7 @@ func (o *Options) settings() settings {
 	return drawSettings(*o)
 }
 
-// Validate names everything that is wrong with the options.
+// Validate reports every problem with the options.
 func (o *Options) Validate() error {
 	s := o.settings().Scenario
 	return s.Validate()
@@ -54,31 +59,34 @@ func (o *Options) Validate() error {
 
 // Report is the result of a run.
 type Report struct {
-	Seed         uint64            `json:"seed"`
-	Scenario     scenario.Scenario `json:"scenario"`
-	OK           bool              `json:"ok"`
-	Violations   []Violation       `json:"violations"`
-	Counts       Counts            `json:"operations"`
-	Objects      int               `json:"objects"`
-	Undecided    []string          `json:"undecided,omitempty"`     // objects whose history could not be judged within HistoryTimeout
-	BeyondBudget string            `json:"beyond_budget,omitempty"` // why more was destroyed than the cluster promises to survive; clients are only judged up to then
-	Faults       int               `json:"faults"`
-	Strikes      []*Strike         `json:"strikes,omitempty"` // the strikes that were carried out
-	Began        time.Duration     `json:"began"`             // when clients and faults began
-	BegunOps     []Op              `json:"-"`                 // the operations of clients, in the order in which they began
-	Epochs       osdmap.Epoch      `json:"epochs"`
-	Virtual      time.Duration     `json:"virtual"`
-	Available    int               `json:"available"` // per mille of the time of faults in which every PG was active
-	Gap          time.Duration     `json:"gap"`       // longest time in which not every PG was active
-	Healing      time.Duration     `json:"healing"`   // time from the end of the faults until every PG was clean
-	Steps        uint64            `json:"steps"`
-	Reached      map[string]int    `json:"reached,omitempty"` // how often the cores were in each rare state: see Rare
-	TraceHash    string            `json:"trace_hash"`
-	Story        []StoryLine       `json:"story,omitempty"`
-	Shares       []Share           `json:"by_fault,omitempty"`
-	Lost         []LostWrite       `json:"lost,omitempty"`        // acknowledged writes that went with the disks that steps destroyed
-	MarkedDown   []MarkedDown      `json:"marked_down,omitempty"` // OSDs that were marked down, in this order; not with Quiet
-	Last         []string          `json:"-"`                     // newest lines of the trace; nil if nothing is wrong
+	Seed       uint64            `json:"seed"`
+	Scenario   scenario.Scenario `json:"scenario"`
+	OK         bool              `json:"ok"`
+	Violations []Violation       `json:"violations"`
+	Counts     Counts            `json:"operations"`
+	Objects    int               `json:"objects"`
+	// Undecided lists the objects whose history could not be checked within HistoryTimeout.
+	Undecided []string `json:"undecided,omitempty"`
+	// BeyondBudget explains how the run exceeded the fault budget, if it did. Client histories are checked only up to
+	// that point.
+	BeyondBudget string         `json:"beyond_budget,omitempty"`
+	Faults       int            `json:"faults"`
+	Strikes      []*Strike      `json:"strikes,omitempty"` // the faults that were injected
+	Began        time.Duration  `json:"began"`             // when the workload and the faults started
+	BegunOps     []Op           `json:"-"`                 // client operations, in the order they started
+	Epochs       osdmap.Epoch   `json:"epochs"`
+	Virtual      time.Duration  `json:"virtual"`
+	Available    int            `json:"available"` // per mille of the fault phase with every PG active
+	Gap          time.Duration  `json:"gap"`       // longest period in which some PG was inactive
+	Healing      time.Duration  `json:"healing"`   // time from the end of the faults until every PG was clean
+	Steps        uint64         `json:"steps"`
+	Reached      map[string]int `json:"reached,omitempty"` // how often each state in Rare was reached
+	TraceHash    string         `json:"trace_hash"`
+	Story        []StoryLine    `json:"story,omitempty"`
+	Shares       []Share        `json:"by_fault,omitempty"`
+	Lost         []LostWrite    `json:"lost,omitempty"`        // acknowledged writes lost with destroyed disks
+	MarkedDown   []MarkedDown   `json:"marked_down,omitempty"` // in chronological order; empty with Quiet
+	Last         []string       `json:"-"`                     // the end of the trace; nil if the run is OK
 
 	// Deprecated: use BeyondBudget.
 	Beyond string `json:"-"`
@@ -86,14 +94,14 @@ type Report struct {
 	Begun []Op `json:"-"`
 }
 
-// Run carries out one run. It passes on the panic of a core; Running.Last then shows what happened before.
+// Run executes one run. A panic in a core propagates to the caller, and Running.Last then shows what led up to it.
 func Run(o Options) *Report { return NewRunning(o).Finish() }
 
 // Running is a run in progress.
 type Running struct {
 	c      *Cluster
 	opt    Options
-	record func(*view.Frame) // nil: the run is not recorded
+	record func(*view.Frame) // nil unless the run is being recorded
 }
 
 // NewRunning prepares a run.
@@ -106,13 +114,13 @@ func NewRunning(o Options) *Running {
 	return &Running{c: c, opt: o}
 }
 
-// Last returns the newest n lines of the trace.
+// Last returns the last n lines of the trace.
 func (r *Running) Last(n int) []string { return r.c.w.Last(n) }
 
-// Scenario returns the scenario of the run, with everything that was drawn.
+// Scenario returns the run's scenario, including all generated values.
 func (r *Running) Scenario() scenario.Scenario { return r.c.cfg.Scenario }
 
-// Finish carries out the run and judges it.
+// Finish executes the run and checks it.
 func (r *Running) Finish() *Report {
 	st := r.begin()
 	if st != nil {
@@ -121,8 +129,8 @@ func (r *Running) Finish() *Report {
 	return r.conclude(st)
 }
 
-// begin starts the cluster, its clients, and the faults. It returns the striker that will end the faults, or nil if the cluster
-// does not start.
+// begin starts the cluster, its clients, and the faults. It returns the striker that will end the faults, or nil if the
+// cluster does not start.
 func (r *Running) begin() *striker {
 	c := r.c
 	if !c.startCluster() {
@@ -141,7 +149,7 @@ func (r *Running) begin() *striker {
 	return st
 }
 
-// conclude ends the faults and judges the run. st is the result of begin.
+// conclude ends the faults and checks the run. st is the result of begin.
 func (r *Running) conclude(st *striker) *Report {
 	c := r.c
 	verdict := history.Verdict{}
@@ -185,7 +193,7 @@ func (c *Cluster) endAndJudge(st *striker) {
 		}
 		return true
 	})
-	// Read what was written last before anything is written again.
+	// Read back the last writes before anything overwrites them.
 	c.readBack("reader", 20*time.Second)
 	c.repairAll()
 	if !c.runUntil(10*time.Second, c.allClean) {
@@ -200,7 +208,7 @@ func (c *Cluster) endAndJudge(st *striker) {
 	}
 }
 
-// repairAll repairs all objects that rotted. Each still has intact copies.
+// repairAll repairs all corrupt objects, each of which still has intact replicas.
 func (c *Cluster) repairAll() {
 	for range 6 {
 		if c.forgetRepaired(); len(c.damaged) == 0 {
@@ -215,13 +223,13 @@ func (c *Cluster) repairAll() {
 		})
 	}
 	if c.isBeyondBudget() {
-		return // there may be no intact copy left to repair it from
+		return // there may be no intact replica left to repair from
 	}
 	c.violation("damage is not repaired (I8)", fmt.Sprintf("%v on %s", c.damaged[0].key, c.damaged[0].n.name))
 }
 
-// leaveTooFew leaves fewer OSDs than a PG needs. Then all operations must block, and none may be answered. At the
-// end the other OSDs come back.
+// leaveTooFew stops OSDs until fewer than min_size are left, and checks that every operation blocks. Afterwards the
+// stopped OSDs are allowed to restart.
 func (c *Cluster) leaveTooFew(st *striker) {
 	st.faultsEnded = true
 	c.w.Note("nemesis", "ends", "too few OSDs are left")
@@ -274,5 +282,5 @@ func (r *Running) report(v *history.Verdict) *Report {
 	return rep
 }
 
-// pick draws one of some values.
+// pick returns one of the values at random.
 func pick[T any](r *core.Rand, of ...T) T { return of[r.IntN(len(of))] }

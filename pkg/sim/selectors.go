@@ -7,8 +7,8 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// describeSelected returns the nodes that a step acts on, as text for the story. It returns "" if the selectors of the
-// step name the nodes themselves.
+// describeSelected lists the nodes that a step acts on, for the story. It returns "" if the step's selectors already
+// name them explicitly.
 func describeSelected(s *scenario.Step, nodes []*Node) string {
 	plain := []scenario.SelectorKind{scenario.OneOSD, scenario.OneMon, scenario.AllOSDs, scenario.AllMons, scenario.Clients, scenario.PG, scenario.AllPGs}
 	if !slices.ContainsFunc(s.Selectors(), func(t scenario.Selector) bool { return !slices.Contains(plain, t.Kind) }) {
@@ -17,7 +17,7 @@ func describeSelected(s *scenario.Step, nodes []*Node) string {
 	return ": " + strings.Join(namesOf(nodes), ", ")
 }
 
-// layout returns the cluster as the selectors of a step see it now.
+// layout returns the current cluster layout, for resolving selectors.
 func (st *striker) layout() *scenario.Layout {
 	c := st.c
 	l := &scenario.Layout{Mons: namesOf(c.mons), Clients: namesOf(c.clientNodes()), FirstPool: c.pools[0].Name, Rand: st.rand}
@@ -39,7 +39,7 @@ func (st *striker) layout() *scenario.Layout {
 	return l
 }
 
-// nodesNamed returns the nodes of daemons and clients. It leaves out an OSD that has not been added yet.
+// nodesNamed looks up daemons and clients by name, skipping OSDs that have not been added yet.
 func (c *Cluster) nodesNamed(names []string) []*Node {
 	all := slices.Concat(c.osds, c.mons, c.clientNodes())
 	var some []*Node
@@ -59,7 +59,7 @@ func namesOf(nodes []*Node) []string {
 	return names
 }
 
-// allExcept returns all OSDs and monitors except some.
+// allExcept returns all OSDs and monitors except the given ones.
 func (st *striker) allExcept(some ...*Node) []*Node {
 	var all []*Node
 	for _, o := range append(append([]*Node(nil), st.c.osds...), st.c.mons...) {

@@ -14,19 +14,19 @@ const (
 	listener = 1
 )
 
-// session is one connection after a hello. Each side has an end of it, and the ends do not close at the same
-// moment. When one end closes, some of the messages in transit may still arrive.
+// session is a connection that has completed its hello. Its two ends close independently, and some in-flight messages
+// may still arrive after one end has closed.
 type session struct {
 	w       *World
 	id      uint64
 	class   wire.Class
 	link    *link
 	process [2]*process
-	gid     [2]wire.GID  // gids that both processes had when the session was opened
-	who     [2]*core.Who // what each side has proven
-	up      [2]bool      // whether the end of each side is open
+	gid     [2]wire.GID  // the gids of both processes when the session opened
+	who     [2]*core.Who // each side's authenticated identity
+	up      [2]bool      // whether each side's end is open
 	pipe    [2]pipe      // by sending side
-	calls   []*call      // requests of the dialler without an answer, in order
+	calls   []*call      // the dialer's outstanding requests, in order
 }
 
 // pipe carries the messages of one direction, in order.
@@ -34,11 +34,11 @@ type pipe struct {
 	s         *session
 	from      int
 	queue     []*message
-	last      time.Duration // when the newest message arrives
-	scheduled bool          // an event will call deliver
-	stopped   bool          // no message moves before World.resumePipes
+	last      time.Duration // arrival time of the newest message
+	scheduled bool          // whether a call to deliver is scheduled
+	stopped   bool          // blocked until World.resumePipes
 	since     time.Duration // when it stopped
-	event     func()        // calls deliver; a field, so that it is allocated only once
+	event     func()        // deliver as a func value, cached to avoid an allocation per message
 }
 
 // peer returns the other side.
@@ -70,7 +70,7 @@ func (s *session) send(side int, m *message) {
 	p.schedule()
 }
 
-// schedule schedules the delivery of the first message, unless it is scheduled or the pipe is stopped.
+// schedule schedules the delivery of the first message, unless it is already scheduled or the pipe is stopped.
 func (p *pipe) schedule() {
 	if p.scheduled || p.stopped || len(p.queue) == 0 {
 		return
@@ -80,8 +80,8 @@ func (p *pipe) schedule() {
 	w.queue.add(max(w.now, p.queue[0].arrives), p.event)
 }
 
-// deliver gives the receiver the messages that have arrived. If the link is cut or the receiver is paused, it stops the
-// pipe instead.
+// deliver hands the messages that have arrived to the receiver. If the link is partitioned or the receiver is paused,
+// it stops the pipe instead.
 func (p *pipe) deliver() {
 	p.scheduled = false
 	s, w := p.s, p.s.w
@@ -99,7 +99,7 @@ func (p *pipe) deliver() {
 		if w.isBlocked(from.n, to.n, s.class, p.queue) {
 			break
 		}
-		p.queue = slices.Delete(p.queue, 0, 1) // the queue is usually short, and this keeps its memory
+		p.queue = slices.Delete(p.queue, 0, 1) // the queue is usually short, and this reuses its memory
 		if m.kind == ended {
 			s.close(1-p.from, true)
 			p.queue = nil
@@ -117,7 +117,7 @@ func (p *pipe) deliver() {
 	p.schedule()
 }
 
-// stop stops the pipe until World.resumePipes. If it stays stopped for long, the sender closes its end.
+// stop stops the pipe until World.resumePipes. If it stays stopped for too long, the sender closes its end.
 func (p *pipe) stop() {
 	s, w := p.s, p.s.w
 	p.stopped, p.since = true, w.now
@@ -162,7 +162,7 @@ func (s *session) receive(side int, m *message) {
 	proc.put(ev)
 }
 
-// pong returns the answer to a ping, which the messenger gives without the core.
+// pong builds the reply to a ping, which the messenger sends without involving the core.
 func (proc *process) pong(ping *wire.Ping) *wire.Pong {
 	w := proc.n.w
 	p := &wire.Pong{Sent: ping.Sent, Clock: uint64(proc.n.clock.monoAt(w.now) / time.Microsecond)}
@@ -175,7 +175,7 @@ func (proc *process) pong(ping *wire.Ping) *wire.Pong {
 	return p
 }
 
-// answer sends the answer to a request over the session of the request.
+// answer sends a reply on the session that carried the request.
 func (proc *process) answer(to core.Request, m *message) {
 	c := proc.requests[to]
 	if c == nil {
@@ -190,8 +190,8 @@ func (proc *process) answer(to core.Request, m *message) {
 	c.session.send(listener, m)
 }
 
-// close closes a side's end. The other side notices after it has received all or some of the messages in transit.
-// With peerKnows the other side has already closed its end.
+// close closes one side's end. The other side notices after receiving some or all of the in-flight messages. peerKnows
+// means that the other side has already closed its end.
 func (s *session) close(side int, peerKnows bool) {
 	if !s.up[side] {
 		return
@@ -214,8 +214,8 @@ func (s *session) close(side int, peerKnows bool) {
 	}
 }
 
-// abandon closes the ends of a process that crashed. Its core is not told. Without tellPeers the peers are not told
-// either, and notice the silence later.
+// abandon closes a crashed process's end without notifying its core. Unless tellPeers is set, the peer is not notified
+// either and has to detect the silence.
 func (s *session) abandon(proc *process, tellPeers bool) {
 	for side := range s.process {
 		if s.process[side] == proc && s.up[side] {
@@ -230,7 +230,7 @@ func (s *session) abandon(proc *process, tellPeers bool) {
 	}
 }
 
-// sendEnd drops some of the messages in transit, and puts the end of the session behind the others.
+// sendEnd drops some of the in-flight messages and queues the session's end marker behind the rest.
 func (s *session) sendEnd(side int) {
 	p := &s.pipe[side]
 	keep := s.w.rand.IntN(len(p.queue) + 1)
@@ -244,12 +244,12 @@ func (s *session) sendEnd(side int) {
 	p.schedule()
 }
 
-// noticeSilence closes a side's end after the time that it takes to notice that the peer is silent.
+// noticeSilence closes one side's end after the time it takes to detect a silent peer.
 func (s *session) noticeSilence(side int) {
 	s.w.After(wire.StallTimeout+drawDuration(s.w.rand, 0, wire.StallTimeout), func() { s.close(side, true) })
 }
 
-// failCalls ends the calls that wait for an answer, in order.
+// failCalls fails the outstanding calls, in order.
 func (s *session) failCalls() {
 	calls := s.calls
 	s.calls = nil
@@ -259,7 +259,7 @@ func (s *session) failCalls() {
 	}
 }
 
-// forget removes a call from the calls that wait for an answer.
+// forget removes a call from the outstanding calls.
 func (s *session) forget(c *call) {
 	for i, other := range s.calls {
 		if other == c {
@@ -269,7 +269,7 @@ func (s *session) forget(c *call) {
 	}
 }
 
-// hasCall reports whether a request with the id is in progress.
+// hasCall reports whether a request with this id is in flight.
 func (s *session) hasCall(id uint64) bool {
 	for _, c := range s.calls {
 		if c.id == id {
@@ -279,7 +279,7 @@ func (s *session) hasCall(id uint64) bool {
 	return false
 }
 
-// drop removes a session from those of the process.
+// drop removes a session from the process.
 func (proc *process) drop(s *session) {
 	for i, other := range proc.sessions {
 		if other == s {
@@ -292,7 +292,7 @@ func (proc *process) drop(s *session) {
 	}
 }
 
-// resetBetween ends all sessions between two nodes.
+// resetBetween closes all sessions between two nodes.
 func (w *World) resetBetween(from, to *Node) {
 	if from.process == nil {
 		return
@@ -305,7 +305,7 @@ func (w *World) resetBetween(from, to *Node) {
 	}
 }
 
-// ResetSome ends some sessions: perMillion in a million.
+// ResetSome closes each session with a probability of perMillion in a million.
 func (w *World) ResetSome(perMillion int) {
 	for _, n := range w.nodes {
 		if n.process == nil {
@@ -320,7 +320,7 @@ func (w *World) ResetSome(perMillion int) {
 	}
 }
 
-// publish sends hints to all subscribers. Any hint may get lost.
+// publish sends hints to all subscribers. Any hint may be lost.
 func (proc *process) publish(e *core.Publish) {
 	n, w := proc.n, proc.n.w
 	for _, to := range w.nodes {

@@ -11,9 +11,9 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// drawSettings draws a whole run by seed: its size, the kinds and rates of faults, timeouts and latencies. Each
-// seed has its own subset of faults (Groce and others, Swarm Testing, 2012), so that one kind does not hide the
-// effects of another.
+// drawSettings generates a whole run from the seed: cluster size, fault kinds and rates, timeouts and latencies. Each
+// seed enables its own subset of faults (Groce et al., Swarm Testing, 2012), so that one kind does not mask the effects
+// of another.
 func drawSettings(o Options) settings {
 	r := core.RandFor(o.Seed, "draw")
 	s := settings{Seed: o.Seed, Luck: o.Luck}
@@ -22,7 +22,7 @@ func drawSettings(o Options) settings {
 	s.OSDs = cmp.Or(o.OSDs, pick(r, 3, 4, 5, 5, 5, 6, 7))
 	s.PGs = cmp.Or(o.PGs, pick(r, 1, 1, 2, 4, 8, 16))
 	s.Hosts = s.OSDs
-	if shared := r.IntN(4) == 0; shared && s.OSDs > 4 { // drawn in any case, so that what follows stays the same
+	if shared := r.IntN(4) == 0; shared && s.OSDs > 4 { // always consume the number, so later choices do not shift
 		s.Hosts = (s.OSDs + 1) / 2
 	}
 	s.Size = min(s.Hosts, pick(r, 2, 3, 3, 3, 3, 4))
@@ -64,7 +64,7 @@ func drawSettings(o Options) settings {
 	s.Grace = pick(r, 400*time.Millisecond, time.Second, 2*time.Second)
 	s.Heartbeat = s.Grace / 4
 	s.Lease = min(800*time.Millisecond, s.Grace*2/5)
-	if r.IntN(4) == 0 { // long enough for new intervals to begin while it runs
+	if r.IntN(4) == 0 { // long enough for new intervals to start before it expires
 		s.Lease = pick(r, 2*time.Second, 5*time.Second)
 	}
 	s.DownOut = pick(r, 3*time.Second, 10*time.Second, 60*time.Second)
@@ -73,7 +73,7 @@ func drawSettings(o Options) settings {
 	if s.MinLog < 1000 {
 		s.PG.DegradedLog = s.MinLog * pick(r, 1, 2, 10)
 	}
-	if r.IntN(3) == 0 { // the results of requests are soon forgotten
+	if r.IntN(3) == 0 { // forget the results of requests quickly
 		s.PG.MinDups, s.PG.MaxDups = 3, pick(r, 5, 30)
 	}
 	s.MinMaps = pick(r, 3, 20, 500)
@@ -107,7 +107,7 @@ func drawSettings(o Options) settings {
 // hasSpareHosts reports whether another OSD can take the place of a lost one.
 func (s *settings) hasSpareHosts() bool { return s.Hosts > s.Size || s.OSDs >= 2*s.Hosts }
 
-// drawFaults draws some kinds of faults with their rates, or only the rates if want is not nil.
+// drawFaults picks fault kinds and their rates, or only the rates if want is not nil.
 func (s *settings) drawFaults(r *core.Rand, want []string) {
 	every := pick(r, 300*time.Millisecond, 700*time.Millisecond, 1500*time.Millisecond, 3*time.Second) // mean time between two faults of any kind
 	if want == nil {
@@ -129,8 +129,8 @@ func (s *settings) drawFaults(r *core.Rand, want []string) {
 	}
 }
 
-// scenarioSettings returns the settings for a scenario. What it does not set is as in a new cluster on a quiet
-// network. With swarm that is drawn instead, as for a run without a scenario.
+// scenarioSettings returns the settings for a scenario. Unset values default to a new cluster on a quiet network or, in
+// swarm mode, are generated as for a run without a scenario.
 func scenarioSettings(o Options) settings {
 	given := *o.Scenario
 	if given.Swarm {
@@ -153,7 +153,7 @@ func (o Options) withoutScenario() Options {
 	return o
 }
 
-// overridden returns the settings with all values that the options set.
+// overridden returns the settings with the options applied.
 func (s settings) overridden(o *Options) settings {
 	s.Mons, s.PGs = cmp.Or(o.Mons, s.Mons), cmp.Or(o.PGs, s.PGs)
 	if o.OSDs != 0 {
@@ -181,7 +181,7 @@ func (s settings) overridden(o *Options) settings {
 	return s
 }
 
-// mergeScenario returns the drawn scenario, with all values that a given one sets.
+// mergeScenario returns the generated scenario, overridden by every value that given sets.
 func (s *settings) mergeScenario(given *scenario.Scenario) scenario.Scenario {
 	drawn := s.Scenario
 	drawn.Name, drawn.About, drawn.Swarm = given.Name, given.About, true

@@ -9,20 +9,20 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// Shrinking makes a failing run smaller, as long as the same violation remains.
+// Shrinking minimizes a failing run while preserving its violation.
 //
-// It first lists all strikes and operations, so that each can be left out without changing the others. Then it
-// reduces the cluster and the time. Then it leaves out steps of the scenario, strikes and operations in halves,
-// quarters and so on (Zeller and Hildebrandt, Simplifying and Isolating Failure-Inducing Input, 2002).
+// It first makes all strikes and operations explicit, so that each can be dropped without affecting the others. It then
+// reduces the cluster and the duration, and drops scenario steps, strikes and operations by halves, quarters and so on
+// (Zeller and Hildebrandt, Simplifying and Isolating Failure-Inducing Input, 2002).
 //
-// Leaving something out changes when messages arrive, which may hide a bug that depends on timing. So each smaller
-// run is tried several times, with other random numbers for everything except the plan (Options.Luck).
+// Dropping an event shifts message timing, which may hide a timing-dependent bug, so each candidate is tried several
+// times with different random numbers for everything but the plan (Options.Luck).
 type Shrinking struct {
-	What string  // the violation that must remain
+	What string  // the violation to preserve
 	Best Options // smallest failing run so far
 	Last *Report // report of Best
 	Runs int     // number of runs so far
-	Step string  // what is being reduced, for people
+	Step string  // what is being reduced, for progress output
 
 	try      func([]Options) []*Report
 	progress func(*Shrinking) bool
@@ -33,8 +33,8 @@ type Shrinking struct {
 // ErrNothingWrong is returned for a run without violations.
 var ErrNothingWrong = errors.New("nothing is wrong in this run")
 
-// Shrink shrinks a failing run. It passes batches of up to jobs runs to try, which may carry them out in parallel
-// without changing the result. After each batch it calls tell, which returns false to stop. Then the result is the
+// Shrink minimizes a failing run. It passes batches of up to jobs runs to try, which may execute them in parallel
+// without affecting the result. After each batch it calls tell; if that returns false, Shrink stops and returns the
 // smallest run so far.
 func Shrink(o Options, jobs int, try func([]Options) []*Report, tell func(*Shrinking) bool) (*Shrinking, error) {
 	o.upgrade()
@@ -89,7 +89,7 @@ func (s *Shrinking) tryFirst(lucks int, candidates ...Options) (which int, found
 	return 0, false
 }
 
-// complains reports whether a run still has the violation that must remain.
+// complains reports whether a run still shows the violation being preserved.
 func (s *Shrinking) complains(r *Report) bool {
 	return r != nil && slices.ContainsFunc(r.Violations, func(v Violation) bool { return v.What == s.What })
 }
@@ -100,8 +100,8 @@ func (s *Shrinking) violation() *Violation {
 	return &s.Last.Violations[at]
 }
 
-// spellOut lists all strikes and operations in the options, so that single ones can be left out. Those after the
-// violation are left out at once.
+// spellOut lists all strikes and operations explicitly in the options, so that they can be dropped individually. Those
+// after the violation are dropped right away.
 func (s *Shrinking) spellOut() {
 	s.Step = "spelling out"
 	r, o := s.Last, s.Best
@@ -121,13 +121,13 @@ func (s *Shrinking) spellOut() {
 		o.Strikes = append(o.Strikes, Strike{Kind: strike.Kind, Number: strike.Number, At: strike.At})
 	}
 	if o.HistoryTimeout == 0 {
-		o.HistoryTimeout = 2 * time.Second // an object whose history takes longer to judge would make each further run slow
+		o.HistoryTimeout = 2 * time.Second // a history that takes longer to check would slow down every further run
 	}
 	s.tryFirst(4, s.cutAfter(o, s.violation().At-r.Began), o)
 	s.oneObject()
 }
 
-// cutAfter returns a run without what begins after an instant.
+// cutAfter returns a run without the events that start after end.
 func (s *Shrinking) cutAfter(o Options, end time.Duration) Options {
 	o.Strikes = slices.DeleteFunc(slices.Clone(o.Strikes), func(e Strike) bool { return e.At > end })
 	o.Ops = slices.DeleteFunc(slices.Clone(o.Ops), func(e Op) bool { return e.At > end })
@@ -135,7 +135,7 @@ func (s *Shrinking) cutAfter(o Options, end time.Duration) Options {
 	return o
 }
 
-// smallerCluster tries fewer daemons, placement groups and objects, and an end without losses.
+// smallerCluster tries fewer daemons, placement groups and objects, and an ending in which no OSD is lost.
 func (s *Shrinking) smallerCluster() {
 	s.Step = "cluster"
 	try := func(change func(*Options)) {
@@ -170,7 +170,7 @@ func (s *Shrinking) smallerCluster() {
 	}
 }
 
-// fewerSteps leaves out steps of the scenario. The others keep their times.
+// fewerSteps drops scenario steps, keeping the times of the others.
 func (s *Shrinking) fewerSteps() {
 	s.Step = "steps"
 	if s.Best.Steps != nil {
@@ -178,13 +178,13 @@ func (s *Shrinking) fewerSteps() {
 	}
 }
 
-// fewerStrikes leaves out strikes.
+// fewerStrikes drops strikes.
 func (s *Shrinking) fewerStrikes() {
 	s.Step = "faults"
 	reduce(s, s.Best.Strikes, func(o *Options, left []Strike) { o.Strikes = left })
 }
 
-// oneObject keeps only the operations on the object of the violation. A short history is also judged quickly.
+// oneObject keeps only the operations on the violation's object, which also makes the history quick to check.
 func (s *Shrinking) oneObject() {
 	if object := s.violation().Object; object != "" && s.Best.Ops != nil {
 		o := s.Best
@@ -195,18 +195,20 @@ func (s *Shrinking) oneObject() {
 	}
 }
 
-// fewerOps leaves out operations.
+// fewerOps drops operations.
 func (s *Shrinking) fewerOps() {
 	s.Step = "operations"
 	s.oneObject()
 	reduce(s, s.Best.Ops, func(o *Options, left []Op) { o.Ops = left })
 }
 
-// reduce leaves out as much of a list as possible: all, then halves, quarters and so on, at last single elements.
+// reduce drops as much of a list as possible: first everything, then halves, quarters and so on, down to single
+// elements.
 func reduce[T any](s *Shrinking, all []T, set func(*Options, []T)) {
 	without := func(from, size int) Options {
 		o := s.Best
-		set(&o, append(append([]T{}, all[:from]...), all[min(len(all), from+size):]...)) // never nil, which would mean that the list is drawn
+		// Never nil, which means "generate".
+		set(&o, append(append([]T{}, all[:from]...), all[min(len(all), from+size):]...))
 		return o
 	}
 	if len(all) > 0 {
@@ -231,7 +233,7 @@ func reduce[T any](s *Shrinking, all []T, set func(*Options, []T)) {
 	}
 }
 
-// shorter ends faults and operations early, moves all times towards the beginning, and rounds them.
+// shorter ends the fault phase early, shifts all events toward the start, and rounds their times.
 func (s *Shrinking) shorter() {
 	s.Step = "time"
 	if s.Best.Ops == nil || s.stopped {
@@ -259,7 +261,7 @@ func (s *Shrinking) shorter() {
 	}
 }
 
-// withTimes returns the smallest run so far, with its times changed by a function, and in order.
+// withTimes returns the smallest run so far with its event times mapped through to and sorted again.
 func (s *Shrinking) withTimes(to func(time.Duration) time.Duration) Options {
 	o := s.Best
 	o.Strikes, o.Ops = slices.Clone(o.Strikes), slices.Clone(o.Ops)

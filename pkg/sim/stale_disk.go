@@ -8,13 +8,13 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// staleDisk is a copy of an OSD's disk from which a second daemon runs. Nothing may be lost as long as at least one OSD
-// that had all of a placement group's data is up besides it. Otherwise the placement group relies on the old state,
-// and no running OSD has the writes after it. That is beyond the budget of faults (protocol 18).
+// staleDisk is a clone of an OSD's disk from which a second daemon runs. No data may be lost as long as at least one
+// other OSD that had all of a PG's data is up. Otherwise the PG depends on the stale state and no running OSD has the
+// later writes, which exceeds the fault budget (protocol 18).
 type staleDisk struct {
 	osd       osdmap.OSDID
-	others    [][]osdmap.OSDID // by index of the PG: the other OSDs that had all of its data
-	nextState int              // index of the first state of the monitors that was not checked yet
+	others    [][]osdmap.OSDID // by PG index, the other OSDs that had all of its data
+	nextState int              // index of the first monitor state not yet checked
 }
 
 // watchStaleDisk records which other OSDs have the data that an OSD with a stale disk should have.
@@ -26,8 +26,8 @@ func (c *Cluster) watchStaleDisk(id int) {
 	c.staleDisks = append(c.staleDisks, d)
 }
 
-// judgeStaleDisks checks whether any placement group had to rely on a stale disk alone. It checks each map, however
-// briefly it was in force.
+// judgeStaleDisks checks whether any placement group had to rely on a stale disk alone. It checks every map, however
+// short-lived.
 func (c *Cluster) judgeStaleDisks() {
 	for _, d := range c.staleDisks {
 		for ; d.nextState < len(c.log.states) && !c.isBeyondBudget(); d.nextState++ {

@@ -12,7 +12,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// takeStep does what a step says, to the nodes that it has selected. It returns a function that undoes it, or nil.
+// takeStep applies a step to the nodes that it selected. It returns a function that undoes the step, or nil.
 func (st *striker) takeStep(s *scenario.Step, nodes []*Node) (undo func()) {
 	if scenario.VerbNamed(s.Do).ByCommand {
 		return st.operate(s, nodes)
@@ -20,10 +20,10 @@ func (st *striker) takeStep(s *scenario.Step, nodes []*Node) (undo func()) {
 	return stepFuncs[s.Do](st, s, nodes)
 }
 
-// stepFunc carries out a verb, as takeStep does.
+// stepFunc implements a verb; see takeStep.
 type stepFunc func(st *striker, s *scenario.Step, nodes []*Node) (undo func())
 
-// stepFuncs has a function for each verb of scenario.Verbs that is not an operator's command.
+// stepFuncs implements each verb in scenario.Verbs that is not an operator command.
 var stepFuncs = map[string]stepFunc{
 	"add":    once((*striker).addOSDs),
 	"check":  once((*striker).check),
@@ -84,7 +84,8 @@ func faultOnNodes(do func(*scenario.Step, *Node)) stepFunc {
 	}
 }
 
-// onLinks returns the function for a verb that disturbs the links between two sides. do disturbs one direction of a link.
+// onLinks returns the function for a verb that injects a fault into the links between two sides. do is called for each
+// direction of each link.
 func onLinks(do func(w *World, s *scenario.Step, from, to *Node)) stepFunc {
 	return func(st *striker, s *scenario.Step, nodes []*Node) func() {
 		w := st.c.w
@@ -102,7 +103,7 @@ func onLinks(do func(w *World, s *scenario.Step, from, to *Node)) stepFunc {
 	}
 }
 
-// eachPair calls do for each node of one side with each other node of the other side.
+// eachPair calls do for every pair of distinct nodes, one from each side.
 func eachPair(side, other []*Node, do func(a, b *Node)) {
 	for _, a := range side {
 		for _, b := range other {
@@ -113,7 +114,7 @@ func eachPair(side, other []*Node, do func(a, b *Node)) {
 	}
 }
 
-// operate takes a step that an operator would take by commands. It sends them in the order of the OSDs' ids.
+// operate takes a step that consists of operator commands, sending them in OSD id order.
 func (st *striker) operate(s *scenario.Step, nodes []*Node) (undo func()) {
 	c := st.c
 	if s.Do == "pool" {
@@ -132,7 +133,7 @@ func (st *striker) check(s *scenario.Step) {
 	}
 }
 
-// strikeOnce carries out the random fault that a step names.
+// strikeOnce injects the random fault that a step names.
 func (st *striker) strikeOnce(s *scenario.Step) {
 	st.strike = &Strike{Kind: s.Random, Number: 1, At: st.c.w.now - st.c.began, fromScenario: true}
 	st.carryOut()
@@ -157,7 +158,7 @@ func (c *Cluster) release(o *Node) {
 	c.restart(o)
 }
 
-// crash kills a process. If it is a client, its open operations get an unknown outcome.
+// crash kills a process. If it is a client, the outcome of its in-flight operations becomes unknown.
 func (c *Cluster) crash(o *Node, power bool) {
 	for _, cl := range c.clients {
 		if cl.n == o {
@@ -177,8 +178,8 @@ func (n *Node) stickDisk() {
 	}
 }
 
-// fill makes disks so small that their data fills the share of them that a step gives. It adjusts the sizes
-// again and again, since a few writes would fill such a small disk. It returns a function that restores them.
+// fill shrinks disks until their data takes up the percentage that the step specifies. It keeps readjusting the sizes,
+// because a few writes would fill such a small disk. It returns a function that restores the sizes.
 func (st *striker) fill(s *scenario.Step, nodes []*Node) (undo func()) {
 	share := uint64(s.Share())
 	full := true
@@ -201,7 +202,7 @@ func (st *striker) fill(s *scenario.Step, nodes []*Node) (undo func()) {
 	}
 }
 
-// rotOn damages a block of one object on an OSD's disk. All other copies of the object exist and are intact.
+// rotOn corrupts a block of one object on an OSD's disk, provided that the object's other replicas are intact.
 func (st *striker) rotOn(o *Node) {
 	c := st.c
 	if !c.mayDestroy || !c.allIntact() {
@@ -218,7 +219,7 @@ func (st *striker) rotOn(o *Node) {
 	c.narrate("sim", "nothing rots on "+o.name+": it has no object with enough intact copies")
 }
 
-// rotIn damages an object of one placement group, and reports whether it found one.
+// rotIn corrupts an object in one placement group, and reports whether it found a suitable one.
 func (st *striker) rotIn(o *Node, id osdmap.PGID, acting []*Node) bool {
 	from, to := store.SpanOf(id, uint32(st.c.cfg.PGs)).Bounds()
 	items, _, err := o.Store().List(from, to, 0)
@@ -239,7 +240,7 @@ func (st *striker) rotIn(o *Node, id osdmap.PGID, acting []*Node) bool {
 	return false
 }
 
-// allHave reports whether all of some nodes have an object at a version.
+// allHave reports whether all the given nodes have the object at version v.
 func (st *striker) allHave(key store.Key, v store.Version, nodes []*Node) bool {
 	for _, o := range nodes {
 		if info, err := o.Store().Stat(key); err != nil || info.Version != v {
@@ -264,7 +265,7 @@ func (st *striker) addOSDs(s *scenario.Step) {
 	}
 }
 
-// recordPoolChange records for the judges that a step changes a pool's size, min_size or leases.
+// recordPoolChange tells the checkers that a step changes a pool's size, min_size or lease duration.
 func (c *Cluster) recordPoolChange(s *scenario.Step) {
 	p := &c.pools[0]
 	for i := range c.pools {
@@ -276,7 +277,7 @@ func (c *Cluster) recordPoolChange(s *scenario.Step) {
 		p.Size = s.Size
 	}
 	if s.Min > 0 {
-		p.MinSize = min(p.MinSize, s.Min) // judges demand no more than this from now on
+		p.MinSize = min(p.MinSize, s.Min) // from now on the checkers require no more than this
 	}
 	c.longestSetLease = max(c.longestSetLease, s.Lease)
 	if p == &c.pools[0] {

@@ -15,42 +15,43 @@ import (
 	"zeph/pkg/wire"
 )
 
-// StoryLine is a line of the story of a run, which tells what was done to the cluster and how it reacted.
+// StoryLine is one line of a run's story, a human-readable account of what was done to the cluster and how it reacted.
 type StoryLine struct {
-	At   time.Duration `json:"at"`  // time since clients and faults began
+	At   time.Duration `json:"at"`  // time since Report.Began
 	Who  string        `json:"who"` // step, fault, map, mons, pgs, health or sim
 	Text string        `json:"text"`
 }
 
-// Share is the availability after faults of one kind, each counted until the next fault of any kind.
+// Share is the availability attributed to one kind of fault, measured from each occurrence until the next fault of any
+// kind.
 type Share struct {
 	Fault     string        `json:"fault"` // the kind of fault, or the verb of a step
 	Times     int           `json:"times"`
-	For       time.Duration `json:"for"`       // sum of these times
+	For       time.Duration `json:"for"`       // total time attributed to this kind
 	Available int           `json:"available"` // per mille of For in which every PG was active
-	Gap       time.Duration `json:"gap"`       // longest time in which some PG was not active
-	inactive  time.Duration // part of For in which some PG was not active
-	openGap   time.Duration // duration of the present gap; 0: none
+	Gap       time.Duration `json:"gap"`       // longest period in which some PG was inactive
+	inactive  time.Duration // part of For in which some PG was inactive
+	openGap   time.Duration // duration of the current gap, or 0
 }
 
-// narrator watches a run, and writes its story. It changes nothing.
+// narrator observes a run and writes its story, without affecting the run.
 type narrator struct {
 	lines         []StoryLine
 	markedDown    []MarkedDown
 	m             *osdmap.Map
 	leader        *Node
-	inactive      int           // number of PGs that were not active at the last look
-	inactiveSince time.Duration // when PGs ceased to be active
-	uncleanSince  time.Duration // when PGs ceased to be clean; -1: all are clean
-	toldWords     []string      // words of PG states that the story has mentioned since all PGs were clean
-	shares        []Share       // in the order in which the kinds first struck
-	current       int           // index of the newest fault in shares, plus 1; 0: none
+	inactive      int           // number of inactive PGs at the last poll
+	inactiveSince time.Duration // when PGs became inactive
+	uncleanSince  time.Duration // when PGs became unclean; -1 while all are clean
+	toldWords     []string      // PG states mentioned since all PGs were last clean
+	shares        []Share       // in order of each kind's first occurrence
+	current       int           // 1 + the index in shares of the latest fault; 0 before the first
 	lastLook      time.Duration
 	health        struct {
 		pending  bool
-		codes    []string // nil: there was no answer
+		codes    []string // nil if there was no reply
 		known    bool
-		claimMet []bool // by claim: whether health has said so in time
+		claimMet []bool // by claim, whether health reported its code at the right time
 	}
 }
 
@@ -62,7 +63,7 @@ func (c *Cluster) narrate(source, text string) {
 	}
 }
 
-// countFault counts a fault. The time from now on counts for its kind.
+// countFault counts a fault and attributes the time from now on to its kind.
 func (c *Cluster) countFault(kind string) {
 	t := &c.story
 	i := slices.IndexFunc(t.shares, func(s Share) bool { return s.Fault == kind })
@@ -75,7 +76,7 @@ func (c *Cluster) countFault(kind string) {
 	t.current = i + 1
 }
 
-// startStory begins to watch the cluster, until the end of the run.
+// startStory starts observing the cluster, for the rest of the run.
 func (c *Cluster) startStory() {
 	c.story.m, c.story.leader, c.story.uncleanSince = c.state().Map(), c.log.Leader(), -1
 	c.story.lastLook = c.w.now
@@ -97,7 +98,7 @@ func (c *Cluster) startStory() {
 	look()
 }
 
-// narrateMap adds to the story what the newest map changed.
+// narrateMap adds the changes in the newest map to the story.
 func (c *Cluster) narrateMap() {
 	old, m := c.story.m, c.state().Map()
 	if old == m {
@@ -156,7 +157,7 @@ func (c *Cluster) narrateMap() {
 	}
 }
 
-// narrateMons adds to the story that another monitor leads, or that none does.
+// narrateMons adds changes of monitor leadership to the story.
 func (c *Cluster) narrateMons() {
 	l := c.log.Leader()
 	if l == c.story.leader {
@@ -170,11 +171,11 @@ func (c *Cluster) narrateMons() {
 	c.narrate("mons", l.name+" leads")
 }
 
-// narratePGs adds to the story when PGs cease to be active or clean, and when all are active or clean again.
+// narratePGs notes in the story when PGs become inactive or unclean, and when all are active or clean again.
 func (c *Cluster) narratePGs() {
 	t, now := &c.story, c.w.now
 	inactive, unclean := 0, 0
-	var fresh []string // words of states that the story has not mentioned yet
+	var fresh []string // PG states that the story has not mentioned yet
 	example := ""
 	ids := c.allPGs()
 	for _, id := range ids {
@@ -248,7 +249,7 @@ func (c *Cluster) finishShares() []Share {
 	return c.story.shares
 }
 
-// askHealth asks the monitors for the health of the cluster, twice a second.
+// askHealth polls the monitors for the cluster's health twice a second.
 func (c *Cluster) askHealth() {
 	h := &c.story.health
 	if c.strikeRun != nil && c.strikeRun.faultsEnded {
@@ -276,7 +277,7 @@ func (c *Cluster) askHealth() {
 	}, "health")
 }
 
-// noteHealth records an answer of the monitors. known is false if there was none, or if they do not know the health.
+// noteHealth records a health reply. known is false if there was no reply or the monitors do not know the health.
 func (c *Cluster) noteHealth(codes []string, known bool) {
 	h := &c.story.health
 	if known != h.known || !slices.Equal(codes, h.codes) {

@@ -12,15 +12,15 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// Strike is one occurrence of a fault. Its random numbers depend only on its kind and number. So it does the same
-// to the same cluster when other strikes are left out.
+// Strike is a single injection of a random fault. Its random choices depend only on its kind and number, so it has the
+// same effect on the same cluster even when other strikes are dropped.
 type Strike struct {
 	Kind         string        `json:"kind"`
 	Number       int           `json:"number"`
-	At           time.Duration `json:"at"`            // time since clients and faults began
-	Did          []string      `json:"did,omitempty"` // what it did, for people
+	At           time.Duration `json:"at"`            // time since Report.Began
+	Did          []string      `json:"did,omitempty"` // human-readable list of what it did
 	actions      []action
-	fromScenario bool // a step of the scenario caused it
+	fromScenario bool // whether a scenario step triggered it
 }
 
 // String returns the strike in the form that ParseStrike reads, such as isolate/3@2.51s.
@@ -52,8 +52,8 @@ func parseEvent(text string) (name string, number int, at time.Duration, err err
 	return name, number, at, nil
 }
 
-// planStrikes returns the strikes of a run, in order of time. They come from Options.Strikes, or are drawn separately
-// for each kind of fault.
+// planStrikes returns a run's strikes in chronological order. They come from Options.Strikes or are generated
+// independently for each fault kind.
 func (c *Cluster) planStrikes() []*Strike {
 	var all []*Strike
 	if c.opt.Strikes != nil {
@@ -74,7 +74,7 @@ func (c *Cluster) planStrikes() []*Strike {
 	return all
 }
 
-// carryOut carries out the strike, unless the faults have ended.
+// carryOut executes the strike, unless the fault phase is over.
 func (st *striker) carryOut() {
 	if st.faultsEnded {
 		return
@@ -87,7 +87,7 @@ func (st *striker) carryOut() {
 	})
 }
 
-// recording calls do, and records in the strike what it does.
+// recording calls do and attributes its actions to the strike.
 func (st *striker) recording(do func()) {
 	w := st.c.w
 	outer := w.onNote
@@ -121,7 +121,7 @@ func (st *striker) record(node, what, text string) {
 	s.actions = append(s.actions, action{after, node, what, []string{text}})
 }
 
-// describe sets Did to the actions in words. Nodes that did the same share a line.
+// describe renders the actions into Did. Nodes that did the same thing share a line.
 func (s *Strike) describe() {
 	s.Did = nil
 	for i := 0; i < len(s.actions); i++ {

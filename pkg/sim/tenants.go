@@ -12,21 +12,22 @@ import (
 	"zeph/pkg/wire"
 )
 
-// tenant is a client whose caps permit a part of what it tries. Operators change the caps of some tenants again and again.
+// tenant is a client whose caps allow only some of what it attempts. The operator keeps changing the caps of some
+// tenants.
 type tenant struct {
 	*client
-	grants []grantedCaps // in the order in which they were given; the last ones are in force, or will be soon
+	grants []grantedCaps // in the order granted; the last entry is in force, or soon will be
 	rand   *core.Rand
 }
 
-// grantedCaps are caps of a tenant. From begin on they may be in force, and from ended on they are not any more, according to the
-// monitors.
+// grantedCaps is one grant of caps to a tenant. As far as the monitors are concerned, it can be in force only between
+// begin and ended.
 type grantedCaps struct {
 	*caps.Caps
-	begin, ended time.Duration // ended is 0 for the last ones
+	begin, ended time.Duration // ended is 0 for the latest grant
 }
 
-// hasKeys reports whether the daemons and clients of the cluster have keys, and demand them of each other.
+// hasKeys reports whether the cluster requires authentication.
 func (c *Cluster) hasKeys() bool { return c.cfg.Workload.Tenants > 0 }
 
 // secretOf returns the key of an entity as text. Its second half is the public key.
@@ -39,7 +40,7 @@ func (c *Cluster) secretOf(entity string) (text string, public wire.PublicKey) {
 	return base64.StdEncoding.EncodeToString(b[:]), wire.PublicKey(b[32:])
 }
 
-// identityOf returns the identity of a node that holds the cluster key; nil if there are no keys.
+// identityOf returns the identity of a node that holds the cluster key, or nil if authentication is off.
 func (c *Cluster) identityOf(entity string) *Identity {
 	if !c.hasKeys() {
 		return nil
@@ -48,7 +49,7 @@ func (c *Cluster) identityOf(entity string) *Identity {
 	return &Identity{Key: public}
 }
 
-// monAuth returns the keys of the monitors; nil if there are none.
+// monAuth returns the monitors' keys, or nil if authentication is off.
 func (c *Cluster) monAuth() *mon.Auth {
 	if !c.hasKeys() {
 		return nil
@@ -75,7 +76,7 @@ func (c *Cluster) addTenants() {
 	}
 }
 
-// drawCaps draws caps that permit a part of what clients do.
+// drawCaps picks random caps that allow only part of the workload.
 func (t *tenant) drawCaps() *caps.Caps {
 	c, r := t.c, t.rand
 	pool := " pool=" + c.pools[r.IntN(len(c.pools))].Name
@@ -99,7 +100,7 @@ func (t *tenant) drawCaps() *caps.Caps {
 	return parsed
 }
 
-// changeCaps gives the tenant other caps, and calls then when the monitors have accepted them.
+// changeCaps gives the tenant new caps, and calls then when the monitors have accepted them.
 func (t *tenant) changeCaps(then func()) {
 	next := t.drawCaps()
 	t.grants = append(t.grants, grantedCaps{Caps: next, begin: t.c.w.now})
@@ -117,8 +118,8 @@ func (t *tenant) sendCaps(next *caps.Caps, then func()) {
 	}, "auth caps", "name", t.n.name, "mon", "allow r", "osd", next.String())
 }
 
-// startTenants begins the operations of the tenants, and the changes of their caps. Every second tenant keeps its caps, so that
-// judges know them for certain.
+// startTenants starts the tenants' operations and the changes to their caps. Every other tenant keeps its caps, so that
+// the checkers know them for certain.
 func (c *Cluster) startTenants() {
 	for i, t := range c.tenants {
 		t.start()

@@ -9,14 +9,14 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// timeline takes the steps of a scenario, one after the other.
+// timeline executes a scenario's steps in order.
 type timeline struct {
 	c         *Cluster
-	striker   *striker      // has the state that all strikes share, such as whether faults have ended
+	striker   *striker      // for the state shared by all strikes, such as whether the faults have ended
 	lastTaken time.Duration // when the last step was taken
 	next      int           // index of the next step to schedule
 	taken     int           // number of steps taken
-	plan      int           // grows when a live run changes the steps that wait; what was scheduled before is void then
+	plan      int           // incremented when a live run changes the pending steps, to cancel those scheduled
 }
 
 // startSteps schedules the first step, if the scenario has steps.
@@ -47,7 +47,7 @@ func (t *timeline) scheduleNext() {
 	switch {
 	case s.When != nil:
 		t.await(s.When, s.Patience(), take, t.unlessReplanned(func() {
-			t.taken = len(t.c.cfg.Steps) // no violation for the steps behind it
+			t.taken = len(t.c.cfg.Steps) // do not also report the steps after it
 			t.c.violation("not as expected", "step "+s.String()+": its condition did not hold within "+s.Patience().String()+": "+s.When.String())
 		}))
 	case s.At > 0:
@@ -57,7 +57,7 @@ func (t *timeline) scheduleNext() {
 	}
 }
 
-// unlessReplanned returns a function that calls do, unless the steps that wait have changed by then.
+// unlessReplanned returns a function that calls do unless the pending steps have changed in the meantime.
 func (t *timeline) unlessReplanned(do func()) func() {
 	plan := t.plan
 	return func() {
@@ -87,7 +87,7 @@ func (t *timeline) await(cond *scenario.Condition, patience time.Duration, then,
 	look()
 }
 
-// takeStep takes a step, schedules its end, and then the next step.
+// takeStep takes a step, then schedules its undo and the next step.
 func (t *timeline) takeStep(s *scenario.Step) {
 	if t.striker.faultsEnded {
 		return
@@ -96,7 +96,7 @@ func (t *timeline) takeStep(s *scenario.Step) {
 	c, verb := t.c, scenario.VerbNamed(s.Do)
 	st := &striker{t.striker.strikeRun, core.RandFor(c.cfg.Seed, "step/"+strconv.Itoa(t.next)), nil}
 	t.lastTaken = c.w.now
-	nodes := c.nodesNamed(st.layout().Select(s.Selectors()...)) // only once, because `any osd` draws
+	nodes := c.nodesNamed(st.layout().Select(s.Selectors()...)) // only once, because `any osd` is random
 	selected := describeSelected(s, nodes)
 	if s.Do != "wait" {
 		c.narrate("step", s.String()+selected)
@@ -116,13 +116,13 @@ func (t *timeline) takeStep(s *scenario.Step) {
 		c.w.After(s.For, undo)
 	}
 	if s.Until != nil {
-		// Wait a little first: the effect of the step takes a moment to show.
+		// Wait briefly, because the step's effect takes a moment to show.
 		c.w.After(2*lookEvery, func() { t.await(s.Until, 0, undo, nil) })
 	}
 	t.scheduleNext()
 }
 
-// endSteps ends what steps have left behind: held nodes may start again, and flags are cleared.
+// endSteps cleans up after the steps by releasing held nodes and unsetting flags.
 func (c *Cluster) endSteps() {
 	c.timeline.judgeUntaken()
 	c.held = nil

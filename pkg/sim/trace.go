@@ -10,31 +10,31 @@ import (
 	"time"
 )
 
-// trace writes events as lines of JSON, and keeps the hash of all lines without their texts. Two runs are the same
-// if their hashes are. Since texts are left out, another wording of a log line or error keeps the hash.
+// trace writes events as JSON lines and maintains a hash over them, so that two runs are identical if their hashes are.
+// Free-form text is excluded from the hash, which means that rewording a log line or an error does not change it.
 //
 //	{"t":2113904,"node":"osd.1","event":"call","peer":"osd.0","type":"write","sent":2113801,"pg":"1.0","object":"reg.3"}
 //
-// Each line begins with t, node and event. Other fields follow in a fixed order for each event. Nearly every run
-// computes the hash, so lines are formatted by hand, which is faster than encoding/json. All methods of a nil trace
-// do nothing.
+// Each line starts with t, node and event, followed by other fields in a fixed order for each event. Nearly every run
+// computes the hash, so lines are formatted by hand, which is faster than encoding/json. All methods are no-ops on a
+// nil trace.
 type trace struct {
-	line   []byte // the present line, which is also the newest in last
-	hashed int    // number of bytes of line that were hashed or skipped
+	line   []byte // the current line, which is also the newest entry in last
+	hashed int    // how many bytes of line have been hashed or skipped
 	hash   hash.Hash
-	out    io.Writer // nil: lines are only hashed
-	last   [][]byte  // a ring with the newest lines
+	out    io.Writer // if nil, lines are only hashed
+	last   [][]byte  // ring buffer of recent lines
 	lines  uint64
 }
 
-// keptLines is the number of newest lines that are kept for reports of violations.
+// keptLines is how many recent lines are kept for violation reports.
 const keptLines = 200
 
 func newTrace(out io.Writer) *trace {
 	return &trace{hash: sha256.New(), out: out, last: make([][]byte, keptLines)}
 }
 
-// begin begins a line with its time, node and event. The time is in microseconds.
+// begin starts a line with its time in microseconds, its node and its event.
 func (t *trace) begin(now time.Duration, node, what string) *trace {
 	if t == nil {
 		return nil
@@ -44,12 +44,12 @@ func (t *trace) begin(now time.Duration, node, what string) *trace {
 	return t.word("node", node).word("event", what)
 }
 
-// name appends the name of a field, which must not need escapes.
+// name appends the name of a field, which must not need escaping.
 func (t *trace) name(name string) {
 	t.line = append(append(append(t.line, `,"`...), name...), `":`...)
 }
 
-// word appends a value that needs no escapes, such as the name of a node or type.
+// word appends a value that needs no escaping, such as the name of a node or type.
 func (t *trace) word(name, value string) *trace {
 	if t == nil {
 		return nil
@@ -69,7 +69,7 @@ func (t *trace) str(name, value string) *trace {
 	return t
 }
 
-// text appends a field that the hash leaves out: texts of logs, errors and notes, and names of Go types.
+// text appends a field that is excluded from the hash, such as a log message, an error, a note or a Go type name.
 func (t *trace) text(name, value string) *trace {
 	if t == nil {
 		return nil
@@ -90,7 +90,7 @@ func (t *trace) num(name string, n uint64) *trace {
 	return t
 }
 
-// hex appends a number as a hexadecimal string, since many readers of JSON lose digits of large numbers.
+// hex appends a number as a hexadecimal string, since many JSON parsers lose precision on large numbers.
 func (t *trace) hex(name string, n uint64) *trace {
 	if t == nil {
 		return nil
@@ -100,7 +100,7 @@ func (t *trace) hex(name string, n uint64) *trace {
 	return t
 }
 
-// end ends the line. The value of detail is written, but not hashed.
+// end finishes the line. The value of detail is written but not hashed.
 func (t *trace) end(detail func() string) {
 	if t == nil {
 		return
@@ -117,7 +117,7 @@ func (t *trace) end(detail func() string) {
 		t.str("detail", detail())
 		t.line = append(t.line, "}\n"...)
 	}
-	t.out.Write(t.line) // the writer keeps its error
+	t.out.Write(t.line) // the writer is responsible for remembering errors
 }
 
 // sum returns the hash of all lines so far.

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// Around repeats a run, and returns the last n lines of its trace before a violation that concern it. These are
-// messages and steps of its placement group, operations on its object, faults, and log lines of daemons.
+// Around replays a run and returns the last n trace lines that precede a violation and are relevant to it: messages and
+// steps of its PG, operations on its object, faults, and daemon log lines.
 func Around(o Options, v *Violation, n int) []string {
 	a := &around{pg: field("pg", v.PG), object: field("object", v.Object), until: v.At, n: n}
 	o.Trace = a
@@ -15,15 +15,15 @@ func Around(o Options, v *Violation, n int) []string {
 	return a.lines
 }
 
-// around keeps the newest lines that concern a violation.
+// around keeps the most recent lines that are relevant to a violation.
 type around struct {
-	pg, object []byte // the fields as lines have them; nil: any value
+	pg, object []byte // the fields as they appear in a line; nil matches any value
 	until      time.Duration
 	n          int
 	lines      []string
 }
 
-// field formats a string field as the lines of a trace have it.
+// field formats a string field as it appears in a trace line.
 func field(name, value string) []byte {
 	if value == "" {
 		return nil
@@ -31,7 +31,7 @@ func field(name, value string) []byte {
 	return append(appendString([]byte(`"`+name+`":`), value), ',')
 }
 
-// Write checks one line, and keeps it if it concerns the violation.
+// Write keeps a line if it is relevant to the violation.
 func (a *around) Write(line []byte) (int, error) {
 	if timeOf(line) <= a.until && a.matters(line) {
 		if len(a.lines) == a.n {
@@ -42,7 +42,7 @@ func (a *around) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-// matters reports whether a line concerns the violation.
+// matters reports whether a line is relevant to the violation.
 func (a *around) matters(line []byte) bool {
 	flat := append(slices.Clone(bytes.TrimSuffix(line, []byte("}\n"))), ',')
 	switch {
@@ -51,7 +51,7 @@ func (a *around) matters(line []byte) bool {
 	case bytes.Contains(flat, []byte(`"object":`)):
 		return a.object == nil && (a.pg == nil || bytes.Contains(flat, a.pg)) || a.object != nil && bytes.Contains(flat, a.object)
 	case bytes.Contains(flat, []byte(`"event":"step",`)):
-		return false // a message already had a line when it arrived
+		return false // the message was already traced when it arrived
 	case bytes.Contains(flat, []byte(`"peer":`)):
 		return a.pg == nil || bytes.Contains(flat, a.pg)
 	}

@@ -9,21 +9,20 @@ import (
 	"time"
 )
 
-// Diagram collects the lines of a trace that a sequence diagram shows. Use it as Options.Trace. It shows the
-// messages of a time window, placement group or object, and all faults.
+// Diagram collects trace lines for a sequence diagram. Use it as Options.Trace. It shows all faults, and the messages
+// of one time window, placement group or object.
 type Diagram struct {
 	Title    string
-	From, To time.Duration // virtual time; To 0: until the end
-	PG       string        // empty: all
+	From, To time.Duration // in virtual time; a zero To means the end of the run
+	PG       string        // empty means all
 	Object   string
 
 	events  []traceLine
-	states  []traceLine // faults of nodes and links, from the beginning of the run
-	omitted int         // number of events that the diagram leaves out for lack of space
+	states  []traceLine // node and link faults since the start of the run
+	omitted int         // number of events that did not fit
 }
 
-// mostDrawn is the highest number of events in a diagram. Larger diagrams are hard to read, and their files are
-// large.
+// mostDrawn is the maximum number of events in a diagram. Larger diagrams are hard to read and make large files.
 const mostDrawn = 1500
 
 // traceLine is a parsed line of a trace.
@@ -66,8 +65,8 @@ func (d *Diagram) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-// merge adds the peer of a cut, refusal or healing to an earlier event, if that is the same at the same time for
-// another peer. So one mark shows all of them. It reports whether there was such an event.
+// merge folds a cut, refuse or heal event into a simultaneous one that differs only in its peer, so that a single mark
+// shows them all. It reports whether it found such an event.
 func (d *Diagram) merge(e *traceLine) bool {
 	for i := len(d.events) - 1; i >= 0 && d.events[i].T == e.T; i-- {
 		if o := &d.events[i]; o.Node == e.Node && o.Event == e.Event && (e.Event == "cut" || e.Event == "refuse" || e.Event == "heal") {
@@ -78,7 +77,7 @@ func (d *Diagram) merge(e *traceLine) bool {
 	return false
 }
 
-// isState reports whether an event begins or ends a fault.
+// isState reports whether an event starts or ends a fault.
 func (e *traceLine) isState() bool { return slices.Contains(stateEvents, e.Event) }
 
 var stateEvents = []string{"cut", "crash", "delay", "disk", "exit", "hang", "heal", "log disk", "pause", "power cut", "refuse", "resume", "start", "wipe"}
@@ -86,7 +85,8 @@ var stateEvents = []string{"cut", "crash", "delay", "disk", "exit", "hang", "hea
 // isMessage reports whether an event is the arrival of a message.
 func (e *traceLine) isMessage() bool { return e.Peer != "" && e.Type != "" }
 
-// shows reports whether the diagram shows an event. Those that begin or end a fault are always shown: see isState.
+// shows reports whether the diagram includes an event. Events that start or end a fault are always included; see
+// isState.
 func (d *Diagram) shows(e *traceLine) bool {
 	switch {
 	case e.Event == "session", e.Event == "reset", e.Event == "durable", e.Type == "ping":
@@ -120,7 +120,7 @@ func (e *traceLine) label() string {
 	return shorten(strings.Join(words, " "), 60)
 }
 
-// shorten limits a text to n runes.
+// shorten truncates s to n runes.
 func shorten(s string, n int) string {
 	if r := []rune(s); len(r) > n {
 		return string(r[:n-1]) + "…"
@@ -158,13 +158,13 @@ func rank(name string) int {
 	return -1
 }
 
-// bar is a state that a node has for some time.
+// bar is a period that a node spends in some state.
 type bar struct {
 	node, what string
-	from, to   int64 // microseconds; to -1: until the end
+	from, to   int64 // in microseconds; to is -1 if the period lasts until the end
 }
 
-// bars returns the times in which nodes are down, stand still, are cut off, or have a disk that hangs.
+// bars returns the periods in which nodes are down, stalled or partitioned, or have a hung disk.
 func (d *Diagram) bars() []bar {
 	var all []bar
 	end := func(node string, at int64, whats ...string) {

@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// subject is the placement group or object that an event concerns. Zero: none in particular.
+// subject is the placement group or object that an event is about. The zero value means none in particular.
 type subject struct {
 	pg     osdmap.PGID
 	object string
@@ -51,7 +51,7 @@ func (t *trace) pg(id osdmap.PGID) *trace {
 	return t
 }
 
-// token appends the token of the effect whose result an event is.
+// token appends the token of the effect that an event completes.
 func (t *trace) token(token core.Token) *trace {
 	if token.PG != (osdmap.PGID{}) {
 		t.pg(token.PG)
@@ -59,7 +59,7 @@ func (t *trace) token(token core.Token) *trace {
 	return t.num("token", token.N)
 }
 
-// traceEvent writes a line for an event that a core handles. Messages already had a line when they arrived.
+// traceEvent writes a line for an event that a core handles. Messages also get a line of their own when they arrive.
 func (n *Node) traceEvent(ev core.Event) {
 	if n.w.trace == nil {
 		return
@@ -98,7 +98,7 @@ func (n *Node) traceEvent(ev core.Event) {
 	t.end(nil)
 }
 
-// traceMessage writes a line for the arrival of a message. An answer has the subject of its request.
+// traceMessage writes a line for the arrival of a message. A reply inherits the subject of its request.
 func (w *World) traceMessage(s *session, side int, m *message) {
 	if w.trace == nil {
 		return

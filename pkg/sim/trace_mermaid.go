@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Mermaid returns the diagram in the language of Mermaid.
+// Mermaid returns the diagram in Mermaid syntax.
 func (d *Diagram) Mermaid() []byte {
 	var b strings.Builder
 	fmt.Fprintf(&b, "---\ntitle: %s\n---\nsequenceDiagram\n", plain(d.Title))
@@ -34,7 +34,7 @@ func (d *Diagram) Mermaid() []byte {
 	return []byte(b.String())
 }
 
-// plain removes characters from a text that have a meaning in Mermaid.
+// plain removes characters that are special in Mermaid.
 func plain(s string) string {
 	return strings.NewReplacer(";", ",", "#", "", "\n", " ", ":", " ").Replace(s)
 }

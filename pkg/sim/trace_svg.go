@@ -7,9 +7,9 @@ import (
 	"unicode/utf8"
 )
 
-// These are sizes of a diagram, in pixels.
+// Dimensions of a diagram, in pixels.
 const (
-	svgMargin = 110 // space for times
+	svgMargin = 110 // room for timestamps
 	svgLane   = 190
 	svgHead   = 64
 	svgRow    = 17
@@ -30,9 +30,8 @@ text{fill:#222}.t{fill:#888;text-anchor:end}.h{font-weight:bold;text-anchor:midd
 </style>
 `
 
-// picture draws a diagram as SVG, with a lane for each node, and time from top to bottom. Each event has a row, so
-// that a busy moment has enough space, and an idle second takes none. An arrow begins at the height of the time
-// when its message was sent.
+// picture draws a diagram as SVG, with one lane per node and time running downward. Each event gets its own row, so a
+// busy moment has enough room and an idle second takes none. An arrow starts at the height of its message's send time.
 type picture struct {
 	strings.Builder
 	lanes []string
@@ -77,7 +76,7 @@ func (p *picture) lane(name string) int { return slices.Index(p.lanes, name) }
 
 func rowY(i int) int { return svgHead + (i+1)*svgRow }
 
-// y returns the height of an instant, between the rows before and after it.
+// y returns the vertical position of an instant, interpolated between the adjacent rows.
 func (p *picture) y(at int64) int {
 	i, _ := slices.BinarySearch(p.rows, at)
 	switch {
@@ -90,7 +89,7 @@ func (p *picture) y(at int64) int {
 	return rowY(i-1) + int((at-before)*svgRow/max(1, after-before))
 }
 
-// text draws a text.
+// text draws a label.
 func (p *picture) text(x, y int, class, s string) {
 	fmt.Fprintf(p, `<text class="%s" x="%d" y="%d">%s</text>`+"\n", class, x, y, xmlText(s))
 }
@@ -119,7 +118,7 @@ func (p *picture) event(row int, e *traceLine) {
 	}
 }
 
-// arrow draws a message from its sender to its receiver. It begins at the time of sending.
+// arrow draws a message from its sender to its receiver. It starts at the send time.
 func (p *picture) arrow(y int, e *traceLine) {
 	from, to := p.x(p.lane(e.Peer)), p.x(p.lane(e.Node))
 	sent := min(y-2, p.y(e.Sent))
@@ -139,7 +138,7 @@ func (p *picture) arrow(y int, e *traceLine) {
 	p.text((from+to)/2, (sent+y)/2-1, "m", label)
 }
 
-// bar draws the time of a state beside the lane of its node.
+// bar draws a period next to its node's lane.
 func (p *picture) bar(b bar, bottom int) {
 	lane := p.lane(b.node)
 	if lane < 0 || len(p.rows) == 0 {

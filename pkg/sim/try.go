@@ -7,10 +7,10 @@ import (
 	"zeph/pkg/history"
 )
 
-// CorePanics is the violation of a core that panics.
+// CorePanics is the violation reported when a core panics.
 const CorePanics = "a core panics"
 
-// Try carries out one run, and recovers if a core panics. That is then a violation.
+// Try is like Run, but reports a panic in a core as a violation.
 func Try(o Options) (r *Report) {
 	running := NewRunning(o)
 	defer func() {

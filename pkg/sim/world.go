@@ -9,22 +9,22 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Config describes a world. Most runs draw these values by seed.
+// Config describes a world. Most runs generate these values from the seed.
 type Config struct {
 	Seed           uint64
-	Trace          io.Writer // receives each event as a line of JSON; nil: lines are only hashed
-	NoTrace        bool      // write no trace and compute no hash, which is a little faster
-	Detail         bool      // add the content of messages to the lines of Trace; the hash does not cover it
+	Trace          io.Writer // receives each event as a JSON line; if nil, lines are only hashed
+	NoTrace        bool      // skip the trace and its hash, which is slightly faster
+	Detail         bool      // include message contents in Trace; they are not hashed
 	EncodeMessages bool      // encode and decode each message, as real messengers do
 
-	Latency        time.Duration // shortest time that a message takes; default 50 µs
-	Jitter         time.Duration // most that is usually added to Latency; default 200 µs
-	SlowMessages   int           // messages in a million that take up to a hundred times as long
-	QueueFull      int           // sends in a million that find their queue full
-	HintLoss       int           // hints in a million that get lost
-	Commit         time.Duration // shortest time that a disk takes for a commit; default 300 µs
-	DriftPPM       int           // most by which a clock runs faster or slower, in parts per million
-	SameWallClocks bool          // all wall clocks show the same time at first
+	Latency        time.Duration // minimum message latency; default 50 µs
+	Jitter         time.Duration // maximum random addition to Latency; default 200 µs
+	SlowMessages   int           // messages per million that take up to a hundred times as long
+	QueueFull      int           // sends per million that find their queue full
+	HintLoss       int           // hints per million that are lost
+	Commit         time.Duration // minimum disk commit latency; default 300 µs
+	DriftPPM       int           // maximum clock drift, in parts per million
+	SameWallClocks bool          // start all wall clocks at the same time
 
 	// Deprecated: use NoTrace.
 	Blind bool
@@ -42,25 +42,25 @@ func (c *Config) defaults() {
 	c.Commit = cmp.Or(c.Commit, 300*time.Microsecond)
 }
 
-// World is virtual time with nodes in it. Only one goroutine may use it.
+// World is a set of nodes running in virtual time. It is not safe for concurrent use.
 type World struct {
 	cfg          Config
 	now          time.Duration
 	queue        queue
 	trace        *trace
 	nodes        []*Node
-	byEntity     map[wire.Entity]*Node            // the same nodes; only looked up, never iterated
-	linkFaults   [][]linkFaults                   // by index of the sender, then of the receiver
-	linkLayers   map[[2]*Node]*layers[linkFaults] // what linkFaults is the sum of; only looked up, never iterated
-	injecting    *injection                       // the call of inject that is running; nil: none
-	stoppedPipes []*pipe                          // pipes that deliver nothing until resumePipes, in the order in which they stopped
-	lastID       uint64                           // newest id of a session or request; ids are never reused
+	byEntity     map[wire.Entity]*Node            // the same nodes; never iterated
+	linkFaults   [][]linkFaults                   // by sender index, then by receiver index
+	linkLayers   map[[2]*Node]*layers[linkFaults] // the layers that make up linkFaults; never iterated
+	injecting    *injection                       // the call to inject in progress, if any
+	stoppedPipes []*pipe                          // pipes blocked until resumePipes, in the order they stopped
+	lastID       uint64                           // last session or request id; ids are never reused
 	rand         *core.Rand
 	stopped      bool
 	steps        uint64
 	onExit       func(n *Node, err error)                        // called when a core exits; may be nil
-	onNote       func(who, what, text string)                    // called for each Note; nil: not at all
-	onMessage    func(from, to *Node, m *message, about subject) // called for each message in the trace; nil: not at all
+	onNote       func(who, what, text string)                    // called for each Note; may be nil
+	onMessage    func(from, to *Node, m *message, about subject) // called for each traced message; may be nil
 }
 
 // New returns a world without nodes.
@@ -84,7 +84,7 @@ func (w *World) Steps() uint64 { return w.steps }
 // Hash returns the hash of the trace so far.
 func (w *World) Hash() string { return w.trace.sum() }
 
-// Last returns the newest n lines of the trace.
+// Last returns the last n lines of the trace.
 func (w *World) Last(n int) []string { return w.trace.newest(uint64(n)) }
 
 // Nodes returns all nodes, in the order in which they were added.
@@ -93,7 +93,7 @@ func (w *World) Nodes() []*Node { return w.nodes }
 // After calls do once d has passed.
 func (w *World) After(d time.Duration, do func()) { w.queue.add(w.now+max(0, d), do) }
 
-// Run lets virtual time pass until an instant, or until Stop is called.
+// Run advances virtual time to until, or until Stop is called.
 func (w *World) Run(until time.Duration) {
 	w.stopped = false
 	for !w.stopped && len(w.queue.heap) > 0 && w.queue.heap[0].at <= until {
@@ -116,7 +116,7 @@ func (w *World) Run(until time.Duration) {
 	}
 }
 
-// Stop ends Run after the present event.
+// Stop makes Run return after the current event.
 func (w *World) Stop() { w.stopped = true }
 
 // Note adds a line to the trace that reports a fault, an operation or a violation, and calls onNote.
@@ -136,7 +136,7 @@ func (w *World) notify(node, what, text string) {
 	}
 }
 
-// drawDuration draws a duration from lo up to, but not including, hi.
+// drawDuration returns a random duration in [lo, hi).
 func drawDuration(r *core.Rand, lo, hi time.Duration) time.Duration {
 	if hi <= lo {
 		return lo
@@ -144,16 +144,16 @@ func drawDuration(r *core.Rand, lo, hi time.Duration) time.Duration {
 	return lo + time.Duration(r.Uint64()%uint64(hi-lo))
 }
 
-// latency draws how long a message takes.
+// latency returns a random latency for a message.
 func (w *World) latency(from, to *Node, c wire.Class, bytes int) time.Duration {
-	d := w.cfg.Latency + drawDuration(w.rand, 0, w.cfg.Jitter) + time.Duration(bytes) // one nanosecond a byte
+	d := w.cfg.Latency + drawDuration(w.rand, 0, w.cfg.Jitter) + time.Duration(bytes) // 1 ns per byte
 	if w.cfg.SlowMessages > 0 && w.rand.Chance(w.cfg.SlowMessages) {
 		d += drawDuration(w.rand, 0, 100*(w.cfg.Latency+w.cfg.Jitter))
 	}
 	return d + w.linkFaults[from.index][to.index].delay
 }
 
-// nextID returns an id that was never used before.
+// nextID returns a fresh id.
 func (w *World) nextID() uint64 {
 	w.lastID++
 	return w.lastID
