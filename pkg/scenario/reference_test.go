@@ -56,7 +56,7 @@ func reference(t *testing.T) string {
 			if tag == "-" {
 				continue
 			}
-			fmt.Fprintf(&b, "| `%s` | %s |\n", tag, strings.TrimSpace(f.Comment.Text()))
+			fmt.Fprintf(&b, "| `%s` | %s |\n", tag, strings.Join(strings.Fields(f.Doc.Text()), " "))
 		}
 	}
 	b.WriteString("\n#### Verbs of steps\n\nIf a target does not support a verb, the scenario is refused before the run begins.\n\n| `do` | what it does | `for` and `until` undo it | keys | targets |\n|---|---|---|---|---|\n")

@@ -65,7 +65,7 @@ func (c *Cluster) makePools() bool {
 	for i := range c.pools {
 		p := &c.pools[i]
 		args := []string{"name", p.Name, "size", strconv.Itoa(p.Size), "min_size", strconv.Itoa(p.MinSize), "pg_num", strconv.Itoa(p.PGs),
-			"read_lease_interval", scenario.Millis(c.cfg.Lease), "yes", "true"} // yes confirms that a long lease is intended
+			"read_lease_interval", scenario.Millis(c.cfg.Lease), "yes", "true"} // confirms a long lease
 		if p.Domain != "host" {
 			c.runCommand("crush rule create-replicated", "name", "by-"+p.Domain, "type", p.Domain)
 			args = append(args, "rule", "by-"+p.Domain)

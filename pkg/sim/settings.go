@@ -109,7 +109,8 @@ func (s *settings) hasSpareHosts() bool { return s.Hosts > s.Size || s.OSDs >= 2
 
 // drawFaults picks fault kinds and their rates, or only the rates if want is not nil.
 func (s *settings) drawFaults(r *core.Rand, want []string) {
-	every := pick(r, 300*time.Millisecond, 700*time.Millisecond, 1500*time.Millisecond, 3*time.Second) // mean time between two faults of any kind
+	// The mean time between two faults of any kind.
+	every := pick(r, 300*time.Millisecond, 700*time.Millisecond, 1500*time.Millisecond, 3*time.Second)
 	if want == nil {
 		share := pick(r, 100_000, 250_000, 500_000)
 		for _, k := range scenario.Kinds {
