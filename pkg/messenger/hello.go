@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
 )
 
@@ -25,7 +26,7 @@ func (s *Session) openDialled(to Peer, proof *wire.HelloProof) error {
 	defer timer.Stop()
 	ask := wire.Hello{
 		Class: s.class, FSID: s.m.cfg.cluster(to.Entity.Kind()), Max: uint32(s.limits.Message), Window: uint64(s.limits.Window),
-		To: to.Entity.String(), ToGID: to.GID, Software: s.m.cfg.Software,
+		To: to.Entity.String(), ToGID: to.GID, Software: s.m.cfg.Software, Features: uint64(osdmap.SupportedFeatures()),
 	}
 	h := wire.Header{Type: wire.TypeHello, Request: 1}
 	greeted, err := s.greet(&h, wire.AppendBody(nil, &ask), proof)
@@ -147,6 +148,7 @@ func (s *Session) checkHello(a hello) (terms, error) {
 		return terms{}, wire.Malformed.Errorf("the hello grants no bytes")
 	}
 	t := terms{peer: peer, longest: clamp(uint64(h.Max)), window: clamp(h.Window)}
+	t.lacks, t.software = osdmap.SupportedFeatures()&^osdmap.Features(h.Features), h.Software
 	rand.Read(t.id[:]) // it never fails
 	return t, nil
 }

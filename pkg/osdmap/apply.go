@@ -28,6 +28,9 @@ func (m *Map) Apply(c *Change) (*Map, error) {
 			return nil, fmt.Errorf("osdmap: apply change to epoch %d: %w", next.epoch, err)
 		}
 	}
+	if len(c.Pools) > 0 {
+		next.inherit(m, c)
+	}
 	return &next, nil
 }
 
@@ -59,6 +62,10 @@ func (m *Map) applyCluster(c *Change) error {
 		return invalid("flag %v is unknown", bad)
 	}
 	m.flags = m.flags&^c.ClearFlags | c.SetFlags
+	if err := c.Require.checkRequirable(); err != nil {
+		return invalid("%w", err)
+	}
+	m.requires |= c.Require
 	if r := c.Ratios; r != nil {
 		if r.NearFull == 0 || r.NearFull > r.BackfillFull || r.BackfillFull > r.Full || r.Full > Whole {
 			return invalid("ratios: %v: must be above 0, at most 1, and in ascending order", *r)
@@ -116,10 +123,11 @@ func (m *Map) preparePool(p *Pool) error {
 		return invalid("%w", err)
 	}
 	p.Created, p.LastChange = m.epoch, m.epoch
-	if old := m.pool(p.ID); old != nil {
-		if p.PGNum != old.PGNum {
-			return invalid("pg_num %d: it is %d, and cannot be changed in an existing pool", p.PGNum, old.PGNum)
-		}
+	old := m.pool(p.ID)
+	if err := m.checkResize(old, p); err != nil {
+		return err
+	}
+	if old != nil {
 		if p.Type != old.Type || p.ObjectHash != old.ObjectHash {
 			return invalid("type %v, object hash %v: they are %v and %v, and cannot be changed in an existing pool", p.Type, p.ObjectHash, old.Type, old.ObjectHash)
 		}

@@ -17,6 +17,7 @@ func Diff(before, after *Map) *Change {
 	if after.maxOSD != before.maxOSD {
 		c.MaxOSD = &after.maxOSD
 	}
+	c.Require = after.requires &^ before.requires
 	c.SetFlags = after.flags &^ before.flags
 	c.ClearFlags = before.flags &^ after.flags
 	if after.ratios != before.ratios {
@@ -45,6 +46,10 @@ func Diff(before, after *Map) *Change {
 	diffTable(c.UpmapItems, before.upmapItems, after.upmapItems, slices.Equal, nil)
 	diffTable(c.PGTemp, before.pgTemp, after.pgTemp, slices.Equal, nil)
 	diffTable(c.PrimaryTemp, before.primaryTemp, after.primaryTemp, func(a, b OSDID) bool { return a == b }, NoOSD)
+	diffInherited(c.Upmap, before, after, after.upmap, nil)
+	diffInherited(c.UpmapItems, before, after, after.upmapItems, nil)
+	diffInherited(c.PGTemp, before, after, after.pgTemp, nil)
+	diffInherited(c.PrimaryTemp, before, after, after.primaryTemp, NoOSD)
 	return c
 }
 

@@ -26,7 +26,7 @@
 //	CRUSH     the hierarchy, its rules and weight sets: package crush
 //	PG        per-PG overrides: pg_upmap, pg_upmap_items (made by a balancer), pg_temp,
 //	          primary_temp (while data moves)
-//	cluster   fsid, flags (noout, pause, …), full ratios
+//	cluster   fsid, flags (noout, pause, …), full ratios, required client features
 //
 // Up and in are independent. CRUSH still chooses an OSD that is down, and its data stays where it is for a while. CRUSH
 // does not choose an OSD that is out, so its data moves.
@@ -55,6 +55,8 @@
 //	map.go, osd.go, pool.go        the map and its parts
 //	id.go, uuid.go                 ids
 //	flags.go, ratio.go             settings of the cluster and of pools
+//	features.go                    features that older releases do not have
+//	split.go                       what happens when a pool's pg_num rises
 //	pgtable.go                     the table type for upmaps and temporary mappings
 //	change.go, apply*.go, diff.go  changes from one epoch to the next
 //	validate.go, errors.go         limits, checks and errors

@@ -95,7 +95,7 @@ func (p *Pool) dump() dumpPool {
 	d := dumpPool{
 		ID: p.ID, Name: p.Name, Created: noTime, Flags: p.Flags, FlagNames: p.Flags.String(), Type: p.Type, Size: p.Size, MinSize: p.MinSize,
 		Rule: p.Rule, ObjectHash: p.ObjectHash, Autoscale: "off",
-		PGNum: p.PGNum, PGPNum: p.PGPNum, PGPTarget: p.PGPNum, PGTarget: p.PGNum, PGPending: p.PGNum, LastChange: fmt.Sprint(p.LastChange),
+		PGNum: p.PGNum, PGPNum: p.PGPNum, PGPTarget: p.TargetPGPNum(), PGTarget: p.TargetPGNum(), PGPending: p.PGNum, LastChange: fmt.Sprint(p.LastChange),
 		MaxBytes: p.Quota.MaxBytes, MaxObjects: p.Quota.MaxObjects,
 		Options: map[string]json.Number{}, Applications: map[string]struct{}{},
 		dumpPoolUnused: dumpPoolUnused{

@@ -27,6 +27,8 @@ type changeWire struct {
 	SetFlags   Flags   `cbor:"13,keyasint,omitzero"`
 	ClearFlags Flags   `cbor:"14,keyasint,omitzero"`
 	Ratios     *Ratios `cbor:"15,keyasint,omitempty"`
+
+	Require Features `cbor:"16,keyasint,omitzero"`
 }
 
 // Encode returns the encoding of the Change. It does not check whether a map would accept the Change.
@@ -37,7 +39,7 @@ func (c *Change) Encode() ([]byte, error) {
 		RemovedPools: slices.Sorted(slices.Values(c.RemovedPools)),
 		OSDs:         c.OSDs,
 		Upmap:        tableOf(c.Upmap), UpmapItems: tableOf(c.UpmapItems), PGTemp: tableOf(c.PGTemp), PrimaryTemp: tableOf(c.PrimaryTemp),
-		SetFlags: c.SetFlags, ClearFlags: c.ClearFlags, Ratios: c.Ratios,
+		SetFlags: c.SetFlags, ClearFlags: c.ClearFlags, Ratios: c.Ratios, Require: c.Require,
 	}
 	var err error
 	if w.Crush, err = encodeCrush(c.Crush); err != nil {
@@ -57,7 +59,7 @@ func DecodeChange(b []byte) (*Change, error) {
 		Base: w.Base, FSID: w.FSID, Modified: w.Modified, MaxOSD: w.MaxOSD,
 		Pools: w.Pools, RemovedPools: w.RemovedPools, OSDs: w.OSDs,
 		Upmap: w.Upmap.byPG(), UpmapItems: w.UpmapItems.byPG(), PGTemp: w.PGTemp.byPG(), PrimaryTemp: w.PrimaryTemp.byPG(),
-		SetFlags: w.SetFlags, ClearFlags: w.ClearFlags, Ratios: w.Ratios,
+		SetFlags: w.SetFlags, ClearFlags: w.ClearFlags, Ratios: w.Ratios, Require: w.Require,
 	}
 	var err error
 	if c.Crush, err = decodeCrush(w.Crush); err == nil {

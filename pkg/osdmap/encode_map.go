@@ -27,6 +27,8 @@ type mapWire struct {
 	UpmapItems  pgTable[[]UpmapItem] `cbor:"14,keyasint,omitempty"`
 	PGTemp      pgTable[[]OSDID]     `cbor:"15,keyasint,omitempty"`
 	PrimaryTemp pgTable[OSDID]       `cbor:"16,keyasint,omitempty"`
+
+	Requires Features `cbor:"17,keyasint,omitzero"`
 }
 
 // osdWire is the CBOR form of an OSD.
@@ -52,7 +54,7 @@ type osdWire struct {
 func (m *Map) Encode() ([]byte, error) {
 	w := mapWire{
 		Epoch: m.epoch, FSID: m.fsid, Created: m.created, Modified: m.modified, Flags: m.flags, Ratios: m.ratios,
-		MaxOSD: m.maxOSD, PoolMax: m.poolMax, Pools: m.pools,
+		MaxOSD: m.maxOSD, PoolMax: m.poolMax, Pools: m.pools, Requires: m.requires,
 		Upmap: m.upmap, UpmapItems: m.upmapItems, PGTemp: m.pgTemp, PrimaryTemp: m.primaryTemp,
 	}
 	lists := make(map[string]uint32) // index in w.AddrNames
@@ -107,7 +109,7 @@ func DecodeMap(b []byte) (*Map, error) {
 func (w *mapWire) unpack() (*Map, error) {
 	m := &Map{
 		epoch: w.Epoch, fsid: w.FSID, created: w.Created, modified: w.Modified, flags: w.Flags, ratios: w.Ratios,
-		maxOSD: w.MaxOSD, poolMax: w.PoolMax, pools: w.Pools,
+		maxOSD: w.MaxOSD, poolMax: w.PoolMax, pools: w.Pools, requires: w.Requires,
 		upmap: w.Upmap, upmapItems: w.UpmapItems, pgTemp: w.PGTemp, primaryTemp: w.PrimaryTemp,
 	}
 	for i := range w.OSDs {

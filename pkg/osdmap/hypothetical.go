@@ -13,6 +13,7 @@ func (m *Map) WithPGNum(id PoolID, pgNum uint32) (*Map, error) {
 	next := *m
 	next.pools = append([]Pool(nil), m.pools...)
 	next.pools[at].PGNum, next.pools[at].PGPNum = pgNum, pgNum
+	next.pools[at].PGNumTarget, next.pools[at].PGPNumTarget = 0, 0
 	next.dropUnknownPGs()
 	if err := next.Validate(); err != nil {
 		return nil, fmt.Errorf("osdmap: pg_num of pool %d: %w", id, err)

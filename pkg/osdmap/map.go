@@ -19,6 +19,7 @@ type Map struct {
 	modified UnixMilli
 	flags    Flags
 	ratios   Ratios
+	requires Features
 
 	maxOSD int32
 	osds   []*OSD // by id; nil if the OSD does not exist; at most maxOSD entries

@@ -50,6 +50,9 @@ func (v *validator) cluster() {
 	if bad := m.flags.unknown(); bad != 0 {
 		v.fail("flags: %v is unknown", bad)
 	}
+	if err := m.requires.checkRequirable(); err != nil {
+		v.fail("%w", err)
+	}
 	if max(m.ratios.NearFull, m.ratios.BackfillFull, m.ratios.Full) > Whole {
 		v.fail("ratios: %v: none may exceed 1", m.ratios)
 	}

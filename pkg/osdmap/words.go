@@ -201,6 +201,12 @@ func (w *words) pools() {
 		w.value(thing, "min_size", old.MinSize, now.MinSize)
 		w.value(thing, "pg_num", old.PGNum, now.PGNum)
 		w.value(thing, "pgp_num", old.PGPNum, now.PGPNum)
+		if now.PGNumTarget != 0 {
+			w.value(thing, "pg_num target", old.TargetPGNum(), now.PGNumTarget)
+		}
+		if now.PGPNumTarget != 0 {
+			w.value(thing, "pgp_num target", old.TargetPGPNum(), now.PGPNumTarget)
+		}
 		w.value(thing, "rule", w.before.ruleName(old.Rule), w.after.ruleName(now.Rule))
 		w.value(thing, "quota", old.Quota.text(), now.Quota.text())
 		w.value(thing, "application", old.Application, now.Application)
@@ -247,6 +253,7 @@ func (w *words) cluster() {
 	w.value(thing, "nearfull ratio", b.ratios.NearFull, a.ratios.NearFull)
 	w.value(thing, "backfillfull ratio", b.ratios.BackfillFull, a.ratios.BackfillFull)
 	w.value(thing, "full ratio", b.ratios.Full, a.ratios.Full)
+	w.value(thing, "required features", b.requires, a.requires)
 	w.value(thing, "max_osd", b.maxOSD, a.maxOSD)
 }
 

@@ -6,7 +6,7 @@ import "zeph/pkg/osdmap"
 type Hello struct {
 	Class    Class       `cbor:"1,keyasint"`          // of all messages on this connection
 	FSID     osdmap.UUID `cbor:"2,keyasint,omitzero"` // of the sender's cluster; zero: unknown
-	Features uint64      `cbor:"3,keyasint,omitzero"` // bits for optional features of the sender; none is defined yet
+	Features uint64      `cbor:"3,keyasint,omitzero"` // features that the sender supports, as bits of osdmap.Features
 	Max      uint32      `cbor:"4,keyasint"`          // the longest message the sender accepts, in bytes with its header
 	Window   uint64      `cbor:"5,keyasint"`          // number of bytes that the sender can buffer
 	To       string      `cbor:"6,keyasint,omitzero"` // entity that the hello is meant for; empty: any

@@ -35,6 +35,8 @@ type Forward struct {
 	Origin string `cbor:"6,keyasint,omitempty"` // address of the original sender, for the cluster log
 	Who    Who    `cbor:"7,keyasint,omitzero"`  // what the original sender has proven; zero: nothing
 	Login  Login  `cbor:"8,keyasint,omitzero"`  // not sent: the leader checks tokens itself
+
+	Features osdmap.Features `cbor:"9,keyasint,omitzero"` // features that the original sender supports
 }
 
 // Login has the claims of an OIDC token that a monitor has checked.
@@ -62,6 +64,8 @@ type LogCall struct {
 	Last bool   `cbor:"4,keyasint,omitzero"`  // of a snapshot: this is the last part
 	Body []byte `cbor:"5,keyasint,omitempty"` // fields of the request; larger data are in the bulk
 	Pad  []byte `cbor:"6,keyasint,omitempty"` // zeros that pad a heartbeat to a full packet
+
+	Requires osdmap.Features `cbor:"7,keyasint,omitzero"` // features that the cluster uses; if any, the call has the flag MustUnderstand
 }
 
 // MaxLogAnswer is the largest bulk of a LogReply in bytes.

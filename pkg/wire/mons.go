@@ -12,6 +12,8 @@ type Follow struct {
 
 	Software string `cbor:"6,keyasint,omitempty"` // name and version of its program
 	PoolKeys bool   `cbor:"7,keyasint,omitzero"`  // it can store and hand out the keys of pools
+
+	OldClients []OldClient `cbor:"8,keyasint,omitempty"` // clients of older releases that it served in the last hour
 }
 
 // HeardMon is the state of the pings to another monitor.

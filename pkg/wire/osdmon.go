@@ -129,6 +129,16 @@ type Beacon struct {
 	Unproven []string     `cbor:"20,keyasint,omitempty"` // clients without a key that it served in the last hour, at most 10
 	Software string       `cbor:"21,keyasint,omitempty"` // name and version of its program
 	Slowest  []SlowOp     `cbor:"22,keyasint,omitempty"` // the oldest of the slow operations, at most 3
+
+	OldClients []OldClient `cbor:"23,keyasint,omitempty"` // clients of older releases that it served in the last hour
+}
+
+// OldClient is a client that does not support all client features of the reporting daemon's release.
+type OldClient struct {
+	Entity   string          `cbor:"1,keyasint"`
+	Software string          `cbor:"2,keyasint,omitempty"` // name and version, from its hello
+	Features osdmap.Features `cbor:"3,keyasint,omitzero"`  // client features that it supports
+	Age      Millis          `cbor:"4,keyasint,omitzero"`  // time since its last request, in milliseconds
 }
 
 // SlowOp is an operation of a client that takes long.

@@ -1,0 +1,102 @@
+package osdmap
+
+import (
+	"fmt"
+	"math/bits"
+	"slices"
+	"strings"
+)
+
+// Features is a set of capabilities that older releases do not have. Every process announces its features in the hello
+// of each session. A cluster uses a feature only after an operator has opted in, and rejects peers without it from then
+// on (protocol 20).
+//
+// There are two levels. A client feature changes the map, so every client and daemon must have it; Map.Requires lists
+// those in use. A daemon feature is recorded in the monitors' state only, and does not concern clients.
+type Features uint64
+
+// Client features use bits 1 to 31. Bit 0 is reserved for wire.FeatureSealed.
+const (
+	FeatureSplit          Features = 1 << 1 // a pool's pg_num can rise
+	FeatureUpmapPrimaries Features = 1 << 2 // the map can name the primaries of PGs (pg_upmap_primaries)
+)
+
+// Daemon features use bits 32 to 63.
+const (
+	FeatureBalancer   Features = 1 << 32 // the monitors run the balancer
+	FeatureAutoscaler Features = 1 << 33 // the monitors run the autoscaler
+)
+
+// featureNames lists the features of this release in ascending order. The monitors store the names, so they never
+// change.
+var featureNames = []struct {
+	feature Features
+	name    string
+}{
+	{FeatureSplit, "pg_split"},
+	{FeatureUpmapPrimaries, "pg_upmap_primaries"},
+	{FeatureBalancer, "balancer"},
+	{FeatureAutoscaler, "autoscaler"},
+}
+
+// SupportedFeatures returns all features of this release.
+func SupportedFeatures() Features {
+	var all Features
+	for _, n := range featureNames {
+		all |= n.feature
+	}
+	return all
+}
+
+// ParseFeature looks up a feature by name.
+func ParseFeature(name string) (Features, error) {
+	for _, n := range featureNames {
+		if n.name == name {
+			return n.feature, nil
+		}
+	}
+	return 0, fmt.Errorf("unknown feature %q: expected one of %v", name, SupportedFeatures())
+}
+
+// Client returns the client features in the set.
+func (f Features) Client() Features { return f & (1<<32 - 1) }
+
+// Names returns the names of the features in ascending order. A feature of a later release is named after its bit.
+func (f Features) Names() []string {
+	names := []string{}
+	for _, n := range featureNames {
+		if f&n.feature != 0 {
+			names = append(names, n.name)
+		}
+	}
+	for rest := uint64(f &^ SupportedFeatures()); rest != 0; rest &= rest - 1 {
+		names = append(names, fmt.Sprintf("bit%d", bits.TrailingZeros64(rest)))
+	}
+	return names
+}
+
+// String returns the names of the features, separated by commas.
+func (f Features) String() string { return strings.Join(f.Names(), ", ") }
+
+// checkRequirable returns an error unless a map of this release can require all the features.
+func (f Features) checkRequirable() error {
+	if bad := f &^ SupportedFeatures().Client(); bad != 0 {
+		return fmt.Errorf("requires %v, which is not a client feature of this release", bad)
+	}
+	return nil
+}
+
+// Requires returns the client features that the cluster uses. A feature is never removed.
+func (m *Map) Requires() Features { return m.requires }
+
+// WithoutFeatures returns the map without the fields that features have added, so that every release can decode it. It
+// lets an older client reach a daemon, which then tells it to upgrade. Do not apply Changes to it.
+func (m *Map) WithoutFeatures() *Map {
+	plain := *m
+	plain.requires = 0
+	plain.pools = slices.Clone(m.pools)
+	for i := range plain.pools {
+		plain.pools[i].PGNumTarget, plain.pools[i].PGPNumTarget = 0, 0
+	}
+	return &plain
+}

@@ -1,0 +1,99 @@
+package osdmap
+
+import (
+	"cmp"
+	"maps"
+	"math/bits"
+)
+
+// TargetPGNum returns the pg_num that the pool is growing to, which is PGNum if it is not growing.
+func (p *Pool) TargetPGNum() uint32 { return cmp.Or(p.PGNumTarget, p.PGNum) }
+
+// TargetPGPNum returns the pgp_num that the pool is moving to, which is PGPNum if it is not moving.
+func (p *Pool) TargetPGPNum() uint32 { return cmp.Or(p.PGPNumTarget, p.PGPNum) }
+
+// Resizing reports whether pg_num or pgp_num has yet to reach its target.
+func (p *Pool) Resizing() bool { return p.TargetPGNum() != p.PGNum || p.TargetPGPNum() != p.PGPNum }
+
+// PGOf returns the PG that contains a hash. A PG's seed is the first hash in it, so for a PG that a later split creates,
+// PGOf(seed) is its ancestor in this pool.
+func (p *Pool) PGOf(hash uint32) PGID {
+	mask := uint32(1)<<bits.Len32(p.PGNum-1) - 1
+	if hash&mask >= p.PGNum {
+		mask >>= 1
+	}
+	return PGID{p.ID, hash & mask}
+}
+
+// checkResize checks a pool's pg_num and targets, and clears the targets that it has reached. old is the pool's previous
+// state, or nil if it is new.
+func (m *Map) checkResize(old, p *Pool) error {
+	if p.PGNumTarget == p.PGNum {
+		p.PGNumTarget = 0
+	}
+	if p.PGPNumTarget == p.PGPNum {
+		p.PGPNumTarget = 0
+	}
+	canSplit := m.requires&FeatureSplit != 0
+	switch {
+	case old != nil && p.PGNum < old.PGNum:
+		return invalid("pg_num %d: it is %d, and PGs cannot be merged", p.PGNum, old.PGNum)
+	case old != nil && p.PGNum > old.PGNum && !canSplit:
+		return invalid("pg_num %d: it is %d, and cannot rise unless the map requires %v", p.PGNum, old.PGNum, FeatureSplit)
+	case !p.Resizing():
+		return nil
+	case !canSplit:
+		return invalid("pg_num and pgp_num cannot have targets unless the map requires %v", FeatureSplit)
+	case p.TargetPGNum() < p.PGNum || p.TargetPGNum() > MaxPGs:
+		return invalid("pg_num target %d: must be %d to %d", p.TargetPGNum(), p.PGNum, MaxPGs)
+	case p.TargetPGPNum() > p.TargetPGNum():
+		return invalid("pgp_num target %d: must be at most the pg_num target %d", p.TargetPGPNum(), p.TargetPGNum())
+	}
+	return nil
+}
+
+// inherit gives the PGs that were split off since the previous map the upmaps and temporary mappings of their
+// ancestors, so that a split moves no data. A PG that the Change edits keeps that value instead.
+func (m *Map) inherit(previous *Map, c *Change) {
+	m.upmap = withChildren(previous, m, m.upmap, c.Upmap)
+	m.upmapItems = withChildren(previous, m, m.upmapItems, c.UpmapItems)
+	m.pgTemp = withChildren(previous, m, m.pgTemp, c.PGTemp)
+	m.primaryTemp = withChildren(previous, m, m.primaryTemp, c.PrimaryTemp)
+}
+
+// withChildren returns a table of after, with inherited entries for the new PGs that are not in edited.
+func withChildren[V any](before, after *Map, t pgTable[V], edited map[PGID]V) pgTable[V] {
+	children := inherited(before, after, t)
+	maps.DeleteFunc(children, func(pg PGID, _ V) bool { _, ok := edited[pg]; return ok })
+	return t.with(tableOf(children), func(V) bool { return false })
+}
+
+// inherited returns the PGs that were split off between two maps, each with its ancestor's entry in t, if there is one.
+func inherited[V any](before, after *Map, t pgTable[V]) map[PGID]V {
+	if len(t) == 0 {
+		return nil
+	}
+	children := make(map[PGID]V)
+	for i := range after.pools {
+		p := &after.pools[i]
+		old := before.pool(p.ID)
+		if old == nil {
+			continue
+		}
+		for seed := old.PGNum; seed < p.PGNum; seed++ {
+			if v, ok := t.get(old.PGOf(seed)); ok {
+				children[PGID{p.ID, seed}] = v
+			}
+		}
+	}
+	return children
+}
+
+// diffInherited adds a removal for each new PG that would otherwise inherit an entry that it does not have in after.
+func diffInherited[V any](edits map[PGID]V, before, after *Map, t pgTable[V], none V) {
+	for pg := range inherited(before, after, t) {
+		if _, ok := t.get(pg); !ok {
+			edits[pg] = none
+		}
+	}
+}
