@@ -52,10 +52,12 @@ func (j *checker) add(op *Op) error {
 	if op.Kind == OpMakePG {
 		return j.makePG(op)
 	}
-	if _, there := j.state.Span(op.PG); !there && !j.hasMade(op.PG) {
+	if _, there := j.span(op.PG); !there {
 		return fmt.Errorf("pg %v: it does not exist: %w", op.PG, ErrConflict)
 	}
 	switch op.Kind {
+	case OpSplitPG:
+		return j.splitPG(op)
 	case OpAppendLog:
 		return j.append(op)
 	case OpRewindLog:
@@ -68,12 +70,7 @@ func (j *checker) add(op *Op) error {
 
 func (j *checker) makePG(op *Op) error {
 	span := SpanOf(op.PG, op.Count)
-	had, there := j.state.Span(op.PG)
-	for _, s := range j.made {
-		if s.PG == op.PG {
-			had, there = s, true
-		}
-	}
+	had, there := j.span(op.PG)
 	if there && had == span {
 		return nil
 	}
@@ -86,10 +83,6 @@ func (j *checker) makePG(op *Op) error {
 
 func (j *checker) madeFor(k Key) bool {
 	return slices.ContainsFunc(j.made, func(s Span) bool { return s.Has(k) })
-}
-
-func (j *checker) hasMade(pg osdmap.PGID) bool {
-	return slices.ContainsFunc(j.made, func(s Span) bool { return s.PG == pg })
 }
 
 func (j *checker) append(op *Op) error {

@@ -63,6 +63,8 @@ func (op *Op) check() error {
 			return fmt.Errorf("pg %v: its pool has only %d pgs: %w", op.PG, op.Count, ErrInvalid)
 		}
 		return nil
+	case OpSplitPG:
+		return op.checkSplit()
 	case OpRemovePG:
 		if op.Count == 0 {
 			return fmt.Errorf("expected at least one object to remove: %w", ErrInvalid)

@@ -49,6 +49,7 @@ const (
 	OpSetRows                      // sets Rows of the PG; they must be sorted
 	OpDeleteRows                   // deletes a range of the PG's rows
 	OpRemovePG                     // removes the first Count objects of the PG; if none is left, removes the PG
+	OpSplitPG                      // divides the PG of a pool with Count PGs in two
 	opKinds
 )
 
@@ -57,7 +58,7 @@ var opNames = [opKinds]string{
 	OpRemove: "remove", OpSetAttr: "set attr", OpRemoveAttr: "remove attr", OpSetOmap: "set omap",
 	OpDeleteOmap: "delete omap", OpSetVersion: "set version", OpMakePG: "make pg", OpSetInfo: "set info",
 	OpAppendLog: "append log", OpTrimLog: "trim log", OpRewindLog: "rewind log", OpSetRows: "set rows",
-	OpDeleteRows: "delete rows", OpRemovePG: "remove pg",
+	OpDeleteRows: "delete rows", OpRemovePG: "remove pg", OpSplitPG: "split pg",
 }
 
 // String returns the name of the operation.

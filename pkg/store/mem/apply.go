@@ -34,6 +34,8 @@ func (s *Store) apply(op *store.Op) {
 	case store.OpDeleteRows:
 		p.rows = deleteRows(p.rows, op.From, op.To)
 		p.damagedRows.healRange(op.From, op.To)
+	case store.OpSplitPG:
+		s.splitPG(p)
 	case store.OpRemovePG:
 		s.removePG(p, int(op.Count))
 	default:
@@ -48,7 +50,7 @@ func (s *Store) makePG(op *store.Op) {
 		s.pgs = slices.Insert(s.pgs, at, &pg{state: store.PGState{Span: store.SpanOf(op.PG, op.Count)}})
 		return
 	}
-	s.pgs[at].state.Stats = s.counted(s.pgs[at])
+	s.pgs[at].state.Stats, s.pgs[at].state.LostWrites = s.counted(s.pgs[at]), false
 }
 
 // removePG removes the first n objects of a PG, and the PG itself if no object is left.

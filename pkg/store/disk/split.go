@@ -1,0 +1,53 @@
+package disk
+
+import "zeph/pkg/store"
+
+// splitPG replaces the record of a PG by one for each half, see store.Txn.SplitPG. Object keys do not name a PG, so no
+// other row changes.
+func (b *batch) splitPG(p *pgState) error {
+	p.recount, p.broken = p.recount || p.broken, false
+	b.flushObjects() // brings the counts in p up to date
+	if err := b.flushPG(p); err != nil {
+		return err
+	}
+	whole := p.state.Span
+	first, second := whole.Halves()
+	parent, parentIntact, err := b.countObjects(first)
+	if err != nil {
+		return err
+	}
+	child, childIntact, err := b.countObjects(second)
+	if err != nil {
+		return err
+	}
+	lost := !parentIntact || !childIntact || parent.seals+child.seals != p.seals
+
+	b.delete(bucketPGs, spanKey(whole))
+	parent.state.Head, parent.state.Stats.LogEntries = p.state.Head, p.state.Stats.LogEntries
+	for _, half := range []pgRecord{parent, child} {
+		id := half.state.Span.PG
+		b.s.lostWrites.Delete(id)
+		if lost {
+			half.seals++ // a wrong sum, so that every later start notices the loss too
+			b.s.lostWrites.Store(id, true)
+		}
+		b.pgs[id] = &pgState{pgRecord: half, dirty: true}
+	}
+	b.s.pgs.note(second)
+	return b.dropRows(second.PG) // as for a new PG
+}
+
+// countObjects returns the record of a PG with this span and without a log, and reports whether the records of all its
+// objects are intact.
+func (b *batch) countObjects(span store.Span) (p pgRecord, intact bool, err error) {
+	p.state.Span, p.counts, intact = span, true, true
+	first, end := span.Bounds()
+	c := b.view.cursor(bucketObjects).until(objectBound(end))
+	for k, value := c.seek(objectBound(first)); k != nil; k, value = c.next() {
+		intact = p.add(k, value) && intact
+		if p.state.Stats.Objects%1024 == 0 {
+			b.s.progress() // a large PG must not look like a hung disk
+		}
+	}
+	return p, intact, c.err()
+}
