@@ -8,28 +8,28 @@ import (
 	"zeph/pkg/wire"
 )
 
-// admit returns an error if the sender of a request may not send it:
+// admit returns an error if the sender is not authorized to make the request:
 //
-//	request                       a sender without a key may       a sender with a key needs
-//	maps, queries                 unless clients must have keys    mon r
-//	commands that change things   unless clients must have keys    mon w
-//	auth, config set auth_…       never                            mon x
-//	auth pool-keys                never                            mon r, and osd rw for the pool: see poolKeys
-//	mon backup                    never                            mon rwx
-//	requests of OSDs              unless daemons must have keys    to be that OSD
-//	ticket                        never                            its entity's key, or a login
+//	request                       allowed without a key                  with a key, requires
+//	maps, queries                 unless clients must authenticate       mon r
+//	commands that change state    unless clients must authenticate       mon w
+//	auth, config set auth_…       never                                  mon x
+//	auth pool-keys                never                                  mon r, and osd rw on the pool; see poolKeys
+//	mon backup                    never                                  mon rwx
+//	OSD requests                  unless daemons must authenticate       the identity of that OSD
+//	ticket                        never                                  the entity's key, or a login
 //
-// Caps of the form allow command "osd out" permit single commands.
+// A cap such as allow command "osd out" grants a single command.
 func (s *State) admit(a *asker, typ wire.Type, body any) *wire.Error {
 	if s.auth == nil {
-		return nil // commands about keys fail later, because there are none
+		return nil // auth commands fail later, with errNoAuth
 	}
 	id := s.identify(a.entity, a.who)
 	var need caps.Perm
 	var what string
 	switch body := body.(type) {
 	case *wire.TicketAsk:
-		return nil // every peer with a key may ask; see ticket
+		return nil // any peer with a key may request one; see ticket
 	case *wire.Command:
 		need, what = commandNeeds(body), body.Name
 	case *wire.GetMaps, *wire.CutOff:
@@ -56,7 +56,7 @@ func (s *State) admit(a *asker, typ wire.Type, body any) *wire.Error {
 	return wire.NoAccess.Errorf("%v may not use %q, which needs %q: its mon caps are %q", a.entity, what, "allow "+need.String(), id.mon.String())
 }
 
-// isConfig reports whether a command changes a setting that demands keys. A grant for config set alone does not permit that.
+// isConfig reports whether a command changes an auth_* setting, which a grant for "config set" alone does not permit.
 func isConfig(command string, need caps.Perm) bool {
 	return strings.HasPrefix(command, "config ") && need == caps.Exec
 }
@@ -89,7 +89,7 @@ func unknownKey(a *asker) *wire.Error {
 	return wire.NoAccess.Errorf("%v has a key that the monitors do not know; %s", a.entity, next)
 }
 
-// commandNeeds returns the permissions that a command needs. Unknown commands need none: they are refused later.
+// commandNeeds returns the permissions that a command requires. Unknown commands require none and are rejected later.
 func commandNeeds(cmd *wire.Command) caps.Perm {
 	c, ok := commands[cmd.Name]
 	name, _ := cmd.Arg("name")
@@ -99,7 +99,7 @@ func commandNeeds(cmd *wire.Command) caps.Perm {
 	case !ok || c.open:
 		return 0
 	case cmd.Name == "mon backup":
-		return caps.All // it contains everything
+		return caps.All // a backup includes every key
 	case c.query != nil:
 		return caps.Read
 	case strings.HasPrefix(cmd.Name, "auth "), cmd.Name == "osd enroll", strings.HasPrefix(cmd.Name, "config ") && strings.HasPrefix(name, "auth_"):
@@ -108,7 +108,8 @@ func commandNeeds(cmd *wire.Command) caps.Perm {
 	return caps.Write
 }
 
-// profileAllows reports whether a profile permits a request. An OSD may read, and a host may create OSDs.
+// profileAllows reports whether a caps profile permits a request: the OSD profile may read, and the bootstrap profile
+// may create OSDs.
 func profileAllows(c *caps.Caps, what string, need caps.Perm) bool {
 	if c.HasProfile(caps.ProfileOSD) && need == caps.Read {
 		return true
@@ -116,8 +117,9 @@ func profileAllows(c *caps.Caps, what string, need caps.Perm) bool {
 	return c.HasProfile(caps.ProfileBootstrap) && (what == wire.TypeGetMaps.String() || what == "osd new" || what == "osd enroll")
 }
 
-// isMonitor reports whether a request comes from another monitor. Only the cluster key proves that, as soon as there is an auth
-// database. A monitor with a key demands the proof even while its state is empty, because the log could fill that with anything.
+// isMonitor reports whether a request comes from another monitor. Once an auth database exists, the sender must
+// authenticate with the cluster key. A monitor that has the key requires this even while its state is still empty,
+// because an unauthenticated peer could otherwise replicate an arbitrary state to it.
 func (c *Core) isMonitor(a *asker) bool {
 	if a.entity.Kind() != wire.Mon {
 		return false
@@ -129,10 +131,10 @@ func (c *Core) wantsProvenMons() bool {
 	return c.st.auth != nil || c.cfg.Auth != nil && c.st.version == 0
 }
 
-// demand tells the world which peers must prove who they are. It does nothing if that has not changed.
+// demand tells the runtime which peers must authenticate, if that has changed.
 func (c *Core) demand() {
 	if c.cfg.Auth == nil || c.st.version == 0 {
-		return // an empty state does not show what the cluster demands
+		return // the cluster's auth settings are not known yet
 	}
 	d := core.Demand{Mons: c.st.auth != nil, OSDs: c.st.demandsDaemons(), Clients: c.st.demandsClients()}
 	if c.demanded == nil || *c.demanded != d {

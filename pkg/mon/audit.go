@@ -13,14 +13,14 @@ import (
 	"zeph/pkg/wire"
 )
 
-// audit gathers what clients did, and what was refused. The leader takes it at each tick and proposes it, so that these notes never
-// delay a command.
+// audit collects audit log lines about client activity and rejected requests. The leader drains and proposes them on
+// each tick, so auditing never delays a command.
 type audit struct {
-	refusals  refusals               // limits the lines about refused requests
-	uses      map[clientUse]useCount // since usesSince
+	refusals  refusals               // rate-limits lines about rejected requests
+	uses      map[clientUse]useCount // client activity since usesSince
 	usesSince time.Duration
-	lines     []wire.LogLine // for the cluster log
-	used      []string       // entities in use, for the auth database
+	lines     []wire.LogLine // pending cluster log lines
+	used      []string       // entities whose last-used time must be updated
 }
 
 func newAudit(now time.Duration) audit {
@@ -30,25 +30,25 @@ func newAudit(now time.Duration) audit {
 // note adds a line.
 func (a *audit) note(line wire.LogLine) { a.lines = append(a.lines, line) }
 
-// noteRefused adds a line about count refused requests, unless there have been too many.
+// noteRefused adds a line for count rejected requests, subject to the rate limit.
 func (a *audit) noteRefused(now time.Duration, line wire.LogLine, count uint64) {
 	a.lines = append(a.lines, a.refusals.add(now, line, count)...)
 }
 
-// noteUsed notes that an entity is in use. The auth database gets that to the hour.
+// noteUsed records that an entity is in use. The auth database tracks this with a resolution of one hour.
 func (a *audit) noteUsed(db *authDB, now osdmap.UnixMilli, name string) {
 	if e := db.entity(name); e != nil && e.Used < hourOf(now) && !slices.Contains(a.used, name) {
 		a.used = append(a.used, name)
 	}
 }
 
-// hourOf returns the beginning of the hour of a time.
+// hourOf truncates t to the hour.
 func hourOf(t osdmap.UnixMilli) osdmap.UnixMilli {
 	const hour = osdmap.UnixMilli(time.Hour / time.Millisecond)
 	return t / hour * hour
 }
 
-// take returns what has been gathered, and forgets it. Once in each hour the lines include what clients did.
+// take returns and clears everything collected so far. Once an hour, the lines include a summary of client activity.
 func (a *audit) take(now time.Duration) (lines []wire.LogLine, used []string) {
 	if now >= a.usesSince+time.Hour {
 		a.sumUp(now)
@@ -58,13 +58,13 @@ func (a *audit) take(now time.Duration) (lines []wire.LogLine, used []string) {
 	return lines, used
 }
 
-// sumUp adds lines about what clients did since the last call.
+// sumUp adds lines that summarize client activity since the last call.
 func (a *audit) sumUp(now time.Duration) {
 	a.lines, a.usesSince = append(a.lines, a.useLines()...), now
 	clear(a.uses)
 }
 
-// noteBeacon notes what an OSD reports about its clients: requests that it refused, and what they did in each pool.
+// noteBeacon records what an OSD reports about its clients: rejected requests, and activity per pool.
 func (a *audit) noteBeacon(st *State, now core.Time, b *wire.Beacon) {
 	if st.auth == nil {
 		return
@@ -74,7 +74,7 @@ func (a *audit) noteBeacon(st *State, now core.Time, b *wire.Beacon) {
 		a.noteRefused(now.Mono, line, r.Count)
 	}
 	for _, u := range b.Use {
-		name := fmt.Sprintf("pool %d", u.Pool) // it was removed in the meantime
+		name := fmt.Sprintf("pool %d", u.Pool) // fallback if the pool has since been removed
 		if p, ok := st.m.Pool(u.Pool); ok {
 			name = p.Name
 		}
@@ -85,7 +85,7 @@ func (a *audit) noteBeacon(st *State, now core.Time, b *wire.Beacon) {
 	}
 }
 
-// proofOf returns how an OSD knows a client.
+// proofOf returns the method by which a client authenticated to an OSD.
 func proofOf(entity, login string) string {
 	switch {
 	case entity == "":
@@ -96,12 +96,12 @@ func proofOf(entity, login string) string {
 	return proofKey
 }
 
-// clientUse identifies a client, or the person or role that has logged in as it, in a pool.
+// clientUse is the key for activity counts: a client, the person or role logged in as it (if any), and a pool.
 type clientUse struct{ entity, login, pool string }
 
 type useCount struct{ reads, writes uint64 }
 
-// useLines returns a line for each client and login, with the sums for all pools.
+// useLines returns one line per client and login, listing its totals in each pool.
 func (a *audit) useLines() []wire.LogLine {
 	var lines []wire.LogLine
 	for _, u := range slices.SortedFunc(maps.Keys(a.uses), compareUse) {
@@ -119,7 +119,7 @@ func compareUse(a, b clientUse) int {
 	return cmp.Or(cmp.Compare(a.entity, b.entity), cmp.Compare(a.login, b.login), cmp.Compare(a.pool, b.pool))
 }
 
-// refused fails a request that its sender may not send, and notes that in the cluster log.
+// refused rejects an unauthorized request and records it in the audit log.
 func (l *leader) refused(a *asker, err *wire.Error) {
 	l.c.fail(*a, err)
 	if st := l.c.st; st.auth != nil {
@@ -127,7 +127,7 @@ func (l *leader) refused(a *asker, err *wire.Error) {
 	}
 }
 
-// writeNotes enqueues what the audit has gathered.
+// writeNotes enqueues the pending audit records.
 func (l *leader) writeNotes() {
 	lines, used := l.audit.take(l.c.now.Mono)
 	if len(lines) > 0 {
@@ -138,7 +138,7 @@ func (l *leader) writeNotes() {
 	}
 }
 
-// entityUses notes that entities were used in an hour.
+// entityUses is an intent that updates the last-used time of entities.
 type entityUses struct {
 	names []string
 	hour  osdmap.UnixMilli

@@ -13,54 +13,55 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Auth has the keys of a monitor. It is the same in all monitors of a cluster.
+// Auth holds a monitor's keys, which are the same on every monitor of a cluster.
 type Auth struct {
-	Cluster string                    // public half of the cluster key as text, for the keyring files of clients
-	ID      []byte                    // its first 8 bytes, by which monitors compare their keys
-	Sign    func(*wire.Claims) []byte // returns a ticket; it always returns the same one for the same claims
-	First   []AuthEntity              // of a new auth database
+	Cluster string                    // public half of the cluster key, as written to client keyrings
+	ID      []byte                    // first 8 bytes of the public key, which monitors compare
+	Sign    func(*wire.Claims) []byte // issues a ticket; must be deterministic
+	First   []AuthEntity              // initial entities of a new auth database
 
 	// Derive returns a secret that depends only on the cluster key and the purpose. If it is nil, pools have no keys.
 	Derive func(purpose string) []byte
 }
 
-// AuthEntity is an entity of a new auth database.
+// AuthEntity is an initial entity of a new auth database.
 type AuthEntity struct {
 	Name     string // such as client.admin
-	Key      string // as in a keyring file
+	Key      string // in keyring file format
 	Mon, OSD string // caps
 }
 
-// authDB is the auth database: which entities there are, how they prove themselves, and what they may do. It is immutable.
+// authDB is the auth database: the entities, their credentials and their caps. It is immutable.
 type authDB struct {
-	Time     uint32       `cbor:"1,keyasint"`           // ticket time
-	Version  uint64       `cbor:"2,keyasint"`           // of the state after the last change of an entity; never 0
-	Entities []authEntity `cbor:"3,keyasint,omitempty"` // ascending by name
-	Changed  []authChange `cbor:"4,keyasint,omitempty"` // entities that changed or were removed while older tickets may be valid
+	Time     uint32       `cbor:"1,keyasint"`           // current ticket time
+	Version  uint64       `cbor:"2,keyasint"`           // state version of the last entity change; never 0
+	Entities []authEntity `cbor:"3,keyasint,omitempty"` // sorted by name
+	// Changed lists the entities that were changed or removed while their older tickets may still be valid.
+	Changed  []authChange `cbor:"4,keyasint,omitempty"`
 	PoolKeys []poolKey    `cbor:"5,keyasint,omitempty"` // oldest first
 }
 
-// authEntity is the record of an entity.
+// authEntity is an entity's record in the auth database.
 type authEntity struct {
 	Name    string           `cbor:"1,keyasint"`
-	Secret  string           `cbor:"2,keyasint,omitempty"` // whole key as text; empty if only the entity has it
-	Public  wire.PublicKey   `cbor:"3,keyasint,omitzero"`  // zero: the entity can only be used by logins
+	Secret  string           `cbor:"2,keyasint,omitempty"` // full key as text; empty if only the entity holds it
+	Public  wire.PublicKey   `cbor:"3,keyasint,omitzero"`  // zero for a login-only entity
 	Mon     string           `cbor:"4,keyasint,omitempty"` // caps
 	OSD     string           `cbor:"5,keyasint,omitempty"` // caps
 	Trust   []authRule       `cbor:"6,keyasint,omitempty"`
-	Version uint64           `cbor:"7,keyasint"` // of the state after the last change
-	Logins  uint64           `cbor:"8,keyasint"` // logins whose tickets have a lower version have ended
+	Version uint64           `cbor:"7,keyasint"` // state version of the last change
+	Logins  uint64           `cbor:"8,keyasint"` // login tickets with a lower version are revoked
 	Changed osdmap.UnixMilli `cbor:"9,keyasint"`
 	By      string           `cbor:"10,keyasint,omitempty"` // who made the last change
-	Used    osdmap.UnixMilli `cbor:"11,keyasint,omitempty"` // when it was last used, to the hour; 0: never
+	Used    osdmap.UnixMilli `cbor:"11,keyasint,omitempty"` // last use, to the hour; 0 if never used
 
-	mon, osd *caps.Caps // parsed
+	mon, osd *caps.Caps // parsed from Mon and OSD
 }
 
-// authRule describes who may log in as an entity: a token must have all the claims.
+// authRule describes who may log in as an entity: the holder of a token that has all of the rule's claims.
 type authRule struct {
-	Claims []wire.Setting `cbor:"1,keyasint"` // ascending by name
-	TTL    uint32         `cbor:"2,keyasint"` // longest time that a login lasts, in seconds
+	Claims []wire.Setting `cbor:"1,keyasint"` // sorted by name
+	TTL    uint32         `cbor:"2,keyasint"` // maximum duration of a login, in seconds
 }
 
 // authChange invalidates older tickets of an entity.
@@ -70,33 +71,33 @@ type authChange struct {
 	Time    uint32 `cbor:"3,keyasint"` // ticket time of the change
 }
 
-// authEdit changes the auth database. The first one creates it.
+// authEdit is a change to the auth database. The first edit creates the database.
 type authEdit struct {
-	Time     uint32       `cbor:"1,keyasint,omitzero"` // ticket time from now on; 0: no change
+	Time     uint32       `cbor:"1,keyasint,omitzero"` // new ticket time; 0 leaves it unchanged
 	Entities []entityEdit `cbor:"2,keyasint,omitempty"`
 	Used     []entityUse  `cbor:"3,keyasint,omitempty"`
-	PoolKeys []poolKey    `cbor:"4,keyasint,omitempty"` // to record; only if all monitors know this field
+	PoolKeys []poolKey    `cbor:"4,keyasint,omitempty"` // keys to record; set only if all monitors support this
 }
 
 // entityEdit replaces or removes the record of an entity.
 type entityEdit struct {
-	Entity    authEntity `cbor:"1,keyasint"` // Version, Logins, Changed and Used are not taken from here
+	Entity    authEntity `cbor:"1,keyasint"` // Version, Logins, Changed and Used are ignored
 	Remove    bool       `cbor:"2,keyasint,omitzero"`
 	EndLogins bool       `cbor:"3,keyasint,omitzero"`
 }
 
-// entityUse notes that an entity was used.
+// entityUse records when an entity was used.
 type entityUse struct {
 	Name string           `cbor:"1,keyasint"`
 	Time osdmap.UnixMilli `cbor:"2,keyasint"`
 }
 
-// Ticket time counts periods of ten minutes in which some monitor led.
-const ticketLife = 72 // how long a ticket lives, in ticket time
+// Ticket time counts the ten-minute periods during which the cluster had a leader.
+const ticketLife = 72 // ticket lifetime, in ticket time
 
 func compareEntity(e authEntity, name string) int { return cmp.Compare(e.Name, name) }
 
-// entity returns the record of an entity. It returns nil if there is none.
+// entity returns the named entity's record, or nil if there is none.
 func (db *authDB) entity(name string) *authEntity {
 	if db == nil {
 		return nil
@@ -107,7 +108,8 @@ func (db *authDB) entity(name string) *authEntity {
 	return nil
 }
 
-// edited returns the database after an edit. version and now are those of the state after the same entry.
+// edited returns a copy of the database with e applied. version and now are the state's version and time after the
+// entry that contains e.
 func (db *authDB) edited(e *authEdit, version uint64, now osdmap.UnixMilli) *authDB {
 	next := &authDB{Version: version}
 	if db != nil {
@@ -157,7 +159,7 @@ func (db *authDB) edit(edit *entityEdit, now osdmap.UnixMilli) {
 	}
 }
 
-// parse parses the caps. Texts that this release cannot parse permit nothing.
+// parse parses the caps. Caps that this release cannot parse grant nothing.
 func (e *authEntity) parse() {
 	e.mon, e.osd = new(caps.Caps), new(caps.Caps)
 	if c, err := caps.Parse(caps.Mon, e.Mon); err == nil {
@@ -178,7 +180,7 @@ func (db *authDB) parse() *authDB {
 	return db
 }
 
-// changedSince returns the entities whose tickets from before a version may have become invalid.
+// changedSince returns the entities that changed after the given version, whose older tickets may be invalid.
 func (db *authDB) changedSince(version uint64) []wire.AuthChanged {
 	var list []wire.AuthChanged
 	for _, c := range db.Changed {
@@ -207,7 +209,7 @@ func parsePublic(text string) (wire.PublicKey, error) {
 	return wire.PublicKey(b), nil
 }
 
-// newEntity returns the record of an entity, and checks the name, the key and the caps. The key may be empty.
+// newEntity validates the name, key and caps and returns a new entity record. The key may be empty.
 func newEntity(name, key, mon, osd string) (authEntity, error) {
 	e := authEntity{Name: name, Secret: key, Mon: mon, OSD: osd}
 	entity, err := wire.ParseEntity(name)
@@ -231,7 +233,7 @@ func (e *authEntity) checkCaps() error {
 	return errors.Join(mon, osd)
 }
 
-// Validate returns all errors in the keys.
+// Validate checks the keys and returns all errors found.
 func (a *Auth) Validate() error {
 	var errs []error
 	if a.Cluster == "" || len(a.ID) == 0 || a.Sign == nil {
@@ -250,7 +252,7 @@ func (a *Auth) firstEdit(by string) *authEdit {
 	for _, f := range a.First {
 		e, err := newEntity(f.Name, f.Key, f.Mon, f.OSD)
 		if err != nil {
-			continue // Validate has reported it
+			continue // already reported by Validate
 		}
 		e.By = by
 		edit.Entities = append(edit.Entities, entityEdit{Entity: e})

@@ -14,8 +14,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// beginAuth creates the auth database in a cluster that was made without one. All monitors must have the cluster key: those of
-// an older release would drop the database from their state without notice.
+// beginAuth is an intent that adds an auth database to a cluster created without one. It requires every monitor to have
+// the cluster key, because a monitor of an older release would silently drop the database from its state.
 type beginAuth struct{}
 
 func (*beginAuth) absorb(_ *leader, other intent) bool { _, same := other.(*beginAuth); return same }
@@ -30,14 +30,14 @@ func (*beginAuth) plan(l *leader, d *draft) verdict {
 	return planned
 }
 
-// beginAuthWhenReady creates the auth database as soon as all monitors have shown the cluster key.
+// beginAuthWhenReady creates the auth database once every monitor has reported the cluster key.
 func (l *leader) beginAuthWhenReady() {
 	if l.c.cfg.Auth != nil && l.c.st.auth == nil && len(l.c.monsWithoutKey()) == 0 {
 		l.enqueue(&beginAuth{}, urgent)
 	}
 }
 
-// monsWithoutKey returns the other monitors that have not just shown that they have the cluster key.
+// monsWithoutKey returns the other monitors that have not recently reported having the cluster key.
 func (c *Core) monsWithoutKey() []string {
 	var names []string
 	for _, m := range c.mons() {
@@ -49,7 +49,8 @@ func (c *Core) monsWithoutKey() []string {
 	return names
 }
 
-// checkKeyring ends a monitor without keys whose cluster has an auth database: it could neither prove itself nor sign tickets.
+// checkKeyring stops a monitor that has no keys if the cluster has an auth database, because it could neither
+// authenticate nor sign tickets.
 func (c *Core) checkKeyring() {
 	if c.st.auth != nil && c.cfg.Auth == nil && !c.stopping {
 		c.stopping = true
@@ -57,8 +58,8 @@ func (c *Core) checkKeyring() {
 	}
 }
 
-// checkAuthSetting checks a change of auth_cluster_required or auth_service_required. It refuses to lock out daemons and clients
-// that are at work, unless force is set.
+// checkAuthSetting validates a change to auth_cluster_required or auth_service_required. Unless force is set, it
+// rejects a change that would lock out active daemons or clients.
 func (d *draft) checkAuthSetting(v *soft.View, edit configEdit, force bool) error {
 	if edit.Name != authCluster && edit.Name != authService {
 		return nil
@@ -75,7 +76,7 @@ func (d *draft) checkAuthSetting(v *soft.View, edit configEdit, force bool) erro
 	value := map[string]string{authCluster: d.st.word(authCluster), authService: d.st.word(authService)}
 	for _, e := range append(slices.Clone(d.config), edit) {
 		if e.Who == global {
-			value[e.Name] = e.Value // empty if it is removed: then it is not cephx
+			value[e.Name] = e.Value // empty for a removal, which restores the default of none
 		}
 	}
 	switch {
@@ -89,7 +90,7 @@ func (d *draft) checkAuthSetting(v *soft.View, edit configEdit, force bool) erro
 	return lockedOut("clients that were served without a key within the last hour", unprovenClients(v), v.Unreported())
 }
 
-// lockedOut returns an error if there are peers that would be locked out, or OSDs that have not reported any yet.
+// lockedOut returns an error if any peers would be locked out, or if some OSDs have not reported their peers yet.
 func lockedOut(who string, names []string, unknown []osdmap.OSDID) error {
 	switch {
 	case len(names) > 0:
@@ -100,7 +101,7 @@ func lockedOut(who string, names []string, unknown []osdmap.OSDID) error {
 	return nil
 }
 
-// unprovenOSDs returns the OSDs that are up and have not proven who they are.
+// unprovenOSDs returns the OSDs that are up but have not authenticated.
 func unprovenOSDs(v *soft.View) []string {
 	var names []string
 	for _, id := range v.SortedOSDs() {
@@ -111,7 +112,7 @@ func unprovenOSDs(v *soft.View) []string {
 	return names
 }
 
-// unprovenClients returns clients without a key that OSDs have served within the last hour.
+// unprovenClients returns the unauthenticated clients that OSDs have served within the last hour.
 func unprovenClients(v *soft.View) []string {
 	var names []string
 	for _, s := range v.OSDs {

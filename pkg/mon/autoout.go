@@ -10,7 +10,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// markOut marks OSDs out that have been down for mon_osd_down_out_interval, unless a limit prevents it (protocol 14.8).
+// markOut marks out the OSDs that have been down for mon_osd_down_out_interval, unless a limit prevents it (protocol
+// 14.8).
 func (l *leader) markOut(v *soft.View) {
 	for _, id := range v.SortedOSDs() {
 		s := v.OSDs[id]
@@ -28,7 +29,8 @@ func (l *leader) markOut(v *soft.View) {
 	}
 }
 
-// autoOut marks an OSD out automatically. The map keeps its weight, and restores it when the OSD boots.
+// autoOut is an intent that marks an OSD out automatically. The map remembers the OSD's weight and restores it on the
+// next boot.
 type autoOut struct {
 	osd osdmap.OSDID
 }

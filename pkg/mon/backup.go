@@ -13,7 +13,7 @@ import (
 // backupFormat is the version of the format of backups.
 const backupFormat = 1
 
-// monBackup returns the state that the monitors have agreed on, with the keys of all clients.
+// monBackup returns the monitors' replicated state, including the keys of all clients.
 func monBackup(v *view, a args) (any, error) {
 	st := v.st
 	b, err := Machine().Encode(st)
@@ -24,13 +24,13 @@ func monBackup(v *view, a args) (any, error) {
 	return &status.MonBackup{Format: backupFormat, FSID: st.m.FSID().String(), Epoch: st.Epoch(), TimeMS: v.Now.Wall, SHA256: sum[:], State: b}, nil
 }
 
-// noteBackup gives the cluster log a line about a backup.
+// noteBackup records a backup in the audit log.
 func noteBackup(l *leader, a args, _ any) {
 	st := l.c.st
 	l.audit.note(st.auditLine(a.from, fmt.Sprintf("mon backup: the state of epoch %d was read, with all keys", st.Epoch())))
 }
 
-// ReadBackup returns the state in a backup of a cluster. It fails if the backup is damaged, or of another cluster.
+// ReadBackup returns the state stored in a backup. It fails if the backup is corrupt or belongs to another cluster.
 func ReadBackup(text []byte, fsid osdmap.UUID) (*State, error) {
 	var b status.MonBackup
 	if err := json.Unmarshal(text, &b); err != nil || b.Format == 0 {

@@ -8,7 +8,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// beacon handles a beacon: it stores the OSD's statistics, and answers with what the OSD needs to know.
+// beacon stores the statistics in an OSD's beacon and replies with any updates for that OSD.
 func (l *leader) beacon(a asker, b *wire.Beacon) {
 	has := osdmap.Epoch(0)
 	for i := range b.PGs {
@@ -25,8 +25,8 @@ func (l *leader) beacon(a asker, b *wire.Beacon) {
 	l.c.reply(a, l.beaconReply(b), nil)
 }
 
-// beaconReply returns the settings and the list of monitors that the OSD does not have yet, and the grace of OSDs that have
-// flapped.
+// beaconReply builds the reply to a beacon: the settings and monitor list, if the OSD's are out of date, and the
+// extended grace periods of OSDs that have flapped.
 func (l *leader) beaconReply(b *wire.Beacon) *wire.BeaconReply {
 	r := &wire.BeaconReply{Epoch: l.c.st.Epoch(), Oldest: l.soft.OldestNeeded(l.c.st.m), Term: l.term, Config: l.c.st.configVersion, Monmap: l.c.monmap(b.Mons), Auth: l.c.st.authNews(b.Auth)}
 	if b.Config != r.Config {

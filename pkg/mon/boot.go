@@ -13,8 +13,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// boot marks an OSD up that asks for it. If the map still has an earlier run up, that takes two epochs: down, then up (protocol
-// 3.2).
+// boot is an intent that marks an OSD up at its request. If an earlier incarnation is still up in the map, this takes
+// two epochs: down, then up (protocol 3.2).
 type boot struct {
 	asker
 	ask *wire.Boot
@@ -85,12 +85,12 @@ func (l *leader) boot(a asker, ask *wire.Boot) {
 	l.enqueue(b, urgent)
 }
 
-// noteBootWaits stores why a running OSD does not ask to be marked up yet. If the OSD waits until its earlier run is down,
-// noteBootWaits may mark that run down:
+// noteBootWaits records why a running OSD is not yet asking to be marked up. If it is waiting for its previous
+// incarnation to be marked down, noteBootWaits may do so.
 //
-// A store that was moved to another host waits like this. If all OSDs were moved at once, no OSD reports the earlier runs. Nor
-// are they marked down for missing beacons, because they are too many (see soft.View.WhySilentStayUp). That limit protects OSDs that cannot
-// reach this monitor, but the new run has reached it.
+// This happens when a store is moved to another host. If all OSDs are moved at once, nothing reports the previous
+// incarnations, and there are too many of them to be marked down for missing beacons (see soft.View.WhySilentStayUp).
+// That limit protects OSDs that cannot reach this monitor, but the new incarnation evidently can.
 func (l *leader) noteBootWaits(a asker, ask *wire.Boot) {
 	l.c.reply(a, &wire.Done{Epoch: l.c.st.Epoch()}, nil)
 	o, ok := l.c.st.m.OSD(ask.OSD)
@@ -108,8 +108,8 @@ func (l *leader) noteBootWaits(a asker, ask *wire.Boot) {
 	}
 }
 
-// check refuses a store other than the one in the map. It also refuses an old state or a copy of that store, which does not
-// know the last run in the map (protocol 1.3).
+// check rejects a store other than the one in the map. It also rejects a rolled-back or cloned store, which has no
+// record of the last incarnation in the map (protocol 1.3).
 func (b *boot) check(d *draft, o *osdmap.OSD, exists bool) *wire.Error {
 	id, ask := b.ask.OSD, b.ask
 	switch {
@@ -169,13 +169,13 @@ func (b *boot) markUp(l *leader, d *draft, o *osdmap.OSD, exists bool) (string, 
 	return text + where, err
 }
 
-// isFirstBoot reports whether an OSD was never up, or was destroyed since.
+// isFirstBoot reports whether an OSD has never been up, or has been destroyed since.
 func isFirstBoot(o *osdmap.OSD, exists bool) bool {
 	return !exists || o.GID == 0 && o.UpFrom == 0 || o.Destroyed
 }
 
-// addToCrush returns a CRUSH map with the OSD, or nil if m has it already. An OSD in the map stays at its location, because an
-// operator may have moved it.
+// addToCrush returns a CRUSH map that includes the OSD, or nil if m already does. An existing OSD keeps its location,
+// because an operator may have moved it.
 func (b *boot) addToCrush(t *soft.Tree, m *crush.Map) (*crush.Map, string, error) {
 	id := b.ask.OSD
 	if m == nil || t.Contains(id) {
@@ -207,7 +207,7 @@ func (b *boot) addToCrush(t *soft.Tree, m *crush.Map) (*crush.Map, string, error
 	return next, fmt.Sprintf(", at %s with weight %v", strings.Join(words, " "), w), nil
 }
 
-// weightFor returns the CRUSH weight of a new OSD: the one that it asks for, or 1 for each TiB.
+// weightFor returns the CRUSH weight of a new OSD: the requested weight, or else 1 per TiB.
 func weightFor(b *wire.Boot) crush.Weight {
 	switch {
 	case b.ZeroWeight:

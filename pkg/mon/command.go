@@ -14,23 +14,23 @@ import (
 	"zeph/pkg/wire"
 )
 
-// command is a command that operators send to the monitors. Exactly one of its functions is set: query returns information,
-// change changes the state, and member changes or transfers the membership or leadership of monitors.
+// command describes an operator command. Exactly one of three functions is set: query returns information, change
+// modifies the state, and member changes the monitors' membership or leader.
 type command struct {
-	args string // names of its arguments, separated by spaces
+	args string // argument names, separated by spaces
 
 	query  queryFunc
 	change func(v *view, d *draft, a args) (outcome, error)
 	member func(ms *membership, a asker, args args)
 
-	// answered is called with the result of a query that succeeded, if the leader has to record something about it.
+	// answered, if set, is called with the result of a successful query so that the leader can record it.
 	answered func(l *leader, a args, answer any)
 
-	secret bool // the answer describes an entity, and gets its key
-	open   bool // every sender may use it
+	secret bool // the reply describes an entity and must include its key
+	open   bool // requires no caps
 }
 
-// queryFunc returns the answer to a command that changes nothing: a value of package status.
+// queryFunc runs a read-only command and returns a value from package status.
 type queryFunc func(v *view, a args) (any, error)
 
 // answerWith returns a query without arguments that calls answer.
@@ -38,7 +38,7 @@ func answerWith[T any](answer func(*soft.View) T) queryFunc {
 	return func(v *view, _ args) (any, error) { return answer(v.View), nil }
 }
 
-// commands has all commands by name. Package status has their answers.
+// commands holds all commands by name. Their reply types are in package status.
 var commands = join(
 	statusCommands, osdCommands, crushCommands, poolCommands, pgCommands, clusterCommands, monCommands, authCommands,
 )
@@ -61,10 +61,10 @@ func join(tables ...map[string]command) map[string]command {
 
 // outcome is the result of a change.
 type outcome struct {
-	text      string // what was done, for people
-	value     any    // the same for programs, to be encoded as JSON; nil: the text is enough
-	unchanged bool   // nothing had to be done, so the cluster log gets no line
-	warning   string // a problem with the result, added to the text for the sender of the command
+	text      string // human-readable description of what was done
+	value     any    // machine-readable result, encoded as JSON; may be nil
+	unchanged bool   // the command was a no-op and is not logged
+	warning   string // appended to text in the reply, but not in the log
 }
 
 // args are the arguments of a command.
@@ -78,7 +78,7 @@ func (a args) text(name string) string {
 	return v
 }
 
-// required returns an argument that must not be missing.
+// required returns the named argument, or an error if it is missing.
 func (a args) required(name string) (string, error) {
 	if v := a.text(name); v != "" {
 		return v, nil
@@ -111,7 +111,7 @@ func (a args) weight(name string) (crush.Weight, error) {
 	return crush.ParseWeight(v)
 }
 
-// fraction returns an argument that is a weight from 0 to 1.
+// fraction parses the named argument as a weight between 0 and 1.
 func (a args) fraction(name string) (crush.Weight, error) {
 	w, err := a.weight(name)
 	if err == nil && w > crush.One {
@@ -152,7 +152,7 @@ func (a args) existingOSDs(m *osdmap.Map) ([]osdmap.OSDID, error) {
 // notFound returns an error with the code NotFound.
 func notFound(format string, args ...any) error { return wire.NotFound.Errorf(format, args...) }
 
-// command handles an operator's command. Queries are answered after a barrier. Changes become intents.
+// command handles an operator's command. A query is answered after a barrier, and a change is queued as an intent.
 func (l *leader) command(a asker, cmd *wire.Command) {
 	c, ok := commands[cmd.Name]
 	if !ok {
@@ -186,8 +186,8 @@ func (l *leader) command(a asker, cmd *wire.Command) {
 	}
 }
 
-// likelyCommands returns the end of an error that names the commands which an unknown one may have meant: one with which it
-// begins, because arguments are not part of the name, or else all with the same first word.
+// likelyCommands returns a suggestion to append to the error for an unknown command. If name starts with a known
+// command, the user probably included arguments in the name; otherwise it lists the commands with the same first word.
 func likelyCommands(name string) string {
 	words := strings.Fields(name)
 	for n := len(words) - 1; n > 0; n-- {
@@ -211,14 +211,13 @@ func likelyCommands(name string) string {
 	return "; there are: " + strings.Join(near, ", ")
 }
 
-// dryRun is an argument that every change accepts. With it, the leader only checks whether it would make the change.
+// dryRun is an argument that every change accepts. It makes the leader validate the change without applying it.
 const dryRun = "dry_run"
 
-// switches are the arguments that are true or false.
+// switches lists the boolean arguments.
 var switches = []string{dryRun, "yes", "force", "sticky", "claim", "no_key"}
 
-// check rejects the arguments that would otherwise be ignored: unknown ones, repeated ones, and switches that are
-// neither true nor false.
+// check rejects arguments that would otherwise be ignored: unknown or repeated ones, and malformed booleans.
 func (c *command) check(cmd *wire.Command) *wire.Error {
 	names := strings.Fields(c.args)
 	for i, a := range cmd.Args {
@@ -237,7 +236,7 @@ func (c *command) check(cmd *wire.Command) *wire.Error {
 	return nil
 }
 
-// answerQuery carries out a query and sends its result. Of a long result it sends the first page, and keeps the others.
+// answerQuery runs a query and sends the result. If the result is large, it sends the first page and caches the rest.
 func (l *leader) answerQuery(a asker, c *command, cmd *wire.Command) {
 	if l.c.st.m == nil {
 		l.c.fail(a, wire.NoQuorum.Errorf("the cluster has not been created yet"))
@@ -262,7 +261,8 @@ func (l *leader) answerQuery(a asker, c *command, cmd *wire.Command) {
 	l.replyPage(a, b, 0)
 }
 
-// commandError returns an error as the answer to a command. It keeps the error's code if it has one, and uses Denied otherwise.
+// commandError converts err to the error reply for cmd. It keeps the error's code if it has one, and otherwise uses
+// Denied.
 func commandError(cmd *wire.Command, err error) *wire.Error {
 	var e *wire.Error
 	if errors.As(err, &e) {
@@ -280,12 +280,13 @@ func jsonOf(v any) []byte {
 	}
 	b, err := json.Marshal(v)
 	if err != nil {
-		panic("mon: answer: " + err.Error()) // the structs of package status can be encoded
+		panic("mon: answer: " + err.Error()) // every type in package status is encodable
 	}
 	return b
 }
 
-// change is a command that changes the state. It is executed once, even if its sender sends it several times (protocol 14.2).
+// change is an intent for a command that modifies the state. It is executed once, even if the client retries it
+// (protocol 14.2).
 type change struct {
 	askers  []asker
 	key     wire.Asker
@@ -335,7 +336,7 @@ func (w *change) plan(l *leader, d *draft) verdict {
 		clean := before.empty()
 		*d = before
 		if !clean {
-			return later // without the other changes of the draft it may succeed
+			return later // it may succeed without the draft's other changes
 		}
 		for _, a := range w.askers {
 			l.refuse(a, commandError(w.cmd, err))

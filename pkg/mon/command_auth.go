@@ -29,7 +29,7 @@ var authCommands = map[string]command{
 	"osd enroll":         {args: "osd key", change: osdEnroll},
 }
 
-// errNoAuth is the answer to commands about keys if there is no auth database.
+// errNoAuth is returned by auth commands if the cluster has no auth database.
 var errNoAuth = errors.New("this cluster has no keys yet: its monitors must all have the cluster key, see zeph-mon new-keys --help")
 
 // describe returns an entity without its key.
@@ -63,7 +63,7 @@ func authList(v *view, _ args) (any, error) {
 	return r, nil
 }
 
-// whoami returns what the sender has proven, and what it may do.
+// whoami returns the sender's identity, authentication method and caps.
 func whoami(v *view, a args) (any, error) {
 	st := v.st
 	id := st.identify(a.from.entity, a.from.who)
@@ -81,7 +81,7 @@ func whoami(v *view, a args) (any, error) {
 	return r, nil
 }
 
-// demands returns of which peers keys are demanded.
+// demands returns which peers must authenticate: "all", "daemons" or "none".
 func (s *State) demands() string {
 	switch {
 	case s.demandsClients():
@@ -92,7 +92,7 @@ func (s *State) demands() string {
 	return "none"
 }
 
-// withKey adds the key of an entity to an answer. Answers that are kept do not contain keys.
+// withKey adds an entity's key to a reply just before it is sent, because stored replies must not contain keys.
 func (c *Core) withKey(answer []byte) []byte {
 	var d status.AuthEntity
 	if err := json.Unmarshal(answer, &d); err != nil || c.cfg.Auth == nil {
@@ -105,7 +105,7 @@ func (c *Core) withKey(answer []byte) []byte {
 	return jsonOf(&d)
 }
 
-// entity returns the entity that the argument name names.
+// entity returns the entity specified by the "name" argument.
 func (a args) entity(d *draft) (authEntity, error) {
 	name, err := a.required("name")
 	if err != nil {
@@ -120,7 +120,7 @@ func (a args) entity(d *draft) (authEntity, error) {
 	return authEntity{}, notFound("%s does not exist; zeph auth ls lists all", name)
 }
 
-// editEntity adds the change of an entity to the draft. A draft changes each entity only once.
+// editEntity adds an entity change to the draft. A draft may change each entity only once.
 func (d *draft) editEntity(a args, edit entityEdit) error {
 	auth := d.authEdit()
 	if slices.ContainsFunc(auth.Entities, func(e entityEdit) bool { return e.Entity.Name == edit.Entity.Name }) {
@@ -131,7 +131,7 @@ func (d *draft) editEntity(a args, edit entityEdit) error {
 	return nil
 }
 
-// signature names the sender of a request, and the person that is logged in as it.
+// signature returns the sender's name, followed by the person logged in as it, if any.
 func (a *asker) signature(st *State) string {
 	if id := st.identify(a.entity, a.who); id.login != "" {
 		return a.name() + " (" + id.login + ")"
@@ -139,7 +139,8 @@ func (a *asker) signature(st *State) string {
 	return a.name()
 }
 
-// authGet returns an entity with its key. It changes nothing but the cluster log, which shows who has read the key.
+// authGet returns an entity with its key. It is a change rather than a query so that the cluster log records who read
+// the key.
 func authGet(_ *view, d *draft, a args) (outcome, error) {
 	e, err := a.entity(d)
 	if err != nil {
@@ -148,7 +149,7 @@ func authGet(_ *view, d *draft, a args) (outcome, error) {
 	return outcome{text: "the key of " + e.Name + " was read", value: e.describe()}, nil
 }
 
-// authCreate creates an entity. If it exists with the same caps, its key stays.
+// authCreate creates an entity. If one already exists with the same caps, it keeps its key.
 func authCreate(_ *view, d *draft, a args) (outcome, error) {
 	name, err := a.required("name")
 	if err != nil {
@@ -222,8 +223,8 @@ func authRemove(_ *view, d *draft, a args) (outcome, error) {
 	return outcome{text: e.Name + " was removed"}, d.editEntity(a, entityEdit{Entity: e, Remove: true})
 }
 
-// authTrust adds a rule for logins. A token must have all claims of the rule. These include the issuer, the audience, and at
-// least one that selects a person or role.
+// authTrust adds a login rule, which admits tokens that have all of its claims. The claims must include the issuer, the
+// audience, and at least one that selects a person or role.
 func authTrust(_ *view, d *draft, a args) (outcome, error) {
 	e, err := a.entity(d)
 	if err != nil {
@@ -251,7 +252,8 @@ func authTrust(_ *view, d *draft, a args) (outcome, error) {
 		return outcome{}, errors.New("expected the claims iss, aud and one more, such as groups=writers or sub=…; otherwise each user of the issuer could log in")
 	}
 	slices.SortFunc(rule.Claims, func(a, b wire.Setting) int { return strings.Compare(a.Name, b.Name) })
-	// The longest matching rule wins, so a shorter ttl only takes effect if it replaces the rule with the same claims.
+	// Of the matching rules, the one with the longest ttl wins, so a shorter ttl only takes effect if it replaces the
+	// rule with the same claims.
 	others := slices.DeleteFunc(slices.Clone(e.Trust), func(r authRule) bool { return slices.Equal(r.Claims, rule.Claims) })
 	same := func(r authRule) bool { return r.TTL == rule.TTL && slices.Equal(r.Claims, rule.Claims) }
 	if len(others) == len(e.Trust)-1 && slices.ContainsFunc(e.Trust, same) {
@@ -268,7 +270,7 @@ func authTrust(_ *view, d *draft, a args) (outcome, error) {
 	return o, d.editEntity(a, entityEdit{Entity: e})
 }
 
-// claim returns the value of a claim; empty if the rule does not have it.
+// claim returns the value of the named claim, or "" if the rule does not have it.
 func (r *authRule) claim(name string) string {
 	for _, c := range r.Claims {
 		if c.Name == name {
@@ -287,7 +289,7 @@ func (r authRule) String() string {
 	return strings.Join(words, " ")
 }
 
-// authUntrust removes the rules for an issuer, or all rules. It ends the logins as this entity.
+// authUntrust removes the rules for one issuer, or all rules, and revokes the entity's current logins.
 func authUntrust(_ *view, d *draft, a args) (outcome, error) {
 	e, err := a.entity(d)
 	if err != nil {
@@ -303,7 +305,7 @@ func authUntrust(_ *view, d *draft, a args) (outcome, error) {
 	return outcome{text: text}, d.editEntity(a, entityEdit{Entity: e, EndLogins: true})
 }
 
-// osdEnroll registers the public key of an OSD. The key of an OSD that has one is only replaced if its store is lost.
+// osdEnroll registers an OSD's public key. An existing key is replaced only if the OSD's store has been lost.
 func osdEnroll(_ *view, d *draft, a args) (outcome, error) {
 	id, ok := osdNamed("osd." + strings.TrimPrefix(a.text("osd"), "osd."))
 	if !ok {
@@ -332,10 +334,11 @@ func osdEnroll(_ *view, d *draft, a args) (outcome, error) {
 	return outcome{text: e.Name + " has a new key"}, d.editEntity(a, entityEdit{Entity: e})
 }
 
-// hasLostKey reports whether the store of an OSD was given up since it was last up, and its key with it.
+// hasLostKey reports whether an OSD's store, and therefore its key, has been declared lost or destroyed since the OSD
+// was last up.
 func hasLostKey(o *osdmap.OSD) bool { return !o.Up && (o.Destroyed || o.LostAt > o.UpFrom) }
 
-// forgetKey removes the key of an OSD whose store was given up.
+// forgetKey removes the key of an OSD that is being destroyed or purged.
 func (d *draft) forgetKey(a args, id osdmap.OSDID) error {
 	e := d.st.auth.entity(id.String())
 	if e == nil {

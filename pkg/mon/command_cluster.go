@@ -26,7 +26,7 @@ var clusterCommands = map[string]command{
 	"osd dump":   {args: "epoch", query: mapGet},
 }
 
-// setFlag sets or clears a flag. It refuses the flags that the leader sets by itself.
+// setFlag sets or clears a flag. It rejects the flags that the leader manages itself.
 func setFlag(d *draft, a args, on bool) (outcome, error) {
 	name, err := a.required("flag")
 	if err != nil {
@@ -53,7 +53,7 @@ func setFlag(d *draft, a args, on bool) (outcome, error) {
 	})
 }
 
-// settingTarget returns for which daemons a setting is.
+// settingTarget returns the "who" argument, which selects the daemons that a setting applies to.
 func (a args) settingTarget() (string, error) {
 	who := cmp.Or(a.text("who"), global)
 	kind, id, one := strings.Cut(who, ".")
@@ -121,7 +121,7 @@ func configRemove(v *view, d *draft, a args) (outcome, error) {
 	return outcome{text: fmt.Sprintf("%s has its default value for %s", name, who)}, nil
 }
 
-// configList returns the settings that were changed, and the default values of the others.
+// configList returns the overridden settings and the default values of the rest.
 func configList(v *view, a args) (any, error) {
 	r := &status.Config{Version: v.st.configVersion, Settings: []status.Setting{}}
 	for _, s := range settings {
@@ -138,7 +138,7 @@ func configList(v *view, a args) (any, error) {
 	return r, nil
 }
 
-// configGet returns the values that a daemon uses, and at which level each was set.
+// configGet returns a daemon's effective settings and the level at which each was set.
 func configGet(v *view, a args) (any, error) {
 	who, err := a.settingTarget()
 	if err != nil {

@@ -38,7 +38,7 @@ func (a args) location() (crush.Location, error) {
 	return parseLocation(strings.FieldsFunc(text, func(r rune) bool { return r == ' ' || r == ',' }))
 }
 
-// item returns the device or bucket whose name is the argument "name".
+// item returns the device or bucket specified by the "name" argument.
 func (a args) item(m *crush.Map) (crush.ItemID, error) {
 	name, err := a.required("name")
 	if err != nil {
@@ -56,7 +56,8 @@ func (d *draft) setCrush(m *crush.Map) error {
 	return d.edit(func(c *osdmap.Change) { c.Crush = m })
 }
 
-// crushAdd adds an OSD to the CRUSH map, or moves it. It can also move a bucket, whose weight follows from its items.
+// crushAdd adds an OSD to the CRUSH map, or moves it. It can also move a bucket, whose weight is derived from its
+// items.
 func crushAdd(v *view, d *draft, a args) (outcome, error) {
 	name, err := a.required("name")
 	if err != nil {

@@ -19,7 +19,7 @@ func crushSetClass(_ *view, d *draft, a args) (outcome, error) {
 
 func crushRemoveClass(_ *view, d *draft, a args) (outcome, error) { return setClass(d, a, "") }
 
-// setClass gives OSDs a device class; "": none. Their data moves if a rule selects OSDs by class.
+// setClass sets the device class of OSDs, or clears it if class is empty. Their data moves if a rule selects by class.
 func setClass(d *draft, a args, class string) (outcome, error) {
 	ids, err := a.existingOSDs(d.m)
 	if err != nil {
@@ -44,8 +44,8 @@ func setClass(d *draft, a args, class string) (outcome, error) {
 	return outcome{text: text}, d.setCrush(m)
 }
 
-// withClass returns a copy of a CRUSH map in which some OSDs have another device class. It fails if a pool's rule would be left
-// without OSDs.
+// withClass returns a copy of m with the device class of the given OSDs changed. It fails if that would leave a pool's
+// rule without OSDs.
 func withClass(now *osdmap.Map, m *crush.Map, ids []osdmap.OSDID, class string) (*crush.Map, error) {
 	var err error
 	for _, id := range ids {

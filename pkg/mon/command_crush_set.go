@@ -10,8 +10,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// crushSet replaces the CRUSH map as a whole. The argument base is the fingerprint of the map that the new one was made from. If
-// another change came in between, the command is refused, because it would undo that change.
+// crushSet replaces the whole CRUSH map. The "base" argument is the fingerprint of the map that the new one was derived
+// from. If the map has changed since, the command is rejected, because it would undo that change.
 func crushSet(_ *view, d *draft, a args) (outcome, error) {
 	text, err := a.required("map")
 	if err != nil {
@@ -50,5 +50,5 @@ func crushSet(_ *view, d *draft, a args) (outcome, error) {
 	return outcome{text: "the crush map was replaced: " + strings.Join(changes, "; ")}, nil
 }
 
-// loggedChanges is the number of changes of a CRUSH map that the cluster log names.
+// loggedChanges is the maximum number of CRUSH changes listed in one cluster log line.
 const loggedChanges = 5

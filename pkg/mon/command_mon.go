@@ -19,7 +19,7 @@ var monCommands = map[string]command{
 	"mon transfer":   {args: "name", member: (*membership).transfer},
 }
 
-// monOkToStop answers whether a monitor may stop now.
+// monOkToStop reports whether a monitor can safely stop now.
 func monOkToStop(v *view, a args) (any, error) {
 	name, err := a.required("name")
 	if err != nil {
@@ -32,8 +32,8 @@ func monOkToStop(v *view, a args) (any, error) {
 	return query.MonOkToStop(v.View, name), nil
 }
 
-// claimStopTurn gives a monitor that may stop its turn to do so, if the command has the argument claim. So if several monitors are
-// asked to stop at once, one does, and the next one follows when the first is back.
+// claimStopTurn reserves the turn to stop for the monitor, if it may stop and the "claim" argument is set. When several
+// monitors are asked to stop at once, they therefore do so one at a time, each waiting until the previous one is back.
 func claimStopTurn(l *leader, a args, answer any) {
 	if r := answer.(*status.MonOkToStop); r.OK && a.isTrue("claim") {
 		l.soft.StopTurn = soft.StopTurn{Name: r.Mon, At: l.c.now.Mono}

@@ -40,8 +40,8 @@ func answerAboutOSDs[T any](answer func(*soft.View, []osdmap.OSDID) T) queryFunc
 	}
 }
 
-// eachOSD calls change for each OSD in the arguments. change returns what it did, or an empty text if the OSD is already as it
-// should be.
+// eachOSD calls change for each OSD in the arguments. change returns what it did, or "" if the OSD is already in the
+// desired state.
 func eachOSD(d *draft, a args, already string, change func(id osdmap.OSDID, o *osdmap.OSD) (string, error)) (outcome, error) {
 	ids, err := a.existingOSDs(d.m)
 	if err != nil {
@@ -95,8 +95,9 @@ func osdDown(_ *view, d *draft, a args) (outcome, error) {
 	})
 }
 
-// osdDrain sets the CRUSH weight of OSDs to 0. They stay up and in, and serve their PGs until the data has moved. Marking an
-// OSD out keeps the weight of its host, so data moves again when the OSD is removed. After a drain it moves only once.
+// osdDrain sets the CRUSH weight of OSDs to 0. They stay up and in, and serve their PGs until the data has moved.
+// Marking an OSD out instead would leave its host's weight unchanged, so data would move a second time when the OSD is
+// removed.
 func osdDrain(_ *view, d *draft, a args) (outcome, error) {
 	return eachOSD(d, a, "is being drained already", func(id osdmap.OSDID, _ *osdmap.OSD) (string, error) {
 		w, ok := soft.CrushWeight(d.m.Crush(), id)
@@ -142,7 +143,7 @@ func osdAffinity(_ *view, d *draft, a args) (outcome, error) {
 	})
 }
 
-// mustBeDown returns an error if an OSD is up. It is used by all commands that give up the data of an OSD.
+// mustBeDown returns an error if the OSD is up. Every command that discards an OSD's data calls it.
 func mustBeDown(id osdmap.OSDID, o *osdmap.OSD) error {
 	if o.Up {
 		return fmt.Errorf("%v is up: stop it first, then wait until it is down", id)
@@ -162,7 +163,7 @@ func osdLost(_ *view, d *draft, a args) (outcome, error) {
 	})
 }
 
-// checkRemovable returns an error if an OSD may still have the only copy of something.
+// checkRemovable returns an error if the OSD may still hold the only replica of some data.
 func checkRemovable(v *view, id osdmap.OSDID, o *osdmap.OSD, a args) error {
 	if err := mustBeDown(id, o); err != nil {
 		return err

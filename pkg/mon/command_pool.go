@@ -25,7 +25,7 @@ var poolCommands = map[string]command{
 	"pool rename": {args: "name to yes", change: poolRename},
 }
 
-// pool returns the pool whose name is the argument "name".
+// pool returns the pool specified by the "name" argument.
 func (a args) pool(m *osdmap.Map) (osdmap.Pool, error) {
 	name, err := a.required("name")
 	if err != nil {
@@ -85,7 +85,8 @@ func poolCreate(_ *view, d *draft, a args) (outcome, error) {
 	return outcome{text: text, value: &status.Pools{Pools: []status.Pool{query.Pool(d.m, &p)}}}.withPool(d, p)
 }
 
-// withPool sets the pool in the draft, and adds a warning to the outcome if there are too few failure domains for its copies.
+// withPool stores the pool in the draft, and adds a warning to the outcome if there are fewer failure domains than
+// replicas.
 func (o outcome) withPool(d *draft, p osdmap.Pool) (outcome, error) {
 	if err := d.editPool(p); err != nil {
 		return o, err
@@ -103,8 +104,8 @@ func checkPoolName(name string) error {
 	return nil
 }
 
-// checkPool refuses what osdmap would refuse, with errors for operators. It also refuses a number of PGs that is valid but too
-// large.
+// checkPool repeats osdmap's validation with errors worded for operators. It also rejects a valid pg_num that would put
+// too many PGs on each OSD.
 func checkPool(d *draft, p *osdmap.Pool) error {
 	switch {
 	case p.Size < 1 || p.Size > osdmap.MaxPoolSize:
@@ -208,7 +209,7 @@ func poolSet(_ *view, d *draft, a args) (outcome, error) {
 	return outcome{text: text}.withPool(d, p)
 }
 
-// setPool sets one property of a pool. confirmed allows a lease that does not fit the grace.
+// setPool sets one property of a pool. confirmed allows a lease that is too long for the heartbeat grace.
 func setPool(d *draft, p *osdmap.Pool, key, value string, confirmed bool) error {
 	number := func() (uint32, error) {
 		n, err := strconv.ParseUint(value, 10, 32)

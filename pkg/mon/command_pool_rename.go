@@ -7,8 +7,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// poolRename gives a pool another name. Programs at work do not notice, because they use the pool by its id. Caps name pools, so
-// poolRename refuses to take a pool from entities by its new name, unless the operator confirms it.
+// poolRename renames a pool. Running clients are unaffected because they address the pool by id. Caps refer to pools by
+// name, however, so a rename that would lock out an entity requires confirmation.
 func poolRename(_ *view, d *draft, a args) (outcome, error) {
 	p, err := a.pool(d.m)
 	if err != nil {
@@ -43,7 +43,8 @@ func poolRename(_ *view, d *draft, a args) (outcome, error) {
 	return o, d.editPool(p)
 }
 
-// entitiesFor returns the entities that may do something with a pool called name, but not with one called other.
+// entitiesFor returns the entities whose caps allow something on a pool called name that they do not allow on a pool
+// called other.
 func (s *State) entitiesFor(name, other string) []string {
 	if s.auth == nil {
 		return nil

@@ -10,24 +10,24 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Config describes a monitor, and a new cluster.
+// Config configures a monitor and, on first start, the new cluster.
 type Config struct {
 	Name string      // such as a
-	FSID osdmap.UUID // of the cluster
-	Seed uint64      // random; also the gid of the commands that the monitor sends by itself
-	Mons []Mon       // from the cluster file; the list in the state replaces them once the cluster exists
+	FSID osdmap.UUID // cluster id
+	Seed uint64      // random; also the gid of the monitor's own commands
+	Mons []Mon       // from the cluster file; superseded by the state once the cluster exists
 
-	Settings []wire.Setting // of a new cluster, for all daemons
-	Software string         // name and version of the program, shown to users
+	Settings []wire.Setting // initial global settings of a new cluster
+	Software string         // binary name and version, shown to users
 
-	Store   osdmap.UUID // of this monitor's folder; zero: only operators change the list of monitors
-	Auth    *Auth       // nil: this monitor has no keys
+	Store   osdmap.UUID // id of the data directory; if zero, the monitor never enrolls itself
+	Auth    *Auth       // nil if this monitor has no keys
 	Archive bool        // emit Archive effects
-	Logins  bool        // emit CheckLogin effects; otherwise nobody can log in
-	Joins   bool        // the folder is new, but the cluster is not: the monitor replaces the one that had its name
+	Logins  bool        // emit CheckLogin effects; if false, logins are rejected
+	Joins   bool        // new data directory in an existing cluster: replace any monitor of this name
 }
 
-// Validate returns all errors in the configuration.
+// Validate checks the configuration and returns all errors found.
 func (c *Config) Validate() error {
 	var errs []error
 	if _, err := wire.ParseEntity("mon." + c.Name); err != nil {
@@ -69,11 +69,11 @@ func checkSetting(name, value string) (string, error) {
 	return v, nil
 }
 
-// MemberID returns the id of a monitor in the replicated log, in the same form as package consensus. A monitor with a new store
-// is another member (protocol 14.6).
+// MemberID returns a monitor's id in the replicated log, in the format that package consensus uses. A monitor with a
+// new store is a different member (protocol 14.6).
 func MemberID(name string, store osdmap.UUID) string { return name + "/" + store.String() }
 
-// entityOf returns the entity of a monitor, such as mon.a for a; zero if the name is invalid.
+// entityOf returns the entity of a monitor, such as mon.a for a, or the zero Entity if the name is invalid.
 func entityOf(name string) wire.Entity {
 	e, err := wire.ParseEntity("mon." + name)
 	if err != nil {
@@ -82,7 +82,7 @@ func entityOf(name string) wire.Entity {
 	return e
 }
 
-// destOf returns a monitor as the destination of messages.
+// destOf returns the message destination for a monitor.
 func destOf(m *Mon) core.Dest {
 	d := core.Dest{Peer: core.Peer{Entity: entityOf(m.Name)}}
 	for _, a := range []osdmap.Addr{{Name: "bulk", Addr: m.Bulk}, {Name: "control", Addr: m.Control}, {Name: "hints", Addr: m.Hints}} {

@@ -10,8 +10,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Core is the core of a monitor. It keeps the state that the monitors agreed on, and serves maps. Other requests are for the
-// monitor that leads. If this one leads, field lead handles them; otherwise Core forwards them.
+// Core is a monitor's state machine. It holds the replicated state and serves maps. All other requests go to the
+// leader: the lead field handles them while this monitor leads, and otherwise Core forwards them.
 type Core struct {
 	cfg    Config
 	entity wire.Entity
@@ -20,33 +20,33 @@ type Core struct {
 
 	started   bool
 	stopping  bool
-	tokens    uint64                         // the newest token
-	calls     map[uint64]func(core.Answered) // by token: what to do with the answer
-	proposals map[uint64]func(core.Proposed) // by token: what to do with the outcome
-	logins    map[uint64]func(LoginChecked)  // by token: what to do with the result
+	tokens    uint64                         // last token issued
+	calls     map[uint64]func(core.Answered) // callbacks for pending calls, by token
+	proposals map[uint64]func(core.Proposed) // callbacks for pending proposals, by token
+	logins    map[uint64]func(LoginChecked)  // callbacks for pending login checks, by token
 
 	st          *State        // the newest applied state
 	hintedEpoch osdmap.Epoch  // epoch in the last hint
-	nextLine    uint64        // number of the next line of the cluster log to publish
-	members     []core.Member // of the replicated log
+	nextLine    uint64        // next cluster log line to publish
+	members     []core.Member // members of the replicated log
 	mapServer   mapsync.Server
-	demanded    *core.Demand // the last one that the world got; nil: none
+	demanded    *core.Demand // last Demand emitted, or nil
 	nextRecord  uint64       // number of the next record to archive
-	pinged      []*pingedMon // the other monitors, ascending by name
+	pinged      []*pingedMon // the other monitors, sorted by name
 
 	enrolment enrolment
-	transfers []transfer // transfers of leadership whose askers wait for the next leader
+	transfers []transfer // leadership transfers waiting for the next leader
 
 	down     downTimes
 	lastStep time.Duration // when the last event was handled
 
 	tickAt time.Duration // when the next tick is due
-	second time.Duration // when the last tick came, in full seconds
+	second time.Duration // time of the last tick, in whole seconds
 
-	term      uint64      // of leader
-	leader    wire.Entity // zero: not known
-	hadLeader bool        // a leader was known since the start
-	lead      *leader     // nil: this monitor does not lead
+	term      uint64      // the current leader's term
+	leader    wire.Entity // zero if unknown
+	hadLeader bool        // a leader has been known since startup
+	lead      *leader     // nil unless this monitor leads
 }
 
 // New returns the core of a monitor.
@@ -74,7 +74,7 @@ func (c *Core) Step(now core.Time, ev core.Event) []core.Effect {
 	passed := now.Mono - c.lastStep
 	c.lastStep = now.Mono
 	if passed > suspendedAfter || c.leader.IsZero() && c.hadLeader {
-		c.down.skip(passed) // an OSD could not come back while this monitor was suspended, or none led
+		c.down.skip(passed) // OSDs cannot boot while this monitor is suspended or there is no leader
 	}
 	if c.lead != nil {
 		c.lead.afterPause(passed)
@@ -137,9 +137,9 @@ func (c *Core) timer(key any, after time.Duration) {
 // tickKey is the key of the periodic timer.
 type tickKey struct{}
 
-const tickEvery = 200 * time.Millisecond // interval of ticks while this monitor leads
+const tickEvery = 200 * time.Millisecond // tick interval on the leader
 
-// armTick sets the timer for the next tick. A monitor that does not lead has work only at each full second.
+// armTick sets the timer for the next tick. A follower only needs to tick once a second.
 func (c *Core) armTick() {
 	if c.tickAt = c.now.Next(tickEvery); c.lead == nil {
 		c.tickAt = (c.now.Mono/time.Second + 1) * time.Second
@@ -150,7 +150,7 @@ func (c *Core) armTick() {
 func (c *Core) fired(key any) {
 	switch key := key.(type) {
 	case tickKey:
-		if c.now.After(c.tickAt) { // otherwise an earlier tick has replaced this one
+		if c.now.After(c.tickAt) { // otherwise the timer was superseded by an earlier tick
 			c.armTick()
 			c.tick()
 		}
@@ -163,8 +163,8 @@ func (c *Core) fired(key any) {
 	}
 }
 
-// tick does the periodic work. Once a second it repeats the hint of the newest map, because hints may be lost, and reports to
-// the leader.
+// tick does the periodic work. Once a second it repeats the map hint, because hints may be lost, and reports to the
+// leader.
 func (c *Core) tick() {
 	if second := c.now.Mono / time.Second; second != c.second {
 		c.second = second
@@ -181,7 +181,7 @@ func (c *Core) tick() {
 	}
 }
 
-// applied takes over a newer state, and publishes what is new in it.
+// applied installs a newly applied state and publishes what changed.
 func (c *Core) applied(ev core.Applied) {
 	old := c.st
 	c.st = ev.State.(*State)
@@ -199,7 +199,7 @@ func (c *Core) applied(ev core.Applied) {
 	}
 }
 
-// publishHint publishes the newest epoch, the version of the list of monitors, and the leader.
+// publishHint publishes the newest epoch, the monitor list's version, and the leader.
 func (c *Core) publishHint() {
 	c.hintedEpoch = c.st.Epoch()
 	hint := &wire.MapHint{Epoch: c.hintedEpoch, Mons: c.st.monsVersion}
@@ -211,16 +211,16 @@ func (c *Core) publishHint() {
 	}
 }
 
-// linesPerHint is the largest number of lines of the cluster log in one message.
+// linesPerHint is the maximum number of cluster log lines in one message.
 const linesPerHint = 100
 
-// publishLines publishes the new lines of the cluster log. After a restart all lines are old.
+// publishLines publishes new cluster log lines. Lines restored after a restart are not published again.
 func (c *Core) publishLines(old *State) {
 	if old.version == 0 && c.st.version > 1 {
 		c.nextLine = c.st.lines.end()
 		return
 	}
-	if c.st.demandsClients() { // subscribers do not prove who they are
+	if c.st.demandsClients() { // subscribers are not authenticated, so publish nothing
 		c.nextLine = c.st.lines.end()
 	}
 	c.nextLine = max(c.nextLine, c.st.lines.start)
@@ -235,8 +235,8 @@ func (c *Core) publishLines(old *State) {
 	}
 }
 
-// leading handles news about the leader. If this monitor leads again in another term, it starts with an empty leader, because
-// soft state belongs to one term.
+// leading handles a change of leader or term. If this monitor is re-elected in a new term, it starts with a fresh
+// leader value, because soft state is only valid for one term.
 func (c *Core) leading(ev core.Leading) {
 	changed := ev.Leader != c.leader
 	c.term, c.leader = ev.Term, ev.Leader
@@ -283,10 +283,10 @@ func (c *Core) changeMembers(action core.MemberAction, m core.Member, then func(
 	c.emit(core.ChangeMembers{Token: t, Action: action, Member: m})
 }
 
-// stopKey is the key of the timer that limits how long a stop takes.
+// stopKey is the key of the timer that bounds a graceful shutdown.
 type stopKey struct{}
 
-// stop transfers the leadership, so that the cluster need not wait for an election, and exits.
+// stop hands over leadership, so that the cluster does not have to wait for an election, and then exits.
 func (c *Core) stop() {
 	if c.stopping {
 		return
@@ -294,7 +294,7 @@ func (c *Core) stop() {
 	c.stopping = true
 	if c.lead != nil {
 		if next, ok := successor(c.lead.view()); ok {
-			c.lead.audit.sumUp(c.now.Mono) // write what clients did until now
+			c.lead.audit.sumUp(c.now.Mono) // flush the client activity counted so far
 			c.lead.writeNotes()
 			c.lead.flush()
 			c.timer(stopKey{}, 2*time.Second)

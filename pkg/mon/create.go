@@ -8,8 +8,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// createCluster makes the first entry of a cluster. The entry has the fsid, a CRUSH map with a root and a rule but no OSDs, the
-// monitors, and the settings.
+// createCluster is the intent for a cluster's first entry, which holds the fsid, the monitors, the settings, and a
+// CRUSH map with a root and a rule but no OSDs.
 type createCluster struct{}
 
 func (*createCluster) absorb(_ *leader, other intent) bool {
@@ -48,12 +48,12 @@ func (*createCluster) plan(l *leader, d *draft) verdict {
 	return planned
 }
 
-// bucketTypes lists Ceph's types of nodes, beginning with the device.
+// bucketTypes lists Ceph's default CRUSH types, from the device up.
 var bucketTypes = []string{
 	"osd", "host", "chassis", "rack", "row", "pdu", "pod", "room", "datacenter", "zone", "region", "root",
 }
 
-// Names in the first CRUSH map. They are the same in Ceph.
+// Names used in the initial CRUSH map, as in Ceph.
 const (
 	rootName = "default"
 	ruleName = "replicated_rule"
@@ -71,8 +71,8 @@ func firstCrush() *crush.Map {
 	return m
 }
 
-// replicatedRule returns a rule that puts each copy into a different bucket of type domain, or on a different device if domain
-// is 0.
+// replicatedRule returns a rule that puts each replica in a different bucket of type domain, or on a different device
+// if domain is 0.
 func replicatedRule(id crush.RuleID, name string, root crush.ItemID, domain crush.TypeID) crush.Rule {
 	op := crush.OpChooseleafFirstn
 	if domain == 0 {

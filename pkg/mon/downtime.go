@@ -8,12 +8,12 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// downTimes has the times of all OSDs that are down. Every monitor keeps them, so a new leader continues where the last one has
-// stopped. They count by this monitor's monotonic clock: a wall clock that jumps later does not change them.
+// downTimes tracks how long each down OSD has been down. Every monitor maintains it, so that a new leader can continue
+// where the previous one stopped. It uses this monitor's monotonic clock and is unaffected by later wall clock jumps.
 type downTimes map[osdmap.OSDID]soft.DownTime
 
-// update brings the times up to date with the map of st, which follows old. fromDisk is whether st may be from before this monitor's
-// start.
+// update syncs the times with the map in st, the successor of old. fromDisk indicates that st may predate this
+// monitor's startup.
 func (t downTimes) update(old, st *State, now core.Time, fromDisk bool) {
 	if st.m == nil || st.m == old.m && !fromDisk {
 		return
@@ -32,9 +32,9 @@ func (t downTimes) update(old, st *State, now core.Time, fromDisk bool) {
 	}
 }
 
-// downSince returns the times for an OSD that an epoch has marked down. The log has the time of the epoch, and that of its last entry.
-// What came after that entry can only be read from the wall clock. A leader writes an entry at least each ticketPeriod, so none has
-// led for all of a longer time.
+// downSince returns the DownTime of an OSD that was marked down in epoch e. The log provides the times of that epoch
+// and of the last entry; the time since then has to come from the wall clock. A leader writes an entry at least once
+// per ticketPeriod, so a longer gap means that there was no leader.
 func downSince(st *State, now core.Time, e osdmap.Epoch, fromDisk bool) soft.DownTime {
 	d := soft.DownTime{Epoch: e, Since: now.Mono, Counted: now.Mono}
 	if e == 0 { // it has never been up
@@ -42,7 +42,7 @@ func downSince(st *State, now core.Time, e osdmap.Epoch, fromDisk bool) soft.Dow
 	}
 	made := st.madeAt(e)
 	if made == 0 {
-		made = st.base.Modified() // the epoch is older than this
+		made = st.base.Modified() // epoch e has been trimmed, so use the oldest map
 	}
 	d.Since -= millisBetween(made, st.time)
 	d.Counted = d.Since
@@ -55,15 +55,16 @@ func downSince(st *State, now core.Time, e osdmap.Epoch, fromDisk bool) soft.Dow
 	return d
 }
 
-// millisBetween returns the time from a to b; 0 if b is earlier.
+// millisBetween returns the time from a to b, or 0 if b is earlier.
 func millisBetween(a, b osdmap.UnixMilli) time.Duration {
 	return time.Duration(max(b-a, 0)) * time.Millisecond
 }
 
-// suspendedAfter is the time without an event after which this monitor was suspended, or its machine: it has a tick each second.
+// suspendedAfter is the gap between events beyond which this monitor or its machine must have been suspended, since it
+// ticks every second.
 const suspendedAfter = 2 * time.Second
 
-// skip leaves a time out of the count until OSDs are marked out.
+// skip excludes the elapsed time from the countdown to marking OSDs out.
 func (t downTimes) skip(passed time.Duration) {
 	for id, d := range t {
 		d.Counted += passed

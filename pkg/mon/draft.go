@@ -9,8 +9,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// draft is the next entry while it is being made: the changes that intents add to the newest state. The draft's map contains
-// these changes, so later intents of the same draft build on them.
+// draft is the next entry under construction: the changes that intents add on top of the latest state. The draft's map
+// includes these changes, so later intents in the same draft build on them.
 type draft struct {
 	st      *State
 	time    osdmap.UnixMilli
@@ -23,11 +23,11 @@ type draft struct {
 	trim    osdmap.Epoch
 	lines   []wire.LogLine
 	answers []answer
-	auth    *authEdit  // nil: the auth database does not change
-	tree    *soft.Tree // newest result of leader.treeOf; nil: none yet
+	auth    *authEdit  // nil if the auth database does not change
+	tree    *soft.Tree // cached result of leader.treeOf, or nil
 
 	intents  []intent               // the intents whose changes are in the draft
-	onCommit []func(e osdmap.Epoch) // called when the entry is committed, with the epoch after it
+	onCommit []func(e osdmap.Epoch) // called on commit with the resulting epoch
 }
 
 // newDraft returns an empty draft. Its time never decreases, even if the clock does.
@@ -44,7 +44,8 @@ func (d *draft) empty() bool {
 	return !d.changed && d.create == nil && len(d.config)+len(d.mons)+len(d.lines)+len(d.answers) == 0 && d.trim == 0 && d.auth == nil
 }
 
-// edit edits the draft's Change. If the result would not be a valid map, edit returns the error and the draft stays as it was.
+// edit edits the draft's Change. If the result would not be a valid map, edit returns the error and the draft stays as
+// it was.
 func (d *draft) edit(change func(c *osdmap.Change)) error {
 	c := cloneChange(d.c)
 	change(c)
@@ -56,7 +57,7 @@ func (d *draft) edit(change func(c *osdmap.Change)) error {
 	return nil
 }
 
-// editOSD edits the change of one OSD.
+// editOSD edits the draft's change to one OSD.
 func (d *draft) editOSD(id osdmap.OSDID, change func(c *osdmap.OSDChange)) error {
 	return d.edit(func(c *osdmap.Change) {
 		o := c.OSDs[id]
@@ -65,7 +66,7 @@ func (d *draft) editOSD(id osdmap.OSDID, change func(c *osdmap.OSDChange)) error
 	})
 }
 
-// editPool replaces a pool by p.
+// editPool adds or replaces a pool.
 func (d *draft) editPool(p osdmap.Pool) error {
 	return d.edit(func(c *osdmap.Change) {
 		c.Pools = slices.DeleteFunc(c.Pools, func(other osdmap.Pool) bool { return other.ID == p.ID })
@@ -76,8 +77,8 @@ func (d *draft) editPool(p osdmap.Pool) error {
 // touches reports whether the draft changes an OSD.
 func (d *draft) touches(id osdmap.OSDID) bool { _, ok := d.c.OSDs[id]; return ok }
 
-// authEdit returns a copy of the draft's change of the auth database, and makes it part of the draft. So a draft that was copied
-// before does not change.
+// authEdit replaces the draft's auth edit with a copy and returns it, so that modifying it does not affect earlier
+// copies of the draft.
 func (d *draft) authEdit() *authEdit {
 	next := new(authEdit)
 	if d.auth != nil {
@@ -108,7 +109,8 @@ func (d *draft) audit(a *asker, text string) {
 	d.lines = append(d.lines[:len(d.lines):len(d.lines)], d.st.auditLine(a, text))
 }
 
-// auditLine returns a line about a request. It names what the sender has proven, if there is an auth database.
+// auditLine returns an audit log line for a request. If there is an auth database, the line records how the sender
+// authenticated.
 func (s *State) auditLine(a *asker, text string) wire.LogLine {
 	l := wire.LogLine{Level: "info", Who: a.name(), Text: text, Channel: "audit"}
 	if s.auth != nil {

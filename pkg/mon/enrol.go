@@ -11,36 +11,37 @@ import (
 	"zeph/pkg/wire"
 )
 
-// enrolment keeps the entry of this monitor in the cluster's list of monitors correct. The entry should have the addresses in
-// the monitor's cluster file.
+// enrolment keeps this monitor's entry in the monitor list in sync with the addresses in its own cluster file.
 //
-// If the monitor has moved, or its folder is new, the leader cannot find it. So the monitor itself sends the commands that an
-// operator would use, to any monitor that it reaches.
+// The leader cannot find a monitor that has moved or has a new data directory, so the monitor itself sends the commands
+// that an operator would use, to any monitor that it can reach.
 type enrolment struct {
 	c *Core
 
-	done        bool          // the list is right, or this monitor must not change it
-	asking      bool          // a command is under way
+	done        bool          // the entry is correct, or this monitor must not change it
+	asking      bool          // a command is in flight
 	notBefore   time.Duration // when the next command may be sent
-	nextMon     int           // which of the other monitors to ask; it changes only after a failure
+	nextMon     int           // index of the monitor to ask; advances after a failure
 	since       time.Duration // when the monitor started
 	lastProblem string        // the last problem that was logged
 
-	changed map[string]bool // monitors whose entry in the list has changed since the start; for these the list is newer than the cluster file
+	// changed holds the monitors whose entries have changed since startup. For them, the monitor list is newer than the
+	// cluster file.
+	changed map[string]bool
 }
 
-// Enrolled is an effect of a monitor that joins (Config.Joins). The monitor is a member now, and need not join again at its
-// next start.
+// Enrolled is the effect that a joining monitor (Config.Joins) emits once it is a member. It does not need to join
+// again on its next start.
 type Enrolled struct{}
 
 const (
-	leaderWait = 3 * time.Second  // time for the monitors to find a leader, before this one asks
-	askPause   = 3 * time.Second  // after a command that was refused
-	joinWait   = 10 * time.Second // time for a cluster to find a leader, and for a leader to miss a monitor
-	moveWait   = 30 * time.Second // time for monitors that moved to correct their entries
+	leaderWait = 3 * time.Second  // wait for an election before asking other monitors
+	askPause   = 3 * time.Second  // delay after a rejected command
+	joinWait   = 10 * time.Second // wait for an election, and for the leader to notice a dead monitor
+	moveWait   = 30 * time.Second // wait for monitors that moved to update their entries
 )
 
-// ownMember returns this monitor as a member of the replicated log; the zero Member if it is not one.
+// ownMember returns this monitor as a member of the replicated log, or the zero Member if it is not one.
 func (e *enrolment) ownMember() core.Member {
 	id := MemberID(e.c.cfg.Name, e.c.cfg.Store)
 	if i := slices.IndexFunc(e.c.members, func(m core.Member) bool { return m.ID == id }); i >= 0 {
@@ -49,8 +50,9 @@ func (e *enrolment) ownMember() core.Member {
 	return core.Member{}
 }
 
-// monmapMayBeOld reports whether the agreed list may be older than the cluster file, because monitors have moved and not
-// corrected their entries yet. Such a list is not passed on: it would replace the addresses at which this monitor was found.
+// monmapMayBeOld reports whether the replicated monitor list may be older than the cluster file, because monitors have
+// moved and not yet updated their entries. Such a list is not handed out, since it would overwrite the addresses that
+// the peer just used to reach this monitor.
 func (e *enrolment) monmapMayBeOld() bool {
 	if e.c.cfg.Store.IsZero() || e.c.now.After(e.since+moveWait) {
 		return false
@@ -61,8 +63,8 @@ func (e *enrolment) monmapMayBeOld() bool {
 	})
 }
 
-// compareMons records which monitors' entries have changed. It ignores changes before a leader is known, because they were
-// agreed on before this start.
+// compareMons records which monitors' entries have changed. It ignores changes before a leader is known, because those
+// were committed before startup.
 func (e *enrolment) compareMons(old *State) {
 	if e.c.leader.IsZero() || old.monsVersion == e.c.st.monsVersion {
 		return
@@ -105,8 +107,8 @@ func addCommand(m Mon) *wire.Command {
 	return cmd
 }
 
-// joinWithList takes the next step towards a correct entry, given the agreed list. It removes the monitor that had this one's
-// name, or adds this one.
+// joinWithList takes the next step towards a correct entry, given the current monitor list: it either removes the
+// previous monitor of this name or adds this one.
 func (e *enrolment) joinWithList(me Mon, list []byte) {
 	var mons status.MonList
 	if err := json.Unmarshal(list, &mons); err != nil {
@@ -114,7 +116,7 @@ func (e *enrolment) joinWithList(me Mon, list []byte) {
 		return
 	}
 	store, none := me.Store.String(), Mon{}.Store.String()
-	listed := status.Mon{Store: none} // also if the removal or addition of a monitor was interrupted halfway
+	listed := status.Mon{Store: none} // also covers a half-finished removal or addition
 	if i := slices.IndexFunc(mons.Mons, func(m status.Mon) bool { return m.Name == me.Name }); i >= 0 {
 		listed = mons.Mons[i]
 	}
@@ -133,10 +135,10 @@ func (e *enrolment) joinWithList(me Mon, list []byte) {
 	}
 }
 
-// replace removes the monitor that had the name of this one, and whose folder is lost.
+// replace removes the previous monitor of this name, whose data directory has been lost.
 func (e *enrolment) replace(me Mon, old status.Mon) {
 	if old.Heard && (old.Seconds < 0 || !e.c.now.After(e.since+joinWait)) {
-		return // the leader does not know yet whether it runs
+		return // the leader does not know yet whether it is running
 	}
 	if old.Heard {
 		e.warnOnce("the cluster has another monitor of this name that runs; stop it, or give this one another name", errors.New("store "+old.Store+" responds"))
@@ -153,8 +155,8 @@ func atAddrs(listed status.Mon, me Mon) bool {
 	return listed.Addrs["control"] == me.Control && listed.Addrs["bulk"] == me.Bulk && listed.Addrs["hints"] == me.Hints
 }
 
-// askAny sends a command to one of the other monitors, which forwards it to the leader. After a failure the next command goes
-// to another monitor. askAny passes the JSON of the answer to then.
+// askAny sends a command to one of the other monitors, which forwards it to the leader. After a failure the next
+// command goes to another monitor. On success, then is called with the JSON reply.
 func (e *enrolment) askAny(cmd *wire.Command, then func([]byte)) {
 	others := slices.DeleteFunc(slices.Clone(e.c.mons()), func(m Mon) bool { return m.Name == e.c.cfg.Name })
 	if len(others) == 0 {

@@ -7,20 +7,20 @@ import (
 	"zeph/pkg/wire"
 )
 
-// entry is one entry of the replicated log: everything that one draft changes, and the answers to its askers. It is encoded as
-// deterministic CBOR. Entries outlive releases, so each new field gets a new, higher number.
+// entry is one entry of the replicated log: all the changes in one draft, and the replies to its requests. It is
+// encoded as deterministic CBOR. Entries outlive releases, so every new field must get a new, higher number.
 type entry struct {
-	Base    uint64           `cbor:"1,keyasint"` // version of the state from which it was made
-	Time    osdmap.UnixMilli `cbor:"2,keyasint"` // the leader's; never less than in earlier entries
+	Base    uint64           `cbor:"1,keyasint"` // state version that the entry is based on
+	Time    osdmap.UnixMilli `cbor:"2,keyasint"` // leader's clock; never decreases
 	Create  *create          `cbor:"3,keyasint,omitempty"`
-	Change  []byte           `cbor:"4,keyasint,omitempty"` // change of the map, encoded by osdmap
+	Change  []byte           `cbor:"4,keyasint,omitempty"` // encoded osdmap.Change
 	Config  []configEdit     `cbor:"5,keyasint,omitempty"`
 	Mons    []monEdit        `cbor:"6,keyasint,omitempty"`
-	Trim    osdmap.Epoch     `cbor:"7,keyasint,omitzero"` // from now on the epoch of the oldest map that is kept; 0: no change
+	Trim    osdmap.Epoch     `cbor:"7,keyasint,omitzero"` // new oldest epoch to keep; 0 for no change
 	Lines   []wire.LogLine   `cbor:"8,keyasint,omitempty"`
 	Answers []answer         `cbor:"9,keyasint,omitempty"`
-	Auth    *authEdit        `cbor:"10,keyasint,omitempty"` // only if all monitors know this field: see beginAuth
-	Records [][]byte         `cbor:"11,keyasint,omitempty"` // in place of Lines if there is an auth database
+	Auth    *authEdit        `cbor:"10,keyasint,omitempty"` // set only if all monitors support it; see beginAuth
+	Records [][]byte         `cbor:"11,keyasint,omitempty"` // replaces Lines if there is an auth database
 }
 
 // create creates the cluster.
@@ -42,7 +42,7 @@ type monEdit struct {
 	Remove bool `cbor:"2,keyasint,omitzero"`
 }
 
-// answer is the result of a request, kept for the case that the request is sent again.
+// answer is the stored result of a request, used to reply to retries.
 type answer struct {
 	Asker wire.Asker   `cbor:"1,keyasint"`
 	Text  string       `cbor:"2,keyasint,omitempty"`

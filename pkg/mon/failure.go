@@ -17,8 +17,8 @@ import (
 // reportLifetime is how long a report stays valid unless it is repeated.
 const reportLifetime = 10 * time.Second
 
-// failure handles a failure report, or its withdrawal. Neither changes the map by itself, so the answer is sent at once. The epoch in
-// it shows the reporter whether its map is old.
+// failure handles a failure report or its withdrawal. Neither changes the map directly, so it replies immediately. The
+// epoch in the reply tells the reporter whether its map is stale.
 func (l *leader) failure(a asker, f *wire.Failure) {
 	l.c.reply(a, &wire.Done{Epoch: l.c.st.Epoch()}, nil)
 	if l.soft.Failure(l.c.st.m, l.c.now.Mono, f) {
@@ -26,7 +26,7 @@ func (l *leader) failure(a asker, f *wire.Failure) {
 	}
 }
 
-// markReportedDown marks OSDs down that are reported from enough failure domains (protocol 15.3).
+// markReportedDown marks down the OSDs that have been reported from enough failure domains (protocol 15.3).
 func (l *leader) markReportedDown(v *soft.View) {
 	if v.Map.Has(osdmap.FlagNoDown) {
 		return
@@ -42,15 +42,16 @@ func (l *leader) markReportedDown(v *soft.View) {
 // reportCheck decides which OSDs are unreachable, from the failure reports about all OSDs.
 type reportCheck struct {
 	*soft.View
-	confirmed []osdmap.OSDID // OSDs that are unreachable: their own reports do not count
+	confirmed []osdmap.OSDID // confirmed unreachable; their own reports are ignored
 }
 
-// findUnreachable confirms the OSDs that are reported from enough failure domains. A confirmed OSD cannot report others. So each
-// one lowers the number of reporters that the others need. In this way, the last of three hosts can still report the other two.
+// findUnreachable confirms the OSDs that have been reported from enough failure domains. A confirmed OSD cannot report
+// others, so each confirmation lowers the number of reporters required for the rest. This lets the last of three hosts
+// report the other two.
 //
-// If two OSDs report each other, the one with more reports is found first, and its own reports no longer count. This finds an
-// OSD whose own link is broken: it reports all others, and all others report it. If both have equally many reports, the one
-// that was unreachable first is found first.
+// If two OSDs report each other, the one with more reports against it is confirmed first, which voids its own reports.
+// That singles out an OSD whose own link is broken: it reports all the others, and they all report it. Ties go to the
+// OSD that became unreachable first.
 func (j *reportCheck) findUnreachable() {
 	var reported []osdmap.OSDID
 	for _, id := range j.SortedOSDs() {
@@ -71,8 +72,8 @@ func (j *reportCheck) findUnreachable() {
 	}
 }
 
-// strongestReason returns the reason that counts most among the reports about an OSD: refused, then silent, then blocked, then no
-// progress.
+// strongestReason returns the most conclusive reason in the reports about an OSD, in the order refused, silent,
+// blocked, no progress.
 func strongestReason(s *soft.OSD) wire.Reason {
 	how := wire.NoProgress
 	for _, r := range s.Reports {
@@ -88,7 +89,7 @@ func strongestReason(s *soft.OSD) wire.Reason {
 	return how
 }
 
-// firstReport returns since when an OSD has been unreachable, by its earliest report.
+// firstReport returns when an OSD became unreachable, according to the earliest report.
 func (j *reportCheck) firstReport(id osdmap.OSDID) time.Duration {
 	first := j.OSDs[id].Reports[0].Since
 	for _, r := range j.OSDs[id].Reports {
@@ -110,8 +111,9 @@ func (j *reportCheck) hasEnoughReports(id osdmap.OSDID) bool {
 	return len(slices.Compact(domains)) >= j.reportersNeeded(id)
 }
 
-// isValid reports whether a report counts. It must have been repeated recently, by a run that is up and reachable itself.
-// Unless connections are refused, it must also cover more time than the target's grace.
+// isValid reports whether a failure report counts. It must have been repeated recently by an incarnation that is itself
+// up and reachable. Unless connections are being refused, the failure must also have lasted longer than the target's
+// grace period.
 func (j *reportCheck) isValid(target *soft.OSD, r *soft.Report) bool {
 	now := j.Now
 	if !j.IsUp(r.From, r.GID) || slices.Contains(j.confirmed, r.From) || now.After(r.RepeatedAt+reportLifetime) {
@@ -120,8 +122,8 @@ func (j *reportCheck) isValid(target *soft.OSD, r *soft.Report) bool {
 	return r.Reason == wire.Refused || now.After(r.Since+j.Grace(target))
 }
 
-// reportersNeeded returns from how many failure domains an OSD must be reported. That is mon_osd_min_down_reporters, or fewer
-// if there are fewer other domains with an OSD that can report.
+// reportersNeeded returns the number of failure domains that must report an OSD: mon_osd_min_down_reporters, capped at
+// the number of other domains with an OSD that is able to report.
 func (j *reportCheck) reportersNeeded(id osdmap.OSDID) int {
 	own := j.Tree.Domain(id, j.Settings.ReporterLevel)
 	var domains []crush.ItemID
@@ -138,7 +140,7 @@ func (j *reportCheck) reportersNeeded(id osdmap.OSDID) int {
 	return max(1, min(most, len(slices.Compact(domains))))
 }
 
-// describe lists the valid reports about an OSD, for people.
+// describe returns a human-readable list of the valid reports about an OSD.
 func (j *reportCheck) describe(s *soft.OSD) string {
 	var words []string
 	for _, r := range s.Reports {

@@ -9,10 +9,11 @@ import (
 	"zeph/pkg/wire"
 )
 
-// fullness sets and clears the flags of full clusters and full pools in the map, from what beacons report.
+// fullness is an intent that sets and clears the cluster and pool full flags according to the usage reported in
+// beacons.
 type fullness struct {
 	set, clear osdmap.Flags
-	pools      []osdmap.Pool // pools whose flags are wrong, with the right flags
+	pools      []osdmap.Pool // pools whose flags must change, with the new flags
 	why        string
 }
 
@@ -20,7 +21,7 @@ func (*fullness) absorb(_ *leader, other intent) bool { _, same := other.(*fulln
 func (*fullness) cancel(*leader, *wire.Error)         {}
 
 func (f *fullness) plan(l *leader, d *draft) verdict {
-	now := wrongFullness(l.view()) // not f: the state may have changed since
+	now := wrongFullness(l.view()) // recompute, because the state may have changed since f was queued
 	if now == nil {
 		return done
 	}
@@ -41,15 +42,15 @@ func (f *fullness) plan(l *leader, d *draft) verdict {
 	return planned
 }
 
-// updateFullness enqueues a change if a flag for fullness in the map is wrong.
+// updateFullness enqueues a change if any full flag in the map is out of date.
 func (l *leader) updateFullness(v *soft.View) {
 	if f := wrongFullness(v); f != nil {
 		l.enqueue(f, gathered)
 	}
 }
 
-// wrongFullness returns the changes that the flags need, or nil if they are right. It clears flags only after every OSD has sent a
-// beacon.
+// wrongFullness returns the flag changes that are needed, or nil if there are none. It only clears flags once every OSD
+// has sent a beacon.
 func wrongFullness(v *soft.View) *fullness {
 	f := &fullness{}
 	var texts []string
@@ -87,8 +88,8 @@ func wrongFullness(v *soft.View) *fullness {
 	return f
 }
 
-// addPool adds a pool to the change if its flag does not match its quota. It returns a text about that; empty if the flag is
-// right.
+// addPool adds a pool to the change if its flag does not match its quota usage, and returns a description for the log.
+// It returns "" if the flag is correct.
 func (f *fullness) addPool(v *soft.View, pool osdmap.Pool) string {
 	q, has := pool.Quota, pool.Flags&osdmap.PoolFullQuota != 0
 	if q == (osdmap.Quota{}) && !has {

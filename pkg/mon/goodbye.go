@@ -7,8 +7,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// goodbye marks an OSD down that has stopped serving. It does so even if the flag nodown is set, because the PGs of this OSD
-// cannot serve as long as the map shows it as up.
+// goodbye is an intent that marks down an OSD that is shutting down gracefully. It ignores the nodown flag, because the
+// OSD's PGs cannot serve while the map shows it as up.
 type goodbye struct {
 	asker
 	osd osdmap.OSDID

@@ -5,26 +5,26 @@ import (
 	"zeph/pkg/wire"
 )
 
-// The proofs of an identity.
+// Authentication methods.
 const (
-	proofNone    = "none"        // the sender has no key, so its name may be invented
+	proofNone    = "none"        // the sender has no key, so it can claim any name
 	proofKey     = "key"         // it has the entity's key
-	proofLogin   = "login"       // a person or role has logged in as the entity
-	proofCluster = "cluster key" // it is a monitor, or a program with the keyring of one
+	proofLogin   = "login"       // a person or role is logged in as the entity
+	proofCluster = "cluster key" // it is a monitor, or a tool with a monitor's keyring
 	proofUnknown = "unknown key" // it has a key, but not the entity's
 )
 
-// identity is what the sender of a request has proven to the monitors. Its caps come from the state, not from a ticket.
+// identity is the authenticated identity of a request's sender. Its caps come from the state, not from a ticket.
 type identity struct {
 	proof string
 	login string     // the person or role that logged in
-	until uint32     // ticket time at which the login ends; 0: never
-	ended bool       // the login has ended
-	mon   *caps.Caps // never nil, like osd
+	until uint32     // ticket time at which the login expires; 0 for never
+	ended bool       // the login has expired
+	mon   *caps.Caps // mon and osd are never nil
 	osd   *caps.Caps
 }
 
-// identify returns what a sender has proven. Without an auth database, no proof counts.
+// identify authenticates a sender. Without an auth database, every sender is unauthenticated.
 func (s *State) identify(entity wire.Entity, who *wire.Who) identity {
 	nothing := new(caps.Caps)
 	if s.auth == nil || who == nil || who.Key.IsZero() {
@@ -48,18 +48,18 @@ func (s *State) identify(entity wire.Entity, who *wire.Who) identity {
 	return identity{proof: proofLogin, login: c.Login, until: c.Until, mon: e.mon, osd: e.osd}
 }
 
-// isProven reports whether the sender is the entity that it names.
+// isProven reports whether the sender has authenticated as the entity that it claims to be.
 func (id *identity) isProven() bool {
 	return id.proof == proofKey || id.proof == proofCluster || id.proof == proofLogin && !id.ended
 }
 
-// demandsDaemons reports whether daemons must prove who they are.
+// demandsDaemons reports whether daemons must authenticate.
 func (s *State) demandsDaemons() bool { return s.auth != nil && s.word(authCluster) == cephx }
 
-// demandsClients reports whether clients must prove who they are.
+// demandsClients reports whether clients must authenticate.
 func (s *State) demandsClients() bool { return s.demandsDaemons() && s.word(authService) == cephx }
 
-// The settings that demand keys, and their value.
+// The settings that require authentication, and the value that enables them.
 const (
 	authCluster = "auth_cluster_required"
 	authService = "auth_service_required"

@@ -8,44 +8,44 @@ import (
 	"zeph/pkg/wire"
 )
 
-// An intent is a change that the leader wants to make. It plans itself into a draft. If the state has changed before that draft
-// is applied, it plans itself into the next one.
+// An intent is a change that the leader wants to make. Its plan method adds the change to a draft. If the state changes
+// before that draft is applied, the intent is planned again in the next one.
 type intent interface {
 	plan(l *leader, d *draft) verdict
 
-	// absorb merges a later intent into this one, which is waiting, and reports whether that was possible.
+	// absorb tries to merge a later intent into this queued one, and reports whether it did.
 	absorb(l *leader, later intent) bool
 
-	// cancel fails the requests that wait for the intent.
+	// cancel fails the requests waiting on the intent.
 	cancel(l *leader, err *wire.Error)
 }
 
-// verdict is the result of a plan.
+// verdict is the result of intent.plan.
 type verdict uint8
 
 const (
 	planned     verdict = iota // the change is in the draft
 	halfPlanned                // half of the change is in the draft; the other half needs another epoch
 	later                      // the change conflicts with others in the draft
-	done                       // nothing is left to do, and the askers have been answered
+	done                       // nothing is left to do, and the replies have been sent
 )
 
 // urgency selects when a queued intent is proposed.
 type urgency uint8
 
 const (
-	gathered urgency = iota // together with others, after mon_osd_gather
-	urgent                  // as soon as the core has handled the events that are waiting
+	gathered urgency = iota // batched with others, after mon_osd_gather
+	urgent                  // as soon as the core has handled its pending events
 )
 
 // leaderKey is the key of a timer that belongs to one term.
 type leaderKey struct {
 	term uint64
-	what string // "gather": the time for gathering is over; "again": try again
+	what string // "gather" or "joins" when a batching window closes; "again" to retry
 }
 
-// enqueue adds an intent to the queue, unless a waiting one absorbs it. Urgent intents are proposed as soon as the core has
-// handled the events that are waiting, unless other intents are being gathered (protocol 14.7).
+// enqueue adds an intent to the queue, unless a queued one absorbs it. Urgent intents are proposed as soon as the core
+// has handled its pending events, unless a batching window is open (protocol 14.7).
 func (l *leader) enqueue(in intent, u urgency) {
 	if slices.ContainsFunc(l.queue, func(other intent) bool { return other.absorb(l, in) }) {
 		return
@@ -53,7 +53,7 @@ func (l *leader) enqueue(in intent, u urgency) {
 	first := len(l.queue) == 0
 	l.queue = append(l.queue, in)
 	if !l.ready || l.inflight != nil {
-		return // it is part of the next draft
+		return // it will be part of the next draft
 	}
 	if first && u == urgent {
 		l.continueSent = true
@@ -63,13 +63,13 @@ func (l *leader) enqueue(in intent, u urgency) {
 	}
 }
 
-// gather starts the time in which more intents can join the queue.
+// gather opens a batching window, during which more intents can join the queue.
 func (l *leader) gather() {
 	l.gathering = true
 	l.c.timer(leaderKey{l.term, "gather"}, l.c.st.duration("mon_osd_gather"))
 }
 
-// continued handles the return of a core.Continue: all events that were waiting then have been handled.
+// continued handles a core.Continue, which arrives after all events that were pending when it was emitted.
 func (l *leader) continued() {
 	if l.continueSent {
 		l.continueSent = false
@@ -92,7 +92,7 @@ func (l *leader) fired(key leaderKey) {
 	}
 }
 
-// flush makes a draft of the queued intents, and proposes it. Only one draft is under way at a time.
+// flush builds a draft from the queued intents and proposes it. At most one draft is in flight.
 func (l *leader) flush() {
 	if !l.ready || l.inflight != nil {
 		return
@@ -131,7 +131,7 @@ func (l *leader) flush() {
 	c.propose(e, func(p core.Proposed) { c.proposed(l, d, p) })
 }
 
-// proposed handles the outcome of a draft. Leader l made it, but its term may have ended since.
+// proposed handles the outcome of a draft proposed by l, whose term may have ended since.
 func (c *Core) proposed(l *leader, d *draft, p core.Proposed) {
 	holds := c.lead == l
 	l.inflight = nil

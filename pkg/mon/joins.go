@@ -7,22 +7,22 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// joins gathers the boots of OSDs that join together. Each epoch with such a boot moves PGs. They peer again, and their clients
-// wait for that. So these OSDs come up in one epoch (protocol 14.7).
+// joins batches the boots of OSDs that join at about the same time, so that they come up in one epoch (protocol 14.7).
+// Every epoch with such a boot moves PGs, which must then peer again while their clients wait.
 //
-// A new OSD announces itself when it starts, a moment before it boots. So the first boot can wait, too.
+// A new OSD announces itself at startup, shortly before it boots, so even the first boot can wait for the others.
 type joins struct {
-	arrived map[osdmap.OSDID]time.Duration // when an OSD last announced itself or asked to be up, for joinLimit
+	arrived map[osdmap.OSDID]time.Duration // when each OSD last announced itself or booted; kept for joinLimit
 	waiting []*boot
-	since   time.Duration // when the first of waiting arrived
+	since   time.Duration // when the first waiting boot arrived
 }
 
 const (
-	joinQuiet = 500 * time.Millisecond // boots wait until no other OSD has arrived for this time
-	joinLimit = 2 * time.Second        // but no longer than this
+	joinQuiet = 500 * time.Millisecond // boots wait until no other OSD has arrived for this long
+	joinLimit = 2 * time.Second        // maximum time that a boot waits
 )
 
-// note records that an OSD joins. It returns when another one last did; 0: none within joinLimit.
+// note records that an OSD is joining. It returns when another OSD last did, or 0 if none has within joinLimit.
 func (j *joins) note(id osdmap.OSDID, now time.Duration) (other time.Duration) {
 	if j.arrived == nil {
 		j.arrived = make(map[osdmap.OSDID]time.Duration)
@@ -47,7 +47,7 @@ func (j *joins) due() time.Duration {
 	return min(at+joinQuiet, j.since+joinLimit)
 }
 
-// join proposes the boot of an OSD that no PG waits for. If others are joining, the boot waits for theirs.
+// join proposes the boot of an OSD that no PG is waiting for. If other OSDs are joining, it waits for their boots.
 func (l *leader) join(b *boot) {
 	j := &l.joins
 	if j.note(b.ask.OSD, l.c.now.Mono) == 0 {
@@ -80,8 +80,8 @@ func (l *leader) joined() {
 	j.waiting = nil
 }
 
-// canWait reports whether the boot of an OSD can wait for others. It cannot if a PG may need the OSD: one that has too few
-// copies to serve, or, if the OSD was up before, too few copies.
+// canWait reports whether an OSD's boot can be delayed to batch it with others. It cannot if a PG may need the OSD: on
+// a first boot that means a PG below min_size, and otherwise any PG below its pool's size.
 func canWait(v *soft.View, id osdmap.OSDID) bool {
 	m := v.Map
 	o, exists := m.OSD(id)

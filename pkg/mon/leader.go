@@ -10,40 +10,40 @@ import (
 	"zeph/pkg/wire"
 )
 
-// leader is the part of a monitor that works while the monitor leads. It plans changes from requests and from its view of the cluster,
-// and has the monitors agree on them. It starts with the replicated state alone. All that it learns is dropped at the end of the
-// term (protocol 15.5).
+// leader is the part of a monitor that runs only while it leads. It plans changes based on requests and its view of the
+// cluster, and proposes them to the replicated log. It starts with nothing but the replicated state, and everything it
+// learns is dropped at the end of the term (protocol 15.5).
 type leader struct {
 	c     *Core
 	term  uint64
 	ready bool // the state contains all entries of earlier terms
 
 	queue        []intent // intents for the next draft
-	inflight     *draft   // the draft that was proposed and has no outcome yet; nil: none
-	gathering    bool     // the timer for mon_osd_gather runs
-	continueSent bool     // flush follows when the core.Continue returns
+	inflight     *draft   // proposed draft awaiting its outcome, or nil
+	gathering    bool     // the mon_osd_gather timer is running
+	continueSent bool     // a core.Continue is pending and will trigger a flush
 
-	questions       []question // requests that wait for a barrier
-	barrierUnderWay bool       // a barrier is under way
+	questions       []question // requests waiting for a barrier
+	barrierUnderWay bool       // a barrier is in flight
 
 	soft     *soft.State   // what daemons and clients have reported
-	mappings soft.Mappings // of all PGs
-	viewed   *State        // the state to which settings and tree belong
+	mappings soft.Mappings // current mapping of every PG
+	viewed   *State        // state from which settings and tree were computed
 	settings soft.Settings
 	tree     *soft.Tree
 
-	poolKeyMons map[string]bool // by name: whether a monitor has reported in this term that it supports pool keys
+	poolKeyMons map[string]bool // monitors that have reported pool key support in this term
 
-	joins      joins // boots that wait for others
+	joins      joins // boots being batched
 	membership membership
 	audit      audit
-	pages      pages // long answers that askers fetch in parts
+	pages      pages // large replies that clients fetch page by page
 	checker    health.Checker
 	watch      health.Watch
 
-	watchedSecond time.Duration // when watch last compared the health, in full seconds
-	nextPeriod    time.Duration // when the next period of ticket time begins
-	silentStayUp  string        // why silent OSDs are not marked down; empty: they are
+	watchedSecond time.Duration // time of the last health comparison, in whole seconds
+	nextPeriod    time.Duration // when the next period of ticket time starts
+	silentStayUp  string        // why silent OSDs are being left up, if they are
 }
 
 func newLeader(c *Core, term uint64) *leader {
@@ -53,8 +53,8 @@ func newLeader(c *Core, term uint64) *leader {
 	return l
 }
 
-// prepare waits until the state contains all entries of earlier terms, and then starts the leader. The log may announce the
-// leadership before that (protocol 17).
+// prepare waits until the state contains all entries of earlier terms, and then starts the leader. The log may announce
+// the leadership before that (protocol 17).
 func (l *leader) prepare() {
 	if l.ready {
 		return
@@ -70,7 +70,7 @@ func (l *leader) prepare() {
 	})
 }
 
-// start starts the work of the leader. In a new cluster, that begins with the first entry.
+// start activates the leader. In a new cluster, it proposes the first entry.
 func (l *leader) start() {
 	if l.ready {
 		return
@@ -84,7 +84,8 @@ func (l *leader) start() {
 	l.answerQuestions()
 }
 
-// end fails all waiting requests: none of them has changed anything. The requests of the draft under way wait for its outcome.
+// end fails all queued requests, none of which has changed anything. Requests in the in-flight draft keep waiting for
+// its outcome.
 func (l *leader) end() {
 	for _, in := range l.queue {
 		in.cancel(l, l.c.noLeader())
@@ -99,8 +100,8 @@ func (l *leader) end() {
 	l.queue, l.questions = nil, nil
 }
 
-// ask handles a request to the leader, if its sender may send it. If not, ask checks that again after a barrier, because this
-// monitor may not have applied the newest entries yet.
+// ask authorizes and executes a request to the leader. If authorization fails, it checks again after a barrier, because
+// this monitor may not have applied the latest entries yet.
 func (l *leader) ask(a asker, typ wire.Type, body any) {
 	_, isCommand := body.(*wire.Command)
 	if isOld := isCommand && !l.ready && l.c.cfg.Auth != nil; !isOld && l.c.st.admit(&a, typ, body) == nil {
@@ -116,7 +117,7 @@ func (l *leader) ask(a asker, typ wire.Type, body any) {
 	})
 }
 
-// carryOut handles a request that was admitted.
+// carryOut executes an authorized request.
 func (l *leader) carryOut(a asker, body any) {
 	if id := l.c.st.identify(a.entity, a.who); id.isProven() {
 		l.audit.noteUsed(l.c.st.auth, l.c.now.Wall, a.name())
@@ -168,7 +169,7 @@ func (l *leader) carryOut(a asker, body any) {
 	}
 }
 
-// follow handles the periodic message of another monitor to its leader.
+// follow handles a follower's periodic report.
 func (l *leader) follow(a asker, f *wire.Follow) {
 	if a.entity == entityOf(f.Name) {
 		l.soft.Follow(l.c.now, f)
@@ -177,7 +178,7 @@ func (l *leader) follow(a asker, f *wire.Follow) {
 	l.c.reply(a, &wire.Followed{Term: l.term, Epoch: l.c.st.Epoch()}, nil)
 }
 
-// checkSender refuses a message that one OSD sends in the name of another. It reports whether the message is all right.
+// checkSender reports whether a message about OSD id was sent by that OSD, and rejects it if not.
 func (l *leader) checkSender(a asker, id osdmap.OSDID) bool {
 	if a.entity.String() == id.String() {
 		return true
@@ -186,7 +187,7 @@ func (l *leader) checkSender(a asker, id osdmap.OSDID) bool {
 	return false
 }
 
-// applied updates the leader after a change of the state.
+// applied updates the leader after a state change.
 func (l *leader) applied() {
 	if l.c.st.m == nil || !l.ready {
 		return
@@ -201,7 +202,7 @@ func (l *leader) tick() {
 		return
 	}
 	l.membership.retryRemovals()
-	v := l.view() // it stays valid, because intents change nothing before they are applied
+	v := l.view() // stays valid, because intents change nothing until they are applied
 	l.markReportedDown(v)
 	l.markSilentDown(v)
 	l.markOut(v)
@@ -213,34 +214,34 @@ func (l *leader) tick() {
 	l.writeNotes()
 }
 
-// afterPause gives all OSDs and monitors more time if this core has handled no event for more than a second.
-// passed is the time since the last event.
+// afterPause extends the deadlines of all OSDs and monitors if this core stalled for more than a second. passed is the
+// time since the last event.
 func (l *leader) afterPause(passed time.Duration) {
 	if passed > tickEvery+time.Second {
 		l.soft.Resume(l.c.now.Mono)
 	}
 }
 
-// question is a request whose answer must wait for proof that this monitor still leads (protocol 14.3).
+// question is a request whose reply must wait until this monitor has confirmed that it still leads (protocol 14.3).
 type question struct {
 	asker
-	answer func() // replies to the asker, or fails the request
+	answer func() // sends the reply or fails the request
 }
 
-// afterBarrier calls answer as soon as a barrier proves that this monitor still leads. Without that proof, it fails the
+// afterBarrier calls answer once a barrier confirms that this monitor still leads. If the barrier fails, so does the
 // request.
 func (l *leader) afterBarrier(a asker, answer func()) {
 	l.questions = append(l.questions, question{a, answer})
 	l.answerQuestions()
 }
 
-// refuse refuses a request because of the state. That needs the same proof: a leader that has been replaced might refuse a
-// request that the cluster would accept.
+// refuse rejects a request based on the current state. This also needs a barrier, because a deposed leader might reject
+// a request that the cluster would accept.
 func (l *leader) refuse(a asker, err *wire.Error) {
 	l.afterBarrier(a, func() { l.c.fail(a, err) })
 }
 
-// answerQuestions issues one barrier for all questions that wait, and then answers them.
+// answerQuestions issues one barrier for all waiting questions, and then answers them.
 func (l *leader) answerQuestions() {
 	if l.barrierUnderWay || len(l.questions) == 0 || !l.ready {
 		return

@@ -1,11 +1,11 @@
 package mon
 
-// list is an immutable sequence. Elements are added at its end and removed at its start. Lists share their common elements, so
-// a new state needs little more memory than its new elements.
+// list is an immutable sequence that grows at the end and is trimmed from the front. Lists share their common elements,
+// so a new state costs little more memory than the elements it adds.
 type list[T any] struct {
-	start  uint64 // number of the first element
+	start  uint64 // sequence number of the first element
 	n      int
-	skip   int   // removed elements of the first chunk
+	skip   int   // elements trimmed from the first chunk
 	chunks [][]T // all are full, except the last
 }
 
@@ -29,7 +29,7 @@ func (l list[T]) appended(v T) list[T] {
 	return list[T]{start: l.start, n: l.n + 1, skip: l.skip, chunks: chunks}
 }
 
-// from returns the list without the elements before a number.
+// from returns the list without the elements numbered below start.
 func (l list[T]) from(start uint64) list[T] {
 	if start <= l.start {
 		return l
@@ -50,7 +50,7 @@ func (l list[T]) last(n int) list[T] {
 	return l.from(l.end() - uint64(n))
 }
 
-// at returns the element with a number, if the list has it.
+// at returns the element with the given number, if the list has it.
 func (l list[T]) at(number uint64) (v T, ok bool) {
 	if number < l.start || number >= l.end() {
 		return v, false

@@ -11,35 +11,35 @@ import (
 	"zeph/pkg/wire"
 )
 
-// CheckLogin is an effect that asks the issuer of a token whether it is genuine, or begins or continues a login on another device.
-// LoginChecked has the result. Monitors emit it only if Config.Logins is set.
+// CheckLogin is an effect that verifies a token with its issuer, or starts or polls a device login. The result arrives
+// as LoginChecked. Monitors emit it only if Config.Logins is set.
 type CheckLogin struct {
 	Token   core.Token
 	Ask     *wire.TicketAsk
 	Trusted []Trusted
 }
 
-// Trusted names tokens that count: those of an issuer that were issued for an audience.
+// Trusted identifies acceptable tokens by issuer and audience.
 type Trusted struct{ Issuer, Audience string }
 
 // LoginChecked is the result of CheckLogin.
 type LoginChecked struct {
 	Token  core.Token
-	Claims []wire.Claim      // of the token
-	Wait   *wire.TicketReply // what a person has to do first, in place of claims
-	Err    *wire.Error       // nil: there are claims, or Wait
+	Claims []wire.Claim      // the token's claims
+	Wait   *wire.TicketReply // set instead of Claims if the user must act first
+	Err    *wire.Error       // nil if Claims or Wait is set
 }
 
 const (
-	maxLogins = 64  // logins that are being checked at the same time
-	maxPerson = 256 // longest name of a person or role in bytes
+	maxLogins = 64  // maximum number of concurrent login checks
+	maxPerson = 256 // maximum length of a person's or role's name, in bytes
 )
 
-// isLogin reports whether a request for a ticket belongs to a login. All others rely on the entity's key.
+// isLogin reports whether a ticket request is part of a login, rather than relying on the entity's key.
 func isLogin(ask *wire.TicketAsk) bool { return ask.Token != "" || ask.Begin || ask.Device != "" }
 
-// login lets a person or role log in as an entity. The leader has the token checked itself, because another monitor may not know the
-// newest rules. Only the checker talks to the issuer, so everything else goes on while that is slow.
+// login logs a person or role in as an entity. The leader has the token verified itself, because a follower may not
+// know the latest rules. Verification happens outside the core, so a slow issuer blocks nothing else.
 func (l *leader) login(a asker, ask *wire.TicketAsk) {
 	st := l.c.st
 	switch {
@@ -85,7 +85,8 @@ func (l *leader) loginChecked(a asker, ev LoginChecked) {
 	}
 }
 
-// login is a login whose token is genuine. It gets its ticket as soon as the cluster log has a line about it.
+// login is an intent for a login whose token has been verified. The ticket is issued once the login is recorded in the
+// cluster log.
 type login struct {
 	asker
 	claims []wire.Claim
@@ -106,7 +107,7 @@ func (in *login) plan(l *leader, d *draft) verdict {
 			person, in.entity, why))
 		return done
 	}
-	// The present unit of ticket time may end at any moment, so it does not count.
+	// The current period of ticket time may end at any moment, so it does not count.
 	until := db.Time + min(1+uint32(time.Duration(ttl)*time.Second/ticketPeriod), ticketLife)
 	claims := &wire.Claims{Entity: in.name(), Key: in.who.Key, OSD: e.osd.String(), Version: db.Version, Until: until, Login: person}
 	l.audit.noteUsed(l.c.st.auth, l.c.now.Wall, in.name())
@@ -128,8 +129,8 @@ func valuesOf(claims []wire.Claim, name string) []string {
 	return nil
 }
 
-// personIn returns the name of the person or role that a token was issued to, for tickets and the cluster log: its subject, and then
-// in brackets an address or name that people recognize.
+// personIn returns the name of the person or role that a token was issued to, for tickets and the cluster log: its
+// subject, followed by a recognizable email address or user name in parentheses.
 func personIn(claims []wire.Claim) string {
 	name := strings.Join(valuesOf(claims, "sub"), " ")
 	known := valuesOf(claims, "email")
@@ -142,7 +143,7 @@ func personIn(claims []wire.Claim) string {
 	return escaped(name, maxPerson)
 }
 
-// escaped returns a text as one line of at most most bytes, in which each character is visible.
+// escaped escapes the unprintable characters in text and truncates it to fit in most bytes.
 func escaped(text string, most int) string {
 	const cut = "…"
 	var b strings.Builder

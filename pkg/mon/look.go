@@ -6,9 +6,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Look returns the answer to a command that only queries, as package status describes it. It is for simulations, whose pages and
-// judges look at a cluster without a message. Unlike an answer to a client, it needs no proof that this monitor still leads, and
-// it changes nothing, so a run is the same whether anything looks or not.
+// Look runs a read-only command and returns its result, a type from package status. It lets a simulation's web UI and
+// checkers inspect a cluster without sending messages. Unlike a client's query it needs no barrier, and it has no side
+// effects, so looking never changes the course of a run.
 func (c *Core) Look(name string, arguments ...wire.Setting) (any, error) {
 	cmd, ok := commands[name]
 	switch {
@@ -17,6 +17,6 @@ func (c *Core) Look(name string, arguments ...wire.Setting) (any, error) {
 	case c.lead == nil || !c.lead.ready || c.st.m == nil:
 		return nil, fmt.Errorf("look: %v does not lead", c.entity)
 	}
-	v := c.lead.viewFor(nil, c.lead.checker.Clone()) // a checker stores what it finds
+	v := c.lead.viewFor(nil, c.lead.checker.Clone()) // cloned because a Checker remembers its findings
 	return cmd.query(v, args{cmd: &wire.Command{Name: name, Args: arguments}})
 }

@@ -14,9 +14,9 @@ type machine struct{}
 
 // Result is the outcome of an entry.
 type Result struct {
-	Stale   bool // the entry was made from an older state, and changed nothing
+	Stale   bool // the entry was based on an older state and changed nothing
 	Err     error
-	Version uint64 // of the state after the entry
+	Version uint64 // state version after the entry
 	Epoch   osdmap.Epoch
 }
 
@@ -25,7 +25,7 @@ func (machine) New() core.State {
 	return &State{changes: listFrom[[]byte](0), lines: listFrom[wireLine](1), answers: listFrom[answer](0)}
 }
 
-// Apply applies an entry as a whole or not at all. It does not read a clock: the time is in the entry.
+// Apply applies an entry atomically. It never reads a clock, because the entry carries the time.
 func (machine) Apply(s core.State, _ uint64, command []byte) (core.State, any) {
 	old := s.(*State)
 	next, err := old.apply(command)
@@ -48,7 +48,7 @@ func (s *State) apply(command []byte) (*State, error) {
 	}
 	for _, a := range e.Answers {
 		if _, done := s.answered(a.Asker); done {
-			return nil, errStale // it was executed before: protocol 14.2
+			return nil, errStale // already executed (protocol 14.2)
 		}
 	}
 	next := *s

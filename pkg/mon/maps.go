@@ -5,8 +5,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// getMaps answers a request for maps. Every monitor does that, even if it does not lead and its maps are old: the epoch shows
-// the receiver how new a map is.
+// getMaps serves a request for maps. Any monitor can do so, even a follower with stale maps, because the epoch tells
+// the receiver how recent a map is.
 func (c *Core) getMaps(a asker, ask *wire.GetMaps) {
 	if c.st.m == nil {
 		c.fail(a, wire.NoQuorum.Errorf("%v has no map yet", c.entity))
@@ -21,8 +21,8 @@ func (c *Core) getMaps(a asker, ask *wire.GetMaps) {
 	c.reply(a, r, part)
 }
 
-// keptMaps is a State as a mapsync.Source.
+// keptMaps adapts a State to mapsync.Source.
 type keptMaps struct{ *State }
 
-// MadeAt returns when the map of an epoch was made; 0 if that is not known any more.
+// MadeAt returns when the map of an epoch was made, or 0 if that is no longer known.
 func (k keptMaps) MadeAt(e osdmap.Epoch) osdmap.UnixMilli { return k.madeAt(e) }

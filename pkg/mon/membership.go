@@ -12,17 +12,17 @@ import (
 	"zeph/pkg/wire"
 )
 
-// membership changes which monitors are members, and which one leads. The replicated log does that by itself, outside of drafts. So
-// these commands wait here, and not in the queue of intents.
+// membership handles the commands that add and remove monitors or transfer leadership. The replicated log performs
+// these operations itself, outside of drafts, so the commands wait here rather than in the intent queue.
 type membership struct {
 	c    *Core
 	lead *leader // records the result in the state
 
-	changes  map[wire.Asker][]asker // by request: the askers that wait for a change of the members
+	changes  map[wire.Asker][]asker // callers waiting for a membership change, by request
 	removals []monRemoval           // to be retried
 }
 
-// end fails the removals that wait, at the end of the term.
+// end fails the pending removals when the term ends.
 func (ms *membership) end() {
 	for _, r := range ms.removals {
 		ms.c.fail(r.asker, ms.c.noLeader())
@@ -77,7 +77,7 @@ func (a args) newMon(members []core.Member) (Mon, error) {
 	return mon, nil
 }
 
-// checkAddr refuses an invalid address. An empty one is allowed.
+// checkAddr validates an address, which may be empty.
 func checkAddr(addr string) error {
 	scheme, host, ok := strings.Cut(addr, "://")
 	if addr != "" && (!ok || host == "" || strings.Trim(scheme, "abcdefghijklmnopqrstuvwxyz") != "" || strings.ContainsAny(host, "\"' \t\n")) {
@@ -86,7 +86,7 @@ func checkAddr(addr string) error {
 	return nil
 }
 
-// remove removes a monitor. It refuses to do so if the monitors that stay could not reach a majority.
+// remove removes a monitor, unless the remaining monitors could not form a quorum.
 func (ms *membership) remove(a asker, args args) {
 	name, err := args.required("name")
 	if err != nil {
@@ -134,7 +134,7 @@ func (ms *membership) remove(a asker, args args) {
 	ms.change(a, args.cmd, core.RemoveMember, member, edit, text)
 }
 
-// transfer transfers the leadership to another monitor.
+// transfer transfers leadership to another monitor.
 func (ms *membership) transfer(a asker, args args) {
 	name := strings.TrimPrefix(args.text("name"), "mon.")
 	var member core.Member
@@ -167,9 +167,9 @@ func (ms *membership) transfer(a asker, args args) {
 	})
 }
 
-// change changes the members of the replicated log, and then, with another entry, the list in the state. If the same
-// request arrives again meanwhile, both get the same answer. If it arrives later, the first step changes nothing, and the
-// second one is completed.
+// change updates the replicated log's membership and then, in a second entry, the monitor list in the state. A retry
+// that arrives in the meantime gets the same reply. For a later retry, the first step is a no-op and the second is
+// completed.
 func (ms *membership) change(a asker, cmd *wire.Command, action core.MemberAction, m core.Member, edit monEdit, text string) {
 	ms.changes[a.key] = []asker{a}
 	ms.c.changeMembers(action, m, func(p core.Proposed) {
@@ -191,8 +191,7 @@ func (ms *membership) change(a asker, cmd *wire.Command, action core.MemberActio
 	})
 }
 
-// join adds an asker to a change of the members that is under way for the same request. It reports whether there is
-// one.
+// join attaches a retry to the membership change in progress for the same request, and reports whether there is one.
 func (ms *membership) join(a asker) bool {
 	askers, under := ms.changes[a.key]
 	if under {
@@ -201,7 +200,7 @@ func (ms *membership) join(a asker) bool {
 	return under
 }
 
-// record enqueues the change of a monitor's record in the state, and answers the askers when it is done.
+// record enqueues the change of a monitor's record in the state, and replies once it is committed.
 func (ms *membership) record(askers []asker, cmd *wire.Command, edit monEdit, text string) {
 	note := &command{change: func(_ *view, d *draft, _ args) (outcome, error) {
 		d.mons = append(d.mons[:len(d.mons):len(d.mons)], edit)
@@ -217,7 +216,7 @@ func outcomeError(cmd *wire.Command, p core.Proposed) *wire.Error {
 	return wire.Denied.Errorf("%s: nothing has changed: %v", cmd.Name, p.Err)
 }
 
-// successor returns the monitor to which the leadership should be transferred: the one whose last message is the newest.
+// successor picks the monitor to transfer leadership to: the one heard from most recently.
 func successor(v *soft.View) (next core.Member, ok bool) {
 	last := time.Duration(-1)
 	for _, m := range v.Members {
@@ -228,19 +227,19 @@ func successor(v *soft.View) (next core.Member, ok bool) {
 	return next, ok
 }
 
-// monRemoval is the removal of a monitor that waits until all OSDs have the newest list of monitors.
+// monRemoval is a monitor removal that is waiting for all OSDs to get the latest monitor list.
 type monRemoval struct {
 	asker
 	args  args
-	until time.Duration // when it fails
+	until time.Duration // deadline
 }
 
-// removalWait is how long the removal of a monitor waits until all OSDs have the newest list of monitors. OSDs send beacons
-// more often than this, and a client waits longer than this for an answer.
+// removalWait is how long a monitor removal waits for all OSDs to get the latest monitor list. It is longer than the
+// beacon interval and shorter than a client's timeout.
 const removalWait = 2 * time.Second
 
-// withOldMonmap returns the OSDs that respond and do not have the newest list of monitors. Just after the start of a leader,
-// these are all OSDs that have not sent it a beacon yet.
+// withOldMonmap returns the responsive OSDs that do not have the latest monitor list. Just after an election, this
+// includes every OSD that has not yet sent the new leader a beacon.
 func withOldMonmap(v *soft.View) []osdmap.OSDID {
 	var list []osdmap.OSDID
 	for _, id := range v.SortedOSDs() {
@@ -252,8 +251,8 @@ func withOldMonmap(v *soft.View) []osdmap.OSDID {
 	return list
 }
 
-// delayRemoval makes a removal wait if an OSD does not have the newest list of monitors. It reports whether the removal waits.
-// An OSD that knows only removed monitors could not find the cluster any more.
+// delayRemoval defers a removal while any OSD has an outdated monitor list, and reports whether it did. An OSD that
+// knew only removed monitors could no longer find the cluster.
 func (ms *membership) delayRemoval(a asker, args args) bool {
 	if args.isTrue("force") || len(withOldMonmap(ms.lead.view())) == 0 {
 		return false
@@ -262,7 +261,7 @@ func (ms *membership) delayRemoval(a asker, args args) bool {
 	return true
 }
 
-// retryRemovals carries out the removals that no longer have to wait.
+// retryRemovals executes the removals that no longer have to wait.
 func (ms *membership) retryRemovals() {
 	list := ms.removals
 	ms.removals = nil

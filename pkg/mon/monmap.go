@@ -7,7 +7,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Dests returns the monitors as destinations of messages. There are none before the cluster is created.
+// Dests returns the message destinations of all monitors. There are none before the cluster is created.
 func (s *State) Dests() []core.Dest {
 	var all []core.Dest
 	for i := range s.mons {
@@ -25,8 +25,8 @@ func (s *State) Members() []string {
 	return all
 }
 
-// monmap returns the list of monitors for an asker that has a version of it. The result is empty if that version is the newest,
-// or if the list in the state may be out of date.
+// monmap returns the monitor list for a peer that already has the given version. The result is empty if that version is
+// current, or if the list in the state may be out of date.
 func (c *Core) monmap(has uint64) wire.Monmap {
 	if c.enrolment.monmapMayBeOld() {
 		return wire.Monmap{}
@@ -34,7 +34,7 @@ func (c *Core) monmap(has uint64) wire.Monmap {
 	return c.st.monmap(has)
 }
 
-// monmap returns the list of monitors for an asker that has a version of it; an empty one if that version is the newest.
+// monmap returns the monitor list, or an empty one if the peer's version, has, is current.
 func (s *State) monmap(has uint64) wire.Monmap {
 	if has >= s.monsVersion || len(s.mons) == 0 {
 		return wire.Monmap{}

@@ -9,13 +9,13 @@ import (
 	"zeph/pkg/wire"
 )
 
-// pingedMon is another monitor that this one pings. The replicated log shows only whether a majority is connected. Pings
-// between all pairs show which two monitors are not.
+// pingedMon is another monitor that this one pings. The replicated log only shows whether a majority is connected,
+// whereas pinging every pair reveals which link is broken.
 type pingedMon struct {
 	name       string
-	answeredAt time.Duration // when it last answered; before its first answer, when it was first pinged
-	rtt        time.Duration // round trip time of the last ping; 0: no answer yet
-	key        []byte        // first bytes of the cluster key that it has; empty: none
+	answeredAt time.Duration // time of the last reply, or of the first ping if there was none
+	rtt        time.Duration // round-trip time of the last ping; 0 until the first reply
+	key        []byte        // prefix of its cluster key; empty if it has none
 }
 
 // pingMons pings all other monitors, and forgets those that have been removed.
@@ -41,7 +41,7 @@ func (c *Core) pingMons() {
 	}
 }
 
-// ownHeartbeats returns how long ago the others answered this monitor's pings, for the leader.
+// ownHeartbeats returns this monitor's ping results in the form that is reported to the leader.
 func (c *Core) ownHeartbeats() []wire.HeardMon {
 	var list []wire.HeardMon
 	for _, p := range c.pinged {

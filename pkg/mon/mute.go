@@ -13,12 +13,12 @@ import (
 	"zeph/pkg/wire"
 )
 
-// The monitors agree on muted health checks in the form of settings for the target muteTarget, which is no daemon. So monitors of an older release
-// keep them, although they do not know them.
+// Health mutes are replicated as settings for the pseudo-daemon muteTarget, so that monitors of an older release
+// preserve them without understanding them.
 
 const muteTarget = "health"
 
-// mutes returns the muted checks, by code.
+// mutes returns the muted checks, sorted by code.
 func (s *State) mutes() []health.Mute {
 	var all []health.Mute
 	for _, e := range s.config {
@@ -81,7 +81,7 @@ func healthUnmute(_ *view, d *draft, a args) (outcome, error) {
 	return outcome{text: code + " is not muted any more"}, nil
 }
 
-// healthCode returns the argument code, in capital letters.
+// healthCode returns the "code" argument in upper case.
 func (a args) healthCode() (string, error) {
 	code, err := a.required("code")
 	if err != nil {

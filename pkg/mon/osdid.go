@@ -8,8 +8,8 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// This file words the errors for an OSD id that is taken. The usual cause is a copied command line, so they must never
-// advise giving up the data or the key of an OSD that is up.
+// This file builds the errors for an OSD id that is taken. The usual cause is a copied command line, so they must never
+// advise discarding the data or the key of an OSD that is up.
 
 // runsAt returns where an OSD is up: its position in the CRUSH map and its public address.
 func (d *draft) runsAt(id osdmap.OSDID) string {

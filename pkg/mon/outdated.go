@@ -7,8 +7,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// noteOutdated notes that an OSD has a newer map than any that the log agreed on. Call it only after a barrier: before that, this
-// monitor may simply not have applied the entry with that map yet.
+// noteOutdated records that an OSD has a newer map than the log has ever committed. Call it only after a barrier;
+// before that, this monitor may simply not have applied the entry with that map yet.
 func (l *leader) noteOutdated(id osdmap.OSDID, epoch osdmap.Epoch) {
 	if !l.view().IsOutdated() {
 		l.c.log(core.Error, "the monitors have an old state", "epoch", l.c.st.Epoch(), "osd", id, "has", epoch)

@@ -7,29 +7,29 @@ import (
 	"zeph/pkg/wire"
 )
 
-// page is an answer that is too large for one message. The leader keeps it for a while, so that the asker can fetch the rest.
+// page is a reply that is too large for one message. The leader caches it so that the client can fetch the rest.
 type page struct {
 	gid  wire.GID
 	name string
 	json []byte
 }
 
-// pages has the newest long answers, at most keptPages of them.
+// pages holds the most recent large replies, up to keptPages.
 type pages []page
 
 const keptPages = 4
 
-// keep stores the answer to a command of a run, in place of an earlier one.
+// keep caches the reply to a client's command, replacing any earlier reply to the same command.
 func (ps *pages) keep(gid wire.GID, cmd *wire.Command, b []byte) {
 	all := slices.DeleteFunc(*ps, func(p page) bool { return p.gid == gid && p.name == cmd.Name })
 	all = append(all, page{gid, cmd.Name, b})
 	*ps = all[max(0, len(all)-keptPages):]
 }
 
-// isPageRequest reports whether a command asks for a further part of an answer.
+// isPageRequest reports whether a command asks for a later page of a reply.
 func isPageRequest(cmd *wire.Command) bool { _, given := cmd.Arg("offset"); return given }
 
-// find returns the answer of which a run asks for a further part, and where that part begins.
+// find returns the cached reply that a client is paging through, and the requested offset.
 func (ps pages) find(gid wire.GID, cmd *wire.Command) (b []byte, offset uint64, _ *wire.Error) {
 	text, _ := cmd.Arg("offset")
 	offset, err := strconv.ParseUint(text, 10, 32)
@@ -40,7 +40,7 @@ func (ps pages) find(gid wire.GID, cmd *wire.Command) (b []byte, offset uint64, 
 	return ps[i].json, offset, nil
 }
 
-// replyPage sends the part of an answer that begins at offset.
+// replyPage sends the page of a reply that starts at offset.
 func (l *leader) replyPage(a asker, b []byte, offset uint64) {
 	n := uint64(len(b))
 	from := min(offset, n)

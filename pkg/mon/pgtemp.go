@@ -11,7 +11,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// pgTemp sets or removes the pg_temp of PGs, as their primary asks (protocol 10.6).
+// pgTemp is an intent that sets or removes pg_temp entries at the request of the PGs' primary (protocol 10.6).
 type pgTemp struct {
 	asker
 	ask *wire.PGTemp
@@ -35,7 +35,7 @@ func (p *pgTemp) absorb(l *leader, other intent) bool {
 
 func (p *pgTemp) cancel(l *leader, err *wire.Error) { l.c.fail(p.asker, err) }
 
-// plan adds the valid ones of the changes that the OSD asks for. The OSD gets an error if none is valid.
+// plan adds the requested changes that are valid. The OSD gets an error only if none are.
 func (p *pgTemp) plan(l *leader, d *draft) verdict {
 	if !soft.IsUp(l.c.st.m, p.ask.OSD, p.ask.GID) {
 		p.cancel(l, wire.Overtaken.Errorf("%v: run %v is not up in epoch %d", p.ask.OSD, p.ask.GID, d.st.Epoch()))
@@ -102,7 +102,8 @@ func (p *pgTemp) planPG(l *leader, d *draft, ask wire.TempAsk) (changed bool, _ 
 	return true, nil
 }
 
-// removeUselessTemps removes each pg_temp without effect from the draft's map: all of its OSDs are down, or it equals up.
+// removeUselessTemps removes from the draft's map every pg_temp that has no effect, because all of its OSDs are down or
+// it equals the up set.
 func (l *leader) removeUselessTemps(d *draft) {
 	if !d.changed || d.m == nil {
 		return

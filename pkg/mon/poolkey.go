@@ -24,7 +24,7 @@ const poolKeysCommand = "auth pool-keys"
 // poolKey is a key that has been handed out.
 type poolKey struct {
 	Pool osdmap.PoolID `cbor:"1,keyasint"`
-	Name string        `cbor:"2,keyasint"` // of the pool, when the key was last handed out
+	Name string        `cbor:"2,keyasint"` // pool name when the key was last handed out
 	Key  []byte        `cbor:"3,keyasint"`
 }
 

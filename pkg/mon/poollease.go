@@ -10,7 +10,7 @@ import (
 
 const (
 	graceSetting = "osd_heartbeat_grace"
-	leaseKey     = "read_lease_interval" // setting of a pool, with Ceph's name
+	leaseKey     = "read_lease_interval" // pool property, named as in Ceph
 )
 
 // leaseDuration returns the duration of the pool's leases.
@@ -18,8 +18,9 @@ func leaseDuration(p *osdmap.Pool) time.Duration {
 	return time.Duration(p.LeaseMS()) * time.Millisecond
 }
 
-// longestLease returns the longest lease that fits a grace. Such a lease has ended when the OSD that holds it is marked down,
-// so the next primary need not wait (protocol 6.7). A longer lease is safe, but then it takes longer until a PG serves again.
+// longestLease returns the longest read lease that suits a heartbeat grace. Such a lease has expired by the time its
+// holder is marked down, so the next primary does not have to wait (protocol 6.7). A longer lease is safe but slows
+// down failover.
 func longestLease(grace time.Duration) time.Duration {
 	return max(osdmap.MinReadLeaseMS*time.Millisecond, grace*2/5)
 }
@@ -37,7 +38,8 @@ func (d *draft) shortestGrace() time.Duration {
 	return least
 }
 
-// defaultLease returns the lease of a new pool: 0 for the default, or a shorter one if the default does not fit the grace.
+// defaultLease returns the lease of a new pool: 0 for the default, or a shorter one if the default is too long for the
+// grace.
 func (d *draft) defaultLease() uint32 {
 	if most := uint32(longestLease(d.shortestGrace()) / time.Millisecond); most < osdmap.DefaultReadLeaseMS {
 		return most
@@ -45,8 +47,8 @@ func (d *draft) defaultLease() uint32 {
 	return 0
 }
 
-// setLease sets the lease of a pool as an operator asks; 0 stands for the default. confirmed allows a lease that does not fit
-// the grace.
+// setLease sets a pool's lease to an operator-supplied value, where 0 means the default. confirmed allows a lease that
+// is too long for the grace.
 func (d *draft) setLease(p *osdmap.Pool, value string, confirmed bool) error {
 	long, err := parseDuration(value)
 	if err != nil {
@@ -67,7 +69,7 @@ func (d *draft) setLease(p *osdmap.Pool, value string, confirmed bool) error {
 	return nil
 }
 
-// checkGrace refuses to change the grace if the leases of a pool fit it now, and would be too long afterwards.
+// checkGrace rejects a change to the grace that would make a pool's lease too long.
 func (d *draft) checkGrace(edit configEdit) error {
 	if edit.Name != graceSetting || d.m == nil {
 		return nil

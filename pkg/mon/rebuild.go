@@ -10,23 +10,23 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Source is a folder or file with the maps and settings that an OSD keeps.
+// Source is a data directory or file holding an OSD's maps and settings.
 type Source struct {
-	Name string     // path of the folder or file
+	Name string     // path of the directory or file
 	Kept *wire.Kept // nil if it could not be read
 	Err  error      // why Kept is nil
 }
 
-// Rebuilt is the state of a cluster, combined from what its OSDs keep.
+// Rebuilt is a cluster's state as reconstructed from its OSDs.
 type Rebuilt struct {
 	From  string       // name of the source with the newest map
-	Epoch osdmap.Epoch // of the newest readable map
-	Seen  osdmap.Epoch // the newest epoch that any of the OSDs has had, even if its map cannot be read
-	Mons  []string     // ids of the monitors in the newest list that an OSD has, see MemberID
+	Epoch osdmap.Epoch // epoch of the newest readable map
+	Seen  osdmap.Epoch // newest epoch that any OSD has seen, even if its map is unreadable
+	Mons  []string     // member ids from the newest monitor list; see MemberID
 
-	Found    []Found        // what each source has, in the order of the sources
+	Found    []Found        // one per source, in order
 	Missing  []osdmap.OSDID // OSDs in the map without a source
-	Settings int            // number of settings found; -1: the OSDs are of a release that does not keep them
+	Settings int            // number of settings found; -1 if the OSDs' release does not store them
 
 	maps     osdHistory
 	settings *wire.AllSettings
@@ -36,9 +36,9 @@ type Rebuilt struct {
 // Found describes what Rebuild found in a Source.
 type Found struct {
 	Source  string       `json:"source"`
-	OSD     osdmap.OSDID `json:"osd"`               // NoOSD: not known
-	Epoch   osdmap.Epoch `json:"epoch"`             // of its newest readable map; 0: none
-	Problem string       `json:"problem,omitempty"` // why the source is not used, or not completely
+	OSD     osdmap.OSDID `json:"osd"`               // NoOSD if unknown
+	Epoch   osdmap.Epoch `json:"epoch"`             // epoch of its newest readable map; 0 if none
+	Problem string       `json:"problem,omitempty"` // why the source was wholly or partly ignored
 }
 
 // osdHistory is a series of maps: the oldest one, and the changes that lead to the newest.
@@ -47,8 +47,8 @@ type osdHistory struct {
 	changes      [][]byte
 }
 
-// Rebuild combines what the OSDs of a cluster keep. It uses the newest map. It fails if the sources contradict each other: if
-// they are from several clusters, or have different maps of the same epoch.
+// Rebuild reconstructs a cluster's state from what its OSDs have stored, using the newest map. It fails if the sources
+// belong to different clusters or have different maps for the same epoch.
 func Rebuild(fsid osdmap.UUID, sources []Source) (*Rebuilt, error) {
 	r := &Rebuilt{Settings: -1}
 	histories := make([]osdHistory, len(sources))
@@ -86,7 +86,7 @@ func Rebuild(fsid osdmap.UUID, sources []Source) (*Rebuilt, error) {
 	return r, nil
 }
 
-// noMapError returns the error for the case that no source has a map.
+// noMapError returns the error to report when no source has a map.
 func (r *Rebuilt) noMapError() error {
 	errs := []error{errors.New("no osd has a readable map")}
 	for _, f := range r.Found {
@@ -111,7 +111,8 @@ func (r *Rebuilt) takeMonmap(m *wire.Monmap) {
 	}
 }
 
-// historyOf decodes the maps that an OSD keeps. If one of them cannot be read, it returns those before it, and an error.
+// historyOf decodes the maps that an OSD keeps. If one of them cannot be read, it returns those before it, and an
+// error.
 func historyOf(k *wire.Kept) (h osdHistory, err error) {
 	if len(k.Base) == 0 {
 		if k.Newest == 0 {
@@ -151,8 +152,8 @@ func (h *osdHistory) epoch() osdmap.Epoch {
 	return h.newest.Epoch()
 }
 
-// compare returns an error if the newest map of some OSD differs from the chosen history's map of that epoch. Then two sets of
-// monitors have made maps, and only an operator can decide which of them count.
+// compare returns an error if the newest map of some OSD differs from the chosen history's map of that epoch. That
+// means two sets of monitors have issued maps, and only an operator can decide which history to keep.
 func (r *Rebuilt) compare(sources []Source, histories []osdHistory) error {
 	m := r.maps.base
 	for i := 0; ; i++ {
@@ -179,8 +180,8 @@ func sameMap(a, b *osdmap.Map) bool {
 	return errX == nil && errY == nil && bytes.Equal(x, y)
 }
 
-// findMissing lists the OSDs without a source. They may have seen newer maps than the newest one that was found, and written
-// data under them.
+// findMissing lists the OSDs without a source. They may have seen newer maps than the newest one that was found, and
+// written data under them.
 func (r *Rebuilt) findMissing(sources []Source) {
 	for id, o := range r.maps.newest.OSDs() {
 		given := slices.ContainsFunc(sources, func(s Source) bool { return s.Kept != nil && s.Kept.OSD == id && s.Kept.Store == o.Store })

@@ -13,18 +13,18 @@ import (
 	"zeph/pkg/wire"
 )
 
-// In a cluster with an auth database, the lines of the cluster log form a chain: the head of a line is the SHA-256 of the head
-// before it and of the line's record. A record is JSON. The leader that proposes a line encodes it, and nothing encodes it again.
-// So all monitors hash the same bytes, even if their releases differ. A record repeats the head and time of its
-// predecessor, so that the first record of a file can be verified without the preceding file.
+// In a cluster with an auth database, the cluster log forms a hash chain: a line's head is the SHA-256 of the previous
+// head and the line's JSON record. The record is encoded once, by the leader that proposes it, so all monitors hash the
+// same bytes even if they run different releases. A record repeats the head and time of its predecessor, so that the
+// first record of a file can be verified without the preceding file.
 
-// Archive is an effect with new records of the cluster log, for files that outlive the monitor's state. After a start it brings
-// the old ones again that the state still has. Monitors emit it only if Config.Archive is set.
+// Archive is an effect carrying new cluster log records, to be written to files that outlive the monitor's state. After
+// a restart it repeats the records that are still in the state. Monitors emit it only if Config.Archive is set.
 type Archive struct {
 	Records []Record
 }
 
-// Record is a line of the cluster log that belongs to the chain.
+// Record is a cluster log line in the hash chain.
 type Record struct {
 	Seq  uint64
 	Time osdmap.UnixMilli
@@ -48,11 +48,11 @@ func ParseRecord(line []byte) (Record, error) {
 	return Record{Seq: l.Seq, Time: l.TimeMS, Head: head, JSON: record}, nil
 }
 
-// Follows reports whether the record continues the chain that ends with the head before. The first record of a cluster follows
-// an empty one.
+// Follows reports whether the record continues a chain whose last head is before. A cluster's first record follows the
+// empty head.
 func (r *Record) Follows(before []byte) bool { return bytes.Equal(r.Head, chainHead(before, r.JSON)) }
 
-// recordOf returns the record of a line that has its number and time. before is the preceding line.
+// recordOf encodes the record for l, whose number and time must be set. before is the preceding line.
 func recordOf(l, before *wire.LogLine) []byte {
 	r := describeLine(l)
 	if len(before.Head) > 0 {
@@ -129,7 +129,7 @@ func (s *State) trimLines() {
 	s.records = s.records.from(s.lines.start)
 }
 
-// restoreRecords appends the records of a snapshot. head is that of the first one.
+// restoreRecords appends the records of a snapshot. head is the first record's head.
 func (s *State) restoreRecords(head []byte, records [][]byte) error {
 	for i, record := range records {
 		var r status.LogLine
@@ -144,7 +144,7 @@ func (s *State) restoreRecords(head []byte, records [][]byte) error {
 	return nil
 }
 
-// archive passes new records to the world.
+// archive passes new records to the runtime.
 func (c *Core) archive() {
 	st := c.st
 	from := max(c.nextRecord, st.records.start)

@@ -8,22 +8,22 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// recoveryGap is by how much a recovery raises epochs and versions. The lost monitors may have agreed on more than was found,
-// and OSDs or clients may have seen it. These never accept an older map or list of monitors. So the first new ones must be
-// above all that they may have.
+// recoveryGap is the amount by which a recovery advances epochs and versions. The lost monitors may have committed more
+// than was recovered, and OSDs or clients may have seen it. Since they never accept an older map or monitor list, the
+// new ones must be numbered above anything they may hold.
 const recoveryGap = 1000
 
-// Recovery describes how a cluster continues after it lost most or all of its monitors: with a single one, and without the
-// others for ever.
+// Recovery describes how a cluster continues after losing most or all of its monitors: with a single monitor,
+// permanently excluding the others.
 type Recovery struct {
 	Mon     Mon              // the monitor that continues, which may be new
-	Without []string         // ids of the other members, see MemberID
+	Without []string         // ids of the other members; see MemberID
 	Time    osdmap.UnixMilli // the current time
-	OSDs    *Rebuilt         // maps and settings from OSDs; nil: the monitor's own state is used
-	Backup  *State           // replaces the monitor's own state; nil: there is no backup
+	OSDs    *Rebuilt         // maps and settings from OSDs; if nil, the monitor's own are used
+	Backup  *State           // if not nil, replaces the monitor's own state
 }
 
-// Recover returns the state after a recovery. s is the monitor's own state; that of a new monitor is empty.
+// Recover returns the state after a recovery. s is the monitor's own state, which is empty for a new monitor.
 func Recover(s core.State, r *Recovery) (core.State, error) {
 	next := *s.(*State)
 	if r.Backup != nil {
@@ -54,7 +54,8 @@ func Recover(s core.State, r *Recovery) (core.State, error) {
 	if next.auth != nil {
 		next.version += recoveryGap // OSDs may have heard of newer tickets
 	}
-	// Maps of a backup may be old, and OSDs may have others of the next epochs. They notice that only if the epochs are not raised.
+	// A backup's maps may be stale, in which case OSDs hold later epochs. That is only detected if the epochs are not
+	// advanced.
 	if r.Backup == nil || r.OSDs != nil {
 		if err := next.skipTo(above + recoveryGap); err != nil {
 			return nil, err
@@ -67,7 +68,7 @@ func Recover(s core.State, r *Recovery) (core.State, error) {
 	return &next, nil
 }
 
-// skipTo adds changes that change nothing but the epoch. OSDs apply all of them one by one, so they have no gap in their past
+// skipTo appends empty changes up to the given epoch. OSDs apply them one by one, which leaves no gap in their past
 // intervals (protocol 3.4).
 func (s *State) skipTo(to osdmap.Epoch) error {
 	for s.m != nil && s.m.Epoch() < to {
@@ -84,7 +85,7 @@ func (s *State) skipTo(to osdmap.Epoch) error {
 	return nil
 }
 
-// useMaps takes over the maps from OSDs, unless the monitor has the same ones and newer ones.
+// useMaps adopts the OSDs' maps, unless the monitor's own history already includes them.
 func (s *State) useMaps(o *Rebuilt) {
 	h := o.maps
 	if s.Epoch() >= o.Epoch {
@@ -95,7 +96,7 @@ func (s *State) useMaps(o *Rebuilt) {
 	s.base, s.m, s.changes = h.base, h.newest, listOf(uint64(h.base.Epoch())+1, h.changes)
 }
 
-// useSettings takes over the settings from OSDs, unless the monitor's own are newer.
+// useSettings adopts the OSDs' settings, unless the monitor's own are newer.
 func (s *State) useSettings(o *Rebuilt) {
 	if o.settings == nil || o.settings.Version < s.configVersion {
 		return
@@ -108,6 +109,6 @@ func (s *State) useSettings(o *Rebuilt) {
 	s.configVersion = o.settings.Version + 1
 }
 
-// Excludes reports whether a recovery has excluded a member for ever. Together with other excluded members, it could form a
-// second cluster.
+// Excludes reports whether a recovery has permanently excluded a member. Excluded members could otherwise form a second
+// cluster.
 func (s *State) Excludes(member string) bool { return slices.Contains(s.excluded, member) }

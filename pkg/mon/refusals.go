@@ -9,26 +9,27 @@ import (
 	"zeph/pkg/wire"
 )
 
-// refusals limits the lines about refused requests. In each period, a sender with a key gets a few for each reason. All senders
-// without a known key share a few, because they can invent names and keys. The last line of a period counts the requests that
-// have none. If there are any, the next period is longer, so that a program that never gives up does not fill the log.
+// refusals rate-limits log lines about rejected requests. In each period, an authenticated sender gets a few lines per
+// reason. All senders without a known key share one allowance, because they can make up names and keys. A final line
+// counts the suppressed requests, and if there were any the next period is longer, so that a client that retries
+// forever cannot flood the log.
 type refusals map[string]*refusal
 
 type refusal struct {
-	line  wire.LogLine // the first one that was left out
+	line  wire.LogLine // first suppressed line
 	ends  time.Duration
 	lasts time.Duration
 	lines int
-	more  uint64 // refused requests without a line
+	more  uint64 // number of suppressed requests
 }
 
 const (
-	refusalPeriod = 10 * time.Second // the first one; the next is twice as long
+	refusalPeriod = 10 * time.Second // first period; doubles up to maxPeriod
 	maxPeriod     = 10 * time.Minute
-	refusalLines  = 5 // in each period, with the one that counts the rest
+	refusalLines  = 5 // lines per period, including the summary
 )
 
-// add returns the lines about refused requests. count is how many requests line stands for.
+// add returns the lines to log, if any, for a line that represents count rejected requests.
 func (r refusals) add(now time.Duration, line wire.LogLine, count uint64) []wire.LogLine {
 	key := line.Who + "\n" + line.Login + "\n" + line.Text
 	if line.Proof == proofNone || line.Proof == proofUnknown {
@@ -53,7 +54,7 @@ func (r refusals) add(now time.Duration, line wire.LogLine, count uint64) []wire
 	return nil
 }
 
-// end returns the lines that count the rest of the periods that have ended.
+// end returns the summary lines for the periods that have elapsed.
 func (r refusals) end(now time.Duration) []wire.LogLine {
 	var lines []wire.LogLine
 	for key, one := range r {

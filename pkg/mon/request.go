@@ -9,19 +9,19 @@ import (
 	"zeph/pkg/wire"
 )
 
-// asker is the sender of a request, and the request to answer.
+// asker identifies a request and its sender, for replying.
 type asker struct {
 	req        core.Request
 	entity     wire.Entity
-	who        *wire.Who  // what the sender has proven; nil: nothing
-	key        wire.Asker // identifies the request, and is never used again
+	who        *wire.Who  // the sender's credentials, or nil
+	key        wire.Asker // unique request id
 	forwarded  bool
-	repeatable bool // the request may be sent twice: it changes nothing, or has the same effect each time
+	repeatable bool // the request is read-only or idempotent, so it is safe to retry
 }
 
 func (a asker) name() string { return a.entity.String() }
 
-// reply answers a request. A one-way message gets no answer.
+// reply replies to a request. It does nothing for a one-way message.
 func (c *Core) reply(a asker, body any, bulk []byte) {
 	if a.req == 0 {
 		return
@@ -32,22 +32,22 @@ func (c *Core) reply(a asker, body any, bulk []byte) {
 	c.emit(core.Reply{To: a.req, Epoch: c.st.Epoch(), Body: body, Bulk: bulk})
 }
 
-// fail answers a request with an error.
+// fail replies to a request with an error.
 func (c *Core) fail(a asker, err *wire.Error) {
 	if a.req != 0 {
 		c.emit(core.Fail{To: a.req, Epoch: c.st.Epoch(), Err: err})
 	}
 }
 
-// drop ends a request without an answer, because a newer one replaces it.
+// drop discards a request without replying, because a newer one supersedes it.
 func (c *Core) drop(a asker) {
 	if a.req != 0 {
 		c.emit(core.Drop{To: a.req})
 	}
 }
 
-// received handles a message from another daemon or a client. It answers requests for maps. All others are for the leader: if
-// this monitor does not lead, received forwards them.
+// received handles a message from another daemon or a client. Map requests are served locally; everything else goes to
+// the leader, and is forwarded if this monitor does not lead.
 func (c *Core) received(ev core.Received) {
 	a := asker{req: ev.Request, entity: ev.From.Entity, key: wire.Asker{GID: ev.From.GID, Request: ev.ID}}
 	if ev.Who != nil {
@@ -94,12 +94,12 @@ func (c *Core) askLeader(a asker, typ wire.Type, body any) {
 	c.forward(a, typ, body)
 }
 
-// ownProof returns what this monitor can prove about itself.
+// ownProof returns the credentials for this monitor's own commands.
 func (c *Core) ownProof() *wire.Who {
 	if c.cfg.Auth == nil {
 		return nil
 	}
-	own := wire.PublicKey{1} // it is not used for a session
+	own := wire.PublicKey{1} // placeholder; never used for a session
 	return &wire.Who{Key: own, Claims: wire.Claims{Entity: c.entity.String(), Key: own}}
 }
 
@@ -148,10 +148,10 @@ func (c *Core) forwarded(a asker, f *wire.Forward) {
 
 const (
 	forwardTimeout = 10 * time.Second
-	pageBytes      = 512 << 10 // most bytes of JSON in one message
+	pageBytes      = 512 << 10 // maximum JSON bytes in one message
 )
 
-// forward forwards a request to the leader, and the leader's answer to the asker.
+// forward forwards a request to the leader and relays the reply.
 func (c *Core) forward(a asker, typ wire.Type, body any) {
 	to, ok := c.monitor(c.leader)
 	if !ok || c.leader == c.entity {
@@ -169,7 +169,8 @@ func (c *Core) forward(a asker, typ wire.Type, body any) {
 	c.passOn(to, a, typ, body, expect, func(ev core.Answered) { c.passBack(a, typ, ev) })
 }
 
-// passOn sends a request to another monitor, and calls then with the answer, of which expect is the longest bulk.
+// passOn forwards a request to another monitor and calls then with the reply. expect is the maximum size of the reply's
+// bulk payload.
 func (c *Core) passOn(to core.Dest, a asker, typ wire.Type, body any, expect int, then func(core.Answered)) {
 	f := &wire.Forward{Type: typ, Body: wire.AppendBody(nil, body), Entity: a.entity.String(), GID: a.key.GID, ID: a.key.Request}
 	if a.who != nil {
@@ -178,15 +179,15 @@ func (c *Core) passOn(to core.Dest, a asker, typ wire.Type, body any, expect int
 	c.call(core.Call{Send: core.Send{To: to, Class: wire.Control, Type: wire.TypeForward, Body: f}, Expect: expect, Timeout: forwardTimeout}, then)
 }
 
-// call sends a request to another monitor, and calls then with the answer.
+// call sends a request to another monitor, and calls then with the reply.
 func (c *Core) call(call core.Call, then func(core.Answered)) {
 	call.Token, call.Epoch = c.newToken(), c.st.Epoch()
 	c.calls[call.Token.N] = then
 	c.emit(call)
 }
 
-// passBack sends the leader's answer to the asker. If there is none, it is unknown whether a command was executed. All other
-// requests can be sent again.
+// passBack relays the leader's reply to the original sender. If no reply arrived, the outcome of a command that changes
+// the state is unknown; all other requests can simply be retried.
 func (c *Core) passBack(a asker, typ wire.Type, ev core.Answered) {
 	var refused *wire.Error
 	switch {
@@ -209,7 +210,7 @@ func (c *Core) passBack(a asker, typ wire.Type, ev core.Answered) {
 	c.reply(a, body, ev.Bulk)
 }
 
-// monitor returns the destination of messages to a monitor.
+// monitor returns the message destination for a monitor.
 func (c *Core) monitor(e wire.Entity) (core.Dest, bool) {
 	for _, m := range c.mons() {
 		if entityOf(m.Name) == e {
@@ -219,8 +220,8 @@ func (c *Core) monitor(e wire.Entity) (core.Dest, bool) {
 	return core.Dest{}, false
 }
 
-// mons lists the monitors. It takes them from the state, or from the cluster file if the state has none, and adds members of
-// the log that are missing there.
+// mons lists the monitors. It takes them from the state, or from the cluster file if the state has none, and adds
+// members of the log that are missing there.
 func (c *Core) mons() []Mon {
 	known := c.st.mons
 	if len(known) == 0 {
@@ -243,10 +244,11 @@ func hasMon(mons []Mon, name string) bool {
 	return false
 }
 
-// reportToLeader reports to the leader that this monitor runs, and which others it reaches.
+// reportToLeader tells the leader that this monitor is alive and which other monitors it can reach.
 func (c *Core) reportToLeader() {
 	to, ok := c.monitor(c.leader)
-	if !ok || c.leader == c.entity || c.cfg.Joins && !c.enrolment.ownMember().Voter { // until it joins, the lost monitor that it replaces must not seem to run
+	// A joining monitor stays silent, or the lost monitor that it replaces would appear to be alive.
+	if !ok || c.leader == c.entity || c.cfg.Joins && !c.enrolment.ownMember().Voter {
 		return
 	}
 	body := &wire.Follow{Name: c.cfg.Name, Epoch: c.st.Epoch(), Clock: c.now.Wall, Term: c.term, Hears: c.ownHeartbeats(), Software: c.cfg.Software}

@@ -12,27 +12,27 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Setting describes a setting of the cluster. An operator changes it with zeph config set. Its name is Ceph's if Ceph has the
-// same setting. A change takes effect at once: the leader reads the state, and OSDs get their settings with the answer to their
-// next beacon.
+// Setting describes a cluster setting, which operators change with zeph config set. Settings that also exist in Ceph
+// have the same name there. Changes take effect immediately: the leader reads them from the state, and OSDs receive
+// them in the reply to their next beacon.
 type Setting struct {
 	Name    string
 	Kind    Kind
 	Default string
 	Reader  string // "mon" or "osd": the daemons that use it
 	Doc     string
-	Least   uint64   // smallest value; of a Duration in milliseconds
-	Words   []string // the values that a Word can have; empty: any
+	Least   uint64   // minimum value; in milliseconds for a Duration
+	Words   []string // allowed values of a Word; empty allows any
 }
 
-// Kind is the type of a value.
+// Kind is the type of a setting's value.
 type Kind uint8
 
 // The kinds.
 const (
 	Duration Kind = iota // such as 500ms, 2s, 1m; a plain number means seconds, as in Ceph
-	Number               // a whole number
-	Bytes                // a whole number, optionally with K, M, G or T: powers of 1024
+	Number               // an integer
+	Bytes                // an integer with an optional suffix K, M, G or T (powers of 1024)
 	Share                // a fraction, such as 0.25
 	Bool                 // true, false
 	Word
@@ -84,7 +84,8 @@ func settingNamed(name string) (Setting, bool) {
 	return settings[i], true
 }
 
-// canonical checks a value. It returns the form that daemons read: durations with a unit, and other numbers without.
+// canonical validates a value and returns it in the form that daemons read: durations with a unit, other numbers
+// without.
 func (s *Setting) canonical(value string) (string, error) {
 	var n uint64
 	var err error
@@ -123,7 +124,7 @@ func (s *Setting) canonical(value string) (string, error) {
 	return out, err
 }
 
-// parseDuration parses a duration, and cuts it to whole milliseconds.
+// parseDuration parses a duration and truncates it to milliseconds.
 func parseDuration(s string) (time.Duration, error) {
 	d, err := units.ParseDuration(s)
 	return d.Truncate(time.Millisecond), err
@@ -153,8 +154,8 @@ func parseMillionths(s string) (uint64, error) {
 	return strconv.ParseUint(whole+(part + "000000")[:6], 10, 64)
 }
 
-// value returns the value that applies to a daemon. The daemon's own setting counts first, then those for its kind and for all
-// daemons, then the default.
+// value returns a setting's effective value for a daemon. In order of precedence, that is the value set for the daemon,
+// for its kind, for all daemons, or the default.
 func (s *State) value(name string, who ...string) string {
 	for _, w := range append(who, global) {
 		if i, ok := slices.BinarySearchFunc(s.config, configEdit{Who: w, Name: name}, compareConfig); ok {
@@ -168,7 +169,7 @@ func (s *State) value(name string, who ...string) string {
 	return v
 }
 
-// defaults has the default values of all settings, in canonical form.
+// defaults holds the default values of all settings, in canonical form.
 var defaults = func() map[string]string {
 	all := make(map[string]string)
 	for i := range settings {
@@ -182,7 +183,7 @@ var defaults = func() map[string]string {
 	return all
 }()
 
-// global stands for all daemons.
+// global is the target that means all daemons.
 const global = "global"
 
 // duration returns a setting of type Duration, for one of the given daemons or kinds, or for the monitors.
@@ -205,7 +206,8 @@ func (s *State) isTrue(name string) bool { return s.value(name, "mon") == "true"
 
 func (s *State) word(name string) string { return s.value(name, "mon") }
 
-// settingsOf returns the settings that were changed for a daemon: for all daemons, for its kind, or for it alone.
+// settingsOf returns the overridden settings that apply to a daemon, whether set globally, for its kind or for it
+// alone.
 func (s *State) settingsOf(kind, name string) []wire.Setting {
 	var list []wire.Setting
 	for i, e := range s.config {
@@ -223,7 +225,7 @@ func (s *State) settingsOf(kind, name string) []wire.Setting {
 	return list
 }
 
-// allSettings returns all settings that were changed, for any daemon.
+// allSettings returns the overridden settings of all daemons.
 func (s *State) allSettings() wire.AllSettings {
 	all := wire.AllSettings{Version: s.configVersion}
 	for _, e := range s.config {
@@ -232,8 +234,7 @@ func (s *State) allSettings() wire.AllSettings {
 	return all
 }
 
-// setFor returns the value of a setting. It tries the given daemons and kinds in order; the result is empty if nothing was set for
-// any of them.
+// setFor returns the value set for the first of the given daemons or kinds that has one, or "" if none does.
 func (s *State) setFor(setting string, who ...string) string {
 	for _, w := range who {
 		if i, ok := slices.BinarySearchFunc(s.config, configEdit{Who: w, Name: setting}, compareConfig); ok {

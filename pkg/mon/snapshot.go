@@ -24,7 +24,7 @@ type snapshot struct {
 	Excluded      []string         `cbor:"13,keyasint,omitempty"`
 	Auth          *authDB          `cbor:"14,keyasint,omitempty"`
 	Records       [][]byte         `cbor:"15,keyasint,omitempty"` // lines after Lines
-	Head          []byte           `cbor:"16,keyasint,omitempty"` // of the first record
+	Head          []byte           `cbor:"16,keyasint,omitempty"` // head of the first record
 }
 
 // Encode encodes a state.

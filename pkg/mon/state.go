@@ -8,30 +8,30 @@ import (
 	"zeph/pkg/wire"
 )
 
-// How much a State keeps.
+// Retention limits of a State.
 const (
-	keptLines   = 2_000  // lines of the cluster log
-	keptAnswers = 10_000 // answers to requests that changed something
+	keptLines   = 2_000  // cluster log lines
+	keptAnswers = 10_000 // replies to requests that changed the state
 )
 
-// State is what the monitors have agreed on. It is immutable: each entry makes a new State.
+// State is the monitors' replicated state. It is immutable: each entry produces a new State.
 type State struct {
 	version uint64           // number of entries that changed something
-	time    osdmap.UnixMilli // of the last such entry
+	time    osdmap.UnixMilli // time of the last such entry
 
 	m       *osdmap.Map    // the newest map; nil before the cluster is created
 	base    *osdmap.Map    // the oldest map that is kept
-	changes list[[]byte]   // the changes after base, numbered by the epoch that they lead to
-	lines   list[wireLine] // of the cluster log, numbered by Seq
-	records list[[]byte]   // the newest of these lines, as they were hashed
+	changes list[[]byte]   // changes after base, indexed by the epoch that they produce
+	lines   list[wireLine] // cluster log, indexed by Seq
+	records list[[]byte]   // the hashed encodings of the newest lines
 	answers list[answer]
 
 	configVersion uint64
-	config        []configEdit // ascending by Name, then by Who
-	mons          []Mon        // ascending by name
+	config        []configEdit // sorted by Name, then Who
+	mons          []Mon        // sorted by name
 	monsVersion   uint64
-	excluded      []string // ids of members that must never take part again, see Recovery.Without
-	auth          *authDB  // nil: the cluster has no keys
+	excluded      []string // members that must never rejoin; see Recovery.Without
+	auth          *authDB  // nil if the cluster has no keys
 }
 
 type wireLine = wire.LogLine
@@ -42,10 +42,10 @@ func (s *State) Map() *osdmap.Map { return s.m }
 // Version returns the number of entries that changed the state.
 func (s *State) Version() uint64 { return s.version }
 
-// Oldest returns the oldest epoch whose change is kept. It is the one after the oldest whole map.
+// Oldest returns the oldest epoch whose change is kept. It follows the oldest full map.
 func (s *State) Oldest() osdmap.Epoch { return osdmap.Epoch(s.changes.start) }
 
-// Epoch returns the epoch of the newest map; 0 if there is none.
+// Epoch returns the epoch of the newest map, or 0 if there is none.
 func (s *State) Epoch() osdmap.Epoch {
 	if s.m == nil {
 		return 0
@@ -71,7 +71,7 @@ func (s *State) MapAt(e osdmap.Epoch) (*osdmap.Map, bool) {
 	return m, true
 }
 
-// madeAt returns when the map of an epoch was made; 0 if that is not known any more.
+// madeAt returns when the map of an epoch was made, or 0 if that is no longer known.
 func (s *State) madeAt(e osdmap.Epoch) osdmap.UnixMilli {
 	switch {
 	case s.m == nil || e < s.base.Epoch():
@@ -109,7 +109,7 @@ func (s *State) next(m *osdmap.Map) *osdmap.Map {
 	return next
 }
 
-// answered returns the answer that a request got before.
+// answered returns the stored reply to a request, if there is one.
 func (s *State) answered(who wire.Asker) (answer, bool) {
 	for n := s.answers.end(); n > s.answers.start; n-- {
 		if a, _ := s.answers.at(n - 1); a.Asker == who {
@@ -166,12 +166,12 @@ func (s *State) editMons(edits []monEdit) []Mon {
 	return next
 }
 
-// The methods below are for the simulator's judges, which inspect the state from outside.
+// The methods below are for the simulator's checkers, which inspect the state from outside.
 
 // Time returns the time of the last change.
 func (s *State) Time() osdmap.UnixMilli { return s.time }
 
-// Answered returns the requests whose answers are kept, beginning with number from, and the number of the next answer.
+// Answered returns the requests that have stored replies, starting at number from, and the number of the next reply.
 func (s *State) Answered(from uint64) (askers []wire.Asker, next uint64) {
 	for n := max(from, s.answers.start); n < s.answers.end(); n++ {
 		a, _ := s.answers.at(n)

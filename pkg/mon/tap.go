@@ -7,8 +7,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// tapCommand shows the messages that a monitor sends and receives. Each monitor answers for itself, also while none leads. The
-// argument mon names it: any other monitor passes the command on.
+// tapCommand shows the messages that a monitor sends and receives. Each monitor serves it locally, even without a
+// leader. The "mon" argument selects the monitor, and any other monitor forwards the command there.
 const tapCommand = "tap"
 
 func (c *Core) tap(a asker, cmd *wire.Command) {
@@ -32,7 +32,7 @@ func (c *Core) tap(a asker, cmd *wire.Command) {
 	c.emit(core.Tap{Token: t, Args: cmd.Args})
 }
 
-// passTap passes the command on to the monitor that it names.
+// passTap forwards the command to the named monitor.
 func (c *Core) passTap(a asker, cmd *wire.Command, name string) {
 	to, ok := c.monitor(entityOf(name))
 	if !ok {
@@ -42,7 +42,8 @@ func (c *Core) passTap(a asker, cmd *wire.Command, name string) {
 	c.passOn(to, a, wire.TypeCommand, cmd, pageBytes, func(ev core.Answered) {
 		refused := (*wire.Error)(nil)
 		switch {
-		case errors.As(ev.Err, &refused) && refused.Code == wire.NoQuorum: // it looks for the leader, to which it passes commands that it does not know
+		// It tried to forward an unknown command to the leader.
+		case errors.As(ev.Err, &refused) && refused.Code == wire.NoQuorum:
 			c.fail(a, wire.Denied.Errorf("%v runs an older release, which has no command %q", to.Entity, cmd.Name))
 		case ev.Err != nil && refused == nil:
 			c.fail(a, wire.Denied.Errorf("%v cannot be reached: %v", to.Entity, ev.Err))

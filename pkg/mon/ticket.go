@@ -9,8 +9,8 @@ import (
 // ticketPeriod is the unit of ticket time.
 const ticketPeriod = 10 * time.Minute
 
-// ticket answers a request for a ticket, after a barrier. The sender must have the key of its entity, or a login that has not
-// ended. A login keeps its end, but gets the present caps.
+// ticket serves a ticket request after a barrier. The sender must have its entity's key or an unexpired login. A login
+// keeps its expiry time but gets the entity's current caps.
 func (l *leader) ticket(a asker, ask *wire.TicketAsk) {
 	st := l.c.st
 	switch {
@@ -42,8 +42,8 @@ func (l *leader) ticket(a asker, ask *wire.TicketAsk) {
 	l.c.reply(a, &wire.TicketReply{Ticket: l.c.cfg.Auth.Sign(claims), Time: st.auth.Time, Daemons: st.demandsDaemons()}, nil)
 }
 
-// ticketTime adds one to the ticket time. It is used in place of clocks, which may be wrong: each leader counts when it starts,
-// and then once in each period of its monotonic clock.
+// ticketTime is an intent that increments the ticket time. Tickets use this counter because wall clocks may be wrong:
+// each leader increments it on taking over, and then once per ticketPeriod of its monotonic clock.
 type ticketTime struct{}
 
 func (*ticketTime) absorb(_ *leader, other intent) bool { _, same := other.(*ticketTime); return same }
@@ -65,7 +65,7 @@ func (l *leader) countTicketTime() {
 	}
 }
 
-// authNews returns what an OSD must know about keys and tickets. has is the version of the auth database that it knows.
+// authNews returns the auth updates for an OSD that knows version has of the auth database.
 func (s *State) authNews(has uint64) wire.AuthNews {
 	if s.auth == nil {
 		return wire.AuthNews{}

@@ -6,16 +6,16 @@ import (
 	"zeph/pkg/wire"
 )
 
-// transfer is a request to transfer the leadership that waits for its answer. The replicated log reports only that this monitor
-// no longer leads. The new leader becomes known a moment later, and may be a third monitor.
+// transfer is a leadership transfer that has not been replied to yet. The replicated log only reports that this monitor
+// has stepped down. The new leader becomes known a moment later, and may be a third monitor.
 type transfer struct {
 	asker
 	cmd   *wire.Command
-	to    string // name of the monitor that should lead; empty: any
+	to    string // requested leader; empty for any
 	until time.Duration
 }
 
-// electionWait is how long the answer to a transfer waits until the new leader is known.
+// electionWait is how long a transfer waits for the new leader to become known.
 const electionWait = 5 * time.Second
 
 // awaitLeader answers a transfer as soon as the new leader is known.
@@ -26,7 +26,7 @@ func (c *Core) awaitLeader(a asker, cmd *wire.Command, to string) {
 	}
 }
 
-// answerTransfers answers the waiting transfers if the new leader is known, or if they have waited for too long.
+// answerTransfers answers the waiting transfers if the new leader is known, or if they have timed out.
 func (c *Core) answerTransfers() {
 	waiting := c.transfers
 	c.transfers = nil

@@ -5,7 +5,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// trim removes maps that are not needed any more, many at a time.
+// trim removes maps that are no longer needed, in batches.
 func (l *leader) trim() {
 	keep := osdmap.Epoch(l.c.st.number("mon_min_osdmap_epochs"))
 	base, newest := l.c.st.base.Epoch(), l.c.st.Epoch()

@@ -5,8 +5,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// upThru records in the map that a primary was up in the first epoch of an interval (protocol 4.3). One request serves all PGs
-// of an OSD.
+// upThru records in the map that a primary was up in the first epoch of an interval (protocol 4.3). One request serves
+// all PGs of an OSD.
 type upThru struct {
 	askers []asker
 	osd    osdmap.OSDID
@@ -42,7 +42,7 @@ func (u *upThru) plan(l *leader, d *draft) verdict {
 		u.cancel(l, wire.Busy.Errorf("%v asks for up_thru %d, but the newest epoch here is %d", u.osd, u.want, d.st.Epoch()))
 		return done
 	case d.c.OSDs[u.osd].Down:
-		return later // never in the same epoch in which it goes down: then it is too late
+		return later // too late if the OSD goes down in the same epoch
 	}
 	if err := d.editOSD(u.osd, func(c *osdmap.OSDChange) { c.UpThru = max(c.UpThru, u.want) }); err != nil {
 		return later

@@ -10,11 +10,11 @@ import (
 	"zeph/pkg/wire"
 )
 
-// view is all that a command may read: the cluster as the leader knows it, and the rest of the agreed state.
+// view is everything that a command may read: the leader's view of the cluster and the rest of the replicated state.
 type view struct {
 	*soft.View
 	st     *State
-	health func() status.Health // runs the checks; the result has only what the sender may see
+	health func() status.Health // runs the checks, omitting what the sender may not see
 
 	auth        *Auth           // this monitor's keys; nil if it has none
 	poolKeyMons map[string]bool // see leader
@@ -26,7 +26,7 @@ func (l *leader) view() *soft.View {
 	return &v
 }
 
-// newView returns the value of a view.
+// newView builds a view and returns it by value.
 func (l *leader) newView() soft.View {
 	c, st := l.c, l.c.st
 	if l.viewed != st {
@@ -42,7 +42,8 @@ func (l *leader) newView() soft.View {
 	}
 }
 
-// treeOf returns the tree of a draft's CRUSH map. The draft keeps it, because many intents may follow one that changed the map.
+// treeOf returns the tree of a draft's CRUSH map. The draft caches it, because many intents may follow one that changed
+// the map.
 func (l *leader) treeOf(d *draft) *soft.Tree {
 	if d.tree == nil {
 		d.tree = l.view().Tree
@@ -51,8 +52,8 @@ func (l *leader) treeOf(d *draft) *soft.Tree {
 	return d.tree
 }
 
-// viewFor returns the view for the command of a sender. The names of objects are secret in pools that the sender may not list. A
-// nil sender may see all.
+// viewFor returns the view for a sender's command. Object names are hidden for pools that the sender may not list. A
+// nil sender sees everything.
 func (l *leader) viewFor(from *asker, checker *health.Checker) *view {
 	v, st := l.view(), l.c.st
 	mayName := func(pool string) bool {
@@ -62,7 +63,7 @@ func (l *leader) viewFor(from *asker, checker *health.Checker) *view {
 	return &view{v, st, check, l.c.cfg.Auth, l.poolKeyMons}
 }
 
-// softSettings returns the values of the settings that a soft.View has.
+// softSettings extracts the settings that a soft.View needs.
 func (s *State) softSettings() soft.Settings {
 	return soft.Settings{
 		Grace:           s.duration(graceSetting, "osd"),
@@ -80,7 +81,7 @@ func (s *State) softSettings() soft.Settings {
 	}
 }
 
-// history is a State as a soft.History.
+// history adapts a State to soft.History.
 type history struct{ *State }
 
 func (h history) Lines() iter.Seq[wire.LogLine] {
@@ -93,10 +94,10 @@ func (h history) Lines() iter.Seq[wire.LogLine] {
 	}
 }
 
-// epochsToFollow is how many old maps a new leader examines to find when intervals began.
+// epochsToFollow is how many old maps a new leader examines to find when intervals started.
 const epochsToFollow = 100
 
-// updateMappings lets p examine all maps up to the newest one of the state.
+// updateMappings advances p to the newest map in the state.
 func updateMappings(p *soft.Mappings, st *State) {
 	m := st.m
 	if p.Table == nil || p.Table.Map().Epoch() < st.base.Epoch() {
@@ -109,7 +110,7 @@ func updateMappings(p *soft.Mappings, st *State) {
 	}
 	for m = p.Table.Map(); m.Epoch() < st.Epoch(); {
 		if m.Epoch()+1 == st.Epoch() {
-			m = st.m // shared, not computed again
+			m = st.m // reuse it instead of recomputing it
 		} else {
 			m = st.next(m)
 		}

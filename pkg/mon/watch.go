@@ -7,7 +7,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// watchHealth checks the health once a second. It writes the beginning and the end of faults to the cluster log, and ends mutes.
+// watchHealth runs the health checks once a second, logs those that are raised or cleared, and expires mutes.
 func (l *leader) watchHealth(v *soft.View) {
 	second := l.c.now.Mono / time.Second
 	if second == l.watchedSecond {

@@ -10,19 +10,19 @@ import (
 	"zeph/pkg/status"
 )
 
-// Checker runs the checks. It remembers only when it first found each fault. The zero Checker is ready for use.
+// Checker runs the health checks. Its only state is when each problem was first seen. The zero value is ready to use.
 type Checker struct {
-	foundAt map[string]core.Time // by code; replaced, not edited
-	pgs     []pgWithState        // memory for the next call
+	foundAt map[string]core.Time // keyed by health code; immutable, so updates replace the map
+	pgs     []pgWithState        // scratch space, reused across calls
 }
 
-// Clone returns a Checker that continues from the same findings, and does not change c.
+// Clone returns an independent copy of c.
 func (c *Checker) Clone() *Checker { return &Checker{foundAt: c.foundAt} }
 
-// Health returns the faults of a cluster, and how serious they are. Until every OSD has reported, the states of some PGs are not
-// known, so the result is Unknown unless a fault is an error (protocol 15.5).
+// Health returns the cluster's problems and overall status. Until every OSD has reported, some PG states are unknown,
+// so the status is Unknown unless a problem has error severity (protocol 15.5).
 //
-// The result names objects only of the pools for which mayName returns true.
+// Object names appear only for pools for which mayName returns true.
 func (c *Checker) Health(v *soft.View, mutes []Mute, mayName func(pool string) bool) status.Health {
 	c.pgs = appendPGStates(c.pgs[:0], v)
 	faults := findFaults(v, c.pgs, mayName)
@@ -33,14 +33,14 @@ func (c *Checker) Health(v *soft.View, mutes []Mute, mayName func(pool string) b
 	case slices.ContainsFunc(faults, func(f status.Check) bool { return f.Severity == status.Err && !f.Muted }):
 		h.Status = status.Err
 	case len(h.Waiting) > 0:
-		h.Status = status.Unknown // there may be worse faults
+		h.Status = status.Unknown // there may be worse problems
 	case slices.ContainsFunc(faults, func(f status.Check) bool { return !f.Muted }):
 		h.Status = status.Warn
 	}
 	return h
 }
 
-// findFaults runs all checks, and returns their faults, the most severe first. A check returns nil if it finds none.
+// findFaults runs all checks and returns the problems found, most severe first. A check that passes returns nil.
 func findFaults(v *soft.View, pgs []pgWithState, mayName func(pool string) bool) []status.Check {
 	faults := []status.Check{}
 	for _, c := range []*status.Check{
@@ -70,7 +70,7 @@ func findFaults(v *soft.View, pgs []pgWithState, mayName func(pool string) bool)
 	return faults
 }
 
-// date adds to each fault when it was first found, and forgets the faults that are over.
+// date stamps each problem with the time it was first seen, and forgets those that have cleared.
 func (c *Checker) date(faults []status.Check, now core.Time) {
 	foundAt := make(map[string]core.Time, len(faults))
 	for i := range faults {

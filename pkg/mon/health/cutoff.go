@@ -13,7 +13,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// minCutOff is how long a client must be cut off from an OSD. Shorter interruptions cause no warning.
+// minCutOff is how long a client must be unable to reach an OSD before a warning is raised.
 const minCutOff = 3 * time.Second
 
 // checkUnreachable finds OSDs that clients cannot reach.
@@ -53,7 +53,7 @@ func checkUnreachable(v *soft.View) *status.Check {
 	}
 }
 
-// cutLast cuts a text around the last separator.
+// cutLast is like strings.Cut, but splits at the last separator.
 func cutLast(s, sep string) (before, after string, found bool) {
 	if i := strings.LastIndex(s, sep); i >= 0 {
 		return s[:i], s[i+len(sep):], true
@@ -61,12 +61,12 @@ func cutLast(s, sep string) (before, after string, found bool) {
 	return s, "", false
 }
 
-// publicAddr returns the address at which an OSD receives data from clients, by the map.
+// publicAddr returns an OSD's client data address from the map.
 func publicAddr(v *soft.View, id osdmap.OSDID) string {
 	return addr(v, id, "public."+wire.Data.String())
 }
 
-// addr returns one of the addresses of an OSD in the map, for people.
+// addr returns the named address of an OSD, formatted for display.
 func addr(v *soft.View, id osdmap.OSDID, name string) string {
 	o, _ := v.Map.OSD(id)
 	for _, a := range o.Addrs {

@@ -17,8 +17,8 @@ const (
 	slowTimes  = 4
 )
 
-// checkSlowDisks finds OSDs whose disk is much slower than the others. Each write waits for its slowest copy, so one such disk
-// slows down the whole cluster.
+// checkSlowDisks finds OSDs whose disk is much slower than the others. Every write waits for its slowest replica, so
+// one such disk slows down the whole cluster.
 func checkSlowDisks(v *soft.View) *status.Check {
 	commits := map[osdmap.OSDID]time.Duration{}
 	for _, id := range v.SortedOSDs() {
@@ -54,7 +54,7 @@ func checkSlowDisks(v *soft.View) *status.Check {
 	return c
 }
 
-// checkDamagedReads finds OSDs that have read damaged data since they started.
+// checkDamagedReads finds OSDs that have read corrupt data since they started.
 func checkDamagedReads(v *soft.View) *status.Check {
 	var ids []osdmap.OSDID
 	var d details
@@ -81,7 +81,7 @@ func checkDamagedReads(v *soft.View) *status.Check {
 	}
 }
 
-// medianOfOthers returns the median of all values except one; 0 if there are no others.
+// medianOfOthers returns the median of all values except one, or 0 if there are no others.
 func medianOfOthers(all map[osdmap.OSDID]time.Duration, except osdmap.OSDID) time.Duration {
 	var others []time.Duration
 	for id, d := range all {

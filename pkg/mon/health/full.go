@@ -10,7 +10,7 @@ import (
 	"zeph/pkg/units"
 )
 
-// fullCheck completes a check with the OSDs that have a level of fullness. how is that level in words.
+// fullCheck fills in c with the OSDs at the given fullness level. how describes that level in words.
 func fullCheck(v *soft.View, level soft.Fullness, how string, c status.Check) *status.Check {
 	var ids []osdmap.OSDID
 	var d details
@@ -35,7 +35,7 @@ func fullCheck(v *soft.View, level soft.Fullness, how string, c status.Check) *s
 	return &c
 }
 
-// lowered returns nine tenths of a weight, with two digits after the point.
+// lowered returns 90% of a weight, rounded down to two decimal places.
 func lowered(w status.Decimal) status.Decimal {
 	const hundredth = status.Unit / 100
 	return max(w*9/10/hundredth, 1) * hundredth

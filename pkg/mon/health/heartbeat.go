@@ -12,7 +12,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// checkHeartbeat finds OSDs that get no answers from others that are up.
+// checkHeartbeat finds OSDs that get no heartbeat replies from peers that are up.
 func checkHeartbeat(v *soft.View) *status.Check {
 	list := v.LostHeartbeats()
 	if len(list) == 0 {
@@ -24,7 +24,7 @@ func checkHeartbeat(v *soft.View) *status.Check {
 		Next: []string{"zeph heartbeat matrix", "if all lines are about one OSD, look at its log and disk", "otherwise look at the network between the hosts: " + fullPackets},
 	}
 	var ids []osdmap.OSDID
-	for _, d := range list { // in the order of OSDs
+	for _, d := range list { // sorted by OSD
 		if len(ids) == 0 || ids[len(ids)-1] != d.OSD {
 			ids = append(ids, d.OSD)
 		}
@@ -37,7 +37,7 @@ func checkHeartbeat(v *soft.View) *status.Check {
 	return c
 }
 
-// fullPackets is advice on how to find a link that loses full packets. Pings of OSDs and monitors are as large as these.
+// fullPackets is advice for finding a link that drops full-size packets, which is the size of OSD and monitor pings.
 const fullPackets = "do full packets pass (ping -M do -s 1472 HOST)? Does a firewall block a port?"
 
 // checkSlowPings finds OSDs that answer pings slowly.
@@ -73,8 +73,8 @@ func checkSlowPings(v *soft.View) *status.Check {
 	return c
 }
 
-// describeLost describes lost heartbeats, for people. If a connection is cut in one direction, both OSDs soon miss each other,
-// because pings and answers need both directions. Only one of them misses the other if that one hangs, or refuses connections.
+// describeLost describes lost heartbeats in words. A one-way partition soon shows up on both sides, because a ping and
+// its reply need both directions. If only one side reports a loss, its peer is hung or refusing connections.
 func describeLost(v *soft.View, list []soft.LostHeartbeat) []string {
 	var words []string
 	now := v.Now.Mono
@@ -101,7 +101,7 @@ func describeLost(v *soft.View, list []soft.LostHeartbeat) []string {
 	return words
 }
 
-// receivedSince reports whether an OSD has had an answer from another one since a time.
+// receivedSince reports whether OSD id has had a reply from other since the given time.
 func receivedSince(v *soft.View, id, other osdmap.OSDID, since time.Duration) bool {
 	s := v.OSDs[id]
 	if s == nil {
@@ -111,7 +111,7 @@ func receivedSince(v *soft.View, id, other osdmap.OSDID, since time.Duration) bo
 	return ok && v.IsUp(other, s.Heartbeats[i].GID) && v.Now.Mono-s.Heartbeats[i].AgeAt(v.Now.Mono) > since+time.Second
 }
 
-// noContactText returns an addition to the text about an OSD from which the leader receives nothing either; empty if it does.
+// noContactText returns a suffix saying that the leader has not heard from the OSD either, or "" if it has.
 func noContactText(v *soft.View, id osdmap.OSDID) string {
 	s := v.OSDs[id]
 	if s == nil || !v.Now.After(v.LastContact(s)+soft.ContactLifetime) {
@@ -120,7 +120,7 @@ func noContactText(v *soft.View, id osdmap.OSDID) string {
 	return fmt.Sprintf(", and the leader has received nothing from it for %s", units.TenthsText(v.Now.Mono-v.LastContact(s)))
 }
 
-// HeartbeatWords returns sentences about all that is wrong with the pings between daemons. The result is never nil.
+// HeartbeatWords describes every problem with the pings between daemons. The result is never nil.
 func HeartbeatWords(v *soft.View) []string {
 	words := append([]string{}, describeLost(v, v.LostHeartbeats())...)
 	for _, c := range []*status.Check{checkSlowPings(v), checkMonNetsplit(v)} {

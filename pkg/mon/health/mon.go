@@ -80,8 +80,8 @@ func checkMonClocks(v *soft.View) *status.Check {
 	return c
 }
 
-// apartFor is how long a monitor must get no answer from another one before the connection counts as broken. The leader notices
-// sooner that a monitor has stopped, so a stopped monitor is not reported as a broken connection.
+// apartFor is how long one monitor's pings to another must go unanswered before the link counts as broken. The leader
+// notices a stopped monitor sooner than that, so a stopped monitor is not reported as a broken link.
 const apartFor = soft.ContactLifetime + 2*time.Second
 
 // checkMonNetsplit finds monitors that cannot reach each other, although the leader reaches both.

@@ -9,13 +9,13 @@ import (
 	"zeph/pkg/status"
 )
 
-// Mute is a health check that an operator has muted. The check is still listed, but the health is as if it were not there. Monitors
-// store a Mute as JSON.
+// Mute is a health check that an operator has muted. The check is still listed but does not affect the overall status.
+// Monitors store a Mute as JSON.
 type Mute struct {
 	Code     string           `json:"-"`
-	Until    osdmap.UnixMilli `json:"until,omitempty"` // 0: no limit
+	Until    osdmap.UnixMilli `json:"until,omitempty"` // 0 for no time limit
 	Sticky   bool             `json:"sticky,omitempty"`
-	Count    int              `json:"count"` // of the check when it was muted, like Severity
+	Count    int              `json:"count"` // Count and Severity are the check's values when it was muted.
 	Severity string           `json:"severity"`
 }
 
@@ -26,7 +26,7 @@ func (m *Mute) isExceeded(c *status.Check) bool {
 
 func (m *Mute) hasExpired(now osdmap.UnixMilli) bool { return m.Until > 0 && now >= m.Until }
 
-// applyMutes marks the faults that are muted, and moves them behind the others.
+// applyMutes marks the muted problems and sorts them last.
 func applyMutes(faults []status.Check, mutes []Mute, now osdmap.UnixMilli) {
 	for i := range faults {
 		c := &faults[i]
@@ -43,7 +43,7 @@ func applyMutes(faults []status.Check, mutes []Mute, now osdmap.UnixMilli) {
 	})
 }
 
-// describeMutes returns the mutes that apply, also those of problems that are over.
+// describeMutes returns the unexpired mutes, including those whose problem has cleared.
 func describeMutes(mutes []Mute, now osdmap.UnixMilli) []status.Mute {
 	all := []status.Mute{}
 	for _, m := range mutes {
@@ -60,12 +60,12 @@ type EndedMute struct {
 	Why string
 }
 
-// forgiveness is how long a muted problem must be over until its mute ends. A problem that comes and goes stays muted, and a new
-// leader gets time to find it again.
+// forgiveness is how long a muted problem must stay cleared before its mute is removed. This keeps an intermittent
+// problem muted, and gives a new leader time to rediscover it.
 const forgiveness = 10 * time.Second
 
-// endMutes returns the mutes of problems that are over, that got worse, or whose time is over. It compares the faults of the last two
-// seconds, because a fault that is found only once does not count. All OSDs must have reported.
+// endMutes returns the mutes that have expired, or whose problem has cleared or become worse. A problem only counts as
+// worse if it was worse in two consecutive seconds. All OSDs must have reported.
 func (w *Watch) endMutes(now core.Time, mutes []Mute, faults map[string]status.Check) (ended []EndedMute) {
 	for _, m := range mutes {
 		c, found := faults[m.Code]

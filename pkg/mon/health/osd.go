@@ -93,7 +93,7 @@ func downAdvice(v *soft.View, g *status.Going) string {
 	return start
 }
 
-// flagMeanings tells what each flag of the cluster switches off.
+// flagMeanings describes the effect of each cluster flag.
 var flagMeanings = map[osdmap.Flags]string{
 	osdmap.FlagPauseRead:   "clients' reads wait",
 	osdmap.FlagPauseWrite:  "clients' writes wait",
@@ -134,7 +134,7 @@ func checkFlags(v *soft.View) *status.Check {
 	return c
 }
 
-// whoSetFlag returns who set a flag and when, if the newest lines of the cluster log tell.
+// whoSetFlag returns who set a flag and when, if the recent cluster log shows it.
 func whoSetFlag(v *soft.View, f osdmap.Flags) string {
 	left := 1000
 	for line := range v.History.Lines() {
@@ -169,7 +169,7 @@ func checkTooFewOSDs(v *soft.View) *status.Check {
 	}
 }
 
-// promisedDrift is the largest difference between clock rates that leases allow, in parts per million (protocol 6.2).
+// promisedDrift is the maximum clock drift that leases tolerate, in parts per million (protocol 6.2).
 const promisedDrift = 10_000
 
 func checkClockDrift(v *soft.View) *status.Check {

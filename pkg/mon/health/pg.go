@@ -112,7 +112,7 @@ func startDown(v *soft.View, why string) string {
 	return "start the OSDs that are down" + why + ": " + status.OSDNames(ids)
 }
 
-// answers reports whether the primary of a PG runs and has reported the PG, so that it answers commands about it.
+// answers reports whether a PG's primary is up and has reported the PG, and can therefore serve queries about it.
 func answers(v *soft.View, pg osdmap.PGID) bool {
 	p := v.PGs[pg]
 	mapping, _ := v.Mappings.Table.PG(pg)
@@ -178,7 +178,7 @@ func checkDegraded(v *soft.View, pgs []pgWithState) *status.Check {
 		c.Next = append(c.Next, "wait: the copies are being made")
 	}
 	all := v.PGCounts().Copies
-	if copies == 0 { // they have no objects, or their last copies are being made now
+	if copies == 0 { // the PGs are empty, or recovery is just finishing
 		c.Summary = aboutPGs(d.all, "has fewer copies than it should", "have fewer copies than they should")
 		return c
 	}
@@ -186,7 +186,8 @@ func checkDegraded(v *soft.View, pgs []pgWithState) *status.Check {
 	return c
 }
 
-// whyDegraded returns what missing copies mean. last is the number of PGs with one copy left, and stopped that of PGs below min_size.
+// whyDegraded explains the impact of missing replicas. last is the number of PGs with only one replica left, and
+// stopped the number below min_size.
 func whyDegraded(last, stopped int) string {
 	switch {
 	case last > 0:
@@ -259,7 +260,7 @@ func checkDamaged(v *soft.View, pgs []pgWithState) *status.Check {
 	return c
 }
 
-// checkDamagedCopies finds copies of PGs that their OSD could not read when it started (protocol 5.11).
+// checkDamagedCopies finds PG replicas that their OSD could not read at startup (protocol 5.11).
 func checkDamagedCopies(v *soft.View, pgs []pgWithState) *status.Check {
 	c := &status.Check{
 		Code: "PG_COPY_DAMAGED", Severity: status.Warn,

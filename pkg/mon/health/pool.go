@@ -10,7 +10,7 @@ import (
 	"zeph/pkg/units"
 )
 
-// shortPoolText describes what a pool lacks.
+// shortPoolText describes a pool's shortage of OSDs.
 func shortPoolText(c *soft.ShortPool) string {
 	text := fmt.Sprintf("its rule finds OSDs for only %d of its %d copies", c.Found, c.Pool.Size)
 	if c.Found < int(c.Pool.MinSize) {
@@ -19,7 +19,7 @@ func shortPoolText(c *soft.ShortPool) string {
 	return text
 }
 
-// fewerCopies returns the command that lets the pool have as many copies as its rule finds OSDs for.
+// fewerCopies returns the command that reduces the pool's size to the number of OSDs that its rule finds.
 func fewerCopies(c *soft.ShortPool) string {
 	return fmt.Sprintf("zeph pool set %s size %d", shellWord(c.Pool.Name), max(1, c.Found))
 }
@@ -47,7 +47,7 @@ func checkTooFewDomains(v *soft.View) *status.Check {
 	return c
 }
 
-// PoolWarning returns what a pool lacks and what an operator can do, if it has too few failure domains; empty otherwise.
+// PoolWarning describes the problem and the remedy if a pool has too few failure domains, and otherwise returns "".
 func PoolWarning(m *osdmap.Map, pool *osdmap.Pool) string {
 	c, short := soft.FindShortPool(m, pool)
 	if !short {
@@ -77,9 +77,9 @@ func checkRedundancy(v *soft.View) *status.Check {
 	return c
 }
 
-// checkUnmapped finds PGs with too few OSDs in their mapping, although no OSD that is in is down. The OSDs that could hold the
-// other copies are out. Such an OSD keeps the copies that it has, for as long as it runs. (Ceph only shows such PGs as
-// remapped, for ever.)
+// checkUnmapped finds PGs that are mapped to too few OSDs even though every OSD that is in is up, because the OSDs that
+// could hold the other replicas are out. Such an OSD keeps its replicas for as long as it runs. (Ceph merely shows
+// these PGs as remapped indefinitely.)
 func checkUnmapped(v *soft.View) *status.Check {
 	m := v.Map
 	var out []osdmap.OSDID

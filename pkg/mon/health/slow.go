@@ -21,7 +21,7 @@ type slowOp struct {
 	age time.Duration
 }
 
-// maxSlowOps limits the operations that one OSD names.
+// maxSlowOps is the maximum number of operations listed per OSD.
 const maxSlowOps = 3
 
 // checkSlowOps finds slow operations. It names the objects of the pools for which mayName returns true.
@@ -45,7 +45,7 @@ func checkSlowOps(v *soft.View, mayName func(pool string) bool) *status.Check {
 		return nil
 	}
 	c := &status.Check{Code: "SLOW_OPS", Severity: status.Warn, Why: "clients wait for these operations"}
-	if len(named) == 0 { // OSDs of older releases only count them
+	if len(named) == 0 { // OSDs of older releases only report a count
 		c.Summary = fmt.Sprintf("%s on %s", units.CountText(total, "slow operation"), status.OSDNames(ids))
 		c.Next = []string{fmt.Sprintf("zeph osd stats %d", int32(ids[0])), "look at the disks and the load of the machines with these OSDs"}
 		return c
@@ -57,7 +57,7 @@ func checkSlowOps(v *soft.View, mayName func(pool string) bool) *status.Check {
 			d.lines = append(d.lines, slowText(v, &named[i], mayName))
 		}
 	}
-	d.all = total // with those that are only counted
+	d.all = total // include the operations that were counted but not listed
 	c.Detail = d.list()
 	c.Summary = fmt.Sprintf("%d operations are slow; the oldest is on %s", total, c.Detail[0])
 	which := "most of them"
@@ -73,7 +73,7 @@ func checkSlowOps(v *soft.View, mayName func(pool string) bool) *status.Check {
 
 // slowText describes a slow operation, such as "osd.3: write demo/cat.jpg waits 12 s for osd.5 to store it".
 func slowText(v *soft.View, op *slowOp, mayName func(pool string) bool) string {
-	pool, _ := v.Map.Pool(op.PG.Pool) // no name: it has just been removed
+	pool, _ := v.Map.Pool(op.PG.Pool) // the name is empty if the pool was just removed
 	on := "in pool " + pool.Name
 	if op.Object != "" && mayName(pool.Name) {
 		on = pool.Name + "/" + printable(op.Object)
@@ -81,7 +81,7 @@ func slowText(v *soft.View, op *slowOp, mayName func(pool string) bool) string {
 	return fmt.Sprintf("%v: %v %s waits %s %s", op.osd, op.Type, on, durationText(op.age), printable(op.Waits))
 }
 
-// printable returns a text from elsewhere. It is quoted, as in Go, if it has characters that could control a terminal.
+// printable returns untrusted text, quoted as a Go string if it contains characters that could control a terminal.
 func printable(s string) string {
 	if quoted := strconv.Quote(s); quoted != `"`+s+`"` {
 		return quoted
@@ -89,7 +89,8 @@ func printable(s string) string {
 	return s
 }
 
-// mostAwaited returns the OSD for which most of the operations wait. An operation that waits for no other OSD counts for its own.
+// mostAwaited returns the OSD that the most operations are waiting for. An operation that is not waiting for another
+// OSD counts against its own.
 func mostAwaited(ops []slowOp) osdmap.OSDID {
 	waiting, most := make(map[osdmap.OSDID]int), ops[0].osd
 	for i := range ops {

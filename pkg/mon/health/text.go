@@ -11,14 +11,15 @@ import (
 	"zeph/pkg/units"
 )
 
-// The texts of checks are for operators in a hurry. A summary names the thing and its state. The first advice is a command that
-// looks at the problem, and that runs as it is printed. Later advice may change something. If it ends with a command, the command
-// stands after a colon, so that it can be copied. A command that destroys something lacks --yes: it tells first what it does.
+// Health messages are written for an operator in a hurry. The summary names the thing and its state. The first
+// suggested step is a read-only command that runs exactly as printed; later steps may change something. A command at
+// the end of a step follows a colon, so that it is easy to copy. Destructive commands omit --yes, so that they first
+// explain what they would do.
 
-// maxDetails is the largest number of lines in the details of a check.
+// maxDetails is the maximum number of detail lines per check.
 const maxDetails = 10
 
-// details has the first lines of a check's details, and counts the others.
+// details holds a check's first detail lines and counts the rest.
 type details struct {
 	lines []string
 	all   int
@@ -44,7 +45,7 @@ func (d *details) list() []string {
 	return d.lines
 }
 
-// countOf returns the number of lines that a list had before details left some out.
+// countOf returns the length of a detail list before it was truncated.
 func countOf(list []string) int {
 	n, more := len(list), 0
 	if n > 0 {
@@ -63,7 +64,7 @@ func aboutOSDs(ids []osdmap.OSDID, one, several string) string {
 	return fmt.Sprintf("%d OSDs %s: %s", len(ids), several, status.OSDNames(ids))
 }
 
-// aboutPGs returns a sentence about a number of PGs, such as "1 PG lacks copies" or "2 PGs lack copies".
+// aboutPGs returns a sentence about a number of PGs, such as "1 PG is degraded" or "2 PGs are degraded".
 func aboutPGs(n int, one, several string) string {
 	if n == 1 {
 		return "1 PG " + one
@@ -71,7 +72,7 @@ func aboutPGs(n int, one, several string) string {
 	return fmt.Sprintf("%d PGs %s", n, several)
 }
 
-// idList returns the ids of some OSDs as arguments of a command.
+// idList formats OSD ids as command arguments.
 func idList(ids []osdmap.OSDID) string {
 	words := make([]string, len(ids))
 	for i, id := range ids {
@@ -80,7 +81,7 @@ func idList(ids []osdmap.OSDID) string {
 	return strings.Join(words, " ")
 }
 
-// durationText formats a duration in at most two units. Below ten seconds it has tenths.
+// durationText formats a duration in at most two units, with tenths below ten seconds.
 func durationText(d time.Duration) string {
 	if d < 10*time.Second {
 		return units.TenthsText(d)
@@ -96,7 +97,7 @@ func withHost(v *soft.View, id osdmap.OSDID) string {
 	return id.String()
 }
 
-// shellWord returns a name as a shell takes it: in single quotes, if it has characters with a meaning there.
+// shellWord quotes name for a shell if it contains special characters.
 func shellWord(name string) string {
 	isPlain := func(r rune) bool {
 		return r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("._-+@%:,=", r)

@@ -12,17 +12,17 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Watch follows the health from second to second. It finds the beginning and the end of each fault, for the cluster log, and the
-// mutes that end. It ignores a fault that is found only once. The zero Watch is ready for use.
+// Watch tracks health from one second to the next. It detects when problems are raised and cleared, for the cluster
+// log, and when mutes expire. A problem seen only once is ignored. The zero value is ready to use.
 type Watch struct {
 	started   bool                     // previous and logged are set
-	previous  map[string]status.Check  // faults of the last comparison, by code
-	logged    map[string]string        // summaries of the faults whose beginning is in the log, by code
-	mutedGone map[string]time.Duration // by code: since when a muted problem is over
+	previous  map[string]status.Check  // problems seen in the last comparison, by code
+	logged    map[string]string        // summaries of the problems logged as raised, by code
+	mutedGone map[string]time.Duration // when each muted problem cleared, by code
 }
 
-// Compare compares the health with that of the last call, once all OSDs have reported. It returns lines for the cluster log, and
-// the mutes that end. Call it once a second.
+// Compare compares h with the health passed to the previous call, once all OSDs have reported. It returns cluster log
+// lines and the mutes to remove. Call it once a second.
 func (w *Watch) Compare(v *soft.View, h status.Health, mutes []Mute) ([]wire.LogLine, []EndedMute) {
 	if len(h.Waiting) > 0 {
 		return nil, nil
@@ -40,8 +40,8 @@ func (w *Watch) Compare(v *soft.View, h status.Health, mutes []Mute) ([]wire.Log
 	return lines, ended
 }
 
-// loggedFaults returns the summaries of the faults that earlier leaders logged as begun, and not as over. The result has the
-// faults by code.
+// loggedFaults returns the summaries, by code, of the problems that earlier leaders logged as raised but not as
+// cleared.
 func loggedFaults(h soft.History) map[string]string {
 	logged := make(map[string]string)
 	for _, line := range slices.Backward(slices.Collect(h.Lines())) {
@@ -58,10 +58,10 @@ func loggedFaults(h soft.History) map[string]string {
 	return logged
 }
 
-// healthPrefix is the beginning of all lines of a Watch.
+// healthPrefix starts every line that a Watch logs.
 const healthPrefix = "health: "
 
-// changes returns lines about faults that began or ended.
+// changes returns log lines for the problems that were raised or cleared.
 func (w *Watch) changes(now map[string]status.Check, who string) []wire.LogLine {
 	var lines []wire.LogLine
 	line := func(level, text string) {

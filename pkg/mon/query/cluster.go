@@ -12,7 +12,7 @@ import (
 	"zeph/pkg/status"
 )
 
-// Status returns a summary of the cluster. auth names the peers that must have keys.
+// Status returns a summary of the cluster. auth says which peers must authenticate.
 func Status(v *soft.View, h status.Health, auth string) *status.Status {
 	m := v.Map
 	s := &status.Status{
@@ -43,8 +43,8 @@ func DF(v *soft.View) *status.DF {
 	return r
 }
 
-// maxAvail returns how many bytes of objects a pool can store before one of its OSDs is full. An OSD that holds n of the pool's
-// copies of PGs gets n/pg_num of the written data.
+// maxAvail returns how many more bytes a pool can store before one of its OSDs is full. An OSD that holds n of the
+// pool's PG replicas receives n/pg_num of the data written.
 func maxAvail(v *soft.View, pool *osdmap.Pool) uint64 {
 	copies := make(map[osdmap.OSDID]uint64)
 	for _, mapping := range v.Mappings.Table.Pool(pool.ID) {

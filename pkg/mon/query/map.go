@@ -5,7 +5,7 @@ import (
 	"zeph/pkg/status"
 )
 
-// Map returns a map in a form for people. oldest is the epoch of the oldest map that the monitors keep.
+// Map describes a cluster map for display. oldest is the oldest epoch that the monitors keep.
 func Map(m *osdmap.Map, oldest osdmap.Epoch) *status.ClusterMap {
 	r := m.Ratios()
 	c := &status.ClusterMap{
@@ -30,7 +30,7 @@ func Map(m *osdmap.Map, oldest osdmap.Epoch) *status.ClusterMap {
 	return c
 }
 
-// Pools returns the pool with a name, or all pools if the name is empty.
+// Pools describes the named pool, or all pools if the name is empty.
 func Pools(m *osdmap.Map, only string) *status.Pools {
 	list := &status.Pools{Pools: []status.Pool{}}
 	for p := range m.Pools() {
@@ -41,7 +41,7 @@ func Pools(m *osdmap.Map, only string) *status.Pools {
 	return list
 }
 
-// Pool returns a pool of a map.
+// Pool describes one pool.
 func Pool(m *osdmap.Map, p *osdmap.Pool) status.Pool {
 	rule := ""
 	if r, ok := m.Crush().Rule(p.Rule); ok {

@@ -12,7 +12,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// OSDList returns the OSDs as they are in the map, and how fast their disks are.
+// OSDList returns each OSD's entry in the map and its commit latency.
 func OSDList(v *soft.View) *status.OSDList {
 	list := &status.OSDList{OSDs: describeOSDs(v.Map)}
 	for i := range list.OSDs {

@@ -40,8 +40,8 @@ func PGList(v *soft.View, f PGFilter) *status.PGList {
 	return list
 }
 
-// hasAnyState reports whether the state of a PG contains one of the words, which are separated by commas. A part of a word is
-// enough. Without words the result is true.
+// hasAnyState reports whether a PG's state contains any of the comma-separated words as a substring. An empty list
+// matches every state.
 func hasAnyState(state, words string) bool {
 	for word := range strings.SplitSeq(words, ",") {
 		if strings.Contains(state, strings.TrimSpace(word)) {

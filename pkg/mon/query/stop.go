@@ -10,7 +10,7 @@ import (
 	"zeph/pkg/units"
 )
 
-// OkToStop returns whether all PGs would continue to serve without some OSDs.
+// OkToStop reports whether every PG would keep serving if the given OSDs stopped.
 func OkToStop(v *soft.View, ids []osdmap.OSDID) *status.OkToStop {
 	r := &status.OkToStop{OSDs: ids, Bad: []status.PGRisk{}, Unknown: v.WhyUnknown()}
 	for pool := range v.Map.Pools() {
@@ -40,7 +40,7 @@ func OkToStop(v *soft.View, ids []osdmap.OSDID) *status.OkToStop {
 	return r
 }
 
-// riskToStop returns why a PG might not serve with only this number of live copies; empty if it would serve.
+// riskToStop returns why a PG might stop serving with only live replicas left, or "" if it would keep serving.
 func riskToStop(v *soft.View, pool *osdmap.Pool, pg osdmap.PGID, live int) string {
 	state := v.PGState(pg)
 	switch {
@@ -54,8 +54,8 @@ func riskToStop(v *soft.View, pool *osdmap.Pool, pg osdmap.PGID, live int) strin
 	return ""
 }
 
-// SafeToDestroy returns whether the data of some OSDs is not needed any more. Three things must hold: no PG is mapped to them; no PG
-// that is not clean may need their data; and those that are up hold no copies.
+// SafeToDestroy reports whether the data on the given OSDs is no longer needed. That requires that no PG is mapped to
+// them, that no unclean PG might need their data, and that the ones that are up hold no replicas.
 func SafeToDestroy(v *soft.View, ids []osdmap.OSDID) *status.SafeToDestroy {
 	r := &status.SafeToDestroy{OSDs: ids, Bad: []status.PGRisk{}, Unknown: v.WhyUnknown()}
 	down := false
@@ -91,17 +91,18 @@ func SafeToDestroy(v *soft.View, ids []osdmap.OSDID) *status.SafeToDestroy {
 	return r
 }
 
-// MonOkToStop returns whether a monitor may stop now.
+// MonOkToStop reports whether a monitor can safely stop now.
 func MonOkToStop(v *soft.View, name string) *status.MonOkToStop {
 	why := whyNeeded(v, name)
 	return &status.MonOkToStop{OK: why == "", Mon: name, Why: why}
 }
 
-// stopTurnLifetime is how long no other monitor may stop. By then the leader knows that the first one has stopped.
+// stopTurnLifetime is how long one monitor's turn to stop blocks the others. By then the leader has noticed that it
+// stopped.
 const stopTurnLifetime = 2 * soft.ContactLifetime
 
-// whyNeeded returns why a monitor should not stop now; empty if it may. It may if all others respond, and none of them is about
-// to stop.
+// whyNeeded returns why a monitor should not stop now, or "" if it can: all the others are responding and none of them
+// is about to stop.
 func whyNeeded(v *soft.View, name string) string {
 	if t := v.StopTurn; t.Name != "" && t.Name != name && !v.Now.After(t.At+stopTurnLifetime) {
 		return fmt.Sprintf("mon.%s is about to stop", t.Name)
@@ -110,7 +111,7 @@ func whyNeeded(v *soft.View, name string) string {
 		if m.Name == name || m.Name == v.Self.Name {
 			continue
 		}
-		// MonResponds is true for all monitors just after a leader has started. Here only a message counts.
+		// MonResponds is true for every monitor just after an election, so require an actual message.
 		if s := v.Mons[m.Name]; s == nil || v.Now.After(s.LastContact+soft.ContactLifetime) {
 			return fmt.Sprintf("mon.%s does not answer", m.Name)
 		}

@@ -10,18 +10,18 @@ import (
 	"zeph/pkg/status"
 )
 
-// DownTime tells how long an OSD has been down, by the monitor's monotonic clock.
+// DownTime records how long an OSD has been down, by the monitor's monotonic clock.
 type DownTime struct {
-	Epoch osdmap.Epoch  // which marked the OSD down
-	Since time.Duration // when that was; may be before this monitor's start
+	Epoch osdmap.Epoch  // epoch that marked the OSD down
+	Since time.Duration // when it went down; may predate this monitor's startup
 
-	// Counted is like Since, but later by the time in which no monitor led, or this one was suspended: the OSD could not come back
-	// then. The time until the OSD is marked out counts from here.
+	// Counted is when the countdown to marking the OSD out starts. It is Since plus any time during which the OSD could
+	// not have booted, because there was no leader or this monitor was suspended.
 	Counted time.Duration
 }
 
-// UntilOut returns after which time an OSD will be marked out automatically, or why it will not. For an OSD that is out
-// already, held is "out".
+// UntilOut returns the time left until an OSD is marked out automatically, or the reason why it will not be. held is
+// "out" if the OSD is already out.
 func (v *View) UntilOut(id osdmap.OSDID) (left time.Duration, held string) {
 	m := v.Map
 	o, _ := m.OSD(id)
@@ -34,18 +34,18 @@ func (v *View) UntilOut(id osdmap.OSDID) (left time.Duration, held string) {
 	case m.Has(osdmap.FlagNoOut):
 		return 0, "the flag noout is set"
 	}
-	// A new leader first gives those OSDs time to boot that run.
+	// A new leader first gives running OSDs time to boot.
 	if left = max(v.Down[id].Counted+limit, v.Since+min(limit, settleTime)) - v.Now.Mono; left > 0 {
 		return left, ""
 	}
 	return 0, v.OutLimit(m, id, 0)
 }
 
-// settleTime is how long a leader marks no OSD out after it has begun to lead, or was suspended.
+// settleTime is how long a leader refrains from marking OSDs out after it is elected or resumes from a suspension.
 const settleTime = 10 * time.Second
 
-// OutLimit returns which limit keeps an OSD from being marked out automatically; empty if no limit does. before is the number of
-// OSDs that will be marked out before it.
+// OutLimit describes the limit that keeps an OSD from being marked out automatically, or returns "" if there is none.
+// before is the number of OSDs that will be marked out ahead of it.
 func (v *View) OutLimit(m *osdmap.Map, id osdmap.OSDID, before uint64) string {
 	all, automatic := uint64(0), before+1 // automatic includes this OSD
 	for _, o := range m.OSDs() {
@@ -71,8 +71,8 @@ func (v *View) OutLimit(m *osdmap.Map, id osdmap.OSDID, before uint64) string {
 	return fmt.Sprintf("all osds of %s %s are down (mon_osd_down_out_subtree_limit)", kind, t.m.ItemName(bucket))
 }
 
-// foreseeLimits corrects what is known about OSDs that are down: a limit will keep some of them in when their time has passed. It
-// returns those that will be marked out, the first one first.
+// foreseeLimits updates the down OSDs that a limit will keep in once their countdown expires. It returns the ones that
+// will be marked out, earliest first.
 func (v *View) foreseeLimits(down []status.Going) (out []osdmap.OSDID) {
 	var due []*status.Going
 	for i := range down {

@@ -11,8 +11,8 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// cause returns why data moves, for people. Primaries report the epoch of the change that made the data move, and the leader
-// knows what that change was. So all PGs that move because of one change have the same cause.
+// cause describes why data is moving. Primaries report the epoch of the change that triggered the move, and the leader
+// looks up what that change was, so all PGs that move because of one change share a cause.
 func (t *traffic) cause(h History, reported string) string {
 	epoch, ok := causeEpoch(reported)
 	if !ok {
@@ -24,7 +24,8 @@ func (t *traffic) cause(h History, reported string) string {
 	return describeEpoch(h, epoch)
 }
 
-// noteCause stores the text for a cause when a primary reports it. The change may be trimmed before all data has moved.
+// noteCause caches the description of a cause when it is first reported, because the change may be trimmed before all
+// data has moved.
 func (t *traffic) noteCause(h History, reported string) {
 	epoch, ok := causeEpoch(reported)
 	if _, known := t.causes[epoch]; !ok || known {
@@ -43,7 +44,7 @@ func causeEpoch(reported string) (osdmap.Epoch, bool) {
 	return osdmap.Epoch(n), ok && err == nil
 }
 
-// describeEpoch returns what changed in an epoch, for people; only its number if the change is not kept.
+// describeEpoch describes what changed in an epoch, or gives just its number if the change has been trimmed.
 func describeEpoch(h History, e osdmap.Epoch) string {
 	number := fmt.Sprintf("epoch %d", e)
 	b, ok := h.Change(e)
@@ -57,7 +58,7 @@ func describeEpoch(h History, e osdmap.Epoch) string {
 	return fmt.Sprintf("%s (%s)", cmp.Or(describeChange(c), logLineOf(h, e), "the map changed"), number)
 }
 
-// logLineOf returns the beginning of the cluster log's newest line about an epoch.
+// logLineOf returns the start of the latest cluster log line about an epoch.
 func logLineOf(h History, e osdmap.Epoch) string {
 	for line := range h.Lines() {
 		if line.Epoch == e {
@@ -68,7 +69,7 @@ func logLineOf(h History, e osdmap.Epoch) string {
 	return ""
 }
 
-// describeChange returns those parts of a change that can make data move, for people.
+// describeChange describes the parts of a change that can cause data to move.
 func describeChange(c *osdmap.Change) string {
 	var words []string
 	for _, id := range slices.Sorted(maps.Keys(c.OSDs)) {
@@ -100,7 +101,7 @@ func describeChange(c *osdmap.Change) string {
 	return strings.Join(words, ", ")
 }
 
-// ForgetMoves removes causes that no PG names any more.
+// ForgetMoves drops the causes that no PG refers to any more.
 func (s *State) ForgetMoves(h History) {
 	t := s.traffic
 	if len(t.movedByCause)+len(t.causes) < 100 {

@@ -2,7 +2,7 @@ package soft
 
 import "zeph/pkg/osdmap"
 
-// cleanEpochs counts PGs by their last_epoch_clean. So the lowest of these epochs is known at every beacon without examining tens of
+// cleanEpochs counts PGs by last_epoch_clean, so that the minimum is available on every beacon without scanning tens of
 // thousands of PGs.
 type cleanEpochs struct {
 	count      map[osdmap.Epoch]int

@@ -61,7 +61,7 @@ func (v *View) OSDCounts() status.OSDCounts {
 		r.Down = append(r.Down, g)
 	}
 	out := v.foreseeLimits(r.Down)
-	if len(out) == 0 { // an operator may do it
+	if len(out) == 0 { // assume that an operator marks them out
 		for _, g := range r.Down {
 			if g.In {
 				out = append(out, g.OSD)
@@ -96,7 +96,7 @@ func (v *View) Data() status.Data {
 	return d
 }
 
-// PGCounts counts the PGs by state, and the copies that need repair or a move.
+// PGCounts counts the PGs by state, and the replicas that need to be recovered or moved.
 func (v *View) PGCounts() status.PGCounts {
 	r := status.PGCounts{States: []status.StateCount{}}
 	counts := make(map[string]int)

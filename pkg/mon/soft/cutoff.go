@@ -9,13 +9,13 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Clients report OSDs that they cannot reach, although the map shows them as up. Other OSDs do not notice this, because they
-// use other ports, and perhaps another network. Clients are not trusted: their reports mark no OSD down, the addresses shown
-// are those in the map, and the number of stored reports is limited.
+// Clients report OSDs that they cannot reach, although the map shows them as up. Other OSDs do not notice this, because
+// they use other ports, and perhaps another network. Clients are not trusted: their reports mark no OSD down, the
+// addresses shown are those in the map, and the number of stored reports is limited.
 
 // CutOff is a client's report that it cannot reach an OSD.
 type CutOff struct {
-	By    wire.GID // the run of the client
+	By    wire.GID // the client's incarnation
 	OSD   osdmap.OSDID
 	GID   wire.GID
 	Since time.Duration // when the OSD became unreachable
@@ -23,14 +23,14 @@ type CutOff struct {
 }
 
 const (
-	cutOffFor  = 12 * time.Second // how long a report stays valid; clients repeat it every 5 s, so two may get lost
-	maxCutOffs = 1000             // how many reports are stored; further ones are ignored
+	cutOffFor  = 12 * time.Second // report lifetime; clients repeat every 5 s, so it survives lost ones
+	maxCutOffs = 1000             // maximum number of stored reports; more are ignored
 )
 
-// CutOff stores the report of a client's run.
+// CutOff stores a client's report.
 func (s *State) CutOff(m *osdmap.Map, now core.Time, by wire.GID, r *wire.CutOff) {
 	if !IsUp(m, r.OSD, r.GID) {
-		return // the client has an old map, and learns that from the epoch in the answer
+		return // the client's map is stale, as the epoch in the reply will tell it
 	}
 	s.CutOffs = slices.DeleteFunc(s.CutOffs, func(o CutOff) bool { return o.IsVoid(m, now) })
 	report := CutOff{By: by, OSD: r.OSD, GID: r.GID, Since: now.Mono - time.Duration(r.For)*time.Millisecond, At: now.Mono}

@@ -1,13 +1,13 @@
-// Package soft has the soft state of the monitor that leads, and the read-only view of the cluster that is made from it.
+// Package soft holds the leading monitor's soft state and the read-only view of the cluster that is built from it.
 //
 //	beacons, reports ──▶ State ──┐
-//	                             ├──▶ View ──▶ the leader's plans, health checks, answers to queries
+//	                             ├──▶ View ──▶ the leader's plans, health checks, queries
 //	maps, settings, cluster log ─┘
 //
-// The monitors do not agree on soft state. It belongs to one term, and a new leader starts without it (protocol 15.5).
+// Soft state is not replicated. It lasts for one term, and a new leader starts without it (protocol 15.5).
 //
-// A View is a plain value: it needs no leader, core or clock. Its methods are the questions that several readers ask, such as
-// when an OSD will be marked out. So the leader acts on the same answer that an operator is shown.
+// A View is a plain value that needs no leader, core or clock. Its methods answer questions that several callers share,
+// such as when an OSD will be marked out, so the leader acts on the same answer that the operator sees.
 //
 // Times are monotonic (time.Duration) unless their type is osdmap.UnixMilli.
 //
@@ -19,7 +19,7 @@
 //	pg.go, cleanepochs.go             PGs: their states, and which maps they still need
 //	fullness.go, counts.go            statistics: how full disks and pools are; sums for the whole cluster
 //	traffic.go, meter.go, cause.go    rates of clients and recovery, and why data moves
-//	mon.go, outdated.go               the other monitors; proof that their state is old
+//	mon.go, outdated.go               the other monitors; evidence that the state was rolled back
 //	cutoff.go                         OSDs that clients cannot reach
-//	mappings.go, shortage.go, tree.go computed from the map: mappings, copies without an OSD, buckets above an OSD
+//	mappings.go, shortage.go, tree.go derived from the map: mappings, unplaceable replicas, an OSD's buckets
 package soft

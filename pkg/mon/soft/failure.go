@@ -9,20 +9,20 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Report is an OSD's message that it cannot reach another one.
+// Report is one OSD's report that it cannot reach another.
 type Report struct {
 	From       osdmap.OSDID // the OSD that sent the report
-	GID        wire.GID     // its run
+	GID        wire.GID     // the sender's incarnation
 	Reason     wire.Reason
 	Class      wire.Class    // the class that is blocked, if Reason is wire.Blocked
 	Since      time.Duration // when the other OSD became unreachable
 	RepeatedAt time.Duration // when it last arrived
 }
 
-// Failure stores a failure report, or removes one that is withdrawn. It reports whether it has stored one.
+// Failure stores a failure report, or removes a withdrawn one. It reports whether it stored a report.
 func (s *State) Failure(m *osdmap.Map, now time.Duration, f *wire.Failure) bool {
 	if !IsUp(m, f.OSD, f.GID) || !IsUp(m, f.Target, f.TargetGID) {
-		return false // reports by or about a run that is not up are void (protocol 15.2)
+		return false // ignore reports by or about an incarnation that is not up (protocol 15.2)
 	}
 	o := s.OSD(f.Target)
 	i, found := slices.BinarySearchFunc(o.Reports, f.OSD, func(r *Report, id osdmap.OSDID) int { return cmp.Compare(r.From, id) })
@@ -41,7 +41,7 @@ func (s *State) Failure(m *osdmap.Map, now time.Duration, f *wire.Failure) bool 
 	return true
 }
 
-// DescribeReason returns why an OSD is reported, for people.
+// DescribeReason describes why an OSD was reported.
 func DescribeReason(r wire.Reason, c wire.Class) string {
 	if r == wire.Blocked {
 		return "answers pings, but receives nothing by class " + c.String()

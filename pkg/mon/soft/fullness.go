@@ -5,7 +5,7 @@ import "zeph/pkg/osdmap"
 // Fullness is how full an OSD is.
 type Fullness uint8
 
-// The levels of fullness. The map has the ratio at which each begins.
+// The levels of fullness. The map holds the threshold for each.
 const (
 	NotFull Fullness = iota
 	NearFull
@@ -33,14 +33,14 @@ func (v *View) Fullness(s *OSD) Fullness {
 	return NotFull
 }
 
-// Use is the content of a pool. Each object counts once, not once for each copy.
+// Use is a pool's usage. Each object counts once, not once per replica.
 type Use struct {
 	Objects, Bytes                        uint64
 	Degraded, Misplaced, Unfound, Damaged uint64
 	Known                                 bool // all PGs of the pool have been reported
 }
 
-// PoolUse returns the sums of what the primaries of a pool have reported.
+// PoolUse sums the statistics reported by a pool's primaries.
 func (v *View) PoolUse(pool *osdmap.Pool) Use {
 	u := Use{Known: true}
 	for seed := range pool.PGNum {

@@ -9,14 +9,15 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Heartbeat is an OSD's report about its pings to a run of another OSD.
+// Heartbeat is an OSD's report on its pings to one incarnation of a peer.
 type Heartbeat struct {
 	wire.Heard
 	GID        wire.GID
 	ReportedAt time.Duration // when the report arrived
 }
 
-// HeartbeatLifetime is how long a heartbeat stays valid. An OSD with many peers reports only some of them in each beacon.
+// HeartbeatLifetime is how long a heartbeat stays valid. An OSD with many peers reports only some of them in each
+// beacon.
 const HeartbeatLifetime = 2 * time.Minute
 
 // storeHeartbeats stores an OSD's reports about its pings.
@@ -35,18 +36,17 @@ func (s *OSD) storeHeartbeats(m *osdmap.Map, now time.Duration, reports []wire.H
 	}
 }
 
-// FindHeartbeat returns the index of the heartbeat with a peer, or where it belongs, and whether there is one.
+// FindHeartbeat returns the index of a peer's heartbeat, or its insertion point, and whether it was found.
 func (s *OSD) FindHeartbeat(id osdmap.OSDID) (int, bool) {
 	return slices.BinarySearchFunc(s.Heartbeats, id, func(h Heartbeat, id osdmap.OSDID) int { return cmp.Compare(h.OSD, id) })
 }
 
-// AgeAt returns for how long the peer may not have answered. It counts from the last answer that was reported; there may have
-// been others since.
+// AgeAt returns the time since the peer's last reported reply. This is an upper bound, since it may have replied since.
 func (h *Heartbeat) AgeAt(now time.Duration) time.Duration {
 	return time.Duration(h.Age)*time.Millisecond + now - h.ReportedAt
 }
 
-// LostHeartbeat is a pair of OSDs that are up, of which one gets no answers from the other.
+// LostHeartbeat records that OSD gets no replies from Peer, although both are up.
 type LostHeartbeat struct {
 	OSD, Peer osdmap.OSDID
 	Reason    wire.Reason
@@ -54,8 +54,8 @@ type LostHeartbeat struct {
 	Since     time.Duration
 }
 
-// LostHeartbeats returns the lost heartbeats, ordered by OSD and then by peer. It skips OSDs that have not sent a beacon
-// recently.
+// LostHeartbeats returns the lost heartbeats, ordered by OSD and then by peer. It skips OSDs that have not sent a
+// beacon recently.
 func (v *View) LostHeartbeats() []LostHeartbeat {
 	var list []LostHeartbeat
 	for _, id := range v.SortedOSDs() {
@@ -74,7 +74,7 @@ func (v *View) LostHeartbeats() []LostHeartbeat {
 	return list
 }
 
-// SlowPingLimit returns the round trip time from which a ping counts as slow; 0 means never.
+// SlowPingLimit returns the round-trip time at which a ping counts as slow, or 0 if the check is disabled.
 func (v *View) SlowPingLimit() time.Duration {
 	return v.Settings.Grace / 1000 * time.Duration(v.Settings.SlowPingRatio) / time.Duration(osdmap.Whole/1000)
 }

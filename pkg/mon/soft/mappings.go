@@ -5,17 +5,17 @@ import (
 	"zeph/pkg/placement"
 )
 
-// Mappings has the mapping of every PG, and the epoch in which its interval began (protocol 4.1).
+// Mappings tracks each PG's mapping and the epoch in which its current interval started (protocol 4.1).
 type Mappings struct {
-	Table *placement.Table // of the newest map that was examined; nil: there was none
+	Table *placement.Table // for the newest map examined; nil before the first
 
 	firstEpoch    osdmap.Epoch                 // the first map that was examined
-	intervalStart map[osdmap.PGID]osdmap.Epoch // firstEpoch stands for this epoch or an earlier one
+	intervalStart map[osdmap.PGID]osdmap.Epoch // a value of firstEpoch means that epoch or earlier
 
-	shortages shortages // of the map in Table
+	shortages shortages // cached for the map in Table
 }
 
-// Reset drops what is known, and starts with a map. All intervals count as begun in its epoch.
+// Reset starts over from m, treating every interval as starting in its epoch.
 func (p *Mappings) Reset(m *osdmap.Map) {
 	t, err := placement.NewTable(m)
 	if err != nil {
@@ -67,11 +67,12 @@ func (p *Mappings) Advance(m *osdmap.Map) {
 	}
 }
 
-// IsCurrentInterval reports whether the current interval of a PG began in epoch e, as far as that is known.
+// IsCurrentInterval reports whether the current interval of a PG started in epoch e, as far as is known.
 func (p *Mappings) IsCurrentInterval(pg osdmap.PGID, e osdmap.Epoch) bool {
 	start, ok := p.intervalStart[pg]
 	return ok && (e == start || start == p.firstEpoch && e <= start)
 }
 
-// IntervalStart returns the epoch in which the current interval of a PG began, or the first epoch examined if that is later.
+// IntervalStart returns the epoch in which the current interval of a PG started, or the first epoch examined if that is
+// later.
 func (p *Mappings) IntervalStart(pg osdmap.PGID) osdmap.Epoch { return p.intervalStart[pg] }

@@ -2,17 +2,17 @@ package soft
 
 import "time"
 
-// meter measures a rate. It has the sum of the amounts for each of the last seconds.
+// meter measures a rate by keeping one total for each of the last few seconds.
 type meter struct {
 	slots [meterSlots]uint64
 	last  int64 // second to which the newest slot belongs
-	since int64 // the first second with an amount after a time without any
+	since int64 // first active second after an idle period
 }
 
 const (
 	meterSlots = 12
-	meterSpan  = 5  // seconds over which rates of clients are averaged
-	etaSpan    = 10 // seconds over which rates of recovery are averaged
+	meterSpan  = 5  // averaging window for client rates, in seconds
+	etaSpan    = 10 // averaging window for recovery rates, in seconds
 
 	meterCredible = 3 // seconds of recovery before its rate is used for estimates
 )
@@ -36,14 +36,14 @@ func (m *meter) advance(now time.Duration) {
 	m.last = max(m.last, second)
 }
 
-// isCredible reports whether the rate is good enough to estimate when recovery will end. In the first seconds it is not,
-// because recovery starts in one PG after the other.
+// isCredible reports whether the rate is stable enough for an ETA. It is not during the first seconds, because PGs
+// start to recover one after another.
 func (m meter) isCredible(now time.Duration) bool {
-	m.advance(now) // a copy: the meter itself does not change
+	m.advance(now) // m is a copy, so the caller's meter is unchanged
 	return m.last-m.since >= meterCredible && m.rate(now, meterCredible) > 0
 }
 
-// rate returns the average of the last completed seconds, or of those since the first amount.
+// rate returns the average over the last span complete seconds, or since activity started if that is more recent.
 func (m meter) rate(now time.Duration, span int64) uint64 {
 	m.advance(now)
 	span = min(span, max(m.last-m.since, 1))
@@ -58,14 +58,14 @@ func (m meter) rate(now time.Duration, span int64) uint64 {
 type average struct {
 	amount  uint64
 	seconds int64
-	last    int64 // the newest second with an amount
+	last    int64 // last second with activity
 }
 
 const (
-	averagePause = 3   // seconds without an amount that are not a pause yet: OSDs report about once a second
+	averagePause = 3   // longest gap, in seconds, that is not a pause; OSDs report about once a second
 	averageSpan  = 600 // after this many seconds, older amounts count half
 
-	averageLeast = 16 << 10 // smaller amounts do not count: what ends recovery of a few small objects is not the speed
+	averageLeast = 16 << 10 // smaller amounts are ignored, because tiny recoveries are not limited by throughput
 )
 
 // add adds an amount to the current second.

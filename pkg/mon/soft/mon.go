@@ -15,22 +15,22 @@ type Mon struct {
 	Epoch       osdmap.Epoch
 	Skew        int64 // milliseconds by which its clock is ahead of the leader's
 	Heartbeats  []wire.HeardMon
-	Software    string // name and version of its program; "": an old release does not report it
+	Software    string // binary name and version; empty for old releases
 }
 
 // StopTurn is the monitor that was last allowed to stop.
 type StopTurn struct {
-	Name string        // empty: none was
-	At   time.Duration // when it was allowed to
+	Name string        // empty if none
+	At   time.Duration // when permission was given
 }
 
-// Follow stores the periodic message of another monitor to its leader.
+// Follow stores a follower's periodic report.
 func (s *State) Follow(now core.Time, f *wire.Follow) {
 	s.Mons[f.Name] = &Mon{now.Mono, f.Epoch, int64(f.Clock) - int64(now.Wall), f.Hears, f.Software}
 }
 
-// MonResponds reports whether a monitor has sent a message in the last seconds, or is this one. Just after the start of a
-// leader, all monitors count as responding.
+// MonResponds reports whether the named monitor is this one or has been heard from in the last few seconds. Just after
+// an election, all monitors count as responding.
 func (v *View) MonResponds(name string) bool {
 	if name == v.Self.Name {
 		return true
@@ -42,7 +42,7 @@ func (v *View) MonResponds(name string) bool {
 	return !v.Now.After(at + ContactLifetime)
 }
 
-// MonHeartbeats returns how monitors answer each other's pings: the leader's own pings, and those that the others reported.
+// MonHeartbeats returns the ping results between monitors, both the leader's own and those that followers reported.
 func (v *View) MonHeartbeats() []status.MonHeartbeat {
 	list := []status.MonHeartbeat{}
 	for _, m := range v.Monmap {

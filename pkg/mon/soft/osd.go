@@ -12,26 +12,26 @@ import (
 
 // OSD is what the leader knows about an OSD in addition to the map.
 type OSD struct {
-	GID        wire.GID      // the run that the other fields are about
-	BeaconAt   time.Duration // when the last beacon of this run arrived; 0: none in this term
+	GID        wire.GID      // incarnation that the other fields describe
+	BeaconAt   time.Duration // when its last beacon arrived; 0 if none in this term
 	Beacon     wire.Beacon   // the last beacon, without its PGs
-	Complete   bool          // the OSD has reported every PG that it leads
-	Proven     bool          // it has proven who it is
-	Reports    []*Report     // about this OSD, ascending by reporter
-	Heartbeats []Heartbeat   // with its peers, ascending by peer
+	Complete   bool          // the OSD has reported every PG that it is primary for
+	Proven     bool          // the OSD has authenticated
+	Reports    []*Report     // failure reports about this OSD, sorted by reporter
+	Heartbeats []Heartbeat   // its pings to its peers, sorted by peer
 
 	Up          bool            // as in the newest map
 	UpAt        time.Duration   // when it came up, as far as this leader knows
 	WhyDown     string          // why it went down
-	WhyNotOut   string          // why it is not marked out automatically; empty: it will be
-	BootWaits   string          // why it runs, but does not ask to be marked up
+	WhyNotOut   string          // why it will not be marked out automatically, if so
+	BootWaits   string          // why it is running but not asking to be marked up
 	BootWaitsAt time.Duration   // when it last sent BootWaits
-	Reason      wire.Reason     // why it was reported; 0: it said goodbye, or an operator marked it down
-	Flaps       []time.Duration // when it flapped: came up after it was wrongly marked down
+	Reason      wire.Reason     // why it was reported; 0 if it shut down or was marked down by hand
+	Flaps       []time.Duration // times at which it came up after being wrongly marked down
 }
 
-// OSD returns the status of an OSD. Every OSD in the newest map has one. For any other OSD, the result is empty, and changes to
-// it are lost.
+// OSD returns the status of an OSD. Every OSD in the newest map has one. For any other OSD, the result is empty, and
+// changes to it are lost.
 func (f *Facts) OSD(id osdmap.OSDID) *OSD {
 	if s := f.OSDs[id]; s != nil {
 		return s
@@ -62,7 +62,7 @@ func (s *State) updateOSDs(m *osdmap.Map, now core.Time) {
 	}
 }
 
-// runChanged handles an OSD that went up or down. It drops what was known about the earlier run.
+// runChanged handles an OSD that went up or down. It drops what was known about the previous incarnation.
 func (s *OSD) runChanged(o *osdmap.OSD, now core.Time) {
 	if o.Up && (s.Reason == wire.Silent || s.Reason == wire.NoProgress) { // a refused connection proves that it was down
 		s.Flaps = slices.DeleteFunc(s.Flaps, func(at time.Duration) bool { return now.After(at + flapWindow) })
@@ -75,7 +75,7 @@ func (s *OSD) runChanged(o *osdmap.OSD, now core.Time) {
 	s.GID, s.Up, s.Reports, s.Heartbeats = wire.GID(o.GID), o.Up, nil, nil
 }
 
-// BootWaitReason returns why the OSD does not ask to be marked up; empty if it has not sent a reason recently.
+// BootWaitReason returns why the OSD does not ask to be marked up, or "" if it has not sent a reason recently.
 func (s *OSD) BootWaitReason(now time.Duration) string {
 	if s.BootWaits == "" || now-s.BootWaitsAt > 2*ContactLifetime {
 		return ""
@@ -88,7 +88,8 @@ func (v *View) LastContact(s *OSD) time.Duration {
 	return max(s.BeaconAt, s.UpAt, v.Since)
 }
 
-// ContactLifetime is how long after its last message an OSD counts as able to report others, and a monitor as responding.
+// ContactLifetime is how long after its last message an OSD counts as able to report others, and a monitor as
+// responding.
 const ContactLifetime = 3 * time.Second
 
 // flapWindow is how long a flap counts. An OSD flaps when it comes up after it was wrongly marked down.
@@ -105,8 +106,8 @@ func (s *OSD) flapsSince(start time.Duration) int {
 	return n
 }
 
-// Grace returns how long an OSD may be silent. It grows with the number of times that the OSD was wrongly marked down in the
-// last minutes. (Ceph estimates a probability of being slow and a mean duration instead, two numbers that are hard to explain.)
+// Grace returns how long an OSD may be silent before it is marked down. The period grows with the number of recent
+// flaps. (Ceph instead estimates a laggy probability and a mean laggy interval, which are harder to explain.)
 func (v *View) Grace(s *OSD) time.Duration {
 	grace := v.Settings.Grace
 	if n := s.flapsSince(v.Now.Mono - flapWindow); n > 2 && v.Settings.AdjustGrace {
@@ -115,7 +116,7 @@ func (v *View) Grace(s *OSD) time.Duration {
 	return grace
 }
 
-// CommitOf returns how long the disk of an OSD takes for a commit, by its last beacon; 0 if that is not known.
+// CommitOf returns the commit latency in an OSD's last beacon, or 0 if it is unknown.
 func (v *View) CommitOf(id osdmap.OSDID) time.Duration {
 	s := v.OSDs[id]
 	if s == nil || !v.Map.IsUp(id) {

@@ -7,15 +7,16 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// Outdated is proof that the monitors' state is old: an OSD has a newer map than the replicated log ever agreed on. Either the
-// monitors' folders come from a backup, or the monitors with newer entries are lost.
+// Outdated is evidence that the monitors' state has been rolled back: an OSD has a newer map than the replicated log
+// has ever committed. Either the monitors' data directories were restored from a backup, or the monitors with the newer
+// entries were lost.
 //
-// The next epoch that such monitors make would be a second map of that epoch. OSDs that have the first one could not notice
-// this. So the monitors change nothing in the map until their state has been recovered from the OSDs.
+// The next map issued by these monitors would reuse an epoch, and OSDs that hold the original map could not detect
+// that. The monitors therefore freeze the map until their state has been recovered from the OSDs.
 type Outdated struct {
 	OSD   osdmap.OSDID
-	Epoch osdmap.Epoch  // of the OSD's newest map
-	At    time.Duration // when the OSD last reported that epoch; 0: never
+	Epoch osdmap.Epoch  // epoch of the OSD's newest map
+	At    time.Duration // when the OSD last reported that epoch; 0 if never
 }
 
 // outdatedLifetime is how long an OSD's report of a newer map counts. A running OSD repeats it every second or two.
@@ -27,7 +28,7 @@ func (v *View) IsOutdated() bool {
 	return o.At > 0 && o.Epoch > v.Epoch() && !v.Now.After(o.At+outdatedLifetime)
 }
 
-// OutdatedSummary describes the proof that the state is old.
+// OutdatedSummary describes the evidence that the state is outdated.
 func (v *View) OutdatedSummary() string {
 	return fmt.Sprintf("the monitors have an old state: their newest map has epoch %d, but %v has a map of epoch %d", v.Epoch(), v.Outdated.OSD, v.Outdated.Epoch)
 }

@@ -13,11 +13,11 @@ import (
 type PG struct {
 	wire.PGStat
 	Primary osdmap.OSDID
-	GID     wire.GID      // the run of the primary
+	GID     wire.GID      // the primary's incarnation
 	Since   time.Duration // when it entered its current state
 }
 
-// storePG stores the statistics of a PG. It ignores late ones, which belong to an earlier interval than the known ones.
+// storePG stores a PG's statistics, ignoring late reports from an earlier interval.
 func (s *State) storePG(h History, now time.Duration, b *wire.Beacon, n *wire.PGStat) {
 	pg := osdmap.PGID(n.PG)
 	old := s.PGs[pg]
@@ -39,8 +39,8 @@ func (s *State) storePG(h History, now time.Duration, b *wire.Beacon, n *wire.PG
 	}
 }
 
-// keepCounts keeps the last known numbers of objects if the new primary does not know them yet. It may even be an empty OSD,
-// until its objects are recovered or a pg_temp lets others serve.
+// keepCounts carries over the last known object counts while the new primary does not know them. The primary may even
+// be an empty OSD until it has recovered the objects or a pg_temp lets other OSDs serve.
 func (p *PG) keepCounts(old *wire.PGStat) {
 	serves := status.HasState(p.State, "active") || status.HasState(p.State, "peered")
 	if p.Uncounted || !serves {
@@ -62,8 +62,8 @@ func (s *State) forgetPGs(m *osdmap.Map) {
 	s.cleanEpochs.raise(m.Epoch())
 }
 
-// OldestNeeded returns the oldest epoch whose map may still be needed (protocol 3.4). That is the lowest last_epoch_clean of
-// all PGs. It returns 0 as long as a PG has not been reported to this leader.
+// OldestNeeded returns the oldest epoch whose map may still be needed (protocol 3.4), which is the lowest
+// last_epoch_clean of any PG. It returns 0 until every PG has been reported to this leader.
 func (s *State) OldestNeeded(m *osdmap.Map) osdmap.Epoch {
 	all := 0
 	for pool := range m.Pools() {
@@ -75,7 +75,7 @@ func (s *State) OldestNeeded(m *osdmap.Map) osdmap.Epoch {
 	return min(m.Epoch(), s.cleanEpochs.lowerBound)
 }
 
-// PGState returns the state of a PG, as far as it is known. That is what its primary reported, unless the PG has moved since.
+// PGState returns a PG's state as its primary reported it, adjusted if the PG has moved since.
 func (v *View) PGState(pg osdmap.PGID) string {
 	p := v.PGs[pg]
 	mapping, _ := v.Mappings.Table.PG(pg)

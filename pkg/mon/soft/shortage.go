@@ -8,15 +8,15 @@ import (
 	"zeph/pkg/placement"
 )
 
-// ShortPool is a pool whose CRUSH rule cannot find an OSD for each copy, even if every OSD were up and in. Usually there
-// are fewer failure domains than copies.
+// ShortPool is a pool whose CRUSH rule cannot find an OSD for each replica, even if every OSD were up and in. Usually
+// there are fewer failure domains than replicas.
 type ShortPool struct {
 	Pool  osdmap.Pool
 	Found int // number of OSDs that the rule finds
 }
 
-// FindShortPool reports whether a pool has too few failure domains for its copies. Without any OSDs it reports false,
-// because nothing can be said then.
+// FindShortPool reports whether a pool has fewer failure domains than replicas. It reports false if there are no OSDs
+// at all, because nothing can be concluded then.
 func FindShortPool(m *osdmap.Map, pool *osdmap.Pool) (ShortPool, bool) {
 	all, err := placement.AllUpIn(m)
 	if err != nil {
@@ -26,7 +26,7 @@ func FindShortPool(m *osdmap.Map, pool *osdmap.Pool) (ShortPool, bool) {
 	if err != nil {
 		return ShortPool{}, false
 	}
-	const enough = 64 // PGs: for a single one, CRUSH may fail to find an OSD by chance
+	const enough = 64 // PGs to sample, because CRUSH can fail for a single PG by chance
 	c := ShortPool{Pool: *pool}
 	var s placement.Scratch
 	for seed := range min(pool.PGNum, enough) {
@@ -35,17 +35,17 @@ func FindShortPool(m *osdmap.Map, pool *osdmap.Pool) (ShortPool, bool) {
 	return c, c.Found > 0 && c.Found < int(pool.Size)
 }
 
-// shortages keeps answers about one map. They need CRUSH, so each is computed when it is first asked for.
+// shortages caches results for one map. They require running CRUSH, so each is computed on first use.
 type shortages struct {
-	hasPools bool // pools is known
+	hasPools bool // pools is valid
 	pools    []ShortPool
 
-	hasNoPlace bool // noPlace is known for the OSDs in out
+	hasNoPlace bool // noPlace is valid for the OSDs in out
 	out        []osdmap.OSDID
 	noPlace    bool
 }
 
-// ShortPools returns the pools that have too few failure domains for their copies.
+// ShortPools returns the pools that have fewer failure domains than replicas.
 func (p *Mappings) ShortPools() []ShortPool {
 	known, m := &p.shortages, p.Table.Map()
 	if known.hasPools {
@@ -68,7 +68,8 @@ func (p *Mappings) HasTooFewDomains(pool osdmap.PoolID) bool {
 	return slices.ContainsFunc(p.ShortPools(), func(c ShortPool) bool { return c.Pool.ID == pool })
 }
 
-// hasNoPlaceWithout reports whether PGs lack copies, and CRUSH finds no OSDs for them even when some OSDs that are down are marked out.
+// hasNoPlaceWithout reports whether there are undersized PGs that CRUSH could not fill even if the given down OSDs were
+// marked out.
 func (p *Mappings) hasNoPlaceWithout(out []osdmap.OSDID) bool {
 	known := &p.shortages
 	if !known.hasNoPlace || !slices.Equal(known.out, out) {
@@ -77,7 +78,8 @@ func (p *Mappings) hasNoPlaceWithout(out []osdmap.OSDID) bool {
 	return known.noPlace
 }
 
-// findNoPlace reports whether no PG that lacks copies gets more OSDs when some OSDs are marked out. If no PG lacks any, it reports false.
+// findNoPlace reports whether there are undersized PGs, none of which would gain an OSD if the given OSDs were marked
+// out.
 func findNoPlace(now *placement.Table, out []osdmap.OSDID) bool {
 	m := now.Map()
 	if len(out) > 0 {
@@ -94,7 +96,7 @@ func findNoPlace(now *placement.Table, out []osdmap.OSDID) bool {
 	if err != nil {
 		return false
 	}
-	const enough = 64 // PGs: others would tell the same
+	const enough = 64 // PGs to sample
 	looked := 0
 	var s placement.Scratch
 	for pool := range m.Pools() {

@@ -18,7 +18,7 @@ func (v *View) SilentOSDs() []osdmap.OSDID {
 	return list
 }
 
-// WhySilentStayUp returns why silent OSDs are not marked down; empty if they are. The limit is that of Ceph's
+// WhySilentStayUp returns why silent OSDs are being left up, or "" if they can be marked down. The limit matches Ceph's
 // OSDMonitor::can_mark_down.
 func (v *View) WhySilentStayUp(silent []osdmap.OSDID) string {
 	all, up := uint64(0), uint64(0)

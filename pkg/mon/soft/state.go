@@ -14,9 +14,9 @@ type Facts struct {
 	Since time.Duration // when the leader started, or last resumed after a pause
 
 	OSDs     map[osdmap.OSDID]*OSD // all OSDs of the newest map
-	PGs      map[osdmap.PGID]*PG   // those that a primary has reported
+	PGs      map[osdmap.PGID]*PG   // PGs that a primary has reported
 	Mons     map[string]*Mon       // the other monitors that have sent a message, by name
-	CutOffs  []CutOff              // reports of clients, in the order of their arrival
+	CutOffs  []CutOff              // client reports, in arrival order
 	Outdated Outdated
 	StopTurn StopTurn
 
@@ -43,8 +43,8 @@ func (s *State) Update(m *osdmap.Map, now core.Time) {
 	s.forgetPGs(m)
 }
 
-// Resume gives all OSDs and monitors more time after the leader has paused. Their beacons and withdrawals may still be waiting in
-// its inbox.
+// Resume extends the deadlines of all OSDs and monitors after the leader has stalled, because their beacons and
+// withdrawals may still be waiting in its inbox.
 func (s *State) Resume(now time.Duration) {
 	s.Since = now
 	for _, o := range s.OSDs {
@@ -52,7 +52,7 @@ func (s *State) Resume(now time.Duration) {
 	}
 }
 
-// Beacon stores the beacon of a run that is up in m. proven is whether the OSD has proven its identity.
+// Beacon stores a beacon from an incarnation that is up in m. proven indicates that the OSD has authenticated.
 func (s *State) Beacon(m *osdmap.Map, h History, now time.Duration, b *wire.Beacon, proven bool) {
 	o := s.OSD(b.OSD)
 	o.BeaconAt, o.Proven = now, proven

@@ -10,19 +10,19 @@ import (
 	"zeph/pkg/wire"
 )
 
-// traffic measures what clients and recovery do, from the counters in the reports about PGs.
+// traffic derives client and recovery rates from the counters in PG reports.
 type traffic struct {
 	io           ioMeters
-	recovered    average                 // bytes that recovery and backfill copied, for any cause
-	movedByCause map[string]*movedData   // by cause: data that has moved
-	causes       map[osdmap.Epoch]string // by epoch: why data moved
+	recovered    average                 // bytes copied by recovery and backfill, for all causes
+	movedByCause map[string]*movedData   // data moved so far, by cause
+	causes       map[osdmap.Epoch]string // cause descriptions, by epoch
 }
 
 func newTraffic() *traffic {
 	return &traffic{movedByCause: make(map[string]*movedData), causes: make(map[osdmap.Epoch]string)}
 }
 
-// ioMeters measure the operations of clients.
+// ioMeters measures client I/O.
 type ioMeters struct {
 	readOps, readBytes, writeOps, writeBytes meter
 }
@@ -33,8 +33,8 @@ type movedData struct {
 	meter meter
 }
 
-// measure adds what clients and recovery did between two reports of a PG to their rates. Both reports are from the same run,
-// because each run starts its counters at 0.
+// measure adds the client and recovery activity between two reports of a PG to the rates. Both reports must come from
+// the same incarnation, because counters restart at 0.
 func (t *traffic) measure(h History, now time.Duration, old, n *wire.PGStat) {
 	more := func(a, b uint64) uint64 { return max(a, b) - a }
 	t.io.readOps.add(now, more(old.ReadOps, n.ReadOps))
@@ -59,7 +59,7 @@ func (t *traffic) measure(h History, now time.Duration, old, n *wire.PGStat) {
 	}
 }
 
-// ClientIO returns the load by clients.
+// ClientIO returns the client I/O rates.
 func (v *View) ClientIO() status.IO {
 	now := v.Now.Mono
 	return status.IO{
@@ -101,5 +101,6 @@ func (v *View) Moving() []status.Moving {
 	return list
 }
 
-// RecoveryRate returns the bytes per second that recovery and backfill copied while they ran; 0 if that is not known.
+// RecoveryRate returns the throughput of recovery and backfill while active, in bytes per second, or 0 if it is
+// unknown.
 func (v *View) RecoveryRate() uint64 { return v.traffic.recovered.rate() }

@@ -7,13 +7,13 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// Tree finds the buckets that contain an OSD, directly or not.
+// Tree finds the buckets that contain an OSD, directly or indirectly.
 type Tree struct {
 	m       *crush.Map
-	parents map[crush.ItemID]crush.ItemID // by item: the first bucket that contains it, except shadow buckets
+	parents map[crush.ItemID]crush.ItemID // first non-shadow bucket that contains each item
 }
 
-// Of returns the tree of a CRUSH map: t if it is that tree, and a new one otherwise. t may be nil.
+// Of returns the tree for m, reusing t if it already describes m. t may be nil.
 func (t *Tree) Of(m *crush.Map) *Tree {
 	if t != nil && t.m == m {
 		return t
@@ -36,7 +36,7 @@ func (t *Tree) Of(m *crush.Map) *Tree {
 // Contains reports whether an OSD is in a bucket.
 func (t *Tree) Contains(id osdmap.OSDID) bool { _, ok := t.parents[crush.ItemID(id)]; return ok }
 
-// ancestor returns the bucket of a type that contains an OSD, directly or not.
+// ancestor returns the bucket of the given type that contains an OSD, directly or indirectly.
 func (t *Tree) ancestor(id osdmap.OSDID, kind string) (crush.ItemID, bool) {
 	typ, ok := crush.TypeID(0), false
 	if t.m != nil {
@@ -55,7 +55,8 @@ func (t *Tree) ancestor(id osdmap.OSDID, kind string) (crush.ItemID, bool) {
 	return 0, false
 }
 
-// Domain returns the failure domain of an OSD: the bucket of a type that contains it, or the OSD itself if there is none.
+// Domain returns the failure domain of an OSD: the bucket of the given type that contains it, or the OSD itself if
+// there is none.
 func (t *Tree) Domain(id osdmap.OSDID, kind string) crush.ItemID {
 	if b, ok := t.ancestor(id, kind); ok {
 		return b
@@ -63,7 +64,7 @@ func (t *Tree) Domain(id osdmap.OSDID, kind string) crush.ItemID {
 	return crush.ItemID(id)
 }
 
-// Name returns the name of the bucket of a type that contains an OSD; empty if there is none.
+// Name returns the name of the bucket of the given type that contains an OSD, or "" if there is none.
 func (t *Tree) Name(id osdmap.OSDID, kind string) string {
 	if b, ok := t.ancestor(id, kind); ok {
 		return t.m.ItemName(b)
@@ -71,7 +72,7 @@ func (t *Tree) Name(id osdmap.OSDID, kind string) string {
 	return ""
 }
 
-// Location returns the buckets that contain an OSD, as type=name, beginning with the lowest.
+// Location returns the buckets that contain an OSD, as type=name, innermost first.
 func (t *Tree) Location(id osdmap.OSDID) []string {
 	at := []string{}
 	for item := crush.ItemID(id); ; {
@@ -103,7 +104,7 @@ func (t *Tree) osdsBelow(bucket crush.ItemID) []osdmap.OSDID {
 	return slices.Compact(ids)
 }
 
-// CrushWeight returns the weight of an OSD in its bucket; false if it is in none.
+// CrushWeight returns the weight of an OSD in its bucket, or false if it is in none.
 func CrushWeight(m *crush.Map, id osdmap.OSDID) (crush.Weight, bool) {
 	for i := range m.Buckets {
 		for _, it := range m.Buckets[i].Items {

@@ -12,21 +12,21 @@ import (
 	"zeph/pkg/wire"
 )
 
-// View is the cluster at one moment, as its leader knows it: the agreed state together with the soft state. Its methods answer
-// questions and change nothing. A View shares memory with the State, so it is valid only until that changes.
+// View is the leader's picture of the cluster at one moment: the replicated state combined with the soft state. Its
+// methods are read-only. A View shares memory with the State and is valid only until the State changes.
 type View struct {
 	Now  core.Time
 	Self Self
 
 	Map           *osdmap.Map // the newest one; nil before the cluster is created
 	Mappings      *Mappings
-	Tree          *Tree // of the CRUSH map in Map
+	Tree          *Tree // index of Map's CRUSH hierarchy
 	Settings      Settings
 	History       History
 	Monmap        []wire.MonInfo
 	MonmapVersion uint64
-	Members       []core.Member             // of the replicated log
-	Down          map[osdmap.OSDID]DownTime // of all OSDs that are down
+	Members       []core.Member             // members of the replicated log
+	Down          map[osdmap.OSDID]DownTime // every OSD that is down
 
 	Facts
 }
@@ -34,13 +34,13 @@ type View struct {
 // Self is the monitor that leads.
 type Self struct {
 	Name       string          // such as a
-	Software   string          // name and version of its program
+	Software   string          // binary name and version
 	Heartbeats []wire.HeardMon // its pings to the other monitors
 }
 
-// Settings has the values of those settings of the cluster that answers depend on. docs/reference/settings.md describes them.
+// Settings holds the cluster settings that a View depends on. docs/reference/settings.md describes them.
 type Settings struct {
-	Grace           time.Duration // osd_heartbeat_grace, of an OSD that has not flapped
+	Grace           time.Duration // osd_heartbeat_grace, for an OSD that has not flapped
 	AdjustGrace     bool          // mon_osd_adjust_heartbeat_grace
 	ReportTimeout   time.Duration // mon_osd_report_timeout
 	MinUpRatio      osdmap.Ratio  // mon_osd_min_up_ratio
@@ -54,7 +54,7 @@ type Settings struct {
 	DefaultSize     int           // osd_pool_default_size
 }
 
-// History is the past that the monitors keep.
+// History gives access to the map changes and log lines that the monitors retain.
 type History interface {
 	// Change returns the encoded change that led to an epoch, if it is kept.
 	Change(osdmap.Epoch) ([]byte, bool)
@@ -63,7 +63,7 @@ type History interface {
 	Lines() iter.Seq[wire.LogLine]
 }
 
-// Epoch returns the epoch of the newest map; 0 if there is none.
+// Epoch returns the epoch of the newest map, or 0 if there is none.
 func (v *View) Epoch() osdmap.Epoch {
 	if v.Map == nil {
 		return 0
@@ -71,17 +71,17 @@ func (v *View) Epoch() osdmap.Epoch {
 	return v.Map.Epoch()
 }
 
-// IsUp reports whether the newest map shows this run of an OSD as up.
+// IsUp reports whether the newest map shows this incarnation of an OSD as up.
 func (v *View) IsUp(id osdmap.OSDID, gid wire.GID) bool { return IsUp(v.Map, id, gid) }
 
-// IsUp reports whether a map shows this run of an OSD as up.
+// IsUp reports whether a map shows this incarnation of an OSD as up.
 func IsUp(m *osdmap.Map, id osdmap.OSDID, gid wire.GID) bool {
 	o, ok := m.OSD(id)
 	return ok && o.Up && wire.GID(o.GID) == gid
 }
 
-// Unreported returns the OSDs that are up and have not sent a complete report to this leader. As long as there are any, the
-// leader does not know the states of all PGs (protocol 15.5).
+// Unreported returns the OSDs that are up and have not sent a complete report to this leader. As long as there are any,
+// the leader does not know the states of all PGs (protocol 15.5).
 func (v *View) Unreported() []osdmap.OSDID {
 	list := []osdmap.OSDID{}
 	for _, id := range v.SortedOSDs() {
@@ -92,7 +92,7 @@ func (v *View) Unreported() []osdmap.OSDID {
 	return list
 }
 
-// WhyUnknown returns why the leader does not know the state of all PGs yet; empty if it does.
+// WhyUnknown returns why the leader does not know the state of all PGs yet, or "" if it does.
 func (v *View) WhyUnknown() string {
 	waiting := v.Unreported()
 	if len(waiting) == 0 {

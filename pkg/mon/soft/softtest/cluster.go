@@ -1,4 +1,4 @@
-// Package softtest builds views of a small cluster, for table tests of what reads a soft.View.
+// Package softtest builds views of a small cluster, for table tests of code that reads a soft.View.
 package softtest
 
 import (
@@ -16,9 +16,9 @@ import (
 
 // Cluster is a cluster as its leader knows it. A test edits the fields, and then calls View.
 //
-// A new Cluster is healthy. It has the monitors a, b and c, of which a leads, and osd.0 to osd.3 on the hosts h0 to h3. Each disk
-// has 100 GiB, of which 10 are used. The pool "data" has size 3, min_size 2, and two PGs with 10 objects of 1 MiB each: 1.0 is on
-// the OSDs 0, 1, 2, and 1.1 on 1, 2, 3.
+// A new Cluster is healthy. It has the monitors a, b and c, of which a leads, and osd.0 to osd.3 on the hosts h0 to h3.
+// Each disk has 100 GiB, of which 10 are used. The pool "data" has size 3, min_size 2, and two PGs with 10 objects of
+// 1 MiB each: 1.0 is on the OSDs 0, 1, 2, and 1.1 on 1, 2, 3.
 type Cluster struct {
 	Now      core.Time
 	Map      *osdmap.Map
@@ -26,7 +26,7 @@ type Cluster struct {
 	State    *soft.State
 	Log      []wire.LogLine // the cluster log, the oldest line first
 
-	// What daemons report from now on. A daemon that is deleted here sends nothing.
+	// The reports that the daemons send. Deleting a daemon's entry silences it.
 	Beacons map[osdmap.OSDID]*wire.Beacon
 	PGs     []wire.PGStat           // by seed; the acting primary reports it
 	Follows map[string]*wire.Follow // Clock is the difference from the leader's clock
@@ -42,7 +42,7 @@ const (
 	GiB = 1 << 30
 )
 
-// GID returns the run of an OSD.
+// GID returns an OSD's incarnation id.
 func GID(id osdmap.OSDID) wire.GID { return 100 + wire.GID(id) }
 
 // New returns a healthy cluster in epoch 1, whose leader has just started.
@@ -77,7 +77,7 @@ func New() *Cluster {
 	return c
 }
 
-// emptyCrush returns a CRUSH map without devices, whose rule puts each copy on another host.
+// emptyCrush returns a CRUSH map without devices, whose rule puts each replica on a different host.
 func emptyCrush() *crush.Map {
 	const host, root = 1, 2
 	return &crush.Map{
@@ -147,14 +147,14 @@ func (c *Cluster) Out(ids ...osdmap.OSDID) {
 	})
 }
 
-// Pass lets all daemons report, and then lets time pass.
+// Pass lets all daemons report, and then advances the clock by d.
 func (c *Cluster) Pass(d time.Duration) {
 	c.report()
 	c.Now.Mono += d
 	c.Now.Wall += osdmap.UnixMilli(d / time.Millisecond)
 }
 
-// report stores a message from each daemon that runs.
+// report stores a message from each running daemon.
 func (c *Cluster) report() {
 	for id := range c.Map.OSDs() {
 		if c.Beacons[id] == nil || !c.Map.IsUp(id) {
