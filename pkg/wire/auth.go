@@ -9,36 +9,37 @@ import (
 // PublicKey is the public half of an entity's key.
 type PublicKey [32]byte
 
-// IsZero reports whether there is no key.
+// IsZero reports whether the key is unset.
 func (k PublicKey) IsZero() bool { return k == PublicKey{} }
 
 // String returns the key in base64.
 func (k PublicKey) String() string { return base64.StdEncoding.EncodeToString(k[:]) }
 
-// TicketLife is how long a ticket lives at most, in ticket time. That is a number in the state of the monitors, which grows by one in
-// ten minutes. It replaces clocks, which may be wrong.
+// TicketLife is the maximum lifetime of a ticket, in ticket time. Ticket time is a counter in the monitors' state that
+// advances every ten minutes. It is used instead of wall clocks, which may be wrong.
 const TicketLife = 72
 
-// Claims are what the monitors state in a ticket: the entity that has a key, and what it may do at OSDs.
+// Claims is the content of a ticket: which entity owns a key, and what it may do on OSDs.
 type Claims struct {
-	Entity  string    `cbor:"1,keyasint"`           // such as client.app
-	Key     PublicKey `cbor:"2,keyasint"`           // public key of the entity, or of its login
-	OSD     string    `cbor:"3,keyasint,omitempty"` // caps at OSDs
-	Version uint64    `cbor:"4,keyasint,omitzero"`  // of the auth database when the ticket was signed; 0: a holder of the cluster key signed it for itself
-	Until   uint32    `cbor:"5,keyasint,omitzero"`  // ticket time at which it ends; 0: never
-	Login   string    `cbor:"6,keyasint,omitempty"` // the person or role that logged in; empty: the entity's own key
+	Entity string    `cbor:"1,keyasint"`           // such as client.app
+	Key    PublicKey `cbor:"2,keyasint"`           // public key of the entity, or of its login
+	OSD    string    `cbor:"3,keyasint,omitempty"` // OSD caps
+	// Auth database version at signing; 0: self-signed with the cluster key.
+	Version uint64 `cbor:"4,keyasint,omitzero"`
+	Until   uint32 `cbor:"5,keyasint,omitzero"`  // ticket time at which it expires; 0: never
+	Login   string `cbor:"6,keyasint,omitempty"` // the person or role that logged in; empty: the entity's own key
 }
 
-// Who is what the sender of a request has proven about itself.
+// Who is the authenticated identity of a request's sender.
 type Who struct {
 	Key    PublicKey `cbor:"1,keyasint"`          // public key of its session
-	Claims Claims    `cbor:"2,keyasint,omitzero"` // of the ticket that it showed; zero: none
+	Claims Claims    `cbor:"2,keyasint,omitzero"` // claims of the ticket that it presented; zero: none
 }
 
 // HelloProof is the payload of the first Noise message, which is the bulk of a hello.
 type HelloProof struct {
-	Salt   []byte `cbor:"1,keyasint,omitempty"` // from which the sender's gid follows, with its key
-	Ticket []byte `cbor:"2,keyasint,omitempty"` // empty: only the key is proven
+	Salt   []byte `cbor:"1,keyasint,omitempty"` // combined with the sender's key to derive its gid
+	Ticket []byte `cbor:"2,keyasint,omitempty"` // empty: the sender authenticates only its key
 }
 
 // WelcomeProof is the payload of the second Noise message, which is the bulk of a welcome.
@@ -47,37 +48,37 @@ type WelcomeProof struct {
 	Digest [32]byte `cbor:"2,keyasint"` // SHA-256 of the welcome's header and body
 }
 
-// TicketAsk requests a ticket for the entity and the key that the session has proven.
+// TicketAsk requests a ticket for the entity and key that the session has authenticated.
 type TicketAsk struct {
 	Token  string `cbor:"1,keyasint,omitempty"` // OIDC token of a login
-	Begin  bool   `cbor:"2,keyasint,omitzero"`  // begin a login on another device
-	Device string `cbor:"3,keyasint,omitempty"` // device code of a login that was begun
+	Begin  bool   `cbor:"2,keyasint,omitzero"`  // start a device login
+	Device string `cbor:"3,keyasint,omitempty"` // device code of a login in progress
 }
 
-// TicketReply is the answer to a TicketAsk. It is empty if the cluster has no auth database.
+// TicketReply is the reply to a TicketAsk. It is empty if the cluster has no auth database.
 type TicketReply struct {
-	Ticket  []byte `cbor:"1,keyasint,omitempty"` // empty: the login has to be confirmed on another device first
-	Time    uint32 `cbor:"2,keyasint,omitzero"`  // ticket time now
-	Daemons bool   `cbor:"3,keyasint,omitzero"`  // keys are demanded of daemons
-	URL     string `cbor:"4,keyasint,omitempty"` // page at which a person confirms the login
-	Code    string `cbor:"5,keyasint,omitempty"` // what the person types there
-	Device  string `cbor:"6,keyasint,omitempty"` // device code: repeat it in the next TicketAsk
-	Every   Millis `cbor:"7,keyasint,omitzero"`  // time between two such requests, in milliseconds
+	Ticket  []byte `cbor:"1,keyasint,omitempty"` // empty: the user must first confirm the login in a browser
+	Time    uint32 `cbor:"2,keyasint,omitzero"`  // current ticket time
+	Daemons bool   `cbor:"3,keyasint,omitzero"`  // daemons must authenticate
+	URL     string `cbor:"4,keyasint,omitempty"` // where the user confirms the login
+	Code    string `cbor:"5,keyasint,omitempty"` // code that the user enters there
+	Device  string `cbor:"6,keyasint,omitempty"` // device code to send in the next TicketAsk
+	Every   Millis `cbor:"7,keyasint,omitzero"`  // polling interval, in milliseconds
 }
 
-// AuthNews brings an OSD up to date about keys and tickets.
+// AuthNews tells an OSD about changes to keys and tickets.
 type AuthNews struct {
-	Time    uint32        `cbor:"1,keyasint"`          // ticket time now
-	Version uint64        `cbor:"2,keyasint,omitzero"` // of the auth database; 0: there is none
-	Daemons bool          `cbor:"3,keyasint,omitzero"` // keys are demanded of daemons
-	Clients bool          `cbor:"4,keyasint,omitzero"` // keys are demanded of clients
+	Time    uint32        `cbor:"1,keyasint"`          // current ticket time
+	Version uint64        `cbor:"2,keyasint,omitzero"` // auth database version; 0: there is no database
+	Daemons bool          `cbor:"3,keyasint,omitzero"` // daemons must authenticate
+	Clients bool          `cbor:"4,keyasint,omitzero"` // clients must authenticate
 	Changed []AuthChanged `cbor:"5,keyasint,omitempty"`
 }
 
 // AuthChanged is an entity whose key or caps changed, or that was removed, since the version that the OSD knows.
 type AuthChanged struct {
 	Entity  string `cbor:"1,keyasint"`
-	Version uint64 `cbor:"2,keyasint"` // tickets with a lower version are not valid any more
+	Version uint64 `cbor:"2,keyasint"` // tickets with a lower version are revoked
 }
 
 // Use counts what a client did in a pool since the OSD's last accepted beacon.
@@ -89,9 +90,10 @@ type Use struct {
 	Writes uint64        `cbor:"5,keyasint,omitzero"`
 }
 
-// Refusal counts the requests of a client that an OSD refused, since its last accepted beacon, for want of a key or of caps.
+// Refusal counts a client's requests that an OSD has rejected for a missing key or insufficient caps since its last
+// accepted beacon.
 type Refusal struct {
-	Entity string `cbor:"1,keyasint"`           // empty: senders without a key, whose names may be invented
+	Entity string `cbor:"1,keyasint"`           // empty: unauthenticated senders, whose names cannot be trusted
 	Login  string `cbor:"2,keyasint,omitempty"` //
 	Reason string `cbor:"3,keyasint"`
 	Count  uint64 `cbor:"4,keyasint"`

@@ -2,59 +2,65 @@ package wire
 
 import "zeph/pkg/osdmap"
 
-// Hello opens a session. It is the first message of a connection. Its header names the sender.
+// Hello opens a session and is the first message on a connection. Its header names the sender.
 type Hello struct {
-	Class    Class       `cbor:"1,keyasint"`          // of all messages on this connection
-	FSID     osdmap.UUID `cbor:"2,keyasint,omitzero"` // of the sender's cluster; zero: unknown
+	Class    Class       `cbor:"1,keyasint"`          // class of all messages on this connection
+	FSID     osdmap.UUID `cbor:"2,keyasint,omitzero"` // the sender's cluster; zero: unknown
 	Features uint64      `cbor:"3,keyasint,omitzero"` // features that the sender supports, as bits of osdmap.Features
-	Max      uint32      `cbor:"4,keyasint"`          // the longest message the sender accepts, in bytes with its header
+	Max      uint32      `cbor:"4,keyasint"`          // largest message that the sender accepts, in bytes, with header
 	Window   uint64      `cbor:"5,keyasint"`          // number of bytes that the sender can buffer
 	To       string      `cbor:"6,keyasint,omitzero"` // entity that the hello is meant for; empty: any
-	ToGID    GID         `cbor:"7,keyasint,omitzero"` // gid of that entity; 0: any
-	Software string      `cbor:"8,keyasint,omitzero"` // name and version, for people
+	ToGID    GID         `cbor:"7,keyasint,omitzero"` // expected gid of that entity; 0: any
+	Software string      `cbor:"8,keyasint,omitzero"` // name and version, for display
 }
 
-// Welcome is the answer to a Hello. It begins the session.
+// Welcome is the reply to a Hello, and starts the session.
 type Welcome struct {
 	Session  SessionID   `cbor:"1,keyasint"`
-	FSID     osdmap.UUID `cbor:"2,keyasint,omitzero"` // of the cluster; zero: unknown
-	Features uint64      `cbor:"3,keyasint,omitzero"` // features of the session: see FeatureSealed
-	Max      uint32      `cbor:"4,keyasint"`          // the longest message that this side accepts, in bytes with its header
-	Window   uint64      `cbor:"5,keyasint"`          // number of bytes of requests that this side can buffer
-	Replies  uint64      `cbor:"6,keyasint"`          // number of bytes of answers that this side buffers for a slow reader
-	Software string      `cbor:"7,keyasint,omitzero"` // name and version, for people
-	Copy     osdmap.UUID `cbor:"8,keyasint,omitzero"` // distinguishes a copy of a cluster from the original with the same FSID; zero: the original
+	FSID     osdmap.UUID `cbor:"2,keyasint,omitzero"` // this side's cluster; zero: unknown
+	Features uint64      `cbor:"3,keyasint,omitzero"` // feature bits of the session; see FeatureSealed
+	Max      uint32      `cbor:"4,keyasint"`          // largest message that this side accepts, in bytes, with header
+	Window   uint64      `cbor:"5,keyasint"`          // bytes of requests that this side can buffer
+	Replies  uint64      `cbor:"6,keyasint"`          // bytes of replies that this side buffers for a slow reader
+	Software string      `cbor:"7,keyasint,omitzero"` // name and version, for display
+	// Tells a cloned cluster from the original with the same FSID; zero: the original.
+	Copy osdmap.UUID `cbor:"8,keyasint,omitzero"`
 }
 
-// FeatureSealed is the bit of Welcome.Features that says that all further messages of the session are sealed.
+// FeatureSealed is the bit in Welcome.Features that indicates that all further messages of the session are sealed.
 const FeatureSealed = 1
 
-// Credit allows its receiver to send more. Done is the number of bytes of messages that were processed since the session began. It
-// counts whole messages with their headers, except credits.
+// Credit allows its receiver to send more. Done is the number of bytes processed since the session started, counting
+// whole messages with their headers but not credits.
 type Credit struct {
-	Done uint64   `cbor:"1,keyasint"`
-	Open []uint64 `cbor:"2,keyasint,omitzero"` // ids of requests that are still in progress: their sender should neither give up nor send them again
-	Full bool     `cbor:"3,keyasint,omitzero"` // the sender has no memory for the next message, and will read it later: the peer should wait
+	Done uint64 `cbor:"1,keyasint"`
+	// Ids of requests still in progress, which the peer should neither abandon nor resend.
+	Open []uint64 `cbor:"2,keyasint,omitzero"`
+	// The sender is out of buffer memory and will read the next message later.
+	Full bool `cbor:"3,keyasint,omitzero"`
 }
 
 // Ping checks whether a daemon is alive.
 type Ping struct {
-	Sent uint64 `cbor:"1,keyasint"` // monotonic clock of the sender in microseconds, repeated in the answer
+	Sent uint64 `cbor:"1,keyasint"` // sender's monotonic clock in microseconds, echoed in the reply
 }
 
-// Pong is the answer to a Ping. A daemon whose loop or disk hangs answers, too, but Turn or Commit grows.
+// Pong is the reply to a Ping. A daemon whose event loop or disk is hung still replies, but Turn or Commit keeps
+// growing.
 type Pong struct {
-	Sent   uint64 `cbor:"1,keyasint"`
-	Turn   uint64 `cbor:"2,keyasint,omitzero"`  // duration of the core's current turn so far, in microseconds; 0: the core is idle
-	Commit uint64 `cbor:"3,keyasint,omitzero"`  // time since the current write to the disk made progress, in microseconds; 0: nothing is being written
-	Clock  uint64 `cbor:"4,keyasint,omitzero"`  // monotonic clock of this daemon in microseconds: the other side compares its rate
-	Key    []byte `cbor:"5,keyasint,omitempty"` // from a monitor: first 8 bytes of the cluster's public key; empty: it has none
+	Sent uint64 `cbor:"1,keyasint"`
+	Turn uint64 `cbor:"2,keyasint,omitzero"` // time spent in the core's current turn, in microseconds; 0: idle
+	// Time since the current disk write made progress, in microseconds; 0: idle.
+	Commit uint64 `cbor:"3,keyasint,omitzero"`
+	Clock  uint64 `cbor:"4,keyasint,omitzero"` // this daemon's monotonic clock in microseconds, for measuring drift
+	// Monitors only: first 8 bytes of the cluster's public key, if it has one.
+	Key []byte `cbor:"5,keyasint,omitempty"`
 }
 
-// Echo requests its own bytes back, including the bulk.
+// Echo asks the receiver to send the message back, including the bulk.
 type Echo struct {
 	Text  string `cbor:"1,keyasint,omitzero"`
-	Reply uint32 `cbor:"2,keyasint,omitzero"` // 0: the answer has the same bulk; n: the answer has n-1 zeros
+	Reply uint32 `cbor:"2,keyasint,omitzero"` // 0: reply with the same bulk; n: reply with n-1 zero bytes
 }
 
 // Note is a line of text that the receiver may show.

@@ -33,7 +33,7 @@ func must[T any](mode T, err error) T {
 	return mode
 }
 
-// hot is implemented by the most frequent bodies, which are encoded and decoded without reflection: see scan.go.
+// hot is implemented by the most frequent bodies, which are encoded and decoded without reflection; see scan.go.
 type hot interface {
 	AppendCBOR(b []byte) []byte
 	scan(b []byte) bool
@@ -50,13 +50,13 @@ func AppendBody(b []byte, body any) []byte {
 func appendByLibrary(b []byte, body any) []byte {
 	enc, err := encMode.Marshal(body)
 	if err != nil {
-		panic("wire: " + err.Error()) // a body that cannot be encoded is a mistake in this package
+		panic("wire: " + err.Error()) // an unencodable body is a bug in this package
 	}
 	return append(b, enc...)
 }
 
-// ParseBody decodes a body into the struct that body points to. Fields that the sender left out become zero. The struct does not refer
-// to b afterwards. The error is an *Error. With mustUnderstand an unknown key is an error, too.
+// ParseBody decodes b into the struct that body points to. Omitted fields are set to zero, and the struct does not
+// retain b. If mustUnderstand is set, unknown keys are rejected. Any error is an *Error.
 func ParseBody(b []byte, body any, mustUnderstand bool) error {
 	if h, ok := body.(hot); ok && h.scan(b) {
 		return nil
@@ -65,7 +65,7 @@ func ParseBody(b []byte, body any, mustUnderstand bool) error {
 }
 
 func parseByLibrary(b []byte, body any, mustUnderstand bool) error {
-	if len(b) > 0 && b[0]>>5 != majorMap>>5 { // the library would accept null, and not change the struct
+	if len(b) > 0 && b[0]>>5 != majorMap>>5 { // the library would accept null as a no-op
 		return Malformed.Errorf("the body is not a CBOR map")
 	}
 	v := reflect.ValueOf(body).Elem()

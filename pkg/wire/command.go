@@ -2,7 +2,7 @@ package wire
 
 import "zeph/pkg/osdmap"
 
-// Command is a command of an operator: to a monitor, such as "osd out", or to an OSD, such as "pg query".
+// Command is an operator command for a monitor, such as "osd out", or for an OSD, such as "pg query".
 type Command struct {
 	Name string    `cbor:"1,keyasint"`
 	Args []Setting `cbor:"2,keyasint,omitempty"` // each name at most once
@@ -18,31 +18,32 @@ func (c *Command) Arg(name string) (string, bool) {
 	return "", false
 }
 
-// CommandReply is the answer to a Command. Its bulk is the result as JSON, if there is one.
+// CommandReply is the reply to a Command. Its bulk is the result as JSON, if there is one.
 type CommandReply struct {
-	Text  string       `cbor:"1,keyasint,omitempty"` // result for people
-	Epoch osdmap.Epoch `cbor:"2,keyasint,omitzero"`  // epoch of the first osdmap with the change
-	Size  uint64       `cbor:"3,keyasint,omitzero"`  // length of the whole JSON if it does not fit into one answer: repeat the command with the argument "offset"
+	Text  string       `cbor:"1,keyasint,omitempty"` // human-readable result
+	Epoch osdmap.Epoch `cbor:"2,keyasint,omitzero"`  // first osdmap epoch that includes the change
+	// Total length of the JSON; fetch the rest by repeating the command with "offset".
+	Size uint64 `cbor:"3,keyasint,omitzero"`
 }
 
-// Forward passes a request on to the leading monitor, with its bulk.
+// Forward forwards a request and its bulk to the leading monitor.
 type Forward struct {
 	Type   Type   `cbor:"1,keyasint"`
 	Body   []byte `cbor:"2,keyasint"`
-	Entity string `cbor:"3,keyasint"` // of the original sender
+	Entity string `cbor:"3,keyasint"` // the original sender
 	GID    GID    `cbor:"4,keyasint"`
-	ID     uint64 `cbor:"5,keyasint"`           // id of the request
+	ID     uint64 `cbor:"5,keyasint"`           // the original request id
 	Origin string `cbor:"6,keyasint,omitempty"` // address of the original sender, for the cluster log
-	Who    Who    `cbor:"7,keyasint,omitzero"`  // what the original sender has proven; zero: nothing
+	Who    Who    `cbor:"7,keyasint,omitzero"`  // the original sender's credentials; zero: none
 	Login  Login  `cbor:"8,keyasint,omitzero"`  // not sent: the leader checks tokens itself
 
 	Features osdmap.Features `cbor:"9,keyasint,omitzero"` // features that the original sender supports
 }
 
-// Login has the claims of an OIDC token that a monitor has checked.
+// Login holds the claims of a verified OIDC token.
 type Login struct {
 	Claims []Claim `cbor:"1,keyasint"`
-	Until  uint64  `cbor:"2,keyasint"` // end of the token, in seconds since 1970
+	Until  uint64  `cbor:"2,keyasint"` // token expiry, in seconds since 1970
 }
 
 // Claim is a claim of a token, with its values. Most claims have one.
@@ -51,60 +52,62 @@ type Claim struct {
 	Values []string `cbor:"2,keyasint"`
 }
 
-// Forwarded is the leader's answer, with its bulk, for the original sender.
+// Forwarded carries the leader's reply and its bulk back to the original sender.
 type Forwarded struct {
 	Body []byte `cbor:"1,keyasint"`
 }
 
-// LogCall is a request of the replicated log, between monitors. Its bulk is the request.
+// LogCall is a Raft request between monitors. Its bulk is the request.
 type LogCall struct {
-	Kind uint8  `cbor:"1,keyasint"`           // kind of the request, as package consensus numbers them
-	Part uint64 `cbor:"2,keyasint,omitzero"`  // of a snapshot: offset of the bulk
-	ID   uint64 `cbor:"3,keyasint,omitzero"`  // of a snapshot: identifies it
-	Last bool   `cbor:"4,keyasint,omitzero"`  // of a snapshot: this is the last part
-	Body []byte `cbor:"5,keyasint,omitempty"` // fields of the request; larger data are in the bulk
+	Kind uint8  `cbor:"1,keyasint"`           // request kind, as numbered by package consensus
+	Part uint64 `cbor:"2,keyasint,omitzero"`  // snapshots only: offset of the bulk
+	ID   uint64 `cbor:"3,keyasint,omitzero"`  // snapshots only: snapshot id
+	Last bool   `cbor:"4,keyasint,omitzero"`  // snapshots only: this is the last part
+	Body []byte `cbor:"5,keyasint,omitempty"` // request fields; large payloads go in the bulk
 	Pad  []byte `cbor:"6,keyasint,omitempty"` // zeros that pad a heartbeat to a full packet
 
 	Requires osdmap.Features `cbor:"7,keyasint,omitzero"` // features that the cluster uses; if any, the call has the flag MustUnderstand
 }
 
-// MaxLogAnswer is the largest bulk of a LogReply in bytes.
+// MaxLogAnswer is the maximum size of a LogReply's bulk, in bytes.
 const MaxLogAnswer = 2 << 10
 
-// LogReply is the answer to a LogCall. Its bulk has the result.
+// LogReply is the reply to a LogCall. Its bulk holds the result.
 type LogReply struct {
-	Text string `cbor:"1,keyasint,omitempty"` // reason of a failure; empty: the request succeeded
-	Pad  []byte `cbor:"2,keyasint,omitempty"` // zeros that pad the answer to a full packet
+	Text string `cbor:"1,keyasint,omitempty"` // error message; empty: the request succeeded
+	Pad  []byte `cbor:"2,keyasint,omitempty"` // zeros that pad the reply to a full packet
 }
 
-// LogLines are new lines of the cluster log.
+// LogLines carries new lines of the cluster log.
 type LogLines struct {
 	Lines []LogLine `cbor:"1,keyasint"`
 }
 
 // LogLine is a line of the cluster log.
 type LogLine struct {
-	Seq     uint64           `cbor:"1,keyasint"` // number of the line
+	Seq     uint64           `cbor:"1,keyasint"` // sequence number
 	Time    osdmap.UnixMilli `cbor:"2,keyasint"` // in milliseconds since 1970
 	Level   string           `cbor:"3,keyasint"` // info, warn, error
 	Who     string           `cbor:"4,keyasint"` // entity that caused it, or the monitor that decided it
 	Text    string           `cbor:"5,keyasint"`
-	Epoch   osdmap.Epoch     `cbor:"6,keyasint,omitzero"`   // of the resulting osdmap
-	Channel string           `cbor:"7,keyasint,omitempty"`  // cluster, audit
-	Login   string           `cbor:"8,keyasint,omitempty"`  // the person or role that was logged in as Who
-	Proof   string           `cbor:"9,keyasint,omitempty"`  // how Who was proven: key, login, cluster key, none; empty: the line was not caused by a request
-	Head    []byte           `cbor:"10,keyasint,omitempty"` // SHA-256 of the line before's Head and of this line as JSON
+	Epoch   osdmap.Epoch     `cbor:"6,keyasint,omitzero"`  // epoch of the resulting osdmap
+	Channel string           `cbor:"7,keyasint,omitempty"` // cluster, audit
+	Login   string           `cbor:"8,keyasint,omitempty"` // the person or role that was logged in as Who
+	// How Who authenticated: key, login, cluster key, none; empty: not a request.
+	Proof string `cbor:"9,keyasint,omitempty"`
+	Head  []byte `cbor:"10,keyasint,omitempty"` // SHA-256 of the previous line's Head and this line's JSON
 }
 
-// List requests a list of objects of a PG, in the store's order.
+// List requests a listing of a PG's objects, in store order.
 type List struct {
 	PG        PG     `cbor:"1,keyasint"`
-	Namespace string `cbor:"2,keyasint,omitempty"` // of the objects; empty: the default namespace
+	Namespace string `cbor:"2,keyasint,omitempty"` // namespace to list; empty: the default namespace
 	All       bool   `cbor:"3,keyasint,omitzero"`  // list all namespaces
-	From      Cursor `cbor:"4,keyasint,omitzero"`  // where to begin
+	From      Cursor `cbor:"4,keyasint,omitzero"`  // where to start
 	Max       uint32 `cbor:"5,keyasint,omitzero"`  // 0: as many as fit
-	Timeout   Millis `cbor:"6,keyasint,omitzero"`  // how long the client still waits, in milliseconds; 0: the daemon decides
-	Corrupt   bool   `cbor:"7,keyasint,omitzero"`  // the client understands that field of the listed objects
+	// Client's remaining timeout, in milliseconds; 0: the daemon's default.
+	Timeout Millis `cbor:"6,keyasint,omitzero"`
+	Corrupt bool   `cbor:"7,keyasint,omitzero"` // the client understands the Corrupt field of listed objects
 }
 
 // Cursor is a position in the order of a PG's objects.
@@ -114,11 +117,11 @@ type Cursor struct {
 	Name      string `cbor:"3,keyasint,omitempty"` // empty: before all objects with this hash
 }
 
-// ListReply is the answer to a List.
+// ListReply is the reply to a List.
 type ListReply struct {
 	Objects []Listed `cbor:"1,keyasint,omitempty"`
 	Next    Cursor   `cbor:"2,keyasint,omitzero"` // where to continue
-	More    bool     `cbor:"3,keyasint,omitzero"` // there are more
+	More    bool     `cbor:"3,keyasint,omitzero"` // more objects follow
 }
 
 // Listed is an object in a listing.

@@ -29,7 +29,8 @@ func (k Kind) String() string {
 	return fmt.Sprintf("kind %d", uint8(k))
 }
 
-// ParseEntity parses a name such as osd.3: a kind, a dot, and printable ASCII characters. A name has at most 32 characters.
+// ParseEntity parses a name such as osd.3: a kind, a dot, and printable ASCII characters. A name has at most 32
+// characters.
 func ParseEntity(name string) (Entity, error) {
 	var e Entity
 	if len(name) > len(e) {
@@ -57,8 +58,8 @@ func (e Entity) Kind() Kind {
 	return 0
 }
 
-// Number returns the number in a name such as osd.3. It returns false if the entity is of another kind, or its id is no number. A
-// number has no leading zeros, so no two names have the same one.
+// Number returns the number in a name such as osd.3. It returns false if the entity is of another kind or its id is not
+// a number. Leading zeros are not allowed, so each number has exactly one name.
 func (e *Entity) Number(k Kind) (int32, bool) {
 	kind := kinds[k]
 	if string(e[:len(kind)]) != kind || e[len(kind)] != '.' {
@@ -75,10 +76,10 @@ func (e *Entity) Number(k Kind) (int32, bool) {
 		}
 		n = 10*n + int64(d-'0')
 	}
-	return 0, false // a valid number is shorter
+	return 0, false // too long for a valid number
 }
 
-// Numbered returns the entity of a kind with a number, which must not be negative.
+// Numbered returns the entity of kind k with number n, which must not be negative.
 func Numbered(k Kind, n int32) Entity {
 	var e Entity
 	strconv.AppendUint(append(append(e[:0], kinds[k]...), '.'), uint64(uint32(n)), 10)

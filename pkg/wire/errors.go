@@ -2,31 +2,31 @@ package wire
 
 import "fmt"
 
-// Code is the reason of a failure, for the program at the other end. Codes may be added, but a number never changes its meaning.
+// Code is a machine-readable reason for a failure. Codes may be added, but a number never changes its meaning.
 type Code uint16
 
-// The codes of sessions.
+// Session errors.
 const (
 	Malformed      Code = 1  // the bytes are not a valid message, or the body does not fit its type
-	UnknownVersion Code = 2  // unknown version of the message format
-	UnknownMode    Code = 3  // unknown protection of the payload
-	UnknownType    Code = 4  // unknown type of message
+	UnknownVersion Code = 2  // unknown message format version
+	UnknownMode    Code = 3  // unknown payload protection mode
+	UnknownType    Code = 4  // unknown message type
 	UnknownFlag    Code = 5  // unknown flag in the header
-	UnknownField   Code = 6  // unknown key in the body of a request with the flag MustUnderstand
-	TooLarge       Code = 7  // the message is too long for its class, or the answer would be
+	UnknownField   Code = 6  // unknown key in the body of a request with the MustUnderstand flag
+	TooLarge       Code = 7  // the message, or its reply, is too large for its class
 	WrongCluster   Code = 8  // the fsids differ
-	WrongPeer      Code = 9  // the hello was meant for another entity, or another run of it
+	WrongPeer      Code = 9  // the hello was meant for another entity or incarnation
 	BadSession     Code = 10 // the header does not match the session
-	WrongClass     Code = 11 // messages of this type are not sent by this class
+	WrongClass     Code = 11 // messages of this type are not allowed in this class
 	OverCredit     Code = 12 // the sender sent more than the receiver allowed
 	NoHandler      Code = 13 // this daemon does not serve that type
-	Busy           Code = 14 // the daemon has too much work now
-	Closing        Code = 15 // the daemon is stopping
-	Internal       Code = 16 // the daemon failed while it carried out the request
-	Replaced       Code = 17 // a newer session of the same run replaced this one
+	Busy           Code = 14 // the daemon is overloaded
+	Closing        Code = 15 // the daemon is shutting down
+	Internal       Code = 16 // the daemon failed while executing the request
+	Replaced       Code = 17 // a newer session of the same incarnation replaced this one
 )
 
-// The codes of reads and writes of objects.
+// Errors of object reads and writes.
 const (
 	UnknownStep Code = 18 // the step is unknown, or not allowed in this request
 	NotFound    Code = 19 // the object, attribute or omap key does not exist
@@ -34,33 +34,33 @@ const (
 	Mismatch    Code = 21 // a condition does not hold
 )
 
-// The codes of a cluster, in which daemons and clients may have different osdmaps.
+// Cluster errors, which mostly arise because daemons and clients can have different osdmaps.
 const (
-	WrongPrimary Code = 22 // according to the newer osdmap of this OSD, another one serves the PG: get that map, and send again
-	Interrupted  Code = 23 // the PG's interval ended during the operation: send again, marked as resent
-	Forgotten    Code = 24 // the result of a resent request may have been dropped: the outcome is unknown
+	WrongPrimary Code = 22 // this OSD's newer osdmap gives the PG another primary: fetch that map and retry
+	Interrupted  Code = 23 // the PG's interval ended during the operation: retry with the resend flag
+	Forgotten    Code = 24 // the result of a resent request may have been trimmed, so the outcome is unknown
 	NoPool       Code = 25 // the pool was deleted, or never existed
 	Full         Code = 26 // the pool or the OSDs are full
-	NoQuorum     Code = 27 // the monitors have no leader now
-	Overtaken    Code = 28 // the request is based on an outdated state: compute it again
-	Denied       Code = 29 // the request is invalid, or would do harm: the text gives the reason
-	Expired      Code = 30 // the timeout passed before the operation began
+	NoQuorum     Code = 27 // the monitors currently have no leader
+	Overtaken    Code = 28 // the request is based on stale state: recompute it
+	Denied       Code = 29 // the request is invalid or unsafe; the text gives the reason
+	Expired      Code = 30 // the timeout expired before the operation started
 	Lost         Code = 31 // the leader changed during the proposal
-	Damaged      Code = 32 // the bytes are damaged in every copy that could be read
+	Damaged      Code = 32 // the data is corrupt in every replica that could be read
 	WrongStore   Code = 33 // an OSD asked to boot with a store that is not the one in the osdmap
 	Excluded     Code = 34 // the sender is a monitor that a recovery has excluded
-	NoAccess     Code = 35 // the caps or the key of the sender do not permit the request
-	LogInAgain   Code = 36 // the sender's ticket has ended, or its permissions have changed: get another ticket, and send again
+	NoAccess     Code = 35 // the sender's key or caps do not permit the request
+	LogInAgain   Code = 36 // the sender's ticket has expired or its caps have changed: get a new ticket and retry
 )
 
-// Outcome is the effect that a failed request had or may have had, so that a client knows whether to send it again.
+// Outcome says whether a failed request may have taken effect, so that a client knows whether to retry it.
 type Outcome uint8
 
 // The outcomes.
 const (
 	Definite  Outcome = iota + 1 // the request had no effect, and would fail again
 	Retry                        // the request had no effect; try again
-	Ambiguous                    // the request may have had its effect
+	Ambiguous                    // the request may have taken effect
 )
 
 // String returns the outcome's name.
@@ -74,7 +74,7 @@ func (o Outcome) String() string {
 	return "unknown"
 }
 
-// codes has the name and the outcome of each code.
+// codes holds the name and outcome of each code.
 var codes = []struct {
 	name    string
 	outcome Outcome
@@ -120,7 +120,7 @@ var codes = []struct {
 // Known reports whether this package defines the code.
 func (c Code) Known() bool { return int(c) < len(codes) && codes[c].name != "" }
 
-// Error returns the code's name. So a Code is an error to compare with: errors.Is(err, wire.Busy).
+// Error returns the code's name. This makes a Code usable as a sentinel error: errors.Is(err, wire.Busy).
 func (c Code) Error() string {
 	if c.Known() {
 		return codes[c].name
@@ -128,7 +128,8 @@ func (c Code) Error() string {
 	return fmt.Sprintf("error code %d", uint16(c))
 }
 
-// Outcome returns the outcome of a request that failed with the code. It is Ambiguous for an unknown code, which a newer peer may send.
+// Outcome returns the outcome of a request that failed with the code. It is Ambiguous for an unknown code, which a
+// newer peer may send.
 func (c Code) Outcome() Outcome {
 	if c.Known() {
 		return codes[c].outcome
@@ -141,14 +142,15 @@ func (c Code) Errorf(format string, args ...any) *Error {
 	return &Error{Code: c, Text: fmt.Sprintf(format, args...)}
 }
 
-// Error is the body of an answer that failed.
+// Error is the body of a failure reply.
 type Error struct {
 	Code Code   `cbor:"1,keyasint"`
-	Text string `cbor:"2,keyasint,omitzero"` // explanation for people
-	Keys bool   `cbor:"3,keyasint,omitzero"` // the request was refused because the sender has not proven who it is
+	Text string `cbor:"2,keyasint,omitzero"` // human-readable explanation
+	Keys bool   `cbor:"3,keyasint,omitzero"` // the request was rejected because the sender has not authenticated
 }
 
-// WantsKey returns the error for a sender that must prove who it is, and has not. Its code is one that the first release knows.
+// WantsKey returns the error for a sender that must authenticate but has not. It uses a code that release 0.1
+// understands.
 func WantsKey(sender Entity) *Error {
 	return &Error{Code: Denied, Text: fmt.Sprintf("this cluster demands a key, and %v has shown none", sender), Keys: true}
 }

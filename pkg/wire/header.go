@@ -17,28 +17,28 @@ const TopicSize = 8
 // Version is the version of the message format. There is no other yet.
 const Version = 1
 
-// magic is the beginning of every header.
+// magic starts every header.
 const magic = "ZEPH"
 
-// Header is the fixed part of every message. The sender sets Type, Need, Flags, Request, Epoch and Trace, and its messenger all other
-// fields.
+// Header is the fixed part of every message. The sender sets Type, Need, Flags, Request, Epoch and Trace, and its
+// messenger fills in the rest.
 type Header struct {
 	Mode    Mode         // how the payload is protected
 	Type    Type         // what the body holds
 	Payload uint32       // bytes of body and bulk together
-	Need    Need         // the least authority that the request asks for
-	Kind    Kind         // of the sender
+	Need    Need         // permissions that the request requires
+	Kind    Kind         // the sender's kind
 	Flags   Flags        // reply, error, …
-	Session SessionID    // chosen by the side that answered the hello; zero in a hello
-	Counter uint64       // from 1, strictly rising, for each session and direction
-	Request uint64       // chosen by the requester, repeated in the answer; 0: one way
-	Clock   uint64       // the sender's, in milliseconds since 1970
-	GID     GID          // identifies this run of the sender
+	Session SessionID    // chosen by the side that received the hello; zero in a hello
+	Counter uint64       // starts at 1 and increases strictly, per session and direction
+	Request uint64       // chosen by the requester, echoed in the reply; 0: one way
+	Clock   uint64       // the sender's wall clock, in milliseconds since 1970
+	GID     GID          // the sender's incarnation
 	Entity  Entity       // the sender's name
-	Epoch   osdmap.Epoch // of the sender's map
+	Epoch   osdmap.Epoch // the sender's map epoch
 	Body    uint32       // bytes of the CBOR part of the payload; the rest is bulk
 	Trace   uint64       // 0: not traced
-	Caps    CapsDigest   // of the ticket that the sender has shown
+	Caps    CapsDigest   // digest of the sender's ticket
 }
 
 // Offsets of the header's fields, in bytes. Integers are little-endian.
@@ -66,7 +66,7 @@ const (
 func (h *Header) Append(b []byte) []byte {
 	n := len(b)
 	b = slices.Grow(b, HeaderSize)[:n+HeaderSize]
-	h.put((*[HeaderSize]byte)(b[n:])) // every byte
+	h.put((*[HeaderSize]byte)(b[n:])) // overwrites every byte
 	return b
 }
 
@@ -92,9 +92,9 @@ func (h *Header) put(b *[HeaderSize]byte) {
 	copy(b[offCaps:], h.Caps[:])
 }
 
-// ParseHeader decodes the header of a message of frame bytes, header included. It refuses another magic, version or mode,
-// contradictory lengths, an invalid name, and unknown flags; the flags are checked last. The error is an *Error. Even then the fields
-// that could be decoded are set, so that an answer can be sent.
+// ParseHeader decodes the header of a message whose total length is frame bytes. It rejects a wrong magic, an unknown
+// version or mode, inconsistent lengths, an invalid name and, last of all, unknown flags. Any error is an *Error. Even
+// then it returns the fields that could be decoded, so that the caller can send a reply.
 func ParseHeader(b []byte, frame int) (Header, error) {
 	var h Header
 	err := h.Parse(b, frame)
@@ -152,14 +152,14 @@ func (h *Header) check(b *[HeaderSize]byte, frame int) error {
 	return nil
 }
 
-// Mode is the protection of a payload.
+// Mode selects how a payload is protected.
 type Mode uint8
 
 // The modes.
 const (
 	None      Mode = 0 // unprotected
-	Sign      Mode = 1 // reserved; refused
-	Sealed    Mode = 2 // body and bulk are encrypted, and each is followed by a tag, which also proves the header
+	Sign      Mode = 1 // reserved, and currently rejected
+	Sealed    Mode = 2 // body and bulk are encrypted, each followed by a tag that also covers the header
 	Published Mode = 3 // a hint to all subscribers; its session is the publisher's gid
 )
 
@@ -196,10 +196,10 @@ type Flags uint16
 
 // The flags.
 const (
-	Reply          Flags = 1 << iota // answers the request whose id it carries
-	Failed                           // the body is an Error; comes with Reply
+	Reply          Flags = 1 << iota // replies to the request whose id it carries
+	Failed                           // the body is an Error; always set together with Reply
 	Origin                           // sent on behalf of another entity, which the body names; unused
-	MustUnderstand                   // the receiver must refuse the request if its body has an unknown key
+	MustUnderstand                   // the receiver must reject the request if its body has an unknown key
 	allFlags       = Reply | Failed | Origin | MustUnderstand
 )
 
@@ -215,10 +215,11 @@ const (
 	allNeeds       = NeedRead | NeedWrite | NeedExec | NeedAdmin
 )
 
-// SessionID identifies a session. The side that answers the hello chooses it at random.
+// SessionID identifies a session. The side that receives the hello chooses it at random.
 type SessionID [16]byte
 
-// PublisherSession returns the session id of hints that a run of a daemon publishes: its gid, little-endian, then zeros.
+// PublisherSession returns the session id of the hints that a daemon publishes: its gid in little-endian order, padded
+// with zeros.
 func PublisherSession(gid GID) SessionID {
 	var id SessionID
 	binary.LittleEndian.PutUint64(id[:], uint64(gid))
@@ -231,11 +232,13 @@ func (id SessionID) IsZero() bool { return id == SessionID{} }
 // String returns 32 hexadecimal digits.
 func (id SessionID) String() string { return fmt.Sprintf("%x", id[:]) }
 
-// GID identifies one run of a daemon or client: 64 random bits, never 0 and never used again. GIDs have no order.
+// GID identifies one incarnation of a daemon or client. It is 64 random bits, is never 0 and is never reused. GIDs have
+// no order.
 type GID uint64
 
 // String returns 16 hexadecimal digits.
 func (g GID) String() string { return fmt.Sprintf("%016x", uint64(g)) }
 
-// CapsDigest names the ticket that a sender has shown: it is the beginning of the ticket's SHA-256. It is zero if there was none.
+// CapsDigest identifies the ticket that a sender presented by a prefix of its SHA-256. It is zero if there was no
+// ticket.
 type CapsDigest [16]byte

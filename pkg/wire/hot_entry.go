@@ -2,7 +2,7 @@ package wire
 
 import "zeph/pkg/osdmap"
 
-// AppendCBOR appends the entry's encoding to b. It must be quick, because every copy logs every write.
+// AppendCBOR appends the entry's encoding to b. It must be fast, because every replica logs every write.
 func (e *PGEntry) AppendCBOR(b []byte) []byte {
 	m := appendMap(b)
 	m.version(1, e.Version)
@@ -15,7 +15,7 @@ func (e *PGEntry) AppendCBOR(b []byte) []byte {
 	return m.b
 }
 
-// ParseCBOR decodes an entry, and ignores unknown keys. It does not refer to b afterwards.
+// ParseCBOR decodes an entry, ignoring unknown keys. It does not retain b.
 func (e *PGEntry) ParseCBOR(b []byte) error { return ParseBody(b, e, false) }
 
 func (e *PGEntry) scan(b []byte) bool {

@@ -2,20 +2,20 @@ package wire
 
 import "zeph/pkg/osdmap"
 
-// Read reads one object. Its bulk has the values that the steps compare with, in order.
+// Read reads one object. Its bulk holds the values that the steps compare against, in order.
 type Read struct {
 	Target
-	Timeout Millis `cbor:"5,keyasint,omitzero"`  // how long the client still waits, in milliseconds; 0: the daemon decides
+	Timeout Millis `cbor:"5,keyasint,omitzero"`  // client's remaining timeout, in milliseconds; 0: the daemon's default
 	Steps   []Step `cbor:"6,keyasint,omitempty"` // reads and conditions
 }
 
-// ReadReply is the answer to a Read. Its bulk has the results of the steps, in order.
+// ReadReply is the reply to a Read. Its bulk holds the results of the steps, in order.
 type ReadReply struct {
-	Version  PGVersion        `cbor:"1,keyasint,omitzero"`  // of the object's last write
-	Size     uint64           `cbor:"2,keyasint,omitzero"`  // of the object, in bytes
+	Version  PGVersion        `cbor:"1,keyasint,omitzero"`  // version of the object's last write
+	Size     uint64           `cbor:"2,keyasint,omitzero"`  // object size, in bytes
 	Modified osdmap.UnixMilli `cbor:"3,keyasint,omitzero"`  // when the primary ordered its last write, in milliseconds since 1970
-	Results  []Result         `cbor:"4,keyasint,omitempty"` // of the steps, up to the first that failed
-	Times    *Times           `cbor:"5,keyasint,omitempty"` // of a traced request: where its time went
+	Results  []Result         `cbor:"4,keyasint,omitempty"` // one per step, up to the first that failed
+	Times    *Times           `cbor:"5,keyasint,omitempty"` // latency breakdown, if the request was traced
 }
 
 // AppendCBOR appends the body's encoding to b.
@@ -27,7 +27,7 @@ func (r *Read) AppendCBOR(b []byte) []byte {
 	return m.b
 }
 
-// ParseCBOR decodes a body, and ignores unknown keys. It does not refer to b afterwards. It overwrites the elements of the old Steps.
+// ParseCBOR decodes a body, ignoring unknown keys. It does not retain b, and it reuses the storage of Steps.
 func (r *Read) ParseCBOR(b []byte) error { return ParseBody(b, r, false) }
 
 func (r *Read) scan(b []byte) bool {
@@ -59,7 +59,7 @@ func (r *ReadReply) AppendCBOR(b []byte) []byte {
 	return m.b
 }
 
-// ParseCBOR decodes a body, and ignores unknown keys. It does not refer to b afterwards. It overwrites the elements of the old Results.
+// ParseCBOR decodes a body, ignoring unknown keys. It does not retain b, and it reuses the storage of Results.
 func (r *ReadReply) ParseCBOR(b []byte) error { return ParseBody(b, r, false) }
 
 func (r *ReadReply) scan(b []byte) bool {

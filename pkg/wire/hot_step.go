@@ -23,7 +23,7 @@ func (step *Step) append(b []byte) []byte {
 	return m.b
 }
 
-// steps decodes steps, and reuses the memory of old.
+// steps decodes an array of steps, reusing the storage of old.
 func (s *scanner) steps(old []Step) []Step {
 	n := s.array()
 	steps := slices.Grow(old[:0], n)[:n]
@@ -67,7 +67,7 @@ func (m *mapAppender) results(k byte, results []Result) {
 	}
 }
 
-// results decodes results, and reuses the memory of old.
+// results decodes an array of results, reusing the storage of old.
 func (s *scanner) results(old []Result) []Result {
 	n := s.array()
 	results := slices.Grow(old[:0], n)[:n]

@@ -6,41 +6,46 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// SubWrite passes a write from the primary to a copy, which stores the change and its log entry in one transaction. The header has the
-// primary's gid. The bulk is the data of the steps.
+// SubWrite replicates a write from the primary to a replica, which stores the change and its log entry in one
+// transaction. The header carries the primary's gid, and the bulk holds the data of the steps.
 type SubWrite struct {
 	Target
-	Interval  osdmap.Epoch     `cbor:"5,keyasint"`            // the first epoch of the interval
-	Round     uint64           `cbor:"6,keyasint"`            // of peering in that interval
-	To        GID              `cbor:"7,keyasint"`            // the run that the message is for
-	Version   PGVersion        `cbor:"8,keyasint"`            // of this write
-	Previous  PGVersion        `cbor:"9,keyasint"`            // version of the PG before this write: if the copy's last one is older, writes are missing
-	Prior     PGVersion        `cbor:"10,keyasint,omitzero"`  // version of the object before this write; zero: the object is new
-	Asker     Asker            `cbor:"11,keyasint"`           // the client's request, to recognise a resend
+	Interval osdmap.Epoch `cbor:"5,keyasint"` // the first epoch of the interval
+	Round    uint64       `cbor:"6,keyasint"` // peering round within that interval
+	To       GID          `cbor:"7,keyasint"` // incarnation that the message is for
+	Version  PGVersion    `cbor:"8,keyasint"` // version of this write
+	// PG version before this write; a replica that is behind it has missed writes.
+	Previous PGVersion `cbor:"9,keyasint"`
+	// Object version before this write; zero: the object is new.
+	Prior     PGVersion        `cbor:"10,keyasint,omitzero"`
+	Asker     Asker            `cbor:"11,keyasint"`           // the client's request, for detecting resends
 	Modified  osdmap.UnixMilli `cbor:"12,keyasint"`           // when the primary ordered it, in milliseconds since 1970
 	Steps     []Step           `cbor:"13,keyasint,omitempty"` // changes only: the primary has checked the conditions
-	EntryOnly bool             `cbor:"14,keyasint,omitzero"`  // backfill has not reached the object: log the write, but do not change the object
+	EntryOnly bool             `cbor:"14,keyasint,omitzero"`  // backfill has not reached the object: only log the write
 	Code      Code             `cbor:"15,keyasint,omitzero"`  // result for the client; 0: success
 	Trim      PGVersion        `cbor:"16,keyasint,omitzero"`  // the log may be trimmed up to this version
-	Complete  PGVersion        `cbor:"17,keyasint,omitzero"`  // all acting copies have stored all writes up to this version
-	MayRefuse bool             `cbor:"18,keyasint,omitzero"`  // the primary understands AckRefused
+	// All acting replicas have stored all writes up to this version.
+	Complete  PGVersion `cbor:"17,keyasint,omitzero"`
+	MayRefuse bool      `cbor:"18,keyasint,omitzero"` // the primary understands AckRefused
 }
 
-// SubWriteReply confirms a SubWrite, or reports that writes before it are missing.
+// SubWriteReply acknowledges a SubWrite, or reports that earlier writes are missing.
 type SubWriteReply struct {
 	PG       PG           `cbor:"1,keyasint"`
-	Interval osdmap.Epoch `cbor:"2,keyasint"`            // as in the SubWrite
-	Round    uint64       `cbor:"3,keyasint"`            // as in the SubWrite
-	To       GID          `cbor:"4,keyasint"`            // the run of the primary
-	Ack      Ack          `cbor:"5,keyasint"`            // result of the SubWrite
-	Version  PGVersion    `cbor:"6,keyasint"`            // applied: the stored write; resend: the last write that the copy has
-	Complete PGVersion    `cbor:"7,keyasint,omitzero"`   // the copy has stored all writes up to this version
-	Used     uint64       `cbor:"8,keyasint,omitzero"`   // bytes in use on the copy's store
-	Size     uint64       `cbor:"9,keyasint,omitzero"`   // size of the store in bytes
-	Coming   uint64       `cbor:"10,keyasint,omitzero"`  // bytes of writes on their way to the store, not included in Used
-	At       uint64       `cbor:"11,keyasint,omitzero"`  // time of these values by the copy's clock, in microseconds: the latest ones count
-	Lacks    bool         `cbor:"12,keyasint,omitzero"`  // applied: only the log entry was stored, because the copy lacks the version that the write is based on
-	Times    *Times       `cbor:"13,keyasint,omitempty"` // of a traced request: where its time went
+	Interval osdmap.Epoch `cbor:"2,keyasint"`           // as in the SubWrite
+	Round    uint64       `cbor:"3,keyasint"`           // as in the SubWrite
+	To       GID          `cbor:"4,keyasint"`           // the primary's incarnation
+	Ack      Ack          `cbor:"5,keyasint"`           // result of the SubWrite
+	Version  PGVersion    `cbor:"6,keyasint"`           // applied: the stored write; resend: the replica's last write
+	Complete PGVersion    `cbor:"7,keyasint,omitzero"`  // the replica has stored all writes up to this version
+	Used     uint64       `cbor:"8,keyasint,omitzero"`  // bytes in use on the replica's store
+	Size     uint64       `cbor:"9,keyasint,omitzero"`  // size of the store in bytes
+	Coming   uint64       `cbor:"10,keyasint,omitzero"` // bytes of writes in flight to the store, not included in Used
+	// Replica's clock when it sampled these values, in microseconds; the latest wins.
+	At uint64 `cbor:"11,keyasint,omitzero"`
+	// Applied: only the log entry was stored, because the base version is missing.
+	Lacks bool   `cbor:"12,keyasint,omitzero"`
+	Times *Times `cbor:"13,keyasint,omitempty"` // latency breakdown, if the request was traced
 }
 
 // Ack is the result of a SubWrite.
@@ -48,9 +53,9 @@ type Ack uint8
 
 // The acks.
 const (
-	AckApplied Ack = 1 // the copy has stored the write
-	AckResend  Ack = 2 // earlier writes are missing: send all writes after Version again
-	AckRefused Ack = 3 // the copy has a newer version of the object, Version, than the write is based on: the primary has lost a write
+	AckApplied Ack = 1 // the replica has stored the write
+	AckResend  Ack = 2 // earlier writes are missing: resend all writes after Version
+	AckRefused Ack = 3 // the replica's object (Version) is newer than the write's base: the primary has lost a write
 )
 
 // String returns the ack's name.
@@ -87,7 +92,7 @@ func (w *SubWrite) AppendCBOR(b []byte) []byte {
 	return m.b
 }
 
-// ParseCBOR decodes a body, and ignores unknown keys. It does not refer to b afterwards. It overwrites the elements of the old Steps.
+// ParseCBOR decodes a body, ignoring unknown keys. It does not retain b, and it reuses the storage of Steps.
 func (w *SubWrite) ParseCBOR(b []byte) error { return ParseBody(b, w, false) }
 
 func (w *SubWrite) scan(b []byte) bool {
@@ -155,7 +160,7 @@ func (r *SubWriteReply) AppendCBOR(b []byte) []byte {
 	return m.b
 }
 
-// ParseCBOR decodes a body, and ignores unknown keys. It does not refer to b afterwards.
+// ParseCBOR decodes a body, ignoring unknown keys. It does not retain b.
 func (r *SubWriteReply) ParseCBOR(b []byte) error { return ParseBody(b, r, false) }
 
 func (r *SubWriteReply) scan(b []byte) bool {

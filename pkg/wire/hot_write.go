@@ -5,23 +5,26 @@ import "time"
 // Millis is a duration in milliseconds.
 type Millis uint32
 
-// Duration converts it.
+// Duration converts ms to a time.Duration.
 func (ms Millis) Duration() time.Duration { return time.Duration(ms) * time.Millisecond }
 
-// Write changes one object. Its bulk has the data of the steps, in order.
+// Write changes one object. Its bulk holds the data of the steps, in order.
 type Write struct {
 	Target
-	Timeout Millis    `cbor:"5,keyasint,omitzero"`  // how long the client still waits, in milliseconds; 0: the daemon decides
-	Steps   []Step    `cbor:"6,keyasint,omitempty"` // changes and conditions
-	Floor   PGVersion `cbor:"7,keyasint"`           // newest version of this PG that the client had seen at the first send, or (its epoch, 0) if that is newer
-	Resend  bool      `cbor:"8,keyasint,omitzero"`  // the request was sent before, and had no answer
+	// Client's remaining timeout, in milliseconds; 0: the daemon's default.
+	Timeout Millis `cbor:"5,keyasint,omitzero"`
+	Steps   []Step `cbor:"6,keyasint,omitempty"` // changes and conditions
+	// Newest PG version the client knew when first sending, or (its epoch, 0) if newer.
+	Floor  PGVersion `cbor:"7,keyasint"`
+	Resend bool      `cbor:"8,keyasint,omitzero"` // the request was sent before and got no reply
 }
 
-// WriteReply is the answer to a Write. It is sent once all acting copies have stored the change.
+// WriteReply is the reply to a Write. It is sent once all acting replicas have stored the change.
 type WriteReply struct {
-	Version PGVersion `cbor:"1,keyasint"`           // of the object: that of this write, or after a failure, the object's current version
-	Results []Result  `cbor:"2,keyasint,omitempty"` // of the steps up to the first that failed; empty: all succeeded
-	Times   *Times    `cbor:"3,keyasint,omitempty"` // of a traced request: where its time went
+	// Version of this write or, after a failure, the object's current version.
+	Version PGVersion `cbor:"1,keyasint"`
+	Results []Result  `cbor:"2,keyasint,omitempty"` // one per step, up to the first that failed; empty: all succeeded
+	Times   *Times    `cbor:"3,keyasint,omitempty"` // latency breakdown, if the request was traced
 }
 
 // AppendCBOR appends the body's encoding to b.
@@ -35,7 +38,7 @@ func (w *Write) AppendCBOR(b []byte) []byte {
 	return m.b
 }
 
-// ParseCBOR decodes a body, and ignores unknown keys. It does not refer to b afterwards. It overwrites the elements of the old Steps.
+// ParseCBOR decodes a body, ignoring unknown keys. It does not retain b, and it reuses the storage of Steps.
 func (w *Write) ParseCBOR(b []byte) error { return ParseBody(b, w, false) }
 
 func (w *Write) scan(b []byte) bool {
@@ -69,7 +72,7 @@ func (w *WriteReply) AppendCBOR(b []byte) []byte {
 	return m.b
 }
 
-// ParseCBOR decodes a body, and ignores unknown keys. It does not refer to b afterwards. It overwrites the elements of the old Results.
+// ParseCBOR decodes a body, ignoring unknown keys. It does not retain b, and it reuses the storage of Results.
 func (w *WriteReply) ParseCBOR(b []byte) error { return ParseBody(b, w, false) }
 
 func (w *WriteReply) scan(b []byte) bool {

@@ -2,9 +2,9 @@ package wire
 
 import "time"
 
-// The limits. Sizes are in bytes, and sizes of messages include the header.
+// Protocol limits. Sizes are in bytes, and message sizes include the header.
 const (
-	MaxHelloFrame     = 4 << 10         // the first message of each direction: a hello, its welcome, a refusal
+	MaxHelloFrame     = 4 << 10         // the first message in each direction: a hello, a welcome or a rejection
 	MaxControlFrame   = 1 << 20         // a message of class control
 	MaxDataFrame      = 16<<20 + 64<<10 // a message of class data or bulk
 	MaxHeartbeatFrame = 4 << 10         // a message of class heartbeat
@@ -12,15 +12,16 @@ const (
 	MaxCommand        = 512             // a ZMTP command after the handshake
 	MaxSubscriptions  = 64              // prefixes that a connection subscribes to
 	MaxTopic          = 64              // length of such a prefix
-	ReplyAllowance    = 4 << 10         // what an answer may have beside its header and the requested bulk
+	ReplyAllowance    = 4 << 10         // size of a reply beyond its header and the requested bulk
 
 	HelloTimeout = 2 * time.Second // from the start of a connection to its hello
-	StallTimeout = 5 * time.Second // a peer that reads less than the stall bytes in this time, while more is waiting for it, is disconnected
+	StallTimeout = 5 * time.Second // a peer that reads less than the stall bytes in this time is dropped
 	StallBytes   = 4 << 10         // see the stall timeout
 )
 
-// FullPacket is the size in bytes, header included, to which pings are padded with zeros. It is more than an Ethernet packet holds, because
-// a faulty link may lose full packets and pass small ones. A receiver may accept less; then pings have that size.
+// FullPacket is the size in bytes, including the header, to which pings are padded with zeros. It exceeds the Ethernet
+// MTU because a faulty link may drop full-size packets while passing small ones. If the receiver's limit is lower,
+// pings are padded to that instead.
 const FullPacket = 2000
 
 // Padding returns the zeros that pad a message with a payload of n bytes to FullPacket.
@@ -31,7 +32,7 @@ func Padding(n int) []byte {
 
 var zeros [FullPacket]byte
 
-// MaxFrame returns the largest size of a message of the class in bytes, header included.
+// MaxFrame returns the maximum message size for the class, in bytes, including the header.
 func (c Class) MaxFrame() int {
 	switch c {
 	case Control:
@@ -46,6 +47,6 @@ func (c Class) MaxFrame() int {
 
 // The limits of a body.
 const (
-	maxDepth    = 8       // of nested arrays and maps, the body itself included
-	maxElements = 1 << 16 // in an array, or pairs in a map
+	maxDepth    = 8       // nesting of arrays and maps, including the body itself
+	maxElements = 1 << 16 // elements in an array, or pairs in a map
 )

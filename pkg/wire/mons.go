@@ -2,16 +2,16 @@ package wire
 
 import "zeph/pkg/osdmap"
 
-// Follow is a monitor's report to the leader that it is well, sent each second.
+// Follow is the heartbeat that a monitor sends to the leader every second.
 type Follow struct {
 	Name  string           `cbor:"1,keyasint"`           // name of the monitor, such as a
-	Epoch osdmap.Epoch     `cbor:"2,keyasint,omitzero"`  // of its newest map
+	Epoch osdmap.Epoch     `cbor:"2,keyasint,omitzero"`  // epoch of its newest map
 	Clock osdmap.UnixMilli `cbor:"3,keyasint"`           // wall clock of its machine, in milliseconds since 1970
-	Term  uint64           `cbor:"4,keyasint,omitzero"`  // Raft term in which it follows
-	Hears []HeardMon       `cbor:"5,keyasint,omitempty"` // the other monitors
+	Term  uint64           `cbor:"4,keyasint,omitzero"`  // its current Raft term
+	Hears []HeardMon       `cbor:"5,keyasint,omitempty"` // its pings to the other monitors
 
-	Software string `cbor:"6,keyasint,omitempty"` // name and version of its program
-	PoolKeys bool   `cbor:"7,keyasint,omitzero"`  // it can store and hand out the keys of pools
+	Software string `cbor:"6,keyasint,omitempty"` // binary name and version
+	PoolKeys bool   `cbor:"7,keyasint,omitzero"`  // it supports pool keys
 
 	OldClients []OldClient `cbor:"8,keyasint,omitempty"` // clients of older releases that it served in the last hour
 }
@@ -19,12 +19,12 @@ type Follow struct {
 // HeardMon is the state of the pings to another monitor.
 type HeardMon struct {
 	Name string `cbor:"1,keyasint"`          // such as a
-	RTT  uint32 `cbor:"2,keyasint,omitzero"` // round trip of its last answer, in microseconds
-	Age  Millis `cbor:"3,keyasint"`          // since that answer, or since the first ping, in milliseconds
+	RTT  uint32 `cbor:"2,keyasint,omitzero"` // round-trip time of the last ping, in microseconds
+	Age  Millis `cbor:"3,keyasint"`          // time since the last reply, or since the first ping, in milliseconds
 }
 
-// Followed is the answer to a Follow.
+// Followed is the reply to a Follow.
 type Followed struct {
-	Term  uint64       `cbor:"1,keyasint,omitzero"` // of the leader
-	Epoch osdmap.Epoch `cbor:"2,keyasint,omitzero"` // of the leader's map
+	Term  uint64       `cbor:"1,keyasint,omitzero"` // the leader's term
+	Epoch osdmap.Epoch `cbor:"2,keyasint,omitzero"` // epoch of the leader's map
 }

@@ -2,22 +2,22 @@ package wire
 
 import "zeph/pkg/osdmap"
 
-// PGQuery requests the info or the log of a copy.
+// PGQuery requests a replica's info or log.
 type PGQuery struct {
 	PGHead
 	Log   bool      `cbor:"5,keyasint,omitzero"` // requests the log, too
 	After PGVersion `cbor:"6,keyasint,omitzero"` // requests log entries after this version
 }
 
-// PGNotify has the info of a copy. It answers a query, or is sent by a stray (round 0).
+// PGNotify carries a replica's info, in reply to a query or unsolicited from a stray (round 0).
 type PGNotify struct {
 	PGHead
 	Info   PGInfo    `cbor:"5,keyasint"`
-	None   bool      `cbor:"6,keyasint,omitzero"` // the OSD has no copy
+	None   bool      `cbor:"6,keyasint,omitzero"` // the OSD has no replica
 	Bounds []PGBound `cbor:"7,keyasint,omitempty"`
 }
 
-// PGLog has the log of a copy, and answers a query.
+// PGLog carries a replica's log, in reply to a query.
 type PGLog struct {
 	PGHead
 	Info    PGInfo    `cbor:"5,keyasint"`
@@ -26,56 +26,61 @@ type PGLog struct {
 	More    bool      `cbor:"8,keyasint,omitzero"`  // there are more entries: send another query
 }
 
-// PGActivate activates a copy for an interval: the authoritative log replaces its own.
+// PGActivate activates a replica for an interval, replacing its log with the authoritative one.
 type PGActivate struct {
 	PGHead
-	Info    PGInfo    `cbor:"5,keyasint"`            // of the authoritative copy
-	Since   PGVersion `cbor:"6,keyasint,omitzero"`   // version before the first entry
-	Entries []PGEntry `cbor:"7,keyasint,omitempty"`  // oldest first
-	Dups    []PGDup   `cbor:"8,keyasint,omitempty"`  // for copies that restart from nothing
-	Restart bool      `cbor:"9,keyasint,omitzero"`   // the copy's log ends before the entries begin: the copy is backfilled from the start
-	Target  bool      `cbor:"10,keyasint,omitzero"`  // the copy is a backfill target, and not acting
+	Info    PGInfo    `cbor:"5,keyasint"`           // info of the authoritative replica
+	Since   PGVersion `cbor:"6,keyasint,omitzero"`  // version before the first entry
+	Entries []PGEntry `cbor:"7,keyasint,omitempty"` // oldest first
+	Dups    []PGDup   `cbor:"8,keyasint,omitempty"` // for replicas that start from scratch
+	// The replica's log ends before Entries starts, so backfill it from scratch.
+	Restart bool      `cbor:"9,keyasint,omitzero"`
+	Target  bool      `cbor:"10,keyasint,omitzero"`  // the replica is a backfill target outside the acting set
 	Bounds  []PGBound `cbor:"11,keyasint,omitempty"` //
 	Lease   PGLease   `cbor:"12,keyasint,omitempty"` // the first grant
-	Full    bool      `cbor:"13,keyasint,omitzero"`  // the entries are the whole log: the copy finds the last common one itself
+	// Entries is the whole log; the replica finds the last common entry itself.
+	Full bool `cbor:"13,keyasint,omitzero"`
 }
 
-// PGActivated confirms a PGActivate, once the copy has stored the change.
+// PGActivated acknowledges a PGActivate once the replica has stored the change.
 type PGActivated struct {
 	PGHead
 	Info    PGInfo      `cbor:"5,keyasint"`
 	Missing []PGMissing `cbor:"6,keyasint,omitempty"`
-	Apart   bool        `cbor:"7,keyasint,omitzero"`  // the logs have no common entry: nothing was changed
+	Apart   bool        `cbor:"7,keyasint,omitzero"`  // the logs have no entry in common, so nothing was changed
 	Bounds  []PGBound   `cbor:"8,keyasint,omitempty"` //
 	Lease   PGLease     `cbor:"9,keyasint,omitempty"` // the first grant, acknowledged
 	Used    uint64      `cbor:"10,keyasint,omitzero"` // bytes in use on its store
 	Size    uint64      `cbor:"11,keyasint,omitzero"` // size of the store in bytes
-	Coming  uint64      `cbor:"12,keyasint,omitzero"` // bytes of writes on their way to the store, not included in Used
-	At      uint64      `cbor:"13,keyasint,omitzero"` // time of these values by the sender's clock, in microseconds: the latest ones count
+	Coming  uint64      `cbor:"12,keyasint,omitzero"` // bytes of writes in flight to the store, not included in Used
+	// Sender's clock when it sampled these values, in microseconds; the latest wins.
+	At uint64 `cbor:"13,keyasint,omitzero"`
 }
 
-// PGLeases grants or acknowledges the leases of many PGs between two OSDs. It also reports how full the sender's store is, so it is also sent
-// without leases: each second if that has changed, otherwise every five seconds.
+// PGLeases grants or acknowledges the leases of many PGs between two OSDs. It also reports how full the sender's store
+// is, so it is sent even without leases: every second if the usage has changed, and otherwise every five seconds.
 type PGLeases struct {
 	To     GID       `cbor:"1,keyasint"`
 	Leases []PGLease `cbor:"2,keyasint,omitempty"`
 	Used   uint64    `cbor:"3,keyasint,omitzero"` // bytes in use on the sender's store
 	Size   uint64    `cbor:"4,keyasint,omitzero"` // size of the sender's store in bytes
-	Coming uint64    `cbor:"5,keyasint,omitzero"` // bytes of writes on their way to the store, not included in Used
-	At     uint64    `cbor:"6,keyasint,omitzero"` // time of these values by the sender's clock, in microseconds: the latest ones count
+	Coming uint64    `cbor:"5,keyasint,omitzero"` // bytes of writes in flight to the store, not included in Used
+	// Sender's clock when it sampled these values, in microseconds; the latest wins.
+	At uint64 `cbor:"6,keyasint,omitzero"`
 }
 
-// PGLease requests that a copy accepts no other primary for a while, or confirms that.
+// PGLease asks a replica not to accept another primary for a while, or acknowledges such a request.
 type PGLease struct {
 	PG       PG           `cbor:"1,keyasint"`
 	Interval osdmap.Epoch `cbor:"2,keyasint"`
-	Round    uint64       `cbor:"3,keyasint,omitzero"` // of peering
-	Number   uint64       `cbor:"4,keyasint,omitzero"` // of the lease in that interval; 0: no lease
-	Length   uint64       `cbor:"5,keyasint,omitzero"` // duration in microseconds, from the time when the primary sent it
-	Ack      bool         `cbor:"6,keyasint,omitzero"` // this is the copy's confirmation
+	Round    uint64       `cbor:"3,keyasint,omitzero"` // peering round
+	Number   uint64       `cbor:"4,keyasint,omitzero"` // lease number within that interval; 0: no lease
+	// Duration in microseconds, counted from when the primary sent it.
+	Length uint64 `cbor:"5,keyasint,omitzero"`
+	Ack    bool   `cbor:"6,keyasint,omitzero"` // this is the replica's acknowledgment
 }
 
-// PGHistory reports the PG's progress to its copies.
+// PGHistory reports the PG's progress to its replicas.
 type PGHistory struct {
 	PGHead
 	HistoryLES osdmap.Epoch `cbor:"5,keyasint,omitzero"`
@@ -87,7 +92,7 @@ type PGHistory struct {
 	Inconsistent uint64 `cbor:"10,keyasint,omitzero"` // number of inconsistent objects
 }
 
-// PGHistoryAck confirms that a copy has stored a PGHistory.
+// PGHistoryAck acknowledges that a replica has stored a PGHistory.
 type PGHistoryAck struct {
 	PGHead
 	HistoryLES osdmap.Epoch `cbor:"5,keyasint,omitzero"`
@@ -98,7 +103,7 @@ type PGHistoryAck struct {
 	DeepScrubbed uint64 `cbor:"9,keyasint,omitzero"`
 }
 
-// PGRemove allows a stray to remove itself, because it is not needed any more.
+// PGRemove tells a stray replica that it is no longer needed and may be deleted.
 type PGRemove struct {
 	PGHead
 }

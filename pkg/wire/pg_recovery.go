@@ -2,39 +2,39 @@ package wire
 
 import "zeph/pkg/osdmap"
 
-// PGPull requests a version of an object from another copy.
+// PGPull requests a version of an object from another replica.
 type PGPull struct {
 	PGHead
 	Object PGObject  `cbor:"5,keyasint"`
 	Need   PGVersion `cbor:"6,keyasint"`
 	Part   uint64    `cbor:"7,keyasint,omitzero"`  // number of the requested part
-	Offset uint64    `cbor:"8,keyasint,omitzero"`  // of the part in the object's data
-	Row    string    `cbor:"9,keyasint,omitempty"` // omap key at which the part begins
+	Offset uint64    `cbor:"8,keyasint,omitzero"`  // offset of the part in the object's data
+	Row    string    `cbor:"9,keyasint,omitempty"` // omap key at which the part starts
 }
 
-// PGPush sends a part of an object to a copy that lacks it. Its bulk is the data. Parts are sent one after the other. After the last one
-// the object is complete, and no longer missing.
+// PGPush sends one part of an object to a replica that is missing it, with the data in the bulk. Parts are sent in
+// sequence, and after the last one the object is no longer missing.
 type PGPush struct {
 	PGHead
 	Object   PGObject         `cbor:"5,keyasint"`
 	Version  PGVersion        `cbor:"6,keyasint"`            // the push is applied only if this version is missing
-	Batch    uint64           `cbor:"7,keyasint,omitzero"`   // batch of backfill; 0: recovery by log
+	Batch    uint64           `cbor:"7,keyasint,omitzero"`   // backfill batch; 0: log-based recovery
 	Delete   bool             `cbor:"8,keyasint,omitzero"`   // the object should not exist
 	Part     uint64           `cbor:"9,keyasint,omitzero"`   // number of the part, from 0
-	Offset   uint64           `cbor:"10,keyasint,omitzero"`  // of the bulk in the object
+	Offset   uint64           `cbor:"10,keyasint,omitzero"`  // offset of the bulk in the object
 	Attrs    []Pair           `cbor:"11,keyasint,omitempty"` // attributes; only in part 0
-	Rows     []Pair           `cbor:"12,keyasint,omitempty"` // rows of the omap
+	Rows     []Pair           `cbor:"12,keyasint,omitempty"` // omap entries
 	Last     bool             `cbor:"13,keyasint,omitzero"`  // this is the last part
-	Size     uint64           `cbor:"14,keyasint,omitzero"`  // of the object's data in bytes
+	Size     uint64           `cbor:"14,keyasint,omitzero"`  // object size, in bytes
 	Modified osdmap.UnixMilli `cbor:"15,keyasint,omitzero"`  // in milliseconds since 1970
-	NextRow  string           `cbor:"16,keyasint,omitempty"` // omap key at which the next part begins
-	Absent   bool             `cbor:"17,keyasint,omitzero"`  // answer to a pull: this copy lacks that version
-	Damaged  bool             `cbor:"18,keyasint,omitzero"`  // answer to a pull: this copy is damaged
-	Pulled   bool             `cbor:"19,keyasint,omitzero"`  // this is the answer to a pull
-	Go       uint64           `cbor:"20,keyasint,omitzero"`  // number of the attempt to push the object; a later attempt starts again from part 0
+	NextRow  string           `cbor:"16,keyasint,omitempty"` // omap key at which the next part starts
+	Absent   bool             `cbor:"17,keyasint,omitzero"`  // reply to a pull: this replica does not have that version
+	Damaged  bool             `cbor:"18,keyasint,omitzero"`  // reply to a pull: this replica is corrupt
+	Pulled   bool             `cbor:"19,keyasint,omitzero"`  // this is the reply to a pull
+	Go       uint64           `cbor:"20,keyasint,omitzero"`  // attempt number; each new attempt restarts from part 0
 }
 
-// PGPushed confirms a part of a push, once it is stored.
+// PGPushed acknowledges one part of a push once it is stored.
 type PGPushed struct {
 	PGHead
 	Object  PGObject  `cbor:"5,keyasint"`
@@ -47,7 +47,7 @@ type PGPushed struct {
 	Go      uint64    `cbor:"12,keyasint,omitzero"` // attempt, as in the PGPush
 }
 
-// Reserving is the step of a reservation that a PGReserve carries out.
+// Reserving is the step of the reservation protocol that a PGReserve performs.
 type Reserving uint8
 
 // The steps of a reservation.
@@ -73,24 +73,25 @@ func (r Reserving) String() string {
 	return "unknown"
 }
 
-// PGReserve requests a reservation from a copy's OSD, which accepts a limited number of recoveries at once; or it answers such a request.
+// PGReserve requests a reservation from a replica's OSD, which limits its number of concurrent recoveries, or replies
+// to such a request.
 type PGReserve struct {
 	PGHead
 	Step     Reserving `cbor:"5,keyasint"`
-	Backfill bool      `cbor:"6,keyasint,omitzero"` // for backfill; else for recovery by log
+	Backfill bool      `cbor:"6,keyasint,omitzero"` // for backfill rather than log-based recovery
 	Scrub    bool      `cbor:"7,keyasint,omitzero"` // for a scrub
 }
 
-// PGScan requests a list of a backfill target's objects in a batch.
+// PGScan requests a listing of a backfill target's objects in one batch.
 type PGScan struct {
 	PGHead
-	Batch uint64 `cbor:"5,keyasint"` // number of the batch, which begins with this message
+	Batch uint64 `cbor:"5,keyasint"` // batch number; this message starts the batch
 	From  Cursor `cbor:"6,keyasint,omitzero"`
 	To    Cursor `cbor:"7,keyasint,omitzero"`
 	End   bool   `cbor:"8,keyasint,omitzero"` // to the end of the PG; To is ignored
 }
 
-// PGScanned is the answer to a PGScan.
+// PGScanned is the reply to a PGScan.
 type PGScanned struct {
 	PGHead
 	Batch   uint64      `cbor:"5,keyasint"`
@@ -108,12 +109,12 @@ type PGScanObj struct {
 	Size    uint64    `cbor:"3,keyasint,omitzero"`
 }
 
-// PGCursor moves a target's backfill cursor, once it has stored all objects of a batch.
+// PGCursor advances a target's backfill cursor once the target has stored every object in a batch.
 type PGCursor struct {
 	PGHead
 	Batch uint64 `cbor:"5,keyasint"`
 	To    Cursor `cbor:"6,keyasint,omitzero"`
-	Done  bool   `cbor:"7,keyasint,omitzero"` // the copy is complete
+	Done  bool   `cbor:"7,keyasint,omitzero"` // the replica is complete
 }
 
 // PGCursorAck confirms that the target has stored the new cursor.

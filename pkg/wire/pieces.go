@@ -6,27 +6,27 @@ import (
 	"strings"
 )
 
-// PiecesNamespace is the namespace of the pieces of large objects. Those of objects outside of the default namespace have one of
-// their own: a slash and that namespace follow. docs/reference/striping.md describes them.
+// PiecesNamespace is the namespace for the chunks (pieces) of large objects. Objects outside the default namespace keep
+// their chunks in PiecesNamespace followed by a slash and their own namespace. See docs/reference/striping.md.
 const PiecesNamespace = ".zeph.pieces"
 
 const generationSize = 32
 
-// PieceNameExtra is how much longer the name of a piece is than that of its object.
+// PieceNameExtra is how much longer a chunk's name is than its object's name.
 const PieceNameExtra = generationSize + 1 + 8 + 1
 
-// PieceName returns the name of a piece. The generation has 32 hexadecimal digits.
+// PieceName returns the name of a chunk. The generation has 32 hexadecimal digits.
 func PieceName(generation string, i uint64, object string) string {
 	return fmt.Sprintf("%s.%08x.%s", generation, i, object)
 }
 
-// Piece tells what a piece belongs to: a generation of a large object.
+// Piece identifies what a chunk belongs to: one generation of a large object.
 type Piece struct {
 	Namespace, Object string
 	Generation        string
 }
 
-// PieceOf returns the piece with a namespace and a name. It returns false if an object with these is not a piece.
+// PieceOf parses the namespace and name of a chunk. It returns false if they do not name a chunk.
 func PieceOf(namespace, name string) (Piece, bool) {
 	of, ok := NamespaceOfPieces(namespace)
 	if !ok || len(name) <= PieceNameExtra || name[generationSize] != '.' || name[PieceNameExtra-1] != '.' {
@@ -37,8 +37,8 @@ func PieceOf(namespace, name string) (Piece, bool) {
 	return Piece{Namespace: of, Object: name[PieceNameExtra:], Generation: name[:generationSize]}, err == nil
 }
 
-// NamespaceOfPieces returns the namespace of the objects whose pieces are in a namespace. It returns false if that is not one for
-// pieces.
+// NamespaceOfPieces maps a chunk namespace to the namespace of the objects that own the chunks. It returns false if
+// namespace is not a chunk namespace.
 func NamespaceOfPieces(namespace string) (string, bool) {
 	of, ok := strings.CutPrefix(namespace, PiecesNamespace)
 	if !ok || of == "" {

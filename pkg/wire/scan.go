@@ -6,9 +6,10 @@ import (
 	"unicode/utf8"
 )
 
-// The most frequent bodies are encoded and decoded without reflection. Each has AppendCBOR, and a scan that decodes the output of
-// AppendCBOR, with integers of any length. For any other input (an unknown key, keys out of order, null, malformed bytes) scan returns
-// false, and the library decodes the body. So only the library decides what is valid.
+// The most frequent bodies are encoded and decoded without reflection. Each has an AppendCBOR method, and a scan method
+// that decodes its output but accepts integers of any length. On any other input (an unknown key, keys out of order,
+// null, malformed bytes) scan returns false and the CBOR library decodes the body, so only the library decides what is
+// valid.
 
 // Major types of CBOR, as the upper bits of the first byte, and its two booleans.
 const (
@@ -44,8 +45,8 @@ func appendInt(b []byte, n int64) []byte {
 	return appendHead(b, majorUint, uint64(n))
 }
 
-// mapAppender appends a map of at most 23 fields with keys below 24, so that the map's head and each key take one byte. Fields must be
-// appended in ascending order of their keys.
+// mapAppender appends a map of at most 23 fields with keys below 24, so that the map's head and each key take one byte.
+// Fields must be appended in ascending order of their keys.
 type mapAppender struct {
 	b    []byte
 	head int // index in b of the map's first byte, which counts the fields
@@ -73,7 +74,7 @@ func (m *mapAppender) text(k byte, s string) {
 	m.b = append(appendHead(m.b, majorText, uint64(len(s))), s...)
 }
 
-// The following methods leave out zero values.
+// The following methods omit zero values.
 func (m *mapAppender) unlessZero(k byte, n uint64) {
 	if n != 0 {
 		m.uint(k, n)
@@ -99,11 +100,11 @@ func (m *mapAppender) ifTrue(k byte, is bool) {
 	}
 }
 
-// scanner decodes CBOR. After the first unexpected item it is declined, and returns only zero values.
+// scanner decodes CBOR. After the first unexpected item it declines the input and returns only zero values.
 type scanner struct {
 	b        []byte
 	at       int
-	text     string // copy of b, made for the first string: all strings are parts of it
+	text     string // copy of b, made lazily; all decoded strings are substrings of it
 	declined bool
 }
 
@@ -118,7 +119,8 @@ func (s *scanner) decline() uint64 {
 	return 0
 }
 
-// peek returns the major type of the next item. At the end it returns that of a tag, which is never expected.
+// peek returns the major type of the next item. At the end of the input it returns the tag type, which no caller
+// expects.
 func (s *scanner) peek() byte {
 	if s.at >= len(s.b) {
 		return 6 << 5
@@ -190,7 +192,7 @@ func (s *scanner) bool() bool {
 	return s.b[s.at-1] == cborTrue
 }
 
-// string decodes a string. All strings of a body together take one allocation.
+// string decodes a string. All strings of a body share one allocation.
 func (s *scanner) string() string {
 	n := s.head(majorText)
 	if n > uint64(s.left()) || !utf8.Valid(s.b[s.at:s.at+int(n)]) {
@@ -207,8 +209,8 @@ func (s *scanner) string() string {
 	return s.text[s.at-int(n) : s.at]
 }
 
-// array decodes the length of an array. It must not exceed the number of bytes that are left, because each element takes at least one.
-// So a short message cannot cause a large allocation.
+// array decodes the length of an array. Each element takes at least one byte, so the length may not exceed the
+// remaining input; this keeps a short message from causing a large allocation.
 func (s *scanner) array() int {
 	n := s.head(majorArray)
 	if n > maxElements || n > uint64(s.left()) {

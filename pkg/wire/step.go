@@ -2,12 +2,12 @@ package wire
 
 import "fmt"
 
-// Step is one operation on an object. The steps of a request are carried out in order, either all or none.
+// Step is one operation on an object. The steps of a request are applied in order, atomically.
 type Step struct {
 	Op      StepOp    `cbor:"1,keyasint"`
-	Offset  uint64    `cbor:"2,keyasint,omitzero"` // in the object, in bytes
+	Offset  uint64    `cbor:"2,keyasint,omitzero"` // offset in the object, in bytes
 	Length  uint64    `cbor:"3,keyasint,omitzero"` // in bytes; for list omap, the number of keys
-	Name    string    `cbor:"4,keyasint,omitzero"` // of an attribute, or a key of the omap
+	Name    string    `cbor:"4,keyasint,omitzero"` // attribute name or omap key
 	Version PGVersion `cbor:"5,keyasint,omitzero"` // expected version
 }
 
@@ -20,28 +20,28 @@ const (
 	StepWrite       StepOp = 2  // writes at the offset; a hole before it reads as zeros
 	StepWriteFull   StepOp = 3  // replaces all bytes of the object
 	StepAppend      StepOp = 4  // writes at the end
-	StepTruncate    StepOp = 5  // cuts the object at the offset, or extends it to the offset with zeros
+	StepTruncate    StepOp = 5  // truncates the object at the offset, or extends it to the offset with zeros
 	StepZero        StepOp = 6  // sets a range of the object to zeros
 	StepRemove      StepOp = 7  // removes the object, with its attributes and omap
 	StepSetXattr    StepOp = 8  // sets an attribute
 	StepRemoveXattr StepOp = 9  // removes an attribute
-	StepSetOmap     StepOp = 10 // sets a key of the omap
-	StepRemoveOmap  StepOp = 11 // removes a key of the omap
-	StepClearOmap   StepOp = 12 // removes every key of the omap
+	StepSetOmap     StepOp = 10 // sets an omap key
+	StepRemoveOmap  StepOp = 11 // removes an omap key
+	StepClearOmap   StepOp = 12 // removes every omap key
 	StepExists      StepOp = 13 // fails unless the object exists
 	StepAbsent      StepOp = 14 // fails if the object exists
-	StepIsVersion   StepOp = 15 // fails unless the last write of the object had the version
-	StepIsXattr     StepOp = 16 // fails unless the attribute has that value
-	StepRead        StepOp = 17 // reads a range, at most to the end of the object; length 0: to its end
-	StepStat        StepOp = 18 // reads only what every answer has: version, size, time
+	StepIsVersion   StepOp = 15 // fails unless the object has the given version
+	StepIsXattr     StepOp = 16 // fails unless the attribute has the given value
+	StepRead        StepOp = 17 // reads a range, stopping at the end of the object; length 0: read to the end
+	StepStat        StepOp = 18 // reads only what every reply carries: version, size and time
 	StepGetXattr    StepOp = 19 // reads an attribute
 	StepListXattrs  StepOp = 20 // reads all attributes, as Pairs
-	StepGetOmap     StepOp = 21 // reads the value of a key of the omap
-	StepListOmap    StepOp = 22 // reads keys after the name, and their values, as Pairs; at most length keys, 0: as many as fit
-	StepCountXattrs StepOp = 23 // fails unless the names of exactly length attributes begin with the name
+	StepGetOmap     StepOp = 21 // reads the value of an omap key
+	StepListOmap    StepOp = 22 // reads up to length omap entries after the name, as Pairs; length 0: as many as fit
+	StepCountXattrs StepOp = 23 // fails unless exactly length attributes have the name as a prefix
 )
 
-// Uses describes a step: the requests that may have it, and the fields that it uses.
+// Uses describes a step: which requests may contain it and which fields it uses.
 type Uses uint8
 
 // The elements of Uses.
@@ -53,10 +53,10 @@ const (
 	UsesName                     // the field Name
 	UsesVersion                  // the field Version
 	SendsBulk                    // Length bytes of the request's bulk belong to the step
-	GetsBulk                     // a part of the answer's bulk belongs to the step
+	GetsBulk                     // part of the reply's bulk belongs to the step
 )
 
-// stepOps has the name of each operation, and what it uses.
+// stepOps holds each operation's name and what it uses.
 var stepOps = []struct {
 	name string
 	uses Uses
@@ -114,8 +114,8 @@ func (op StepOp) Compares() bool {
 	return false
 }
 
-// CheckSteps returns an *Error if a step is unknown or not allowed in the request (in is InWrite or InRead), or if the steps do not use
-// exactly the bytes of the bulk.
+// CheckSteps returns an *Error if a step is unknown or not allowed in the request (in is InWrite or InRead), or if the
+// steps do not use exactly the bytes of the bulk.
 func CheckSteps(steps []Step, in Uses, bulk int) error {
 	left := uint64(bulk)
 	for i, step := range steps {

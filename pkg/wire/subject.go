@@ -1,16 +1,16 @@
 package wire
 
-// Subject is what a message is about, for people who watch messages. It has no content of objects, and no key.
+// Subject is what a message is about, for display in a message tap. It never includes object data or keys.
 type Subject struct {
 	PG        PG
 	HasPG     bool
-	Namespace string // of the object
-	Object    string // of a piece: the large object that it belongs to
-	Command   string // name of an operator's command
-	Code      Code   // reason of a failed answer; 0: success
+	Namespace string // the object's namespace
+	Object    string // for a chunk, the large object that it belongs to
+	Command   string // name of an operator command
+	Code      Code   // error code of a failed reply; 0: success
 }
 
-// SubjectOf returns what a message is about. It knows nothing about a body that cannot be parsed.
+// SubjectOf returns what a message is about. The result is empty if the body cannot be parsed.
 func SubjectOf(t Type, f Flags, data []byte) (s Subject) {
 	body := t.NewBody(f)
 	if body == nil || !tellsSubject(body) || ParseBody(data, body, false) != nil {

@@ -13,8 +13,8 @@ type PG struct {
 	Seed uint32        `cbor:"2,keyasint"` // less than the pool's pg_num
 }
 
-// PGVersion numbers the writes of a PG: the epoch of its primary's osdmap, then a count that never restarts. The zero version comes
-// before all others.
+// PGVersion orders the writes of a PG: the epoch of the primary's osdmap, then a counter that never resets. The zero
+// version sorts before all others.
 type PGVersion struct {
 	Epoch osdmap.Epoch `cbor:"1,keyasint"`
 	Seq   uint64       `cbor:"2,keyasint"`
@@ -31,7 +31,7 @@ func (v PGVersion) Compare(other PGVersion) int {
 // String formats the version as Ceph does, such as 12'345.
 func (v PGVersion) String() string { return fmt.Sprintf("%d'%d", v.Epoch, v.Seq) }
 
-// Asker identifies a client's request, for ever: by the run of the client, and the request id that it chose.
+// Asker uniquely identifies a client request by the client's incarnation and the request id that it chose.
 type Asker struct {
 	GID     GID    `cbor:"1,keyasint"`
 	Request uint64 `cbor:"2,keyasint"`
@@ -40,7 +40,7 @@ type Asker struct {
 // Target identifies the object of a request.
 type Target struct {
 	PG        PG     `cbor:"1,keyasint"`          // the object's PG, according to the sender
-	Namespace string `cbor:"2,keyasint,omitzero"` // part of the pool; empty: the default one
+	Namespace string `cbor:"2,keyasint,omitzero"` // namespace within the pool; empty: the default
 	Key       string `cbor:"3,keyasint,omitzero"` // hashed instead of the name; empty: the name is hashed
 	Object    string `cbor:"4,keyasint"`          // name of the object
 }

@@ -10,38 +10,40 @@ import (
 // Micros is a duration in microseconds.
 type Micros uint32
 
-// MicrosOf converts a duration, to the nearest one that Micros can hold.
+// MicrosOf converts a duration, clamping it to the range of Micros.
 func MicrosOf(d time.Duration) Micros {
 	return Micros(min(max(0, d.Microseconds()), math.MaxUint32))
 }
 
-// Duration converts it.
+// Duration converts us to a time.Duration.
 func (us Micros) Duration() time.Duration { return time.Duration(us) * time.Microsecond }
 
-// Times has the stages of a traced request on the OSD that answers it, in microseconds by its clock. The stages follow each other,
-// except that a primary waits for its disk and for the copies at the same time.
+// Times is the latency breakdown of a traced request on the OSD that serves it, in microseconds by that OSD's clock.
+// The stages are sequential, except that a primary waits for its disk and its replicas concurrently.
 type Times struct {
-	Total  Micros      `cbor:"1,keyasint"`           // from the arrival of the request to the answer
-	Inbox  Micros      `cbor:"2,keyasint,omitzero"`  // the request waited until the OSD handled it
-	Wait   Micros      `cbor:"3,keyasint,omitzero"`  // it waited in its PG: for earlier operations on the object, a lease, recovery or free space
-	Read   Micros      `cbor:"4,keyasint,omitzero"`  // the store read the object; before a write: its state
-	Commit Micros      `cbor:"5,keyasint,omitzero"`  // the store made the write durable
-	Copies []CopyTimes `cbor:"6,keyasint,omitempty"` // of a write: the other acting OSDs
+	Total Micros `cbor:"1,keyasint"`          // from the request's arrival to the reply
+	Inbox Micros `cbor:"2,keyasint,omitzero"` // queued in the OSD's inbox
+	// Blocked in its PG on earlier operations, a lease, recovery or free space.
+	Wait   Micros      `cbor:"3,keyasint,omitzero"`
+	Read   Micros      `cbor:"4,keyasint,omitzero"`  // reading the object or, before a write, its state
+	Commit Micros      `cbor:"5,keyasint,omitzero"`  // making the write durable
+	Copies []CopyTimes `cbor:"6,keyasint,omitempty"` // writes only: the other acting OSDs
 }
 
-// CopyTimes has the stages of a sub-write, as Times has those of a request. The primary measures Sent and Took, and the copy the rest.
+// CopyTimes is the latency breakdown of a sub-write. The primary measures Sent and Took, and the replica measures the
+// rest.
 type CopyTimes struct {
 	OSD    osdmap.OSDID `cbor:"1,keyasint"`
 	Sent   Micros       `cbor:"2,keyasint"`          // from the arrival of the client's request until the primary sent the sub-write
-	Took   Micros       `cbor:"3,keyasint"`          // from then to the copy's answer
-	Total  Micros       `cbor:"4,keyasint,omitzero"` // 0: the copy measures nothing, because it runs an older release
+	Took   Micros       `cbor:"3,keyasint"`          // from then until the replica's reply
+	Total  Micros       `cbor:"4,keyasint,omitzero"` // 0: the replica runs an older release, which reports no timings
 	Inbox  Micros       `cbor:"5,keyasint,omitzero"`
 	Wait   Micros       `cbor:"6,keyasint,omitzero"`
 	Commit Micros       `cbor:"7,keyasint,omitzero"`
 	Read   Micros       `cbor:"8,keyasint,omitzero"`
 }
 
-// times appends what a traced request took; nil: it was not traced.
+// times appends the timings of a traced request, or nothing if t is nil.
 func (m *mapAppender) times(k byte, t *Times) {
 	if t == nil {
 		return

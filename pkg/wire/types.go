@@ -12,9 +12,9 @@ type Type uint16
 const (
 	TypeHello    Type = 1 // opens a session
 	TypeCredit   Type = 2 // allows the other side to send more
-	TypePing     Type = 3 // checks by class heartbeat whether a daemon is alive, and by any other class whether messages of that class get through
-	TypeEcho     Type = 4 // requests its own bytes back; for tests and measurements
-	TypeNote     Type = 5 // one way, a line of text; for tests and measurements
+	TypePing     Type = 3 // checks that a daemon is alive, or that the message's class gets through
+	TypeEcho     Type = 4 // asks for its own bytes back; for tests and benchmarks
+	TypeNote     Type = 5 // a one-way line of text; for tests and benchmarks
 	TypeWrite    Type = 6 // changes one object
 	TypeRead     Type = 7 // reads one object
 	TypeSubWrite Type = 8 // passes a write to a replica
@@ -22,57 +22,57 @@ const (
 
 // The types for osdmaps and monitors.
 const (
-	TypeMaps     Type = 20 // changes of the osdmap, for a peer with an older one
-	TypeGetMaps  Type = 21 // requests changes, or a whole osdmap
+	TypeMaps     Type = 20 // osdmap changes for a peer that is behind
+	TypeGetMaps  Type = 21 // requests changes or a full osdmap
 	TypeMapHint  Type = 22 // published: there is a newer osdmap
 	TypeBoot     Type = 24 // an OSD asks to be marked up
 	TypeUpThru   Type = 25 // an OSD asks for a higher up_thru in the osdmap
 	TypeFailure  Type = 26 // an OSD reports that it cannot reach another
-	TypeBeacon   Type = 27 // an OSD reports that it is well, with its statistics
+	TypeBeacon   Type = 27 // an OSD reports that it is alive, with its statistics
 	TypeGoodbye  Type = 28 // an OSD reports that it has stopped serving
-	TypePGTemp   Type = 29 // a primary asks that other OSDs serve a PG for a while (pg_temp)
-	TypeCommand  Type = 31 // a command of an operator, to a monitor or an OSD
-	TypeForward  Type = 32 // a request that a monitor passes on to the leader
-	TypeLog      Type = 33 // a request of the replicated log, between monitors
-	TypeFollow   Type = 34 // a monitor reports to the leader that it is well
-	TypeReach    Type = 35 // an OSD that is not up asks another OSD to try its ports
+	TypePGTemp   Type = 29 // a primary asks for a temporary acting set (pg_temp)
+	TypeCommand  Type = 31 // an operator command for a monitor or an OSD
+	TypeForward  Type = 32 // a request that a monitor forwards to the leader
+	TypeLog      Type = 33 // a Raft request between monitors
+	TypeFollow   Type = 34 // a monitor reports to the leader that it is alive
+	TypeReach    Type = 35 // an OSD that is not up asks another OSD to probe its ports
 	TypeCutOff   Type = 36 // a client reports that it cannot reach an OSD that is up
-	TypeTicket   Type = 37 // a client or OSD asks a monitor for a ticket, which proves to OSDs who it is
+	TypeTicket   Type = 37 // a client or OSD asks a monitor for a ticket, with which it authenticates to OSDs
 	TypeList     Type = 40 // lists objects of a PG
 	TypeLogLines Type = 41 // published: new lines of the cluster log
 )
 
 // The types that the OSDs of a PG exchange.
 const (
-	TypePGQuery      Type = 50 // requests the info or the log of a copy
-	TypePGNotify     Type = 51 // the info of a copy
-	TypePGLog        Type = 52 // the log of a copy
-	TypePGActivate   Type = 53 // makes a copy part of an interval
-	TypePGActivated  Type = 54 // confirms that the copy has stored the activation
+	TypePGQuery      Type = 50 // requests a replica's info or log
+	TypePGNotify     Type = 51 // a replica's info
+	TypePGLog        Type = 52 // a replica's log
+	TypePGActivate   Type = 53 // activates a replica for an interval
+	TypePGActivated  Type = 54 // confirms that the replica has stored the activation
 	TypePGLeases     Type = 55 // grants and acknowledges leases
 	TypePGHistory    Type = 56 // progress of a PG: which past intervals may be forgotten
-	TypePGHistoryAck Type = 57 // confirms that a copy has stored the progress
+	TypePGHistoryAck Type = 57 // confirms that a replica has stored the progress
 	TypePGRemove     Type = 58 // a stray may be removed
 	TypePGPull       Type = 59 // requests an object
 	TypePGPush       Type = 60 // part of an object
-	TypePGPushed     Type = 61 // confirms that the copy has stored a part of an object
+	TypePGPushed     Type = 61 // confirms that the replica has stored a part of an object
 	TypePGReserve    Type = 62 // requests, grants, refuses or releases a reservation
 	TypePGScan       Type = 63 // requests a list of a backfill target's objects
 	TypePGScanned    Type = 64 // a list of a backfill target's objects
-	TypePGCursor     Type = 65 // moves the cursor of a backfill
+	TypePGCursor     Type = 65 // advances a backfill cursor
 	TypePGCursorAck  Type = 66 // confirms that the target has stored the cursor
 	TypePGScrub      Type = 67 // requests the checksums of a chunk of objects
 	TypePGScrubbed   Type = 68 // the checksums of a chunk of objects
-	TypePGRepair     Type = 69 // reports to a copy that its object is wrong
-	TypePGRepaired   Type = 70 // confirms that the copy has stored the repair
+	TypePGRepair     Type = 69 // tells a replica that its copy of an object is bad
+	TypePGRepaired   Type = 70 // confirms that the replica has stored the repair
 )
 
 // row describes a type.
 type row struct {
 	name    string
-	classes Classes    // the classes by which it may be sent
-	request func() any // makes the body of a request or one-way message
-	reply   func() any // makes the body of the answer; nil: the type is one way
+	classes Classes    // classes in which it may be sent
+	request func() any // allocates the body of a request or one-way message
+	reply   func() any // allocates the body of the reply; nil for a one-way type
 }
 
 var types = []row{
@@ -141,7 +141,7 @@ func (t Type) String() string {
 	return fmt.Sprintf("type %d", uint16(t))
 }
 
-// ParseType returns the type with a name. Hyphens and spaces are the same.
+// ParseType returns the type with the given name, treating hyphens and spaces alike.
 func ParseType(name string) (Type, bool) {
 	for t := range types {
 		if n := types[t].name; n != "" && strings.ReplaceAll(n, "-", " ") == strings.ReplaceAll(name, "-", " ") {
@@ -161,14 +161,14 @@ func Types() (all []Type) {
 	return all
 }
 
-// TravelsBy reports whether messages of the type may be sent by the class.
+// TravelsBy reports whether messages of the type may be sent in class c.
 func (t Type) TravelsBy(c Class) bool { return t.Known() && types[t].classes.Has(c) }
 
-// OneWay reports whether messages of the type have no answer.
+// OneWay reports whether messages of the type have no reply.
 func (t Type) OneWay() bool { return t.Known() && types[t].reply == nil }
 
-// NewBody returns an empty body for a message of the type with the flags: a pointer to one of this package's structs. It returns nil
-// for an unknown type, and for the answer to a one-way type.
+// NewBody returns a pointer to an empty body for a message of this type with flags f. It returns nil for an unknown
+// type, and for a reply to a one-way type.
 func (t Type) NewBody(f Flags) any {
 	switch {
 	case f&Failed != 0:
@@ -181,15 +181,16 @@ func (t Type) NewBody(f Flags) any {
 	return types[t].request()
 }
 
-// Class is a category of traffic. Each class has its own connections and limits, so that classes do not delay each other.
+// Class is a category of traffic. Each class has its own connections and limits, so that classes do not delay each
+// other.
 type Class uint8
 
 // The classes.
 const (
 	Control   Class = iota // maps, peering, administration
-	Data                   // reads and writes of clients, and replication
+	Data                   // client reads and writes, and replication
 	Bulk                   // recovery, backfill, snapshots
-	Heartbeat              // signs of life
+	Heartbeat              // liveness checks
 	NumClasses
 )
 
@@ -206,7 +207,7 @@ func (c Class) String() string {
 // Classes is a set of classes.
 type Classes uint8
 
-// AllClasses has every class.
+// AllClasses contains every class.
 const AllClasses Classes = 1<<NumClasses - 1
 
 // With returns the set with one more class.

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"go/ast"
 	"go/constant"
@@ -102,7 +103,7 @@ func (src *source) declare(decl *ast.GenDecl, values *types.Scope) {
 func (src *source) struct_(name string, st *ast.StructType) {
 	for _, field := range st.Fields.List {
 		for _, id := range field.Names {
-			src.fields[name+"."+id.Name] = line(field.Comment)
+			src.fields[name+"."+id.Name] = cmp.Or(line(field.Comment), line(field.Doc))
 		}
 	}
 }
