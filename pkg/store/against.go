@@ -7,20 +7,20 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// State is the state of a store that Txn.Against checks a transaction against. For what does not
-// exist, the methods return zero values. For what is damaged, they return what is known.
+// State is the view of a store that Txn.Against validates a transaction against. Its methods return zero values for
+// anything that does not exist, and whatever is known for anything that is corrupt.
 type State interface {
 	Span(pg osdmap.PGID) (Span, bool) // the span of an existing PG
 	Overlaps(s Span) bool             // whether the span of any PG overlaps s
 	Owner(k Key) bool                 // whether the object belongs to an existing PG
 	Head(pg osdmap.PGID) Version      // version of the newest entry in the PG's log
 	ObjectAttrs(k Key) []Attr
-	ObjectRows(k Key) uint64 // number of rows in the object's omap
+	ObjectRows(k Key) uint64 // number of entries in the object's omap
 }
 
-// Against returns an error if the transaction contradicts the state: ErrConflict, or ErrTooBig for
-// an object that would exceed a limit. Otherwise all its operations can be carried out. Stores call
-// it before they change anything, and after Check.
+// Against validates the transaction against a store's state. It returns ErrConflict if they are incompatible, or
+// ErrTooBig if an object would exceed a limit; otherwise every operation can be applied. Stores call it after Check and
+// before changing anything.
 func (t *Txn) Against(s State) error {
 	j := checker{state: s}
 	for i := range t.Ops {
@@ -31,17 +31,16 @@ func (t *Txn) Against(s State) error {
 	return nil
 }
 
-// checker checks the operations of a transaction in order. It records what they change in the
-// state, as far as later operations depend on it.
+// checker validates the operations of a transaction in order, tracking the effects that later operations depend on.
 type checker struct {
 	state State
 	made  []Span                  // spans of new PGs
-	heads map[osdmap.PGID]Version // changed heads of logs
-	attrs map[Key][]Attr          // changed attributes of objects
-	rows  map[Key]uint64          // changed numbers of rows in omaps
+	heads map[osdmap.PGID]Version // updated log heads
+	attrs map[Key][]Attr          // updated object attributes
+	rows  map[Key]uint64          // updated omap entry counts
 }
 
-// add returns an error if an operation contradicts the state. Otherwise it records the change.
+// add validates an operation and records its effect.
 func (j *checker) add(op *Op) error {
 	if op.Kind.OnObject() {
 		if op.Key.Pool > 0 && !j.state.Owner(op.Key) && !j.madeFor(op.Key) {
@@ -110,8 +109,8 @@ func (j *checker) setHead(pg osdmap.PGID, v Version) {
 	j.heads[pg] = v
 }
 
-// addToObject does the same as add for an operation on an object. It counts attributes exactly. It
-// counts rows as if each row that is set were new, and none were deleted.
+// addToObject is add for an operation on an object. Attribute sizes are exact, but the omap count is an upper bound: it
+// assumes that every key is new and none is deleted.
 func (j *checker) addToObject(op *Op) error {
 	switch op.Kind {
 	case OpRemove:

@@ -2,8 +2,8 @@ package store
 
 import "fmt"
 
-// Check returns ErrTooBig or ErrInvalid for a transaction that no store accepts, whatever its state
-// is. Submit calls it for each transaction.
+// Check returns ErrTooBig or ErrInvalid for a transaction that no store would accept in any state. Submit calls it for
+// every transaction.
 func (t *Txn) Check() error {
 	if len(t.Ops) > MaxTxnOps {
 		return fmt.Errorf("the transaction has %d operations, the limit is %d: %w", len(t.Ops), MaxTxnOps, ErrTooBig)
@@ -116,7 +116,7 @@ func checkEntries(entries []LogEntry) error {
 	return nil
 }
 
-// limit returns ErrTooBig if a number exceeds its limit. what names it: "a write", "an attribute".
+// limit returns ErrTooBig if n exceeds most. what names the quantity, such as "a write" or "an attribute".
 func limit(what string, n, most uint64) error {
 	if n > most {
 		return fmt.Errorf("%s of %d, the limit is %d: %w", what, n, most, ErrTooBig)

@@ -7,11 +7,11 @@ import (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// Digest continues a CRC-32C with data.
+// Digest updates a CRC-32C with data.
 func Digest(crc uint32, data []byte) uint32 { return crc32.Update(crc, castagnoli, data) }
 
-// DigestRow continues a CRC-32C with an attribute or row: the lengths of its name and value, 4
-// bytes little-endian each, then the name and the value. Attributes and rows are added in order.
+// DigestRow updates a CRC-32C with an attribute or omap entry: the lengths of its name and value, as 4 little-endian
+// bytes each, then the name and the value. Callers add attributes and entries in sorted order.
 func DigestRow(crc uint32, name string, value []byte) uint32 {
 	var lengths [8]byte
 	binary.LittleEndian.PutUint32(lengths[:], uint32(len(name)))

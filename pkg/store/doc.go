@@ -1,69 +1,66 @@
-// Package store defines the contract of an OSD's local store. It opens no file. Package store/mem
-// keeps everything in memory, store/disk on a disk, and storetest tests both against this contract.
+// Package store defines the contract of an OSD's local store, and does no I/O itself. Package store/mem implements it
+// in memory and store/disk on disk, and storetest checks both against the contract.
 //
-//	pool 0            objects that a core stores for itself: osdmaps by epoch, gids that it has used
-//	pool 1, 2, …      objects: bytes, attributes, an omap of sorted rows, version, time
+//	pool 0            the OSD's own metadata: osdmaps by epoch, and the gids that it has used
+//	pool 1, 2, …      objects: bytes, attributes, an omap of key-value pairs, version, time
 //	   └─ PG 1.0      owns a span of its pool's hashes; has
-//	                     an info     bytes that the store does not interpret
+//	                     an info     opaque bytes
 //	                     a log       entries by version, in order
-//	                     rows        sorted by key: missing objects, results of requests
+//	                     rows        sorted key-value pairs: missing objects, request results
 //	                     statistics  updated by the store in every transaction
 //
 // # Writing
 //
-// Every change is part of a transaction. A Txn is plain data, a list of Ops. One goroutine builds
-// it. From Submit until its outcome, the Txn belongs to the store, with all its bytes.
+// Every change is part of a transaction. A Txn is plain data, a list of Ops, built by one goroutine. From Submit until
+// its outcome is delivered, the store owns the Txn and all the bytes that it references.
 //
-// Submit queues the transaction and never waits. If it returns an error, nothing happened and
-// nothing will: ErrBusy (too much is queued; submit again after the next outcome), ErrFull,
-// ErrTooBig, ErrInvalid, ErrDead. Otherwise the store calls done once, later, in the order of
-// Submit:
+// Submit queues the transaction and never blocks. If it returns an error, the transaction has had no effect and never
+// will: ErrBusy (the queue is full; retry after the next outcome), ErrFull, ErrTooBig, ErrInvalid or ErrDead. Otherwise
+// the store later calls done exactly once, in submission order, with one of these:
 //
-//	nil          all of it is durable, and every read sees it
-//	ErrConflict  it contradicts the state of the store: nothing of it happened, and
+//	nil          the transaction is durable and visible to every read
+//	ErrConflict  it conflicts with the store's state; none of it was applied, and
 //	             later transactions are not affected
 //	ErrTooBig    an object would have exceeded a limit; otherwise the same as ErrConflict
-//	ErrDead      the store has failed: only opening it again shows what happened
+//	ErrDead      the store has failed; the outcome is unknown until it is reopened
 //
-// A transaction is atomic, and transactions become durable in order. After a crash the store
-// contains a prefix of the submitted transactions, with at least those for which done(nil) was
-// called.
+// A transaction is atomic, and transactions become durable in order. After a crash the store contains a prefix of the
+// submitted transactions, including at least those for which done(nil) was called.
 //
 // # Reading
 //
-// A read sees whole transactions, and always a prefix of those submitted. It sees every transaction
-// for which done(nil) was called before the read began, and none that a crash could still undo. (It
-// may see a transaction a moment before done is called.) Stores with a group commit can do that
-// easily: bbolt shows the last commit, and an engine with a write-ahead log shows what it has
-// synced. So an answer that is based on a read never has to be taken back. The store does not show
-// what pending writes will change. A caller that orders writes must keep track of that itself.
+// A read sees a prefix of the submitted transactions, and never part of one. It sees every transaction for which
+// done(nil) was called before the read started, and none that a crash could still undo. (It may see a transaction
+// shortly before done is called.) This is easy for a store with group commit: bbolt exposes its last commit, and an
+// engine with a write-ahead log exposes what it has synced. A reply based on a read therefore never has to be
+// retracted. The store does not show the effects of pending writes, so a caller that orders writes must track those
+// itself.
 //
-// Results are plain values. They share no memory with the store, and the caller may keep them.
-// Listings come in pages. A page has at most as many items as requested, fewer if they are large,
-// and a flag for further items. The next page starts after the last item of a page.
+// Results are plain values. They share no memory with the store, and the caller may keep them. Listings are paginated.
+// A page has at most the requested number of items, or fewer if they are large, and comes with a flag that says whether
+// more follow.
 //
 // # Order
 //
-// Within a pool, objects are ordered by bit-reversed hash, then namespace, then name. The order is
-// the same on every OSD, so two OSDs can be compared side by side. The objects of a PG are
-// contiguous (see Span). Splitting a PG would divide its span in two, without moving an object.
+// Within a pool, objects are ordered by bit-reversed hash, then namespace, then name. The order is the same on every
+// OSD, so two OSDs can be compared in a single merge pass. The objects of a PG are contiguous (see Span). Splitting a
+// PG would divide its span in two, without moving an object.
 //
-// # Damage
+// # Corruption
 //
-// The store verifies every byte that it reads. Damaged data causes a *CorruptError, and never wrong
-// bytes. Everything else stays readable. Damage remains until the damaged part is replaced: a block
-// of data (BlockSize bytes) by a write over the whole block, a row of an omap by setting or
-// deleting it, an object with a damaged record by Remove. Other operations on such an object
-// succeed and leave it damaged, because a replica cannot refuse a write that its primary has
-// ordered.
+// The store verifies every byte that it reads. Corrupt data yields a *CorruptError, never wrong bytes, and everything
+// else stays readable. Corruption persists until the corrupt part is replaced: a data block (BlockSize bytes) by
+// overwriting the whole block, an omap entry by setting or deleting it, and an object with a corrupt record by Remove.
+// Other operations on such an object succeed and leave it corrupt, because a replica cannot reject a write that its
+// primary has ordered.
 //
-// A store that has failed to write or sync is dead: every call returns ErrDead, and only a new
-// process can find out what is on the disk. The reason is that a sync after a failed one may
-// succeed without having written anything, as Ceph and PostgreSQL found out.
+// A store that has failed to write or sync is dead: every call returns ErrDead, and only a new process can find out
+// what is on the disk. This is because a sync that follows a failed one may succeed without writing anything, as Ceph
+// and PostgreSQL both discovered.
 //
 // # Files
 //
 //   - store.go, txn.go, op.go, object.go: the Store interface, transactions, and what they contain
 //   - key.go, span.go, version.go, attr.go, page.go, digest.go: keys, PGs, versions and listings
-//   - errors.go, limits.go, check.go, against.go: errors, and the checks of a transaction
+//   - errors.go, limits.go, check.go, against.go: errors, and transaction validation
 package store

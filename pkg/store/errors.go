@@ -7,29 +7,30 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// Errors for callers to check. With each of them except ErrDead, nothing has happened.
+// Sentinel errors. All but ErrDead mean that the operation had no effect.
 var (
 	ErrNotFound = errors.New("not found")                        // the object or PG does not exist
 	ErrFull     = errors.New("store is full")                    // only operations that need no more space are accepted
-	ErrTooBig   = errors.New("beyond a limit")                   // sending it again will not help
-	ErrBusy     = errors.New("store has too much queued")        // submit again after the next outcome
-	ErrUncached = errors.New("the disk is needed")               // only from Cached: ask the Store itself
-	ErrInvalid  = errors.New("invalid operation")                // a mistake of the caller
+	ErrTooBig   = errors.New("beyond a limit")                   // retrying will not help
+	ErrBusy     = errors.New("store has too much queued")        // retry after the next outcome
+	ErrUncached = errors.New("the disk is needed")               // only from Cached: read from the Store instead
+	ErrInvalid  = errors.New("invalid operation")                // a bug in the caller
 	ErrConflict = errors.New("contradicts what the store holds") // such as a missing PG, or log entries out of order
-	ErrDead     = errors.New("store is dead")                    // it failed to write, or is closed; pending transactions may be durable
+	// Failed or closed; pending transactions may be durable.
+	ErrDead = errors.New("store is dead")
 )
 
-// CorruptError means that something is damaged. The store returns nothing of the damaged part.
+// CorruptError reports corrupt data or metadata. The store returns no bytes from the corrupt part.
 type CorruptError struct {
 	Part Part
-	Key  Key         // the object that has the part; unused for parts of a PG
-	PG   osdmap.PGID // the PG that has the part; unused for parts of an object
-	Off  uint64      // for data: offset of the damaged blocks in the object
-	Len  uint64      // for data: length of the damaged blocks in bytes
-	Why  string      // the check that failed, for log lines
+	Key  Key         // the affected object; unused for parts of a PG
+	PG   osdmap.PGID // the affected PG; unused for parts of an object
+	Off  uint64      // for PartData: offset of the corrupt blocks in the object
+	Len  uint64      // for PartData: length of the corrupt blocks, in bytes
+	Why  string      // the check that failed, for logging
 }
 
-// Error names the damaged part.
+// Error describes the corrupt part.
 func (e *CorruptError) Error() string {
 	switch e.Part {
 	case PartData:
@@ -42,18 +43,18 @@ func (e *CorruptError) Error() string {
 	return fmt.Sprintf("pg %v: its %v is damaged: %s", e.PG, e.Part, e.Why)
 }
 
-// Part is a part of an object or PG that can be damaged.
+// Part identifies which part of an object or PG is corrupt.
 type Part uint8
 
 // Parts of objects and PGs.
 const (
 	PartData   Part = iota + 1 // blocks of an object's data
-	PartObject                 // the record of an object: size, version, attributes
-	PartOmap                   // a row of an object's omap
-	PartPG                     // the record of a PG: info, statistics
+	PartObject                 // an object's record: size, version, attributes
+	PartOmap                   // an entry in an object's omap
+	PartPG                     // a PG's record: info, statistics
 	PartLog                    // an entry of a PG's log
-	PartRows                   // one of the PG's own rows
-	PartIndex                  // the index in which the store finds everything else
+	PartRows                   // one of the PG's own key-value pairs
+	PartIndex                  // the index that locates everything else
 )
 
 // String returns the name of the part.

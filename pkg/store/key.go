@@ -11,10 +11,10 @@ import (
 
 // Key names an object.
 type Key struct {
-	Pool      osdmap.PoolID // 0: data that a core stores for itself
+	Pool      osdmap.PoolID // 0 for the OSD's own metadata
 	Hash      uint32        // selects the object's PG; see placement.Object.Hash
-	Namespace string        // empty: the default namespace
-	Name      string        // never empty for an object; a key with an empty name sorts before all objects with this hash
+	Namespace string        // empty for the default namespace
+	Name      string        // never empty for an object; "" sorts before all objects with this hash
 }
 
 // Compare compares keys by pool, bit-reversed hash, namespace and name.
@@ -30,7 +30,7 @@ func (k Key) Compare(other Key) int {
 	return strings.Compare(k.Name, other.Name)
 }
 
-// Next returns the smallest key after k, from which a listing continues.
+// Next returns the smallest key after k, which is where a listing resumes.
 func (k Key) Next() Key {
 	k.Name += "\x00"
 	return k

@@ -14,7 +14,7 @@ type Info struct {
 type Item struct {
 	Key     Key
 	Info    Info
-	Damaged bool // the record is damaged, and Info is zero
+	Damaged bool // the record is corrupt, so Info is zero
 }
 
 // Attr is an attribute of an object. Attributes are sorted by name, and names are unique.
@@ -23,14 +23,14 @@ type Attr struct {
 	Value []byte
 }
 
-// Row is a row of an omap or PG. Rows are sorted by the bytes of their keys, and keys are unique.
+// Row is a key-value pair in an omap or a PG. Rows are sorted bytewise by key, and keys are unique.
 type Row struct {
 	Key   string
 	Value []byte
 }
 
-// AfterRow returns the next possible key after a row. A listing continues there, and a range with
-// only that row ends there.
+// AfterRow returns the smallest key after key. Use it to resume a listing, or as the end of a range that contains only
+// key.
 func AfterRow(key string) string { return key + "\x00" }
 
 // LogEntry is an entry of a PG's log. The store does not interpret Entry.
@@ -46,15 +46,15 @@ type PGState struct {
 	Head  Version // version of the newest log entry; the next one must be newer
 	Stats PGStats
 
-	// LostWrites is set if the records of the objects are intact, but are not those that were
-	// written last. The disk has lost a write, so objects may be old or missing. MakePG resets it.
+	// LostWrites is set if the object records are intact but are not the ones that were last written. That means the
+	// disk has lost a write, so objects may be stale or missing. MakePG clears it.
 	LostWrites bool
 }
 
-// PGStats counts the content of a PG.
+// PGStats summarizes the contents of a PG.
 type PGStats struct {
 	Objects    uint64
 	Bytes      uint64 // sum of the objects' sizes, holes included
-	OmapRows   uint64 // rows in the omaps of all objects
-	LogEntries uint64 // entries that were written; if the log has another number of entries, it is damaged
+	OmapRows   uint64 // omap entries of all objects
+	LogEntries uint64 // expected length of the log; any other length means corruption
 }

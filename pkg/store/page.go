@@ -1,6 +1,6 @@
 package store
 
-// Page counts the items of a listing, and knows when a page is full.
+// Page counts the items of a listing to decide when a page is full.
 type Page struct {
 	left  int
 	bytes int
@@ -17,7 +17,7 @@ func NewPage(max int) Page {
 // Full reports whether the page accepts no further items.
 func (p *Page) Full() bool { return p.left == 0 || p.bytes >= MaxPageBytes }
 
-// Add counts an item with a size in bytes.
+// Add counts an item of the given size in bytes.
 func (p *Page) Add(bytes int) {
 	p.left--
 	p.bytes += bytes

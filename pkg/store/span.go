@@ -6,8 +6,8 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// Span is the part of a pool that a PG owns: the objects whose hash has the same low Bits bits as
-// the PG's seed. They are contiguous in the order of keys.
+// Span is the part of a pool that a PG owns: the objects whose hash has the same low Bits bits as the PG's seed. They
+// are contiguous in key order.
 type Span struct {
 	PG   osdmap.PGID
 	Bits uint8 // 0 to 32
@@ -51,5 +51,5 @@ func (s Span) Overlaps(other Span) bool {
 	return s.PG.Pool == other.PG.Pool && s.PG.Seed&common == other.PG.Seed&common
 }
 
-// mask returns a mask for the bits of a hash that Bits counts.
+// mask returns a mask of the low Bits bits.
 func (s Span) mask() uint32 { return uint32(uint64(1)<<s.Bits - 1) }

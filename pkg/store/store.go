@@ -7,36 +7,35 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// Store is the local store of one OSD. The package comment defines its contract. Any number of
-// goroutines may use it at once, unless an implementation says otherwise.
+// Store is the local store of one OSD. The package comment defines its contract. It is safe for concurrent use unless
+// an implementation says otherwise.
 type Store interface {
 	Reader
 
-	// Submit queues a transaction, and returns at once. If it returns an error, nothing happened,
-	// and done is never called. Otherwise done is called once, in the order of Submit. done must
-	// not block. It may call Submit.
+	// Submit queues a transaction without blocking. If it returns an error, the transaction has no effect and done is
+	// never called. Otherwise done is called exactly once, in submission order. done must not block, but it may call
+	// Submit.
 	Submit(t *Txn, done func(error)) error
 
-	// Cached returns a Reader that never waits for the disk. Where it would have to, it returns
-	// ErrUncached, and the same method of the Store has the answer. It may also do so for listings and
-	// for more data than CachedBytes, because its callers must not be held up.
+	// Cached returns a Reader that never waits for the disk. Where it would have to, it returns ErrUncached, and the
+	// caller should repeat the call on the Store. To keep its callers from stalling, it may also return ErrUncached for
+	// listings and for reads larger than CachedBytes.
 	Cached() Reader
 
-	// Stats returns the current numbers. It must be cheap, because each acknowledgement needs it.
+	// Stats returns current statistics. It must be cheap, because it is called for every acknowledgment.
 	Stats() Stats
 
-	// Fsck reads everything, and reports each inconsistency, in order. It returns an error only if
-	// it could not read the store. Transactions may continue in the meantime, but they need more
-	// space then.
+	// Fsck reads the whole store and reports each inconsistency, in order. It returns an error only if it could not
+	// read the store. Transactions may continue in the meantime, but use more space while it runs.
 	Fsck(ctx context.Context, depth Depth, report func(Finding)) error
 
-	// Close waits until all submitted transactions are durable and their outcomes delivered. After
-	// it, every call returns ErrDead.
+	// Close waits until all submitted transactions are durable and their outcomes delivered. Every later call returns
+	// ErrDead.
 	Close() error
 }
 
-// Reader contains the methods of a Store that change nothing. For what does not exist they return
-// ErrNotFound, and for what is damaged a *CorruptError.
+// Reader is the read-only part of a Store. Its methods return ErrNotFound for anything that does not exist and a
+// *CorruptError for anything that is corrupt.
 type Reader interface {
 	// Read appends at most n bytes of an object to dst, from offset off up to the object's end.
 	// Info describes the object at the time of the read.
@@ -48,18 +47,17 @@ type Reader interface {
 	// Attrs returns all attributes of an object, sorted by name.
 	Attrs(k Key) ([]Attr, Info, error)
 
-	// Omap lists the rows of an object with from <= key < to. If to is empty, there is no upper
-	// limit.
+	// Omap lists an object's omap entries with from <= key < to. If to is empty, there is no upper limit.
 	Omap(k Key, from, to string, max int) (rows []Row, more bool, err error)
 
-	// List lists the objects with from <= key < to. See Span.Bounds. It does not fail because of a
-	// damaged object or a missing PG.
+	// List lists the objects with from <= key < to. See Span.Bounds. It does not fail because of a corrupt object or a
+	// missing PG.
 	List(from, to Key, max int) (items []Item, more bool, err error)
 
 	// PGs returns the ids of all PGs, sorted.
 	PGs() ([]osdmap.PGID, error)
 
-	// PG returns the state of a PG. If its record is damaged, the span is still returned.
+	// PG returns the state of a PG. If its record is corrupt, the span is still returned.
 	PG(pg osdmap.PGID) (PGState, error)
 
 	// LogAfter lists the log entries newer than v, oldest first.
@@ -68,50 +66,49 @@ type Reader interface {
 	// LogBefore lists the log entries older than v, newest first.
 	LogBefore(pg osdmap.PGID, v Version, max int) (entries []LogEntry, more bool, err error)
 
-	// Rows lists a PG's own rows, as Omap does for an object.
+	// Rows lists a PG's own key-value pairs, as Omap does for an object.
 	Rows(pg osdmap.PGID, from, to string, max int) (rows []Row, more bool, err error)
 
-	// Verify reads an object completely, and finds all its damage.
+	// Verify reads a whole object and reports all corruption in it.
 	Verify(k Key) (Verified, error)
 }
 
-// Verified is the result of Verify. Equal copies of an object have the same digests, in every kind
-// of store.
+// Verified is the result of Verify. Identical replicas of an object have the same digests, in every kind of store.
 type Verified struct {
 	Info   Info
 	Data   uint32          // CRC-32C of the data, with holes as zeros
 	Attrs  uint32          // CRC-32C of the attributes, see DigestRow
 	Omap   uint32          // CRC-32C of the omap, see DigestRow
-	Damage []*CorruptError // in order; if there is any, the digests are invalid
+	Damage []*CorruptError // corrupt parts, in order; if there are any, the digests are invalid
 }
 
 // Stats describes the state of a store. Sizes are in bytes.
 type Stats struct {
-	Size     uint64        // space that the store may use; 0: no limit
-	Used     uint64        // used part of Size; it includes all transactions of Txns, and possibly later ones
-	Queued   int           // transactions without an outcome yet
+	Size     uint64        // space that the store may use; 0 if unlimited
+	Used     uint64        // space in use; covers at least the transactions counted in Txns
+	Queued   int           // transactions waiting for their outcome
 	InFlight uint64        // size of these transactions, see Txn.Bytes
 	Txns     uint64        // transactions that became durable since the store was opened
-	Damaged  uint64        // reads that found damage since the store was opened
-	Stalled  time.Duration // how long the current write has made no progress; 0: it makes progress, or there is none
+	Damaged  uint64        // reads that found corruption since the store was opened
+	Stalled  time.Duration // how long the current write has made no progress; otherwise 0
 
-	// UncleanStops counts how often the store was opened without having been closed. After such a stop, the newest durable
-	// transactions may be missing without a trace, because a corrupt end of a journal looks like a torn write. The counter
-	// is durable, and never falls (protocol 5.12).
+	// UncleanStops counts how often the store was opened without having been closed. After such a stop, the newest
+	// durable transactions may be missing without a trace, because a corrupt end of a journal looks like a torn write.
+	// The counter is durable, and never decreases (protocol 5.12).
 	UncleanStops uint64
 
-	// Numbers of a store on a disk, since it was opened. Others leave them 0.
+	// The remaining fields count from when a disk store was opened. Other stores leave them 0.
 
-	Batches       uint64        // groups of transactions that became durable together: Txns / Batches is their mean size
-	SyncTime      time.Duration // time for writing and syncing all batches: SyncTime / Batches is the mean
-	LongestSync   time.Duration // the longest of these times
-	Checkpoints   uint64        // checkpoints that are complete
+	Batches       uint64        // group commits; Txns / Batches is the mean batch size
+	SyncTime      time.Duration // total time spent writing and syncing batches
+	LongestSync   time.Duration // longest time spent on one batch
+	Checkpoints   uint64        // completed checkpoints
 	Checkpointing bool          // a checkpoint is running
-	Journal       uint64        // bytes in the journal that a start would read again
+	Journal       uint64        // journal bytes that a restart would replay
 }
 
-// FullAt is the share of its space, in millionths, at which a store begins to return ErrFull. An
-// OSD stops clients and recovery long before. This limit protects the store itself.
+// FullAt is the usage, in parts per million, at which a store starts returning ErrFull. It only protects the store
+// itself, since an OSD stops client writes and recovery much earlier.
 const FullAt = 970_000
 
 // Full reports whether the store has no space for n more bytes.
@@ -125,14 +122,14 @@ type Depth uint8
 
 // Depths of Fsck.
 const (
-	Quick Depth = iota // all records, and whether they match
-	Deep               // also all blocks of data
+	Quick Depth = iota // all records and their consistency
+	Deep               // also every data block
 )
 
 // Finding is an inconsistency that Fsck has found.
 type Finding struct {
 	Part Part
-	Key  Key         // the object that has the part; unused for parts of a PG
-	PG   osdmap.PGID // the PG that has the part; unused for parts of an object
-	Text string      // description for log lines
+	Key  Key         // the affected object; unused for parts of a PG
+	PG   osdmap.PGID // the affected PG; unused for parts of an object
+	Text string      // description for logging
 }

@@ -2,12 +2,10 @@ package store
 
 import "zeph/pkg/osdmap"
 
-// Txn is a list of operations that are carried out in order, either all of them or none. The zero
-// Txn is empty. It may be submitted, and its outcome means that all transactions before it are
-// durable.
+// Txn is a list of operations that are applied in order, atomically. The zero Txn is empty and can be submitted as a
+// barrier: its outcome means that all earlier transactions are durable.
 //
-// The methods do not copy the bytes that they get. These must not change until the outcome is
-// known.
+// The methods do not copy their byte slices, so callers must not modify them until the outcome is known.
 type Txn struct {
 	Ops []Op
 }
@@ -22,7 +20,7 @@ func (t *Txn) Write(k Key, off uint64, data []byte) {
 	t.add(Op{Kind: OpWrite, Key: k, Off: off, Data: data})
 }
 
-// WriteFull replaces the data of an object. Its attributes and omap stay.
+// WriteFull replaces the data of an object. Its attributes and omap are kept.
 func (t *Txn) WriteFull(k Key, data []byte) { t.add(Op{Kind: OpWriteFull, Key: k, Data: data}) }
 
 // Zero makes n bytes from off read as zeros. It does not extend the object.
@@ -42,11 +40,11 @@ func (t *Txn) SetAttr(k Key, name string, value []byte) {
 // RemoveAttr removes an attribute of an object.
 func (t *Txn) RemoveAttr(k Key, name string) { t.add(Op{Kind: OpRemoveAttr, Key: k, Name: name}) }
 
-// SetOmap sets rows in the omap of an object. The rows must be sorted by key.
+// SetOmap sets entries in an object's omap. They must be sorted by key.
 func (t *Txn) SetOmap(k Key, rows ...Row) { t.add(Op{Kind: OpSetOmap, Key: k, Rows: rows}) }
 
-// DeleteOmap deletes the rows of an object's omap with from <= key < to. If to is empty, there is
-// no upper limit. DeleteOmap(k, key, AfterRow(key)) deletes one row, and DeleteOmap(k, "", "") all.
+// DeleteOmap deletes the entries of an object's omap with from <= key < to. If to is empty, there is no upper limit.
+// DeleteOmap(k, key, AfterRow(key)) deletes one entry, and DeleteOmap(k, "", "") deletes them all.
 func (t *Txn) DeleteOmap(k Key, from, to string) {
 	t.add(Op{Kind: OpDeleteOmap, Key: k, From: from, To: to})
 }
@@ -56,9 +54,9 @@ func (t *Txn) SetVersion(k Key, v Version, modified osdmap.UnixMilli) {
 	t.add(Op{Kind: OpSetVersion, Key: k, Version: v, Modified: modified})
 }
 
-// MakePG creates an empty PG of a pool with pgNum PGs. Objects in a pool need a PG. If the PG
-// exists with the same span, MakePG only updates its statistics, because damage may have destroyed
-// objects that they include. If it would overlap another PG, the result is ErrConflict.
+// MakePG creates an empty PG in a pool with pgNum PGs. A PG must exist before objects can be stored in it. If the PG
+// already exists with the same span, MakePG only recomputes its statistics, which may still count objects lost to
+// corruption. If it would overlap another PG, the outcome is ErrConflict.
 func (t *Txn) MakePG(pg osdmap.PGID, pgNum uint32) {
 	t.add(Op{Kind: OpMakePG, PG: pg, Count: pgNum})
 }
@@ -82,17 +80,17 @@ func (t *Txn) RewindLog(pg osdmap.PGID, to Version) {
 	t.add(Op{Kind: OpRewindLog, PG: pg, Version: to})
 }
 
-// SetRows sets rows of the PG itself. The rows must be sorted by key.
+// SetRows sets key-value pairs that belong to the PG itself. They must be sorted by key.
 func (t *Txn) SetRows(pg osdmap.PGID, rows ...Row) { t.add(Op{Kind: OpSetRows, PG: pg, Rows: rows}) }
 
-// DeleteRows deletes rows of the PG itself, as DeleteOmap does for an object.
+// DeleteRows deletes a range of the PG's own key-value pairs, as DeleteOmap does for an object.
 func (t *Txn) DeleteRows(pg osdmap.PGID, from, to string) {
 	t.add(Op{Kind: OpDeleteRows, PG: pg, From: from, To: to})
 }
 
-// RemovePG removes the first n objects of a PG. If none is left, it removes the PG with its log,
-// rows and info. So a large PG is removed in several transactions: submit them until PG returns
-// ErrNotFound. RemovePG must be the only operation of its transaction.
+// RemovePG removes the first n objects of a PG and, if none are left, the PG itself with its log, rows and info.
+// Removing a large PG thus takes several transactions: keep submitting them until PG returns ErrNotFound. RemovePG must
+// be the only operation in its transaction.
 func (t *Txn) RemovePG(pg osdmap.PGID, n uint32) {
 	t.add(Op{Kind: OpRemovePG, PG: pg, Count: n})
 }
@@ -116,9 +114,9 @@ func (t *Txn) Bytes() uint64 {
 	return sum
 }
 
-// Growth returns the most bytes by which the transaction may enlarge objects. It is 0 for
-// transactions that even a full store accepts: removals, logs, infos, rows of PGs, and what a core
-// stores for itself. An OSD that could not store a map could not free space either.
+// Growth returns an upper bound on the bytes that the transaction adds to objects. It is 0 for transactions that even a
+// full store accepts: removals, changes to PG logs, infos and rows, and the OSD's own metadata, because an OSD that
+// could not store a map could not free space either.
 func (t *Txn) Growth() uint64 {
 	var sum uint64
 	for i := range t.Ops {

@@ -7,15 +7,14 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// Version numbers the writes of a PG: the epoch of its primary's osdmap, then a counter that only
-// grows. The zero Version is lower than all others. Version can be converted to and from
-// wire.PGVersion.
+// Version orders the writes of a PG: the epoch of its primary's osdmap, then a counter that only grows. The zero
+// Version is lower than all others. Version can be converted to and from wire.PGVersion.
 type Version struct {
 	Epoch osdmap.Epoch
 	Seq   uint64
 }
 
-// LastVersion is higher than all other versions. With it, LogBefore begins at the newest entry.
+// LastVersion is higher than all other versions. Pass it to LogBefore to start at the newest entry.
 var LastVersion = Version{Epoch: ^osdmap.Epoch(0), Seq: ^uint64(0)}
 
 // Compare compares versions by epoch, then by counter.

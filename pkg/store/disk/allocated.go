@@ -5,7 +5,7 @@ import (
 	"syscall"
 )
 
-// allocated returns the space that a file takes on the disk, in bytes. Holes take none.
+// allocated returns the disk space that a file occupies, in bytes, not counting holes.
 func allocated(info fs.FileInfo) uint64 {
 	if st, ok := info.Sys().(*syscall.Stat_t); ok {
 		return uint64(st.Blocks) * 512

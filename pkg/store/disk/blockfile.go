@@ -14,14 +14,13 @@ import (
 
 const blockName = "block"
 
-// blockFile is the file with the data of objects, in blocks of store.BlockSize. Block 0 is never
-// used.
+// blockFile is the file that holds object data, in blocks of store.BlockSize. Block 0 is never used.
 type blockFile struct {
 	*blockio.File
 	space
 	held      heldBlocks
 	readOnly  bool // see Folder
-	ownsSpace bool // its free blocks can be written on a full disk
+	ownsSpace bool // its free blocks are preallocated, so they can be written on a full disk
 }
 
 func openBlocks(dir string, cfg Config) (*blockFile, error) {
@@ -39,7 +38,7 @@ func openBlocks(dir string, cfg Config) (*blockFile, error) {
 	b.disk = func() uint64 {
 		free, err := cfg.freeSpace(dir)
 		if err != nil {
-			return growthStep // extending the file shows the cause
+			return growthStep // let the attempt to extend the file report the error
 		}
 		return free / store.BlockSize
 	}
@@ -51,18 +50,18 @@ func openBlocks(dir string, cfg Config) (*blockFile, error) {
 	return b, nil
 }
 
-// growthStep is by how many blocks the file grows on a disk with enough space: 16 MiB.
+// growthStep is the number of blocks (16 MiB) by which the file grows when the disk has enough space.
 const growthStep = 4096
 
-// piece is a part of an object's data in adjacent blocks of the file.
+// piece is a run of an object's data in adjacent blocks of the file.
 type piece struct {
 	extent
 	sums []uint64 // the hash of each block
 }
 
-// place writes blocks of an object to free places, past the page cache. They become a part of the
-// object only when a batch refers to them. block is the number of the first one in the object.
-// allocate is a method of space.
+// place writes object data to free blocks, bypassing the page cache. The blocks only become part of the object when a
+// batch refers to them. block is the index of the first one within the object, and allocate is one of space's
+// allocators.
 func (b *blockFile) place(seed, block uint64, data []byte, allocate func(n uint64) (extent, error)) (pieces []piece, err error) {
 	for len(data) > 0 {
 		free, err := allocate(uint64(len(data) / store.BlockSize))
@@ -86,10 +85,10 @@ func (b *blockFile) place(seed, block uint64, data []byte, allocate func(n uint6
 	return pieces, nil
 }
 
-// longRead is the length in bytes from which on the kernel should read ahead.
+// longRead is the read size, in bytes, at which kernel readahead is enabled.
 const longRead = 128 << 10
 
-// read reads adjacent blocks. total is the length of the whole read that they are a part of.
+// read reads adjacent blocks. total is the size of the whole read that they belong to.
 func (b *blockFile) read(into []byte, at uint64, total int, way readWay) error {
 	if at >= lostBlock {
 		return errors.New("its place is not known any more")
@@ -117,7 +116,7 @@ func (b *blockFile) read(into []byte, at uint64, total int, way readWay) error {
 	return err
 }
 
-// readBelow reads adjacent blocks, of which some may be held in memory.
+// readBelow reads adjacent blocks, some of which may be held in memory.
 func (b *blockFile) readBelow(into []byte, at uint64) error {
 	for ; len(into) > 0; into, at = into[store.BlockSize:], at+1 {
 		if b.copyHeld(into, at) {
@@ -133,7 +132,7 @@ func (b *blockFile) readBelow(into []byte, at uint64) error {
 	return nil
 }
 
-// giveBack frees places that no batch refers to.
+// giveBack frees blocks that were written but that no batch refers to.
 func (b *blockFile) giveBack(pieces []piece) {
 	for _, p := range pieces {
 		b.release(p.extent)

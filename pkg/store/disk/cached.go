@@ -9,13 +9,13 @@ import (
 	"zeph/pkg/store"
 )
 
-// Cached returns a Reader that answers from the page cache.
+// Cached returns a Reader that serves reads from the page cache.
 func (s *Store) Cached() store.Reader { return cachedReader{s} }
 
-// cachedReader reads objects without waiting for the disk. Listings and PGs are left to the store.
+// cachedReader reads objects without waiting for the disk. It does not serve listings or PG reads.
 type cachedReader struct{ s *Store }
 
-// cachedFile reads what the page cache has of a file.
+// cachedFile reads a file only from the page cache.
 type cachedFile struct{ *os.File }
 
 func (f cachedFile) ReadAt(b []byte, off int64) (int, error) {
@@ -25,8 +25,8 @@ func (f cachedFile) ReadAt(b []byte, off int64) (int, error) {
 	return len(b), nil
 }
 
-// look runs a read on the last durable state. Everything but "not found" is left to the store: damage
-// may be an overwritten block, which the store finds out.
+// look runs a read on the last durable state. Every error except "not found" becomes ErrUncached, because what looks
+// like corruption may just be a concurrently overwritten block, which the store's own read path can detect.
 func (c cachedReader) look(k store.Key, read func(r *reader, o *object) error) error {
 	v, err := c.s.acquire()
 	if err != nil {

@@ -6,22 +6,20 @@ import (
 	"zeph/pkg/store"
 )
 
-// Format 1 kept the data of objects in bbolt, in chunks with a row each, and the hashes of their
-// blocks in another row. Such an object stays as it is until its data changes, or until the mover
-// comes to it. Both forms have the same hashes.
+// Format 1 kept object data in bbolt, one row per chunk, with the chunk's block hashes in a second row. Such an object
+// stays in that format until its data changes or the mover reaches it. Both formats use the same hashes.
 const (
 	chunkSize      = 16 << 10
 	blocksPerChunk = chunkSize / store.BlockSize
 )
 
-// chunk is a chunk in memory. Beyond its data it reads as zeros, up to chunkSize.
+// chunk is a format 1 chunk in memory. Past the end of its data it reads as zeros, up to chunkSize.
 type chunk struct {
 	data    []byte
-	damaged [blocksPerChunk]bool // blocks that were damaged, and have not been replaced completely since
+	damaged [blocksPerChunk]bool // blocks that are corrupt and have not been fully overwritten since
 }
 
-// sumsLength returns the length of the data that a row of hashes belongs to, or -1 if the row is
-// invalid.
+// sumsLength returns the length of the data that a row of hashes covers, or -1 if the row is invalid.
 func sumsLength(sums []byte) int {
 	if len(sums) < 4 {
 		return -1
@@ -48,8 +46,7 @@ func checks(seed uint64, n uint32, i int, data, sums []byte) bool {
 	return blockHash(seed, uint64(n)*blocksPerChunk+uint64(i), data[from:to]) == want
 }
 
-// newChunk creates a chunk from stored data. If sums is nil, the hashes are lost, and all blocks
-// count as damaged.
+// newChunk creates a chunk from stored data. If sums is nil, the hashes are lost, and all blocks count as corrupt.
 func newChunk(seed uint64, n uint32, data, sums []byte) *chunk {
 	c := new(chunk)
 	length := sumsLength(sums)
@@ -76,7 +73,7 @@ func (c *chunk) grow(length int) {
 	}
 }
 
-// damagedFrom returns how many blocks from i on are damaged, up to a byte.
+// damagedFrom returns the number of consecutive corrupt blocks from block i up to byte offset to.
 func (c *chunk) damagedFrom(i, to int) (n int) {
 	for i+n < blocksPerChunk && (i+n)*store.BlockSize < to && c.damaged[i+n] {
 		n++
@@ -84,7 +81,7 @@ func (c *chunk) damagedFrom(i, to int) (n int) {
 	return n
 }
 
-// readChunk reads a chunk of an object in the old form.
+// readChunk reads one chunk of a format 1 object.
 func (o *object) readChunk(v *view, n uint32) (*chunk, error) {
 	key := numberedKey(o.row, n)
 	data, err := v.get(bucketData, key)
@@ -102,7 +99,7 @@ func (o *object) readChunk(v *view, n uint32) (*chunk, error) {
 	return newChunk(o.seed, n, data, sums), nil
 }
 
-// convert moves the data of an object in the old form to the file block. Damaged blocks stay damaged.
+// convert moves a format 1 object's data to the block file. Corrupt blocks stay corrupt.
 func (b *batch) convert(o *object) error {
 	chunks := o.record.chunks
 	for n := range chunks.size() {
@@ -137,7 +134,7 @@ func (b *batch) convert(o *object) error {
 	return b.dropChunks(o)
 }
 
-// dropChunks deletes the data of an object in the old form.
+// dropChunks deletes a format 1 object's data.
 func (b *batch) dropChunks(o *object) error {
 	chunks := o.record.chunks
 	for n := range chunks.size() {

@@ -18,22 +18,22 @@ import (
 	"zeph/pkg/store/journal"
 )
 
-// Compacted is the result of Compact. Sizes are what the folder's files take on the disk, in bytes.
+// Compacted is the result of Compact. Sizes are the disk space used by the store's files, in bytes.
 type Compacted struct {
 	Folder string `json:"folder"`
 	Before uint64 `json:"before_bytes"`
 	After  uint64 `json:"after_bytes"`
-	Old    uint64 `json:"format1_objects"` // objects that still have the form of format 1, because the disk is full
+	Old    uint64 `json:"format1_objects"` // objects left in format 1 because the disk is full
 }
 
-// Compact gives the unused space of a stopped store back to the file system. It
+// Compact returns the unused space of a stopped store to the file system. It
 //
-//  1. starts the store, which moves the objects that format 1 has left, and closes it;
-//  2. copies the index without its free pages, and replaces it by the copy;
-//  3. cuts the free end of the file block, and removes all segments of the journal except for two.
+//  1. opens the store, which migrates any remaining format 1 objects, and closes it;
+//  2. replaces the index with a copy that has no free pages;
+//  3. truncates the free tail of the block file, and removes all but two journal segments.
 //
-// A crash at any moment leaves a whole store: step 2 replaces a file in one step, and step 3 removes only
-// what no record uses. Compact calls progress now and then, with the present step and how much of it is done.
+// A crash at any point leaves an intact store: step 2 replaces the file atomically, and step 3 removes only what no
+// record uses. Compact calls progress periodically with the current step and how much of it is done.
 func Compact(ctx context.Context, dir string, progress func(step string, done, all uint64)) (c Compacted, err error) {
 	c.Folder = dir
 	if err := mayCompact(dir); err != nil {
@@ -58,7 +58,8 @@ func Compact(ctx context.Context, dir string, progress func(step string, done, a
 	return c, err
 }
 
-// checkOwner returns an error if the store belongs to another user, whose OSD could not open files that this one creates.
+// checkOwner returns an error if the store belongs to another user, whose OSD could not open files that this one
+// creates.
 func checkOwner(dir string) error {
 	info, err := os.Stat(filepath.Join(dir, dbName))
 	if err != nil {
@@ -87,7 +88,7 @@ func mayCompact(dir string) error {
 	if err != nil {
 		return err
 	}
-	old := uint64(0) // data that moves away before the copy is made
+	old := uint64(0) // format 1 data, which is moved out before the copy is made
 	for _, b := range u.Buckets {
 		if b.Bucket == string(bucketData) {
 			old = b.Values
@@ -96,8 +97,7 @@ func mayCompact(dir string) error {
 	return f.checkSpace(u.Index.Used - min(u.Index.Used, old))
 }
 
-// checkSpace returns an error if the disk has no space for a copy of the index, of which a number of bytes is
-// in use.
+// checkSpace returns an error if the disk has no room for a copy of an index with the given number of bytes in use.
 func (f *Folder) checkSpace(used uint64) error {
 	need := used + used/4 + 4<<20 // pages of the copy are not quite full, and each commit replaces some
 	free, err := durable.FreeSpace(f.dir)
@@ -115,7 +115,7 @@ func spaceOf(dir string) (sum uint64, err error) {
 	return sum, err
 }
 
-// moveAll opens the store, and closes it when no object has the form of format 1 any more.
+// moveAll opens the store, and closes it once all format 1 objects have been migrated.
 func moveAll(ctx context.Context, dir string, progress func(string, uint64, uint64)) error {
 	progress("apply the journal", 0, 0)
 	s, err := Open(dir, Config{})
@@ -132,7 +132,7 @@ func moveAll(ctx context.Context, dir string, progress func(string, uint64, uint
 	return errors.Join(ctx.Err(), s.Close())
 }
 
-// compact does all but the first step of Compact. The folder is locked.
+// compact performs all but the first step of Compact. The directory must be locked.
 func (f *Folder) compact(ctx context.Context, progress func(string, uint64, uint64)) error {
 	if len(f.problems) > 0 {
 		return errors.New(f.problems[0])
@@ -145,7 +145,7 @@ func (f *Folder) compact(ctx context.Context, progress func(string, uint64, uint
 	if err != nil {
 		return err
 	}
-	if found > 0 { // the blocks of a damaged record count as free, and would be lost for good
+	if found > 0 { // a corrupt record's blocks count as free and would be lost permanently
 		return fmt.Errorf("it has %d damaged parts, which zeph-osd store fsck lists: repair them first, with zeph pg repair", found)
 	}
 	pages, err := boltmeta.ReadUsage(filepath.Join(f.dir, dbName))
@@ -166,7 +166,7 @@ func (f *Folder) compact(ctx context.Context, progress func(string, uint64, uint
 	return journal.Shrink(filepath.Join(f.dir, journalName))
 }
 
-// copyIndex replaces the index by a copy without free pages.
+// copyIndex replaces the index with a copy without free pages.
 func (f *Folder) copyIndex(ctx context.Context, progress func(string, uint64, uint64)) (err error) {
 	name := filepath.Join(f.dir, dbName)
 	copied := name + durable.Suffix
@@ -203,10 +203,10 @@ func (f *Folder) copyIndex(ctx context.Context, progress func(string, uint64, ui
 	return durable.Rename(copied, name)
 }
 
-// copyBytes is the size in bytes of the rows that one transaction copies.
+// copyBytes is the number of bytes copied per bbolt transaction.
 const copyBytes = 4 << 20
 
-// copyRows copies all rows in order. progress receives the number of bytes.
+// copyRows copies all rows in order. progress receives the number of bytes copied so far.
 func (f *Folder) copyRows(ctx context.Context, db *bbolt.DB, progress func(done uint64)) error {
 	done := uint64(0)
 	for _, name := range buckets {
@@ -221,7 +221,7 @@ func (f *Folder) copyRows(ctx context.Context, db *bbolt.DB, progress func(done 
 				if err != nil {
 					return err
 				}
-				b.FillPercent = 0.9 // rows come in order
+				b.FillPercent = 0.9 // keys are inserted in order
 				for n := 0; k != nil && n < copyBytes; k, v = c.next() {
 					if err := b.Put(k, bytes.Clone(v)); err != nil {
 						return err
@@ -240,7 +240,7 @@ func (f *Folder) copyRows(ctx context.Context, db *bbolt.DB, progress func(done 
 	return nil
 }
 
-// cutBlocks removes the blocks at the end of the file that no object uses.
+// cutBlocks truncates the unused blocks at the end of the block file.
 func (f *Folder) cutBlocks() error {
 	used := f.store.blocks.used
 	for len(used) > 0 && used[len(used)-1] == 0 {

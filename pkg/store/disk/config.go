@@ -15,39 +15,46 @@ import (
 
 // Identity names the cluster, the OSD and the disk that a store belongs to. It never changes.
 type Identity struct {
-	FSID  osdmap.UUID // id of the cluster
+	FSID  osdmap.UUID // cluster id
 	OSD   osdmap.OSDID
-	Store osdmap.UUID // id of the store itself; it differs if the OSD gets another disk
+	Store osdmap.UUID // store id, which changes when the OSD's disk is replaced
 }
 
-// Config describes how to open a store. Zero limits stand for the defaults.
+// Config describes how to open a store. Zero limits select the defaults.
 type Config struct {
-	Want       *Identity // expected identity, a zero Store standing for any; nil: any store
-	Size       uint64    // bytes that the store may use, without its journal of up to 256 MiB; default: what it uses now, plus the free space of its file system
-	QueueBytes uint64    // size of queued transactions at which Submit returns ErrBusy; default 128 MiB
-	QueueTxns  int       // number of queued transactions at which Submit returns ErrBusy; default 4,096
+	// Want is the expected identity, or nil to accept any store. A zero Want.Store matches any store id.
+	Want *Identity
+	// Size is the number of bytes that the store may use, not counting up to 256 MiB of journal. The default is its
+	// current usage plus the free space of its file system.
+	Size       uint64
+	QueueBytes uint64 // size of queued transactions at which Submit returns ErrBusy; default 128 MiB
+	QueueTxns  int    // number of queued transactions at which Submit returns ErrBusy; default 4,096
 
-	// Strict is for callers whose transactions build on each other. After one of them has ended with ErrFull, so do all
-	// that are not durable yet, until the store is opened again. Otherwise the store would contain a history with a gap.
+	// Strict is for callers whose transactions depend on each other. Once one transaction fails with ErrFull, so do all
+	// that are not yet durable, until the store is reopened. This keeps gaps out of the stored history.
 	Strict bool
 
 	acceptLoss bool // see AcceptLoss
 
-	freeSpace  func(path string) (uint64, error)                // for tests: in bytes; default durable.FreeSpace
-	openFile   func(string, int, os.FileMode) (*os.File, error) // for tests: how bbolt opens its file
-	checkWhole int64                                            // for tests: in bytes; a larger index is not checked completely; default 256 MiB
-	fullPause  time.Duration                                    // for tests: how long the mover of old objects waits for space; default 10 s
-	dirtyLimit int                                              // for tests: size of changed rows at which a checkpoint begins, in bytes; default 16 MiB
-	sliceRows  int                                              // for tests: number of rows in one commit of the index; default 4,096
-	closePurge time.Duration                                    // for tests: how long Close purges at most; default 1 s
-	eagerBytes int                                              // for tests: bytes of rows that a transaction deletes without a tombstone; default 32 KiB
-	mostPurged int                                              // for tests: bytes of rows that a batch purges at most; default 4 MiB
-	mapBytes   int                                              // for tests: size of the memory map of the index; default: see mapSize
-	recorder   recorder                                         // for tests: receives all changes of files; may be nil
+	freeSpace func(path string) (uint64, error)                // for tests: free bytes; default durable.FreeSpace
+	openFile  func(string, int, os.FileMode) (*os.File, error) // for tests: how bbolt opens its file
+	// For tests: largest index that Open checks in full, in bytes; default 256 MiB.
+	checkWhole int64
+	// For tests: how long the format 1 mover waits for space; default 10 s.
+	fullPause time.Duration
+	// For tests: bytes of changed rows that trigger a checkpoint; default 16 MiB.
+	dirtyLimit int
+	sliceRows  int // for tests: rows per index commit; default 4,096
+	// For tests: maximum time that Close spends purging; default 1 s.
+	closePurge time.Duration
+	eagerBytes int // for tests: bytes of rows that a transaction deletes without a tombstone; default 32 KiB
+	mostPurged int // for tests: bytes of rows that a batch purges at most; default 4 MiB
+	// For tests: size of the index's memory map; default from mapSize.
+	mapBytes int
+	recorder recorder // for tests: observes all file changes; may be nil
 }
 
-// recorder also receives changes that are complete or do not happen at all: commits of the index, and a
-// new file super.
+// recorder extends blockio.Recorder with atomic changes: index commits, and replacing the super file.
 type recorder interface {
 	blockio.Recorder
 	Committing(name string)
@@ -78,7 +85,7 @@ func (c Config) Validate() error {
 	return errors.Join(wrong...)
 }
 
-// MinSize is the smallest size of a store in bytes.
+// MinSize is the minimum size of a store, in bytes.
 const MinSize = 1 << 20
 
 func (c Config) withDefaults() Config {
@@ -112,7 +119,7 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
-// journal returns the configuration of the journal. In a small store, its segments are small.
+// journal returns the journal's configuration. A small store gets small segments.
 func (c Config) journal(id uint64) journal.Config {
 	j := journal.Config{ID: id, Recorder: c.recorder}
 	if c.Size > 0 {

@@ -4,17 +4,15 @@ import (
 	"zeph/pkg/store"
 )
 
-// Data reaches the file block in one of two ways. Long writes go to free blocks, before the batch
-// that refers to them: see blockFile.place. For shorter ones, and for parts of blocks, the batch
-// contains the new blocks. They are written to their places after the batch is durable, so that a
-// replay of the journal repairs a write that a crash has interrupted.
+// Data reaches the block file in one of two ways. Large writes go to free blocks before the batch that refers to them
+// is committed; see blockFile.place. For small writes and partial blocks, the new block contents are part of the batch.
+// They are written in place after the batch is durable, so that replaying the journal repairs a write torn by a crash.
 
-// directBlocks is the number of whole blocks from which on data goes to free blocks: 32 KiB. Shorter
-// writes are faster in the journal, which needs one sync instead of two.
+// directBlocks is the number of whole blocks (32 KiB) at which a write goes directly to free blocks. Smaller writes are
+// faster through the journal, which takes one sync instead of two.
 const directBlocks = 8
 
-// wholeBlocks returns the range of whole blocks of a write that go to free blocks. If it is empty,
-// there are none.
+// wholeBlocks returns the range of a write's blocks that go directly to free blocks, which may be empty.
 func wholeBlocks(off, n uint64) (first, end uint64) {
 	first, end = blocksOf(off), (off+n)/store.BlockSize
 	if end < first+directBlocks {
@@ -23,7 +21,7 @@ func wholeBlocks(off, n uint64) (first, end uint64) {
 	return first, end
 }
 
-// write writes data at off. placed contains the part that is in free blocks already.
+// write writes data at off. placed is the part that has already been written to free blocks.
 func (b *batch) write(o *object, off uint64, data []byte, placed []piece) error {
 	first, end := wholeBlocks(off, uint64(len(data)))
 	for len(data) > 0 {
@@ -46,7 +44,7 @@ func (b *batch) write(o *object, off uint64, data []byte, placed []piece) error 
 	return nil
 }
 
-// link makes placed blocks a part of the object, from a block on.
+// link attaches placed blocks to the object, starting at the given block index.
 func (b *batch) link(o *object, block uint64, pieces []piece) error {
 	b.placed = true
 	for _, p := range pieces {
@@ -77,7 +75,7 @@ func (b *batch) free(at uint64) {
 	b.freed = append(b.freed, extent{at, 1})
 }
 
-// writeBlock replaces a part of a block by data, or by zeros if data is nil. The part has n bytes.
+// writeBlock overwrites n bytes within one block with data, or with zeros if data is nil.
 func (b *batch) writeBlock(o *object, off uint64, data []byte, n uint64) error {
 	block, at := off/store.BlockSize, off%store.BlockSize
 	g, err := o.group(b.view, uint32(block/groupBlocks))
@@ -93,8 +91,8 @@ func (b *batch) writeBlock(o *object, off uint64, data []byte, n uint64) error {
 	}
 	switch {
 	case len(data) == store.BlockSize:
-		content = data // it stays unchanged until the batch is durable
-	case content == nil: // the write replaces all that the block has
+		content = data // safe, because it does not change until the batch is durable
+	case content == nil: // there is no old content to preserve
 		content = make([]byte, store.BlockSize)
 		copy(content[at:], data)
 	case data == nil:
@@ -119,8 +117,8 @@ func (b *batch) writeBlock(o *object, off uint64, data []byte, n uint64) error {
 	return nil
 }
 
-// content returns the present content of a block, which the caller may change. A damaged block stays
-// damaged until a write replaces all of it.
+// content returns a mutable copy of a block's current content. A corrupt block stays corrupt until it is completely
+// overwritten.
 func (b *batch) content(o *object, g *blockGroup, i int, block uint64) (content []byte, damaged bool, err error) {
 	at := g.at[i]
 	if at == 0 {
@@ -140,7 +138,7 @@ func (b *batch) content(o *object, g *blockGroup, i int, block uint64) (content 
 	return content, blockHash(o.seed, block, content) != g.sum[i], nil
 }
 
-// dropBlocks makes holes of the blocks from first up to, but not including, end.
+// dropBlocks turns the blocks in [first, end) into holes.
 func (b *batch) dropBlocks(o *object, first, end uint64) error {
 	for block := first; block < end; block++ {
 		g, err := o.group(b.view, uint32(block/groupBlocks))
@@ -157,7 +155,7 @@ func (b *batch) dropBlocks(o *object, first, end uint64) error {
 	return nil
 }
 
-// zero makes a range read as zeros. Blocks that lie completely in it become holes.
+// zero makes a range read as zeros. Blocks that lie entirely within it become holes.
 func (b *batch) zero(o *object, off, n uint64) error {
 	size := o.record.info.Size
 	if off >= size {
@@ -180,7 +178,7 @@ func (b *batch) zero(o *object, off, n uint64) error {
 	return b.zeroPart(o, last*store.BlockSize, end)
 }
 
-// zeroPart writes zeros from off up to, but not including, end. Holes stay holes.
+// zeroPart writes zeros to the byte range [off, end). Holes stay holes.
 func (b *batch) zeroPart(o *object, off, end uint64) error {
 	for off < end {
 		block := off / store.BlockSize
@@ -204,7 +202,7 @@ func (b *batch) truncate(o *object, size uint64) error {
 		if err := b.dropBlocks(o, blocksOf(size), blocksOf(before)); err != nil {
 			return err
 		}
-		if size%store.BlockSize > 0 { // what is behind the end of an object reads as zeros when it grows
+		if size%store.BlockSize > 0 { // zero the tail, so that it reads as zeros if the object grows again
 			o.record.info.Size = blocksOf(size) * store.BlockSize
 			if err := b.zeroPart(o, size, o.record.info.Size); err != nil {
 				return err

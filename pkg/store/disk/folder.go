@@ -17,21 +17,20 @@ import (
 	"zeph/pkg/store"
 )
 
-// Folder is the folder of a stopped store, open for reading. Nothing in it changes: there is no repair, no
-// replay of the journal, and no conversion from format 1. Instead, the changes in the journal are kept
-// in memory, above the files. A damaged folder opens as far as possible.
+// Folder is the directory of a stopped store, opened read-only. Nothing in it is modified: there is no repair, journal
+// replay or conversion from format 1. The journal's changes are instead layered over the files in memory. A corrupt
+// store is opened as far as possible.
 type Folder struct {
 	dir      string
 	lock     *os.File
 	id       Identity
-	format   int      // 0: unknown
-	store    *Store   // nil: the index cannot be read
-	pending  uint64   // number of batches in the journal that the index lacks
-	problems []string // what is wrong, as far as a start would notice it
+	format   int      // 0 if unknown
+	store    *Store   // nil if the index is unreadable
+	pending  uint64   // journal batches that are not in the index yet
+	problems []string // problems that Open would notice
 }
 
-// OpenFolder opens the folder of a store for reading. It returns an error if there is no store, or if
-// a process has it open.
+// OpenFolder opens a store's directory read-only. It fails if there is no store or a process has it open.
 func OpenFolder(dir string) (*Folder, error) {
 	_, superErr := os.Stat(filepath.Join(dir, superName))
 	_, indexErr := os.Stat(filepath.Join(dir, dbName))
@@ -51,7 +50,7 @@ func openFolder(dir string, lock *os.File) *Folder {
 	return f
 }
 
-// Close closes the folder.
+// Close closes the directory.
 func (f *Folder) Close() error {
 	var err error
 	if s := f.store; s != nil {
@@ -69,7 +68,7 @@ func (f *Folder) Close() error {
 	return err
 }
 
-// Problems returns what prevents a start of the store, or makes the start repair something.
+// Problems returns the problems that would make Open fail or repair something.
 func (f *Folder) Problems() []string { return f.problems }
 
 func (f *Folder) problem(err error) bool {
@@ -79,7 +78,7 @@ func (f *Folder) problem(err error) bool {
 	return err != nil
 }
 
-// open opens the files one after the other, and notes what is wrong.
+// open opens each file in turn and records any problems.
 func (f *Folder) open() {
 	id, isOld, err := readSuper(f.dir)
 	if !f.problem(err) {
@@ -95,7 +94,7 @@ func (f *Folder) open() {
 	if f.store == nil {
 		return
 	}
-	if f.format == 0 { // the index has a copy of the file super
+	if f.format == 0 { // the index has a copy of the super file
 		f.id = f.store.id
 	}
 	if f.format != oldFormat {
@@ -131,7 +130,7 @@ func (f *Folder) openIndex() error {
 		return err
 	}
 	if f.format == oldFormat {
-		return nil // it lacks a bucket
+		return nil // format 1 is missing a bucket that checkSelf requires
 	}
 	if err := s.checkSelf(); err != nil {
 		return fmt.Errorf("%s: %w", dbName, err)
@@ -139,7 +138,7 @@ func (f *Folder) openIndex() error {
 	return nil
 }
 
-// openJournal reads the batches that the index lacks, and opens the file block.
+// openJournal opens the block file and reads the batches that are not in the index yet.
 func (f *Folder) openJournal() error {
 	s := f.store
 	file, err := blockio.OpenReadOnly(filepath.Join(f.dir, blockName))
@@ -158,12 +157,12 @@ func (f *Folder) openJournal() error {
 	if err == nil && s.journal.Size() == 0 {
 		f.problem(errors.New("the journal is missing; it held nothing that is needed, and the next start creates it again"))
 	}
-	s.blocks.resize(max(uint64(size)/store.BlockSize, s.blocks.heldEnd())) // a start would write there, and enlarge the file
+	s.blocks.resize(max(uint64(size)/store.BlockSize, s.blocks.heldEnd())) // as a replay would grow the file
 	return err
 }
 
-// Fsck checks the folder, as Store.Fsck does, and also whether it opens at all. progress receives the number
-// of objects that were checked, and that of all objects.
+// Fsck checks the directory like Store.Fsck, and also reports problems with opening it. progress receives the number of
+// objects checked so far and the total.
 func (f *Folder) Fsck(ctx context.Context, depth store.Depth, report func(store.Finding), progress func(done, all uint64)) error {
 	for _, text := range f.problems {
 		report(store.Finding{Part: store.PartIndex, Text: text})

@@ -11,19 +11,17 @@ import (
 	"zeph/pkg/durable"
 )
 
-// guard runs a function that uses bbolt, and returns its panics as errors.
+// guard runs a function that uses bbolt and converts its panics to errors.
 var guard = boltmeta.Guard
 
-// suspectName is the name of a file that makes the next start check the whole index. It contains
-// the reason.
+// suspectName is the name of a file that makes the next Open check the whole index. It contains the reason.
 const suspectName = "suspect"
 
 // replaceAdvice is the next step for a store that cannot be opened.
 const replaceAdvice = "if other OSDs have copies of its objects, replace this store: zeph osd lost, then mkfs a new one"
 
-// checkFile makes sure that bbolt may write to its file. For a large file it checks only what could
-// do the most harm. Then each checkpoint checks the pages that it replaces, and ends the store if one
-// is damaged.
+// checkFile verifies that the index is safe for bbolt to write to. For a large file it checks only the most critical
+// structures; each checkpoint then checks the pages that it replaces, and kills the store if one is corrupt.
 func (s *Store) checkFile(name string) error {
 	info, err := os.Stat(name)
 	if err != nil {
@@ -44,7 +42,7 @@ func (s *Store) checkFile(name string) error {
 	return err
 }
 
-// noteDamage makes the next start check the whole index if a commit failed because of damage.
+// noteDamage makes the next Open check the whole index if a commit failed because of corruption.
 func (s *Store) noteDamage(err error) error {
 	if panicked := (*boltmeta.PanicError)(nil); errors.Is(err, boltmeta.ErrDamaged) || errors.As(err, &panicked) {
 		return errors.Join(err, noteSuspect(s.dir, err))
@@ -61,7 +59,7 @@ func isSuspect(dir string) bool {
 	return err == nil
 }
 
-// asWritten reports whether a row belongs to its key: see boltmeta.Rows.
+// asWritten reports whether a row's value matches its key; see boltmeta.Rows.
 func asWritten(bucket, key, value []byte, get func(bucket, key []byte) []byte) bool {
 	if bytes.Equal(bucket, bucketData) { // the hashes of data are in separate rows
 		sums, err := unsealed(bucketSums, key, get(bucketSums, key))

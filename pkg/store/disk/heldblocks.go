@@ -11,14 +11,14 @@ import (
 	"zeph/pkg/store"
 )
 
-// heldBlocks are blocks that are durable in the journal but missing from the file block, because the file is read-only
+// heldBlocks are blocks that are durable in the journal but missing from the block file, because the file is read-only
 // or a full disk has rejected them. The latter happens on copy-on-write file systems and in holes. Reads find them
 // here, and no checkpoint trims the journal before it has written them.
 type heldBlocks struct {
-	any atomic.Bool // at is not empty
+	any atomic.Bool // true if at is not empty
 
 	mu sync.RWMutex
-	at map[uint64][]byte // content by place
+	at map[uint64][]byte // content by address
 }
 
 // write writes adjacent blocks that the journal contains, or holds them in memory. Only one goroutine may call it.
@@ -67,7 +67,7 @@ func (b *blockFile) writeOneHeld(at uint64) error {
 	return nil
 }
 
-// heldEnd returns the place after the last held block, or 0.
+// heldEnd returns the address after the last held block, or 0.
 func (b *blockFile) heldEnd() (end uint64) {
 	b.held.mu.RLock()
 	defer b.held.mu.RUnlock()

@@ -9,21 +9,21 @@ import (
 	bbolterrors "go.etcd.io/bbolt/errors"
 )
 
-// bbolt maps the index into memory. To enlarge the map it would wait for all readers, and the store always has one. So
-// the store reserves ample address space when it opens, and forbids the index to outgrow it.
+// bbolt memory-maps the index. Growing the map would wait for all readers to finish, and the store always has one open,
+// so the store reserves ample address space up front and does not let the index outgrow it.
 const (
 	usualMap  = 64 << 30 // in bytes
 	mapMargin = 64 << 20 // room for growth in the smallest map, in bytes; bbolt grows its file by 16 MiB
-	mapShare  = 8        // with limited address space, the map takes one part in so many
+	mapShare  = 8        // with limited address space, the map takes at most 1/mapShare of it
 )
 
-// mapSize returns the size of the map for an index, given the limit of the process's address space. All are in bytes.
+// mapSize returns the size of the map for an index, given the process's address space limit. All values are in bytes.
 func mapSize(index int64, limit uint64) int {
 	ample := min(max(usualMap, 4*uint64(index)), limit/mapShare)
 	return int(min(max(ample, 2*uint64(index)+mapMargin), math.MaxInt/2))
 }
 
-// addressLimit returns what ulimit -v has set, in bytes.
+// addressLimit returns the address space limit (ulimit -v), in bytes.
 func addressLimit() uint64 {
 	var limit syscall.Rlimit
 	if syscall.Getrlimit(syscall.RLIMIT_AS, &limit) != nil {
@@ -32,7 +32,7 @@ func addressLimit() uint64 {
 	return limit.Cur
 }
 
-// explainMap adds the cause and the next step to errors that concern the map.
+// explainMap adds the cause and the next step to errors about the memory map.
 func explainMap(err error) error {
 	switch {
 	case errors.Is(err, bbolterrors.ErrMaxSizeReached):

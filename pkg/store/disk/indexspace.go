@@ -9,25 +9,25 @@ import (
 	"zeph/pkg/store"
 )
 
-// Another program can fill the disk at any moment. So the index owns space behind its last page before
-// it needs it (reserveIndex). When that runs out, the store counts as full. Then clients' writes are
-// refused, and removals still have the rest. If even a small commit does not fit, the checkpoint waits
-// for space (commitSome). The changed rows stay in memory and in the journal.
+// Another process can fill the disk at any moment, so the index preallocates space past its last page (reserveIndex).
+// When that reserve runs low the store reports itself full, which stops client writes and leaves the rest of the
+// reserve for removals. If even a small commit does not fit, the checkpoint waits for space (commitSome) while the
+// changed rows stay in memory and in the journal.
 
 const (
 	reserveShare  = 80       // the index reserves 1/80 of the size of the store
 	mostReserved  = 16 << 20 // in bytes
 	leastReserved = 256 << 10
-	fewestRows    = 16 // number of rows from which on a commit is not made smaller
+	fewestRows    = 16 // commits are not split below this many rows
 	spacePause    = time.Second
 )
 
-// hasNoSpace reports whether a write to the index has failed because the disk is full. Bbolt has undone
-// its commit then. A failed sync is another matter: it is unknown what is on the disk.
+// hasNoSpace reports whether an index write failed because the disk is full, in which case bbolt has rolled back the
+// commit. It is false for a failed sync, which leaves the state on disk unknown.
 func hasNoSpace(err error) bool { return diskspace.IsRejectedCommit(err) }
 
-// commitSome writes the first of some rows to the index, as many as the disk has space for. It waits if
-// it has no space at all, and returns the error if the store is closed in the meantime.
+// commitSome writes as long a prefix of rows to the index as the disk has space for. If there is no space at all it
+// waits, and returns the error if the store is closed in the meantime.
 func (s *Store) commitSome(rows []row) (n int, err error) {
 	for n = len(rows); ; {
 		switch err := s.commitRows(rows[:n]); {
@@ -68,8 +68,8 @@ func (s *Store) awaitSpace() bool {
 	}
 }
 
-// indexReserve returns how many bytes the index should own behind its last page. The result is 0 while the store
-// has objects in the old form, because the mover needs the space. It frees more than it uses.
+// indexReserve returns how many bytes should be preallocated past the index's last page. It is 0 while format 1 objects
+// remain, because the mover needs the space and frees more than it uses.
 func (s *Store) indexReserve() uint64 {
 	if s.chunked > 0 && !s.allMoved.Load() {
 		return 0
@@ -77,8 +77,8 @@ func (s *Store) indexReserve() uint64 {
 	return max(leastReserved, min(mostReserved, s.size.Load()/reserveShare))
 }
 
-// findReserve finds out at a start how much space the index owns behind its last page, and reserves more
-// if necessary. With holes in the file, it owns more than that.
+// findReserve measures the space preallocated past the index's last page when the store opens, and reserves more if
+// necessary. It underestimates if the file has holes.
 func (s *Store) findReserve(end int64) {
 	if info, err := s.indexFile.Stat(); err == nil {
 		s.indexOwned = min(info.Size(), int64(allocated(info)))
@@ -86,8 +86,8 @@ func (s *Store) findReserve(end int64) {
 	s.reserveIndex(end)
 }
 
-// reserveIndex reserves space for further pages of the index, which has end bytes now. It leaves half of
-// the free space to others.
+// reserveIndex preallocates space for more pages in an index that is currently end bytes long. It takes at most half of
+// the free space.
 func (s *Store) reserveIndex(end int64) {
 	s.indexOwned = max(s.indexOwned, end)
 	want, have := s.indexReserve(), uint64(s.indexOwned-end)

@@ -13,29 +13,29 @@ import (
 	"zeph/pkg/store"
 )
 
-// Inspection describes a folder for operators. Sizes are in bytes.
+// Inspection describes a store's directory for operators. Sizes are in bytes.
 type Inspection struct {
 	Folder   string       `json:"folder"`
-	Format   int          `json:"format"` // 0: unknown
+	Format   int          `json:"format"` // 0 if unknown
 	FSID     string       `json:"fsid"`
 	OSD      osdmap.OSDID `json:"osd"`
 	Store    string       `json:"store"`
-	Moved    bool         `json:"moved"` // the folder is a copy, or was moved: see Store.Moved
+	Moved    bool         `json:"moved"` // the directory was copied or moved; see Store.Moved
 	Files    []FileSize   `json:"files"`
 	Own      uint64       `json:"own_objects"`     // objects that the OSD stores for itself, such as osdmaps
-	Old      uint64       `json:"format1_objects"` // objects in the form of format 1; a start moves them
-	Pending  uint64       `json:"pending_batches"` // batches in the journal that kv.db lacks; a start applies them
+	Old      uint64       `json:"format1_objects"` // format 1 objects, which are migrated after Open
+	Pending  uint64       `json:"pending_batches"` // journal batches not yet in kv.db, which Open replays
 	Unclean  bool         `json:"unclean"`         // the last stop was unclean
 	Stops    uint64       `json:"unclean_stops"`   // number of unclean stops, including that one
 	PGs      []PGSize     `json:"pgs"`
-	Problems []string     `json:"problems"` // what prevents a start of the store, or makes the start repair something
+	Problems []string     `json:"problems"` // problems that would make Open fail or repair something
 }
 
 // FileSize is the size of a file.
 type FileSize struct {
 	Name  string `json:"name"`
-	Bytes uint64 `json:"bytes"`      // its length
-	Disk  uint64 `json:"disk_bytes"` // the space that it takes; holes take none
+	Bytes uint64 `json:"bytes"`      // apparent size
+	Disk  uint64 `json:"disk_bytes"` // allocated space, not counting holes
 }
 
 // PGSize is the size of a PG.
@@ -49,7 +49,7 @@ type PGSize struct {
 	Damaged    bool   `json:"damaged,omitempty"`
 }
 
-// Inspect returns what the folder contains, as far as it can be read.
+// Inspect returns what the directory contains, as far as it can be read.
 func (f *Folder) Inspect() (*Inspection, error) {
 	files, err := f.Files()
 	if err != nil {
@@ -90,7 +90,7 @@ func sizesOf(t *pgTable) []PGSize {
 	return sizes
 }
 
-// moved reports whether a start would treat the folder as moved.
+// moved reports whether Open would treat the directory as moved.
 func (f *Folder) moved() bool {
 	if f.lock == nil {
 		return true
@@ -99,7 +99,7 @@ func (f *Folder) moved() bool {
 	return err != nil || !now.is(readLocation(f.dir))
 }
 
-// Files returns the files of the folder, sorted by name.
+// Files returns the files in the directory, sorted by name.
 func (f *Folder) Files() ([]FileSize, error) { return filesIn(f.dir) }
 
 func filesIn(dir string) (files []FileSize, err error) {
@@ -125,7 +125,7 @@ func filesIn(dir string) (files []FileSize, err error) {
 // ObjectRecord is the record of an object, for operators.
 type ObjectRecord struct {
 	Pool      osdmap.PoolID    `json:"pool"`
-	PG        string           `json:"pg"` // empty: the object belongs to none
+	PG        string           `json:"pg"` // empty if the object belongs to no PG
 	Namespace string           `json:"namespace"`
 	Name      string           `json:"name"`
 	Hash      uint32           `json:"hash"`
@@ -135,7 +135,7 @@ type ObjectRecord struct {
 	OmapRows  uint64           `json:"omap_rows"`
 	Attrs     []AttrValue      `json:"attributes"`
 	Blocks    []BlockRun       `json:"blocks"`  // where the data is; ranges that are not listed are holes
-	Old       bool             `json:"format1"` // the data is in kv.db, as format 1 has it
+	Old       bool             `json:"format1"` // the data is in kv.db, as in format 1
 	Damage    string           `json:"damage,omitempty"`
 }
 
@@ -145,21 +145,21 @@ type AttrValue struct {
 	Value []byte `json:"value"` // in JSON: base64
 }
 
-// BlockRun is a range of an object's data that is in one piece in the file block. Everything is in bytes.
+// BlockRun is a range of an object's data that is contiguous in the block file. All values are in bytes.
 type BlockRun struct {
 	Off   uint64 `json:"offset"`
 	Bytes uint64 `json:"bytes"`
-	At    uint64 `json:"at"` // offset in the file block
+	At    uint64 `json:"at"` // offset in the block file
 }
 
-// Objects returns the records of a pool's objects with a name, one for each namespace that has one.
+// Objects returns the records of the objects with the given name in a pool, across all namespaces.
 func (f *Folder) Objects(pool osdmap.PoolID, name string) (found []ObjectRecord, err error) {
 	if f.store == nil {
 		return nil, fmt.Errorf("folder %s: %s cannot be read: zeph-osd store inspect names the reason", f.dir, dbName)
 	}
 	err = f.store.look(func(r *reader) error {
 		found = nil
-		c := r.cursor(bucketObjects) // the pool's settings, which the hash of the name depends on, are not known here
+		c := r.cursor(bucketObjects) // scan, because the name's hash depends on pool settings that are unknown here
 		end := objectBound(store.Key{Pool: pool + 1})
 		for k, _ := c.seek(objectBound(store.Key{Pool: pool})); k != nil && string(k) < string(end); k, _ = c.next() {
 			key, rest, err := splitObject(k)

@@ -13,16 +13,15 @@ import (
 	"zeph/pkg/store/journal"
 )
 
-// ErrLostSuper is returned by Mkfs for a folder that contains data, but no file super.
+// ErrLostSuper is returned by Mkfs for a directory that contains data but no super file.
 var ErrLostSuper = errors.New("the file super is missing, but there is data: restore super, or move " + dbName + " and " + journalName + " away")
 
-// mostUnused is a size in bytes. An unreadable index up to this size counts as the remainder of an
-// interrupted Mkfs. Mkfs writes only a few pages, and the index of a store in use grows by
-// megabytes.
+// mostUnused is the size in bytes up to which an unreadable index is assumed to be left over from an interrupted Mkfs.
+// Mkfs writes only a few pages, whereas the index of a store in use grows by megabytes.
 const mostUnused = 1 << 20
 
-// removeUnused removes the index that an interrupted Mkfs has left. It returns an error if the folder
-// contains data: the file super is written only once, so a folder without it may have lost it.
+// removeUnused removes the index left by an interrupted Mkfs. It fails if the directory contains data, because it may
+// then be a real store that has lost its super file.
 func removeUnused(dir string) error {
 	if used, err := journal.HasBatches(filepath.Join(dir, journalName)); used || err != nil {
 		return errors.Join(ErrLostSuper, err)

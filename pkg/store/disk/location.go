@@ -10,24 +10,23 @@ import (
 	"zeph/pkg/durable"
 )
 
-// location identifies where a folder is, by the file lock and its machine. A lock keeps a store to
-// one process. But a copy of the folder, or the same disk in another machine, has another lock.
+// location identifies where a directory is, by its lock file and its machine. The lock restricts a store to one
+// process, but a copy of the directory, or the same disk in another machine, has a different lock.
 //
-// Within one boot of the machine, a location can be recognized with certainty, also in a container.
-// After another boot, devices may have other numbers. Then the ids of the machine are compared, as
-// far as they are known.
+// Within one boot, a location can be recognized with certainty, even from a container. Device numbers may change across
+// reboots, so in that case the machine ids are compared instead, as far as they are known.
 type location struct {
-	boot     string // id of the kernel's boot
+	boot     string // kernel boot id
 	machine  string // /etc/machine-id
-	hardware string // uuid of the hardware, which only root can read
+	hardware string // hardware UUID, which only root can read
 	device   uint64 // device number of the lock's file system
 	inode    uint64 // inode of the lock
-	volume   string // id of the file system if device does not identify it: see volumeOf
+	volume   string // file system id, if device does not identify it; see volumeOf
 }
 
 const locationName = "place"
 
-// currentLocation returns the location of the folder whose lock is open.
+// currentLocation returns the location of the directory whose lock is open.
 func currentLocation(lock *os.File) (location, error) {
 	info, err := lock.Stat()
 	if err != nil {
@@ -41,7 +40,7 @@ func currentLocation(lock *os.File) (location, error) {
 	return p, nil
 }
 
-// line returns the content of a file with one line, or "".
+// line returns the content of a one-line file, or "".
 func line(name string) string {
 	text, err := os.ReadFile(name)
 	if err != nil {
@@ -50,7 +49,7 @@ func line(name string) string {
 	return strings.Join(strings.Fields(string(text)), "-")
 }
 
-// is reports whether the present location and a stored one are the same.
+// is reports whether the current location and a stored one are the same.
 func (p location) is(other location) bool {
 	switch {
 	case p.inode != other.inode:
@@ -64,7 +63,7 @@ func (p location) is(other location) bool {
 // differ reports whether both names are known, and are different.
 func differ(a, b string) bool { return a != "" && b != "" && a != b }
 
-// text returns the content of the file place. Unknown values are dashes.
+// text returns the content of the "place" file. Unknown values are dashes.
 func (p location) text() string {
 	known := func(s string) string {
 		if s == "" {
@@ -76,8 +75,8 @@ func (p location) text() string {
 		known(p.boot), known(p.machine), known(p.hardware), p.device, p.inode, known(p.volume))
 }
 
-// readLocation returns the stored location of a folder. If the file is missing or invalid, it
-// returns a location that equals no other one.
+// readLocation returns the stored location of a directory. If the file is missing or invalid, it returns a location
+// that matches nothing.
 func readLocation(dir string) location {
 	text, _ := os.ReadFile(filepath.Join(dir, locationName))
 	var p location
@@ -93,7 +92,7 @@ func readLocation(dir string) location {
 	return p
 }
 
-// writeLocation stores the location of a folder.
+// writeLocation stores the location of a directory.
 func writeLocation(dir string, lock *os.File) error {
 	p, err := currentLocation(lock)
 	if err != nil {
@@ -102,9 +101,8 @@ func writeLocation(dir string, lock *os.File) error {
 	return durable.WriteFile(filepath.Join(dir, locationName), []byte(p.text()), fileMode)
 }
 
-// findLocation finds out whether the folder is where it was. If so, it stores the location again
-// after each boot of the machine, so that the device number identifies later copies, too. If the
-// disk is full, the old file stays.
+// findLocation determines whether the directory has moved. If it has not, it rewrites the location after each reboot,
+// so that the device number can still identify later copies. On a full disk the old file is kept.
 func (s *Store) findLocation(dir string) error {
 	now, err := currentLocation(s.lock)
 	if err != nil {
@@ -118,13 +116,12 @@ func (s *Store) findLocation(dir string) error {
 	return nil
 }
 
-// Moved reports whether the folder has another location than the stored one: it is a copy, or its
-// disk was in another machine. Another process may still use the store at the old location, with
-// another lock.
+// Moved reports whether the directory is no longer at its recorded location, because it is a copy or its disk came from
+// another machine. Another process may still be using the store at the old location, under a different lock.
 func (s *Store) Moved() bool { return s.moved }
 
-// Settle stores the present location of the folder. The caller must have made sure that no process
-// uses the store at the old location.
+// Settle records the directory's current location. The caller must first make sure that no process is using the store
+// at the old location.
 func (s *Store) Settle() error {
 	if !s.moved {
 		return nil

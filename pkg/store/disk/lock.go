@@ -14,8 +14,7 @@ import (
 	"zeph/pkg/durable"
 )
 
-// lockDir locks the folder for this process. The kernel releases the lock when the process ends, in
-// whatever way.
+// lockDir locks the directory for this process. The kernel releases the lock however the process exits.
 func lockDir(dir string) (*os.File, error) {
 	file, err := os.OpenFile(filepath.Join(dir, lockName), os.O_RDWR|os.O_CREATE, fileMode)
 	if err != nil {
@@ -34,8 +33,8 @@ func lockDir(dir string) (*os.File, error) {
 	return file, nil
 }
 
-// lockForReading locks the folder of a stopped store, and changes nothing. Several processes may do that at
-// the same time. It returns nil if there is no lock file, because then no process has ever opened the store.
+// lockForReading takes a shared lock on a stopped store's directory without modifying it. It returns nil if there is no
+// lock file, which means that no process has ever opened the store.
 func lockForReading(dir string) (*os.File, error) {
 	file, err := os.Open(filepath.Join(dir, lockName))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -55,8 +54,8 @@ func lockForReading(dir string) (*os.File, error) {
 	return file, nil
 }
 
-// unlock releases the folder at once. Closing the file would not be enough: a process that was just
-// forked has the file open, too, and would keep the lock.
+// unlock releases the lock immediately. Closing the file would not be enough, because a freshly forked child also has
+// it open and would keep the lock.
 func unlock(file *os.File) error {
 	return errors.Join(syscall.Flock(int(file.Fd()), syscall.LOCK_UN), file.Close())
 }
@@ -71,8 +70,8 @@ func writePID(file *os.File) error {
 	return err
 }
 
-// holder returns the id of the process that holds the lock, as text for an error. The file has an old id
-// while the folder is only read: see lockForReading.
+// holder returns the lock holder's pid, formatted for an error message. The file has a stale pid while the directory is
+// only locked for reading; see lockForReading.
 func holder(file *os.File) string {
 	var text [20]byte
 	n, _ := file.ReadAt(text[:], 0)
@@ -83,7 +82,7 @@ func holder(file *os.File) string {
 	return fmt.Sprint(", process ", pid)
 }
 
-// Move renames the folder of a store, if no process has it open.
+// Move renames a store's directory, provided that no process has it open.
 func Move(from, to string) error {
 	lock, err := lockDir(from)
 	if err != nil {

@@ -63,7 +63,7 @@ func (s *Store) lossError(loss *journal.LossError) *LossError {
 	return &LossError{Dir: s.dir, Journal: loss, Partial: s.started() >= loss.First}
 }
 
-// knownJournal collects what the state and the index know about the journal.
+// knownJournal collects what the state file and the index know about the journal.
 func (s *Store) knownJournal(covered uint64) journal.Known {
 	st := s.state
 	known := journal.Known{Durable: max(st.Durable, s.started())}
@@ -95,7 +95,7 @@ func AcceptLoss(dir string, cfg Config) (*LossError, error) {
 	return loss, errors.Join(err, s.closeFiles(), unlock(s.lock))
 }
 
-// coverLoss writes a checkpoint that covers the lost batches, so that no start looks for them again.
+// coverLoss writes a checkpoint that covers the lost batches, so that Open no longer looks for them.
 func (s *Store) coverLoss() error {
 	stops, unclean := s.countStops()
 	if s.uncleanStops = stops; !unclean {

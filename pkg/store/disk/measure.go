@@ -7,15 +7,15 @@ import (
 )
 
 const (
-	measureEvery = 100 * time.Millisecond // how often the file system is asked for its free space, at most
-	staleAfter   = 500 * time.Millisecond // age at which Stats has an idle store ask again
+	measureEvery = 100 * time.Millisecond // minimum interval between free space queries
+	staleAfter   = 500 * time.Millisecond // age at which Stats makes an idle store measure again
 )
 
-// headroom is the free space in bytes that the store leaves alone where overwrites need free space: on a copy-on-write
-// file system, or if the file block has holes. With less than half of it, the store counts as full.
+// headroom is the free space in bytes that the store leaves untouched where overwrites need free space: on a
+// copy-on-write file system, or if the block file has holes. With less than half of it, the store counts as full.
 const headroom = 32 << 20
 
-// measure updates how much of the store is in use, and how large it may become.
+// measure updates the store's used space and capacity.
 func (s *Store) measure() {
 	used, waiting := s.blocks.counts()
 	total := used*store.BlockSize + s.indexBytes.Load()
@@ -27,7 +27,7 @@ func (s *Store) measure() {
 	free, err := s.cfg.freeSpace(s.dir)
 	if err != nil {
 		s.size.CompareAndSwap(0, s.cfg.Size)
-		return // the last value stays
+		return // keep the last value
 	}
 	if s.isOverQuota(free) {
 		free = 0
@@ -39,25 +39,25 @@ func (s *Store) measure() {
 	}
 	s.diskLow.Store(free < margin/2)
 	free -= min(free, margin)
-	reserved := s.blocks.blocks() - min(s.blocks.blocks(), used+waiting) // a part of the file block that is free
+	reserved := s.blocks.blocks() - min(s.blocks.blocks(), used+waiting) // free blocks within the block file
 	most := total + free + (reserved+waiting)*store.BlockSize
 	keep := min(most/keptShare, mostKept)
 	s.blocks.setKeep((margin + keep - min(keep, s.indexSpare.Load())) / store.BlockSize)
 	if s.cfg.Size > 0 {
-		most = min(most, s.cfg.Size) // other programs may have filled the disk
+		most = min(most, s.cfg.Size) // other processes may have filled the disk
 	}
 	s.size.Store(max(1, most)) // 0 would mean no limit
 }
 
-// The file block leaves a part of the disk to the index and the journal: without space for these, a full
-// store could not even remove objects. It is less than the part that store.FullAt keeps from clients.
+// The block file leaves part of the disk to the index and the journal, because without space for them a full store
+// could not even remove objects. This is less than the margin that store.FullAt withholds from clients.
 const (
-	keptShare = 40        // one part in so many
+	keptShare = 40        // 1/40 of the capacity
 	mostKept  = 256 << 20 // in bytes
 )
 
-// measureIndex returns the space that the index takes, without its reserve, its free pages and the holes in the file.
-// No checkpoint may be running.
+// measureIndex returns the space used by the index, excluding its reserve, free pages and holes. It must not be called
+// during a checkpoint.
 func (s *Store) measureIndex() uint64 {
 	info, err := s.indexFile.Stat()
 	if err != nil {

@@ -7,30 +7,30 @@ import (
 	"zeph/pkg/store"
 )
 
-// meter counts what the committing goroutine does, for Stats. Any goroutine may read it.
+// meter counts the committer's work for Stats. Any goroutine may read it.
 type meter struct {
 	batches     atomic.Uint64
-	syncing     atomic.Int64 // time for making all batches durable, in nanoseconds
-	longest     atomic.Int64 // the longest of these times
+	syncing     atomic.Int64 // total time spent making batches durable, in nanoseconds
+	longest     atomic.Int64 // longest time spent on one batch
 	checkpoints atomic.Uint64
 	journal     atomic.Int64 // see journal.Bytes
 }
 
-// synced notes that a batch became durable.
+// synced records that a batch became durable.
 func (m *meter) synced(took time.Duration, journal int64) {
 	m.batches.Add(1)
 	m.syncing.Add(int64(took))
-	m.longest.Store(max(m.longest.Load(), int64(took))) // nothing else stores it
+	m.longest.Store(max(m.longest.Load(), int64(took))) // safe, because there is only one writer
 	m.journal.Store(journal)
 }
 
-// checkpointed notes that a checkpoint is complete.
+// checkpointed records that a checkpoint is complete.
 func (m *meter) checkpointed(journal int64) {
 	m.checkpoints.Add(1)
 	m.journal.Store(journal)
 }
 
-// read copies the numbers.
+// read copies the counters into st.
 func (m *meter) read(st *store.Stats) {
 	st.Batches, st.Checkpoints, st.Journal = m.batches.Load(), m.checkpoints.Load(), uint64(m.journal.Load())
 	st.SyncTime, st.LongestSync = time.Duration(m.syncing.Load()), time.Duration(m.longest.Load())

@@ -16,9 +16,8 @@ import (
 
 const journalName = "journal"
 
-// Mkfs creates an empty store in a folder, and the folder if necessary. If id.Store is zero, it
-// gets a random one. Mkfs returns the identity of the store. It replaces what an interrupted Mkfs
-// has left.
+// Mkfs creates an empty store in dir, creating the directory if necessary, and returns its identity. A zero id.Store is
+// replaced with a random id. Anything left by an interrupted Mkfs is overwritten.
 func Mkfs(dir string, id Identity) (Identity, error) {
 	if id.Store.IsZero() {
 		id.Store = newUUID()
@@ -62,20 +61,20 @@ func mkfs(dir string, id Identity, lock *os.File) error {
 	if err := writeLocation(dir, lock); err != nil {
 		return fmt.Errorf("folder %s: %w", dir, err)
 	}
-	return writeSuper(dir, id) // last, because a folder without this file has no store
+	return writeSuper(dir, id) // last, because this file marks the directory as a store
 }
 
 // Keys of the bucket S.
 var (
-	identityKey   = []byte("identity")   // the text of the file super, as Mkfs has written it
+	identityKey   = []byte("identity")   // contents of the super file, as written by Mkfs
 	journalKey    = []byte("journal")    // id of the journal u64
 	checkpointKey = []byte("checkpoint") // number of the newest batch in the index u64
 	startedKey    = []byte("started")    // number of the newest batch that the index may contain parts of u64
 	stopsKey      = []byte("stops")      // lower bound for the number of unclean stops u64: see markOpen
 )
 
-// makeBuckets creates the buckets that are missing, and the id of the journal. The id is random and
-// not shown anywhere. So nobody can write an object whose data looks like a batch of the journal.
+// makeBuckets creates any missing buckets and the journal id. The id is random and never exposed, so a client cannot
+// craft an object whose data looks like a journal batch.
 func makeBuckets(tx *bbolt.Tx) error {
 	for _, name := range buckets {
 		if _, err := tx.CreateBucketIfNotExists(name); err != nil {
@@ -94,7 +93,7 @@ func makeBuckets(tx *bbolt.Tx) error {
 	)
 }
 
-// makeFiles creates the journal and the file block, and replaces incomplete ones.
+// makeFiles creates the journal and the block file, replacing incomplete ones.
 func makeFiles(dir string, cfg Config) error {
 	name := filepath.Join(dir, journalName)
 	if err := os.RemoveAll(name); err != nil {

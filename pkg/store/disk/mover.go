@@ -7,20 +7,20 @@ import (
 	"zeph/pkg/store"
 )
 
-// moveChunked moves the data of objects in the old form to the file block, one object after the other.
-// Each move is an ordinary transaction, so a crash between two of them leaves every object whole. It
-// ends when all objects are moved, or when the store is closed. The next start continues.
+// moveChunked migrates the data of format 1 objects to the block file, one object at a time. Each move is an ordinary
+// transaction, so a crash leaves every object intact. It returns when all objects are migrated or the store is closed,
+// and resumes after the next Open.
 func (s *Store) moveChunked() {
 	for from, refused := []byte(nil), false; ; {
 		k, next, err := s.nextChunked(from)
 		if err != nil || next == nil && !refused {
 			s.allMoved.Store(err == nil)
-			s.wakeCommitter() // the space of the last objects can be given back
+			s.wakeCommitter() // so that it reclaims the space of the last objects
 			return
 		}
 		from = next
 		if next == nil {
-			refused = false // from the beginning: there may be space now
+			refused = false // start over, as there may be space now
 			continue
 		}
 		began, before := time.Now(), s.txns.Load()
@@ -30,7 +30,7 @@ func (s *Store) moveChunked() {
 			refused, pause = true, s.cfg.fullPause
 		case err != nil:
 			return
-		case s.txns.Load() > before+1: // there are other transactions: leave them three quarters of the time
+		case s.txns.Load() > before+1: // other transactions are running, so leave them 3/4 of the time
 			pause = 3 * time.Since(began)
 		}
 		select {
@@ -41,7 +41,7 @@ func (s *Store) moveChunked() {
 	}
 }
 
-// nextChunked returns the next object in the old form, and the position behind it.
+// nextChunked returns the next format 1 object and the position after it.
 func (s *Store) nextChunked(from []byte) (k store.Key, next []byte, err error) {
 	err = s.look(func(r *reader) error {
 		c := r.cursor(bucketObjects)
@@ -60,8 +60,8 @@ func (s *Store) nextChunked(from []byte) (k store.Key, next []byte, err error) {
 	return k, next, err
 }
 
-// move converts an object by a transaction that changes nothing else, and does nothing if the object
-// was removed in the meantime.
+// move converts an object using a transaction that changes nothing else. It is a no-op if the object has since been
+// removed.
 func (s *Store) move(k store.Key) error {
 	t, outcome := new(store.Txn), make(chan error, 1)
 	t.Zero(k, 0, 0)

@@ -8,17 +8,17 @@ import (
 	"zeph/pkg/store"
 )
 
-// object is an object in a batch, with its stored state and the changes of the batch.
+// object is an object's stored state with a batch's changes applied.
 type object struct {
 	key     store.Key
 	row     []byte // the key in its stored form
-	seed    uint64 // seed of the hashes of its blocks
+	seed    uint64 // seed for its block hashes
 	there   bool
-	broken  bool   // its row is damaged or lost, so its content is unknown
-	lost    bool   // its row may be missing, because a row beside its place is damaged
+	broken  bool   // its row is corrupt or lost, so its content is unknown
+	lost    bool   // its row may be lost, because a neighboring row is corrupt
 	dirty   bool   // its row must be written
-	seal    uint64 // hash of its stored row; 0: it has none
-	longest uint64 // the largest size that it has had in this batch; groups beyond it have no rows
+	seal    uint64 // hash of its stored row; 0 if it has none
+	longest uint64 // largest size during this batch; groups beyond it have no rows
 	record  record
 	groups  map[uint32]*blockGroup // groups that were read or changed, except for the first
 }
@@ -50,9 +50,9 @@ func loadObject(v *view, k store.Key) (*object, error) {
 	return o, nil
 }
 
-// object returns the value of an object's row, or nil. lost is set if the row may have existed: if the key of a row has changed, the
-// row is still in the same place among the others, under a key that does not fit its value. So "not found" is certain only if
-// both rows beside the place are intact.
+// object returns the value of an object's row, or nil. lost is set if the row may have existed: a row whose key was
+// corrupted stays at its position in the index, under a key that does not match its value. "Not found" is therefore
+// certain only if both neighboring rows are intact.
 func (v *view) object(key []byte) (value []byte, lost bool, err error) {
 	if r, changed := v.changed(bucketObjects, key); changed {
 		return r.value, false, nil
@@ -74,7 +74,7 @@ func (v *view) object(key []byte) (value []byte, lost bool, err error) {
 	return nil, lost || isStrange(), c.Err()
 }
 
-// group returns the group with a number. A damaged row counts as damage of all its blocks.
+// group returns the object's nth block group. If its row is corrupt, all of its blocks count as corrupt.
 func (o *object) group(v *view, n uint32) (*blockGroup, error) {
 	if n == 0 {
 		return &o.record.blocks, nil
@@ -106,10 +106,10 @@ func (o *object) group(v *view, n uint32) (*blockGroup, error) {
 	return g, nil
 }
 
-// lostBlock is a place that no file has. Reads of the block fail until a write replaces it.
+// lostBlock is an address beyond any file. Reads of such a block fail until it is overwritten.
 const lostBlock = 1 << 62
 
-// lose marks all blocks as damaged, because their places are not known any more.
+// lose marks all blocks as corrupt, because their addresses are no longer known.
 func (g *blockGroup) lose() {
 	*g = blockGroup{n: groupBlocks}
 	for i := range g.at {
@@ -117,7 +117,7 @@ func (g *blockGroup) lose() {
 	}
 }
 
-// remove deletes all rows of the object, including those that its record does not have.
+// remove deletes all rows of the object, including those that its record does not account for.
 func (b *batch) remove(o *object) error {
 	if !o.broken {
 		if err := b.dropBlocks(o, 0, blocksOf(o.record.info.Size)); err != nil {
@@ -182,7 +182,7 @@ func (b *batch) flushGroup(o *object, n uint32) {
 	b.put(row{bucketBlocks[0], key, sealed(bucketBlocks, key, b.scratch)})
 }
 
-// setRows sets rows of an owner, and returns how many of them are new.
+// setRows sets rows under an owner's key prefix and returns how many of them are new.
 func (b *batch) setRows(bucket, owner []byte, rows []store.Row) (added uint64, err error) {
 	for _, r := range rows {
 		key := rowKey(owner, r.Key)

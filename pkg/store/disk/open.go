@@ -17,8 +17,8 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// open opens the files. If it finds a damaged page that the first check of a large index has not read,
-// it repairs the whole index, and tries again.
+// open opens the store's files. If it hits a corrupt page that the initial check of a large index skipped, it repairs
+// the whole index and retries.
 func open(dir string, cfg Config) (*Store, error) {
 	s, err := openOnce(dir, cfg)
 	if errors.Is(err, boltmeta.ErrDamaged) && !isSuspect(dir) {
@@ -78,7 +78,7 @@ func (s *Store) openIndex(isOld bool) (err error) {
 		return err // bbolt would create an empty file
 	}
 	if err := os.Remove(name + durable.Suffix); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err // an interrupted Compact has left it
+		return err // left by an interrupted Compact
 	}
 	if err := blockio.DropCache(name); err != nil {
 		return err
@@ -86,14 +86,14 @@ func (s *Store) openIndex(isOld bool) (err error) {
 	if err := s.checkFile(name); err != nil {
 		return err
 	}
-	if isOld { // bbolt has left free pages that new files may need
+	if isOld { // release bbolt's free pages, since the new files may need the space
 		if _, err := boltmeta.PunchFree(name); err != nil {
 			return err
 		}
 	}
 	space := cmp.Or(s.cfg.mapBytes, mapSize(info.Size(), addressLimit()))
 	s.db, err = boltmeta.Open(name, fileMode, bbolt.Options{
-		Timeout:         time.Second, // the folder is locked already, so nothing else should have the file open
+		Timeout:         time.Second, // the directory is already locked, so this should never wait
 		FreelistType:    bbolt.FreelistMapType,
 		InitialMmapSize: space,
 		MaxSize:         space,
@@ -129,7 +129,7 @@ func (s *Store) openIndex(isOld bool) (err error) {
 	return nil
 }
 
-// checkSelf returns an error if the index belongs to another store, or lacks a bucket.
+// checkSelf returns an error if the index belongs to another store or is missing a bucket.
 func (s *Store) checkSelf() error {
 	for _, name := range buckets {
 		if !s.shown.index.Has(name) {
@@ -163,8 +163,8 @@ func (s *Store) storedIdentity() (Identity, error) {
 	return id, nil
 }
 
-// openData opens the journal and the file block, and applies the batches that the index does not have
-// yet. A folder with format 1 gets these files first, and then the new format.
+// openData opens the journal and the block file, and replays the batches that are not in the index yet. For a format 1
+// store, it first creates these files and then upgrades the format.
 func (s *Store) openData(isOld bool) error {
 	if isOld {
 		if err := makeFiles(s.dir, s.cfg); err != nil {
@@ -179,7 +179,7 @@ func (s *Store) openData(isOld bool) error {
 	}
 	name := filepath.Join(s.dir, blockName)
 	if _, err := os.Stat(name); err != nil {
-		return err // an empty one would be created
+		return err // openBlocks would create an empty file
 	}
 	if err := blockio.DropCache(name); err != nil {
 		return err
@@ -191,7 +191,7 @@ func (s *Store) openData(isOld bool) error {
 	return s.openJournal(false, s.replay)
 }
 
-// readAll reads the records of all objects, to find out which blocks are in use.
+// readAll reads the records of all objects to determine which blocks are in use.
 func (s *Store) readAll() (err error) {
 	size, err := s.blocks.Size()
 	if err != nil {
@@ -203,7 +203,7 @@ func (s *Store) readAll() (err error) {
 		}
 		size, s.blocks.ownsSpace = end, false
 	}
-	s.blocks.resize(uint64(size) / blockio.Align) // the replay may have written beyond the former end
+	s.blocks.resize(uint64(size) / blockio.Align) // the replay may have extended the file
 	if err := s.readRecords(); err != nil {
 		return err
 	}
@@ -229,7 +229,7 @@ func (s *Store) readRecords() (err error) {
 	if err := s.markGroups(); err != nil {
 		return err
 	}
-	s.blocks.holdBack(s.replayed) // the next start would write to them again
+	s.blocks.holdBack(s.replayed) // another replay would overwrite them
 	s.replayed = nil
 	for id, p := range s.pgs.all {
 		switch {
@@ -246,7 +246,7 @@ func (s *Store) readRecords() (err error) {
 	return nil
 }
 
-// markObjects marks the blocks in the records of objects, and adds up the hashes of each PG.
+// markObjects marks the blocks that object records refer to as used, and sums the record hashes of each PG.
 func (s *Store) markObjects(counted map[osdmap.PGID]uint64) error {
 	c := s.shown.cursor(bucketObjects)
 	find := func(id osdmap.PGID) *pgRecord { return s.pgs.all[id] }

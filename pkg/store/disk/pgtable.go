@@ -5,11 +5,11 @@ import (
 	"zeph/pkg/store"
 )
 
-// pgTable contains the PGs of a store. It finds the PG of an object without looking at all PGs: the
-// PGs of a pool have at most a few different sizes, and for each size there is only one candidate.
+// pgTable holds a store's PGs. It finds an object's PG without scanning: the PGs of a pool have only a few different
+// span sizes, and each size has exactly one candidate.
 type pgTable struct {
 	all   map[osdmap.PGID]*pgRecord
-	sizes map[osdmap.PoolID]uint64 // for each pool a bit for each Span.Bits that a PG has, or has had
+	sizes map[osdmap.PoolID]uint64 // per pool, a bit for each Span.Bits value that has been used
 }
 
 func newPGTable() *pgTable {
@@ -32,11 +32,11 @@ func (t *pgTable) update(pgs map[osdmap.PGID]*pgState) {
 	}
 }
 
-// note makes owner find a PG with this span, if get returns it.
+// note registers the span's size, so that owner will look for PGs of that size.
 func (t *pgTable) note(span store.Span) { t.sizes[span.PG.Pool] |= 1 << span.Bits }
 
-// owner returns the PG of an object among those that get returns, or nil. It calls get for that PG
-// last.
+// owner returns the PG that owns an object, looking up candidates with get, or nil. The last call to get is for the
+// returned PG.
 func (t *pgTable) owner(k store.Key, get func(osdmap.PGID) *pgRecord) *pgRecord {
 	sizes := t.sizes[k.Pool]
 	for bits := uint8(0); sizes != 0; bits, sizes = bits+1, sizes>>1 {

@@ -32,7 +32,7 @@ func (b *batch) deleteRange(bucket, from, to []byte) error {
 	return nil
 }
 
-// deleteCounted is deleteRange for callers that need the number of deleted rows, which it has to read for that.
+// deleteCounted is deleteRange for callers that need the number of deleted rows, at the cost of reading them.
 func (b *batch) deleteCounted(bucket, from, to []byte) (n uint64, err error) {
 	c := b.view.cursor(bucket).until(to)
 	for k, _ := c.seek(from); k != nil; k, _ = c.next() {
@@ -46,7 +46,7 @@ func (b *batch) deleteCounted(bucket, from, to []byte) (n uint64, err error) {
 	return n, b.deleteRange(bucket, from, to)
 }
 
-// firstKeys returns the keys of a cursor's rows from a key on, until the size of these rows reaches limit.
+// firstKeys returns the cursor's keys starting at from, until the total size of their rows reaches limit.
 func firstKeys(c *cursor, from []byte, limit int) (keys [][]byte, size int, more bool, err error) {
 	k, value := c.seek(from)
 	for ; k != nil && size < limit; k, value = c.next() {

@@ -13,12 +13,12 @@ import (
 // A user's quota does not show in the free space of the file system, so the store finds it by allocating a file.
 const (
 	probeName  = "probe"
-	probeBytes = 32 << 20 // more than one step of the file block
+	probeBytes = 32 << 20 // more than one growth step of the block file
 	probeEvery = time.Second
 )
 
-// isOverQuota reports whether a quota keeps the store from growing. It checks when the store opens, and then only
-// for as long as the answer is yes: a strict store is opened again after a write has run into the quota.
+// isOverQuota reports whether a quota keeps the store from growing. It probes when the store opens, and afterwards only
+// while it is over quota, because a strict store is reopened after a write runs into the quota.
 func (s *Store) isOverQuota(free uint64) bool {
 	if s.cfg.Strict && (s.probedAt.IsZero() || s.overQuota && time.Since(s.probedAt) >= probeEvery) {
 		s.probedAt = time.Now()

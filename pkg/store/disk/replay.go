@@ -9,7 +9,7 @@ import (
 
 var errBatch = errors.New("it cannot be decoded")
 
-// replay applies a batch of the journal again: see batch.encode. The next checkpoint syncs its blocks.
+// replay reapplies a batch from the journal; see batch.encode. The next checkpoint syncs its blocks.
 func (s *Store) replay(body []byte) error {
 	scan := scanner{rest: body}
 	rows := scan.uint()

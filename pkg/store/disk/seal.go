@@ -7,12 +7,12 @@ import (
 	"github.com/cespare/xxhash/v2"
 )
 
-// The first byte of every value is the version of its row. Values with an unknown one are refused.
+// The first byte of every value is its format version. Values with an unknown version are rejected.
 const (
-	rowVersion    = 1 // of all rows, except for those below
-	chunkedRecord = 1 // an object whose data is in chunks, as format 1 has it
-	blocksRecord  = 2 // an object whose data is in the file block
-	uncountedPG   = 1 // a PG without a sum of its objects, as format 1 has it
+	rowVersion    = 1 // all rows except those below
+	chunkedRecord = 1 // format 1: an object whose data is in chunks
+	blocksRecord  = 2 // an object whose data is in the block file
+	uncountedPG   = 1 // format 1: a PG without a sum of its object hashes
 	countedPG     = 2
 	newestVersion = 2
 )
@@ -21,8 +21,8 @@ const sealBytes = 1 + 8
 
 var errChecksum = errors.New("its hash does not match")
 
-// sealed returns a value in its stored form: version, payload, hash. The hash includes the bucket
-// and the key, so a row under a wrong key is noticed.
+// sealed returns a value in its stored form: version, payload, hash. The hash also covers the bucket and the key, which
+// detects a row stored under the wrong key.
 func sealed(bucket, key, payload []byte) []byte { return sealedAs(rowVersion, bucket, key, payload) }
 
 func sealedAs(version byte, bucket, key, payload []byte) []byte {
@@ -42,7 +42,7 @@ func unsealed(bucket, key, value []byte) ([]byte, error) {
 
 var errVersion = errors.New("unknown version")
 
-// unsealedAs returns the version, too.
+// unsealedAs is like unsealed, but also returns the version.
 func unsealedAs(bucket, key, value []byte) (version byte, payload []byte, err error) {
 	if len(value) < sealBytes {
 		return 0, nil, errChecksum

@@ -10,30 +10,32 @@ import (
 // extent is a range of adjacent blocks.
 type extent struct{ start, n uint64 }
 
-// space knows which blocks of a file are in use. It is not stored: each start finds out from the
-// records of all objects, so it cannot be wrong.
+// space tracks which blocks of a file are in use. It is not persisted but rebuilt from the object records at every
+// Open, so it cannot get out of sync with them.
 //
-// A block that an object no longer uses is not free at once. The journal may still contain a write
-// to it, and after a crash that write would destroy what the block contains by then. So it waits
-// until a checkpoint covers the transaction that has freed it.
+// A block that an object releases does not become free immediately. The journal may still contain a write to it, and
+// replaying that write after a crash would destroy the block's new content. The block therefore waits until a
+// checkpoint covers the transaction that released it.
 type space struct {
 	mu      sync.Mutex
-	used    []uint64 // a bit for each block; includes those that wait
+	used    []uint64 // bitmap of used blocks, including those waiting to be freed
 	size    uint64   // number of blocks in the file
 	inUse   uint64   // number of used blocks
 	reserve uint64   // number of free blocks that only allocateReserved may take
-	from    uint64   // where the search for free blocks begins
-	step    uint64   // by how many blocks the file grows at least
+	from    uint64   // where the next search for free blocks starts
+	step    uint64   // preferred number of blocks to grow the file by
 	extend  func(size uint64) error
-	disk    func() uint64       // returns the number of blocks that the file could grow by; nil: no limit
-	keep    uint64              // number of these that the file leaves to the index and the journal
-	freed   []extent            // wait for the next checkpoint
-	covered []extent            // wait for the end of the running checkpoint
-	waiting uint64              // number of blocks in freed and covered
-	shared  map[uint64]struct{} // blocks that two objects claim, or that the file has lost: they are never freed or written to
+	disk    func() uint64 // returns how many blocks the file could grow by; nil if unlimited
+	keep    uint64        // how many of those to leave for the index and the journal
+	freed   []extent      // waiting for the next checkpoint
+	covered []extent      // waiting for the running checkpoint to finish
+	waiting uint64        // number of blocks in freed and covered
+	// shared holds the blocks that two objects claim or that lie past the end of a truncated file. They are never freed
+	// or overwritten.
+	shared map[uint64]struct{}
 }
 
-// resize notes that the file has a number of blocks.
+// resize records that the file has grown to size blocks.
 func (s *space) resize(size uint64) {
 	if size <= s.size {
 		return
@@ -52,11 +54,11 @@ func (s *space) resize(size uint64) {
 	}
 }
 
-// mark notes at a start that an object uses a block.
+// mark records, during Open, that an object uses a block.
 func (s *space) mark(block uint64) {
 	switch {
 	case block >= lostBlock:
-	case block >= s.size || s.isUsed(block): // in a file that was cut off, the block may come back with other data
+	case block >= s.size || s.isUsed(block): // a truncated file may regain the block with other data
 		if s.shared == nil {
 			s.shared = make(map[uint64]struct{})
 		}
@@ -67,7 +69,7 @@ func (s *space) mark(block uint64) {
 	}
 }
 
-// holdBack keeps blocks from being used until the next checkpoint, if they are free.
+// holdBack keeps any of the given blocks that are free from being allocated until the next checkpoint.
 func (s *space) holdBack(blocks []uint64) {
 	for _, block := range blocks {
 		if !s.isUsed(block) {
@@ -81,11 +83,11 @@ func (s *space) isUsed(block uint64) bool { return s.used[block/64]>>(block%64)&
 
 // isShared reports whether another object may use the block, too.
 func (s *space) isShared(block uint64) bool {
-	_, ok := s.shared[block] // written only at the start
+	_, ok := s.shared[block] // no lock needed: only written during Open
 	return ok
 }
 
-// allocate takes up to n adjacent free blocks. It enlarges the file if few blocks are free.
+// allocate takes up to n adjacent free blocks. It grows the file if few blocks are free.
 func (s *space) allocate(n uint64) (extent, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -113,14 +115,14 @@ func (s *space) ensure(n uint64) error {
 			return err
 		}
 	}
-	if n > 0 && s.size-s.inUse < n+s.step/4 { // early, so that there are blocks for osdmaps when the disk is full
+	if n > 0 && s.size-s.inUse < n+s.step/4 { // grow early, so that osdmaps still fit when the disk fills up
 		_ = s.grow(1, n, s.keep)
 	}
 	s.reserve = n
 	return nil
 }
 
-// allocateReserved takes up to n adjacent free blocks of those that ensure has reserved.
+// allocateReserved takes up to n adjacent blocks from those that ensure has reserved.
 func (s *space) allocateReserved(n uint64) (extent, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -134,7 +136,7 @@ func (s *space) allocateReserved(n uint64) (extent, error) {
 	return e, nil
 }
 
-// takeAnywhere takes free blocks, of which there must be one.
+// takeAnywhere takes up to n adjacent free blocks. At least one block must be free.
 func (s *space) takeAnywhere(n uint64) extent {
 	if e, ok := s.take(s.from, n); ok {
 		return e
@@ -157,8 +159,8 @@ func (s *space) kept() uint64 {
 	return s.keep
 }
 
-// grow enlarges the file by at least least blocks, and if possible by wanted blocks or a whole step. The
-// last keep blocks of the disk stay free. Some of the new blocks may be in use already: see mark.
+// grow extends the file by a whole step or wanted blocks if possible, and fails if it cannot add least blocks. It
+// leaves keep blocks of the disk free. Some of the new blocks may already be in use; see mark.
 func (s *space) grow(least, wanted, keep uint64) error {
 	more := max(s.step, wanted+1)
 	if s.disk != nil {
@@ -176,7 +178,7 @@ func (s *space) grow(least, wanted, keep uint64) error {
 	return nil
 }
 
-// take takes the first free blocks from a block on.
+// take takes the first run of up to n free blocks at or after from.
 func (s *space) take(from, n uint64) (extent, bool) {
 	for block := from; block < s.size; {
 		if rest := s.used[block/64] >> (block % 64); rest&1 == 1 {
@@ -195,7 +197,7 @@ func (s *space) take(from, n uint64) (extent, bool) {
 	return extent{}, false
 }
 
-// free notes that objects no longer use some blocks. They become free after a checkpoint.
+// free records that objects no longer use some blocks. They become free after a checkpoint.
 func (s *space) free(freed []extent) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -205,7 +207,7 @@ func (s *space) free(freed []extent) {
 	}
 }
 
-// beginCheckpoint notes that the checkpoint covers everything that was freed so far.
+// beginCheckpoint records that the new checkpoint covers everything freed so far.
 func (s *space) beginCheckpoint() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -226,7 +228,7 @@ func (s *space) endCheckpoint() {
 	}
 }
 
-// release frees blocks at once.
+// release frees blocks immediately.
 func (s *space) release(e extent) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -243,7 +245,7 @@ func (s *space) blocks() uint64 {
 	return s.size
 }
 
-// counts returns how many blocks are in use, without those that wait, and how many wait.
+// counts returns the number of blocks in use and, separately, the number waiting to be freed.
 func (s *space) counts() (inUse, waiting uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

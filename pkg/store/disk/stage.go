@@ -4,18 +4,18 @@ import (
 	"zeph/pkg/store"
 )
 
-// staged is the long data of a transaction, which is written to free blocks while the transaction
-// waits. Several goroutines do that at once. A nil staged stands for a transaction without such data.
+// staged tracks a transaction's large payloads, which are written to free blocks while the transaction is queued.
+// Several transactions can be staged concurrently. A nil *staged means that there are no large payloads.
 type staged struct {
 	ready  chan struct{}   // closed when everything is written
-	pieces map[int][]piece // by number of the operation
+	pieces map[int][]piece // by operation index
 	err    error
 }
 
-// stagers is how many goroutines write long data at the same time.
+// stagers is the maximum number of transactions staged concurrently.
 const stagers = 4
 
-// stageLong begins to write the long data of a transaction. It returns nil if there is none.
+// stageLong starts writing a transaction's large payloads. It returns nil if there are none.
 func (s *Store) stageLong(t *store.Txn) *staged {
 	if !hasLong(t) {
 		return nil
@@ -40,7 +40,7 @@ func hasLong(t *store.Txn) bool {
 	return false
 }
 
-// longPart returns the blocks of an operation that go to free blocks.
+// longPart returns the range of an operation's blocks that go directly to free blocks.
 func longPart(op *store.Op) (first, end uint64) {
 	if op.Kind == store.OpWrite || op.Kind == store.OpWriteFull {
 		return wholeBlocks(op.Off, uint64(len(op.Data)))
@@ -86,7 +86,7 @@ func (st *staged) isReady() bool {
 	}
 }
 
-// failure returns the error that the writes ended with, or nil.
+// failure returns the staging error, or nil.
 func (st *staged) failure() error {
 	if st == nil {
 		return nil
@@ -94,7 +94,7 @@ func (st *staged) failure() error {
 	return st.err
 }
 
-// of returns the pieces of an operation.
+// of returns the block runs of operation i.
 func (st *staged) of(i int) []piece {
 	if st == nil {
 		return nil
@@ -102,7 +102,7 @@ func (st *staged) of(i int) []piece {
 	return st.pieces[i]
 }
 
-// all returns all pieces.
+// all returns the block runs of all operations.
 func (st *staged) all() (pieces []piece) {
 	if st != nil {
 		for _, p := range st.pieces {

@@ -14,7 +14,7 @@ import (
 	"zeph/pkg/store/journal"
 )
 
-// The file state records what the journal cannot know about itself: whether it was closed, and how far it reaches. The
+// The state file records what the journal cannot know about itself: whether it was closed, and how far it reaches. The
 // file is overwritten in place, so updates need no free space. It has three pages:
 //
 //	0, 1  two copies of a state, each within one sector, which a disk writes completely or not at all
@@ -30,9 +30,9 @@ const (
 
 // state is saved when the store opens and closes, and after the first batch in each segment of the journal.
 type state struct {
-	Generation   uint64 // rises with each save
+	Generation   uint64 // incremented on each save
 	UncleanStops uint64
-	Covered      uint64 // number of the checkpoint's newest batch when the store was opened
+	Covered      uint64 // newest checkpointed batch when the store was opened
 	Durable      uint64 // number of the newest batch
 	Closed       bool
 	Torn         bool                // the journal ends with a torn batch, which UncleanStops includes
@@ -40,7 +40,7 @@ type state struct {
 	Segments     [22]journal.Segment // the newest segments in use, oldest first; as many as fit into a sector
 }
 
-// stateFile is the file state.
+// stateFile is the open state file.
 type stateFile struct {
 	name     string
 	id       []byte // the journal's id. All hashes cover it, so the file of another store is ignored.
@@ -95,7 +95,7 @@ func (f *stateFile) encode(value any) []byte {
 // save makes a state durable, and creates the file if necessary. For a full disk, see isRejected.
 func (f *stateFile) save(st state) (err error) {
 	st.Generation = f.Generation + 1
-	f.state = st // also if the save fails, because one copy may have been written
+	f.state = st // even if the save fails, because one copy may have been written
 	if f.file == nil {
 		if f.file, err = blockio.Open(f.name, f.recorder); err != nil {
 			return err
@@ -121,7 +121,7 @@ func (f *stateFile) save(st state) (err error) {
 	return nil
 }
 
-// isRejected reports whether a full disk has rejected the file or a write to it. A failed sync is another matter.
+// isRejected reports whether a full disk has rejected the file or a write to it. It is false for a failed sync.
 func isRejected(err error) bool {
 	var op *fs.PathError
 	return errors.As(err, &op) && op.Op != "sync" && diskspace.IsFull(err)

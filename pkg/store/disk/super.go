@@ -16,12 +16,12 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// Errors for folders that cannot be opened. The complete error names the folder and its content.
+// Errors for a directory that cannot be opened. They are wrapped with the directory's path and details.
 var (
 	ErrNoStore     = errors.New("no store")                  // Mkfs creates one
 	ErrExists      = errors.New("a store exists already")    // Mkfs did nothing
 	ErrInUse       = errors.New("folder is in use")          // another process has it open
-	ErrOtherFormat = errors.New("unknown format")            // the folder was written by another release
+	ErrOtherFormat = errors.New("unknown format")            // written by another release
 	ErrOtherStore  = errors.New("belongs to another store")  // another cluster, OSD or disk
 	ErrBadSuper    = errors.New("the file super is damaged") // its content is ignored
 )
@@ -30,12 +30,12 @@ const (
 	superName = "super"
 	lockName  = "lock"
 	dbName    = "kv.db"
-	format    = 2 // a folder with format 1 gets format 2 when it is opened
+	format    = 2 // a format 1 store is upgraded when it is opened
 	oldFormat = 1
-	fileMode  = 0o640 // other users must not read objects past the cluster's access control
+	fileMode  = 0o640 // keeps other local users from bypassing the cluster's access control
 )
 
-// text returns the content of the file super, such as
+// text returns the content of the super file, such as
 //
 //	zeph-store
 //	format 2
@@ -52,8 +52,8 @@ func (id Identity) text() string {
 
 func superHash(s string) string { return fmt.Sprintf("hash %016x\n", xxhash.Sum64String(s)) }
 
-// parseSuper parses what text returns. It checks the format first, because everything else may be
-// different in another format. isOld is set for format 1.
+// parseSuper parses the output of text. It checks the format first, because everything else may differ in another
+// format. isOld is set for format 1.
 func parseSuper(s string) (id Identity, isOld bool, err error) {
 	lines := strings.SplitN(s, "\n", 3)
 	if len(lines) < 3 || lines[0] != "zeph-store" {
@@ -95,7 +95,7 @@ func parseIdentity(s string) (id Identity, err error) {
 	return id, nil
 }
 
-// ReadSuper returns the identity of the store in a folder, without opening the store.
+// ReadSuper returns the identity of the store in a directory without opening the store.
 func ReadSuper(dir string) (Identity, error) {
 	id, _, err := readSuper(dir)
 	return id, err

@@ -9,11 +9,11 @@ import (
 // tableIterator is a position in a table.
 type tableIterator = btree.IterG[row]
 
-// row is a row that changed since the last checkpoint, so the index does not have it yet.
+// row is a key-value pair that has changed since the last checkpoint and is not in the index yet.
 type row struct {
-	bucket byte   // first and only letter of the bucket's name
-	key    []byte // not changed any more, like value
-	value  []byte // in its stored form; nil: the row was deleted
+	bucket byte   // the bucket's one-letter name
+	key    []byte // key and value are immutable
+	value  []byte // in its stored form; nil for a deletion
 }
 
 // rowOverhead is roughly how much memory a row uses apart from its key and value, in bytes.
@@ -22,8 +22,8 @@ const rowOverhead = 100
 // bytes returns roughly how much memory the row uses.
 func (r row) bytes() int { return len(r.key) + len(r.value) + rowOverhead }
 
-// table contains rows, sorted by bucket and key. A copy takes no time, and the two then change
-// independently. A copy that does not change can be read by any number of goroutines.
+// table holds rows sorted by bucket and key. Copies are cheap (copy-on-write) and independent. A copy that is not
+// modified is safe for concurrent reads.
 type table struct {
 	tree *btree.BTreeG[row]
 	size int // memory that the rows use, in bytes

@@ -15,7 +15,7 @@ import (
 // sequence numbers. Each is stored as an ordinary row, which makes it atomic with its transaction.
 type tombstone struct {
 	bucket   byte
-	from, to []byte // to is excluded
+	from, to []byte // to is exclusive
 }
 
 // tombstones indexes all tombstones of a view by bucket and end.
@@ -50,11 +50,12 @@ func (ts tombstones) covering(bucket byte, key []byte) (tombstone, bool) {
 // successor returns the smallest key after key.
 func successor(key []byte) []byte { return append(slices.Clip(key), 0) }
 
-// tombstonePrefix starts the keys of tombstones in the bucket of PGs, where they sort after every PG. Release 0.2
-// rejects a store with such a key. In any other bucket it would ignore the tombstone and serve the deleted rows.
+// tombstonePrefix starts the keys of tombstones in the PG bucket, where they sort after every PG. Release 0.2 rejects a
+// store with such a key. In any other bucket it would ignore the tombstone and serve the deleted rows.
 var tombstonePrefix = []byte{0xff, 't'}
 
-// key contains the end of the range, so that purging from the front rewrites a single row.
+// key returns the tombstone's key. It contains the end of the range, so that purging from the front rewrites a single
+// row.
 func (t tombstone) key() []byte { return slices.Concat(tombstonePrefix, []byte{t.bucket}, t.to) }
 
 // loadTombstones reads all tombstones. A corrupt one is an error, because deleted rows would reappear without it.
@@ -71,7 +72,7 @@ func loadTombstones(v *view) (tombstones, error) {
 	return ts, c.err()
 }
 
-// pgCursor returns a cursor over the records of PGs.
+// pgCursor returns a cursor over the PG records.
 func (v *view) pgCursor() *cursor { return v.cursor(bucketPGs).until(tombstonePrefix) }
 
 func (b *batch) setTombstone(t tombstone) {

@@ -16,7 +16,7 @@ func (s *Store) countStops() (stops uint64, unclean bool) {
 	backup, err := s.shown.number(stopsKey)
 	hadState := err == nil
 	covered, _ := s.shown.number(checkpointKey) // openJournal has read it
-	// Release 0.2 ignores the state. Its unclean stops show as batches that no clean stop accounts for.
+	// Release 0.2 ignores the state file. Its unclean stops show as batches that no clean stop accounts for.
 	unclean = s.journal.Last() > max(covered, st.Durable) || s.journal.Torn() && !(st.Torn && s.journal.Last() == st.Durable)
 	if st.saved {
 		unclean = unclean || !st.Closed || backup > st.UncleanStops
@@ -32,7 +32,7 @@ func (s *Store) countStops() (stops uint64, unclean bool) {
 
 // markOpen counts an unclean stop, and makes sure that a crash from now on counts, too.
 //
-// The index keeps a backup of the count, in case the file state is lost. If a full disk rejects that file, the backup
+// The index keeps a backup of the count, in case the state file is lost. If a full disk rejects that file, the backup
 // serves as the mark: a backup that is ahead of the state makes the next start count a stop.
 func (s *Store) markOpen() error {
 	var unclean bool
@@ -87,7 +87,7 @@ func (s *Store) saveState(closed bool) error {
 	return s.state.save(st)
 }
 
-// noteDurable records that the newest batch is durable, before anybody is told so. Only the first batch of a segment
+// noteDurable records that the newest batch is durable, before it is acknowledged. Only the first batch of a segment
 // costs a sync. A full copy-on-write file system may reject the record, which only makes it less precise.
 func (s *Store) noteDurable() (err error) {
 	if inUse := s.journal.InUse(); inUse[len(inUse)-1].First == s.journal.Last() {

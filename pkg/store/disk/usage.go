@@ -7,23 +7,23 @@ import (
 	"zeph/pkg/store"
 )
 
-// Usage describes how a folder uses its space, for operators. Sizes are in bytes.
+// Usage describes how a store uses its space, for operators. Sizes are in bytes.
 type Usage struct {
 	Folder  string       `json:"folder"`
 	Block   SpaceUse     `json:"block"`
 	Index   SpaceUse     `json:"index"`
-	Journal SpaceUse     `json:"journal"` // used: what a start reads again
-	Buckets []BucketSize `json:"buckets"` // of the index, with the changes in the journal
+	Journal SpaceUse     `json:"journal"` // Used is what a restart would replay
+	Buckets []BucketSize `json:"buckets"` // index buckets, including the changes in the journal
 }
 
 // SpaceUse is how much of a file is in use.
 type SpaceUse struct {
 	Bytes uint64 `json:"bytes"`
 	Used  uint64 `json:"used_bytes"`
-	Disk  uint64 `json:"disk_bytes"` // the space that the file takes; holes take none
+	Disk  uint64 `json:"disk_bytes"` // allocated space, not counting holes
 }
 
-// BucketSize is the size of a bucket, without what bbolt adds.
+// BucketSize is the size of a bucket, excluding bbolt's overhead.
 type BucketSize struct {
 	Bucket string `json:"bucket"` // see docs/reference/store-format.md
 	Rows   uint64 `json:"rows"`
@@ -31,7 +31,7 @@ type BucketSize struct {
 	Values uint64 `json:"value_bytes"`
 }
 
-// Usage reads all rows, and counts them.
+// Usage scans the store and reports its space usage.
 func (f *Folder) Usage() (*Usage, error) {
 	files, err := f.Files()
 	if err != nil {

@@ -7,10 +7,10 @@ import (
 	"syscall"
 )
 
-// volumeOf returns an id for the file system of a file, if the device number does not identify it.
-// Btrfs, ZFS, NFS and overlays have no device of their own. Their device numbers have the major 0,
-// and change with each mount. The id from statfs stays the same, and differs for each snapshot. NFS
-// has none, so there it is the path on the server. For all other file systems volumeOf returns "".
+// volumeOf returns an id for a file's file system if its device number does not identify it, and otherwise "". Btrfs,
+// ZFS, NFS and overlays have no device of their own: their device numbers have major 0 and change with each mount. The
+// id from statfs is stable and differs between snapshots. NFS has no such id, so the path on the server is used
+// instead.
 func volumeOf(file *os.File, device uint64) string {
 	major, minor := device>>8&0xfff|device>>32&^0xfff, device&0xff|device>>12&^0xff&0xffffffff
 	if major != 0 {
@@ -24,7 +24,7 @@ func volumeOf(file *os.File, device uint64) string {
 	return mountSource(string(mounts), fmt.Sprintf("%d:%d", major, minor))
 }
 
-// mountSource returns the source that is mounted as a device, from the text of mountinfo, such as
+// mountSource finds the mount source of a device in the text of mountinfo, whose lines look like this:
 //
 //	98 32 0:57 / /srv/osd.3 rw,relatime shared:5 - nfs4 files:/export/osd.3 rw,vers=4.2
 func mountSource(mounts, device string) string {

@@ -6,9 +6,8 @@ import (
 	"zeph/pkg/boltmeta"
 )
 
-// writeIndex writes rows to the index, in several commits. Only the last one contains the number of
-// the newest batch that the checkpoint covers. Before that, a replay of the journal must repeat all of
-// them.
+// writeIndex writes rows to the index in several commits. Only the last one records the newest batch that the
+// checkpoint covers, so a crash before that replays all of the batches.
 func (s *Store) writeIndex(frozen *table, covering uint64) error {
 	if err := s.writeHeldBlocks(); err != nil {
 		return err
@@ -18,7 +17,7 @@ func (s *Store) writeIndex(frozen *table, covering uint64) error {
 	}
 	it := frozen.tree.Iter()
 	defer it.Release()
-	most := min(s.cfg.sliceRows, max(64, int(s.blocks.kept()/2))) // each may need a new page
+	most := min(s.cfg.sliceRows, max(64, int(s.blocks.kept()/2))) // each row may need a new page
 	slice := append(make([]row, 0, most+1), numberRow(startedKey, covering))
 	for more, last := it.First(), false; !last; {
 		for ; more && len(slice) < most; more = it.Next() {
@@ -71,8 +70,8 @@ func (s *Store) commitRows(rows []row) error {
 	return explainMap(err)
 }
 
-// shrinkIndex gives the space of deleted chunks back to the file system. Bbolt would only use it for
-// further rows. If a reader still uses an older commit, and perhaps its pages, a later call does it.
+// shrinkIndex returns the space of deleted format 1 chunks to the file system, since bbolt would only reuse it for new
+// rows. If a reader still has an older commit open, and so may need those pages, this is left to a later call.
 func (s *Store) shrinkIndex() error {
 	s.mu.Lock()
 	used := s.openIndexes > 1
@@ -85,15 +84,15 @@ func (s *Store) shrinkIndex() error {
 	return err
 }
 
-// keepAlive records that a write that waits for the checkpoint makes progress.
+// keepAlive reports progress on behalf of a write that is waiting for the checkpoint.
 func (s *Store) keepAlive() {
 	if since := s.since.Load(); since > 0 && !s.indexFull.Load() {
 		s.since.CompareAndSwap(since, s.sinceStart())
 	}
 }
 
-// renewIndex lets readers see the newest commit of the index. After the last one, they do not need the
-// frozen rows any more.
+// renewIndex switches readers to the newest index commit. After a checkpoint's last commit, they no longer need the
+// frozen rows.
 func (s *Store) renewIndex(last bool) error {
 	newest, err := openIndexCommit(s.db, s.indexFile)
 	if err != nil {
@@ -112,12 +111,12 @@ func (s *Store) renewIndex(last bool) error {
 	return nil
 }
 
-// indexWriter writes rows to bbolt. Before that it checks the pages that bbolt will replace. With a
-// damaged page, bbolt might overwrite others.
+// indexWriter writes rows to bbolt. It first validates the pages that bbolt will replace, because a corrupt page could
+// make bbolt overwrite others.
 type indexWriter struct {
 	tx     *bbolt.Tx
 	paths  *boltmeta.Paths
-	name   byte // of the bucket
+	name   byte // name of the current bucket
 	bucket *bbolt.Bucket
 }
 

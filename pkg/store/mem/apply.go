@@ -7,7 +7,7 @@ import (
 	"zeph/pkg/store"
 )
 
-// apply carries out one operation. Txn.Against has checked that it is possible.
+// apply applies one operation, which Txn.Against has already validated.
 func (s *Store) apply(op *store.Op) {
 	if op.Kind.OnObject() {
 		s.applyObject(op)
@@ -70,7 +70,7 @@ func (s *Store) removePG(p *pg, n int) {
 	}
 }
 
-// applyObject carries out an operation on an object, and updates the statistics.
+// applyObject applies an operation to an object and updates the statistics.
 func (s *Store) applyObject(op *store.Op) {
 	at, found := s.find(op.Key)
 	if !found {

@@ -2,8 +2,7 @@ package mem
 
 import "slices"
 
-// Clone returns another store with everything that is durable in this one, like a copy of a disk
-// that is used later.
+// Clone returns a new store with everything that is durable in this one, like a disk image.
 func (s *Store) Clone() *Store {
 	c := New(s.cfg)
 	c.used = s.used

@@ -7,18 +7,18 @@ import (
 	"zeph/pkg/store"
 )
 
-// Crash simulates a power failure, and opens the store again. The first keep waiting transactions
-// are durable, and the others are lost. No outcomes are delivered.
+// Crash simulates a power failure and reopens the store. The first keep pending transactions become durable and the
+// rest are lost. No outcomes are delivered.
 func (s *Store) Crash(keep int) {
 	for i := 0; i < keep && len(s.waiting) > 0; i++ {
-		_ = s.carryOut(s.take().txn) // its result does not matter, because the outcome is not delivered
+		_ = s.carryOut(s.take().txn) // the outcome is never delivered
 	}
 	s.waiting, s.queued, s.growth = nil, 0, 0
 	s.Restart()
 }
 
-// Fail simulates a disk that cannot write any more. The first keep waiting transactions are
-// durable. All outcomes are ErrDead, and every call until Restart returns it, too.
+// Fail simulates a disk that can no longer write. The first keep pending transactions become durable, but every outcome
+// is ErrDead, as is the result of every call until Restart.
 func (s *Store) Fail(keep int) {
 	lost := slices.Clone(s.waiting)
 	s.Crash(keep)
@@ -28,14 +28,14 @@ func (s *Store) Fail(keep int) {
 	}
 }
 
-// Restart opens the store again after Close or Fail.
+// Restart reopens the store after Close or Fail.
 func (s *Store) Restart() { s.dead, s.delivering = "", false }
 
-// SetSize sets how many bytes the store may use; 0: no limit.
+// SetSize sets how many bytes the store may use; 0 means no limit.
 func (s *Store) SetSize(n uint64) { s.cfg.Size = n }
 
-// Damage damages the blocks that contain n bytes of an object from off. It returns false if the
-// object has none.
+// Damage corrupts the blocks that hold n bytes of an object, starting at off. It returns false if there are no such
+// blocks.
 func (s *Store) Damage(k store.Key, off, n uint64) bool {
 	o := s.object(k)
 	if o == nil || n == 0 || off >= o.size() {
@@ -50,7 +50,7 @@ func (s *Store) Damage(k store.Key, off, n uint64) bool {
 	return true
 }
 
-// DamageRecord damages the record of an object. It returns false if there is no such object.
+// DamageRecord corrupts the record of an object. It returns false if there is no such object.
 func (s *Store) DamageRecord(k store.Key) bool {
 	o := s.object(k)
 	if o != nil {
@@ -59,9 +59,8 @@ func (s *Store) DamageRecord(k store.Key) bool {
 	return o != nil
 }
 
-// DamageKey damages the key of an object's record. Then the record is under the key as of the same
-// PG, and invalid there. With a zero as, it is under a key that cannot be read. DamageKey returns
-// false if that is not possible.
+// DamageKey corrupts the key of an object's record, so that the record appears, as an invalid one, under the key as in
+// the same PG. If as is zero, the key becomes unreadable. DamageKey returns false if that is not possible.
 func (s *Store) DamageKey(k, as store.Key) bool {
 	o, none := s.object(k), as == store.Key{}
 	to, taken := s.find(as)
@@ -78,8 +77,7 @@ func (s *Store) DamageKey(k, as store.Key) bool {
 	return true
 }
 
-// DamagePG damages the record of a PG, until its info is set again. It returns false if there is no
-// such PG.
+// DamagePG corrupts the record of a PG, until its info is set again. It returns false if there is no such PG.
 func (s *Store) DamagePG(id osdmap.PGID) bool {
 	p := s.pg(id)
 	if p != nil {
@@ -88,19 +86,19 @@ func (s *Store) DamagePG(id osdmap.PGID) bool {
 	return p != nil
 }
 
-// DamageRow damages a row in the omap of an object. It returns false if there is no such row.
+// DamageRow corrupts an entry in the omap of an object. It returns false if there is no such entry.
 func (s *Store) DamageRow(k store.Key, row string) bool {
 	o := s.object(k)
 	return o != nil && o.damagedRows.add(o.omap, row)
 }
 
-// DamagePGRow damages a row of a PG. It returns false if there is no such row.
+// DamagePGRow corrupts one of a PG's key-value pairs. It returns false if there is no such key.
 func (s *Store) DamagePGRow(id osdmap.PGID, row string) bool {
 	p := s.pg(id)
 	return p != nil && p.damagedRows.add(p.rows, row)
 }
 
-// DamageLog damages an entry in the log of a PG. It returns false if there is no such entry.
+// DamageLog corrupts an entry in the log of a PG. It returns false if there is no such entry.
 func (s *Store) DamageLog(id osdmap.PGID, v store.Version) bool {
 	p := s.pg(id)
 	if p == nil {
@@ -113,8 +111,7 @@ func (s *Store) DamageLog(id osdmap.PGID, v store.Version) bool {
 	return there
 }
 
-// LoseLog removes an entry from the log of a PG, as a damaged key does. It returns false if there
-// is no such entry.
+// LoseLog removes an entry from the log of a PG, as a corrupt key would. It returns false if there is no such entry.
 func (s *Store) LoseLog(id osdmap.PGID, v store.Version) bool {
 	p := s.pg(id)
 	if p == nil {

@@ -6,10 +6,10 @@ import (
 	"zeph/pkg/store"
 )
 
-// Config describes the store. Zero limits stand for the defaults.
+// Config configures the store. Zero limits select the defaults.
 type Config struct {
 	Stepped    bool   // transactions wait for Commit
-	Size       uint64 // space in bytes; 0: no limit
+	Size       uint64 // capacity in bytes; 0 for no limit
 	QueueBytes uint64 // size of waiting transactions at which Submit returns ErrBusy; default 128 MiB
 	QueueTxns  int    // number of waiting transactions at which Submit returns ErrBusy; default 4,096
 }
@@ -20,17 +20,17 @@ type Store struct {
 	objects    []*object // sorted by key
 	pgs        []*pg     // sorted by id
 	waiting    []waiting // submitted transactions that are not durable, in order
-	delivering bool      // outcomes are being delivered: transactions submitted in the meantime are queued
+	delivering bool      // outcomes are being delivered, so new transactions are only queued
 
 	used    uint64 // bytes of all objects, see object.cost
 	queued  uint64 // bytes of all waiting transactions, see Txn.Bytes
-	growth  uint64 // most bytes by which they may enlarge objects, see Txn.Growth
+	growth  uint64 // upper bound on the bytes that they add, see Txn.Growth
 	txns    uint64 // transactions that became durable
-	damaged uint64 // reads that found damage
-	dead    string // why every call returns store.ErrDead; "": the store works
+	damaged uint64 // reads that found corruption
+	dead    string // why every call returns store.ErrDead; empty while the store works
 }
 
-// waiting is a transaction without an outcome yet.
+// waiting is a pending transaction.
 type waiting struct {
 	txn  *store.Txn
 	done func(error)
@@ -47,7 +47,7 @@ func New(cfg Config) *Store {
 	return &Store{cfg: cfg}
 }
 
-// Submit queues the transaction. Without Config.Stepped, it also carries it out.
+// Submit queues the transaction. Without Config.Stepped, it also applies it.
 func (s *Store) Submit(t *store.Txn, done func(error)) error {
 	if err := s.admit(t); err != nil {
 		return err
@@ -78,14 +78,14 @@ func (s *Store) admit(t *store.Txn) error {
 	return nil
 }
 
-// Pending returns how many transactions wait to become durable.
+// Pending returns the number of transactions that are not yet durable.
 func (s *Store) Pending() int { return len(s.waiting) }
 
 // Commit makes the next n transactions durable, or all if there are fewer, and delivers their
 // outcomes.
 func (s *Store) Commit(n int) {
 	if s.delivering {
-		return // the call that delivers outcomes also carries out later transactions
+		return // the outer call will also apply the new transactions
 	}
 	s.delivering = true
 	for ; len(s.waiting) > 0 && (n > 0 || !s.cfg.Stepped); n-- {
@@ -104,7 +104,7 @@ func (s *Store) take() waiting {
 	return next
 }
 
-// carryOut carries out a transaction, and returns its outcome.
+// carryOut applies a transaction and returns its outcome.
 func (s *Store) carryOut(t *store.Txn) error {
 	if err := t.Against(state{s}); err != nil {
 		return err
@@ -119,7 +119,7 @@ func (s *Store) carryOut(t *store.Txn) error {
 // Cached returns the store itself, because everything is in memory.
 func (s *Store) Cached() store.Reader { return s }
 
-// Stats returns the current numbers.
+// Stats returns current statistics.
 func (s *Store) Stats() store.Stats {
 	return store.Stats{
 		Size: s.cfg.Size, Used: s.used,
@@ -128,8 +128,7 @@ func (s *Store) Stats() store.Stats {
 	}
 }
 
-// Close makes all waiting transactions durable. After it, every call returns store.ErrDead until
-// Restart.
+// Close makes all waiting transactions durable. Every later call returns store.ErrDead until Restart.
 func (s *Store) Close() error {
 	if s.dead != "" {
 		return s.deadError()

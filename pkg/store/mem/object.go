@@ -13,14 +13,14 @@ type object struct {
 	data          []byte
 	attrs         []store.Attr
 	omap          []store.Row
-	damagedBlocks []uint64    // numbers of damaged blocks, sorted
-	damagedRows   damagedRows // damaged rows of the omap
-	broken        bool        // the record is damaged
-	lost          bool        // broken, and its record is under another key; listings do not contain the object
+	damagedBlocks []uint64    // indexes of corrupt blocks, sorted
+	damagedRows   damagedRows // corrupt omap entries
+	broken        bool        // the record is corrupt
+	lost          bool        // broken, with its record under another key, so listings omit it
 	sums          sums
 }
 
-// sums holds the digests of an object. They are calculated at the first request after a change.
+// sums caches an object's digests, which are recomputed on first use after a change.
 type sums struct {
 	known             bool
 	data, attrs, omap uint32
@@ -95,7 +95,7 @@ func (o *object) zero(off, n uint64) {
 	clear(o.data[off:end])
 }
 
-// heal removes the damage of blocks that are replaced completely.
+// heal clears the corruption of blocks that are completely overwritten.
 func (o *object) heal(off, end uint64) {
 	o.damagedBlocks = slices.DeleteFunc(o.damagedBlocks, func(b uint64) bool {
 		from := b * store.BlockSize
@@ -103,7 +103,7 @@ func (o *object) heal(off, end uint64) {
 	})
 }
 
-// corrupt returns an error for the first run of damaged blocks in a range, or nil.
+// corrupt returns an error for the first run of corrupt blocks in a range, or nil.
 func (o *object) corrupt(off, end uint64) *store.CorruptError {
 	at, _ := slices.BinarySearch(o.damagedBlocks, off/store.BlockSize)
 	if off >= end || at == len(o.damagedBlocks) || o.damagedBlocks[at]*store.BlockSize >= end {

@@ -12,10 +12,10 @@ type pg struct {
 	state  store.PGState
 	log    []store.LogEntry
 	rows   []store.Row
-	broken bool // the record is damaged
+	broken bool // the record is corrupt
 
-	damagedRows damagedRows     // damaged rows
-	damagedLog  []store.Version // damaged entries
+	damagedRows damagedRows     // corrupt key-value pairs
+	damagedLog  []store.Version // corrupt log entries
 	lostLog     uint64          // number of lost entries
 }
 
@@ -51,7 +51,7 @@ func (p *pg) rewind(to store.Version) {
 	}
 }
 
-// count adds an object n times to the statistics; n is +1 or -1.
+// count adds an object to the statistics (n = +1) or removes it (n = -1).
 func (p *pg) count(o *object, n int) {
 	s := &p.state.Stats
 	if !o.lost { // the record under the other key counts instead
@@ -65,7 +65,7 @@ func (s *Store) findPG(id osdmap.PGID) (int, bool) {
 	return slices.BinarySearchFunc(s.pgs, id, func(p *pg, id osdmap.PGID) int { return p.state.Span.PG.Compare(id) })
 }
 
-// pg returns the PG with an id, or nil.
+// pg returns the PG with the given id, or nil.
 func (s *Store) pg(id osdmap.PGID) *pg {
 	if at, found := s.findPG(id); found {
 		return s.pgs[at]
@@ -85,7 +85,7 @@ func (s *Store) find(k store.Key) (int, bool) {
 	return slices.BinarySearchFunc(s.objects, k, func(o *object, k store.Key) int { return o.key.Compare(k) })
 }
 
-// object returns the object with a key, or nil.
+// object returns the object with the given key, or nil.
 func (s *Store) object(k store.Key) *object {
 	if at, found := s.find(k); found {
 		return s.objects[at]

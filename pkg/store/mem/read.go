@@ -8,8 +8,8 @@ import (
 	"zeph/pkg/store"
 )
 
-// noObject is the error for a missing object. It formats its text only on request, because most
-// callers only check for ErrNotFound.
+// noObject is the error for a missing object. It formats its text lazily, because most callers only check for
+// ErrNotFound.
 type noObject struct{ key store.Key }
 
 func (e *noObject) Error() string { return fmt.Sprintf("object %v: %v", e.key, store.ErrNotFound) }
@@ -79,7 +79,7 @@ func (s *Store) Attrs(k store.Key) ([]store.Attr, store.Info, error) {
 	return attrs, o.stat(), nil
 }
 
-// Omap lists the rows of an object in a range.
+// Omap lists a range of an object's omap entries.
 func (s *Store) Omap(k store.Key, from, to string, max int) ([]store.Row, bool, error) {
 	o, err := s.get(k)
 	if err != nil {
@@ -188,7 +188,7 @@ func cloneEntry(e store.LogEntry) store.LogEntry {
 	return e
 }
 
-// Rows lists the rows of a PG in a range.
+// Rows lists a range of a PG's key-value pairs.
 func (s *Store) Rows(id osdmap.PGID, from, to string, max int) ([]store.Row, bool, error) {
 	p, err := s.getPG(id)
 	if err != nil {

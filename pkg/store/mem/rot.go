@@ -6,10 +6,10 @@ import (
 	"zeph/pkg/store"
 )
 
-// damagedRows holds the keys of damaged rows, sorted.
+// damagedRows holds the sorted keys of corrupt key-value pairs.
 type damagedRows []string
 
-// add marks a row as damaged. It returns false if there is no such row.
+// add marks a key as corrupt. It returns false if there is no such key.
 func (r *damagedRows) add(rows []store.Row, key string) bool {
 	_, there := findRow(rows, key)
 	if at, known := slices.BinarySearch(*r, key); there && !known {
@@ -18,8 +18,7 @@ func (r *damagedRows) add(rows []store.Row, key string) bool {
 	return there
 }
 
-// between returns the first damaged row with from <= key < to. If to is empty, there is no upper
-// limit.
+// between returns the first corrupt key with from <= key < to. If to is empty, there is no upper limit.
 func (r damagedRows) between(from, to string) (key string, found bool) {
 	at, _ := slices.BinarySearch(r, from)
 	if at == len(r) || to != "" && r[at] >= to {
@@ -28,7 +27,7 @@ func (r damagedRows) between(from, to string) (key string, found bool) {
 	return r[at], true
 }
 
-// heal removes the damage of rows that are set again.
+// heal clears the corruption of keys that are set again.
 func (r *damagedRows) heal(set []store.Row) {
 	for _, row := range set {
 		if at, found := slices.BinarySearch(*r, row.Key); found {
@@ -37,15 +36,14 @@ func (r *damagedRows) heal(set []store.Row) {
 	}
 }
 
-// healRange removes the damage of rows that are deleted.
+// healRange clears the corruption of keys that are deleted.
 func (r *damagedRows) healRange(from, to string) {
 	*r = slices.DeleteFunc(*r, func(key string) bool {
 		return key >= from && (to == "" || key < to)
 	})
 }
 
-// intactPage returns a page of rows, or an error if one of them is damaged. e describes the object
-// or PG in that error.
+// intactPage returns a page of key-value pairs, or an error based on the template e if one of them is corrupt.
 func (s *Store) intactPage(bad damagedRows, e store.CorruptError, rows []store.Row, from, to string, max int) ([]store.Row, bool, error) {
 	page, more := pageOfRows(rows, from, to, max)
 	end := to
@@ -60,7 +58,7 @@ func (s *Store) intactPage(bad damagedRows, e store.CorruptError, rows []store.R
 	return page, more, nil
 }
 
-// checkEntries returns an error for the first damaged entry, or nil.
+// checkEntries returns an error for the first corrupt entry, or nil.
 func (s *Store) checkEntries(p *pg, entries []store.LogEntry) error {
 	for _, e := range entries {
 		if slices.Contains(p.damagedLog, e.Version) {
@@ -71,7 +69,7 @@ func (s *Store) checkEntries(p *pg, entries []store.LogEntry) error {
 	return nil
 }
 
-// healLog removes the damage of entries that are no longer in the log.
+// healLog clears the corruption of entries that are no longer in the log.
 func (p *pg) healLog() {
 	p.damagedLog = slices.DeleteFunc(p.damagedLog, func(v store.Version) bool {
 		_, there := findEntry(p.log, v)

@@ -24,7 +24,7 @@ func rowsBetween(rows []store.Row, from, to string) (lo, hi int) {
 	return lo, max(lo, hi)
 }
 
-// setRows sets copies of rows.
+// setRows merges copies of set into rows.
 func setRows(rows, set []store.Row) []store.Row {
 	for _, r := range set {
 		r.Value = slices.Clone(r.Value)

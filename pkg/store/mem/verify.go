@@ -7,7 +7,7 @@ import (
 	"zeph/pkg/store"
 )
 
-// Verify returns the digests and all damage of an object.
+// Verify returns an object's digests and all corruption in it.
 func (s *Store) Verify(k store.Key) (store.Verified, error) {
 	o, err := s.get(k)
 	if err != nil {
@@ -43,7 +43,7 @@ func (s *Store) verify(o *object) store.Verified {
 	return v
 }
 
-// Fsck reports damage, and statistics that do not match the objects.
+// Fsck reports corruption and statistics that do not match the objects.
 func (s *Store) Fsck(_ context.Context, depth store.Depth, report func(store.Finding)) error {
 	if s.dead != "" {
 		return s.deadError()
@@ -89,7 +89,7 @@ func (s *Store) fsckPG(p *pg, report func(store.Finding)) {
 	}
 }
 
-// counted counts the objects of a PG, and returns the statistics that it should have.
+// counted recomputes a PG's statistics from its objects.
 func (s *Store) counted(p *pg) store.PGStats {
 	var sum pg
 	for _, o := range s.objects {
