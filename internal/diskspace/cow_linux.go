@@ -36,7 +36,7 @@ func isNoCOW(path string) bool {
 		return false
 	}
 	defer f.Close()
-	var flags [2]uint32 // the request names a long, but the kernel stores an int
+	var flags [2]uint32 // the ioctl is declared with a long, but the kernel stores an int
 	_, _, errno := syscall.Syscall(syscall.SYS_IOCTL, f.Fd(), getFlags, uintptr(unsafe.Pointer(&flags)))
 	return errno == 0 && flags[0]&noCOW != 0
 }

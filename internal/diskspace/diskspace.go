@@ -1,8 +1,7 @@
-// Package diskspace has what daemons need to keep working on a disk that another process has filled.
+// Package diskspace provides what daemons need to keep working on a disk that another process has filled.
 //
-// On most file systems, a file that owns its space can be overwritten on a full disk, so daemons preallocate what they
-// need. A copy-on-write file system needs free space for every write. There, a Ballast holds space that a daemon can
-// give back.
+// On most file systems, allocated space can be overwritten on a full disk, so daemons preallocate what they need. A
+// copy-on-write file system needs free space for every write. There, a Ballast holds space that a daemon can give back.
 package diskspace
 
 import (
@@ -23,7 +22,7 @@ func Caused(err error) bool {
 		strings.Contains(err.Error(), syscall.EDQUOT.Error()))
 }
 
-// IsRejectedCommit reports whether a full disk has rejected a commit of bbolt, which has then rolled back and can be
+// IsRejectedCommit reports whether a full disk has rejected a bbolt commit, which has then rolled back and can be
 // repeated. It is false for a failed sync, after which the content of the disk is unknown.
 func IsRejectedCommit(err error) bool {
 	var op *fs.PathError

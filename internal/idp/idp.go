@@ -1,4 +1,4 @@
-// Package idp starts the provider of logins in test/idp for a test. It issues tokens as Okta and AWS do.
+// Package idp starts the identity provider in test/idp for a test. It issues tokens like those from Okta and AWS.
 package idp
 
 import (
@@ -23,10 +23,10 @@ type Provider struct {
 // Issuer is one of its servers.
 type Issuer struct {
 	URL      string
-	Audience string // for which it issues tokens
+	Audience string // audience of the tokens that it issues
 }
 
-// Start builds and starts the provider. It ends with the test.
+// Start builds and starts the provider, and stops it when the test ends.
 func Start(t testing.TB) *Provider {
 	t.Helper()
 	module, err := exec.Command("go", "env", "GOMOD").Output()
@@ -66,31 +66,31 @@ func Start(t testing.TB) *Provider {
 	return p
 }
 
-// OktaToken returns a token of a person, alice or bob, as a program gets it from Okta. Alice is in the group app-writers.
+// OktaToken returns an Okta-style token for a user, alice or bob. Alice is in the group app-writers.
 func (p *Provider) OktaToken(person string) string {
 	p.t.Helper()
 	return p.ask(p.Okta.at("/token"), url.Values{"user": {person}}, http.MethodGet)
 }
 
-// AWSToken returns a token of a role, as "aws sts get-web-identity-token" prints it.
+// AWSToken returns a token for a role, as "aws sts get-web-identity-token" prints it.
 func (p *Provider) AWSToken(role, audience string) string {
 	p.t.Helper()
 	return p.ask(p.AWS.at("/token"), url.Values{"role": {role}, "audience": {audience}}, http.MethodGet)
 }
 
-// Agree confirms a login on another device, as a person does in a browser.
+// Agree confirms a device login, as a user would in a browser.
 func (p *Provider) Agree(code, person string) {
 	p.t.Helper()
 	p.ask(p.Okta.at("/activate"), url.Values{"user_code": {code}, "user": {person}}, http.MethodPost)
 }
 
-// Decline refuses a login on another device.
+// Decline rejects a device login.
 func (p *Provider) Decline(code, person string) {
 	p.t.Helper()
 	p.ask(p.Okta.at("/activate"), url.Values{"user_code": {code}, "user": {person}, "decline": {"yes"}}, http.MethodPost)
 }
 
-// at returns another address of the issuer's server.
+// at returns the URL of a path on the issuer's server.
 func (i Issuer) at(path string) string {
 	u, err := url.Parse(i.URL)
 	if err != nil {

@@ -27,7 +27,7 @@ type Driver struct {
 	load    Load
 	stop    context.CancelFunc
 	workers sync.WaitGroup
-	started atomic.Int64 // operations
+	started atomic.Int64 // number of operations started
 
 	mu    sync.Mutex
 	lap   *Result

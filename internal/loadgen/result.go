@@ -11,13 +11,13 @@ import (
 // Result describes the operations that finished within a period.
 type Result struct {
 	Elapsed time.Duration   // length of the period
-	Latency stats.Histogram // of the operations that succeeded
+	Latency stats.Histogram // successful operations only
 	Stall   time.Duration   // longest time without a success, including a stall that is still in progress
 	Failed  int             // number of operations that failed
 	Errors  []error         // the first keptErrors failures
 
 	began time.Time
-	last  time.Time // of the latest success
+	last  time.Time // time of the latest success
 }
 
 const keptErrors = 5

@@ -1,4 +1,4 @@
-// Package programs gives tests the programs of this tree as files. "make test" builds them once for the tests of all packages.
+// Package programs provides this module's binaries to tests. "make test" builds them once for all packages.
 package programs
 
 import (
@@ -9,11 +9,10 @@ import (
 	"path/filepath"
 )
 
-// folder is the environment variable with the folder of the programs that "make test" has built.
+// folder names the environment variable that holds the directory of the binaries built by "make test".
 const folder = "ZEPH_TEST_PROGRAMS"
 
-// Put writes a program to a file. Its name is that of its main package: client, mon or osd. Without "make test" it builds the
-// program.
+// Put places a binary at file. name is its main package: client, mon or osd. Outside "make test", Put builds it.
 func Put(name, file string) error {
 	if built := os.Getenv(folder); built != "" {
 		return link(filepath.Join(built, name), file)
@@ -25,7 +24,7 @@ func Put(name, file string) error {
 	return nil
 }
 
-// link makes file the same file as from, or a copy if it is on another disk.
+// link hard-links from to file, or copies it if they are on different file systems.
 func link(from, file string) error {
 	if os.Link(from, file) == nil {
 		return nil

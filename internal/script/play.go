@@ -11,17 +11,17 @@ import (
 	"testing"
 )
 
-// Update is the flag -update. Tests that keep other expected results in files use it, too.
+// Update is the -update flag. Tests that use other golden files share it.
 var Update = flag.Bool("update", false, "write the present results into the files that tests compare them with")
 
-// Machine carries out the commands of one script, in order.
+// Machine executes the commands of one script, in order.
 type Machine func(command string) Result
 
 // Result is what a command did.
 type Result struct {
-	Output string // lines of text; the last one needs no newline
-	Errors string // the same, for the standard error of a program
-	Code   int    // the exit code of a program
+	Output string // lines of text; the final newline is optional
+	Errors string // standard error, in the same form
+	Code   int    // exit code
 }
 
 // Lines returns a result that has these lines of output.
@@ -48,8 +48,8 @@ func (r Result) marked() []string {
 	return lines
 }
 
-// Play plays each script in testdata/*.txt in a subtest, which has the name of the file without .txt. The subtest calls begin
-// for a new machine. Begin may call t.Parallel or t.Chdir.
+// Play plays each script in testdata/*.txt in a subtest named after the file. The subtest calls begin for a new
+// machine, and begin may call t.Parallel or t.Chdir.
 func Play(t *testing.T, begin func(t *testing.T) Machine) {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join("testdata", "*.txt"))
@@ -73,8 +73,8 @@ func PlayFile(t *testing.T, file string, m Machine) {
 	play(t, file, file, m, *Update)
 }
 
-// play plays the script at path, which failures call name. It reports only the first difference, because later ones mostly
-// follow from it. With update, it writes the results into the file instead.
+// play plays the script at path, using name in failure messages. It reports only the first difference, because later
+// ones mostly follow from it. With update, it writes the results into the file instead.
 func play(t testing.TB, name, path string, m Machine, update bool) {
 	t.Helper()
 	text, err := os.ReadFile(path)
@@ -103,7 +103,7 @@ func play(t testing.TB, name, path string, m Machine, update bool) {
 	}
 }
 
-// run carries out the command, and returns its results. If the machine fails the test or panics, run logs the command.
+// run executes the command and returns its results. If the machine fails the test or panics, run logs the command.
 func (s Step) run(t testing.TB, name string, m Machine) []string {
 	failedBefore, returned := t.Failed(), false
 	defer func() {
@@ -116,7 +116,7 @@ func (s Step) run(t testing.TB, name string, m Machine) []string {
 	return result.marked()
 }
 
-// difference describes how got differs from the step's results. It names the first line of the script that is wrong.
+// difference describes how got differs from the step's results. It names the first script line that differs.
 func (s Step) difference(name string, got []string) string {
 	want := s.Results
 	first := 0

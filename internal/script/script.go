@@ -23,15 +23,16 @@ type Script struct {
 
 // Step is a command of a script.
 type Step struct {
-	Line    int      // the line of the command, from 1
+	Line    int      // line number of the command, starting at 1
 	Command string   // without its mark; never blank
 	Results []string // the lines that follow the command, with their marks
 	prose   []string // the lines before the command, since the previous step
 }
 
-// Parse parses a script. Lines end with LF or CRLF, and the last one needs no end. Errors begin with the name and the line.
+// Parse parses a script. Lines end with LF or CRLF, and the final newline is optional. Errors start with the name and
+// line number.
 //
-// Parse refuses what would silently test nothing: a mark without its space, a result without its command, and a script
+// Parse rejects what would silently test nothing: a mark without its space, a result without its command, and a script
 // without commands.
 func Parse(name, text string) (*Script, error) {
 	var steps []Step

@@ -9,10 +9,10 @@ import (
 	"testing"
 )
 
-// smallTmpfsEnv is set in a process that may mount file systems, because it has a namespace of its own.
+// smallTmpfsEnv is set in a process that may mount file systems, because it has its own mount namespace.
 const smallTmpfsEnv = "ZEPH_SMALL_TMPFS"
 
-// Run runs the test again in a process of its own, with a small file system at dir.
+// Run re-executes the test in a child process, with a small file system mounted at dir.
 func Run(t *testing.T, size string, test func(t *testing.T, dir string)) {
 	if dir := os.Getenv(smallTmpfsEnv); dir != "" {
 		if err := syscall.Mount("tmpfs", dir, "tmpfs", 0, "size="+size); err != nil {

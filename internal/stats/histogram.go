@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// Histogram counts durations in constant memory. It has 64 buckets for each power of two, so percentiles are accurate to
-// 1.6 percent. The zero value is empty, and all methods are safe for concurrent use.
+// Histogram counts durations in constant memory. It has 64 buckets for each power of two, so percentiles are accurate
+// to 1.6 percent. The zero value is empty, and all methods are safe for concurrent use.
 type Histogram struct {
 	counts   [64 << bucketBits]atomic.Uint64
 	sum, max atomic.Int64 // nanoseconds

@@ -25,7 +25,7 @@ const maxNodes = 100_000
 // maxDepth limits the nesting of brackets, for which the parser needs quadratic time.
 const maxDepth = 100
 
-// Error is a mistake at a position of a file.
+// Error is an error at a position in a file.
 type Error struct {
 	Line, Column int // counted from 1
 	Text         string
@@ -114,7 +114,7 @@ func onlyDocument(all token.Tokens) (token.Tokens, error) {
 // resolver replaces the aliases of a document.
 type resolver struct {
 	anchors map[string]anchored
-	nodes   int // how many the document has so far, with its aliases expanded
+	nodes   int // number of nodes so far, with aliases expanded
 }
 
 type anchored struct {

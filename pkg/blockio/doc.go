@@ -1,16 +1,14 @@
-// Package blockio reads and writes files in the ways that disks are fast at: aligned, with or
-// without the page cache, and synced without waiting for the file system's own records.
+// Package blockio provides the kinds of file I/O that disks are fast at: aligned, with or without the page cache, and
+// synced without waiting for unrelated file system metadata.
 //
 //	ReadAt, WriteAt     through the page cache, for small and scattered blocks
-//	ReadLong            through the page cache, and the kernel reads ahead
+//	ReadLong            through the page cache, with readahead
 //	ReadCached          only what the page cache has, without waiting for the disk
-//	WriteDirect         past the page cache, for large blocks: the kernel does not copy them
-//	Sync                makes the content durable, but not the file's times
+//	WriteDirect         bypasses the page cache, which saves a copy for large blocks
+//	Sync                makes the content durable, but not the file's timestamps
 //
-// WriteDirect needs an offset and a length that are multiples of Align. Memory from Buffer is
-// aligned, too. For other memory it copies the data first. Some file systems have no direct access,
-// and macOS has another one: there, everything goes through the page cache.
+// WriteDirect requires an offset and a length that are multiples of Align. Memory from Buffer is aligned too; other
+// memory is copied first. On macOS, and on file systems without direct I/O, everything goes through the page cache.
 //
-// A Recorder receives each change of a file, so that a test can tell what a power failure would
-// have left.
+// A Recorder observes every change to a file, so that a test can work out what a power failure would have left.
 package blockio

@@ -10,18 +10,18 @@ import (
 	"unsafe"
 )
 
-// Align is the alignment in bytes of direct writes: of memory, offset and length.
+// Align is the alignment in bytes that direct I/O requires of memory, offsets and lengths.
 const Align = 4 << 10
 
-// File is an open file. Any number of goroutines may use it.
+// File is an open file. It is safe for concurrent use.
 //
 // A failed sync poisons the file: every later write and sync fails, too. Linux reports a writeback error only once for
 // a descriptor and then treats the pages as clean, so the next sync would succeed although the data is not on the disk.
 type File struct {
 	name       string
-	random     *os.File // through the page cache, without reading ahead
-	long       *os.File // through the page cache, with reading ahead
-	direct     *os.File // past the page cache; the same as random if the file system has no direct access
+	random     *os.File // buffered, without readahead
+	long       *os.File // buffered, with readahead
+	direct     *os.File // direct I/O; the same as random if the file system does not support it
 	recorder   Recorder
 	*syncState // behind a pointer, so that File stays comparable
 }
@@ -33,20 +33,19 @@ type syncState struct {
 	poison   atomic.Pointer[error] // the error of all calls after a failed sync
 }
 
-// Recorder receives the changes of files, in order. Its methods may be called by several goroutines
-// at once.
+// Recorder observes changes to files, in order. Its methods may be called concurrently.
 type Recorder interface {
 	Wrote(name string, off int64, data []byte)
 	Resized(name string, size int64)
 	Synced(name string)
 }
 
-// Open opens a file, and creates it if necessary, without access for other users. recorder may be nil.
+// Open opens a file, creating it if necessary with no access for other users. recorder may be nil.
 func Open(name string, recorder Recorder) (*File, error) {
 	return open(name, os.O_RDWR, os.O_CREATE, recorder)
 }
 
-// OpenReadOnly opens a file that exists. Each method that changes it returns an error.
+// OpenReadOnly opens an existing file. Every method that would modify it returns an error.
 func OpenReadOnly(name string) (*File, error) { return open(name, os.O_RDONLY, 0, nil) }
 
 // open opens a file with an access mode. create is os.O_CREATE, or 0.
@@ -90,16 +89,16 @@ func (f *File) Size() (int64, error) {
 // ReadAt reads through the page cache.
 func (f *File) ReadAt(b []byte, off int64) (int, error) { return f.random.ReadAt(b, off) }
 
-// ReadLong reads through the page cache, and lets the kernel read ahead.
+// ReadLong reads through the page cache, with readahead.
 func (f *File) ReadLong(b []byte, off int64) (int, error) { return f.long.ReadAt(b, off) }
 
-// ReadCached reads what the page cache has. It reports false if the disk would be needed.
+// ReadCached reads only from the page cache. It reports false if it would have to wait for the disk.
 func (f *File) ReadCached(b []byte, off int64) bool { return readCached(f.random, b, off) }
 
-// ReadCached reads what the page cache has of a file. It reports false if the disk would be needed.
+// ReadCached reads f only from the page cache. It reports false if it would have to wait for the disk.
 func ReadCached(f *os.File, b []byte, off int64) bool { return readCached(f, b, off) }
 
-// ReadDirect reads from the disk, past the page cache. Offset and length must be aligned.
+// ReadDirect reads from the disk, bypassing the page cache. Offset and length must be aligned.
 func (f *File) ReadDirect(b []byte, off int64) (int, error) {
 	if isAligned(b) {
 		return f.direct.ReadAt(b, off)
@@ -121,12 +120,12 @@ func (f *File) WriteAt(b []byte, off int64) (int, error) {
 	return f.random.WriteAt(b, off)
 }
 
-// bounces contains aligned memory for direct writes from other memory.
+// bounces is a pool of aligned bounce buffers for direct writes from unaligned memory.
 var bounces = sync.Pool{New: func() any { b := Buffer(bounceBytes); return &b }}
 
 const bounceBytes = 1 << 20
 
-// WriteDirect writes past the page cache. Offset and length must be aligned.
+// WriteDirect writes to the disk, bypassing the page cache. Offset and length must be aligned.
 func (f *File) WriteDirect(b []byte, off int64) error {
 	if err := f.poisoned(); err != nil {
 		return err
@@ -150,9 +149,8 @@ func (f *File) WriteDirect(b []byte, off int64) error {
 	return nil
 }
 
-// WriteDurable writes past the page cache, and returns when the data is durable. Offset and length must be aligned. It does the
-// same as WriteDirect and Sync, if possible with one system call. If the disk is full, the error is syscall.ENOSPC, and the file
-// can still be used.
+// WriteDurable is WriteDirect followed by Sync, in a single system call if possible. Offset and length must be aligned.
+// If the disk is full, the error is syscall.ENOSPC and the file remains usable.
 func (f *File) WriteDurable(b []byte, off int64) error {
 	if isAligned(b) {
 		if f.recorder != nil {
@@ -179,7 +177,7 @@ func (f *File) WriteDurable(b []byte, off int64) error {
 	return nil
 }
 
-// Sync makes all earlier writes durable, and the size of the file, but not its times.
+// Sync makes all earlier writes and the file's size durable, but not its timestamps.
 func (f *File) Sync() error {
 	if err := f.sync(func() error { return f.datasync(f.random) }); err != nil {
 		return err
@@ -212,8 +210,8 @@ func (f *File) poisoned() error {
 	return nil
 }
 
-// Extend enlarges the file, and reserves the space on the disk where the file system can do that.
-// The new part reads as zeros. After an error the file has its former size.
+// Extend grows the file, preallocating the space if the file system supports it. The new part reads as zeros. After an
+// error the file keeps its old size.
 func (f *File) Extend(size int64) error {
 	before, err := f.Size()
 	if err != nil {
@@ -226,7 +224,7 @@ func (f *File) Extend(size int64) error {
 		if f.recorder != nil {
 			f.recorder.Resized(f.name, before)
 		}
-		return errors.Join(err, f.random.Truncate(before)) // the file system may have reserved all that was free
+		return errors.Join(err, f.random.Truncate(before)) // release any partial allocation
 	}
 	return nil
 }

@@ -7,8 +7,8 @@ import (
 	"unsafe"
 )
 
-// Datasync makes the content of a file durable, and its size, but not its times. A sync that
-// includes the times waits for what other files write to the file system.
+// Datasync makes a file's content and size durable, but not its timestamps. Syncing those as well would wait for other
+// files' writes to the file system.
 func Datasync(f *os.File) error {
 	for {
 		if err := syscall.Fdatasync(int(f.Fd())); !errors.Is(err, syscall.EINTR) {
@@ -27,8 +27,8 @@ const (
 	adviceUnneeded = 4
 )
 
-// adviseRandom turns reading ahead off. Since Linux 6.16, ext4 caches files in large pieces, which
-// makes small overwrites slow; with this advice it does not.
+// adviseRandom disables readahead. It also keeps ext4 from caching the file in large folios, as it does since Linux
+// 6.16, which makes small overwrites slow.
 func adviseRandom(f *os.File)   { advise(f, adviceRandom) }
 func adviseUnneeded(f *os.File) { advise(f, adviceUnneeded) }
 
@@ -48,7 +48,7 @@ func readCached(f *os.File, b []byte, off int64) bool {
 	part.SetLen(len(b))
 	var n uintptr
 	var e syscall.Errno
-	if len(b) <= 128<<10 { // it never waits, so Go's runtime need not watch it, which would cost as much as the call
+	if len(b) <= 128<<10 { // this never blocks, so skip the scheduler hooks, which cost as much as the call
 		n, _, e = syscall.RawSyscall6(preadv2, f.Fd(), uintptr(unsafe.Pointer(&part)), 1, uintptr(off), 0, nowait)
 	} else {
 		n, _, e = syscall.Syscall6(preadv2, f.Fd(), uintptr(unsafe.Pointer(&part)), 1, uintptr(off), 0, nowait)
@@ -58,8 +58,8 @@ func readCached(f *os.File, b []byte, off int64) bool {
 
 const durably = 2 // RWF_DSYNC of pwritev2
 
-// writeDurable writes and syncs in one system call. It reports false if the caller has to do that in another way, because the
-// system cannot, or the disk is full.
+// writeDurable writes and syncs in one system call. It reports false if the caller must fall back to separate calls,
+// because the system does not support this or the disk is full.
 func writeDurable(f *os.File, b []byte, off int64) (done bool, err error) {
 	if preadv2 == 0 || len(b) == 0 {
 		return false, nil
@@ -77,8 +77,8 @@ func writeDurable(f *os.File, b []byte, off int64) (done bool, err error) {
 	return false, os.NewSyscallError("pwritev2", e)
 }
 
-// Reserve reserves space on the disk for a part of a file, and enlarges the file if necessary. It returns
-// errors.ErrUnsupported if the file system cannot do that.
+// Reserve preallocates disk space for a range of a file, growing the file if necessary. It returns
+// errors.ErrUnsupported if the file system cannot preallocate.
 func Reserve(f *os.File, off, n int64) error {
 	for {
 		err := syscall.Fallocate(int(f.Fd()), 0, off, n)
@@ -92,8 +92,7 @@ func Reserve(f *os.File, off, n int64) error {
 	}
 }
 
-// Punch gives the space of a range back to the file system, where it can do that. The range reads as
-// zeros then.
+// Punch deallocates a range of a file, if the file system supports holes. The range then reads as zeros.
 func Punch(f *os.File, off, n int64) error {
 	const punchHole, keepSize = 2, 1
 	return os.NewSyscallError("fallocate", syscall.Fallocate(int(f.Fd()), punchHole|keepSize, off, n))

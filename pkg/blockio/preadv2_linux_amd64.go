@@ -1,3 +1,3 @@
 package blockio
 
-const preadv2 = 327 // number of the system call
+const preadv2 = 327 // system call number

@@ -1,3 +1,3 @@
 package blockio
 
-const preadv2 = 286 // number of the system call
+const preadv2 = 286 // system call number

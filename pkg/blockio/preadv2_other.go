@@ -2,4 +2,4 @@
 
 package blockio
 
-const preadv2 = 0 // unknown: everything is read in the ordinary way
+const preadv2 = 0 // unknown, so ordinary reads are used

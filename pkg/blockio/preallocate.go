@@ -7,7 +7,7 @@ import (
 	"zeph/internal/diskspace"
 )
 
-// Preallocate is like Reserve, but writes zeros where the file system has no faster way, as on ext3. So the range must
+// Preallocate is like Reserve, but writes zeros where the file system has no faster way, as on ext3, so the range must
 // not contain data. It returns errors.ErrUnsupported if zeros would not reserve anything either.
 func Preallocate(f *os.File, off, n int64) error {
 	if err := Reserve(f, off, n); !errors.Is(err, errors.ErrUnsupported) || diskspace.CopyOnWrite(f.Name()) != "" {
@@ -22,7 +22,7 @@ func Preallocate(f *os.File, off, n int64) error {
 	return nil
 }
 
-// extend enlarges a file, with a hole if the file system cannot reserve space.
+// extend grows a file, leaving a hole if the file system cannot preallocate.
 func extend(f *os.File, from, to int64) error {
 	if to <= from {
 		return nil

@@ -1,20 +1,18 @@
-// Package boltmeta checks that a bbolt file is what its last commit left, and repairs single wrong
-// bits. It does so before bbolt opens the file, because bbolt checks little of what it reads, and
-// writes to pages that it believes to be free.
+// Package boltmeta verifies that a bbolt file is as its last commit left it, and repairs single-bit errors. It does so
+// before bbolt opens the file, because bbolt validates little of what it reads and overwrites any page that it believes
+// to be free.
 //
-// A file has two meta pages. Commits write them in turn:
+// A file has two meta pages, which commits write alternately:
 //
 //	page 0  header 16 bytes, meta 64 bytes: the root of the tree of an even commit, and a checksum
 //	page 1  the same for an odd commit
 //
-// Bbolt ignores a meta page with a wrong checksum, and uses the newer one of the others. That is
-// right for a commit that a crash has interrupted, because no caller was told that it succeeded.
-// But if a meta page is damaged after its commit, the file silently returns to the commit before.
-// Each meta lies within the first sector of its page, which disks write completely or not at all.
-// So a crash never leaves a meta with a wrong checksum. One that has it is damaged: see Check.
+// Bbolt ignores a meta page with a bad checksum and uses the newest valid one. That is correct for a commit interrupted
+// by a crash, which was never acknowledged. But if a meta page is corrupted after its commit, the file silently rolls
+// back by one commit. Each meta lies within the first sector of its page, which disks write atomically, so a crash
+// never leaves a bad checksum. A bad checksum therefore always means corruption; see Check.
 //
-// All other pages have no checksum. Repair checks them by comparing what they contain about each
-// other.
+// No other page has a checksum. Repair validates them by cross-checking what they say about each other.
 package boltmeta
 
 import (
@@ -26,8 +24,7 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// PanicError contains the value of a panic in bbolt. Its cause is damage in the file, or a page
-// that cannot be read.
+// PanicError holds the value of a panic in bbolt, which is caused by a corrupt or unreadable page.
 type PanicError struct{ Value any }
 
 // Error returns the value as text.
@@ -35,9 +32,9 @@ func (e *PanicError) Error() string {
 	return fmt.Sprintf("a page is damaged or cannot be read: %v", e.Value)
 }
 
-// Guard runs a function that uses bbolt, and returns its panics as a *PanicError. Bbolt maps its
-// file into memory, and a page that the disk cannot read causes a fault there. Guard does not cover
-// goroutines that the function starts.
+// Guard runs a function that uses bbolt and converts its panics to a *PanicError. This includes the memory fault that
+// an unreadable page causes, since bbolt memory-maps its file. Guard does not cover goroutines that the function
+// starts.
 func Guard(do func() error) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
@@ -74,9 +71,8 @@ func View(db *bbolt.DB, read func(*bbolt.Tx) error) error {
 	return Guard(func() error { return db.View(read) })
 }
 
-// Update runs a function in a transaction, and commits it. After an error or a panic, db must not
-// be used any more, only closed. (DB.Update would read the list of free pages again after a panic,
-// which may panic in another goroutine.)
+// Update runs a function in a transaction, and commits it. After an error or a panic, db may only be closed. (DB.Update
+// would reload the freelist after a panic, which may panic in another goroutine.)
 func Update(db *bbolt.DB, write func(*bbolt.Tx) error) error {
 	return Guard(func() error {
 		tx, err := db.Begin(true)

@@ -9,14 +9,13 @@ import (
 
 var errLost = errors.New("the tree and the list of free pages do not match: the tree contains an old copy of a node")
 
-// freelistIsDamaged compares the stored list of free pages with the pages that no visited node
-// uses. The list is a special node: after the header it has the ids of all free pages in ascending
-// order. If their number does not fit into the header's count, it stands in front of the ids. The
-// list does not contain its own pages.
+// freelistIsDamaged compares the stored freelist with the pages that no visited node uses. The freelist is a special
+// node whose header is followed by the ids of all free pages in ascending order. If their number overflows the header's
+// count, it is stored before the ids. The list does not include its own pages.
 //
-// If the two differ, either may be wrong. A wrong bit in the tree can lead to an old copy of a
-// node, which looks valid. So the stored list must differ from the right one in one bit, or must
-// not be a list at all. Otherwise freelistIsDamaged returns an error.
+// If the two differ, either may be wrong, because a flipped bit in the tree can lead to a stale copy of a node that
+// looks valid. The freelist is therefore only blamed if it differs from the expected one in a single bit or is not a
+// freelist at all. Otherwise freelistIsDamaged returns an error.
 func (t *tree) freelistIsDamaged(id uint64) (bool, error) {
 	if id == noFreelist {
 		return false, nil
@@ -38,7 +37,7 @@ func (t *tree) freelistIsDamaged(id uint64) (bool, error) {
 	if !t.isFreelist(id, stored) {
 		return true, nil
 	}
-	for bit := range 33 { // the last round leaves the number of further pages unchanged
+	for bit := range 33 { // the last iteration leaves the overflow count unchanged
 		right := further ^ uint32(uint64(1)<<bit)
 		if uint64(right) < t.pages-id && distance(stored, freelistBytes(id, right, unused)) == 1 {
 			return true, nil
@@ -47,7 +46,7 @@ func (t *tree) freelistIsDamaged(id uint64) (bool, error) {
 	return false, errLost
 }
 
-// freelistBytes returns the right content of a list of free pages that begins at page id.
+// freelistBytes returns the expected content of a freelist that starts at page id.
 func freelistBytes(id uint64, further uint32, unused []uint64) []byte {
 	free := slices.DeleteFunc(slices.Clone(unused), func(page uint64) bool { return page-id <= uint64(further) })
 	b := binary.NativeEndian.AppendUint64(make([]byte, 0, unit+8*(len(free)+1)), id)
@@ -65,8 +64,7 @@ func freelistBytes(id uint64, further uint32, unused []uint64) []byte {
 
 const manyFree = 0xffff
 
-// distance returns the number of bits in which the beginning of stored differs from want. It stops
-// counting at two.
+// distance returns the number of bits in which the start of stored differs from want. It stops counting at two.
 func distance(stored, want []byte) (n int) {
 	if len(want) > len(stored) {
 		return 2
@@ -77,15 +75,15 @@ func distance(stored, want []byte) (n int) {
 	return n
 }
 
-// isFreelistHead reports whether the header at a page is that of a list of free pages.
+// isFreelistHead reports whether page id has a freelist header.
 func isFreelistHead(id uint64, stored []byte) bool {
 	return binary.NativeEndian.Uint64(stored) == id && binary.NativeEndian.Uint16(stored[8:]) == freelistType
 }
 
-// furtherOf returns how many further pages a node takes, according to its header.
+// furtherOf returns the number of overflow pages in a node's header.
 func furtherOf(header []byte) uint64 { return uint64(binary.NativeEndian.Uint32(header[12:])) }
 
-// isFreelist reports whether a page contains a list of free pages, right or wrong.
+// isFreelist reports whether a page contains a well-formed freelist, whether or not it is correct.
 func (t *tree) isFreelist(id uint64, stored []byte) bool {
 	ids, count := freePages(stored)
 	if !isFreelistHead(id, stored) || count > uint64(len(ids)/8) {

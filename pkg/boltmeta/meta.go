@@ -11,10 +11,10 @@ import (
 	"zeph/pkg/blockio"
 )
 
-// ErrDamaged means that a file differs from what its last commit left, and cannot be repaired.
+// ErrDamaged means that a file is corrupt and cannot be repaired.
 var ErrDamaged = errors.New("the file is damaged")
 
-// Constants of bbolt's format. Numbers have the byte order of the machine.
+// Constants of bbolt's format. Integers use the machine's byte order.
 const (
 	magic      = 0xED0CDAED
 	version    = 2
@@ -22,9 +22,8 @@ const (
 	noFreelist = ^uint64(0)
 )
 
-// meta is the content of a meta page: magic, version, page size and flags, each u32; page id of the
-// root and its sequence, page id of the list of free pages, number of pages, number of the commit
-// and checksum, each u64.
+// meta is the content of a meta page: magic, version, page size and flags (u32 each), followed by the root's page id
+// and sequence, the freelist's page id, the page count, the commit number and the checksum (u64 each).
 type meta [64]byte
 
 func (m *meta) pageSize() int    { return int(binary.NativeEndian.Uint32(m[8:])) }
@@ -39,8 +38,7 @@ func (m *meta) sum() uint64 {
 	return h.Sum64()
 }
 
-// Check returns an error if one of the meta pages of a file is damaged. No process may have the
-// file open.
+// Check returns an error if one of the meta pages of a file is corrupt. No process may have the file open.
 func Check(name string) error {
 	f, err := os.Open(name)
 	if err != nil {
@@ -51,7 +49,7 @@ func Check(name string) error {
 	return err
 }
 
-// newestMeta returns the newer one of a file's meta pages.
+// newestMeta returns the newer of a file's two meta pages.
 func newestMeta(f io.ReaderAt) (newest *meta, err error) {
 	first, err := readMeta(f, 0)
 	if err != nil {
@@ -84,8 +82,8 @@ type syncedWriter interface {
 	Sync() error
 }
 
-// dataFile syncs only the content of a file. A sync that includes the file's times waits for what
-// other files write to the file system.
+// dataFile syncs only a file's data. Syncing its timestamps as well would wait for other files' writes to the file
+// system.
 type dataFile struct{ *os.File }
 
 // Sync makes the content durable.
@@ -100,8 +98,7 @@ func (m *meta) write(f syncedWriter) error {
 	return f.Sync()
 }
 
-// withoutFreelist returns the meta of a next commit with the same tree, but without a list of free
-// pages.
+// withoutFreelist returns the meta of a new commit with the same tree but no freelist.
 func (m *meta) withoutFreelist() *meta {
 	next := *m
 	binary.NativeEndian.PutUint64(next[32:], noFreelist)

@@ -6,36 +6,35 @@ import (
 	"fmt"
 )
 
-// A bbolt file is a tree of nodes. A node takes one page, or several consecutive ones:
+// A bbolt file is a tree of nodes. A node occupies one page, plus any consecutive overflow pages:
 //
-//	header    page id u64, type u16, count u16, number of further pages u32
+//	header    page id u64, type u16, count u16, number of overflow pages u32
 //	elements  count of them; in a leaf: flags u32, offset of the row u32, length of the key u32, of the value u32;
 //	          in a branch: offset of the key u32, its length u32, page id of the child u64
 //	rows      keys and values, in the order of the elements, without gaps
 //
-// The top of the tree has a row for each bucket, and the bucket's own nodes are below that row. So a
-// node is either above the buckets, or in one of them. If a bucket fits into a quarter of a page, it
-// is a small bucket: its only node is stored in the value of its row.
+// The top of the tree has one key-value pair (row) per bucket, and the bucket's own nodes hang below it, so every node
+// is either above the buckets or inside one. A bucket that fits in a quarter of a page is small, or inline: its only
+// node is stored in the value of its row.
 //
-// Bbolt checks only the page id and the type, and trusts the rest. With a wrong number of further
-// pages, it would free pages of other nodes. But each number follows from the others, so a node can
-// be checked alone.
+// Bbolt checks only the page id and the type and trusts the rest; with a wrong overflow count, for example, it would
+// free pages of other nodes. But each field can be derived from the others, so a node can be validated on its own.
 const (
 	branchType   = 1
 	leafType     = 2
 	freelistType = 16
-	unit         = 16 // bytes of the header, of an element, and of the part of a bucket's value before its own node
+	unit         = 16 // size of the header, of an element, and of the bucket header that precedes an inline node
 	bucketFlag   = 1  // flag of an element whose value is a bucket
 )
 
-// node is a node that parseNode has found valid. body is the whole node, with its header.
+// node is a node that parseNode has validated. body is the whole node, with its header.
 type node struct {
 	body  []byte
 	leaf  bool
 	count int
 }
 
-// parseNode parses the node at the beginning of body. It returns how many bytes the node uses.
+// parseNode parses the node at the start of body. It returns how many bytes the node uses.
 func parseNode(body []byte) (n node, used int, err error) {
 	if len(body) < unit {
 		return n, 0, errors.New("the header is incomplete")
@@ -81,7 +80,7 @@ func (n node) value(i int) []byte {
 // flags returns the flags of an element in a leaf.
 func (n node) flags(i int) uint32 { return binary.NativeEndian.Uint32(n.element(i)) }
 
-// flags returns the flags that all elements of a leaf have at this position.
+// flags returns the flags that all elements of a leaf must have at this position.
 func (p position) flags() uint32 {
 	if p.bucket == nil {
 		return bucketFlag

@@ -7,17 +7,16 @@ import (
 	"syscall"
 )
 
-// Paths checks the pages that a transaction is about to replace. Bbolt may read a page again long
-// after it was checked at the start, and the disk may have changed it since. The methods read
-// mapped memory, so call them within Guard.
+// Paths validates the pages that a transaction is about to replace. Bbolt may reread a page long after the check at
+// startup, and it may have been corrupted on disk since. The methods read mapped memory, so call them within Guard.
 type Paths struct {
 	file *os.File
 	tree tree
-	seen map[uint64]node // by page id: checked nodes of the commit that the transaction builds on
+	seen map[uint64]node // validated nodes of the base commit, by page id
 }
 
-// OpenPaths prepares the checks of a file, which bbolt may have open at the same time. space is the
-// number of bytes of address space to reserve, so that the file can grow.
+// OpenPaths prepares to validate a file, which bbolt may have open at the same time. space is the number of bytes of
+// address space to reserve, so that the file can grow.
 func OpenPaths(name string, space int) (*Paths, error) {
 	f, err := os.Open(name)
 	if err != nil {
@@ -35,7 +34,7 @@ func (p *Paths) mapFile(space int) (err error) {
 	return err
 }
 
-// Close ends the checks.
+// Close unmaps and closes the file.
 func (p *Paths) Close() error { return errors.Join(syscall.Munmap(p.tree.data), p.file.Close()) }
 
 // Begin prepares the checks for a transaction that builds on the newest commit.
@@ -61,8 +60,8 @@ func (p *Paths) Begin() error {
 	return nil
 }
 
-// Check checks the nodes above a row that will be set or deleted. For a deletion it also checks
-// their neighbours, because bbolt merges small nodes.
+// Check validates the nodes on the path to a key that is about to be set or deleted. For a deletion it also validates
+// their siblings, because bbolt merges small nodes.
 func (p *Paths) Check(bucket, key []byte, deleted bool) error {
 	at, want := position{id: p.tree.root}, bucket
 	for range maxDepth {
@@ -97,7 +96,7 @@ func (p *Paths) Check(bucket, key []byte, deleted bool) error {
 	return fmt.Errorf("%w: the tree is too deep", ErrDamaged)
 }
 
-// node returns the node at a position. It checks each node once in a transaction.
+// node returns the node at a position, validating it once per transaction.
 func (p *Paths) node(at position) (node, error) {
 	if n, ok := p.seen[at.id]; ok {
 		return n, nil

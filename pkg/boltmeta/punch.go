@@ -9,11 +9,11 @@ import (
 	"zeph/pkg/blockio"
 )
 
-// shortestHole is the number of adjacent free pages from which on PunchFree makes a hole.
+// shortestHole is the minimum number of adjacent free pages for which PunchFree punches a hole.
 const shortestHole = 8
 
-// PunchFree gives the space of free pages back to the file system. It returns the number of pages. No
-// transaction may write to the file in the meantime, and none may read an older commit than the newest.
+// PunchFree returns the space of free pages to the file system, and reports how many pages it released. No transaction
+// may write to the file in the meantime, or read any commit but the newest.
 func PunchFree(name string) (pages uint64, err error) {
 	f, err := os.OpenFile(name, os.O_RDWR, 0)
 	if err != nil {
@@ -36,7 +36,7 @@ func PunchFree(name string) (pages uint64, err error) {
 		}
 		if n >= shortestHole {
 			if err := blockio.Punch(f, int64(free[0])*size, int64(n)*size); err != nil {
-				return pages, nil // the file system has no holes: the pages stay as they are
+				return pages, nil // the file system does not support holes
 			}
 			pages += uint64(n)
 		}
@@ -45,7 +45,7 @@ func PunchFree(name string) (pages uint64, err error) {
 	return pages, nil
 }
 
-// Usage describes the pages of a file. A page without use is free, or will be after the next commit.
+// Usage describes the pages of a file. Free includes the pages that the next commit will free.
 type Usage struct {
 	PageSize int // in bytes
 	Pages    uint64

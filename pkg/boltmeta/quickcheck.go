@@ -8,9 +8,8 @@ import (
 
 var errSuspect = errors.New("the list of free pages names pages that are in use")
 
-// quickCheck checks what could do the most harm in a write: the branches, and whether the list of
-// free pages contains pages in use. Nearly all pages of a file are leaves, so it reads only those
-// leaves that are next to free pages.
+// quickCheck validates the structures that could do the most harm in a write: the branches, and the freelist, which
+// must not contain pages in use. Nearly all pages are leaves, and it reads only the leaves that are next to free pages.
 func (t *tree) quickCheck(freelist uint64) error {
 	top, err := t.check(position{id: t.root})
 	if err != nil {
@@ -80,7 +79,7 @@ func (t *tree) markPages(p position, n node, levels int) error {
 	return nil
 }
 
-// checkFree returns an error if a page in the list of free pages is marked, or belongs to a leaf.
+// checkFree returns an error if a page in the freelist is marked or belongs to a leaf.
 func (t *tree) checkFree(id uint64) error {
 	if id < 2 || id >= t.pages || !t.isFreelist(id, t.data[int(id)*t.size:]) {
 		return errors.New("there is no list of free pages")
@@ -107,12 +106,12 @@ func (t *tree) checkFree(id uint64) error {
 	return nil
 }
 
-// isInLeaf reports whether the leaf in front of a page extends to it.
+// isInLeaf reports whether the leaf before a page overflows into it.
 func (t *tree) isInLeaf(page uint64) bool {
 	for start := page - 1; start >= 2; start-- {
 		if t.isUsed(start) {
 			n, err := t.node(start)
-			if err != nil { // the further pages of a branch have no header
+			if err != nil { // a branch's overflow pages have no header
 				return binary.NativeEndian.Uint64(t.data[int(start)*t.size:]) == start
 			}
 			return start+uint64(len(n.body)/t.size) > page
@@ -121,7 +120,7 @@ func (t *tree) isInLeaf(page uint64) bool {
 	return false
 }
 
-// freePages returns the ids in a list of free pages, and their number.
+// freePages returns the ids in a freelist, and their number.
 func freePages(list []byte) (ids []byte, count uint64) {
 	count, ids = uint64(binary.NativeEndian.Uint16(list[10:])), list[unit:]
 	if count == manyFree {
@@ -130,9 +129,8 @@ func freePages(list []byte) (ids []byte, count uint64) {
 	return ids, count
 }
 
-// isLengthOf reports whether a list of count free pages may itself take own pages. Bbolt computes
-// the length of the list before it allocates pages for it. If it takes these from the list, count
-// is then smaller by own.
+// isLengthOf reports whether a freelist with count entries can itself occupy own pages. Bbolt computes the list's size
+// before allocating pages for it, so if it takes those pages from the list, count ends up smaller by own.
 func isLengthOf(own, count uint64, size int) bool {
 	pages := func(count uint64) uint64 {
 		if count >= manyFree {

@@ -11,15 +11,14 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// Reader reads the rows of one commit. Any number of goroutines may use it.
+// Reader reads the key-value pairs (rows) of one commit. It is safe for concurrent use.
 //
-// It reads pages with system calls, and not in bbolt's memory map. A thread that waits for a page
-// of a map cannot be interrupted, so a disk that hangs would stop the whole process at the next
-// garbage collection.
+// It reads pages with system calls rather than through bbolt's memory map. A thread blocked on a page fault cannot be
+// preempted, so a hung disk would stop the whole process at the next garbage collection.
 //
-// It checks each page against the pages above it, as Repair does. So a damaged page causes
-// ErrDamaged, and never a wrong row. A row can still be missing if its key has changed without
-// breaking the order of keys. The rows beside its place show that: see Cursor.
+// Like Repair, it validates each page against its ancestors, so a corrupt page yields ErrDamaged and never a wrong row.
+// A row can still go missing if its key is corrupted without breaking the sort order. Its neighbors reveal that; see
+// Cursor.
 type Reader struct {
 	*commit
 	file io.ReaderAt
@@ -27,19 +26,19 @@ type Reader struct {
 
 // commit is what all readers of a commit share.
 type commit struct {
-	tx    *bbolt.Tx // as long as it is open, bbolt does not reuse the pages of the commit
-	size  int       // bytes in a page
+	tx    *bbolt.Tx // while it is open, bbolt does not reuse the commit's pages
+	size  int       // page size in bytes
 	pages uint64
 	roots map[string]root
 
 	mu       sync.RWMutex
-	branches map[uint64]node // by page id: branches that have been read
+	branches map[uint64]node // cache of branch nodes, by page id
 }
 
 // root is the top node of a bucket.
 type root struct {
 	position
-	small *node // the whole bucket, if it is so small that it is part of a value
+	small *node // the whole bucket, if it is inline
 }
 
 // NewReader returns a Reader for the newest commit. file is the file of db.
@@ -57,10 +56,10 @@ func NewReader(db *bbolt.DB, file io.ReaderAt) (*Reader, error) {
 	return r, nil
 }
 
-// With returns a Reader for the same commit that reads pages in another way. It ends with r.
+// With returns a Reader for the same commit that reads pages from a different source. It is valid until r is closed.
 func (r *Reader) With(file io.ReaderAt) *Reader { return &Reader{r.commit, file} }
 
-// Close ends the Reader. Bbolt may then reuse the pages of its commit.
+// Close closes the Reader, which allows bbolt to reuse the pages of its commit.
 func (r *Reader) Close() error { return r.tx.Rollback() }
 
 // Commit returns the number of the commit.
@@ -93,7 +92,7 @@ func (r *Reader) findBuckets() error {
 	return c.Err()
 }
 
-// pageBuffers contains buffers of one page, for the leaves that are read.
+// pageBuffers is a pool of page-sized buffers for reading leaves.
 var pageBuffers = sync.Pool{New: func() any { b := make([]byte, 0, 4096); return &b }}
 
 // Get appends the value of a row to dst. It returns false if the row does not exist.
@@ -115,8 +114,8 @@ func (r *Reader) Get(dst, bucket, key []byte) (value []byte, found bool, err err
 	return append(dst, leaf.value(i)...), true, nil
 }
 
-// leaf returns the leaf where a key belongs; with before set, the leaf of the last row before the
-// key. buffer holds the leaf, and grows if necessary.
+// leaf returns the leaf where a key belongs or, if before is set, the leaf of the last row before the key. buffer holds
+// the leaf, and grows if necessary.
 func (r *Reader) leaf(top root, key []byte, before bool, buffer *[]byte) (node, position, error) {
 	if top.small != nil {
 		return *top.small, top.position, nil
@@ -136,7 +135,7 @@ func (r *Reader) leaf(top root, key []byte, before bool, buffer *[]byte) (node, 
 	return node{}, at, fmt.Errorf("%w: the tree is too deep", ErrDamaged)
 }
 
-// node returns the node at a position. It keeps branches, because there are few of them.
+// node returns the node at a position. It caches branches, because there are few of them.
 func (r *Reader) node(at position, buffer *[]byte) (node, error) {
 	r.mu.RLock()
 	n, known := r.branches[at.id]
@@ -149,7 +148,7 @@ func (r *Reader) node(at position, buffer *[]byte) (node, error) {
 		return n, fmt.Errorf("%w: page %d: %w", ErrDamaged, at.id, err)
 	}
 	if !n.leaf {
-		*buffer = nil // the branch keeps it
+		*buffer = nil // the cached branch now owns it
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		r.branches[at.id] = n
@@ -157,8 +156,8 @@ func (r *Reader) node(at position, buffer *[]byte) (node, error) {
 	return n, nil
 }
 
-// longestNode limits the memory for a node whose header may be damaged, in bytes. Bbolt ends a node
-// after the row that fills its page, and no row is that large.
+// longestNode limits the bytes allocated for a node whose header may be corrupt. Bbolt ends a node after the row that
+// fills its page, and no row is this large.
 const longestNode = 64 << 20
 
 func (r *Reader) read(at position, buffer *[]byte) (node, error) {
@@ -195,7 +194,7 @@ func (r *Reader) read(at position, buffer *[]byte) (node, error) {
 	return n, err
 }
 
-// Cursor returns a cursor over a bucket. It is for one goroutine.
+// Cursor returns a cursor over a bucket. The cursor is not safe for concurrent use.
 func (r *Reader) Cursor(bucket []byte) *Cursor { return r.cursor(r.roots[string(bucket)]) }
 
 func (r *Reader) cursor(top root) *Cursor {
@@ -207,20 +206,20 @@ type Cursor struct {
 	r      *Reader
 	root   root
 	leaf   node
-	at     position // of the leaf
-	i      int      // of the row in the leaf
+	at     position // position of the leaf
+	i      int      // index of the row in the leaf
 	valid  bool
 	err    error
 	buffer *[]byte
 }
 
-// Free ends the use of the cursor, and of its keys and values. It saves the next cursor an allocation, and is not necessary.
+// Free invalidates the cursor, along with its keys and values, and recycles its buffer. Calling it is optional.
 func (c *Cursor) Free() { pageBuffers.Put(c.buffer) }
 
 // Valid reports whether the cursor is at a row. After the last row, or after an error, it is not.
 func (c *Cursor) Valid() bool { return c.valid }
 
-// Err returns the error that ended the cursor, or nil.
+// Err returns the error that stopped the cursor, or nil.
 func (c *Cursor) Err() error { return c.err }
 
 // Key returns the key of the row.
@@ -229,7 +228,7 @@ func (c *Cursor) Key() []byte { return c.leaf.key(c.i) }
 // Value returns the value of the row.
 func (c *Cursor) Value() []byte { return c.leaf.value(c.i) }
 
-// Seek moves to the first row with this key or a higher one.
+// Seek moves to the first row at or after key.
 func (c *Cursor) Seek(key []byte) {
 	if c.load(key, false) {
 		c.i = sort.Search(c.leaf.count, func(i int) bool { return bytes.Compare(c.leaf.key(i), key) >= 0 })
@@ -237,7 +236,7 @@ func (c *Cursor) Seek(key []byte) {
 	}
 }
 
-// SeekBefore moves to the last row with a lower key.
+// SeekBefore moves to the last row before key.
 func (c *Cursor) SeekBefore(key []byte) {
 	if c.load(key, true) {
 		c.i = sort.Search(c.leaf.count, func(i int) bool { return bytes.Compare(c.leaf.key(i), key) >= 0 }) - 1
@@ -251,7 +250,7 @@ func (c *Cursor) Next() {
 	c.forward()
 }
 
-// Prev moves to the row before. Behind the last row, that is the last one.
+// Prev moves to the previous row. From past the end, that is the last row.
 func (c *Cursor) Prev() {
 	if c.err != nil {
 		return
@@ -262,7 +261,7 @@ func (c *Cursor) Prev() {
 	}
 }
 
-// load reads the leaf of a key. It reports false for an empty bucket, and after an error.
+// load reads the leaf where a key belongs. It reports false for an empty bucket, and after an error.
 func (c *Cursor) load(key []byte, before bool) bool {
 	c.valid = false
 	if c.root.small == nil && c.root.id == 0 {
@@ -272,7 +271,7 @@ func (c *Cursor) load(key []byte, before bool) bool {
 	return c.err == nil
 }
 
-// forward moves to the next leaf if the cursor is behind the last row of its leaf.
+// forward moves to the next leaf if the cursor is past the last row of its leaf.
 func (c *Cursor) forward() {
 	for c.valid = c.i < c.leaf.count; !c.valid && c.at.end != nil && c.err == nil; c.valid = c.i < c.leaf.count {
 		if !c.load(c.at.end, false) {

@@ -10,23 +10,21 @@ import (
 // Report lists what Repair has changed in a file.
 type Report struct {
 	Bits     []int64 // offsets of the bytes in which one bit was repaired
-	Freelist bool    // the list of free pages was wrong; bbolt creates a new one when it opens the file
+	Freelist bool    // the freelist was corrupt; bbolt rebuilds it when it opens the file
 }
 
 // Repair makes a file safe for writes by bbolt. No process may have it open.
 //
-// Bbolt trusts what it reads. A wrong bit in its list of free pages, or in one of the numbers that
-// connect the tree, makes it overwrite pages that are in use, and so destroys intact rows. Repair
-// reads every page that has keys. It repairs a single wrong bit if the rest of the file shows which
-// one it is. Otherwise it returns ErrDamaged, and bbolt must not open the file. Repair does not
-// check the bytes of values.
+// Bbolt trusts what it reads. A flipped bit in its freelist or in one of the tree's links makes it overwrite pages that
+// are in use, destroying intact data. Repair reads every page that has keys, and corrects a single-bit error if the
+// rest of the file shows which bit it is. Otherwise it returns ErrDamaged, and bbolt must not open the file. Repair
+// does not check the contents of values.
 //
-// If whole is set, Repair reads the whole file. Otherwise it reads the branches and the list of
-// free pages, about one page in a hundred, and the rest only if these do not match. Then Paths has
-// to check leaves before they are written to.
+// If whole is set, Repair reads the whole file. Otherwise it reads only the branches and the freelist, about one page
+// in a hundred, unless they are inconsistent. In that mode, Paths must validate leaves before they are written to.
 //
-// Repair also makes the newest commit durable. If a sync failed, or a process ended before it, the
-// operating system may show a meta page that is not on the disk.
+// Repair also makes the newest commit durable. If a sync failed, or a process exited before syncing, the operating
+// system may show a meta page that is not on the disk.
 func Repair(name string, whole bool, rows Rows) (r Report, err error) {
 	f, err := os.OpenFile(name, os.O_RDWR, 0)
 	if err != nil {
@@ -75,7 +73,7 @@ func Examine(name string, rows Rows) (r Report, err error) {
 	return r, err
 }
 
-// examine returns what is wrong in a file, and the right byte for each one in Report.Bits.
+// examine returns what is wrong in a file, and the correct byte for each one in Report.Bits.
 func examine(f *os.File, m *meta, whole bool, rows Rows) (r Report, right []byte, err error) {
 	err = Guard(func() (err error) {
 		r, right, err = examineMapped(f, m, whole, rows)

@@ -1,9 +1,8 @@
 package boltmeta
 
-// repairBit repairs a node that is invalid because of one wrong bit, in the node itself or in the
-// one above. Several changes may make the node valid, for example several bits of a key. So it
-// chooses the bit after whose change the fewest rows are invalid, and changes it in data. It
-// returns false if neither a single bit nor repairKey makes the node valid.
+// repairBit repairs a node that is invalid because of one flipped bit, in the node itself or in its parent. Several
+// flips may make the node valid, for example different bits of a key, so it picks the one that leaves the fewest
+// invalid rows and applies it to data. It returns false if neither a single bit nor repairKey makes the node valid.
 func (t *tree) repairBit(p position, above *parent) bool {
 	best, least := -1, 0
 	try := func(id uint64, check func() (bad int, ok bool)) {
@@ -42,7 +41,8 @@ func (t *tree) repairBit(p position, above *parent) bool {
 // mostKeyBytes is the length of the part of a key in which repairKey tries every pair of bits.
 const mostKeyBytes = 96
 
-// repairKey repairs a leaf that is invalid because of two wrong bits in one key. The entry's own checksum confirms the pair.
+// repairKey repairs a leaf that is invalid because of two wrong bits in one key. The entry's own checksum confirms the
+// pair.
 func (t *tree) repairKey(p position, above *parent) bool {
 	n, err := t.node(p.id)
 	if err != nil || !n.leaf || p.bucket == nil {
@@ -75,8 +75,8 @@ func (t *tree) repairKey(p position, above *parent) bool {
 	return false
 }
 
-// isRight reports whether the node at a position is valid, and whether it and the node above match
-// all their children. bad is the number of invalid rows.
+// isRight reports whether the node at a position is valid, and whether it and its parent match all their children. bad
+// is the number of invalid rows.
 func (t *tree) isRight(p position, above *parent) (bad int, ok bool) {
 	n, err := t.check(p)
 	if err != nil || !t.agrees(n, p) || above != nil && !t.agrees(above.node, above.position) {
@@ -88,8 +88,8 @@ func (t *tree) isRight(p position, above *parent) (bad int, ok bool) {
 // flip inverts a bit of data.
 func (t *tree) flip(bit int) { t.data[bit/8] ^= 1 << (bit % 8) }
 
-// checkedParts returns the parts of a node that check reads: its first page, and keys on further
-// pages. Each part is a range of offsets in data.
+// checkedParts returns the parts of a node that check reads: its first page, and keys on overflow pages. Each part is a
+// range of offsets in data.
 func (t *tree) checkedParts(id uint64) [][2]int {
 	if id < 2 || id >= t.pages {
 		return nil
@@ -122,8 +122,8 @@ func (t *tree) agrees(n node, p position) bool {
 	return true
 }
 
-// badRows returns the number of invalid rows in a leaf, or in the first leaf below a branch. For a
-// node above the buckets it adds up those of each bucket.
+// badRows returns the number of invalid rows in a leaf, or in the first leaf below a branch. For a node above the
+// buckets it adds up the counts of all buckets.
 func (t *tree) badRows(n node, p position) (count int) {
 	for depth := 0; !n.leaf && depth < maxDepth; depth++ {
 		p, _ = n.below(p, 0)

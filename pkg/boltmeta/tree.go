@@ -8,34 +8,34 @@ import (
 	"sort"
 )
 
-// Rows reports whether a row is as it was written, which means that its key belongs to its value.
-// get returns the value of another row, or nil. Repair calls it only for rows near damage.
+// Rows reports whether a key-value pair (row) is as it was written, meaning that its key matches its value. get returns
+// the value of another row, or nil. Repair calls it only for rows near corruption.
 type Rows func(bucket, key, value []byte, get func(bucket, key []byte) []byte) bool
 
 // tree is the tree of nodes in a file.
 type tree struct {
-	data  []byte // content of the file; a private copy, so changes do not reach the file
-	size  int    // bytes in a page
+	data  []byte // private copy of the file's content; changes do not reach the file
+	size  int    // page size in bytes
 	pages uint64 // number of pages in the last commit
 	root  uint64 // page id of the top node
 	rows  Rows
 
-	used    []uint64 // one bit for each page, set if a visited node uses it
+	used    []uint64 // bitmap of the pages that visited nodes use
 	flipped []int    // repaired bits of data, as 8 × offset + bit
 }
 
-// position describes a node by what the nodes above it contain.
+// position is what a node's ancestors say about it.
 type position struct {
 	id     uint64
-	bucket []byte // name of the node's bucket; nil: the node is above the buckets
-	first  []byte // first key; nil: any
-	end    []byte // upper limit of the keys, exclusive; nil: none
+	bucket []byte // name of the node's bucket; nil above the buckets
+	first  []byte // expected first key; nil if unconstrained
+	end    []byte // exclusive upper bound on the keys; nil if there is none
 }
 
 func (t *tree) isUsed(id uint64) bool { return t.used[id/64]>>(id%64)&1 == 1 }
 func (t *tree) use(id uint64)         { t.used[id/64] |= 1 << (id % 64) }
 
-// node reads the node that begins at a page.
+// node reads the node that starts at a page.
 func (t *tree) node(id uint64) (node, error) {
 	if id < 2 || id >= t.pages {
 		return node{}, fmt.Errorf("the file has %d pages", t.pages)
@@ -47,7 +47,7 @@ func (t *tree) node(id uint64) (node, error) {
 	return wholeNode(t.data[int(id)*t.size:][:int(1+further)*t.size], t.size)
 }
 
-// furtherPages returns the number of further pages from the header of page id.
+// furtherPages returns the number of overflow pages from the header of page id.
 func furtherPages(header []byte, id, pages uint64) (uint64, error) {
 	further := furtherOf(header)
 	if own := binary.NativeEndian.Uint64(header); own != id || further >= pages-id {
@@ -65,7 +65,7 @@ func wholeNode(body []byte, size int) (node, error) {
 	return n, err
 }
 
-// check reads the node at a position, and checks that it matches the nodes above.
+// check reads the node at a position, and checks that it matches its ancestors.
 func (t *tree) check(p position) (node, error) {
 	n, err := t.node(p.id)
 	if err == nil {
@@ -82,7 +82,7 @@ func (t *tree) check(p position) (node, error) {
 	return n, nil
 }
 
-// fits compares the keys of a node with its position, and with each other.
+// fits checks that a node's keys are sorted and consistent with its position.
 func (n node) fits(p position) error {
 	if p.first != nil && (n.count == 0 || !bytes.Equal(n.key(0), p.first)) {
 		return errors.New("its first key differs from the key in the branch above")
@@ -131,8 +131,8 @@ func (n node) fitBuckets() error {
 	return nil
 }
 
-// below returns the position of the node below an element. It returns false for a
-// row, and for a small bucket, which is stored in the value of its element.
+// below returns the position of the node below an element. It returns false for an ordinary row, and for a small
+// bucket, which is stored in the value of its element.
 func (n node) below(p position, i int) (position, bool) {
 	switch {
 	case n.leaf && p.bucket != nil:
@@ -147,8 +147,8 @@ func (n node) below(p position, i int) (position, bool) {
 	return c, true
 }
 
-// walk visits all nodes from a position down. It repairs an invalid node if only one bit is wrong,
-// in the node or in the one above.
+// walk visits all nodes from a position down. It repairs an invalid node if only one bit is wrong, in the node or in
+// its parent.
 func (t *tree) walk(p position, above *parent) error {
 	n, err := t.check(p)
 	if err != nil {
@@ -178,7 +178,7 @@ func (t *tree) walk(p position, above *parent) error {
 	return nil
 }
 
-// parent is the node above another one, and the index of the element that leads down.
+// parent is a node's parent and the index of the element that points to the node.
 type parent struct {
 	position position
 	node     node

@@ -8,9 +8,9 @@ import (
 	"strings"
 )
 
-// Guard passes only those requests on to h that name this server by its own address. A web site could otherwise give its own name
-// this machine's address, and the browser would then let its scripts read the page's data. local tells that the server listens on
-// loopback only.
+// Guard passes on to h only the requests that address this server by its own name or address. This prevents DNS
+// rebinding, in which a website points its own name at this machine so that its scripts can read the web UI's data.
+// local indicates that the server listens only on loopback.
 func Guard(local bool, h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !isOwn(r.Host, local) {
@@ -22,8 +22,8 @@ func Guard(local bool, h http.Handler) http.Handler {
 	})
 }
 
-// isOwn reports whether a Host header names this server. No web site can have an IP address as its name, and none a name without
-// a dot.
+// isOwn reports whether a Host header names this server. A website cannot have an IP address or a dotless name as its
+// own name.
 func isOwn(host string, local bool) bool {
 	name, _, err := net.SplitHostPort(host)
 	if err != nil {

@@ -1,4 +1,4 @@
-// Package page has the page that shows a cluster: files for a browser, and the handler that serves them.
+// Package page contains the web UI: the static files and the handler that serves them.
 package page
 
 import (
@@ -11,7 +11,7 @@ import (
 //go:embed static
 var static embed.FS
 
-// Files returns the files of the page. All addresses in them are relative.
+// Files returns the web UI's static files. All URLs in them are relative.
 func Files() fs.FS {
 	files, err := fs.Sub(static, "static")
 	if err != nil {
@@ -20,25 +20,25 @@ func Files() fs.FS {
 	return files
 }
 
-// About tells the page what it shows. The page requests it as about.json.
+// About tells the web UI what it is showing. It is served as about.json.
 type About struct {
 	Kind   Kind              `json:"kind"`
-	Name   string            `json:"name,omitempty"`   // of the cluster, for people
-	Engine string            `json:"engine,omitempty"` // of a simulator: worker (WebAssembly) or http (POST sim/NAME)
-	Token  string            `json:"token,omitempty"`  // for POST api/do, in the header Zeph-Token
-	Verbs  []string          `json:"verbs,omitempty"`  // what steps may do, such as kill; empty: the page only looks
-	Cannot map[string]string `json:"cannot,omitempty"` // by verb: why it cannot be done here, such as that it needs root
+	Name   string            `json:"name,omitempty"`   // cluster name, for display
+	Engine string            `json:"engine,omitempty"` // simulator only: worker (WebAssembly) or http (POST sim/NAME)
+	Token  string            `json:"token,omitempty"`  // sent in the Zeph-Token header of POST api/do
+	Verbs  []string          `json:"verbs,omitempty"`  // allowed steps, such as kill; empty if read-only
+	Cannot map[string]string `json:"cannot,omitempty"` // why a verb is unavailable, such as needing root
 
 	// Only for recordings:
-	OpenMS int64    `json:"open_ms,omitempty"` // moment that is shown first, as in view.Frame; 0: the first frame
+	OpenMS int64    `json:"open_ms,omitempty"` // frame time to show first; 0 for the first frame
 	Title  string   `json:"title,omitempty"`   // headline of the text beside the map
 	Text   []string `json:"text,omitempty"`    // sentences below it
 }
 
-// Kind is what a page shows.
+// Kind is what the web UI is showing.
 type Kind string
 
-// The kinds of pages.
+// The kinds.
 const (
 	Cluster   Kind = "cluster"
 	Lab       Kind = "lab"
@@ -46,10 +46,10 @@ const (
 	Recorded  Kind = "recording"
 )
 
-// policy forbids the page all requests to other servers, and scripts that are not its own.
+// policy is the content security policy, which forbids requests to other servers and third-party scripts.
 const policy = "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; style-src 'self'; img-src 'self' data:; connect-src 'self'; worker-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
 
-// Handler serves the page.
+// Handler serves the web UI.
 func Handler(about About) http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /about.json", func(w http.ResponseWriter, _ *http.Request) {

@@ -15,10 +15,11 @@ import (
 	"zeph/pkg/view"
 )
 
-// Recording writes the page as one HTML file that shows the frames. It opens by a double click, and requests nothing.
+// Recording writes the web UI and the frames as one self-contained HTML file, which opens from disk and makes no
+// requests.
 func Recording(w io.Writer, about About, frames ...view.Frame) error {
 	about.Kind = Recorded
-	data, err := json.Marshal(struct { // it has no <, so no text in it can end the script element
+	data, err := json.Marshal(struct { // Marshal escapes <, so the data cannot close the script element
 		About  About        `json:"about"`
 		Frames []view.Frame `json:"frames"`
 	}{about, frames})
@@ -56,7 +57,7 @@ const (
 	scriptLink = `<script type="module" src="main.js"></script>`
 )
 
-// recordingPolicy permits the file its own style and script, and no requests.
+// recordingPolicy returns a content security policy that allows only the inline style and script.
 func recordingPolicy(style, script string) string {
 	hash := func(text string) string {
 		sum := sha256.Sum256([]byte(text))
@@ -82,8 +83,9 @@ func parts(files fs.FS) (html, style, script string, err error) {
 	return string(h), string(s), b.script.String(), nil
 }
 
-// bundle joins modules into one script, because a browser loads no modules from disk. Each module becomes a function that
-// returns its exports. Modules import with `import { a, b } from './file.js'`, and export only declarations.
+// bundle joins modules into one script, because browsers do not load modules from file URLs. Each module becomes a
+// function that returns its exports. Modules must import with `import { a, b } from './file.js'`, and may export only
+// declarations.
 type bundle struct {
 	files  fs.FS
 	done   []string

@@ -12,19 +12,19 @@ import (
 	"zeph/pkg/sim"
 )
 
-// Engine is the simulator of one page. Only one goroutine may use it at a time.
+// Engine is the simulator of one browser tab. It is not safe for concurrent use.
 type Engine struct {
-	Lessons []scenario.Lesson // lessons besides the shipped ones, which follow them
+	Lessons []scenario.Lesson // extra lessons, listed before the built-in ones
 
-	live *sim.Live // nil: no cluster has been started
+	live *sim.Live // nil until a cluster has been started
 	seed uint64
 }
 
-// call is a function that the page may call.
+// call is a function that the web UI may call.
 type call struct {
 	args int // number of arguments
 	do   func(e *Engine, a arguments) (any, error)
-	idle bool // it needs no cluster
+	idle bool // works without a running cluster
 }
 
 var calls = map[string]call{
@@ -37,16 +37,17 @@ var calls = map[string]call{
 	"finish":  {0, func(e *Engine, _ arguments) (any, error) { return e.live.Finish(), nil }, false},
 }
 
-// Functions returns the names of all functions, in order.
+// Functions returns the names of all functions, sorted.
 func Functions() []string { return slices.Sorted(maps.Keys(calls)) }
 
-// ok is the answer of functions that return nothing else.
+// ok is the result of functions that have nothing else to return.
 var ok = map[string]bool{"ok": true}
 
-// Call calls a function, with a JSON array of arguments. It returns JSON, which is {"error": "…"} if the function fails.
+// Call calls a function, with a JSON array of arguments. It returns JSON, which is {"error": "…"} if the function
+// fails.
 func (e *Engine) Call(name string, args []byte) (result []byte) {
 	defer func() {
-		if p := recover(); p != nil { // the simulated programs panic if one of their invariants is broken
+		if p := recover(); p != nil { // a simulated daemon panics if one of its invariants is broken
 			result = failure(e.panicked(p))
 		}
 	}()
@@ -81,7 +82,7 @@ func (e *Engine) call(name string, args []byte) (any, error) {
 	return c.do(e, a)
 }
 
-// panicked ends the run after a panic, and returns an error that says how to repeat it.
+// panicked aborts the run after a panic and returns an error that explains how to reproduce it.
 func (e *Engine) panicked(p any) error {
 	err := fmt.Errorf("a simulated program panicked, which is a bug of Zeph: %v", p)
 	if e.live != nil {
@@ -92,7 +93,7 @@ func (e *Engine) panicked(p any) error {
 	return err
 }
 
-// arguments are those of a call.
+// arguments holds the arguments of a call.
 type arguments []json.RawMessage
 
 // get decodes an argument.
@@ -121,7 +122,7 @@ func (e *Engine) start(a arguments) (any, error) {
 	return ok, nil
 }
 
-// slice is how much virtual time passes between two looks at the clock.
+// slice is how much virtual time passes between checks of the real clock.
 const slice = 5 * time.Millisecond
 
 func (e *Engine) advance(a arguments) (any, error) {
@@ -133,7 +134,7 @@ func (e *Engine) advance(a arguments) (any, error) {
 	end := time.Now().Add(time.Duration(budget * float64(time.Millisecond)))
 	for now := e.live.Now(); now < to; now = e.live.Now() {
 		e.live.Advance(min(to, now+slice))
-		if e.live.Now() == now || time.Now().After(end) { // after its end the run stands still
+		if e.live.Now() == now || time.Now().After(end) { // time stops advancing once the run is over
 			break
 		}
 	}

@@ -21,31 +21,30 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// Server serves the page, and an Engine for each page that is open. So a page disturbs no other one.
+// Server serves the web UI and gives each browser tab its own Engine, so that tabs do not affect each other.
 type Server struct {
 	http.Handler
-	lessons []scenario.Lesson // besides the shipped ones
+	lessons []scenario.Lesson // in addition to the built-in ones
 	key     [32]byte          // signs tokens
 
 	mu      sync.Mutex
 	engines map[string]*engine // by token
 }
 
-// engine is the Engine of one page.
+// engine is the Engine of one browser tab.
 type engine struct {
 	mu     sync.Mutex
 	engine Engine
 	used   time.Time // guarded by Server.mu
 }
 
-// maxEngines is the number of pages that can simulate at a time. Another page takes the place of the one that has been idle for the
-// longest time.
+// maxEngines is the number of tabs that can simulate at once. Beyond that, the least recently used engine is evicted.
 const maxEngines = 16
 
-// maxBody is the largest request in bytes. A scenario may have 1 MiB.
+// maxBody is the maximum request size in bytes, with room for a 1 MiB scenario.
 const maxBody = 2 << 20
 
-// NewServer returns the handler of a page for the simulator. Its lessons come before the shipped ones.
+// NewServer returns the handler for the simulator's web UI. The given lessons are listed before the built-in ones.
 func NewServer(lessons ...scenario.Lesson) *Server {
 	s := &Server{lessons: lessons, engines: make(map[string]*engine)}
 	_, _ = rand.Read(s.key[:]) // it never fails
@@ -57,7 +56,7 @@ func NewServer(lessons ...scenario.Lesson) *Server {
 	return s
 }
 
-// about answers each request with another token, because each page that is loaded gets an engine of its own.
+// about issues a new token on every request, because each page load gets its own engine.
 func (s *Server) about(w http.ResponseWriter, _ *http.Request) {
 	about := About("http")
 	about.Token = s.token(rand.Text())
@@ -66,7 +65,7 @@ func (s *Server) about(w http.ResponseWriter, _ *http.Request) {
 	_ = json.NewEncoder(w).Encode(about)
 }
 
-// token returns an id with its signature. So the server need not remember the pages that never simulate.
+// token returns an id with its signature, so that the server need not remember tabs that never simulate.
 func (s *Server) token(id string) string {
 	mac := hmac.New(sha256.New, s.key[:])
 	mac.Write([]byte(id))
@@ -91,8 +90,8 @@ func (s *Server) call(w http.ResponseWriter, r *http.Request) {
 	_, _ = w.Write(e.engine.Call(r.PathValue("name"), args))
 }
 
-// engineOf returns the engine of a token. It creates one if there is none, in place of the one that has been idle for the longest time
-// if there are too many.
+// engineOf returns a token's engine, creating it if necessary and evicting the least recently used one if there are too
+// many.
 func (s *Server) engineOf(token string) *engine {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -15,7 +15,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// questions are the commands that pages may send. They only look. Those of true go to the primary of a PG.
+// questions lists the read-only commands that the web UI may send. A value of true means that the command goes to a
+// PG's primary.
 var questions = map[string]bool{
 	"status": false, "health": false, "df": false, "heartbeat matrix": false, "flag ls": false, "mon ls": false,
 	"osd tree": false, "osd df": false, "osd ls": false, "osd ok-to-stop": false, "osd safe-to-destroy": false,
@@ -25,7 +26,7 @@ var questions = map[string]bool{
 
 const askTimeout = 5 * time.Second
 
-// ask answers a command that only looks, such as ?name=pg+query&pg=1.3.
+// ask serves a read-only command, such as ?name=pg+query&pg=1.3.
 func (s *Server) ask(w http.ResponseWriter, r *http.Request) {
 	args := client.Args{}
 	for name, values := range r.URL.Query() {
@@ -67,7 +68,7 @@ func (s *Server) ask(w http.ResponseWriter, r *http.Request) {
 	answer(w, reply.JSON)
 }
 
-// codeOf returns the HTTP status for an error of the cluster.
+// codeOf returns the HTTP status for a cluster error.
 func codeOf(err error) int {
 	switch {
 	case errors.Is(err, wire.NoAccess):
@@ -80,14 +81,14 @@ func codeOf(err error) int {
 	return http.StatusBadRequest
 }
 
-// answer answers with JSON.
+// answer writes a JSON response.
 func answer(w http.ResponseWriter, text []byte) {
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("Cache-Control", "no-store")
 	_, _ = w.Write(text)
 }
 
-// refuse answers with an error.
+// refuse writes an error response.
 func refuse(w http.ResponseWriter, code int, err error) {
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("Cache-Control", "no-store")

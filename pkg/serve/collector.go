@@ -18,45 +18,45 @@ import (
 )
 
 const (
-	framePause = 500 * time.Millisecond // between two frames while a page is open
-	monTimeout = 3 * time.Second        // for the monitors' answers; after that no monitor leads
-	osdTimeout = time.Second            // for the answers of all OSDs
-	scrapeAge  = time.Second            // a scrape gets no older answers
-	idlePause  = 10 * time.Second       // between two turns of the loop while nobody looks
-	idleTime   = 2 * time.Minute        // the connection is closed when nobody has looked for this time
-	lostTime   = 10 * time.Second       // after this time without an answer, the cluster file is read again: it may name other monitors
-	firstLines = 200                    // of the log, before the server started
+	framePause = 500 * time.Millisecond // interval between frames while a browser is connected
+	monTimeout = 3 * time.Second        // after this long without a reply, assume that there is no quorum
+	osdTimeout = time.Second            // timeout for collecting OSD statistics
+	scrapeAge  = time.Second            // maximum age of the data served to a scrape
+	idlePause  = 10 * time.Second       // loop interval while no browser is connected
+	idleTime   = 2 * time.Minute        // close the connection after this long without a request
+	lostTime   = 10 * time.Second       // after this long without a reply, reread the cluster file
+	firstLines = 200                    // log lines to fetch from before the server started
 )
 
-// collector asks the cluster. Its loop runs in one goroutine, and others wait for its results.
+// collector polls the cluster. Its loop runs in one goroutine, and other goroutines wait for its results.
 type collector struct {
 	cfg  Config
 	feed *feed
-	wake chan struct{} // has a token if the loop should ask at once
+	wake chan struct{} // signals the loop to poll immediately
 
 	mu       sync.Mutex
-	cluster  *client.Client // nil: not connected
+	cluster  *client.Client // nil while disconnected
 	answers  metrics.State
-	complete bool          // the answers have all that metrics need; otherwise only what pages need
-	wanted   bool          // somebody waits for complete answers
-	began    time.Time     // when the answers were asked for
-	changed  time.Time     // when a page changed something last; older answers are outdated
-	asked    chan struct{} // closed when there are new answers
-	turned   time.Time     // when the loop turned last
-	answered time.Time     // when a monitor answered last, or the connection was made
+	complete bool          // answers includes the data for metrics, not just for the web UI
+	wanted   bool          // a caller is waiting for complete answers
+	began    time.Time     // when the poll that produced answers started
+	changed  time.Time     // when the web UI last changed the cluster; older answers are stale
+	asked    chan struct{} // closed when new answers arrive
+	turned   time.Time     // when the loop last ran
+	answered time.Time     // when a monitor last replied, or the connection was opened
 
-	// Only for the loop:
-	took   time.Duration // for the monitors' answers and the frame; 0: they did not answer
+	// Used only by the loop.
+	took   time.Duration // time to poll the monitors and build the frame; 0 if they did not reply
 	logSeq uint64        // newest log line that was read
 	epoch  osdmap.Epoch
-	home   map[string][]osdmap.OSDID // of that epoch
+	home   map[string][]osdmap.OSDID // where each PG belongs in that epoch
 }
 
 func newCollector(cfg Config, f *feed) *collector {
 	return &collector{cfg: cfg, feed: f, wake: make(chan struct{}, 1), asked: make(chan struct{}), turned: time.Now()}
 }
 
-// run asks the cluster whenever somebody looks, until ctx ends.
+// run polls the cluster on demand until ctx is done.
 func (c *collector) run(ctx context.Context) {
 	defer c.disconnect()
 	pause := time.NewTimer(0)
@@ -76,7 +76,8 @@ func (c *collector) run(ctx context.Context) {
 	}
 }
 
-// turn notes that the loop moves, closes a connection that is of no use, and returns the time until the next turn.
+// turn records that the loop is alive, closes an idle or dead connection, and returns the delay until the next
+// iteration.
 func (c *collector) turn() time.Duration {
 	watched := c.feed.isWatched()
 	c.mu.Lock()
@@ -90,17 +91,17 @@ func (c *collector) turn() time.Duration {
 	if !watched {
 		return idlePause
 	}
-	return max(framePause, 4*c.took) // a large cluster is asked less often, so that its leader has time for others
+	return max(framePause, 4*c.took) // poll a large cluster less often, to limit the load on its leader
 }
 
-// sinceTurn returns the time since the loop turned last.
+// sinceTurn returns the time since the loop last ran.
 func (c *collector) sinceTurn() time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return time.Since(c.turned)
 }
 
-// leader returns the name of the monitor that led when the cluster answered last, such as a; empty: none did.
+// leader returns the name of the leading monitor as of the last poll, such as a, or "" if there was none.
 func (c *collector) leader() string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -110,7 +111,7 @@ func (c *collector) leader() string {
 	return c.answers.Status.Mons.Leader
 }
 
-// scrape returns the answers for metrics.
+// scrape returns the data for the metrics endpoint.
 func (c *collector) scrape(ctx context.Context) metrics.State {
 	state, err := c.fresh(ctx, scrapeAge, true)
 	if err != nil {
@@ -120,15 +121,15 @@ func (c *collector) scrape(ctx context.Context) metrics.State {
 	return state
 }
 
-// look makes the loop ask now.
+// look triggers a poll.
 func (c *collector) look() {
 	select {
 	case c.wake <- struct{}{}:
-	default: // it will
+	default: // one is already pending
 	}
 }
 
-// outdate makes the loop ask at once, because the cluster was changed.
+// outdate marks the current answers as stale after a change to the cluster, and triggers a poll.
 func (c *collector) outdate() {
 	c.mu.Lock()
 	c.changed = time.Now()
@@ -136,8 +137,8 @@ func (c *collector) outdate() {
 	c.look()
 }
 
-// fresh returns answers that were asked for at most maxAge ago. If there are none, it waits for the next ones. complete: metrics need
-// them.
+// fresh returns the results of a poll that started at most maxAge ago, waiting for a new one if necessary. If complete
+// is set, they include the data for metrics.
 func (c *collector) fresh(ctx context.Context, maxAge time.Duration, complete bool) (metrics.State, error) {
 	oldest := time.Now().Add(-maxAge)
 	for {
@@ -158,7 +159,7 @@ func (c *collector) fresh(ctx context.Context, maxAge time.Duration, complete bo
 	}
 }
 
-// collect asks the cluster once, and adds a frame to the feed.
+// collect polls the cluster once and adds a frame to the feed.
 func (c *collector) collect(ctx context.Context) {
 	began := time.Now()
 	c.mu.Lock()
@@ -185,17 +186,17 @@ func (c *collector) collect(ctx context.Context) {
 	c.asked = make(chan struct{})
 }
 
-// frame makes a frame of the cluster's answers, and of what a lab knows.
+// frame builds a frame from the cluster's replies and, for a lab, the state of its processes.
 func (c *collector) frame(a *metrics.State, log []status.LogLine) view.Frame {
 	f := view.Frame{TimeMS: time.Now().UnixMilli(), Log: log}
 	if c.cfg.Lab != nil {
-		f.Daemons, _ = daemonsOf(c.cfg.Lab) // it fails if the lab was removed, and then no monitor answers
+		f.Daemons, _ = daemonsOf(c.cfg.Lab) // fails only if the lab was removed, which also shows as no quorum
 	}
 	if a.Err == nil {
 		f.Status, f.Tree, f.PGs, f.Use, f.Home, f.Mons = a.Status, a.Tree, a.PGs, a.Use, c.home, monNames(a.Status)
 	}
 	f.Verdict = view.JudgeFrame(&f)
-	if a.Err != nil && f.Verdict.Detail == "" { // a lab knows which monitors do not run
+	if a.Err != nil && f.Verdict.Detail == "" { // for a lab, Detail already names the stopped monitors
 		f.Verdict.Detail = a.Err.Error()
 	}
 	return f
@@ -207,8 +208,8 @@ func monNames(s *status.Status) []string {
 	return all
 }
 
-// ask asks the monitors for everything that a frame has, and for new lines of the log. If complete is set, it also asks for what
-// only metrics have.
+// ask queries the monitors for everything in a frame and for new log lines. If complete is set, it also fetches the
+// data that only metrics need.
 func (c *collector) ask(ctx context.Context, complete bool) (metrics.State, []status.LogLine) {
 	ctx, cancel := context.WithTimeout(ctx, monTimeout)
 	defer cancel()
@@ -240,7 +241,7 @@ func (c *collector) ask(ctx context.Context, complete bool) (metrics.State, []st
 	if err == nil {
 		err = c.findHome(ctx, cluster, a.Status.Epoch)
 	}
-	if errors.Is(err, client.ErrUnknown) { // the text warns of a change that may have happened, and questions change nothing
+	if errors.Is(err, client.ErrUnknown) { // its text warns of a possible change, which a query cannot make
 		err = fmt.Errorf("no answer within %v", monTimeout)
 	}
 	if err != nil {
@@ -273,7 +274,7 @@ func (c *collector) findHome(ctx context.Context, cluster *client.Client, epoch 
 	return nil
 }
 
-// askOSDs asks all OSDs that are up for their statistics. The answers of those that are too slow are missing.
+// askOSDs fetches the statistics of all OSDs that are up, omitting any that reply too slowly.
 func askOSDs(ctx context.Context, cluster *client.Client, tree *status.OSDTree) map[osdmap.OSDID]json.RawMessage {
 	ctx, cancel := context.WithTimeout(ctx, osdTimeout)
 	defer cancel()
@@ -298,7 +299,7 @@ func askOSDs(ctx context.Context, cluster *client.Client, tree *status.OSDTree) 
 	return all
 }
 
-// together calls functions at the same time, and returns the first error in their order.
+// together runs the functions concurrently and returns the first error in argument order.
 func together(calls ...func() error) error {
 	errs := make([]error, len(calls))
 	var wg sync.WaitGroup
@@ -314,7 +315,7 @@ func together(calls ...func() error) error {
 	return nil
 }
 
-// query sends a command to the monitors, and decodes the answer.
+// query sends a command to the monitors, and decodes the reply.
 func query[T any](ctx context.Context, cluster *client.Client, name string, args client.Args, to **T) error {
 	answer, err := cluster.MonCommand(ctx, name, args)
 	if err != nil {
@@ -328,7 +329,7 @@ func query[T any](ctx context.Context, cluster *client.Client, name string, args
 	return nil
 }
 
-// connected returns the connection to the cluster, and makes it if necessary.
+// connected returns the connection to the cluster, connecting if necessary.
 func (c *collector) connected(ctx context.Context) (*client.Client, error) {
 	c.mu.Lock()
 	cluster := c.cluster
@@ -342,7 +343,7 @@ func (c *collector) connected(ctx context.Context) (*client.Client, error) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.cluster != nil { // another request was faster
+	if c.cluster != nil { // another request connected first
 		_ = cluster.Close()
 		return c.cluster, nil
 	}

@@ -22,17 +22,17 @@ import (
 	"zeph/pkg/status"
 )
 
-// Act says what pages may change.
+// Act says what the web UI is allowed to change.
 type Act string
 
-// What pages may change.
+// The permission levels.
 const (
 	None     Act = "none"     // nothing
-	Operator Act = "operator" // what operators change by commands, such as to mark an OSD out
-	Faults   Act = "faults"   // the same, and faults; only on labs
+	Operator Act = "operator" // operator commands, such as marking an OSD out
+	Faults   Act = "faults"   // operator commands and fault injection; labs only
 )
 
-// Acts returns the texts that ParseAct accepts.
+// Acts returns the values that ParseAct accepts.
 func Acts() []string { return []string{string(None), string(Operator), string(Faults)} }
 
 // ParseAct parses an Act.
@@ -44,26 +44,26 @@ func ParseAct(text string) (Act, error) {
 }
 
 const (
-	maxStep  = 64 << 10         // longest request, in bytes
-	stepTime = 40 * time.Second // for one step; a daemon that starts again may take long
-	undoTime = 2 * time.Second  // for each undo when the server ends
+	maxStep  = 64 << 10         // maximum request size, in bytes
+	stepTime = 40 * time.Second // timeout of one step; restarting a daemon can be slow
+	undoTime = 2 * time.Second  // timeout of each undo when the server shuts down
 )
 
-// actions take the steps that pages request.
+// actions executes the steps that the web UI requests.
 type actions struct {
 	hands  *chaos.Hands
 	verbs  []string
-	cannot map[string]string // by verb: why this machine or lab cannot do it
+	cannot map[string]string // why this machine or lab does not support a verb
 	token  string
 	feed   *feed
 	with   *collector
 	taken  taken
 
-	life    context.Context // of the server
-	undoing sync.WaitGroup  // steps that are undone later
+	life    context.Context // canceled when the server shuts down
+	undoing sync.WaitGroup  // steps that are waiting to be undone
 }
 
-// about tells pages what they may do.
+// about tells the web UI what it may do.
 func (a *actions) about(act Act, about *page.About) {
 	if act == None {
 		return
@@ -76,7 +76,7 @@ func (a *actions) about(act Act, about *page.About) {
 	about.Verbs, about.Cannot, about.Token = a.verbs, a.cannot, a.token
 }
 
-// do takes the step in the body of a request.
+// do executes the step in the request body.
 func (a *actions) do(w http.ResponseWriter, r *http.Request) {
 	if err := a.check(r); err != nil {
 		refuse(w, http.StatusForbidden, err)
@@ -94,7 +94,7 @@ func (a *actions) do(w http.ResponseWriter, r *http.Request) {
 		refuse(w, http.StatusBadRequest, err)
 		return
 	}
-	// A step that has begun is finished, even if the page is closed.
+	// Once started, a step runs to completion even if the browser disconnects.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), stepTime)
 	defer cancel()
 	if err := a.take(ctx, step); err != nil {
@@ -104,7 +104,7 @@ func (a *actions) do(w http.ResponseWriter, r *http.Request) {
 	answer(w, []byte(`{"ok":true}`))
 }
 
-// check returns why a request may not change anything.
+// check returns an error if a request is not allowed to make changes.
 func (a *actions) check(r *http.Request) error {
 	origin, err := url.Parse(r.Header.Get("Origin"))
 	switch {
@@ -131,7 +131,8 @@ func readStep(body io.Reader) (*scenario.Step, error) {
 	return step, nil
 }
 
-// take takes a step, and tells all pages. A step with a duration is undone after it, or when the server ends.
+// take executes a step and announces it to all browsers. A step with a duration is undone when that elapses or the
+// server shuts down.
 func (a *actions) take(ctx context.Context, step *scenario.Step) error {
 	c, err := a.with.connected(ctx)
 	if err != nil {
@@ -162,7 +163,7 @@ func (a *actions) take(ctx context.Context, step *scenario.Step) error {
 	return nil
 }
 
-// say adds a line to the log of all pages.
+// say adds a line to the log that browsers show.
 func (a *actions) say(text string) {
 	a.feed.say(status.LogLine{TimeMS: osdmap.UnixMilli(time.Now().UnixMilli()), Level: "info", Channel: "step", Who: "page", Text: text})
 	a.with.outdate()

@@ -1,19 +1,19 @@
 // Package serve shows a running cluster to browsers and to Prometheus. It is an ordinary client of the cluster.
 //
-//	pages ──▶ server ──▶ feed ◀── collector ──▶ monitors, OSDs
+//	browsers ──▶ server ──▶ feed ◀── collector ──▶ monitors, OSDs
 //
-// One collector asks the monitors, however many pages are open. It asks only while somebody looks: twice a second while a page
-// is open, and otherwise when a request needs newer data. The feed keeps the newest frames. Each page reads them at its own speed,
-// and a page that is too slow misses some.
+// A single collector polls the monitors, no matter how many browsers are connected. It polls only on demand: twice a
+// second while the web UI is open, and otherwise when a request needs fresher data. The feed keeps the most recent
+// frames. Each browser reads them at its own pace, and one that is too slow skips some.
 //
 // # Files
 //
 //	server.go     Server: the endpoints
-//	collector.go  asks the cluster, and makes frames of the answers
+//	collector.go  polls the cluster and builds frames
 //	feed.go       the newest frames and log lines, and their readers
 //	events.go     frames as server-sent events
-//	ask.go        commands that only look
-//	do.go         steps that a person takes on the page: changes, and faults of labs
+//	ask.go        read-only commands
+//	do.go         steps taken in the web UI: operator commands, and faults in a lab
 //	replay.go     these steps as a scenario
-//	truth.go      processes of a lab, whatever the monitors know of them
+//	truth.go      the actual state of a lab's processes, regardless of what the monitors know
 package serve

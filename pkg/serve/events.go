@@ -8,11 +8,11 @@ import (
 )
 
 const (
-	maxPages     = 200              // pages that can be open
-	writeTimeout = 20 * time.Second // a page that takes no data for this time is disconnected
+	maxPages     = 200              // maximum number of connected browsers
+	writeTimeout = 20 * time.Second // a browser that reads nothing for this long is disconnected
 )
 
-// events sends frames as server-sent events, until the page is closed.
+// events streams frames as server-sent events until the browser disconnects.
 func (s *Server) events(w http.ResponseWriter, r *http.Request) {
 	after, _ := strconv.ParseUint(r.Header.Get("Last-Event-ID"), 10, 64)
 	frames, ok := s.feed.open(after)
@@ -32,7 +32,7 @@ func (s *Server) events(w http.ResponseWriter, r *http.Request) {
 	}
 	w.Header().Set("Content-Type", "text/event-stream")
 	w.Header().Set("Cache-Control", "no-store")
-	// Frames up to this time are the past. The page does not show them as the present.
+	// Frames up to this time are history, and the web UI does not show them as live.
 	err := send("event: opened\ndata: {\"time_ms\":%d}", time.Now().UnixMilli())
 	for err == nil {
 		var n uint64

@@ -14,46 +14,45 @@ import (
 	"zeph/pkg/view"
 )
 
-// Limits of a feed. The frames of a lab need a few megabytes. Those of a large cluster reach maxBytes, and then go back less far
-// in time.
+// Limits of a feed. A lab's frames take a few megabytes; a large cluster's reach maxBytes, which shortens the history.
 const (
 	keyEvery = 10               // every tenth frame is complete
-	fewPGs   = 256              // with more PGs, a frame that need not be complete lists only those that changed
-	allFor   = time.Minute      // older frames are removed, except for complete ones
-	keysFor  = 15 * time.Minute // older frames are removed
-	maxBytes = 32 << 20         // of all frames
-	maxLines = 1000             // of the log
-	maxLag   = 2 * keyEvery     // frames that a page may be behind; then it continues with the newest complete one
-	gapAlone = 5 * time.Second  // between two frames, if no page was open: the cluster was not asked for a while
-	gapOpen  = time.Minute      // the same if a page was open: this machine slept; a cluster that is large or silent needs less for a frame
+	fewPGs   = 256              // with more PGs, an incremental frame lists only the changed ones
+	allFor   = time.Minute      // retention of incremental frames
+	keysFor  = 15 * time.Minute // retention of complete frames
+	maxBytes = 32 << 20         // total size of all frames
+	maxLines = 1000             // log lines kept
+	maxLag   = 2 * keyEvery     // a browser this many frames behind skips ahead to a complete one
+	gapAlone = 5 * time.Second  // pause that counts as a gap in the history if no browser was open
+	gapOpen  = time.Minute      // the same with a browser open; only a suspended machine takes this long
 )
 
-// feed keeps the newest frames and log lines, for pages that read them at their own speed.
+// feed keeps the newest frames and log lines, for browsers to read at their own pace.
 type feed struct {
 	mu     sync.Mutex
-	frames []entry // the oldest first; it is complete
+	frames []entry // oldest first; the first one is always complete
 	bytes  int     // size of all frames
-	most   int     // limit of bytes
+	most   int     // upper limit on bytes
 	newest *view.Frame
 	lines  []status.LogLine
 	gone   uint64        // number of lines that were removed
 	added  chan struct{} // closed when a frame is added
-	pages  int           // readers that are open
-	alone  bool          // for some time since the newest frame, no page was open
+	pages  int           // number of open readers
+	alone  bool          // no browser was open at some point since the newest frame
 }
 
 // entry is a frame as the feed keeps it.
 type entry struct {
 	n     uint64
 	at    time.Time
-	whole bool   // a page can start with it
+	whole bool   // complete rather than incremental, so a reader can start here
 	json  []byte // without the log
-	lines uint64 // number of log lines up to this frame, since the feed began
+	lines uint64 // total number of log lines up to this frame
 }
 
 func newFeed() *feed { return &feed{most: maxBytes, added: make(chan struct{})} }
 
-// add appends a frame that has everything: all PGs and their homes. It takes the log from it.
+// add appends a frame, which must include all PGs and their homes. The frame's log lines are stored separately.
 func (f *feed) add(frame view.Frame, now time.Time) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -66,8 +65,8 @@ func (f *feed) add(frame view.Frame, now time.Time) error {
 	frame.Gap = f.isGap(now)
 	f.newest, f.alone = &frame, f.pages == 0
 	e := entry{n: uint64(now.UnixMilli()), at: now, whole: true, lines: f.gone + uint64(len(f.lines))}
-	// Numbers begin with the time, so they are higher than those of an earlier process. A page that connects again after a restart
-	// names a frame that this feed does not have.
+	// Numbering starts from the current time, so the numbers are higher than an earlier process's. A browser that
+	// reconnects after a restart therefore never names a frame of this feed.
 	if len(f.frames) > 0 {
 		e.n = f.frames[len(f.frames)-1].n + 1
 		e.whole = frame.Gap || before.PGs == nil || frame.PGs == nil || f.sinceWhole() >= keyEvery-1
@@ -87,7 +86,7 @@ func (f *feed) add(frame view.Frame, now time.Time) error {
 	return nil
 }
 
-// isGap reports whether nothing is known of the time between the newest frame and now. The caller holds the lock.
+// isGap reports whether there is no data for the time between the newest frame and now. The caller holds the lock.
 func (f *feed) isGap(now time.Time) bool {
 	if len(f.frames) == 0 {
 		return true
@@ -96,10 +95,10 @@ func (f *feed) isGap(now time.Time) bool {
 	if f.alone {
 		most = gapAlone
 	}
-	return now.Round(0).Sub(f.frames[len(f.frames)-1].at.Round(0)) > most // without Round, the time in which the machine slept would not count
+	return now.Round(0).Sub(f.frames[len(f.frames)-1].at.Round(0)) > most // wall clock, so a suspend counts
 }
 
-// say appends a log line, which the next frame has.
+// say appends a log line, which is sent with the next frame.
 func (f *feed) say(line status.LogLine) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -118,7 +117,7 @@ func (f *feed) sinceWhole() int {
 	return n
 }
 
-// since returns what a frame has more than the one before.
+// since returns frame as an increment on the one before.
 func since(before *view.Frame, frame view.Frame) *view.Frame {
 	if sameHome(before.Home, frame.Home) {
 		frame.Home = nil
@@ -143,12 +142,13 @@ func since(before *view.Frame, frame view.Frame) *view.Frame {
 	return &frame
 }
 
-// sameHome reports whether two results of view.Home are one. The collector makes a new one for each osdmap only.
+// sameHome reports whether two results of view.Home are the same map. The collector only builds a new one when the
+// osdmap changes.
 func sameHome(a, b map[string][]osdmap.OSDID) bool {
 	return reflect.ValueOf(a).Pointer() == reflect.ValueOf(b).Pointer()
 }
 
-// samePG reports whether nothing about a PG has changed but the time.
+// samePG reports whether a PG is unchanged apart from its age and epoch.
 func samePG(a, b *status.PG) bool {
 	if a == nil || a.State != b.State || a.Version != b.Version || a.ToRecover != b.ToRecover {
 		return false
@@ -158,7 +158,8 @@ func samePG(a, b *status.PG) bool {
 	return reflect.DeepEqual(&old, b)
 }
 
-// removeOld removes frames that are too old or too many. It removes a complete frame only together with those that follow from it.
+// removeOld drops frames that are too old or exceed the size limit. A complete frame is only dropped together with its
+// increments.
 func (f *feed) removeOld(now time.Time) {
 	kept := f.frames[:0]
 	newestWhole := len(f.frames) - 1 - f.sinceWhole()
@@ -169,7 +170,7 @@ func (f *feed) removeOld(now time.Time) {
 		for next < len(f.frames) && !f.frames[next].whole {
 			next++
 		}
-		closed := next < len(f.frames) && now.Sub(f.frames[next].at) > allFor // all frames that follow from the same complete one are old
+		closed := next < len(f.frames) && now.Sub(f.frames[next].at) > allFor // the whole group is old
 		if i < newestWhole && (over > 0 || age > keysFor || !e.whole && closed) {
 			f.bytes, over = f.bytes-len(e.json), over-len(e.json)
 			continue
@@ -184,16 +185,16 @@ func (f *feed) removeOld(now time.Time) {
 	}
 }
 
-// reader reads a feed for one page.
+// reader reads a feed for one browser.
 type reader struct {
 	f     *feed
-	frame uint64 // the last one that was read; 0: none
-	lines uint64 // how many log lines were read, or had been removed
-	until uint64 // up to this frame the page catches up, and may lag
+	frame uint64 // last frame read; 0 if none
+	lines uint64 // log lines read or skipped
+	until uint64 // newest frame when it was opened; lagging is allowed until then
 }
 
-// open returns a reader that continues after a frame, also if that was removed. If all frames are newer, it begins with the oldest
-// one. It returns false if too many are open.
+// open returns a reader that resumes after the given frame, even if that frame has been dropped. If all frames are
+// newer, it starts with the oldest. It returns false if too many readers are open.
 func (f *feed) open(after uint64) (*reader, bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -242,7 +243,7 @@ func (r *reader) next(ctx context.Context) (uint64, []byte, error) {
 	}
 }
 
-// choose returns the frame to read next; nil: there is none yet. The caller holds the feed's lock.
+// choose returns the frame to read next, or nil if there is none yet. The caller holds the feed's lock.
 func (r *reader) choose() *entry {
 	all := r.f.frames
 	i := slices.IndexFunc(all, func(e entry) bool { return e.n > r.frame })
@@ -261,13 +262,13 @@ func (r *reader) choose() *entry {
 	return nil
 }
 
-// linesBetween returns the log lines from one number up to another. The caller holds the lock.
+// linesBetween returns the log lines numbered [from, to). The caller holds the lock.
 func (f *feed) linesBetween(from, to uint64) []status.LogLine {
 	from, to = max(from, f.gone), max(to, f.gone)
 	return slices.Clone(f.lines[from-f.gone : to-f.gone])
 }
 
-// current returns the newest frame with everything, and the whole log.
+// current returns the newest frame in full, with the whole log.
 func (f *feed) current() ([]byte, error) {
 	f.mu.Lock()
 	frame := view.Frame{}
@@ -291,7 +292,7 @@ func withLog(frame []byte, lines []status.LogLine) ([]byte, error) {
 	return bytes.Join([][]byte{[]byte(`{"log":`), log, []byte(","), frame[1:]}, nil), nil
 }
 
-// isWatched reports whether a page is open.
+// isWatched reports whether any browser is connected.
 func (f *feed) isWatched() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -14,19 +14,19 @@ import (
 )
 
 const (
-	firstStep = 3 * time.Second // when the first step of a scenario is taken: by then its clients are at work
-	maxSteps  = 500             // that are kept, the newest ones
+	firstStep = 3 * time.Second // time of a scenario's first step, by which its clients are running
+	maxSteps  = 500             // number of recent steps kept
 	downOut   = "mon_osd_down_out_interval"
 )
 
-// taken keeps the steps of pages with their times, so that they can be repeated as a scenario.
+// taken records the steps taken in the web UI and their times, so that they can be replayed as a scenario.
 type taken struct {
 	mu    sync.Mutex
 	steps []scenario.Step // At is the time since began
 	began time.Time
 }
 
-// add keeps a step that was taken at a moment.
+// add records a step that was taken at the given time.
 func (t *taken) add(step scenario.Step, at time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -52,7 +52,7 @@ func (t *taken) list() []scenario.Step {
 	return steps
 }
 
-// done answers with the steps so far as a scenario file, for a cluster of the same shape.
+// done responds with a scenario file that replays the steps so far on a cluster of the same shape.
 func (a *actions) done(w http.ResponseWriter, r *http.Request) {
 	ctx, cancel := context.WithTimeout(r.Context(), askTimeout)
 	defer cancel()
@@ -72,7 +72,7 @@ func (a *actions) done(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	s.Steps = steps
-	if s.Fill(); s.Validate() != nil { // its pools are unlike those of scenarios, for example with more copies than hosts
+	if s.Fill(); s.Validate() != nil { // its pools are invalid in a scenario, such as more replicas than hosts
 		s.Pools = nil
 		s.Fill()
 	}
@@ -84,7 +84,7 @@ func (a *actions) done(w http.ResponseWriter, r *http.Request) {
 	answer(w, text)
 }
 
-// shapeOf returns a scenario without steps for a cluster like this one: as many daemons, hosts, racks and pools.
+// shapeOf returns a scenario without steps for a cluster with the same daemons, hosts, racks and pools.
 func shapeOf(ctx context.Context, cluster *client.Client) (*scenario.Scenario, error) {
 	var now *status.Status
 	var tree *status.OSDTree

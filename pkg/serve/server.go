@@ -18,11 +18,11 @@ import (
 
 // Config describes a server.
 type Config struct {
-	Name    string                                        // of the cluster, for people
-	Version string                                        // of this program
-	Connect func(context.Context) (*client.Client, error) // connects to the cluster; called again until it succeeds
-	Lab     *lab.Lab                                      // the cluster's lab; nil: it is none
-	Act     Act                                           // what pages may change
+	Name    string                                        // cluster name, for display
+	Version string                                        // version of this binary
+	Connect func(context.Context) (*client.Client, error) // connects to the cluster; retried until it succeeds
+	Lab     *lab.Lab                                      // nil unless the cluster is a lab
+	Act     Act                                           // what the web UI may change
 }
 
 // Server shows a cluster over HTTP.
@@ -44,7 +44,7 @@ func New(cfg Config) (*Server, error) {
 	return s, nil
 }
 
-// Run answers the requests that arrive at a listener, until ctx ends.
+// Run serves requests on the listener until ctx is done.
 func (s *Server) Run(ctx context.Context, at net.Listener) error {
 	local := page.IsLocal(at.Addr())
 	if s.cfg.Act != None && !local {
@@ -60,7 +60,7 @@ func (s *Server) Run(ctx context.Context, at net.Listener) error {
 	server := &http.Server{
 		Handler:           s.handler(local),
 		ReadHeaderTimeout: 10 * time.Second,
-		WriteTimeout:      time.Minute, // events has a limit for each frame instead
+		WriteTimeout:      time.Minute, // the event stream sets a deadline per frame instead
 		IdleTimeout:       time.Minute,
 		MaxHeaderBytes:    64 << 10,
 		BaseContext:       func(net.Listener) context.Context { return ctx },
@@ -77,8 +77,8 @@ func (s *Server) Run(ctx context.Context, at net.Listener) error {
 	return err
 }
 
-// handler returns the endpoints. The page and its data answer only to the server's own address. Prometheus and others that watch the
-// cluster may use any name.
+// handler returns the endpoints. The web UI and its API are served only under the server's own address, while metrics
+// and probes accept any host name.
 func (s *Server) handler(local bool) http.Handler {
 	about := page.About{Kind: page.Cluster, Name: s.cfg.Name}
 	if s.cfg.Lab != nil {
@@ -101,7 +101,7 @@ func (s *Server) handler(local bool) http.Handler {
 	return mux
 }
 
-// frame answers with the newest frame.
+// frame responds with the newest frame.
 func (s *Server) frame(w http.ResponseWriter, r *http.Request) {
 	ctx, cancel := context.WithTimeout(r.Context(), 2*monTimeout)
 	defer cancel()
@@ -118,11 +118,11 @@ func (s *Server) frame(w http.ResponseWriter, r *http.Request) {
 }
 
 const (
-	liveTime  = 30 * time.Second // after this time without a turn, the collector's loop hangs
-	readyTime = 10 * time.Second // a monitor must have answered within this time
+	liveTime  = 30 * time.Second // the collector counts as hung after this long without running
+	readyTime = 10 * time.Second // a monitor must have replied within this time
 )
 
-// live tells whether the collector's loop moves.
+// live is the liveness probe: it reports whether the collector's loop is running.
 func (s *Server) live(w http.ResponseWriter, _ *http.Request) {
 	if age := s.collector.sinceTurn(); age > liveTime {
 		http.Error(w, fmt.Sprintf("the collector has not moved for %v", age.Round(time.Second)), http.StatusServiceUnavailable)
@@ -131,7 +131,7 @@ func (s *Server) live(w http.ResponseWriter, _ *http.Request) {
 	fmt.Fprintln(w, "ok")
 }
 
-// ready tells whether a monitor answers.
+// ready is the readiness probe: it reports whether the monitors are replying.
 func (s *Server) ready(w http.ResponseWriter, r *http.Request) {
 	ctx, cancel := context.WithTimeout(r.Context(), 2*monTimeout)
 	defer cancel()

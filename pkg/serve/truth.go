@@ -7,7 +7,7 @@ import (
 	"zeph/pkg/view"
 )
 
-// daemonsOf returns the processes of a lab as they are, whatever the monitors know of them.
+// daemonsOf returns the actual state of a lab's processes, regardless of what the monitors know.
 func daemonsOf(l *lab.Lab) ([]view.Daemon, error) {
 	list, err := l.List()
 	if err != nil {
@@ -57,7 +57,7 @@ func cutFrom(name string, names []string, cuts []lab.Cut) []string {
 	return from
 }
 
-// separates reports whether a cut of one daemon keeps it from another. A delay does not.
+// separates reports whether c partitions one daemon from the other. A delay does not count.
 func separates(c *lab.Cut, one, other string) bool {
 	return c.Daemon == one && c.Queue == 0 && (len(c.From) == 0 || slices.Contains(c.From, other))
 }

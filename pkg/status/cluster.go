@@ -15,20 +15,20 @@ type Config struct {
 
 // Setting is one setting of the cluster.
 type Setting struct {
-	Who     string `json:"who"` // the daemons that it is for: global, osd, osd.3 or mon; default if it was never set
+	Who     string `json:"who"` // global, osd, osd.3 or mon; default if it was never set
 	Name    string `json:"name"`
 	Value   string `json:"value"`
 	Default string `json:"default"`
 	Doc     string `json:"doc"`
 }
 
-// MonBackup is a backup of what the monitors have agreed on. It contains the keys of clients.
+// MonBackup is a backup of the monitors' replicated state. It contains the clients' secret keys.
 type MonBackup struct {
 	Format int              `json:"zeph_mon_backup"`
 	FSID   string           `json:"fsid"`
-	Epoch  osdmap.Epoch     `json:"epoch"` // of the newest osdmap
+	Epoch  osdmap.Epoch     `json:"epoch"` // newest osdmap epoch
 	TimeMS osdmap.UnixMilli `json:"time_ms"`
-	SHA256 []byte           `json:"sha256"` // of State
+	SHA256 []byte           `json:"sha256"` // checksum of State
 	State  []byte           `json:"state"`  // a snapshot, as the monitors store it
 }
 
@@ -48,12 +48,12 @@ type Mon struct {
 	Addrs   map[string]string `json:"addrs"` // endpoints by name: control, bulk, hints
 	Voter   bool              `json:"voter"`
 	Leader  bool              `json:"leader"`
-	Heard   bool              `json:"heard"`         // the leader received an answer from it in the last seconds
-	Seconds int64             `json:"heard_seconds"` // time since its last answer to the leader; -1: there was none
+	Heard   bool              `json:"heard"`         // the leader has heard from it in the last few seconds
+	Seconds int64             `json:"heard_seconds"` // time since the leader heard from it; -1 if never
 	Epoch   osdmap.Epoch      `json:"epoch"`         // epoch of its map
 	SkewMS  int64             `json:"skew_ms"`       // difference between its clock and the leader's
 
-	Software string `json:"software,omitempty"` // name and version of its program, if that is known
+	Software string `json:"software,omitempty"` // binary name and version, if known
 }
 
 // LogLines lists lines of the cluster log, in order.
@@ -69,10 +69,10 @@ type LogLine struct {
 	Channel string           `json:"channel"` // cluster, or audit: a command that changed something
 	Who     string           `json:"who"`
 	Login   string           `json:"login,omitempty"` // the person or role that was logged in as Who
-	Proof   string           `json:"proof,omitempty"` // how Who was proven: key, login, cluster key, none; empty: the line was not caused by a request
+	Proof   string           `json:"proof,omitempty"` // how Who authenticated: key, login, cluster key or none
 	Text    string           `json:"text"`
 	Epoch   osdmap.Epoch     `json:"epoch,omitempty"`
-	Head    string           `json:"head,omitempty"` // SHA-256 of the head before and of this line without its head, in hexadecimal
+	Head    string           `json:"head,omitempty"` // hex SHA-256 of the previous head and this line without Head
 
 	// The head and time of the preceding line. They are zero in a chain's first line, and in lines that release 0.2
 	// wrote.
@@ -80,7 +80,7 @@ type LogLine struct {
 	PrevTimeMS osdmap.UnixMilli `json:"prev_time_ms,omitempty"`
 }
 
-// MonOkToStop is the answer to mon ok-to-stop.
+// MonOkToStop is the reply to mon ok-to-stop.
 type MonOkToStop struct {
 	OK  bool   `json:"ok_to_stop"`
 	Mon string `json:"mon"`

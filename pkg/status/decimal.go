@@ -9,14 +9,14 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// Decimal is a fixed-point number, counted in millionths. In JSON it is a decimal. Floating point would give different digits on
-// different machines.
+// Decimal is a fixed-point number in millionths, encoded in JSON as a decimal. It avoids floating point, which could
+// give different digits on different machines.
 type Decimal int64
 
 // Unit is the number 1.
 const Unit Decimal = 1_000_000
 
-// OfWeight converts a weight, and cuts it to six digits after the point.
+// OfWeight converts a weight, truncating it to six decimal places.
 func OfWeight(w crush.Weight) Decimal { return Decimal(uint64(w) * uint64(Unit) / uint64(crush.One)) }
 
 // OfRatio converts a ratio.
@@ -33,7 +33,7 @@ func Share(part, whole uint64) Decimal {
 	return Decimal(part * uint64(Unit) / max(whole, 1))
 }
 
-// Percent formats the number times 100, with one digit after the point.
+// Percent formats the number as a percentage with one decimal place.
 func (d Decimal) Percent() string {
 	tenths := (int64(d)*1000 + int64(Unit)/2) / int64(Unit)
 	return fmt.Sprintf("%d.%d", tenths/10, tenths%10)
@@ -52,7 +52,7 @@ func (d Decimal) String() string {
 // MarshalJSON returns the number as String does.
 func (d Decimal) MarshalJSON() ([]byte, error) { return []byte(d.String()), nil }
 
-// UnmarshalJSON reads a decimal. It ignores digits after the sixth behind the point.
+// UnmarshalJSON parses a decimal, ignoring digits beyond the sixth decimal place.
 func (d *Decimal) UnmarshalJSON(b []byte) error {
 	whole, rest, _ := strings.Cut(string(b), ".")
 	rest = (rest + "000000")[:6]

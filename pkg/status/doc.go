@@ -1,5 +1,5 @@
-// Package status defines the answers to commands: one struct for each, which is sent as JSON in the bulk of a wire.CommandReply.
-// Monitors and OSDs fill these structs; the command line and other programs read them.
+// Package status defines the replies to commands. Each has a struct, which is sent as JSON in the bulk of a
+// wire.CommandReply. Monitors and OSDs fill in these structs, and the command line and other clients read them.
 //
 //	status         Status        osd tree        OSDTree       pg ls, pg dump      PGList
 //	health         Health        osd df          OSDDF         pg map              PGMap
@@ -10,7 +10,7 @@
 //	mon ls, dump   MonList       safe-to-destroy SafeToDestroy log                 LogLines
 //	heartbeat matrix Heartbeats                                crush dump          as Ceph prints it
 //
-// JSON names are in snake case and end in their unit: _bytes, _seconds, _ms (milliseconds since 1970), _per_second. Shares and
-// weights are decimals. Lists are never null, and have the same order in each answer. A number that is not known yet is absent,
-// and Known or Waiting shows that. Later releases may add names, but remove none and change no meaning.
+// JSON names are in snake case and end in their unit: _bytes, _seconds, _ms (milliseconds since 1970), _per_second.
+// Shares and weights are decimals. Lists are never null and have a stable order. A number that is not known yet is
+// absent, which Known or Waiting indicates. Later releases may add names, but never remove one or change its meaning.
 package status

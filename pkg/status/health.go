@@ -2,44 +2,44 @@ package status
 
 import "zeph/pkg/osdmap"
 
-// The health of a cluster, and the severity of a check.
+// Values for the overall health of a cluster and the severity of a check.
 const (
 	OK      = "HEALTH_OK"
 	Warn    = "HEALTH_WARN"
 	Err     = "HEALTH_ERR"
-	Unknown = "HEALTH_UNKNOWN" // no fault is known, but some OSDs have not reported to the leader yet
+	Unknown = "HEALTH_UNKNOWN" // no known problem, but some OSDs have not reported to the leader yet
 )
 
 // Health lists what is wrong with the cluster.
 type Health struct {
 	Status  string         `json:"status"` // HEALTH_OK, HEALTH_WARN, HEALTH_ERR, HEALTH_UNKNOWN
-	Checks  []Check        `json:"checks"` // the most severe first, then by code
+	Checks  []Check        `json:"checks"` // sorted by severity, then code
 	Waiting []osdmap.OSDID `json:"waiting"`
-	Mutes   []Mute         `json:"mutes"` // by code
+	Mutes   []Mute         `json:"mutes"` // sorted by code
 }
 
-// Mute is a health check that an operator has muted. It does not count for the status.
+// Mute is a health check that an operator has muted. It does not affect the overall status.
 type Mute struct {
 	Code    string           `json:"code"`
-	Sticky  bool             `json:"sticky"`   // it stays muted when it gets worse or is over
-	UntilMS osdmap.UnixMilli `json:"until_ms"` // 0: no limit
+	Sticky  bool             `json:"sticky"`   // it stays muted even if the problem gets worse or clears
+	UntilMS osdmap.UnixMilli `json:"until_ms"` // 0 for no time limit
 }
 
-// Check is one problem of the cluster that its health shows.
+// Check is one failed health check.
 type Check struct {
 	Code     string           `json:"code"`     // Ceph's code where there is one, such as OSD_DOWN
 	Severity string           `json:"severity"` // HEALTH_WARN, HEALTH_ERR
 	Summary  string           `json:"summary"`
 	Detail   []string         `json:"detail"`
-	Why      string           `json:"why"`  // what the problem means, and its possible consequences
+	Why      string           `json:"why"`  // what the problem means and what it can lead to
 	Next     []string         `json:"next"` // what to do, in order
 	SinceMS  osdmap.UnixMilli `json:"since_ms"`
 	Seconds  int64            `json:"since_seconds"` // how long this leader has known of the problem
-	Count    int              `json:"count"`         // how many things are concerned, such as OSDs or PGs
-	Muted    bool             `json:"muted"`         // it does not count for the status, and is behind the others
+	Count    int              `json:"count"`         // number of affected things, such as OSDs or PGs
+	Muted    bool             `json:"muted"`         // listed last, and does not affect the overall status
 }
 
-// Codes lists all codes of checks, in order.
+// Codes lists all health check codes, sorted.
 var Codes = []string{
 	"MON_CLOCK_SKEW", "MON_DOWN", "MON_NETSPLIT", "MON_OLD_STATE", "OBJECT_UNFOUND", "OSDMAP_FLAGS",
 	"OSD_BACKFILLFULL", "OSD_CLOCK_DRIFT", "OSD_DOWN", "OSD_FULL", "OSD_HEARTBEAT", "OSD_NEARFULL", "OSD_SILENT",

@@ -2,7 +2,7 @@ package status
 
 import "zeph/pkg/osdmap"
 
-// OSDTree is the CRUSH hierarchy with the state of its OSDs. Each node comes before the nodes below it.
+// OSDTree is the CRUSH hierarchy with the state of its OSDs. Each node comes before its children.
 type OSDTree struct {
 	Nodes []TreeNode `json:"nodes"`
 	Stray []TreeNode `json:"stray"` // OSDs that are not in the hierarchy
@@ -17,10 +17,10 @@ type TreeNode struct {
 	Depth           int     `json:"depth"`
 	CrushWeight     Decimal `json:"crush_weight"`
 	Children        []int32 `json:"children"`
-	Status          string  `json:"status,omitempty"`   // state of an OSD: up, down, destroyed
-	Reweight        Decimal `json:"reweight"`           // of an OSD, from 0 (out) to 1 (in)
-	PrimaryAffinity Decimal `json:"primary_affinity"`   // of an OSD, from 0 to 1
-	AutoOut         bool    `json:"auto_out,omitempty"` // it was marked out automatically, and will be marked in when it boots
+	Status          string  `json:"status,omitempty"`   // OSDs only: up, down or destroyed
+	Reweight        Decimal `json:"reweight"`           // OSDs only: from 0 (out) to 1 (in)
+	PrimaryAffinity Decimal `json:"primary_affinity"`   // OSDs only: from 0 to 1
+	AutoOut         bool    `json:"auto_out,omitempty"` // marked out automatically; will be marked in on boot
 }
 
 // OSDList lists all OSDs.
@@ -45,10 +45,12 @@ type OSD struct {
 	Goodbye   bool              `json:"goodbye"`
 	Destroyed bool              `json:"destroyed"`
 	AutoOut   bool              `json:"auto_out"`
-	Location  []string          `json:"location"` // type=name, the lowest level first
+	Location  []string          `json:"location"` // type=name, innermost first
 	Addrs     map[string]string `json:"addrs"`
-	CommitUS  int64             `json:"commit_us,omitempty"` // lower quartile of its last commit times, in microseconds; 0: unknown, as always in osd dump
-	Software  string            `json:"software,omitempty"`  // name and version of the program that runs; only in osd ls
+	// CommitUS is the lower quartile of its recent commit latencies, in microseconds. It is 0 if unknown, and always 0
+	// in osd dump.
+	CommitUS int64  `json:"commit_us,omitempty"`
+	Software string `json:"software,omitempty"` // name and version of the running binary; only in osd ls
 }
 
 // OSDDF shows how full the OSDs are.
@@ -69,22 +71,22 @@ type OSDUse struct {
 	AvailBytes  uint64       `json:"avail_bytes"`
 	Used        Decimal      `json:"used_share"`
 	PGs         int          `json:"pgs"`     // number of PGs that CRUSH maps to it
-	Primary     int          `json:"primary"` // number of PGs whose primary it is
+	Primary     int          `json:"primary"` // number of PGs that it is primary for
 	Up          bool         `json:"up"`
 	Known       bool         `json:"known"` // it has reported to this leader
 }
 
-// OSDNew is the answer to osd new.
+// OSDNew is the reply to osd new.
 type OSDNew struct {
 	ID osdmap.OSDID `json:"id"`
 }
 
-// OkToStop says whether all PGs continue to serve if some OSDs stop.
+// OkToStop says whether every PG would keep serving if some OSDs stopped.
 type OkToStop struct {
 	OK       bool           `json:"ok_to_stop"`
 	OSDs     []osdmap.OSDID `json:"osds"`
 	PGs      int            `json:"pgs"`      // number of PGs on these OSDs
-	Degraded int            `json:"degraded"` // number of PGs that would go on with fewer copies
+	Degraded int            `json:"degraded"` // number of PGs that would continue with fewer replicas
 	Bad      []PGRisk       `json:"bad"`      // PGs that would stop serving
 	Unknown  string         `json:"unknown,omitempty"`
 }
@@ -95,7 +97,7 @@ type PGRisk struct {
 	Why string `json:"why"`
 }
 
-// SafeToDestroy says whether the data of some OSDs can be deleted without a loss.
+// SafeToDestroy says whether the data of some OSDs can be deleted without data loss.
 type SafeToDestroy struct {
 	Safe    bool           `json:"safe_to_destroy"`
 	OSDs    []osdmap.OSDID `json:"osds"`
@@ -103,31 +105,33 @@ type SafeToDestroy struct {
 	Unknown string         `json:"unknown,omitempty"`
 }
 
-// Heartbeats shows which daemons get answers from which: for OSDs those that ping each other, for monitors all pairs.
+// Heartbeats shows which daemons can reach each other. It covers the OSDs that ping each other, and all pairs of
+// monitors.
 type Heartbeats struct {
-	OSDs  []Heartbeat    `json:"osds"`    // by osd, then peer
-	Mons  []MonHeartbeat `json:"mons"`    // by mon, then peer
-	Words []string       `json:"words"`   // sentences about what is wrong
-	Slow  uint32         `json:"slow_us"` // a longer round trip counts as slow, in microseconds
+	OSDs  []Heartbeat    `json:"osds"`    // sorted by OSD, then peer
+	Mons  []MonHeartbeat `json:"mons"`    // sorted by monitor, then peer
+	Words []string       `json:"words"`   // human-readable descriptions of any problems
+	Slow  uint32         `json:"slow_us"` // round-trip time that counts as slow, in microseconds
 	Known bool           `json:"known"`
 }
 
 // Heartbeat is the state of the pings from one OSD to another, as the first one reported it.
 type Heartbeat struct {
 	OSD         osdmap.OSDID `json:"osd"`  // the OSD that sends the pings
-	Peer        osdmap.OSDID `json:"peer"` // answers them
+	Peer        osdmap.OSDID `json:"peer"` // the OSD that replies
 	Heard       bool         `json:"heard"`
 	RoundTripUS uint32       `json:"round_trip_us"`      // smoothed, in microseconds
-	LastUS      uint32       `json:"last_round_trip_us"` // round trip of the last answer, in microseconds
-	AgeMS       int64        `json:"age_ms"`             // time since the last answer; if heard is false: since the peer counts as silent
-	Reason      string       `json:"reason,omitempty"`   // why heard is false: silent, connection refused, no progress
+	LastUS      uint32       `json:"last_round_trip_us"` // latest round-trip time, in microseconds
+	// Time since the last reply or, if not Heard, since the failure.
+	AgeMS  int64  `json:"age_ms"`
+	Reason string `json:"reason,omitempty"` // if not Heard: silent, connection refused or no progress
 }
 
 // MonHeartbeat is the state of the pings from one monitor to another.
 type MonHeartbeat struct {
 	Mon         string `json:"mon"`  // the monitor that sends the pings, such as a
-	Peer        string `json:"peer"` // answers them
+	Peer        string `json:"peer"` // the monitor that replies
 	Heard       bool   `json:"heard"`
-	RoundTripUS uint32 `json:"round_trip_us"` // round trip of the last answer, in microseconds; 0: there was none
-	AgeMS       int64  `json:"age_ms"`        // time since the last answer
+	RoundTripUS uint32 `json:"round_trip_us"` // latest round-trip time, in microseconds; 0 if none
+	AgeMS       int64  `json:"age_ms"`        // time since the last reply
 }

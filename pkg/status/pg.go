@@ -16,11 +16,11 @@ type PGList struct {
 type PG struct {
 	PG        string           `json:"pg"`
 	Pool      string           `json:"pool"`
-	State     string           `json:"state"` // unknown, if its primary has not reported to this leader
+	State     string           `json:"state"` // "unknown" if its primary has not reported to this leader
 	Up        []osdmap.OSDID   `json:"up"`
 	Acting    []osdmap.OSDID   `json:"acting"`
-	MinSize   int              `json:"min_size,omitempty"` // with fewer acting OSDs, it does not serve
-	Primary   osdmap.OSDID     `json:"primary"`            // -1: none
+	MinSize   int              `json:"min_size,omitempty"` // minimum number of acting OSDs needed to serve
+	Primary   osdmap.OSDID     `json:"primary"`            // -1 if none
 	Objects   uint64           `json:"objects"`
 	Bytes     uint64           `json:"bytes"`
 	Degraded  uint64           `json:"degraded_copies"`
@@ -28,8 +28,8 @@ type PG struct {
 	Unfound   uint64           `json:"unfound_objects"`
 	Damaged   uint64           `json:"inconsistent_objects"`
 	ToRecover uint64           `json:"left_bytes"`
-	Recovered uint64           `json:"recovered_bytes"` // copied to OSDs that lacked them, since the present process of the primary took over
-	Cause     string           `json:"cause,omitempty"` // why data moves
+	Recovered uint64           `json:"recovered_bytes"` // recovered by the primary's current incarnation
+	Cause     string           `json:"cause,omitempty"` // why data is moving
 	Version   string           `json:"version"`
 	Log       uint64           `json:"log_entries"`
 	Interval  osdmap.Epoch     `json:"interval"` // first epoch of the interval
@@ -53,13 +53,13 @@ type PGMap struct {
 	Seed        uint32            `json:"pg_seed"`
 	Up          []osdmap.OSDID    `json:"up"`
 	Acting      []osdmap.OSDID    `json:"acting"`
-	UpPrimary   osdmap.OSDID      `json:"up_primary"` // -1: none
-	Primary     osdmap.OSDID      `json:"primary"`    // serves clients; -1: none
+	UpPrimary   osdmap.OSDID      `json:"up_primary"` // -1 if none
+	Primary     osdmap.OSDID      `json:"primary"`    // serves clients; -1 if none
 	PrimaryGID  string            `json:"primary_gid,omitempty"`
-	PrimaryAddr map[string]string `json:"primary_addrs"` // by class, as in public.data
+	PrimaryAddr map[string]string `json:"primary_addrs"` // keyed by network and class, such as public.data
 }
 
-// Query is the answer of a PG's primary to pg query. Detail is for people, and may change in any release.
+// Query is a primary's reply to pg query. Detail is for humans and may change in any release.
 type Query struct {
 	PG      string          `json:"pg"`
 	State   string          `json:"state"`
@@ -67,16 +67,16 @@ type Query struct {
 	Up      []osdmap.OSDID  `json:"up"`
 	Acting  []osdmap.OSDID  `json:"acting"`
 	Blocked []osdmap.OSDID  `json:"blocked_by"`
-	Why     []string        `json:"why"` // why the PG is not active+clean, the first cause first
+	Why     []string        `json:"why"` // why the PG is not active+clean, root cause first
 	Detail  json.RawMessage `json:"detail,omitempty"`
 }
 
-// Unfound lists objects of which no reachable OSD has the newest version.
+// Unfound lists objects whose newest version is not on any reachable OSD.
 type Unfound struct {
 	PG      string         `json:"pg"`
 	Objects []UnfoundOne   `json:"objects"`
-	Asked   []osdmap.OSDID `json:"asked"`  // OSDs that were asked, and lack the objects
-	ToAsk   []osdmap.OSDID `json:"to_ask"` // OSDs that may have them, and are not reachable
+	Asked   []osdmap.OSDID `json:"asked"`  // OSDs that were queried and do not have the objects
+	ToAsk   []osdmap.OSDID `json:"to_ask"` // unreachable OSDs that may have them
 	More    bool           `json:"more"`
 }
 
@@ -88,7 +88,7 @@ type UnfoundOne struct {
 	Prior     string `json:"have,omitempty"` // the version that revert restores
 }
 
-// Inconsistent lists objects whose copies differ.
+// Inconsistent lists objects whose replicas differ.
 type Inconsistent struct {
 	PG      string            `json:"pg"`
 	ScrubMS osdmap.UnixMilli  `json:"scrub_ms"` // time of the scrub that found them
@@ -99,15 +99,15 @@ type Inconsistent struct {
 type InconsistentOne struct {
 	Namespace string      `json:"namespace,omitempty"`
 	Name      string      `json:"name"`
-	Version   string      `json:"version"` // the authoritative one
+	Version   string      `json:"version"` // the authoritative version
 	Copies    []CopyState `json:"copies"`
-	Fixable   bool        `json:"repairable"` // at least one copy is intact
+	Fixable   bool        `json:"repairable"` // at least one replica is intact
 }
 
-// CopyState is the result of a scrub for one copy.
+// CopyState is the result of a scrub for one replica.
 type CopyState struct {
 	OSD    osdmap.OSDID `json:"osd"`
-	Errors []string     `json:"errors"` // empty: the copy is intact
+	Errors []string     `json:"errors"` // empty if the replica is intact
 	From   uint64       `json:"from,omitempty"`
-	To     uint64       `json:"to,omitempty"` // end of the damaged bytes, which begin at From
+	To     uint64       `json:"to,omitempty"` // end of the corrupt range that starts at From
 }

@@ -20,12 +20,12 @@ type PoolUse struct {
 	Name        string        `json:"name"`
 	PGs         uint32        `json:"pgs"`
 	StoredBytes uint64        `json:"stored_bytes"` // size of the objects, each counted once
-	UsedBytes   uint64        `json:"used_bytes"`   // size of all copies
+	UsedBytes   uint64        `json:"used_bytes"`   // size of all replicas
 	Objects     uint64        `json:"objects"`
-	Used        Decimal       `json:"used_share"`      // UsedBytes divided by all that the pool could use
-	MaxAvail    uint64        `json:"max_avail_bytes"` // how much can still be stored until the first OSD is full
-	QuotaBytes  uint64        `json:"quota_bytes"`     // 0: none
-	QuotaCount  uint64        `json:"quota_objects"`   // 0: none
+	Used        Decimal       `json:"used_share"`      // fraction of the pool's capacity that is in use
+	MaxAvail    uint64        `json:"max_avail_bytes"` // how much more can be stored before an OSD fills up
+	QuotaBytes  uint64        `json:"quota_bytes"`     // 0 for no quota
+	QuotaCount  uint64        `json:"quota_objects"`   // 0 for no quota
 }
 
 // Pools lists pools.
@@ -33,7 +33,7 @@ type Pools struct {
 	Pools []Pool `json:"pools"`
 }
 
-// Pool is a pool as the osdmap has it.
+// Pool is a pool's entry in the osdmap.
 type Pool struct {
 	ID          osdmap.PoolID `json:"id"`
 	Name        string        `json:"name"`
@@ -53,7 +53,7 @@ type Pool struct {
 	Changed     osdmap.Epoch  `json:"changed_epoch"`
 }
 
-// ClusterMap is an osdmap in a form for people. Programs that place data use the map itself (wire.GetMaps).
+// ClusterMap is an osdmap in a form for display. Clients that compute placement use the map itself (wire.GetMaps).
 type ClusterMap struct {
 	Epoch        osdmap.Epoch     `json:"epoch"`
 	FSID         string           `json:"fsid"`
@@ -84,7 +84,7 @@ type PGMoves struct {
 	Moves []Move `json:"moves"`
 }
 
-// Move replaces one OSD of a mapping by another.
+// Move replaces one OSD of a mapping with another.
 type Move struct {
 	From osdmap.OSDID `json:"from"`
 	To   osdmap.OSDID `json:"to"`

@@ -4,28 +4,31 @@ import "zeph/pkg/osdmap"
 
 // Status is a summary of the cluster.
 type Status struct {
-	FSID     string           `json:"fsid"`
-	Epoch    osdmap.Epoch     `json:"epoch"`
-	TimeMS   osdmap.UnixMilli `json:"time_ms"` // the leader's clock
-	Health   Health           `json:"health"`
-	Mons     Mons             `json:"mons"`
-	OSDs     OSDCounts        `json:"osds"`
-	Flags    []string         `json:"flags"`
-	Data     Data             `json:"data"`
-	PGs      PGCounts         `json:"pgs"`
-	IO       IO               `json:"io"`
-	Moving   []Moving         `json:"moving"`                              // why data moves, the largest first
-	Recovery uint64           `json:"recovery_bytes_per_second,omitempty"` // average speed of recovery while data moved, since this leader was elected; 0: unknown
-	Auth     string           `json:"auth"`                                // peers that must have keys: none, daemons, or all (daemons and clients)
-	Changed  osdmap.UnixMilli `json:"changed_ms,omitempty"`                // when the newest map was made
-	Known    bool             `json:"known"`                               // every OSD that is up has sent a complete report to this leader
-	Waiting  []osdmap.OSDID   `json:"waiting"`                             // OSDs that are up and have not sent a complete report to this leader
+	FSID   string           `json:"fsid"`
+	Epoch  osdmap.Epoch     `json:"epoch"`
+	TimeMS osdmap.UnixMilli `json:"time_ms"` // the leader's clock
+	Health Health           `json:"health"`
+	Mons   Mons             `json:"mons"`
+	OSDs   OSDCounts        `json:"osds"`
+	Flags  []string         `json:"flags"`
+	Data   Data             `json:"data"`
+	PGs    PGCounts         `json:"pgs"`
+	IO     IO               `json:"io"`
+	Moving []Moving         `json:"moving"` // data movement by cause, largest first
+	// Recovery is the average recovery throughput while data was moving, since this leader was elected. It is 0 if
+	// unknown.
+	Recovery uint64 `json:"recovery_bytes_per_second,omitempty"`
+	// Who must authenticate: none, daemons or all.
+	Auth    string           `json:"auth"`
+	Changed osdmap.UnixMilli `json:"changed_ms,omitempty"` // when the newest map was made
+	Known   bool             `json:"known"`                // every OSD that is up has sent a complete report to this leader
+	Waiting []osdmap.OSDID   `json:"waiting"`              // OSDs that are up and have not sent a complete report to this leader
 }
 
 // Mons is the state of the monitors.
 type Mons struct {
 	Total   int      `json:"total"`
-	Quorum  []string `json:"quorum"` // monitors that answer the leader, and the leader itself
+	Quorum  []string `json:"quorum"` // the leader and the monitors that respond to it
 	Missing []string `json:"missing"`
 	Leader  string   `json:"leader"`
 	Term    uint64   `json:"term"`
@@ -39,7 +42,8 @@ type OSDCounts struct {
 	Down  []Going `json:"down"`
 
 	HostsDown []string `json:"hosts_down,omitempty"` // hosts with several OSDs, all of which are down
-	NoPlace   bool     `json:"no_place,omitempty"`   // PGs lack copies, and CRUSH finds no other OSDs for them, even if those that are down are marked out
+	// NoPlace is set if PGs are undersized and CRUSH could not fill them even if the down OSDs were marked out.
+	NoPlace bool `json:"no_place,omitempty"`
 }
 
 // Going is an OSD that is down, and the time until it is marked out automatically.
@@ -47,12 +51,12 @@ type Going struct {
 	OSD        osdmap.OSDID `json:"osd"`
 	Host       string       `json:"host,omitempty"`
 	In         bool         `json:"in"`
-	OutSeconds int64        `json:"out_seconds"`       // until it is marked out; -1: it stays in
+	OutSeconds int64        `json:"out_seconds"`       // time until it is marked out; -1 if it stays in
 	Held       string       `json:"held,omitempty"`    // why it stays in
 	Seconds    int64        `json:"down_seconds"`      // how long this leader has known that it is down
 	Why        string       `json:"reason,omitempty"`  // why it was marked down
-	Waits      string       `json:"waits,omitempty"`   // why its process runs but does not ask to be marked up yet
-	Goodbye    bool         `json:"goodbye,omitempty"` // it was stopped by an operator, and reported that
+	Waits      string       `json:"waits,omitempty"`   // why it is running but not yet asking to be marked up
+	Goodbye    bool         `json:"goodbye,omitempty"` // it shut down gracefully
 }
 
 // Data shows how much is stored, and how much space there is.
@@ -65,16 +69,16 @@ type Data struct {
 	AvailBytes  uint64 `json:"avail_bytes"`
 }
 
-// PGCounts counts PGs by state, and copies of objects that are missing, misplaced or damaged.
+// PGCounts counts PGs by state, and object replicas that are missing, misplaced or corrupt.
 type PGCounts struct {
 	Total     int          `json:"total"`
-	States    []StateCount `json:"by_state"` // the most frequent first
+	States    []StateCount `json:"by_state"` // most frequent first
 	Copies    uint64       `json:"object_copies"`
-	Degraded  uint64       `json:"degraded_copies"`  // copies that are missing
-	Misplaced uint64       `json:"misplaced_copies"` // copies that are on another OSD than CRUSH maps them to
+	Degraded  uint64       `json:"degraded_copies"`  // missing replicas
+	Misplaced uint64       `json:"misplaced_copies"` // replicas that are not yet where CRUSH maps them
 	Unfound   uint64       `json:"unfound_objects"`
 	Damaged   uint64       `json:"inconsistent_objects"`
-	LastCopy  int          `json:"last_copy_pgs,omitempty"` // PGs that should have several OSDs, and have one
+	LastCopy  int          `json:"last_copy_pgs,omitempty"` // replicated PGs that are down to one OSD
 }
 
 // StateCount counts the PGs in one state.
@@ -83,7 +87,7 @@ type StateCount struct {
 	Count int    `json:"count"`
 }
 
-// IO is the load by clients, averaged over the last seconds.
+// IO is the client load, averaged over the last few seconds.
 type IO struct {
 	ReadBytes  uint64 `json:"read_bytes_per_second"`
 	WriteBytes uint64 `json:"write_bytes_per_second"`
@@ -91,12 +95,12 @@ type IO struct {
 	WriteOps   uint64 `json:"write_ops_per_second"`
 }
 
-// Moving is the progress of recovery and backfill that one change of the map caused.
+// Moving is the progress of recovery and backfill caused by one map change.
 type Moving struct {
 	Cause      string `json:"cause"`
 	PGs        int    `json:"pgs"`
 	DoneBytes  uint64 `json:"done_bytes"` // copied since this leader was elected
 	LeftBytes  uint64 `json:"left_bytes"`
 	Rate       uint64 `json:"bytes_per_second"`
-	ETASeconds int64  `json:"eta_seconds"` // -1: unknown, because nothing moves
+	ETASeconds int64  `json:"eta_seconds"` // -1 if unknown, as when nothing is moving
 }

@@ -7,7 +7,7 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// The functions in this file write and read the values that several answers have in the same form.
+// The functions in this file format and parse values that several replies share.
 
 // IDs returns the ids for JSON. The result is never nil.
 func IDs(ids []osdmap.OSDID) []osdmap.OSDID {
@@ -18,7 +18,7 @@ func IDs(ids []osdmap.OSDID) []osdmap.OSDID {
 	return out
 }
 
-// ID returns the id of an OSD for JSON: -1 for an empty position. That is easier to read than 2147483647.
+// ID returns an OSD's id for JSON, where an empty position is -1 rather than the less readable 2147483647.
 func ID(id osdmap.OSDID) osdmap.OSDID {
 	if id == osdmap.NoOSD {
 		return -1
@@ -26,7 +26,7 @@ func ID(id osdmap.OSDID) osdmap.OSDID {
 	return id
 }
 
-// List splits a list at its commas. An empty list has no parts.
+// List splits a comma-separated list. An empty string gives an empty list.
 func List(list string) []string {
 	if list == "" {
 		return []string{}
@@ -44,7 +44,7 @@ func HasState(state, word string) bool {
 	return false
 }
 
-// OSDNames lists OSDs, for people. It names the first eight, and counts the others.
+// OSDNames formats a list of OSDs for display, naming the first eight and counting the rest.
 func OSDNames(ids []osdmap.OSDID) string {
 	var words []string
 	for i, id := range ids {

@@ -1,12 +1,12 @@
-// Package powerloss records what a program writes to files, and creates the files that a power
-// failure could have left at any moment.
+// Package powerloss records a process's writes to files, and reconstructs the files that a power failure could have
+// left at any moment.
 //
-// A disk keeps what was synced. Of everything written later it keeps any part, in any order. It
-// writes a sector of 512 bytes completely or not at all.
+// The model is that a disk keeps everything that was synced, and any subset of later writes, in any order. Sectors of
+// 512 bytes are written atomically.
 //
-// Bbolt writes its file itself, so the program reports its commits instead. A commit syncs all pages
-// before it writes the last one, the meta page. So a power failure leaves either the old meta page
-// and any part of the new pages, or the whole commit.
+// Bbolt does its own I/O, so the caller reports its commits instead. A commit syncs all other pages before it writes
+// the meta page, so a power failure leaves either the whole commit, or the old meta page and any subset of the new
+// pages.
 package powerloss
 
 import (
@@ -19,7 +19,7 @@ import (
 	"sync"
 )
 
-// Recording contains the changes of the files in a folder, in order. It implements blockio.Recorder.
+// Recording holds the changes to the files in a directory, in order. It implements blockio.Recorder.
 type Recording struct {
 	dir string
 
@@ -33,20 +33,20 @@ const (
 	wrote eventKind = iota
 	resized
 	synced
-	committing // a commit of bbolt begins
+	committing // a bbolt commit starts
 	committed  // it is durable; data is the whole file
 	marked
 )
 
 type event struct {
 	kind eventKind
-	name string // relative to the folder
-	off  int64  // for resized: the size; for committed: the size of the file, which ends with zeros behind data
+	name string // relative to the directory
+	off  int64  // for resized and committed, the file size; anything past data is zeros
 	data []byte
 	mark uint64
 }
 
-// New returns an empty recording of the files in a folder.
+// New returns an empty recording of the files in a directory.
 func New(dir string) *Recording { return &Recording{dir: dir} }
 
 func (r *Recording) add(e event) {
@@ -70,13 +70,13 @@ func (r *Recording) Resized(name string, size int64) {
 	r.add(event{kind: resized, name: name, off: size})
 }
 
-// Synced records a sync that has ended.
+// Synced records a completed sync.
 func (r *Recording) Synced(name string) { r.add(event{kind: synced, name: name}) }
 
-// Committing records that bbolt begins a commit.
+// Committing records that bbolt is starting a commit.
 func (r *Recording) Committing(name string) { r.add(event{kind: committing, name: name}) }
 
-// Committed records that the commit has ended.
+// Committed records that the commit has completed.
 func (r *Recording) Committed(name string) {
 	data, err := os.ReadFile(name)
 	if err != nil {
@@ -85,11 +85,10 @@ func (r *Recording) Committed(name string) {
 	r.add(event{kind: committed, name: name, off: int64(len(data)), data: bytes.Clone(bytes.TrimRight(data, "\x00"))})
 }
 
-// Mark records a number, such as that of a transaction that was acknowledged.
+// Mark records a number, such as the index of an acknowledged transaction.
 func (r *Recording) Mark(n uint64) { r.add(event{kind: marked, mark: n}) }
 
-// Begin records that all files in the folder are durable as they are. bbolt lists those that bbolt
-// writes.
+// Begin records the current contents of all files in the directory as durable. bbolt names the ones that bbolt manages.
 func (r *Recording) Begin(bbolt ...string) error {
 	return filepath.WalkDir(r.dir, func(name string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
@@ -128,13 +127,13 @@ func (r *Recording) Commits() (ends []int) {
 // file is a file after some events.
 type file struct {
 	durable []byte
-	size    int64   // at least; the rest is zeros
+	size    int64   // minimum size; anything past durable is zeros
 	later   []event // writes that were not synced
 }
 
-// Leave creates the files in another folder that a power failure after the first n events could
-// have left. It returns the last mark before the failure. The folder may contain files that were not
-// recorded. If draw is nil, the disk has only what was synced.
+// Leave writes to dir the files that a power failure after the first n events could have left, and returns the last
+// mark before the failure. dir may also contain files that were not recorded. If draw is nil, only synced data
+// survives.
 func (r *Recording) Leave(dir string, n int, draw *rand.Rand) (mark uint64, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -185,7 +184,7 @@ func (r *Recording) Leave(dir string, n int, draw *rand.Rand) (mark uint64, err 
 	return mark, nil
 }
 
-// unfinished returns the end of a commit that begins with event i, if it is after event n.
+// unfinished returns the event that completes the commit started by event i, if it comes after the first n events.
 func (r *Recording) unfinished(name string, i, n int) *event {
 	for at := i; at < len(r.events); at++ {
 		if e := &r.events[at]; e.kind == committed && e.name == name {
@@ -226,7 +225,7 @@ func (f *file) writePart(w event, draw *rand.Rand) {
 	}
 }
 
-// torn returns a file in the middle of a commit: complete, or with the old meta pages.
+// torn returns a file as a power failure during a commit leaves it: either complete, or with the old meta pages.
 func torn(before, after []byte, draw *rand.Rand) []byte {
 	if draw != nil && draw.IntN(4) == 0 {
 		return after

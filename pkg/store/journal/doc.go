@@ -1,33 +1,33 @@
-// Package journal implements a write-ahead log: batches of bytes that become durable one after the
-// other. A store writes each change to the journal first, and to its proper place later. After a
-// crash it applies the batches again that may be missing there.
+// Package journal implements a write-ahead log: a sequence of byte batches that become durable in order. A store writes
+// each change to the journal first and to its final location later. After a crash, it replays the batches that may not
+// have reached that location.
 //
 //	journal/
-//	  1, 2, …   segments: files of a fixed size, filled with zeros when they are made, and then
-//	            written again and again
+//	  1, 2, …   segments: fixed-size files, filled with zeros when they are created and
+//	            then reused
 //
-// Overwriting a file that has its space already is three times as fast as appending to one, because
-// the file system has nothing to record.
+// Overwriting preallocated space is three times as fast as appending, because the file system has no metadata to
+// update.
 //
 // # Format
 //
-// A batch begins at a multiple of 4 KiB. Numbers are little-endian:
+// A batch starts at a multiple of 4 KiB. Numbers are little-endian:
 //
-//	magic u32 · length of the body u32 · number u64 · id of the journal u64
-//	hash of the batch before u64 · hash u64 · body
+//	magic u32 · body length u32 · number u64 · journal id u64
+//	previous batch's hash u64 · hash u64 · body
 //
-// The hash is xxhash64 of everything in front of it, and of the body. Numbers have no gaps. A
-// segment that is written again has old batches behind the new ones. Their numbers are lower.
+// The hash is the xxhash64 of the preceding header fields and the body. Batch numbers are consecutive. In a reused
+// segment the new batches are followed by old ones, which have lower numbers.
 //
 // # After a crash
 //
-// Open reads the batches in the order of their numbers, up to the first one that is incomplete. Normally that one was
-// being written, so its Append has never returned. Open returns a *LossError instead of dropping durable batches if
+// Open reads the batches in order, up to the first one that is incomplete. Normally that one was being written, so its
+// Append never returned. Open returns a *LossError instead of dropping durable batches if
 //
 //   - an intact batch follows the incomplete one;
 //   - the journal ends before a batch that is known to have been durable;
 //   - the segment that was being written is missing, truncated or replaced.
 //
-// The last two checks need a record outside the journal: see Known. Missing segments that held no needed batch are
-// created again.
+// The last two checks need a record outside the journal; see Known. Missing segments that held no needed batch are
+// recreated.
 package journal

@@ -12,15 +12,15 @@ import (
 	"zeph/pkg/durable"
 )
 
-// ErrDamaged means that durable batches cannot be read any more.
+// ErrDamaged means that durable batches can no longer be read.
 var ErrDamaged = errors.New("the journal is damaged")
 
-// Config describes a journal. Zero sizes stand for the defaults.
+// Config describes a journal. Zero sizes select the defaults.
 type Config struct {
 	ID       uint64 // identifies the journal, so that old files of another one are ignored
-	Segment  int64  // size in bytes of the first two segments; each further one is twice as large; default 1 MiB
-	Largest  int64  // size in bytes up to which segments grow; default 16 MiB
-	ReadOnly bool   // the files do not change, and Append fails
+	Segment  int64  // size of the first two segments, which then doubles; default 1 MiB
+	Largest  int64  // maximum segment size, in bytes; default 16 MiB
+	ReadOnly bool   // never modify the files; Append fails
 	Recorder blockio.Recorder
 	Known    Known // lets Open detect the loss of the newest batches
 
@@ -28,33 +28,33 @@ type Config struct {
 	// Last is covered before it calls Append.
 	AcceptLoss bool
 
-	// HasSpace reports whether the disk has space for a segment of n bytes that is useful, but not
-	// necessary. It may be called by another goroutine. If it is nil, the journal tries.
+	// HasSpace reports whether the disk has room for a spare segment of n bytes. It may be called from another
+	// goroutine. If it is nil, the journal always tries to create one.
 	HasSpace func(n int64) bool
 }
 
-// Journal is an open journal. Only one goroutine may use it at a time.
+// Journal is an open journal. It is not safe for concurrent use.
 type Journal struct {
 	dir  string
 	cfg  Config
-	used []*segment // with batches that may be needed, oldest first; the last one is being written
-	free []*segment // that may be written again
-	next chan made  // receives the segment that is being made; nil: none is
+	used []*segment // segments with live batches, oldest first; the last one is active
+	free []*segment // segments available for reuse
+	next chan made  // receives the segment being created; nil if there is none
 
-	off    int64  // where the next batch begins in the last segment of used
+	off    int64  // offset of the next batch in the active segment
 	last   uint64 // number of the newest batch
-	hash   uint64 // its hash; 0: unknown
-	name   uint32 // highest name of a segment
+	hash   uint64 // its hash; 0 if unknown
+	name   uint32 // highest segment name so far
 	buffer []byte // for the next batch
 
 	torn bool       // see Torn
 	loss *LossError // see Loss
 }
 
-// made is the result of making a segment.
+// made is the result of creating a segment.
 type made struct {
 	segment *segment
-	needed  bool // without it, a batch cannot be written
+	needed  bool // a batch cannot be written without it
 	err     error
 }
 
@@ -72,10 +72,10 @@ func (j *Journal) active() *segment {
 // Bytes returns the size of the segments with batches that may be needed.
 func (j *Journal) Bytes() int64 { return sizeOf(j.used) }
 
-// Coverable returns the size of the segments that Trim can free: the one that is being written stays.
+// Coverable returns the size of the segments that Trim can free, which excludes the active one.
 func (j *Journal) Coverable() int64 { return sizeOf(j.used[:max(0, len(j.used)-1)]) }
 
-// Longest returns the length of the longest batch that fits after Trim, without a further segment.
+// Longest returns the size of the largest batch that would fit after Trim without creating a segment.
 func (j *Journal) Longest() int64 {
 	longest := int64(0)
 	for _, segments := range [][]*segment{j.used[:max(0, len(j.used)-1)], j.free} {
@@ -96,8 +96,7 @@ func sizeOf(segments []*segment) (sum int64) {
 	return sum
 }
 
-// Begin returns a buffer to which a body can be appended, and which then goes to Append. It contains
-// space for the header.
+// Begin returns a buffer with room reserved for the header. The caller appends a body to it and passes it to Append.
 func (j *Journal) Begin() []byte {
 	if j.buffer == nil {
 		j.buffer = blockio.Buffer(256 << 10)
@@ -105,9 +104,9 @@ func (j *Journal) Begin() []byte {
 	return j.buffer[:headerBytes]
 }
 
-// Append makes a batch durable. b is what Begin has returned, with the body appended. If there is no
-// space for a further segment, the error is syscall.ENOSPC or EDQUOT. Then nothing was written, and Append can
-// be called again after Trim. After another error the journal must not be used any more.
+// Append makes a batch durable. b is the buffer from Begin with the body appended. If there is no space for a new
+// segment, the error is syscall.ENOSPC or EDQUOT; nothing has been written, and Append can be retried after Trim. After
+// any other error the journal must not be used again.
 func (j *Journal) Append(b []byte) error {
 	length := aligned(len(b))
 	if unsafe.SliceData(b) != unsafe.SliceData(j.buffer) || length > cap(b) { // the body has outgrown the buffer
@@ -131,7 +130,7 @@ func (j *Journal) Append(b []byte) error {
 	return nil
 }
 
-// longestBuffer is the size in bytes up to which a buffer is kept for later batches.
+// longestBuffer is the size in bytes of the largest buffer that is kept for reuse.
 const longestBuffer = 8 << 20
 
 // enlarge copies a batch to a larger buffer.
@@ -144,7 +143,7 @@ func (j *Journal) enlarge(b []byte, length int) []byte {
 	return larger[:copy(larger, b)]
 }
 
-// turn continues in the next segment, which must have space for a batch.
+// turn switches to a segment that has room for a batch of the given length.
 func (j *Journal) turn(length int64) error {
 	for i, s := range j.free {
 		if s.size >= length {
@@ -183,7 +182,7 @@ func (j *Journal) willHave(length int64) bool {
 	return false
 }
 
-// start writes further batches to a segment. It has another one made if none would be left.
+// start makes s the active segment, and starts creating a spare if there is none.
 func (j *Journal) start(s *segment) {
 	j.used, j.off, s.first = append(j.used, s), 0, j.last+1
 	if len(j.free) == 0 && j.next == nil {
@@ -191,8 +190,7 @@ func (j *Journal) start(s *segment) {
 	}
 }
 
-// makeNext makes a segment in the background. If it is not needed, it leaves the last space of the disk
-// to others.
+// makeNext creates a segment in the background. Unless the segment is needed, it gives up when the disk is nearly full.
 func (j *Journal) makeNext(length int64, needed bool) {
 	j.name++
 	name := j.name
@@ -213,7 +211,7 @@ func (j *Journal) makeNext(length int64, needed bool) {
 	}(j.next)
 }
 
-// Trim tells that the batches up to a number are not needed any more.
+// Trim releases the batches up to and including upTo, which are no longer needed.
 func (j *Journal) Trim(upTo uint64) {
 	for len(j.used) > 1 && j.used[0].last <= upTo {
 		j.free = append(j.free, j.used[0])
@@ -249,5 +247,5 @@ func (c Config) withDefaults() Config {
 	return c
 }
 
-// aligned returns the length that a batch takes in its segment.
+// aligned returns the space that a batch of n bytes occupies in a segment.
 func aligned(n int) int { return (n + blockio.Align - 1) &^ (blockio.Align - 1) }

@@ -12,7 +12,7 @@ import (
 // Known is what the journal's owner has recorded about it elsewhere. A journal cannot vouch for its own end: without
 // this record, one that has lost its newest batches looks like one that never had them.
 type Known struct {
-	Durable  uint64    // every batch up to this number was durable; later ones may have been
+	Durable  uint64    // every batch up to this number was durable, and possibly later ones
 	Segments []Segment // a result of InUse, or its newest entries
 	Closed   bool      // no batch was written after Durable
 }
@@ -60,7 +60,7 @@ func (j *Journal) InUse() []Segment {
 // Torn reports whether the journal ends with an incomplete batch, which Open has discarded.
 func (j *Journal) Torn() bool { return j.torn }
 
-// Loss returns the loss that Open has accepted, or nil: see Config.AcceptLoss.
+// Loss returns the loss that Open has accepted, or nil; see Config.AcceptLoss.
 func (j *Journal) Loss() *LossError { return j.loss }
 
 func (j *Journal) path(name uint32) string {
@@ -124,8 +124,8 @@ func (j *Journal) findLoss(segments []*segment, covered uint64) (*LossError, err
 	return loss, nil
 }
 
-// endsWithin reports whether the place for the next batch lies in a segment and is unused. If so, truncating the
-// segment has removed no batch.
+// endsWithin reports whether the position of the next batch lies in a segment and is unused. If so, truncating the
+// segment did not remove a batch.
 func (j *Journal) endsWithin(s *segment) bool {
 	return s == j.active() && j.off+blockio.Align <= s.size && !j.torn
 }

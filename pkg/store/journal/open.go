@@ -21,7 +21,7 @@ import (
 // continue after Trim.
 const fewestSegments = 2
 
-// Create makes an empty journal in a folder, which it creates.
+// Create creates dir and an empty journal in it.
 func Create(dir string, cfg Config) error {
 	cfg = cfg.withDefaults()
 	if err := durable.MkdirAll(dir, 0o750); err != nil {
@@ -39,8 +39,8 @@ func Create(dir string, cfg Config) error {
 	return durable.SyncDir(dir)
 }
 
-// Open opens a journal. It calls replay for the body of each batch with a number above covered, in
-// order. These are the batches that may be missing elsewhere. If durable batches are lost, it returns a *LossError.
+// Open opens a journal. It calls replay for the body of each batch with a number above covered, in order, since these
+// may not have reached their final location. If durable batches are lost, it returns a *LossError.
 func Open(dir string, cfg Config, covered uint64, replay func(body []byte) error) (*Journal, error) {
 	j := &Journal{dir: dir, cfg: cfg.withDefaults(), last: covered}
 	segments, err := j.openSegments()
@@ -113,7 +113,7 @@ func (j *Journal) prepare() error {
 	return durable.SyncDir(j.dir)
 }
 
-// HasBatches reports whether a folder may contain batches of any journal.
+// HasBatches reports whether a directory may contain batches of any journal.
 func HasBatches(dir string) (bool, error) {
 	files, err := os.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -198,14 +198,14 @@ func (j *Journal) replay(segments []*segment, replay func(body []byte) error) er
 	covered := j.last
 	for i, s := range segments {
 		if s.first == 0 || isSuperseded(segments, i, covered) || s.first > j.last+1 {
-			continue // it is free, or shows later that a batch is missing
+			continue // it is free, or findLoss will report the gap
 		}
 		if err := j.replaySegment(s, covered, replay); err != nil {
 			return fmt.Errorf("%s: %w", s.file.Name(), err)
 		}
 		j.used = append(j.used, s)
 	}
-	if s := j.active(); s != nil && s.last < j.last { // the newest batches are lost, but covered: continue elsewhere
+	if s := j.active(); s != nil && s.last < j.last { // the newest batches are lost but covered: use a new segment
 		j.used, j.hash = nil, 0
 	}
 	for _, s := range segments {
@@ -233,7 +233,7 @@ func (j *Journal) replaySegment(s *segment, covered uint64, replay func(body []b
 			if s.last >= covered {
 				return nil
 			}
-			// A batch that is covered cannot be read. That does no harm, so continue behind it.
+			// This batch is unreadable but already covered by a checkpoint, so skip past it.
 			off, _, err := s.find(j.off, j.cfg.ID, func(number uint64) bool { return number == covered+1 })
 			if err != nil || off < 0 {
 				return err
@@ -243,7 +243,7 @@ func (j *Journal) replaySegment(s *segment, covered uint64, replay func(body []b
 		}
 		if h.number > covered {
 			if j.hash != 0 && h.before != j.hash {
-				return nil // it follows another batch than the one that was read: findStranded reports it
+				return nil // the hash chain is broken, which findStranded reports
 			}
 			if err := replay(body); err != nil {
 				return fmt.Errorf("batch %d: %w", h.number, err)
@@ -255,8 +255,8 @@ func (j *Journal) replaySegment(s *segment, covered uint64, replay func(body []b
 	}
 }
 
-// Shrink removes all segments of a journal except for the two smallest. No process may have it open, and
-// no batch may be needed.
+// Shrink removes all segments of a journal except the two smallest. No process may have it open, and no batch may be
+// needed.
 func Shrink(dir string) error {
 	files, err := os.ReadDir(dir)
 	if err != nil {

@@ -11,17 +11,16 @@ import (
 	"zeph/pkg/blockio"
 )
 
-// segment is a file with batches.
+// segment is one file of the journal.
 type segment struct {
 	file  *blockio.File
 	name  uint32
 	size  int64
-	first uint64 // number of the first batch; 0: none was found
+	first uint64 // number of the first batch; 0 if none was found
 	last  uint64 // number of the last batch that may be needed
 }
 
-// makeSegment makes a segment that is full of zeros. Then the file system need not record anything
-// when batches are written.
+// makeSegment creates a zero-filled segment, so that writing batches later needs no file system metadata updates.
 func makeSegment(name string, size int64, r blockio.Recorder) (*segment, error) {
 	f, err := blockio.Open(name, r)
 	if err != nil {
@@ -43,15 +42,15 @@ func makeSegment(name string, size int64, r blockio.Recorder) (*segment, error) 
 const (
 	magic       = 0x314c4a5a // ZJL1
 	headerBytes = 40
-	hashedBytes = 32 // of the header
+	hashedBytes = 32 // header bytes covered by the hash
 )
 
-// header is the beginning of a batch.
+// header is the header of a batch.
 type header struct {
-	length int // of the body in bytes
+	length int // body length in bytes
 	number uint64
-	id     uint64 // of the journal
-	before uint64 // hash of the batch before; 0: unknown
+	id     uint64 // journal id
+	before uint64 // hash of the previous batch; 0 if unknown
 	hash   uint64
 }
 
@@ -74,7 +73,7 @@ func hashOf(batch []byte) uint64 {
 	return d.Sum64()
 }
 
-// parseHeader returns false if a batch of this journal cannot begin with b.
+// parseHeader returns false if a batch of this journal cannot start with b.
 func parseHeader(b []byte, id uint64) (h header, ok bool) {
 	if binary.LittleEndian.Uint32(b) != magic || binary.LittleEndian.Uint64(b[16:]) != id {
 		return h, false
@@ -126,8 +125,8 @@ func (s *segment) startsBatch(off int64, number, id, before uint64) (bool, error
 	return isOurs && (field(8) == number || before != 0 && field(24) == before), nil
 }
 
-// find returns the offset of the first complete batch from an offset on that a function selects, or
-// -1. It looks at every place where a batch can begin.
+// find returns the offset of the first complete batch at or after from whose number satisfies want, or -1. It examines
+// every aligned offset.
 func (s *segment) find(from int64, id uint64, want func(number uint64) bool) (off int64, number uint64, err error) {
 	buffer := make([]byte, min(1<<20, s.size))
 	for ; from < s.size; from += int64(len(buffer)) {

@@ -45,7 +45,7 @@ func testVerify(f *fixture) {
 	}
 }
 
-// testDamagedData checks that a damaged byte makes only its block unreadable.
+// testDamagedData checks that a corrupt byte makes only its block unreadable.
 func testDamagedData(f *fixture) {
 	f.withPool()
 	a, b := key("a"), key("b")
@@ -87,7 +87,7 @@ func testDamagedData(f *fixture) {
 	f.fsck()
 }
 
-// testDamageSticks checks that a write to a part of a damaged block does not repair it.
+// testDamageSticks checks that a write to part of a corrupt block does not repair it.
 func testDamageSticks(f *fixture) {
 	f.withPool()
 	k := key("a")
@@ -106,7 +106,7 @@ func testDamageSticks(f *fixture) {
 	corrupt(4_096, 3)
 	corrupt(8_000, 1)
 	f.wantRange(k, want, 8_192, 8_192)
-	f.do(func(t *store.Txn) { t.Truncate(k, 20_080) }) // truncates the damaged block, but does not replace it
+	f.do(func(t *store.Txn) { t.Truncate(k, 20_080) }) // shortens the corrupt block without replacing it
 	corrupt(20_000, 10)
 	f.do(func(t *store.Txn) { t.Truncate(k, 30_000) })
 	corrupt(20_300, 1)
@@ -127,8 +127,8 @@ func testDamageSticks(f *fixture) {
 	f.fsck()
 }
 
-// testDamagedRecord checks that an object with a damaged record stays unreadable until it is
-// removed, and that writes to it succeed.
+// testDamagedRecord checks that an object with a corrupt record stays unreadable until it is removed, and that writes
+// to it succeed.
 func testDamagedRecord(f *fixture) {
 	f.withPool()
 	a, b := key("a"), key("b")

@@ -7,13 +7,12 @@ import (
 	"zeph/pkg/store"
 )
 
-// testDamagedKey damages the key of an object's record. The record is then under another key, and
-// invalid there. As long as the object has data or an omap, it is reported as damaged, and not as
-// missing.
+// testDamagedKey corrupts the key of an object's record, which then appears as an invalid record under another key. As
+// long as the object has data or an omap, it must be reported as corrupt rather than missing.
 func testDamagedKey(f *fixture) {
 	f.withPool()
 	a, b, other := key("a"), key("b"), key("a")
-	other.Name = "q" // the hash stays that of "a"
+	other.Name = "q" // keeps the hash of "a"
 	f.do(func(t *store.Txn) {
 		t.Write(a, 0, pattern(1, 50_000))
 		t.SetOmap(a, store.Row{Key: "k"})
@@ -66,8 +65,8 @@ func testDamagedKey(f *fixture) {
 	f.fsck()
 }
 
-// testRemoveAfterDamagedKey removes a PG with an object whose record has a damaged key. Nothing of
-// the object may remain for a later PG with the same id.
+// testRemoveAfterDamagedKey removes a PG with an object whose record has a corrupt key. Nothing of the object may
+// remain for a later PG with the same id.
 func testRemoveAfterDamagedKey(f *fixture) {
 	f.withPool()
 	a, other := key("a"), key("a")
@@ -82,7 +81,7 @@ func testRemoveAfterDamagedKey(f *fixture) {
 	f.fsck()
 }
 
-// wantLost checks that each read of an object reports its record as damaged.
+// wantLost checks that each read of an object reports its record as corrupt.
 func (f *fixture) wantLost(k store.Key) {
 	f.Helper()
 	_, err := f.Store.Stat(k)

@@ -7,7 +7,7 @@ import (
 	"zeph/pkg/store"
 )
 
-// rng is a splitmix64 generator. It is small, and has the same results everywhere.
+// rng is a splitmix64 generator. It is small and gives the same sequence on every platform.
 type rng uint64
 
 func (r *rng) next() uint64 {

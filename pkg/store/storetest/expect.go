@@ -66,7 +66,7 @@ func (f *fixture) wantAttrs(k store.Key, want ...store.Attr) {
 	}
 }
 
-// omap returns the rows of a range, read in pages of max rows.
+// omap returns the omap entries in a range, read in pages of max entries.
 func (f *fixture) omap(k store.Key, from, to string, max int) []store.Row {
 	f.Helper()
 	rows, err := allRows(from, max, func(from string) ([]store.Row, bool, error) { return f.Store.Omap(k, from, to, max) })
@@ -76,7 +76,7 @@ func (f *fixture) omap(k store.Key, from, to string, max int) []store.Row {
 	return rows
 }
 
-// rows returns the rows of a PG in a range, read in pages of max rows.
+// rows returns a PG's key-value pairs in a range, read in pages of max.
 func (f *fixture) rows(pg osdmap.PGID, from, to string, max int) []store.Row {
 	f.Helper()
 	rows, err := allRows(from, max, func(from string) ([]store.Row, bool, error) { return f.Store.Rows(pg, from, to, max) })
@@ -154,8 +154,7 @@ func (f *fixture) keys(pool osdmap.PoolID) []store.Key {
 	return keys
 }
 
-// log returns a log, read forwards in pages of max entries. It checks that reading backwards has
-// the same result.
+// log returns a log, read forwards in pages of max entries. It checks that reading backwards gives the same result.
 func (f *fixture) log(pg osdmap.PGID, max int) []store.LogEntry {
 	f.Helper()
 	var forwards, backwards []store.LogEntry
@@ -217,7 +216,7 @@ func (f *fixture) pg(id osdmap.PGID) store.PGState {
 	return state
 }
 
-// wantError checks that an error is of a kind.
+// wantError checks that err matches want.
 func (f *fixture) wantError(err, want error) {
 	f.Helper()
 	if !errors.Is(err, want) {
@@ -225,7 +224,7 @@ func (f *fixture) wantError(err, want error) {
 	}
 }
 
-// wantCorrupt checks that an error reports damage of a part, and returns it.
+// wantCorrupt checks that an error reports corruption of the given part, and returns it.
 func (f *fixture) wantCorrupt(err error, part store.Part) *store.CorruptError {
 	f.Helper()
 	var e *store.CorruptError

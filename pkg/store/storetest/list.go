@@ -45,7 +45,7 @@ func testListOrder(f *fixture) {
 	f.touch(awkward)
 	f.touch([]store.Key{{Pool: 2, Name: "other pool"}})
 	want := slices.SortedFunc(slices.Values(awkward), func(a, b store.Key) int {
-		if a.Hash != b.Hash { // a different algorithm from that of Key.Compare
+		if a.Hash != b.Hash { // deliberately not the algorithm that Key.Compare uses
 			for bit := range 32 {
 				if a, b := a.Hash>>bit&1, b.Hash>>bit&1; a != b {
 					return int(a) - int(b)
@@ -97,7 +97,7 @@ func testListPages(f *fixture) {
 			}
 		}
 	}
-	// A page that ends exactly with the last item must not announce more.
+	// A page that ends exactly with the last item must not report that there is more.
 	if items, more, err := f.Store.List(store.Key{Pool: 1}, store.Key{Pool: 2}, len(all)); err != nil || more || len(items) != len(all) {
 		f.Fatalf("all %d in one page: %d, more %v, error %v", len(all), len(items), more, err)
 	}
@@ -141,8 +141,7 @@ func testListSpans(f *fixture) {
 	f.fsck()
 }
 
-// testPoolZero checks that data that a core stores for itself needs no PG, and is not listed in
-// other pools.
+// testPoolZero checks that the OSD's own metadata needs no PG and is not listed in other pools.
 func testPoolZero(f *fixture) {
 	f.withPool()
 	own := store.Key{Name: "maps"}

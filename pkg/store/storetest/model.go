@@ -36,8 +36,7 @@ func newModel() *model {
 	return &model{objects: map[store.Key]modelObject{}, pgs: map[osdmap.PGID]modelPG{}}
 }
 
-// submit carries out a transaction. It returns false if the transaction is refused, and changes
-// nothing then.
+// submit applies a transaction. If the transaction is rejected, it changes nothing and returns false.
 func (m *model) submit(t *store.Txn) bool {
 	next := &model{maps.Clone(m.objects), maps.Clone(m.pgs)}
 	for _, op := range t.Ops {

@@ -9,8 +9,8 @@ import (
 	"zeph/pkg/store"
 )
 
-// testRefusedWhole checks that nothing of a failed transaction happens, and that the transactions
-// before and after it succeed.
+// testRefusedWhole checks that a failed transaction has no effect, and that the transactions before and after it
+// succeed.
 func testRefusedWhole(f *fixture) {
 	f.withPool()
 	a, b := key("a"), key("b")
@@ -268,8 +268,8 @@ func testBusy(f *fixture) {
 	f.do(func(*store.Txn) {})
 }
 
-// testFull fills the store. Then it checks that the store still accepts transactions that free
-// space or record that.
+// testFull fills the store. Then it checks that the store still accepts transactions that free space or update PG
+// metadata.
 func testFull(f *fixture) {
 	f.withPool()
 	var err error

@@ -24,17 +24,17 @@ func Random(t *testing.T, open Open, seeds, steps int) {
 	}
 }
 
-// walk is one run with random transactions.
+// walk is one run of random transactions.
 type walk struct {
 	fixture
 	rng
 	model *model
 }
 
-// pools has the number of PGs of each pool, by pool id; pool 0 has none.
+// pools holds the number of PGs in each pool, by pool id; pool 0 has none.
 var pools = []uint32{0, 3, 4, 1}
 
-// step submits some transactions at once, and compares their outcomes with those of the model.
+// step submits some transactions at once, and compares their outcomes with the model's.
 func (w *walk) step() {
 	if w.chance(15) {
 		w.Reopen(w.T)
@@ -153,7 +153,7 @@ func (w *walk) pgOp(t *store.Txn) {
 		t.MakePG(pg, pools[pg.Pool])
 	case 2:
 		t.SetInfo(pg, w.bytes(w.below(300)))
-	case 3, 4: // mostly entries that are newer than the head, sometimes others, which the store may refuse
+	case 3, 4: // usually entries newer than the head; the store may reject the others
 		head := w.model.pgs[pg].head
 		if !w.chance(10) {
 			at = head

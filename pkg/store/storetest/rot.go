@@ -11,14 +11,14 @@ import (
 	"zeph/pkg/store"
 )
 
-// DamagedCopy opens a copy of a stored state in which one bit is wrong. The seed determines which
-// bit, and where describes it. It may return an error if the copy cannot be opened.
+// DamagedCopy opens a copy of a stored state with one bit flipped. The seed selects the bit, and where describes it. It
+// may return an error if the copy cannot be opened.
 type DamagedCopy func(t *testing.T, seed uint64) (copied *Subject, where string, err error)
 
-// Rot fills a store, and damages one bit in each of many copies of it. It writes to each copy that
-// can be opened. Everything that was still readable after the damage must stay as it was.
+// Rot fills a store and flips one bit in each of many copies of it. It then writes to each copy that opens. Everything
+// that was still readable after the corruption must stay unchanged.
 //
-// leave closes the store, and returns a function that opens damaged copies of it.
+// leave closes the store, and returns a function that opens corrupt copies of it.
 func Rot(t *testing.T, open Open, leave func(t *testing.T, s *Subject) DamagedCopy, seeds int) {
 	f := &fixture{t, open(t, Options{})}
 	r := &rot{}
@@ -78,7 +78,7 @@ type rot struct{ keys []store.Key }
 
 const (
 	rotObjects = 300
-	rotPGs     = 4 // PGs in pool 1; the first half gets new log entries
+	rotPGs     = 4 // PGs in pool 1; the first half get new log entries
 )
 
 func rotKey(name string, i int) store.Key {
@@ -113,7 +113,7 @@ func (r *rot) fill(f *fixture) {
 	}
 }
 
-// look reads everything that does not change. What cannot be read has an empty value.
+// look reads everything that does not change. Anything unreadable gets an empty value.
 func (r *rot) look(f *fixture) map[string]string {
 	seen := map[string]string{}
 	note := func(name string, err error, what ...any) {

@@ -11,7 +11,7 @@
 //
 //   - storetest.go, data.go, expect.go: the list of tests, their data, and their checks
 //   - objects.go, pgs.go, list.go, outcomes.go: objects, PGs, listings and the outcomes of transactions
-//   - damage.go, damagedkey.go, rot.go: damaged data
+//   - damage.go, damagedkey.go, rot.go: corrupt data
 //   - random.go, model.go: random transactions, compared with a model
 package storetest
 
@@ -23,35 +23,34 @@ import (
 	"zeph/pkg/store"
 )
 
-// Options are limits for the store under test. 0 means its default.
+// Options are limits for the store under test. Zero selects the store's default.
 type Options struct {
 	Size      uint64 // bytes that the store may use
-	QueueTxns int    // transactions that may wait
+	QueueTxns int    // maximum number of queued transactions
 }
 
-// Subject is an empty store under test, with ways to influence it from outside.
+// Subject is an empty store under test, with hooks to reopen and corrupt it.
 type Subject struct {
 	Store store.Store
 
-	// Reopen closes the store, and opens it again.
+	// Reopen closes and reopens the store.
 	Reopen func(t *testing.T)
 
-	// Damage flips stored bits. It may reopen the store. Nil: not supported, and tests that need it
-	// are skipped.
+	// Damage flips stored bits. It may reopen the store. If it is nil, the tests that need it are skipped.
 	Damage func(t *testing.T, what Target)
 }
 
-// Target is something to damage.
+// Target is something to corrupt.
 type Target struct {
 	Part       store.Part // PartData, PartObject, PartOmap, PartPG, PartLog, PartRows
 	Key        store.Key
-	As         store.Key // for PartObject: the key of the record changes to this one; zero: the record itself is damaged
-	Unreadable bool      // for PartObject: the key of the record changes to one that no object can have
-	Off        uint64    // for PartData: offset of the damaged byte
-	Row        string    // for PartOmap and PartRows: key of the damaged row
+	As         store.Key // for PartObject: change the record's key to this; if zero, corrupt the record
+	Unreadable bool      // for PartObject: change the record's key to one that no object can have
+	Off        uint64    // for PartData: offset of the corrupt byte
+	Row        string    // for PartOmap and PartRows: key of the corrupt entry
 	PG         osdmap.PGID
-	At         store.Version // for PartLog: version of the damaged entry
-	Lost       bool          // for PartLog: the entry is lost, as if its key were damaged
+	At         store.Version // for PartLog: version of the corrupt entry
+	Lost       bool          // for PartLog: the entry is lost, as if its key were corrupt
 }
 
 // Open creates an empty store.
@@ -126,7 +125,7 @@ var cases = []testCase{
 	{"lost log entry", Options{}, testLostLog},
 }
 
-// fixture is a Subject with the checks of the tests.
+// fixture is a Subject with test helpers.
 type fixture struct {
 	*testing.T
 	*Subject
@@ -144,7 +143,7 @@ func (f *fixture) submit(build func(t *store.Txn)) error {
 	return <-outcomes
 }
 
-// do carries out a transaction that must succeed.
+// do applies a transaction that must succeed.
 func (f *fixture) do(build func(t *store.Txn)) {
 	f.Helper()
 	if err := f.submit(build); err != nil {
