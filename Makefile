@@ -185,7 +185,7 @@ metrics-test: ## test metrics, alerts and dashboard with a real Prometheus, in a
 picture: ## write the README's picture: the page of a real lab with an OSD down (Debian's fonts-inter makes it nicer)
 	@cd test/page && go test -count=1 -run TestPicture -picture $(CURDIR)/docs/images/page.png .
 
-mutants: ## leave out each rule of the protocol: its script and the simulator must fail (ARGS="-run H8"); writes docs/experiment/simulator.md
+mutants: ## leave out each rule of the protocol: its script and the simulator must fail (ARGS="-run H8"); writes docs/internals/planted-bugs.md
 	@go run ./scripts/mutants -write $(ARGS)
 
 soak-crush: ## compare with Ceph's crushtool on many random maps

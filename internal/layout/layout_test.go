@@ -122,24 +122,39 @@ func TestMakefileListsPurePackages(t *testing.T) {
 	}
 }
 
-// TestArchitectureListsPackages checks that docs/internals/architecture.md lists each package of the table: under "What exists",
-// or under "Planned" if there is no such package yet.
-func TestArchitectureListsPackages(t *testing.T) {
-	page, err := os.ReadFile(root + "/docs/internals/architecture.md")
+// TestReadmesListEverything checks that pkg/README.md describes every package that can be imported, and that
+// scripts/README.md describes every script.
+func TestReadmesListEverything(t *testing.T) {
+	lists := func(readme string, names []string) {
+		text, err := os.ReadFile(root + "/" + readme)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, name := range names {
+			if !strings.Contains(string(text), "`"+name+"`") {
+				t.Errorf("%s does not list `%s`", readme, name)
+			}
+		}
+	}
+	var packages, scripts []string
+	notImportable := regexp.MustCompile(`^scripts/|(^|/)(cmd|internal)/`)
+	for name := range readTable(t) {
+		if !notImportable.MatchString(name) {
+			packages = append(packages, name)
+		}
+	}
+	lists("pkg/README.md", packages)
+
+	entries, err := os.ReadDir(root + "/scripts")
 	if err != nil {
 		t.Fatal(err)
 	}
-	exist, planned, _ := strings.Cut(string(page), "\n## Planned\n")
-	packages := ourPackages(t)
-	for name := range readTable(t) {
-		part, where := planned, "Planned"
-		if packages[name] != nil || strings.HasSuffix(name, "/*") {
-			part, where = exist, "What exists"
-		}
-		if !strings.Contains(part, "`"+name+"`") {
-			t.Errorf("docs/internals/architecture.md: %s is not in the section %q", name, where)
+	for _, entry := range entries {
+		if name := entry.Name(); name != "README.md" && name[0] != '.' && name[0] != '_' {
+			scripts = append(scripts, name)
 		}
 	}
+	lists("scripts/README.md", scripts)
 }
 
 // purePackages returns the pure packages that exist.

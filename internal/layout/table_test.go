@@ -1,8 +1,7 @@
 package layout
 
 // table lists what each of our packages may import: the packages that its row names, and those that they may import
-// themselves. A row names only packages of rows above it, so there can be no cycle. A package may have a row before it
-// exists.
+// themselves. A row names only packages of rows above it, so there can be no cycle.
 //
 //	pure  no I/O, clock, goroutine, randomness or floating point: see impure and floats
 //	core  pure, but may use durations (time.Duration)

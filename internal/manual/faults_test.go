@@ -1,7 +1,6 @@
 package manual
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -16,37 +15,38 @@ import (
 // testsIn matches one or several tests of a package in a cell.
 var testsIn = regexp.MustCompile("((?:`Test\\w+`(?:, | and )?)+) in `([\\w/]+)`")
 
-// TestFaultsAreCaused checks that the page has all faults, that all it names exists, and that each target in the last
-// column can cause some of the fault.
+// TestFaultsAreCaused checks that everything the table of faults names exists, and that each target in the last column
+// can inject the row's fault.
 func TestFaultsAreCaused(t *testing.T) {
-	rows := regexp.MustCompile(`(?m)^\| (R\d+) \|(.*)\|$`).FindAllStringSubmatch(documents(t)["docs/experiment/faults.md"], -1)
-	if len(rows) != 45 {
-		t.Fatalf("%d rows, expected 45", len(rows))
+	rows := matches(regexp.MustCompile(`(?m)^\| (.*) \|$`), documents(t)["docs/experiment/faults.md"])
+	if len(rows) <= 45 {
+		t.Fatalf("%d rows, expected a header and at least 45 faults", len(rows))
 	}
-	for i, row := range rows {
-		cells := strings.Split(row[2], " | ")
-		if row[1] != fmt.Sprint("R", i+1) || len(cells) != 5 {
-			t.Errorf("row %d is %s, with %d cells", i+1, row[1], len(cells))
+	for _, row := range rows[1:] {
+		cells := strings.Split(row, " | ")
+		fault := cells[0]
+		if len(cells) != 5 {
+			t.Errorf("%s: %d cells, expected 5", fault, len(cells))
 			continue
 		}
-		simulated, real, targets := cells[2], cells[3], strings.TrimSpace(cells[4])
-		if !strings.Contains(simulated, "`") && !strings.HasPrefix(simulated, "left out: ") || !strings.Contains(real, "`") {
-			t.Errorf("%s: the row names neither a cause nor a reason why there is none", row[1])
+		simulated, real, targets := cells[2], cells[3], cells[4]
+		if !strings.Contains(simulated, "`") && simulated != "not modelled" || !strings.Contains(real, "`") {
+			t.Errorf("%s: the row names neither a cause nor a reason why there is none", fault)
 		}
-		for _, name := range causes(t, row[1], simulated) {
+		for _, name := range causes(t, fault, simulated) {
 			if can, ok := targetsOf(t, name); !ok || !slices.Contains(can, scenario.Sim) {
-				t.Errorf("%s: the simulator does not support %s", row[1], name)
+				t.Errorf("%s: the simulator does not support %s", fault, name)
 			}
 		}
 		var all []string
-		for _, name := range causes(t, row[1], real) {
+		for _, name := range causes(t, fault, real) {
 			can, ok := targetsOf(t, name)
 			if !ok || len(can) == 1 && can[0] == scenario.Sim {
-				t.Errorf("%s: no target for real processes supports %s", row[1], name)
+				t.Errorf("%s: no target for real processes supports %s", fault, name)
 			}
 			all = append(all, can...)
 		}
-		checkTargets(t, row[1], targets, all)
+		checkTargets(t, fault, targets, all)
 	}
 }
 

@@ -11,12 +11,12 @@ import (
 )
 
 var (
-	named   = regexp.MustCompile("`(Test\\w+)` in `([\\w/]+)`")
-	judges  = regexp.MustCompile("judge `([^`]+)`")
-	scripts = regexp.MustCompile("`([a-z0-9_]+)`")
+	named    = regexp.MustCompile("`(Test\\w+)` in `([\\w/]+)`")
+	checkers = regexp.MustCompile("checker `([^`]+)`")
+	scripts  = regexp.MustCompile("`([a-z0-9_]+)`")
 )
 
-// TestInvariantsAreChecked checks that each invariant names tests, and that these, their scripts and judges exist.
+// TestInvariantsAreChecked checks that each invariant names tests, and that these, their scripts and checkers exist.
 func TestInvariantsAreChecked(t *testing.T) {
 	page := documents(t)["docs/internals/invariants.md"]
 	for i := 1; i <= 10; i++ {
@@ -33,7 +33,7 @@ func TestInvariantsAreChecked(t *testing.T) {
 	}
 }
 
-// checkItem checks the names in one item of a list: tests, and scripts or judges of the last test.
+// checkItem checks the names in one item of a list: tests, and scripts or checkers of the last test.
 func checkItem(t *testing.T, invariant, item string) {
 	tests := named.FindAllStringSubmatch(item, -1)
 	if len(tests) == 0 {
@@ -46,9 +46,9 @@ func checkItem(t *testing.T, invariant, item string) {
 		}
 	}
 	dir := tests[len(tests)-1][2]
-	for _, judge := range matches(judges, item) {
-		if !strings.Contains(sources(t, dir, ".go"), `"`+judge+`"`) {
-			t.Errorf("%s: judge %q is not in %s", invariant, judge, dir)
+	for _, checker := range matches(checkers, item) {
+		if !strings.Contains(sources(t, dir, ".go"), `"`+checker+`"`) {
+			t.Errorf("%s: checker %q is not in %s", invariant, checker, dir)
 		}
 	}
 	_, list, ok := strings.Cut(item, "script")

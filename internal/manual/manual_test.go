@@ -93,7 +93,6 @@ var treePath = regexp.MustCompile("`((?:pkg|cmd|internal|scripts|zephtest|bench|
 
 func TestNamedFilesExist(t *testing.T) {
 	for name, text := range documents(t) {
-		text, _, _ = strings.Cut(text, "\n## Planned\n")
 		for _, file := range matches(treePath, text) {
 			if found, err := filepath.Glob(filepath.Join(root, file)); err != nil || len(found) == 0 {
 				t.Errorf("%s names %s, which does not exist (%v)", name, file, err)

@@ -32,10 +32,9 @@ func settingsText() string {
 	var b strings.Builder
 	fmt.Fprint(&b, `# Settings
 
-These settings can be changed while the cluster runs: `+"`zeph config set WHO NAME VALUE`"+`. WHO is global, osd, mon or one
-daemon such as osd.3; the most specific value applies. Names are Ceph's where Ceph has the same setting. A change takes
-effect at once: the leading monitor reads its settings from the state, and OSDs get theirs with the answer to their next
-beacon.
+Change a setting on a running cluster with `+"`zeph config set WHO NAME VALUE`"+`, where WHO is global, osd, mon or a single
+daemon such as osd.3. The most specific value wins. Monitors apply a change immediately, and OSDs at their next beacon.
+Settings that also exist in Ceph have the same names.
 
 | name | default | used by | meaning |
 |---|---|---|---|
@@ -44,10 +43,10 @@ beacon.
 		fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", s.Name, s.Default, s.Reader, s.Doc)
 	}
 	fmt.Fprint(&b, `
-Durations are written as 500ms, 2s, 1.5m or 1h; a plain number means seconds, as in Ceph. Bytes can have the units K, M,
-G and T, which are powers of 1024. A share is a decimal number from 0 to 1.
+Durations are written as 500ms, 2s, 1.5m or 1h; a plain number means seconds, as in Ceph. Sizes accept the suffixes K, M,
+G and T, which are powers of 1024. Ratios are decimal numbers from 0 to 1.
 
-`+"`go test ./pkg/mon -run TestSettingsPage -update`"+` writes this page from the table in `+"`pkg/mon/settings.go`"+`.
+This page is generated from `+"`pkg/mon/settings.go`"+` by `+"`go test ./pkg/mon -run TestSettingsPage -update`"+`.
 `)
 	return b.String()
 }

@@ -12,10 +12,10 @@ import (
 	"testing"
 )
 
-var update = flag.Bool("update", false, "write the reference of keys into docs/experiment/simulator.md")
+var update = flag.Bool("update", false, "write the reference of keys into docs/reference/scenario-keys.md")
 
 const (
-	page  = "../../docs/experiment/simulator.md"
+	page  = "../../docs/reference/scenario-keys.md"
 	begin = "<!-- keys: made by go test ./pkg/scenario -run Reference -update -->\n"
 	end   = "<!-- end of keys -->\n"
 )
@@ -48,9 +48,9 @@ func reference(t *testing.T) string {
 	structs, docs := sources(t)
 	var b strings.Builder
 	for _, part := range []struct{ title, name string }{
-		{"Keys of a scenario", "Scenario"}, {"`cluster.pools`", "Pool"}, {"`workload`", "Workload"}, {"`faults`", "Fault"}, {"`steps`", "Step"},
+		{"Top-level keys", "Scenario"}, {"`cluster.pools`", "Pool"}, {"`workload`", "Workload"}, {"`faults`", "Fault"}, {"`steps`", "Step"},
 	} {
-		fmt.Fprintf(&b, "\n#### %s\n\n| key | |\n|---|---|\n", part.title)
+		fmt.Fprintf(&b, "\n## %s\n\n| key | meaning |\n|---|---|\n", part.title)
 		for _, f := range structs[part.name].Fields.List {
 			tag := reflect.StructTag(strings.Trim(f.Tag.Value, "`")).Get("yaml")
 			if tag == "-" {
@@ -59,7 +59,7 @@ func reference(t *testing.T) string {
 			fmt.Fprintf(&b, "| `%s` | %s |\n", tag, strings.Join(strings.Fields(f.Doc.Text()), " "))
 		}
 	}
-	b.WriteString("\n#### Verbs of steps\n\nIf a target does not support a verb, the scenario is refused before the run begins.\n\n| `do` | what it does | `for` and `until` undo it | keys | targets |\n|---|---|---|---|---|\n")
+	b.WriteString("\n## Step verbs\n\nA scenario is rejected before it runs if the target does not support one of its verbs.\n\n| `do` | what it does | undone by `for` or `until` | keys (optional) | targets |\n|---|---|---|---|---|\n")
 	for i := range Verbs {
 		v := &Verbs[i]
 		keys := strings.Join(v.Needs, ", ")
@@ -68,15 +68,15 @@ func reference(t *testing.T) string {
 		}
 		fmt.Fprintf(&b, "| `%s` | %s | %s | %s | %s |\n", v.Name, v.Doc, v.Undo, strings.TrimSpace(keys), targetsText(v.Where))
 	}
-	b.WriteString("\n#### What a step acts on: `on` and `from`\n\n")
+	b.WriteString("\n## Selectors: `on` and `from`\n\n")
 	var roles []string
 	for _, r := range SelectorKinds {
 		roles = append(roles, "`"+string(r)+"`")
 	}
-	fmt.Fprintf(&b, "%s. Write several as a list, or with commas between them. The step resolves them when it is taken.\n", strings.Join(roles, ", "))
-	fmt.Fprintf(&b, "\n#### Conditions: `when`, `until`, `that`\n\n```\n%s```\n", indented(docs["Condition"]))
-	fmt.Fprintf(&b, "\n#### Claims: `expect`\n\nEvery run must also satisfy all judges, for example lose no acknowledged write.\n\n```\n%s```\n", indented(docs["Claim"]))
-	b.WriteString("\n#### Kinds of random faults\n\nA target leaves out the kinds that it does not support.\n\n| kind | what it does | targets |\n|---|---|---|\n")
+	fmt.Fprintf(&b, "%s. Combine several in a list, or with commas. They are resolved when the step runs.\n", strings.Join(roles, ", "))
+	fmt.Fprintf(&b, "\n## Conditions: `when`, `until`, `that`\n\n```\n%s```\n", indented(docs["Condition"]))
+	fmt.Fprintf(&b, "\n## Expectations: `expect`\n\nThese are in addition to the built-in checks, such as that no acknowledged write is lost.\n\n```\n%s```\n", indented(docs["Claim"]))
+	b.WriteString("\n## Kinds of random faults\n\nA target skips the kinds that it does not support.\n\n| kind | what it does | targets |\n|---|---|---|\n")
 	for _, k := range Kinds {
 		fmt.Fprintf(&b, "| `%s` | %s | %s |\n", k.Name, k.Doc, targetsText(k.Where))
 	}

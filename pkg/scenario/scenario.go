@@ -5,7 +5,7 @@ import "time"
 // Scenario describes one run. Fill replaces zero values with defaults; if Swarm is set, the simulator generates them
 // from the seed instead.
 //
-// TestReference copies the comments of all fields into docs/experiment/simulator.md.
+// TestReference copies the comments of all fields into docs/reference/scenario-keys.md.
 type Scenario struct {
 	// Lowercase letters, digits and dashes.
 	Name string `json:"name" yaml:"name"`

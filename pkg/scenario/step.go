@@ -8,7 +8,7 @@ import (
 
 // Step is a scripted event. Steps are taken in the order in which the file lists them.
 //
-// TestReference copies the comments of all fields into docs/experiment/simulator.md.
+// TestReference copies the comments of all fields into docs/reference/scenario-keys.md.
 type Step struct {
 	// When to take the step, measured from the start of the fault phase. Must not be before the previous step.
 	At time.Duration `json:"at,omitempty" yaml:"at"`

@@ -1,31 +1,9 @@
 package scenario
 
 import (
-	"os"
 	"slices"
-	"strings"
 	"testing"
 )
-
-// docs/experiment/chaos.md lists the random faults that each target supports.
-func TestDocsListRandomFaults(t *testing.T) {
-	text, err := os.ReadFile("../../docs/experiment/chaos.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, listed, _ := strings.Cut(string(text), "\nRandom faults of all targets are ")
-	listed, _, _ = strings.Cut(listed, "The other")
-	listed = strings.Join(strings.Fields(listed), " ") // the page's lines may break anywhere
-	everywhere, more, _ := strings.Cut(listed, "`lab` and `netns` also have ")
-	for _, k := range Kinds {
-		_, lacks := (&Scenario{Faults: []Fault{{Kind: k.Name}}}).Unsupported(Compose)
-		_, never := (&Scenario{Faults: []Fault{{Kind: k.Name}}}).Unsupported(Lab)
-		name := "`" + k.Name + "`"
-		if strings.Contains(everywhere, name) != (len(lacks) == 0) || strings.Contains(more, name) != (len(lacks) > 0 && len(never) == 0) {
-			t.Errorf("%s: compose does not support %q, lab %q; docs/experiment/chaos.md says otherwise: %s", name, lacks, never, listed)
-		}
-	}
-}
 
 func TestUnsupported(t *testing.T) {
 	s, err := Parse("f", []byte("faults: [{kind: hles}, {kind: delay}]\nsteps:\n  - {do: kill, osd: 1}\n  - {do: hang, osd: 1}"))

@@ -17,7 +17,7 @@ const (
 	page = root + "/docs/internals/hazards.md"
 )
 
-var update = flag.Bool("update", false, "update the tables in docs/internals/hazards.md and docs/experiment/simulator.md")
+var update = flag.Bool("update", false, "update the tables in docs/internals/hazards.md and docs/internals/planted-bugs.md")
 
 func mutants(t *testing.T) []mutant {
 	t.Helper()
@@ -130,7 +130,7 @@ func links(files []string) string {
 	for _, file := range files {
 		pkg := strings.Split(file, "/")[1]
 		name := strings.TrimSuffix(filepath.Base(file), ".txt")
-		all = append(all, fmt.Sprintf("[%s: %s](../%s)", pkg, name, file))
+		all = append(all, fmt.Sprintf("[%s: %s](../../%s)", pkg, name, file))
 	}
 	return strings.Join(all, ", ")
 }
@@ -192,7 +192,7 @@ func chosenToday(all []mutant, can func(*mutant) bool) []mutant {
 	return chosen
 }
 
-// TestEnough checks that the simulator notices enough mutants, each within the limits, and that docs/experiment/simulator.md
+// TestEnough checks that the simulator notices enough mutants, each within the limits, and that docs/internals/planted-bugs.md
 // lists them.
 func TestEnough(t *testing.T) {
 	all := mutants(t)

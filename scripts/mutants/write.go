@@ -9,14 +9,14 @@ import (
 )
 
 // simPage has the table of all mutants that the simulator notices.
-const simPage = "docs/experiment/simulator.md"
+const simPage = "docs/internals/planted-bugs.md"
 
 var table = regexp.MustCompile(`(?s)(<!-- planted bugs: made by make mutants -->\n\n).*?(\n<!-- end of planted bugs -->)`)
 
 // simTable formats the mutants that the simulator notices as a table.
 func simTable(all []mutant) string {
 	var b strings.Builder
-	b.WriteString("| bug | what is left out | scenario | seed | judge | time |\n|---|---|---|---|---|---|\n")
+	b.WriteString("| bug | what it does | scenario | seed | checker | time |\n|---|---|---|---|---|---|\n")
 	for _, m := range all {
 		if p := m.sim; p.scenario != "" {
 			fmt.Fprintf(&b, "| %s | %s | %s | %d | %s | %v |\n", m.name, strings.TrimSuffix(m.why, "."), p.scenario, p.seed, p.judge, p.took)
@@ -58,7 +58,7 @@ func writeFound(root string, tried []mutant) error {
 	return writeTable(root, all)
 }
 
-// writeTable updates the table in docs/experiment/simulator.md.
+// writeTable updates the table in docs/internals/planted-bugs.md.
 func writeTable(root string, all []mutant) error {
 	file := filepath.Join(root, simPage)
 	text, err := os.ReadFile(file)

@@ -1,9 +1,9 @@
-// Command wiredoc writes the tables, the CDDL and the example of docs/reference/wire.md. It makes them from the values, struct
-// tags and comments of package wire, so that each fact is written once.
+// Command wiredoc generates docs/reference/wire.cddl, and the tables and the example in docs/reference/wire.md, from
+// the values, struct tags and comments of package wire.
 //
-//	go run ./scripts/wiredoc    after a change of pkg/wire; go generate does the same
+//	go generate ./pkg/wire
 //
-// It replaces the text between <!-- generated: NAME --> and <!-- end -->. The rest of the page is written by hand.
+// In wire.md it replaces the text between <!-- generated: NAME --> and <!-- end -->. The rest is written by hand.
 package main
 
 import (
@@ -23,39 +23,57 @@ func main() {
 	}
 }
 
+// The files that wiredoc writes, relative to the top of the source tree.
+const (
+	pageFile   = "docs/reference/wire.md"
+	schemaFile = "docs/reference/wire.cddl"
+)
+
 func run(root string) error {
-	path := filepath.Join(root, "docs", "reference", "wire.md")
-	page, err := os.ReadFile(path)
+	files, err := generate(root)
 	if err != nil {
 		return err
 	}
-	page, err = generate(root, page)
-	if err != nil {
-		return err
+	for name, text := range files {
+		if err := os.WriteFile(filepath.Join(root, name), text, 0o644); err != nil {
+			return err
+		}
 	}
-	return os.WriteFile(path, page, 0o644)
+	return nil
 }
 
-var section = regexp.MustCompile(`(?s)<!-- generated: ([a-z ]+) -->\n.*?<!-- end -->`)
-
-// generate replaces the generated sections of a page. Each section must be on the page exactly once.
-func generate(root string, page []byte) ([]byte, error) {
+// generate returns the up-to-date contents of both files, keyed by name.
+func generate(root string) (map[string][]byte, error) {
 	src, err := readSource(root)
 	if err != nil {
 		return nil, err
 	}
+	page, err := os.ReadFile(filepath.Join(root, pageFile))
+	if err != nil {
+		return nil, err
+	}
+	if page, err = fill(src, page); err != nil {
+		return nil, fmt.Errorf("%s: %w", pageFile, err)
+	}
+	return map[string][]byte{pageFile: page, schemaFile: []byte(cddl(src))}, nil
+}
+
+var section = regexp.MustCompile(`(?s)<!-- generated: ([a-z ]+) -->\n.*?<!-- end -->`)
+
+// fill replaces the generated sections of a page. Each section must appear exactly once.
+func fill(src *source, page []byte) ([]byte, error) {
 	made := sections(src)
 	seen := make(map[string]bool)
 	for _, m := range section.FindAllSubmatch(page, -1) {
 		name := string(m[1])
 		if made[name] == "" || seen[name] {
-			return nil, fmt.Errorf("docs/reference/wire.md: section %q is there twice or cannot be generated", name)
+			return nil, fmt.Errorf("section %q is duplicated or unknown", name)
 		}
 		seen[name] = true
 	}
 	for name := range made {
 		if !seen[name] {
-			return nil, fmt.Errorf("docs/reference/wire.md: <!-- generated: %s --> is missing", name)
+			return nil, fmt.Errorf("<!-- generated: %s --> is missing", name)
 		}
 	}
 	return section.ReplaceAllFunc(page, func(old []byte) []byte {
@@ -78,7 +96,6 @@ func sections(src *source) map[string]string {
 		"steps":    stepTable(src),
 		"acks":     ackTable(src),
 		"limits":   limitTable(src),
-		"cddl":     cddl(src),
 		"example":  example(src),
 	}
 }

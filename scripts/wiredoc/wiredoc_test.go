@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"zeph/pkg/wire"
@@ -13,43 +12,42 @@ import (
 
 const root = "../.."
 
-func readPage(t *testing.T) []byte {
+func readFile(t *testing.T, name string) []byte {
 	t.Helper()
-	page, err := os.ReadFile(filepath.Join(root, "docs", "reference", "wire.md"))
+	text, err := os.ReadFile(filepath.Join(root, name))
 	if err != nil {
 		t.Fatal(err)
 	}
-	return page
+	return text
 }
 
-// TestPageIsUpToDate fails when package wire changed and docs/reference/wire.md did not.
-func TestPageIsUpToDate(t *testing.T) {
+// TestFilesAreUpToDate fails if package wire has changed since the page and the schema were generated.
+func TestFilesAreUpToDate(t *testing.T) {
 	t.Parallel()
-	page := readPage(t)
-	now, err := generate(root, page)
+	files, err := generate(root)
 	if err != nil {
 		t.Fatal(err)
 	}
-	had, has := strings.Split(string(page), "\n"), strings.Split(string(now), "\n")
-	for i := range min(len(had), len(has)) {
-		if had[i] != has[i] {
-			t.Fatalf("docs/reference/wire.md line %d is\n%s\nand would be\n%s\nrun go generate ./pkg/wire", i+1, had[i], has[i])
+	for name, want := range files {
+		if !bytes.Equal(readFile(t, name), want) {
+			t.Errorf("%s is out of date: run go generate ./pkg/wire", name)
 		}
-	}
-	if len(had) != len(has) {
-		t.Fatal("docs/reference/wire.md is longer or shorter than the generated page: run go generate ./pkg/wire")
 	}
 }
 
 func TestSectionsAreThereOnce(t *testing.T) {
 	t.Parallel()
-	page := readPage(t)
+	src, err := readSource(root)
+	if err != nil {
+		t.Fatal(err)
+	}
+	page := readFile(t, pageFile)
 	for name, broken := range map[string][]byte{
-		"lacking": bytes.Replace(page, []byte("<!-- generated: codes -->"), nil, 1),
+		"missing": bytes.Replace(page, []byte("<!-- generated: codes -->"), nil, 1),
 		"twice":   append(bytes.Clone(page), "\n<!-- generated: codes -->\n<!-- end -->\n"...),
 		"unknown": append(bytes.Clone(page), "\n<!-- generated: weather -->\n<!-- end -->\n"...),
 	} {
-		if _, err := generate(root, broken); err == nil {
+		if _, err := fill(src, broken); err == nil {
 			t.Errorf("a page with a section %s is accepted", name)
 		}
 	}

@@ -5,7 +5,7 @@
 #   cluster   the cluster, as in a scenario; default: three OSDs, which all have copies of all PGs
 #   run       commands, before the steps
 #   restore   the monitors' folders are replaced by a backup
-#   steps     faults and work of operators, as in a scenario: docs/experiment/simulator.md
+#   steps     faults and work of operators, as in a scenario: docs/reference/scenario-keys.md
 #   faults    random faults, as in a scenario
 #   says      the summary of the check; … stands for what differs from run to run
 
