@@ -5,15 +5,16 @@ import (
 	"zeph/pkg/wire"
 )
 
-// AnswerWithoutCopy answers a message about a PG that is not on this OSD, and is not mapped to it. The answer to a query is
-// "none", and that to a pull is "absent", so that the primary does not wait. The OSD has not checked interval, round and gids
-// of the message.
+// AnswerWithoutCopy replies to a message about a PG that is neither stored on this OSD nor mapped to it. A query gets
+// "none" and a pull gets "absent", so that the primary does not wait. The caller has not validated the message's
+// interval, round or gids.
 func AnswerWithoutCopy(cfg Config, view View, r core.Received) []core.Effect {
 	pg := New(cfg)
 	pg.m = view.Map
 	switch b := r.Body.(type) {
 	case *wire.PGQuery:
-		info := wire.PGInfo{Unconfirmed: pg.own.isUnconfirmed()} // the store may have lost the PG's creation
+		// The store may have lost the transaction that created the PG.
+		info := wire.PGInfo{Unconfirmed: pg.own.isUnconfirmed()}
 		pg.sendAbsent(r, &b.PGHead, wire.Control, wire.TypePGNotify, &wire.PGNotify{Info: info, None: true})
 	case *wire.PGPull:
 		pg.sendAbsent(r, &b.PGHead, wire.Bulk, wire.TypePGPush, &wire.PGPush{
@@ -27,7 +28,7 @@ func AnswerWithoutCopy(cfg Config, view View, r core.Received) []core.Effect {
 	return pg.effects
 }
 
-// sendAbsent sends an answer in the interval and round of the request.
+// sendAbsent sends a reply tagged with the request's interval and round.
 func (pg *PG) sendAbsent(r core.Received, asked *wire.PGHead, class wire.Class, t wire.Type, body interface{ Head() *wire.PGHead }) {
 	if id, ok := pg.osdOf(r.From); ok && asked.To == pg.cfg.GID {
 		pg.iv.First = asked.Interval

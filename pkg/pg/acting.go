@@ -22,24 +22,24 @@ func (iv *interval) isActing(id osdmap.OSDID) bool {
 	return false
 }
 
-// isStray reports whether an OSD is neither in up nor acting.
+// isStray reports whether an OSD is in neither the up set nor the acting set.
 func (iv *interval) isStray(id osdmap.OSDID) bool { return !iv.isUp(id) && !iv.isActing(id) }
 
-// isPrimaryRun reports whether a run is the primary.
+// isPrimaryRun reports whether the OSD incarnation with this gid is the primary.
 func (iv *interval) isPrimaryRun(gid wire.GID) bool {
 	return len(iv.Acting) > 0 && iv.Acting[0].GID == gid
 }
 
-// isBelowMinSize reports whether too few OSDs are acting to serve clients (5.7). Holes do not count (7.7). Such a PG becomes
-// peered instead of active.
+// isBelowMinSize reports whether too few OSDs are acting to serve clients (5.7). Holes do not count (7.7). Such a PG
+// becomes peered instead of active.
 func (iv *interval) isBelowMinSize() bool {
 	return len(iv.Acting) < int(iv.MinSize)
 }
 
-// isUndersized reports whether fewer OSDs are acting than the pool has copies.
+// isUndersized reports whether the acting set is smaller than the pool's size.
 func (iv *interval) isUndersized() bool { return len(iv.Acting) < int(iv.Size) }
 
-// isRemapped reports whether acting and up have different members.
+// isRemapped reports whether the acting set and the up set have different members.
 func (iv *interval) isRemapped() bool {
 	if len(iv.Up) != len(iv.Acting) {
 		return true
@@ -52,7 +52,7 @@ func (iv *interval) isRemapped() bool {
 	return false
 }
 
-// leaseDuration returns the duration of leases in this interval. The pool may have another one now (4.1).
+// leaseDuration returns the lease duration of this interval, which may differ from the pool's current setting (4.1).
 func (iv *interval) leaseDuration() time.Duration { return time.Duration(iv.Lease) * time.Microsecond }
 
 func osdsOf(members []wire.PGMember) []osdmap.OSDID {
@@ -63,13 +63,13 @@ func osdsOf(members []wire.PGMember) []osdmap.OSDID {
 	return ids
 }
 
-// isUpOnSameStore reports whether a member of a past interval is up, with the store that it had then (1.2).
+// isUpOnSameStore reports whether a member of a past interval is up and still has the same store (1.2).
 func isUpOnSameStore(m *osdmap.Map, member wire.PGMember) bool {
 	o, ok := m.OSD(member.OSD)
 	return ok && o.Up && o.Store == member.Store
 }
 
-// isLost reports whether an OSD does not exist any more, or was marked lost after an interval began.
+// isLost reports whether an OSD no longer exists, or was marked lost after the epoch first.
 func isLost(m *osdmap.Map, member wire.PGMember, first osdmap.Epoch) bool {
 	o, ok := m.OSD(member.OSD)
 	return !ok || o.LostAt > first

@@ -8,8 +8,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// activate makes this copy and its peers members of the interval. Each merges the authoritative log and sets info.les to the
-// interval, in one transaction (5.4, 5.6).
+// activate makes the local replica and its peers members of the interval. Each one merges the authoritative log and
+// sets info.les to the interval in a single transaction (5.4, 5.6).
 func (p *peering) activate() {
 	var t store.Txn
 	if !p.own.merge(&t, &p.auth.log) {
@@ -37,8 +37,8 @@ func (p *peering) activate() {
 	p.sendActivations()
 }
 
-// beginFirstLease begins the first round of leases, and returns the request, which is sent with the activations. If the PG is
-// too small to serve, there is no round, and the request is empty.
+// beginFirstLease starts the first lease round and returns the request, which is piggybacked on the activations. If the
+// PG is below min_size, no round starts and the request is empty.
 func (p *peering) beginFirstLease() wire.PGLease {
 	if p.iv.isBelowMinSize() {
 		return wire.PGLease{}
@@ -46,9 +46,9 @@ func (p *peering) beginFirstLease() wire.PGLease {
 	return p.lease.newRound()
 }
 
-// prepareActivation makes a peer a member, and creates the message that activates it. If the log has the member's last entry,
-// the message contains the entries after that one. Otherwise it contains the whole log, so that the member can find the last
-// common entry. If the logs do not overlap, the member is backfilled from the start.
+// prepareActivation makes a peer a member and builds the message that activates it. If the authoritative log contains
+// the member's last entry, the message carries the entries after that one. Otherwise it carries the whole log, so that
+// the member can find the last common entry. If the logs do not overlap, the member is backfilled from scratch.
 func (p *peering) prepareActivation(q *peer) {
 	a := &wire.PGActivate{Info: p.own.describe(), Target: q.target}
 	last := q.info.LastUpdate
@@ -62,7 +62,7 @@ func (p *peering) prepareActivation(q *peer) {
 		a.Dups = slices.Clone(p.own.results.trimmed)
 		info := *q.info
 		info.Incomplete, info.Cursor = true, wire.Cursor{}
-		q.info = &info // which parts of a write the member gets depends on its state after the activation
+		q.info = &info // its state after activation determines which parts of a write the member gets
 	case p.own.log.has(last):
 		a.Since = last
 	default:
@@ -72,7 +72,7 @@ func (p *peering) prepareActivation(q *peer) {
 	q.activation, q.activationSent = a, never
 }
 
-// sendActivations sends the activations that have no answer yet, and repeats them (2.3).
+// sendActivations sends every unacknowledged activation that is due to be sent or resent (2.3).
 func (p *peering) sendActivations() {
 	for _, q := range p.group.members() {
 		if q.activated || !p.shouldRepeat(q.activationSent) {
@@ -85,7 +85,7 @@ func (p *peering) sendActivations() {
 	}
 }
 
-// handleActivated receives a member's acknowledgement: it has stored the activation.
+// handleActivated handles a member's acknowledgement that its activation is durable.
 func (p *peering) handleActivated(id osdmap.OSDID, a *wire.PGActivated) {
 	q := p.group.peerOf(id)
 	if q == nil || !q.isMember() || q.activated {
@@ -115,7 +115,8 @@ func (p *peering) handleActivated(id osdmap.OSDID, a *wire.PGActivated) {
 	p.advance()
 }
 
-// awaitActivation waits for all acting members. Then the PG is active, or peered if there are fewer than min_size (5.4).
+// awaitActivation waits for all acting members to activate. The PG then becomes active, or peered if it is below
+// min_size (5.4).
 func (p *peering) awaitActivation() {
 	if !p.selfActivated {
 		return

@@ -9,43 +9,44 @@ import (
 	"zeph/pkg/wire"
 )
 
-// backfill fills a copy that cannot be recovered by log. It compares all objects in the store's order, batch by batch (10.2):
+// backfill rebuilds a replica that cannot be recovered from the log. It compares all objects in store order, one batch
+// at a time (10.2):
 //
 //	idle ─▶ choosing ─▶ draining ─▶ scanning ─▶ pushing ─▶ moving ─▶ idle …
 //	        list the    wait for    list both   copy or    move the cursor,
 //	        next keys   writes to   sides       delete     when the target has
 //	                    the batch               objects    stored the batch
 //
-// Writes to the batch wait from draining on.
+// Writes to objects in the batch are blocked from the draining step onward.
 type backfill struct {
 	*host
 	own      *localCopy
 	group    *group
 	clients  traffic
-	recovery *recovery // carries out the transfers, and has the reservations and the pace
+	recovery *recovery // runs the transfers and owns the reservations and the rate limit
 
-	batches map[osdmap.OSDID]*batch // by target, from the beginning of its backfill on
+	batches map[osdmap.OSDID]*batch // keyed by target; created when its backfill starts
 }
 
-// batch is the present batch of one target.
+// batch is the current backfill batch of one target.
 type batch struct {
 	target        *peer
 	step          backfillStep
 	number        uint64
-	keys          keyRange // objects of the batch; they begin at the target's cursor
+	keys          keyRange // objects in the batch, starting at the target's cursor
 	ownObjects    []store.Item
 	targetObjects []wire.PGScanObj
-	scanFrom      wire.Cursor   // where the next page of the target's list begins
+	scanFrom      wire.Cursor   // where the next page of the target's listing starts
 	haveOwn       bool          // ownObjects is complete
 	haveTarget    bool          // targetObjects is complete
-	queue         []*transfer   // objects that have to be pushed or deleted
-	pushes        int           // transfers that are under way
-	pushed        uint64        // bytes of the objects that the target has stored
-	failedPush    bool          // a transfer has failed, so the batch starts again
-	began         time.Duration // when the batch began
+	queue         []*transfer   // objects to push or delete
+	pushes        int           // number of transfers in flight
+	pushed        uint64        // bytes that the target has stored in this batch
+	failedPush    bool          // a transfer failed, so the batch must restart
+	began         time.Duration // when the batch started
 	lastMessage   time.Duration // when the last message was sent
-	retry         time.Duration // earliest time of the next batch
-	objectsDone   uint64        // number of objects in the finished batches
+	retry         time.Duration // the next batch does not start before this time
+	objectsDone   uint64        // number of objects in completed batches
 }
 
 // backfillStep is the progress of a batch.
@@ -63,8 +64,8 @@ const (
 // locks reports whether writes to an object have to wait for a batch.
 func (b *batch) locks(k store.Key) bool { return b.step >= draining && b.keys.holds(k) }
 
-// pushDone counts a transfer whose object is stored on the target. Transfers of abandoned batches do not count: otherwise the
-// cursor of the next batch could move too early (H23).
+// pushDone records that the target has stored a transfer's object. Transfers from abandoned batches are ignored,
+// because counting them could advance the next batch's cursor too early (H23).
 func (b *batch) pushDone(tr *transfer) {
 	if b.step == pushing && tr.batch == b.number {
 		b.pushes--
@@ -72,7 +73,7 @@ func (b *batch) pushDone(tr *transfer) {
 	}
 }
 
-// pushFailed counts a transfer that has failed.
+// pushFailed records a failed transfer.
 func (b *batch) pushFailed(tr *transfer) {
 	if b.step == pushing && tr.batch == b.number {
 		b.pushes--
@@ -89,14 +90,14 @@ func (f *backfill) locks(k store.Key) bool {
 		if b := f.batches[q.id]; b != nil && b.locks(k) {
 			return true
 		}
-		if !q.activated && !isBeyondCursor(q.info, k) { // its activation may show that it lacks the object
+		if !q.activated && !isBeyondCursor(q.info, k) { // its activation may reveal that it is missing the object
 			return true
 		}
 	}
 	return false
 }
 
-// objectsDone returns the number of objects in the finished batches of a target.
+// objectsDone returns the number of objects in a target's completed batches.
 func (f *backfill) objectsDone(q *peer) uint64 {
 	if b := f.batches[q.id]; b != nil {
 		return b.objectsDone
@@ -104,13 +105,13 @@ func (f *backfill) objectsDone(q *peer) uint64 {
 	return 0
 }
 
-// isNeeded reports whether a copy has to be filled.
+// isNeeded reports whether any replica needs backfill.
 func (f *backfill) isNeeded() bool {
 	return slices.ContainsFunc(f.group.members(), (*peer).needsBackfill)
 }
 
-// proceed continues the backfill of each target as far as possible. It abandons a batch that must not continue: the
-// interruption may last long, and writes to the objects of the batch would have to wait.
+// proceed advances each target's backfill as far as possible. A batch that is not allowed to continue is abandoned,
+// because the pause may be long and would block writes to its objects.
 func (f *backfill) proceed() {
 	may := f.isAllowed()
 	for _, q := range f.group.members() {
@@ -132,13 +133,13 @@ func (f *backfill) proceed() {
 	}
 }
 
-// isAllowed reports whether the flags of the cluster allow backfill, and this OSD has a reservation for it.
+// isAllowed reports whether the cluster flags allow backfill and this OSD holds a reservation for it.
 func (f *backfill) isAllowed() bool {
 	return f.recovery.reservations.mayStart() && !f.m.Has(osdmap.FlagNoRecover) && !f.m.Has(osdmap.FlagNoBackfill) &&
 		!(f.m.Has(osdmap.FlagNoRebalance) && !f.iv.isUndersized())
 }
 
-// stepBatch continues a batch.
+// stepBatch advances a batch.
 func (f *backfill) stepBatch(b *batch) {
 	switch b.step {
 	case idle:
@@ -157,7 +158,7 @@ func (f *backfill) stepBatch(b *batch) {
 	}
 }
 
-// chooseBatch chooses the next objects on this copy.
+// chooseBatch picks the next batch of objects from the local replica.
 func (f *backfill) chooseBatch(b *batch) {
 	b.keys = rangeIn(f.cfg.PG.Pool, b.target.info.Cursor, wire.Cursor{}, true)
 	if b.keys.first {
@@ -179,10 +180,11 @@ func (f *backfill) chooseBatch(b *batch) {
 	})
 }
 
-// batchBytes limits the size of a batch, because writes to its objects wait. A longer object is a batch of its own.
+// batchBytes limits the size of a batch, because a batch blocks writes to its objects. A larger object gets a batch of
+// its own.
 const batchBytes = 4 << 20
 
-// batchLength returns how many of the next objects belong to a batch.
+// batchLength returns how many of the leading items fit in one batch.
 func batchLength(items []store.Item) int {
 	var sum uint64
 	for i, it := range items {
@@ -259,7 +261,7 @@ func (f *backfill) compareBatch(b *batch) {
 		have, there := theirs[it.Key]
 		delete(theirs, it.Key)
 		if it.Damaged && isMisnamed(it.Key, &f.pool) {
-			continue // this is the damaged record of another object
+			continue // a corrupt record that belongs to another object
 		}
 		if it.Damaged || v.IsZero() {
 			f.counts.damaged++
@@ -274,7 +276,7 @@ func (f *backfill) compareBatch(b *batch) {
 	}
 	for _, k := range sortedKeys(theirs) {
 		if f.own.lastLogged(k) == nil && f.group.mayHaveLostObjects() {
-			continue // this store may have lost it
+			continue // the local store may have lost it
 		}
 		b.queue = append(b.queue, &transfer{key: k, need: theirs[k], to: b.target, batch: b.number, delete: true})
 	}
@@ -282,8 +284,8 @@ func (f *backfill) compareBatch(b *batch) {
 	f.pushBatch(b)
 }
 
-// pushBatch starts transfers. It does not wait for the budget, because writes wait for the batch. When the target has stored all
-// objects, it moves the cursor.
+// pushBatch starts transfers and, once the target has stored every object, advances the cursor. It does not wait for
+// the recovery budget, because the batch is blocking writes.
 func (f *backfill) pushBatch(b *batch) {
 	rec := f.recovery
 	for len(b.queue) > 0 && !b.failedPush && len(rec.active) < 2*f.settings.RecoveryOps {
@@ -303,13 +305,13 @@ func (f *backfill) pushBatch(b *batch) {
 	}
 }
 
-// requestCursorMove asks the target to move the cursor, because it has all objects of the batch.
+// requestCursorMove tells the target to advance its cursor, now that it has every object in the batch.
 func (f *backfill) requestCursorMove(b *batch) {
 	b.lastMessage = f.now.Mono
 	f.group.sendTo(b.target.id, wire.Control, wire.TypePGCursor, &wire.PGCursor{Batch: b.number, To: cursorAt(b.keys.to), Done: b.keys.end}, nil)
 }
 
-// abandonBatch ends a batch before it is complete. A new batch starts at the same cursor a moment later.
+// abandonBatch aborts a batch. A new batch starts from the same cursor after a short delay.
 func (f *backfill) abandonBatch(b *batch) {
 	f.recovery.active = slices.DeleteFunc(f.recovery.active, func(tr *transfer) bool { return tr.to == b.target && tr.batch != 0 })
 	b.step, b.queue, b.pushes = idle, nil, 0
@@ -317,8 +319,8 @@ func (f *backfill) abandonBatch(b *batch) {
 	f.clients.runAll()
 }
 
-// handleCursorAck ends a batch, and reports whether the answer was expected. From now on the target gets all writes to the
-// objects of the batch.
+// handleCursorAck completes a batch and reports whether the ack was expected. From now on the target applies all writes
+// to the objects in that batch.
 func (f *backfill) handleCursorAck(from osdmap.OSDID, a *wire.PGCursorAck) bool {
 	b := f.batches[from]
 	if b == nil || b.step != moving || b.number != a.Batch {
@@ -338,7 +340,7 @@ func (f *backfill) handleCursorAck(from osdmap.OSDID, a *wire.PGCursorAck) bool 
 	return true
 }
 
-// tick repeats messages that have no answer.
+// tick resends unanswered messages.
 func (f *backfill) tick() {
 	for _, q := range f.group.members() {
 		b := f.batches[q.id]

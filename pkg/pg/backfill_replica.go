@@ -5,7 +5,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// handleScan begins a batch on the target, and sends a page of its objects.
+// handleScan starts a batch on the target and replies with a page of its objects.
 func (rr *recoveryReplica) handleScan(s *wire.PGScan) {
 	if !rr.own.info.Incomplete || s.Batch < rr.batch {
 		return
@@ -21,7 +21,7 @@ func (rr *recoveryReplica) handleScan(s *wire.PGScan) {
 	rr.afterDurable(func() {
 		rr.own.readPage(rangeIn(rr.cfg.PG.Pool, s.From, s.To, s.End), 0, func(got page) {
 			if got.err != nil {
-				return // the store has failed, and the run will end
+				return // the store has failed, so the OSD is about to exit
 			}
 			for _, it := range got.items {
 				reply.Objects = append(reply.Objects, wire.PGScanObj{Object: objectOf(it.Key), Version: wire.PGVersion(it.Info.Version), Size: it.Info.Size})
@@ -33,7 +33,7 @@ func (rr *recoveryReplica) handleScan(s *wire.PGScan) {
 	})
 }
 
-// beginBatch notes the number of a batch, and drops incomplete objects of earlier batches. It keeps those of recovery.
+// beginBatch records the batch number and forgets partial pushes from earlier batches. Recovery pushes are unaffected.
 func (rr *recoveryReplica) beginBatch(batch uint64) {
 	if rr.batch == batch {
 		return
@@ -46,7 +46,7 @@ func (rr *recoveryReplica) beginBatch(batch uint64) {
 	}
 }
 
-// handleCursor moves the cursor. The primary sends this after the batch was stored here (H23).
+// handleCursor advances the backfill cursor. The primary sends this message only after the batch is stored here (H23).
 func (rr *recoveryReplica) handleCursor(c *wire.PGCursor) {
 	if c.Batch != rr.batch {
 		return

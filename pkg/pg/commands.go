@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// handleCommand carries out a command of an operator.
+// handleCommand executes an operator's command.
 func (pg *PG) handleCommand(r core.Received, c *wire.Command) {
 	if pg.pri == nil && c.Name != "pg query" {
 		pg.failNotPrimary(r.Request)
@@ -31,14 +31,14 @@ func (pg *PG) handleCommand(r core.Received, c *wire.Command) {
 	}
 }
 
-// Answers to commands have the types of package status, which are the same in every version.
+// Command replies use the types in package status, which are stable across versions.
 
-// Explain returns the answer to "pg query". Its detail contains the whole Query.
+// Explain returns the reply to "pg query". Its Detail field holds the full Query.
 func (pg *PG) Explain() status.Query {
 	q := pg.Query()
 	detail, err := json.Marshal(q)
 	if err != nil {
-		panic("pg: query: " + err.Error()) // Query has only types that JSON supports
+		panic("pg: query: " + err.Error()) // every type in Query can be marshaled
 	}
 	s := status.Query{PG: q.PG, State: q.State, Epoch: q.Epoch, Up: notNil(q.Up), Acting: notNil(q.Acting), Blocked: notNil(q.Blocked), Why: []string{}, Detail: detail}
 	if q.Why != "" {
@@ -53,5 +53,5 @@ func (pg *PG) Explain() status.Query {
 	return s
 }
 
-// notNil returns a copy of a list that is not null in JSON.
+// notNil returns a non-nil copy of list, so that JSON encodes it as an array and never as null.
 func notNil[T any](list []T) []T { return append([]T{}, list...) }

@@ -10,27 +10,27 @@ import (
 	"zeph/pkg/wire"
 )
 
-// localCopy is the copy of the PG on this OSD, apart from the data of its objects. Its methods change the fields, and add the same
-// change to a transaction. So the fields have the state as it was submitted to the store. A crash can undo the transactions that
-// are not durable yet, so answers that depend on them have to wait (5.2).
+// localCopy is this OSD's replica of the PG, excluding object data. Its methods update the fields and add the same
+// change to a transaction, so the fields reflect what has been submitted to the store. A crash can roll back
+// transactions that are not yet durable, so replies that depend on them must wait (5.2).
 type localCopy struct {
 	*host
 	info      wire.PGInfo
 	log       pglog
 	index     logIndex
 	missing   missing
-	unsure    bool // this copy may have lost objects
+	unsure    bool // this replica may have lost objects
 	results   results
-	stats     store.PGStats // numbers of objects and bytes, as last read from the store
+	stats     store.PGStats // object and byte counts, as last read from the store
 	statsRead time.Duration // when stats were last requested
-	statsTxns uint64        // number of transactions, plus one, that stats include at least
+	statsTxns uint64        // stats cover at least this many transactions, plus one
 }
 
-// load sets the copy to what the store has.
+// load initializes the replica from its stored image.
 func (c *localCopy) load(img *Image) {
 	c.info, c.stats, c.unsure = img.Info, img.Stats, img.Unsure
 	c.log = pglog{tail: img.Info.LogTail, entries: img.Log}
-	c.info.LastUpdate = c.log.head() // writes append a log entry, and do not change the info in the store
+	c.info.LastUpdate = c.log.head() // a write appends a log entry without rewriting the stored info
 	for _, m := range img.Missing {
 		c.missing.set(c.keyOf(m.Object), m)
 	}
@@ -41,7 +41,7 @@ func (c *localCopy) load(img *Image) {
 	c.addResults(c.log.entries)
 }
 
-// describe returns the info of this copy, as peers see it.
+// describe returns this replica's info in the form that is sent to peers.
 func (c *localCopy) describe() wire.PGInfo {
 	info := c.info
 	info.Epoch = c.Epoch()
@@ -58,7 +58,7 @@ func (c *localCopy) putInfo(t *store.Txn) {
 	t.SetInfo(c.cfg.PG, wire.AppendBody(nil, &c.info))
 }
 
-// mergeHistory takes over the history from another copy's info. It is stored with the next info.
+// mergeHistory merges in the history from another replica's info. The next putInfo persists it.
 func (c *localCopy) mergeHistory(info *wire.PGInfo) {
 	c.info.HistoryLES = max(c.info.HistoryLES, info.HistoryLES)
 	c.info.LEC = max(c.info.LEC, info.LEC)
@@ -81,15 +81,15 @@ func (c *localCopy) mergeHistory(info *wire.PGInfo) {
 // span returns the range of keys that belong to the PG.
 func (c *localCopy) span() store.Span { return store.SpanOf(c.cfg.PG, c.info.PGNum) }
 
-// keyFor returns the key of a client's object in the store. It reports false if the object belongs to another PG.
+// keyFor returns the store key of a client's object, and false if the object belongs to another PG.
 func (c *localCopy) keyFor(t *wire.Target) (store.Key, bool) {
 	o := placement.Object{Name: t.Object, Namespace: t.Namespace, Key: t.Key}
 	k := store.Key{Pool: c.cfg.PG.Pool, Hash: o.Hash(&c.pool), Namespace: t.Namespace, Name: t.Object}
 	return k, c.span().Has(k)
 }
 
-// isMisnamed reports whether the name of an object does not match its hash. That is the case for objects that are placed by a
-// key of their own, and for records whose key has rotted.
+// isMisnamed reports whether an object's name does not match its hash. This is true of objects placed by a locator key,
+// and of records whose key is corrupt.
 func isMisnamed(k store.Key, pool *osdmap.Pool) bool {
 	return placement.Object{Name: k.Name, Namespace: k.Namespace}.Hash(pool) != k.Hash
 }
@@ -99,22 +99,22 @@ func (c *localCopy) nextVersion() wire.PGVersion {
 	return wire.PGVersion{Epoch: c.Epoch(), Seq: c.info.LastUpdate.Seq + 1}
 }
 
-// extent is the part of a write that a copy applies.
+// extent says how much of a write a replica applies.
 type extent uint8
 
 const (
 	fullWrite     extent = iota // log entry and object
 	logOnly                     // only the log entry, because backfill has not reached the object
-	logAndMissing               // only the log entry, because the copy lacks the version before; the object becomes missing
+	logAndMissing               // only the log entry, because the prior version is missing; the object becomes missing
 )
 
-// apply applies a write to this copy: object, log entry and info in one transaction.
+// apply applies a write to this replica, updating the object, the log and the info in one transaction.
 func (c *localCopy) apply(sub *wire.SubWrite, k store.Key, bulk []byte, how extent, then func()) {
 	e := wire.PGEntry{
 		Version: sub.Version, Object: objectOf(k), Prior: sub.Prior, Delete: deletes(sub.Steps),
 		Asker: sub.Asker, Code: sub.Code, Modified: sub.Modified,
 	}
-	t := store.Txn{Ops: make([]store.Op, 0, len(sub.Steps)+3)} // for the steps, the version, the log entry, and trimming
+	t := store.Txn{Ops: make([]store.Op, 0, len(sub.Steps)+3)} // the steps, version, log entry and trim
 	if how == logAndMissing {
 		c.changeMissing(&t, map[store.Key]*wire.PGMissing{k: {Object: e.Object, Need: e.Version}})
 	}
@@ -123,7 +123,7 @@ func (c *localCopy) apply(sub *wire.SubWrite, k store.Key, bulk []byte, how exte
 		if !e.Delete && len(sub.Steps) > 0 {
 			t.SetVersion(k, store.Version(sub.Version), sub.Modified)
 		}
-		switch { // the primary orders these writes when an operator gives up unfound objects
+		switch { // the primary issues these writes when an operator gives up on unfound objects
 		case len(sub.Steps) == 0:
 			c.applyRevert(&t, sub, k)
 		case e.Delete && c.missing.has(k):
@@ -134,14 +134,14 @@ func (c *localCopy) apply(sub *wire.SubWrite, k store.Key, bulk []byte, how exte
 	c.log.entries = append(c.log.entries, e)
 	c.info.LastUpdate = e.Version
 	c.addResults([]wire.PGEntry{e})
-	if c.trim(&t, sub.Trim) { // otherwise the new log entry shows last_update, see load
+	if c.trim(&t, sub.Trim) { // otherwise load derives last_update from the new log entry
 		c.putInfo(&t)
 	}
 	c.submit(&t, then)
 }
 
-// applyRevert applies a write without steps to this copy, see revertLost. The primary gives its object the new version, and on
-// the other copies the object becomes missing.
+// applyRevert applies a write that has no steps (see revertLost). The primary stamps its object with the new version,
+// and the other replicas mark the object as missing.
 func (c *localCopy) applyRevert(t *store.Txn, sub *wire.SubWrite, k store.Key) {
 	if c.iv.Primary != c.cfg.OSD {
 		c.changeMissing(t, map[store.Key]*wire.PGMissing{k: {Object: objectOf(k), Need: sub.Version}})

@@ -10,17 +10,19 @@ import (
 	"zeph/pkg/wire"
 )
 
-// In a pool of size 1, nothing can repair an object whose record is corrupt. Listings name it, reads fail, and a write that
-// starts by removing it succeeds, so that its name can be used again (8.6).
+// In a pool of size 1, nothing can repair an object whose record is corrupt. Listings include it, reads fail, and a
+// write that starts by removing it succeeds, so that the name can be reused (8.6).
 
-// isCorruptRecord reports whether an error means that nothing is known about an object.
+// isCorruptRecord reports whether err means that an object's record is corrupt, so that nothing is known about the
+// object.
 func isCorruptRecord(err error) bool {
 	var corrupt *store.CorruptError
 	return errors.As(err, &corrupt) && corrupt.Part == store.PartObject
 }
 
-// startsWithRemoval reports whether steps do not depend on the object's content. The removal may follow a comparison with
-// the zero version, which no intact object has. A client can use that to remove an object only while it is corrupt.
+// startsWithRemoval reports whether the steps start by removing the object, and so do not depend on its content. The
+// removal may be preceded by a comparison with the zero version, which no intact object has; this lets a client remove
+// an object only if it is corrupt.
 func startsWithRemoval(steps []wire.Step) bool {
 	if len(steps) > 0 && steps[0].Op == wire.StepIsVersion && steps[0].Version.IsZero() {
 		steps = steps[1:]
@@ -28,12 +30,13 @@ func startsWithRemoval(steps []wire.Step) bool {
 	return len(steps) > 0 && steps[0].Op == wire.StepRemove
 }
 
-// findMisplaced returns the records of a PG that belong to an object, but whose keys are corrupt. It runs outside the core.
+// findMisplaced returns the PG's records that belong to object k but are stored under corrupt keys. It runs outside the
+// core.
 func findMisplaced(r store.Reader, span store.Span, pool *osdmap.Pool, k store.Key) (found []store.Key) {
 	from, to := span.Bounds()
 	for more := true; more; {
 		var items []store.Item
-		items, more, _ = r.List(from, to, 0) // after an error they stay, and listings keep naming the object
+		items, more, _ = r.List(from, to, 0) // on error the records remain, and listings keep showing the object
 		for _, it := range items {
 			if it.Damaged && it.Key != k && originalKey(it.Key, pool) == k {
 				found = append(found, it.Key)
@@ -44,7 +47,8 @@ func findMisplaced(r store.Reader, span store.Span, pool *osdmap.Pool, k store.K
 	return found
 }
 
-// removeMisplaced removes what findMisplaced has found. These records belong to no object, so the log does not mention them.
+// removeMisplaced removes the records that findMisplaced found. They do not correspond to any object, so their removal
+// is not logged.
 func (ws *writer) removeMisplaced(keys []store.Key) {
 	if len(keys) == 0 {
 		return
@@ -57,12 +61,12 @@ func (ws *writer) removeMisplaced(keys []store.Key) {
 }
 
 const (
-	mostFlips     = 2   // number of wrong bits in a key that originalKey corrects
+	mostFlips     = 2   // maximum number of flipped bits that originalKey corrects
 	mostFlipBytes = 128 // longest name for which it tries every pair of bits
 )
 
-// originalKey returns the key that a corrupt record had. A key contains the hash of its name, so a few flipped bits can be
-// found by trial. If that fails, the result is k.
+// originalKey recovers the key that a corrupt record had. Because a key contains the hash of its name, a few flipped
+// bits can be found by brute force. If the search fails, it returns k.
 func originalKey(k store.Key, pool *osdmap.Pool) store.Key {
 	text := []byte(k.Namespace + k.Name)
 	var search func(from, flips, left int) (store.Key, bool)

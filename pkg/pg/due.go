@@ -7,10 +7,11 @@ import (
 	"zeph/pkg/core"
 )
 
-// Due returns the time from which on the PG needs ticks. Most PGs are idle most of the time, and would only look at the clock.
+// Due returns the earliest time at which the PG needs a tick. Most PGs are idle most of the time, and ticking them
+// would only make them check the clock.
 //
-// The result follows from the present state alone. So the handler of an event cannot forget to request a tick (6.6). While the
-// PG waits for an answer, every tick is due.
+// The result is derived from the current state alone, so an event handler cannot forget to request a tick (6.6). While
+// the PG is waiting for a reply, every tick is due.
 func (pg *PG) Due() time.Duration {
 	if pg.cachedDue.step != pg.steps {
 		pg.cachedDue = dueCache{pg.steps, pg.computeDue()}
@@ -18,13 +19,13 @@ func (pg *PG) Due() time.Duration {
 	return pg.cachedDue.due
 }
 
-// dueCache is the result of Due after a step.
+// dueCache caches the result of Due until the next step.
 type dueCache struct {
 	step uint64
 	due  time.Duration
 }
 
-// computeDue returns the result of Due for the present state.
+// computeDue returns the result of Due for the current state.
 func (pg *PG) computeDue() time.Duration {
 	switch {
 	case pg.removed || pg.m == nil:
@@ -36,8 +37,8 @@ func (pg *PG) computeDue() time.Duration {
 	return notDue
 }
 
-// SetBusy changes Settings.Busy of an idle PG without an event. It reports false if the PG is not idle. Then the change needs a
-// Settings event, because work of the PG may begin or end with it.
+// SetBusy changes Settings.Busy on an idle PG without an event. It returns false if the PG is not idle, in which case
+// the caller must send a Settings event, because the change may start or stop work.
 func (pg *PG) SetBusy(now core.Time, busy bool) bool {
 	if now.After(pg.Due()) {
 		return false

@@ -9,106 +9,108 @@ import (
 
 // ---- Events from the OSD
 //
-// These events of package core are for a PG, too: Received with a body of this PG; Answered, Durable and ReadDone with a token
-// of this PG; Fired and Continue with a key or token of this PG; StoreStats, if the PG has a SpaceTracker of its own.
+// A PG also accepts these events from package core: Received with a body addressed to this PG; Answered, Durable and
+// ReadDone with one of its tokens; Fired and Continue with one of its keys or tokens; and StoreStats, if the PG has its
+// own SpaceTracker.
 
-// Open is the first event of a PG that the store has. A NewMap event for each later epoch follows.
+// Open is the first event for a PG that exists in the store. It is followed by a NewMap event for each later epoch.
 type Open struct {
 	Image *Image // result of ReadImage
-	Base  View   // map of the epoch Image.Info.Epoch; its Map is nil if the OSD does not have that one any more
+	Base  View   // the map at Image.Info.Epoch; Map is nil if the OSD no longer has that epoch
 }
 
-// Create is the first event of a PG that the store does not have, on an OSD that is in up or acting (11.1).
+// Create is the first event for a PG that is not in the store, on an OSD in the up or acting set (11.1).
 type Create struct {
-	// Views has the PG's mappings, one for each epoch, in order. The first epoch is the one in which the pool was created, or
-	// that of the oldest map if that is later. The last one is the present epoch.
+	// Views holds the PG's mapping for each epoch, in order. It starts at the pool's creation or at the oldest
+	// available map, whichever is later, and ends at the current epoch.
 	Views []View
 
-	// Damaged is set for a PG that the store has, but that cannot be read. Only its objects are kept (5.11). This event comes
-	// before the OSD is up, and causes no messages.
+	// Damaged is set if the PG is in the store but is corrupt and cannot be read. Only its objects are kept (5.11).
+	// Such an event arrives before the OSD is up and produces no messages.
 	Damaged bool
 }
 
-// NewMap moves the PG to the next epoch. The OSD passes every epoch, in order. It skips those whose maps do not exist any more,
-// which the PG notices by the numbers (3.4).
+// NewMap advances the PG to the next epoch. The OSD delivers every epoch in order, except those whose maps have been
+// trimmed; the PG detects such a gap from the epoch numbers (3.4).
 type NewMap struct {
 	View
 }
 
-// View is a map, and the mapping of this PG in it.
+// View is an OSD map together with this PG's mapping in it.
 type View struct {
 	Map     *osdmap.Map
 	Mapping placement.Mapping // zero if the pool does not exist
 }
 
-// Tick comes every 50 to 100 ms. A late tick only delays the work.
+// Tick arrives every 50 to 100 ms. A late tick only delays work.
 type Tick struct{}
 
-// LeaseReceived has one lease of a wire.PGLeases. The OSD has checked that the message is from and to the present runs.
+// LeaseReceived carries one lease from a wire.PGLeases message. The OSD has already checked that the sender and the
+// recipient are the current incarnations.
 type LeaseReceived struct {
 	From  core.Peer
 	Lease wire.PGLease
 }
 
-// ReservationGranted answers a RequestReservation, possibly much later.
+// ReservationGranted is the response to a RequestReservation. It may arrive much later.
 type ReservationGranted struct {
 	Remote bool // as in the request
 	Scrub  bool // as in the request
 }
 
-// NewGID changes the gid of the OSD. It comes while the map shows the OSD as down.
+// NewGID changes the OSD's gid. It only arrives while the map shows the OSD as down.
 type NewGID struct {
 	GID wire.GID
 }
 
 // ---- Effects for the OSD
 //
-// These effects of package core are used, too: Send, Call, Reply, Fail, Drop, Submit, Read, SetTimer, Log and Exit. Their
-// tokens and keys name this PG, and their epoch is that of the PG, which is that of the OSD.
+// A PG also emits these effects from package core: Send, Call, Reply, Fail, Drop, Submit, Read, SetTimer, Log and Exit.
+// Their tokens and keys identify this PG, and they carry the PG's epoch, which is also the OSD's.
 
-// WantUpThru asks for a map that proves that this OSD was up in an epoch (4.3). It is repeated until there is one. One request
-// to the monitor serves all PGs: that for the highest epoch.
+// WantUpThru requests a map that records that this OSD was up in Epoch (4.3). It is repeated until such a map arrives.
+// The OSD sends the monitor a single request for all PGs, with the highest epoch.
 type WantUpThru struct {
 	PG    osdmap.PGID
 	Epoch osdmap.Epoch
 }
 
-// WantTemp asks the monitors for a pg_temp with these OSDs, or, without OSDs, for its removal (10.6). It is repeated until the
-// interval ends, or the request is obsolete.
+// WantTemp asks the monitors to set a pg_temp with these OSDs, or to remove it if OSDs is empty (10.6). It is repeated
+// until the interval ends or the request becomes obsolete.
 type WantTemp struct {
 	PG       osdmap.PGID
 	Interval osdmap.Epoch
 	OSDs     []osdmap.OSDID
 }
 
-// SendLease sends the grant of a lease, or its acknowledgement (6.1). The OSD puts all leases for one peer into one
-// wire.PGLeases in each turn.
+// SendLease sends a lease request or its acknowledgement (6.1). In each turn, the OSD batches all leases for the same
+// peer into one wire.PGLeases.
 type SendLease struct {
 	To    core.Dest
 	Lease wire.PGLease
 }
 
-// RequestReservation asks for a reservation of this OSD (10.3). ReservationGranted answers it, unless ReleaseReservation comes
-// first. Repeated requests have no effect.
+// RequestReservation requests a reservation on this OSD (10.3). The OSD responds with ReservationGranted unless
+// ReleaseReservation comes first. Duplicate requests have no effect.
 type RequestReservation struct {
 	PG     osdmap.PGID
-	Remote bool // another OSD is the primary, and sends data to this copy; false: this OSD is the primary
-	Scrub  bool // for a scrub; these are counted separately (12.3)
+	Remote bool // true: another OSD is the primary and sends data here; false: this OSD is the primary
+	Scrub  bool // scrub reservations are counted separately (12.3)
 }
 
-// ReleaseReservation releases a reservation, or cancels the request for it. It has no effect if there is neither.
+// ReleaseReservation releases a reservation or cancels a pending request. It is a no-op if there is neither.
 type ReleaseReservation struct {
 	PG     osdmap.PGID
 	Remote bool
 	Scrub  bool
 }
 
-// Changed reports that the state of the PG has changed, so a beacon may be useful.
+// Changed reports that the PG's state has changed, so it may be worth sending a beacon.
 type Changed struct {
 	PG osdmap.PGID
 }
 
-// Removed reports that the store has nothing left of the PG. The OSD can drop it.
+// Removed reports that the PG is completely gone from the store, so the OSD can drop it.
 type Removed struct {
 	PG osdmap.PGID
 }
@@ -116,11 +118,11 @@ type Removed struct {
 // TimerKey is the key of a PG's timers.
 type TimerKey struct {
 	PG  osdmap.PGID
-	Gen uint64 // the interval in which the timer was set, see host.intervalSeq
+	Gen uint64 // the interval in which the timer was set; see host.intervalSeq
 }
 
-// PGOf returns the PG that a body is for. It reports false for messages that the OSD handles itself, such as PGLeases, which is
-// about many PGs, and Command.
+// PGOf returns the PG that a message body is addressed to. It returns false for messages that the OSD handles itself,
+// such as Command and PGLeases, which covers many PGs.
 func PGOf(body any) (osdmap.PGID, bool) {
 	switch b := body.(type) {
 	case interface{ Head() *wire.PGHead }:

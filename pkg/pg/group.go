@@ -10,53 +10,53 @@ import (
 	"zeph/pkg/wire"
 )
 
-// group is all copies of the PG, as the primary sees them in one round of peering. The parts of the primary share it.
+// group is the primary's view of all replicas during one round of peering. It is shared by the primary's parts.
 type group struct {
 	*host
 	own        *localCopy
-	round      uint64  // number of the peering in this interval, from 1
-	peers      []*peer // by ascending id, without this OSD
-	compared   bool    // a scrub has repaired all copies since one was last found to be unsure, as far as possible
-	lastNumber uint64  // newest result of newNumber
+	round      uint64  // peering round within this interval, starting at 1
+	peers      []*peer // sorted by id; excludes this OSD
+	compared   bool    // a scrub has repaired what it could since a replica was last found to be unsure
+	lastNumber uint64  // last value returned by newNumber
 }
 
-// peer is another OSD, as the primary sees it in one interval.
+// peer is the primary's view of another OSD during one interval.
 type peer struct {
 	id    osdmap.OSDID
 	gid   wire.GID
 	store osdmap.UUID
 
-	info          *wire.PGInfo  // info from this run in this interval; nil: none yet
-	hasNoCopy     bool          // the OSD has no copy of the PG
+	info          *wire.PGInfo  // as reported by this incarnation in this interval; nil until it replies
+	hasNoCopy     bool          // the OSD has no replica of the PG
 	infoRequested time.Duration // when the info was last requested
 
-	// target is set for targets of backfill. It and the following fields are used for members only, see isMember.
+	// target is set for backfill targets. It and the following fields are only meaningful for members; see isMember.
 	target         bool
-	activation     *wire.PGActivate // nil: the peer is not a member
+	activation     *wire.PGActivate // nil if the peer is not a member
 	activationSent time.Duration    // when the activation was last sent
 	activated      bool             // the peer has stored its activation
-	missing        missing          // objects that the peer lacks
-	complete       wire.PGVersion   // version up to which the peer lacks nothing
+	missing        missing          // objects that the peer is missing
+	complete       wire.PGVersion   // the peer is missing nothing up to this version
 	acked          wire.PGVersion   // newest version that the peer has stored
 
 	// Only the writer changes these fields.
-	lastSent      wire.PGVersion // newest sub-write that was sent since sendRound last rose
-	sendRound     uint64         // rises when sub-writes have to be sent again; failures of older rounds are ignored
-	stalled       bool           // a sub-write failed: the next tick sends again
-	unackedGrowth uint64         // bytes by which unacknowledged writes may make the store larger
+	lastSent      wire.PGVersion // newest sub-write sent in the current sendRound
+	sendRound     uint64         // incremented to resend sub-writes; failures from older rounds are ignored
+	stalled       bool           // a sub-write failed, and the next tick resends it
+	unackedGrowth uint64         // bytes by which unacknowledged writes may grow the store
 
-	// These fields are for history.
+	// These fields belong to the history part.
 	historyAcked wire.PGHistoryAck // newest history that the peer has stored
 	historySent  time.Duration     // when the history was last sent
 }
 
-// isMember reports whether the peer has to acknowledge writes, as an acting OSD or as a target of backfill.
+// isMember reports whether the peer must acknowledge writes, either as an acting OSD or as a backfill target.
 func (p *peer) isMember() bool { return p.activation != nil }
 
-// needsBackfill reports whether the peer is a target that is activated, and not filled yet.
+// needsBackfill reports whether the peer is an activated backfill target that is still incomplete.
 func (p *peer) needsBackfill() bool { return p.target && p.activated && p.info.Incomplete }
 
-// peerOf returns the peer with an id, or nil.
+// peerOf returns the peer with the given id, or nil.
 func (g *group) peerOf(id osdmap.OSDID) *peer {
 	at, found := g.findPeer(id)
 	if !found {
@@ -69,7 +69,8 @@ func (g *group) findPeer(id osdmap.OSDID) (int, bool) {
 	return slices.BinarySearchFunc(g.peers, id, func(p *peer, id osdmap.OSDID) int { return cmp.Compare(p.id, id) })
 }
 
-// addPeer returns the peer with an id, and creates it if necessary. It returns nil for this OSD, and for OSDs that are down.
+// addPeer returns the peer with the given id, creating it if necessary. It returns nil for this OSD and for OSDs that
+// are down.
 func (g *group) addPeer(id osdmap.OSDID) *peer {
 	if id == g.cfg.OSD || id == osdmap.NoOSD {
 		return nil
@@ -89,7 +90,7 @@ func (g *group) addPeer(id osdmap.OSDID) *peer {
 
 // members returns the peers that are members of the interval.
 func (g *group) members() []*peer {
-	out := make([]*peer, 0, 8) // on the stack, because this function is inlined
+	out := make([]*peer, 0, 8) // stays on the stack because this function is inlined
 	for _, q := range g.peers {
 		if q.isMember() {
 			out = append(out, q)
@@ -98,7 +99,7 @@ func (g *group) members() []*peer {
 	return out
 }
 
-// membersWhere returns the members, without this OSD, for which a condition holds.
+// membersWhere returns the members that satisfy a predicate, excluding this OSD.
 func (g *group) membersWhere(holds func(*peer) bool) []osdmap.OSDID {
 	var ids []osdmap.OSDID
 	for _, q := range g.members() {
@@ -109,7 +110,7 @@ func (g *group) membersWhere(holds func(*peer) bool) []osdmap.OSDID {
 	return ids
 }
 
-// someMissing reports whether any member lacks an object.
+// someMissing reports whether any member is missing an object.
 func (g *group) someMissing() bool {
 	return g.own.missing.len() > 0 || slices.ContainsFunc(g.members(), func(q *peer) bool { return q.missing.len() > 0 })
 }
@@ -119,7 +120,7 @@ func (g *group) isLackedByMember(k store.Key) bool {
 	return slices.ContainsFunc(g.members(), func(q *peer) bool { return q.missing.has(k) })
 }
 
-// isDamagedAt reports whether the copy on an OSD could not be read there.
+// isDamagedAt reports whether an OSD has found its replica to be corrupt.
 func (g *group) isDamagedAt(id osdmap.OSDID) bool {
 	if id == g.cfg.OSD {
 		return g.own.info.Damaged
@@ -128,19 +129,19 @@ func (g *group) isDamagedAt(id osdmap.OSDID) bool {
 	return q != nil && q.info != nil && q.info.Damaged
 }
 
-// sendTo sends a message of this round to a peer.
+// sendTo sends a peer a message tagged with the current round.
 func (g *group) sendTo(id osdmap.OSDID, class wire.Class, t wire.Type, body interface{ Head() *wire.PGHead }, bulk []byte) {
 	g.send(id, class, t, g.round, body, bulk)
 }
 
-// newNumber returns a number for a batch of backfill or a chunk of a scrub. No number is used twice in a round, so late answers
-// are recognized.
+// newNumber returns an id for a backfill batch or a scrub chunk. Ids are unique within a round, so that late replies
+// can be recognized.
 func (g *group) newNumber() uint64 {
 	g.lastNumber++
 	return g.lastNumber
 }
 
-// historyChanged makes the primary send the history to all members at once, without waiting for the time to repeat it.
+// historyChanged makes the primary send the history to all members immediately, without waiting for the resend timer.
 func (g *group) historyChanged() {
 	for _, q := range g.members() {
 		q.historySent = never

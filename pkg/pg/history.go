@@ -8,19 +8,20 @@ import (
 	"zeph/pkg/wire"
 )
 
-// history stores what the PG has reached, and sends it to the members: history.les once the PG is active, and last_epoch_clean
-// once it is clean. When all acting members have stored that, past intervals are cleared, and strays are removed (11.2).
+// history persists the PG's milestones and sends them to the members: history.les once the PG is active, and
+// last_epoch_clean once it is clean. When all acting members have stored them, past intervals are cleared and strays
+// are removed (11.2).
 type history struct {
 	*host
 	own   *localCopy
 	group *group
 
 	durableLEC     osdmap.Epoch // last_epoch_clean in the store
-	durableCleared osdmap.Epoch // epoch before which past intervals are cleared, in the store
-	saving         bool         // a transaction with newer values is under way
+	durableCleared osdmap.Epoch // the store has cleared past intervals before this epoch
+	saving         bool         // a transaction with newer values is in flight
 }
 
-// proceed stores and sends what an active PG has reached by now.
+// proceed persists and distributes any new milestones of an active PG.
 func (hi *history) proceed(clean bool) {
 	first := hi.iv.First
 	if clean && !hi.saving {
@@ -49,19 +50,19 @@ func (hi *history) proceed(clean bool) {
 	}
 }
 
-// isKnownTo reports whether a member has stored the present history.
+// isKnownTo reports whether a member has stored the current history.
 func (hi *history) isKnownTo(q *peer) bool {
 	h := &q.historyAcked
 	return h.HistoryLES >= hi.own.info.HistoryLES && h.LEC >= hi.own.info.LEC && h.Cleared >= hi.own.info.Cleared &&
 		h.Scrubbed >= hi.own.info.Scrubbed && h.DeepScrubbed >= hi.own.info.DeepScrubbed
 }
 
-// allActingAcked reports whether every acting member has acknowledged history that fulfils a condition.
+// allActingAcked reports whether every acting member has acknowledged a history that satisfies the predicate.
 func (hi *history) allActingAcked(has func(wire.PGHistoryAck) bool) bool {
 	return !slices.ContainsFunc(hi.group.members(), func(q *peer) bool { return !q.target && !has(q.historyAcked) })
 }
 
-// save stores the history, and then sends it to the members again.
+// save persists the history and then resends it to the members.
 func (hi *history) save() {
 	var t store.Txn
 	hi.own.putInfo(&t)
@@ -73,7 +74,7 @@ func (hi *history) save() {
 	})
 }
 
-// handleAck notes the history that a member has stored.
+// handleAck records the history that a member has stored.
 func (hi *history) handleAck(id osdmap.OSDID, a *wire.PGHistoryAck) {
 	if q := hi.group.peerOf(id); q != nil {
 		if q.historyAcked != *a { // newer history may be waiting: send it now
@@ -83,7 +84,7 @@ func (hi *history) handleAck(id osdmap.OSDID, a *wire.PGHistoryAck) {
 	}
 }
 
-// removeStrays asks strays to remove their copies. A stray that does not get the message announces itself again.
+// removeStrays tells strays to remove their replicas. If the message is lost, the stray announces itself again.
 func (hi *history) removeStrays() {
 	for _, q := range hi.group.peers {
 		if q.isMember() || q.info == nil || q.hasNoCopy || !hi.shouldRepeat(q.historySent) || !hi.iv.isStray(q.id) {

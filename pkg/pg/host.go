@@ -12,8 +12,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// host is the OSD as its PG sees it: clock, settings and map come in, effects go out. Callbacks of an older interval are not
-// called. The PG and all of its parts embed the same host.
+// host is the PG's view of its OSD: the clock, settings and map come in, and effects go out. It discards callbacks from
+// older intervals. The PG and all of its parts embed the same host.
 type host struct {
 	cfg      Config
 	settings Settings
@@ -22,28 +22,28 @@ type host struct {
 	pool     osdmap.Pool
 	space    *SpaceTracker
 
-	iv          *interval // the present interval, which is part of the copy's info
-	intervalSeq uint64    // rises with each interval in this run; callbacks of older intervals are ignored
+	iv          *interval // the current interval; points into the replica's info
+	intervalSeq uint64    // incremented for each new interval; callbacks from older ones are ignored
 
-	effects        []core.Effect                      // effects of the present step
-	tokens         uint64                             // newest token
+	effects        []core.Effect                      // effects of the current step
+	tokens         uint64                             // last token issued
 	txns           uint64                             // number of transactions so far, plus one, so that the first step reads stats
 	submitted      []submission                       // transactions that are not durable yet, in order
-	durableWaiters []durableWaiter                    // functions that wait for transactions before them
-	reads          map[uint64]callback[any]           // callbacks of reads that are under way, by token
-	calls          map[uint64]callback[core.Answered] // callbacks of calls that are under way, by token
+	durableWaiters []durableWaiter                    // callbacks waiting for earlier transactions to be durable
+	reads          map[uint64]callback[any]           // callbacks of in-flight reads, by token
+	calls          map[uint64]callback[core.Answered] // callbacks of in-flight calls, by token
 
 	counts      counts
-	measureNext bool        // the next effect of the store is measured, because a request is traced
-	took        wire.Micros // how long the effect took whose end is being handled; 0: it was not measured
-	buggifyRand *core.Rand  // random numbers for buggify; nil until they are needed
+	measureNext bool        // time the next store effect, because its request is traced
+	took        wire.Micros // duration of the effect that just completed; 0 if it was not timed
+	buggifyRand *core.Rand  // random source for buggify; created on first use
 }
 
-// counts are statistics since this run began.
+// counts holds statistics since the OSD started.
 type counts struct {
-	readOps, readBytes, writeOps, writeBytes uint64 // operations of clients
+	readOps, readBytes, writeOps, writeBytes uint64 // client operations
 	recovered                                uint64 // bytes that recovery and backfill copied
-	damaged                                  uint64 // how often damaged data was found
+	damaged                                  uint64 // number of times corruption was detected
 }
 
 // submission is a transaction that is not durable yet.
@@ -56,7 +56,7 @@ type submission struct {
 
 // durableWaiter is a function that waits for transactions.
 type durableWaiter struct {
-	token uint64 // newest transaction that it waits for
+	token uint64 // token of the last transaction that it waits for
 	then  func()
 }
 
@@ -66,7 +66,7 @@ type callback[T any] struct {
 	then        func(T)
 }
 
-// newHost returns the host of a PG that keeps its interval at iv.
+// newHost returns a host for a PG whose current interval is stored at iv.
 func newHost(cfg Config, iv *wire.PGInterval) host {
 	if cfg.Space = cmp.Or(cfg.Space, cfg.Room); cfg.Space == nil {
 		cfg.Space = NewSpaceTracker()
@@ -85,19 +85,21 @@ func (h *host) Epoch() osdmap.Epoch {
 	return h.m.Epoch()
 }
 
-// emit adds an effect to the result of the present step.
+// emit adds an effect to the result of the current step.
 func (h *host) emit(e core.Effect) { h.effects = append(h.effects, e) }
 
-// newToken creates a token that was not used before.
+// newToken returns a fresh token.
 func (h *host) newToken() core.Token {
 	h.tokens++
 	return core.Token{PG: h.cfg.PG, N: h.tokens}
 }
 
-// submit passes a transaction to the store, and calls then when it is durable, if the interval is still the same.
+// submit submits a transaction to the store. It calls then once the transaction is durable, unless the interval has
+// changed.
 func (h *host) submit(t *store.Txn, then func()) { h.submitAcrossIntervals(t, then, nil) }
 
-// submitAcrossIntervals is like submit, and also calls always when the transaction is durable, in any interval.
+// submitAcrossIntervals is like submit, but additionally calls always once the transaction is durable, even if the
+// interval has changed.
 func (h *host) submitAcrossIntervals(t *store.Txn, then, always func()) {
 	h.space.AddSubmitted(t)
 	h.txns++
@@ -106,14 +108,14 @@ func (h *host) submitAcrossIntervals(t *store.Txn, then, always func()) {
 	h.emitMeasured(tok, core.Submit{Token: tok, Txn: t})
 }
 
-// transactionDurable handles the end of the oldest transaction: it calls the functions that waited for it.
+// transactionDurable handles the completion of the oldest transaction and runs the callbacks that were waiting for it.
 func (h *host) transactionDurable(d core.Durable) {
-	if d.Err != nil { // a copy cannot refuse a write (7.4)
+	if d.Err != nil { // a replica cannot reject a write (7.4)
 		h.emit(core.Exit{Err: fmt.Errorf("pg %v: transaction: %w", h.cfg.PG, d.Err)})
 		return
 	}
 	if len(h.submitted) == 0 || h.submitted[0].token != d.Token.N {
-		return // an earlier run submitted it
+		return // submitted by an earlier incarnation
 	}
 	h.took = d.Took
 	s := h.submitted[0]
@@ -131,7 +133,7 @@ func (h *host) transactionDurable(d core.Durable) {
 	}
 }
 
-// afterDurable calls then when everything submitted so far is durable (5.2), if the interval is still the same.
+// afterDurable calls then once everything submitted so far is durable (5.2), unless the interval has changed.
 func (h *host) afterDurable(then func()) {
 	if len(h.submitted) == 0 {
 		then()
@@ -145,7 +147,7 @@ func (h *host) afterDurable(then func()) {
 	}})
 }
 
-// read runs do on the store, and calls then with the result, if the interval is still the same.
+// read runs do against the store and passes the result to then, unless the interval has changed.
 func (h *host) read(do func(store.Reader) any, then func(any)) { h.readWith(core.Read{Do: do}, then) }
 
 // readWith is like read, for a read with options.
@@ -155,7 +157,7 @@ func (h *host) readWith(r core.Read, then func(any)) {
 	h.emitMeasured(r.Token, r)
 }
 
-// readDone passes the result of a read to the function that waits for it.
+// readDone passes the result of a read to its callback.
 func (h *host) readDone(d core.ReadDone) {
 	cb, ok := h.reads[d.Token.N]
 	delete(h.reads, d.Token.N)
@@ -165,14 +167,14 @@ func (h *host) readDone(d core.ReadDone) {
 	}
 }
 
-// call calls another OSD, and passes the end of the call to then, if the interval is still the same.
+// call sends a request to another OSD and passes the outcome to then, unless the interval has changed.
 func (h *host) call(c core.Call, then func(core.Answered)) {
 	c.Token = h.newToken()
 	h.calls[c.Token.N] = callback[core.Answered]{h.intervalSeq, then}
 	h.emitMeasured(c.Token, c)
 }
 
-// callAnswered passes the end of a call to the function that waits for it.
+// callAnswered passes the outcome of a call to its callback.
 func (h *host) callAnswered(a core.Answered) {
 	cb, ok := h.calls[a.Token.N]
 	delete(h.calls, a.Token.N)
@@ -181,7 +183,7 @@ func (h *host) callAnswered(a core.Answered) {
 	}
 }
 
-// dest returns the address of an OSD. It reports false if the map shows the OSD as down.
+// dest returns an OSD's address, or false if the map shows the OSD as down.
 func (h *host) dest(id osdmap.OSDID) (core.Dest, bool) {
 	o, ok := h.m.OSD(id)
 	if !ok || !o.Up {
@@ -194,7 +196,7 @@ func entityOf(id osdmap.OSDID) wire.Entity {
 	return wire.Numbered(wire.OSD, int32(id))
 }
 
-// osdOf returns the id of a peer that is an OSD. It reports false unless the map shows this run of the OSD as up.
+// osdOf returns a peer's OSD id. It returns false unless the peer is an OSD and the map shows that incarnation as up.
 func (h *host) osdOf(p core.Peer) (osdmap.OSDID, bool) {
 	n, ok := p.Entity.Number(wire.OSD)
 	if !ok {
@@ -205,7 +207,7 @@ func (h *host) osdOf(p core.Peer) (osdmap.OSDID, bool) {
 	return id, ok && o.Up && wire.GID(o.GID) == p.GID
 }
 
-// send fills in the head of a body, and sends it to an OSD. It does nothing if the OSD is down.
+// send fills in the message's PGHead and sends it to an OSD. It does nothing if the OSD is down.
 func (h *host) send(id osdmap.OSDID, class wire.Class, t wire.Type, round uint64, body interface{ Head() *wire.PGHead }, bulk []byte) {
 	to, ok := h.dest(id)
 	if !ok {
@@ -215,20 +217,20 @@ func (h *host) send(id osdmap.OSDID, class wire.Class, t wire.Type, round uint64
 	h.emit(core.Send{To: to, Class: class, Type: t, Epoch: h.m.Epoch(), Body: body, Bulk: bulk, Reserved: class != wire.Bulk})
 }
 
-// shouldRepeat reports whether a request that was last sent at that time should be sent again (2.3).
+// shouldRepeat reports whether a request last sent at the given time is due to be resent (2.3).
 func (h *host) shouldRepeat(sent time.Duration) bool {
 	return h.now.Mono >= sent+h.settings.Repeat || h.now.Mono > sent && h.buggify(2)
 }
 
-// never is the time of a request that was not sent yet: long before any other time.
+// never is the send time of a request that has not been sent yet. It is far in the past, so the request is due at once.
 const never = -time.Hour
 
-// fail answers a request with an error.
+// fail replies to a request with an error.
 func (h *host) fail(r core.Request, e *wire.Error) {
 	h.emit(core.Fail{To: r, Epoch: h.Epoch(), Err: e})
 }
 
-// answerJSON answers a command with a text for people, and a value as JSON.
+// answerJSON replies to a command with human-readable text and a JSON-encoded value.
 func (h *host) answerJSON(to core.Request, text string, v any) {
 	b, err := json.Marshal(v)
 	if err != nil {
@@ -238,24 +240,24 @@ func (h *host) answerJSON(to core.Request, text string, v any) {
 	h.emit(core.Reply{To: to, Epoch: h.Epoch(), Body: &wire.CommandReply{Text: text, Epoch: h.Epoch(), Size: uint64(len(b))}, Bulk: b})
 }
 
-// recycle makes the bulk of a write available for other data. Short bulk is not worth it.
+// recycle releases a write's bulk buffer for reuse. Small buffers are not worth recycling.
 func (h *host) recycle(bulk []byte) {
 	if len(bulk) >= 32<<10 {
 		h.emit(core.Recycle{Bulk: bulk})
 	}
 }
 
-// logWarn writes a warning to the log, with the PG and its epoch.
+// logWarn logs a warning tagged with the PG and its epoch.
 func (h *host) logWarn(message string, args ...any) {
 	h.emit(core.Log{Level: core.Warn, Message: message, Args: append([]any{"pg", h.cfg.PG, "epoch", h.Epoch()}, args...)})
 }
 
-// logInfo writes a line to the log, with the PG and its epoch.
+// logInfo logs a message tagged with the PG and its epoch.
 func (h *host) logInfo(message string, args ...any) {
 	h.emit(core.Log{Level: core.Info, Message: message, Args: append([]any{"pg", h.cfg.PG, "epoch", h.Epoch()}, args...)})
 }
 
-// wakeAt sets a timer, so that the PG gets an event at that time.
+// wakeAt sets a timer that delivers an event to the PG at the given time.
 func (h *host) wakeAt(at time.Duration) {
 	h.emit(core.SetTimer{Key: TimerKey{PG: h.cfg.PG, Gen: h.intervalSeq}, At: at})
 }

@@ -8,7 +8,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Image has what the store knows about a PG, apart from its objects.
+// Image holds a PG's stored metadata, which is everything except its objects.
 type Image struct {
 	PG      osdmap.PGID
 	Info    wire.PGInfo
@@ -16,8 +16,8 @@ type Image struct {
 	Missing []wire.PGMissing
 	Dups    []wire.PGDup
 	Stats   store.PGStats
-	Unsure  bool  // objects may be lost, see findUnsure
-	Err     error // the PG cannot be read, and the other fields may be incomplete
+	Unsure  bool  // objects may have been lost; see findUnsure
+	Err     error // set if the PG is unreadable; the other fields may then be incomplete
 }
 
 // ReadImage reads a PG from the store. It is called within a core.Read.
@@ -86,7 +86,7 @@ func readLog(r store.Reader, id osdmap.PGID, after store.Version) ([]wire.PGEntr
 	return log, nil
 }
 
-// eachRow calls visit for each row whose key begins with a prefix, which must end in a slash.
+// eachRow calls visit for each key-value entry with the given prefix, which must end in a slash.
 func eachRow(r store.Reader, id osdmap.PGID, prefix string, visit func(value []byte) error) error {
 	for from, more := prefix, true; more; {
 		var rows []store.Row
@@ -104,5 +104,5 @@ func eachRow(r store.Reader, id osdmap.PGID, prefix string, visit func(value []b
 	return nil
 }
 
-// afterPrefix returns the first key after all those that begin with a prefix, which must end in a slash.
+// afterPrefix returns the first key that sorts after every key with the given prefix, which must end in a slash.
 func afterPrefix(prefix string) string { return prefix[:len(prefix)-1] + "0" }

@@ -17,7 +17,8 @@ func (pg *PG) open(ev Open) {
 	pg.bounds.assumeAll(pg.own.info.Past)
 	if ev.Base.Map != nil {
 		pg.m = ev.Base.Map
-		pg.rep = newReplica(&pg.own, &pg.bounds) // this run has no part in the interval: the next map begins a new one
+		// This incarnation is not in the interval; the next map starts a new one.
+		pg.rep = newReplica(&pg.own, &pg.bounds)
 	}
 	if pg.own.info.BeingRemoved {
 		pg.removing = &removal{slice: firstRemoveSlice}
@@ -25,7 +26,7 @@ func (pg *PG) open(ev Open) {
 	}
 }
 
-// create initializes a PG that the store does not have. It finds the past intervals in the old maps (11.1).
+// create initializes a PG that is not in the store, reconstructing its past intervals from the old maps (11.1).
 func (pg *PG) create(ev Create) {
 	first := ev.Views[0].Map
 	pool, _ := first.Pool(pg.cfg.PG.Pool)
@@ -73,18 +74,19 @@ func (pg *PG) newMap(v View) {
 		return
 	}
 	if !gap && pg.intervalSeq == 0 && sameInterval(&pg.own.info.Interval, &next) {
-		return // the PG is starting, and later maps follow
+		return // the PG is still starting up, and more maps will follow
 	}
 	pg.stop(wire.Interrupted.Errorf("pg %v has a new interval", pg.cfg.PG))
 	if gap {
-		// The maps in between were trimmed. So the PG was clean after them, and its peers have the history (3.4).
+		// The intervening maps were trimmed, which means that the PG was clean after them and its peers have the
+		// history (3.4).
 		pg.own.info.Past, pg.own.info.Cleared = nil, v.Map.Epoch()
 		next.CutOff = true
 	} else {
 		pg.closeInterval(prev, v.Map.Epoch())
 	}
 	pg.own.info.Interval = next
-	if pg.cause == "" || !slices.Equal(oldUp, next.Up) { // a change of pg_temp alone moves no data
+	if pg.cause == "" || !slices.Equal(oldUp, next.Up) { // a pg_temp change alone moves no data
 		pg.cause = fmt.Sprintf("epoch %d: up %v, before that %v", next.First, next.Up, oldUp)
 	}
 	var t store.Txn
@@ -99,7 +101,7 @@ func (pg *PG) newMap(v View) {
 	}
 }
 
-// intervalOf returns the interval that a map belongs to, with this map as its first one.
+// intervalOf returns the interval that would start with this map.
 func (pg *PG) intervalOf(v View) wire.PGInterval {
 	pool, _ := v.Map.Pool(pg.cfg.PG.Pool)
 	iv := wire.PGInterval{
@@ -124,14 +126,14 @@ func (pg *PG) intervalOf(v View) wire.PGInterval {
 	return iv
 }
 
-// memberOf returns an OSD as a member of an interval, with its present store and run.
+// memberOf returns an OSD as an interval member, with its current store and gid.
 func memberOf(m *osdmap.Map, id osdmap.OSDID) wire.PGMember {
 	o, _ := m.OSD(id)
 	return wire.PGMember{OSD: id, Store: o.Store, GID: wire.GID(o.GID)}
 }
 
-// sameInterval reports whether two maps belong to the same interval (4.1). One side may come from the store, so the runs and
-// stores of the members are compared, too.
+// sameInterval reports whether two maps belong to the same interval (4.1). One side may have been loaded from the
+// store, so it also compares the members' gids and stores.
 func sameInterval(a, b *wire.PGInterval) bool {
 	return placementOf(a).Equal(placementOf(b)) && slices.Equal(a.Acting, b.Acting)
 }
@@ -144,13 +146,13 @@ func placementOf(iv *wire.PGInterval) placement.Interval {
 	}
 }
 
-// closeInterval adds the present interval to the past ones, if it may have written. last is the newest map of the interval.
-// next is the first epoch of the new interval.
+// closeInterval appends the current interval to the past intervals if it may have accepted writes. last is the
+// interval's final map, and next is the first epoch of the new interval.
 func (pg *PG) closeInterval(last *osdmap.Map, next osdmap.Epoch) {
 	iv := pg.own.info.Interval
 	iv.Last = next - 1
 	iv.Wrote = pg.mayHaveWritten(&iv, last)
-	if iv.Wrote { // other intervals neither wrote nor served, so there is nothing to remember
+	if iv.Wrote { // other intervals served no reads or writes, so they need not be remembered
 		pg.own.info.Past = append(slices.Clone(pg.own.info.Past), iv)
 	}
 }
@@ -170,8 +172,8 @@ func (pg *PG) mayHaveWritten(iv *wire.PGInterval, last *osdmap.Map) bool {
 	return o.UpFrom <= iv.First && iv.First <= o.UpThru
 }
 
-// stop ends the work of the interval: no answer of it is sent any more (5.1). Clients get the reason, and send their
-// operations again.
+// stop ends all work in the interval, after which none of its replies are sent (5.1). Clients receive reason as an
+// error and resend their operations.
 func (pg *PG) stop(reason *wire.Error) {
 	pg.intervalSeq++
 	if pg.pri != nil {
@@ -188,7 +190,7 @@ func (pg *PG) stop(reason *wire.Error) {
 	pg.emit(ReleaseReservation{PG: pg.cfg.PG, Remote: true, Scrub: true})
 }
 
-// begin starts the new interval, as primary or as another copy.
+// begin starts the new interval, as either primary or replica.
 func (pg *PG) begin() {
 	pg.pool, _ = pg.m.Pool(pg.cfg.PG.Pool)
 	iv := pg.iv
@@ -201,13 +203,14 @@ func (pg *PG) begin() {
 	pg.rep.announce()
 }
 
-// startPeering makes this OSD the primary, in a new interval or in a further round of it.
+// startPeering makes this OSD the primary, for a new interval or for another round of the current one.
 func (pg *PG) startPeering(round uint64) {
 	pg.pri = newPrimary(&pg.own, &pg.bounds, pg, round)
 	pg.pri.peering.advance()
 }
 
-// continueInterval processes an epoch of the same interval, in which other OSDs may have come up, gone down or been lost.
+// continueInterval processes a new epoch within the same interval. Other OSDs may have come up, gone down or been
+// marked lost.
 func (pg *PG) continueInterval() {
 	pg.pool, _ = pg.m.Pool(pg.cfg.PG.Pool)
 	if pg.pri != nil {
@@ -216,8 +219,8 @@ func (pg *PG) continueInterval() {
 	}
 }
 
-// headFor returns the head and the sender of a message. It reports false unless the message is from the present run of an OSD,
-// and for this run.
+// headFor returns a message's header and sender. It returns false unless the message comes from an OSD's current
+// incarnation and is addressed to this incarnation.
 func (pg *PG) headFor(r core.Received) (h *wire.PGHead, from osdmap.OSDID, ok bool) {
 	body, ok := r.Body.(interface{ Head() *wire.PGHead })
 	if !ok || pg.m == nil {
@@ -227,8 +230,8 @@ func (pg *PG) headFor(r core.Received) (h *wire.PGHead, from osdmap.OSDID, ok bo
 	return body.Head(), from, known && body.Head().To == pg.cfg.GID
 }
 
-// adoptIntervalStart takes over the first epoch of the interval from its primary. The primary may still have the maps of the
-// interval's beginning when this OSD has lost them.
+// adoptIntervalStart adopts the primary's value for the interval's first epoch. The primary may still have the
+// interval's earliest maps when this OSD no longer does.
 func (pg *PG) adoptIntervalStart(r core.Received) {
 	h, from, ok := pg.headFor(r)
 	if iv := pg.iv; ok && iv.CutOff && from == iv.Primary && h.Interval < iv.First {
@@ -236,7 +239,7 @@ func (pg *PG) adoptIntervalStart(r core.Received) {
 	}
 }
 
-// isCurrent reports whether a message belongs to the present interval, and to this run (4.5).
+// isCurrent reports whether a message belongs to the current interval and is addressed to this incarnation (4.5).
 func (pg *PG) isCurrent(r core.Received) bool {
 	h, _, ok := pg.headFor(r)
 	if !ok {
@@ -246,7 +249,7 @@ func (pg *PG) isCurrent(r core.Received) bool {
 	if h.Interval == iv.First {
 		return true
 	}
-	// A stray may have lost the first maps of the interval. Then it assumes that the interval began in a later epoch.
+	// A stray that is missing the interval's first maps believes that the interval started in a later epoch.
 	_, stray := r.Body.(*wire.PGNotify)
 	return stray && h.Round == 0 && h.Interval > iv.First && h.Interval <= pg.Epoch()
 }

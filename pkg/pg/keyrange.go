@@ -6,12 +6,12 @@ import (
 	"zeph/pkg/wire"
 )
 
-// keyRange is a range of objects in the store's order: a chunk of a scrub, or a batch of backfill. The zero value is empty.
+// keyRange is a range of objects in store order, used for scrub chunks and backfill batches. The zero value is empty.
 type keyRange struct {
-	from  store.Key // the range begins after this key, unless first is set
-	to    store.Key // last key of the range, unless end is set
-	first bool      // the range begins with the PG
-	end   bool      // the range ends with the PG
+	from  store.Key // exclusive lower bound, unless first is set
+	to    store.Key // inclusive upper bound, unless end is set
+	first bool      // the range starts at the start of the PG
+	end   bool      // the range extends to the end of the PG
 }
 
 // rangeIn returns the range that a message describes.
@@ -24,7 +24,7 @@ func (r *keyRange) holds(k store.Key) bool {
 	return (r.first || k.Compare(r.from) > 0) && (r.end || k.Compare(r.to) <= 0)
 }
 
-// bounds returns the first key of the range, and the first key after it. Both are within the PG, whichever cursor a peer has sent.
+// bounds returns the range as a half-open key interval, clamped to the PG whatever cursor a peer has sent.
 func (r keyRange) bounds(span store.Span) (from, to store.Key) {
 	from, to = span.Bounds()
 	if !r.first && r.from.Compare(from) >= 0 {
@@ -36,16 +36,16 @@ func (r keyRange) bounds(span store.Span) (from, to store.Key) {
 	return from, to
 }
 
-// rest returns the range from the beginning of r to the end of the PG.
+// rest returns the range from the start of r to the end of the PG.
 func (r keyRange) rest() keyRange {
 	r.end = true
 	return r
 }
 
-// page is a part of a range, as the store lists it.
+// page is one page of a store listing.
 type page struct {
 	items []store.Item
-	more  bool // the range has further items
+	more  bool // the range has more items
 	err   error
 }
 

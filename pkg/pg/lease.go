@@ -8,7 +8,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// lease is the right of a primary to serve reads. All acting OSDs grant it for a short time, round after round (6.1).
+// lease is the primary's right to serve reads. All acting OSDs grant it for a short time and renew it in rounds (6.1).
 type lease struct {
 	*host
 	group   *group
@@ -17,42 +17,42 @@ type lease struct {
 	number    uint64           // number of the newest round
 	sent      time.Duration    // when the newest round was sent
 	rounds    []leaseRound     // rounds that not all members have acknowledged, oldest first
-	until     time.Duration    // end of the lease: reads may be served before this time (6.1)
-	start     time.Duration    // when the round of this lease was sent, by the monotonic clock
-	startWall osdmap.UnixMilli // the same time by the wall clock
-	everHeld  bool             // there was a lease in this interval
+	until     time.Duration    // expiry of the lease; reads may be served before this time (6.1)
+	start     time.Duration    // when the round that granted this lease was sent, on the monotonic clock
+	startWall osdmap.UnixMilli // the same instant on the wall clock
+	everHeld  bool             // a lease has been held in this interval
 	lastUse   time.Duration    // when a client last sent an operation, or peering last advanced
-	resumed   time.Duration    // when a lease was first requested again, after clients had been idle
+	resumed   time.Duration    // when the lease was first requested again after an idle period
 }
 
-// leaseIdleTimeout is how long the lease is renewed after the last operation of a client (6.1). A later operation waits until
-// the other copies have granted a new one.
+// leaseIdleTimeout is how long the lease keeps being renewed after the last client operation (6.1). An operation that
+// arrives later waits until the other replicas have granted a new lease.
 const leaseIdleTimeout = 5 * time.Second
 
-// isWanted reports whether clients need the lease at that time: operations wait, or one came a short time before. A PG that
-// has just become active counts as used.
+// isWanted reports whether clients need the lease at the given time, because operations are waiting or one arrived
+// recently. A PG that has just become active counts as recently used.
 func (ls *lease) isWanted(at time.Duration) bool {
 	return at < ls.lastUse+leaseIdleTimeout || ls.clients.isWaiting()
 }
 
-// noteUse makes the lease wanted for the next leaseIdleTimeout.
+// noteUse keeps the lease wanted for another leaseIdleTimeout.
 func (ls *lease) noteUse() { ls.lastUse = ls.now.Mono }
 
-// isLaggy reports whether clients need the lease at that time, and it has run out. After an idle time, the PG becomes laggy
-// only if the new lease takes longer than usual.
+// isLaggy reports whether the lease has expired at the given time although clients need it. After an idle period, the
+// PG is only laggy if the new lease takes longer than usual to arrive.
 func (ls *lease) isLaggy(at time.Duration) bool {
 	return ls.everHeld && at >= ls.until && at >= ls.resumed+ls.renewEvery() && ls.isWanted(at)
 }
 
-// leaseRound is a request for a lease to all acting members.
+// leaseRound is one lease request sent to all acting members.
 type leaseRound struct {
 	number uint64
 	sent   time.Duration
-	wall   osdmap.UnixMilli // time of sending by the wall clock
+	wall   osdmap.UnixMilli // send time on the wall clock
 	acks   []osdmap.OSDID   // members that have acknowledged it
 }
 
-// newRound begins a round of requests for the lease, and returns the request.
+// newRound starts a new lease round and returns its request.
 func (ls *lease) newRound() wire.PGLease {
 	ls.number++
 	ls.sent = ls.now.Mono
@@ -70,7 +70,7 @@ func (ls *lease) newRound() wire.PGLease {
 // renewEvery returns the time between renewals of the lease (6.7).
 func (ls *lease) renewEvery() time.Duration { return ls.iv.leaseDuration() / 4 }
 
-// renew requests a lease if it is time. This does not depend on answers to earlier requests (6.6).
+// renew requests a lease if renewal is due, whether or not earlier requests were acknowledged (6.6).
 func (ls *lease) renew() {
 	if ls.iv.isBelowMinSize() {
 		return
@@ -89,7 +89,7 @@ func (ls *lease) renew() {
 	}
 }
 
-// handleAck counts an acknowledgement, for its own round only (H5).
+// handleAck records an acknowledgement, which counts only toward its own round (H5).
 func (ls *lease) handleAck(id osdmap.OSDID, l wire.PGLease) {
 	if !ls.iv.isActing(id) || l.Round != ls.group.round {
 		return
@@ -103,8 +103,8 @@ func (ls *lease) handleAck(id osdmap.OSDID, l wire.PGLease) {
 	ls.update()
 }
 
-// update extends the lease if all members have acknowledged a newer round. The lease begins when that round was sent, not
-// when the answers came.
+// update extends the lease if all members have acknowledged a newer round. The lease runs from the time that round was
+// sent, not from when the acknowledgements arrived.
 func (ls *lease) update() {
 	for i := len(ls.rounds) - 1; i >= 0; i-- {
 		r := ls.rounds[i]
@@ -121,8 +121,8 @@ func (ls *lease) update() {
 	}
 }
 
-// due returns when the lease has to be renewed, or has run out, which changes the state of the PG. It returns notDue while
-// clients are idle.
+// due returns when the lease must next be renewed or expires, since expiry changes the PG's state. It returns notDue
+// while clients are idle.
 func (ls *lease) due() time.Duration {
 	switch {
 	case !ls.isWanted(ls.now.Mono):
@@ -133,8 +133,8 @@ func (ls *lease) due() time.Duration {
 	return ls.sent + ls.renewEvery()
 }
 
-// isHeld reports whether this OSD holds the lease now. That also holds for all events of this turn, because the clock was
-// read after they were taken from the queue (8.1).
+// isHeld reports whether this OSD currently holds the lease. The result is valid for every event in this turn, because
+// the clock was read after the events were dequeued (8.1).
 func (ls *lease) isHeld() bool {
 	if ls.clockWasPaused() {
 		return false
@@ -142,20 +142,22 @@ func (ls *lease) isHeld() bool {
 	return ls.now.Mono < ls.until
 }
 
-// clockWasPaused reports whether the wall clock has leapt ahead of the monotonic one since the lease was requested (6.2).
+// clockWasPaused reports whether the wall clock has jumped ahead of the monotonic clock since the lease was requested
+// (6.2).
 //
-// The monotonic clock of a virtual machine stands still while the machine is paused, so its leases seem to last longer. The
-// wall clock leaps when it is corrected afterwards. If it leaps for another reason, reads wait for the next round of leases.
-// Small corrections, for which a clock runs a little faster for a while, stay below an eighth of a lease.
+// A virtual machine's monotonic clock stops while the machine is paused, which makes its leases appear to last longer.
+// The wall clock jumps when it is corrected afterwards. If it jumps for some other reason, reads merely wait for the
+// next lease round. Gradual corrections (slewing) stay below an eighth of the lease duration.
 func (ls *lease) clockWasPaused() bool {
 	wall := time.Duration(int64(ls.now.Wall)-int64(ls.startWall)) * time.Millisecond
 	return wall-(ls.now.Mono-ls.start) > ls.iv.leaseDuration()/8
 }
 
-// left returns how long the lease is valid after that time; 0 if it has run out. Unlike isHeld, it is for observers.
+// left returns how much of the lease remains at the given time, or 0 if it has expired. Unlike isHeld, it is meant for
+// observers.
 func (ls *lease) left(at time.Duration) time.Duration { return max(0, ls.until-at) }
 
-// silentMembers returns the acting OSDs that have not acknowledged the oldest open round of the lease.
+// silentMembers returns the acting OSDs that have not acknowledged the oldest outstanding lease round.
 func (ls *lease) silentMembers() []osdmap.OSDID {
 	if len(ls.rounds) == 0 {
 		return nil

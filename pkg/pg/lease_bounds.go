@@ -9,24 +9,25 @@ import (
 	"zeph/pkg/wire"
 )
 
-// leaseBounds are the leases that other runs may hold, as this copy has granted or learned them. They outlast intervals: a new
-// primary does not serve before those of older primaries have ended (6.5).
+// leaseBounds tracks the leases that other incarnations may hold, whether this replica granted them or learned of them
+// from peers. It outlives intervals, because a new primary must not serve until the leases of earlier primaries have
+// expired (6.5).
 type leaseBounds struct {
 	*host
 	all          []bound
-	participants []wire.GID // runs that take part in this interval, so their older leases have ended (6.5)
+	participants []wire.GID // incarnations seen in this interval, whose older leases are void (6.5)
 }
 
-// bound is the time until which another run may assume that it holds a lease of this PG.
+// bound is the time until which another incarnation may believe that it holds a lease on this PG.
 type bound struct {
 	holder wire.PGMember
 	until  time.Duration
 }
 
-// add records a bound. The latest one of each holder counts.
+// add records a bound, keeping only the latest one for each holder.
 func (lb *leaseBounds) add(holder wire.PGMember, until time.Duration) {
 	if holder.GID == lb.cfg.GID {
-		return // this run knows its own leases
+		return // this incarnation knows its own leases
 	}
 	for i := range lb.all {
 		if lb.all[i].holder.GID == holder.GID {
@@ -37,8 +38,8 @@ func (lb *leaseBounds) add(holder wire.PGMember, until time.Duration) {
 	lb.all = append(lb.all, bound{holder, until})
 }
 
-// assumeAll assumes that every stored interval ended with a lease. A process calls it at its start, because it does not know
-// which leases it granted before (6.4).
+// assumeAll assumes that every stored interval ended with an outstanding lease. It is called at startup, because the
+// process does not know which leases it granted before (6.4).
 func (lb *leaseBounds) assumeAll(past []wire.PGInterval) {
 	for _, iv := range past {
 		lb.assume(interval(iv))
@@ -46,8 +47,8 @@ func (lb *leaseBounds) assumeAll(past []wire.PGInterval) {
 	lb.assume(*lb.iv)
 }
 
-// assume assumes that the primary of an interval was granted a lease just now. It ignores intervals whose primary had this
-// store: that run has ended, on whichever machine it was (1.6).
+// assume assumes that an interval's primary was granted a lease just now. It skips intervals whose primary used this
+// store, because that incarnation has exited, whichever machine it ran on (1.6).
 func (lb *leaseBounds) assume(iv interval) {
 	if len(iv.Acting) == 0 || iv.Acting[0].Store == lb.cfg.Store {
 		return
@@ -55,19 +56,19 @@ func (lb *leaseBounds) assume(iv interval) {
 	lb.add(iv.Acting[0], lb.now.Mono+lb.settings.plusDrift(iv.leaseDuration()))
 }
 
-// prune removes the bounds of leases that have ended.
+// prune drops the bounds of expired leases.
 func (lb *leaseBounds) prune() {
 	lb.all = slices.DeleteFunc(lb.all, lb.hasEnded)
 }
 
-// hasEnded reports whether the holder of a bound cannot hold a lease any more: the time has passed, or it is known to have
-// stopped (6.5).
+// hasEnded reports whether a bound's holder can no longer hold a lease, because the time has passed or the holder is
+// known to have stopped (6.5).
 func (lb *leaseBounds) hasEnded(b bound) bool {
 	return lb.now.After(b.until) || hasStopped(lb.m, b.holder)
 }
 
-// hasStopped reports whether the map shows that a run has ended: it said goodbye, or a later run has booted. A refused
-// connection proves nothing (6.5).
+// hasStopped reports whether the map shows that an incarnation has exited: either it shut down gracefully or a later
+// incarnation has booted. A refused connection proves nothing (6.5).
 func hasStopped(m *osdmap.Map, holder wire.PGMember) bool {
 	o, ok := m.OSD(holder.OSD)
 	if !ok || o.Store != holder.Store {
@@ -76,10 +77,11 @@ func hasStopped(m *osdmap.Map, holder wire.PGMember) bool {
 	if wire.GID(o.GID) == holder.GID {
 		return !o.Up && o.Goodbye
 	}
-	return true // A later run boots only after the end of this one (1.6), and the gid in the map changes only by that.
+	return true // the gid changes only when a later incarnation boots, after this one has exited (1.6)
 }
 
-// noteParticipant records that a run takes part in this interval, and so holds no lease of an older one (6.5).
+// noteParticipant records that an incarnation is taking part in this interval, and so holds no lease from an earlier
+// one (6.5).
 func (lb *leaseBounds) noteParticipant(p core.Peer) {
 	if !slices.Contains(lb.participants, p.GID) {
 		lb.participants = append(lb.participants, p.GID)
@@ -89,10 +91,10 @@ func (lb *leaseBounds) noteParticipant(p core.Peer) {
 	})
 }
 
-// endInterval forgets which runs have taken part in the interval.
+// endInterval forgets the interval's participants.
 func (lb *leaseBounds) endInterval() { lb.participants = nil }
 
-// remaining returns the bounds for a message, as remaining durations (6.2, 6.3).
+// remaining returns the bounds as remaining durations, for sending to a peer (6.2, 6.3).
 func (lb *leaseBounds) remaining() []wire.PGBound {
 	var left []wire.PGBound
 	for _, b := range lb.all {
@@ -112,7 +114,7 @@ func (lb *leaseBounds) merge(bounds []wire.PGBound) {
 	}
 }
 
-// olderLeases returns the time until which a primary of an older interval may still serve reads; 0: none may.
+// olderLeases returns the time until which an earlier interval's primary may still serve reads, or 0 if none can.
 func (lb *leaseBounds) olderLeases() time.Duration {
 	var last time.Duration
 	for _, b := range lb.all {
@@ -123,8 +125,8 @@ func (lb *leaseBounds) olderLeases() time.Duration {
 	return last
 }
 
-// grant records the bound, and then returns the acknowledgement (6.1). It refuses a lease that is longer than those of the
-// interval, because after a restart this copy would assume a shorter one (6.4).
+// grant records the bound and then returns the acknowledgement (6.1). It rejects a lease longer than the interval's
+// lease duration, because after a restart this replica would assume the shorter one (6.4).
 func (lb *leaseBounds) grant(from core.Peer, l wire.PGLease) wire.PGLease {
 	a := lb.iv.Acting
 	if l.Number == 0 || len(a) == 0 || a[0].GID != from.GID || l.Length > lb.iv.Lease {
@@ -135,11 +137,11 @@ func (lb *leaseBounds) grant(from core.Peer, l wire.PGLease) wire.PGLease {
 	return l
 }
 
-// isEmpty reports whether no lease of another run is known.
+// isEmpty reports whether no other incarnation is known to hold a lease.
 func (lb *leaseBounds) isEmpty() bool { return len(lb.all) == 0 }
 
-// othersMayServe reports whether the primary of an older interval may hold a lease at that time. Unlike olderLeases, it is for
-// observers, whose clock may be ahead of the PG's.
+// othersMayServe reports whether an earlier interval's primary may hold a lease at the given time. Unlike olderLeases,
+// it is meant for observers, whose clock may be ahead of the PG's.
 func (lb *leaseBounds) othersMayServe(now core.Time) bool {
 	return slices.ContainsFunc(lb.all, func(b bound) bool {
 		return now.Mono < b.until && !hasStopped(lb.m, b.holder) && !lb.iv.isPrimaryRun(b.holder.GID)

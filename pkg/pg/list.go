@@ -11,14 +11,14 @@ import (
 	"zeph/pkg/wire"
 )
 
-// lister answers the listings of clients. They lock no objects, so they wait for other things than reads do.
+// lister serves client listings. Listings lock no objects, so they wait on different conditions than reads do.
 type lister struct {
 	*host
 	own   *localCopy
 	group *group
 	queue *queue
 
-	lists []*listing // listings that have no answer yet
+	lists []*listing // listings that are awaiting a reply
 }
 
 // listing is a client's request for a page of object names.
@@ -26,28 +26,28 @@ type listing struct {
 	request   core.Request
 	list      *wire.List
 	reading   bool            // the store is being read
-	page      *wire.ListReply // result; it is held back while writes that it may show are under way
-	shownUpto wire.PGVersion  // newest write that the page may show
-	expires   time.Duration   // when it ends with an error, which says why it waited
+	page      *wire.ListReply // the result, held back while writes that it may reflect are in flight
+	shownUpto wire.PGVersion  // newest write that the page may reflect
+	expires   time.Duration   // when it fails with an error that says what it was waiting for
 }
 
-// listPatience is how long a listing waits if the client does not say how long it waits itself.
+// listPatience is how long a listing waits if the client did not specify a timeout.
 const listPatience = 30 * time.Second
 
-// add accepts a listing, which waits until it can be served.
+// add queues a listing until it can be served.
 func (li *lister) add(r core.Received, l *wire.List) {
 	patience := cmp.Or(l.Timeout.Duration(), listPatience)
 	li.lists = append(li.lists, &listing{request: r.Request, list: l, expires: li.now.Mono + patience})
 	li.serveLists()
 }
 
-// serveLists starts listings that wait. They need the lease, as reads do. No object may be missing here, because a missing
-// object would be listed wrongly.
+// serveLists starts the queued listings. Like reads, they need the lease. They also wait until no object is missing
+// locally, because a missing object would be listed incorrectly.
 func (li *lister) serveLists() {
 	if len(li.lists) == 0 || !li.queue.peering.serving() || !li.queue.lease.isHeld() || li.own.missing.len() > 0 {
 		return
 	}
-	if li.queue.recovery.isRepairingAny() || li.group.mayHaveLostObjects() { // some objects may not be listed
+	if li.queue.recovery.isRepairingAny() || li.group.mayHaveLostObjects() { // the listing might omit objects
 		return
 	}
 	for _, l := range li.lists {
@@ -74,7 +74,7 @@ func (li *lister) endListing(l *listing, res any) {
 	}
 	page := res.(*listed)
 	if li.repairDamagedListed(page.damaged) {
-		l.reading = false // it starts again after the repair
+		l.reading = false // retry after the repair
 		return
 	}
 	if page.hidden != nil && !l.list.Corrupt {
@@ -86,8 +86,8 @@ func (li *lister) endListing(l *listing, res any) {
 	li.answerLists()
 }
 
-// repairDamagedListed repairs the damaged objects that a listing has found. It reports whether the listing should wait for
-// that.
+// repairDamagedListed starts repairing the corrupt objects that a listing found. It reports whether the listing should
+// wait for the repair.
 func (li *lister) repairDamagedListed(damaged []store.Key) (begun bool) {
 	for _, k := range damaged {
 		if !li.queue.recovery.isDamagedEverywhere(k) && li.queue.recovery.repairOwn(k) {
@@ -97,13 +97,13 @@ func (li *lister) repairDamagedListed(damaged []store.Key) (begun bool) {
 	return begun
 }
 
-// dropListing removes a listing from those that wait.
+// dropListing removes a listing from the queue.
 func (li *lister) dropListing(l *listing) {
 	li.lists = slices.DeleteFunc(li.lists, func(other *listing) bool { return other == l })
 }
 
-// answerLists sends the pages whose content cannot be undone any more. Listings do not lock objects. So a page may show writes
-// and removals that other acting OSDs have not stored yet, and has to wait until they have (8.4).
+// answerLists sends the pages whose contents can no longer be rolled back. Because listings do not lock objects, a page
+// may reflect writes and removals that other acting OSDs have not stored yet, and must be held until they have (8.4).
 func (li *lister) answerLists() {
 	if !li.isWaiting() {
 		return
@@ -116,7 +116,7 @@ func (li *lister) answerLists() {
 	}
 }
 
-// expire ends the listings that have waited until their deadline.
+// expire fails the listings whose deadline has passed.
 func (li *lister) expire() {
 	li.lists = slices.DeleteFunc(li.lists, func(l *listing) bool {
 		late := (!l.reading || l.page != nil) && li.now.After(l.expires)
@@ -127,7 +127,7 @@ func (li *lister) expire() {
 	})
 }
 
-// failAll ends all listings with an error.
+// failAll fails every listing with err.
 func (li *lister) failAll(err *wire.Error) {
 	for _, l := range li.lists {
 		li.fail(l.request, err)
@@ -139,7 +139,7 @@ func (li *lister) failAll(err *wire.Error) {
 type listed struct {
 	reply   *wire.ListReply
 	damaged []store.Key // objects whose records do not match their checksums
-	hidden  *store.Key  // one of them whose key is corrupt, which older clients might skip silently
+	hidden  *store.Key  // one whose key is corrupt, which older clients might silently skip
 }
 
 // listPage reads a page of a listing from the store. It runs outside the core.
@@ -189,5 +189,5 @@ func listPage(r store.Reader, span store.Span, pool *osdmap.Pool, l *wire.List) 
 	}
 }
 
-// isWaiting reports whether a listing has no answer yet.
+// isWaiting reports whether any listing is awaiting a reply.
 func (li *lister) isWaiting() bool { return len(li.lists) > 0 }

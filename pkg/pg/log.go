@@ -8,8 +8,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// pglog is the log of a copy, oldest entry first. If two logs have an entry of the same version, these entries and all before
-// them are equal: only the primary of an epoch creates versions of it, and a copy appends an entry only after the one before.
+// pglog is a replica's log, oldest entry first. If two logs contain an entry with the same version, they are identical
+// up to and including that entry, because only an epoch's primary creates versions in that epoch and a replica appends
+// an entry only after its predecessor.
 type pglog struct {
 	tail    wire.PGVersion // version of the newest entry that was trimmed
 	entries []wire.PGEntry
@@ -23,12 +24,12 @@ func (l *pglog) head() wire.PGVersion {
 	return l.entries[len(l.entries)-1].Version
 }
 
-// after returns the index of the first entry that is newer than a version.
+// after returns the index of the first entry that is newer than v.
 func (l *pglog) after(v wire.PGVersion) int {
 	return sort.Search(len(l.entries), func(i int) bool { return l.entries[i].Version.Compare(v) > 0 })
 }
 
-// has reports whether a version is that of an entry, or of the tail.
+// has reports whether v is the version of an entry or of the tail.
 func (l *pglog) has(v wire.PGVersion) bool {
 	if v == l.tail {
 		return true
@@ -37,7 +38,7 @@ func (l *pglog) has(v wire.PGVersion) bool {
 	return at > 0 && l.entries[at-1].Version == v
 }
 
-// common returns the newest version that both logs have. It reports false if they do not overlap.
+// common returns the newest version that both logs contain, or false if they do not overlap.
 func common(own, other *pglog) (wire.PGVersion, bool) {
 	for i := len(own.entries) - 1; i >= 0; i-- {
 		if other.has(own.entries[i].Version) {
@@ -59,11 +60,12 @@ func logEntries(entries []wire.PGEntry) []store.LogEntry {
 	return out
 }
 
-// merge replaces the log by the authoritative one. The same transaction notes missing objects and removes divergent ones (5.6).
-// auth may be only the newest part of the authoritative log. merge reports false, and changes nothing, if the logs do not
-// overlap.
+// merge replaces the log with the authoritative one, recording missing objects and removing divergent ones in the same
+// transaction (5.6). auth may be just a suffix of the authoritative log. If the logs do not overlap, merge changes
+// nothing and returns false.
 //
-// Objects that the log deletes are deleted at once. Ceph notes them as missing, and deletes them during recovery.
+// Objects that the log deletes are deleted immediately. Ceph instead marks them as missing and deletes them during
+// recovery.
 func (c *localCopy) merge(t *store.Txn, auth *pglog) bool {
 	at, ok := common(&c.log, auth)
 	if !ok {
@@ -73,7 +75,7 @@ func (c *localCopy) merge(t *store.Txn, auth *pglog) bool {
 	fresh := auth.entries[auth.after(at):]
 	changed := map[store.Key]*wire.PGMissing{}
 	removed := map[store.Key]bool{}
-	for _, e := range divergent { // the oldest divergent entry of an object has the version before all of them
+	for _, e := range divergent { // an object's oldest divergent entry names the version to roll back to
 		k := c.keyOf(e.Object)
 		if _, seen := changed[k]; seen || isBeyondCursor(&c.info, k) {
 			continue
@@ -106,7 +108,7 @@ func (c *localCopy) merge(t *store.Txn, auth *pglog) bool {
 		t.RewindLog(c.cfg.PG, store.Version(at))
 	}
 	c.log.entries = c.log.entries[:c.log.after(at)]
-	if auth.tail.Compare(c.log.tail) < 0 { // the other log goes back further, so more copies can be recovered by log
+	if auth.tail.Compare(c.log.tail) < 0 { // the longer log lets more replicas recover without backfill
 		c.sometimes("pg takes over a log that reaches further back")
 		t.RewindLog(c.cfg.PG, store.Version{})
 		c.log = pglog{tail: auth.tail, entries: slices.Clone(auth.entries)}
@@ -120,7 +122,7 @@ func (c *localCopy) merge(t *store.Txn, auth *pglog) bool {
 	return true
 }
 
-// replaceLog takes over the log of another copy. All objects are backfilled from the start, because none is known to be right
+// replaceLog adopts another replica's log. Backfill restarts from scratch, because no object is known to be correct
 // (5.8, 10.2).
 func (c *localCopy) replaceLog(t *store.Txn, auth *pglog, dups []wire.PGDup, dupTail wire.PGVersion) {
 	t.RewindLog(c.cfg.PG, store.Version{})
@@ -133,8 +135,8 @@ func (c *localCopy) replaceLog(t *store.Txn, auth *pglog, dups []wire.PGDup, dup
 	c.info.Incomplete, c.info.Cursor = true, wire.Cursor{}
 }
 
-// completeUpto returns the version up to which a copy lacks nothing (last_complete). head is the newest version that is durable
-// there.
+// completeUpto returns the version up to which a replica is missing nothing (last_complete). head is the newest version
+// that is durable on that replica.
 func completeUpto(head wire.PGVersion, m *missing) wire.PGVersion {
 	low, any := m.lowestNeed()
 	if !any {
@@ -147,8 +149,8 @@ func completeUpto(head wire.PGVersion, m *missing) wire.PGVersion {
 	return head
 }
 
-// trim removes the log entries up to a version, and keeps their results as long as allowed (9.1, 9.4). It reports whether there
-// were any.
+// trim removes the log entries up to a version, retaining their results for as long as the limits allow (9.1, 9.4). It
+// reports whether it removed any.
 func (c *localCopy) trim(t *store.Txn, to wire.PGVersion) bool {
 	n := c.log.after(to)
 	if n == 0 {

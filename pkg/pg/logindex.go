@@ -7,9 +7,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// logIndex answers quickly that the log has no entry of an object. That is the case for most objects that are read.
+// logIndex is a fast way to tell that the log has no entry for an object, which is the case for most reads.
 type logIndex struct {
-	hashes map[uint32]struct{} // hashes of the objects in all entries up to a version, and in some trimmed ones
+	hashes map[uint32]struct{} // object hashes of all entries through upto, and of some trimmed ones
 	upto   wire.PGVersion
 }
 
@@ -37,7 +37,7 @@ func (c *localCopy) lastLogged(k store.Key) *wire.PGEntry {
 	return nil
 }
 
-// versionAfter returns the version that an object has after a log entry; zero if the entry deletes it.
+// versionAfter returns the version that an object has after a log entry, or zero if the entry deletes it.
 func versionAfter(e *wire.PGEntry) wire.PGVersion {
 	if e.Delete {
 		return wire.PGVersion{}
@@ -45,9 +45,10 @@ func versionAfter(e *wire.PGEntry) wire.PGVersion {
 	return e.Version
 }
 
-// checkAgainstLog returns an error if this copy's store is wrong about an object, or may be: the log has another version, or
-// the store reports "not found" although it may have lost objects. Checksums do not show that, because rot in a key and lost
-// writes leave valid ones (8.5). v is the version in the store; zero: there is no object.
+// checkAgainstLog returns an error if the local store is or may be wrong about an object: either the log has a
+// different version, or the store reports "not found" but may have lost objects. Checksums cannot detect this, because
+// a corrupt key or a lost write leaves them valid (8.5). v is the version in the store, or zero if the object is not
+// there.
 func (g *group) checkAgainstLog(k store.Key, v wire.PGVersion) error {
 	reason := ""
 	switch e := g.own.lastLogged(k); {

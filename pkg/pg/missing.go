@@ -9,10 +9,10 @@ import (
 	"zeph/pkg/wire"
 )
 
-// missingPrefix begins the keys of the rows that store missing objects.
+// missingPrefix is the key prefix of the entries that record missing objects.
 const missingPrefix = "missing/"
 
-// missing is the set of objects that are in a copy's log, but not in its store.
+// missing is the set of objects that are in a replica's log but not in its store.
 type missing struct {
 	need map[store.Key]wire.PGMissing
 	keys []store.Key // in ascending order
@@ -24,7 +24,7 @@ func (s *missing) has(k store.Key) bool { _, ok := s.need[k]; return ok }
 
 func (s *missing) len() int { return len(s.keys) }
 
-// set adds an object, or replaces the version that is needed.
+// set adds an object or updates its needed version.
 func (s *missing) set(k store.Key, m wire.PGMissing) {
 	if at, found := slices.BinarySearchFunc(s.keys, k, store.Key.Compare); !found {
 		s.keys = slices.Insert(s.keys, at, k)
@@ -48,7 +48,7 @@ func (s *missing) list() []wire.PGMissing {
 	return all
 }
 
-// lowestNeed returns the lowest version that is needed. It reports false if nothing is missing.
+// lowestNeed returns the lowest needed version, or false if nothing is missing.
 func (s *missing) lowestNeed() (wire.PGVersion, bool) {
 	var low wire.PGVersion
 	for i, k := range s.keys {
@@ -59,11 +59,11 @@ func (s *missing) lowestNeed() (wire.PGVersion, bool) {
 	return low, len(s.keys) > 0
 }
 
-// versionKey returns a version as part of a row's key, so that rows are in order of versions. Versions serve as keys because
-// names can be longer than keys, and no two objects have the same version.
+// versionKey encodes a version as a key that sorts in version order. Entries are keyed by version because object names
+// can exceed the key length limit, and no two objects share a version.
 func versionKey(v wire.PGVersion) string { return fmt.Sprintf("%08x%016x", uint32(v.Epoch), v.Seq) }
 
-// missingRow returns the row that stores a missing object.
+// missingRow returns the key-value entry that records a missing object.
 func missingRow(m wire.PGMissing) store.Row {
 	return store.Row{Key: missingPrefix + versionKey(m.Need), Value: wire.AppendBody(nil, &m)}
 }
@@ -87,8 +87,8 @@ func cursorAt(k store.Key) wire.Cursor {
 	return wire.Cursor{Hash: k.Hash, Namespace: k.Namespace, Name: k.Name}
 }
 
-// isBeyondCursor reports whether backfill of a copy has not reached an object. Then the copy may have log entries of it, but
-// its data does not count.
+// isBeyondCursor reports whether a replica's backfill has yet to reach an object. If so, the replica may have log
+// entries for the object, but its data is not valid.
 func isBeyondCursor(info *wire.PGInfo, k store.Key) bool {
 	if !info.Incomplete {
 		return false
@@ -99,11 +99,12 @@ func isBeyondCursor(info *wire.PGInfo, k store.Key) bool {
 	return k.Compare(keyAt(k.Pool, info.Cursor)) > 0
 }
 
-// changeMissing changes the set of missing objects, in memory and in a transaction. A nil value removes an object from the set.
+// changeMissing updates the missing set both in memory and in a transaction. A nil value removes the object from the
+// set.
 func (c *localCopy) changeMissing(t *store.Txn, changed map[store.Key]*wire.PGMissing) {
 	var rows []store.Row
 	keys := sortedKeys(changed)
-	rewriteAll := len(keys) > maxChangedRows // single changes could make the transaction too long
+	rewriteAll := len(keys) > maxChangedRows // individual changes could make the transaction too large
 	if rewriteAll {
 		t.DeleteRows(c.cfg.PG, missingPrefix, afterPrefix(missingPrefix))
 	}
@@ -133,10 +134,10 @@ func (c *localCopy) changeMissing(t *store.Txn, changed map[store.Key]*wire.PGMi
 	}
 }
 
-// maxChangedRows is the number of changes above which all rows are written again.
+// maxChangedRows is the number of changes above which the whole missing set is rewritten.
 const maxChangedRows = 1000
 
-// sortedKeys returns the keys of a map in ascending order, so that nothing depends on the order of the map.
+// sortedKeys returns a map's keys in ascending order, so that nothing depends on map iteration order.
 func sortedKeys[V any](m map[store.Key]V) []store.Key {
 	keys := make([]store.Key, 0, len(m))
 	for k := range m {
@@ -156,27 +157,27 @@ func compareStrings(a, b string) int {
 	return 0
 }
 
-// deleteMissingRow deletes the row of a missing object in a transaction. When that is durable, the caller must call
-// removeMissing.
+// deleteMissingRow adds the deletion of a missing object's entry to a transaction. The caller must call removeMissing
+// once the transaction is durable.
 func (c *localCopy) deleteMissingRow(t *store.Txn, k store.Key, v wire.PGVersion) {
 	key := missingPrefix + versionKey(v)
 	t.DeleteRows(c.cfg.PG, key, store.AfterRow(key))
 }
 
-// removeMissing removes an object from the set of missing ones, if that version was needed.
+// removeMissing removes an object from the missing set if v is the version that was needed.
 func (c *localCopy) removeMissing(k store.Key, v wire.PGVersion) {
 	if m, ok := c.missing.need[k]; ok && m.Need == v {
 		c.missing.remove(k)
 	}
 }
 
-// damagedHere returns the entry in the set of missing objects for one that is damaged. Have equals Need, because the store may
-// have the needed version.
+// damagedHere returns the missing-set entry for a corrupt object. Have equals Need, because the store may hold the
+// needed version.
 func damagedHere(k store.Key, need wire.PGVersion) *wire.PGMissing {
 	return &wire.PGMissing{Object: objectOf(k), Need: need, Have: need}
 }
 
-// applyRepair makes a wrong object on this copy missing, or removes it.
+// applyRepair marks a bad local object as missing, or removes it.
 func (c *localCopy) applyRepair(k store.Key, need wire.PGVersion, remove bool) {
 	var t store.Txn
 	if remove {

@@ -7,18 +7,18 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Serves reports whether the PG would serve reads at that time.
+// Serves reports whether the PG would serve reads at the given time.
 func (pg *PG) Serves(now core.Time) bool {
 	return pg.isSoleLeader(now) && pg.pri.lease.left(now.Mono) > 0
 }
 
-// Ready reports whether the PG would serve clients at that time. Unlike Serves, it returns true for a PG whose lease has run
-// out only because clients were idle.
+// Ready reports whether the PG would serve clients at the given time. Unlike Serves, it returns true if the lease has
+// expired only because clients were idle.
 func (pg *PG) Ready(now core.Time) bool {
 	return pg.isSoleLeader(now) && !pg.pri.lease.isLaggy(now.Mono)
 }
 
-// isSoleLeader reports whether the PG is active, and no other OSD can hold a lease.
+// isSoleLeader reports whether the PG is active and no other OSD can hold a lease.
 func (pg *PG) isSoleLeader(now core.Time) bool {
 	if pg.removed || pg.pri == nil || !pg.pri.peering.isActive() || pg.iv.isBelowMinSize() {
 		return false
@@ -26,27 +26,27 @@ func (pg *PG) isSoleLeader(now core.Time) bool {
 	return !pg.bounds.othersMayServe(now)
 }
 
-// IsActive reports whether the state of the PG contains "active".
+// IsActive reports whether the PG's state includes "active".
 func (pg *PG) IsActive() bool {
 	return pg.pri != nil && pg.pri.peering.isActive() && pg.removing == nil && !pg.removed && !pg.iv.isBelowMinSize()
 }
 
-// IsClean reports whether the PG is active and clean, and not laggy.
+// IsClean reports whether the PG is active, clean and not laggy.
 func (pg *PG) IsClean() bool {
 	s := pg.states()
 	return s&sActive != 0 && s&sClean != 0 && s&sLaggy == 0
 }
 
-// CopyState describes a copy, as submitted to the store.
+// CopyState describes a replica, as submitted to the store.
 type CopyState struct {
 	Interval   osdmap.Epoch // first epoch of the interval
 	Active     bool         // this OSD is the primary, and the PG is active or peered
 	Incomplete bool         // backfill has not finished
 	Removing   bool
-	Tail, Head wire.PGVersion // oldest and newest point of the log
+	Tail, Head wire.PGVersion // oldest and newest versions in the log
 }
 
-// Look returns the state of the copy.
+// Look returns the state of the local replica.
 func (pg *PG) Look() CopyState {
 	return CopyState{
 		Interval:   pg.iv.First,
@@ -58,22 +58,22 @@ func (pg *PG) Look() CopyState {
 	}
 }
 
-// Steps returns a number that rises with each step. While it is the same, so is the result of Look.
+// Steps returns a counter that increases with each step. The result of Look cannot change unless the counter does.
 func (pg *PG) Steps() uint64 { return pg.steps }
 
-// History returns what the copy knows about the PG's past. Do not modify it.
+// History returns what this replica knows about the PG's past. The caller must not modify it.
 func (pg *PG) History() *wire.PGInfo { return &pg.own.info }
 
-// Knows reports whether the log has a version, or may have had it before it was trimmed.
+// Knows reports whether the log contains v, or may have contained it before being trimmed.
 func (pg *PG) Knows(v wire.PGVersion) bool {
 	return v.Compare(pg.own.log.tail) <= 0 || pg.own.log.has(v)
 }
 
-// Lacks reports whether an object is missing on this copy.
+// Lacks reports whether an object is missing on this replica.
 func (pg *PG) Lacks(k store.Key) bool { return pg.own.missing.has(k) }
 
-// EachPeer calls yield for each OSD that this PG exchanges messages with, because these OSDs have to be pinged. It may yield an
-// OSD several times, and may also yield this one.
+// EachPeer calls yield for each OSD that this PG exchanges messages with, so that the OSD can send them heartbeats. It
+// may yield an OSD more than once, and may yield the local OSD.
 func (pg *PG) EachPeer(yield func(osdmap.OSDID)) {
 	if pg.m == nil || pg.removed {
 		return

@@ -2,29 +2,29 @@ package pg
 
 import "time"
 
-// pace limits the rate of recovery, which yields to clients (10.4).
+// pace rate-limits recovery so that it yields to client traffic (10.4).
 type pace struct {
 	*host
 
-	bytes  int64         // may be negative after a large object
-	pushes int64         // in thousandths of a push
+	bytes  int64         // byte budget; may go negative after a large object
+	pushes int64         // push budget, in thousandths of a push
 	at     time.Duration // when bytes and pushes were last refilled
-	ops    uint64        // number of client operations up to that time
-	began  bool          // the budget was filled for the first time
-	busy   bool          // clients were active at that time
-	short  bool          // the last object was shorter than longSize
-	rest   time.Duration // end of the present rest; there are rests only while clients are active
+	ops    uint64        // client operation count at the last refill
+	began  bool          // the budget has been initialized
+	busy   bool          // clients were active at the last refill
+	short  bool          // the last object was smaller than longSize
+	rest   time.Duration // end of the current pause; recovery pauses only while clients are active
 }
 
 const (
-	longSize   = 256 << 10 // while clients are active, recovery rests after objects and batches from this size on
-	restFactor = 4         // how much longer a rest is than the work before it
+	longSize   = 256 << 10 // while clients are active, recovery pauses after an object or batch of at least this size
+	restFactor = 4         // length of a pause as a multiple of the work that preceded it
 )
 
 // idleFactor is how much faster recovery runs while clients are idle.
 const idleFactor = 8
 
-// hasBudget reports whether recovery may copy the next object, or begin the next batch.
+// hasBudget reports whether recovery may copy the next object or start the next batch.
 func (p *pace) hasBudget() bool {
 	return p.bytes > 0 && p.pushes > 0 && !(p.busy && p.now.Mono < p.rest)
 }
@@ -37,7 +37,8 @@ func (p *pace) transfersAtOnce() int {
 	return p.settings.RecoveryOps
 }
 
-// transferred notes that recovery has copied an object of n bytes. There is no rest after one that a client has waited for.
+// transferred records that recovery has copied an object of n bytes. No pause follows an object that a client was
+// waiting for.
 func (p *pace) transferred(n uint64, began time.Duration, forClient bool) {
 	p.short = n < longSize
 	if !forClient {
@@ -45,15 +46,15 @@ func (p *pace) transferred(n uint64, began time.Duration, forClient bool) {
 	}
 }
 
-// copied begins a rest after an object or a batch of n bytes, unless it was a short one. On a loaded machine the work takes
-// longer, and so does the rest.
+// copied starts a pause after an object or batch of n bytes, unless it was small. On a loaded machine the work takes
+// longer, and so does the pause.
 func (p *pace) copied(n uint64, began time.Duration) {
 	if n >= longSize {
 		p.rest = max(p.rest, p.now.Mono+restFactor*min(p.now.Mono-began, time.Second))
 	}
 }
 
-// spend takes one push with n bytes from the budget.
+// spend charges one push of n bytes to the budget.
 func (p *pace) spend(n int) {
 	p.bytes -= int64(n) + 1024
 	p.pushes -= 1000

@@ -8,90 +8,90 @@ import (
 
 // The parts of a primary reach each other only through the interfaces in this file. newPrimary connects them.
 
-// progress is how far peering has come.
+// progress exposes how far peering has advanced.
 type progress interface {
-	isActive() bool          // peering has ended; the PG may still be too small to serve
+	isActive() bool          // peering has finished; the PG may still be below min_size
 	serving() bool           // clients may be served
-	clean() bool             // all copies are complete and where they should be
+	clean() bool             // all replicas are complete and on the right OSDs
 	waitsFor() (Waits, bool) // what keeps the PG from serving
 }
 
-// firstLease is the lease, as peering sees it: the first round travels with the activations.
+// firstLease is peering's view of the lease, whose first round is piggybacked on the activations.
 type firstLease interface {
 	newRound() wire.PGLease
 	handleAck(osdmap.OSDID, wire.PGLease)
 	noteUse()
 }
 
-// streams is the writer, as peering sees it.
+// streams is peering's view of the writer.
 type streams interface {
-	addMember(*peer)    // the peer has stored its activation, and can receive writes
-	clearUnacked(*peer) // the peer is gone, and will acknowledge nothing
+	addMember(*peer)    // the peer has stored its activation and can receive writes
+	clearUnacked(*peer) // the peer is gone and will acknowledge nothing
 }
 
-// search is recovery, as peering sees it.
+// search is peering's view of recovery.
 type search interface {
-	clearUnfound() // another copy has appeared, which may have the unfound objects
+	clearUnfound() // a new replica has appeared and may have the unfound objects
 }
 
-// leaseUsers is the queue, as the lease sees it.
+// leaseUsers is the lease's view of the queue.
 type leaseUsers interface {
-	isWaiting() bool // an operation or listing has no answer yet
+	isWaiting() bool // an operation or listing is awaiting a reply
 }
 
-// readLease is the lease, as the queue sees it.
+// readLease is the queue's view of the lease.
 type readLease interface {
 	isHeld() bool                  // reads may be served now
 	noteUse()                      // a client has sent an operation
-	silentMembers() []osdmap.OSDID // members that the next lease waits for
+	silentMembers() []osdmap.OSDID // members that have yet to acknowledge the next lease
 }
 
-// locker is a part that keeps writes away from the objects that it works on.
+// locker is a part that blocks writes to the objects it is working on.
 type locker interface {
 	locks(store.Key) bool
 }
 
-// healing is recovery, as the queue sees it.
+// healing is the queue's view of recovery.
 type healing interface {
 	locker
-	demand(store.Key)                   // a client waits for the object, which a copy lacks
-	repairOwn(store.Key) bool           // the object is damaged here; reports whether a repair has begun
-	isRepairing(store.Key) bool         // a repair of the object has begun, but it is not noted as missing yet
-	isRepairingAny() bool               // that is so for at least one object
-	isUnfound(store.Key) bool           // no reachable copy has the object
-	isDamagedEverywhere(store.Key) bool // there are copies of the object, but no intact one
-	waitsFor(store.Key) (Waits, bool)   // what the recovery of the object to this OSD waits for
+	demand(store.Key)                   // a client is waiting for an object that some replica is missing
+	repairOwn(store.Key) bool           // the object is corrupt locally; reports whether a repair has started
+	isRepairing(store.Key) bool         // a repair has started, but the object is not yet marked missing
+	isRepairingAny() bool               // isRepairing holds for at least one object
+	isUnfound(store.Key) bool           // no reachable replica has the object
+	isDamagedEverywhere(store.Key) bool // the object has replicas, but none is intact
+	waitsFor(store.Key) (Waits, bool)   // what the object's recovery to this OSD is waiting for
 }
 
-// restarter is the PG, as the writer sees it.
+// restarter is the writer's view of the PG.
 type restarter interface {
-	restartDamaged() // the primary's store has lost data; the call ends the primary and all of its parts
+	restartDamaged() // the primary's store has lost data; this call discards the primary and all of its parts
 }
 
-// traffic is the operations of clients, as scrub and recovery see them.
+// traffic is the view that scrub and recovery have of client operations.
 type traffic interface {
-	isWritingTo(keyRange) bool // a write to the range is under way
-	invalidate(store.Key)      // the store may be wrong about the object, so the next write has to read it again
-	runAll()                   // starts the operations that can start now
-	runKey(store.Key)          // starts those of one object
+	isWritingTo(keyRange) bool // a write to the range is in flight
+	invalidate(store.Key)      // the stored object may be wrong, so the next write must reload it
+	runAll()                   // starts every operation that is ready
+	runKey(store.Key)          // starts the ready operations on one object
 }
 
-// ordering is the writes that have a version, as recovery sees them.
+// ordering is recovery's view of the writes that have been assigned a version.
 type ordering interface {
-	mayPush(store.Key, *peer) bool                // no write stands in the way of copying the object to the member
-	completeWrites()                              // answers the writes that all acting OSDs have now
+	mayPush(store.Key, *peer) bool                // no write prevents pushing the object to the member
+	completeWrites()                              // completes the writes that all acting OSDs now have
 	orderWithoutClient(store.Key, *wire.SubWrite) // orders a write on behalf of an operator
 }
 
-// repairs is recovery, as a scrub sees it.
+// repairs is the scrubber's view of recovery.
 type repairs interface {
-	beingRepaired() []store.Key // objects that are damaged here, and whose version only a scrub can find
+	beingRepaired() []store.Key // locally corrupt objects whose version only a scrub can determine
 	scrubEnded()
 }
 
-// scrubs is the scrubber, as recovery sees it.
+// scrubs is recovery's view of the scrubber.
 type scrubs interface {
-	requestUrgentRepair()          // clients wait until the copies have been compared
-	noteDamagedCopy()              // a second copy is damaged, so all objects should be checked
-	isUnrepairable(store.Key) bool // the last scrub found no way to an intact object
+	requestUrgentRepair()          // clients are blocked until the replicas have been compared
+	noteDamagedCopy()              // a second replica is corrupt, so all objects should be checked
+	isUnrepairable(store.Key) bool // the last scrub could not reconstruct the object
 }

@@ -9,8 +9,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// peering finds out which history counts and which OSDs should serve, and makes them members of the interval (5). Afterwards it
-// asks for other acting OSDs when there are better ones.
+// peering determines the authoritative history and the OSDs that should serve, and makes those OSDs members of the
+// interval (5). Afterwards it requests a new acting set whenever a better one is available.
 type peering struct {
 	*host
 	own      *localCopy
@@ -25,15 +25,15 @@ type peering struct {
 
 	blocked       []osdmap.OSDID // OSDs that the PG waits for
 	unconfirmed   []osdmap.OSDID // while the PG is down: members that have replied, but do not suffice (5.12)
-	why           string         // text with the reason for waiting
-	assumedLeases []osdmap.Epoch // first epochs of the intervals whose leases were assumed, because no member can answer
+	why           string         // human-readable reason for waiting
+	assumedLeases []osdmap.Epoch // first epochs of the intervals whose leases are assumed because no member can reply
 
-	auth           authority      // the authoritative copy
-	wantActing     []osdmap.OSDID // OSDs that should be acting; nil: those that are
+	auth           authority      // the authoritative replica
+	wantActing     []osdmap.OSDID // desired acting set; nil if it is the current one
 	wantSent       time.Duration  // when a pg_temp was last requested
 	upThruSent     time.Duration  // when up_thru was last requested
-	selfActivated  bool           // this copy has stored its activation
-	waitsForLeases bool           // a timer is set for the end of older leases
+	selfActivated  bool           // the local replica has stored its activation
+	waitsForLeases bool           // a timer is set for the expiry of older leases
 }
 
 // phase is the progress of a primary in its interval.
@@ -41,13 +41,13 @@ type phase uint8
 
 const (
 	getInfo    phase = iota
-	down             // too few members of an interval that may have written can reply
-	incomplete       // no copy is complete and new enough
-	waitActing       // other OSDs should be acting
+	down             // too few members of an interval that may have accepted writes can reply
+	incomplete       // no replica is both complete and recent enough
+	waitActing       // waiting for a different acting set
 	getLog
 	waitUpThru
 	activating
-	active // also if the PG is peered, because acting is smaller than min_size
+	active // includes peered, where the acting set is below min_size
 )
 
 var phaseNames = [...]string{"getinfo", "down", "incomplete", "wait acting", "getlog", "wait up_thru", "activating", "active"}
@@ -55,16 +55,16 @@ var phaseNames = [...]string{"getinfo", "down", "incomplete", "wait acting", "ge
 // String returns the name that "pg query" shows.
 func (p phase) String() string { return phaseNames[p] }
 
-// authority is the copy whose log counts.
+// authority is the replica with the authoritative log.
 type authority struct {
 	osd       osdmap.OSDID
 	info      wire.PGInfo
 	log       pglog
 	requested time.Duration // when the log was last requested
-	haveLog   bool          // log is complete
+	haveLog   bool          // the whole log has been received
 }
 
-// advance continues peering as far as possible. It is called after each event that may help, and at every tick.
+// advance takes peering as far as it can go. It is called on every tick and after each event that may unblock it.
 func (p *peering) advance() {
 	for {
 		before := p.phase
@@ -86,7 +86,7 @@ func (p *peering) advance() {
 	}
 }
 
-// setPhase changes the phase. A PG that has just become active needs a lease, also without clients.
+// setPhase changes the phase. A PG that has just become active needs a lease even if it has no clients.
 func (p *peering) setPhase(ph phase) {
 	if p.phase != ph {
 		p.phase = ph
@@ -94,7 +94,8 @@ func (p *peering) setPhase(ph phase) {
 	}
 }
 
-// refreshPeers drops peers whose runs are not up in the map any more. Only answers of the present run count (5.3, H13).
+// refreshPeers drops peers whose incarnation is no longer up in the map. Only replies from the current incarnation are
+// valid (5.3, H13).
 func (p *peering) refreshPeers() {
 	before := slices.Clone(p.group.peers)
 	p.group.peers = slices.DeleteFunc(p.group.peers, func(q *peer) bool {
@@ -113,8 +114,8 @@ func (p *peering) refreshPeers() {
 
 // ---- GetInfo
 
-// chooseAuthority requests the infos that peering needs. When it has them, it chooses the authoritative copy and the OSDs that
-// should be acting.
+// chooseAuthority requests the infos that peering needs. Once it has them, it chooses the authoritative replica and the
+// desired acting set.
 func (p *peering) chooseAuthority() {
 	p.unconfirmed = nil
 	p.mergeHistories()
@@ -167,9 +168,9 @@ func (p *peering) chooseAuthority() {
 	p.setPhase(getLog)
 }
 
-// checkWitnesses puts the PG down, and returns false, if a past interval has too few members that can reply (5.3, 5.12).
+// checkWitnesses marks the PG down and returns false if too few members of a past interval can reply (5.3, 5.12).
 func (p *peering) checkWitnesses(need []wire.PGInterval) bool {
-	for i := range slices.Backward(need) { // the newest interval has the newest writes, so it is the one to name
+	for i := range slices.Backward(need) { // report the newest interval, since it has the newest writes
 		iv := &need[i]
 		w := p.group.witnessesOf(iv)
 		if awaited := w.awaited(); len(awaited) > 0 {
@@ -200,14 +201,14 @@ func (p *peering) becomeDown(iv *wire.PGInterval) {
 	p.setPhase(down)
 }
 
-// mergeHistories takes over the other copies' history of the PG.
+// mergeHistories merges in the PG history that the other replicas have reported.
 func (p *peering) mergeHistories() {
 	for _, c := range p.copies() {
 		p.own.mergeHistory(c.info)
 	}
 }
 
-// neededIntervals returns the past intervals of which at least one member has to answer (5.3).
+// neededIntervals returns the past intervals from which at least one member must reply (5.3).
 func (p *peering) neededIntervals() []wire.PGInterval {
 	var need []wire.PGInterval
 	for _, iv := range p.own.info.Past {
@@ -218,12 +219,12 @@ func (p *peering) neededIntervals() []wire.PGInterval {
 	return need
 }
 
-// isNeeded reports whether an interval may have written, and no later one is known to have been active.
+// isNeeded reports whether an interval may have accepted writes and no later interval is known to have been active.
 func (p *peering) isNeeded(iv *wire.PGInterval) bool {
 	return iv.Wrote && iv.Last >= p.own.info.HistoryLES && iv.Last >= p.own.info.LEC
 }
 
-// requestInfos sends a query to all peers that have not answered, and returns their ids.
+// requestInfos queries all peers that have not replied and returns their ids.
 func (p *peering) requestInfos() []osdmap.OSDID {
 	var waiting []osdmap.OSDID
 	for _, q := range p.group.peers {
@@ -250,7 +251,7 @@ func (p *peering) assumeLeasesOfLost(need []wire.PGInterval) {
 	}
 }
 
-// handleNotify receives the info of a copy: an answer to a query, or sent unasked by a stray.
+// handleNotify handles a replica's info, which is either a reply to a query or a stray's unsolicited announcement.
 func (p *peering) handleNotify(id osdmap.OSDID, n *wire.PGNotify) {
 	q := p.group.addPeer(id)
 	if q == nil {
@@ -269,7 +270,7 @@ func (p *peering) handleNotify(id osdmap.OSDID, n *wire.PGNotify) {
 
 // ---- GetLog
 
-// fetchLog requests the authoritative log, unless this copy has it.
+// fetchLog requests the authoritative log, unless the local replica already has it.
 func (p *peering) fetchLog() {
 	a := &p.auth
 	sameLog := p.own.info.LastUpdate == a.info.LastUpdate && p.own.info.LogTail.Compare(a.info.LogTail) <= 0
@@ -295,7 +296,8 @@ func (p *peering) fetchLog() {
 	}
 }
 
-// noteDisjoint notes that the log of a copy does not overlap with the authoritative one. The copy cannot be acting.
+// noteDisjoint records that a replica's log does not overlap the authoritative log, which disqualifies it from the
+// acting set.
 func (p *peering) noteDisjoint(id osdmap.OSDID) {
 	if !slices.Contains(p.disjoint, id) {
 		p.sometimes("pg finds a log that does not overlap with its own")
@@ -324,9 +326,9 @@ func (p *peering) handleLog(id osdmap.OSDID, l *wire.PGLog) {
 
 // ---- WaitUpThru
 
-// awaitUpThru waits until the map proves that this OSD was up when the interval began. Otherwise a later primary could not know
-// that this interval may have written (4.2, H10). An interval with fewer than min_size members does not serve, and needs no
-// proof.
+// awaitUpThru waits until the map records that this OSD was up when the interval started. Without that record, a later
+// primary could not know that this interval may have accepted writes (4.2, H10). An interval below min_size does not
+// serve, so it needs no such record.
 func (p *peering) awaitUpThru() {
 	first := p.iv.First
 	o, _ := p.m.OSD(p.cfg.OSD)

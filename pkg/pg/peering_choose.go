@@ -7,15 +7,15 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Peering chooses two things: the copy whose log counts, and the OSDs that should be acting.
+// Peering makes two choices: the authoritative log and the acting set.
 
-// candidate is a copy whose log may be chosen as the authoritative one.
+// candidate is a replica whose log may be chosen as the authoritative one.
 type candidate struct {
 	osd  osdmap.OSDID
 	info *wire.PGInfo
 }
 
-// copies returns all known copies including this one, by ascending id.
+// copies returns all known replicas, including the local one, sorted by id.
 func (p *peering) copies() []candidate {
 	info := p.own.describe()
 	all := []candidate{{p.cfg.OSD, &info}}
@@ -28,7 +28,7 @@ func (p *peering) copies() []candidate {
 	return all
 }
 
-// authoritative returns the copy whose log counts (5.5). It reports false if there is none.
+// authoritative returns the replica with the authoritative log (5.5), or false if there is none.
 func (p *peering) authoritative() (candidate, bool) {
 	all := p.copies()
 	minLES := p.own.info.HistoryLES
@@ -49,9 +49,10 @@ func (p *peering) authoritative() (candidate, bool) {
 	return best, best.info != nil
 }
 
-// isBetter reports whether a is a better authoritative copy than b.
+// isBetter reports whether a is a better choice of authoritative replica than b.
 func (p *peering) isBetter(a, b candidate) bool {
-	// Entries that only one copy has were not acknowledged, and those of an unsure copy may build on lost data.
+	// Entries that only one replica has were never acknowledged, and an unsure replica's entries may build on lost
+	// data.
 	if a.info.Unsure != b.info.Unsure {
 		return b.info.Unsure
 	}
@@ -59,12 +60,13 @@ func (p *peering) isBetter(a, b candidate) bool {
 		return c > 0
 	}
 	if c := a.info.LogTail.Compare(b.info.LogTail); c != 0 {
-		return c < 0 // a longer log lets more copies recover by log
+		return c < 0 // a longer log lets more replicas recover without backfill
 	}
 	return a.osd == p.cfg.OSD
 }
 
-// canAct reports whether an OSD can be acting: its copy is complete, and its log overlaps with the authoritative one (5.8).
+// canAct reports whether an OSD can be in the acting set: its replica is complete and its log overlaps the
+// authoritative log (5.8).
 func (p *peering) canAct(id osdmap.OSDID, auth candidate) bool {
 	if id == auth.osd {
 		return true
@@ -73,20 +75,21 @@ func (p *peering) canAct(id osdmap.OSDID, auth candidate) bool {
 		return false
 	}
 	if q := p.group.peerOf(id); q != nil && q.activated {
-		return !q.info.Incomplete // it got every entry since its activation
+		return !q.info.Incomplete // it has received every entry since its activation
 	}
 	for _, c := range p.copies() {
 		if c.osd == id {
 			return !c.info.Incomplete && c.info.LastUpdate.Compare(auth.info.LogTail) >= 0
 		}
 	}
-	// A member without a copy starts with an empty one. The log completes that, if it goes back to the beginning.
+	// A member without a replica starts out empty. It can be recovered from the log if the log was never trimmed.
 	q := p.group.peerOf(id)
 	return q != nil && q.info != nil && q.hasNoCopy && (p.iv.isUp(id) || p.iv.isActing(id)) && auth.info.LogTail.IsZero()
 }
 
-// chooseActing returns the OSDs that should be acting, at most as many as the pool's size: first those in up, then those acting
-// now, then strays. The primary is the first one of up if it can act, otherwise the authoritative copy (10.6).
+// chooseActing returns the desired acting set, up to the pool's size. It prefers the up set, then the current acting
+// set, then strays. The primary is the first OSD in the up set if that OSD can act, and the authoritative replica
+// otherwise (10.6).
 func (p *peering) chooseActing(auth candidate) []osdmap.OSDID {
 	up := p.iv.Up
 	first := auth.osd
@@ -111,7 +114,7 @@ func (p *peering) chooseActing(auth candidate) []osdmap.OSDID {
 	return want
 }
 
-// isActingSet reports whether these OSDs are acting now, with the same primary.
+// isActingSet reports whether want is the current acting set, with the same primary.
 func (p *peering) isActingSet(want []osdmap.OSDID) bool {
 	have := osdsOf(p.iv.Acting)
 	if len(want) != len(have) || want[0] != p.iv.Primary {
@@ -125,7 +128,8 @@ func (p *peering) isActingSet(want []osdmap.OSDID) bool {
 	return true
 }
 
-// requestTemp asks the monitors for a pg_temp with the wanted OSDs, or for its removal if these equal up (10.6).
+// requestTemp asks the monitors to set a pg_temp with the desired OSDs, or to remove it if they equal the up set
+// (10.6).
 func (p *peering) requestTemp() {
 	if p.wantActing == nil || !p.shouldRepeat(p.wantSent) {
 		return
@@ -138,8 +142,8 @@ func (p *peering) requestTemp() {
 	p.emit(WantTemp{PG: p.cfg.PG, Interval: p.iv.First, OSDs: ask})
 }
 
-// reviewActing asks for other acting OSDs if there are better ones now. So a complete copy that returns ends the state
-// undersized (5.9), and up replaces a pg_temp when it has recovered.
+// reviewActing requests a new acting set if a better one is available. This is how a complete replica that returns
+// clears the undersized state (5.9), and how the up set replaces a pg_temp once it has recovered.
 func (p *peering) reviewActing() {
 	if p.actingIsIdeal() {
 		p.wantActing = nil
@@ -158,8 +162,8 @@ func (p *peering) reviewActing() {
 	p.requestTemp()
 }
 
-// actingIsIdeal reports whether acting equals up, and every member is activated and complete. That is so for most PGs, and this
-// check is cheaper than choosing the acting set again at every tick.
+// actingIsIdeal reports whether the acting set equals the up set and every member is activated and complete. This holds
+// for most PGs, and checking it is cheaper than recomputing the acting set on every tick.
 func (p *peering) actingIsIdeal() bool {
 	iv := p.iv
 	if len(iv.Up) != int(iv.Size) || len(iv.Acting) != len(iv.Up) || iv.Up[0] != iv.Primary || iv.Primary != p.cfg.OSD {

@@ -7,16 +7,16 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// isActive reports whether peering has ended. The PG may still have too few copies to serve.
+// isActive reports whether peering has finished. The PG may still have too few replicas to serve.
 func (p *peering) isActive() bool { return p.phase == active }
 
-// serving reports whether clients may be served: the PG is active, has at least min_size copies, and no lease of an older
-// interval is valid (5.7, 6.5).
+// serving reports whether clients may be served: the PG is active, has at least min_size replicas, and no lease from an
+// earlier interval is still valid (5.7, 6.5).
 func (p *peering) serving() bool {
 	return p.phase == active && !p.iv.isBelowMinSize() && p.bounds.olderLeases() == 0
 }
 
-// awaitOlderLeases sets a timer for the end of the leases that keep the PG from serving.
+// awaitOlderLeases sets a timer for the expiry of the leases that keep the PG from serving.
 func (p *peering) awaitOlderLeases() {
 	if p.phase != active || p.iv.isBelowMinSize() || p.waitsForLeases {
 		return
@@ -28,7 +28,7 @@ func (p *peering) awaitOlderLeases() {
 	}
 }
 
-// clean reports whether all copies are complete and where they should be (11.2).
+// clean reports whether all replicas are complete and on the right OSDs (11.2).
 func (p *peering) clean() bool {
 	if p.phase != active || p.own.missing.len() > 0 || p.bounds.olderLeases() > 0 {
 		return false
@@ -45,15 +45,15 @@ func (p *peering) clean() bool {
 	return true
 }
 
-// wantsLease reports whether peering has come far enough for the members to grant leases.
+// wantsLease reports whether peering has advanced far enough for the members to grant leases.
 func (p *peering) wantsLease() bool { return p.phase >= activating }
 
-// isIdle reports whether peering has nothing to wait for or to repeat.
+// isIdle reports whether peering has nothing to wait for or resend.
 func (p *peering) isIdle() bool {
 	return p.phase == active && p.bounds.isEmpty() && p.wantActing == nil && p.actingIsIdeal()
 }
 
-// state returns the state that follows from the phase. It is sActive or sPeered when peering has ended.
+// state maps the phase to a PG state. It returns sActive or sPeered once peering has finished.
 func (p *peering) state() states {
 	switch {
 	case p.phase == down:
@@ -76,7 +76,7 @@ func (p *peering) blockedBy() []osdmap.OSDID { return slices.Clone(p.blocked) }
 // unconfirmedOSDs returns the OSDs whose logs need a second witness, if the PG is down for that reason.
 func (p *peering) unconfirmedOSDs() []osdmap.OSDID { return slices.Clone(p.unconfirmed) }
 
-// describe adds the phase and what it waits for to the answer to "pg query". q.Past must be set.
+// describe adds the phase, and what peering is waiting for, to the "pg query" reply. q.Past must already be set.
 func (p *peering) describe(q *Query) {
 	q.Phase, q.Why, q.Blocked, q.Want = p.phase.String(), p.why, p.blockedBy(), slices.Clone(p.wantActing)
 	q.Unconfirmed = p.unconfirmedOSDs()
@@ -87,7 +87,7 @@ func (p *peering) describe(q *Query) {
 	}
 }
 
-// waitsFor returns what peering waits for. It reports false if the PG serves.
+// waitsFor returns what peering is waiting for, or false if the PG is serving.
 func (p *peering) waitsFor() (Waits, bool) {
 	switch {
 	case p.phase != active && len(p.blocked) > 0:

@@ -8,8 +8,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// primary is this OSD as the primary of one interval, or of one round of peering in it. It connects the parts, and passes each
-// event to them in the right order.
+// primary is this OSD's role as primary for one interval, or for one round of peering within it. It wires the parts
+// together and dispatches each event to them in the right order.
 type primary struct {
 	*host
 	own   *localCopy
@@ -22,10 +22,10 @@ type primary struct {
 	recovery recovery
 	scrub    scrubber
 
-	counted bool // the objects were counted in the store while none was missing
+	counted bool // the store's object count was read while no object was missing
 }
 
-// newPrimary returns a primary at the beginning of a round of peering, with its parts connected.
+// newPrimary returns a fully wired primary that is ready to start a round of peering.
 func newPrimary(own *localCopy, bounds *leaseBounds, pg restarter, round uint64) *primary {
 	h := own.host
 	g := &group{host: h, own: own, round: round}
@@ -42,7 +42,7 @@ func newPrimary(own *localCopy, bounds *leaseBounds, pg restarter, round uint64)
 	return p
 }
 
-// handle passes a message of another OSD to the part that it is for. Messages of other rounds are dropped (4.5).
+// handle dispatches a message from another OSD to the appropriate part. Messages from other rounds are dropped (4.5).
 func (p *primary) handle(from osdmap.OSDID, r core.Received, round uint64) {
 	_, isInfo := r.Body.(*wire.PGNotify)
 	if unasked := isInfo && round == 0; round != p.group.round && !unasked {
@@ -71,7 +71,7 @@ func (p *primary) handle(from osdmap.OSDID, r core.Received, round uint64) {
 		p.recovery.backfill.handleScanned(from, body)
 	case *wire.PGCursorAck:
 		if p.recovery.backfill.handleCursorAck(from, body) {
-			p.peering.advance() // a complete target may become acting
+			p.peering.advance() // a completed target may join the acting set
 		}
 	case *wire.PGScrubbed:
 		p.scrub.handleScrubbed(from, body)
@@ -80,7 +80,7 @@ func (p *primary) handle(from osdmap.OSDID, r core.Received, round uint64) {
 	}
 }
 
-// afterEvent continues work that the event may have made possible.
+// afterEvent resumes any work that the event may have unblocked.
 func (p *primary) afterEvent() {
 	if p.peering.wantsLease() {
 		p.lease.renew()
@@ -93,7 +93,7 @@ func (p *primary) afterEvent() {
 	}
 }
 
-// tick repeats everything that waits for an answer. A late tick only delays it (16.2).
+// tick resends every unanswered request. A late tick only delays the resend (16.2).
 func (p *primary) tick() {
 	p.queue.expireWaiting()
 	p.queue.writer.resendWrites()
@@ -106,7 +106,7 @@ func (p *primary) tick() {
 	p.scrub.tick()
 }
 
-// due returns the time from which on the primary needs ticks.
+// due returns the earliest time at which the primary needs a tick.
 func (p *primary) due() time.Duration {
 	if !p.isIdle() {
 		return 0
@@ -114,8 +114,8 @@ func (p *primary) due() time.Duration {
 	return min(p.lease.due(), p.statsDue(), p.scrub.due())
 }
 
-// isIdle reports whether a primary has nothing to do except renewing its lease: no operation waits, no message has to be
-// repeated, nothing is missing, all members have the newest history, and no older lease runs.
+// isIdle reports whether the primary has nothing to do but renew its lease: no operation is waiting, no message needs
+// resending, nothing is missing, all members have the latest history, and no older lease is still valid.
 func (p *primary) isIdle() bool {
 	if p.queue.isWaiting() || !p.peering.isIdle() || !p.recovery.isIdle() || !p.scrub.isIdle() {
 		return false
@@ -128,13 +128,13 @@ func (p *primary) isIdle() bool {
 	return true
 }
 
-// needsNothing reports whether an acting member has everything: its activation, all objects and the newest history. Then
-// nothing has to be sent to it or repeated.
+// needsNothing reports whether an acting member has its activation, all objects and the latest history, so that there
+// is nothing to send it.
 func (p *primary) needsNothing(q *peer) bool {
 	return q.activated && !q.target && !q.stalled && q.missing.len() == 0 && p.history.isKnownTo(q)
 }
 
-// stop answers everything that waits with an error, because the interval or round ends.
+// stop fails every pending request because the interval or round is ending.
 func (p *primary) stop(reason *wire.Error) {
 	p.queue.dropClients(reason)
 	p.recovery.failCommands(reason)

@@ -8,7 +8,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Query is the detail of the answer to "pg query": the state of the PG, the OSDs that it waits for, and why.
+// Query is the detailed reply to "pg query": the PG's state, the OSDs it is waiting for, and why.
 type Query struct {
 	PG       string         `json:"pgid"`
 	State    string         `json:"state"`
@@ -31,11 +31,11 @@ type Query struct {
 	Flight  int             `json:"writes_under_way"`
 	Want    []osdmap.OSDID  `json:"want_acting,omitempty"`
 
-	// Unconfirmed has the OSDs whose logs do not suffice after an unclean stop, if the PG is down for that reason.
+	// Unconfirmed lists the OSDs whose logs do not suffice after an unclean stop, if the PG is down for that reason.
 	Unconfirmed []osdmap.OSDID `json:"unconfirmed,omitempty"`
 }
 
-// QueryInfo describes a copy.
+// QueryInfo describes a replica.
 type QueryInfo struct {
 	LastUpdate       string       `json:"last_update"`
 	LogTail          string       `json:"log_tail"`
@@ -45,13 +45,13 @@ type QueryInfo struct {
 	Created          osdmap.Epoch `json:"created"`
 	Missing          uint64       `json:"missing"`
 	Incomplete       bool         `json:"backfill_incomplete"`
-	Damaged          bool         `json:"damaged,omitempty"` // it could not be read, and is being filled again
+	Damaged          bool         `json:"damaged,omitempty"` // the replica was corrupt and is being backfilled
 	Cursor           string       `json:"last_backfill,omitempty"`
 	Objects          uint64       `json:"objects"`
 	Bytes            uint64       `json:"bytes"`
 	ScrubMS          uint64       `json:"last_scrub_ms,omitempty"`
 	DeepMS           uint64       `json:"last_deep_scrub_ms,omitempty"`
-	Inconsistent     uint64       `json:"inconsistent,omitempty"` // objects found by the last scrub
+	Inconsistent     uint64       `json:"inconsistent,omitempty"` // number of objects found by the last scrub
 	ResultsKept      int          `json:"results_kept,omitempty"`
 	ResultsForgotten string       `json:"results_forgotten_upto,omitempty"`
 }
@@ -71,7 +71,7 @@ type QueryInterval struct {
 type QueryPeer struct {
 	OSD       osdmap.OSDID `json:"osd"`
 	Role      string       `json:"role"`
-	Heard     bool         `json:"heard"` // it has answered in this interval
+	Heard     bool         `json:"heard"` // it has replied in this interval
 	Activated bool         `json:"activated"`
 	Acked     string       `json:"acked,omitempty"`
 	Missing   int          `json:"missing"`

@@ -9,8 +9,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// queue has the reads and writes of clients on the primary, from their arrival to their answer. It starts each one when it has
-// the lock of its object. Its writer orders and replicates the writes, and its lister answers listings.
+// queue tracks client reads and writes on the primary from arrival to reply, and starts each one once it can lock its
+// object. Its writer orders and replicates writes, and its lister serves listings.
 type queue struct {
 	*host
 	own      *localCopy
@@ -22,14 +22,14 @@ type queue struct {
 	writer writer
 	lister lister
 
-	ops        []*operation              // all operations that have no answer yet, in the order in which they arrived
+	ops        []*operation              // all unanswered operations, in arrival order
 	byAsker    map[wire.Asker]*operation // the writes among them
-	objects    map[store.Key]*object     // objects for which operations wait or run
+	objects    map[store.Key]*object     // objects with queued or running operations
 	wasServing bool                      // the PG was serving after the last event
 	hadLease   bool                      // it held the lease after the last event
 }
 
-// init connects the queue, its writer and its lister with the other parts of the primary.
+// init wires the queue, its writer and its lister to the primary's other parts.
 func (qu *queue) init(g *group, peering progress, lease readLease, recovery healing, scrub locker, pg restarter) {
 	*qu = queue{
 		host: g.host, own: g.own, group: g, peering: peering, lease: lease, recovery: recovery,
@@ -39,8 +39,8 @@ func (qu *queue) init(g *group, peering progress, lease readLease, recovery heal
 	}
 }
 
-// object is an object with operations of clients. Its queue is first in, first out: either several readers or several writers
-// are active (7.1).
+// object is the lock and FIFO queue of an object that has client operations. Several readers or several writers may be
+// active at once, but never both (7.1).
 type object struct {
 	key     store.Key
 	queue   []*operation // operations that have not started
@@ -48,26 +48,26 @@ type object struct {
 	writers int          // active writes
 	known   bool         // proj is set
 	loading bool         // proj is being read from the store
-	proj    projected    // state after all writes that are under way
+	proj    projected    // state after all in-flight writes
 }
 
-// operation is a read or write of a client.
+// operation is a client read or write.
 type operation struct {
 	key      store.Key
 	write    *wire.Write // nil for a read
 	read     *wire.Read  // nil for a write
 	bulk     []byte
 	asker    wire.Asker
-	requests []core.Request // several, if the client has sent the operation again
+	requests []core.Request // more than one if the client has resent the operation
 	since    time.Duration  // when it arrived
-	deadline time.Duration  // 0: none
-	asRead   bool           // a write that fails or changes nothing: its answer reveals the object's state (8.2)
+	deadline time.Duration  // 0 if there is none
+	asRead   bool           // a write that fails or changes nothing, whose reply reveals the object's state (8.2)
 	started  bool
-	done     bool // all its requests were answered
+	done     bool // all of its requests have been replied to
 	traced   *traced
 }
 
-// handleWrite accepts a write of a client, which waits in the queue of its object.
+// handleWrite adds a client write to its object's queue.
 func (qu *queue) handleWrite(r core.Received, w *wire.Write) {
 	k, err := qu.check(&w.Target, w.Steps, wire.InWrite, len(r.Bulk))
 	if err != nil {
@@ -75,7 +75,7 @@ func (qu *queue) handleWrite(r core.Received, w *wire.Write) {
 		return
 	}
 	asker := wire.Asker{GID: r.From.GID, Request: r.ID}
-	if same := qu.byAsker[asker]; same != nil { // the write was sent again while it waits or runs (9.2)
+	if same := qu.byAsker[asker]; same != nil { // a resend of a write that is still queued or running (9.2)
 		same.requests = append(same.requests, r.Request)
 		return
 	}
@@ -84,7 +84,7 @@ func (qu *queue) handleWrite(r core.Received, w *wire.Write) {
 	qu.enqueue(r, o, w.Timeout)
 }
 
-// handleRead accepts a read of a client, which waits in the queue of its object.
+// handleRead adds a client read to its object's queue.
 func (qu *queue) handleRead(r core.Received, rd *wire.Read) {
 	k, err := qu.check(&rd.Target, rd.Steps, wire.InRead, len(r.Bulk))
 	if err != nil {
@@ -94,13 +94,13 @@ func (qu *queue) handleRead(r core.Received, rd *wire.Read) {
 	qu.enqueue(r, &operation{key: k, read: rd, bulk: r.Bulk}, rd.Timeout)
 }
 
-// handleList accepts a listing of a client.
+// handleList accepts a client's listing request.
 func (qu *queue) handleList(r core.Received, l *wire.List) {
 	qu.lease.noteUse()
 	qu.lister.add(r, l)
 }
 
-// check returns the key of the object that an operation is for, or the reason why the operation is invalid.
+// check validates an operation and returns the key of its object.
 func (qu *queue) check(t *wire.Target, steps []wire.Step, in wire.Uses, bulk int) (store.Key, *wire.Error) {
 	if t.Object == "" || len(t.Object) > store.MaxName || len(t.Namespace) > store.MaxNamespace {
 		return store.Key{}, wire.Denied.Errorf("the name has %d bytes and the namespace %d: the limits are %d and %d", len(t.Object), len(t.Namespace), store.MaxName, store.MaxNamespace)
@@ -125,7 +125,7 @@ func (qu *queue) enqueue(r core.Received, o *operation, timeout wire.Millis) {
 	qu.run(obj)
 }
 
-// object returns the lock and queue of an object, and creates them if necessary.
+// object returns an object's lock and queue, creating them if necessary.
 func (qu *queue) object(k store.Key) *object {
 	o := qu.objects[k]
 	if o == nil {
@@ -135,7 +135,7 @@ func (qu *queue) object(k store.Key) *object {
 	return o
 }
 
-// run starts the operations of an object that can start now.
+// run starts an object's queued operations until one has to wait.
 func (qu *queue) run(o *object) {
 	for len(o.queue) > 0 {
 		op := o.queue[0]
@@ -152,7 +152,7 @@ func (qu *queue) run(o *object) {
 	}
 }
 
-// start starts the first operation of a queue. It returns false if the operation has to wait.
+// start starts the operation at the head of a queue. It returns false if the operation has to wait.
 func (qu *queue) start(o *object, op *operation) bool {
 	switch {
 	case qu.recovery.isDamagedEverywhere(o.key) && (qu.iv.Size > 1 || qu.own.missing.has(o.key)): // see 8.6
@@ -173,7 +173,7 @@ func (qu *queue) start(o *object, op *operation) bool {
 	return qu.writer.startWrite(o, op)
 }
 
-// load reads the state of an object from the store, for the writes that wait. It sets proj.
+// load reads an object's state from the store into proj, for the queued writes.
 func (qu *queue) load(o *object) {
 	if o.loading {
 		return
@@ -215,7 +215,7 @@ func (qu *queue) load(o *object) {
 	})
 }
 
-// endOp answers all requests of an operation.
+// endOp completes an operation by replying to all of its requests.
 func (qu *queue) endOp(op *operation, body any, bulk []byte, err *wire.Error) {
 	op.done = true
 	if qu.byAsker[op.asker] == op {
@@ -230,7 +230,7 @@ func (qu *queue) endOp(op *operation, body any, bulk []byte, err *wire.Error) {
 	}
 }
 
-// runAll starts all operations that can start now, in the order in which they arrived.
+// runAll starts every operation that is ready, in arrival order.
 func (qu *queue) runAll() {
 	if len(qu.ops) == 0 {
 		qu.lister.serveLists()
@@ -246,24 +246,25 @@ func (qu *queue) runAll() {
 	qu.lister.serveLists()
 }
 
-// runKey starts the operations of an object that can start now.
+// runKey starts the operations on one object that are ready.
 func (qu *queue) runKey(k store.Key) {
 	if o := qu.objects[k]; o != nil {
 		qu.run(o)
 	}
 }
 
-// invalidate makes the next write to an object read its state from the store again.
+// invalidate forces the next write to an object to reload its state from the store.
 func (qu *queue) invalidate(k store.Key) {
 	if o := qu.objects[k]; o != nil {
 		o.known = false
 	}
 }
 
-// isWaiting reports whether an operation or a listing has no answer yet, or had none at the last tick.
+// isWaiting reports whether an operation or listing is awaiting a reply, or was at the last tick.
 func (qu *queue) isWaiting() bool { return len(qu.ops) > 0 || qu.lister.isWaiting() }
 
-// afterEvent starts the operations whose reason to wait has ended with the event: the PG serves, has its lease, or has space.
+// afterEvent starts the operations that the event has unblocked, because the PG is now serving, holds its lease or has
+// space.
 func (qu *queue) afterEvent() {
 	served, leased := qu.peering.serving(), qu.lease.isHeld()
 	if served && !qu.wasServing || leased && !qu.hadLease || qu.writer.mayContinue() {
@@ -273,10 +274,10 @@ func (qu *queue) afterEvent() {
 	qu.wasServing, qu.hadLease = served, leased
 }
 
-// isWritingTo reports whether a write to an object of a range is under way: not all members have stored it.
+// isWritingTo reports whether a write to the range is in flight, meaning that not all members have stored it.
 func (qu *queue) isWritingTo(keys keyRange) bool { return qu.writer.isWritingTo(keys) }
 
-// count returns the numbers of operations that have no answer, and of writes that not all members have stored.
+// count returns the number of unanswered operations, and the number of writes that not all members have stored.
 func (qu *queue) count() (waiting, inFlight int) {
 	for _, o := range qu.ops {
 		if !o.done {

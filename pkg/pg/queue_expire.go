@@ -7,8 +7,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// dropClients ends all operations of clients with an error, in the order in which they arrived. Clients send them again, and
-// results in the log show what was executed.
+// dropClients fails all client operations with err, in arrival order. Clients resend them, and the results in the log
+// show which ones were already executed.
 func (qu *queue) dropClients(err *wire.Error) {
 	for _, o := range qu.ops {
 		if !o.done {
@@ -19,11 +19,11 @@ func (qu *queue) dropClients(err *wire.Error) {
 	qu.lister.failAll(err)
 }
 
-// expireWaiting ends operations that have waited until their deadline, and large writes that have waited too long.
+// expireWaiting fails operations whose deadline has passed, and large writes that have waited too long.
 //
-// The error is "expired" if the operation was certainly not executed. That is so if its first request here was not a resend,
-// because later requests of the same operation have waited with the first. Otherwise the error is "interrupted": the operation
-// may have been executed.
+// The error is "expired" if the operation definitely was not executed. That is the case when the first request to
+// arrive here was not a resend, because any later requests for the operation have waited along with it. Otherwise the
+// error is "interrupted", meaning that the operation may have been executed.
 func (qu *queue) expireWaiting() {
 	for _, o := range qu.ops {
 		if qu.hasWaitedTooLong(o) {
@@ -42,15 +42,16 @@ func (qu *queue) expireWaiting() {
 	qu.lister.expire()
 }
 
-// A write of more than largeWrite bytes waits only for largeWriteWait if the PG or its object cannot be served. Then it ends
-// with "busy", and the client sends it again. So a PG that is down cannot fill the OSD's memory, which the other PGs need.
+// A write larger than largeWrite bytes waits at most largeWriteWait while its PG or object is unavailable. It then
+// fails with "busy" and the client resends it. This keeps a PG that is down from filling the memory that the OSD's
+// other PGs need.
 const (
 	largeWrite     = 64 << 10
 	largeWriteWait = 2 * time.Second
 )
 
-// hasWaitedTooLong reports whether an operation is a large write that has waited longer than largeWriteWait, and whose PG or
-// object cannot be served.
+// hasWaitedTooLong reports whether o is a large write that has waited longer than largeWriteWait for an unavailable PG
+// or object.
 func (qu *queue) hasWaitedTooLong(o *operation) bool {
 	if o.done || o.started || len(o.bulk) <= largeWrite || !qu.now.After(o.since+largeWriteWait) {
 		return false

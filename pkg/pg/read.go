@@ -8,8 +8,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// startRead starts a read, under the object's lock and a lease. The clock was read after the batch of events was taken, so the
-// lease is valid now (8.1, 16.2). Without a lease the read waits, and does not fail.
+// startRead starts a read under the object's lock and the lease. The clock was read after this batch of events was
+// dequeued, so the lease is valid now (8.1, 16.2). Without a lease, the read waits instead of failing.
 func (qu *queue) startRead(o *object, op *operation) bool {
 	if o.writers > 0 || !qu.lease.isHeld() {
 		return false
@@ -36,7 +36,7 @@ func (qu *queue) startRead(o *object, op *operation) bool {
 			qu.endOp(op, a.reply, a.bulk, nil)
 		case qu.handleReadError(k, a.err):
 			op.started = false
-			o.queue = append([]*operation{op}, o.queue...) // it starts again after the repair
+			o.queue = append([]*operation{op}, o.queue...) // retry after the repair
 		default:
 			qu.endOp(op, nil, nil, wire.Damaged.Errorf("object %v: %v", k, a.err))
 		}
@@ -45,9 +45,9 @@ func (qu *queue) startRead(o *object, op *operation) bool {
 	return true
 }
 
-// answerAsRead answers a write that fails or changes nothing. The answer reveals the object's state without a log entry, so it
-// needs what a read needs (8.2, H8). If the object has changed while the write waited for the lock, the write may have to be
-// executed after all.
+// answerAsRead replies to a write that fails or changes nothing. The reply reveals the object's state without creating
+// a log entry, so it has the same requirements as a read (8.2, H8). If the object changed while the write was waiting
+// for the lock, the write may have to be executed after all.
 func (qu *queue) answerAsRead(o *object, op *operation) bool {
 	if o.writers > 0 || !qu.lease.isHeld() {
 		return false
@@ -66,8 +66,8 @@ func (qu *queue) answerAsRead(o *object, op *operation) bool {
 	return true
 }
 
-// handleReadError begins to repair a damaged object from another copy, as if it were missing (8.3). It reports whether the
-// operation should wait for that.
+// handleReadError starts repairing a corrupt object from another replica, as if the object were missing (8.3). It
+// reports whether the operation should wait for the repair.
 func (qu *queue) handleReadError(k store.Key, err error) bool {
 	var damage *store.CorruptError
 	if !errors.As(err, &damage) {

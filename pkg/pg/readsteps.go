@@ -14,8 +14,8 @@ type readAnswer struct {
 	err   error // the store could not read the object
 }
 
-// readSteps carries out the steps of a read, and comparisons, on a stored object. It runs on a reader's goroutine, outside the
-// core. So it uses only the reader and values that never change.
+// readSteps executes a read's steps, including comparisons, against a stored object. It runs on a reader goroutine
+// outside the core, so it may only use the reader and immutable values.
 func readSteps(r store.Reader, k store.Key, steps []wire.Step, bulk []byte) *readAnswer {
 	p, err := project(r, k)
 	if err != nil {
@@ -50,7 +50,7 @@ func readSteps(r store.Reader, k store.Key, steps []wire.Step, bulk []byte) *rea
 	return a
 }
 
-// project returns the state of a stored object, as steps need it: everything except data and omap.
+// project loads the state of a stored object that steps need, which is everything except the data and the omap.
 func project(r store.Reader, k store.Key) (projected, error) {
 	attrs, info, err := r.Attrs(k)
 	if errors.Is(err, store.ErrNotFound) {

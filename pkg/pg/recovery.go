@@ -10,8 +10,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// recovery copies whole objects to copies that lack them, one by one (10.1). Objects that clients wait for come first. Then
-// come those that the primary lacks, because it can push only what it has, and then those that the others lack.
+// recovery copies whole objects, one by one, to the replicas that are missing them (10.1). Objects that clients are
+// waiting for come first, then objects missing on the primary (which can only push what it has), and finally objects
+// missing on other replicas.
 type recovery struct {
 	*host
 	own     *localCopy
@@ -24,17 +25,17 @@ type recovery struct {
 	pace         pace
 	backfill     backfill
 
-	wanted        []store.Key                 // objects that clients wait for, in the order of the requests
-	active        []*transfer                 // transfers that are under way
-	unfound       map[store.Key]lostObject    // objects that no reachable copy has
-	repairing     map[store.Key]bool          // objects that are damaged here, until it is known which version is needed
-	pushNotBefore map[store.Key]time.Duration // earliest time of the next push, for objects that could not be pushed
-	pushRounds    uint64                      // newest value of transfer.round
-	tooFullUntil  time.Duration               // this store is too full: nothing is pulled before this time
-	commands      []core.Request              // commands of operators that wait for the store
+	wanted        []store.Key                 // objects that clients are waiting for, in request order
+	active        []*transfer                 // transfers in flight
+	unfound       map[store.Key]lostObject    // objects that no reachable replica has
+	repairing     map[store.Key]bool          // locally corrupt objects whose needed version is not known yet
+	pushNotBefore map[store.Key]time.Duration // earliest retry time for objects that could not be pushed
+	pushRounds    uint64                      // last value assigned to transfer.round
+	tooFullUntil  time.Duration               // the local store is too full; nothing is pulled before this time
+	commands      []core.Request              // operator commands that are waiting for the store
 }
 
-// init connects recovery and its backfill with the other parts of the primary.
+// init wires recovery and its backfill to the primary's other parts.
 func (rec *recovery) init(g *group, clients traffic, writes ordering, scrub scrubs) {
 	*rec = recovery{
 		host: g.host, own: g.own, group: g, clients: clients, writes: writes, scrub: scrub,
@@ -43,36 +44,36 @@ func (rec *recovery) init(g *group, clients traffic, writes ordering, scrub scru
 	}
 }
 
-// transfer is an object on its way to the primary, or from it to one copy.
+// transfer is an object being pulled to the primary, or pushed from it to one replica.
 type transfer struct {
 	key          store.Key
 	need         wire.PGVersion // version to copy
-	to           *peer          // receiver; nil: the primary
-	from         osdmap.OSDID   // sender of the present part, if the primary is the receiver
+	to           *peer          // destination; nil for the primary
+	from         osdmap.OSDID   // source of the current part, when pulling
 	tried        []osdmap.OSDID // OSDs that do not have the object
-	damagedAt    []osdmap.OSDID // OSDs on which the present part is damaged
-	keepOwn      bool           // the primary's copy has the right version, and only its damaged parts are replaced
-	round        uint64         // distinguishes this transfer from earlier ones of the object to the same copy
-	current      part           // part that is under way
-	next         part           // part after it
+	damagedAt    []osdmap.OSDID // OSDs on which the current part is corrupt
+	keepOwn      bool           // the primary has the right version, so only its corrupt parts are replaced
+	round        uint64         // distinguishes this transfer from earlier ones of the object to the same replica
+	current      part           // the part in flight
+	next         part           // the part after current
 	bytes        uint64         // bytes sent so far
-	began        time.Duration  // when the transfer began
+	began        time.Duration  // when the transfer started
 	sent         time.Duration  // when the last message was sent
 	reading      bool           // the store is being read
-	awaitsAnswer bool           // a message was sent, and has no answer yet
-	batch        uint64         // number of the backfill batch; 0: recovery
-	delete       bool           // the receiver has to delete the object
-	client       bool           // a client waits for the object
+	awaitsAnswer bool           // a message has been sent and is awaiting a reply
+	batch        uint64         // backfill batch number; 0 for recovery
+	delete       bool           // the destination must delete the object
+	client       bool           // a client is waiting for the object
 }
 
 // part is the position of a part within an object.
 type part struct {
 	number uint64
 	offset uint64 // first byte of data
-	row    string // first row of the omap
+	row    string // first omap key
 }
 
-// demand makes recovery copy an object before others.
+// demand moves an object ahead of background recovery.
 func (rec *recovery) demand(k store.Key) {
 	if !rec.isUnfound(k) && !slices.Contains(rec.wanted, k) {
 		rec.wanted = append(rec.wanted, k)
@@ -132,8 +133,8 @@ func (rec *recovery) recoverOthers() {
 	}
 }
 
-// recoverObject copies an object to this OSD if it is missing here. Otherwise it copies it to the members that lack it and do
-// not receive it yet.
+// recoverObject pulls an object if it is missing locally. Otherwise it pushes the object to each member that is missing
+// it and is not already receiving it.
 func (rec *recovery) recoverObject(k store.Key, client bool) {
 	if m, ok := rec.own.missing.need[k]; ok {
 		if rec.findTransfer(k, nil) == nil && rec.now.Mono >= rec.tooFullUntil {
@@ -160,7 +161,7 @@ func (rec *recovery) recoverObject(k store.Key, client bool) {
 	}
 }
 
-// findTransfer returns the transfer of an object to a peer, or nil if no such transfer is under way. A nil peer stands for this
+// findTransfer returns the in-flight transfer of an object to a peer, or nil if there is none. A nil peer means this
 // OSD.
 func (rec *recovery) findTransfer(k store.Key, to *peer) *transfer {
 	for _, tr := range rec.active {
@@ -171,12 +172,12 @@ func (rec *recovery) findTransfer(k store.Key, to *peer) *transfer {
 	return nil
 }
 
-// endTransfer removes a transfer from those that are under way.
+// endTransfer removes a transfer from the active list.
 func (rec *recovery) endTransfer(tr *transfer) {
 	rec.active = slices.DeleteFunc(rec.active, func(other *transfer) bool { return other == tr })
 }
 
-// tick repeats messages that have no answer, and continues transfers that waited for the budget.
+// tick resends unanswered messages and resumes transfers that were waiting for budget.
 func (rec *recovery) tick() {
 	rec.pace.refill()
 	rec.reservations.renew()
@@ -196,10 +197,10 @@ func (rec *recovery) tick() {
 	rec.backfill.tick()
 }
 
-// handleLocalGrant receives the reservation of this OSD. It reports false if that is not wanted any more.
+// handleLocalGrant accepts the local reservation. It returns false if the reservation is no longer wanted.
 func (rec *recovery) handleLocalGrant() bool { return rec.reservations.handleLocalGrant() }
 
-// handleReserve receives a member's answer to the request for a reservation.
+// handleReserve handles a member's reply to a reservation request.
 func (rec *recovery) handleReserve(from osdmap.OSDID, v *wire.PGReserve) {
 	rec.reservations.handleAnswer(from, v.Step)
 }

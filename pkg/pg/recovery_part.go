@@ -12,21 +12,23 @@ import (
 type partRead struct {
 	absent    bool // the store does not have the object at the needed version
 	damaged   bool // nothing of the part is intact
-	truncated bool // the part ends early, because damage follows
+	truncated bool // the part was cut short by corruption
 	data      []byte
 	attrs     []wire.Pair
 	rows      []wire.Pair
-	offset    uint64 // where data begins in the object
+	offset    uint64 // offset of data within the object
 	next      part   // position of the next part
-	last      bool   // the object ends with this part
+	last      bool   // this is the object's last part
 	size      uint64 // size of the whole object
 	modified  osdmap.UnixMilli
 }
 
-// readPart reads one part of an object: attributes come with the first one, then data, then the omap. It runs outside the core.
+// readPart reads one part of an object. The first part carries the attributes; data comes next, and the omap last. It
+// runs outside the core.
 //
-// A part ends where damage begins, and always at the end of a block. So several copies that are damaged in different places
-// together give a whole object, and a write over damaged blocks replaces them completely (see Damage in package store).
+// A part stops where corruption starts, and always on a block boundary. As a result, replicas that are corrupt in
+// different places can be combined into an intact object, and overwriting corrupt blocks replaces them entirely (see
+// Damage in package store).
 func readPart(r store.Reader, k store.Key, need wire.PGVersion, at part, max int) *partRead {
 	got := &partRead{offset: at.offset, next: part{at.number + 1, at.offset, at.row}}
 	var info store.Info
@@ -59,10 +61,10 @@ func readPart(r store.Reader, k store.Key, need wire.PGVersion, at part, max int
 	switch {
 	case err == nil:
 	case len(got.data) > 0 || first:
-		got.truncated = true // everything except the rows is intact
+		got.truncated = true // everything except the omap is intact
 		return got
 	default:
-		got.damaged = true // or the store has failed, but then the run ends anyway
+		got.damaged = true // or the store has failed, in which case the OSD exits anyway
 		return got
 	}
 	for _, row := range rows {
@@ -73,13 +75,13 @@ func readPart(r store.Reader, k store.Key, need wire.PGVersion, at part, max int
 	return got
 }
 
-// check sets absent or damaged if the object could not be read as needed, and otherwise its size.
+// check sets absent or damaged if the needed version could not be read, and records the object's size otherwise.
 func (g *partRead) check(info store.Info, err error, need wire.PGVersion) {
 	switch {
 	case errors.Is(err, store.ErrNotFound) || err == nil && wire.PGVersion(info.Version) != need:
 		*g = partRead{absent: true}
 	case err != nil:
-		*g = partRead{damaged: true} // or the store has failed, but then the run ends anyway
+		*g = partRead{damaged: true} // or the store has failed, in which case the OSD exits anyway
 	default:
 		g.size, g.modified = info.Size, info.Modified
 	}
@@ -90,7 +92,7 @@ func isCorrupt(err error) bool {
 	return errors.As(err, &damage)
 }
 
-// wholeBlocks returns the number of bytes to read from an offset, about max, so that the part ends with a block.
+// wholeBlocks returns a length close to max such that a read from off ends on a block boundary.
 func wholeBlocks(off uint64, max int) uint64 {
 	end := (off + uint64(max)) / store.BlockSize * store.BlockSize
 	if end <= off {
@@ -99,7 +101,7 @@ func wholeBlocks(off uint64, max int) uint64 {
 	return end - off
 }
 
-// readData reads data up to the first damaged block.
+// readData reads data up to the first corrupt block.
 func readData(r store.Reader, k store.Key, off, n uint64) ([]byte, store.Info, error) {
 	data, info, err := r.Read(nil, k, off, n)
 	var damage *store.CorruptError
@@ -109,7 +111,7 @@ func readData(r store.Reader, k store.Key, off, n uint64) ([]byte, store.Info, e
 	return data, info, err
 }
 
-// readRows reads a page of omap rows, up to the first damaged one.
+// readRows reads a page of omap entries, up to the first corrupt one.
 func readRows(r store.Reader, k store.Key, from string) ([]store.Row, bool, error) {
 	rows, more, err := r.Omap(k, from, "", 0)
 	if !isCorrupt(err) {
@@ -132,17 +134,17 @@ func readRows(r store.Reader, k store.Key, from string) ([]store.Row, bool, erro
 	return rows, true, nil
 }
 
-// fewRows is the largest number of rows that are read one by one.
+// fewRows is the maximum number of omap entries that are read one at a time.
 const fewRows = 64
 
-// fill copies the part to a message, without its data.
+// fill copies everything but the part's data into a message.
 func (g *partRead) fill(p *wire.PGPush) {
 	p.Offset, p.Attrs, p.Rows, p.Last = g.offset, g.attrs, g.rows, g.last
 	p.Size, p.Modified, p.NextRow = g.size, g.modified, g.next.row
 }
 
-// addPart adds the writes of a part to a transaction. The first part replaces the object, unless over is set: then the parts
-// are written over a damaged object of the same version. The object stays missing until its last part is stored.
+// addPart adds a part's writes to a transaction. The first part replaces the object unless over is set, in which case
+// the parts overwrite a corrupt object of the same version. The object remains missing until its last part is stored.
 func addPart(t *store.Txn, k store.Key, p *wire.PGPush, bulk []byte, over bool) {
 	if p.Part == 0 && !over {
 		t.Remove(k)

@@ -8,7 +8,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// sources returns the OSDs that may have an object: first members that do not lack it, then strays (5.10).
+// sources returns the OSDs that may have an object: first members that are not missing it, then strays (5.10).
 func (rec *recovery) sources(k store.Key) []osdmap.OSDID {
 	var ids []osdmap.OSDID
 	for _, q := range rec.group.peers {
@@ -24,8 +24,8 @@ func (rec *recovery) sources(k store.Key) []osdmap.OSDID {
 	return ids
 }
 
-// checkOwnCopy checks whether this copy of a damaged object has the right version, and then starts the pull. If so, only the
-// damaged parts are overwritten, because some parts may be intact only here.
+// checkOwnCopy checks whether the local replica of a corrupt object has the right version, and then starts the pull. If
+// it does, only the corrupt parts are overwritten, because other parts may be intact nowhere else.
 func (rec *recovery) checkOwnCopy(tr *transfer) {
 	k := tr.key
 	rec.read(func(r store.Reader) any {
@@ -56,7 +56,8 @@ func (rec *recovery) pull(tr *transfer) {
 	}, nil)
 }
 
-// nextSource returns an OSD that may have the present part intact: another OSD if possible, otherwise this one, or NoOSD.
+// nextSource returns an OSD that may have the current part intact, preferring other OSDs to this one. It returns NoOSD
+// if there is none.
 func (rec *recovery) nextSource(tr *transfer) osdmap.OSDID {
 	for _, id := range rec.sources(tr.key) {
 		if !slices.Contains(tr.tried, id) && !slices.Contains(tr.damagedAt, id) {
@@ -69,7 +70,7 @@ func (rec *recovery) nextSource(tr *transfer) osdmap.OSDID {
 	return osdmap.NoOSD
 }
 
-// readOwnPart reads a part from this copy, because no other copy has it intact.
+// readOwnPart reads a part from the local replica when no other replica has it intact.
 func (rec *recovery) readOwnPart(tr *transfer) {
 	k, need, at, max := tr.key, tr.need, tr.current, rec.settings.PushBytes
 	rec.read(func(r store.Reader) any { return readPart(r, k, need, at, max) }, func(res any) {
@@ -83,7 +84,7 @@ func (rec *recovery) readOwnPart(tr *transfer) {
 	})
 }
 
-// handlePulledPart receives the answer to a pull.
+// handlePulledPart handles the reply to a pull.
 func (rec *recovery) handlePulledPart(id osdmap.OSDID, p *wire.PGPush, bulk []byte) {
 	k := rec.keyOf(p.Object)
 	tr := rec.findTransfer(k, nil)
@@ -98,8 +99,8 @@ func (rec *recovery) handlePulledPart(id osdmap.OSDID, p *wire.PGPush, bulk []by
 	rec.storePart(tr, p, bulk)
 }
 
-// storePart stores a part that was pulled, and requests the next one. If the part is damaged, another copy is asked for it: all
-// copies of a version come from the same write.
+// storePart stores a pulled part and requests the next one. If the part is corrupt, it asks another replica instead,
+// which is safe because all replicas of a version come from the same write.
 func (rec *recovery) storePart(tr *transfer, p *wire.PGPush, bulk []byte) {
 	k, id := tr.key, tr.from
 	if p.Absent || p.Damaged {
@@ -116,7 +117,7 @@ func (rec *recovery) storePart(tr *transfer, p *wire.PGPush, bulk []byte) {
 		rec.pull(tr)
 		return
 	}
-	if id != rec.cfg.OSD && rec.isTooFullFor(len(bulk)) { // the parts that are stored already are replaced later
+	if id != rec.cfg.OSD && rec.isTooFullFor(len(bulk)) { // the parts already stored are replaced later
 		rec.endTransfer(tr)
 		rec.tooFullUntil = rec.now.Mono + rec.settings.RetryFull
 		return
@@ -143,8 +144,8 @@ func (rec *recovery) storePart(tr *transfer, p *wire.PGPush, bulk []byte) {
 	}, func() { rec.own.removeMissing(k, p.Version) })
 }
 
-// noteDamagedCopy notes that another copy of an object that is being repaired is damaged, too. If that was not known before, a
-// scrub should check all objects.
+// noteDamagedCopy records that an object under repair is also corrupt on another replica. If that is news, a scrub
+// should check all objects.
 func (rec *recovery) noteDamagedCopy(id osdmap.OSDID, k store.Key) {
 	if q := rec.group.peerOf(id); q != nil && q.isMember() && !q.target && !q.missing.has(k) {
 		rec.scrub.noteDamagedCopy()

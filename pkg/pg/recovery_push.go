@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// push reads the next part of an object, and sends it.
+// push reads the next part of an object and sends it.
 func (rec *recovery) push(tr *transfer) {
 	if tr.reading {
 		return
@@ -38,8 +38,8 @@ func (rec *recovery) push(tr *transfer) {
 	})
 }
 
-// pushDelete orders a copy to delete an object that this store did not list. First it checks that the store really does not
-// have the object.
+// pushDelete tells a replica to delete an object that the local store did not list, after verifying that the local
+// store really does not have it.
 func (rec *recovery) pushDelete(tr *transfer) {
 	k := tr.key
 	rec.read(func(r store.Reader) any {
@@ -55,7 +55,7 @@ func (rec *recovery) pushDelete(tr *transfer) {
 	})
 }
 
-// sendPush sends a part of an object, or the order to delete it.
+// sendPush sends a part of an object, or a request to delete it.
 func (rec *recovery) sendPush(tr *transfer, push *wire.PGPush, data []byte) {
 	push.Object, push.Version, push.Batch, push.Go = objectOf(tr.key), tr.need, tr.batch, tr.round
 	tr.sent, tr.awaitsAnswer = rec.now.Mono, true
@@ -64,7 +64,7 @@ func (rec *recovery) sendPush(tr *transfer, push *wire.PGPush, data []byte) {
 	tr.bytes = push.Offset + uint64(len(data))
 }
 
-// cannotPush ends a transfer because this copy of the object is damaged or has another version, and starts to repair it.
+// cannotPush aborts a transfer because the local object is corrupt or has the wrong version, and starts repairing it.
 func (rec *recovery) cannotPush(tr *transfer, got *partRead) {
 	rec.endTransfer(tr)
 	if tr.batch != 0 {
@@ -91,7 +91,7 @@ func (rec *recovery) cannotPush(tr *transfer, got *partRead) {
 	}
 }
 
-// handlePushed receives the acknowledgement or refusal of a part.
+// handlePushed handles the acknowledgement or rejection of a pushed part.
 func (rec *recovery) handlePushed(id osdmap.OSDID, a *wire.PGPushed) {
 	q, k := rec.group.peerOf(id), rec.keyOf(a.Object)
 	if q == nil {
@@ -108,7 +108,7 @@ func (rec *recovery) handlePushed(id osdmap.OSDID, a *wire.PGPushed) {
 		if tr.batch != 0 {
 			rec.backfill.batches[id].pushFailed(tr)
 		}
-	case a.Last || a.Refused && tr.batch == 0: // the copy does not lack the object any more
+	case a.Last || a.Refused && tr.batch == 0: // the replica is no longer missing the object
 		rec.endTransfer(tr)
 		rec.counts.recovered += tr.bytes
 		if tr.batch != 0 {

@@ -5,10 +5,10 @@ import (
 	"zeph/pkg/wire"
 )
 
-// A damaged object of the primary is repaired by recovery: it becomes missing, and is pulled from another copy (8.3).
+// Recovery repairs a corrupt object on the primary by marking it missing and pulling it from another replica (8.3).
 
-// repairOwn treats a damaged object as missing, if there is another copy to ask (8.3). It reports whether operations on the
-// object should wait.
+// repairOwn treats a corrupt object as missing if there is another replica to pull it from (8.3). It reports whether
+// operations on the object should wait.
 func (rec *recovery) repairOwn(k store.Key) bool {
 	if rec.scrub.isUnrepairable(k) {
 		return false
@@ -42,14 +42,14 @@ func (rec *recovery) repairOwn(k store.Key) bool {
 			rec.makeMissing(k, need)
 			return
 		}
-		// The object's record is damaged, and the log has no entry of it. Only a comparison with the other copies shows what it
-		// was.
+		// The object's record is corrupt and the log has no entry for it, so only a comparison with the other replicas
+		// can tell which version it had.
 		rec.scrub.requestUrgentRepair()
 	})
 	return true
 }
 
-// startRepairing adds an object to those that are being repaired.
+// startRepairing marks an object as under repair.
 func (rec *recovery) startRepairing(k store.Key) {
 	if rec.repairing == nil {
 		rec.repairing = map[store.Key]bool{}
@@ -57,7 +57,7 @@ func (rec *recovery) startRepairing(k store.Key) {
 	rec.repairing[k] = true
 }
 
-// removeStale removes an object from the store that is deleted according to the log.
+// removeStale removes a stored object that the log says was deleted.
 func (rec *recovery) removeStale(k store.Key) {
 	rec.startRepairing(k)
 	var t store.Txn
@@ -68,7 +68,7 @@ func (rec *recovery) removeStale(k store.Key) {
 	})
 }
 
-// makeMissing notes that this copy's object is damaged, so recovery replaces it.
+// makeMissing marks a corrupt local object as missing, so that recovery replaces it.
 func (rec *recovery) makeMissing(k store.Key, need wire.PGVersion) {
 	var t store.Txn
 	rec.own.changeMissing(&t, map[store.Key]*wire.PGMissing{k: damagedHere(k, need)})
@@ -76,19 +76,19 @@ func (rec *recovery) makeMissing(k store.Key, need wire.PGVersion) {
 	rec.demand(k)
 }
 
-// isDamagedEverywhere reports whether there are copies of an object, but no intact one.
+// isDamagedEverywhere reports whether an object has replicas but none of them is intact.
 func (rec *recovery) isDamagedEverywhere(k store.Key) bool {
 	return rec.unfound[k].damaged || rec.scrub.isUnrepairable(k)
 }
 
-// isRepairing reports whether an object is damaged here, and not noted as missing yet.
+// isRepairing reports whether an object is corrupt locally but not yet marked missing.
 func (rec *recovery) isRepairing(k store.Key) bool { return rec.repairing[k] }
 
-// isRepairingAny reports whether there is such an object.
+// isRepairingAny reports whether isRepairing holds for any object.
 func (rec *recovery) isRepairingAny() bool { return len(rec.repairing) > 0 }
 
-// beingRepaired returns the objects that are damaged here, and whose version is not known yet.
+// beingRepaired returns the locally corrupt objects whose version is not known yet.
 func (rec *recovery) beingRepaired() []store.Key { return sortedKeys(rec.repairing) }
 
-// scrubEnded ends the wait of the objects that are being repaired. A scrub has made them missing, or has found that it cannot.
+// scrubEnded unblocks the objects under repair. The scrub has either marked them missing or found them unrepairable.
 func (rec *recovery) scrubEnded() { rec.repairing = nil }

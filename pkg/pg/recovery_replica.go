@@ -5,30 +5,30 @@ import (
 	"zeph/pkg/wire"
 )
 
-// recoveryReplica is the part of recovery and backfill on a copy that is not the primary. It sends objects that the primary
-// lacks, and stores those that it pushes.
+// recoveryReplica is the non-primary side of recovery and backfill. It serves the primary's pulls and stores its
+// pushes.
 type recoveryReplica struct {
 	*host
 	own *localCopy
 
-	batch    uint64                  // number of the backfill batch that is under way
-	incoming map[store.Key]*incoming // objects that are being pushed to this copy
+	batch    uint64                  // number of the current backfill batch
+	incoming map[store.Key]*incoming // objects that are being pushed to this replica
 }
 
-// incoming is an object that is being pushed to this copy.
+// incoming is an object that is being pushed to this replica.
 type incoming struct {
 	version  wire.PGVersion
 	batch    uint64
-	round    uint64 // see transfer.round; a push of a lower round is late, and ignored
-	nextPart uint64 // number of the part that is expected
+	round    uint64 // see transfer.round; pushes from a lower round are stale and ignored
+	nextPart uint64 // number of the next expected part
 	done     bool   // all parts have arrived
 }
 
-// handlePull sends the primary a part of an object that it lacks.
+// handlePull sends the primary a part of an object that it is missing.
 func (rr *recoveryReplica) handlePull(p *wire.PGPull) {
 	k := rr.keyOf(p.Object)
 	push := &wire.PGPush{Object: p.Object, Version: p.Need, Pulled: true, Part: p.Part}
-	// An object that is noted as missing at this version may be in the store, and only be damaged. So it is read.
+	// An object marked missing at this version may still be in the store and only partly corrupt, so try to read it.
 	if m, lacks := rr.own.missing.need[k]; lacks && m.Need != p.Need {
 		push.Absent = true
 		rr.send(rr.iv.Primary, wire.Bulk, wire.TypePGPush, p.Round, push, nil)
@@ -45,9 +45,9 @@ func (rr *recoveryReplica) handlePull(p *wire.PGPull) {
 	})
 }
 
-// handlePush receives a part of an object. It is applied only while the object is missing at exactly that version (10.1), or
-// while its batch of backfill is under way and the object is beyond the cursor (10.2). Otherwise a late push could restore what
-// a newer write has replaced (H25).
+// handlePush handles a pushed part. The part is applied only while the object is missing at exactly that version
+// (10.1), or while its backfill batch is current and the object is beyond the cursor (10.2). Otherwise a delayed push
+// could overwrite a newer write with old data (H25).
 func (rr *recoveryReplica) handlePush(p *wire.PGPush, bulk []byte) {
 	k := rr.keyOf(p.Object)
 	ack := &wire.PGPushed{Object: p.Object, Version: p.Version, Batch: p.Batch, Part: p.Part, Last: p.Last, Go: p.Go}
@@ -64,7 +64,7 @@ func (rr *recoveryReplica) handlePush(p *wire.PGPush, bulk []byte) {
 	}
 	in := rr.incoming[k]
 	if in != nil && p.Go < in.round {
-		return // that transfer has been replaced by a newer one
+		return // superseded by a newer transfer
 	}
 	if whole := in != nil && in.done && in.version == p.Version && in.batch == p.Batch; in == nil || in.round != p.Go && !whole {
 		in = &incoming{version: p.Version, batch: p.Batch, round: p.Go}
@@ -74,7 +74,7 @@ func (rr *recoveryReplica) handlePush(p *wire.PGPush, bulk []byte) {
 		rr.incoming[k] = in
 	}
 	switch {
-	case p.Part < in.nextPart || in.done: // a repeated part: acknowledge it again
+	case p.Part < in.nextPart || in.done: // a duplicate part: acknowledge it again
 		rr.afterDurable(sendAck)
 		return
 	case p.Part > in.nextPart:

@@ -10,7 +10,7 @@ func (rec *recovery) isIdle() bool {
 	return len(rec.active) == 0 && len(rec.wanted) == 0 && rec.reservations.isIdle() && rec.pace.isFull() && rec.own.missing.len() == 0
 }
 
-// states returns what recovery and backfill do, or wait for.
+// states returns the PG states that describe what recovery and backfill are doing or waiting for.
 func (rec *recovery) states() states {
 	var s states
 	if len(rec.unfound) > 0 {
@@ -40,7 +40,7 @@ func (rec *recovery) states() states {
 	return s
 }
 
-// countLacking returns how many copies of objects are missing (degraded), and how many exist, but on the wrong OSD (misplaced).
+// countLacking returns how many object replicas are missing (degraded) and how many exist on the wrong OSD (misplaced).
 func (rec *recovery) countLacking() (degraded, misplaced uint64) {
 	iv := rec.iv
 	degraded = uint64(rec.own.missing.len())
@@ -51,7 +51,7 @@ func (rec *recovery) countLacking() (degraded, misplaced uint64) {
 			continue
 		}
 		left := rec.own.stats.Objects - min(rec.own.stats.Objects, rec.backfill.objectsDone(q))
-		if short > 0 { // this target replaces a copy that is missing
+		if short > 0 { // this target replaces a missing replica
 			short--
 			degraded += left
 		} else {
@@ -61,7 +61,8 @@ func (rec *recovery) countLacking() (degraded, misplaced uint64) {
 	return degraded + uint64(short)*rec.own.stats.Objects, misplaced
 }
 
-// waitsFor returns what an operation waits for if its object is missing or damaged here. It reports false if it is not.
+// waitsFor returns what an operation on a locally missing or corrupt object is waiting for. It returns false for any
+// other object.
 func (rec *recovery) waitsFor(k store.Key) (Waits, bool) {
 	switch {
 	case rec.isUnfound(k):

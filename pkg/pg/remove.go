@@ -8,9 +8,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// removal is the state of a copy that is being removed.
+// removal is the state of a replica that is being removed.
 type removal struct {
-	poolRemoved bool   // the pool does not exist any more, so the removal cannot be cancelled
+	poolRemoved bool   // the pool no longer exists, so the removal cannot be cancelled
 	slice       uint32 // number of objects that the next transaction removes
 }
 
@@ -41,7 +41,8 @@ func (pg *PG) removeSliceSize() uint32 {
 	return pg.removing.slice
 }
 
-// handleRemove removes this copy on request of the primary. The copy must be a stray in this OSD's own map (11.3).
+// handleRemove removes this replica at the primary's request, provided that this OSD's own map shows it as a stray
+// (11.3).
 func (pg *PG) handleRemove() {
 	if !pg.iv.isStray(pg.cfg.OSD) || pg.removing != nil {
 		return
@@ -51,8 +52,8 @@ func (pg *PG) handleRemove() {
 	pg.startRemoval()
 }
 
-// startRemoval begins to remove the copy. The first transaction marks it as incomplete and without a log, so that it is never
-// taken for a complete one.
+// startRemoval starts removing the replica. The first transaction drops its log and marks it incomplete, so that it is
+// never mistaken for a complete replica.
 func (pg *PG) startRemoval() {
 	pg.removing = &removal{slice: firstRemoveSlice}
 	var t store.Txn
@@ -68,8 +69,8 @@ func (pg *PG) startRemoval() {
 	pg.removeSlice()
 }
 
-// resumeRemoval continues a removal in a new interval. The result of the last transaction is ignored there, and it may have
-// removed the PG's record. So the record is created again, for the next one to remove.
+// resumeRemoval continues a removal in a new interval. The new interval never sees the result of the last transaction,
+// which may have removed the PG's record, so the record is recreated for the next transaction to remove.
 func (pg *PG) resumeRemoval() {
 	pg.sometimes("pg continues a removal in a new interval")
 	var t store.Txn
@@ -79,7 +80,7 @@ func (pg *PG) resumeRemoval() {
 	pg.removeSlice()
 }
 
-// removeSlice removes the next objects, until nothing is left.
+// removeSlice removes the next slice of objects, and repeats until none are left.
 func (pg *PG) removeSlice() {
 	var t store.Txn
 	t.RemovePG(pg.cfg.PG, pg.removeSliceSize())
@@ -101,8 +102,8 @@ func (pg *PG) removeSlice() {
 	})
 }
 
-// cancelRemoval ends a removal if the new interval needs this copy. Backfill then replaces or removes the objects that are
-// left, because they are beyond the cursor.
+// cancelRemoval stops a removal if the new interval needs this replica. The remaining objects are beyond the cursor, so
+// backfill replaces or removes them.
 func (pg *PG) cancelRemoval(t *store.Txn) {
 	if pg.removing == nil || pg.iv.isStray(pg.cfg.OSD) {
 		return
@@ -112,11 +113,12 @@ func (pg *PG) cancelRemoval(t *store.Txn) {
 	t.MakePG(pg.cfg.PG, pg.own.info.PGNum) // the last transaction may have removed the record
 }
 
-// isDiscarded reports whether this copy is removed, or is being removed with its pool. Then all messages about it are ignored.
-// Such messages exist: the OSD may have held them back until it got the map that removes the pool.
+// isDiscarded reports whether this replica has been removed, or is being removed along with its pool, in which case all
+// messages about it are ignored. Such messages can still arrive, because the OSD may have held them back until it got
+// the map that removes the pool.
 func (pg *PG) isDiscarded() bool { return pg.removed || pg.removing != nil && pg.removing.poolRemoved }
 
-// poolRemoved ends all operations and removes the copy, because the pool was removed (11.4).
+// poolRemoved fails all operations and removes the replica after its pool has been removed (11.4).
 func (pg *PG) poolRemoved() {
 	if pg.removing != nil && pg.removing.poolRemoved {
 		return

@@ -10,8 +10,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// replica is a copy in one interval in which this OSD is not the primary. The copy is acting, a target of backfill, or a stray.
-// It answers in peering, and passes other messages to its parts.
+// replica is this OSD's role for one interval in which it is not the primary: it is acting, a backfill target or a
+// stray. It handles peering messages itself and dispatches the rest to its parts.
 type replica struct {
 	*host
 	own    *localCopy
@@ -29,7 +29,7 @@ type replica struct {
 	scrubGrant    grant
 }
 
-// newReplica returns a replica that is not activated yet, with its parts connected.
+// newReplica returns a fully wired replica that is not yet activated.
 func newReplica(own *localCopy, bounds *leaseBounds) *replica {
 	h := own.host
 	rep := &replica{host: h, own: own, bounds: bounds}
@@ -41,7 +41,7 @@ func newReplica(own *localCopy, bounds *leaseBounds) *replica {
 	return rep
 }
 
-// handle receives a message of the interval's primary.
+// handle handles a message from the interval's primary.
 func (rep *replica) handle(r core.Received, round uint64) {
 	switch body := r.Body.(type) {
 	case *wire.PGQuery:
@@ -50,7 +50,7 @@ func (rep *replica) handle(r core.Received, round uint64) {
 		rep.handleActivate(r.From, body)
 	case *wire.PGHistory:
 		rep.handleHistory(body)
-	case *wire.PGPull: // strays are asked, too
+	case *wire.PGPull: // the primary pulls from strays too
 		rep.recovery.handlePull(body)
 	default:
 		if rep.activated && round == rep.round {
@@ -59,7 +59,7 @@ func (rep *replica) handle(r core.Received, round uint64) {
 	}
 }
 
-// handleAsMember passes a message of the round in which this copy was activated to the part that it is for.
+// handleAsMember dispatches a message from the round in which this replica was activated.
 func (rep *replica) handleAsMember(r core.Received) {
 	switch body := r.Body.(type) {
 	case *wire.PGReserve:
@@ -77,7 +77,7 @@ func (rep *replica) handleAsMember(r core.Received) {
 	}
 }
 
-// tick repeats the announcement of a stray, and releases reservations that the primary does not renew.
+// tick resends a stray's announcement and releases reservations that the primary has not renewed.
 func (rep *replica) tick() {
 	if rep.now.Mono >= rep.nextAnnouncement() {
 		rep.announce()
@@ -88,12 +88,12 @@ func (rep *replica) tick() {
 	}
 }
 
-// due returns the time from which on the replica needs ticks.
+// due returns the earliest time at which the replica needs a tick.
 func (rep *replica) due() time.Duration {
 	return min(rep.nextAnnouncement(), rep.recoveryGrant.expiry(), rep.scrubGrant.expiry())
 }
 
-// grantFor returns the reservation for scrubs, or that for recovery.
+// grantFor returns either the scrub reservation or the recovery reservation.
 func (rep *replica) grantFor(scrub bool) *grant {
 	if scrub {
 		return &rep.scrubGrant
@@ -104,7 +104,7 @@ func (rep *replica) grantFor(scrub bool) *grant {
 // announceRepeats is the time between announcements of a stray, as a multiple of Settings.Repeat.
 const announceRepeats = 4
 
-// nextAnnouncement returns when this copy announces itself again; notDue unless it is a stray.
+// nextAnnouncement returns when this replica should announce itself again, or notDue if it is not a stray.
 func (rep *replica) nextAnnouncement() time.Duration {
 	if !rep.iv.isStray(rep.cfg.OSD) {
 		return notDue
@@ -112,8 +112,8 @@ func (rep *replica) nextAnnouncement() time.Duration {
 	return rep.lastAnnounced + announceRepeats*rep.settings.Repeat
 }
 
-// announce sends the info of a stray to the primary, which may not know this copy (11.2). It is repeated as long as the copy is
-// a stray.
+// announce sends a stray's info to the primary, which may not know that this replica exists (11.2). It is repeated for
+// as long as the replica is a stray.
 func (rep *replica) announce() {
 	if !rep.iv.isStray(rep.cfg.OSD) || rep.own.info.BeingRemoved || rep.iv.Primary == osdmap.NoOSD {
 		return
@@ -122,13 +122,14 @@ func (rep *replica) announce() {
 	rep.afterDurable(func() { rep.sendNotify(0) })
 }
 
-// sendNotify sends this copy's info to the primary. Round 0 stands for an announcement.
+// sendNotify sends this replica's info to the primary. Round 0 marks an unsolicited announcement.
 func (rep *replica) sendNotify(round uint64) {
 	rep.send(rep.iv.Primary, wire.Control, wire.TypePGNotify, round, &wire.PGNotify{Info: rep.own.describe(), Bounds: rep.bounds.remaining()}, nil)
 }
 
-// handleQuery answers the primary with this copy's info or log, when everything submitted so far is durable. Otherwise a
-// primary that is cut off could still get acknowledgements for writes that the new one does not know (5.2).
+// handleQuery replies to the primary with this replica's info or log, once everything submitted so far is durable.
+// Otherwise a partitioned former primary could still get acknowledgements for writes that the new primary does not know
+// about (5.2).
 func (rep *replica) handleQuery(q *wire.PGQuery) {
 	rep.afterDurable(func() {
 		if !q.Log {
@@ -149,10 +150,10 @@ func (rep *replica) handleQuery(q *wire.PGQuery) {
 	})
 }
 
-// maxLogPage is the approximate size of the largest message with log entries.
+// maxLogPage is the approximate size limit, in bytes, of a message that carries log entries.
 const maxLogPage = 4 << 20
 
-// handleActivate makes this copy a member of the interval. It acknowledges a repeated activation again.
+// handleActivate makes this replica a member of the interval. A duplicate activation is acknowledged again.
 func (rep *replica) handleActivate(from core.Peer, a *wire.PGActivate) {
 	if rep.iv.isStray(rep.cfg.OSD) {
 		return
@@ -177,12 +178,12 @@ func (rep *replica) handleActivate(from core.Peer, a *wire.PGActivate) {
 	rep.own.putInfo(&t)
 	rep.submit(&t, nil)
 	rep.activated, rep.round = true, a.Round
-	rep.lease = rep.bounds.grant(from, a.Lease) // the bound is recorded now, and acknowledged with the activation
+	rep.lease = rep.bounds.grant(from, a.Lease) // the bound is recorded now and acknowledged with the activation
 	rep.ackActivation(a.Round)
 	rep.writer.activate(a.Round)
 }
 
-// ackActivation acknowledges the activation when it is durable.
+// ackActivation acknowledges the activation once it is durable.
 func (rep *replica) ackActivation(round uint64) {
 	info, list, lease := rep.own.describe(), rep.own.missing.list(), rep.lease
 	rep.afterDurable(func() {
@@ -194,7 +195,7 @@ func (rep *replica) ackActivation(round uint64) {
 	})
 }
 
-// handleHistory stores what the PG has reached, and acknowledges it when it is durable.
+// handleHistory persists the PG's milestones and acknowledges them once they are durable.
 func (rep *replica) handleHistory(h *wire.PGHistory) {
 	if !rep.activated {
 		return

@@ -8,58 +8,59 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Recovery, backfill and scrubs use the disks of several OSDs, so they need reservations: first one of the primary's OSD, then
-// one of each other OSD, by ascending id, so that PGs cannot wait for each other in a circle (10.3, 12.3). Work that clients wait
-// for needs none.
+// Recovery, backfill and scrubs load the disks of several OSDs, so they need reservations. A PG reserves the primary's
+// OSD first and then the others in ascending id order, so that PGs cannot deadlock (10.3, 12.3). Work that clients are
+// waiting for needs no reservation.
 
-// policy is how a kind of work uses reservations.
+// policy describes how one kind of work uses reservations.
 type policy struct {
-	scrub       bool             // OSDs count these reservations separately, and messages are marked
-	needs       func(*peer) bool // reports whether the work needs a reservation of a member
-	waitsForAll bool             // the work begins with the last reservation; false: with that of this OSD
-	takesSpace  bool             // an OSD whose store is too full refuses
+	scrub       bool             // OSDs count scrub reservations separately, and messages are flagged
+	needs       func(*peer) bool // reports whether the work needs a reservation on this member
+	waitsForAll bool             // work starts once all reservations are granted, not just the local one
+	takesSpace  bool             // an OSD whose store is too full rejects the request
 }
 
 var (
-	// forRecovery is the policy of recovery and backfill. Objects are copied to the primary while other OSDs have not answered.
+	// forRecovery is the policy for recovery and backfill. The primary can start pulling objects before the other OSDs
+	// have replied.
 	forRecovery = &policy{
 		needs:      func(q *peer) bool { return q.activated && q.missing.len() > 0 || q.needsBackfill() },
 		takesSpace: true,
 	}
 
-	// forScrub is the policy of scrubs, which read all acting copies at the same time.
+	// forScrub is the policy for scrubs, which read all acting replicas at the same time.
 	forScrub = &policy{scrub: true, needs: func(q *peer) bool { return !q.target }, waitsForAll: true}
 )
 
 const (
-	reservationRenew    = 2 * time.Second  // time after which a reservation is renewed
-	reservationLifetime = 10 * time.Second // time after which a reservation ends without a renewal
+	reservationRenew    = 2 * time.Second  // interval between renewals
+	reservationLifetime = 10 * time.Second // a reservation expires after this long without a renewal
 )
 
-// reservations are those that a primary has requested for one kind of work.
+// reservations tracks the reservations that a primary has requested for one kind of work.
 type reservations struct {
 	*host
 	group  *group
 	policy *policy
 
-	local  reservation                  // of this OSD; the others are requested only after it was granted
-	remote map[osdmap.OSDID]reservation // of members
+	local  reservation                  // on this OSD; must be granted before the remote ones are requested
+	remote map[osdmap.OSDID]reservation // on the members
 }
 
-// reservation is the state of one reservation, as the primary sees it.
+// reservation is the primary's view of one reservation.
 type reservation struct {
 	requested    bool
 	granted      bool
 	sent         time.Duration // when it was last requested or renewed
-	refusedUntil time.Duration // after a refusal, it is not requested before this time
+	refusedUntil time.Duration // after a rejection, the earliest time to ask again
 }
 
-// newReservations returns reservations of which none is requested.
+// newReservations returns an empty set of reservations.
 func newReservations(g *group, p *policy) reservations {
 	return reservations{host: g.host, group: g, policy: p}
 }
 
-// request requests the next reservation that is lacking, or repeats the request.
+// request requests the next reservation that is still needed, or resends that request.
 func (rs *reservations) request() {
 	if !rs.local.requested {
 		rs.local.requested = true
@@ -95,7 +96,7 @@ func (rs *reservations) set(q *peer, r reservation) {
 	rs.remote[q.id] = r
 }
 
-// renew renews the reservations of members that are still needed, and releases the others.
+// renew renews the remote reservations that are still needed and releases the rest.
 func (rs *reservations) renew() {
 	if rs.isIdle() {
 		return
@@ -110,7 +111,7 @@ func (rs *reservations) renew() {
 	}
 }
 
-// release releases all reservations, and cancels the requests.
+// release releases all reservations and cancels pending requests.
 func (rs *reservations) release() {
 	if rs.isIdle() {
 		return
@@ -136,13 +137,13 @@ func (rs *reservations) backOff(q *peer) {
 	rs.set(q, reservation{refusedUntil: rs.now.Mono + rs.settings.RetryFull})
 }
 
-// handleLocalGrant receives the reservation of this OSD. It reports false if that is not wanted any more.
+// handleLocalGrant accepts the local reservation. It returns false if the reservation is no longer wanted.
 func (rs *reservations) handleLocalGrant() bool {
 	rs.local.granted = rs.local.requested
 	return rs.local.granted
 }
 
-// handleAnswer receives a member's grant or refusal. It reports whether the reservation is new.
+// handleAnswer handles a member's grant or rejection. It reports whether the reservation was newly granted.
 func (rs *reservations) handleAnswer(from osdmap.OSDID, step wire.Reserving) bool {
 	q, r := rs.group.peerOf(from), rs.remote[from]
 	if q == nil || !r.requested {
@@ -160,7 +161,7 @@ func (rs *reservations) handleAnswer(from osdmap.OSDID, step wire.Reserving) boo
 	return false
 }
 
-// mayStart reports whether the work has the reservations that it needs to begin.
+// mayStart reports whether the work has the reservations that it needs to start.
 func (rs *reservations) mayStart() bool {
 	lacks := func(q *peer) bool { return rs.policy.needs(q) && !rs.isGrantedBy(q) }
 	return rs.local.granted && !(rs.policy.waitsForAll && slices.ContainsFunc(rs.group.members(), lacks))
@@ -172,10 +173,10 @@ func (rs *reservations) isIdle() bool { return !rs.local.requested }
 // isGrantedBy reports whether a member has granted its reservation.
 func (rs *reservations) isGrantedBy(q *peer) bool { return rs.remote[q.id].granted }
 
-// isRefusedBy reports whether a member has refused its reservation a short time ago.
+// isRefusedBy reports whether a member recently rejected the reservation request.
 func (rs *reservations) isRefusedBy(q *peer) bool { return rs.now.Mono < rs.remote[q.id].refusedUntil }
 
-// describe returns the state of a member's reservation for "pg query": granted, asked, refused, or nothing.
+// describe returns the state of a member's reservation for "pg query": granted, asked, refused, or empty.
 func (rs *reservations) describe(q *peer) string {
 	switch {
 	case rs.isGrantedBy(q):

@@ -6,7 +6,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// grant is the reservation of this OSD for one kind of work of the primary, as another copy keeps it.
+// grant is the replica's side of a reservation that the primary holds on this OSD for one kind of work.
 type grant struct {
 	*host
 	policy *policy
@@ -37,8 +37,8 @@ func (g *grant) handleReserve(v *wire.PGReserve) {
 	}
 }
 
-// handleLocalGrant receives the reservation of this OSD, and passes it to the primary. It reports false if that is not wanted
-// any more.
+// handleLocalGrant accepts the local reservation and forwards the grant to the primary. It returns false if the
+// reservation is no longer wanted.
 func (g *grant) handleLocalGrant() bool {
 	if g.requested {
 		g.granted = true
@@ -47,12 +47,12 @@ func (g *grant) handleLocalGrant() bool {
 	return g.requested
 }
 
-// answer answers the primary's request.
+// answer replies to the primary's request.
 func (g *grant) answer(step wire.Reserving) {
 	g.send(g.iv.Primary, wire.Control, wire.TypePGReserve, g.round, &wire.PGReserve{Step: step, Scrub: g.policy.scrub}, nil)
 }
 
-// release releases the reservation, or cancels the request for it.
+// release releases the reservation or cancels the pending request.
 func (g *grant) release() {
 	if g.requested {
 		g.requested, g.granted = false, false
@@ -60,7 +60,7 @@ func (g *grant) release() {
 	}
 }
 
-// expiry returns when the reservation ends unless the primary renews it; notDue without a request.
+// expiry returns when the reservation expires unless the primary renews it, or notDue if none was requested.
 func (g *grant) expiry() time.Duration {
 	if !g.requested {
 		return notDue
@@ -68,7 +68,7 @@ func (g *grant) expiry() time.Duration {
 	return g.renewed + reservationLifetime
 }
 
-// expire releases a reservation that the primary does not renew. It reports whether there was one.
+// expire releases a reservation that the primary has not renewed. It reports whether there was one.
 func (g *grant) expire() bool {
 	if g.now.Mono < g.expiry() {
 		return false

@@ -7,10 +7,11 @@ import (
 	"zeph/pkg/wire"
 )
 
-// resultPrefix begins the keys of the rows that store results.
+// resultPrefix is the key prefix of the entries that store request results.
 const resultPrefix = "dup/"
 
-// results has the results of requests: those in the log, and those of trimmed entries as long as they are kept (9.1).
+// results holds request results for deduplicating resends. It covers every entry in the log, and trimmed entries for as
+// long as their results are retained (9.1).
 type results struct {
 	byAsker map[wire.Asker]result // all results
 	trimmed []wire.PGDup          // results whose log entries were trimmed, oldest first
@@ -33,7 +34,7 @@ func (c *localCopy) addResults(entries []wire.PGEntry) {
 	}
 }
 
-// removeResults removes the results of divergent entries, which were undone.
+// removeResults removes the results of divergent entries, which were rolled back.
 func (c *localCopy) removeResults(entries []wire.PGEntry) {
 	for _, e := range entries {
 		if c.results.byAsker[e.Asker].version == e.Version {
@@ -47,7 +48,7 @@ func (c *localCopy) keepTrimmedResults(t *store.Txn, cut []wire.PGEntry) {
 	var rows []store.Row
 	for _, e := range cut {
 		if n := len(c.results.trimmed); e.Asker.GID == 0 || n > 0 && e.Version.Compare(c.results.trimmed[n-1].Version) <= 0 {
-			continue // no request, or trimmed before: merging a log can restore entries that this copy had trimmed
+			continue // no client request, or already trimmed: a log merge can bring back trimmed entries
 		}
 		d := wire.PGDup{Asker: e.Asker, Version: e.Version, Code: e.Code, Modified: e.Modified}
 		c.results.trimmed = append(c.results.trimmed, d)
@@ -59,8 +60,8 @@ func (c *localCopy) keepTrimmedResults(t *store.Txn, cut []wire.PGEntry) {
 	c.dropOldResults(t)
 }
 
-// dropOldResults drops the oldest results. It keeps at least MinDups and at most MaxDups. Between these limits it drops those
-// that are older than DupAge, because no client waits for them any more.
+// dropOldResults drops the oldest results, keeping at least MinDups and at most MaxDups. Between those limits it drops
+// results older than DupAge, because no client is still waiting for them.
 func (c *localCopy) dropOldResults(t *store.Txn) {
 	n := 0
 	for n < len(c.results.trimmed) {
@@ -86,7 +87,7 @@ func (c *localCopy) dropOldResults(t *store.Txn) {
 	t.DeleteRows(c.cfg.PG, resultPrefix, store.AfterRow(resultPrefix+versionKey(last)))
 }
 
-// replaceResults takes over the results of another copy.
+// replaceResults adopts another replica's results.
 func (c *localCopy) replaceResults(t *store.Txn, kept []wire.PGDup, tail wire.PGVersion) {
 	t.DeleteRows(c.cfg.PG, resultPrefix, afterPrefix(resultPrefix))
 	c.results = newResults()
@@ -103,7 +104,7 @@ func (c *localCopy) replaceResults(t *store.Txn, kept []wire.PGDup, tail wire.PG
 	c.addResults(c.log.entries)
 }
 
-// resultRow returns the row that stores a result.
+// resultRow returns the key-value entry that stores a result.
 func resultRow(d wire.PGDup) store.Row {
 	return store.Row{Key: resultPrefix + versionKey(d.Version), Value: wire.AppendBody(nil, &d)}
 }

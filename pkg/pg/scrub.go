@@ -8,16 +8,17 @@ import (
 	"zeph/pkg/wire"
 )
 
-// scrubber compares the copies of a PG, chunk by chunk (12.1). A light scrub compares versions, sizes and attributes. A deep
-// scrub reads every byte from disk.
+// scrubber compares the replicas of a PG chunk by chunk (12.1). A light scrub compares versions, sizes and attributes.
+// A deep scrub reads every byte from disk.
 //
 //	choosing ─▶ draining ─▶ comparing ─▶ repairing ─▶ choosing …
-//	list the    wait for    read the     order copies to note wrong
+//	list the    wait for    read the     tell replicas to mark bad
 //	next keys   writes to   acting       objects as missing, so that
-//	            the chunk   copies       recovery replaces them
+//	            the chunk   replicas     recovery replaces them
 //
-// A copy of an object is right if its checksums are correct and it has the authoritative version: that in the log, or otherwise
-// the highest one. The primary's copy is no exception (12.2, H29). If right copies differ, people have to decide.
+// A replica of an object is good if its checksums match and it has the authoritative version, which is the version in
+// the log or, failing that, the highest one. The primary's replica gets no special treatment (12.2, H29). If good
+// replicas differ, an operator has to decide.
 type scrubber struct {
 	*host
 	own      *localCopy
@@ -26,32 +27,32 @@ type scrubber struct {
 	clients  traffic
 	recovery repairs
 
-	scrub        // the one that is under way or requested
+	scrub        // the scrub that is running or requested
 	schedule     schedule
 	reservations reservations
-	last         []Inconsistency    // found by the last complete scrub, and by earlier deep ones if that was a light one
-	unrepairable map[store.Key]bool // objects that it could not repair, not even by combining damaged copies
+	last         []Inconsistency    // findings of the last complete scrub, plus earlier deep findings if it was light
+	unrepairable map[store.Key]bool // objects that it could not repair, even by combining corrupt replicas
 }
 
-// scrub is one pass over the PG. The zero value stands for none.
+// scrub is one pass over the PG. The zero value means no scrub.
 type scrub struct {
 	scrubKind
-	requested bool // it should begin
-	scheduled bool // it was due, and no operator requested it
-	urgent    bool // clients wait for it
+	requested bool // waiting to start
+	scheduled bool // started by the schedule, not by an operator
+	urgent    bool // clients are waiting for it
 	step      scrubStep
 	chunk     uint64   // number of the chunk
-	keys      keyRange // objects of the chunk
+	keys      keyRange // objects in the chunk
 	copies    []chunkCopy
 	orders    []*repairOrder
 	found     []Inconsistency
-	repaired  uint64 // number of copies of objects that were repaired
+	repaired  uint64 // number of object replicas repaired
 }
 
 // scrubKind says what a scrub does besides comparing versions, sizes and attributes.
 type scrubKind struct {
-	deep   bool // it reads every byte
-	repair bool // it replaces wrong copies
+	deep   bool // read every byte
+	repair bool // replace bad replicas
 }
 
 // scrubStep is the progress of a chunk.
@@ -65,7 +66,7 @@ const (
 	scrubRepairing
 )
 
-// chunkCopy has the objects of the chunk on one acting OSD.
+// chunkCopy holds one acting OSD's listing of the chunk.
 type chunkCopy struct {
 	osd       osdmap.OSDID
 	received  bool          // objects is set
@@ -73,13 +74,13 @@ type chunkCopy struct {
 	objects   map[store.Key]wire.PGScrubObj
 }
 
-// These are the numbers of objects in a chunk. Deep scrubs use smaller chunks, because they read every byte.
+// The number of objects in a chunk. Deep scrubs use smaller chunks because they read every byte.
 const (
 	scrubChunk     = 64
 	scrubChunkDeep = 8
 )
 
-// states returns the states that a scrub adds to those of the PG.
+// states returns the PG states that a scrub contributes.
 func (s *scrubber) states() states {
 	if s.step == scrubIdle && (!s.requested || s.scheduled) {
 		return 0
@@ -94,12 +95,13 @@ func (s *scrubber) states() states {
 	return st
 }
 
-// isIdle reports whether no scrub is under way or about to be requested.
+// isIdle reports whether no scrub is running or about to be requested.
 func (s *scrubber) isIdle() bool {
 	return s.step == scrubIdle && !s.requested && s.reservations.isIdle() && !s.schedule.damagedCopy && !s.group.anyCopyUnsure()
 }
 
-// isUnrepairable reports whether the last scrub has found that all copies together do not give an intact object.
+// isUnrepairable reports whether the last scrub found that an object cannot be reconstructed from any combination of
+// replicas.
 func (s *scrubber) isUnrepairable(k store.Key) bool { return s.unrepairable[k] }
 
 // locks reports whether writes to an object have to wait for the chunk.
@@ -107,7 +109,7 @@ func (s *scrubber) locks(k store.Key) bool {
 	return s.step >= scrubDraining && s.keys.holds(k)
 }
 
-// tick continues a scrub, and repeats messages that have no answer.
+// tick advances the scrub and resends unanswered messages.
 func (s *scrubber) tick() {
 	if s.step != scrubIdle {
 		s.reservations.renew()
@@ -142,7 +144,7 @@ func (s *scrubber) tick() {
 	}
 }
 
-// handleLocalGrant receives the reservation of this OSD. It reports false if that is not wanted any more.
+// handleLocalGrant accepts the local reservation. It returns false if the reservation is no longer wanted.
 func (s *scrubber) handleLocalGrant() bool {
 	if !s.reservations.handleLocalGrant() {
 		return false
@@ -151,14 +153,14 @@ func (s *scrubber) handleLocalGrant() bool {
 	return true
 }
 
-// handleReserve receives a member's answer to the request for a reservation.
+// handleReserve handles a member's reply to a reservation request.
 func (s *scrubber) handleReserve(from osdmap.OSDID, v *wire.PGReserve) {
 	if s.reservations.handleAnswer(from, v.Step) {
 		s.tick()
 	}
 }
 
-// chooseChunk chooses the next objects on this copy.
+// chooseChunk picks the next chunk of objects from the local replica.
 func (s *scrubber) chooseChunk() {
 	s.step = scrubChoosing
 	chunk := s.renumberChunk()
@@ -183,13 +185,13 @@ func (s *scrubber) chooseChunk() {
 	})
 }
 
-// renumberChunk gives the chunk a new number, and returns it. So answers for the old number are ignored.
+// renumberChunk assigns and returns a new chunk number, so that replies for the old number are ignored.
 func (s *scrubber) renumberChunk() uint64 {
 	s.chunk = s.group.newNumber()
 	return s.chunk
 }
 
-// drainChunk waits until no write to the chunk is under way, and then starts to read all copies.
+// drainChunk waits for in-flight writes to the chunk to finish, and then starts reading all replicas.
 func (s *scrubber) drainChunk() {
 	if s.clients.isWritingTo(s.keys) {
 		return
@@ -212,7 +214,7 @@ func (s *scrubber) drainChunk() {
 	s.requestChunk()
 }
 
-// requestChunk requests the objects of the chunk from the acting OSDs that have not answered.
+// requestChunk requests the objects of the chunk from the acting OSDs that have not replied.
 func (s *scrubber) requestChunk() {
 	from := wire.Cursor{}
 	if !s.keys.first {
@@ -230,7 +232,7 @@ func (s *scrubber) requestChunk() {
 	}
 }
 
-// handleScrubbed receives the objects of a chunk from another copy.
+// handleScrubbed handles another replica's listing of a chunk.
 func (s *scrubber) handleScrubbed(id osdmap.OSDID, a *wire.PGScrubbed) {
 	if a.Chunk != s.chunk || s.step != scrubComparing {
 		return
@@ -242,7 +244,7 @@ func (s *scrubber) handleScrubbed(id osdmap.OSDID, a *wire.PGScrubbed) {
 	s.chunkReceived(id, a.Objects)
 }
 
-// chunkReceived receives the objects of one copy. After the last copy it compares them.
+// chunkReceived records one replica's listing, and compares the listings once all have arrived.
 func (s *scrubber) chunkReceived(id osdmap.OSDID, res any) {
 	objects, ok := res.([]wire.PGScrubObj)
 	if !ok {
@@ -277,14 +279,14 @@ func (s *scrubber) chunkReceived(id osdmap.OSDID, res any) {
 	s.orderRepairs()
 }
 
-// finish ends a scrub that has compared all chunks, and stores the result.
+// finish completes a scrub that has compared all chunks, and persists the result.
 func (s *scrubber) finish() {
 	again := s.learnSchedule().repeatDeep
 	s.keepDeepFindings()
 	s.last = s.found
 	left := uint64(0)
 	if again && !s.deep {
-		left = s.own.info.Inconsistent // those of an earlier primary, which the next deep scrub will find again
+		left = s.own.info.Inconsistent // found by an earlier primary; the next deep scrub will find them again
 	}
 	s.unrepairable = map[store.Key]bool{}
 	for _, in := range s.found {
@@ -296,7 +298,8 @@ func (s *scrubber) finish() {
 		}
 	}
 	s.own.info.Inconsistent = left
-	// The time must rise with each scrub, because copies take over the highest one, whatever their clocks show.
+	// The timestamp must increase with every scrub, because replicas adopt the highest one regardless of their own
+	// clocks.
 	s.own.info.Scrubbed = max(uint64(s.now.Wall), s.own.info.Scrubbed+1)
 	if s.deep {
 		s.own.info.DeepScrubbed = s.own.info.Scrubbed
@@ -313,13 +316,13 @@ func (s *scrubber) finish() {
 	s.end()
 }
 
-// interrupt ends a scrub before it is complete. A scheduled one starts again after a while.
+// interrupt aborts a scrub. A scheduled scrub is retried after a delay.
 func (s *scrubber) interrupt() {
 	s.learnSchedule().nextCheck = s.now.Mono + s.settings.RetryFull
 	s.end()
 }
 
-// end releases the reservations, and the operations that wait for the scrub.
+// end releases the reservations and unblocks the operations that were waiting for the scrub.
 func (s *scrubber) end() {
 	s.reservations.release()
 	s.scrub = scrub{}

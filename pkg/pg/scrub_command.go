@@ -21,7 +21,7 @@ func (s *scrubber) handleCommand(to core.Request, c *wire.Command) {
 		s.fail(to, wire.NoHandler.Errorf("unknown command %q", c.Name))
 		return
 	}
-	if s.scheduled && s.step < scrubRepairing { // requests of operators have priority
+	if s.scheduled && s.step < scrubRepairing { // operator requests take priority
 		s.interrupt()
 	}
 	if s.step != scrubIdle || s.requested {
@@ -32,7 +32,7 @@ func (s *scrubber) handleCommand(to core.Request, c *wire.Command) {
 	s.answerJSON(to, fmt.Sprintf("pg %v: %s begins", s.cfg.PG, strings.TrimPrefix(c.Name, "pg ")), struct{}{})
 }
 
-// listInconsistent answers with the inconsistent objects that the last scrub found.
+// listInconsistent replies with the inconsistent objects that the last scrub found.
 func (s *scrubber) listInconsistent(to core.Request) {
 	if s.learnSchedule().repeatDeep {
 		s.fail(to, wire.Denied.Errorf("pg %v: an earlier primary found %d inconsistent objects; the next deep scrub will find their names", s.cfg.PG, s.own.info.Inconsistent))

@@ -10,7 +10,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Inconsistency is an object of which some copies are wrong, or differ.
+// Inconsistency describes an object whose replicas are bad or disagree.
 type Inconsistency struct {
 	Object   string         `json:"object"`
 	Version  string         `json:"version"` // authoritative version
@@ -19,11 +19,11 @@ type Inconsistency struct {
 	Repaired bool           `json:"repaired"`
 	Why      string         `json:"why,omitempty"` // reason why it cannot be repaired
 	key      store.Key
-	lost     bool // even all copies combined do not give an intact object
+	lost     bool // cannot be reconstructed from any combination of replicas
 	deep     bool // found by a deep scrub
 }
 
-// WrongCopy is a wrong copy of an object.
+// WrongCopy describes a bad replica of an object.
 type WrongCopy struct {
 	OSD    osdmap.OSDID `json:"osd"`
 	What   string       `json:"what"`
@@ -31,7 +31,7 @@ type WrongCopy struct {
 	Length uint64       `json:"length,omitempty"`
 }
 
-// compareCopies decides which copies of an object are right, and orders repairs of the others.
+// compareCopies decides which replicas of an object are good, and schedules repairs for the rest.
 func (s *scrubber) compareCopies(k store.Key) {
 	want, deleted := s.authoritativeVersion(k)
 	nothing := "was deleted, and still exists"
@@ -77,8 +77,8 @@ func (s *scrubber) compareCopies(k store.Key) {
 	s.found = append(s.found, in)
 }
 
-// removeLeftovers orders the removal of objects whose record is damaged here, and that no copy lists any more: they were
-// deleted. all has the objects of the chunk that at least one copy lists.
+// removeLeftovers schedules the removal of objects whose local record is corrupt and that no replica lists any longer,
+// which means that they were deleted. all holds the chunk's objects that at least one replica lists.
 func (s *scrubber) removeLeftovers(all map[store.Key]bool) {
 	if !s.repair || len(s.copies) < 2 {
 		return
@@ -90,10 +90,10 @@ func (s *scrubber) removeLeftovers(all map[store.Key]bool) {
 	}
 }
 
-// makeWholeTogether reports whether damaged copies of an object can be combined to an intact one, because each block is intact
-// on one of them (8.3).
+// makeWholeTogether reports whether an object's corrupt replicas can be combined into an intact object, because every
+// block is intact on at least one of them (8.3).
 func makeWholeTogether(copies []chunkCopy, k store.Key, want wire.PGVersion) bool {
-	var left []wire.PGDamage // damage that all copies so far have in common
+	var left []wire.PGDamage // corruption common to all replicas seen so far
 	some := false
 	for _, c := range copies {
 		o, there := c.objects[k]
@@ -109,8 +109,8 @@ func makeWholeTogether(copies []chunkCopy, k store.Key, want wire.PGVersion) boo
 	return some && len(left) == 0
 }
 
-// damagedInBoth returns the damage that two copies have in common. Within an omap it is not known which rows are damaged, so
-// any damage there counts as common.
+// damagedInBoth returns the corruption that two replicas have in common. There is no way to tell which entries of an
+// omap are corrupt, so any omap corruption counts as overlapping.
 func damagedInBoth(a, b []wire.PGDamage) []wire.PGDamage {
 	var both []wire.PGDamage
 	for _, x := range a {
@@ -124,7 +124,7 @@ func damagedInBoth(a, b []wire.PGDamage) []wire.PGDamage {
 	return both
 }
 
-// equalObjects reports whether all copies have the same content.
+// equalObjects reports whether all replicas have the same content.
 func equalObjects(all []wire.PGScrubObj) bool {
 	for _, o := range all {
 		if a := all[0]; o.Size != a.Size || o.Attrs != a.Attrs || o.Data != a.Data || o.Omap != a.Omap || o.Rows != a.Rows {
@@ -134,16 +134,16 @@ func equalObjects(all []wire.PGScrubObj) bool {
 	return true
 }
 
-// isNoObject reports whether a damaged record probably belongs to no object, because rot has changed the key of another
-// object's record. Then the name does not match the hash, and any other replica is missing the object. The caller has checked
-// that the log has no entry of it.
+// isNoObject reports whether a corrupt record is probably a phantom, created when bit rot changed the key of another
+// object's record. In that case the name does not match the hash, and any other replica does not have the object. The
+// caller has checked that the log has no entry for it.
 func (s *scrubber) isNoObject(k store.Key) bool {
 	lacks := func(c chunkCopy) bool { _, there := c.objects[k]; return !there }
 	return isMisnamed(k, &s.pool) && (s.iv.Size == 1 || slices.ContainsFunc(s.copies, lacks))
 }
 
-// authoritativeVersion returns the version that an object should have: that in the log, or otherwise the highest one of all
-// copies. After a lost write, a copy has an older version with correct checksums.
+// authoritativeVersion returns the version that an object should have: the version in the log or, failing that, the
+// highest version on any replica. A lost write leaves a replica with an older version and valid checksums.
 func (s *scrubber) authoritativeVersion(k store.Key) (v wire.PGVersion, deleted bool) {
 	if e := s.own.lastLogged(k); e != nil {
 		return e.Version, e.Delete
@@ -169,7 +169,7 @@ func (s *scrubber) keepDeepFindings() {
 	}
 }
 
-// one returns the object as status.InconsistentOne.
+// one converts the inconsistency to a status.InconsistentOne.
 func (inc *Inconsistency) one() status.InconsistentOne {
 	one := status.InconsistentOne{Namespace: inc.key.Namespace, Name: inc.key.Name, Version: inc.Version, Copies: []status.CopyState{}, Fixable: inc.Why == ""}
 	for _, id := range inc.Right {
@@ -182,7 +182,7 @@ func (inc *Inconsistency) one() status.InconsistentOne {
 	return one
 }
 
-// scrubRange reads the objects of a chunk from the store, and returns nil after an error. It runs outside the core.
+// scrubRange reads the objects of a chunk from the store, or returns nil on error. It runs outside the core.
 func scrubRange(r store.Reader, from, to store.Key, deep bool) any {
 	items, ok := listAll(r, from, to).([]store.Item)
 	if !ok {

@@ -9,17 +9,17 @@ import (
 	"zeph/pkg/wire"
 )
 
-// repairOrder is an order to a copy whose object is wrong.
+// repairOrder tells a replica to fix a bad object.
 type repairOrder struct {
 	osd    osdmap.OSDID
 	key    store.Key
-	need   wire.PGVersion // version that the copy should have
-	delete bool           // the copy should not have the object
+	need   wire.PGVersion // version that the replica should have
+	delete bool           // the replica should not have the object
 	sent   time.Duration
 }
 
-// orderRepairs sends orders to the copies that have wrong objects. They note these as missing, and recovery copies them. The
-// chunk stays locked until all copies have done that, so that no write is ordered in the meantime (10.1).
+// orderRepairs tells the replicas with bad objects to mark them missing, so that recovery replaces them. The chunk
+// stays locked until every replica has done so, which keeps writes from being ordered in the meantime (10.1).
 func (s *scrubber) orderRepairs() {
 	for _, o := range slices.Clone(s.orders) {
 		if o.osd == s.cfg.OSD {
@@ -49,13 +49,13 @@ func (s *scrubber) orderRepairs() {
 	s.clients.runAll()
 }
 
-// endOrder removes an order that was carried out.
+// endOrder removes a completed repair order.
 func (s *scrubber) endOrder(o *repairOrder) {
 	s.orders = slices.DeleteFunc(s.orders, func(other *repairOrder) bool { return other == o })
 	s.repaired++
 }
 
-// handleRepaired receives the answer to an order. If the copy has noted the object as missing, recovery copies it.
+// handleRepaired handles the reply to a repair order. If the replica has marked the object missing, recovery pushes it.
 func (s *scrubber) handleRepaired(id osdmap.OSDID, a *wire.PGRepaired) {
 	if a.Chunk != s.chunk {
 		return
@@ -77,7 +77,7 @@ func (s *scrubber) handleRepaired(id osdmap.OSDID, a *wire.PGRepaired) {
 	}
 }
 
-// repairRefused notes that a copy has refused an order, because the order arrived too late.
+// repairRefused records that a replica rejected a repair order because it arrived too late.
 func (s *scrubber) repairRefused(k store.Key) {
 	for i := range s.found {
 		if s.found[i].key == k {

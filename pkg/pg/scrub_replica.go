@@ -5,19 +5,19 @@ import (
 	"zeph/pkg/wire"
 )
 
-// scrubReplica is the part of a scrub on a copy that is not the primary: it reads chunks, and carries out orders to repair.
+// scrubReplica is the non-primary side of a scrub. It reads chunks and executes repair orders.
 type scrubReplica struct {
 	*host
 	own      *localCopy
 	recovery interface{ dropIncoming(store.Key) }
 
 	chunk   uint64             // number of the chunk that was last read
-	keys    keyRange           // objects of that chunk
-	written bool               // one of them was written since, so orders come too late
-	repairs map[store.Key]bool // those that the primary has found wrong
+	keys    keyRange           // objects in that chunk
+	written bool               // one of them has been written since, so repair orders are stale
+	repairs map[store.Key]bool // the objects that the primary has found to be bad
 }
 
-// handleScrub sends the primary the objects of a chunk on this copy.
+// handleScrub sends the primary this replica's listing of a chunk.
 func (s *scrubReplica) handleScrub(q *wire.PGScrub) {
 	if q.Chunk < s.chunk {
 		return
@@ -35,7 +35,7 @@ func (s *scrubReplica) handleScrub(q *wire.PGScrub) {
 	})
 }
 
-// handleRepair makes a wrong object missing, unless an object of the chunk was written since the chunk was read.
+// handleRepair marks a bad object as missing, unless an object in the chunk has been written since the chunk was read.
 func (s *scrubReplica) handleRepair(q *wire.PGRepair) {
 	k := s.keyOf(q.Object)
 	ack := &wire.PGRepaired{Chunk: q.Chunk, Object: q.Object}
@@ -55,8 +55,8 @@ func (s *scrubReplica) handleRepair(q *wire.PGRepair) {
 	s.afterDurable(func() { s.send(s.iv.Primary, wire.Control, wire.TypePGRepaired, q.Round, ack, nil) })
 }
 
-// noteWrite handles a write to an object of the last chunk: it makes the copy refuse later orders for that chunk. The primary
-// holds back writes to a chunk until all of its orders are carried out, so an order after a write is an old one.
+// noteWrite makes the replica reject further repair orders for the last chunk if k is in that chunk. The primary blocks
+// writes to a chunk until all of its orders have been executed, so an order that arrives after a write is stale.
 func (s *scrubReplica) noteWrite(k store.Key) {
 	if !s.written && s.keys.holds(k) {
 		s.written, s.repairs = true, nil

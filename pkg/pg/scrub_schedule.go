@@ -8,15 +8,18 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// schedule decides when a primary scrubs without a request (12.3). Within an interval it uses the clock of this run. The times
-// in the info may be from other clocks, so they are only used once, to compute how long ago the last scrubs were.
+// schedule decides when a primary scrubs on its own (12.3). Within an interval it uses this incarnation's monotonic
+// clock. The timestamps in the info may come from other clocks, so they are used only once, to compute how long ago the
+// last scrubs ran.
 type schedule struct {
 	known               bool          // the times, spread and repeatDeep are set
 	lastLight, lastDeep time.Duration // when the last scrub and the last deep scrub ended
-	spread              uint64        // millionths by which intervals are made longer
+	spread              uint64        // random extension of the scrub intervals, in parts per million
 	nextCheck           time.Duration // earliest time of the next check
-	repeatDeep          bool          // an earlier primary found inconsistent objects, whose names only a new deep scrub can show
-	damagedCopy         bool          // recovery has found a second damaged copy, so a deep scrub should repair all objects
+	// An earlier primary found inconsistent objects; only a new deep scrub can name them.
+	repeatDeep bool
+	// Recovery found a second corrupt replica, so a deep scrub should repair all objects.
+	damagedCopy bool
 }
 
 const (
@@ -24,12 +27,13 @@ const (
 	scrubCheckEvery = time.Second // shortest time between checks
 )
 
-// request makes a scrub begin at the next tick.
+// request makes a scrub start on the next tick.
 func (s *scrubber) request(kind scrubKind) {
 	s.requested, s.scheduled, s.scrubKind = true, false, kind
 }
 
-// requestUrgentRepair requests a scrub that clients wait for, unless one is under way or an operator has requested one.
+// requestUrgentRepair requests a scrub that clients are waiting for, unless one is already running or an operator has
+// requested one.
 func (s *scrubber) requestUrgentRepair() {
 	if s.step == scrubIdle && (!s.requested || s.scheduled) {
 		s.request(scrubKind{repair: true})
@@ -37,7 +41,7 @@ func (s *scrubber) requestUrgentRepair() {
 	}
 }
 
-// noteDamagedCopy makes the next scrub a deep one that repairs.
+// noteDamagedCopy makes the next scrub a deep scrub with repair.
 func (s *scrubber) noteDamagedCopy() { s.schedule.damagedCopy = true }
 
 // requestIfDue requests a scrub if one is due.
@@ -66,7 +70,7 @@ func (s *scrubber) requestIfDue() {
 	s.schedule.nextCheck = s.now.Mono + max(scrubCheckEvery, s.untilScrub()/1000)
 }
 
-// untilScrub returns how long certainly no scrub is due. It returns 0 if one may be due now.
+// untilScrub returns a lower bound on the time until the next scrub is due, or 0 if one may be due now.
 func (s *scrubber) untilScrub() time.Duration {
 	sch := &s.schedule
 	if !sch.known || sch.repeatDeep {
@@ -83,7 +87,7 @@ func (s *scrubber) scrubDue() (deep, due bool) {
 	return deep, deep || light
 }
 
-// mayScrub reports whether the flags of cluster and pool allow scheduled scrubs.
+// mayScrub reports whether the cluster and pool flags allow scheduled scrubs.
 func (s *scrubber) mayScrub(deep bool) bool {
 	if deep {
 		return !s.m.Has(osdmap.FlagNoDeepScrub) && s.pool.Flags&osdmap.PoolNoDeepScrub == 0
@@ -96,16 +100,16 @@ func (s *scrubber) scrubIntervalPassed(last, interval time.Duration) bool {
 	return s.now.Mono >= s.nextScrub(last, interval)
 }
 
-// nextScrub returns the end of an interval that began with a scrub. It includes the random delay of this PG.
+// nextScrub returns the time one interval after the last scrub, plus this PG's random delay.
 func (s *scrubber) nextScrub(last, interval time.Duration) time.Duration {
 	return last + interval + interval/1_000_000*time.Duration(s.schedule.spread)
 }
 
-// learnSchedule sets the schedule from the info, unless it is known.
+// learnSchedule initializes the schedule from the info, unless it is already known.
 func (s *scrubber) learnSchedule() *schedule {
 	sch := &s.schedule
 	if !sch.known {
-		sch.known = s.peering.isActive() // before that, other copies may have newer times
+		sch.known = s.peering.isActive() // until then, other replicas may have newer timestamps
 		sch.lastLight = s.now.Mono - s.sinceScrub(s.own.info.Scrubbed, s.settings.ScrubMin)
 		sch.lastDeep = s.now.Mono - s.sinceScrub(s.own.info.DeepScrubbed, s.settings.DeepScrub)
 		sch.repeatDeep = s.own.info.Inconsistent > 0
@@ -114,8 +118,8 @@ func (s *scrubber) learnSchedule() *schedule {
 	return sch
 }
 
-// sinceScrub returns how long ago the scrub with this time stamp was. The result is at most twice the interval, which is enough
-// to make a scrub due. A PG that was never scrubbed becomes due within the random delay.
+// sinceScrub returns how long ago the scrub with this timestamp ran. The result is capped at twice the interval, which
+// is enough to make a scrub due. A PG that was never scrubbed becomes due within the random delay.
 func (s *scrubber) sinceScrub(stamp uint64, interval time.Duration) time.Duration {
 	now := uint64(s.now.Wall)
 	switch {
@@ -143,5 +147,5 @@ func (s *scrubber) scheduleNext() {
 	sch.spread = s.drawSpread()
 }
 
-// due returns the time from which on an idle scrubber needs ticks.
+// due returns the earliest time at which an idle scrubber needs a tick.
 func (s *scrubber) due() time.Duration { return s.schedule.nextCheck }

@@ -9,15 +9,15 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Config is the configuration of a PG that does not change.
+// Config is a PG's static configuration.
 type Config struct {
 	PG    osdmap.PGID
 	OSD   osdmap.OSDID
-	GID   wire.GID      // identifies this run of the OSD
+	GID   wire.GID      // identifies this incarnation of the OSD
 	Store osdmap.UUID   // identifies this OSD's store
-	Seed  uint64        // for random delays of scrubs
-	Space *SpaceTracker // shared by all PGs of the OSD; nil: the PG gets one of its own
-	Rare  core.Rare     // counts rare states in simulations; nil: no count
+	Seed  uint64        // seeds the random scrub delays
+	Space *SpaceTracker // shared by all PGs of the OSD; if nil, the PG creates its own
+	Rare  core.Rare     // counts rare states in simulations; may be nil
 
 	UncleanStops uint64 // store.Stats.UncleanStops of this OSD's store (5.12)
 
@@ -27,34 +27,34 @@ type Config struct {
 	Room *SpaceTracker
 }
 
-// Settings can change at any time: a Settings value is also an event. A zero stands for the default.
+// Settings can change at any time: a Settings value is also an event. A zero field selects the default.
 type Settings struct {
-	Drift int // largest difference between clock rates, in parts per million; default 10000
+	Drift int // maximum clock drift, in parts per million; default 10000
 
-	Repeat time.Duration // how long to wait for an answer before a request is sent again; default 500ms
+	Repeat time.Duration // how long to wait for a reply before resending; default 500ms
 
-	MinLog      int           // number of log entries that are kept while the PG is clean; default 1000
-	DegradedLog int           // number of log entries that are kept while the PG is not clean; default 10000
-	MinDups     int           // number of results of requests that are always kept; default 3000
-	MaxDups     int           // largest number of results; default 10000
-	DupAge      time.Duration // how long further results are kept, up to MaxDups; default 2m, four times a client's timeout
+	MinLog      int           // log entries to keep while the PG is clean; default 1000
+	DegradedLog int           // log entries to keep while the PG is not clean; default 10000
+	MinDups     int           // minimum number of request results to keep; default 3000
+	MaxDups     int           // maximum number of request results to keep; default 10000
+	DupAge      time.Duration // how long results beyond MinDups are kept; default 2m, four times the client timeout
 
-	PushBytes     int           // largest size of the data in one message of recovery; default 4 MiB
+	PushBytes     int           // maximum data in one recovery message; default 4 MiB
 	RecoveryOps   int           // number of objects that recovery copies at once; default 4
 	RecoveryBytes int           // bytes that recovery copies per second while clients are active; default 64 MiB
 	RecoveryRate  int           // pushes per second while clients are active; default 500
-	Busy          bool          // clients use at least one PG of this OSD, so recovery and scrubs of all its PGs yield
-	Batch         int           // number of objects in a batch of backfill; default 32
-	RetryFull     time.Duration // how long to wait before a store that was too full is asked again; default 5s
+	Busy          bool          // clients are using some PG on this OSD, so recovery and scrubs yield on all of them
+	Batch         int           // objects per backfill batch; default 32
+	RetryFull     time.Duration // how long to wait before retrying a store that was too full; default 5s
 
-	Buggify uint64 // seed of random misbehaviour, for simulations; 0: none
+	Buggify uint64 // seed for random unusual behavior in simulations; 0 disables it
 
-	ScrubMin  time.Duration // after this time the next scrub begins, if clients are idle; default 24h
-	ScrubMax  time.Duration // after this time it begins even if clients are active; default 7 days
+	ScrubMin  time.Duration // time after which a scrub starts if clients are idle; default 24h
+	ScrubMax  time.Duration // time after which a scrub starts even if clients are active; default 7 days
 	DeepScrub time.Duration // time between deep scrubs; default 7 days
 }
 
-// withDefaults returns the settings with the default in place of each zero.
+// withDefaults returns the settings with each zero field replaced by its default.
 func (s Settings) withDefaults() Settings {
 	s.Drift = cmp.Or(s.Drift, 10_000)
 	s.Repeat = cmp.Or(s.Repeat, 500*time.Millisecond)
@@ -75,12 +75,12 @@ func (s Settings) withDefaults() Settings {
 	return s
 }
 
-// plusDrift returns the longest time that another clock may show while this one shows d (6.2).
+// plusDrift returns the most time that can elapse on another clock while d elapses on this one (6.2).
 func (s *Settings) plusDrift(d time.Duration) time.Duration {
 	return d + d*time.Duration(s.Drift)/1_000_000 + 1
 }
 
-// minusDrift returns the shortest time that another clock may show while this one shows d.
+// minusDrift returns the least time that can elapse on another clock while d elapses on this one.
 func (s *Settings) minusDrift(d time.Duration) time.Duration {
 	return d - d*time.Duration(s.Drift)/1_000_000
 }

@@ -2,13 +2,14 @@ package pg
 
 import "zeph/pkg/core"
 
-// These functions are for simulations. In daemons they do nothing.
+// These hooks are for the simulator. They do nothing in a real daemon.
 
-// sometimes counts that the PG has reached a rare state.
+// sometimes records that the PG has reached a rare state.
 func (h *host) sometimes(state string) { h.cfg.Rare.Sometimes(state) }
 
-// buggify reports, with a probability in percent, that the caller should do something unusual that is allowed: refuse, ask
-// again, or delay. It always returns false unless Settings.Buggify is set. The word is FoundationDB's.
+// buggify returns true with the given probability, telling the caller to do something unusual but legal, such as
+// rejecting, retrying or delaying. It always returns false unless Settings.Buggify is set. The name comes from
+// FoundationDB.
 func (h *host) buggify(percent int) bool {
 	if h.settings.Buggify == 0 {
 		return false

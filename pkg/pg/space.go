@@ -9,41 +9,41 @@ import (
 	"zeph/pkg/wire"
 )
 
-// SpaceTracker has what an OSD knows about the free space in stores: its own, and those that its PGs write to. All PGs of an
-// OSD share one, because they fill the same stores.
+// SpaceTracker tracks the free space in this OSD's store and in the stores that its PGs write to. All PGs of an OSD
+// share one tracker, because they fill the same stores.
 //
-// A copy cannot refuse a write (7.4). So a primary must not send more than every store has space for, although its information
-// about the stores is old, and other primaries write to them, too. The space of a store divides into these parts:
+// A replica cannot reject a write (7.4), so a primary must never send more than every store can hold, even though its
+// information is stale and other primaries write to the same stores. A store's usage breaks down as follows:
 //
-//	on disk │ coming: received, but not in the statistics yet │ under way: sent, not acknowledged │ from other OSDs
+//	on disk │ coming: received, but not in the statistics yet │ in flight: sent, not acknowledged │ from other OSDs
 //	        └───────────── both reported by the store ────────┘ known to this OSD                  └ estimated
 //
-// No OSD knows what the others have under way to a store. So each one uses only its share of the free space: half of it,
-// divided by the number of OSDs that may write there. Writes wait for each other only if the store is almost full. Ceph has no
-// such limit: its full ratio leaves 5 % of large disks free.
+// No OSD knows what the others have in flight to a store, so each one uses only its share of the free space: half of
+// it, divided by the number of OSDs that may write there. Writes only wait for each other when the store is nearly
+// full. Ceph has no such limit, because its full ratio leaves 5% of a large disk free.
 type SpaceTracker struct {
 	stats     store.Stats // state of this OSD's store, as last reported
-	firstTxn  uint64      // number of transactions in the store before the first of this run
-	known     bool        // stats was reported
-	submitted uint64      // transactions of this run
+	firstTxn  uint64      // the store's transaction count when this incarnation started
+	known     bool        // stats has been reported
+	submitted uint64      // transactions submitted by this incarnation
 	coming    []growth    // transactions that stats may not include yet, oldest first
 	comingSum uint64      // bytes of the transactions in coming
 
-	stores []*peerSpace // by ascending id; that of this OSD has only unacked
-	news   uint64       // rises with each new piece of information; then writes that wait for space are tried again
+	stores []*peerSpace // sorted by id; the local OSD's entry only uses unacked
+	news   uint64       // incremented on every update, which retries the writes that wait for space
 
 	m       *osdmap.Map
-	writers uint64 // number of OSDs that are up in m, and may write to any store
+	writers uint64 // number of OSDs that are up in m, each of which may write to any store
 }
 
 // StoreSpace is the free space of a store, as its OSD reports it.
 type StoreSpace struct {
 	Used, Size uint64 // bytes
 	Coming     uint64 // growth that Used does not include yet
-	At         uint64 // when it was measured, in microseconds of that OSD's clock
+	At         uint64 // when it was measured, in microseconds on that OSD's clock
 }
 
-// growth is a transaction that makes the store larger.
+// growth is a transaction that increases the store's usage.
 type growth struct {
 	txn   uint64 // number of the transaction
 	bytes uint64
@@ -54,10 +54,10 @@ type peerSpace struct {
 	osd      osdmap.OSDID
 	gid      wire.GID
 	reported StoreSpace
-	unacked  uint64 // growth by writes of this OSD's PGs that the store's OSD has not acknowledged
+	unacked  uint64 // growth from this OSD's writes that the peer has not acknowledged
 }
 
-// verdict is the result of a check of free space.
+// verdict is the result of a free-space check.
 type verdict uint8
 
 const (
@@ -66,7 +66,7 @@ const (
 	noSpace             // there is no space until something is removed
 )
 
-// NewSpaceTracker returns a tracker that knows no store yet. Stores without information count as empty.
+// NewSpaceTracker returns an empty tracker. Stores that it knows nothing about are assumed to be empty.
 func NewSpaceTracker() *SpaceTracker { return &SpaceTracker{} }
 
 // SetOwn sets the statistics of this OSD's store.
@@ -84,7 +84,8 @@ func (r *SpaceTracker) SetOwn(st store.Stats) {
 	r.coming = slices.Delete(r.coming, 0, n)
 }
 
-// AddSubmitted adds a transaction of this OSD's store. Every transaction must be added, because the store counts them all.
+// AddSubmitted records a transaction submitted to the local store. Every transaction must be recorded, because the
+// store counts them all.
 func (r *SpaceTracker) AddSubmitted(t *store.Txn) {
 	r.submitted++
 	if n := withOverhead(t.Growth()); n > 0 {
@@ -93,10 +94,10 @@ func (r *SpaceTracker) AddSubmitted(t *store.Txn) {
 	}
 }
 
-// withOverhead returns the approximate space that growth takes on disk, including unused parts of pages.
+// withOverhead returns the approximate space that growth takes on disk, including partly filled pages.
 func withOverhead(growth uint64) uint64 { return growth + growth/4 }
 
-// Own returns the space of this OSD's store, as it is reported to others.
+// Own returns the local store's space, as reported to other OSDs.
 func (r *SpaceTracker) Own(microseconds uint64) StoreSpace {
 	return StoreSpace{Used: r.stats.Used, Size: r.stats.Size, Coming: r.comingSum, At: microseconds}
 }
@@ -105,7 +106,7 @@ func (r *SpaceTracker) Own(microseconds uint64) StoreSpace {
 func (r *SpaceTracker) SetPeer(id osdmap.OSDID, gid wire.GID, reported StoreSpace) {
 	s := r.addStore(id)
 	if s.gid == gid && reported.At < s.reported.At {
-		return // a newer report has arrived before
+		return // a newer report has already arrived
 	}
 	s.gid, s.reported = gid, reported
 	r.news++
@@ -116,7 +117,7 @@ func (r *SpaceTracker) findStore(id osdmap.OSDID) (int, bool) {
 	return slices.BinarySearchFunc(r.stores, id, func(s *peerSpace, id osdmap.OSDID) int { return cmp.Compare(s.osd, id) })
 }
 
-// addStore returns the record of an OSD's store, and creates it if necessary.
+// addStore returns the record of an OSD's store, creating it if necessary.
 func (r *SpaceTracker) addStore(id osdmap.OSDID) *peerSpace {
 	i, found := r.findStore(id)
 	if !found {
@@ -134,7 +135,7 @@ func (r *SpaceTracker) setUnacked(id osdmap.OSDID, before, now uint64) {
 	}
 }
 
-// check returns whether a write that takes n bytes may be sent to the store of an OSD. self is this OSD.
+// check decides whether a write of n bytes may be sent to an OSD's store. self is this OSD's id.
 func (r *SpaceTracker) check(id, self osdmap.OSDID, n uint64, m *osdmap.Map) verdict {
 	var s peerSpace
 	if i, found := r.findStore(id); found {
@@ -161,8 +162,8 @@ func (r *SpaceTracker) check(id, self osdmap.OSDID, n uint64, m *osdmap.Map) ver
 	return noSpace
 }
 
-// writersBy returns the number of OSDs that may write to a store: every OSD that is up may be the primary of PGs there. It
-// counts them once for each map.
+// writersBy returns the number of OSDs that may write to a store, which is every OSD that is up, since any of them may
+// be a primary. The count is cached per map.
 func (r *SpaceTracker) writersBy(m *osdmap.Map) uint64 {
 	if r.m != m {
 		r.m, r.writers = m, 0
@@ -180,7 +181,7 @@ func (r *SpaceTracker) exceeds(n uint64, ratio osdmap.Ratio) bool {
 	return exceedsRatio(r.stats.Used+r.comingSum+n, r.stats.Size, ratio)
 }
 
-// exceedsRatio reports whether a store of a size is above a ratio. Without a size or a ratio it is not.
+// exceedsRatio reports whether used/size has reached the ratio. It returns false if the size or the ratio is zero.
 func exceedsRatio(used, size uint64, r osdmap.Ratio) bool {
 	return size > 0 && r > 0 && used/1000*1000 >= size/1000*uint64(r)/1000
 }
@@ -195,7 +196,7 @@ func (h *host) isTooFullFor(bytes int) bool {
 	return h.space.exceeds(withOverhead(uint64(bytes)), h.m.Ratios().BackfillFull)
 }
 
-// ownSpace returns the space of this OSD's store, as it is reported to the primary.
+// ownSpace returns the local store's space, as reported to the primary.
 func (h *host) ownSpace() StoreSpace {
 	return h.space.Own(uint64(h.now.Mono.Microseconds()))
 }

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// states is a set of states of a PG.
+// states is a set of PG states.
 type states uint32
 
 const (
@@ -55,7 +55,7 @@ func (s states) String() string {
 	return strings.Join(names, "+")
 }
 
-// State returns the state of the PG in Ceph's words, such as active+clean.
+// State returns the PG's state using Ceph's names, such as active+clean.
 func (pg *PG) State() string { return pg.states().String() }
 
 // states returns the state of the PG.

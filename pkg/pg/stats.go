@@ -10,7 +10,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Stat returns the statistics of the PG, for the beacon of its primary.
+// Stat returns the PG's statistics for its primary's beacon.
 func (pg *PG) Stat() wire.PGStat {
 	s := wire.PGStat{
 		PG: wire.PG(pg.cfg.PG), State: pg.State(), Epoch: pg.Epoch(), Interval: pg.iv.First,
@@ -23,7 +23,7 @@ func (pg *PG) Stat() wire.PGStat {
 	if pg.pri == nil {
 		return s
 	}
-	if pg.pri.group.mayHaveLostObjects() { // the number is not known
+	if pg.pri.group.mayHaveLostObjects() { // the exact number is unknown
 		s.Damaged = max(s.Damaged, 1)
 	}
 	s.Uncounted = !pg.pri.counted && pg.own.statsTxns != pg.txns || pg.own.missing.len() > 0
@@ -35,7 +35,7 @@ func (pg *PG) Stat() wire.PGStat {
 	}
 	if s.Degraded+s.Misplaced > 0 {
 		s.Cause = pg.cause
-		if s.Cause == "" { // this OSD got its copy in this interval, and did not see the change
+		if s.Cause == "" { // this OSD got its replica in this interval and did not see the map change
 			s.Cause = fmt.Sprintf("epoch %d: up %v", s.Interval, s.Up)
 		}
 	}
@@ -61,10 +61,10 @@ func (pg *PG) oldestNeededEpoch() osdmap.Epoch {
 	return pg.own.info.Created
 }
 
-// statsInterval is the shortest time between two readings of the statistics.
+// statsInterval is the minimum time between two reads of the statistics.
 const statsInterval = time.Second
 
-// statsDue returns when stats should be read again: notDue if nothing was written since.
+// statsDue returns when stats should be reread, or notDue if nothing has been written since the last read.
 func (p *primary) statsDue() time.Duration {
 	if p.own.statsTxns == p.txns {
 		return notDue

@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// subWriter applies the primary's writes on another copy, in their order, and acknowledges each when it is durable (7.3).
+// subWriter applies the primary's writes on a replica, in order, and acknowledges each one once it is durable (7.3).
 type subWriter struct {
 	*host
 	own   *localCopy
@@ -19,24 +19,25 @@ type subWriter struct {
 	round         uint64                       // peering round of the activation
 	early         []earlyWrite                 // sub-writes that arrived before the activation
 	earlyBytes    int                          // size of the sub-writes in early
-	unanswered    []core.Request               // requests of sub-writes that have no answer yet
-	traced        map[core.Request]*traced     // those of them that are traced; nil: none was
-	checkingPrior bool                         // the store is being read for a sub-write, see applyIfPriorMatches
+	unanswered    []core.Request               // sub-write requests that are awaiting a reply
+	traced        map[core.Request]*traced     // the unanswered requests that are traced; nil until there is one
+	checkingPrior bool                         // a store read is in flight; see applyIfPriorMatches
 	queued        []earlyWrite                 // sub-writes that wait while checkingPrior is set
 	unstored      map[store.Key]unstoredWrites // objects with writes that are not durable yet
 }
 
-// earlyWrite is a sub-write that waits.
+// earlyWrite is a buffered sub-write.
 type earlyWrite struct {
 	r core.Received
 	w *wire.SubWrite
 }
 
-// maxEarlyBytes limits the sub-writes that wait for an activation. It is small, because the waiting sub-writes of all PGs must
-// not fill the memory for messages: then the activations behind them could not arrive.
+// maxEarlyBytes limits the sub-writes that are buffered while waiting for an activation. It is small because the
+// buffers of all PGs together must not exhaust the message memory, or the activations queued behind them could never
+// arrive.
 const maxEarlyBytes = 1 << 20
 
-// handleSubWrite applies a write of the primary, if it is the next one (7.3).
+// handleSubWrite applies a write from the primary if it is the next one in sequence (7.3).
 func (sw *subWriter) handleSubWrite(r core.Received, w *wire.SubWrite) {
 	drop := func() { sw.emit(core.Drop{To: r.Request}) }
 	id, ok := sw.osdOf(r.From)
@@ -72,7 +73,7 @@ func (sw *subWriter) handleSubWrite(r core.Received, w *wire.SubWrite) {
 		sw.traced[r.Request] = t
 	}
 	switch {
-	case w.Version.Compare(sw.own.info.LastUpdate) <= 0: // a repeated sub-write: acknowledge it again
+	case w.Version.Compare(sw.own.info.LastUpdate) <= 0: // a duplicate: acknowledge it again
 		sw.afterDurable(func() { sw.ackSubWrite(r, reply, w) })
 	case w.Previous != sw.own.info.LastUpdate || sw.buggify(1):
 		sw.sometimes("pg asks for writes again")
@@ -83,14 +84,14 @@ func (sw *subWriter) handleSubWrite(r core.Received, w *wire.SubWrite) {
 	}
 }
 
-// unstoredWrites describes the writes to an object that are not durable on this copy.
+// unstoredWrites describes the writes to an object that are not yet durable on this replica.
 type unstoredWrites struct {
-	version wire.PGVersion // version of the last write; zero: it deletes the object
+	version wire.PGVersion // version of the last write; zero if it deletes the object
 	count   int            // number of writes
 }
 
-// applyIfPriorMatches applies a write if this copy has the object in the version before it (7.8). It reads the store for that,
-// because rot and lost writes leave no other trace.
+// applyIfPriorMatches applies a write if this replica has the object at the write's prior version (7.8). It reads the
+// store to check, because bit rot and lost writes leave no other trace.
 func (sw *subWriter) applyIfPriorMatches(r core.Received, reply *wire.SubWriteReply, w *wire.SubWrite) {
 	k, _ := sw.own.keyFor(&w.Target)
 	last, unstored := sw.unstored[k]
@@ -123,8 +124,9 @@ func (sw *subWriter) applyIfPriorMatches(r core.Received, reply *wire.SubWriteRe
 	}
 }
 
-// readPrior compares the version in the store with the one that a write builds on, and passes the result to then. newer is set
-// if the primary is wrong: the log has another version than the primary assumes, or it has none, and the store has a newer one.
+// readPrior compares the stored version with the version that a write builds on, and passes the result to then. newer
+// is set if it is the primary that is wrong: either the log has a different version than the primary assumes, or the
+// log has none and the store has a newer one.
 func (sw *subWriter) readPrior(k store.Key, prior wire.PGVersion, then func(how extent, newer wire.PGVersion)) {
 	type version struct {
 		wire.PGVersion
@@ -145,7 +147,7 @@ func (sw *subWriter) readPrior(k store.Key, prior wire.PGVersion, then func(how 
 			then(fullWrite, wire.PGVersion{})
 			return
 		}
-		sw.afterDurable(func() { // writes that were under way may explain the difference
+		sw.afterDurable(func() { // in-flight writes may explain the mismatch
 			readVersion(func(have version) {
 				last := sw.own.lastLogged(k)
 				switch {
@@ -164,7 +166,7 @@ func (sw *subWriter) readPrior(k store.Key, prior wire.PGVersion, then func(how 
 	})
 }
 
-// applySubWrite applies a write, and acknowledges it when it is durable.
+// applySubWrite applies a write and acknowledges it once it is durable.
 func (sw *subWriter) applySubWrite(r core.Received, reply *wire.SubWriteReply, w *wire.SubWrite, how extent) {
 	k, _ := sw.own.keyFor(&w.Target)
 	sw.scrub.noteWrite(k)
@@ -199,7 +201,8 @@ func (sw *subWriter) ackSubWrite(r core.Received, reply *wire.SubWriteReply, w *
 	ack := *reply
 	ack.Ack, ack.Version = wire.AckApplied, w.Version
 	ack.Complete = completeUpto(w.Version, &sw.own.missing)
-	// A write without steps needs no such report: the primary knows that the other copies lack the object, see revertLost.
+	// A write without steps needs no such report, because the primary already knows that the other replicas are missing
+	// the object; see revertLost.
 	if k, _ := sw.own.keyFor(&w.Target); len(w.Steps) > 0 {
 		m, lacks := sw.own.missing.need[k]
 		ack.Lacks = lacks && m.Need.Compare(w.Version) >= 0
@@ -210,14 +213,14 @@ func (sw *subWriter) ackSubWrite(r core.Received, reply *wire.SubWriteReply, w *
 	sw.answerSubWrite(r.Request, &ack)
 }
 
-// answerSubWrite answers a sub-write. At the end of an interval, dropAll drops the requests that have no answer.
+// answerSubWrite replies to a sub-write. Requests still unanswered at the end of the interval are dropped by dropAll.
 func (sw *subWriter) answerSubWrite(to core.Request, reply *wire.SubWriteReply) {
 	delete(sw.traced, to)
 	sw.unanswered = slices.DeleteFunc(sw.unanswered, func(r core.Request) bool { return r == to })
 	sw.emit(core.Reply{To: to, Epoch: sw.Epoch(), Body: reply})
 }
 
-// activate applies the sub-writes that have waited for the activation, and lets later ones pass.
+// activate applies the sub-writes that were buffered until activation, and stops buffering.
 func (sw *subWriter) activate(round uint64) {
 	early := sw.early
 	sw.activated, sw.round, sw.early, sw.earlyBytes = true, round, nil, 0
@@ -226,7 +229,7 @@ func (sw *subWriter) activate(round uint64) {
 	}
 }
 
-// dropAll drops the sub-writes that have no answer, because the interval ends.
+// dropAll drops all unanswered sub-writes at the end of the interval.
 func (sw *subWriter) dropAll() {
 	for _, w := range slices.Concat(sw.early, sw.queued) {
 		sw.emit(core.Drop{To: w.r.Request})

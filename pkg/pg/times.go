@@ -8,13 +8,14 @@ import (
 	"zeph/pkg/wire"
 )
 
-// traced has the times of a request that is traced. All of its methods accept nil, for a request that is not.
+// traced holds the timings of a traced request. Its methods accept a nil receiver, which stands for an untraced
+// request.
 type traced struct {
 	core.Trace
 	times wire.Times
 }
 
-// newTraced returns the times of a request that has just been received; nil if it is not traced.
+// newTraced starts timing a request that has just arrived. It returns nil if the request is not traced.
 func newTraced(t *core.Trace) *traced {
 	if t == nil {
 		return nil
@@ -22,10 +23,10 @@ func newTraced(t *core.Trace) *traced {
 	return &traced{*t, wire.Times{Inbox: wire.MicrosOf(t.Inbox)}}
 }
 
-// measure asks the world to measure the next effect of the store, if a request is traced.
+// measure asks the world to time the next store effect if the request is traced.
 func (h *host) measure(t *traced) { h.measureNext = t != nil }
 
-// emitMeasured emits an effect with a token. It is measured if that was requested.
+// emitMeasured emits an effect that has a token, and has it timed if measure requested that.
 func (h *host) emitMeasured(tok core.Token, e core.Effect) {
 	if h.measureNext {
 		h.measureNext = false
@@ -37,34 +38,34 @@ func (h *host) emitMeasured(tok core.Token, e core.Effect) {
 // since returns the time since the request arrived.
 func (t *traced) since(now core.Time) wire.Micros { return wire.MicrosOf(now.Mono - t.Arrived) }
 
-// unexplained returns the time since the request arrived that belongs to no stage yet.
+// unexplained returns the time since the request arrived that has not been attributed to a stage.
 func (t *traced) unexplained(now core.Time) wire.Micros {
 	all := t.since(now)
 	return all - min(all, t.times.Inbox+t.times.Wait+t.times.Read)
 }
 
-// waited notes that a request begins to use the store. What is not explained otherwise was spent waiting.
+// waited records that a request is about to use the store. Any unattributed time counts as waiting.
 func (t *traced) waited(now core.Time) {
 	if t != nil {
 		t.times.Wait += t.unexplained(now)
 	}
 }
 
-// hasRead adds the time of a read that began after the last call of waited, and has ended.
+// hasRead adds the duration of a completed read that started after the last call to waited.
 func (h *host) hasRead(t *traced) {
 	if t != nil {
 		t.times.Read += cmp.Or(h.took, t.unexplained(h.now))
 	}
 }
 
-// hasCommitted sets the time of a commit that began after the last call of waited, and has ended.
+// hasCommitted records the duration of a completed commit that started after the last call to waited.
 func (h *host) hasCommitted(t *traced) {
 	if t != nil {
 		t.times.Commit = cmp.Or(h.took, t.unexplained(h.now))
 	}
 }
 
-// sentTo notes that a sub-write was sent to a copy, possibly not for the first time. It returns the id of the trace for it.
+// sentTo records that a sub-write was sent or resent to a replica, and returns the trace id to send with it.
 func (t *traced) sentTo(id osdmap.OSDID, now core.Time) uint64 {
 	if t == nil {
 		return 0
@@ -87,7 +88,7 @@ func (t *traced) copyOf(id osdmap.OSDID) *wire.CopyTimes {
 	return nil
 }
 
-// answeredBy notes the answer of a copy.
+// answeredBy records a replica's reply.
 func (t *traced) answeredBy(id osdmap.OSDID, a *core.Answered, now core.Time) {
 	reply, ok := a.Body.(*wire.SubWriteReply)
 	if t == nil || !ok {
@@ -101,7 +102,7 @@ func (t *traced) answeredBy(id osdmap.OSDID, a *core.Answered, now core.Time) {
 	}
 }
 
-// result returns the times for the answer, which is sent now; nil if the request is not traced.
+// result returns the timings for the reply that is about to be sent, or nil if the request is not traced.
 func (t *traced) result(now core.Time) *wire.Times {
 	if t == nil {
 		return nil

@@ -11,12 +11,12 @@ import (
 	"zeph/pkg/wire"
 )
 
-// lostObject is an object that is unfound.
+// lostObject describes an unfound object.
 type lostObject struct {
-	damaged bool // there are copies, but no intact one
+	damaged bool // the object has replicas, but none is intact
 }
 
-// markUnfound notes that no reachable OSD has an object. Operations on it wait (5.10).
+// markUnfound records that no reachable OSD has an object. Operations on it wait (5.10).
 func (rec *recovery) markUnfound(tr *transfer) {
 	rec.endTransfer(tr)
 	if rec.unfound == nil {
@@ -28,12 +28,12 @@ func (rec *recovery) markUnfound(tr *transfer) {
 	rec.clients.runKey(tr.key)
 }
 
-// clearUnfound makes recovery search for unfound objects again, because another copy has appeared.
+// clearUnfound makes recovery search for unfound objects again, because another replica has appeared.
 func (rec *recovery) clearUnfound() {
 	rec.unfound = nil
 }
 
-// isUnfound reports whether no reachable copy has an object.
+// isUnfound reports whether no reachable replica has an object.
 func (rec *recovery) isUnfound(k store.Key) bool {
 	_, lost := rec.unfound[k]
 	return lost
@@ -45,7 +45,7 @@ func (rec *recovery) countUnfound() int { return len(rec.unfound) }
 // unfoundKeys returns the unfound objects, in order.
 func (rec *recovery) unfoundKeys() []store.Key { return sortedKeys(rec.unfound) }
 
-// listUnfound answers with the unfound objects, and the OSDs that may have them.
+// listUnfound replies with the unfound objects and the OSDs that may have them.
 func (rec *recovery) listUnfound(to core.Request) {
 	u := status.Unfound{PG: rec.cfg.PG.String(), Objects: []status.UnfoundOne{}, Asked: notNil(osdsOf(rec.iv.Acting)), ToAsk: notNil(rec.mayHaveUnfound())}
 	for _, k := range sortedKeys(rec.unfound) {
@@ -64,9 +64,9 @@ func (rec *recovery) listUnfound(to core.Request) {
 	rec.answerJSON(to, "", u)
 }
 
-// giveUpUnfound carries out an operator's decision about unfound objects: they are deleted, or an older version that is still
-// here becomes the newest. That is allowed only when all OSDs that may have the objects were asked, or are marked lost (5.10).
-// The PG must be serving.
+// giveUpUnfound executes an operator's decision to delete the unfound objects, or to revert them to an older version
+// that this OSD still has. This is only allowed once every OSD that may have the objects has been queried or marked
+// lost (5.10). The PG must be serving.
 func (rec *recovery) giveUpUnfound(to core.Request, revert bool) {
 	if len(rec.unfound) == 0 {
 		rec.answerJSON(to, fmt.Sprintf("pg %v has no unfound objects", rec.cfg.PG), []string{})
@@ -96,13 +96,13 @@ func (rec *recovery) giveUpUnfound(to core.Request, revert bool) {
 	})
 }
 
-// applyToUnfound calls do for each object that is still unfound, and answers the command.
+// applyToUnfound calls do for each object that is still unfound, and replies to the command.
 func (rec *recovery) applyToUnfound(to core.Request, what string, keys []store.Key, do func(store.Key)) {
 	names := []string{}
 	for _, k := range keys {
 		t := wire.Target{Namespace: k.Namespace, Object: k.Name}
 		if same, _ := rec.own.keyFor(&t); !rec.isUnfound(k) || same != k {
-			continue // the object is placed by a key that the log does not contain
+			continue // the object is placed by a locator key, which the log does not record
 		}
 		do(k)
 		delete(rec.unfound, k)
@@ -116,8 +116,8 @@ func (rec *recovery) applyToUnfound(to core.Request, what string, keys []store.K
 	rec.clients.runAll()
 }
 
-// mayHaveUnfound returns the OSDs that may have an unfound object, and cannot be asked: members of past intervals that are
-// down, not marked lost, and may have been acting when one of these versions was written.
+// mayHaveUnfound returns the OSDs that may have an unfound object but cannot be queried: members of past intervals that
+// are down, are not marked lost, and may have been acting when one of the needed versions was written.
 func (rec *recovery) mayHaveUnfound() []osdmap.OSDID {
 	var since osdmap.Epoch
 	for i, k := range sortedKeys(rec.unfound) {
@@ -139,8 +139,8 @@ func (rec *recovery) mayHaveUnfound() []osdmap.OSDID {
 	return ids
 }
 
-// deleteLost orders the deletion of an unfound object. A client cannot delete it, because its write would wait for recovery.
-// Afterwards no copy lacks the object any more.
+// deleteLost issues the deletion of an unfound object, after which no replica is missing it. A client cannot delete
+// such an object, because its write would wait for recovery.
 func (rec *recovery) deleteLost(k store.Key) {
 	sub := rec.lostWrite(k)
 	sub.Steps = []wire.Step{{Op: wire.StepRemove}}
@@ -150,8 +150,9 @@ func (rec *recovery) deleteLost(k store.Key) {
 	rec.writes.orderWithoutClient(k, sub)
 }
 
-// revertLost gives up the newest version of an unfound object: the older one that this OSD has gets a new version number. That
-// takes a write without steps. Afterwards the other copies lack the object at its new version, and recovery copies it to them.
+// revertLost gives up on the newest version of an unfound object. It issues a write without steps, which assigns a new
+// version number to the older object on this OSD. The other replicas are then missing that version, and recovery pushes
+// it to them.
 func (rec *recovery) revertLost(k store.Key) {
 	sub := rec.lostWrite(k)
 	need := wire.PGMissing{Object: objectOf(k), Need: rec.own.nextVersion()}
@@ -170,7 +171,7 @@ func (rec *recovery) lostWrite(k store.Key) *wire.SubWrite {
 	}
 }
 
-// failCommands answers the commands that wait for the store with an error.
+// failCommands fails the commands that are waiting for the store.
 func (rec *recovery) failCommands(err *wire.Error) {
 	for _, r := range rec.commands {
 		rec.fail(r, err)

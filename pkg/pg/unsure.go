@@ -2,15 +2,15 @@ package pg
 
 import "zeph/pkg/store"
 
-// A copy is unsure if its store may have lost objects (8.5). Either a record does not match its checksum, so that its key may
-// be wrong, too. Or there are fewer objects than the store has counted. Or the disk has lost a write.
+// A replica is "unsure" if its store may have lost objects (8.5). That happens when a record fails its checksum (so its
+// key may be wrong too), when there are fewer objects than the store has counted, or when the disk has lost a write.
 //
-// Only the other copies know which objects are lost. So the primary compares all copies as soon as possible, and repairs them.
-// Until then, a primary that is unsure does not answer "not found", creates no objects, and answers no listings.
+// Only the other replicas know which objects were lost, so the primary compares and repairs all replicas as soon as
+// possible. Until then, an unsure primary does not reply "not found", create objects or serve listings.
 
-// findUnsure reads the records of all objects, and sets Unsure if some may be lost.
+// findUnsure scans all object records and sets Unsure if any may have been lost.
 func (img *Image) findUnsure(r store.Reader) error {
-	if img.Info.Incomplete || img.Info.BeingRemoved { // backfill compares all objects, or the copy is not needed any more
+	if img.Info.Incomplete || img.Info.BeingRemoved { // backfill will compare all objects, or none are needed
 		return nil
 	}
 	count := uint64(0)
@@ -35,12 +35,13 @@ func (img *Image) findUnsure(r store.Reader) error {
 	return nil
 }
 
-// mayHaveLostObjects reports whether the primary's own copy is unsure, and has not been compared with the others since.
+// mayHaveLostObjects reports whether the primary's own replica is unsure and has not been compared with the others
+// since.
 func (g *group) mayHaveLostObjects() bool {
 	return g.own.unsure && !g.compared && g.iv.Size > 1
 }
 
-// anyCopyUnsure reports whether an acting copy is unsure, and the copies have not been compared since.
+// anyCopyUnsure reports whether an acting replica is unsure and the replicas have not been compared since.
 func (g *group) anyCopyUnsure() bool {
 	if g.compared || len(g.iv.Acting) < 2 {
 		return false
@@ -52,7 +53,7 @@ func (g *group) anyCopyUnsure() bool {
 	return unsure
 }
 
-// markUnsure notes that a member may have lost objects; nil stands for this OSD.
+// markUnsure records that a member may have lost objects. A nil peer means this OSD.
 func (g *group) markUnsure(q *peer) {
 	if q == nil {
 		g.own.unsure = true
@@ -64,8 +65,8 @@ func (g *group) markUnsure(q *peer) {
 	g.compared = false
 }
 
-// copiesCompared notes that a scrub has repaired the copies as far as possible. left is the number of objects that are still
-// inconsistent.
+// copiesCompared records that a scrub has repaired the replicas as far as possible. left is the number of objects that
+// are still inconsistent.
 func (g *group) copiesCompared(t *store.Txn, left uint64) {
 	g.compared = true
 	if left == 0 {
@@ -73,7 +74,7 @@ func (g *group) copiesCompared(t *store.Txn, left uint64) {
 	}
 }
 
-// clearUnsure notes that this copy has the same objects as the others. The store counts them again.
+// clearUnsure records that this replica has the same objects as the others, and makes the store recount them.
 func (c *localCopy) clearUnsure(t *store.Txn) {
 	if c.unsure {
 		c.unsure = false

@@ -10,16 +10,16 @@ import (
 	"zeph/pkg/store"
 )
 
-// Waits tells what a request waits for.
+// Waits describes what a request is waiting for.
 type Waits struct {
 	Text string         // the end of a sentence, such as "for osd.5 to store it"
 	OSDs []osdmap.OSDID // the other OSDs that it waits for, if they are known
 }
 
-// WaitsFor returns what a request that has no answer waits for. It examines the operations of the PG one by one, so it is meant
-// for a few requests that take long.
+// WaitsFor returns what a pending request is waiting for. It scans all of the PG's operations, so it is meant for the
+// occasional slow request.
 func (pg *PG) WaitsFor(r core.Request, now core.Time) Waits {
-	defer func(before core.Time) { pg.now = before }(pg.now) // the PG's own clock stands still between its events
+	defer func(before core.Time) { pg.now = before }(pg.now) // the PG's own clock only advances with events
 	pg.now = now
 	return pg.waitsFor(r)
 }
@@ -55,7 +55,7 @@ func (qu *queue) waitsFor(r core.Request) Waits {
 	return qu.lister.waitsFor(r)
 }
 
-// waitsFor returns what a listing waits for while the PG serves.
+// waitsFor returns what a listing waits for while the PG is serving.
 func (li *lister) waitsFor(r core.Request) Waits {
 	for _, l := range li.lists {
 		switch {
@@ -73,7 +73,7 @@ func (li *lister) waitsFor(r core.Request) Waits {
 
 var ownDisk = Waits{Text: "for its own disk"}
 
-// operationWaitsFor returns what an operation of a client waits for.
+// operationWaitsFor returns what a client operation is waiting for.
 func (qu *queue) operationWaitsFor(o *operation) Waits {
 	if o.started && o.write != nil {
 		return qu.writer.writeWaitsFor(o)
@@ -102,7 +102,7 @@ func (qu *queue) operationWaitsFor(o *operation) Waits {
 	return qu.writer.startWaitsFor(k)
 }
 
-// startWaitsFor returns what a write waits for that has the lock of its object.
+// startWaitsFor returns what a write is waiting for once it holds its object's lock.
 func (ws *writer) startWaitsFor(k store.Key) Waits {
 	if lacking := ws.group.membersWhere(func(q *peer) bool { return q.missing.has(k) }); len(lacking) > 0 {
 		return Waits{Text: fmt.Sprintf("for the recovery of the object on %s", namesOf(lacking)), OSDs: lacking}
@@ -120,7 +120,7 @@ func (ws *writer) startWaitsFor(k store.Key) Waits {
 	return Waits{Text: fmt.Sprintf("for pg %v", ws.cfg.PG)}
 }
 
-// listsWaitFor returns what the listings of clients wait for.
+// listsWaitFor returns what client listings are waiting for.
 func (li *lister) listsWaitFor() Waits {
 	if w, waits := li.queue.servingWaitsFor(true); waits {
 		return w
@@ -131,7 +131,7 @@ func (li *lister) listsWaitFor() Waits {
 	return Waits{Text: fmt.Sprintf("for writes in pg %v that it may show", li.cfg.PG)}
 }
 
-// servingWaitsFor returns what the PG waits for before it serves clients. It reports false if the PG serves. Reads need a lease.
+// servingWaitsFor returns what keeps the PG from serving clients, or false if it is serving. Reads also need a lease.
 func (qu *queue) servingWaitsFor(read bool) (Waits, bool) {
 	if w, waits := qu.peering.waitsFor(); waits || !read || qu.lease.isHeld() {
 		return w, waits
@@ -143,8 +143,8 @@ func (qu *queue) servingWaitsFor(read bool) (Waits, bool) {
 	return Waits{fmt.Sprintf("for %s to renew the lease of pg %v", namesOf(silent), qu.cfg.PG), silent}, true
 }
 
-// writeWaitsFor returns what a write that was sent to the copies waits for, or a read of an object that is being written. Writes
-// of a PG are answered in their order.
+// writeWaitsFor returns what an in-flight write, or a read blocked behind one, is waiting for. A PG's writes complete
+// in order.
 func (ws *writer) writeWaitsFor(o *operation) Waits {
 	for _, w := range ws.inFlight {
 		if w.durableOnActing {
@@ -169,7 +169,7 @@ func (ws *writer) writeWaitsFor(o *operation) Waits {
 	return ownDisk
 }
 
-// namesOf returns the names of some OSDs.
+// namesOf joins the OSDs' names with "and".
 func namesOf(ids []osdmap.OSDID) string {
 	names := make([]string, len(ids))
 	for i, id := range ids {

@@ -8,9 +8,10 @@ import (
 // Every member of an interval has stored every write that was acknowledged in it, so one member is normally enough to
 // vouch for the interval (5.3).
 //
-// An unclean stop changes that (5.12, H45). A store cannot tell a corrupt end of its journal from a write that the crash
-// tore, so it drops both, and the replica may come back without its newest writes. Its log is unconfirmed until peering
-// has compared it with another. Of two unconfirmed logs at most one is short, as long as only one disk is faulty.
+// An unclean stop changes that (5.12, H45). A store cannot tell a corrupt end of its journal from a write torn by the
+// crash, so it drops both, and the replica may come back without its newest writes. Its log is unconfirmed until
+// peering has compared it with another. Of two unconfirmed logs at most one is short, as long as only one disk is
+// faulty.
 
 // isUnconfirmed reports whether the store has stopped uncleanly since peering last confirmed this replica's log.
 func (c *localCopy) isUnconfirmed() bool { return c.info.Confirmed != c.cfg.UncleanStops }
@@ -23,7 +24,7 @@ func (c *localCopy) confirm() {
 	}
 }
 
-// witnesses are the members of a past interval, by what they can contribute. Lost members are left out.
+// witnesses are the members of a past interval, grouped by what they can contribute. Lost members are left out.
 type witnesses struct {
 	confirmed   bool           // a member with a confirmed log has replied
 	expected    bool           // a member is up and has not replied yet
@@ -70,8 +71,8 @@ func (g *group) replyOf(m wire.PGMember) (replied, unconfirmed bool) {
 // suffice reports whether one of the replies is sure to contain every write that was acknowledged in the interval.
 func (w witnesses) suffice() bool { return w.confirmed || len(w.unconfirmed) >= 2 }
 
-// awaited returns the members of which one must return before peering can continue. An unconfirmed log has to do if no
-// other member can ever reply.
+// awaited returns the members, one of which must return before peering can continue. An unconfirmed log is accepted if
+// no other member can ever reply.
 func (w witnesses) awaited() []osdmap.OSDID {
 	switch {
 	case w.suffice() || w.expected:

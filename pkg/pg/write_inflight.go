@@ -7,15 +7,16 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Other parts ask these questions about the writes that are under way.
+// Other parts use these methods to inspect the in-flight writes.
 
-// isWritingTo reports whether a write to an object of a range is under way: not all members have stored it.
+// isWritingTo reports whether a write to the range is in flight, meaning that not all members have stored it.
 func (ws *writer) isWritingTo(keys keyRange) bool {
 	return slices.ContainsFunc(ws.inFlight, func(w *write) bool { return keys.holds(w.key) })
 }
 
-// mayPush reports whether recovery may copy an object to a member. While a write to it is under way, a copy that has not received
-// the write refuses the push, and this store may not have the new version yet. So all such writes must lack only that push.
+// mayPush reports whether recovery may push an object to a member. While a write to the object is in flight, a replica
+// that has not received the write would reject the push, and the local store may not have the new version yet. So every
+// such write must be waiting for nothing but this push.
 func (ws *writer) mayPush(k store.Key, q *peer) bool {
 	return !slices.ContainsFunc(ws.inFlight, func(w *write) bool {
 		return w.key == k && !(w.durableHere && q.acked.Compare(w.sub.Version) >= 0 && slices.Contains(w.lackedBy, q.id))

@@ -5,23 +5,24 @@ import (
 	"zeph/pkg/wire"
 )
 
-// A write that is ready waits while a store may lack the space for it, or while targets of backfill lag behind. The writer
-// keeps the SpaceTracker informed about its writes that are under way.
+// A write that is otherwise ready waits while a store may not have room for it, or while backfill targets lag behind.
+// The writer keeps the SpaceTracker informed of its in-flight writes.
 
-// maxLaggingBytes limits the acknowledged writes that a PG keeps for targets of backfill that are slower than the acting OSDs.
-// Beyond it, writes wait.
+// maxLaggingBytes limits the acknowledged writes that a PG retains for backfill targets that are slower than the acting
+// OSDs. Above this limit, new writes wait.
 const maxLaggingBytes = 8 << 20
 
-// mayContinue reports whether a write waits for space or for targets of backfill, and there is news about them.
+// mayContinue reports whether a write is throttled and the free space or the backfill targets' progress has changed
+// since.
 func (ws *writer) mayContinue() bool {
 	return ws.throttled && (ws.targetsCaughtUp || ws.spaceNews != ws.space.news)
 }
 
-// unthrottle notes that the writes that wait are tried again.
+// unthrottle records that the throttled writes are being retried.
 func (ws *writer) unthrottle() { ws.throttled, ws.targetsCaughtUp = false, false }
 
-// throttle decides whether a write may be ordered now, has to wait, or must be refused. If it has to wait, throttle notes what for,
-// see mayContinue. growth is the result of growthOf for a write that may be ordered.
+// throttle decides whether a write may be ordered now, must wait, or must be rejected. If it must wait, throttle
+// records the reason for mayContinue. For a write that may be ordered, growth is the result of growthOf.
 func (ws *writer) throttle(k store.Key, changes []wire.Step, bulk []byte) (growth uint64, v verdict) {
 	if ws.laggingBytes > maxLaggingBytes {
 		ws.throttled, ws.targetsCaughtUp = true, false
@@ -40,7 +41,7 @@ func (ws *writer) throttle(k store.Key, changes []wire.Step, bulk []byte) (growt
 	return growth, v
 }
 
-// spaceFor returns whether the stores of all members have space for a write.
+// spaceFor decides whether every member's store has room for a write.
 func (ws *writer) spaceFor(growth uint64) verdict {
 	n := withOverhead(growth)
 	v := ws.space.check(ws.cfg.OSD, ws.cfg.OSD, n, ws.m)
@@ -60,10 +61,10 @@ func (ws *writer) addUnacked(n uint64) {
 	}
 }
 
-// recountUnacked computes the unacknowledged growth of a member again, after it has acknowledged writes.
+// recountUnacked recomputes a member's unacknowledged growth after it has acknowledged writes.
 func (ws *writer) recountUnacked(q *peer) {
 	if ws.group.peerOf(q.id) != q {
-		return // it is not a peer any more, and its share was cleared
+		return // no longer a peer, and its share has been cleared
 	}
 	var sum uint64
 	for _, w := range ws.inFlight {
@@ -75,13 +76,13 @@ func (ws *writer) recountUnacked(q *peer) {
 	q.unackedGrowth = sum
 }
 
-// subtractOwnUnacked subtracts the growth of a write from the unacknowledged growth of this store, where it is durable now.
+// subtractOwnUnacked subtracts a write that is now durable locally from the local store's unacknowledged growth.
 func (ws *writer) subtractOwnUnacked(n uint64) {
 	ws.space.setUnacked(ws.cfg.OSD, ws.localGrowth, ws.localGrowth-n)
 	ws.localGrowth -= n
 }
 
-// clearAllUnacked removes this PG's share of the unacknowledged growth of all stores, because the interval ends.
+// clearAllUnacked removes this PG's share of the unacknowledged growth of all stores at the end of the interval.
 func (ws *writer) clearAllUnacked() {
 	ws.space.setUnacked(ws.cfg.OSD, ws.localGrowth, 0)
 	ws.localGrowth = 0
