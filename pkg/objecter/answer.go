@@ -10,7 +10,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// answered handles the end of a call.
+// answered handles the outcome of a call.
 func (o *Objecter) answered(ev core.Answered) {
 	if then := o.asks[ev.Token.N]; then != nil {
 		delete(o.asks, ev.Token.N)
@@ -32,7 +32,7 @@ func (o *Objecter) answered(ev core.Answered) {
 	op := c.op
 	o.noteVersion(op, ev.Body)
 	if op.ended {
-		return // the caller got Done before this answer, of which only the version is still useful
+		return // the caller already got Done, so only the reply's version is of use
 	}
 	op.calledPeers = slices.DeleteFunc(op.calledPeers, func(p core.Peer) bool { return p == c.to.Peer })
 	o.settle(op, c, ev)
@@ -41,7 +41,7 @@ func (o *Objecter) answered(ev core.Answered) {
 	}
 }
 
-// noteVersion notes the PG's version in an answer, if it is the newest so far.
+// noteVersion records the PG version in a reply if it is the newest so far.
 func (o *Objecter) noteVersion(op *op, body any) {
 	var v wire.PGVersion
 	switch body := body.(type) {
@@ -57,7 +57,7 @@ func (o *Objecter) noteVersion(op *op, body any) {
 	}
 }
 
-// settle ends the operation, or prepares its next send, as the answer requires.
+// settle completes the operation or prepares its next attempt, depending on the reply.
 func (o *Objecter) settle(op *op, c *call, ev core.Answered) {
 	var failed *wire.Error
 	switch {
@@ -79,19 +79,20 @@ func (o *Objecter) settle(op *op, c *call, ev core.Answered) {
 	op.loggedOut = failed.Code == wire.LogInAgain
 	outcome := failed.Code.Outcome()
 	if failed.Code == wire.Expired || failed.Code == wire.Forgotten && op.kind == write {
-		outcome = wire.Retry // this only holds for this send, not for earlier ones
+		outcome = wire.Retry // the error only covers this attempt, not earlier ones
 	}
 	if outcome != wire.Ambiguous {
 		op.openSends--
 	}
 	if failed.Code == wire.Expired && op.kind == write && c.n == op.lastCall && op.onlyPeer == c.to.Peer {
-		op.openSends = 0 // "expired" also ends all earlier sends that the OSD has received: none was executed
+		op.openSends = 0 // "expired" also covers all earlier attempts that this OSD received: none was executed
 	}
 	switch {
 	case outcome == wire.Definite && (c.n == op.lastCall || op.kind == read || op.kind == list):
 		o.refused(op, ev.Body, failed)
 	case failed.Code == wire.Forgotten && op.kind == write && op.openSends > len(op.calledPeers):
-		// An earlier send will never get a reply. Otherwise the replies tell whether one was executed (protocol 9.3).
+		// An earlier attempt will never get a reply. If all did, the replies would tell whether one was executed
+		// (protocol 9.3).
 		o.finish(op, Done{Err: fmt.Errorf("%w: %w", ErrUnknown, failed)})
 	case failed.Code == wire.Expired && op.openSends == 0:
 		o.giveUp(op, ErrTimeout)
@@ -119,7 +120,7 @@ func (op *op) stepError(body any) *wire.Error {
 	return nil
 }
 
-// limitText returns the end of an error text: the limit that a step exceeded; empty if the error has another reason.
+// limitText returns an error suffix that names the limit a step exceeded, or "" if the error has another cause.
 func (op *op) limitText(i int, code wire.Code) string {
 	if code != wire.TooLarge || i >= len(op.steps) {
 		return ""
@@ -130,7 +131,7 @@ func (op *op) limitText(i int, code wire.Code) string {
 	return ""
 }
 
-// stepText returns a text that names a step by its number and operation.
+// stepText names a step by its number and operation.
 func (op *op) stepText(i int) string {
 	if i >= len(op.steps) {
 		return fmt.Sprintf("step %d", i)
@@ -142,8 +143,9 @@ func (op *op) stepText(i int) string {
 	return fmt.Sprintf("step %d, %v", i, s.Op)
 }
 
-// refused ends an operation that was refused. An earlier send that has no answer yet may still have been carried out. That is
-// impossible after some errors: the OSD looks for a result of the write before it returns them, or the pool has been removed.
+// refused completes a rejected operation. An earlier, unanswered attempt may still have been executed, except after
+// certain errors: those that the OSD only returns after looking for a previous result of the write, and the removal of
+// the pool.
 func (o *Objecter) refused(op *op, body any, failed *wire.Error) {
 	if op.openSends > 0 && op.kind.changes() {
 		switch failed.Code {
@@ -156,7 +158,7 @@ func (o *Objecter) refused(op *op, body any, failed *wire.Error) {
 	o.finish(op, Done{Body: body, Err: failed})
 }
 
-// refusedUnknown ends an operation that was refused, but may have been carried out by an earlier send.
+// refusedUnknown completes an operation that was rejected but that an earlier attempt may have executed.
 func (o *Objecter) refusedUnknown(op *op, failed *wire.Error) {
 	if op.kind.changes() {
 		o.finish(op, Done{Err: fmt.Errorf("%w: %w", ErrUnknown, failed)})
@@ -165,13 +167,13 @@ func (o *Objecter) refusedUnknown(op *op, failed *wire.Error) {
 	o.finish(op, Done{Err: failed})
 }
 
-// retry handles answers that ask to try again.
+// retry handles retryable errors.
 func (o *Objecter) retry(op *op, failed *wire.Error, ev core.Answered) {
 	switch {
 	case op.kind.forMons():
 		if op.openSends == 0 {
 			o.lastID++
-			op.id = o.lastID // a monitor repeats its answer to an id, so the next send needs another one
+			op.id = o.lastID // a monitor repeats its reply for a known id, so the retry needs a new one
 		}
 		o.chooseMon(op)
 		o.pause(op)
@@ -183,12 +185,12 @@ func (o *Objecter) retry(op *op, failed *wire.Error, ev core.Answered) {
 	}
 }
 
-// unanswered handles calls that ended without an answer.
+// unanswered handles calls that ended without a reply.
 func (o *Objecter) unanswered(op *op, err error) {
 	if core.NotSent(err) {
 		op.openSends--
 	} else {
-		op.loggedOut = false // a new ticket came
+		op.loggedOut = false // a new ticket has arrived
 	}
 	if errors.Is(err, core.ErrTooLarge) {
 		o.finish(op, Done{Err: err})
@@ -198,7 +200,7 @@ func (o *Objecter) unanswered(op *op, err error) {
 		o.chooseMon(op)
 	}
 	if errors.Is(err, core.ErrTimeout) {
-		o.sendNow(op) // waiting for the answer was enough delay
+		o.sendNow(op) // the timeout was enough of a delay
 		return
 	}
 	if !op.kind.forMons() {
@@ -207,11 +209,11 @@ func (o *Objecter) unanswered(op *op, err error) {
 	o.pause(op)
 }
 
-// chooseMon chooses another monitor for a command. If another monitor has become the leader since the last send, it chooses
-// that one. Otherwise it takes the next in the list, because the last one may no longer lead.
+// chooseMon picks another monitor for a command. If the leader has changed since the last attempt, it picks the new
+// leader. Otherwise it picks the next monitor in the list, because the last one may no longer be the leader.
 func (o *Objecter) chooseMon(op *op) {
 	if op.sentTo.Entity.String() == o.maps.leader && o.now.Mono-o.maps.hintedAt > oldHint {
-		o.maps.leader = "" // so that further commands do not wait for it, either
+		o.maps.leader = "" // so that later commands do not wait for it either
 	}
 	if o.maps.leader != op.leaderThen && o.maps.leader != "" {
 		op.mon, op.leaderThen = o.maps.commandMon(o), o.maps.leader
@@ -220,6 +222,6 @@ func (o *Objecter) chooseMon(op *op) {
 	op.mon = (op.mon + 1) % len(o.cfg.Mons)
 }
 
-// oldHint is the age from which on a hint may be older than the failure of the monitor that it names. Monitors repeat their
-// hints every second.
+// oldHint is the age at which a hint may predate the failure of the monitor that it names. Monitors repeat their hints
+// every second.
 const oldHint = 1500 * time.Millisecond

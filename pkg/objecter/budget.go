@@ -1,15 +1,15 @@
 package objecter
 
-// budget limits the operations that have been sent and not answered. Those beyond the limit wait in a queue.
+// budget limits the operations in flight. Operations beyond the limit wait in a queue.
 type budget struct {
 	ops, bytes int
-	queue      []*op // operations that wait for the budget, and some that have ended since
-	queued     int   // number of those in queue that have not ended
+	queue      []*op // operations waiting for budget, including some that have since completed
+	queued     int   // number of operations in queue that have not completed
 }
 
-// admit takes an operation's part from the budget, or appends the operation to the queue if not enough is left. It reports
-// whether the operation may be sent. The operation keeps its part while one of its calls is under way, so it can be sent to
-// another OSD without waiting again.
+// admit charges an operation to the budget, or queues it if not enough is left, and reports whether it may be sent. The
+// operation stays charged while any of its calls is in flight, so it can be resent to another OSD without queueing
+// again.
 func (o *Objecter) admit(op *op) bool {
 	b := &o.budget
 	switch {
@@ -39,7 +39,7 @@ func (o *Objecter) charge(op *op) {
 	o.budget.bytes += op.cost()
 }
 
-// release gives an operation's part back to the budget.
+// release returns an operation's share to the budget.
 func (o *Objecter) release(op *op) {
 	if op.charged {
 		op.charged = false
@@ -66,7 +66,7 @@ func (o *Objecter) pump() {
 		o.charge(op)
 		o.attempt(op)
 		if len(op.calledPeers) == 0 {
-			o.release(op) // now it waits for something else
+			o.release(op) // it is now waiting for something else
 		}
 	}
 	b.queue = nil

@@ -11,11 +11,12 @@ import (
 	"zeph/pkg/wire"
 )
 
-// A client may be cut off from an OSD that other OSDs reach, by a firewall or by a link that loses full packets. So the client
-// pings an OSD that has not answered an operation for a while, on the connection that operations use (class data). If no ping
-// gets through, the client reports that to the monitors, and names the OSD's address in the error of the operation.
+// A firewall, or a link that drops full-size packets, can partition a client from an OSD that other OSDs still reach.
+// So when an operation goes unanswered for a while, the client pings the OSD on the connection that operations use (the
+// data class). If no ping gets through, the client reports this to the monitors and includes the OSD's address in the
+// operation's error.
 
-// paths has the connections to OSDs that answer slowly.
+// paths tracks the connections to OSDs that are slow to reply.
 type paths struct {
 	checkedAt time.Duration // when the operations were last checked
 	to        map[core.Peer]*path
@@ -23,22 +24,22 @@ type paths struct {
 
 // path is the connection to one OSD.
 type path struct {
-	pinging    bool          // a ping is under way
-	lostSince  time.Duration // when the first lost ping was sent; 0: none was lost
-	reportedAt time.Duration // when the monitors got the last report; 0: never
+	pinging    bool          // a ping is in flight
+	lostSince  time.Duration // when the first lost ping was sent; 0 if none was lost
+	reportedAt time.Duration // when the monitors were last sent a report; 0 if never
 }
 
 const (
-	slowAfter   = 1500 * time.Millisecond // after this time without an answer, the OSD is pinged
+	slowAfter   = 1500 * time.Millisecond // the OSD is pinged after this long without a reply
 	checkEvery  = time.Second
-	pingWait    = time.Second     // time for the answer to a ping
-	reportAfter = 3 * time.Second // pings must be lost for this time before the monitors get a report
+	pingWait    = time.Second     // ping timeout
+	reportAfter = 3 * time.Second // pings must be lost for this long before the monitors are told
 	reportEvery = 5 * time.Second
-	maxPaths    = 64 // most OSDs that are pinged at a time
+	maxPaths    = 64 // maximum number of OSDs that are pinged at once
 	dataOfOSDs  = "public.data"
 )
 
-// nextPathCheck returns when to check next for OSDs that answer slowly.
+// nextPathCheck returns when to next check for OSDs that are slow to reply.
 func (o *Objecter) nextPathCheck() time.Duration {
 	if o.ops.len == 0 {
 		return never
@@ -46,7 +47,7 @@ func (o *Objecter) nextPathCheck() time.Duration {
 	return max(o.ops.first.begun+slowAfter, o.paths.checkedAt+checkEvery)
 }
 
-// checkPaths pings the OSDs that have not answered an operation for slowAfter.
+// checkPaths pings the OSDs that have not replied to an operation for slowAfter.
 func (o *Objecter) checkPaths() {
 	if !o.now.After(o.nextPathCheck()) {
 		return
@@ -64,7 +65,7 @@ func (o *Objecter) checkPaths() {
 	}
 }
 
-// isUp reports whether the map shows this run of an OSD as up.
+// isUp reports whether the map shows this incarnation of an OSD as up.
 func (o *Objecter) isUp(p core.Peer) bool {
 	n, ok := p.Entity.Number(wire.OSD)
 	if !ok || o.maps.m == nil {
@@ -93,9 +94,9 @@ func (o *Objecter) pingPath(to core.Dest) {
 	o.ask(ping, pingWait, func(ev core.Answered) {
 		p.pinging = false
 		switch {
-		case errors.Is(ev.Err, core.ErrReset), errors.Is(ev.Err, core.ErrQueueFull): // the ping was neither lost nor answered
+		case errors.Is(ev.Err, core.ErrReset), errors.Is(ev.Err, core.ErrQueueFull): // inconclusive
 		case !errors.Is(ev.Err, core.ErrTimeout) && !errors.Is(ev.Err, core.ErrDown):
-			delete(o.paths.to, to.Peer) // it answered, or is an older release that refuses such pings, or reads slowly
+			delete(o.paths.to, to.Peer) // it replied, reads slowly, or is an older release that rejects such pings
 			return
 		case p.lostSince == 0:
 			p.lostSince = sent
@@ -116,10 +117,10 @@ func (o *Objecter) reportCutOff(osd core.Peer, p *path) {
 	o.ask(core.Send{To: mon, Class: wire.Control, Type: wire.TypeCutOff, Body: report}, mapTimeout, func(core.Answered) {})
 }
 
-// ownRequest is a bit in the tokens of requests that belong to no operation.
+// ownRequest is the token bit that marks requests that belong to no operation.
 const ownRequest = 1 << 63
 
-// ask sends a request that belongs to no operation, and calls then with the answer.
+// ask sends a request that belongs to no operation, and passes the reply to then.
 func (o *Objecter) ask(s core.Send, timeout time.Duration, then func(core.Answered)) {
 	o.lastAsk++
 	t := core.Token{N: o.lastAsk | ownRequest}
@@ -128,7 +129,7 @@ func (o *Objecter) ask(s core.Send, timeout time.Duration, then func(core.Answer
 	o.emit(core.Call{Send: s, Token: t, Timeout: timeout})
 }
 
-// unreachedText returns the end of an error text, with the OSD's address, if pings do not reach the OSD; otherwise it is empty.
+// unreachedText returns an error suffix with the OSD's address if pings are not reaching the OSD, and "" otherwise.
 func (o *Objecter) unreachedText(to core.Dest) string {
 	p := o.paths.to[to.Peer]
 	if p == nil || p.lostSince == 0 {

@@ -1,5 +1,5 @@
-// Package objecter is the core of a client. It keeps the osdmap, finds the OSD that serves an object, sends operations to it,
-// and sends them again where that is safe. (Ceph's client has a part with the same name.)
+// Package objecter is the core of a client. It tracks the osdmap, finds the OSD that serves an object, sends operations
+// to it, and resends them when that is safe. It is named after the corresponding part of Ceph's client.
 //
 //	events from the caller                        effects for the caller
 //	Write, Read         on one object             Done      the result; each operation gets exactly one
@@ -8,48 +8,48 @@
 //	MonCommand          to the monitors           NewMap    there is a newer osdmap
 //	OSDCommand          to an OSD or a PG's primary
 //	LookUp, GetMap      a pool, the osdmap
-//	Cancel              give up an operation
+//	Cancel              abandon an operation
 //
 // An operation passes through these states. A new map can move it from any state to any other:
 //
 //	          no budget           budget
-//	event ──▶ queued ───────────▶ sent ──── answer ────────────▶ Done
+//	event ──▶ queued ───────────▶ sent ──── reply ─────────────▶ Done
 //	  │                           ▲  │
-//	  └─▶ waiting ── new map ─────┘  └─ retry, reset, 5 s of silence, new interval ──▶ sent again
+//	  └─▶ waiting ── new map ─────┘  └─ retry, reset, 5 s of silence, new interval ──▶ resent
 //	      (paused, full, down, no map)
 //
 // # Guarantees
 //
-// A write is executed at most once. Every send of it has the same request id. If an earlier send may have been executed, the
-// next one is marked as a resend (protocol 9.3). The floor is chosen at the first send. It is chosen again if all sends so far
-// were answered with "nothing happened".
+// A write is executed at most once. Every attempt carries the same request id, and is marked as a resend if an earlier
+// attempt may have been executed (protocol 9.3). The write's floor, the lowest version that its result can have, is
+// chosen at the first attempt. It is chosen again if every attempt so far is known to have had no effect.
 //
-// Done claims no more than is known:
+// Done never claims more than is known:
 //
-//	Err is nil         the write is durable on all copies that count
+//	Err is nil         the write is durable on all acting replicas
 //	Err is ErrUnknown  it may have happened, or may still happen
 //	any other error    it has not happened, and will not
 //
-// Only a refusal of the last send ends an operation. An earlier send may have reached a primary that has been replaced, while
-// the last one was executed.
+// Only a rejection of the latest attempt completes an operation, because an earlier attempt may have been rejected by a
+// former primary while the latest one was executed.
 //
-// Operations that are under way at the same time have no order, not even on one object. If the order matters, wait for Done
-// before the next operation, or put the steps into one Write.
+// Concurrent operations are unordered, even on the same object. If the order matters, wait for Done before starting the
+// next operation, or put the steps in one Write.
 //
 // # Limits
 //
-// The number and the bytes of operations that were sent and not answered are limited. Further ones wait in a queue. If that is
-// full, an operation ends at once with core.ErrQueueFull. Operations that wait for the cluster need no budget, but count for
-// the length of the queue.
+// The number and total size of in-flight operations are limited, and further operations wait in a queue. If the queue
+// is full, an operation fails immediately with core.ErrQueueFull. Operations that are waiting for the cluster use no
+// budget but count toward the queue length.
 //
 // # Files
 //
 //	objecter.go, event.go  the core, its events and effects
-//	op.go                  an operation, from its begin to its end
-//	route.go               where an operation has to be sent, by the map
-//	send.go, answer.go     sends, answers, and what follows from them
-//	limit.go               texts for steps that are too large
-//	budget.go, timer.go    limits of what is under way; one timer for everything
+//	op.go                  the lifecycle of an operation
+//	route.go               where the map says to send an operation
+//	send.go, answer.go     sending requests and handling replies
+//	limit.go               error messages for steps that are too large
+//	budget.go, timer.go    limits on operations in flight; one timer for everything
 //	maps.go, monmap.go     which daemon to ask for the osdmap (see package mapsync); the list of monitors
 //	cutoff.go              OSDs that only this client cannot reach
 package objecter

@@ -9,15 +9,15 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Errors of operations. An operation can also end with a *wire.Error from an OSD or monitor.
+// Errors that an operation can fail with. It can also fail with a *wire.Error from an OSD or monitor.
 var (
 	ErrUnknown  = errors.New("outcome unknown: it may have happened, or may still happen")
 	ErrTimeout  = errors.New("timed out") // nothing was changed
 	ErrCanceled = errors.New("canceled")  // nothing was changed
 )
 
-// Pool names a pool by its id, or by its name if the id is 0. A name is looked up only once. So an operation never uses another
-// pool that gets the same name later.
+// Pool identifies a pool by id, or by name if the id is 0. A name is resolved only once, so an operation never ends up
+// in a different pool that later gets the same name.
 type Pool struct {
 	ID   osdmap.PoolID
 	Name string
@@ -28,16 +28,16 @@ type Object struct {
 	Pool      Pool
 	Namespace string
 	Name      string
-	Key       string // if set, it is hashed instead of the name
+	Key       string // locator key; if set, it is hashed instead of the name
 }
 
-// Write changes one object. All of its steps succeed or none does.
+// Write modifies one object atomically: either all of its steps succeed or none does.
 type Write struct {
-	Token   core.Token // chosen by the caller, and used only once; Done has the same token
+	Token   core.Token // unique token chosen by the caller; Done carries the same one
 	Object  Object
 	Steps   []wire.Step
-	Bulk    []byte        // data of the steps, in order; the caller must not modify it any more
-	Timeout time.Duration // 0: as in Config
+	Bulk    []byte        // data of the steps, in order; the caller must not modify it afterwards
+	Timeout time.Duration // if 0, Config.Timeout applies
 }
 
 // Read reads from one object.
@@ -45,8 +45,8 @@ type Read struct {
 	Token   core.Token
 	Object  Object
 	Steps   []wire.Step
-	Bulk    []byte // data to compare with
-	Expect  int    // largest size of the data in the answer, in bytes; 0: as large as the steps can make it
+	Bulk    []byte // operands of comparison steps
+	Expect  int    // maximum bytes of data in the reply; if 0, derived from the steps
 	Timeout time.Duration
 }
 
@@ -56,8 +56,8 @@ type List struct {
 	PG        osdmap.PGID
 	Namespace string
 	All       bool        // list objects of all namespaces
-	From      wire.Cursor // where the page begins
-	Max       uint32      // most objects in the page; 0: as many as fit
+	From      wire.Cursor // where the page starts
+	Max       uint32      // maximum number of objects in the page; if 0, as many as fit
 	Timeout   time.Duration
 }
 
@@ -90,43 +90,44 @@ type LookUp struct {
 type GetMap struct {
 	Token   core.Token
 	AtLeast osdmap.Epoch
-	Fresh   bool // at least as new as a monitor's map when the operation began
+	Fresh   bool // require a map at least as new as a monitor's when the operation started
 	Timeout time.Duration
 }
 
-// GetOldMaps requests osdmaps of the past from the monitors: changes, or a part of a whole map. The Body of Done is a
-// *wire.GetMapsReply. The client's own map stays as it is.
+// GetOldMaps requests past osdmaps from the monitors, either as changes or as a part of a full map. The Body of Done is
+// a *wire.GetMapsReply. The client's own map is unaffected.
 type GetOldMaps struct {
 	Token   core.Token
 	Ask     wire.GetMaps
 	Timeout time.Duration
 }
 
-// Traced begins a Write or Read, and asks the OSDs where its time goes. The body of the answer then has a wire.Times, unless the OSDs
-// run an older release.
+// Traced starts a Write or Read and asks the OSDs for a latency breakdown. The reply body then includes a wire.Times,
+// unless the OSDs run an older release.
 type Traced struct {
 	Op core.Event
-	ID uint32 // not 0; the same in all messages that the operation causes
+	ID uint32 // nonzero trace id, carried by every message that the operation causes
 }
 
-// Cancel gives up an operation that has not ended. The operation then ends with ErrUnknown or ErrCanceled.
+// Cancel abandons a pending operation, which then fails with ErrUnknown or ErrCanceled.
 type Cancel struct {
 	Token core.Token
 }
 
-// Done ends an operation. Each operation gets it exactly once.
+// Done reports the result of an operation. It is emitted exactly once per operation.
 type Done struct {
 	Token core.Token
-	Body  any    // body of the answer: *wire.WriteReply, *wire.ReadReply, …; may be set together with Err
-	Bulk  []byte // bulk of the answer
+	Body  any    // reply body, such as *wire.WriteReply or *wire.ReadReply; may be set along with Err
+	Bulk  []byte // bulk data of the reply
 	Err   error
 	PG    osdmap.PGID  // PG of the object, if it was determined
-	Epoch osdmap.Epoch // of the client's map
-	Took  wire.Micros  // of a traced operation: from its last send to the answer
-	Sends int          // how often the operation was sent; if once, the caller may use Bulk of the Write again
+	Epoch osdmap.Epoch // epoch of the client's map
+	Took  wire.Micros  // for a traced operation, the time from its last attempt to the reply
+	Sends int          // number of attempts; if it is 1, the caller may reuse the Write's Bulk
 }
 
-// Waiting reports what an operation waits for, other than an answer. An empty Why means that it no longer does.
+// Waiting reports that an operation is waiting for something other than a reply. An empty Why means that the wait is
+// over.
 type Waiting struct {
 	Token core.Token
 	Why   string // such as "the cluster is paused"

@@ -7,7 +7,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// limitOf returns a text with the size limits of a step; empty if it has none.
+// limitOf describes a step's size limits, or returns "" if it has none.
 func limitOf(op wire.StepOp) string {
 	const kib, mib = 1 << 10, 1 << 20
 	switch op {

@@ -14,44 +14,44 @@ import (
 	"zeph/pkg/wire"
 )
 
-// maps keeps the osdmap up to date. It asks one monitor, and another one if that does not answer. It also asks OSDs that have a
-// newer map.
+// maps keeps the osdmap up to date. It asks one monitor and fails over to another if there is no reply. It also asks
+// OSDs that have a newer map.
 type maps struct {
-	m        *osdmap.Map // nil: no map yet
+	m        *osdmap.Map // nil until the first map arrives
 	mapper   *placement.Mapper
 	scratch  placement.Scratch
-	mappings map[osdmap.PGID]placement.Mapping // mappings of PGs in m, as far as they were computed
+	mappings map[osdmap.PGID]placement.Mapping // cache of PG mappings in m
 
-	follower mapsync.Follower // the newest epoch that was mentioned, and the parts of a whole map
-	leader   string           // leading monitor, as in the last hint
-	hintedAt time.Duration    // when that hint came
-	answered wire.Entity      // the monitor that has carried out the last command; zero: none
-	monmap   uint64           // version of the list of monitors; 0: still that of the configuration
+	follower mapsync.Follower // the newest epoch mentioned, and the parts of a full map
+	leader   string           // the leader named in the last hint
+	hintedAt time.Duration    // when that hint arrived
+	answered wire.Entity      // the monitor that executed the last command; zero if none
+	monmap   uint64           // monmap version; 0 while the configured list is in use
 	newerOSD core.Dest        // an OSD that has a newer map than m
 
 	mon         int    // index of the monitor to ask
-	call        uint64 // number of the call under way; 0: none
+	call        uint64 // number of the call in flight; 0 if none
 	askedAt     time.Duration
-	processing  bool                  // an answer is being processed; the next request has to wait until that is done
-	askedMon    bool                  // the call under way is to a monitor, not to an OSD
-	askAgain    bool                  // a request has to follow, after the call under way and the pause
-	pauseEnd    time.Duration         // end of the pause after failures
+	processing  bool                  // a reply is being processed, so the next request must wait
+	askedMon    bool                  // the call in flight is to a monitor, not an OSD
+	askAgain    bool                  // another request must follow the call in flight and the backoff
+	pauseEnd    time.Duration         // end of the backoff after failures
 	failures    int                   // number of failed requests since the last success
 	timeouts    int                   // number of these failures that were timeouts
 	monErrs     map[wire.Entity]error // the last error of each monitor since the last success
-	polls       int                   // number of periodic requests since m arrived, see pollMaps
-	confirmedAt time.Duration         // when a monitor last confirmed that m is the newest map; -1: never
+	polls       int                   // number of periodic requests since m arrived; see pollMaps
+	confirmedAt time.Duration         // when a monitor last confirmed that m is the newest map; -1 if never
 }
 
-// maxPart is the largest number of bytes of JSON, or of a whole map, in an answer of class control.
+// maxPart is the maximum number of bytes of JSON, or of a full map, in one reply on the control class.
 const maxPart = wire.MaxControlFrame - 16<<10
 
-// mapTimeout is how long a monitor may take to answer before another one is asked. After a first timeout, the next monitors may
-// take longMapTimeout. If several monitors do not answer in time, they are overloaded, and each further request would make that
-// worse.
+// mapTimeout is how long a monitor may take to reply before another one is asked. After the first timeout, the
+// following monitors get longMapTimeout: if several monitors are slow they are overloaded, and more requests would make
+// that worse.
 const mapTimeout, longMapTimeout = 2 * time.Second, 8 * time.Second
 
-// epoch returns the epoch of the client's map; 0 if it has none.
+// epoch returns the epoch of the client's map, or 0 if it has none.
 func (o *Objecter) epoch() osdmap.Epoch {
 	if o.maps.m == nil {
 		return 0
@@ -59,7 +59,7 @@ func (o *Objecter) epoch() osdmap.Epoch {
 	return o.maps.m.Epoch()
 }
 
-// learnEpoch notes that an epoch exists, and requests its map.
+// learnEpoch records that an epoch exists, and requests its map.
 func (o *Objecter) learnEpoch(e osdmap.Epoch) {
 	o.maps.follower.Mention(e)
 	if o.maps.follower.Mentioned() > o.epoch() {
@@ -67,9 +67,9 @@ func (o *Objecter) learnEpoch(e osdmap.Epoch) {
 	}
 }
 
-// preferMon makes the next request for maps go to the monitor that has just carried out a command. That monitor has the
-// resulting map, which all later operations need, while another one may hang. (A hint does not choose a monitor in this way.
-// The leader's hint always arrives first, so all clients would ask the leader.)
+// preferMon directs the next map request to the monitor that has just executed a command. That monitor has the
+// resulting map, which all later operations need, whereas another one might hang. Hints do not select a monitor this
+// way, because the leader's hint always arrives first and all clients would end up asking the leader.
 func (ms *maps) preferMon(o *Objecter, mon wire.Entity) {
 	ms.answered = mon
 	if i := slices.IndexFunc(o.cfg.Mons, func(m core.Dest) bool { return m.Entity == mon }); i >= 0 && ms.call == 0 {
@@ -77,7 +77,7 @@ func (ms *maps) preferMon(o *Objecter, mon wire.Entity) {
 	}
 }
 
-// learnEpochFrom notes that an OSD has the map of an epoch, and requests that map if it is newer than the client's.
+// learnEpochFrom records that an OSD has the map of an epoch, and requests that map if it is newer than the client's.
 func (o *Objecter) learnEpochFrom(osd core.Dest, e osdmap.Epoch) {
 	if e > o.epoch() {
 		o.maps.newerOSD = osd
@@ -92,8 +92,8 @@ func (o *Objecter) askMapsFor(op *op) {
 	}
 }
 
-// askMapsAfterFailure requests maps because an OSD cannot be reached. A newer map may show the reason, and its hint may have
-// been lost (Ceph: Objecter::ms_handle_reset). Operations that fail at the same time cause only one request.
+// askMapsAfterFailure requests maps when an OSD is unreachable. A newer map may explain why, and its hint may have been
+// lost (compare Ceph's Objecter::ms_handle_reset). Operations that fail together cause only one request.
 func (o *Objecter) askMapsAfterFailure() {
 	if o.now.Mono-o.maps.askedAt >= failurePause {
 		o.askMaps()
@@ -102,8 +102,8 @@ func (o *Objecter) askMapsAfterFailure() {
 
 const failurePause = 100 * time.Millisecond
 
-// askMaps requests the changes after the client's map, or a whole map if it has none. If a request is under way, the next one
-// follows it.
+// askMaps requests the changes since the client's map, or a full map if it has none. If a request is already in flight,
+// another one is sent after it.
 func (o *Objecter) askMaps() {
 	ms := &o.maps
 	ms.askAgain = true
@@ -127,7 +127,7 @@ func (o *Objecter) askMaps() {
 	ms.call = o.call(s, nil, o.lastID, maxPart, silence)
 }
 
-// mapsAnswered handles the answer to askMaps.
+// mapsAnswered handles the reply to askMaps.
 func (o *Objecter) mapsAnswered(c *call, ev core.Answered) {
 	ms := &o.maps
 	ms.call = 0
@@ -164,8 +164,8 @@ func (o *Objecter) mapsAnswered(c *call, ev core.Answered) {
 	}
 }
 
-// missed handles that a monitor does not have the newest epoch that was mentioned. After several rounds of the monitors the epoch
-// is forgotten, and no operation waits for it any more.
+// missed records that a monitor does not have the newest epoch mentioned. After several passes over the monitors, that
+// epoch is forgotten and operations stop waiting for it.
 func (o *Objecter) missed() {
 	if !o.maps.follower.Miss(o.epoch(), missedRounds*len(o.cfg.Mons)) {
 		return
@@ -177,7 +177,7 @@ func (o *Objecter) missed() {
 
 const missedRounds = 4
 
-// takeReply handles the maps and the list of monitors in an answer.
+// takeReply handles the maps and the list of monitors in a reply.
 func (o *Objecter) takeReply(reply *wire.GetMapsReply, bulk []byte) error {
 	ms := &o.maps
 	ms.follower.Mention(reply.Newest)
@@ -193,7 +193,7 @@ func (o *Objecter) takeReply(reply *wire.GetMapsReply, bulk []byte) error {
 	return nil
 }
 
-// mapsFailed chooses the next monitor. After all of them have failed, there is a pause before the next request.
+// mapsFailed moves on to the next monitor, and backs off once all of them have failed.
 func (o *Objecter) mapsFailed(c *call, err error) {
 	ms := &o.maps
 	if no := (*wire.Error)(nil); o.maps.m == nil && errors.As(err, &no) && (no.Keys || no.Code == wire.NoAccess) {
@@ -215,10 +215,10 @@ func (o *Objecter) mapsFailed(c *call, err error) {
 		ms.pauseEnd = o.now.Mono + min(least<<min(round-1, 10), most)
 	}
 	o.askMaps()
-	o.review() // this updates the reasons for waiting, which say that no monitor answers
+	o.review() // updates the wait reasons to say that no monitor is responding
 }
 
-// refusedMaps ends the operations that need the first osdmap, because the monitors do not give it to this client.
+// refusedMaps fails the operations that need an initial osdmap when the monitors deny it to this client.
 func (o *Objecter) refusedMaps(why *wire.Error) {
 	for op := o.ops.first; op != nil; {
 		next := op.next
@@ -229,7 +229,7 @@ func (o *Objecter) refusedMaps(why *wire.Error) {
 	}
 }
 
-// takePart adds an answer to a whole map. When the map is complete, takePart installs it.
+// takePart adds a reply to the full map being assembled, and installs the map once it is complete.
 func (o *Objecter) takePart(reply *wire.GetMapsReply, bulk []byte) error {
 	encoded, err := o.maps.follower.AddPart(reply, bulk)
 	if encoded == nil {
@@ -254,7 +254,7 @@ func (o *Objecter) takePart(reply *wire.GetMapsReply, bulk []byte) error {
 // takeChanges applies the changes that follow the client's map, one by one.
 func (o *Objecter) takeChanges(changes [][]byte) {
 	if o.maps.m == nil {
-		return // a whole map is being fetched
+		return // a full map is being fetched
 	}
 	for step, err := range mapsync.Apply(o.cfg.Atlas, o.maps.m, changes) {
 		if err == nil {
@@ -267,7 +267,7 @@ func (o *Objecter) takeChanges(changes [][]byte) {
 	}
 }
 
-// install replaces the map, and reviews all operations.
+// install replaces the map and reviews all operations.
 func (o *Objecter) install(m *osdmap.Map) error {
 	mapper, err := o.cfg.Atlas.Mapper(m)
 	if err != nil {
@@ -285,8 +285,8 @@ func (o *Objecter) install(m *osdmap.Map) error {
 	return nil
 }
 
-// review checks every operation under the current map: its PG may be in a new interval, or the thing that it waited for may
-// have happened.
+// review rechecks every operation against the current map, because its PG may be in a new interval or its wait may be
+// over.
 func (o *Objecter) review() {
 	for op := o.ops.first; op != nil; {
 		next := op.next
@@ -295,8 +295,8 @@ func (o *Objecter) review() {
 	}
 }
 
-// reviewOp sends an operation again if its PG is in a new interval. Otherwise it only checks whether the operation still has to
-// wait.
+// reviewOp resends an operation if its PG is in a new interval. Otherwise it only checks whether the operation still
+// has to wait.
 func (o *Objecter) reviewOp(op *op) {
 	if op.kind.forMons() || op.queued {
 		return
@@ -325,8 +325,8 @@ func (ms *maps) nextPoll(o *Objecter) time.Duration {
 	return never
 }
 
-// pollMaps requests maps after a pause. It also does so periodically while the oldest operation does not end, because a hint
-// may have been lost.
+// pollMaps requests maps after a backoff. It also polls periodically while the oldest operation is stuck, in case a
+// hint was lost.
 func (o *Objecter) pollMaps() {
 	ms := &o.maps
 	if ms.call != 0 || !o.now.After(ms.nextPoll(o)) {
@@ -340,8 +340,8 @@ func (o *Objecter) pollMaps() {
 	o.askMaps()
 }
 
-// pollsPerMon is how often in succession the same monitor is asked for a newer map. A monitor that is cut off from the others
-// still answers, but does not have the newest map.
+// pollsPerMon is how many times in a row the same monitor is polled. A monitor that is partitioned from the others
+// still replies, but does not have the newest map.
 const pollsPerMon = 3
 
 // commandMon returns the index of the monitor to which a command is sent first.
@@ -354,8 +354,8 @@ func (ms *maps) commandMon(o *Objecter) int {
 	return ms.mon
 }
 
-// describeSearch returns a text that says that monitors are asked for maps, or why none answers. It does not name the monitor
-// that is being asked, and has the error of one monitor only: users get a line whenever the text changes.
+// describeSearch says that the monitors are being asked for maps, or why none is responding. Users see a new line
+// whenever this text changes, so it does not name the monitor being asked and includes only one monitor's error.
 func (ms *maps) describeSearch(o *Objecter) string {
 	if ms.failures < len(o.cfg.Mons) {
 		return "asking the monitors"

@@ -7,7 +7,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// newMonmap replaces the list of monitors, if m is newer. The list in the configuration is only needed at the start.
+// newMonmap replaces the list of monitors if m is newer. The configured list is only needed for bootstrapping.
 func (o *Objecter) newMonmap(m *wire.Monmap) {
 	dests := core.MonDests(m)
 	if m.Version <= o.maps.monmap || len(dests) == 0 {

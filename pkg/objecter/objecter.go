@@ -12,26 +12,26 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Config configures a client. Zero values stand for the defaults.
+// Config configures a client. Zero values select the defaults.
 type Config struct {
 	Mons []core.Dest // at least one monitor
-	FSID osdmap.UUID // of the cluster; zero: any cluster
-	Seed uint64      // for the choice of the first monitor
+	FSID osdmap.UUID // cluster id; if zero, any cluster is accepted
+	Seed uint64      // seeds the choice of the first monitor
 
-	Timeout time.Duration // of operations without a timeout of their own; default 30 s
-	Silence time.Duration // how long to wait for an answer before an operation is sent again; default 5 s
-	Poll    time.Duration // time between requests for a newer map while an operation is under way; default 1 s
+	Timeout time.Duration // for operations without their own timeout; default 30 s
+	Silence time.Duration // how long to wait for a reply before resending; default 5 s
+	Poll    time.Duration // interval between map polls while an operation is pending; default 1 s
 
-	// RefuseQuota ends a write with wire.Full if its pool has reached its quota and the write was not sent yet. Otherwise the
-	// write waits.
+	// RefuseQuota fails a write with wire.Full if its pool has reached its quota and the write has not been sent yet.
+	// By default the write waits.
 	RefuseQuota bool
 
-	MaxOps   int // most operations that are sent and not answered; default 1024
-	MaxBytes int // most bytes of these operations, sent and expected; default 64 MiB
-	MaxQueue int // most operations that wait; default 16384
+	MaxOps   int // maximum number of operations in flight; default 1024
+	MaxBytes int // maximum bytes in flight, counting requests and expected replies; default 64 MiB
+	MaxQueue int // maximum number of waiting operations; default 16384
 
-	// Atlas keeps decoded maps. Clients on the same goroutine can share one. If it is nil, the client gets its own, which keeps
-	// only two maps.
+	// Atlas caches decoded maps. Clients on the same goroutine can share one. If it is nil, the client gets its own,
+	// which keeps only two maps.
 	Atlas *placement.Atlas
 }
 
@@ -52,7 +52,7 @@ func (c *Config) Validate() error {
 	return errors.Join(errs...)
 }
 
-// Objecter is the core of a client. New returns one.
+// Objecter is the core of a client. Create one with New.
 type Objecter struct {
 	cfg Config
 	now core.Time
@@ -60,9 +60,9 @@ type Objecter struct {
 
 	maps    maps
 	ops     opList
-	byToken map[core.Token]*op             // operations that have not ended
-	calls   map[uint64]*call               // calls under way, by the N of their tokens
-	asks    map[uint64]func(core.Answered) // requests that belong to no operation, by the N of their tokens
+	byToken map[core.Token]*op             // pending operations
+	calls   map[uint64]*call               // calls in flight, keyed by Token.N
+	asks    map[uint64]func(core.Answered) // requests that belong to no operation, keyed by Token.N
 
 	lastCall uint64 // number of the newest entry in calls
 	lastAsk  uint64 // number of the newest entry in asks
@@ -72,12 +72,12 @@ type Objecter struct {
 	budget   budget
 	paths    paths
 
-	// madeEpoch is the newest epoch that resulted from a command of this client. Operations that begin after the command use
-	// that map or a newer one. In an older map, the name of a pool may still stand for another pool. (In Ceph,
+	// madeEpoch is the newest epoch produced by one of this client's commands. Operations that start after the command
+	// use that map or a newer one, because in an older map a pool name may still refer to a different pool. (Ceph's
 	// Objecter::handle_pool_op_reply waits for the map instead.)
 	madeEpoch osdmap.Epoch
 
-	// newestVersions has the newest version that an answer contained, for each PG. The floor of a write is computed from it.
+	// newestVersions holds the newest version seen in a reply from each PG. A write's floor is computed from it.
 	newestVersions map[osdmap.PGID]wire.PGVersion
 }
 
@@ -128,7 +128,7 @@ func (o *Objecter) Step(now core.Time, ev core.Event) []core.Effect {
 	case core.Stop:
 		o.stop()
 	case core.SessionReset, core.Unreachable:
-		// Calls end with an event of their own, and the map shows which OSDs are down.
+		// Affected calls fail with their own events, and the map shows which OSDs are down.
 	default:
 		panic(fmt.Sprintf("objecter: Step: unknown event %T", ev))
 	}
@@ -139,7 +139,7 @@ func (o *Objecter) Step(now core.Time, ev core.Event) []core.Effect {
 
 func (o *Objecter) emit(e core.Effect) { o.out = append(o.out, e) }
 
-// received handles messages about new maps. Clients answer no requests.
+// received handles messages about new maps. A client does not serve requests.
 func (o *Objecter) received(ev core.Received) {
 	switch body := ev.Body.(type) {
 	case *wire.MapHint:
@@ -164,7 +164,7 @@ func (o *Objecter) stop() {
 	o.emit(core.Exit{})
 }
 
-// fired handles everything that is due: deadlines, the next sends of operations, requests for maps, and pings.
+// fired handles everything that is due: deadlines, retries, map requests and pings.
 func (o *Objecter) fired() {
 	if o.now.After(o.armed) {
 		o.armed = never

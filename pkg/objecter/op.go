@@ -13,51 +13,51 @@ import (
 	"zeph/pkg/wire"
 )
 
-// op is an operation that has not ended.
+// op is a pending operation.
 type op struct {
 	token core.Token
 	kind  kind
-	trace uint32 // see Traced; 0: not traced
-	what  string // its name in texts
+	trace uint32 // see Traced; 0 if not traced
+	what  string // its name in messages
 
 	pool  Pool // its pool; the id is set once it is known
 	obj   placement.Object
 	pg    osdmap.PGID // set once it is known
 	osd   osdmap.OSDID
 	steps []wire.Step
-	body  any // body of its requests; a write or read gets a new one for each send
+	body  any // request body; reads and writes build a new one for each attempt
 	bulk  []byte
-	reply int // largest size of the data in the answer, in bytes
+	reply int // maximum bytes of data in the reply
 
 	begun     time.Duration
 	deadline  time.Duration
-	notBefore time.Duration // earliest time of the next send; 0: now
-	tries     int           // failed sends in succession, which make the pause longer
-	needEpoch osdmap.Epoch  // the next send waits until the client has the map of this epoch
+	notBefore time.Duration // earliest time of the next attempt; 0 means now
+	tries     int           // consecutive failed attempts, which lengthen the backoff
+	needEpoch osdmap.Epoch  // the next attempt waits until the client has this epoch
 	atLeast   osdmap.Epoch  // see GetMap
 	fresh     bool
 
 	id          uint64
 	floor       wire.PGVersion
-	interval    pgInterval // at the last send
-	lastCall    uint64     // number of the call for the last send
+	interval    pgInterval // the PG's interval at the last attempt
+	lastCall    uint64     // call number of the last attempt
 	sentTo      core.Dest
-	mon         int         // index of the monitor for the next send of a command; -1: not chosen yet
-	leaderThen  string      // the leading monitor when mon was chosen
-	calledPeers []core.Peer // runs that have a request of this operation under way
-	openSends   int         // number of sends that have no answer, or an ambiguous one, and may have been executed
-	onlyPeer    core.Peer   // the run that got all of these sends; zero: several runs did
+	mon         int         // index of the monitor for a command's next attempt; -1 if not chosen yet
+	leaderThen  string      // the leader when mon was chosen
+	calledPeers []core.Peer // incarnations with a request for this operation in flight
+	openSends   int         // attempts that may have been executed: unanswered, or with an ambiguous reply
+	onlyPeer    core.Peer   // the incarnation that received all of those attempts; zero if several did
 	sends       int
 
 	why         string
 	whyCode     wire.Code   // the code of why, if it has one
-	lastError   *wire.Error // the last error that did not end the operation
-	lastErrorBy wire.Entity // its sender; the next send may go to another daemon
-	loggedOut   bool        // the last answer was that the client's ticket is not valid any more
-	charged     bool        // its part is taken from the budget
+	lastError   *wire.Error // the last retryable error
+	lastErrorBy wire.Entity // its sender; the next attempt may go to another daemon
+	loggedOut   bool        // the last reply said that the client's ticket is no longer valid
+	charged     bool        // it is charged to the budget
 	queued      bool
 	ended       bool
-	heapIndex   int // index in the heap wakes
+	heapIndex   int // index in the wakes heap
 	prev, next  *op
 }
 
@@ -75,10 +75,10 @@ const (
 	askMons
 )
 
-// changes reports whether an operation may change something, so that it must not be executed twice.
+// changes reports whether an operation may change something, and so must not be executed twice.
 func (k kind) changes() bool { return k == write || k == monCommand || k == osdCommand }
 
-// forMons reports whether the monitors carry out an operation. It needs no osdmap.
+// forMons reports whether an operation is executed by the monitors, in which case it needs no osdmap.
 func (k kind) forMons() bool { return k == monCommand || k == askMons }
 
 // begin starts an operation.
@@ -142,7 +142,7 @@ func (o Object) placed() placement.Object {
 	return placement.Object{Name: o.Name, Namespace: o.Namespace, Key: o.Key}
 }
 
-// check refuses an operation that every OSD would refuse.
+// check rejects an operation that every OSD would reject.
 func (op *op) check() error {
 	switch op.kind {
 	case write:
@@ -162,9 +162,9 @@ func (op *op) check() error {
 	return nil
 }
 
-// expect returns the largest number of bytes in the answer to a read.
+// expect returns the maximum size of a read's reply, in bytes.
 func expect(steps []wire.Step) int {
-	const value, page = 64 << 10, 1 << 20 // value: of an attribute or row, or of all attributes; page: of rows
+	const value, page = 64 << 10, 1 << 20 // value: one attribute, one omap value or all attributes; page: an omap page
 	n := 0
 	for _, s := range steps {
 		switch {
@@ -183,8 +183,8 @@ func expect(steps []wire.Step) int {
 	return min(n, wire.MaxDataFrame-wire.HeaderSize-wire.ReplyAllowance)
 }
 
-// grows reports whether a write may need additional space. Writes that do not are sent even if the cluster is full, because
-// they can free space.
+// grows reports whether a write may need additional space. Writes that do not are sent even if the cluster is full,
+// because they can free space.
 func (op *op) grows() bool {
 	removes := slices.ContainsFunc(op.steps, func(s wire.Step) bool { return s.Op == wire.StepRemove })
 	return slices.ContainsFunc(op.steps, func(s wire.Step) bool {
@@ -192,7 +192,7 @@ func (op *op) grows() bool {
 		case wire.StepWrite, wire.StepWriteFull, wire.StepAppend, wire.StepSetOmap:
 			return true
 		case wire.StepCreate, wire.StepSetXattr:
-			return !removes // what stays of an object that is removed takes less than the object
+			return !removes // whatever remains of a removed object is smaller than the object
 		}
 		return false
 	})
@@ -201,7 +201,7 @@ func (op *op) grows() bool {
 // cost returns how much of the budget the operation needs.
 func (op *op) cost() int { return len(op.bulk) + op.reply }
 
-// finish ends an operation.
+// finish completes an operation.
 func (o *Objecter) finish(op *op, d Done) {
 	op.ended = true
 	o.ops.remove(op)
@@ -216,7 +216,7 @@ func (o *Objecter) finish(op *op, d Done) {
 	o.emit(d)
 }
 
-// giveUp ends an operation that got no answer. The error contains the reason, and what the operation was waiting for.
+// giveUp fails an operation that got no reply. The error includes the reason and what the operation was waiting for.
 func (o *Objecter) giveUp(op *op, reason error) {
 	var detail error = op.whyCode.Errorf("%s", o.describe(op))
 	if op.whyCode == 0 {
@@ -233,7 +233,7 @@ func (o *Objecter) giveUp(op *op, reason error) {
 	o.finish(op, Done{Err: fmt.Errorf("%w: %w", reason, detail)})
 }
 
-// describe returns a text with the thing that an operation waits for.
+// describe says what an operation is waiting for.
 func (o *Objecter) describe(op *op) string {
 	switch {
 	case op.why != "":
@@ -250,7 +250,7 @@ func (o *Objecter) describe(op *op) string {
 	return "it was not sent"
 }
 
-// opList has the operations that have not ended, oldest first.
+// opList is a list of the pending operations, oldest first.
 type opList struct {
 	first, last *op
 	len         int
@@ -267,7 +267,7 @@ func (l *opList) add(op *op) {
 	l.len++
 }
 
-// remove removes an operation. Its field next stays valid for a loop over the list.
+// remove unlinks an operation. Its next field stays valid, so it is safe to call while iterating.
 func (l *opList) remove(op *op) {
 	if op.prev != nil {
 		op.prev.next = op.next

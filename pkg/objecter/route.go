@@ -10,11 +10,13 @@ import (
 	"zeph/pkg/wire"
 )
 
-// pgInterval identifies the interval in which an operation was sent (protocol 4.1). A command for an OSD has only Primary and gid.
+// pgInterval identifies the interval in which an operation was sent (protocol 4.1). A command for an OSD has only
+// Primary and gid.
 type pgInterval struct {
 	placement.Interval
 
-	// gid is the run of the primary. The map of the last send may be many epochs old, so the primary may have restarted since.
+	// gid is the primary's incarnation. The map of the last attempt may be many epochs old, so the primary may have
+	// restarted since.
 	gid uint64
 }
 
@@ -31,11 +33,10 @@ type route struct {
 	err      error     // why the operation can never be sent
 }
 
-// waiting returns the route of an operation that has to wait.
+// waiting returns the route for an operation that has to wait.
 func waiting(format string, args ...any) route { return route{waitsFor: fmt.Sprintf(format, args...)} }
 
-// resolve sets the id of an operation's pool, and the PG of its object, if the current map shows them. A pool's name is looked
-// up only once.
+// resolve fills in an operation's pool id and PG if the current map allows it. A pool's name is resolved only once.
 func (o *Objecter) resolve(op *op) {
 	if op.pool == (Pool{}) || o.maps.m == nil || op.needEpoch > o.epoch() {
 		return
@@ -54,7 +55,7 @@ func (o *Objecter) resolve(op *op) {
 	}
 }
 
-// route returns where an operation has to be sent, by the current map. The caller has called resolve before.
+// route returns where the current map says to send an operation. The caller must have called resolve.
 func (o *Objecter) route(op *op) route {
 	m := o.maps.m
 	switch {
@@ -108,7 +109,7 @@ func (o *Objecter) routeToOSD(id osdmap.OSDID) route {
 	}
 }
 
-// findPool returns the pool of an operation. The caller has called resolve before. If the map does not have the pool, findPool
+// findPool returns an operation's pool. The caller must have called resolve. If the pool is not in the map, findPool
 // returns a route with an error, or with a reason to wait if the pool may be in a newer map.
 func (o *Objecter) findPool(op *op) (*osdmap.Pool, *route) {
 	if op.needEpoch > o.epoch() {
@@ -124,7 +125,7 @@ func (o *Objecter) findPool(op *op) (*osdmap.Pool, *route) {
 	switch {
 	case ok:
 		return &pool, nil
-	case op.pool.ID <= o.maps.m.PoolMax(): // an id is never used again
+	case op.pool.ID <= o.maps.m.PoolMax(): // pool ids are never reused
 		return nil, &route{err: wire.NoPool.Errorf("pool %d%s was removed", op.pool.ID, named(op.pool.Name))}
 	case o.maps.confirmedSince(op.begun):
 		return nil, &route{err: wire.NoPool.Errorf("pool %d%s does not exist", op.pool.ID, named(op.pool.Name))}
@@ -139,7 +140,7 @@ func named(name string) string {
 	return " ('" + name + "')"
 }
 
-// blockedBy returns why the map does not allow an operation now; empty if it does.
+// blockedBy returns why the map currently blocks an operation, or "" if it does not.
 func blockedBy(op *op, m *osdmap.Map, pool *osdmap.Pool) (string, wire.Code) {
 	switch {
 	case op.kind == read && m.Has(osdmap.FlagPauseRead):
@@ -170,5 +171,6 @@ func (ms *maps) mapping(pool *osdmap.Pool, pg osdmap.PGID) placement.Mapping {
 	return at
 }
 
-// confirmedSince reports whether a monitor has confirmed, at that time or later, that the client's map is the newest one.
+// confirmedSince reports whether a monitor has confirmed, at or after the given time, that the client's map is the
+// newest one.
 func (ms *maps) confirmedSince(at time.Duration) bool { return ms.m != nil && ms.confirmedAt >= at }

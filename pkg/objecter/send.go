@@ -9,14 +9,14 @@ import (
 	"zeph/pkg/wire"
 )
 
-// call is a request that has not ended. Its operation is nil if it is a request for maps.
+// call is a request in flight. Its op is nil for a map request.
 type call struct {
 	op *op
 	n  uint64
 	to core.Dest
 }
 
-// attempt sends an operation if the current map allows it. Otherwise it ends the operation, or lets it wait.
+// attempt sends an operation if the current map allows it. Otherwise the operation fails or waits.
 func (o *Objecter) attempt(op *op) {
 	if op.ended || op.queued || op.notBefore > o.now.Mono {
 		return
@@ -41,14 +41,15 @@ func (o *Objecter) attempt(op *op) {
 	case r.waitsFor != "":
 		o.waitFor(op, r)
 	case slices.Contains(op.calledPeers, r.to.Peer):
-		// A session does not accept a second request with the same id. When a new interval begins, the primary ends the first
-		// request, if it has not answered it before.
+		// A session does not accept a second request with the same id. When a new interval starts, the primary fails
+		// the first request if it has not already replied to it.
 	case o.admit(op):
 		o.send(op, r)
 	}
 }
 
-// attemptMon sends a command or request to a monitor, first to the leader. It does nothing while a monitor has not answered the last send.
+// attemptMon sends a command or request to a monitor, trying the leader first. It does nothing while the previous
+// attempt is in flight.
 func (o *Objecter) attemptMon(op *op) {
 	if len(op.calledPeers) > 0 {
 		return
@@ -61,7 +62,7 @@ func (o *Objecter) attemptMon(op *op) {
 	}
 }
 
-// answerFromMap ends an operation that needs only the map.
+// answerFromMap completes an operation that needs only the map.
 func (o *Objecter) answerFromMap(op *op) {
 	if op.kind == lookUp && o.maps.m != nil {
 		pool, r := o.findPool(op)
@@ -82,7 +83,7 @@ func (o *Objecter) answerFromMap(op *op) {
 	o.waitFor(op, waiting("an osdmap: %s", o.maps.describeSearch(o)))
 }
 
-// waitFor stores why an operation is not sent, and reports it to the caller.
+// waitFor records why an operation cannot be sent, and reports it to the caller.
 func (o *Objecter) waitFor(op *op, r route) {
 	o.askMapsFor(op)
 	if op.why != r.waitsFor {
@@ -91,8 +92,8 @@ func (o *Objecter) waitFor(op *op, r route) {
 	}
 }
 
-// send sends an operation. If no earlier send can still have an effect, this counts as a first send, and a write gets a new
-// floor.
+// send sends an operation. If no earlier attempt can still take effect, this counts as a first attempt, and a write
+// gets a new floor.
 func (o *Objecter) send(op *op, r route) {
 	if op.why != "" {
 		op.why, op.whyCode = "", 0
@@ -117,10 +118,10 @@ func (o *Objecter) send(op *op, r route) {
 		op.id, op.reply, min(o.answerTimeout(op), op.deadline-o.now.Mono))
 }
 
-// answerTimeout returns how long to wait for the answer to one send.
+// answerTimeout returns how long to wait for the reply to one attempt.
 func (o *Objecter) answerTimeout(op *op) time.Duration {
 	if op.kind.forMons() {
-		return o.cfg.Silence / 2 // another monitor can answer, too
+		return o.cfg.Silence / 2 // another monitor can reply instead
 	}
 	return o.cfg.Silence
 }
@@ -134,7 +135,7 @@ func (o *Objecter) newFloor(pg osdmap.PGID) wire.PGVersion {
 	return floor
 }
 
-// message returns class, type and body of an operation's request.
+// message returns the class, type and body of an operation's request.
 func (op *op) message(o *Objecter, resend bool) (wire.Class, wire.Type, any) {
 	target := wire.Target{PG: wire.PG(op.pg), Namespace: op.obj.Namespace, Key: op.obj.Key, Object: op.obj.Name}
 	left := op.deadline - o.now.Mono
@@ -154,16 +155,16 @@ func (op *op) message(o *Objecter, resend bool) (wire.Class, wire.Type, any) {
 	return wire.Control, wire.TypeCommand, op.body
 }
 
-// margin is how much earlier than the client an OSD gives up an operation. So the OSD's answer, which has the reason, arrives
-// in time.
+// margin is how much earlier than the client an OSD gives up on an operation, so that the OSD's reply, which has the
+// reason, arrives in time.
 const margin = 250 * time.Millisecond
 
 func millis(d time.Duration) wire.Millis { return wire.Millis(max(1, d/time.Millisecond)) }
 
-// call sends a request, and returns its number.
+// call sends a request and returns its number.
 func (o *Objecter) call(s core.Send, op *op, id uint64, reply int, timeout time.Duration) uint64 {
 	patience := time.Duration(0)
-	if op != nil && !op.kind.forMons() { // only this OSD can answer, while another monitor may answer a command faster
+	if op != nil && !op.kind.forMons() { // only this OSD can reply, but another monitor might be faster
 		patience = op.deadline - o.now.Mono
 	}
 	o.lastCall++
@@ -177,7 +178,7 @@ func (o *Objecter) call(s core.Send, op *op, id uint64, reply int, timeout time.
 	return n
 }
 
-// pause delays the next send of an operation, each time for longer.
+// pause delays an operation's next attempt, with exponential backoff.
 func (o *Objecter) pause(op *op) {
 	const least, most = 20 * time.Millisecond, 500 * time.Millisecond
 	op.notBefore = o.now.Mono + min(least<<min(op.tries, 10), most)

@@ -8,7 +8,7 @@ import (
 	"zeph/pkg/core"
 )
 
-// wakes is a heap of all operations, ordered by the time at which each has to be checked next. So one timer serves them all.
+// wakes is a heap of all operations, ordered by when each must next be checked, so that one timer serves them all.
 type wakes struct{ ops []*op }
 
 // checkAt returns when an operation has to be checked next.

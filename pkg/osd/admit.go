@@ -9,27 +9,28 @@ import (
 	"zeph/pkg/wire"
 )
 
-// What a sender may send. A sender is proven if it has shown a ticket, which has its caps at OSDs.
+// The table shows who may send what. A sender is authenticated if it has presented a ticket, which carries its OSD
+// caps.
 //
-//	message                              a sender without a ticket may     a proven sender needs
+//	message                              allowed without a ticket          an authenticated sender needs
 //	read, list; write                    unless clients must have keys     r; w, and r if a step compares
 //	get maps, osd stats, config show     the same                          any ticket
 //	pg query; osd ops                    the same                          r on the whole pool; r on all pools
 //	all other commands                   the same                          allow *
 //	maps, reach                          unless daemons must have keys     to be a daemon
-//	between OSDs                         the same                          to be that OSD, in the run that the osdmap has
+//	between OSDs                         the same                          to be the incarnation that is in the osdmap
 //
-// checkSender decides by the columns, beyondCaps and commandBeyondCaps by the rows. A request that is refused has no other effect
-// than that the OSD asks for a newer osdmap, if the sender has one: a pool may have got another name.
+// checkSender picks the column; beyondCaps and commandBeyondCaps apply the rows. A rejected request has only one side
+// effect: if the sender has a newer osdmap, the OSD fetches it, because a pool may have been renamed.
 
-// gate decides which senders are served, and what they may do. It counts what clients did and were refused.
+// gate decides which senders are served and what they may do. It also counts each client's operations and rejections.
 type gate struct {
 	*env
 	keys  keys
 	usage usage
 }
 
-// admit reports whether the sender of a message is served. If not, it refuses the message.
+// admit reports whether a message's sender may be served. If not, it rejects the message.
 func (g *gate) admit(m *core.Received) bool {
 	err := g.checkSender(m)
 	if err == nil {
@@ -42,7 +43,8 @@ func (g *gate) admit(m *core.Received) bool {
 	return false
 }
 
-// checkSender returns an error if a sender must prove who it is and has not, or if its ticket is not valid any more.
+// checkSender returns an error if the sender is required to authenticate but has not, or if its ticket is no longer
+// valid.
 func (g *gate) checkSender(m *core.Received) *wire.Error {
 	k := &g.keys
 	if m.Who == nil && !k.inUse {
@@ -54,7 +56,7 @@ func (g *gate) checkSender(m *core.Received) *wire.Error {
 	case !m.Who.HasTicket() && !k.demands(kind):
 		return nil
 	case isOSD && m.Who.HasTicket() && g.present(id, m.From.GID):
-		return nil // its sessions may last longer than its ticket; if it loses its key, the monitors mark it down
+		return nil // its sessions may outlive its ticket; if its key is revoked, the monitors mark it down
 	case k.awaited:
 		return wire.Busy.Errorf("%v has just started, and waits for a monitor to tell which keys are valid", g.cfg.ID)
 	case !m.Who.HasTicket():
@@ -63,8 +65,8 @@ func (g *gate) checkSender(m *core.Received) *wire.Error {
 	return k.check(m.Who)
 }
 
-// beyondCaps returns what a client's operation does that its caps do not permit; "" if they permit it. The answer is the same
-// whether the object exists or not (protocol 19.1).
+// beyondCaps describes the part of a client operation that the client's caps do not permit, or returns "" if it is
+// allowed. The result does not depend on whether the object exists (protocol 19.1).
 func (g *gate) beyondCaps(m *core.Received) string {
 	if !m.Who.HasTicket() {
 		return "" // checkSender has admitted it
@@ -72,7 +74,7 @@ func (g *gate) beyondCaps(m *core.Received) string {
 	id, need, scope := needsOf(m.Body)
 	pool, ok := g.cur.Map().Pool(id.Pool)
 	if scope.Pool = pool.Name; !ok || m.Who.OSD.AllowsOSD(need, &scope) {
-		return "" // if there is no such pool, checkTarget refuses the operation
+		return "" // if there is no such pool, checkTarget rejects the operation
 	}
 	switch {
 	case scope.Everything:
@@ -85,7 +87,7 @@ func (g *gate) beyondCaps(m *core.Received) string {
 	return "read and write in one request in pool " + pool.Name
 }
 
-// needsOf returns the PG of a client's operation, and the permissions that it needs. The scope lacks the name of the pool.
+// needsOf returns a client operation's PG and the permissions that it requires. The scope's pool name is left empty.
 func needsOf(body any) (osdmap.PGID, caps.Perm, caps.Scope) {
 	switch b := body.(type) {
 	case *wire.Read:
@@ -108,7 +110,8 @@ func needsOf(body any) (osdmap.PGID, caps.Perm, caps.Scope) {
 	panic(fmt.Sprintf("osd: needsOf: %T", body))
 }
 
-// scopeOf returns the object whose permissions an operation needs. For a piece that is the large object which it belongs to.
+// scopeOf returns the object that an operation needs permissions for. For a chunk, that is the large object it belongs
+// to.
 func scopeOf(t *wire.Target) caps.Scope {
 	if p, ok := wire.PieceOf(t.Namespace, t.Object); ok {
 		return caps.Scope{Namespace: p.Namespace, Object: p.Object}
@@ -116,7 +119,7 @@ func scopeOf(t *wire.Target) caps.Scope {
 	return caps.Scope{Namespace: t.Namespace, Object: t.Object}
 }
 
-// commandBeyondCaps is like beyondCaps, for a command.
+// commandBeyondCaps is like beyondCaps, but for a command.
 func (g *gate) commandBeyondCaps(m *core.Received, cmd *wire.Command) string {
 	if !m.Who.HasTicket() || m.Who.OSD.IsAdmin() {
 		return ""
@@ -124,7 +127,7 @@ func (g *gate) commandBeyondCaps(m *core.Received, cmd *wire.Command) string {
 	switch cmd.Name {
 	case "osd stats", "config show":
 		return ""
-	case "osd ops": // it names objects of all pools
+	case "osd ops": // its output names objects in all pools
 		for pool := range g.cur.Map().Pools() {
 			if !m.Who.OSD.AllowsPool(caps.Read, pool.Name) {
 				return "read all of pool " + pool.Name
@@ -137,12 +140,12 @@ func (g *gate) commandBeyondCaps(m *core.Received, cmd *wire.Command) string {
 		if pool, ok := g.cur.Map().Pool(id.Pool); err == nil && ok && !m.Who.OSD.AllowsPool(caps.Read, pool.Name) {
 			return "read all of pool " + pool.Name
 		}
-		return "" // if there is no such PG, pgCommand refuses the command
+		return "" // if there is no such PG, pgCommand rejects the command
 	}
 	return `use commands that need the osd caps "allow *"`
 }
 
-// noAccess refuses a request because of the sender's caps.
+// noAccess rejects a request that the sender's caps do not permit.
 func (g *gate) noAccess(m *core.Received, what string) {
 	text := "it has no osd caps"
 	if has := m.Who.OSD.String(); has != "" {

@@ -10,7 +10,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// asks combines what PGs want from the monitors into few requests: a higher up_thru, and pg_temps.
+// asks batches the PGs' requests to the monitors, for a higher up_thru and for pg_temps.
 type asks struct {
 	*env
 	mons  *monitors
@@ -20,22 +20,22 @@ type asks struct {
 	temps  temps
 }
 
-// send sends what PGs want, as far as no such request is under way.
+// send sends the pending requests, unless one of the same kind is already in flight.
 func (q *asks) send() {
 	q.askUpThru()
 	q.askTemps()
 }
 
-// fall drops what PGs wanted before the OSD was marked down.
+// fall drops the requests that were pending when the OSD was marked down.
 func (q *asks) fall() { q.upThru.want, q.temps.asks = 0, nil }
 
 // upThru is the state of requests for a higher up_thru in the osdmap. One request serves all PGs (protocol 4.3).
 type upThru struct {
-	want  osdmap.Epoch // highest up_thru that PGs need; 0: none
-	asked osdmap.Epoch // requested from a monitor, without an answer yet; 0: none
+	want  osdmap.Epoch // highest up_thru that PGs need; 0 if none
+	asked osdmap.Epoch // value in the request that is in flight; 0 if none
 }
 
-// wantUpThru records that a PG needs an up_thru of at least an epoch.
+// wantUpThru records that a PG needs an up_thru of at least e.
 func (q *asks) wantUpThru(e osdmap.Epoch) { q.upThru.want = max(q.upThru.want, e) }
 
 // askUpThru requests the up_thru that PGs need, one request at a time.
@@ -49,20 +49,20 @@ func (q *asks) askUpThru() {
 	ask := &wire.UpThru{OSD: q.cfg.ID, GID: q.gid, Want: u.asked}
 	q.mons.ask(wire.TypeUpThru, ask, time.Second, func(a core.Answered) {
 		if u.want <= u.asked {
-			u.want = 0 // the PGs ask again if the next osdmap does not have it
+			u.want = 0 // the PGs ask again if the next osdmap does not include it
 		}
 		u.asked = 0
 		q.fetch.noteDone(a)
 	})
 }
 
-// temps holds the pg_temps that PGs want, until a monitor gets the request.
+// temps holds the PGs' pg_temp requests until they are sent to a monitor.
 type temps struct {
-	asks []wire.TempAsk // the latest of each PG, in ascending order of PGs
-	busy bool           // a request has no answer yet
+	asks []wire.TempAsk // the latest request of each PG, sorted by PG
+	busy bool           // a request is in flight
 }
 
-// wantTemp records the pg_temp that a PG wants, instead of the one that it wanted before.
+// wantTemp records a PG's pg_temp request, replacing any earlier one.
 func (q *asks) wantTemp(e pg.WantTemp) {
 	t := &q.temps
 	i, found := slices.BinarySearchFunc(t.asks, e.PG, func(a wire.TempAsk, id osdmap.PGID) int { return osdmap.PGID(a.PG).Compare(id) })
@@ -74,9 +74,9 @@ func (q *asks) wantTemp(e pg.WantTemp) {
 	t.asks = slices.Insert(t.asks, i, ask)
 }
 
-const maxTemps = 1000 // limit for the pg_temps in one request
+const maxTemps = 1000 // maximum number of pg_temps per request
 
-// askTemps requests the pg_temps that PGs want, one request at a time. After an error the PGs ask again.
+// askTemps sends the pending pg_temps, one request at a time. If a request fails, the PGs ask again.
 func (q *asks) askTemps() {
 	t := &q.temps
 	if t.busy || len(t.asks) == 0 || q.phase != up {

@@ -10,12 +10,13 @@ import (
 	"zeph/pkg/wire"
 )
 
-// beacons sends the leader the state of this OSD at intervals, with statistics of its PGs. The leader keeps these in memory only. So a new
-// leader has to get the statistics of each PG once. The flag Complete of a beacon says when it has all of them.
+// beacons periodically sends the leader this OSD's state and its PGs' statistics. The leader only keeps them in memory,
+// so a new leader must receive every PG's statistics once. A beacon's Complete flag tells the leader when it has them
+// all.
 type beacons struct {
 	*env
 	mons     *monitors
-	onAnswer func(*wire.BeaconReply) // called for each answer to a beacon of the present run
+	onAnswer func(*wire.BeaconReply) // called for each reply to a beacon of the current incarnation
 
 	// The parts whose state a beacon reports.
 	pgs      *pgSet
@@ -27,22 +28,22 @@ type beacons struct {
 
 	next time.Duration // when to send the next beacon
 	last time.Duration // when the last beacon was sent
-	busy bool          // the last beacon has no answer yet
-	term uint64        // term of the leader that answered last; 0: none yet
+	busy bool          // a beacon is in flight
+	term uint64        // term of the leader that replied last; 0 if none has
 	sent map[osdmap.PGID]sentStat
-	turn int // index in pgSet.order at which the next beacon begins
+	turn int // index in pgSet.order at which the next beacon starts
 }
 
-// sentStat is the statistics of a PG that a leader last confirmed.
+// sentStat holds the statistics of a PG that a leader last acknowledged.
 type sentStat struct {
 	stat wire.PGStat
 	term uint64 // term of that leader
 }
 
 const (
-	maxChangedPGs = 1000 // limit for the PGs in a beacon that the leader does not know, or that changed
-	maxOtherPGs   = 50   // limit for the other PGs in a beacon, which are sent in turn
-	maxSlowest    = 3    // limit for the operations in a beacon that are named because they take long
+	maxChangedPGs = 1000 // maximum number of new or changed PGs per beacon
+	maxOtherPGs   = 50   // maximum number of unchanged PGs per beacon, which are sent round-robin
+	maxSlowest    = 3    // maximum number of slow operations named in a beacon
 	beaconTimeout = 3 * time.Second
 )
 
@@ -61,7 +62,7 @@ func (b *beacons) fall() {
 // forget forgets what was sent about a PG that was removed.
 func (b *beacons) forget(id osdmap.PGID) { delete(b.sent, id) }
 
-// hurry sends the next beacon earlier, after a change that users want to see soon.
+// hurry sends the next beacon early, after a change that users will want to see promptly.
 func (b *beacons) hurry() { b.next = min(b.next, max(b.now.Mono, b.last+250*time.Millisecond)) }
 
 // due returns when send has something to do.
@@ -105,7 +106,7 @@ func (b *beacons) send() {
 	})
 }
 
-// confirmed records that the leader of a term has some statistics.
+// confirmed records that the leader of the given term has received stats.
 func (b *beacons) confirmed(stats []wire.PGStat, term uint64) {
 	if term != b.term {
 		b.term = term
@@ -116,8 +117,8 @@ func (b *beacons) confirmed(stats []wire.PGStat, term uint64) {
 	}
 }
 
-// nextStats returns the statistics for the next beacon: of PGs that the leader does not know, of those that changed, and of a few others in turn.
-// complete means that the leader knows all PGs after this beacon.
+// nextStats returns the statistics for the next beacon: PGs that the leader does not know, PGs that have changed, and a
+// few others in rotation. complete means that the leader will know all PGs after this beacon.
 func (b *beacons) nextStats() (stats []wire.PGStat, complete bool) {
 	complete = true
 	var others []*wire.PGStat

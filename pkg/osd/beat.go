@@ -11,73 +11,75 @@ import (
 	"zeph/pkg/wire"
 )
 
-// heartbeats pings other OSDs, and reports those that are unwell to the leader (protocol 15). It runs while the OSD is up, and while the OSD waits
-// to boot again after it was marked down.
+// heartbeats pings other OSDs and reports unhealthy ones to the leader (protocol 15). It runs while the OSD is up, and
+// also while the OSD is waiting to boot again after being marked down.
 type heartbeats struct {
 	*env
 	mons     *monitors
 	fetch    *fetcher
 	pgs      *pgSet
-	onAnswer func() // called after an answer of a peer that may change the result of whyUnreached
+	onAnswer func() // called after a peer's reply that may change the result of whyUnreached
 
-	rand   *core.Rand    // for the first ping to each peer
-	peers  []*peer       // OSDs that this one pings, in ascending order of their ids
-	gather time.Duration // when to choose the peers again, see gatherPeers
+	rand   *core.Rand    // jitters the first ping to each peer
+	peers  []*peer       // OSDs that this one pings, sorted by id
+	gather time.Duration // when to recompute the peers; see gatherPeers
 	near   struct {
 		of   *osdmap.Map
-		osds []osdmap.OSDID // neighbours according to that osdmap
+		osds []osdmap.OSDID // neighbors in that osdmap
 	}
-	graces []wire.PeerGrace // longer graces for peers that flap, from the leader
-	cutOff bool             // data gets lost on the way to most peers, see isCutOff
-	fell   bool             // the OSD has been marked down while it ran
-	turn   int              // index in peers at which the next beacon begins
+	graces []wire.PeerGrace // longer grace periods for flapping peers, set by the leader
+	cutOff bool             // traffic to most peers is being lost; see isCutOff
+	fell   bool             // the OSD has been marked down while running
+	turn   int              // index in peers at which the next beacon starts
 }
 
-// peer is a run of another OSD that this one pings (protocol 15). All times are on the clock of this OSD.
+// peer is an incarnation of another OSD that this one pings (protocol 15). All times are on the local clock.
 type peer struct {
 	id  osdmap.OSDID
 	gid wire.GID
 
 	next      time.Duration // when to send the next ping
-	out       int           // number of pings without an answer yet
-	heard     time.Duration // when it last answered; before that: when this OSD began to ping it
-	answered  bool          // it has answered at least once
-	full      time.Duration // when it last answered a padded ping; 0: never
-	progress  time.Duration // when its loop and its disk last made progress
-	stuck     time.Duration // how long before its last answer that was
-	rtt       time.Duration // average duration of a round trip; recent ones count more
-	last      time.Duration // duration of the last round trip
+	out       int           // number of pings in flight
+	heard     time.Duration // when it last replied; initially, when this OSD started pinging it
+	answered  bool          // it has replied at least once
+	full      time.Duration // when it last replied to a padded ping; 0 if never
+	progress  time.Duration // when its event loop and its disk last made progress
+	stuck     time.Duration // how long it had been stalled at its last reply
+	rtt       time.Duration // moving average of the round-trip time
+	last      time.Duration // last round-trip time
 	drift     drift
-	spaceSent pg.StoreSpace // the last state of this OSD's store that was sent to it
-	spaceNext time.Duration // when to send it a newer one
+	spaceSent pg.StoreSpace // local store usage as last sent to it
+	spaceNext time.Duration // when to send it an update
 
-	refused wire.Classes // classes whose port refused a connection since the last answer
+	refused wire.Classes // classes whose port refused a connection since the last reply
 	probed  bool         // a second port was tried after the first refusal
 
-	reported time.Duration // when it was last reported as unwell; 0: no report is valid
+	reported time.Duration // when it was last reported as unhealthy; 0 if no report is outstanding
 	fault    fault         // the reported fault
 
-	paths [wire.NumClasses]path // by class, except heartbeat
+	paths [wire.NumClasses]path // indexed by class; unused for the heartbeat class
 
-	// Used before this OSD boots again, see askReach:
+	// Used before this OSD boots again; see askReach.
 	reaches  bool          // the peer has reached this OSD's ports
-	asked    bool          // the request to try them has no answer yet
+	asked    bool          // a request to probe them is in flight
 	askAgain time.Duration // earliest time of the next such request
 }
 
-// fault describes why a peer is unwell. The zero value means that it is well.
+// fault describes why a peer is unhealthy. The zero value means that it is healthy.
 type fault struct {
 	reason wire.Reason
 	class  wire.Class    // the blocked class, if the reason is wire.Blocked
-	since  time.Duration // when the fault began
+	since  time.Duration // when the fault started
 }
 
 const (
-	maxPings  = 8 // pings to one peer without an answer
-	fullEvery = 4 // heartbeat intervals between two pings that are padded to a full packet; as long as none of them is answered, all are padded
+	maxPings = 8 // maximum number of unanswered pings to one peer
+	// Heartbeat intervals between pings that are padded to a full packet; until a padded ping gets a reply, every ping
+	// is padded.
+	fullEvery = 4
 )
 
-// rise starts with new peers after the OSD was marked up.
+// rise starts over with fresh peers after the OSD is marked up.
 func (h *heartbeats) rise() {
 	h.peers = nil
 	h.gatherPeers()
@@ -86,10 +88,10 @@ func (h *heartbeats) rise() {
 // fall drops all peers after the OSD was marked down.
 func (h *heartbeats) fall() { h.peers, h.graces, h.turn, h.fell = nil, nil, 0, true }
 
-// listens reports whether the OSD pings peers although it is not up, to find out whether it can boot again.
+// listens reports whether the OSD is pinging peers while down, to find out whether it can boot again.
 func (h *heartbeats) listens() bool { return h.phase == booting && h.fell }
 
-// listen sends the first pings of a run that boots after the OSD was marked down.
+// listen sends the first pings of an incarnation that is booting after the OSD was marked down.
 func (h *heartbeats) listen() {
 	if h.listens() {
 		h.gatherPeers()
@@ -108,7 +110,7 @@ func (h *heartbeats) tick() {
 	h.pingDue()
 }
 
-// due returns when tick has something to do; 0: always.
+// due returns when tick next has work to do, or 0 if it has work on every tick.
 func (h *heartbeats) due() time.Duration {
 	due := h.gather
 	for _, p := range h.peers {
@@ -117,7 +119,7 @@ func (h *heartbeats) due() time.Duration {
 	return due
 }
 
-// peerDue returns when tick has to send a peer a ping, or to report it; 0: always.
+// peerDue returns when tick must next ping or report a peer, or 0 if it must check on every tick.
 func (h *heartbeats) peerDue(p *peer) time.Duration {
 	if p.reported != 0 || p.refused != 0 {
 		return 0
@@ -149,7 +151,7 @@ func (h *heartbeats) pingDue() {
 	}
 }
 
-// awoken corrects the peers' times after this OSD itself was suspended, and could not receive their answers.
+// awoken shifts the peers' timestamps after this OSD was itself suspended and could not receive their replies.
 func (h *heartbeats) awoken(slept time.Duration) {
 	for _, p := range h.peers {
 		p.heard = min(p.heard+slept, h.now.Mono)
@@ -179,7 +181,7 @@ func (h *heartbeats) ping(p *peer) {
 			p.out--
 			pong, ok := a.Body.(*wire.Pong)
 			if !ok || h.peer(p.id) != p {
-				return // no answer, or a late one from a run that is not in the osdmap any more
+				return // no reply, or a late one from an incarnation that has left the osdmap
 			}
 			if full {
 				p.full = max(h.now.Mono, 1)
@@ -189,8 +191,8 @@ func (h *heartbeats) ping(p *peer) {
 		})
 }
 
-// pong handles the answer to a ping. A daemon answers pings even if its loop or its disk hangs. So the answer also has the time since each of them
-// last made progress.
+// pong handles the reply to a ping. A daemon replies to pings even if its event loop or disk hangs, so the reply also
+// says how long ago each of them last made progress.
 func (h *heartbeats) pong(p *peer, sent time.Duration, pong *wire.Pong) {
 	rtt := h.now.Mono - sent
 	if p.last = rtt; p.answered {
@@ -210,8 +212,8 @@ func (h *heartbeats) pong(p *peer, sent time.Duration, pong *wire.Pong) {
 	h.onAnswer()
 }
 
-// unreachable handles a failed connection. If the peer's machine refuses connections to two ports, its daemon has ended, and is reported without
-// waiting for the grace.
+// unreachable handles a failed connection. If the peer's machine refuses connections on two ports, its daemon has
+// exited, and it is reported without waiting for the grace period.
 func (h *heartbeats) unreachable(ev core.Unreachable) {
 	id, ok := osdOf(ev.To.Entity)
 	p := h.peer(id)
@@ -225,7 +227,7 @@ func (h *heartbeats) unreachable(ev core.Unreachable) {
 	h.judge(p)
 }
 
-// probe tries a second port of a peer whose first one refuses connections.
+// probe tries a second port on a peer whose first port refused a connection.
 func (h *heartbeats) probe(p *peer, refused wire.Class) {
 	to, ok := h.dest(p.id)
 	if !ok {
@@ -252,7 +254,7 @@ func ports(s wire.Classes) int {
 	return n
 }
 
-// peer returns the peer with an id, or nil if this OSD does not ping it.
+// peer returns the peer with the given id, or nil if this OSD does not ping it.
 func (h *heartbeats) peer(id osdmap.OSDID) *peer {
 	if i, ok := h.findPeer(id); ok {
 		return h.peers[i]
@@ -264,14 +266,14 @@ func (h *heartbeats) findPeer(id osdmap.OSDID) (int, bool) {
 	return slices.BinarySearchFunc(h.peers, id, func(p *peer, id osdmap.OSDID) int { return cmp.Compare(p.id, id) })
 }
 
-// setGraces replaces the longer graces that the leader has set for some OSDs.
+// setGraces replaces the extended grace periods that the leader has set for some OSDs.
 func (h *heartbeats) setGraces(list []wire.PeerGrace) {
 	h.graces = slices.Clone(list)
 	slices.SortFunc(h.graces, func(a, b wire.PeerGrace) int { return cmp.Compare(a.OSD, b.OSD) })
 }
 
-// grace returns how long a peer may be silent. It grows with the peer's usual delay, and the leader sets a longer one for OSDs that flap (protocol
-// 15.7).
+// grace returns how long a peer may stay silent. The period grows with the peer's usual latency, and the leader extends
+// it for OSDs that flap (protocol 15.7).
 func (h *heartbeats) grace(p *peer) time.Duration {
 	g := h.set.HeartbeatGrace
 	if i, ok := slices.BinarySearchFunc(h.graces, p.id, func(g wire.PeerGrace, id osdmap.OSDID) int { return cmp.Compare(g.OSD, id) }); ok {
@@ -280,7 +282,7 @@ func (h *heartbeats) grace(p *peer) time.Duration {
 	return g + min(4*p.rtt, h.set.HeartbeatGrace/2)
 }
 
-// faultOf returns why a peer is unwell, or the zero value.
+// faultOf returns why a peer is unhealthy, or the zero value.
 func (h *heartbeats) faultOf(p *peer) fault {
 	grace := h.grace(p)
 	switch {

@@ -17,24 +17,25 @@ import (
 //	              ▲ has the newest map  gid stored  osdmap has the gid  │
 //	              └────── the osdmap has it down, or with another gid ──┘
 //
-// An OSD whose store was moved stays in phase joining until the earlier run cannot serve any more (see moved).
+// An OSD whose store was moved stays in the joining phase until the earlier incarnation can no longer serve (see
+// moved).
 //
-// An OSD stores its gid before it uses it, and keeps all gids since the last one that it saw in an osdmap. From this list the leader can tell whether
-// the same store was started again, or a copy of it (protocol 1.3).
+// An OSD persists its gid before using it, and keeps every gid since the last one that it saw in an osdmap. This list
+// lets the leader tell a restart of the same store from a copy of the store (protocol 1.3).
 
-// lifecycle takes the OSD through its phases, from joining to its goodbye.
+// lifecycle takes the OSD through its phases, from joining to graceful shutdown.
 type lifecycle struct {
 	*env
 	mons  *monitors
 	fetch *fetcher
 	beats *heartbeats
 
-	rand      *core.Rand    // for new gids
-	booting   bool          // a Boot request was sent, and not answered yet
+	rand      *core.Rand    // generates new gids
+	booting   bool          // a Boot request is in flight
 	bootAgain time.Duration // earliest time of the next Boot request
-	bootWhy   string        // last logged reason for which a Boot failed
+	bootWhy   string        // the last logged reason for a failed Boot
 	falls     falls
-	moved     *moved // nil: the store was not moved, or the OSD has been up since
+	moved     *moved // nil if the store was not moved, or the OSD has been up since
 	ready     bool   // core.Ready was emitted
 }
 
@@ -46,7 +47,7 @@ func newLifecycle(e *env, mons *monitors, fetch *fetcher, beats *heartbeats) *li
 	return l
 }
 
-// join begins phase joining, after the store was read.
+// join enters the joining phase once the store has been read.
 func (l *lifecycle) join() {
 	if l.moved != nil {
 		l.moved.noteLease(l.cur.Map())
@@ -58,7 +59,7 @@ func (l *lifecycle) join() {
 	}
 }
 
-// tick requests osdmaps and tries to boot, while the OSD is not up.
+// tick requests osdmaps and tries to boot while the OSD is not up.
 func (l *lifecycle) tick() {
 	if l.phase != up {
 		l.fetch.poll()
@@ -66,21 +67,21 @@ func (l *lifecycle) tick() {
 	}
 }
 
-// announce tells the monitors that a new OSD is about to boot. So those that join together can come up in one epoch (protocol 14.7). If the
-// message is lost, nothing else changes.
+// announce tells the monitors that a new OSD is about to boot, so that OSDs which start together can come up in one
+// epoch (protocol 14.7). Losing the message is harmless.
 func (l *lifecycle) announce() {
 	ask := &wire.Boot{OSD: l.cfg.ID, GID: l.gid, Store: l.super.Store, Waits: "it has just started"}
 	l.mons.ask(wire.TypeBoot, ask, time.Second, func(core.Answered) {})
 }
 
-// newRun chooses a random gid for a new run.
+// newRun picks a random gid for a new incarnation.
 func (l *lifecycle) newRun() {
 	for l.gid = 0; l.gid == 0; {
 		l.gid = wire.GID(l.rand.Uint64())
 	}
 }
 
-// joinIfCurrent stores the gid and boots, once a monitor has confirmed that this OSD has the newest osdmap.
+// joinIfCurrent persists the gid and boots, once a monitor has confirmed that this OSD has the newest osdmap.
 func (l *lifecycle) joinIfCurrent() {
 	if l.phase != joining || !l.fetch.isCurrent() {
 		return
@@ -110,7 +111,7 @@ func (l *lifecycle) joinIfCurrent() {
 
 const bootTimeout = 10 * time.Second
 
-// boot asks the monitors to mark the OSD up, unless it has to wait. It is called until an osdmap has the OSD up.
+// boot asks the monitors to mark the OSD up, unless it has to wait. It is called until an osdmap shows the OSD as up.
 func (l *lifecycle) boot() {
 	if l.phase != booting || l.booting || !l.now.After(l.bootAgain) {
 		return
@@ -140,7 +141,8 @@ func (l *lifecycle) boot() {
 	})
 }
 
-// notBooted handles an error in answer to Boot: the OSD tries again soon, or ends if the monitors refused it for good.
+// notBooted handles a failed Boot request. The OSD retries shortly, or exits if the monitors have rejected it
+// permanently.
 func (l *lifecycle) notBooted(err error) {
 	l.bootAgain = l.now.Mono + 500*time.Millisecond
 	if refusal(err) {
@@ -153,16 +155,17 @@ func (l *lifecycle) notBooted(err error) {
 	}
 }
 
-// transition is what a new osdmap means for this run of the OSD.
+// transition is what a new osdmap means for this incarnation of the OSD.
 type transition uint8
 
 const (
 	unchanged  transition = iota
-	markedUp              // the phase is up now
-	markedDown            // the run has ended; the caller has to call fall
+	markedUp              // the phase is now up
+	markedDown            // the incarnation is over; the caller must call fall
 )
 
-// noteOwnState handles the state of this OSD in a new osdmap: it was marked up or down, or old gids are not needed any more.
+// noteOwnState reacts to this OSD's entry in a new osdmap: it may have been marked up or down, and old gids may no
+// longer be needed.
 func (l *lifecycle) noteOwnState(m *osdmap.Map) transition {
 	o, known := m.OSD(l.cfg.ID)
 	is := known && o.Up && l.gid != 0 && wire.GID(o.GID) == l.gid
@@ -183,7 +186,7 @@ func (l *lifecycle) noteOwnState(m *osdmap.Map) transition {
 		return markedUp
 	case !is && (l.phase == noting || l.phase == booting) && known && wire.GID(o.GID) == l.gid:
 		l.cfg.Rare.Sometimes("osd is marked down before it knows that it was up")
-		return markedDown // the osdmap had this run up before, and a gid is used only once
+		return markedDown // this incarnation was up in an earlier osdmap, and a gid is never reused
 	case !is && l.phase == up:
 		l.cfg.Rare.Sometimes("osd is marked down while it runs")
 		l.log(core.Warn, "marked down in the osdmap, though it runs", "epoch", m.Epoch(), "up", known && o.Up)
@@ -192,14 +195,14 @@ func (l *lifecycle) noteOwnState(m *osdmap.Map) transition {
 	return unchanged
 }
 
-// fall ends a run that was marked down. The OSD chooses a new gid, and joins again (protocol 1.4).
+// fall ends an incarnation that was marked down. The OSD picks a new gid and rejoins (protocol 1.4).
 func (l *lifecycle) fall() {
 	l.phase = joining
 	l.newRun()
 	l.falls.add(l.now.Mono)
 }
 
-// forgetGIDs drops the gids before the one in the osdmap. The change is stored together with the next osdmap.
+// forgetGIDs drops the gids before the one in the osdmap. The change is persisted along with the next osdmap.
 func (l *lifecycle) forgetGIDs(seen wire.GID) {
 	for i, g := range l.super.GIDs {
 		if g == seen {

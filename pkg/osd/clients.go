@@ -10,11 +10,11 @@ import (
 	"zeph/pkg/wire"
 )
 
-// fromClient passes a client's operation to its PG. It refuses an operation that belongs to another OSD according to the osdmap here, and one that
-// exceeds the limits.
+// fromClient passes a client operation to its PG. It rejects operations that the local osdmap maps to another OSD, and
+// operations that exceed the limits.
 func (c *Core) fromClient(m core.Received, id osdmap.PGID, on *wire.Target, bytes uint64) {
 	if m.Request == 0 {
-		return // sent as a one-way message: no answer would end the operation
+		return // sent as a one-way message, so no reply could complete the operation
 	}
 	if what := c.gate.beyondCaps(&m); what != "" {
 		c.gate.noAccess(&m, what)
@@ -63,8 +63,8 @@ func (c *Core) pgSettings() pg.Settings {
 	return s
 }
 
-// passBusy passes to all PGs whether clients are sending operations. All get that state, because the recovery of one PG slows down the clients of
-// another (protocol 10.4). Idle PGs need no event for it.
+// passBusy tells all PGs whether clients are active. Every PG needs to know, because one PG's recovery slows down
+// another PG's clients (protocol 10.4). Idle PGs are updated without an event.
 func (c *Core) passBusy() {
 	for _, s := range slices.Clone(c.pgs.order) {
 		idle := s.epoch == c.epoch() && s.pg.SetBusy(c.now, c.ops.busy)

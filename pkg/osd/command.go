@@ -10,21 +10,21 @@ import (
 	"zeph/pkg/wire"
 )
 
-// commands answers the commands of operators.
+// commands executes operator commands.
 type commands struct {
 	*env
 	gate     *gate
 	pgs      *pgSet
 	ops      *ops
 	settings *clusterSettings
-	numbers  func() Numbers                   // returns the answer to "osd stats"
-	toPG     func(osdmap.PGID, core.Received) // passes a command to the PG that carries it out
+	numbers  func() Numbers                   // returns the reply to "osd stats"
+	toPG     func(osdmap.PGID, core.Received) // passes a command to the PG that executes it
 
-	exported []byte // the answer to "export maps", which is requested in parts
+	exported []byte // the reply to "export maps", which is fetched in parts
 }
 
-// run carries out a command of an operator. Only the primary of a PG answers commands about it. The exception is "pg query", which any OSD with a
-// copy answers.
+// run executes an operator's command. Commands about a PG are only handled by its primary, except for "pg query", which
+// any OSD with a replica can serve.
 func (c *commands) run(m core.Received, cmd *wire.Command) {
 	if what := c.gate.commandBeyondCaps(&m, cmd); what != "" {
 		c.gate.noAccess(&m, what)
@@ -46,7 +46,7 @@ func (c *commands) run(m core.Received, cmd *wire.Command) {
 	}
 }
 
-// tapped answers the command tap, which shows the messages of this OSD.
+// tapped replies to the "tap" command, which shows this OSD's messages.
 func (c *commands) tapped(to core.Request, ev core.Answered) {
 	if ev.Err != nil {
 		c.fail(to, wire.Denied.Errorf("%v", ev.Err))
@@ -84,7 +84,8 @@ func (c *commands) pgCommand(m core.Received, cmd *wire.Command) {
 	c.toPG(id, m)
 }
 
-// exportMaps answers with a part of the encoded wire.Kept. From that, zeph-mon recover can make new monitors while OSDs run.
+// exportMaps replies with a part of the encoded wire.Kept, from which zeph-mon recover can rebuild the monitors while
+// the OSDs keep running.
 func (c *commands) exportMaps(to core.Request, cmd *wire.Command) {
 	from, ok := c.offset(to, cmd)
 	if !ok {
@@ -111,7 +112,7 @@ func (c *commands) exportMaps(to core.Request, cmd *wire.Command) {
 	})
 }
 
-// answer encodes a value as JSON, and sends the part that begins at the requested offset.
+// answer encodes a value as JSON and replies with the part that starts at the requested offset.
 func (c *commands) answer(to core.Request, cmd *wire.Command, v any) {
 	b, err := json.Marshal(v)
 	if err != nil {
@@ -123,7 +124,8 @@ func (c *commands) answer(to core.Request, cmd *wire.Command, v any) {
 	}
 }
 
-// offset returns the argument "offset" of a command, or 0. If the argument is invalid, it answers the command with an error and returns false.
+// offset returns a command's "offset" argument, or 0 if there is none. If the argument is invalid, it replies with an
+// error and returns false.
 func (c *commands) offset(to core.Request, cmd *wire.Command) (int, bool) {
 	s, ok := cmd.Arg("offset")
 	if !ok {
@@ -137,10 +139,10 @@ func (c *commands) offset(to core.Request, cmd *wire.Command) (int, bool) {
 	return n, true
 }
 
-// answerPart sends at most maxAnswer bytes, from an offset on.
+// answerPart sends at most maxAnswer bytes, starting at from.
 func (c *commands) answerPart(to core.Request, b []byte, from int) {
 	from = min(from, len(b))
 	c.reply(to, &wire.CommandReply{Epoch: c.epoch(), Size: uint64(len(b))}, b[from:min(from+maxAnswer, len(b))])
 }
 
-const maxAnswer = 512 << 10 // limit for the bytes in one answer; the client requests the rest by offset
+const maxAnswer = 512 << 10 // maximum bytes per reply; the client fetches the rest by offset

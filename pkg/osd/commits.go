@@ -7,32 +7,33 @@ import (
 	"zeph/pkg/store"
 )
 
-// commits measures how quickly the store makes transactions durable. A proof is a small write that this OSD submits to find that out.
+// commits measures the store's commit latency. A "proof" is a small probe write that the OSD submits for this purpose.
 type commits struct {
 	*env
 	last  time.Duration // when any transaction last became durable
-	idle  bool          // that was a proof
+	idle  bool          // that transaction was a proof
 	asked bool          // the last proof is not durable yet
 
 	proved time.Duration   // when the last proof was submitted
-	took   []time.Duration // how long the last proofs took to become durable, the oldest first
+	took   []time.Duration // latencies of the most recent proofs, oldest first
 }
 
 const (
 	proofAfter  = 500 * time.Millisecond // time between the last write and a proof
-	proofEvery  = time.Second            // interval of proofs while there are writes
-	proofRest   = 2 * time.Second        // interval of proofs without writes in between
-	keptCommits = 9                      // length of took: typical follows a change after seven proofs
-	crowded     = 2 << 20                // bytes: if the store has as many to write, a proof waits for them, and does not measure the disk
+	proofEvery  = time.Second            // interval between proofs while there are other writes
+	proofRest   = 2 * time.Second        // interval between proofs while the store is idle
+	keptCommits = 9                      // capacity of took; typical reflects a change after seven proofs
+	crowded     = 2 << 20                // with this many bytes queued, a proof measures the queue and not the disk
 )
 
 var proofKey = store.Key{Name: "proof"}
 
-// noteDurable records that a transaction of the OSD or of a PG has ended.
+// noteDurable records that a transaction from the OSD or a PG has completed.
 func (d *commits) noteDurable() { d.last, d.idle = d.now.Mono, false }
 
-// proveDisk submits a proof if no write has become durable for a while, and once a second beside writes. Every pong says how long the commit in progress
-// has taken. So with proofs, peers notice a disk that hangs even if the OSD is idle (protocol 15.1).
+// proveDisk submits a proof if no write has become durable for a while, and once a second under load. Every pong
+// reports how long the current commit has been running, so proofs let peers notice a hung disk even when the OSD is
+// idle (protocol 15.1).
 func (d *commits) proveDisk() {
 	if !d.now.After(d.proofDue()) {
 		return
@@ -49,7 +50,7 @@ func (d *commits) proveDisk() {
 	})
 }
 
-// proofDue returns when to submit the next proof. While the store is idle, that is when other periodic work is due, too.
+// proofDue returns when to submit the next proof. While the store is idle, proofs are aligned with other periodic work.
 func (d *commits) proofDue() time.Duration {
 	if d.asked {
 		return never
@@ -71,8 +72,8 @@ func (d *commits) note(took time.Duration) {
 	d.took = append(d.took, took)
 }
 
-// typical returns the lower quartile of the recorded durations, or 0 if there are none. A disk that is busy for some seconds still has some quick
-// commits, but a slow disk has none.
+// typical returns the lower quartile of the recorded latencies, or 0 if there are none. A disk that is briefly busy
+// still has some fast commits, whereas a slow disk has none.
 func (d *commits) typical() time.Duration {
 	if len(d.took) == 0 {
 		return 0
@@ -82,9 +83,10 @@ func (d *commits) typical() time.Duration {
 	return sorted[len(sorted)/4]
 }
 
-// diskHangs reports whether the disk has hung for so long that the peers will report this OSD soon. Then this OSD requests no more leases, until the
-// disk works again. So its last lease ends at about the time at which the osdmap has it down, and the next primary hardly has to wait (protocol 6.5).
+// diskHangs reports whether the disk has been hung for so long that peers are about to report this OSD. The OSD then
+// stops requesting leases until the disk recovers. That way its last lease expires at about the time it is marked down,
+// and the next primary hardly has to wait (protocol 6.5).
 func (d *commits) diskHangs() bool {
-	since := max(d.last, d.proved-proofAfter) // an idle store has nothing to write for a longer time
+	since := max(d.last, d.proved-proofAfter) // an idle store goes longer between writes
 	return d.asked && d.now.Mono-since > d.set.HeartbeatGrace*3/4
 }

@@ -10,46 +10,48 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Config identifies an OSD and configures it. Zero values mean defaults. The identity must match the store.
+// Config holds an OSD's identity and configuration. Zero values select defaults. The identity must match the store.
 type Config struct {
 	ID   osdmap.OSDID
-	FSID osdmap.UUID // id of its cluster; zero: any, the store has it
-	Seed uint64      // for all random numbers, including gids; must be unique in the cluster
+	FSID osdmap.UUID // cluster id; if zero, the store's is used
+	Seed uint64      // seeds all random numbers, including gids; must be unique in the cluster
 
 	Mons          []core.Dest   // the monitors, in any order
-	MonmapVersion uint64        // version of the monmap that Mons comes from; 0: unknown
+	MonmapVersion uint64        // version of the monmap that Mons comes from; 0 if unknown
 	Addrs         []osdmap.Addr // its endpoints: one for each of the six names, such as public.data
 
-	Location []string // in the CRUSH map, as type=name; only used for a new OSD
+	Location []string // CRUSH location as type=name pairs; only used for a new OSD
 	Weight   uint32   // CRUSH weight in 16.16 fixed point; only used for a new OSD
 	Class    string   // device class; only used for a new OSD
-	Host     string   // name of its machine, shown to users
-	Software string   // name and version of the program, shown to users
+	Host     string   // host name, shown to users
+	Software string   // name and version of the binary, shown to users
 
 	// ZeroWeight gives a new OSD the CRUSH weight 0, which Weight cannot express. Older monitors use Weight instead.
 	ZeroWeight bool
 
-	// Moved is set if the store is in another folder or machine than when this OSD was last up: it is a copy, or its disk was moved. So the earlier
-	// run may still serve from the original. It has stopped when the core emits core.Ready.
+	// Moved is set if the store is in a different directory or on a different machine than when the OSD was last up,
+	// because it was copied or its disk was moved. The earlier incarnation may then still be serving from the original.
+	// It is known to have stopped once the core emits core.Ready.
 	Moved bool
 
-	// HasKey is set if the OSD can prove to its peers who it is. Then it serves only proven peers until a monitor tells which of them
-	// must have keys.
+	// HasKey is set if the OSD can authenticate to its peers. It then serves only authenticated peers until a monitor
+	// tells it which kinds of peer must authenticate.
 	HasKey bool
 
-	Settings Settings // used until the monitors send others
+	Settings Settings // used until the monitors send their settings
 
-	Started []ShownSetting // the settings of the process, shown to operators
+	Started []ShownSetting // the process's startup settings, shown to operators
 
-	Rare core.Rare // records which rare cases a simulation has reached; nil: not recorded
+	Rare core.Rare // records the rare cases that a simulation reaches; may be nil
 
-	Atlas *placement.Atlas // cache of computed maps, may be shared with other OSDs on the same goroutine; nil: a new one
+	// Cache of computed maps, which OSDs on the same goroutine may share; if nil, a new one is created.
+	Atlas *placement.Atlas
 
 	// Deprecated: use MonmapVersion.
 	Know uint64
 }
 
-// Validate returns all errors of the configuration.
+// Validate returns all errors in the configuration.
 func (c *Config) Validate() error {
 	var errs []error
 	if c.ID < 0 || int(c.ID) >= osdmap.MaxOSDs {
@@ -66,12 +68,12 @@ func (c *Config) Validate() error {
 	return errors.Join(errs...)
 }
 
-// Entity returns the name of an OSD in messages.
+// Entity returns the name that an OSD uses in messages.
 func Entity(id osdmap.OSDID) wire.Entity {
 	return wire.Numbered(wire.OSD, int32(id))
 }
 
-// osdOf returns the id of an OSD from its name in messages, and false if the entity is not an OSD.
+// osdOf returns the OSD id of an entity, or false if the entity is not an OSD.
 func osdOf(e wire.Entity) (osdmap.OSDID, bool) {
 	n, ok := e.Number(wire.OSD)
 	return osdmap.OSDID(n), ok && n < osdmap.MaxOSDs

@@ -9,16 +9,16 @@ import (
 	"zeph/pkg/wire"
 )
 
-// clusterSettings follows the settings that the monitors send in answers to beacons. It puts those for this OSD into force, and stores those of all
-// daemons.
+// clusterSettings tracks the settings that the monitors send in beacon replies. It applies the ones for this OSD, and
+// persists the settings of all daemons.
 type clusterSettings struct {
 	*env
-	version  uint64         // of the settings in force
-	fromMons []wire.Setting // the settings from the monitors, which env.set contains
+	version  uint64         // version of the settings in effect
+	fromMons []wire.Setting // the monitors' settings, already merged into env.set
 	kept     []byte         // the settings of all daemons, as encoded in the store
 }
 
-// apply puts the settings in an answer into force, and reports whether they are new.
+// apply applies the settings in a beacon reply and reports whether they changed.
 func (s *clusterSettings) apply(r *wire.BeaconReply) bool {
 	if r.Config == s.version {
 		return false
@@ -31,10 +31,10 @@ func (s *clusterSettings) apply(r *wire.BeaconReply) bool {
 	return true
 }
 
-// keep stores the cluster's settings if the answer to a beacon has new ones.
+// keep persists the cluster's settings if a beacon reply has new ones.
 func (s *clusterSettings) keep(r *wire.BeaconReply) {
 	if r.All.Version != r.Config {
-		return // the answer has no settings: they are unchanged, or the monitor has an older release
+		return // no settings in the reply: they are unchanged, or the monitor runs an older release
 	}
 	row := wire.AppendBody([]byte{settingsVersion}, &r.All)
 	if bytes.Equal(row, s.kept) {
@@ -46,10 +46,10 @@ func (s *clusterSettings) keep(r *wire.BeaconReply) {
 	s.submit(t, func() { s.log(core.Debug, "settings of the cluster stored", "version", r.All.Version) })
 }
 
-// Shown is the answer to "config show": the settings in force.
+// Shown is the reply to "config show". It lists the settings in effect.
 type Shown struct {
-	Settings []ShownSetting `json:"settings"`          // those that the monitors can change
-	Started  []ShownSetting `json:"started,omitempty"` // those of the process, which need a restart
+	Settings []ShownSetting `json:"settings"`          // settings that the monitors can change
+	Started  []ShownSetting `json:"started,omitempty"` // startup settings, which take a restart to change
 }
 
 // ShownSetting is one setting.
@@ -59,7 +59,7 @@ type ShownSetting struct {
 	From  string `json:"from,omitempty"` // default, monitors, command line, environment, or the path of a file
 }
 
-// shown returns the answer to "config show".
+// shown returns the reply to "config show".
 func (s *clusterSettings) shown() Shown {
 	shown := Shown{Started: s.cfg.Started}
 	for _, v := range s.set.list() {

@@ -7,12 +7,12 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// Core is the logic of one OSD. core.Core describes events and effects. The OSD starts with its first event.
+// Core is the state machine of one OSD; see core.Core for its events and effects. The OSD starts on its first event.
 type Core struct {
 	*env
 
-	// The parts, see the package comment. Each has pointers only to parts above it in this list. It reaches Core or a later part only through a
-	// function that New gives it.
+	// The parts; see the package comment. Each one only points to parts above it in this list, and reaches Core or a
+	// later part only through a callback that New provides.
 	mons         *monitors
 	pgs          *pgSet
 	maps         *maps
@@ -32,11 +32,11 @@ type Core struct {
 	beacons      *beacons
 	commands     *commands
 
-	todo    []todo        // events that PGs get at the end of this step
-	gonePGs []osdmap.PGID // PGs whose data were deleted in this step
+	todo    []todo        // events to deliver to PGs at the end of this step
+	gonePGs []osdmap.PGID // PGs whose data was deleted in this step
 
 	rest    rest
-	ticking bool // tickSome has not reached all PGs yet
+	ticking bool // tickSome is partway through the PGs
 }
 
 // New returns the core of an OSD. The configuration must be valid.
@@ -67,7 +67,7 @@ func New(cfg Config) *Core {
 	return c
 }
 
-// Step handles one event, and returns the effects.
+// Step handles one event and returns the effects.
 func (c *Core) Step(now core.Time, ev core.Event) []core.Effect {
 	clear(c.out)
 	c.now, c.out = now, c.out[:0]
@@ -89,7 +89,7 @@ func (c *Core) handle(ev core.Event) {
 	case core.Received:
 		c.received(ev)
 	case core.SessionReset:
-		c.waiting.dropSession(ev.Session) // PGs need no event, because their calls return errors
+		c.waiting.dropSession(ev.Session) // PGs need no event, because their calls fail
 	case core.Unreachable:
 		c.beats.unreachable(ev)
 	case core.Answered:

@@ -2,21 +2,23 @@ package osd
 
 import "time"
 
-// drift measures how much faster a peer's clock runs than the one here, by comparing two pongs. Each has the peer's clock, but the peer sent it at an
-// unknown time between the ping and the arrival of the pong. So the result gets better the longer the time between the two pongs is.
+// drift estimates how much faster a peer's clock runs than the local one by comparing two pongs. Each pong carries the
+// peer's clock, read at some unknown moment during the round trip, so the estimate improves as the pongs get further
+// apart.
 type drift struct {
 	mine, theirs time.Duration // both clocks when the peer sent the first pong; mine is estimated
-	doubt        time.Duration // largest possible error of mine
-	parts        int32         // difference of the rates in millionths, at least; 0: none is certain
+	doubt        time.Duration // maximum error of mine
+	parts        int32         // lower bound on the drift in ppm; 0 if none is certain
 }
 
 const (
-	driftAfter  = 10 * time.Second // shortest time between the two pongs
-	driftWindow = 5 * time.Minute  // after this time the measurement restarts
-	driftLeast  = 1000             // in millionths: a smaller difference counts as 0
+	driftAfter  = 10 * time.Second // minimum time between the two pongs
+	driftWindow = 5 * time.Minute  // the measurement restarts after this long
+	driftLeast  = 1000             // drift below this many ppm counts as 0
 )
 
-// sample adds a pong. sent is when the ping was sent, and clock is the peer's clock in microseconds, or 0 if its release does not send it.
+// sample adds a pong. sent is when the ping was sent, and clock is the peer's clock in microseconds, or 0 if its
+// release does not send it.
 func (d *drift) sample(sent, rtt time.Duration, clock uint64) {
 	if clock == 0 {
 		return
@@ -44,7 +46,7 @@ func (d *drift) sample(sent, rtt time.Duration, clock uint64) {
 	}
 }
 
-// perMillion returns part divided by whole, in millionths. It calculates with microseconds, which do not overflow.
+// perMillion returns part/whole in parts per million. It computes in microseconds to avoid overflow.
 func perMillion(part, whole time.Duration) int64 {
 	us := min(int64(part/time.Microsecond), 1<<42)
 	return us * 1_000_000 / int64(whole/time.Microsecond)

@@ -6,7 +6,7 @@ import (
 	"zeph/pkg/pg"
 )
 
-// handlePGEffects handles the effects of a PG. It passes most of them on, and collects those that the OSD combines for all PGs.
+// handlePGEffects forwards most of a PG's effects, and collects the ones that the OSD batches across PGs.
 func (c *Core) handlePGEffects(effects []core.Effect) {
 	for _, e := range effects {
 		switch e := e.(type) {
@@ -49,18 +49,18 @@ func (c *Core) handlePGEffects(effects []core.Effect) {
 	}
 }
 
-// todo is an event that a PG gets at the end of the current step.
+// todo is an event to be delivered to a PG at the end of the current step.
 type todo struct {
 	pg osdmap.PGID
 	ev any
 }
 
-// granted lets a PG know at the end of this step that it has a reservation.
+// granted notifies a PG, at the end of this step, that its reservation was granted.
 func (c *Core) granted(id osdmap.PGID, ev pg.ReservationGranted) {
 	c.todo = append(c.todo, todo{id, ev})
 }
 
-// finish ends a step. It passes the events in c.todo to the PGs, and sends the combined requests of all PGs.
+// finish completes a step by delivering the events in c.todo and sending the PGs' batched requests.
 func (c *Core) finish() {
 	for len(c.todo) > 0 || len(c.gonePGs) > 0 {
 		if len(c.gonePGs) > 0 {

@@ -12,22 +12,22 @@ import (
 	"zeph/pkg/wire"
 )
 
-// env is what all parts of an OSD have in common: the facts about the OSD as a whole, and the way to return effects. It knows none of the parts. All
-// parts read the facts; the comments name the one that changes each.
+// env is the state that all parts of an OSD share, and the means by which they emit effects. It knows nothing about the
+// parts. Any part may read a field; its comment names the part that writes it.
 type env struct {
 	cfg   Config
-	now   core.Time        // of the present event
+	now   core.Time        // time of the current event
 	set   Settings         // changed by clusterSettings
-	phase phase            // changed by lifecycle, by exit, and at start and end by Core
-	gid   wire.GID         // of this run, used in messages after Rename; changed by lifecycle
-	cur   *placement.Table // the osdmap in force, nil until the store is read; changed by maps
+	phase phase            // changed by lifecycle, by exit, and by Core at startup and shutdown
+	gid   wire.GID         // this incarnation's gid, used in messages after Rename; changed by lifecycle
+	cur   *placement.Table // the current osdmap, nil until the store is read; changed by maps
 	super superblock       // maps changes its epochs, and lifecycle its gids
-	stats store.Stats      // the latest from the store
+	stats store.Stats      // latest statistics from the store
 	space *pg.SpaceTracker // free space in the stores of this OSD and of its peers
 
-	out []core.Effect // the effects of the present step
+	out []core.Effect // the effects of the current step
 
-	// What to do when an effect without a PG has its result.
+	// Callbacks for the results of effects that do not belong to a PG.
 	tokens   uint64 // number of the last token
 	answers  map[core.Token]func(core.Answered)
 	durables map[core.Token]func(error)
@@ -46,18 +46,18 @@ func newEnv(cfg Config) *env {
 	}
 }
 
-// phase is the state of an OSD between its start and its end.
+// phase is a stage in an OSD's lifecycle.
 type phase uint8
 
 const (
 	created  phase = iota // before the first event
 	loading               // reading its store
 	joining               // fetching the newest osdmap
-	noting                // storing the gid of its next run
+	noting                // storing the gid of its next incarnation
 	booting               // asking the monitors to be marked up
 	up                    // marked up in the osdmap
-	stopping              // not serving any more; waiting for the store and the monitors
-	gone                  // ended
+	stopping              // no longer serving; waiting for the store and the monitors
+	gone                  // exited
 )
 
 // String returns the phase's name.
@@ -65,7 +65,7 @@ func (p phase) String() string {
 	return [...]string{"created", "loading", "joining", "noting", "booting", "up", "stopping", "gone"}[p]
 }
 
-// epoch returns the epoch of the osdmap in force; 0: there is none.
+// epoch returns the epoch of the current osdmap, or 0 if there is none.
 func (e *env) epoch() osdmap.Epoch {
 	if e.cur == nil {
 		return 0
@@ -73,7 +73,7 @@ func (e *env) epoch() osdmap.Epoch {
 	return e.cur.Map().Epoch()
 }
 
-// dest returns the gid and addresses of an OSD from the osdmap, and false if the osdmap does not have it.
+// dest returns an OSD's gid and addresses from the osdmap, or false if the OSD is not in it.
 func (e *env) dest(id osdmap.OSDID) (core.Dest, bool) {
 	o, ok := e.cur.Map().OSD(id)
 	if !ok {
@@ -82,8 +82,8 @@ func (e *env) dest(id osdmap.OSDID) (core.Dest, bool) {
 	return core.Dest{Peer: core.Peer{Entity: Entity(id), GID: wire.GID(o.GID)}, Addrs: o.Addrs}, true
 }
 
-// sender returns the destination for messages to the sender of a message. For an OSD it has the addresses from the osdmap. Other senders are reached
-// by the session that they opened.
+// sender returns the destination for messages back to a sender. An OSD is reached at its addresses in the osdmap, and
+// any other sender through the session that it opened.
 func (e *env) sender(from core.Peer) core.Dest {
 	if id, ok := osdOf(from.Entity); ok && e.cur != nil {
 		if d, ok := e.dest(id); ok && d.GID == from.GID {
@@ -93,20 +93,22 @@ func (e *env) sender(from core.Peer) core.Dest {
 	return core.Dest{Peer: from}
 }
 
-// present reports whether the osdmap has this run of an OSD up. Messages from other runs are ignored (protocol 1.5).
+// present reports whether the osdmap shows this incarnation of an OSD as up. Messages from other incarnations are
+// ignored (protocol 1.5).
 func (e *env) present(id osdmap.OSDID, gid wire.GID) bool {
 	o, ok := e.cur.Map().OSD(id)
 	return ok && o.Up && wire.GID(o.GID) == gid
 }
 
-// nextDue returns when periodic work is due again. OSDs with odd ids do theirs later than those with even ids. So a peer is pinged at two moments of each
-// interval, and its silence is noticed earlier. With more such moments, idle processes would wake up more often.
+// nextDue returns when periodic work is next due. OSDs with odd ids run theirs later than OSDs with even ids, so a peer
+// is pinged at two points in each interval and its silence is noticed sooner. More such points would wake idle
+// processes more often.
 func (e *env) nextDue(every time.Duration) time.Duration {
 	shift := e.shift(every)
 	return core.Time{Mono: e.now.Mono - shift}.Next(every) + shift
 }
 
-// shift returns how much later than a multiple of an interval this OSD does its periodic work.
+// shift returns this OSD's offset within the interval of its periodic work.
 func (e *env) shift(every time.Duration) time.Duration {
 	return time.Duration(e.cfg.ID%2) * oddShift % every
 }
@@ -117,7 +119,7 @@ func (e *env) log(level core.Level, message string, args ...any) {
 	e.emit(core.Log{Level: level, Message: message, Args: args})
 }
 
-// exit ends the daemon.
+// exit stops the daemon.
 func (e *env) exit(err error) {
 	if e.phase == gone {
 		return
@@ -144,13 +146,13 @@ func (e *env) drop(to core.Request) {
 	}
 }
 
-// token returns a new token without a PG. The PGs choose their own tokens.
+// token returns a new token that belongs to no PG. PGs generate their own.
 func (e *env) token() core.Token {
 	e.tokens++
 	return core.Token{N: e.tokens}
 }
 
-// call sends a request, and calls then with the answer or error.
+// call sends a request and passes the reply or error to then.
 func (e *env) call(s core.Send, timeout time.Duration, then func(core.Answered)) {
 	t := e.token()
 	s.Epoch = e.epoch()
@@ -158,14 +160,14 @@ func (e *env) call(s core.Send, timeout time.Duration, then func(core.Answered))
 	e.emit(core.Call{Send: s, Token: t, Timeout: timeout})
 }
 
-// tap asks the world for the messages of this OSD, and calls then with them.
+// tap asks the world for this OSD's messages and passes them to then.
 func (e *env) tap(args []wire.Setting, then func(core.Answered)) {
 	t := e.token()
 	e.answers[t] = then
 	e.emit(core.Tap{Token: t, Args: args})
 }
 
-// submit passes a transaction to the store, and calls then when it is durable.
+// submit submits a transaction to the store and calls then once it is durable.
 func (e *env) submit(t *store.Txn, then func()) {
 	tok := e.token()
 	e.durables[tok] = func(err error) {
@@ -179,14 +181,14 @@ func (e *env) submit(t *store.Txn, then func()) {
 	e.emit(core.Submit{Token: tok, Txn: t})
 }
 
-// read runs do on the store, and calls then with its result.
+// read runs do against the store and passes the result to then.
 func (e *env) read(do func(store.Reader) any, then func(any)) {
 	t := e.token()
 	e.reads[t] = then
 	e.emit(core.Read{Token: t, Do: do})
 }
 
-// goOnLater calls then after the events that are already waiting for the OSD.
+// goOnLater yields, and calls then after the events that are already queued for the OSD.
 func (e *env) goOnLater(then func()) {
 	t := e.token()
 	e.slices[t] = then

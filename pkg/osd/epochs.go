@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/placement"
 )
 
-// enforce puts the received osdmaps up to an epoch into force, one by one. They must be durable.
+// enforce activates the received osdmaps up to an epoch, one at a time. They must be durable.
 func (c *Core) enforce(upTo osdmap.Epoch) {
 	if c.phase == stopping {
 		return // its PGs have stopped
@@ -23,7 +23,7 @@ func (c *Core) enforce(upTo osdmap.Epoch) {
 	c.fetch.askIfBehind()
 }
 
-// enter acts on the osdmap t, which has just replaced the one before.
+// enter acts on the osdmap t, which has just replaced the previous one.
 func (c *Core) enter(before, t *placement.Table) {
 	if c.phase != stopping {
 		c.createPGs(before, t)
@@ -36,15 +36,17 @@ func (c *Core) enter(before, t *placement.Table) {
 		c.fall()
 	}
 	if had := before.Map().Epoch(); c.phase == up && had > 0 && t.Map().Epoch() > had+1 {
-		// An interval may have ended in the missed epochs. The other members of a PG have those maps, so they may be in a newer interval than the PG
-		// here, and grant it no lease. A new run of this OSD starts a new interval for all members.
+		// An interval may have ended during the missed epochs. A PG's other members have those maps, so they may be in
+		// a newer interval than the local PG and would never grant it a lease. A new incarnation of this OSD starts a
+		// new interval for all members.
 		c.log(core.Warn, "missed osdmaps while it was up: joins again", "epoch", t.Map().Epoch(), "had", had)
 		c.fall()
 	}
 }
 
-// fall handles that the OSD was marked down although it runs. Each PG processes the new epochs, and so begins the interval in which this OSD is not a
-// member. Then the PGs get the gid of the next run, and the parts drop what belonged to the old one.
+// fall handles the OSD being marked down while it is running. Each PG processes the new epochs and so enters an
+// interval in which this OSD is not a member. The PGs then get the next incarnation's gid, and the parts drop the old
+// incarnation's state.
 func (c *Core) fall() {
 	c.catchUpAll()
 	c.waiting.dropAll()
@@ -58,7 +60,8 @@ func (c *Core) fall() {
 	c.asks.fall()
 }
 
-// createPGs creates the PGs that a new osdmap maps to this OSD, and that are not here yet (protocol 11.1). before is the osdmap of the epoch before.
+// createPGs creates the PGs that a new osdmap maps to this OSD and that do not exist here yet (protocol 11.1). before
+// is the previous osdmap.
 func (c *Core) createPGs(before, t *placement.Table) {
 	var fresh []osdmap.PGID
 	for pool := range t.Map().Pools() {
@@ -81,8 +84,9 @@ func has(m placement.Mapping, id osdmap.OSDID) bool {
 	return slices.Contains(m.Up, id) || slices.Contains(m.Acting, id)
 }
 
-// create creates PGs. Each gets its mappings in all osdmaps since its pool was created, as far as the maps are still stored. From these it computes
-// the past intervals in which clients may have written to it. damaged is set if the store has the PGs, but their records are unreadable.
+// create creates PGs. Each one receives its mapping in every stored osdmap since its pool was created, from which it
+// computes the past intervals that may have accepted writes. damaged is set if the PGs are in the store but their
+// records are corrupt.
 func (c *Core) create(ids []osdmap.PGID, t *placement.Table, damaged bool) {
 	if len(ids) == 0 {
 		return
@@ -99,7 +103,7 @@ func (c *Core) create(ids []osdmap.PGID, t *placement.Table, damaged bool) {
 	}
 }
 
-// removed drops a PG whose data were deleted. If the osdmap maps it to this OSD again, it is created again.
+// removed drops a PG whose data has been deleted, and recreates it if the osdmap maps it to this OSD again.
 func (c *Core) removed(id osdmap.PGID) {
 	c.log(core.Info, "pg removed", "pg", id, "epoch", c.epoch())
 	c.pgs.remove(id)

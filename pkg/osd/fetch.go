@@ -10,24 +10,25 @@ import (
 	"zeph/pkg/wire"
 )
 
-// fetcher fetches newer osdmaps, and passes them to maps. Usually it requests changes, from the peer that mentioned a newer epoch, or from a monitor.
-// If the changes were deleted, it requests a whole map from a monitor, in parts.
+// fetcher fetches newer osdmaps and passes them to maps. It normally requests incremental changes, from the peer that
+// mentioned a newer epoch or from a monitor. If those have been trimmed, it fetches a full map from a monitor, in
+// parts.
 type fetcher struct {
 	*env
 	mons     *monitors
 	maps     *maps
-	onAnswer func() // called after each answer that is not an error
+	onAnswer func() // called after each successful reply
 
 	follower mapsync.Follower
-	busy     bool          // a request has no answer yet
-	from     *core.Dest    // peer that mentioned a newer epoch; nil: ask a monitor
-	again    time.Duration // earliest time of the next request, after a failure
+	busy     bool          // a request is in flight
+	from     *core.Dest    // peer that mentioned a newer epoch; if nil, ask a monitor
+	again    time.Duration // earliest time to retry after a failure
 	polled   time.Duration // when poll last asked a monitor
-	asked    bool          // since the OSD began to join, a monitor has answered with its newest epoch
+	asked    bool          // a monitor has reported its newest epoch since the OSD started joining
 	outdated outdated
 
-	takeNewest bool // the oldest whole map was refused: fetch the newest one
-	refused    bool // the log says that the monitors refuse this OSD
+	takeNewest bool // the request for the oldest full map was rejected, so fetch the newest
+	refused    bool // the monitors' rejection of this OSD has been logged
 }
 
 // maxMisses is the number of misses after which the OSD assumes that the mentioned epoch does not exist.
@@ -35,14 +36,14 @@ const maxMisses = 20
 
 const (
 	fetchTimeout = 2 * time.Second
-	fetchPause   = 100 * time.Millisecond // after a request that brought no newer osdmap
-	pollEvery    = 500 * time.Millisecond // interval of requests for osdmaps while the OSD is not up
+	fetchPause   = 100 * time.Millisecond // delay after a request that brought no newer osdmap
+	pollEvery    = 500 * time.Millisecond // polling interval for osdmaps while the OSD is not up
 )
 
-// isBehind reports whether an epoch was mentioned that has not been received.
+// isBehind reports whether a peer has mentioned an epoch that has not been received yet.
 func (f *fetcher) isBehind() bool { return f.maps.newest().Epoch() < f.follower.Mentioned() }
 
-// isCurrent reports whether a monitor has confirmed that the newest osdmap is in force here.
+// isCurrent reports whether a monitor has confirmed that this OSD is using the newest osdmap.
 func (f *fetcher) isCurrent() bool {
 	return f.asked && f.epoch() > 0 && f.epoch() >= f.follower.Mentioned()
 }
@@ -50,10 +51,10 @@ func (f *fetcher) isCurrent() bool {
 // needsTicks reports whether the fetcher has work at every tick.
 func (f *fetcher) needsTicks() bool { return f.outdated.since != 0 || f.isBehind() }
 
-// fall makes isCurrent false until a monitor has answered again. It is called when the OSD was marked down.
+// fall makes isCurrent false until a monitor replies again. It is called when the OSD is marked down.
 func (f *fetcher) fall() { f.asked = false }
 
-// noteEpoch records that an epoch exists, and a peer that has it, and fetches newer osdmaps. from is nil if a monitor has it.
+// noteEpoch records that a peer has an epoch, and fetches any newer osdmaps. from is nil if that peer is a monitor.
 func (f *fetcher) noteEpoch(e osdmap.Epoch, from *core.Dest) {
 	if f.cur == nil || e <= f.follower.Mentioned() {
 		return
@@ -74,7 +75,7 @@ func (f *fetcher) noteEpochOf(who core.Peer, e osdmap.Epoch) {
 	}
 }
 
-// noteDone calls noteEpoch if an answer from a monitor names the epoch that has carried out the request.
+// noteDone calls noteEpoch if a monitor's reply names the epoch in which the request took effect.
 func (f *fetcher) noteDone(a core.Answered) {
 	if done, ok := a.Body.(*wire.Done); ok {
 		f.noteEpoch(done.Epoch, nil)
@@ -83,21 +84,21 @@ func (f *fetcher) noteDone(a core.Answered) {
 
 // hinted handles a monitor's hint that there is a newer osdmap or monmap.
 func (f *fetcher) hinted(b *wire.MapHint) {
-	if b.Epoch >= f.epoch() { // otherwise the monitors have an old state, or the sender lags behind
+	if b.Epoch >= f.epoch() { // otherwise the monitors' state is stale, or the sender is lagging
 		f.mons.prefer(b.Leader)
 	}
 	f.again = 0
 	f.noteEpoch(b.Epoch, nil)
 	if b.Mons > f.mons.version && f.cur != nil {
-		f.ask() // the answer has the new monmap
+		f.ask() // the reply carries the new monmap
 	}
 	f.askIfBehind()
 }
 
-// pushed handles changes that a peer has sent without a request.
+// pushed handles unsolicited osdmap changes from a peer.
 func (f *fetcher) pushed(from core.Peer, b *wire.Maps) {
 	if from.Entity.Kind() == wire.Client {
-		return // clients make no maps
+		return // clients are not a source of maps
 	}
 	if mapsync.Continues(f.cfg.Atlas, f.maps.newest(), b) {
 		f.maps.take(b.Changes, from)
@@ -121,7 +122,7 @@ func (f *fetcher) askIfBehind() {
 	f.ask()
 }
 
-// ask requests the osdmaps after the newest one here, even if no newer epoch was mentioned.
+// ask requests the osdmaps after the newest local one, even if no newer epoch was mentioned.
 func (f *fetcher) ask() {
 	if f.busy {
 		return
@@ -137,7 +138,8 @@ func (f *fetcher) ask() {
 	f.call(core.Send{To: *f.from, Class: wire.Control, Type: wire.TypeGetMaps, Body: ask, Reserved: true}, fetchTimeout, then)
 }
 
-// answered handles the answer to ask. ours is when the newest map here was made, at the time of the request.
+// answered handles the reply to ask. ours is the creation time of the map that was the newest local one when the
+// request was sent.
 func (f *fetcher) answered(a core.Answered, ours osdmap.UnixMilli) {
 	r, ok := a.Body.(*wire.GetMapsReply)
 	if !ok {
@@ -177,14 +179,14 @@ func (f *fetcher) answered(a core.Answered, ours osdmap.UnixMilli) {
 		f.from = nil // the peer had no newer map
 		f.again = f.now.Mono + fetchPause
 		if f.outdated.logged {
-			f.again = f.now.Mono + pollEvery // they may stay like this until an operator recovers them
+			f.again = f.now.Mono + pollEvery // the monitors may stay stale until an operator recovers them
 		}
 	}
 	f.askIfBehind()
 	f.onAnswer()
 }
 
-// failed handles a request that has no osdmaps as its answer. The next one goes to a monitor, after a pause.
+// failed handles a request that returned no osdmaps. The next request goes to a monitor, after a delay.
 func (f *fetcher) failed(a core.Answered) {
 	if e := (*wire.Error)(nil); errors.As(a.Err, &e) && (e.Keys || e.Code == wire.NoAccess) && !f.refused {
 		f.refused = true
@@ -195,10 +197,10 @@ func (f *fetcher) failed(a core.Answered) {
 	f.from, f.again = nil, f.now.Mono+fetchPause
 }
 
-// addPart adds a part to the whole map, and uses the map when it is complete.
+// addPart adds a part of a full map, and uses the map once it is complete.
 func (f *fetcher) addPart(r *wire.GetMapsReply, part []byte) {
 	whole, err := f.follower.AddPart(r, part)
-	if err != nil { // the next request starts again
+	if err != nil { // the next request starts over
 		f.log(core.Error, "bad map", "err", err)
 	}
 	if whole == nil {

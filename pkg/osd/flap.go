@@ -9,22 +9,24 @@ import (
 	"zeph/pkg/wire"
 )
 
-// falls records when this OSD was marked down although it ran. If the cause persists, its peers will report it again after it boots. Each such fall
-// costs two epochs, and all its PGs peer twice. So after a fall the OSD boots only when enough peers answer it (Ceph: _is_healthy). After repeated
-// falls it also waits longer each time (in Ceph such an OSD ends after five falls in ten minutes).
+// falls records the times this OSD was marked down while running. If the cause persists, peers will report the OSD
+// again as soon as it boots, and each such flap costs two epochs and makes all of its PGs peer twice. So after a fall,
+// the OSD boots only once enough peers reply to it (like Ceph's _is_healthy). After repeated falls it also backs off (a
+// Ceph OSD exits after five falls in ten minutes).
 type falls struct {
-	at   []time.Duration // times of the falls within fallWindow, the latest last
-	sent time.Duration   // when the monitors were last informed that the OSD waits after this fall; 0: not yet
-	why  string          // logged reason for which the OSD waits after this fall; empty: none yet
+	at   []time.Duration // times of the falls within fallWindow, oldest first
+	sent time.Duration   // when the monitors were last told that the OSD is waiting; 0 if not since this fall
+	why  string          // the logged reason for waiting after this fall; empty if none yet
 }
 
 const (
-	fallWindow    = 10 * time.Minute
-	freeFalls     = 2                // number of falls in fallWindow that cause no delay
-	maxDelay      = 30 * time.Second // longest delay because of repeated falls
-	unreachedWait = time.Minute      // after the first fall the OSD waits at most this long for peers: all that the osdmap has up may have ended
-	maxDoublings  = 4                // unreachedWait doubles with each fall, at most this many times
-	waitsEvery    = 2 * time.Second  // interval of messages to the monitors that the OSD waits
+	fallWindow = 10 * time.Minute
+	freeFalls  = 2                // number of falls in fallWindow that cause no delay
+	maxDelay   = 30 * time.Second // maximum backoff after repeated falls
+	// How long to wait for peers after the first fall; every OSD that the osdmap shows as up may in fact have exited.
+	unreachedWait = time.Minute
+	maxDoublings  = 4               // unreachedWait doubles with each fall, at most this many times
+	waitsEvery    = 2 * time.Second // how often to tell the monitors that the OSD is waiting
 )
 
 // add records a fall.
@@ -37,7 +39,7 @@ func (f *falls) add(now time.Duration) {
 // last returns the time of the last fall.
 func (f *falls) last() time.Duration { return f.at[len(f.at)-1] }
 
-// delay returns how long the OSD waits after the last fall because there were several: a second after the third one, and twice as long each time.
+// delay returns the backoff after the last fall: one second after the third fall, doubling with each further one.
 func (f *falls) delay() time.Duration {
 	n := len(f.at) - freeFalls
 	if n <= 0 {
@@ -46,14 +48,14 @@ func (f *falls) delay() time.Duration {
 	return min(time.Second<<min(n-1, 10), maxDelay)
 }
 
-// maxWait returns how long after the last fall the OSD waits at most until enough peers answer.
+// maxWait returns the maximum time after the last fall that the OSD waits for enough peers to reply.
 func (f *falls) maxWait() time.Duration { return unreachedWait << min(len(f.at)-1, maxDoublings) }
 
-// reportWait logs why the OSD waits before it boots again, and sends the reason to the monitors.
+// reportWait logs why the OSD is waiting to boot again, and sends the reason to the monitors.
 func (l *lifecycle) reportWait(why string) {
 	f := &l.falls
 	if l.now.Mono-f.last() < l.set.HeartbeatInterval {
-		return // the first pings may not be answered yet
+		return // the replies to the first pings may still be in flight
 	}
 	if f.why == "" {
 		l.cfg.Rare.Sometimes("osd waits before it boots again")

@@ -6,12 +6,12 @@ import (
 	"zeph/pkg/pg"
 )
 
-// Read-only access to the OSD's state, for tests and the judges of simulations.
+// Read-only access to the OSD's state, for tests and the simulator's checkers.
 
-// Epoch returns the epoch of the osdmap in force.
+// Epoch returns the epoch of the current osdmap.
 func (c *Core) Epoch() osdmap.Epoch { return c.epoch() }
 
-// Map returns the osdmap in force, or nil.
+// Map returns the current osdmap, or nil.
 func (c *Core) Map() *osdmap.Map {
 	if c.cur == nil {
 		return nil
@@ -19,7 +19,7 @@ func (c *Core) Map() *osdmap.Map {
 	return c.cur.Map()
 }
 
-// PG returns the machine of a PG, or nil if the PG is not here.
+// PG returns a PG's state machine, or nil if the PG is not on this OSD.
 func (c *Core) PG(id osdmap.PGID) *pg.PG {
 	if s := c.pgs.get(id); s != nil {
 		return s.pg
@@ -27,7 +27,7 @@ func (c *Core) PG(id osdmap.PGID) *pg.PG {
 	return nil
 }
 
-// PGState returns the state of a PG as text, and false if the PG is not here.
+// PGState returns a PG's state as text, or false if the PG is not on this OSD.
 func (c *Core) PGState(id osdmap.PGID) (string, bool) {
 	if p := c.PG(id); p != nil {
 		return p.State(), true
@@ -35,23 +35,23 @@ func (c *Core) PGState(id osdmap.PGID) (string, bool) {
 	return "", false
 }
 
-// Serves reports whether a PG here would answer a client that reads at the time now.
+// Serves reports whether a local PG would serve a client read at the given time.
 func (c *Core) Serves(id osdmap.PGID, now core.Time) bool {
 	p := c.PG(id)
 	return p != nil && c.phase == up && p.Serves(now)
 }
 
-// Each calls yield for each PG here, in order.
+// Each calls yield for each local PG, in order.
 func (c *Core) Each(yield func(osdmap.PGID, *pg.PG)) {
 	for _, s := range c.pgs.order {
 		yield(s.id, s.pg)
 	}
 }
 
-// Given returns the number of events that PGs here have handled. A PG changes only when it handles one.
+// Given returns the number of events that the local PGs have handled. A PG only changes when it handles an event.
 func (c *Core) Given() uint64 { return c.pgs.given }
 
-// EachSince calls yield, in order, for each PG that has handled an event since Given returned a number.
+// EachSince calls yield, in order, for each PG that has handled an event since Given returned the given value.
 func (c *Core) EachSince(given uint64, yield func(osdmap.PGID, *pg.PG)) {
 	for _, s := range c.pgs.order {
 		if s.given > given {

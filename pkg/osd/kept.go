@@ -8,7 +8,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// ReadKept reads the osdmaps and settings of the cluster from an OSD's store. Damaged ones are not an error: Kept.Damage describes them.
+// ReadKept reads the cluster's osdmaps and settings from an OSD's store. Corruption in them is not an error; it is
+// described in Kept.Damage.
 func ReadKept(r store.Reader) (*wire.Kept, error) {
 	super, err := readSuper(r)
 	if err != nil {

@@ -5,29 +5,30 @@ import (
 	"zeph/pkg/wire"
 )
 
-// keys is what the monitors have told about keys and tickets. Each answer to a beacon brings it up to date. While no monitor
-// leads nothing changes, so clients continue to be served (protocol 19.2).
+// keys is what the monitors have reported about keys and tickets, updated by every beacon reply. While there is no
+// leader it stays unchanged, so clients continue to be served (protocol 19.2).
 type keys struct {
-	inUse   bool        // the cluster has an auth database, or this OSD has a key and does not know that yet
-	awaited bool        // this OSD has a key, and no monitor has told anything yet
-	demand  core.Demand // which senders must prove who they are
+	inUse   bool        // the cluster has an auth database, or this OSD has a key and has not found out yet
+	awaited bool        // this OSD has a key and has not heard from a monitor yet
+	demand  core.Demand // which senders must authenticate
 	time    uint32      // ticket time
-	version uint64      // of the auth database
+	version uint64      // version of the auth database
 	changed map[string]keyChange
 }
 
-// keyChange is the last change of an entity's key or caps.
+// keyChange is the last change to an entity's key or caps.
 type keyChange struct {
-	version uint64 // tickets with a lower version are not valid any more
-	told    uint32 // ticket time at which this OSD was told
+	version uint64 // tickets with a lower version are no longer valid
+	told    uint32 // ticket time at which this OSD learned of the change
 }
 
-// newKeys returns the state at the start. An OSD with a key serves nobody without one until a monitor tells which are demanded.
+// newKeys returns the initial state. An OSD that has a key requires every sender to authenticate until a monitor says
+// otherwise.
 func newKeys(hasKey bool) keys {
 	return keys{inUse: hasKey, awaited: hasKey, demand: core.Demand{Mons: hasKey, OSDs: hasKey, Clients: hasKey}}
 }
 
-// demands reports whether senders of a kind must prove who they are.
+// demands reports whether senders of a kind must authenticate.
 func (k *keys) demands(kind wire.Kind) bool {
 	switch kind {
 	case wire.Mon:
@@ -38,11 +39,11 @@ func (k *keys) demands(kind wire.Kind) bool {
 	return k.demand.Clients
 }
 
-// check returns an error if a ticket is not valid any more. The monitors have signed it: the messenger has checked that.
+// check returns an error if a ticket is no longer valid. The messenger has already verified the monitors' signature.
 func (k *keys) check(who *core.Who) *wire.Error {
 	t := &who.Claims
 	switch {
-	case t.Version == 0: // made with the cluster key
+	case t.Version == 0: // issued with the cluster key
 		return nil
 	case t.Until != 0 && t.Until <= k.time:
 		return wire.LogInAgain.Errorf("the ticket of %s has ended", t.Entity)
@@ -52,7 +53,7 @@ func (k *keys) check(who *core.Who) *wire.Error {
 	return nil
 }
 
-// learnKeys handles the news about keys in the answer to a beacon.
+// learnKeys applies the authentication updates in a beacon reply.
 func (g *gate) learnKeys(n *wire.AuthNews) {
 	k := &g.keys
 	demand := core.Demand{Mons: n.Daemons, OSDs: n.Daemons, Clients: n.Clients}
@@ -60,7 +61,7 @@ func (g *gate) learnKeys(n *wire.AuthNews) {
 		g.emit(demand)
 	}
 	k.awaited, k.inUse, k.demand = false, n.Version != 0, demand
-	if n.Version < k.version { // the monitors were recovered from an older state: the next beacon requests all changes
+	if n.Version < k.version { // the monitors were restored from an older state; the next beacon requests all changes
 		k.version, k.time, k.changed = 0, n.Time, nil
 		return
 	}
@@ -68,7 +69,7 @@ func (g *gate) learnKeys(n *wire.AuthNews) {
 	if n.Time != k.time {
 		k.time = n.Time
 		for entity, ch := range k.changed {
-			if n.Time > ch.told+wire.TicketLife { // all tickets from before the change have ended
+			if n.Time > ch.told+wire.TicketLife { // all tickets issued before the change have expired
 				delete(k.changed, entity)
 			}
 		}

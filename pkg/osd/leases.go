@@ -9,15 +9,15 @@ import (
 	"zeph/pkg/wire"
 )
 
-// leases collects the leases that PGs grant and acknowledge in one step, and sends one message to each receiver (protocol 6.1). The messages also say
-// how full the store of this OSD is.
+// leases batches the lease requests and acknowledgements that PGs emit in one step into one message per recipient
+// (protocol 6.1). These messages also report how full the local store is.
 type leases struct {
 	*env
-	beats *heartbeats // has the peers
+	beats *heartbeats // provides the list of peers
 	to    []leasesTo
 }
 
-// leasesTo has the leases for one OSD.
+// leasesTo holds the leases for one OSD.
 type leasesTo struct {
 	dest core.Dest
 	list []wire.PGLease
@@ -29,7 +29,7 @@ func (l *leases) add(e pg.SendLease) {
 	l.to[i].list = append(l.to[i].list, e.Lease)
 }
 
-// addReceiver adds an empty list of leases for an OSD, unless it has a list.
+// addReceiver adds an empty list of leases for an OSD, unless it already has one.
 func (l *leases) addReceiver(to core.Dest) {
 	if l.find(to) < 0 {
 		l.to = append(l.to, leasesTo{dest: to})
@@ -42,12 +42,12 @@ func (l *leases) find(to core.Dest) int {
 }
 
 const (
-	spaceEvery  = time.Second     // interval of messages about the state of this OSD's store while it changes, if there are no leases to send
-	repeatSpace = 4 * time.Second // additional time before the same state is sent again, because a message may have been lost
+	spaceEvery  = time.Second     // how often to report a changing store usage when there are no leases to send
+	repeatSpace = 4 * time.Second // extra delay before resending an unchanged usage, in case a message was lost
 )
 
-// shareSpace makes sure that each peer learns how full this OSD's store is, even if there are no leases to send. For example, a backfill target sends
-// none, but its primary must learn when there is space again.
+// shareSpace ensures that every peer learns how full the local store is, even when there are no leases to send. For
+// example, a backfill target sends no leases, but its primary needs to know when it has space again.
 func (l *leases) shareSpace() {
 	for _, p := range l.beats.peers {
 		if !l.now.After(l.spaceDue(p)) {
@@ -69,7 +69,7 @@ func (l *leases) due() time.Duration {
 	return due
 }
 
-// spaceDue returns when to send a peer how full the store of this OSD is.
+// spaceDue returns when to next tell a peer how full the local store is.
 func (l *leases) spaceDue(p *peer) time.Duration {
 	if p.spaceSent == l.space.Own(p.spaceSent.At) {
 		return p.spaceNext + repeatSpace
@@ -77,7 +77,7 @@ func (l *leases) spaceDue(p *peer) time.Duration {
 	return p.spaceNext
 }
 
-// send sends each OSD one message with all its leases, and with the state of the store here.
+// send sends each OSD one message with all of its leases and the local store's usage.
 func (l *leases) send() {
 	s := l.space.Own(uint64(l.now.Mono / time.Microsecond))
 	for _, to := range l.to {

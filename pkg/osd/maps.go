@@ -15,33 +15,33 @@ import (
 	"zeph/pkg/wire"
 )
 
-// maps keeps the osdmaps of the OSD. Each is received, stored, and then put into force:
+// maps holds the OSD's osdmaps. Each map is received, persisted and then activated:
 //
 //	received ──▶ tip ──store──▶ durable ──▶ env.cur ──▶ each PG, epoch by epoch
 //
-// The OSD does not act on an osdmap before it is durable here (protocol 3.1). Each PG processes every epoch, but may be a few epochs behind cur for a
-// moment, see Core.catchUp.
+// The OSD never acts on an osdmap until it is durable locally (protocol 3.1). Every PG processes every epoch, but may
+// briefly lag a few epochs behind cur; see Core.catchUp.
 type maps struct {
 	*env
-	onDurable func(upTo osdmap.Epoch) // called when received maps are durable, so that advance can put them into force
+	onDurable func(upTo osdmap.Epoch) // called once received maps are durable, so that advance can activate them
 
-	hist   *mapsync.History   // up to tip
+	hist   *mapsync.History   // all maps up to tip
 	tip    *placement.Table   // newest received map
 	coming []*placement.Table // maps after cur up to tip, which are not durable yet
 	recent []*placement.Table // maps that some PG has not processed yet; the last one is cur
 
 	needed   osdmap.Epoch // oldest epoch that some OSD may still need, according to the leader
-	trimming bool         // the last transaction of trim is not durable yet
+	trimming bool         // trim's last transaction is in flight
 }
 
-// newest returns the newest received map. It may not be in force yet.
+// newest returns the newest received map. It may not be active yet.
 func (ms *maps) newest() *osdmap.Map { return ms.tip.Map() }
 
 // oldest returns the epoch of the oldest stored map.
 func (ms *maps) oldest() osdmap.Epoch { return ms.hist.Base().Epoch() }
 
-// restore takes over the osdmaps that were read from the store, and puts the newest one into force. slowest is the last epoch that all PGs have
-// processed.
+// restore loads the osdmaps that were read from the store and activates the newest one. slowest is the last epoch that
+// all PGs have processed.
 func (ms *maps) restore(w *written, slowest osdmap.Epoch) error {
 	hist, err := w.decode(ms.cfg.Atlas, ms.super.FSID)
 	if err != nil {
@@ -64,8 +64,8 @@ func (ms *maps) restore(w *written, slowest osdmap.Epoch) error {
 
 const maxTakenOps = 256 // take stops when its transaction has this many operations
 
-// take applies received changes to the newest osdmap, and stores them. It skips changes that are here already, and stops at a gap. The missing
-// changes are fetched then.
+// take applies received changes to the newest osdmap and persists them. It skips changes that it already has and stops
+// at a gap, after which the missing changes are fetched.
 func (ms *maps) take(changes [][]byte, who core.Peer) {
 	t := new(store.Txn)
 	for step, err := range mapsync.Apply(ms.cfg.Atlas, ms.newest(), changes) {
@@ -89,8 +89,9 @@ func (ms *maps) take(changes [][]byte, who core.Peer) {
 	}
 }
 
-// badChange handles an error of mapsync.Apply. If a monitor has sent a change that does not apply to the newest osdmap here, the monitors have another
-// history of osdmaps than this OSD. Then the OSD ends, because it could damage data.
+// badChange handles an error from mapsync.Apply. If a monitor sends a change that does not apply to the newest local
+// osdmap, the monitors' map history has diverged from this OSD's. The OSD then exits, because continuing could corrupt
+// data.
 func (ms *maps) badChange(who core.Peer, err error) {
 	switch {
 	case errors.Is(err, osdmap.ErrEpochGap): // the missing changes are fetched
@@ -104,7 +105,7 @@ func (ms *maps) badChange(who core.Peer, err error) {
 	}
 }
 
-// jump continues with a whole osdmap from a monitor, because the changes between the newest osdmap here and that one were deleted everywhere.
+// jump skips ahead to a full osdmap from a monitor, when the changes leading up to it have been trimmed everywhere.
 func (ms *maps) jump(m *osdmap.Map, encoded []byte) {
 	table, err := ms.cfg.Atlas.Table(m)
 	if err != nil {
@@ -122,7 +123,7 @@ func (ms *maps) jump(m *osdmap.Map, encoded []byte) {
 	ms.store(t)
 }
 
-// store submits a transaction with new osdmaps. When it is durable, the osdmaps come into force.
+// store submits a transaction with new osdmaps, which are activated once it is durable.
 func (ms *maps) store(t *store.Txn) {
 	ms.putSuper(t)
 	upTo := ms.hist.Epoch()
@@ -135,7 +136,8 @@ func (ms *maps) putSuper(t *store.Txn) {
 	ms.super.put(t)
 }
 
-// advance puts the next received osdmap into force, and reports whether there was one up to an epoch. That epoch must be durable.
+// advance activates the next received osdmap if its epoch is at most upTo, and reports whether it did. upTo must be
+// durable.
 func (ms *maps) advance(upTo osdmap.Epoch) bool {
 	if len(ms.coming) == 0 || ms.coming[0].Map().Epoch() > upTo {
 		return false
@@ -145,16 +147,16 @@ func (ms *maps) advance(upTo osdmap.Epoch) bool {
 	return true
 }
 
-// since returns the osdmaps from an epoch up to the one in force, as far as some PG has not processed them.
+// since returns the osdmaps from epoch e up to the current one, limited to those that some PG has yet to process.
 func (ms *maps) since(e osdmap.Epoch) []*placement.Table {
 	i, _ := slices.BinarySearchFunc(ms.recent, e, func(t *placement.Table, e osdmap.Epoch) int { return cmp.Compare(t.Map().Epoch(), e) })
 	return ms.recent[i:]
 }
 
-// dropProcessed drops the tables of older osdmaps from memory. All PGs must have processed the one in force.
+// dropProcessed drops the tables of older osdmaps from memory. All PGs must have processed the current one.
 func (ms *maps) dropProcessed() { ms.recent = ms.recent[max(0, len(ms.recent)-1):] }
 
-// views returns the mappings of many PGs in all osdmaps up to that of a table. It computes each osdmap once for all PGs.
+// views returns the mappings of several PGs in every osdmap up to t. It computes each osdmap only once for all of them.
 func (ms *maps) views(ids []osdmap.PGID, t *placement.Table) ([][]pg.View, error) {
 	views := make([][]pg.View, len(ids))
 	since := make([]osdmap.Epoch, len(ids))
@@ -200,10 +202,12 @@ func (ms *maps) views(ids []osdmap.PGID, t *placement.Table) ([][]pg.View, error
 // noteNeeded records the oldest epoch that some OSD may still need, according to the leader.
 func (ms *maps) noteNeeded(e osdmap.Epoch) { ms.needed = max(ms.needed, e) }
 
-// trimAt is the number of unneeded osdmaps that trim waits for before it deletes them, because each time it has to write a whole map.
+// trimAt is how many obsolete osdmaps must accumulate before trim deletes them, because every trim has to write a full
+// map.
 const trimAt = 64
 
-// trim deletes osdmaps that no OSD needs any more (protocol 3.4). slowest is the last epoch that all PGs here have processed.
+// trim deletes osdmaps that no OSD still needs (protocol 3.4). slowest is the last epoch that all local PGs have
+// processed.
 func (ms *maps) trim(slowest osdmap.Epoch) {
 	to := min(ms.needed, slowest)
 	if ms.trimming || to < ms.oldest()+trimAt {
@@ -227,7 +231,7 @@ func (ms *maps) trim(slowest osdmap.Epoch) {
 	ms.submit(t, func() { ms.trimming = false })
 }
 
-// forget removes the stored osdmaps of a history up to an epoch, as far as they fit into half a transaction.
+// forget removes a history's stored osdmaps up to an epoch, or as many as fit in half a transaction.
 func forget(t *store.Txn, h *mapsync.History, upTo osdmap.Epoch) {
 	if h.Epoch() == 0 {
 		return

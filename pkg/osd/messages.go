@@ -9,13 +9,13 @@ import (
 	"zeph/pkg/wire"
 )
 
-// received handles a message. Messages about osdmaps, commands and requests to try ports are handled at once. Others wait until the osdmap here is as
-// new as the sender's.
+// received handles a message. Osdmap messages, commands and port probe requests are handled immediately. All others
+// wait until the local osdmap is as new as the sender's.
 func (c *Core) received(m core.Received) {
 	if m.Trace != nil {
 		m.Trace.Inbox = c.now.Mono - m.Trace.Arrived
 	}
-	if m.Type.OneWay() && m.Request != 0 { // one-way types have no answer, so the request would never end
+	if m.Type.OneWay() && m.Request != 0 { // one-way types get no reply, so the request would never complete
 		c.drop(m.Request)
 		m.Request = 0
 	}
@@ -23,7 +23,7 @@ func (c *Core) received(m core.Received) {
 		c.fail(m.Request, wire.Closing.Errorf("osd.%d is %v", int32(c.cfg.ID), c.phase))
 		return
 	}
-	if hint, ok := m.Body.(*wire.MapHint); ok { // hints prove nothing, and only cause questions to monitors
+	if hint, ok := m.Body.(*wire.MapHint); ok { // hints are not trusted; they only trigger a query to the monitors
 		c.fetch.hinted(hint)
 		return
 	}
@@ -55,14 +55,14 @@ func (c *Core) received(m core.Received) {
 	c.deliver(m)
 }
 
-// deliverHeld dispatches a message that has waited for an osdmap.
+// deliverHeld dispatches a message that was waiting for an osdmap.
 func (c *Core) deliverHeld(m core.Received) {
-	if c.gate.admit(&m) { // its ticket may have been withdrawn meanwhile
+	if c.gate.admit(&m) { // its ticket may have been revoked in the meantime
 		c.deliver(m)
 	}
 }
 
-// deliver dispatches a message. The osdmap here must be as new as the sender's.
+// deliver dispatches a message. The local osdmap must be as new as the sender's.
 func (c *Core) deliver(m core.Received) {
 	c.server.inform(m.From, m.Epoch)
 	if id, ok := osdOf(m.From.Entity); ok {
@@ -81,7 +81,7 @@ func (c *Core) deliver(m core.Received) {
 	}
 }
 
-// fromOSD handles a message from another OSD. It ignores runs that are not in the osdmap (protocol 1.5).
+// fromOSD handles a message from another OSD. It ignores incarnations that are not in the osdmap (protocol 1.5).
 func (c *Core) fromOSD(id osdmap.OSDID, m core.Received) {
 	if !c.present(id, m.From.GID) {
 		c.drop(m.Request)
@@ -101,7 +101,7 @@ func (c *Core) fromOSD(id osdmap.OSDID, m core.Received) {
 	}
 	of, ok := pg.PGOf(m.Body)
 	switch m.Body.(type) {
-	case *wire.Write, *wire.Read, *wire.List: // the caps and the limits are those of clients
+	case *wire.Write, *wire.Read, *wire.List: // these are subject to client caps and limits
 		c.fail(m.Request, wire.NoAccess.Errorf("%v may not use objects as a client does", m.From.Entity))
 		return
 	}
@@ -112,7 +112,8 @@ func (c *Core) fromOSD(id osdmap.OSDID, m core.Received) {
 	c.toPG(of, m)
 }
 
-// toPG passes a message to its PG. If the PG is not here, pg.AnswerWithoutCopy answers, so that the sender does not wait.
+// toPG passes a message to its PG. If the PG is not on this OSD, pg.AnswerWithoutCopy replies so that the sender does
+// not wait.
 func (c *Core) toPG(id osdmap.PGID, m core.Received) {
 	if m.Request != 0 {
 		c.ops.begin(m.Request, op{since: c.now.Mono, pg: id, from: m.From, typ: m.Type, on: targetOf(m.Body)})
@@ -128,7 +129,7 @@ func (c *Core) toPG(id osdmap.PGID, m core.Received) {
 	}
 }
 
-// beaconAnswered passes the news in the answer to a beacon on to the parts.
+// beaconAnswered distributes the contents of a beacon reply to the parts.
 func (c *Core) beaconAnswered(r *wire.BeaconReply) {
 	c.mons.update(&r.Monmap)
 	c.gate.learnKeys(&r.Auth)
@@ -144,7 +145,7 @@ func (c *Core) beaconAnswered(r *wire.BeaconReply) {
 	c.maps.trim(c.pgs.slowest(c.epoch()))
 }
 
-// answered passes the result of a call to the PG or the function that waits for it.
+// answered passes the result of a call to the PG or the callback that is waiting for it.
 func (c *Core) answered(ev core.Answered) {
 	if ev.Token.PG != (osdmap.PGID{}) {
 		c.toOwner(ev.Token, ev)
@@ -177,7 +178,7 @@ func (c *Core) readDone(ev core.ReadDone) {
 	}
 }
 
-// goOn continues work that goOnLater has interrupted.
+// goOn resumes work that was deferred with goOnLater.
 func (c *Core) goOn(ev core.Continue) {
 	if ev.Token.PG != (osdmap.PGID{}) {
 		c.toOwner(ev.Token, ev)
@@ -188,14 +189,14 @@ func (c *Core) goOn(ev core.Continue) {
 	}
 }
 
-// takeOut returns the function that waits for the result of a token, or nil, and removes it.
+// takeOut removes and returns the callback for a token, or nil if there is none.
 func takeOut[F any](m map[core.Token]F, t core.Token) F {
 	f := m[t]
 	delete(m, t)
 	return f
 }
 
-// toOwner passes an event to the PG of its token, unless the OSD is stopping.
+// toOwner passes an event to the PG that owns its token, unless the OSD is stopping.
 func (c *Core) toOwner(t core.Token, ev any) {
 	if s := c.pgs.get(t.PG); s != nil && c.phase != stopping {
 		c.give(s, ev)

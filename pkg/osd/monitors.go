@@ -8,14 +8,14 @@ import (
 	"zeph/pkg/wire"
 )
 
-// monitors has the monitors, and selects the one that gets the next request. Each of them accepts requests. The leader is preferred, because the
-// others forward to it.
+// monitors holds the list of monitors and selects the one that gets the next request. Any monitor accepts requests, but
+// the leader is preferred because the others forward to it.
 type monitors struct {
 	*env
 	all []core.Dest
 	at  int // index of the selected monitor
 
-	version uint64 // version of the monmap that all comes from; 0: unknown
+	version uint64 // version of the monmap that all comes from; 0 if unknown
 }
 
 // update replaces the list of monitors if a monmap is newer.
@@ -34,7 +34,7 @@ func (m *monitors) update(monmap *wire.Monmap) {
 // selected returns the selected monitor.
 func (m *monitors) selected() core.Dest { return m.all[m.at] }
 
-// prefer selects the monitor with a name, if there is one.
+// prefer selects the monitor with the given name, if there is one.
 func (m *monitors) prefer(name string) {
 	for i, d := range m.all {
 		if d.Entity.String() == name {
@@ -50,13 +50,14 @@ func (m *monitors) failed(who core.Dest) {
 	}
 }
 
-// ask sends a request to the selected monitor. If it has no answer, or one that allows a retry, the next request goes to another monitor.
+// ask sends a request to the selected monitor. If it gets no reply or a retryable error, the next request goes to
+// another monitor.
 func (m *monitors) ask(typ wire.Type, body any, timeout time.Duration, then func(core.Answered)) {
 	m.send(core.Send{Type: typ, Body: body}, timeout, then)
 }
 
-// askFully is like ask, but pads the request to a full packet. So if the link of this OSD loses full packets, neither its beacons nor
-// its failure reports arrive.
+// askFully is like ask, but pads the request to a full packet. If this OSD's link drops full-size packets, neither its
+// beacons nor its failure reports get through.
 func (m *monitors) askFully(typ wire.Type, body any, timeout time.Duration, then func(core.Answered)) {
 	m.send(core.Send{Type: typ, Body: body, Full: true}, timeout, then)
 }
@@ -72,7 +73,7 @@ func (m *monitors) send(ask core.Send, timeout time.Duration, then func(core.Ans
 	})
 }
 
-// refusal reports whether the other side refused a request for good, so that repeating it does not help.
+// refusal reports whether a request was rejected permanently, so that retrying is pointless.
 func refusal(err error) bool {
 	var e *wire.Error
 	return errors.As(err, &e) && e.Code.Outcome() == wire.Definite

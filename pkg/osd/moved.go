@@ -11,58 +11,63 @@ import (
 	"zeph/pkg/wire"
 )
 
-// moved is the state of an OSD that boots from a moved or copied store (Config.Moved). Usually the lock of a store proves that its earlier run has
-// ended (protocol 6.5). But a copy has a lock of its own, so the earlier run may still serve from the original. What the OSD does before it boots
-// depends on the osdmap:
+// moved is the state of an OSD that boots from a moved or copied store (Config.Moved). Normally, holding the store's
+// lock proves that the earlier incarnation has exited (protocol 6.5). But a copy has its own lock, so the earlier
+// incarnation may still be serving from the original. What the OSD does before booting depends on how the osdmap shows
+// that incarnation:
 //
-//	it has the earlier run up                  wait until that run is down, and give up after a while
-//	it has the earlier run down                make sure that all OSDs know that, so that they grant no lease; wait until the last lease has ended
-//	the run sent a goodbye, or there was none  boot at once
+//	up                        wait until it is marked down, and give up after a while
+//	down                      tell all OSDs, so that they grant it no lease; wait for its last lease to expire
+//	stopped cleanly, or none  boot immediately
 //
-// So an OSD whose disk moved to another machine boots a little later, and a copy of a folder that is in use never does (protocol 1.6).
+// As a result, an OSD whose disk was moved to another machine boots slightly later, and a copy of a directory that is
+// still in use never boots (protocol 1.6).
 type moved struct {
 	*env
 	mons        *monitors
-	onConfirmed func() // called when another OSD has confirmed that the earlier run is down
+	onConfirmed func() // called when another OSD confirms that the earlier incarnation is down
 
-	run   wire.GID      // the earlier run
-	up    bool          // the osdmap has that run up
-	since time.Duration // since when up has its value; 0: it has none yet
+	run   wire.GID      // the earlier incarnation
+	up    bool          // the osdmap shows it as up
+	since time.Duration // when up last changed; 0 if it has not been set
 	lease time.Duration // longest lease of any pool, in all osdmaps since the store was last used
 
-	informed  []wire.GID    // runs of other OSDs that have confirmed that the earlier run is down
-	confirmed time.Duration // when the last of them confirmed that
-	asked     time.Duration // when the other OSDs, or the monitors, were last informed; 0: not yet
+	informed  []wire.GID    // other OSDs' incarnations that have confirmed that it is down
+	confirmed time.Duration // time of the last such confirmation
+	asked     time.Duration // when the other OSDs or the monitors were last notified; 0 if never
 }
 
-// ErrElsewhere means that an OSD has ended because its store was moved or copied, and the earlier run still serves from the original.
+// ErrElsewhere means that the OSD exited because its store was moved or copied, and the earlier incarnation is still
+// serving from the original.
 var ErrElsewhere = errors.New("is up elsewhere")
 
 const (
-	elsewhereFor = 15 * time.Second // how long to wait for the earlier run; one that has ended is marked down sooner, see mon_osd_report_timeout
+	// How long to wait for the earlier incarnation; a dead one is marked down sooner (see mon_osd_report_timeout).
+	elsewhereFor = 15 * time.Second
 	informEvery  = 500 * time.Millisecond
 )
 
-// noteLease records the longest lease of the pools in an osdmap. The earlier run may still have an older osdmap, with longer leases.
+// noteLease records the longest lease of any pool in an osdmap. The earlier incarnation may still be using an older
+// osdmap with longer leases.
 func (w *moved) noteLease(m *osdmap.Map) {
 	for p := range m.Pools() {
 		w.lease = max(w.lease, time.Duration(p.LeaseMS())*time.Millisecond)
 	}
 }
 
-// isNews reports whether the osdmap newly has an earlier run up, or down.
+// isNews reports whether the earlier incarnation, or its up state, differs from what was last seen.
 func (w *moved) isNews(run wire.GID, up bool) bool {
 	return w.run != run || w.up != up || w.since == 0
 }
 
-// restart begins to wait for the end of an earlier run that the osdmap has up, or down.
+// restart starts a new wait for an earlier incarnation that the osdmap shows as up or down.
 func (w *moved) restart(run wire.GID, up bool, now time.Duration) {
 	w.run, w.up, w.since = run, up, max(now, 1)
 	w.informed, w.confirmed, w.asked = nil, 0, 0
 }
 
-// endEarlierRun takes the steps after which the earlier run of a moved store cannot serve any more. It is called until mayServeElsewhere returns
-// false.
+// endEarlierRun takes the steps that keep a moved store's earlier incarnation from serving. It is called until
+// mayServeElsewhere returns false.
 func (w *moved) endEarlierRun() {
 	o, known := w.cur.Map().OSD(w.cfg.ID)
 	run := wire.GID(o.GID)
@@ -82,7 +87,7 @@ func (w *moved) endEarlierRun() {
 	}
 }
 
-// mayServeElsewhere reports whether the earlier run of a moved store may still serve.
+// mayServeElsewhere reports whether a moved store's earlier incarnation may still be serving.
 func (w *moved) mayServeElsewhere() bool {
 	o, known := w.cur.Map().OSD(w.cfg.ID)
 	switch {
@@ -95,11 +100,13 @@ func (w *moved) mayServeElsewhere() bool {
 	case w.now.Mono-w.since < elsewhereFor && w.mayGrantLease(&o):
 		return true
 	}
-	return !w.now.After(max(w.since, w.confirmed) + w.lease + w.lease/8) // the rates of clocks differ by at most one percent (protocol 6.2)
+	// Clock drift is at most one percent (protocol 6.2).
+	return !w.now.After(max(w.since, w.confirmed) + w.lease + w.lease/8)
 }
 
-// waitUntilDown waits for the end of a run that the osdmap has up. After elsewhereFor it ends this OSD instead. It also informs the leader, which
-// checks the earlier run if no OSD is left to report it.
+// waitUntilDown waits for an incarnation that the osdmap shows as up to be marked down, and makes this OSD exit if that
+// takes longer than elsewhereFor. It also notifies the leader, which checks on the earlier incarnation itself if no OSD
+// is left to report it.
 func (w *moved) waitUntilDown(o *osdmap.OSD) {
 	at := "at no address"
 	for _, a := range o.Addrs {
@@ -122,14 +129,14 @@ func (w *moved) waitUntilDown(o *osdmap.OSD) {
 	}
 }
 
-// isUninformed reports whether another OSD still has to confirm that the earlier run is down. An OSD that came up after that never granted it a
-// lease.
+// isUninformed reports whether another OSD has yet to confirm that the earlier incarnation is down. An OSD that came up
+// later never granted it a lease.
 func (w *moved) isUninformed(other *osdmap.OSD, downAt osdmap.Epoch) bool {
 	gid := wire.GID(other.GID)
 	return gid != 0 && other.UpFrom <= downAt && !slices.Contains(w.informed, gid)
 }
 
-// mayGrantLease reports whether some OSD that is up may still grant the earlier run a lease.
+// mayGrantLease reports whether some OSD that is up may still grant the earlier incarnation a lease.
 func (w *moved) mayGrantLease(o *osdmap.OSD) bool {
 	for _, other := range w.cur.Map().OSDs() {
 		if other.Up && w.isUninformed(&other, o.DownAt) {
@@ -139,10 +146,11 @@ func (w *moved) mayGrantLease(o *osdmap.OSD) bool {
 	return false
 }
 
-// informOthers makes sure that all other OSDs know that the earlier run is down, so that they grant it no lease. The request for osdmaps has the
-// epoch here, and the answer shows that the other OSD has that osdmap, too. OSDs that are down may still run, cut off from the monitors. They get the
-// request if they can be reached, and so does the earlier run itself. Protocol 1.6 describes the remaining case: OSDs that are cut off together with
-// that run.
+// informOthers makes sure that all other OSDs know that the earlier incarnation is down, so that they grant it no
+// lease. It sends each a request for osdmaps that carries the local epoch, and the reply shows whether the other OSD
+// has that osdmap too. OSDs that are marked down may still be running, partitioned from the monitors, so they also get
+// the request if they are reachable, as does the earlier incarnation itself. Protocol 1.6 covers the remaining case,
+// where OSDs are partitioned together with that incarnation.
 func (w *moved) informOthers(o *osdmap.OSD) {
 	if w.asked != 0 && w.now.Mono-w.asked < informEvery {
 		return
@@ -164,8 +172,9 @@ func (w *moved) informOthers(o *osdmap.OSD) {
 	}
 }
 
-// runs returns the gids for a Boot request, which prove that the store is not a copy (protocol 1.3). For a moved store these are only the gid of the
-// earlier run that has ended, and its own. So if the original was started again since, the leader refuses the Boot.
+// runs returns the gids for a Boot request, which prove that the store is not a copy (protocol 1.3). For a moved store,
+// they are only the gid of the earlier, exited incarnation and this one's, so the leader rejects the Boot if the
+// original has been restarted since.
 func (l *lifecycle) runs() []wire.GID {
 	switch w := l.moved; {
 	case w == nil:

@@ -9,8 +9,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// gatherPeers chooses the OSDs to ping: those that share PGs with this one, and a few neighbours. Because of the neighbours, OSDs without PGs are
-// watched, too.
+// gatherPeers chooses the OSDs to ping: those that share PGs with this one, plus a few neighbors. The neighbors ensure
+// that OSDs without PGs are monitored too.
 func (h *heartbeats) gatherPeers() {
 	if h.phase != up && !h.listens() {
 		return
@@ -41,7 +41,7 @@ func (h *heartbeats) gatherPeers() {
 	h.peers = peers
 }
 
-// peerFor returns the peer for the run of an OSD that the osdmap has: the existing one, or a new one.
+// peerFor returns the peer for an OSD's current incarnation, creating it if necessary.
 func (h *heartbeats) peerFor(id osdmap.OSDID) *peer {
 	o, _ := h.cur.Map().OSD(id)
 	if p := h.peer(id); p != nil && p.gid == wire.GID(o.GID) {
@@ -54,8 +54,9 @@ func (h *heartbeats) peerFor(id osdmap.OSDID) *peer {
 	return &peer{id: id, gid: wire.GID(o.GID), next: first, heard: h.now.Mono, progress: h.now.Mono}
 }
 
-// neighbours returns the OSDs that an OSD pings even if it shares no PG with them. The hosts form a ring, and each OSD pings its counterparts in the
-// hosts before and after its own. So the OSDs of a host are watched from two other hosts, if there are that many.
+// neighbours returns the OSDs that an OSD pings even if it shares no PG with them. The hosts form a ring, and each OSD
+// pings its counterparts in the hosts before and after its own. That way a host's OSDs are monitored from two other
+// hosts, if there are that many.
 func neighbours(m *osdmap.Map, id osdmap.OSDID) []osdmap.OSDID {
 	ring, mine := ringOf(m, id)
 	if mine < 0 {
@@ -79,13 +80,13 @@ func neighbours(m *osdmap.Map, id osdmap.OSDID) []osdmap.OSDID {
 	return others(id, found...)
 }
 
-// others returns a list without duplicates and without one OSD.
+// others returns list without duplicates and without id.
 func others(id osdmap.OSDID, list ...osdmap.OSDID) []osdmap.OSDID {
 	slices.Sort(list)
 	return slices.DeleteFunc(slices.Compact(list), func(o osdmap.OSDID) bool { return o == id })
 }
 
-// ringOf groups by host the OSDs that are up, and the OSD id. mine is the index of the group that has id, or -1.
+// ringOf groups the OSDs that are up, plus id, by host. mine is the index of the group that contains id, or -1.
 func ringOf(m *osdmap.Map, id osdmap.OSDID) (ring [][]osdmap.OSDID, mine int) {
 	hosts := hostsOf(m.Crush())
 	at := map[crush.ItemID]int{}
@@ -109,7 +110,8 @@ func ringOf(m *osdmap.Map, id osdmap.OSDID) (ring [][]osdmap.OSDID, mine int) {
 	return ring, mine
 }
 
-// hostsOf returns the bucket of type host that each OSD is in. An OSD that is in no host gets another bucket that it is in.
+// hostsOf maps each OSD to its host bucket. An OSD that is not in a host is mapped to some other bucket that contains
+// it.
 func hostsOf(m *crush.Map) map[crush.ItemID]crush.ItemID {
 	hosts := map[crush.ItemID]crush.ItemID{}
 	if m == nil {

@@ -7,7 +7,7 @@ import (
 	"zeph/pkg/store"
 )
 
-// Numbers is the answer to "osd stats".
+// Numbers is the reply to "osd stats".
 type Numbers struct {
 	OSD     osdmap.OSDID `json:"osd"`
 	Phase   string       `json:"phase"`
@@ -15,33 +15,33 @@ type Numbers struct {
 	Oldest  osdmap.Epoch `json:"oldest_map"` // epoch of the oldest stored osdmap
 	PGs     int          `json:"pgs"`
 	Leads   int          `json:"primary_pgs"`
-	Ops     uint64       `json:"ops"`          // operations of clients in progress
+	Ops     uint64       `json:"ops"`          // client operations in progress
 	Bytes   uint64       `json:"op_bytes"`     // bytes that these operations write
-	Done    uint64       `json:"ops_done"`     // operations of clients that ended, since the start
-	Refused uint64       `json:"ops_refused"`  // operations that were refused because too many were in progress, since the start
-	Slow    uint32       `json:"slow_ops"`     // operations that take too long
-	Waiting int          `json:"waiting"`      // messages that wait for a newer osdmap
-	Local   int          `json:"local_slots"`  // granted reservations for recovery, as primary
-	Remote  int          `json:"remote_slots"` // granted reservations for recovery by other primaries
+	Done    uint64       `json:"ops_done"`     // client operations completed since startup
+	Refused uint64       `json:"ops_refused"`  // operations rejected since startup because too many were in progress
+	Slow    uint32       `json:"slow_ops"`     // number of slow operations
+	Waiting int          `json:"waiting"`      // messages waiting for a newer osdmap
+	Local   int          `json:"local_slots"`  // recovery reservations held by local primaries
+	Remote  int          `json:"remote_slots"` // recovery reservations held by remote primaries
 	Size    uint64       `json:"size_bytes"`
 	Used    uint64       `json:"used_bytes"`
-	Txns    uint64       `json:"txns"`          // transactions of the store, since the start
-	Damaged uint64       `json:"damaged_reads"` // reads that found damage, since the start
+	Txns    uint64       `json:"txns"`          // store transactions since startup
+	Damaged uint64       `json:"damaged_reads"` // reads that found corruption since startup
 	Store   StoreNumbers `json:"store"`
-	Served  *Served      `json:"served"` // nil: an older release has answered
+	Served  *Served      `json:"served"` // nil if the OSD runs an older release
 	Peers   []PeerState  `json:"peers"`
 }
 
-// StoreNumbers describes how the store writes. A store in memory leaves all but the first two 0.
+// StoreNumbers describes the store's write activity. An in-memory store only sets the first two fields.
 type StoreNumbers struct {
 	Queued        int    `json:"queued_txns"`     // transactions that are not durable yet
 	QueuedBytes   uint64 `json:"queued_bytes"`    // size of these transactions
-	Batches       uint64 `json:"batches"`         // groups of transactions that became durable together, since the start
-	SyncMeanUS    uint64 `json:"sync_mean_us"`    // mean time for making a batch durable
-	SyncLongestUS uint64 `json:"sync_longest_us"` // longest such time since the start
-	Checkpoints   uint64 `json:"checkpoints"`     // since the start
+	Batches       uint64 `json:"batches"`         // group commits since startup
+	SyncMeanUS    uint64 `json:"sync_mean_us"`    // mean time to make a batch durable
+	SyncLongestUS uint64 `json:"sync_longest_us"` // longest such time since startup
+	Checkpoints   uint64 `json:"checkpoints"`     // checkpoints since startup
 	Checkpointing bool   `json:"checkpointing"`   // a checkpoint is running
-	JournalBytes  uint64 `json:"journal_bytes"`   // what a start would read again
+	JournalBytes  uint64 `json:"journal_bytes"`   // bytes that a restart would replay
 }
 
 func storeNumbers(s store.Stats) StoreNumbers {
@@ -53,7 +53,7 @@ func storeNumbers(s store.Stats) StoreNumbers {
 	}
 }
 
-// numbers collects the answer to "osd stats" from the parts.
+// numbers collects the reply to "osd stats" from the parts.
 func (c *Core) numbers() Numbers {
 	n := Numbers{
 		OSD: c.cfg.ID, Phase: c.phase.String(), Epoch: c.epoch(), Oldest: c.maps.oldest(), PGs: len(c.pgs.order),

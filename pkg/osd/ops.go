@@ -9,35 +9,35 @@ import (
 	"zeph/pkg/wire"
 )
 
-// op is a request that a PG has not answered yet.
+// op is a request that a PG has not replied to yet.
 type op struct {
 	since  time.Duration // when it was passed to the PG
 	pg     osdmap.PGID
 	from   core.Peer
 	typ    wire.Type
-	on     *wire.Target // the object; nil: the request is not about one
+	on     *wire.Target // the target object; nil if the request has none
 	bytes  uint64       // bytes that it writes
-	client bool         // a client sent it; otherwise an OSD or an operator
+	client bool         // sent by a client, as opposed to an OSD or an operator
 }
 
-// ops has the requests in progress. Only those of clients are limited. The requests of another OSD are bounded by its own limit for clients (protocol
-// 16.4).
+// ops tracks the requests in progress. Only client requests are limited, because another OSD's requests are bounded by
+// that OSD's own client limit (protocol 16.4).
 type ops struct {
 	*env
 	pgs *pgSet
 
 	running map[core.Request]op
-	clients uint64 // operations of clients in running
+	clients uint64 // number of client operations in running
 	bytes   uint64 // bytes that these operations write
-	done    uint64 // operations of clients that ended, since the start
-	refused uint64 // operations of clients that were refused, because too many were in progress
+	done    uint64 // client operations completed since startup
+	refused uint64 // client operations rejected because too many were in progress
 	served  served
 
 	// Updated once a second by update.
 	look time.Duration // when the next update is due
 	seen uint64        // value of done at the last update
-	busy bool          // clients had operations in progress since the update before
-	slow uint32        // number of operations that take too long
+	busy bool          // clients were active between the last two updates
+	slow uint32        // number of slow operations
 }
 
 func (o *ops) begin(r core.Request, op op) {
@@ -53,7 +53,8 @@ func (o *ops) has(r core.Request) bool {
 	return ok
 }
 
-// checkLimits returns an error if a further operation of a client, which writes a number of bytes, would exceed the limits.
+// checkLimits returns an error if one more client operation, writing the given number of bytes, would exceed the
+// limits.
 func (o *ops) checkLimits(bytes uint64) *wire.Error {
 	if o.clients >= o.set.ClientOps || o.clients > 0 && o.bytes+bytes > o.set.ClientBytes {
 		return wire.Busy.Errorf("osd.%d has %d operations of %d bytes in progress", int32(o.cfg.ID), o.clients, o.bytes)
@@ -61,13 +62,14 @@ func (o *ops) checkLimits(bytes uint64) *wire.Error {
 	return nil
 }
 
-// refuse refuses an operation with the error of checkLimits.
+// refuse rejects an operation with the error from checkLimits.
 func (o *ops) refuse(r core.Request, err *wire.Error) {
 	o.refused++
 	o.fail(r, err)
 }
 
-// end removes a request that a PG has answered, and returns it. If the request is not in progress, the result is empty.
+// end removes and returns a request that a PG has replied to. It returns the zero value if the request is not in
+// progress.
 func (o *ops) end(r core.Request) op {
 	op, ok := o.running[r]
 	if !ok {
@@ -83,10 +85,11 @@ func (o *ops) end(r core.Request) op {
 	return op
 }
 
-// replied removes a request that a PG has answered without an error, and counts its data.
+// replied removes a request that completed successfully, and counts its data.
 func (o *ops) replied(answer core.Reply) { o.served.answered(o.end(answer.To), answer) }
 
-// endAll ends all requests in progress. Clients repeat them, and the next primary finds out whether a write was carried out.
+// endAll aborts all requests in progress. Clients resend them, and the next primary determines whether each write was
+// executed.
 func (o *ops) endAll() {
 	var all []core.Request
 	for r := range o.running {
@@ -103,10 +106,10 @@ func (o *ops) endAll() {
 	}
 }
 
-// isSlow reports whether an operation of a client takes too long.
+// isSlow reports whether op is a client operation that is taking too long.
 func (o *ops) isSlow(op *op) bool { return op.client && o.now.Mono-op.since > o.set.SlowOp }
 
-// countSlow returns the number of clients' operations that take too long.
+// countSlow returns the number of slow client operations.
 func (o *ops) countSlow() uint32 {
 	var n uint32
 	for _, op := range o.running {
@@ -117,7 +120,8 @@ func (o *ops) countSlow() uint32 {
 	return n
 }
 
-// update records once a second whether clients are sending operations, and logs slow ones. It calls onBusy if busy has changed.
+// update records once a second whether clients are active, and logs slow operations. It calls onBusy if busy has
+// changed.
 func (o *ops) update(onBusy func()) {
 	if !o.now.After(o.look) {
 		return

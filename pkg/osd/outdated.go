@@ -10,29 +10,30 @@ import (
 	"zeph/pkg/wire"
 )
 
-// outdated is the state of an OSD whose monitors have older osdmaps than its own, or other maps of the same epochs. That happens if the folders of
-// the monitors come from a backup, or if they were recovered without the newest osdmaps. The OSD keeps its osdmaps and waits. An operator can make
-// new monitors from them.
+// outdated is the state of an OSD whose monitors have older osdmaps than it does, or different maps for the same
+// epochs. That happens when the monitors' directories are restored from a backup, or rebuilt without the newest
+// osdmaps. The OSD keeps its osdmaps and waits, so that an operator can rebuild the monitors from them.
 type outdated struct {
-	since  time.Duration // when the first answer of such a monitor came; 0: the osdmaps of the last monitor that answered continue those here
-	other  bool          // the last such monitor has a different map of an epoch that is here
-	why    string        // what is wrong with the osdmaps of the last such monitor
-	sent   time.Duration // when the monitors were last informed that the OSD waits; 0: not yet
+	// When such a monitor first replied; 0 if the last monitor to reply was consistent with the local maps.
+	since  time.Duration
+	other  bool          // the last such monitor has a different map for an epoch that this OSD has
+	why    string        // what is wrong with that monitor's osdmaps
+	sent   time.Duration // when the monitors were last told that the OSD is waiting; 0 if never
 	logged bool          // reportOutdated has logged the problem
 }
 
-// outdatedAfter is how long monitors may lag behind this OSD before their state counts as old. A monitor that has just started, or was cut off, needs
-// some time to catch up.
+// outdatedAfter is how long the monitors may lag behind this OSD before their state is considered stale. A monitor that
+// has just started or was partitioned needs some time to catch up.
 const outdatedAfter = 2 * time.Second
 
-// follows reports whether a monitor's osdmaps continue those here, according to its answer. ours is when the newest map here was made, at the time of
-// the request.
+// follows reports whether a monitor's reply shows that its osdmaps extend the local ones. ours is the creation time of
+// the map that was the newest local one when the request was sent.
 func (f *fetcher) follows(r *wire.GetMapsReply, ours osdmap.UnixMilli) bool {
 	return r.Newest >= f.maps.newest().Epoch() && mapsync.SameHistory(r.Made, ours)
 }
 
-// noteMonitor records whether a monitor's osdmaps continue those here. If they do not, the monitor lags behind, or has an old state. Then another
-// monitor is asked next.
+// noteMonitor records whether a monitor's osdmaps extend the local ones. If not, the monitor is lagging or stale, and
+// the next request goes to another monitor.
 func (f *fetcher) noteMonitor(mon core.Peer, r *wire.GetMapsReply, ours osdmap.UnixMilli) {
 	if f.follows(r, ours) {
 		f.asked = true
@@ -45,7 +46,8 @@ func (f *fetcher) noteMonitor(mon core.Peer, r *wire.GetMapsReply, ours osdmap.U
 	f.noteOutdated(mon, r.Newest)
 }
 
-// noteLeader records the epoch in the answer to a beacon. It shows whether the monitors lag behind, but not whether their maps differ.
+// noteLeader records the epoch in a beacon reply. This reveals whether the monitors are behind, but not whether their
+// maps differ.
 func (f *fetcher) noteLeader(e osdmap.Epoch) {
 	if e < f.epoch() {
 		f.noteOutdated(f.mons.selected().Peer, e)
@@ -54,7 +56,7 @@ func (f *fetcher) noteLeader(e osdmap.Epoch) {
 	}
 }
 
-// noteOutdated records a monitor whose osdmaps do not continue those here.
+// noteOutdated records a monitor whose osdmaps do not extend the local ones.
 func (f *fetcher) noteOutdated(mon core.Peer, newest osdmap.Epoch) {
 	o, has := &f.outdated, f.maps.newest().Epoch()
 	if o.since == 0 {
@@ -69,7 +71,7 @@ func (f *fetcher) noteOutdated(mon core.Peer, newest osdmap.Epoch) {
 	}
 }
 
-// reportOutdated logs that the monitors have an old state, and informs them that the OSD waits.
+// reportOutdated logs that the monitors' state is stale, and tells them that the OSD is waiting.
 func (f *fetcher) reportOutdated() {
 	o := &f.outdated
 	if o.since == 0 || f.now.Mono-o.since < outdatedAfter {

@@ -9,27 +9,29 @@ import (
 	"zeph/pkg/wire"
 )
 
-// path is the state of one class of connections to a peer. Pings by class heartbeat show that the peer runs. They do not show that data arrives,
-// because each class has its own port, which a firewall may block. So this OSD also sends pings by each class that it uses (protocol 15.9).
+// path is the state of one connection class to a peer. Pings on the heartbeat class show that the peer is running, but
+// not that data gets through, because each class has its own port and a firewall may block it. So the OSD also pings on
+// every class that it uses (protocol 15.9).
 type path struct {
-	used  time.Duration // when this OSD last used the class; 0: never
+	used  time.Duration // when this OSD last used the class; 0 if never
 	next  time.Duration // when to send the next ping
-	busy  bool          // the last ping has no result yet
-	since time.Duration // when the first ping that failed since the last answer was sent; 0: the path works
-	lost  bool          // while since is set: the last ping was lost; false: the peer does not read
+	busy  bool          // a ping is in flight
+	since time.Duration // send time of the first failed ping since the last reply; 0 if the path works
+	lost  bool          // if since is set: the last ping was lost, as opposed to left unread by the peer
 }
 
 const (
-	pathUsed  = 10 * time.Second // a class counts as in use for this time after the last message
-	pathEvery = 4                // heartbeat intervals between two pings by a class, while the path works
-	pathRest  = 8                // the same for class control, if no other class is in use
-	maxUnread = 10 * time.Second // a peer may stop reading for this time, because it is short of memory, or its disk is slow
+	pathUsed  = 10 * time.Second // a class counts as in use for this long after the last message
+	pathEvery = 4                // heartbeat intervals between pings on a working path
+	pathRest  = 8                // the same for the control class when no other class is in use
+	maxUnread = 10 * time.Second // how long a peer may stop reading because it is short of memory or its disk is slow
 )
 
-// watched lists the classes that are pinged if they are in use. Class control always is, because peers inform each other how full their stores are.
+// watched lists the classes that are pinged while in use. The control class is always in use, because peers exchange
+// their store usage over it.
 var watched = []wire.Class{wire.Control, wire.Data, wire.Bulk}
 
-// usePath records that this OSD sends a message by a class of connections.
+// usePath records that this OSD is sending a message on a connection class.
 func (h *heartbeats) usePath(to *core.Send) {
 	if to.Class == wire.Control {
 		return
@@ -41,7 +43,7 @@ func (h *heartbeats) usePath(to *core.Send) {
 	}
 }
 
-// tryPaths sends pings to a peer by the classes that are in use, if they are due.
+// tryPaths pings a peer on each class that is in use and due.
 func (h *heartbeats) tryPaths(p *peer) {
 	for _, class := range watched {
 		w := &p.paths[class]
@@ -51,7 +53,7 @@ func (h *heartbeats) tryPaths(p *peer) {
 	}
 }
 
-// inUse reports whether pings are sent by a class.
+// inUse reports whether a class should be pinged.
 func (h *heartbeats) inUse(w *path, class wire.Class) bool {
 	return class == wire.Control || w.used != 0 && h.now.Mono-w.used < pathUsed || w.since != 0 || h.listens() && class == wire.Data
 }
@@ -77,7 +79,7 @@ func (h *heartbeats) tryPath(p *peer, class wire.Class) {
 	})
 }
 
-// pathPause returns the number of heartbeat intervals until the next ping by a class to a peer.
+// pathPause returns the number of heartbeat intervals until the next ping on one of a peer's paths.
 func (h *heartbeats) pathPause(p *peer) time.Duration {
 	for _, class := range watched {
 		if class != wire.Control && h.inUse(&p.paths[class], class) {
@@ -87,7 +89,8 @@ func (h *heartbeats) pathPause(p *peer) time.Duration {
 	return pathRest
 }
 
-// record records the result of a ping. Any answer shows that the path works, even an error: older releases refuse pings by class data.
+// record records the result of a ping. Any reply shows that the path works, even an error, because older releases
+// reject pings on the data class.
 func (w *path) record(sent time.Duration, err error) {
 	var refusal *wire.Error
 	switch {
@@ -95,7 +98,7 @@ func (w *path) record(sent time.Duration, err error) {
 		w.since, w.lost = 0, false
 		return
 	case errors.Is(err, core.ErrQueueFull), errors.Is(err, core.ErrReset):
-		return // this shows neither that the path works nor that it does not
+		return // inconclusive
 	}
 	w.lost = !errors.Is(err, core.ErrStill)
 	if w.since == 0 {
@@ -103,8 +106,8 @@ func (w *path) record(sent time.Duration, err error) {
 	}
 }
 
-// restartPaths restarts the time limits of the paths that do not work. It is called when a peer answers again after a silence, because the classes
-// recover one after the other.
+// restartPaths restarts the timeouts of the broken paths. It is called when a peer replies again after a silence,
+// because the classes recover one at a time.
 func (p *peer) restartPaths(now time.Duration) {
 	for i := range p.paths {
 		if w := &p.paths[i]; w.since != 0 {
@@ -113,8 +116,8 @@ func (p *peer) restartPaths(now time.Duration) {
 	}
 }
 
-// isCutOff reports whether pings by other classes than heartbeat get lost on the way to most peers. Then probably this OSD itself is cut off. So it
-// waits longer before it reports its peers, and they report it first.
+// isCutOff reports whether pings on the non-heartbeat classes are being lost to most peers. In that case this OSD is
+// probably the one that is partitioned, so it waits longer before reporting its peers, and they report it first.
 func (h *heartbeats) isCutOff() bool {
 	n := 0
 	for _, p := range h.peers {
@@ -125,7 +128,8 @@ func (h *heartbeats) isCutOff() bool {
 	return n > 1 && 2*n > len(h.peers)
 }
 
-// blocked returns a class by which no ping has reached a peer for too long, and since when. If there is no such class, the time is 0.
+// blocked returns a class on which no ping has reached a peer for too long, and since when. The time is 0 if there is
+// no such class.
 func (h *heartbeats) blocked(p *peer, grace time.Duration) (wire.Class, time.Duration) {
 	if h.cutOff {
 		grace *= 2

@@ -19,21 +19,21 @@ func (c *Core) pgConfig(id osdmap.PGID) pg.Config {
 	}
 }
 
-// give passes an event to a PG. Before that, the PG gets all epochs that it has not processed yet. So a PG never handles an event with an older
-// osdmap than the OSD's.
+// give passes an event to a PG after feeding it every epoch that it has not processed yet, so a PG never handles an
+// event with an older osdmap than the OSD's.
 func (c *Core) give(s *localPG, ev any) {
 	c.catchUp(s)
 	c.feed(s, ev)
 }
 
-// feed passes an event to a PG, and handles the effects.
+// feed passes an event to a PG and handles the effects.
 func (c *Core) feed(s *localPG, ev any) {
 	c.pgs.given++
 	s.given = c.pgs.given
 	c.handlePGEffects(s.pg.Step(c.now, ev))
 }
 
-// catchUp passes a PG all epochs up to the one in force, one by one (protocol 3.1, hazard 30).
+// catchUp passes a PG all epochs up to the current one, one by one (protocol 3.1, hazard 30).
 func (c *Core) catchUp(s *localPG) {
 	if s.epoch >= c.epoch() {
 		return
@@ -50,10 +50,10 @@ func view(t *placement.Table, id osdmap.PGID) pg.View {
 	return pg.View{Map: t.Map(), Mapping: m}
 }
 
-// slice is the number of PGs that a loop over all PGs handles before it lets other events pass.
+// slice is the number of PGs that a loop over all PGs handles before yielding to other events.
 const slice = 128
 
-// catchUpSome calls catchUp for some of the PGs that are behind, and continues later with the rest.
+// catchUpSome calls catchUp for some of the PGs that are behind, and defers the rest.
 func (c *Core) catchUpSome() {
 	n := 0
 	for _, s := range c.pgs.order {
@@ -71,14 +71,15 @@ func (c *Core) catchUpSome() {
 	c.maps.trim(c.pgs.slowest(c.epoch()))
 }
 
-// catchUpAll calls catchUp for all PGs. It is used when the OSD was marked down, because then no PG may stay in an old interval.
+// catchUpAll calls catchUp for all PGs. It is used when the OSD is marked down, because no PG may then remain in an old
+// interval.
 func (c *Core) catchUpAll() {
 	for _, s := range c.pgs.order {
 		c.catchUp(s)
 	}
 }
 
-// tickSome passes a tick to the PGs that are due, from an index on. After each slice it lets other events pass.
+// tickSome ticks the PGs that are due, starting at index from. It yields to other events after each slice.
 func (c *Core) tickSome(from int) {
 	if !c.ticking {
 		c.ticking, c.rest.pgsDue = true, never

@@ -8,14 +8,14 @@ import (
 	"zeph/pkg/wire"
 )
 
-// localPG is a PG as this OSD keeps it.
+// localPG is the OSD's record of one of its PGs.
 type localPG struct {
 	id    osdmap.PGID
 	pg    *pg.PG
 	epoch osdmap.Epoch // last epoch that the PG has processed
 
-	stats  wire.PGStat // cache of the method stat
-	statOf uint64      // number of the PG's steps when stats was computed
+	stats  wire.PGStat // cached result of stat
+	statOf uint64      // the PG's step count when stats was computed
 	given  uint64      // value of pgSet.given at the PG's newest event
 }
 
@@ -29,12 +29,12 @@ func (s *localPG) stat() *wire.PGStat {
 
 func (s *localPG) primary() bool { return s.pg.IsPrimary() }
 
-// pgSet has the PGs of this OSD. Core adds and removes them, and passes them events. Other parts only read them.
+// pgSet holds this OSD's PGs. Core adds and removes them and passes them events; other parts only read them.
 type pgSet struct {
-	order   []*localPG               // in ascending order of their ids
-	byID    map[osdmap.PGID]*localPG // the same PGs, for look-ups only
-	given   uint64                   // number of events that PGs have handled, since the start
-	dropped uint64                   // number of PGs that were removed, since the start
+	order   []*localPG               // sorted by id
+	byID    map[osdmap.PGID]*localPG // the same PGs, for lookups only
+	given   uint64                   // number of events that PGs have handled since startup
+	dropped uint64                   // number of PGs removed since startup
 }
 
 // get returns a PG, or nil if it is not here.

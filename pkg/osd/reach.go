@@ -10,15 +10,16 @@ import (
 	"zeph/pkg/wire"
 )
 
-// An OSD does not notice if a firewall blocks its own ports, because its outgoing connections work. So after it was marked down, it asks peers to
-// connect to its ports before it boots again (protocol 15.8).
+// An OSD cannot tell that a firewall is blocking its own ports, because its outgoing connections still work. So after
+// being marked down, it asks peers to connect to its ports before it boots again (protocol 15.8).
 
 // mustReach lists the classes whose ports a peer must reach before this OSD boots again.
 var mustReach = []wire.Class{wire.Control, wire.Data}
 
-const maxReaches = 32 // limit for the OSDs whose ports this one tries at the same time
+const maxReaches = 32 // maximum number of OSDs whose ports are probed concurrently
 
-// askReach asks a peer to try this OSD's ports, if that is due. It is called until the peer has reached all of them.
+// askReach asks a peer to probe this OSD's ports, if a probe is due. It is called until the peer has reached all of
+// them.
 func (h *heartbeats) askReach(p *peer) {
 	if !h.listens() || p.reaches || p.asked || !p.answered || !h.now.After(p.askAgain) {
 		return
@@ -39,19 +40,20 @@ func (h *heartbeats) askReach(p *peer) {
 				p.reaches = p.reaches && b.Classes.Has(class)
 			}
 		default:
-			p.reaches = errors.Is(a.Err, wire.UnknownType) // an older release does not know the request: assume that it works
+			// An older release does not know this request, so assume success.
+			p.reaches = errors.Is(a.Err, wire.UnknownType)
 		}
 		h.onAnswer()
 	})
 }
 
-// portTester tries the ports of other OSDs that ask for it.
+// portTester probes other OSDs' ports at their request.
 type portTester struct {
 	*env
-	reaching int // number of OSDs whose ports are being tried
+	reaching int // number of OSDs whose ports are being probed
 }
 
-// answer tries the ports of an OSD that asked for it, and answers with the classes that worked.
+// answer probes the requesting OSD's ports and replies with the classes that worked.
 func (t *portTester) answer(m core.Received, b *wire.Reach) {
 	id, ok := osdOf(m.From.Entity)
 	switch {
@@ -60,7 +62,7 @@ func (t *portTester) answer(m core.Received, b *wire.Reach) {
 	case !ok || t.phase != up:
 		t.fail(m.Request, wire.NoHandler.Errorf("%v tries ports only for OSDs, and only while it is up itself", t.cfg.ID))
 		return
-	case t.cur.Map().IsUp(id): // connections lead to the run that is up, not to the sender
+	case t.cur.Map().IsUp(id): // connections would go to the incarnation that is up, not to the sender
 		t.fail(m.Request, wire.Busy.Errorf("%v is up in osdmap %d", id, t.epoch()))
 		return
 	case t.reaching >= maxReaches:
@@ -82,16 +84,16 @@ func (t *portTester) answer(m core.Received, b *wire.Reach) {
 	}
 }
 
-// callPort sends an OSD a ping by a class, padded to a full packet, and calls then with the result.
+// callPort pings an OSD on one class with a full-size packet, and passes the result to then.
 func (t *portTester) callPort(to core.Dest, class wire.Class, then func(error)) {
 	ping := &wire.Ping{Sent: uint64(t.now.Mono / time.Microsecond)}
 	t.call(core.Send{To: to, Class: class, Type: wire.TypePing, Body: ping, Reserved: true, Full: true}, t.set.HeartbeatGrace,
 		func(a core.Answered) { then(a.Err) })
 }
 
-const neededShare = 3 // one of this many peers has to answer
+const neededShare = 3 // at least one in this many peers must reply
 
-// whyUnreached returns why too few peers are in contact with this OSD for it to boot again, or an empty string if enough are.
+// whyUnreached explains why too few peers are in contact for this OSD to boot again. It returns "" if there are enough.
 func (h *heartbeats) whyUnreached() string {
 	var silent, unreached []osdmap.OSDID
 	for _, p := range h.peers {

@@ -8,8 +8,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// judge reports an unwell peer to the leader, each second until the osdmap has it down, and withdraws the report when the peer is well again
-// (protocol 15.2). There is at most one valid report for each run of a peer.
+// judge reports an unhealthy peer to the leader once a second until the osdmap shows it as down, and withdraws the
+// report if the peer recovers (protocol 15.2). There is at most one outstanding report per peer incarnation.
 func (h *heartbeats) judge(p *peer) {
 	if h.phase != up {
 		return
@@ -40,7 +40,7 @@ func (f fault) String() string {
 	return f.reason.String()
 }
 
-// isReported reports whether the peer is reported as unwell.
+// isReported reports whether the peer is reported as unhealthy.
 func (p *peer) isReported() bool { return p.reported != 0 && p.fault.reason != 0 }
 
 // failure sends a failure report, or withdraws it.
@@ -51,18 +51,18 @@ func (h *heartbeats) failure(p *peer, withdraw bool) {
 	}
 	h.mons.askFully(wire.TypeFailure, f, time.Second, func(a core.Answered) {
 		if withdraw && a.Err != nil && !refusal(a.Err) && p.reported == 0 && h.peer(p.id) == p {
-			p.reported = 1 // withdraw it again at the next check
+			p.reported = 1 // retry the withdrawal at the next check
 		}
 		h.fetch.noteDone(a)
 	})
 }
 
 const (
-	maxSlowPeers  = 16 // limit for the peers in a beacon that answer slowly
-	maxOtherPeers = 16 // limit for the other peers in a beacon, which are sent in turn
+	maxSlowPeers  = 16 // maximum number of slow peers per beacon
+	maxOtherPeers = 16 // maximum number of other peers per beacon, which are sent round-robin
 )
 
-// nextHeard returns peers that answer pings, for the next beacon: those that answer slowly, and a few others in turn.
+// nextHeard returns the responsive peers to include in the next beacon: the slow ones, and a few others in rotation.
 func (h *heartbeats) nextHeard() []wire.Heard {
 	var list []wire.Heard
 	slow, turn := 0, 0
@@ -109,14 +109,14 @@ func (h *heartbeats) drifts() []wire.Drift {
 	return list
 }
 
-// PeerState is the state of another OSD, as pings show it.
+// PeerState is the state of another OSD, as observed through pings.
 type PeerState struct {
 	OSD     osdmap.OSDID `json:"osd"`
-	HeardMS uint64       `json:"heard_ms_ago"`     // time since it last answered
-	RTTUS   uint64       `json:"rtt_us"`           // average round trip
+	HeardMS uint64       `json:"heard_ms_ago"`     // time since it last replied
+	RTTUS   uint64       `json:"rtt_us"`           // average round-trip time
 	GraceMS uint64       `json:"grace_ms"`         // it is reported after this much silence
-	Drift   int32        `json:"drift_ppm"`        // how much faster its clock runs; 0: no clear difference
-	Unwell  string       `json:"unwell,omitempty"` // reason of the failure report; empty: it is well
+	Drift   int32        `json:"drift_ppm"`        // how much faster its clock runs; 0 if there is no clear difference
+	Unwell  string       `json:"unwell,omitempty"` // reason in the failure report; empty if it is healthy
 }
 
 // states describes all peers, for operators.

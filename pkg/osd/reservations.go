@@ -7,8 +7,8 @@ import (
 	"zeph/pkg/pg"
 )
 
-// reservations limits how many PGs recover, or are scrubbed, at the same time. There are separate limits for PGs whose primary is this OSD, and for
-// copies here of other PGs. So two OSDs never wait for each other (protocol 10.3, 12.3).
+// reservations limits how many PGs recover or scrub concurrently. Local primaries and replicas of remote primaries have
+// separate limits, so two OSDs can never deadlock on each other (protocol 10.3, 12.3).
 type reservations struct {
 	*env
 	onGrant func(osdmap.PGID, pg.ReservationGranted) // called for each PG that gets a reservation
@@ -21,10 +21,10 @@ type reservationKind = pg.ReservationGranted
 
 var reservationKinds = [...]reservationKind{{}, {Remote: true}, {Scrub: true}, {Remote: true, Scrub: true}}
 
-// reservationQueue has the PGs that have asked for one kind of reservation.
+// reservationQueue holds the PGs that have requested one kind of reservation.
 type reservationQueue struct {
 	held    []osdmap.PGID // PGs with a reservation
-	waiting []osdmap.PGID // PGs that wait for one, in order
+	waiting []osdmap.PGID // PGs waiting for one, in arrival order
 }
 
 func (r *reservations) queue(kind reservationKind) *reservationQueue {
@@ -68,7 +68,7 @@ func (r *reservations) freeAll(id osdmap.PGID) {
 	}
 }
 
-// grant gives the free reservations of a kind to the PGs that wait longest.
+// grant gives the free reservations of a kind to the PGs that have waited longest.
 func (r *reservations) grant(kind reservationKind) {
 	q := r.queue(kind)
 	for uint64(len(q.held)) < r.limit(kind) && len(q.waiting) > 0 {

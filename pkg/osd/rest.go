@@ -7,17 +7,17 @@ import (
 	"zeph/pkg/core"
 )
 
-// rest lets an idle OSD skip ticks, because each tick wakes its process. A tick is skipped only if it would find nothing to do. The time of the next
-// one follows from the state alone, and is computed again after each event. So the handler of an event cannot forget to request a tick, and peers that
-// fail are reported as early as with all ticks.
+// rest lets an idle OSD skip ticks, because every tick wakes the process. A tick is only skipped if it would have
+// nothing to do. The time of the next tick is derived from the state alone and recomputed after each event, so an event
+// handler cannot forget to request a tick, and failed peers are reported just as early as without skipping.
 type rest struct {
 	tick   time.Duration // when the next tick is due
 	given  uint64        // value of pgSet.given after the last tick
-	pgsDue time.Duration // when a PG needs a tick, unless it gets another event before that
+	pgsDue time.Duration // when some PG next needs a tick, unless it gets another event first
 }
 
-// maxRest is the longest time between two ticks. An OSD that was suspended notices it by a late tick (see awoken). With longer rests it would not
-// notice suspensions that are long enough to make its peers seem silent.
+// maxRest is the maximum time between ticks. An OSD detects that it was suspended by a tick arriving late (see awoken).
+// With longer gaps it would miss suspensions that are long enough to make its peers appear silent.
 const maxRest = 500 * time.Millisecond
 
 const never = time.Duration(math.MaxInt64)
@@ -27,10 +27,10 @@ func (c *Core) setTick(at time.Duration) {
 	c.emit(core.SetTimer{Key: ticker{}, At: at})
 }
 
-// ticked runs tick when its timer fires, and sets the next one.
+// ticked runs tick when its timer fires, and schedules the next tick.
 func (c *Core) ticked() {
 	if !c.now.After(c.rest.tick) {
-		return // endRest has replaced this timer by an earlier one
+		return // endRest has replaced this timer with an earlier one
 	}
 	idle := c.pgs.given == c.rest.given
 	c.tick()
@@ -42,7 +42,7 @@ func (c *Core) ticked() {
 	}
 }
 
-// endRest sets an earlier tick if the present event has caused work.
+// endRest moves the next tick forward if the current event has created work.
 func (c *Core) endRest() {
 	if c.rest.tick <= c.now.Next(tickEvery) {
 		return // no tick is being skipped
@@ -62,7 +62,7 @@ func (c *Core) nextTick() time.Duration {
 	return max(soon, (due+tickEvery-1)/tickEvery*tickEvery)
 }
 
-// workDue returns when tick has something to do; 0: always.
+// workDue returns when tick next has work to do, or 0 if it has work on every tick.
 func (c *Core) workDue() time.Duration {
 	if len(c.waiting.list) > 0 || c.fetch.needsTicks() {
 		return 0

@@ -7,11 +7,11 @@ import (
 	"zeph/pkg/core"
 )
 
-// served counts what this OSD has done for clients since its start. It costs a few additions for each operation.
+// served counts the client operations that this OSD has served since startup. It costs a few additions per operation.
 type served struct {
-	read      uint64                          // bytes of data in answers
-	written   uint64                          // bytes of data in writes that were answered
-	durations [len(durationBounds) + 1]uint64 // operations that ended, by duration; the last ones exceeded all bounds
+	read      uint64                          // bytes of data in replies
+	written   uint64                          // bytes of data in acknowledged writes
+	durations [len(durationBounds) + 1]uint64 // latency histogram; the last bucket is above all bounds
 	sum       time.Duration                   // sum of their durations
 }
 
@@ -23,7 +23,7 @@ var durationBounds = [...]time.Duration{
 	1 * time.Second, 2 * time.Second, 5 * time.Second, 10 * time.Second,
 }
 
-// ended counts an operation that ended after some time.
+// ended records the latency of a completed operation.
 func (s *served) ended(took time.Duration) {
 	i := 0
 	for i < len(durationBounds) && took > durationBounds[i] {
@@ -33,7 +33,7 @@ func (s *served) ended(took time.Duration) {
 	s.sum += took
 }
 
-// answered counts the data of an operation that was answered without an error.
+// answered counts the data of a successful operation.
 func (s *served) answered(op op, answer core.Reply) {
 	if op.client {
 		s.read += uint64(len(answer.Bulk))
@@ -41,14 +41,14 @@ func (s *served) answered(op op, answer core.Reply) {
 	}
 }
 
-// Served shows what an OSD has done for clients since its start.
+// Served describes the client operations that an OSD has served since startup.
 type Served struct {
-	Read    uint64 `json:"read_bytes"`    // data that clients have read
-	Written uint64 `json:"written_bytes"` // data that clients have written
+	Read    uint64 `json:"read_bytes"`    // bytes that clients have read
+	Written uint64 `json:"written_bytes"` // bytes that clients have written
 
-	// A histogram of the operations that ended.
-	UpTo  []uint64 `json:"up_to_us"`   // upper bounds of the durations in microseconds, in ascending order
-	Ops   []uint64 `json:"ops"`        // operations by bound, and at the end those that took longer than all bounds
+	// A latency histogram of completed operations.
+	UpTo  []uint64 `json:"up_to_us"`   // bucket upper bounds in microseconds, ascending
+	Ops   []uint64 `json:"ops"`        // count per bucket, plus a final overflow bucket
 	SumUS uint64   `json:"ops_sum_us"` // sum of the durations
 }
 

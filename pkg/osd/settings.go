@@ -12,28 +12,28 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Settings can be changed while the OSD runs. Zero means the default.
+// Settings can be changed while the OSD is running. A zero field selects the default.
 type Settings struct {
-	HeartbeatInterval time.Duration // time between two pings to a peer; default 500ms
+	HeartbeatInterval time.Duration // time between pings to a peer; default 500ms
 	HeartbeatGrace    time.Duration // a peer that is silent for longer is reported; default 2s
-	BeaconInterval    time.Duration // time between two beacons; default 1s
+	BeaconInterval    time.Duration // time between beacons; default 1s
 	SlowOp            time.Duration // an operation that takes longer counts as slow; default 30s
 
-	ClientBytes uint64 // limit for the bytes of client writes in progress; default 256 MiB
-	ClientOps   uint64 // limit for the number of client operations in progress; default 4096
+	ClientBytes uint64 // maximum bytes of client writes in progress; default 256 MiB
+	ClientOps   uint64 // maximum number of client operations in progress; default 4096
 
-	// Two separate limits of the same size: one for PGs whose primary is this OSD, and one for copies here of other PGs.
-	MaxBackfills uint64 // PGs that recover at the same time; default 2
-	MaxScrubs    uint64 // PGs that are scrubbed at the same time; default 1
+	// Each of these limits applies twice: once to local primaries, and once to replicas of remote primaries.
+	MaxBackfills uint64 // PGs that recover concurrently; default 2
+	MaxScrubs    uint64 // PGs that scrub concurrently; default 1
 
-	// Limits for all PGs together, while clients send operations.
-	RecoveryBytes uint64 // bytes pushed in a second; default 64 MiB
-	RecoveryOps   uint64 // pushes in a second; default 500
+	// Limits across all PGs, which apply while clients are active.
+	RecoveryBytes uint64 // bytes pushed per second; default 64 MiB
+	RecoveryOps   uint64 // pushes per second; default 500
 
 	PG pg.Settings // settings of each PG
 }
 
-// setting is a name of the configuration and the field that it sets: a duration or a number. The other function is nil.
+// setting maps a configuration name to a field, which is either a duration or a number. The other accessor is nil.
 type setting struct {
 	name     string
 	duration func(*Settings) *time.Duration
@@ -56,7 +56,7 @@ var settings = []setting{
 	{name: "osd_scrub_min_interval", duration: func(s *Settings) *time.Duration { return &s.PG.ScrubMin }},
 }
 
-// filled returns the settings with defaults instead of zeros.
+// filled returns the settings with each zero field replaced by its default.
 func (s Settings) filled() Settings {
 	s.HeartbeatInterval = cmp.Or(s.HeartbeatInterval, 500*time.Millisecond)
 	s.HeartbeatGrace = cmp.Or(s.HeartbeatGrace, 2*time.Second)
@@ -76,13 +76,14 @@ func (s Settings) filled() Settings {
 	return s
 }
 
-// with returns a copy of the settings, changed by those that the monitors sent. It skips invalid values, and returns an error for each.
+// with returns a copy of the settings with the monitors' overrides applied. It skips invalid values and returns an
+// error for each.
 func (s Settings) with(list []wire.Setting) (Settings, []error) {
 	var errs []error
 	for _, v := range list {
 		i := slices.IndexFunc(settings, func(s setting) bool { return s.name == v.Name })
 		if i < 0 {
-			continue // of another daemon, or a newer release
+			continue // meant for another daemon or a newer release
 		}
 		if err := settings[i].set(&s, v.Value); err != nil {
 			errs = append(errs, fmt.Errorf("setting %s: %w", v.Name, err))

@@ -11,8 +11,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Requests in progress, for people. Nothing is recorded for this while a request is carried out: the PG finds out what it waits
-// for when somebody asks, or when the operation is slow and a beacon is due.
+// This file describes in-progress requests for operators. Nothing is recorded while a request executes: the PG works
+// out what a request is waiting for on demand, when an operator asks or when the request is slow and a beacon is due.
 
 // targetOf returns the object of a request between OSDs, or nil.
 func targetOf(body any) *wire.Target {
@@ -22,7 +22,7 @@ func targetOf(body any) *wire.Target {
 	return nil
 }
 
-// oldest returns the oldest requests for which a condition holds, at most n.
+// oldest returns up to n of the oldest requests that satisfy a predicate.
 func (o *ops) oldest(n int, holds func(*op) bool) []core.Request {
 	var all []core.Request
 	for r, op := range o.running {
@@ -44,7 +44,7 @@ func (o *ops) waitsFor(r core.Request) pg.Waits {
 	return pg.Waits{}
 }
 
-// slowest describes the oldest operations that take too long, at most n.
+// slowest describes up to n of the oldest slow operations.
 func (o *ops) slowest(n int) []wire.SlowOp {
 	var list []wire.SlowOp
 	for _, r := range o.oldest(n, o.isSlow) {
@@ -62,7 +62,7 @@ func (o *ops) slowest(n int) []wire.SlowOp {
 	return list
 }
 
-// shortened cuts a long name.
+// shortened truncates a long name.
 func shortened(name string) string {
 	const longest = 200
 	if len(name) <= longest {
@@ -75,29 +75,31 @@ func shortened(name string) string {
 	return name[:end] + "…"
 }
 
-// InProgress is the answer to "osd ops".
+// InProgress is the reply to "osd ops".
 type InProgress struct {
 	OSD      osdmap.OSDID `json:"osd"`
 	All      int          `json:"in_progress"` // number of requests in progress
-	Slow     uint32       `json:"slow"`        // number of clients' operations that take too long
+	Slow     uint32       `json:"slow"`        // number of slow client operations
 	Requests []Request    `json:"requests"`    // the oldest ones, at most 50
 }
 
-// Request is a request in progress: an operation of a client, a command, or a message of another OSD.
+// Request is a request in progress: a client operation, a command, or a message from another OSD.
 type Request struct {
-	Type      string         `json:"type"` // read, write, list, command; sub-write: the copy of another OSD's write
-	From      string         `json:"from"` // such as client.app or osd.3
-	PG        string         `json:"pg"`
-	Pool      string         `json:"pool"`
-	Namespace string         `json:"namespace,omitempty"`
-	Object    string         `json:"object,omitempty"`
-	AgeMS     int64          `json:"age_ms"`
-	Slow      bool           `json:"slow"`                 // it takes longer than osd_op_complaint_time, and a client waits for it
-	Waits     string         `json:"waits,omitempty"`      // what it waits for: the end of a sentence, such as "for osd.5 to store it"
-	Blocked   []osdmap.OSDID `json:"blocked_by,omitempty"` // the other OSDs that it waits for
+	Type      string `json:"type"` // read, write, list, command, or sub-write (a replicated write)
+	From      string `json:"from"` // such as client.app or osd.3
+	PG        string `json:"pg"`
+	Pool      string `json:"pool"`
+	Namespace string `json:"namespace,omitempty"`
+	Object    string `json:"object,omitempty"`
+	AgeMS     int64  `json:"age_ms"`
+	Slow      bool   `json:"slow"` // a client operation that has exceeded osd_op_complaint_time
+	// What it is waiting for, as a phrase such as "for osd.5 to store it".
+	Waits   string         `json:"waits,omitempty"`
+	Blocked []osdmap.OSDID `json:"blocked_by,omitempty"` // the other OSDs that it waits for
 }
 
-const maxRequests = 50 // limit for the requests in an answer to "osd ops", which fits in one message even if all names are long
+// Maximum number of requests in an "osd ops" reply, chosen so that it fits in one message even with long names.
+const maxRequests = 50
 
 // inProgress describes the oldest requests in progress.
 func (o *ops) inProgress() InProgress {

@@ -12,16 +12,16 @@ import (
 	"zeph/pkg/wire"
 )
 
-// loaded is the content of the store, as read at the start, without the objects.
+// loaded is what the OSD reads from its store at startup, which is everything except the objects.
 type loaded struct {
 	super superblock
 	maps  written
 	pgs   []stored
-	kept  []byte // the cluster's settings, encoded; nil: none are stored
+	kept  []byte // the cluster's settings, encoded; nil if none are stored
 	err   error
 }
 
-// load starts the OSD. It reads superblock, osdmaps and PGs from the store.
+// load starts the OSD by reading the superblock, osdmaps and PGs from the store.
 func (c *Core) load() {
 	c.phase = loading
 	c.read(func(r store.Reader) any { return readAtStart(r) }, func(result any) { c.loaded(result.(*loaded)) })
@@ -36,20 +36,21 @@ func readAtStart(r store.Reader) *loaded {
 	if l.maps, l.err = readHistory(r, &l.super); l.err != nil {
 		return l
 	}
-	l.kept, _ = readAll(r, settingsKey) // if they are missing or damaged, they are written again
+	l.kept, _ = readAll(r, settingsKey) // rewritten later if missing or corrupt
 	if l.pgs, l.err = readPGs(r); l.err != nil {
 		l.err = fmt.Errorf("the store is damaged, so the OSD does not serve: %w; to give the store up: zeph osd lost, then mkfs a new one", l.err)
 	}
 	return l
 }
 
-// stored is a PG that was read from the store at the start.
+// stored is a PG that was read from the store at startup.
 type stored struct {
 	image *pg.Image
 }
 
-// readPGs reads the infos and logs of all PGs. If a PG is damaged, only its image has an error, and the others are used (see begin). readPGs returns
-// an error if the list of PGs cannot be read, or if the store does not work any more. Then the OSD does not start.
+// readPGs reads the infos and logs of all PGs. A corrupt PG only gets an error in its own image, and the others are
+// still used (see begin). readPGs itself fails, and the OSD does not start, if the PG list is unreadable or the store
+// has failed.
 func readPGs(r store.Reader) ([]stored, error) {
 	ids, err := r.PGs()
 	if err != nil {
@@ -65,7 +66,7 @@ func readPGs(r store.Reader) ([]stored, error) {
 	return list, nil
 }
 
-// loaded continues the start with the result of load.
+// loaded continues startup with the result of load.
 func (c *Core) loaded(l *loaded) {
 	if l.err != nil {
 		c.exit(fmt.Errorf("osd.%d: %w", int32(c.cfg.ID), l.err))
@@ -95,7 +96,8 @@ func (c *Core) checkStore(s *superblock) error {
 	return nil
 }
 
-// begin restores the osdmaps and PGs that were read from the store. Each PG continues from the last epoch that it had processed.
+// begin restores the osdmaps and PGs that were read from the store. Each PG continues from the last epoch that it had
+// processed.
 func (c *Core) begin(l *loaded) error {
 	slowest := osdmap.Epoch(math.MaxUint32)
 	for _, s := range l.pgs {

@@ -9,16 +9,17 @@ import (
 )
 
 const (
-	goodbyeFor   = 3500 * time.Millisecond // after this time the OSD ends without a confirmation
-	goodbyeAgain = 500 * time.Millisecond  // how long one goodbye waits for its answer
+	goodbyeFor   = 3500 * time.Millisecond // the OSD exits without a confirmation after this long
+	goodbyeAgain = 500 * time.Millisecond  // timeout of one goodbye request
 )
 
-// goodbyeTimeout is the key of the timer after which the OSD does not wait for the monitors any more.
+// goodbyeTimeout is the key of the timer after which the OSD stops waiting for the monitors.
 type goodbyeTimeout struct{}
 
-// stop ends the OSD in order. First it stops serving: the PGs get no events any more, so they send no answers, acknowledgements or leases. Then it
-// waits until all writes are durable. At last it sends the monitors a goodbye. A goodbye ends the leases of this run, so it must not be sent while
-// the OSD still serves (protocol 6.5).
+// stop shuts the OSD down gracefully. It first stops serving: the PGs receive no more events, so they send no replies,
+// acknowledgements or leases. It then waits until all writes are durable, and finally sends the monitors a Goodbye
+// message. Goodbye voids this incarnation's leases, so it must not be sent while the OSD is still serving (protocol
+// 6.5).
 func (c *Core) stop() {
 	if c.phase == stopping {
 		return
@@ -31,7 +32,8 @@ func (c *Core) stop() {
 	c.life.leave(was)
 }
 
-// leave ends an OSD that has stopped serving. If the osdmap may have it up, it first sends the goodbye. was is the phase before stopping.
+// leave makes an OSD that has stopped serving exit. If the osdmap may show it as up, it first sends Goodbye. was is the
+// phase before stopping.
 func (l *lifecycle) leave(was phase) {
 	if was != up && was != booting {
 		l.exit(nil)
@@ -41,7 +43,7 @@ func (l *lifecycle) leave(was phase) {
 	l.submit(new(store.Txn), func() { l.goodbye() })
 }
 
-// goodbye informs the monitors that this run has stopped serving. It repeats the message until a monitor confirms it.
+// goodbye tells the monitors that this incarnation has stopped serving, and retries until a monitor confirms.
 func (l *lifecycle) goodbye() {
 	l.mons.ask(wire.TypeGoodbye, &wire.Goodbye{OSD: l.cfg.ID, GID: l.gid}, goodbyeAgain, func(a core.Answered) {
 		if a.Err == nil || refusal(a.Err) {
@@ -52,11 +54,11 @@ func (l *lifecycle) goodbye() {
 	})
 }
 
-// endUnconfirmed ends the OSD when its goodbye has had no answer for too long.
+// endUnconfirmed makes the OSD exit when its Goodbye has gone unanswered for too long.
 func (l *lifecycle) endUnconfirmed() {
 	l.log(core.Warn, "no monitor has confirmed the goodbye", "epoch", l.epoch())
 	l.exit(nil)
 }
 
-// goodbyeRepeat is the key of the timer after which a goodbye without an answer is sent again.
+// goodbyeRepeat is the key of the timer that resends an unanswered Goodbye.
 type goodbyeRepeat struct{}

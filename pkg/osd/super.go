@@ -16,19 +16,19 @@ import (
 // An OSD stores its own data as objects in pool 0 of its store:
 //
 //	super        its identity, its recent gids, and which osdmaps it has
-//	map  N       the oldest osdmap, whole; its epoch is N
+//	map  N       the oldest osdmap, in full; N is its epoch
 //	change N     the change from epoch N-1 to N, for each later epoch
 //	settings     all settings of the cluster, for all daemons; only for zeph-mon recover, see wire.Kept
 //
-// The keys of changes have hashes that make the store list the changes by ascending epoch.
+// The hashes in the keys of changes are chosen so that the store lists them in epoch order.
 
-// superblock identifies the OSD of a store.
+// superblock identifies the OSD that a store belongs to.
 type superblock struct {
 	FSID   osdmap.UUID  `cbor:"1,keyasint"`
 	ID     osdmap.OSDID `cbor:"2,keyasint"`
 	Store  osdmap.UUID  `cbor:"3,keyasint"`           // identifies the store
 	GIDs   []wire.GID   `cbor:"4,keyasint,omitempty"` // the last gid that was seen in an osdmap, and all that were chosen since
-	Base   osdmap.Epoch `cbor:"5,keyasint,omitzero"`  // epoch of the whole map
+	Base   osdmap.Epoch `cbor:"5,keyasint,omitzero"`  // epoch of the full map
 	Newest osdmap.Epoch `cbor:"6,keyasint,omitzero"`  // epoch of the last change
 }
 
@@ -48,8 +48,9 @@ func Mkfs(fsid osdmap.UUID, id osdmap.OSDID, uuid osdmap.UUID) *store.Txn {
 	return t
 }
 
-// AdoptIncarnation returns the transaction with which a store claims the OSD's newest gid in an osdmap. A store that has lost
-// its newest transactions may have forgotten that gid, and the monitors would reject it as an old copy (protocol 1.3).
+// AdoptIncarnation returns the transaction with which a store claims the OSD's newest gid in an osdmap. A store that
+// has lost its newest transactions may have forgotten that gid, and the monitors would reject it as an old copy
+// (protocol 1.3).
 func AdoptIncarnation(r store.Reader, m *osdmap.Map) (*store.Txn, error) {
 	s, err := readSuper(r)
 	if err != nil {
@@ -69,7 +70,7 @@ func (s *superblock) put(t *store.Txn) {
 	t.WriteFull(superKey, wire.AppendBody([]byte{superVersion}, s))
 }
 
-// putBytes writes an object of any size. It uses several operations, because one is limited to store.MaxWrite.
+// putBytes writes an object of any size, using several operations because each is limited to store.MaxWrite.
 func putBytes(t *store.Txn, k store.Key, b []byte) {
 	first := min(len(b), store.MaxWrite)
 	t.WriteFull(k, b[:first])
@@ -111,9 +112,9 @@ func readAll(r store.Reader, k store.Key) ([]byte, error) {
 	}
 }
 
-// written is an encoded history, as it is in the store.
+// written is an osdmap history in its stored encoding.
 type written struct {
-	base    []byte // nil: no map is stored
+	base    []byte // nil if no map is stored
 	changes [][]byte
 }
 

@@ -30,8 +30,8 @@ func (c *Core) fired(ev core.Fired) {
 	}
 }
 
-// tick does all periodic work that is due. It finds out from the state what is due, and not from earlier events. So work continues even if an event
-// is lost.
+// tick does all periodic work that is due. It derives what is due from the state and not from earlier events, so work
+// continues even if an event is lost.
 func (c *Core) tick() {
 	if c.cur == nil || c.phase == stopping {
 		return

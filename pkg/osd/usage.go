@@ -9,58 +9,58 @@ import (
 	"zeph/pkg/wire"
 )
 
-// usage counts what clients did and what they were refused, until a beacon has reported it. It counts nothing while the cluster
+// usage counts client operations and rejections until a beacon has reported them. It counts nothing while the cluster
 // has no auth database.
 type usage struct {
 	uses     tally[use]
 	refusals tally[denial]
-	sent     struct { // in the beacon that has no answer yet
+	sent     struct { // counts in the beacon that is in flight
 		uses     []counted[use]
 		refusals []counted[denial]
 	}
 	unproven []unproven
 }
 
-// use is a kind of operation that a client does.
+// use identifies one kind of operation by one client.
 type use struct {
 	entity, login string
 	pool          osdmap.PoolID
 	writes        bool
 }
 
-// denial is a reason for which a client is refused. The entity is empty for clients without a key, because their names may be
-// invented.
+// denial is a reason for rejecting a client. The entity is empty for unauthenticated clients, because they can claim
+// any name.
 type denial struct {
 	entity, login, reason string
 }
 
-// unproven is a client without a key that was served.
+// unproven is an unauthenticated client that was served.
 type unproven struct {
 	wire.Entity
 	last time.Duration
 }
 
 const (
-	maxReported = 500       // uses, and refusals, in one beacon
-	maxUnproven = 10        // clients without a key in a beacon
+	maxReported = 500       // maximum number of uses, and of rejections, per beacon
+	maxUnproven = 10        // maximum number of unauthenticated clients per beacon
 	unprovenFor = time.Hour // how long after their last request they are reported
 )
 
-// noteSender records the sender of an admitted message, if it is a client without a key.
+// noteSender records the sender of an admitted message if it is an unauthenticated client.
 func (g *gate) noteSender(m *core.Received) {
 	if g.keys.inUse && !m.Who.HasTicket() && m.From.Entity.Kind() == wire.Client {
 		g.usage.noteUnproven(m.From.Entity, g.now.Mono)
 	}
 }
 
-// countUse counts an operation of a client.
+// countUse counts a client operation.
 func (g *gate) countUse(m *core.Received, pool osdmap.PoolID) {
 	if m.Who.HasTicket() {
 		g.usage.uses.add(use{m.Who.Claims.Entity, m.Who.Claims.Login, pool, m.Type == wire.TypeWrite}, 1)
 	}
 }
 
-// noteUnproven notes that a client without a key is served.
+// noteUnproven records that an unauthenticated client was served.
 func (u *usage) noteUnproven(e wire.Entity, now time.Duration) {
 	for i := range u.unproven {
 		if p := &u.unproven[i]; p.Entity == e {
@@ -73,7 +73,7 @@ func (u *usage) noteUnproven(e wire.Entity, now time.Duration) {
 	}
 }
 
-// fill adds to a beacon what was counted.
+// fill adds the counts to a beacon.
 func (u *usage) fill(b *wire.Beacon, now time.Duration) {
 	u.sent.uses, u.sent.refusals = u.uses.take(maxReported), u.refusals.take(maxReported)
 	for _, s := range u.sent.uses {
@@ -94,7 +94,7 @@ func (u *usage) fill(b *wire.Beacon, now time.Duration) {
 	}
 }
 
-// settle ends a beacon. If the leader has not accepted it, the next one reports the same again.
+// settle finishes a beacon. If the leader did not accept it, its counts are reported again in the next one.
 func (u *usage) settle(accepted bool) {
 	if !accepted {
 		u.uses.putBack(u.sent.uses)
@@ -115,7 +115,7 @@ type counted[K comparable] struct {
 	count uint64
 }
 
-// maxTally limits the memory of a tally while no monitor accepts beacons. Further keys are not counted then.
+// maxTally bounds a tally's memory while no monitor accepts beacons. Keys beyond this limit are not counted.
 const maxTally = 20_000
 
 func (t *tally[K]) add(key K, n uint64) {

@@ -9,12 +9,12 @@ import (
 	"zeph/pkg/wire"
 )
 
-// waiting holds messages from peers with a newer osdmap, until the osdmap here is as new (protocol 3.3). Later messages of the same
-// session wait, too.
+// waiting holds messages from peers with a newer osdmap until the local osdmap has caught up (protocol 3.3). Later
+// messages on the same session wait behind them.
 type waiting struct {
 	*env
 	list     []held         // in order of arrival
-	bytes    int            // size of these messages in memory, roughly
+	bytes    int            // approximate memory used by these messages
 	sessions map[uint64]int // number of these messages by session
 }
 
@@ -35,13 +35,14 @@ func (w *waiting) mustWait(m *core.Received) bool {
 	return m.Epoch > w.epoch() || w.sessions[m.Session] > 0
 }
 
-// hold keeps a message until the osdmap is new enough. If too many messages wait already, it refuses this one, and the sender repeats it.
+// hold queues a message until the osdmap is new enough. If the queue is full it rejects the message, and the sender
+// retries.
 func (w *waiting) hold(m core.Received) { w.holdSince(held{m, w.now.Mono}) }
 
 func (w *waiting) holdSince(m held) {
 	size := len(m.Bulk) + 512
 	share := 1
-	if m.From.Entity.Kind() == wire.Client { // a client can claim any epoch: its messages must not keep those of OSDs out
+	if m.From.Entity.Kind() == wire.Client { // a client can claim any epoch, so it must not be able to crowd out OSDs
 		share = 2
 	}
 	if w.bytes+size > maxWaiting/share || len(w.list) >= maxWaitingCount/share {
@@ -56,14 +57,14 @@ func (w *waiting) holdSince(m held) {
 	w.sessions[m.Session]++
 }
 
-// takeAll removes all messages, and returns them.
+// takeAll removes and returns all messages.
 func (w *waiting) takeAll() []held {
 	list := w.list
 	w.list, w.bytes, w.sessions = nil, 0, nil
 	return list
 }
 
-// release calls deliver for the messages that do not have to wait any more, in order.
+// release calls deliver for the messages that no longer have to wait, in order.
 func (w *waiting) release(deliver func(core.Received)) {
 	for _, m := range w.takeAll() {
 		if w.mustWait(&m.Received) {
@@ -74,7 +75,7 @@ func (w *waiting) release(deliver func(core.Received)) {
 	}
 }
 
-// dropSession drops the waiting messages of a session that has ended.
+// dropSession drops the waiting messages of a closed session.
 func (w *waiting) dropSession(session uint64) {
 	if w.sessions[session] == 0 {
 		return
@@ -88,15 +89,15 @@ func (w *waiting) dropSession(session uint64) {
 	}
 }
 
-// expire ends operations that have waited longer than their timeout. They have not begun, and the error wire.Expired says so. But the first send of a
-// resent write may have been carried out elsewhere, unless it waits here, too. In that case both end together. Otherwise the resent write gets the
-// error wire.Interrupted, which leaves that open.
+// expire fails operations that have waited longer than their timeout. They never started, which is what wire.Expired
+// means. A resent write is different, because its first attempt may have been executed elsewhere. If the first attempt
+// is waiting here too, both expire together; otherwise the resend gets wire.Interrupted, which leaves the outcome open.
 func (w *waiting) expire() {
 	if !slices.ContainsFunc(w.list, w.expired) {
 		return
 	}
 	list := w.takeAll()
-	first := map[wire.Asker]bool{} // operations whose first send has waited too long
+	first := map[wire.Asker]bool{} // operations whose first attempt has waited too long
 	for _, m := range list {
 		if w.expired(m) && !m.isResend() {
 			first[m.asker()] = true
@@ -116,7 +117,7 @@ func (w *waiting) expire() {
 	}
 }
 
-// asker identifies the operation. All sends of it have the same asker.
+// asker identifies the operation. It is the same for every attempt.
 func (m *held) asker() wire.Asker { return wire.Asker{GID: m.From.GID, Request: m.ID} }
 
 // isResend reports whether the message is a write that was sent before.
@@ -137,7 +138,7 @@ func (w *waiting) expired(m held) bool {
 	return w.now.Mono-m.since > patience.Duration()
 }
 
-// dropAll drops all waiting messages. They were sent to a run that was marked down, or that stops.
+// dropAll drops all waiting messages. They were sent to an incarnation that was marked down or is stopping.
 func (w *waiting) dropAll() {
 	for _, m := range w.takeAll() {
 		w.drop(m.Request)
