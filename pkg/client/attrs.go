@@ -32,7 +32,7 @@ func (p Pool) GetXattr(ctx context.Context, name, attr string) ([]byte, error) {
 	return a.parts[0], nil
 }
 
-// SetXattr sets an attribute. It creates the object if there is none.
+// SetXattr sets an attribute, creating the object if it does not exist.
 func (p Pool) SetXattr(ctx context.Context, name, attr string, value []byte) error {
 	_, err := p.Apply(ctx, name, new(Write).SetXattr(attr, value))
 	return err
@@ -53,7 +53,7 @@ func (p Pool) GetOmap(ctx context.Context, name, key string) ([]byte, error) {
 	return a.parts[0], nil
 }
 
-// SetOmap sets keys of an object's omap in one atomic step. It creates the object if there is none.
+// SetOmap atomically sets keys in an object's omap, creating the object if it does not exist.
 func (p Pool) SetOmap(ctx context.Context, name string, rows map[string][]byte) error {
 	w := new(Write)
 	for _, key := range sortedKeys(rows) {
@@ -63,7 +63,7 @@ func (p Pool) SetOmap(ctx context.Context, name string, rows map[string][]byte) 
 	return err
 }
 
-// RemoveOmap removes keys of an object's omap in one atomic step.
+// RemoveOmap atomically removes keys from an object's omap.
 func (p Pool) RemoveOmap(ctx context.Context, name string, keys ...string) error {
 	w := new(Write)
 	for _, key := range keys {
@@ -73,14 +73,14 @@ func (p Pool) RemoveOmap(ctx context.Context, name string, keys ...string) error
 	return err
 }
 
-// Row is a key of an omap with its value.
+// Row is a key-value pair in an omap.
 type Row struct {
 	Key   string
 	Value []byte
 }
 
-// Omap returns the rows of an object's omap after a key, in the order of the keys. It reads them page by page, so it may or may
-// not include rows that change meanwhile. It ends at the first error.
+// Omap iterates over the entries of an object's omap that follow the key after, in key order. It reads one page at a
+// time, so entries that change during the iteration may or may not be included. It stops at the first error.
 func (p Pool) Omap(ctx context.Context, name, after string) iter.Seq2[Row, error] {
 	return func(yield func(Row, error) bool) {
 		for {
@@ -106,10 +106,10 @@ func (p Pool) Omap(ctx context.Context, name, after string) iter.Seq2[Row, error
 	}
 }
 
-// omapPage is a part of an omap, in order of the keys.
+// omapPage is one page of an omap, in key order.
 type omapPage struct {
 	rows []Row
-	more bool // more rows follow
+	more bool // more entries follow
 }
 
 func listOmap(after string) steps { return one(wire.Step{Op: wire.StepListOmap, Name: after}, nil) }

@@ -18,28 +18,30 @@ import (
 	"zeph/pkg/world"
 )
 
-// Config selects the cluster, and describes the client. Zero values select defaults.
+// Config selects the cluster and describes the client. Zero values select defaults.
 type Config struct {
 	Cluster   *world.Cluster      // addresses of the monitors; see world.ReadCluster
 	Transport messenger.Transport // zmq.New(zmq.Settings{}), or inproc in tests
 
-	Name     string        // name of the client: its key, caps and lines in the log belong to client.NAME; default: that of the only client in the selected keyring file, or "admin"
-	Daemon   wire.Entity   // a daemon that connects as itself, instead of as client.NAME; zero: none
-	Timeout  time.Duration // limit for each operation; default 30 s. A context may end it earlier
-	Parallel int           // number of pieces of one object that are sent or read at a time; default 4
-	Logger   *slog.Logger  // default: no log
+	// Name identifies the client as client.NAME for keys, caps and logs. It defaults to the only client in the selected
+	// keyring file, or else "admin".
+	Name     string
+	Daemon   wire.Entity   // if set, connect as this daemon instead of as client.NAME
+	Timeout  time.Duration // per-operation timeout, unless the context expires sooner; default 30 s
+	Parallel int           // number of chunks of one object that are transferred concurrently; default 4
+	Logger   *slog.Logger  // if nil, nothing is logged
 	Software string        // name and version of the program, sent to the daemons
 
-	// Deaf disables hints from monitors about new maps. The client keeps its map until an OSD reports a newer one, or an
-	// operation has waited for a long time. For tests.
+	// Deaf disables the monitors' hints about new maps, for tests. The client then keeps its map until an OSD reports a
+	// newer one or an operation has waited for a long time.
 	Deaf bool
 
-	// RefuseQuota makes a write to a pool that has reached its quota fail at once with ErrFull. By default such a write waits until
-	// there is space, like a write to a full cluster, at most for its timeout.
+	// RefuseQuota makes a write to a pool that has reached its quota fail immediately with ErrFull. By default such a
+	// write waits for space until its timeout, like a write to a full cluster.
 	RefuseQuota bool
 
-	// OnWaiting is called when an operation cannot be sent for a second, with the reason, such as "the cluster is paused". May be
-	// nil.
+	// OnWaiting is called when an operation has been blocked for a second, with a reason such as "the cluster is
+	// paused". It may be nil.
 	OnWaiting func(why string)
 
 	Limits messenger.Limits
@@ -49,30 +51,30 @@ type Config struct {
 type Client struct {
 	cfg   Config
 	world *world.World
-	ended chan struct{} // closed when the world has ended
+	ended chan struct{} // closed when the world has stopped
 	err   error         // what world.Run returned; set before ended is closed
 	stop  context.CancelFunc
-	noKey *world.NoKeyError             // where the client looked for its key; nil: it has one
-	now   atomic.Pointer[osdmap.Map]    // the newest osdmap; nil before the first
-	mons  atomic.Pointer[world.Cluster] // the newest addresses of the monitors; nil: those in cfg
+	noKey *world.NoKeyError             // where the client looked for its key; nil if it has one
+	now   atomic.Pointer[osdmap.Map]    // the newest osdmap; nil until the first one arrives
+	mons  atomic.Pointer[world.Cluster] // the newest monitor addresses; nil while those in cfg are in use
 	piece int                           // PieceSize, except in tests
 
 	mu      sync.Mutex
 	lastTok uint64
-	waiting map[core.Token]*waiter // by the token of the operation
+	waiting map[core.Token]*waiter // keyed by the operation's token
 }
 
 // waiter is a goroutine that waits for the result of an operation.
 type waiter struct {
 	done    chan objecter.Done
-	why     string // why the operation cannot be sent now; "": it was sent, and waits for its answer
-	pending bool   // a call of OnWaiting is scheduled
+	why     string // why the operation is blocked; empty if it has been sent
+	pending bool   // a call to OnWaiting is scheduled
 }
 
 // waitingDelay is how long an operation waits before OnWaiting is called.
 const waitingDelay = time.Second
 
-// Connect connects to a cluster. It returns when a monitor has sent the osdmap.
+// Connect connects to a cluster. It returns once a monitor has sent the osdmap.
 func Connect(ctx context.Context, cfg Config) (*Client, error) {
 	if cfg.Cluster == nil || cfg.Transport == nil {
 		return nil, errors.New("connect: the Config needs a Cluster and a Transport")
@@ -93,8 +95,8 @@ func Connect(ctx context.Context, cfg Config) (*Client, error) {
 	if !cfg.Daemon.IsZero() {
 		entity = cfg.Daemon
 	}
-	// With thousands of clients, new connections wait in a queue at the daemon. A client that gives up has to queue again, so it
-	// waits longer than daemons do for each other.
+	// With thousands of clients, new connections queue up at the daemon. A client that times out has to queue again, so
+	// clients wait longer than daemons wait for each other.
 	cfg.Limits.Hello = cmp.Or(cfg.Limits.Hello, 10*time.Second)
 	cfg.Limits.RedialMax = cmp.Or(cfg.Limits.RedialMax, 4*time.Second)
 	keys, noKey, err := findAuth(&cfg.Cluster.Keys, entity.String())
@@ -131,15 +133,15 @@ func Connect(ctx context.Context, cfg Config) (*Client, error) {
 	return c, nil
 }
 
-// Close ends the connection. Operations in progress fail, with ErrUnknown if they may have happened. Close may be called
-// several times.
+// Close closes the connection. Operations in progress fail, with ErrUnknown if they may have taken effect. It is safe
+// to call Close more than once.
 func (c *Client) Close() error {
 	c.stop()
 	<-c.ended
 	return c.err
 }
 
-// Cluster returns a cluster file with the current monitors. Those in the Config may be outdated.
+// Cluster returns a cluster file with the current monitors, which may differ from the ones in the Config.
 func (c *Client) Cluster() *world.Cluster {
 	if now := c.mons.Load(); now != nil {
 		return now
@@ -157,7 +159,8 @@ func (c *Client) clusterOf(m *wire.Monmap) *world.Cluster {
 // GID returns the random number that identifies this connection to the cluster.
 func (c *Client) GID() wire.GID { return c.world.GID() }
 
-// effect carries out those effects that only a client's core has. The world calls it in the core's loop, so it must not block.
+// effect executes the effects that are specific to a client's core. The world calls it on the core's event loop, so it
+// must not block.
 func (c *Client) effect(e core.Effect) {
 	switch e := e.(type) {
 	case objecter.Done:
@@ -191,7 +194,7 @@ func (c *Client) reportWaiting(tok core.Token, w *waiter) {
 	}
 }
 
-// do passes an operation to the core, and waits for its result.
+// do passes an operation to the core and waits for its result.
 func (c *Client) do(ctx context.Context, event func(core.Token, time.Duration) core.Event) (objecter.Done, error) {
 	if err := ctx.Err(); err != nil {
 		return objecter.Done{}, err
@@ -209,7 +212,7 @@ func (c *Client) do(ctx context.Context, event func(core.Token, time.Duration) c
 	c.world.Post(event(tok, timeout))
 	select {
 	case d := <-done:
-		if byContext && errors.Is(d.Err, ErrTimeout) { // the core's timer can be earlier than that of the context
+		if byContext && errors.Is(d.Err, ErrTimeout) { // the core's timer can fire before the context's
 			d.Err = &canceledError{context.DeadlineExceeded, d.Err}
 		}
 		return closedBy(d)
@@ -226,17 +229,17 @@ func (c *Client) do(ctx context.Context, event func(core.Token, time.Duration) c
 		}
 	}
 	select {
-	case d := <-done: // the result came before the client was closed, or because of that
+	case d := <-done: // the result arrived before the client was closed, or as a result of closing it
 		return closedBy(d)
 	default:
 	}
 	if c.err == nil {
-		return objecter.Done{}, ErrClosed // the core has ended, and gave a result to each operation that it had begun
+		return objecter.Done{}, ErrClosed // the core has exited and completed every operation that it had started
 	}
 	return objecter.Done{}, fmt.Errorf("%w: %w", ErrUnknown, ErrClosed)
 }
 
-// closedBy returns a result. If Close has canceled the operation, the error says so.
+// closedBy returns d and its error, wrapped in ErrClosed if Close canceled the operation.
 func closedBy(d objecter.Done) (objecter.Done, error) {
 	if errors.Is(d.Err, objecter.ErrCanceled) {
 		d.Err = fmt.Errorf("%w: %w", ErrClosed, d.Err)
@@ -244,7 +247,8 @@ func closedBy(d objecter.Done) (objecter.Done, error) {
 	return d, d.Err
 }
 
-// canceledError is the error of an operation whose context has ended. It wraps the context's error and the outcome.
+// canceledError is the error of an operation whose context is done. It wraps both the context's error and the
+// operation's outcome.
 type canceledError struct{ context, outcome error }
 
 func (s *canceledError) Error() string   { return s.outcome.Error() }
@@ -252,8 +256,8 @@ func (s *canceledError) Unwrap() []error { return []error{s.context, s.outcome} 
 
 // MapOptions select an osdmap.
 type MapOptions struct {
-	Fresh   bool         // ask a monitor, even if the client has a map
-	AtLeast osdmap.Epoch // the lowest epoch that is accepted
+	Fresh   bool         // ask a monitor even if the client already has a map
+	AtLeast osdmap.Epoch // minimum acceptable epoch
 }
 
 // Map returns the osdmap.

@@ -18,22 +18,22 @@ import (
 // Args are the arguments of a command, by name.
 type Args map[string]string
 
-// Answer is the answer to a command.
+// Answer is the reply to a command.
 type Answer struct {
-	Text  string       // for people
-	JSON  []byte       // for programs; may be empty
-	Epoch osdmap.Epoch // epoch of the osdmap that contains the change; 0: the map did not change
+	Text  string       // human-readable output
+	JSON  []byte       // machine-readable output; may be empty
+	Epoch osdmap.Epoch // epoch of the osdmap that contains the change; 0 if the map did not change
 }
 
-// MonCommand sends a command to the monitors, such as "osd out" with {"id": "3"}. A command that changes something is carried
-// out at most once. If it is unknown whether it was, the error is ErrUnknown.
+// MonCommand sends the monitors a command, such as "osd out" with {"id": "3"}. A command that changes something is
+// executed at most once. If the outcome is unknown, the error wraps ErrUnknown.
 func (c *Client) MonCommand(ctx context.Context, name string, args Args) (*Answer, error) {
 	return c.command(ctx, name, args, func(tok core.Token, args []wire.Setting, timeout time.Duration) core.Event {
 		return objecter.MonCommand{Token: tok, Name: name, Args: args, Timeout: timeout}
 	})
 }
 
-// PGCommand sends a command to the primary of a PG, such as "pg query".
+// PGCommand sends a command, such as "pg query", to the primary of a PG.
 func (c *Client) PGCommand(ctx context.Context, pg osdmap.PGID, name string, args Args) (*Answer, error) {
 	all := Args{"pg": pg.String()}
 	for k, v := range args {
@@ -51,7 +51,7 @@ func (c *Client) OSDCommand(ctx context.Context, osd osdmap.OSDID, name string, 
 	})
 }
 
-// command sends a command. If the answer is long, it repeats the command until it has all parts of the answer.
+// command sends a command. A long reply comes in parts, so it repeats the command until it has all of them.
 func (c *Client) command(ctx context.Context, name string, args Args,
 	event func(core.Token, []wire.Setting, time.Duration) core.Event) (*Answer, error) {
 	var all *Answer
@@ -74,7 +74,7 @@ func (c *Client) command(ctx context.Context, name string, args Args,
 	}
 }
 
-// named adds the command's name to an error, unless the error begins with it.
+// named prefixes an error with the command's name, unless it already starts with it.
 func named(command string, err error) error {
 	var e *wire.Error
 	if errors.As(err, &e) && strings.HasPrefix(e.Text, command+":") {
@@ -83,8 +83,8 @@ func named(command string, err error) error {
 	return fmt.Errorf("%s: %w", command, err)
 }
 
-// settings returns the arguments in the form of the wire protocol. If a part of the answer was received already, they include
-// the offset of the next part. received is nil before the first part.
+// settings converts the arguments to their wire form. If part of the reply has been received, it adds the offset of the
+// next part. received is nil before the first part.
 func settings(args Args, received *Answer) []wire.Setting {
 	var list []wire.Setting
 	for _, name := range sortedKeys(args) {

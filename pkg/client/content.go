@@ -7,17 +7,17 @@ import (
 	"zeph/pkg/buffers"
 )
 
-// content is the bytes that a Put stores in one piece. A request has the data of its further steps behind them in the same
-// memory, so the bytes are not copied.
+// content is the data that a Put stores unstriped. A request appends the data of its later steps to the same buffer,
+// which avoids copying the content.
 type content struct {
-	bytes []byte // with spare capacity, see sumSpace
-	inUse bool   // a request without an answer may still use the memory
+	bytes []byte // has spare capacity; see sumSpace
+	inUse bool   // an unanswered request may still reference the buffer
 }
 
-// sumSpace is the spare capacity of a piece's buffer: enough for its checksum and kind.
+// sumSpace is the spare capacity in a chunk's buffer, enough for its checksum and kind.
 const sumSpace = 64
 
-// readContent reads one byte more than a piece, or everything if r has less.
+// readContent reads size+1 bytes, or all of r if it is shorter.
 func readContent(r io.Reader, size int) (*content, error) {
 	guess := min(blindBytes, size)
 	if known, ok := r.(interface{ Len() int }); ok {
@@ -40,7 +40,7 @@ func readContent(r io.Reader, size int) (*content, error) {
 	return &content{bytes: buf[:n]}, err
 }
 
-// request returns the steps of a request that writes the content. guard comes first, and more behind the content.
+// request returns the steps of a request that writes the content, with guard before the write and more after it.
 func (c *content) request(guard steps, more ...steps) steps {
 	r := all(more...)
 	if len(guard.bulk) > 0 || c.inUse || len(r.bulk) > cap(c.bytes)-len(c.bytes) {
@@ -49,12 +49,13 @@ func (c *content) request(guard steps, more ...steps) steps {
 	return steps{slices.Concat(guard.steps, writeFull(c.bytes).steps, r.steps), append(c.bytes, r.bulk...)}
 }
 
-// sent notes how a request has ended that was sent n times. If it was sent once and was answered, its memory may change.
+// sent records the outcome of a request that was sent n times. The buffer is only safe to modify if the request was
+// sent once and got a reply.
 func (c *content) sent(n int, err error) {
 	c.inUse = c.inUse || n != 1 || err != nil && !isConflict(err)
 }
 
-// free makes the memory available for other data, if nothing uses it.
+// free releases the buffer for reuse, unless it may still be in use.
 func (c *content) free() {
 	if !c.inUse {
 		buffers.Put(c.bytes)

@@ -11,15 +11,16 @@ import (
 	"zeph/pkg/store"
 )
 
-// Copy copies an object's bytes, attributes and omap to another object, in this pool or another one. An existing object is
-// replaced, but keeps attributes that the source does not have. All that is copied belongs to one version of the source. The
-// bytes pass through this program, a few pieces at a time.
+// Copy copies an object's data, attributes and omap to another object, in this pool or another one. An existing
+// destination is replaced, but keeps any attributes that the source does not have. Everything that is copied comes from
+// a single version of the source. The data passes through this process, a few chunks at a time.
 //
-// The copy appears in one atomic step, with one exception: of more than 1000 attributes and omap entries, or more than
-// 1 MiB of them, the rest follows afterwards. If that fails, Copy returns the Info of the incomplete copy with the error.
+// The copy appears atomically, with one exception: attributes and omap entries beyond the first 1000, or beyond the
+// first 1 MiB, are written afterwards. If that fails, Copy returns the Info of the incomplete copy along with the
+// error.
 //
-// An object that has grown by appends or partial writes is not striped. Up to 14 MiB neither is its copy, which
-// therefore accepts such writes, too.
+// An object that has grown through appends or partial writes is not striped. If it is at most 14 MiB, its copy is not
+// striped either and so also accepts such writes.
 func (p Pool) Copy(ctx context.Context, name string, to Pool, toName string, opt PutOptions) (Info, error) {
 	var created Info
 	for r := (retries{c: p.c}); ; {
@@ -37,10 +38,11 @@ func (p Pool) Copy(ctx context.Context, name string, to Pool, toName string, opt
 }
 
 const (
-	// maxSets is the number of attributes and rows in the write that creates a copy. OSDs accept 1024 steps in a request.
+	// maxSets is the number of attributes and omap entries in the write that creates a copy. OSDs accept 1024 steps per
+	// request.
 	maxSets = 1000
 
-	// maxPlainCopy is how much data fits into one request beside the attributes and a page of the omap.
+	// maxPlainCopy is how much data fits in one request alongside the attributes and a page of the omap.
 	maxPlainCopy = store.MaxWrite - 2*store.MaxPageBytes
 )
 
@@ -64,7 +66,7 @@ func (p Pool) copyOnce(ctx context.Context, name string, to Pool, toName string,
 		attrs[k] = v
 	}
 	chunks := slices.Collect(slices.Chunk(sortedKeys(attrs), maxSets))
-	var later []*Write // set the attributes that do not fit into the first write
+	var later []*Write // writes for the attributes that do not fit in the first one
 	for _, names := range chunks[min(1, len(chunks)):] {
 		w := new(Write).Exists()
 		for _, name := range names {
@@ -78,7 +80,7 @@ func (p Pool) copyOnce(ctx context.Context, name string, to Pool, toName string,
 		opt.plainSize = int(h.size)
 	}
 	if p.object(name) == to.object(toName) {
-		opt.omap = nil // the object is copied to itself: its omap stays
+		opt.omap = nil // copying an object onto itself leaves its omap alone
 	} else if n := max(0, maxSets-len(attrs)); len(opt.omap.rows) > n {
 		opt.omap = &omapPage{rows: opt.omap.rows[:n], more: true}
 	}
@@ -115,7 +117,7 @@ func withGrace(ctx context.Context) (context.Context, context.CancelFunc) {
 	return graceful, func() { stop(); cancel() }
 }
 
-// copyBytes copies an object that has version v. If the object has another version, it returns ErrChanged.
+// copyBytes copies the data of version v of an object. It returns ErrChanged if the object has a different version.
 func (p Pool) copyBytes(ctx, putCtx context.Context, name string, v Version, to Pool, toName string, opt PutOptions) (Info, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	r, w := io.Pipe()
@@ -135,7 +137,7 @@ func (p Pool) copyBytes(ctx, putCtx context.Context, name string, v Version, to 
 	return info, err
 }
 
-// copyRows copies the rows of an omap that follow those of a page. If the object no longer has version v, it returns ErrChanged.
+// copyRows copies the omap entries that follow page. It returns ErrChanged if the object is no longer at version v.
 func (p Pool) copyRows(ctx context.Context, name string, v Version, to Pool, toName string, page *omapPage) error {
 	for page.more {
 		after := ""
@@ -157,7 +159,7 @@ func (p Pool) copyRows(ctx context.Context, name string, v Version, to Pool, toN
 			w.SetOmap(row.Key, row.Value)
 		}
 		if _, err := to.Apply(ctx, toName, w); errors.Is(err, ErrNotFound) {
-			return nil // the copy was removed meanwhile
+			return nil // the copy has been removed in the meantime
 		} else if err != nil {
 			return err
 		}

@@ -7,11 +7,11 @@ import (
 	"zeph/pkg/wire"
 )
 
-// errCorruptRecord is the error with which a listing names an object whose record is corrupt.
+// errCorruptRecord is the error that a listing reports for an object whose record is corrupt.
 var errCorruptRecord = wire.Damaged.Errorf("its record is corrupt, and no replica can repair it")
 
-// readHeadToReplace reads the record of an object that is about to be replaced or removed. If the record is corrupt beyond
-// repair, it removes the object first, and reports that. GC collects the chunks of a large one.
+// readHeadToReplace reads the record of an object that is about to be replaced or removed. If the record is corrupt
+// beyond repair, it removes the object first and reports that. GC collects the chunks of a large object.
 func (p Pool) readHeadToReplace(ctx context.Context, name string) (h *head, removed bool, err error) {
 	h, _, err = p.readHead(ctx, name)
 	if !errors.Is(err, ErrDamaged) {
@@ -26,8 +26,8 @@ func (p Pool) readHeadToReplace(ctx context.Context, name string) (h *head, remo
 	return h, removed, err
 }
 
-// readHead reads the record of the object that a put is for. Conditions cannot be checked against a corrupt record, so only
-// an unconditional put replaces one.
+// readHead reads the record of a put's target object. Conditions cannot be checked against a corrupt record, so only an
+// unconditional put replaces one.
 func (o *PutOptions) readHead(ctx context.Context, p Pool, name string) (h *head, err error) {
 	if o.isConditional() {
 		h, _, err = p.readHead(ctx, name)

@@ -7,23 +7,23 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Errors that callers branch on. An error that wraps ErrUnknown can wrap ErrTimeout, too, so check for ErrUnknown first. If the context
-// of a call has ended, the error also wraps context.Canceled or context.DeadlineExceeded.
+// Errors that callers can test for with errors.Is. An error that wraps ErrUnknown may also wrap ErrTimeout, so check
+// for ErrUnknown first. If a call's context is done, its error also wraps context.Canceled or context.DeadlineExceeded.
 var (
 	ErrUnknown  = objecter.ErrUnknown // the write may have happened, or may still happen
-	ErrTimeout  = objecter.ErrTimeout // the time limit is over, and a write has not happened and never will
+	ErrTimeout  = objecter.ErrTimeout // the call timed out; a write has not happened and never will
 	ErrNotFound = error(wire.NotFound)
 	ErrExists   = error(wire.Exists)
 	ErrMismatch = error(wire.Mismatch) // a condition on the object's version or an attribute was not met
 	ErrNoPool   = error(wire.NoPool)   // the pool was removed, or never existed
 	ErrFull     = error(wire.Full)
-	ErrDenied   = error(wire.Denied) // a command was invalid, or refused because it would do harm
+	ErrDenied   = error(wire.Denied) // a command was invalid, or was rejected as unsafe
 	ErrDamaged  = error(wire.Damaged)
-	ErrTooLarge = error(wire.TooLarge) // an object in one piece would be larger than 128 MiB
+	ErrTooLarge = error(wire.TooLarge) // an unstriped object would exceed 128 MiB
 
-	ErrStriped = errors.New("object is in pieces")                     // the operation needs an object in one piece
-	ErrChanged = errors.New("object changed while it was read")        // after a part of the old content was returned
-	ErrSwept   = errors.New("put was removed by a garbage collection") // the put was slow, so GC took it for an interrupted one
-	ErrClosed  = errors.New("client is closed")                        // by Close
+	ErrStriped = errors.New("object is in pieces")                     // the operation needs an unstriped object
+	ErrChanged = errors.New("object changed while it was read")        // part of the old data was already returned
+	ErrSwept   = errors.New("put was removed by a garbage collection") // GC mistook a slow put for an interrupted one
+	ErrClosed  = errors.New("client is closed")                        // Close was called
 	ErrName    = errors.New("name cannot be used")
 )

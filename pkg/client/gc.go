@@ -9,36 +9,37 @@ import (
 	"zeph/pkg/wire"
 )
 
-// GCOptions are options of GC.
+// GCOptions configures GC.
 type GCOptions struct {
-	Older  time.Duration // skip puts that stored something within this duration; 0: skip none
+	Older  time.Duration // skip puts that stored something more recently than this; 0 skips none
 	DryRun bool          // only count what would be removed
-	Prefix string        // only puts of objects whose names begin with this prefix
+	Prefix string        // only consider objects whose names start with this prefix
 }
 
 // GCResult is the result of GC.
 type GCResult struct {
-	Generations int    `json:"generations"` // number of puts whose pieces belong to no object
-	Pieces      int    `json:"pieces"`      // number of these pieces
-	Bytes       uint64 `json:"bytes"`       // size of these pieces
-	Notes       int    `json:"notes"`       // number of notes of puts that did not finish
-	Young       int    `json:"young"`       // number of puts that were skipped, because they may be under way
+	Generations int    `json:"generations"` // number of puts whose chunks belong to no object
+	Pieces      int    `json:"pieces"`      // number of those chunks
+	Bytes       uint64 `json:"bytes"`       // total size of those chunks
+	Notes       int    `json:"notes"`       // number of notes left by unfinished puts
+	Young       int    `json:"young"`       // number of puts skipped because they may still be running
 }
 
-// generation identifies the pieces of one put. If gen is empty, it stands for an object's empty record instead, which may be void.
+// generation identifies the chunks of one put. If gen is empty, it instead identifies an object's empty record, which
+// may be void.
 type generation struct {
 	ns, object, gen string
 }
 
-// pieceStats describes the pieces of a generation.
+// pieceStats describes the chunks of a generation.
 type pieceStats struct {
 	pieces int
 	bytes  uint64
-	last   time.Time // when the newest piece was stored
+	last   time.Time // when the newest chunk was stored
 }
 
-// GC removes what interrupted puts left behind, in all namespaces of the pool. It removes the note of a put before its pieces.
-// So if the put is in fact still under way, it fails, and cannot succeed with missing pieces.
+// GC removes what interrupted puts have left behind, in all of the pool's namespaces. It removes a put's note before
+// its chunks, so a put that is in fact still running fails instead of succeeding with chunks missing.
 func (p Pool) GC(ctx context.Context, opt GCOptions) (GCResult, error) {
 	g := &sweep{p: p, opt: opt, gens: map[generation]*pieceStats{}, toRemove: map[generation]bool{}}
 	err := g.listPieces(ctx)
@@ -56,8 +57,8 @@ type sweep struct {
 	p        Pool
 	opt      GCOptions
 	gens     map[generation]*pieceStats
-	voids    []generation        // records that may be void, because they are empty
-	toRemove map[generation]bool // generations whose pieces will be removed
+	voids    []generation        // empty records, which may be void
+	toRemove map[generation]bool // generations whose chunks will be removed
 	result   GCResult
 }
 
@@ -88,13 +89,13 @@ func (g *sweep) listPieces(ctx context.Context) error {
 	return nil
 }
 
-// pieceOf returns the generation to which a listed object belongs. It returns false if the object is not a piece.
+// pieceOf returns the generation that a listed object belongs to, or false if the object is not a chunk.
 func pieceOf(o wire.Listed) (generation, bool) {
 	p, ok := wire.PieceOf(o.Namespace, o.Name)
 	return generation{p.Namespace, p.Object, p.Generation}, ok
 }
 
-// checkAll decides about each generation and each empty record.
+// checkAll checks every generation and every empty record.
 func (g *sweep) checkAll(ctx context.Context) error {
 	for gen, f := range g.gens {
 		if err := g.check(ctx, gen, f); err != nil {
@@ -109,8 +110,8 @@ func (g *sweep) checkAll(ctx context.Context) error {
 	return nil
 }
 
-// check decides whether a generation stays. It stays if the object's manifest names it, or if the object has its note and the
-// put may still be under way. The notes of a void record are checked in the same way.
+// check decides whether to keep a generation. It is kept if the object's manifest names it, or if the object has its
+// note and the put may still be running. The notes of a void record are checked the same way.
 func (g *sweep) check(ctx context.Context, gen generation, f *pieceStats) error {
 	p := g.p
 	p.ns = gen.ns
@@ -124,7 +125,7 @@ func (g *sweep) check(ctx context.Context, gen generation, f *pieceStats) error 
 		}
 		note := g.noteOf(h, gen)
 		if note == nil && gen.gen != "" && p.ns == gen.ns {
-			p.ns += "/" // the pieces of this namespace's objects are in the same place: see Pool.pieces
+			p.ns += "/" // this namespace keeps its chunks in the same place; see Pool.pieces
 			continue
 		}
 		if note == nil {
@@ -163,8 +164,8 @@ func (g *sweep) markForRemoval(gen generation, f *pieceStats) {
 	g.result.Bytes += f.bytes
 }
 
-// noteOf returns a generation's note in an object's record. For a void record it returns any note whose generation has no
-// pieces. It returns nil if there is none.
+// noteOf returns a generation's note in an object's record, or nil if there is none. For a void record it returns any
+// note whose generation has no chunks.
 func (g *sweep) noteOf(h *head, gen generation) *wire.Pair {
 	for i := range h.notes {
 		of := strings.TrimPrefix(h.notes[i].Name, attrNote)
@@ -187,7 +188,7 @@ func (g *sweep) mayBeUnderWay(note *wire.Pair, lastPiece time.Time) bool {
 	return g.opt.Older > 0 && time.Since(last) < g.opt.Older
 }
 
-// clear removes the pieces of the generations in toRemove.
+// clear removes the chunks of the generations in toRemove.
 func (g *sweep) clear(ctx context.Context) error {
 	if len(g.toRemove) == 0 {
 		return nil

@@ -12,37 +12,37 @@ import (
 	"zeph/pkg/wire"
 )
 
-// PieceSize is the size of the pieces in which larger objects are stored. The last one may be smaller.
+// PieceSize is the size of the chunks that larger objects are striped into. The last chunk may be smaller.
 const PieceSize = 4 << 20
 
-// The library's attributes of an object. docs/reference/striping.md describes them for other programs.
+// The attributes that the library sets on an object. docs/reference/striping.md specifies them for other clients.
 const (
-	attrOwn      = "zeph."         // the names of all these attributes begin with it
-	attrKind     = "zeph.kind"     // kindPlain, kindStriped or kindVoid; missing: plain
-	attrSum      = "zeph.xxh64"    // checksum of a plain object or a piece, in hexadecimal; empty: unknown
+	attrOwn      = "zeph."         // prefix of all of these attributes
+	attrKind     = "zeph.kind"     // kindPlain, kindStriped or kindVoid; plain if absent
+	attrSum      = "zeph.xxh64"    // hex checksum of a plain object or a chunk; empty if unknown
 	attrManifest = "zeph.manifest" // the manifest of a striped object, as JSON
-	attrNote     = "zeph.put."     // a put is under way: its generation follows in the name, and the value is when it began
+	attrNote     = "zeph.put."     // marks a put in progress; followed by its generation, with the start time as value
 )
 
 const (
-	kindPlain   = "plain"   // the record contains the object's bytes
-	kindStriped = "striped" // the bytes are in the pieces that the manifest names
-	kindVoid    = "void"    // there is no object, only notes of puts that are under way
+	kindPlain   = "plain"   // the record contains the object's data
+	kindStriped = "striped" // the data is in the chunks that the manifest names
+	kindVoid    = "void"    // there is no object, only the notes of puts in progress
 )
 
-// manifest names the pieces of a striped object.
+// manifest identifies the chunks of a striped object.
 type manifest struct {
-	Generation string `json:"generation"` // part of the pieces' names; 32 hexadecimal digits
-	Size       uint64 `json:"size"`       // of the object, in bytes
+	Generation string `json:"generation"` // 32 hex digits; part of each chunk's name
+	Size       uint64 `json:"size"`       // object size in bytes
 	PieceSize  uint64 `json:"piece_size"`
-	Sum        string `json:"xxh64"` // checksum of the object, in hexadecimal
+	Sum        string `json:"xxh64"` // hex checksum of the whole object
 
 	raw []byte // the attribute that the manifest was parsed from
 }
 
 func (m *manifest) pieces() uint64 { return (m.Size + m.PieceSize - 1) / m.PieceSize }
 
-// length returns the size of a piece in bytes.
+// length returns the size of chunk i in bytes.
 func (m *manifest) length(i uint64) uint64 { return min(m.PieceSize, m.Size-i*m.PieceSize) }
 
 func (m *manifest) encode() []byte {
@@ -64,30 +64,30 @@ func parseManifest(b []byte) (*manifest, error) {
 	return m, nil
 }
 
-// pieces returns the namespace that contains the pieces of p's objects.
+// pieces returns the namespace that holds the chunks of p's objects.
 func (p Pool) pieces() Pool {
 	p.ns = strings.TrimSuffix(wire.PiecesNamespace+"/"+p.ns, "/")
 	return p
 }
 
-// head is what an object's record says about the object: everything but the bytes.
+// head is the parsed record of an object, without its data.
 type head struct {
 	stored   bool // the record exists; it may be void
 	kind     string
-	hasKind  bool // the record has the attribute attrKind, which other programs may omit
+	hasKind  bool // the record has attrKind, which other clients may omit
 	version  Version
-	size     uint64 // of the object, in bytes
+	size     uint64 // object size in bytes
 	modified time.Time
 	manifest *manifest // nil if the object is not striped
-	sum      string    // checksum of a plain object; empty: unknown
+	sum      string    // checksum of a plain object; empty if unknown
 	notes    []wire.Pair
-	attrs    []wire.Pair // the attributes that users have set
+	attrs    []wire.Pair // user attributes
 }
 
-// exists reports whether the object exists for users.
+// exists reports whether the object exists from the user's point of view.
 func (h *head) exists() bool { return h.stored && h.kind != kindVoid }
 
-// attrMap returns the attributes that users have set.
+// attrMap returns the user attributes.
 func (h *head) attrMap() map[string][]byte {
 	attrs := make(map[string][]byte, len(h.attrs))
 	for _, a := range h.attrs {
@@ -96,8 +96,8 @@ func (h *head) attrMap() map[string][]byte {
 	return attrs
 }
 
-// readHead reads an object's record. The steps in more are part of the same request, so all results belong to one version. In the
-// answer, their results follow on that of the first step, which lists the attributes.
+// readHead reads an object's record. The steps in more are sent in the same request, so all results come from one
+// version. In the reply, their results follow the result of the first step, which lists the attributes.
 func (p Pool) readHead(ctx context.Context, name string, more ...steps) (*head, answer, error) {
 	reply, a, err := p.read(ctx, name, all(append([]steps{step(wire.StepListXattrs)}, more...)...))
 	if errors.Is(err, ErrNotFound) {

@@ -13,8 +13,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// MapAt returns the osdmap of an earlier epoch. The monitors keep some hundred old maps, see the setting mon_min_osdmap_epochs. For
-// others the error is wire.NotFound, and its text has the range that is kept.
+// MapAt returns the osdmap of an earlier epoch. The monitors keep a few hundred old maps (see the mon_min_osdmap_epochs
+// setting). For any other epoch the error is wire.NotFound, and its text gives the available range.
 func (c *Client) MapAt(ctx context.Context, epoch osdmap.Epoch) (*osdmap.Map, error) {
 	if m := c.now.Load(); m != nil && m.Epoch() == epoch {
 		return m, nil
@@ -37,8 +37,8 @@ func (c *Client) MapAt(ctx context.Context, epoch osdmap.Epoch) (*osdmap.Map, er
 	}
 }
 
-// Maps iterates over the osdmaps from one epoch to another. If the monitors no longer have the first ones, it begins with the oldest
-// that they keep. It fetches only that map as a whole, and computes the others from their changes.
+// Maps iterates over the osdmaps from first to last. If the monitors no longer have the first ones, it starts at the
+// oldest one that they do have. It fetches only that map in full, and computes the rest from incremental changes.
 func (c *Client) Maps(ctx context.Context, first, last osdmap.Epoch) iter.Seq2[*osdmap.Map, error] {
 	return func(yield func(*osdmap.Map, error) bool) {
 		r, _, err := c.getOldMaps(ctx, wire.GetMaps{After: first})

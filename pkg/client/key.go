@@ -9,8 +9,8 @@ import (
 	"zeph/pkg/world"
 )
 
-// findAuth returns the keys by which the client proves who it is. If there is none, the client connects without proof, and missing
-// says where it has looked.
+// findAuth returns the keys that the client authenticates with. If there are none, the client connects unauthenticated,
+// and missing says where it looked.
 func findAuth(keys *world.Keyrings, name string) (a *world.Auth, missing *world.NoKeyError, err error) {
 	if a := withClusterKey(keys); a != nil {
 		return a, nil, nil
@@ -23,13 +23,13 @@ func findAuth(keys *world.Keyrings, name string) (a *world.Auth, missing *world.
 	return world.NewAuth(e, find), nil, err
 }
 
-// withClusterKey returns keys that permit everything, if the user has selected the keyring file of a monitor. That helps when the
-// key of client.admin is lost.
+// withClusterKey returns keys with full access if the user has selected a monitor's keyring file. This is the way back
+// in when the client.admin key is lost.
 func withClusterKey(keys *world.Keyrings) *world.Auth {
 	if keys.Path == "" {
 		return nil
 	}
-	ring, err := auth.ReadKeyring(keys.Path) // fails for a folder
+	ring, err := auth.ReadKeyring(keys.Path) // fails for a directory
 	if err != nil {
 		return nil
 	}
@@ -40,7 +40,7 @@ func withClusterKey(keys *world.Keyrings) *world.Auth {
 	return &world.Auth{Key: auth.NewKey(), Cluster: []auth.ClusterPublic{mon.Signer.Public()}, Signer: mon.Signer}
 }
 
-// keyError is the error of an operation that was refused because the client has no key.
+// keyError is the error of an operation that was rejected because the client has no key.
 type keyError struct {
 	refusal error
 	missing *world.NoKeyError
@@ -50,7 +50,7 @@ func (e *keyError) Error() string { return fmt.Sprintf("%v (%v)", e.refusal, e.m
 
 func (e *keyError) Unwrap() []error { return []error{e.refusal, e.missing} }
 
-// explainRefusal adds to a refusal where the client looked for its key, if it has none.
+// explainRefusal annotates an authentication error with where the client looked for its key, if it found none.
 func (c *Client) explainRefusal(err error) error {
 	refused := (*wire.Error)(nil)
 	if c.noKey == nil || !errors.As(err, &refused) || !refused.Keys {

@@ -18,26 +18,26 @@ import (
 	"zeph/pkg/wire"
 )
 
-// ListOptions select objects.
+// ListOptions selects the objects to list.
 type ListOptions struct {
-	Prefix string // only names that begin with this prefix
-	After  string // only objects that follow the one with this name in the order of List, even if that one was removed
-	Limit  int    // most objects to return; 0: all
+	Prefix string // only names that start with this prefix
+	After  string // only objects after this name in listing order, even if it has been removed
+	Limit  int    // maximum number of objects to return; 0 means all
 
-	AllNamespaces bool // the objects of all namespaces, with Info.Namespace; After must be empty then
+	AllNamespaces bool // list every namespace and set Info.Namespace; After must be empty
 }
 
-// List returns the objects of the pool's namespace, in the order of their hashes. It reads them page by page, so it may or may
-// not include objects that are created or removed meanwhile. It returns every other object once.
+// List iterates over the objects in the pool's namespace, in hash order. It reads one page at a time, so objects that
+// are created or removed during the listing may or may not be included. Every other object is returned exactly once.
 //
-// For an object whose record is corrupt, List returns an Info with only its name, and an error that wraps ErrDamaged. The
-// caller may continue after that. Every other error comes with an empty Info, and ends the listing.
+// For an object whose record is corrupt, List yields an Info with only the name, and an error that wraps ErrDamaged;
+// the caller may continue past it. Any other error comes with an empty Info and ends the listing.
 //
-// The order of two objects never changes, whatever happens to other objects, to PGs or to OSDs. So a program can continue a
-// listing at any later time: After is the name of the last object that it has seen.
+// The relative order of two objects never changes, whatever happens to other objects, PGs or OSDs. A caller can
+// therefore resume a listing at any later time by setting After to the last name it saw.
 //
-// An empty record may be that of an object in pieces, or a void one. So List reads the attributes of all empty records, several
-// at a time. Sum is set only for objects in pieces and for empty ones.
+// An empty record may belong to a striped object or be void, so List reads the attributes of all empty records, several
+// at a time. Sum is only set for striped and empty objects.
 func (p Pool) List(ctx context.Context, opt ListOptions) iter.Seq2[Info, error] {
 	return func(yield func(Info, error) bool) {
 		what := &wire.List{Namespace: p.ns, All: opt.AllNamespaces}
@@ -70,8 +70,8 @@ func (p Pool) List(ctx context.Context, opt ListOptions) iter.Seq2[Info, error] 
 	}
 }
 
-// inListOrder returns the seeds of a pool's PGs in the order of their objects: each PG has a part of the bit-reversed hashes. If
-// PGs split, the order of the objects stays.
+// inListOrder returns the seeds of a pool's PGs in listing order. Each PG covers a contiguous range of the bit-reversed
+// hashes, so the order of objects is preserved when PGs split.
 func inListOrder(pgNum uint32) []uint32 {
 	seeds := make([]uint32, pgNum)
 	for i := range seeds {
@@ -81,8 +81,8 @@ func inListOrder(pgNum uint32) []uint32 {
 	return seeds
 }
 
-// listPages returns the listings of all PGs of the pool, page by page. If after is not empty, it begins behind the object with
-// that name.
+// listPages returns the listings of all of the pool's PGs, page by page. If after is not empty, it starts after the
+// object with that name.
 func (p Pool) listPages(ctx context.Context, what *wire.List, after string) iter.Seq2[[]wire.Listed, error] {
 	return func(yield func([]wire.Listed, error) bool) {
 		m, err := p.c.Map(ctx, MapOptions{})
@@ -129,7 +129,7 @@ type listedInfo struct {
 	err error
 }
 
-// infosOf returns an Info for each object on a page that the options select. It leaves out void records.
+// infosOf returns an Info for each object on a page that the options select. It skips void records.
 func (p Pool) infosOf(ctx context.Context, page []wire.Listed, opt *ListOptions) ([]listedInfo, error) {
 	infos := make([]listedInfo, len(page))
 	team := newTeam(ctx, 4*p.c.cfg.Parallel)
@@ -170,5 +170,5 @@ func (p Pool) infosOf(ctx context.Context, page []wire.Listed, opt *ListOptions)
 			infos[i].Namespace = o.Namespace
 		}
 	}
-	return slices.DeleteFunc(infos, func(l listedInfo) bool { return l.Name == "" }), nil // those that were left out
+	return slices.DeleteFunc(infos, func(l listedInfo) bool { return l.Name == "" }), nil // drop the skipped entries
 }

@@ -15,15 +15,16 @@ import (
 
 // Login describes how a person or service logs in.
 type Login struct {
-	Token string                  // OIDC token; empty: a person agrees on a page of the issuer
-	Show  func(page, code string) // shows the person that page, and the code to type there; may be nil if there is a Token
+	Token string                  // OIDC token; if empty, the user approves the login on the issuer's web page
+	Show  func(page, code string) // shows the user that URL and the code to enter; may be nil if Token is set
 
-	// Key is that of the last login. Programs that use its keyring file can continue with the new one. Zero: a new key.
+	// Key is the key from the previous login. Reusing it lets processes that use its keyring file carry on with the new
+	// login. If it is zero, a new key is generated.
 	Key auth.Key
 }
 
-// LogIn logs in as client.NAME, the Name of the Config. It returns the section of a keyring file, with which programs can connect
-// until the login ends. It may take as long as the person needs, and ends with ctx.
+// LogIn logs in as client.NAME, where NAME is cfg.Name. It returns a keyring entry that clients can connect with until
+// the login expires. It waits for as long as the user takes, or until ctx is done.
 func LogIn(ctx context.Context, cfg Config, l Login) (*auth.Entry, error) {
 	name := "client." + cfg.Name
 	entity, err := wire.ParseEntity(name)
@@ -91,15 +92,15 @@ func LogIn(ctx context.Context, cfg Config, l Login) (*auth.Entry, error) {
 	}
 }
 
-// ticketCore is the core of a client that only logs in. It asks one monitor after another, until one answers.
+// ticketCore is the core of a client that only logs in. It tries the monitors in turn until one replies.
 type ticketCore struct {
 	mons  []core.Dest
-	calls uint64 // the newest token, and so the monitor that is asked
+	calls uint64 // the newest token, which also selects the monitor to ask
 	ask   *wire.TicketAsk
 	until time.Duration // when to give up
 }
 
-// ticketRequest is the event that starts a request. It ends with the effect ticketAnswer.
+// ticketRequest is the event that starts a request. The result is a ticketAnswer effect.
 type ticketRequest struct {
 	ask     *wire.TicketAsk
 	timeout time.Duration
@@ -111,8 +112,8 @@ type ticketAnswer struct {
 }
 
 const (
-	ticketTimeout = 12 * time.Second       // for one monitor, which may have to wait for the issuer of the token
-	ticketPause   = 300 * time.Millisecond // before the next monitor is asked
+	ticketTimeout = 12 * time.Second       // per monitor, which may have to wait for the token's issuer
+	ticketPause   = 300 * time.Millisecond // delay before trying the next monitor
 )
 
 func (c *ticketCore) Step(now core.Time, ev core.Event) []core.Effect {

@@ -17,19 +17,23 @@ import (
 	"zeph/pkg/world"
 )
 
-// OpenOptions are the settings of Open. Zero values select what the command line uses without flags.
+// OpenOptions configures Open. Zero values select what the command line uses when given no flags.
 type OpenOptions struct {
-	ClusterFile string // path of the cluster file; default: $ZEPH_CLUSTER, then ./zeph.yaml, then the file of the running lab, then InstalledClusterFile
-	Keyring     string // path of a keyring file, or of a folder with such files; default: $ZEPH_KEYRING, then beside the cluster file, then that of a login
-	KeyFile     string // path of a file with only the client's key, which overrides the keyring's; "": none
+	// ClusterFile is the path of the cluster file. By default Open tries $ZEPH_CLUSTER, ./zeph.yaml, the running lab's
+	// file and InstalledClusterFile, in that order.
+	ClusterFile string
+	// Keyring is the path of a keyring file or a directory of them. By default Open tries $ZEPH_KEYRING, the keyrings
+	// next to the cluster file, and the keyring of a login, in that order.
+	Keyring string
+	KeyFile string // optional path of a file with only the client's key, which overrides the keyring's
 
-	// Config has all other settings. Name may begin with "client.". Cluster and Transport have defaults here: the content of the
-	// cluster file, and ZeroMQ.
+	// Config holds all other settings. Name may start with "client.". Here Cluster defaults to the contents of the
+	// cluster file, and Transport to ZeroMQ.
 	Config
 }
 
-// Open connects to the cluster that the command line uses: that of $ZEPH_CLUSTER, of ./zeph.yaml, or the running lab. It finds its
-// key in the same places, too. Functions can change the options:
+// Open connects to the same cluster as the command line: the one in $ZEPH_CLUSTER or ./zeph.yaml, or the running lab.
+// It also looks for its key in the same places. Pass functions to change the options:
 //
 //	c, err := client.Open(ctx, func(o *client.OpenOptions) { o.Name = "bob" })
 func Open(ctx context.Context, change ...func(*OpenOptions)) (*Client, error) {
@@ -74,7 +78,8 @@ func Open(ctx context.Context, change ...func(*OpenOptions)) (*Client, error) {
 	return nil, &OpenError{err, "check that the cluster runs; the monitors' addresses are from " + path}
 }
 
-// withKeyFile returns c with the key in KeyFile. The public keys that authenticate the monitors still come from a keyring.
+// withKeyFile returns c with the key in KeyFile. The public keys that authenticate the monitors still come from a
+// keyring.
 func (o *OpenOptions) withKeyFile(c world.Cluster) (*world.Cluster, error) {
 	text, err := os.ReadFile(o.KeyFile)
 	if err != nil {
@@ -91,10 +96,10 @@ func (o *OpenOptions) withKeyFile(c world.Cluster) (*world.Cluster, error) {
 	return &c, nil
 }
 
-// newTransport returns the transport of a client that selects none. Tests replace it.
+// newTransport returns the default transport. Tests replace it.
 var newTransport = func() messenger.Transport { return zmq.New(zmq.Settings{}) }
 
-// OpenError is an error of Open with advice for the user.
+// OpenError is an error from Open that includes advice for the user.
 type OpenError struct {
 	Err  error
 	Next string // what to do next, such as "to start a lab: zeph lab up"
@@ -106,7 +111,7 @@ func (e *OpenError) Error() string { return fmt.Sprintf("%v (%s)", e.Err, e.Next
 // Unwrap returns the error without the advice.
 func (e *OpenError) Unwrap() error { return e.Err }
 
-// ReadCluster finds and reads the cluster file. It returns its path, too.
+// ReadCluster finds and reads the cluster file, and also returns its path.
 func (o *OpenOptions) ReadCluster() (c *world.Cluster, path string, err error) {
 	if path = cmp.Or(o.ClusterFile, SelectedClusterFile()); path == "" {
 		dir, err := running.Lab()
@@ -138,8 +143,8 @@ func (o *OpenOptions) ReadCluster() (c *world.Cluster, path string, err error) {
 // InstalledClusterFile is the cluster file of the daemons that systemd runs on this machine.
 const InstalledClusterFile = "/etc/zeph/zeph.yaml"
 
-// SelectedClusterFile returns the path of the cluster file that the user has selected, by $ZEPH_CLUSTER or ./zeph.yaml. Otherwise it
-// returns "".
+// SelectedClusterFile returns the path of the cluster file that the user has selected through $ZEPH_CLUSTER or
+// ./zeph.yaml, or "" if there is none.
 func SelectedClusterFile() string {
 	if path := os.Getenv("ZEPH_CLUSTER"); path != "" {
 		return path
@@ -151,8 +156,8 @@ func SelectedClusterFile() string {
 	return ""
 }
 
-// CheckKeyring returns an error if Keyring selects a file that has no key for the client, because users who select one do not want to
-// connect without a key.
+// CheckKeyring returns an error if Keyring names a file that has no key for the client, because a user who selects a
+// keyring does not intend to connect without a key.
 func (o *OpenOptions) CheckKeyring(c *world.Cluster) error {
 	if o.Keyring == "" || o.Name == "" && c.Keys.OnlyClient() != "" {
 		return nil
@@ -169,7 +174,8 @@ func (o *OpenOptions) Entity() string {
 	return "client." + strings.TrimPrefix(cmp.Or(o.Name, "admin"), "client.")
 }
 
-// WantsKey reports whether a request was refused because this client has not proven who it is, or whether its key was not found.
+// WantsKey reports whether err means that a request was rejected because the client is not authenticated, or that its
+// key was not found.
 func WantsKey(err error) bool {
 	refused := (*wire.Error)(nil)
 	return errors.As(err, &refused) && refused.Keys || errors.As(err, new(*world.NoKeyError))

@@ -5,11 +5,11 @@ import (
 	"sync"
 )
 
-// team runs functions in parallel, up to a limit, until one fails.
+// team runs functions concurrently, up to a limit, until one fails.
 type team struct {
 	ctx    context.Context
 	cancel context.CancelCauseFunc
-	limit  chan struct{} // contains one element for each running function; its capacity is the limit
+	limit  chan struct{} // semaphore with one element per running function
 	all    sync.WaitGroup
 }
 
@@ -18,8 +18,8 @@ func newTeam(ctx context.Context, size int) *team {
 	return &team{ctx: ctx, cancel: cancel, limit: make(chan struct{}, size)}
 }
 
-// start waits until fewer functions run than the limit, and then runs f in a goroutine. It returns false, and does not run f,
-// if a function has failed.
+// start waits for a free slot and then runs f in a goroutine. If a function has already failed, it returns false
+// without running f.
 func (t *team) start(f func(context.Context) error) bool {
 	select {
 	case t.limit <- struct{}{}:
@@ -35,7 +35,7 @@ func (t *team) start(f func(context.Context) error) bool {
 	return true
 }
 
-// wait waits for all functions, and returns the first error.
+// wait waits for all functions and returns the first error.
 func (t *team) wait() error {
 	t.all.Wait()
 	err := context.Cause(t.ctx)
@@ -43,7 +43,7 @@ func (t *team) wait() error {
 	return err
 }
 
-// inOrder fetches n parts in parallel, and passes them to the function use, one after the other and in order.
+// inOrder fetches n parts concurrently and passes them to use sequentially, in order.
 func inOrder(ctx context.Context, n uint64, parallel int, fetch func(context.Context, uint64) (answer, error), use func(answer) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

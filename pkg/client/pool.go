@@ -20,10 +20,10 @@ import (
 
 func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
 
-// Version is the version of an object's last write. It only grows, even if the object is removed and created again.
+// Version is the version of an object's last write. It only increases, even if the object is removed and recreated.
 type Version = wire.PGVersion
 
-// Pool is a pool of objects, or one of its namespaces. It is small, and can be copied.
+// Pool is a handle to a pool, or to one of its namespaces. It is small and can be copied.
 type Pool struct {
 	c    *Client
 	id   osdmap.PoolID
@@ -31,14 +31,14 @@ type Pool struct {
 	ns   string
 }
 
-// Pool finds a pool by name. If that pool is removed, operations fail with ErrNoPool. They never use another pool that gets the
-// same name later.
+// Pool looks up a pool by name. If the pool is later removed, operations fail with ErrNoPool; they never switch to a
+// new pool with the same name.
 func (c *Client) Pool(ctx context.Context, name string) (Pool, error) {
 	d, err := c.do(ctx, func(tok core.Token, timeout time.Duration) core.Event {
 		return objecter.LookUp{Token: tok, Pool: objecter.Pool{Name: name}, Timeout: timeout}
 	})
 	if errors.Is(err, ErrNoPool) {
-		return Pool{}, err // contains the pool's name
+		return Pool{}, err // already includes the pool's name
 	}
 	if err != nil {
 		return Pool{}, fmt.Errorf("look up pool '%s': %w", name, err)
@@ -47,17 +47,17 @@ func (c *Client) Pool(ctx context.Context, name string) (Pool, error) {
 	return Pool{c: c, id: found.ID, name: found.Name}, nil
 }
 
-// Client returns the client through which the pool is used.
+// Client returns the client that the pool belongs to.
 func (p Pool) Client() *Client { return p.c }
 
 // ID returns the pool's id.
 func (p Pool) ID() osdmap.PoolID { return p.id }
 
-// Name returns the name that the pool had when it was found.
+// Name returns the name that the pool had when it was looked up.
 func (p Pool) Name() string { return p.name }
 
-// Namespace returns a namespace of the pool. The same name in two namespaces means two objects. The default namespace has the
-// empty name. Names that begin with ".zeph" are reserved for the library.
+// Namespace returns a handle to one of the pool's namespaces. Objects in different namespaces are distinct even if they
+// have the same name. The default namespace is "". Names that start with ".zeph" are reserved for the library.
 func (p Pool) Namespace(name string) (Pool, error) {
 	if strings.HasPrefix(name, ".zeph") || len(name) > store.MaxNamespace-len(wire.PiecesNamespace) {
 		return Pool{}, fmt.Errorf("namespace '%s': %w: it is too long, or begins with .zeph", name, ErrName)
@@ -73,7 +73,8 @@ func (p Pool) object(name string) objecter.Object {
 	return objecter.Object{Pool: objecter.Pool{ID: p.id, Name: p.name}, Namespace: p.ns, Name: name}
 }
 
-// checkName returns an error if an object cannot have a name. The limit leaves space for the longer names of pieces.
+// checkName returns an error if name is not a valid object name. The length limit leaves room for the longer names of
+// chunks.
 func checkName(name string) error {
 	if name == "" || len(name) > store.MaxName-wire.PieceNameExtra {
 		return fmt.Errorf("%w: it must have 1 to %d bytes", ErrName, store.MaxName-wire.PieceNameExtra)
@@ -105,10 +106,10 @@ func (p Pool) write(ctx context.Context, name string, s steps) (*wire.WriteReply
 	return reply, d, p.withQuota(ctx, err)
 }
 
-// answer is the data in the answer to a read.
+// answer is the data in the reply to a read.
 type answer struct {
 	parts  [][]byte // the result of each step
-	memory []byte   // what all parts are in
+	memory []byte   // the buffer that backs all parts
 }
 
 // last returns the result of the last step.
@@ -119,7 +120,7 @@ func (a answer) last() []byte {
 	return a.parts[len(a.parts)-1]
 }
 
-// free makes the memory of the parts available for later answers. It is not necessary, but saves time if they are long.
+// free releases the buffer for later replies. Calling it is optional, but saves time if the parts are large.
 func (a answer) free() { buffers.Put(a.memory) }
 
 // read sends steps that read an object.
@@ -154,7 +155,7 @@ func failed(results []wire.Result) int {
 	return -1
 }
 
-// steps are steps of a request, with their data.
+// steps is a list of request steps with their data.
 type steps struct {
 	steps []wire.Step
 	bulk  []byte
@@ -179,7 +180,7 @@ func setXattr(name string, value []byte) steps { return withName(wire.StepSetXat
 func isXattr(name string, value []byte) steps  { return withName(wire.StepIsXattr, name, value) }
 func writeFull(data []byte) steps              { return one(wire.Step{Op: wire.StepWriteFull}, data) }
 
-// countXattrs returns a condition on how many attributes have names that begin with a prefix.
+// countXattrs returns a condition on the number of attributes whose names start with prefix.
 func countXattrs(prefix string, n int) steps {
 	return one(wire.Step{Op: wire.StepCountXattrs, Name: prefix, Length: uint64(n)}, nil)
 }
@@ -188,7 +189,7 @@ func readRange(off, n uint64) steps {
 	return one(wire.Step{Op: wire.StepRead, Offset: off, Length: n}, nil)
 }
 
-// all joins steps. It copies their data once.
+// all concatenates steps, copying their data once.
 func all(list ...steps) steps {
 	n := 0
 	for _, one := range list {

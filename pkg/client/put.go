@@ -13,18 +13,18 @@ import (
 	"zeph/pkg/wire"
 )
 
-// PutOptions are conditions and additions of a Put. With the zero value, Put always replaces the object.
+// PutOptions holds the conditions and extras of a Put. With the zero value, Put replaces the object unconditionally.
 type PutOptions struct {
 	IfAbsent  bool     // only if the object does not exist; otherwise ErrExists
 	IfExists  bool     // only if the object exists; otherwise ErrNotFound
 	IfVersion *Version // only if the object has this version; otherwise ErrMismatch
 
-	Xattrs   map[string][]byte // attributes to set in the same step
-	Progress func(bytes int)   // called when bytes have been stored, from several goroutines; may be nil
+	Xattrs   map[string][]byte // attributes to set atomically with the data
+	Progress func(bytes int)   // called concurrently as data is stored; may be nil
 
-	omap *omapPage // replaces the omap; nil: the omap stays
+	omap *omapPage // if not nil, replaces the omap
 
-	plainSize int // of a copy's source that is larger than a piece, but not striped; the copy is not striped either
+	plainSize int // size of an unstriped Copy source that is larger than a chunk; the copy is not striped either
 }
 
 // Info describes an object.
@@ -33,23 +33,23 @@ type Info struct {
 	Size     uint64
 	Version  Version
 	Modified time.Time // zero after a Put
-	Striped  bool      // the object is stored in pieces
-	Sum      string    // xxhash64 of all bytes in hexadecimal; empty if unknown
+	Striped  bool      // the object is stored in chunks
+	Sum      string    // hex xxhash64 of the data; empty if unknown
 
 	Namespace string // only set by a listing of all namespaces
 }
 
-// Put stores the bytes of r as an object. If the object exists, Put replaces its bytes, and keeps its attributes and omap.
-// In a pool of size 1, a Put without conditions first removes an object whose record is corrupt.
+// Put stores the contents of r as an object. If the object exists, Put replaces its data and keeps its attributes and
+// omap. In a pool of size 1, an unconditional Put first removes an object whose record is corrupt.
 //
-// Put is atomic at any size: readers get either the old bytes or the new ones, even if this program crashes. Put reads a large
-// object piece by piece, and keeps only a few pieces in memory.
+// Put is atomic at any size: readers see either the old data or the new data, even if this process crashes. Large
+// objects are streamed, with only a few chunks in memory at a time.
 //
-// A large Put leaves a note in the object while it is under way, which changes the object's version. So another large Put with
-// IfVersion may fail with ErrMismatch.
+// While a large Put is in progress it leaves a note on the object, which changes the object's version. A concurrent
+// large Put with IfVersion may therefore fail with ErrMismatch.
 //
-// A Put without conditions or attributes may be replaced by a concurrent large Put before anyone can read it. It then returns
-// a version that no IfVersion accepts, which may be zero.
+// A Put without conditions or attributes may be replaced by a concurrent large Put before anyone can read it. It then
+// returns a version that no IfVersion accepts, which may be zero.
 func (p Pool) Put(ctx context.Context, name string, r io.Reader, opt PutOptions) (Info, error) {
 	if err := errors.Join(checkName(name), opt.check()); err != nil {
 		return Info{}, p.wrap("put", name, err)
@@ -113,7 +113,8 @@ func (o *PutOptions) checkConditions(h *head) error {
 	return nil
 }
 
-// guard returns steps that fail if the object has changed since the caller's conditions were checked. h is the record for which they were checked.
+// guard returns steps that fail if the object has changed since the caller's conditions were checked. h is the record
+// that they were checked against.
 func (o *PutOptions) guard(h *head, r *retries) steps {
 	if o.IfVersion != nil {
 		return h.unchanged()
@@ -131,12 +132,12 @@ func (o *PutOptions) reportProgress(n int) {
 // sumOf returns the checksum of data in hexadecimal.
 func sumOf(data []byte) string { return fmt.Sprintf("%016x", xxhash.Sum64(data)) }
 
-// blindBytes is the largest size of an object that Put sends without reading the record first. That saves a round trip, but if
-// the OSD refuses the write, the data has to be sent again.
+// blindBytes is the size up to which Put sends an object without reading its record first. That saves a round trip, but
+// the data has to be resent if the OSD rejects the write.
 const blindBytes = 64 << 10
 
-// putPlain stores an object in one piece. It sends small objects at once, first as new objects, then as replacements of plain
-// ones. It reads the object's record only if both are refused.
+// putPlain stores an unstriped object. It sends a small object optimistically, first as a new object and then as a
+// replacement for a plain one, and only reads the record if both are rejected.
 func (p Pool) putPlain(ctx context.Context, name string, c *content, opt PutOptions) (Info, error) {
 	defer c.free()
 	w := &plainPut{content: c, sum: sumOf(c.bytes), opt: opt}
@@ -196,25 +197,25 @@ func (p Pool) putPlain(ctx context.Context, name string, c *content, opt PutOpti
 	}
 }
 
-// plainPut makes the requests that store an object in one piece.
+// plainPut builds the requests that store an unstriped object.
 type plainPut struct {
 	*content
 	sum string
 	opt PutOptions
 }
 
-// over returns the steps that replace whatever meets the condition guard.
+// over returns the steps that replace any object that satisfies guard.
 func (w *plainPut) over(guard steps, more ...steps) steps {
 	return w.request(guard, slices.Concat([]steps{setXattr(attrKind, []byte(kindPlain)), setXattr(attrSum, []byte(w.sum)), w.opt.attrs()}, more)...)
 }
 
-// overPlain returns the steps that replace a plain object. The condition comes last, so that the content is at the beginning of
-// the request's data, where it is aligned in memory.
+// overPlain returns the steps that replace a plain object. The condition comes last, so that the content is at the
+// start of the request's data, where it is aligned in memory.
 func (w *plainPut) overPlain() steps {
 	return w.request(steps{}, setXattr(attrSum, []byte(w.sum)), w.opt.attrs(), isXattr(attrKind, []byte(kindPlain)))
 }
 
-// overHead returns the steps that replace an object whose record was read.
+// overHead returns the steps that replace an object whose record has been read.
 func (w *plainPut) overHead(h *head, r *retries) steps {
 	switch {
 	case h.manifest != nil:

@@ -10,8 +10,8 @@ import (
 	"zeph/pkg/status"
 )
 
-// IsFull reports whether writes that need space have to wait now, because the cluster is full, or the pool by its quota. Removals
-// never wait.
+// IsFull reports whether writes that need space are currently blocked, because the cluster is full or the pool has
+// reached its quota. Removals are never blocked.
 func (p Pool) IsFull() bool {
 	m := p.c.now.Load()
 	if m == nil {
@@ -21,8 +21,8 @@ func (p Pool) IsFull() bool {
 	return m.Has(osdmap.FlagFull) || pool.Flags&(osdmap.PoolFull|osdmap.PoolFullQuota) != 0
 }
 
-// withQuota adds the use and quota of the pool to an error, if a write was refused because of the quota. If the monitors do not
-// answer, it returns the error unchanged.
+// withQuota adds the pool's usage and quota to the error of a write that was rejected for exceeding the quota. If the
+// monitors do not reply, it returns the error unchanged.
 func (p Pool) withQuota(ctx context.Context, err error) error {
 	if !errors.Is(err, ErrFull) || errors.Is(err, ErrTimeout) || errors.Is(err, ErrUnknown) {
 		return err

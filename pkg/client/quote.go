@@ -7,8 +7,9 @@ import (
 	"unicode/utf8"
 )
 
-// QuoteName returns a name in a printable form. A name of printable characters stays as it is. Others get the form $'a\nb', which
-// shells understand, too. Different names have different forms, so UnquoteName can return the original name.
+// QuoteName returns a printable form of a name. A name that consists of printable characters is returned unchanged;
+// others are quoted as $'a\nb', which shells also understand. Distinct names have distinct forms, so UnquoteName can
+// recover the original.
 func QuoteName(name string) string {
 	if _, quoted := unquote(name); !quoted && utf8.ValidString(name) && strings.IndexFunc(name, unprintable) < 0 {
 		return name
@@ -26,7 +27,8 @@ func QuoteName(name string) string {
 		case r == '\'':
 			b.WriteString(`\'`)
 		case r == '\\', unprintable(r), r == utf8.RuneError && width == 1:
-			// A backslash becomes \134, not \\: between double quotes, a shell would turn \\ into a single backslash.
+			// A backslash becomes \134, not \\, because inside double quotes a shell would turn \\ into a single
+			// backslash.
 			for _, c := range []byte(name[i : i+width]) {
 				fmt.Fprintf(&b, `\%03o`, c)
 			}
@@ -40,7 +42,7 @@ func QuoteName(name string) string {
 
 func unprintable(r rune) bool { return !unicode.IsPrint(r) }
 
-// UnquoteName returns the name of which QuoteName has returned the printable form. It returns any other text unchanged.
+// UnquoteName reverses QuoteName. It returns any other text unchanged.
 func UnquoteName(shown string) string {
 	if name, ok := unquote(shown); ok {
 		return name
@@ -48,7 +50,7 @@ func UnquoteName(shown string) string {
 	return shown
 }
 
-// unquote parses the form $'a\nb'. A text without an escape is not of that form.
+// unquote parses the form $'a\nb'. Text without an escape does not count as quoted.
 func unquote(s string) (name string, ok bool) {
 	s, begins := strings.CutPrefix(s, "$'")
 	s, ends := strings.CutSuffix(s, "'")
@@ -75,8 +77,8 @@ func unquote(s string) (name string, ok bool) {
 	return b.String(), ok
 }
 
-// unescape returns the byte for an escape at the beginning of s, and the length of the escape. The length is 0 if there is no
-// valid escape.
+// unescape decodes the escape at the start of s and returns its byte and length. The length is 0 if there is no valid
+// escape.
 func unescape(s string) (c byte, width int) {
 	if len(s) < 2 {
 		return 0, 0

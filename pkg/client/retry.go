@@ -10,24 +10,25 @@ import (
 	"zeph/pkg/wire"
 )
 
-// retries decides whether a call may try again after a conflict: the call has read an object's record, and another program has
-// changed it before the call's write. Other programs may write all the time, so attempts are limited by time, not by number.
+// retries decides whether a call may retry after a conflict, in which another client changed an object's record between
+// this call's read and its write. Other clients may write continuously, so retries are limited by time and not by
+// count.
 type retries struct {
 	c             *Client
-	conflicts     int       // number of conflicts of this call so far
+	conflicts     int       // number of conflicts so far
 	since         time.Time // when the first conflict happened
-	noCountXattrs bool      // the OSD does not support the step "count xattrs", because its release is older
+	noCountXattrs bool      // the OSD runs an older release without the "count xattrs" step
 }
 
-// The pause after a conflict is random, with an upper limit that doubles each time. So callers that conflicted are unlikely to
-// conflict again.
+// The delay after a conflict is randomized exponential backoff, so callers that conflicted are unlikely to conflict
+// again.
 const (
 	firstPause   = time.Millisecond
 	longestPause = 250 * time.Millisecond
 )
 
-// retry pauses and returns nil if a write failed because of a conflict. Otherwise, or when the time is over, it returns the
-// error for the caller.
+// retry backs off and returns nil if a write failed because of a conflict. For other errors, or once time has run out,
+// it returns the error for the caller.
 func (r *retries) retry(ctx context.Context, err error) error {
 	switch {
 	case r.canCountXattrs() && errors.Is(err, wire.UnknownStep) && !errors.Is(err, ErrUnknown):
@@ -39,8 +40,8 @@ func (r *retries) retry(ctx context.Context, err error) error {
 	return r.pause(ctx, ErrTimeout)
 }
 
-// pause waits after a conflict, and returns nil for another attempt. When the call's time is over, it returns an error that wraps
-// sentinel.
+// pause backs off after a conflict and returns nil to allow another attempt. Once the call has run out of time, it
+// returns an error that wraps sentinel.
 func (r *retries) pause(ctx context.Context, sentinel error) error {
 	if r.conflicts == 0 {
 		r.since = time.Now()
@@ -60,20 +61,20 @@ func (r *retries) pause(ctx context.Context, sentinel error) error {
 	}
 }
 
-// minTries is how many attempts a call has at least, even if its time is over.
+// minTries is the minimum number of attempts, even if the call has run out of time.
 const minTries = 20
 
-// canCountXattrs reports whether conditions may use the step "count xattrs". The first attempt does not use it, because OSDs of
-// an older release refuse it.
+// canCountXattrs reports whether conditions may use the "count xattrs" step. The first attempt avoids it, because OSDs
+// that run an older release reject it.
 func (r *retries) canCountXattrs() bool { return r.conflicts > 0 && !r.noCountXattrs }
 
-// isConflict reports whether a write was refused because the object was not in the expected state.
+// isConflict reports whether a write was rejected because the object was not in the expected state.
 func isConflict(err error) bool {
 	return !errors.Is(err, ErrUnknown) && (errors.Is(err, ErrExists) || errors.Is(err, ErrNotFound) || errors.Is(err, ErrMismatch))
 }
 
-// sameLayout returns steps that fail if the object has another kind or manifest than in h. So other programs may change the bytes
-// of a plain object, and attributes, omap and notes of any object, without a conflict.
+// sameLayout returns steps that fail if the object's kind or manifest differs from h. Other clients can still change a
+// plain object's data, and any object's attributes, omap and notes, without causing a conflict.
 func (h *head) sameLayout(r *retries) steps {
 	switch {
 	case !h.stored:
@@ -88,9 +89,10 @@ func (h *head) sameLayout(r *retries) steps {
 	return isVersion(h.version) // without "count xattrs", no step can check that an attribute is missing
 }
 
-// overtaken reports whether another large put has switched the manifest since the object was read before. Then this put can
-// end: it counts as done just before the other one, which replaced its bytes. So 100 simultaneous puts need not switch the
-// manifest one after the other. This does not apply to puts with conditions, attributes or an omap, whose order matters.
+// overtaken reports whether another large put has switched the manifest since the object was last read. If so, this put
+// can finish: it is ordered just before the other one, which overwrote its data. That way 100 concurrent puts do not
+// have to switch the manifest one after another. It does not apply to puts with conditions, attributes or an omap,
+// whose order matters.
 func (o *PutOptions) overtaken(before, now *head) bool {
 	switch {
 	case o.isConditional(), len(o.Xattrs) > 0, o.omap != nil, before == nil, now.manifest == nil:

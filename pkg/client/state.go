@@ -6,29 +6,29 @@ import (
 	"zeph/pkg/wire"
 )
 
-// State is an object without its bytes. One request has read all of it, so it belongs to one version.
+// State is an object's metadata. It is read in a single request, so all of it comes from one version.
 type State struct {
 	Info
 	Xattrs map[string][]byte
-	Omap   []OmapPage // a page for each range that was requested
+	Omap   []OmapPage // one page per requested range
 }
 
-// OmapRange selects rows of an omap: those after a key, in the order of the keys.
+// OmapRange selects the omap entries that follow a key, in key order.
 type OmapRange struct {
 	After string
-	Limit int // most rows to return; 0: as many as fit
+	Limit int // maximum number of entries; if 0, as many as fit
 }
 
-// OmapPage has rows of an omap, in the order of their keys.
+// OmapPage holds omap entries in key order.
 type OmapPage struct {
 	Rows []Row
-	More bool // more rows follow, perhaps because not all fit
+	More bool // more entries follow, possibly because they did not all fit
 }
 
-// State returns the attributes of an object, and ranges of its omap, by a single request. A page has at most 1000 rows, and ends
-// after the row that reaches 1 MiB. All pages together must have less than 16 MiB.
+// State returns an object's attributes and ranges of its omap in a single request. A page holds at most 1000 entries,
+// and ends after the entry that takes it to 1 MiB. The pages must total less than 16 MiB.
 //
-// A program can change rows that depend on others: it reads them with State, and writes with Apply and the condition IsVersion.
+// To update entries that depend on other entries, read them with State and write with Apply and an IsVersion condition.
 func (p Pool) State(ctx context.Context, name string, ranges ...OmapRange) (*State, error) {
 	var more []steps
 	for _, r := range ranges {

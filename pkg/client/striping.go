@@ -15,21 +15,21 @@ import (
 	"zeph/pkg/wire"
 )
 
-// stripedPut is a large Put that is under way.
+// stripedPut is a large Put that is in progress.
 type stripedPut struct {
 	p           Pool
 	name        string
 	opt         PutOptions
-	gen         string  // generation of the pieces
+	gen         string  // generation of the chunks
 	note        []byte  // value of the note
 	noteVersion Version // version of the object after the note was added
-	sent        uint64  // number of pieces that were sent, and so may have been stored
+	sent        uint64  // number of chunks sent, any of which may have been stored
 }
 
 func (s *stripedPut) noteName() string { return attrNote + s.gen }
 
-// putStriped stores an object in pieces. It adds a note to the object's record, stores the pieces, and then switches the
-// manifest, if the note is still there. first is one byte longer than a piece.
+// putStriped stores an object in chunks. It adds a note to the object's record, stores the chunks, and then switches
+// the manifest if the note is still there. first is one byte longer than a chunk.
 func (p Pool) putStriped(ctx context.Context, name string, first []byte, r io.Reader, opt PutOptions) (Info, error) {
 	var gen [16]byte
 	rand.Read(gen[:])
@@ -49,7 +49,7 @@ func (p Pool) putStriped(ctx context.Context, name string, first []byte, r io.Re
 	return info, err
 }
 
-// addNote adds the note to the object's record. If there is no record, it creates a void one.
+// addNote adds the note to the object's record, creating a void record if there is none.
 func (s *stripedPut) addNote(ctx context.Context) error {
 	for r := (retries{c: s.p.c}); ; {
 		h, err := s.opt.readHead(ctx, s.p, s.name)
@@ -65,7 +65,7 @@ func (s *stripedPut) addNote(ctx context.Context) error {
 			list = []steps{h.unchanged(), step(wire.StepCreate), setXattr(attrKind, []byte(kindVoid))}
 		case s.opt.IfVersion != nil:
 			list = []steps{h.unchanged()}
-		default: // the method finish checks the other conditions
+		default: // finish checks the other conditions
 			list = []steps{step(wire.StepExists)}
 		}
 		reply, _, err := s.p.write(ctx, s.name, all(append(list, setXattr(s.noteName(), s.note))...))
@@ -74,7 +74,7 @@ func (s *stripedPut) addNote(ctx context.Context) error {
 			return nil
 		}
 		if errors.Is(err, ErrUnknown) {
-			s.abandon(ctx) // the note may have been stored: it does no harm, but would stay until the next GC
+			s.abandon(ctx) // the note may have been stored; it is harmless, but would remain until the next GC
 			return asTimeout(fmt.Errorf("note of the put: %w", err))
 		}
 		if err := r.retry(ctx, err); err != nil {
@@ -83,13 +83,13 @@ func (s *stripedPut) addNote(ctx context.Context) error {
 	}
 }
 
-// store stores the pieces, a few at a time.
+// store stores the chunks, a few at a time.
 func (s *stripedPut) store(ctx context.Context, buf []byte, r io.Reader) (*manifest, error) {
 	size := s.p.c.piece
 	m := &manifest{Generation: s.gen, PieceSize: uint64(size)}
 	whole := xxhash.New()
 	team := newTeam(ctx, s.p.c.cfg.Parallel)
-	extra := buf[size] // first byte of the second piece
+	extra := buf[size] // first byte of the second chunk
 	buf = buf[:size]
 	for i := uint64(0); len(buf) > 0; i++ {
 		whole.Write(buf)
@@ -116,7 +116,7 @@ func (s *stripedPut) store(ctx context.Context, buf []byte, r io.Reader) (*manif
 	return m, team.wait()
 }
 
-// nextPiece reads the next piece, which may be shorter than size. At the end it returns an empty one.
+// nextPiece reads the next chunk, which may be shorter than size. It returns an empty chunk at EOF.
 func nextPiece(r io.Reader, size int, second bool, extra byte) ([]byte, error) {
 	buf := buffers.Get(size + sumSpace)[:size]
 	from := 0
@@ -134,8 +134,8 @@ func nextPiece(r io.Reader, size int, second bool, extra byte) ([]byte, error) {
 	return buf[:from+n], err
 }
 
-// piece stores one piece. It reports whether the memory of data can be reused. It cannot if the piece was sent twice, because
-// the first send may still be in progress.
+// piece stores one chunk and reports whether data's buffer can be reused. It cannot if the chunk was sent twice,
+// because the first send may still be in progress.
 func (s *stripedPut) piece(ctx context.Context, i uint64, data []byte) (bool, error) {
 	sum := sumOf(data)
 	_, d, err := s.p.pieces().write(ctx, wire.PieceName(s.gen, i, s.name), steps{
@@ -143,7 +143,7 @@ func (s *stripedPut) piece(ctx context.Context, i uint64, data []byte) (bool, er
 			{Op: wire.StepWriteFull, Length: uint64(len(data))},
 			{Op: wire.StepSetXattr, Name: attrSum, Length: uint64(len(sum))},
 		},
-		bulk: append(data, sum...), // data has space for the sum, see sumSpace
+		bulk: append(data, sum...), // data has room for the checksum; see sumSpace
 	})
 	if err != nil {
 		return false, asTimeout(fmt.Errorf("piece %d: %w", i, err))
@@ -152,8 +152,8 @@ func (s *stripedPut) piece(ctx context.Context, i uint64, data []byte) (bool, er
 	return d.Sends == 1, nil
 }
 
-// asTimeout turns an ErrUnknown of an early step into ErrTimeout, or context.Canceled, as the error of the whole Put. Early
-// steps are invisible until the manifest is switched, so it does not matter whether they have happened.
+// asTimeout converts an ErrUnknown from an early step into ErrTimeout or context.Canceled for the Put as a whole. Early
+// steps are invisible until the manifest is switched, so it does not matter whether they happened.
 func asTimeout(err error) error {
 	switch {
 	case !errors.Is(err, ErrUnknown):
@@ -164,7 +164,7 @@ func asTimeout(err error) error {
 	return fmt.Errorf("%w: %s", ErrTimeout, err.Error())
 }
 
-// finish switches the manifest to the new pieces.
+// finish switches the manifest to the new chunks.
 func (s *stripedPut) finish(ctx context.Context, m *manifest) (Info, error) {
 	var before *head
 	for r := (retries{c: s.p.c}); ; {
@@ -204,7 +204,7 @@ func (s *stripedPut) finish(ctx context.Context, m *manifest) (Info, error) {
 	}
 }
 
-// checkFinish returns an error if the conditions are not met any more, or the note is gone.
+// checkFinish returns an error if the conditions no longer hold or the note is gone.
 func (s *stripedPut) checkFinish(h *head) error {
 	noted := false
 	for _, n := range h.notes {
@@ -212,7 +212,7 @@ func (s *stripedPut) checkFinish(h *head) error {
 	}
 	opt := s.opt
 	if opt.IfVersion != nil {
-		opt.IfVersion = &s.noteVersion // the note was a write after the expected version
+		opt.IfVersion = &s.noteVersion // adding the note advanced the version
 	}
 	switch err := opt.checkConditions(h); {
 	case err != nil:
@@ -223,8 +223,8 @@ func (s *stripedPut) checkFinish(h *head) error {
 	return nil
 }
 
-// resolve finds out whether the manifest was switched, after the request for it got no answer. If it was not, resolve removes
-// the note. Then the request fails if an OSD still receives it.
+// resolve determines whether the manifest was switched when that request got no reply. If it was not, resolve removes
+// the note, so that the request fails if it still reaches an OSD.
 func (s *stripedPut) resolve(ctx context.Context, unknown error) (Version, error) {
 	ctx, cancel := s.p.c.cleanupContext(ctx)
 	defer cancel()
@@ -246,7 +246,7 @@ func (s *stripedPut) resolve(ctx context.Context, unknown error) (Version, error
 	}
 }
 
-// abandon removes the note and the pieces of a Put that failed. If an OSD does not answer, the rest stays until the next GC.
+// abandon removes the note and chunks of a failed Put. If an OSD does not reply, the rest remains until the next GC.
 func (s *stripedPut) abandon(ctx context.Context) {
 	ctx, cancel := s.p.c.cleanupContext(ctx)
 	defer cancel()

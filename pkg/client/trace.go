@@ -19,33 +19,33 @@ import (
 	"zeph/pkg/wire"
 )
 
-// TraceOptions select what Trace does.
+// TraceOptions selects what Trace does.
 type TraceOptions struct {
 	Read  bool   // read the object itself
-	Size  uint64 // bytes to write, or to read at most; it must not exceed PieceSize
-	Piece uint64 // of an object in pieces: trace the way to this piece, counted from 1; 0: to the object's record
+	Size  uint64 // bytes to write, or maximum bytes to read; at most PieceSize
+	Piece uint64 // for a striped object, the chunk to trace, counted from 1; 0 traces the record
 }
 
-// Traced tells where the time of one operation went.
+// Traced is the latency breakdown of one operation.
 type Traced struct {
 	PG      osdmap.PGID
-	Epoch   osdmap.Epoch   // of the client's map
-	Acting  []osdmap.OSDID // OSDs of the PG in that epoch, the primary first
-	Left    []osdmap.OSDID // OSDs that served the PG when the operation began, but not when it ended
-	Object  string         // the object that was read or written; Probe returns the name of those that are written
-	Pieces  uint64         // number of pieces of the traced object; 0: it is stored in one piece, or does not exist
+	Epoch   osdmap.Epoch   // epoch of the client's map
+	Acting  []osdmap.OSDID // the PG's OSDs in that epoch, primary first
+	Left    []osdmap.OSDID // OSDs that served the PG when the operation started, but not when it ended
+	Object  string         // the object that was read, or the probe object that was written
+	Pieces  uint64         // number of chunks in the object; 0 if it is unstriped or does not exist
 	Began   time.Time
-	Total   time.Duration // from the call to the answer
-	Took    time.Duration // from the last send of the request to the answer
-	Sends   int           // more than 1: an OSD refused the request, or did not answer it
-	Primary *wire.Times   // what the primary measured; nil: it runs a release that measures nothing
+	Total   time.Duration // from the call to the reply
+	Took    time.Duration // from the last attempt to the reply
+	Sends   int           // more than 1 if an OSD rejected the request or did not reply
+	Primary *wire.Times   // the primary's timings; nil if its release does not measure them
 }
 
-// Trace carries out one operation, and asks all OSDs that take part where its time goes.
+// Trace executes one operation and collects a latency breakdown from every OSD involved.
 //
-// By default it writes. That does not touch the object: the write is for another name, which belongs to the same PG and so to the same
-// OSDs. It creates an object and removes it, in one transaction. So nothing is left of it, whatever happens, and no reader ever sees it.
-// With opt.Read, Trace reads the object.
+// By default it traces a write, without touching the object: the write goes to a probe object that maps to the same PG,
+// and therefore to the same OSDs. The probe is created and removed in one transaction, so it leaves nothing behind
+// whatever happens, and no reader ever sees it. With opt.Read, Trace reads the object itself.
 func (p Pool) Trace(ctx context.Context, name string, opt TraceOptions) (*Traced, error) {
 	verb := "trace a write to the PG of"
 	if opt.Read {
@@ -59,11 +59,11 @@ func (p Pool) Trace(ctx context.Context, name string, opt TraceOptions) (*Traced
 		return fail(fmt.Errorf("%d bytes exceed the limit of %d for one request", opt.Size, PieceSize))
 	}
 	at, t := p, &Traced{Object: name}
-	h, _, err := p.readHead(ctx, name) // also opens the connection, which does not belong to the operation
+	h, _, err := p.readHead(ctx, name) // also opens the connection, so that connecting is not timed
 	switch {
 	case err != nil && (opt.Read || opt.Piece > 0):
 		return fail(err)
-	case err != nil && !errors.Is(err, wire.NoAccess): // a client that may only write can trace writes
+	case err != nil && !errors.Is(err, wire.NoAccess): // a write-only client can still trace writes
 		return fail(err)
 	case err == nil && opt.Read && !h.exists():
 		return fail(ErrNotFound)
@@ -85,7 +85,7 @@ func (p Pool) Trace(ctx context.Context, name string, opt TraceOptions) (*Traced
 	return t, nil
 }
 
-// trace carries out the operation for t.Object, and completes t.
+// trace executes the operation on t.Object and fills in t.
 func (p Pool) trace(ctx context.Context, t *Traced, opt TraceOptions) error {
 	var s steps
 	if opt.Read {
@@ -97,7 +97,7 @@ func (p Pool) trace(ctx context.Context, t *Traced, opt TraceOptions) error {
 		}
 		s = all(writeFull(make([]byte, opt.Size)), step(wire.StepRemove))
 		if opt.Size == 0 {
-			s = all(step(wire.StepCreate), step(wire.StepRemove)) // is possible even if the cluster is full
+			s = all(step(wire.StepCreate), step(wire.StepRemove)) // works even if the cluster is full
 		}
 	}
 	before, err := p.acting(ctx, t.Object)
@@ -130,7 +130,7 @@ func (p Pool) trace(ctx context.Context, t *Traced, opt TraceOptions) error {
 	return err
 }
 
-// acting returns the OSDs that serve an object, the primary first.
+// acting returns the OSDs that serve an object, primary first.
 func (p Pool) acting(ctx context.Context, name string) ([]osdmap.OSDID, error) {
 	m, pool, err := p.mapped(ctx)
 	if err != nil {
@@ -150,7 +150,7 @@ func (p Pool) acting(ctx context.Context, name string) ([]osdmap.OSDID, error) {
 	return slices.DeleteFunc(osds, func(osd osdmap.OSDID) bool { return osd == osdmap.NoOSD }), nil
 }
 
-// mapped returns the osdmap, and the pool in it.
+// mapped returns the osdmap and this pool's entry in it.
 func (p Pool) mapped(ctx context.Context) (*osdmap.Map, *osdmap.Pool, error) {
 	m, err := p.c.Map(ctx, MapOptions{})
 	if err != nil {
@@ -166,8 +166,8 @@ func (p Pool) mapped(ctx context.Context) (*osdmap.Map, *osdmap.Pool, error) {
 // probeMark is part of the names of objects that Trace writes.
 const probeMark = ".zeph-trace."
 
-// probeName returns a name that nothing else uses, for an object in the same PG. It begins with the object's own name. So caps for a
-// prefix permit the write if they permit one to the object.
+// probeName returns an unused object name that maps to the same PG. It starts with the object's own name, so prefix
+// caps that allow writing the object also allow writing the probe.
 func (p Pool) probeName(ctx context.Context, name string) (string, error) {
 	_, pool, err := p.mapped(ctx)
 	if err != nil {

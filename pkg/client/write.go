@@ -10,12 +10,12 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Write is a list of steps for Apply. Each method appends a step, and returns the Write.
+// Write is a list of steps for Apply. Each method appends a step and returns the Write.
 //
 //	w := new(client.Write).IsXattr("state", []byte("draft")).Append(line).SetXattr("state", []byte("final"))
 type Write struct {
 	parts []steps
-	data  bool // a step changes the object's bytes
+	data  bool // a step changes the object's data
 }
 
 func (w *Write) add(s steps) *Write {
@@ -43,7 +43,7 @@ func (w *Write) Exists() *Write { return w.add(step(wire.StepExists)) }
 // Create creates an empty object, unless the object exists.
 func (w *Write) Create() *Write { return w.add(step(wire.StepCreate)) }
 
-// WriteAt writes data at an offset. If the object ends before it, the space between is filled with zeros.
+// WriteAt writes data at an offset. If the offset is past the end of the object, the gap is filled with zeros.
 func (w *Write) WriteAt(off uint64, data []byte) *Write {
 	return w.change(wire.Step{Op: wire.StepWrite, Offset: off}, data)
 }
@@ -51,7 +51,7 @@ func (w *Write) WriteAt(off uint64, data []byte) *Write {
 // Append writes data at the end of the object.
 func (w *Write) Append(data []byte) *Write { return w.change(wire.Step{Op: wire.StepAppend}, data) }
 
-// Truncate sets the size of the object. It cuts the object, or fills it up with zeros.
+// Truncate sets the object's size, shrinking it or extending it with zeros.
 func (w *Write) Truncate(size uint64) *Write {
 	return w.change(wire.Step{Op: wire.StepTruncate, Offset: size}, nil)
 }
@@ -69,24 +69,24 @@ func (w *Write) RemoveXattr(name string) *Write {
 	return w.add(withName(wire.StepRemoveXattr, name, nil))
 }
 
-// SetOmap sets a key of the omap.
+// SetOmap sets a key in the omap.
 func (w *Write) SetOmap(key string, value []byte) *Write {
 	return w.add(withName(wire.StepSetOmap, key, value))
 }
 
-// RemoveOmap removes a key of the omap.
+// RemoveOmap removes a key from the omap.
 func (w *Write) RemoveOmap(key string) *Write {
 	return w.add(withName(wire.StepRemoveOmap, key, nil))
 }
 
-// ClearOmap removes all keys of the omap.
+// ClearOmap removes all keys from the omap.
 func (w *Write) ClearOmap() *Write { return w.add(step(wire.StepClearOmap)) }
 
-// Remove removes the object with its attributes and omap. It must be the last step. The object must be in one piece, and large puts
-// of it that are under way fail.
+// Remove removes the object along with its attributes and omap. It must be the last step. The object must not be
+// striped, and any large puts to it that are in progress will fail.
 func (w *Write) Remove() *Write { return w.change(wire.Step{Op: wire.StepRemove}, nil) }
 
-// check returns an error if a step uses an attribute that is reserved for the library, or follows on the removal of the object.
+// check returns an error if a step uses a reserved attribute or follows the removal of the object.
 func (w *Write) check() error {
 	for i, part := range w.parts {
 		for _, s := range part.steps {
@@ -114,10 +114,10 @@ func checkAttr(name string) error {
 	return nil
 }
 
-// Apply carries out the steps of a Write on one object, in order: all of them, or none.
+// Apply executes the steps of a Write on one object, in order and atomically.
 //
-// Most objects are plain, so Apply first sends the steps with the condition that this one is. It reads the object's record only
-// if the condition is not met. So it usually needs one round trip.
+// Most objects are plain, so Apply first sends the steps on the condition that this one is, and only reads the object's
+// record if that condition fails. It therefore usually takes one round trip.
 func (p Pool) Apply(ctx context.Context, name string, w *Write) (Version, error) {
 	fail := func(err error) (Version, error) { return Version{}, p.wrap("write", name, err) }
 	if err := errors.Join(checkName(name), w.check()); err != nil {
@@ -127,7 +127,8 @@ func (p Pool) Apply(ctx context.Context, name string, w *Write) (Version, error)
 	reply, _, err := p.write(ctx, name, all(append([]steps{isXattr(attrKind, []byte(kindPlain)), w.forgetSum()}, w.parts...)...))
 	for looked := false; err != nil; looked = true {
 		switch at := failed(reply.Results); {
-		case !isConflict(err) && !looked, isConflict(err) && at > 0: // another error, or a condition of the caller was not met
+		// Some other error, or one of the caller's conditions failed.
+		case !isConflict(err) && !looked, isConflict(err) && at > 0:
 			return fail(err)
 		case looked:
 			if err := r.retry(ctx, err); err != nil {
@@ -139,7 +140,7 @@ func (p Pool) Apply(ctx context.Context, name string, w *Write) (Version, error)
 			return fail(rerr)
 		}
 		if isConflict(err) && failed(reply.Results) < 0 && h.hasKind && h.kind == kindPlain {
-			return fail(err) // the library's condition was met, so one of the caller's was not
+			return fail(err) // the library's condition held, so one of the caller's failed
 		}
 		s, serr := w.stepsFor(h, &r)
 		if serr != nil {
@@ -150,7 +151,7 @@ func (p Pool) Apply(ctx context.Context, name string, w *Write) (Version, error)
 	return reply.Version, nil
 }
 
-// forgetSum returns a step that marks the checksum of a plain object as unknown, if the Write changes the object's bytes.
+// forgetSum returns a step that marks a plain object's checksum as unknown if the Write changes its data.
 func (w *Write) forgetSum() steps {
 	if w.data {
 		return setXattr(attrSum, nil)
@@ -158,8 +159,8 @@ func (w *Write) forgetSum() steps {
 	return steps{}
 }
 
-// stepsFor returns the steps of a Write for an object whose record was read. The library puts its own condition first, and only
-// there. So the index of a step that failed shows whose condition was not met.
+// stepsFor returns the steps of a Write for an object whose record has been read. The library's own condition always
+// comes first, so the index of a failed step shows whose condition it was.
 func (w *Write) stepsFor(h *head, r *retries) (steps, error) {
 	parts := w.parts
 	switch {
@@ -170,7 +171,8 @@ func (w *Write) stepsFor(h *head, r *retries) (steps, error) {
 	case h.exists():
 		return all(append([]steps{h.sameLayout(r), setXattr(attrKind, []byte(kindPlain)), w.forgetSum()}, parts...)...), nil
 	}
-	// The object does not exist. The conditions are checked here, so the request fails if the object is created meanwhile.
+	// The object does not exist. The conditions are checked here, so the request fails if the object is created in the
+	// meantime.
 	parts = nil
 	creates := false
 	for _, part := range w.parts {
@@ -193,17 +195,17 @@ func (w *Write) stepsFor(h *head, r *retries) (steps, error) {
 	return all(slices.Concat([]steps{h.sameLayout(r), step(wire.StepCreate), setXattr(attrKind, []byte(kindPlain)), w.forgetSum()}, parts)...), nil
 }
 
-// Append writes data at the end of an object in one piece. It creates the object if there is none.
+// Append appends data to an unstriped object, creating the object if it does not exist.
 func (p Pool) Append(ctx context.Context, name string, data []byte) (Version, error) {
 	return p.Apply(ctx, name, new(Write).Append(data))
 }
 
-// WriteAt writes data into an object in one piece. It creates the object if there is none.
+// WriteAt writes data at an offset in an unstriped object, creating the object if it does not exist.
 func (p Pool) WriteAt(ctx context.Context, name string, off uint64, data []byte) (Version, error) {
 	return p.Apply(ctx, name, new(Write).WriteAt(off, data))
 }
 
-// Truncate sets the size of an object in one piece: it cuts the object, or fills it up with zeros. The object must exist.
+// Truncate sets the size of an unstriped object, shrinking it or extending it with zeros. The object must exist.
 func (p Pool) Truncate(ctx context.Context, name string, size uint64) (Version, error) {
 	return p.Apply(ctx, name, new(Write).Exists().Truncate(size))
 }
