@@ -97,7 +97,7 @@ func causes(t *testing.T, row, cell string) []string {
 // name is unknown.
 func targetsOf(t *testing.T, name string) (targets []string, ok bool) {
 	s := &scenario.Scenario{Faults: []scenario.Fault{{Kind: name}}}
-	if !slices.Contains(scenario.KindNames(), name) {
+	if scenario.KindNamed(name) == nil {
 		text, err := scenario.Text(name)
 		if strings.HasSuffix(name, ".sh") {
 			var script []byte

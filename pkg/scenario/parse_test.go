@@ -103,7 +103,7 @@ func TestProblems(t *testing.T) {
 		{"steps: [{do: check, that: pg 1.0 actve}]", `state "actve": did you mean active?`},
 		{"steps: [{do: check, that: pg 1.9 active}]", "pg 1.9: there are 1 pools, numbered from 1; pool 1 has the placement groups 1.0 to 1.7"},
 		{"steps: [{do: check, that: moon full}]", `condition "moon full": expected one such as: pg 1.0 active`},
-		{"steps: [{do: strike, random: quake}]", `fault "quake": expected one of: acklag, `},
+		{"steps: [{do: strike, random: quake}]", `fault "quake": expected one of: all, `},
 		{"steps: [{do: fill, osd: 1, to: 3 pieces}]", `expected a share of the disk`},
 		{"steps: [{do: scrub, on: pg x}]", `pg "x": expected an id such as 1.0`},
 		{"cluster: {size: 9}", "1:11: size 9: expected 1 to 5, the number of hosts"},

@@ -76,9 +76,15 @@ func reference(t *testing.T) string {
 	fmt.Fprintf(&b, "%s. Combine several in a list, or with commas. They are resolved when the step runs.\n", strings.Join(roles, ", "))
 	fmt.Fprintf(&b, "\n## Conditions: `when`, `until`, `that`\n\n```\n%s```\n", indented(docs["Condition"]))
 	fmt.Fprintf(&b, "\n## Expectations: `expect`\n\nThese are in addition to the built-in checks, such as that no acknowledged write is lost.\n\n```\n%s```\n", indented(docs["Claim"]))
-	b.WriteString("\n## Kinds of random faults\n\nA target skips the kinds that it does not support.\n\n| kind | what it does | targets |\n|---|---|---|\n")
-	for _, k := range Kinds {
-		fmt.Fprintf(&b, "| `%s` | %s | %s |\n", k.Name, k.Doc, targetsText(k.Where))
+	b.WriteString("\n## Kinds of random faults\n\nA target skips the kinds that it does not support. " +
+		"An alias is accepted wherever a kind is, and is the name under which JSON reports list a kind that the seed picked." +
+		"\n\n| kind | what it does | targets | alias |\n|---|---|---|---|\n")
+	for _, label := range KindLabels() {
+		k, alias := KindNamed(label), ""
+		if k.Name != label {
+			alias = "`" + k.Name + "`"
+		}
+		fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", label, k.Doc, targetsText(k.Where), alias)
 	}
 	b.WriteString("\n")
 	return b.String()

@@ -84,7 +84,7 @@ func (s *Scenario) problems() []problem {
 	for i, f := range s.Faults {
 		path := fmt.Sprintf("faults[%d]", i)
 		if KindNamed(f.Kind) == nil {
-			c.want(false, path+".kind", "%v", unknownWord("fault", f.Kind, KindNames()))
+			c.want(false, path+".kind", "%v", unknownWord("fault", f.Kind, KindLabels()))
 		}
 		c.want(f.Every > 0, path+".every", "fault %s: every %v: expected a duration above zero", f.Kind, f.Every)
 	}
@@ -229,7 +229,7 @@ func (s *Scenario) checkPG(c *checker, path, id string) {
 // checkValues checks the values of a step's keys.
 func (s *Scenario) checkValues(c *checker, path string, step *Step) {
 	if step.Random != "" && KindNamed(step.Random) == nil {
-		c.want(false, path+".random", "%v", unknownWord("fault", step.Random, KindNames()))
+		c.want(false, path+".random", "%v", unknownWord("fault", step.Random, KindLabels()))
 	}
 	c.want(slices.Contains([]string{"", "both", "in", "out"}, step.Way), path+".way", "way %q: expected both, in or out", step.Way)
 	switch {

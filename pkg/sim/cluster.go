@@ -191,7 +191,7 @@ func newCluster(cfg settings, trace io.Writer) *Cluster {
 		c.pools = append(c.pools, createdPool{Pool: p})
 	}
 	c.fsid = drawUUID(c.rand)
-	c.useOmap = slices.ContainsFunc(cfg.Faults, func(f scenario.Fault) bool { return f.Kind == "omap" })
+	c.useOmap = cfg.hasFault("omap")
 	c.log = c.w.NewLog(mon.Machine(), cfg.Log)
 	for i := range cfg.Mons {
 		name := string(rune('a' + i))

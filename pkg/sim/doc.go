@@ -15,8 +15,8 @@
 // clock, starts a goroutine, or iterates over a map where order matters. Random generators are derived by name, so that
 // consuming one more random number for a disk does not change the numbers that the links get.
 //
-// Comments name rules by their number: I1 is in docs/internals/invariants.md, H1 in docs/internals/hazards.md, R1 in docs/experiment/faults.md, and
-// "protocol 5.3" in docs/internals/protocol.md.
+// Comments name rules by their number: I1 is in docs/internals/invariants.md, H1 in docs/internals/hazards.md, R1 in
+// docs/experiment/faults.md, and "protocol 5.3" in docs/internals/protocol.md.
 //
 // Files:
 //

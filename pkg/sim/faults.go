@@ -31,7 +31,7 @@ type striker struct {
 func (c *Cluster) startStrikes() *striker {
 	all := &strikeRun{c: c}
 	for _, s := range c.planStrikes() {
-		st := &striker{all, core.RandFor(c.cfg.Seed, "strike/"+s.Kind+"/"+strconv.Itoa(s.Number)), s}
+		st := &striker{all, core.RandFor(c.cfg.Seed, "strike/"+s.id()), s}
 		c.w.After(s.At, st.carryOut)
 	}
 	return &striker{strikeRun: all, rand: core.RandFor(c.cfg.Seed, "end")}
@@ -40,21 +40,21 @@ func (c *Cluster) startStrikes() *striker {
 // strikeFuncs maps each fault kind in scenario.Kinds to the function that injects it. Each function also schedules the
 // end of its fault.
 var strikeFuncs = map[string]func(*striker){
-	"acklag":   (*striker).acklag,
+	"acklag":   (*striker).delayLeaseAcks,
 	"all":      (*striker).all,
-	"ask":      (*striker).ask,
-	"atlas":    (*striker).atlas,
-	"away":     (*striker).away,
-	"bereave":  (*striker).bereave,
+	"ask":      (*striker).statusQueries,
+	"atlas":    (*striker).corruptEachReplica,
+	"away":     (*striker).longOutage,
+	"bereave":  (*striker).wipeLastReplica,
 	"blackout": (*striker).blackout,
 	"block":    (*striker).block,
-	"choke":    (*striker).choke,
+	"choke":    (*striker).fullQueues,
 	"churn":    (*striker).churn,
 	"client":   (*striker).client,
 	"crash":    (*striker).crash,
 	"cut":      (*striker).cut,
-	"decay":    (*striker).decay,
-	"deceive":  (*striker).deceive,
+	"decay":    (*striker).corruptPGMetadata,
+	"deceive":  (*striker).rollbackAllDisks,
 	"delay":    (*striker).delay,
 	"disk":     (*striker).disk,
 	"double":   (*striker).double,
@@ -65,44 +65,46 @@ var strikeFuncs = map[string]func(*striker){
 	"gone":     (*striker).gone,
 	"grow":     (*striker).grow,
 	"hang":     (*striker).hang,
-	"hles":     (*striker).hles,
+	"hles":     (*striker).crashAfterActivation,
 	"isolate":  (*striker).isolate,
-	"late":     (*striker).late,
-	"lie":      (*striker).lie,
+	"late":     (*striker).lateTimers,
+	"lie":      (*striker).rollbackDisk,
 	"link":     (*striker).link,
 	"load":     (*striker).load,
-	"moment":   (*striker).moment,
+	"moment":   (*striker).crashOnMessage,
 	"mon":      (*striker).mon,
-	"mute":     (*striker).mute,
-	"omap":     (*striker).omap,
+	"mute":     (*striker).heartbeatsOnly,
+	"omap":     (*striker).corruptOmap,
 	"out":      (*striker).out,
-	"pair":     (*striker).pair,
+	"pair":     (*striker).isolatePair,
 	"pause":    (*striker).pause,
 	"pool":     (*striker).pool,
 	"purge":    (*striker).purge,
-	"rate":     (*striker).rate,
+	"rate":     (*striker).clockDrift,
 	"recreate": (*striker).recreate,
 	"refuse":   (*striker).refuse,
-	"relay":    (*striker).relay,
+	"relay":    (*striker).replaceActingSet,
 	"replace":  (*striker).replace,
 	"replay":   (*striker).replay,
 	"reset":    (*striker).reset,
 	"rot":      (*striker).rot,
-	"rotate":   (*striker).rotate,
+	"rotate":   (*striker).crashSuccessors,
 	"scrub":    (*striker).scrub,
-	"shrink":   (*striker).shrink,
+	"shrink":   (*striker).mtuMismatch,
 	"stop":     (*striker).stop,
-	"straggle": (*striker).straggle,
-	"swizzle":  (*striker).swizzle,
+	"straggle": (*striker).delayPrimary,
+	"swizzle":  (*striker).rollingPartition,
 	"transfer": (*striker).transfer,
-	"turn":     (*striker).turn,
+	"turn":     (*striker).alternatePrimaries,
 	"twin":     (*striker).twin,
-	"wall":     (*striker).wall,
+	"wall":     (*striker).clockJump,
 }
 
-// runHasFault reports whether the run has random faults of any of the given kinds.
-func (st *striker) runHasFault(kinds ...string) bool {
-	return slices.ContainsFunc(st.c.cfg.Faults, func(f scenario.Fault) bool { return slices.Contains(kinds, f.Kind) })
+// hasFault reports whether the run has random faults of any of the kinds with the given Name.
+func (s *settings) hasFault(kinds ...string) bool {
+	return slices.ContainsFunc(s.Faults, func(f scenario.Fault) bool {
+		return slices.Contains(kinds, scenario.KindName(f.Kind))
+	})
 }
 
 // drawOSD picks a random OSD.
@@ -160,7 +162,7 @@ func (st *striker) stop() {
 		if !o.Up() || o.starts != starts {
 			return
 		}
-		if !st.runHasFault("pause", "hang", "disk") {
+		if !st.c.cfg.hasFault("pause", "hang", "disk") {
 			st.c.violation("a daemon does not stop", o.name+" has not exited five seconds after SIGTERM")
 		}
 		st.kill(o, time.Second, 2*time.Second)
@@ -276,9 +278,9 @@ func (st *striker) cut() {
 	}
 }
 
-// mute blocks everything except heartbeats from a primary to another member. Since heartbeat-class pings still arrive,
-// the OSDs have to detect the fault with pings of the other classes (R17).
-func (st *striker) mute() {
+// heartbeatsOnly blocks everything except heartbeats from a primary to another member. Since heartbeat-class pings
+// still arrive, the OSDs have to detect the fault with pings of the other classes (R17).
+func (st *striker) heartbeatsOnly() {
 	_, acting := st.drawActing()
 	if len(acting) < 2 {
 		return
@@ -372,7 +374,7 @@ func (st *striker) client() {
 // duration, so that an interval with long leases is followed by one with short leases, or vice versa.
 func (st *striker) pool() {
 	least, most := st.c.cfg.MinSize, st.c.cfg.Size
-	if st.runHasFault("rot", "omap", "decay") { // a sole remaining replica could have undetected corruption
+	if st.c.cfg.hasFault("rot", "omap", "decay") { // a sole remaining replica could have undetected corruption
 		least = max(least, min(2, most))
 	}
 	size := least + st.rand.IntN(most-least+1)
@@ -415,7 +417,7 @@ func (st *striker) endFaults() {
 		}
 	}
 	c.awaitCommands()
-	if c.cfg.Steps == nil || st.runHasFault("pool") { // changes that a step made to a pool are kept
+	if c.cfg.Steps == nil || st.c.cfg.hasFault("pool") { // changes that a step made to a pool are kept
 		st.setPool(c.cfg.Size, c.cfg.MinSize, c.cfg.Lease, func(_ func(objecter.Done), name string, args ...string) { c.commandUntilDone(name, args...) })
 	}
 	for _, m := range c.mons {
@@ -437,10 +439,10 @@ func (st *striker) endFaults() {
 			c.commandUntilDone("osd reweight", "id", name, "weight", "1")
 		}
 		o.LateTimers(0)
-		if st.runHasFault("rate") {
+		if st.c.cfg.hasFault("rate") {
 			o.SetRate(0)
 		}
-		if st.runHasFault("churn") {
+		if st.c.cfg.hasFault("churn") {
 			c.unchurn(id)
 		}
 	}

@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// pair partitions a primary and one of its replicas from the rest and has both marked down. The two are enough to
-// complete a write, while the other OSDs know only of an old lease.
-func (st *striker) pair() {
+// isolatePair partitions a primary and one of its replicas from the rest and has both marked down. The two are enough
+// to complete a write, while the other OSDs know only of an old lease.
+func (st *striker) isolatePair() {
 	_, acting := st.drawActing()
 	if len(acting) < 2 {
 		return
@@ -19,9 +19,9 @@ func (st *striker) pair() {
 	}
 }
 
-// turn partitions a primary. Once its successor is active, the successor is partitioned instead and the first primary
-// returns, so the new primary has never granted a lease to its predecessor.
-func (st *striker) turn() {
+// alternatePrimaries partitions a primary. Once its successor is active, the successor is partitioned instead and the
+// first primary returns, so the new primary has never granted a lease to its predecessor.
+func (st *striker) alternatePrimaries() {
 	pg, acting := st.drawActing()
 	if len(acting) == 0 {
 		return
@@ -38,9 +38,9 @@ func (st *striker) turn() {
 	st.after(5*time.Second, 6*time.Second, heal)
 }
 
-// relay partitions a primary and has it marked out. Once a new OSD has joined the acting set, the remaining old members
-// crash and are marked out too.
-func (st *striker) relay() {
+// replaceActingSet partitions a primary and has it marked out. Once a new OSD has joined the acting set, the remaining
+// old members crash and are marked out too.
+func (st *striker) replaceActingSet() {
 	pg, acting := st.drawActing()
 	if len(acting) == 0 {
 		return
@@ -64,9 +64,9 @@ func (st *striker) relay() {
 	})
 }
 
-// straggle delays messages from a primary to its peers and has it marked down without its knowledge, so that messages
-// arrive in a later interval than they were sent in.
-func (st *striker) straggle() {
+// delayPrimary delays messages from a primary to its peers and has it marked down without its knowledge, so that
+// messages arrive in a later interval than they were sent in.
+func (st *striker) delayPrimary() {
 	pg, acting := st.drawActing()
 	if len(acting) < 2 {
 		return
@@ -91,9 +91,9 @@ func (st *striker) straggle() {
 	st.after(2*lag, 3*lag, heal)
 }
 
-// bereave gives an OSD an empty disk while the PG's other members are down and out. That leaves only new members and
-// the OSD with the empty disk, none of which has any data.
-func (st *striker) bereave() {
+// wipeLastReplica gives an OSD an empty disk while the PG's other members are down and out. That leaves only new
+// members and the OSD with the empty disk, none of which has any data.
+func (st *striker) wipeLastReplica() {
 	c := st.c
 	if !c.mayDestroy || !c.allIntact() {
 		return

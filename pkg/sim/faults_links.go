@@ -28,9 +28,9 @@ func (st *striker) link() {
 	}
 }
 
-// swizzle partitions several OSDs one after another and reconnects them in a different order (R13), so that an OSD sees
-// some peers disappear while it still hears from those about to follow.
-func (st *striker) swizzle() {
+// rollingPartition partitions several OSDs one after another and reconnects them in a different order (R13), so that an
+// OSD sees some peers disappear while it still hears from those about to follow.
+func (st *striker) rollingPartition() {
 	some, _ := st.splitOSDs()
 	for _, o := range some {
 		st.after(0, 2*time.Second, func() {
@@ -41,8 +41,8 @@ func (st *striker) swizzle() {
 	}
 }
 
-// shrink makes the links of an OSD or a monitor drop large packets for a while, like an MTU mismatch (R44).
-func (st *striker) shrink() {
+// mtuMismatch makes the links of an OSD or a monitor drop large packets for a while, like an MTU mismatch (R44).
+func (st *striker) mtuMismatch() {
 	var o *Node
 	if o = st.drawOSD(); st.chance(20) {
 		o = st.c.mons[st.rand.IntN(len(st.c.mons))]

@@ -15,8 +15,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// choke fills the send queues from one node to others, as a slow reader or a slow network would.
-func (st *striker) choke() {
+// fullQueues fills the send queues from one node to others, as a slow reader or a slow network would.
+func (st *striker) fullQueues() {
 	from, w := st.drawOSD(), st.c.w
 	var to []*Node
 	switch st.rand.IntN(4) {
@@ -35,8 +35,8 @@ func (st *striker) choke() {
 	st.injectFor(50*time.Millisecond, 4*time.Second, func() { eachLink([]*Node{from}, to, back, w.Choke) })
 }
 
-// late delays a node's timers, as a busy CPU or a garbage collection pause would.
-func (st *striker) late() {
+// lateTimers delays a node's timers, as a busy CPU or a garbage collection pause would.
+func (st *striker) lateTimers() {
 	o := st.drawOSD()
 	if st.chance(20) {
 		o = st.c.mons[st.rand.IntN(len(st.c.mons))]
@@ -44,8 +44,8 @@ func (st *striker) late() {
 	st.injectFor(500*time.Millisecond, 6*time.Second, func() { o.LateTimers(drawDuration(st.rand, 10*time.Millisecond, 2*time.Second)) })
 }
 
-// wall steps a node's wall clock, which nothing may depend on.
-func (st *striker) wall() {
+// clockJump steps a node's wall clock, which nothing may depend on.
+func (st *striker) clockJump() {
 	w := st.c.w
 	o := w.nodes[st.rand.IntN(len(w.nodes))]
 	step := drawDuration(st.rand, -6*time.Hour, 6*time.Hour)
@@ -53,8 +53,8 @@ func (st *striker) wall() {
 	w.Note(o.name, "wall clock", step.String())
 }
 
-// rate makes an OSD's clock drift by up to 10 %, ten times what the protocol allows.
-func (st *striker) rate() {
+// clockDrift makes an OSD's clock drift by up to 10 %, ten times what the protocol allows.
+func (st *striker) clockDrift() {
 	st.drawOSD().SetRate(int64(st.rand.IntN(200_001)) - 100_000)
 }
 
@@ -113,12 +113,12 @@ func (d *disk) fail() {
 	d.submitQueued()
 }
 
-// decay corrupts one piece of a PG's metadata in one store: its info, a log entry, or another key-value pair. All other
-// replicas are intact. The OSD detects the corruption when it next starts and cannot use the replica.
+// corruptPGMetadata corrupts one piece of a PG's metadata in one store: its info, a log entry, or another key-value
+// pair. All other replicas are intact. The OSD detects the corruption when it next starts and cannot use the replica.
 //
 // Pools with min_size 1 are skipped, because this OSD might have served alone by then, and the PG would then be right
 // to stay down.
-func (st *striker) decay() {
+func (st *striker) corruptPGMetadata() {
 	c := st.c
 	if !c.mayDestroy || !c.allIntact() || c.smallestMinSize() < 2 {
 		return

@@ -41,8 +41,8 @@ func (st *striker) transfer() {
 	st.c.operator.command(nil, "mon transfer", "name", m.Name)
 }
 
-// away keeps an OSD down while the map advances by many epochs, possibly more than the monitors retain.
-func (st *striker) away() {
+// longOutage keeps an OSD down while the map advances by many epochs, possibly more than the monitors retain.
+func (st *striker) longOutage() {
 	c := st.c
 	id := st.rand.IntN(len(c.osds))
 	o := c.osds[id]

@@ -37,8 +37,8 @@ func (st *striker) leaveOnlyClients(p *Node, lo, hi time.Duration) {
 	st.injectFor(lo, hi, func() { eachLink([]*Node{p}, others, true, st.c.w.Refuse) })
 }
 
-// acklag delays acknowledgements to a primary, then blocks its outgoing messages and has it marked down.
-func (st *striker) acklag() {
+// delayLeaseAcks delays acknowledgements to a primary, then blocks its outgoing messages and has it marked down.
+func (st *striker) delayLeaseAcks() {
 	_, acting := st.drawActing()
 	if len(acting) < 2 {
 		return
@@ -57,9 +57,9 @@ func (st *striker) acklag() {
 	})
 }
 
-// rotate partitions a primary, waits until the next interval is active, and kills that interval's members, so that an
-// OSD new to the PG becomes primary.
-func (st *striker) rotate() {
+// crashSuccessors partitions a primary, waits until the next interval is active, and kills that interval's members, so
+// that an OSD new to the PG becomes primary.
+func (st *striker) crashSuccessors() {
 	pg, acting := st.drawActing()
 	if len(acting) == 0 {
 		return
@@ -75,9 +75,10 @@ func (st *striker) rotate() {
 	})
 }
 
-// hles targets history.last_epoch_started. It restarts the other members so that a primary activates with a small
-// acting set, and once the next members have learned of that interval, keeps the primary down for a long time.
-func (st *striker) hles() {
+// crashAfterActivation targets history.last_epoch_started. It restarts the other members so that a primary activates
+// with a small acting set, and once the next members have learned of that interval, keeps the primary down for a long
+// time.
+func (st *striker) crashAfterActivation() {
 	pg, acting := st.drawActing()
 	if len(acting) < 2 {
 		return

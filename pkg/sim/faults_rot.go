@@ -23,8 +23,8 @@ func damagedKey(k store.Key) store.Key {
 	return k
 }
 
-// omap corrupts an entry in an object's omap. In runs with this fault, clients also store their values there.
-func (st *striker) omap() {
+// corruptOmap corrupts an entry in an object's omap. In runs with this fault, clients also store their values there.
+func (st *striker) corruptOmap() {
 	st.damageObject(func(s *mem.Store, key store.Key) bool { return s.DamageRow(key, valueAttr) })
 }
 
@@ -39,9 +39,9 @@ func (st *striker) damageObject(damage func(*mem.Store, store.Key) bool) {
 	}
 }
 
-// atlas corrupts a different object in each replica of a PG, so that no replica is intact but together they hold all
-// the data (R22).
-func (st *striker) atlas() {
+// corruptEachReplica corrupts a different object in each replica of a PG, so that no replica is intact but together
+// they hold all the data (R22).
+func (st *striker) corruptEachReplica() {
 	if !st.c.mayDestroy || !st.c.allIntact() {
 		return
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"zeph/pkg/osdmap"
+	"zeph/pkg/scenario"
 	"zeph/pkg/status"
 )
 
@@ -35,7 +36,7 @@ func (g *frameLog) update(c *Cluster) {
 	for _, strike := range c.strikeRun.strikes[g.strikes:] {
 		s := *strike
 		s.describe()
-		text := cmp.Or(strings.Join(s.Did, "; "), s.Kind)
+		text := cmp.Or(strings.Join(s.Did, "; "), scenario.KindLabel(s.Kind))
 		fresh = append(fresh, status.LogLine{TimeMS: osdmap.UnixMilli(s.At / time.Millisecond), Level: "info", Channel: "step", Who: "fault", Text: text})
 	}
 	g.told, g.strikes = len(c.story.lines), len(c.strikeRun.strikes)

@@ -57,8 +57,8 @@ func (cl *client) judgeAnswer(name string, before osdmap.Epoch, d *objecter.Done
 	}
 }
 
-// ask sends a series of read-only commands from operators and clients while other faults change the cluster.
-func (st *striker) ask() {
+// statusQueries sends a series of read-only commands from operators and clients while other faults change the cluster.
+func (st *striker) statusQueries() {
 	for range 3 + st.rand.IntN(12) {
 		cl := st.c.operator
 		if i := st.rand.IntN(len(st.c.clients) + 1); i < len(st.c.clients) {

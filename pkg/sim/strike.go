@@ -26,6 +26,9 @@ type Strike struct {
 // String returns the strike in the form that ParseStrike reads, such as isolate/3@2.51s.
 func (s *Strike) String() string { return eventName(s.Kind, s.Number, s.At) }
 
+// id identifies the strike in the trace and names its random generator. It is the same for both names of a kind.
+func (s *Strike) id() string { return scenario.KindName(s.Kind) + "/" + strconv.Itoa(s.Number) }
+
 // ParseStrike parses a strike that String formatted.
 func ParseStrike(text string) (Strike, error) {
 	kind, number, at, err := parseEvent(text)
@@ -62,7 +65,7 @@ func (c *Cluster) planStrikes() []*Strike {
 		}
 	} else {
 		for _, f := range c.cfg.Faults {
-			r := core.RandFor(c.cfg.Seed, "plan/"+f.Kind)
+			r := core.RandFor(c.cfg.Seed, "plan/"+scenario.KindName(f.Kind))
 			at := drawDuration(r, 0, 2*f.Every)
 			for n := 1; at < time.Duration(c.cfg.Seconds)*time.Second; n++ {
 				all = append(all, &Strike{Kind: f.Kind, Number: n, At: at})
@@ -82,8 +85,8 @@ func (st *striker) carryOut() {
 	st.c.faults++
 	st.strikes = append(st.strikes, st.strike)
 	st.recording(func() {
-		st.c.w.Note("nemesis", "fault", st.strike.Kind+"/"+strconv.Itoa(st.strike.Number))
-		strikeFuncs[st.strike.Kind](st)
+		st.c.w.Note("nemesis", "fault", st.strike.id())
+		strikeFuncs[scenario.KindName(st.strike.Kind)](st)
 	})
 }
 

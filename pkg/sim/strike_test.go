@@ -87,3 +87,28 @@ func TestEveryFaultStrikes(t *testing.T) {
 		})
 	}
 }
+
+// TestLabelsGiveTheSameRun checks that a run does not depend on which name of a kind is used, whether in a list of
+// faults, in a list of strikes or in a step.
+func TestLabelsGiveTheSameRun(t *testing.T) {
+	t.Parallel()
+	hashes := func(name func(string) string) (all []string) {
+		for _, o := range []Options{
+			{Faults: []string{name("omap"), name("moment"), name("turn")}},
+			{Strikes: []Strike{{Kind: name("hles"), Number: 2}}},
+		} {
+			o.Seed, o.Mons, o.OSDs, o.PGs, o.Seconds, o.End = 3, 1, 3, 1, 2, scenario.Healed
+			r := Run(o)
+			if len(r.Strikes) == 0 {
+				t.Errorf("no fault was injected: %+v", o)
+			}
+			all = append(all, r.TraceHash)
+		}
+		steps := []scenario.Step{{Do: "strike", Random: name("bereave")}}
+		s := &scenario.Scenario{Mons: 1, OSDs: 3, PGs: 1, Seconds: 1, Steps: steps}
+		return append(all, Run(Options{Seed: 3, Scenario: s}).TraceHash)
+	}
+	if short, long := hashes(scenario.KindName), hashes(scenario.KindLabel); !slices.Equal(short, long) {
+		t.Errorf("short names give %v, labels give %v", short, long)
+	}
+}

@@ -17,7 +17,7 @@ workload: {writers: 4, readers: 4, objects: 48, think: 30ms}
 seconds: 45
 faults:
   - {kind: all, every: 40s}
-  - {kind: choke, every: 15s}
+  - {kind: full-queues, every: 15s}
   - {kind: churn, every: 15s}
   - {kind: client, every: 8s}
   - {kind: crash, every: 8s}
@@ -41,6 +41,6 @@ faults:
   - {kind: scrub, every: 5s}
   - {kind: stop, every: 12s}
   - {kind: twin, every: 20s}
-  - {kind: wall, every: 20s}
+  - {kind: clock-jump, every: 20s}
 end: lost
 END

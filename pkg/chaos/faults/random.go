@@ -97,13 +97,14 @@ var randomKinds = map[string]struct {
 func planStrikes(s *scenario.Scenario, seed uint64) []strike {
 	var all []strike
 	for i, f := range s.Faults {
-		r := rand.New(rand.NewPCG(seed, uint64(i)<<32|workload.Hash(f.Kind)))
+		kind := scenario.KindName(f.Kind)
+		r := rand.New(rand.NewPCG(seed, uint64(i)<<32|workload.Hash(kind)))
 		for at := time.Duration(0); ; {
 			at += time.Duration(r.Int64N(int64(2*f.Every) + 1))
 			if at >= time.Duration(s.Seconds)*time.Second {
 				break
 			}
-			all = append(all, strike{f.Kind, at, rand.New(rand.NewPCG(r.Uint64(), r.Uint64()))})
+			all = append(all, strike{kind, at, rand.New(rand.NewPCG(r.Uint64(), r.Uint64()))})
 		}
 	}
 	slices.SortStableFunc(all, func(a, b strike) int { return cmp.Compare(a.at, b.at) })

@@ -89,3 +89,16 @@ func TestFlappingLink(t *testing.T) {
 		}
 	}
 }
+
+// TestPlanAcceptsLabels checks that both names of a kind give the same plan, and one that runStrikes can execute.
+func TestPlanAcceptsLabels(t *testing.T) {
+	t.Parallel()
+	plan := func(kind string) []strike {
+		return planStrikes(&scenario.Scenario{Seconds: 10, Faults: []scenario.Fault{{Kind: kind, Every: time.Second}}}, 1)
+	}
+	short, long := plan("wall"), plan("clock-jump")
+	same := func(a, b strike) bool { return a.kind == "wall" && b.kind == "wall" && a.at == b.at }
+	if len(short) == 0 || !slices.EqualFunc(short, long, same) {
+		t.Errorf("wall gives %v, clock-jump gives %v", short, long)
+	}
+}

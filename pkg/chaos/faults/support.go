@@ -33,7 +33,7 @@ func CheckSupport(name string, t targets.Target, s *scenario.Scenario) (left []s
 		if slices.Contains(faults, f.Kind) {
 			continue
 		}
-		if err := t.Can(randomKinds[f.Kind].needs); err != nil {
+		if err := t.Can(randomKinds[scenario.KindName(f.Kind)].needs); err != nil {
 			missing = append(missing, fmt.Errorf("%s: %w", f.Kind, err))
 			continue
 		}

@@ -161,7 +161,7 @@ func (v *Verdict) countOperations(r *run) {
 		v.Void = append(v.Void, fmt.Sprintf("only %.0f operations a second were answered: a run with fewer than %d does not count", v.Rate, workload.MinRate))
 	}
 	// These two kinds leave no mark in the faults file.
-	breaks := func(f scenario.Fault) bool { return f.Kind != "ask" && f.Kind != "scrub" }
+	breaks := func(f scenario.Fault) bool { return scenario.KindName(f.Kind) != "ask" && f.Kind != "scrub" }
 	if slices.ContainsFunc(r.Scenario.Faults, breaks) && !r.hadFault() {
 		v.Void = append(v.Void, "no random fault was injected: the scenario is too short for their intervals, or no daemon could be struck")
 	}

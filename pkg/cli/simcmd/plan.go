@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"zeph/pkg/scenario"
 	"zeph/pkg/sim"
 )
 
@@ -95,8 +96,9 @@ func (f simFlags) withOptions(o *sim.Options) *simFlags {
 	for _, n := range o.Steps {
 		steps = append(steps, strconv.Itoa(n))
 	}
-	for i := range o.Strikes {
-		strikes = append(strikes, o.Strikes[i].String())
+	for _, s := range o.Strikes {
+		s.Kind = scenario.KindLabel(s.Kind)
+		strikes = append(strikes, s.String())
 	}
 	for _, op := range o.Ops {
 		ops = append(ops, op.String())

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"zeph/pkg/scenario"
 	"zeph/pkg/sim"
 )
 
@@ -49,7 +50,7 @@ func (r *simResult) failed(claim string) bool {
 func (r *simResult) counts(w *bufio.Writer) {
 	var kinds []string
 	for _, f := range r.Scenario.Faults {
-		kinds = append(kinds, f.Kind)
+		kinds = append(kinds, scenario.KindLabel(f.Kind))
 	}
 	if len(kinds) > 0 {
 		fmt.Fprintf(w, "faults      %d, of the kinds %s\n", r.Faults, strings.Join(kinds, " "))
@@ -77,7 +78,7 @@ func timesText(n int) string {
 func (r *simResult) story(w *bufio.Writer) {
 	lines := slices.Clone(r.Story)
 	for _, s := range r.Strikes {
-		lines = append(lines, sim.StoryLine{At: s.At, Who: "fault", Text: s.Kind + ": " + strings.Join(s.Did, "; ")})
+		lines = append(lines, sim.StoryLine{At: s.At, Who: "fault", Text: scenario.KindLabel(s.Kind) + ": " + strings.Join(s.Did, "; ")})
 	}
 	slices.SortStableFunc(lines, func(a, b sim.StoryLine) int { return cmp.Compare(a.At, b.At) })
 	ended := time.Duration(r.Scenario.Seconds) * time.Second

@@ -14,6 +14,7 @@ import (
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/render"
+	"zeph/pkg/scenario"
 	"zeph/pkg/sim"
 )
 
@@ -120,7 +121,7 @@ func (r *shrinkResult) WriteText(w *bufio.Writer) {
 		fmt.Fprintf(w, "  step %s\n", s)
 	}
 	for _, s := range r.Strikes {
-		fmt.Fprintf(w, "  %-10v %s/%d\n", s.At, s.Kind, s.Number)
+		fmt.Fprintf(w, "  %-10v %s/%d\n", s.At, scenario.KindLabel(s.Kind), s.Number)
 		for _, did := range s.Did {
 			fmt.Fprintf(w, "  %-10s   %s\n", "", did)
 		}

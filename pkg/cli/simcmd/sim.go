@@ -40,8 +40,12 @@ func Command(a *app.App) *cobra.Command {
 
 func (f *simFlags) add(cmd *cobra.Command) {
 	var kinds strings.Builder
-	for _, k := range scenario.Kinds {
-		fmt.Fprintf(&kinds, "\n  %-8s %s", k.Name, k.Doc)
+	for _, label := range scenario.KindLabels() {
+		k := scenario.KindNamed(label)
+		fmt.Fprintf(&kinds, "\n  %-22s  %s", label, k.Doc)
+		if k.Name != label {
+			fmt.Fprintf(&kinds, " (alias: %s)", k.Name)
+		}
 	}
 	cmd.Long = cmd.Short + ".\n\nThe same seed and flags give the same run on every machine.\nWithout a scenario, the seed determines all values that are not set by flags.\n\nFaults:" + kinds.String()
 	cmd.Flags().StringVar(&f.scenario, "scenario", "", "`FILE|NAME` of a scenario; to list the names: zeph sim scenarios")
@@ -62,7 +66,7 @@ func (f *simFlags) add(cmd *cobra.Command) {
 		ends = append(ends, string(e))
 	}
 	_ = cmd.RegisterFlagCompletionFunc("scenario", CompleteScenarios) // fails only for an unknown flag
-	_ = cmd.RegisterFlagCompletionFunc("faults", words(scenario.KindNames()))
+	_ = cmd.RegisterFlagCompletionFunc("faults", words(scenario.KindLabels()))
 	_ = cmd.RegisterFlagCompletionFunc("end", words(ends))
 }
 

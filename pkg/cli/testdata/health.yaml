@@ -11,7 +11,7 @@
 
 MON_CLOCK_SKEW:
   about: The clock of a machine is wrong.
-  faults: [{kind: wall, every: 500ms}]
+  faults: [{kind: clock-jump, every: 500ms}]
   says: the clock…differ…from the leader's…
 
 MON_DOWN:
@@ -54,7 +54,7 @@ OSD_BACKFILLFULL:
 
 OSD_CLOCK_DRIFT:
   about: A clock runs some percent faster or slower than the others.
-  faults: [{kind: rate, every: 2s}]
+  faults: [{kind: clock-drift, every: 2s}]
   says: …clock…rate…
 
 OSD_DOWN:
@@ -117,7 +117,7 @@ PG_AVAILABILITY:
 PG_COPY_DAMAGED:
   about: A record of a PG has rotted, and its OSD notices that when it starts.
   steps: [{at: 1s, do: flag, flag: nobackfill}]
-  faults: [{kind: decay, every: 2s}]
+  faults: [{kind: corrupt-pg-metadata, every: 2s}]
   says: 1 PG has a damaged copy
 
 PG_DAMAGED:

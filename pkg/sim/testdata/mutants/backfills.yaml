@@ -8,6 +8,6 @@ faults:
   - {kind: out, every: 1s}
   - {kind: double, every: 2s}
   - {kind: delay, every: 2s}
-  - {kind: bereave, every: 6s}
+  - {kind: wipe-last-replica, every: 6s}
 seconds: 10
 end: healed

@@ -4,11 +4,11 @@ swarm: true
 cluster: {mons: 3, osds: 4, hosts: 4, pg_num: 1, size: 3, min_size: 2}
 workload: {writers: 1, readers: 1, objects: 4, think: 300ms}
 faults:
-  - {kind: ask, every: 700ms}
+  - {kind: status-queries, every: 700ms}
   - {kind: out, every: 400ms}
   - {kind: mon, every: 2s}
   - {kind: transfer, every: 3s}
   - {kind: replay, every: 2s}
-  - {kind: wall, every: 3s}
+  - {kind: clock-jump, every: 3s}
 seconds: 15
 end: healed

@@ -6,6 +6,6 @@ cluster: {mons: 1, osds: 5, hosts: 5, pg_num: 1, size: 3, min_size: 2}
 workload: {writers: 2, readers: 5, lanes: 3, objects: 96, think: 60ms, append: 5 %, cas: 40 %, remove: 55 %}
 faults:
   - {kind: isolate, every: 4s}
-  - {kind: pair, every: 6s}
+  - {kind: isolate-pair, every: 6s}
 seconds: 12
 end: healed

@@ -4,9 +4,9 @@ swarm: true
 cluster: {mons: 1, osds: 5, hosts: 5, pg_num: 1, size: 3, min_size: 2, read_lease_interval: 4s}
 workload: {writers: 2, readers: 3, lanes: 2, objects: 48, think: 100ms}
 faults:
-  - {kind: turn, every: 5s}
-  - {kind: pair, every: 5s}
-  - {kind: relay, every: 6s}
-  - {kind: acklag, every: 6s}
+  - {kind: alternate-primaries, every: 5s}
+  - {kind: isolate-pair, every: 5s}
+  - {kind: replace-acting-set, every: 6s}
+  - {kind: delay-lease-acks, every: 6s}
 seconds: 20
 end: healed

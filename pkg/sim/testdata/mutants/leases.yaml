@@ -7,7 +7,7 @@ cluster: {mons: 1, osds: 5, hosts: 5, pg_num: 1, size: 3, min_size: 2}
 workload: {writers: 2, readers: 4, lanes: 2, objects: 64, think: 60ms}
 faults:
   - {kind: isolate, every: 3s}
-  - {kind: acklag, every: 4s}
-  - {kind: rotate, every: 5s}
+  - {kind: delay-lease-acks, every: 4s}
+  - {kind: crash-successors, every: 5s}
 seconds: 12
 end: healed

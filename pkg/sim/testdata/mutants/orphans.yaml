@@ -7,7 +7,7 @@ workload: {writers: 2, readers: 1, objects: 6, think: 100ms}
 settings: {mon_osd_down_out_interval: 3s, osd_heartbeat_interval: 200ms, osd_heartbeat_grace: 800ms}
 faults:
   - {kind: double, every: 1s}
-  - {kind: hles, every: 2s}
+  - {kind: crash-after-activation, every: 2s}
   - {kind: crash, every: 2s}
   - {kind: isolate, every: 3s}
 seconds: 5

@@ -6,8 +6,8 @@ workload: {writers: 3, readers: 2, objects: 8, think: 50ms}
 settings: {mon_osd_down_out_interval: 3s}
 faults:
   - {kind: isolate, every: 6s}
-  - {kind: rotate, every: 6s}
-  - {kind: hles, every: 6s}
+  - {kind: crash-successors, every: 6s}
+  - {kind: crash-after-activation, every: 6s}
   - {kind: flap, every: 4s}
   - {kind: double, every: 5s}
   - {kind: out, every: 4s}

@@ -6,7 +6,7 @@ workload: {writers: 2, readers: 1, objects: 6, think: 60ms}
 settings: {mon_osd_down_out_interval: 3s}
 faults:
   - {kind: pool, every: 1s}
-  - {kind: hles, every: 2s}
+  - {kind: crash-after-activation, every: 2s}
   - {kind: double, every: 2s}
   - {kind: out, every: 3s}
 seconds: 10

@@ -8,10 +8,10 @@ import (
 	"zeph/pkg/store/mem"
 )
 
-// lie rolls a crashed OSD's disk back to an older state, as happens when a disk reports writes as durable too early or
-// an operator restores an old image. At that point all other replicas are intact and no PG is served from this replica
-// alone, so the checkers require that nothing is lost.
-func (st *striker) lie() {
+// rollbackDisk rolls a crashed OSD's disk back to an older state, as happens when a disk reports writes as durable too
+// early or an operator restores an old image. At that point all other replicas are intact and no PG is served from this
+// replica alone, so the checkers require that nothing is lost.
+func (st *striker) rollbackDisk() {
 	c := st.c
 	id := st.rand.IntN(len(c.osds))
 	o := c.osds[id]
@@ -87,8 +87,9 @@ func (c *Cluster) rollBack(id int, old *mem.Store, ago time.Duration) {
 	c.w.Note(o.name, "disk", "is as it was "+ago.String()+" ago")
 }
 
-// deceive exceeds the fault budget: the power fails, and every disk is rolled back, each to a different point in time.
-func (st *striker) deceive() {
+// rollbackAllDisks exceeds the fault budget: the power fails, and every disk is rolled back, each to a different point
+// in time.
+func (st *striker) rollbackAllDisks() {
 	c := st.c
 	for id, o := range c.osds {
 		d, old := o.disk, o.Store().Clone()
@@ -109,5 +110,5 @@ func (st *striker) deceive() {
 // neverTrustsOneCopy reports whether every pool has at least three replicas and never serves from a single one.
 func (c *Cluster) neverTrustsOneCopy() bool {
 	return !slices.ContainsFunc(c.cfg.AllPools(), func(p scenario.Pool) bool { return p.MinSize < 2 || p.Size < 3 }) &&
-		!slices.ContainsFunc(c.cfg.Faults, func(f scenario.Fault) bool { return f.Kind == "pool" })
+		!c.cfg.hasFault("pool")
 }

@@ -15,9 +15,9 @@ var moments = []wire.Type{
 	wire.TypePGScan, wire.TypePGScanned, wire.TypePGCursor, wire.TypePGCursorAck, wire.TypePGRemove, wire.TypeSubWrite,
 }
 
-// moment crashes an OSD as soon as its core has handled a message of a randomly chosen type. It also restarts another
-// OSD to provoke such messages.
-func (st *striker) moment() {
+// crashOnMessage crashes an OSD as soon as its core has handled a message of a randomly chosen type. It also restarts
+// another OSD to provoke such messages.
+func (st *striker) crashOnMessage() {
 	o, what := st.drawOSD(), pick(st.rand, moments...)
 	over := false
 	o.onEvent = func(ev core.Event) {
