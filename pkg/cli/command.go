@@ -6,5 +6,5 @@ import (
 	"zeph/pkg/cli/app"
 )
 
-// Command returns the program's command, with all below it, for a program that writes their manual. It cannot be run.
+// Command returns the whole command tree, for generating documentation. It cannot be executed.
 func Command() *cobra.Command { return (&program{app: new(app.App)}).Root() }

@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/osddaemon"
 )
 
-// daemons are the daemons in this program, by the names under which it is one of them.
+// daemons maps the names under which this binary acts as a daemon to their entry points.
 var daemons = map[string]func() int{"zeph-mon": mondaemon.Main, "zeph-osd": osddaemon.Main}
 
 func init() { lab.HasDaemons = true }

@@ -1,34 +1,35 @@
-// Package cli is the program zeph, the command line of Zeph: objects, the cluster, and tools that need no cluster.
+// Package cli implements zeph, the command-line tool for objects, cluster administration and offline tools.
 //
-// Results go to stdout, messages to stderr. The exit code is 0 if the command succeeded, 1 if it failed, and 2 if the
-// command line was invalid; docs/use/cli.md has all of them.
+// Results go to stdout and messages to stderr. The exit code is 0 on success, 1 on failure and 2 for a usage error;
+// docs/use/cli.md lists the others.
 //
-// This package puts the commands together (root.go), and handles the start, interrupts and the exit (main.go). The commands
-// are in the packages below it:
+// This package assembles the command tree (root.go) and handles startup, interrupts and exit (main.go). The commands
+// themselves are in its subpackages:
 //
-//	clustercmd  status, health, df, osd, pool, pg, mon, config, log, …   shows and changes a running cluster
-//	objectcmd   put, get, ls, rm, xattr, omap, bench, …                  works on objects
+//	clustercmd  status, health, df, osd, pool, pg, mon, config, log, …   cluster administration
+//	objectcmd   put, get, ls, rm, xattr, omap, bench, …                  object operations
 //	authcmd     auth, whoami, login, logout, audit                       keys, logins, the audit log
 //	crushcmd    crush, place                                             CRUSH maps and placements
 //	whatif      whatif, and the summary before a change                  what a change would move
 //	simcmd      sim                                                      the simulator
 //	labcmd      lab, s3, chaos, learn, serve                             experiments with real processes
-//	cephcmd     ceph, rados                                              command lines of Ceph
+//	cephcmd     ceph, rados                                              Ceph-compatible command lines
 //
-// They share a base:
+// They are built on these shared packages:
 //
-//	mapinput    maps from files, or from the cluster
-//	app         one run: streams, global flags, the connection, --watch, the exit code
-//	localfile   files that commands write, and errors about files
-//	cmdline     groups, arguments and flags; errors with advice
+//	mapinput    loads maps from files or from the cluster
+//	app         one invocation: streams, global flags, the connection, --watch, the exit code
+//	localfile   output files and file errors
+//	cmdline     command groups, arguments and flags; errors with advice
 //	render      results as text, JSON or YAML
 //
-// Imports point down in the second list, and from the first list to the second. Four packages of commands also use another:
-// clustercmd and crushcmd use whatif, cephcmd uses clustercmd, and labcmd uses clustercmd and simcmd. No package imports cli.
+// Imports point from the first list to the second, and downward within the second. There are four exceptions among the
+// command packages: clustercmd and crushcmd use whatif, cephcmd uses clustercmd, and labcmd uses clustercmd and simcmd.
+// No subpackage imports cli.
 //
-// In each package, a noun or verb has a file of the same name, such as clustercmd/osd.go for "zeph osd". A file that ends in
-// _text.go formats results for people.
+// Within each package, a command lives in the file of the same name, such as clustercmd/osd.go for "zeph osd". Files
+// ending in _text.go format human-readable output.
 //
-// Tests of whole command lines are in this package, so that only one test program starts clusters. Most are scripts in
-// testdata. Tests of single functions are beside their code.
+// End-to-end tests of command lines are in this package, so that only one test binary starts clusters. Most are scripts
+// in testdata. Unit tests are next to the code they test.
 package cli

@@ -16,21 +16,22 @@ import (
 	"zeph/pkg/cli/render"
 )
 
-// Main runs the program with the arguments of this process, and returns the exit code. Under the name of a daemon it is that
-// daemon, so one file is a whole installation. Under the name of ceph or rados it understands their command lines.
+// Main runs zeph with the process's arguments and returns the exit code. When invoked under a daemon's name it runs
+// that daemon, so a single binary is a complete installation. When invoked as ceph or rados it accepts their command
+// lines.
 func Main() int {
 	if daemon := daemons[filepath.Base(os.Args[0])]; daemon != nil {
 		return daemon()
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	context.AfterFunc(ctx, stop) // a second signal ends the process at once
+	context.AfterFunc(ctx, stop) // a second signal kills the process immediately
 	return run(ctx, calledAs(os.Args[0], os.Args[1:]), os.Stdout, os.Stderr)
 }
 
-// run runs the program with its arguments, and returns the exit code.
+// run runs zeph with the given arguments and returns the exit code.
 //
-// An interrupted command has some time to end by itself. If it does not, for example because it waits for input, the process
-// exits all the same.
+// An interrupted command gets a grace period in which to finish. If it does not, for example because it is blocked on
+// input, the process exits anyway.
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	a := &app.App{Stdin: os.Stdin, Stdout: stdout, Stderr: render.PlainWriter{Writer: stderr}, Connect: app.ConnectCluster, Open: app.OpenClient}
 	done := make(chan int, 1)
@@ -38,7 +39,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	return await(ctx, a, done)
 }
 
-// await waits for the command's exit code. After an interrupt it waits only for a limited time.
+// await waits for the command's exit code. After an interrupt it waits only for the grace period.
 func await(ctx context.Context, a *app.App, done <-chan int) int {
 	select {
 	case code := <-done:
@@ -60,20 +61,20 @@ func await(ctx context.Context, a *app.App, done <-chan int) int {
 	}
 }
 
-// How long an interrupted command may take to end. A command that has injected faults into a cluster has faultsGrace.
+// Grace periods for interrupted commands. A command that has injected faults into a cluster gets faultsGrace instead.
 const (
 	interruptGrace = 500 * time.Millisecond
 	cleanupGrace   = 30 * time.Second // for commands that clean up, such as those that have started processes
 )
 
-// calledAs returns the arguments of a program that has another name, as a link. With the name of one of Ceph's programs, ceph osd tree is
-// zeph ceph osd tree. The container image has a link called s3.
+// calledAs rewrites the arguments when zeph is invoked through a link with another name, so that "ceph osd tree"
+// becomes "zeph ceph osd tree". The container image also has a link called s3.
 func calledAs(program string, args []string) []string {
 	switch name := filepath.Base(program); name {
 	case "ceph", "rados":
 		return append([]string{name}, args...)
 	case "s3":
-		listen := []string{"s3", "--s3-listen", "0.0.0.0:9000"} // at 127.0.0.1, a container cannot be reached from outside
+		listen := []string{"s3", "--s3-listen", "0.0.0.0:9000"} // 127.0.0.1 is unreachable from outside the container
 		if !slices.Contains(args, "--no-page") {
 			listen = append(listen, "--page-listen", "0.0.0.0:9283")
 		}

@@ -19,11 +19,11 @@ import (
 	"zeph/pkg/cli/whatif"
 )
 
-// program is the tree of all commands, for one run. A command line of Ceph executes it a second time, with the translation.
+// program is the command tree for one invocation. A Ceph command line executes it a second time, after translation.
 type program struct {
 	app   *app.App
 	help  helpWriter
-	began bool // a command's own code has started; before that, all errors are about the command line
+	began bool // set once a command's own code runs; earlier errors are usage errors
 }
 
 // runApp runs a command line, prints its error, and returns the exit code.
@@ -36,11 +36,11 @@ func runApp(ctx context.Context, a *app.App, args []string) int {
 	return a.Report(err)
 }
 
-// Execute runs a command line. The commands in more exist only for this line.
+// Execute runs a command line. The extra commands in more exist only for this call.
 func (p *program) Execute(ctx context.Context, args []string, more ...*cobra.Command) error {
 	p.began, p.app.Output = false, render.FormatTable
 	root := p.Root(more...)
-	root.SetArgs(append([]string{}, args...)) // for nil, cobra would use the arguments of the process
+	root.SetArgs(append([]string{}, args...)) // given nil, cobra would use os.Args
 	cmd, err := root.ExecuteContextC(ctx)
 	if err == nil {
 		err = p.help.err
@@ -51,7 +51,7 @@ func (p *program) Execute(ctx context.Context, args []string, more ...*cobra.Com
 	return err
 }
 
-// helpWriter keeps the error that cobra ignores when it prints help.
+// helpWriter records the write error that cobra ignores when it prints help.
 type helpWriter struct {
 	io.Writer
 	err error
@@ -65,7 +65,7 @@ func (w *helpWriter) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// Root returns a new root command, with all commands below it and those in more.
+// Root returns a new root command containing all commands, plus those in more.
 func (p *program) Root(more ...*cobra.Command) *cobra.Command {
 	a := p.app
 	root := cmdline.Group("zeph", "A small Ceph over ZeroMQ, to run and to experiment with",

@@ -13,13 +13,14 @@ import (
 	"zeph/pkg/lab/running"
 )
 
-// newBeside returns a process that serves HTTP beside the cluster: the page, or S3. It is no daemon, so List does not have it.
+// newBeside returns a sidecar, a process that serves HTTP next to the cluster: the web UI or the S3 gateway. Sidecars
+// are not cluster daemons, so List omits them.
 func (l *Lab) newBeside(k Kind) *Daemon {
 	return &Daemon{Name: string(k), Kind: k, State: Stopped, Folder: filepath.Join(l.dir, string(k)), Addresses: noAddresses(k)}
 }
 
-// startBeside starts a process beside the cluster, which gets its listening socket as descriptor 3. It does not wait until the process
-// is ready: the system accepts connections from the start, because the lab opens the socket.
+// startBeside starts a sidecar, passing its listening socket as descriptor 3. It does not wait for the process to be
+// ready, because the lab has already opened the socket and the kernel queues connections.
 func (d *Daemon) startBeside(cmd *exec.Cmd, socks *sockets) error {
 	if err := durable.MkdirAll(d.Folder, 0o755); err != nil {
 		return err
@@ -43,21 +44,21 @@ func (d *Daemon) startBeside(cmd *exec.Cmd, socks *sockets) error {
 	return nil
 }
 
-// start starts the daemon's process, and notes its pid.
+// start starts the daemon's process and records its pid.
 func (d *Daemon) start(cmd *exec.Cmd) error {
 	if err := cmd.Start(); err != nil {
 		return fmt.Errorf("%s: %w", d.Name, err)
 	}
 	d.Pid, d.State = cmd.Process.Pid, Running
-	if p, ok := running.FindProcess(d.Pid); ok { // this process, as its pid cannot be reused before cmd.Wait
+	if p, ok := running.FindProcess(d.Pid); ok { // the pid cannot be reused before cmd.Wait
 		d.Began = p.Began
 	}
-	go cmd.Wait() // otherwise the daemon would become a zombie if it exits before this process
+	go cmd.Wait() // reap the daemon if it exits before this process does
 	return nil
 }
 
-// bindBeside opens the process's socket at an address. If that is "", the socket accepts connections from this machine only, on the
-// port that it had before if that is free. The first time it tries the given port, unless that is "".
+// bindBeside opens a sidecar's socket at the given address. If at is empty, it listens on loopback and prefers the port
+// that the sidecar had before, then the given port if there is one, then any free port.
 func (d *Daemon) bindBeside(at, port string) (*sockets, error) {
 	none := noAddresses(d.Kind)
 	if at != "" {
@@ -76,10 +77,10 @@ func (d *Daemon) bindBeside(at, port string) (*sockets, error) {
 	return bind("127.0.0.1", none, "")
 }
 
-// hostPort returns the address without the protocol.
+// hostPort returns the address without its scheme.
 func (a Address) hostPort() string { return strings.TrimPrefix(a.Addr, "tcp://") }
 
-// url returns the address at which programs on this machine reach a process that serves HTTP, such as http://127.0.0.1:12345.
+// url returns a sidecar's URL as seen from this machine, such as http://127.0.0.1:12345.
 func (d *Daemon) url() string {
 	at := d.Addresses[0].hostPort()
 	if host, port, err := net.SplitHostPort(at); err == nil && net.ParseIP(host).IsUnspecified() {
@@ -88,10 +89,10 @@ func (d *Daemon) url() string {
 	return "http://" + at
 }
 
-// beside returns the processes beside the cluster, whether they run or not.
+// beside returns the sidecars, whether or not they are running.
 func (s *state) beside() []*Daemon { return append(s.page(), s.s3()...) }
 
-// page returns the process of the page, as a list; empty: none was started.
+// page returns the web UI's process as a list, which is empty if it was never started.
 func (s *state) page() []*Daemon {
 	if s.Page == nil {
 		return nil
@@ -99,7 +100,7 @@ func (s *state) page() []*Daemon {
 	return []*Daemon{s.Page}
 }
 
-// s3 returns the process that serves S3, as a list; empty: none was started.
+// s3 returns the S3 gateway's process as a list, which is empty if it was never started.
 func (s *state) s3() []*Daemon {
 	if s.S3 == nil {
 		return nil
@@ -107,7 +108,7 @@ func (s *state) s3() []*Daemon {
 	return []*Daemon{&s.S3.Daemon}
 }
 
-// withProcess returns those of the daemons that have a process.
+// withProcess returns the daemons whose process has not exited.
 func withProcess(daemons []*Daemon) []*Daemon {
 	var some []*Daemon
 	for _, d := range daemons {

@@ -8,17 +8,17 @@ import (
 	"path/filepath"
 )
 
-// Binaries are the paths of the daemons' programs.
+// Binaries holds the paths of the daemon binaries.
 type Binaries struct {
 	Mon string `json:"mon"`
 	OSD string `json:"osd"`
 }
 
-// HasDaemons is set by a program that contains the daemons, and runs one of them when it is called zeph-mon or zeph-osd.
+// HasDaemons is set by a binary that embeds the daemons and runs one of them when invoked as zeph-mon or zeph-osd.
 var HasDaemons bool
 
-// FindBinaries finds the daemons' programs next to the running program. Otherwise it returns the running program if that contains
-// them, or else those in PATH.
+// FindBinaries locates the daemon binaries. It looks next to the running executable, then uses the executable itself if
+// it embeds the daemons, and finally searches PATH.
 func FindBinaries() (Binaries, error) {
 	mon, err := findBinary("zeph-mon")
 	if err != nil {
@@ -42,7 +42,7 @@ func findBinary(name string) (string, error) {
 	return filepath.Abs(path)
 }
 
-// besideSelf returns the path of a program in the folder of the running one, or "" if there is none.
+// besideSelf returns the path of a binary in the running executable's directory, or "" if there is none.
 func besideSelf(name string) string {
 	self, err := os.Executable()
 	if err != nil {
@@ -58,7 +58,8 @@ func besideSelf(name string) string {
 	return path
 }
 
-// command returns a command of a daemon's program. The program gets its usual name, whatever its file is called.
+// command returns a command that runs a daemon binary. argv[0] is set to the daemon's usual name, whatever the file is
+// called.
 func (b Binaries) command(ctx context.Context, k Kind, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, b.of(k), args...)
 	cmd.Args[0] = "zeph-" + string(k)

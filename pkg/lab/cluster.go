@@ -29,8 +29,8 @@ func (s *state) cluster() (*world.Cluster, error) {
 	return c, nil
 }
 
-// writeClusterFile writes the monitors' current addresses to the cluster file. It keeps the rest of a readable file,
-// since monitors may have been added, removed or replaced after the lab was made.
+// writeClusterFile writes the monitors' current addresses to the cluster file. It preserves the rest of the file if it
+// is readable, since monitors may have been added, removed or replaced after the lab was created.
 func (l *Lab) writeClusterFile(s *state) error {
 	c, err := world.ReadCluster(l.ClusterFile())
 	was := ""
@@ -61,7 +61,7 @@ func (l *Lab) writeClusterFile(s *state) error {
 // newUUID returns a random UUID (RFC 9562, version 4).
 func newUUID() string {
 	var u osdmap.UUID
-	rand.Read(u[:]) // it never fails
+	rand.Read(u[:]) // never fails
 	u[6] = u[6]&0x0f | 0x40
 	u[8] = u[8]&0x3f | 0x80
 	return u.String()

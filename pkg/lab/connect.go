@@ -21,9 +21,9 @@ func (l *Lab) Connect(ctx context.Context) (*client.Client, error) {
 	return client.Connect(ctx, client.Config{Cluster: cluster, Transport: zmq.New(l.clientSettings(s, FirstClient)), Name: cluster.Keys.NameOr("lab")})
 }
 
-// ClientSettings returns the settings for a client at a node of the lab's network: client.0, client.1 and so on, or a
-// daemon's name. At a daemon's node, cuts of the daemon affect the client, too. Without Options.Netns, all clients share the
-// machine's network.
+// ClientSettings returns the settings for a client on one node of the lab's network: client.0, client.1 and so on, or a
+// daemon's name. A client on a daemon's node is affected by that daemon's partitions. Without Options.Netns, all
+// clients share the machine's network.
 func (l *Lab) ClientSettings(ctx context.Context, node string) (zmq.Settings, error) {
 	var settings zmq.Settings
 	err := l.update(ctx, func(s *state) error {
@@ -61,12 +61,12 @@ func (o *Options) dial() dialer {
 
 // commander sends commands to monitors.
 type commander interface {
-	// MonCommand sends a command to any monitor, and returns the JSON answer.
+	// MonCommand sends a command to any monitor and returns the JSON reply.
 	MonCommand(ctx context.Context, name string, args map[string]string) ([]byte, error)
 	Close() error
 }
 
-// clientCommander makes a client.Client a commander.
+// clientCommander adapts a client.Client to the commander interface.
 type clientCommander struct{ *client.Client }
 
 func (a clientCommander) MonCommand(ctx context.Context, name string, args map[string]string) ([]byte, error) {

@@ -10,17 +10,17 @@ import (
 	"time"
 )
 
-// Kill ends a daemon with SIGKILL, as a crash would.
+// Kill kills a daemon with SIGKILL, simulating a crash.
 func (l *Lab) Kill(ctx context.Context, name string) error {
 	return l.withRunning(ctx, name, func(d *Daemon) error { return kill(d) })
 }
 
-// Stop ends a daemon with SIGTERM, and waits until it has exited.
+// Stop stops a daemon with SIGTERM and waits for it to exit.
 func (l *Lab) Stop(ctx context.Context, name string) error {
 	return l.withRunning(ctx, name, func(d *Daemon) error { return terminate(ctx, []*Daemon{d}, exitTimeout) })
 }
 
-// Pause stops a daemon with SIGSTOP: its sockets stay open, but it does not answer.
+// Pause suspends a daemon with SIGSTOP. Its sockets stay open, but it does not respond.
 func (l *Lab) Pause(ctx context.Context, name string) error {
 	return l.withRunning(ctx, name, func(d *Daemon) error { return d.signalAndWait(ctx, syscall.SIGSTOP, Paused) })
 }
@@ -35,8 +35,8 @@ func (l *Lab) Resume(ctx context.Context, name string) error {
 	})
 }
 
-// signalAndWait sends a signal, and waits until the process is in state to. That may take a while if the process is in a
-// system call.
+// signalAndWait sends a signal and waits for the process to reach the given state, which can take a while if the
+// process is in a system call.
 func (d *Daemon) signalAndWait(ctx context.Context, sig syscall.Signal, to State) error {
 	if err := d.signal(sig); err != nil {
 		return err
@@ -52,7 +52,7 @@ func (d *Daemon) signalAndWait(ctx context.Context, sig syscall.Signal, to State
 	return nil
 }
 
-// withRunning calls a function for a daemon that runs or is paused.
+// withRunning calls do for a daemon that is running or paused.
 func (l *Lab) withRunning(ctx context.Context, name string, do func(*Daemon) error) error {
 	return l.update(ctx, func(s *state) error {
 		d, err := s.find(name)
@@ -66,10 +66,10 @@ func (l *Lab) withRunning(ctx context.Context, name string, do func(*Daemon) err
 	})
 }
 
-// readyTimeout is how long a single daemon may take until it is ready.
+// readyTimeout is how long a single daemon may take to become ready.
 const readyTimeout = 30 * time.Second
 
-// Start starts a daemon that has ended, with its old data, and waits until it is ready.
+// Start restarts a daemon that has exited, with its existing data, and waits until it is ready.
 func (l *Lab) Start(ctx context.Context, name string) error {
 	var started Daemon
 	err := l.update(ctx, func(s *state) error {
@@ -93,17 +93,18 @@ func (l *Lab) Start(ctx context.Context, name string) error {
 	return started.awaitReady(ctx)
 }
 
-// awaitReady waits until a daemon is ready, no longer than readyTimeout. Callers release the lab's lock before, so that
-// other programs can use the lab meanwhile.
+// awaitReady waits up to readyTimeout for a daemon to become ready. Callers release the lab's lock first, so that other
+// processes can use the lab in the meantime.
 func (d *Daemon) awaitReady(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
 	defer cancel()
 	return d.pollReady(ctx)
 }
 
-// AddOSD makes an OSD, starts it, and returns its name. If id is negative, the OSD gets the lowest free id. at is its CRUSH
-// location; if it is empty, the OSD gets the location with the fewest OSDs. Its folder is made without the lab's lock: OSDs
-// that are added in parallel should also start together, because each one that comes up alone makes PGs peer again.
+// AddOSD creates and starts an OSD, and returns its name. A negative id selects the lowest free id. at is the CRUSH
+// location; if it is empty, the location with the fewest OSDs is used. The data directory is created without holding
+// the lab's lock, so that OSDs added in parallel also start together: each one that comes up alone makes PGs peer
+// again.
 func (l *Lab) AddOSD(ctx context.Context, id int, at string) (string, error) {
 	var s *state
 	var added *Daemon
@@ -159,7 +160,7 @@ func (s *state) freeID() int {
 	}
 }
 
-// emptiestLocation returns the location with the fewest OSDs; among several, the first by name.
+// emptiestLocation returns the location with the fewest OSDs, breaking ties by name.
 func (s *state) emptiestLocation() string {
 	count := make(map[string]int)
 	var places []string

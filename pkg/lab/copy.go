@@ -7,16 +7,15 @@ import (
 	"zeph/pkg/lab/running"
 )
 
-// adoptFolder adapts the content of lab.json to the folder that it was read from. The daemons' folders are below it. If
-// the folder is a copy, the processes, faults, ports and group ids belong to the original lab, and adoptFolder removes
-// them.
+// adoptFolder rebases the paths in lab.json on the directory that the file was read from. If that directory is a copy,
+// the processes, faults, ports and group ids belong to the original lab, so adoptFolder clears them.
 func (s *state) adoptFolder(dir string) error {
 	now, err := running.FolderIDOf(dir)
 	if err != nil {
 		return err
 	}
 	copied := s.Home != now
-	if s.Home == (running.FolderID{}) { // written by a release without folder ids
+	if s.Home == (running.FolderID{}) { // written by a release without directory ids
 		copied = len(s.Daemons) > 0 && !sameFolder(filepath.Dir(s.Daemons[0].Folder), dir)
 	}
 	s.Home = now
@@ -35,15 +34,15 @@ func (s *state) adoptFolder(dir string) error {
 	return nil
 }
 
-// sameFolder reports whether two paths lead to the same folder.
+// sameFolder reports whether two paths refer to the same directory.
 func sameFolder(a, b string) bool {
 	x, errX := os.Stat(a)
 	y, errY := os.Stat(b)
 	return errX == nil && errY == nil && os.SameFile(x, y)
 }
 
-// becomeCopy makes a separate lab of a copied one. Both clusters have the same fsid, and the copy's osdmap has the
-// addresses of the original daemons. So the copy's daemons get a copy id, which makes them ignore the original ones.
+// becomeCopy turns a copied lab into an independent one. Both clusters have the same fsid, and the copy's osdmap
+// contains the original daemons' addresses, so the copy's daemons get a copy id that makes them ignore the originals.
 func (s *state) becomeCopy() {
 	s.CopyID = newUUID()
 	s.Page = nil

@@ -9,15 +9,15 @@ import (
 	"strings"
 )
 
-// Cut is a cut in the network: packets between a daemon and others are lost.
+// Cut is a network partition: packets between a daemon and other nodes are lost.
 type Cut struct {
 	Daemon    string    `json:"of"`               // the daemon's name
-	From      []string  `json:"from,omitempty"`   // names of daemons, or Clients; empty: all daemons and clients
-	Direction Direction `json:"way,omitempty"`    // of the lost packets; empty: both
-	Refuse    bool      `json:"refuse,omitempty"` // open connections are reset and new ones refused; false: packets are dropped silently
-	Large     bool      `json:"large,omitempty"`  // only packets of more than 1,000 bytes are lost, as with a wrong MTU
-	Port      string    `json:"port,omitempty"`   // only packets for this port of the daemon are lost; a listener's name, such as cluster.data
-	Queue     int       `json:"queue,omitempty"`  // packets are not lost, but pass this queue of the packet filter, which delays them (see Delay)
+	From      []string  `json:"from,omitempty"`   // daemon names or Clients; empty means all daemons and clients
+	Direction Direction `json:"way,omitempty"`    // which packets are lost; empty means both ways
+	Refuse    bool      `json:"refuse,omitempty"` // reset and refuse connections instead of silently dropping packets
+	Large     bool      `json:"large,omitempty"`  // drop only packets over 1,000 bytes, like an MTU mismatch
+	Port      string    `json:"port,omitempty"`   // drop only packets for this listener, such as cluster.data
+	Queue     int       `json:"queue,omitempty"`  // send packets through this netfilter queue instead (see Delay)
 
 	// Deprecated: use Daemon.
 	Of string `json:"-"`
@@ -25,7 +25,7 @@ type Cut struct {
 	Way Direction `json:"-"`
 }
 
-// Direction is the direction of the packets that a cut affects, from the view of the cut's daemon.
+// Direction selects the packets that a cut affects, from the point of view of the cut's daemon.
 type Direction string
 
 // The directions.
@@ -59,8 +59,8 @@ func (c Cut) String() string {
 	return text
 }
 
-// Cut makes a cut, which stays until Heal or Rejoin, even if the daemon restarts. The lab must support cuts
-// (Options.Cuts or Options.Netns).
+// Cut creates a partition, which lasts until Heal or Rejoin, even across restarts of the daemon. The lab must support
+// partitions (Options.Cuts or Options.Netns).
 func (l *Lab) Cut(ctx context.Context, c Cut) error {
 	c = c.upgraded()
 	return l.update(ctx, func(s *state) error {
@@ -89,7 +89,7 @@ func (l *Lab) Cut(ctx context.Context, c Cut) error {
 
 func (s *state) supportsCuts() bool { return s.Groups != 0 || s.Netns }
 
-// CanCut returns why daemons of this lab cannot be cut off; nil if they can.
+// CanCut returns nil if this lab's daemons can be partitioned, and otherwise the reason why not.
 func (l *Lab) CanCut() error {
 	s, err := l.load()
 	switch {
@@ -122,7 +122,7 @@ func (l *Lab) Heal(ctx context.Context, c Cut) error {
 	})
 }
 
-// RemoveFrom returns a list of cuts without one that equals c.
+// RemoveFrom returns cuts without the first one that equals c.
 func (c Cut) RemoveFrom(cuts []Cut) []Cut {
 	c = c.upgraded()
 	for i, o := range cuts {
@@ -149,8 +149,8 @@ func (l *Lab) Rejoin(ctx context.Context, name string) error {
 	})
 }
 
-// checkCut returns an error if the lab does not have the nodes that a cut names. Single clients are nodes only in a lab
-// with a network of its own.
+// checkCut returns an error if a cut names a node that the lab does not have. Individual clients are nodes only in a
+// lab with its own network.
 func (s *state) checkCut(c Cut) error {
 	for i, name := range append([]string{c.Daemon}, c.From...) {
 		if name == Clients && (i > 0 || s.Netns) || s.Netns && strings.HasPrefix(name, clientPrefix) {
@@ -163,7 +163,7 @@ func (s *state) checkCut(c Cut) error {
 	return nil
 }
 
-// applyCuts replaces the packet filter's rules by those for the lab's current cuts.
+// applyCuts replaces the packet filter rules with the rules for the lab's current cuts.
 func (l *Lab) applyCuts(s *state) error {
 	if !s.Netns {
 		return l.filter().Set(s.filterRules())
@@ -196,7 +196,7 @@ func (l *Lab) setUpNetwork(s *state) error {
 	return errors.Join(l.filter().Set(s.filterRules()), l.applyDetours(s))
 }
 
-// removeNetworkFaults removes all cuts and detours, and the lab's rules in the packet filter.
+// removeNetworkFaults removes all cuts and detours, along with the lab's packet filter rules.
 func (l *Lab) removeNetworkFaults(s *state) error {
 	s.clearRules()
 	if s.Netns {
@@ -216,8 +216,8 @@ func (s *state) clearRules() {
 	}
 }
 
-// filterRules returns the packet filter's rules for a lab on loopback. Each connection is marked with the group id of
-// the daemon that opened it. The other end is identified by the port that it listens on.
+// filterRules returns the packet filter rules for a lab on loopback. Each connection is marked with the group id of the
+// daemon that opened it, and the other end is identified by its listening port.
 func (s *state) filterRules() []string {
 	var mark []string
 	var cuts CutRules
@@ -225,8 +225,7 @@ func (s *state) filterRules() []string {
 		opens := fmt.Sprintf("-p tcp -m owner --gid-owner %d -m conntrack --ctdir ORIGINAL", s.group(d))
 		mark = append(mark, fmt.Sprint(opens, " -j CONNMARK --set-mark ", s.group(d)))
 		if d.Detour > 0 {
-			// A connection that was opened before the detour does not lead to the proxy, and is reset. The daemon then
-			// opens a new one.
+			// Connections opened before the detour bypass the proxy, so reset them and let the daemon reconnect.
 			cuts.Add(Cut{Refuse: true}, []string{opens + " ! --ctstate DNAT"})
 		}
 	}
@@ -234,14 +233,13 @@ func (s *state) filterRules() []string {
 		cuts.Add(c, s.narrowMatch(c, s.matchCut(c)))
 	}
 	if len(cuts.refuse) > 0 {
-		// The resets that refuse a connection match its cut, too, and must pass.
+		// The RST packets that refuse a connection also match its cut, and must be let through.
 		cuts.drop = append(cuts.drop, "-p tcp --tcp-flags RST RST -j RETURN")
 	}
 	return append(mark, cuts.All()...)
 }
 
-// matchCut returns matches for the packets between the sides of a cut. A match is the part of a packet filter's rule that
-// says which packets it applies to.
+// matchCut returns the iptables match expressions for packets between the two sides of a cut.
 func (s *state) matchCut(c Cut) []string {
 	of, err := s.find(c.Daemon)
 	if err != nil {
@@ -275,7 +273,7 @@ func (s *state) matchCut(c Cut) []string {
 	return rules
 }
 
-// matchClients returns matches for the packets between a daemon and clients, whose connections have no mark.
+// matchClients returns the match expressions for packets between a daemon and clients, whose connections are unmarked.
 func (s *state) matchClients(way Direction, of *Daemon) []string {
 	var rules []string
 	if way != In {
@@ -304,7 +302,7 @@ func (s *state) portOf(c Cut) (string, error) {
 	return "", fmt.Errorf("%s has no port %q: expected one of: %s", c.Daemon, c.Port, strings.Join(names, ", "))
 }
 
-// narrowMatch changes the matches of a cut if it names a port or affects large packets only.
+// narrowMatch restricts a cut's match expressions to one port or to large packets, if the cut asks for that.
 func (s *state) narrowMatch(c Cut, packets []string) []string {
 	if c.Port != "" {
 		port, err := s.portOf(c)
@@ -327,7 +325,7 @@ func (s *state) narrowMatch(c Cut, packets []string) []string {
 	return large
 }
 
-// matchOpened matches packets of the connections that a daemon opened. The daemon sends in the ORIGINAL direction, and
+// matchOpened matches packets on the connections that a daemon opened. The daemon sends in the ORIGINAL direction, and
 // receives in the REPLY direction.
 func (s *state) matchOpened(d *Daemon, direction string) string {
 	return fmt.Sprintf("-p tcp -m connmark --mark %d -m conntrack --ctdir %s", s.group(d), direction)

@@ -19,8 +19,8 @@ type State string
 const (
 	Running State = "running"
 	Paused  State = "paused"  // by SIGSTOP
-	Stopped State = "stopped" // exited after it was asked to
-	Dead    State = "dead"    // killed, or exited by itself
+	Stopped State = "stopped" // exited on request
+	Dead    State = "dead"    // killed, or exited on its own
 )
 
 // Kind is the type of a daemon.
@@ -32,38 +32,39 @@ const (
 	OSD Kind = "osd"
 )
 
-// Daemon is a daemon of the lab, and its process.
+// Daemon describes one of the lab's daemons and its process.
 type Daemon struct {
-	Name      string    `json:"name"` // entity name: mon.a, osd.3
-	Kind      Kind      `json:"kind"`
-	State     State     `json:"state"`
-	Pid       int       `json:"pid,omitempty"`
-	Began     string    `json:"began,omitempty"` // start time of the process, as the system reports it: detects a pid that was reused
+	Name  string `json:"name"` // entity name: mon.a, osd.3
+	Kind  Kind   `json:"kind"`
+	State State  `json:"state"`
+	Pid   int    `json:"pid,omitempty"`
+	// Began is the process's start time as reported by the OS, used to detect a reused pid.
+	Began     string    `json:"began,omitempty"`
 	Addresses []Address `json:"addresses,omitempty"`
 	Folder    string    `json:"folder"`
 	Location  string    `json:"location,omitempty"` // CRUSH location of an OSD, such as "host=h1 rack=r1"
 	Store     string    `json:"store,omitempty"`    // id of a monitor's store
 
-	Unmade   bool     `json:"unmade,omitempty"`   // the folder of an OSD that was added may be incomplete
-	Capacity uint64   `json:"capacity,omitempty"` // capacity of an OSD in bytes; 0: that of the lab's other OSDs
+	Unmade   bool     `json:"unmade,omitempty"`   // a newly added OSD whose directory may be incomplete
+	Capacity uint64   `json:"capacity,omitempty"` // of an OSD, in bytes; 0 means the lab's default
 	Env      []string `json:"env,omitempty"`      // additional environment variables
-	Twin     *Daemon  `json:"twin,omitempty"`     // a second OSD that runs from a copy of the folder; nil: none
-	Detour   int      `json:"detour,omitempty"`   // port of the proxy that repeats the daemon's messages (see Repeat); 0: none
+	Twin     *Daemon  `json:"twin,omitempty"`     // a second OSD running from a copy of the directory, if any
+	Detour   int      `json:"detour,omitempty"`   // port of the proxy that duplicates its messages (see Repeat), or 0
 
-	Strace      int    `json:"strace,omitempty"`       // pid of the strace that makes the disk hang or slow; 0: none
-	StraceBegan string `json:"strace_began,omitempty"` // its start time, like Began
-	Slow        bool   `json:"slow,omitempty"`         // that strace makes the disk slow; false: it hangs
+	Strace      int    `json:"strace,omitempty"`       // pid of the strace that hangs or slows its disk, or 0
+	StraceBegan string `json:"strace_began,omitempty"` // that strace's start time, like Began
+	Slow        bool   `json:"slow,omitempty"`         // whether strace slows the disk rather than hanging it
 
 	Faults []string `json:"faults,omitempty"` // active faults, such as "disk hangs" or "cut off"
 }
 
 // Address is the address of one of a daemon's listeners.
 type Address struct {
-	Name string `json:"name"` // name of the listener: control, public.data and so on
-	Addr string `json:"addr"` // tcp://127.0.0.1:41001
+	Name string `json:"name"` // such as control or public.data
+	Addr string `json:"addr"` // such as tcp://127.0.0.1:41001
 }
 
-// Faults of a daemon's disk, as Daemon.Faults has them.
+// The disk faults that appear in Daemon.Faults.
 const (
 	DiskHangs = "disk hangs"
 	DiskSlow  = "disk is slow"
@@ -97,16 +98,17 @@ func (s *state) faults(d *Daemon) []string {
 	return all
 }
 
-// ID returns the name without the type: a, 3.
+// ID returns the name without its kind, such as "a" or "3".
 func (d *Daemon) ID() string { return strings.TrimPrefix(d.Name, string(d.Kind)+".") }
 
-// Log returns the path of the file with the daemon's stderr.
+// Log returns the path of the file that receives the daemon's stderr.
 func (d *Daemon) Log() string { return filepath.Join(d.Folder, "log") }
 
-// stdout returns the path of the file with the daemon's stdout. The daemon writes "ready NAME" there when it is.
+// stdout returns the path of the file that receives the daemon's stdout, where it writes "ready NAME" once it is ready.
 func (d *Daemon) stdout() string { return filepath.Join(d.Folder, "stdout") }
 
-// hasStore reports whether the daemon's folder has a complete store. It looks for the file that mkfs writes last.
+// hasStore reports whether the daemon's directory contains a complete store, by looking for the file that mkfs writes
+// last.
 func (d *Daemon) hasStore() bool {
 	name := "super"
 	if d.Kind == Mon {
@@ -116,7 +118,7 @@ func (d *Daemon) hasStore() bool {
 	return !errors.Is(err, fs.ErrNotExist)
 }
 
-// currentState returns the state of the process now. d.State is what it was when lab.json was written.
+// currentState returns the actual state of the process, whereas d.State is its state when lab.json was written.
 func (d *Daemon) currentState() State {
 	if d.Pid == 0 {
 		return d.State
@@ -140,7 +142,7 @@ func number(id string) int {
 	return n
 }
 
-// listeners returns the names of the listeners that a type of daemon has.
+// listeners returns the names of this kind of daemon's listeners.
 func (k Kind) listeners() []string {
 	switch k {
 	case Mon:

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// CanDelay returns why this machine cannot delay packets; nil if it can.
+// CanDelay returns nil if this machine can delay packets, and otherwise the reason why not.
 func CanDelay() error {
 	if err := CanCut(""); err != nil {
 		return err
@@ -18,19 +18,19 @@ func CanDelay() error {
 	return q.Close()
 }
 
-// Delay delays the packets that a cut would drop, until Heal. The queue is in this process: when it ends, packets pass
-// without delay.
+// Delay delays the packets that a cut would drop, until Heal. The queue lives in this process, so packets pass without
+// delay once it exits.
 func (l *Lab) Delay(ctx context.Context, c Cut, by time.Duration) (*Queue, error) {
 	return l.addQueueRule(ctx, c, func(namespace string) (*Queue, error) { return OpenQueue(namespace, by) })
 }
 
-// Throttle limits the packets that a cut would drop to a rate in bytes a second, which they share, until Heal. A sender
-// that exceeds the rate has to wait. The queue is in this process, as with Delay.
+// Throttle limits the packets that a cut would drop to a shared rate in bytes per second, until Heal. A sender that
+// exceeds the rate has to wait. As with Delay, the queue lives in this process.
 func (l *Lab) Throttle(ctx context.Context, c Cut, rate int) (*Queue, error) {
 	return l.addQueueRule(ctx, c, func(namespace string) (*Queue, error) { return OpenThrottle(namespace, rate) })
 }
 
-// addQueueRule opens a queue, and makes the packet filter send packets to it.
+// addQueueRule opens a queue and adds a packet filter rule that sends packets to it.
 func (l *Lab) addQueueRule(ctx context.Context, c Cut, open func(namespace string) (*Queue, error)) (*Queue, error) {
 	s, err := l.load()
 	if err != nil {

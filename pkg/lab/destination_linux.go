@@ -18,7 +18,7 @@ func originalDestination(c *net.TCPConn) (string, error) {
 	}
 	var to string
 	wrong := raw.Control(func(fd uintptr) {
-		// The answer is a sockaddr_in of 16 bytes: family, port, address. IPv6Mreq is large enough for it.
+		// The result is a 16-byte sockaddr_in (family, port, address), which fits in an IPv6Mreq.
 		var answer *syscall.IPv6Mreq
 		if answer, err = syscall.GetsockoptIPv6Mreq(int(fd), syscall.IPPROTO_IP, originalDst); err == nil {
 			b := answer.Multiaddr

@@ -1,49 +1,49 @@
-// Package lab runs a Zeph cluster as processes on this machine, with all its data below one folder.
+// Package lab runs a Zeph cluster as processes on this machine, with all of its data under one directory.
 //
-//	DIR/zeph.yaml   the cluster file: fsid and addresses of the monitors
-//	DIR/lab.json    the lab's state: names, pids, addresses, folders (see Daemon)
-//	DIR/lab.lock    locked while a program changes any of that
-//	DIR/mon.a/      data of a monitor, its stderr (log) and its stdout
+//	DIR/zeph.yaml   the cluster file: the fsid and the monitors' addresses
+//	DIR/lab.json    the lab's state: names, pids, addresses, directories (see Daemon)
+//	DIR/lab.lock    held while a process changes any of the above
+//	DIR/mon.a/      a monitor's data, its stderr (log) and its stdout
 //	DIR/osd.0/      the same for an OSD
 //
-// The lab opens each listening socket itself, and passes it to the daemon as an open descriptor. So a port is never used
-// twice. A restarted monitor gets its old ports if they are free, because the cluster file names them. An OSD gets new
-// ports, and announces them.
+// The lab opens each listening socket itself and passes the descriptor to the daemon, so two daemons never race for a
+// port. A restarted monitor gets its old ports if they are free, because the cluster file lists them. An OSD gets new
+// ports and announces them.
 //
-// Daemons run in sessions of their own, and outlive the program that started them. The lab identifies a process by its pid,
-// its start time and the folder that it works in. So it never sends a signal to another process that got the same pid.
+// Daemons run in their own sessions and outlive the process that started them. The lab identifies a process by its pid,
+// start time and working directory, so it never signals an unrelated process that has reused the pid.
 //
-// The content of the folder counts more than lab.json, which may be outdated. If a start was interrupted, the next one
-// makes what is missing. A copied folder is a separate lab.
+// The directory's contents take precedence over lab.json, which may be stale. If a start is interrupted, the next one
+// creates whatever is missing. A copy of the directory is a separate lab.
 //
-// A Lab is only the name of a folder. Each call reads lab.json, works under the lock, and writes the file again. So several
-// programs can use the same lab.
+// A Lab is just the path of a directory. Each call takes the lock, reads lab.json, does its work and writes the file
+// back, so several processes can share a lab.
 //
 // Starting and stopping:
 //
 //	up.go, up_finish.go     Up: starts all daemons, configures the cluster, waits until it is healthy
-//	up_resume.go            Up of an existing lab: waits until it serves, and prints its warnings
+//	up_resume.go            Up on an existing lab: waits until it serves, then prints its warnings
 //	options.go              the options of Up
-//	lab.go, state.go        Lab: opens, lists, ends and removes labs; lab.json
-//	keep.go, init.go        keeps a lab running until a signal arrives, also as the first process in a container
-//	page.go                 the process that shows the lab to browsers
-//	s3.go, s3_keys.go       the process that serves S3
-//	beside.go               what these two processes have in common
-//	not_started.go          daemons that Up leaves out: removed monitors, missing folders
-//	copy.go                 makes a separate lab of a copied folder
+//	lab.go, state.go        Lab: opens, lists, stops and removes labs; lab.json
+//	keep.go, init.go        supervises a lab in the foreground, including as a container's init process
+//	page.go                 the web UI process
+//	s3.go, s3_keys.go       the S3 gateway process
+//	beside.go               code shared by those two sidecars
+//	not_started.go          daemons that Up skips: removed monitors, missing directories
+//	copy.go                 turns a copied directory into a separate lab
 //	launch.go, sockets.go   starts one daemon with its sockets
-//	signal.go               signals to processes
-//	registered.go           which labs of the user run (pkg/lab/running finds them)
-//	scratch.go              labs for one run of a test program
+//	signal.go               signaling processes
+//	registered.go           the user's running labs (pkg/lab/running finds them)
+//	scratch.go              throwaway labs for tests and benchmarks
 //
 // Faults:
 //
-//	control.go, restart.go  killed, stopped, paused and restarted daemons; new OSDs
-//	cut.go, filter.go       cuts, and the packet filter's rules for them
+//	control.go, restart.go  killing, stopping, pausing and restarting daemons; adding OSDs
+//	cut.go, filter.go       partitions (cuts) and their packet filter rules
 //	group_ids.go            how the packet filter identifies daemons that share an address
-//	network.go              a network namespace for each daemon, and a router between them
+//	network.go              one network namespace per daemon, with a router between them
 //	delay.go, queue_*.go    delayed and throttled packets
-//	hang.go                 disks that hang, are slow or fail
-//	repeater.go             a proxy that sends messages twice
-//	replace.go, twin.go     an empty disk, a second OSD from a copied folder
+//	hang.go                 hung, slow and failing disks
+//	repeater.go             a proxy that duplicates messages
+//	replace.go, twin.go     an empty disk; a second OSD running from a copied directory
 package lab

@@ -14,10 +14,10 @@ import (
 	"zeph/pkg/lab/running"
 )
 
-// ErrNoCuts means that the lab was made without support for cuts.
+// ErrNoCuts means that the lab was created without support for partitions.
 var ErrNoCuts = errors.New("daemons of this lab cannot be cut off: that needs a lab made by zeph lab up --cuts")
 
-// CanCut returns why this machine cannot cut off daemons that listen at an address; nil if it can.
+// CanCut returns nil if this machine can partition daemons that listen on host, and otherwise the reason why not.
 func CanCut(host string) error {
 	if os.Getuid() != 0 {
 		return errors.New("cutting daemons off needs root")
@@ -33,13 +33,13 @@ func CanCut(host string) error {
 	return nil
 }
 
-// Filter is a chain of rules in the system's packet filter. One of the system's own chains calls it for TCP packets. The
-// rules stay when this process ends. So a comment names their owner, and those of a lab that no longer exists can be
-// found and removed.
+// Filter is an iptables chain that one of the built-in chains jumps to for TCP packets. Its rules outlive this process,
+// so they carry a comment that names their owner, which lets the rules of a lab that no longer exists be found and
+// removed.
 type Filter struct {
-	Hook  string // the system's chain that calls this one
-	Owner string // written to the comment, such as: zeph lab FOLDER
-	Table string // table of both chains; empty: filter
+	Hook  string // the built-in chain that jumps to this one
+	Owner string // the comment, such as "zeph lab DIR"
+	Table string // table of both chains; empty means filter
 }
 
 const chainPrefix = "ZEPH-"
@@ -74,7 +74,7 @@ func (f Filter) jump() []string {
 	return []string{f.Hook, "-p", "tcp", "-m", "comment", "--comment", f.Owner, "-j", f.chain()}
 }
 
-// Remove removes the chain and the rule that calls it. It returns nil if they do not exist.
+// Remove removes the chain and the rule that jumps to it. It returns nil if they do not exist.
 func (f Filter) Remove() error {
 	for f.call("-C", f.jump()...) == nil {
 		if err := f.call("-D", f.jump()...); err != nil {
@@ -87,11 +87,11 @@ func (f Filter) Remove() error {
 	return f.call("-X", f.chain())
 }
 
-// CutRules are the packet filter's rules for several cuts: those that drop packets, those that refuse connections, and
-// those that pass packets to a queue.
+// CutRules collects the packet filter rules for several cuts, grouped by whether they drop packets, refuse connections
+// or queue packets.
 type CutRules struct{ drop, refuse, queue []string }
 
-// Add adds the rules for a cut. The packets are matched by the given expressions.
+// Add adds the rules for a cut, one for each match expression in packets.
 func (r *CutRules) Add(c Cut, packets []string) {
 	for _, p := range packets {
 		switch {
@@ -106,8 +106,8 @@ func (r *CutRules) Add(c Cut, packets []string) {
 	}
 }
 
-// All returns the rules in the order in which they must be checked. Dropping comes before refusing, because a packet of a
-// silent cut must not be answered. Queues come last, because packets that leave a queue pass no further rules.
+// All returns the rules in evaluation order. Drops come before rejects, because a packet in a silent partition must not
+// get a response. Queues come last, because a packet that leaves a queue skips the remaining rules.
 func (r *CutRules) All() []string { return slices.Concat(r.drop, r.refuse, r.queue) }
 
 // removeStaleRules removes the rules of labs without a running daemon.
@@ -144,7 +144,7 @@ func ports(end string, d *Daemon) string {
 	return fmt.Sprintf(" -m multiport --%sports %s", end, strings.Join(list, ","))
 }
 
-// run runs a program of the system.
+// run runs an external command.
 func run(stdin, program string, args ...string) error {
 	cmd := exec.Command(program, args...)
 	cmd.Stdin = strings.NewReader(stdin)

@@ -6,16 +6,16 @@ import (
 	"syscall"
 )
 
-// Daemons that can be cut off have a group id each. All of them share one address and one user, so the packet filter
-// can only tell them apart by group. The ids are not used by named groups.
+// Each daemon that can be partitioned runs with its own group id. They all share one address and one user, so the group
+// is the only way for the packet filter to tell them apart. The ids are outside the range of named groups.
 
 const (
 	firstGroup = 20_000 // all ids are below 65536, the limit in containers
-	perLab     = 256    // group ids for each lab
-	forMons    = 32     // of these, for monitors
+	perLab     = 256    // group ids per lab
+	forMons    = 32     // how many of those are for monitors
 )
 
-// newGroups draws the first group id for a lab.
+// newGroups picks a random first group id for a lab.
 func newGroups() int { return firstGroup + perLab*rand.IntN(170) }
 
 // group returns a daemon's group id.
@@ -31,7 +31,7 @@ func (s *state) group(d *Daemon) int {
 	return s.Groups
 }
 
-// credential returns the ids that a daemon runs with; nil: those of this process.
+// credential returns the ids that a daemon runs with, or nil to inherit this process's.
 func (s *state) credential(d *Daemon) *syscall.Credential {
 	if s.Groups == 0 {
 		return nil

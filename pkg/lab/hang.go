@@ -16,7 +16,7 @@ import (
 	"zeph/pkg/lab/running"
 )
 
-// CanHang returns why this machine cannot make disks hang; nil if it can.
+// CanHang returns nil if this machine can make disks hang, and otherwise the reason why not.
 func CanHang() error {
 	if _, err := exec.LookPath("strace"); err != nil {
 		return errors.New("hanging disks need strace: apt-get install strace")
@@ -24,10 +24,11 @@ func CanHang() error {
 	return nil
 }
 
-// Hang makes a daemon's disk hang until Unhang: writes and syncs of its databases do not return. The process continues,
-// with its connections and its log.
+// Hang makes a daemon's disk hang until Unhang, so that writes and syncs on its data files never return. The process
+// keeps running, and its connections and log keep working.
 //
-// strace blocks the threads that make such a system call, as a disk would. If strace dies, the system releases them.
+// strace blocks each thread that makes such a system call, as a hung disk would. If strace dies, the kernel releases
+// them.
 func (l *Lab) Hang(ctx context.Context, name string) error {
 	if err := CanHang(); err != nil {
 		return err
@@ -41,7 +42,7 @@ func (l *Lab) Hang(ctx context.Context, name string) error {
 	})
 }
 
-// Slow makes each commit of a daemon's disk take longer, until Unhang.
+// Slow adds latency to each commit on a daemon's disk, until Unhang.
 func (l *Lab) Slow(ctx context.Context, name string, by time.Duration) error {
 	if err := CanHang(); err != nil {
 		return err
@@ -55,8 +56,9 @@ func (l *Lab) Slow(ctx context.Context, name string, by time.Duration) error {
 	})
 }
 
-// FailCommit makes one commit of a daemon's disk fail (EIO), and waits until the daemon has exited. It must exit, as a
-// second sync may succeed although the data was lost. A daemon that writes nothing in the meantime continues.
+// FailCommit makes one commit on a daemon's disk fail with EIO and waits for the daemon to exit. The daemon must exit,
+// because a retried sync can succeed even though the data was lost. A daemon that writes nothing in the meantime keeps
+// running.
 func (l *Lab) FailCommit(ctx context.Context, name string) error {
 	if err := CanHang(); err != nil {
 		return err
@@ -81,7 +83,7 @@ func (l *Lab) FailCommit(ctx context.Context, name string) error {
 		return err
 	}
 	calls, err := os.ReadFile(callsFile())
-	if err != nil || !bytes.Contains(calls, []byte("INJECTED")) { // nothing was written, so no commit has failed
+	if err != nil || !bytes.Contains(calls, []byte("INJECTED")) { // nothing was written, so no commit failed
 		return err
 	}
 	if !failing.awaitExit(context.WithoutCancel(ctx), exitTimeout) {
@@ -90,8 +92,8 @@ func (l *Lab) FailCommit(ctx context.Context, name string) error {
 	return nil
 }
 
-// Unhang releases a daemon's disk. If the daemon tried to exit while the disk hung, as monitors do after a while, it
-// exits now.
+// Unhang releases a daemon's disk. If the daemon tried to exit while the disk was hung, as monitors do after a while,
+// it exits now.
 func (l *Lab) Unhang(ctx context.Context, name string) error {
 	return l.withRunning(ctx, name, func(d *Daemon) error {
 		if !d.isDiskHeld() {
@@ -101,7 +103,7 @@ func (l *Lab) Unhang(ctx context.Context, name string) error {
 	})
 }
 
-// Hold is a running strace that makes the disk of another process hang or slow.
+// Hold is a running strace that hangs or slows another process's disk.
 type Hold struct {
 	Pid   int
 	Began string // start time, to detect a reused pid
@@ -113,28 +115,30 @@ const (
 	syncCalls  = "fdatasync,pwritev2" // an OSD's journal writes and syncs with one call
 )
 
-// HangFiles makes a process's writes to some files block until Release. strace writes its messages to the file messages.
+// HangFiles blocks a process's writes to the given files until Release. strace's own output goes to the file named by
+// messages.
 func HangFiles(ctx context.Context, pid int, files []string, messages string) (Hold, error) {
 	return startHold(ctx, pid, files, messages, os.DevNull, writeCalls, delayOption(hangTime))
 }
 
-// SlowFiles makes each commit of a process to some files take longer by a duration, until Release. strace writes its
-// messages to the file messages.
+// SlowFiles adds latency to each of a process's commits to the given files, until Release. strace's own output goes to
+// the file named by messages.
 func SlowFiles(ctx context.Context, pid int, files []string, messages string, by time.Duration) (Hold, error) {
 	journal := slices.DeleteFunc(slices.Clone(files), func(f string) bool { return !isInJournal(f) })
 	if len(journal) > 0 { // a commit syncs it once
 		return startHold(ctx, pid, journal, messages, os.DevNull, syncCalls, delayOption(by))
 	}
-	return startHold(ctx, pid, files, messages, os.DevNull, syncCalls, delayOption(by/2)) // a commit of a bbolt file syncs twice
+	// Bbolt syncs twice per commit.
+	return startHold(ctx, pid, files, messages, os.DevNull, syncCalls, delayOption(by/2))
 }
 
-// isInJournal reports whether a file is a part of the journal of an OSD's store.
+// isInJournal reports whether a file is part of an OSD's journal.
 func isInJournal(path string) bool { return filepath.Base(filepath.Dir(path)) == "journal" }
 
 func delayOption(delay time.Duration) string { return fmt.Sprint("delay_enter=", delay.Microseconds()) }
 
-// startHold starts strace, which injects a fault into the given system calls of a process on some files. strace lists
-// these calls in callsFile, and writes its messages to the file messages.
+// startHold starts an strace that injects a fault into the given system calls whenever a process makes them on one of
+// the files. strace logs those calls to callsFile and its own output to messages.
 func startHold(ctx context.Context, pid int, files []string, messages, callsFile, calls, fault string) (Hold, error) {
 	args := []string{"-f", "-p", fmt.Sprint(pid), "-o", callsFile, "-e", "signal=none",
 		"-e", "trace=" + calls, "-e", "inject=" + calls + ":" + fault}
@@ -161,7 +165,7 @@ func startHold(ctx context.Context, pid int, files []string, messages, callsFile
 	for {
 		text, _ := os.ReadFile(messages)
 		now, _ := running.FindProcess(pid)
-		// strace stops the process for a moment when it attaches.
+		// strace briefly stops the process when it attaches.
 		if bytes.Contains(text, []byte("attached")) && now.Stopped == before.Stopped {
 			return h, nil
 		}
@@ -178,16 +182,16 @@ func (h Hold) process() *Daemon {
 	return &Daemon{Name: "strace", State: Dead, Pid: h.Pid, Began: h.Began}
 }
 
-// Holds reports whether strace still runs.
+// Holds reports whether strace is still running.
 func (h Hold) Holds() bool { return h.Pid != 0 && !h.process().hasExited() }
 
-// Release ends strace. It returns nil if strace has ended already.
+// Release stops strace. It returns nil if strace has already exited.
 func (h Hold) Release(ctx context.Context) error {
 	return terminate(ctx, []*Daemon{h.process()}, exitTimeout)
 }
 
-// DatabaseFiles returns the files below a daemon's folder that hold its data: databases, and the journal and the blocks of an
-// OSD's store. These are the files on which HangFiles and SlowFiles act.
+// DatabaseFiles returns the data files under a daemon's directory: its databases and, for an OSD, the journal and the
+// block file. These are the files to pass to HangFiles and SlowFiles.
 func DatabaseFiles(folder string) ([]string, error) {
 	var files []string
 	err := filepath.WalkDir(folder, func(path string, e os.DirEntry, err error) error {
@@ -202,7 +206,7 @@ func DatabaseFiles(folder string) ([]string, error) {
 	return files, err
 }
 
-// holdDisk calls start with the daemon's databases and a file for strace's messages, and records the Hold.
+// holdDisk calls start with the daemon's data files and a file for strace's output, and records the resulting Hold.
 func (d *Daemon) holdDisk(start func(files []string, messages string) (Hold, error)) error {
 	files, err := DatabaseFiles(d.Folder)
 	if err == nil {
@@ -218,14 +222,15 @@ func (d *Daemon) holdDisk(start func(files []string, messages string) (Hold, err
 
 func (d *Daemon) diskHold() Hold { return Hold{d.Strace, d.StraceBegan} }
 
-// isDiskHeld reports whether the daemon's disk hangs or is slow.
+// isDiskHeld reports whether the daemon's disk is hung or slow.
 func (d *Daemon) isDiskHeld() bool { return d.diskHold().Holds() }
 
-// releaseDisk ends the Hold on the daemon's disk.
+// releaseDisk releases the Hold on the daemon's disk.
 func (d *Daemon) releaseDisk(ctx context.Context) error {
 	var err error
 	if p, ok := running.FindProcess(d.Pid); ok && p.Exiting {
-		// After SIGTERM, strace would wait for the process to exit, and the process for strace to release its thread.
+		// SIGTERM would deadlock: strace would wait for the process to exit, and the process for strace to release its
+		// thread.
 		err = kill(d.diskHold().process())
 		d.awaitExit(ctx, exitTimeout)
 	} else {

@@ -8,9 +8,9 @@ import (
 	"syscall"
 )
 
-// RunAsInit does the work of an init process, for a program that is the first one in a container: it runs the program once more as its
-// child, passes signals on to it, and removes the processes that have lost their parent after they exit. It returns the child's exit
-// code, by the convention of shells: 128 and the signal's number if a signal has ended it.
+// RunAsInit acts as the init process when the caller is PID 1 in a container. It reruns the executable as a child,
+// forwards signals to it, and reaps orphaned processes. It returns the child's exit code or, as shells do, 128 plus the
+// signal number if a signal killed the child.
 func RunAsInit() (code int, err error) {
 	program, err := os.Executable()
 	if err != nil {
@@ -22,13 +22,13 @@ func RunAsInit() (code int, err error) {
 	cmd := exec.Command(program, os.Args[1:]...)
 	cmd.Args[0] = os.Args[0]
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // otherwise the terminal would send Ctrl-C to the child, too
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // or the terminal would also send Ctrl-C to the child
 	if err := cmd.Start(); err != nil {
 		return 0, err
 	}
 	go func() {
 		for sig := range signals {
-			_ = cmd.Process.Signal(sig) // an error means that it has exited
+			_ = cmd.Process.Signal(sig) // fails only if the child has exited
 		}
 	}()
 	for {

@@ -8,10 +8,11 @@ import (
 	"time"
 )
 
-// Keep keeps a running lab running until ctx ends. It starts daemons again that have ended by themselves, for example because the
-// machine had too little memory, and reports that in one line each. Daemons that a method of Lab has ended stay down.
+// Keep supervises a running lab until ctx is done. It restarts daemons that exit unexpectedly, for example because the
+// machine ran out of memory, and reports each restart in one line. Daemons that were stopped through a Lab method stay
+// down.
 //
-// Keep returns ErrNotRunning after another program has taken the lab down.
+// Keep returns ErrNotRunning if another process takes the lab down.
 func (l *Lab) Keep(ctx context.Context, report func(line string)) error {
 	k := &keeper{l: l, report: report, ends: make(map[string][]time.Time)}
 	for Sleep(ctx, keepInterval) == nil {
@@ -25,20 +26,21 @@ func (l *Lab) Keep(ctx context.Context, report func(line string)) error {
 const (
 	keepInterval = 50 * pollInterval
 
-	// A daemon that ends more than maxEnds times within endsWindow stays down: another start would hardly help.
+	// A daemon that exits more than maxEnds times within endsWindow stays down, since another restart is unlikely to
+	// help.
 	maxEnds    = 3
 	endsWindow = 10 * time.Minute
 )
 
-// keeper is one call of Keep.
+// keeper is the state of one call to Keep.
 type keeper struct {
 	l      *Lab
 	report func(line string)
-	ends   map[string][]time.Time // when a daemon has ended by itself, by its name
-	gaveUp bool                   // a daemon stays down because it ended too often
+	ends   map[string][]time.Time // times of unexpected exits, by daemon name
+	gaveUp bool                   // whether a daemon was left down because it exited too often
 }
 
-// check looks at all daemons once.
+// check polls all daemons once.
 func (k *keeper) check(ctx context.Context) error {
 	s, err := k.l.load()
 	if errors.Is(err, ErrNoLab) {
@@ -48,7 +50,7 @@ func (k *keeper) check(ctx context.Context) error {
 		return err
 	}
 	if slices.ContainsFunc(s.processes(), (*Daemon).endedByItself) {
-		return k.l.update(ctx, func(s *state) error { // under the lock: another program may be ending the daemon
+		return k.l.update(ctx, func(s *state) error { // take the lock: another process may be stopping it
 			for _, d := range s.processes() {
 				if d.endedByItself() {
 					k.restart(s, d)
@@ -59,7 +61,7 @@ func (k *keeper) check(ctx context.Context) error {
 	}
 	switch {
 	case len(s.running()) > 0:
-	case slices.ContainsFunc(s.Daemons, func(d *Daemon) bool { return d.State == Stopped }): // by Down; after Kill, it would be Dead
+	case slices.ContainsFunc(s.Daemons, func(d *Daemon) bool { return d.State == Stopped }): // Down, not Kill
 		return ErrNotRunning
 	case k.gaveUp:
 		return fmt.Errorf("%s: no daemon runs any more", k.l.dir)
@@ -67,13 +69,13 @@ func (k *keeper) check(ctx context.Context) error {
 	return nil
 }
 
-// processes returns the daemons, and the processes beside the cluster.
+// processes returns the daemons and the sidecars.
 func (s *state) processes() []*Daemon { return slices.Concat(s.Daemons, s.beside()) }
 
-// endedByItself reports whether the process has exited, although no method of Lab has ended it.
+// endedByItself reports whether the process has exited without being stopped by a Lab method.
 func (d *Daemon) endedByItself() bool { return d.Pid != 0 && d.hasExited() }
 
-// restart starts a daemon that has ended by itself, unless that has happened too often.
+// restart restarts a daemon that exited unexpectedly, unless it has done so too often.
 func (k *keeper) restart(s *state, d *Daemon) {
 	now := time.Now()
 	ends := slices.DeleteFunc(k.ends[d.Name], func(t time.Time) bool { return now.Sub(t) > endsWindow })

@@ -11,9 +11,9 @@ import (
 	"zeph/pkg/world"
 )
 
-// writeKeys draws the keys of a new lab, and writes them beside the cluster file and into the folders of the OSDs. The monitors
-// know the keys of these OSDs from the start, so the OSDs need not register them. If an earlier Up was interrupted, writeKeys
-// completes its files.
+// writeKeys generates a new lab's keys and writes them next to the cluster file and into the OSDs' directories. The
+// monitors know these OSDs' keys from the start, so the OSDs need not register them. If an earlier Up was interrupted,
+// writeKeys fills in the missing files.
 func (u *startup) writeKeys() error {
 	if !u.s.Keys || u.s.Complete {
 		return nil
@@ -43,7 +43,7 @@ func (u *startup) writeKeys() error {
 	return err
 }
 
-// newKeyring returns the keyring of the monitors of a new lab.
+// newKeyring returns the monitor keyring for a new lab.
 func (u *startup) newKeyring() *auth.Keyring {
 	var settings map[string]string
 	if u.opts.Auth {

@@ -11,12 +11,12 @@ import (
 	"zeph/pkg/lab/running"
 )
 
-// Lab is a cluster of processes on this machine, with all its data below one folder.
+// Lab is a cluster of processes on this machine, with all of its data under one directory.
 type Lab struct {
 	dir string
 }
 
-// Open opens the lab in a folder, whether it runs or not.
+// Open opens the lab in a directory, whether or not it is running.
 func Open(dir string) (*Lab, error) {
 	abs, err := filepath.Abs(dir)
 	if err != nil {
@@ -29,7 +29,7 @@ func Open(dir string) (*Lab, error) {
 	return l, nil
 }
 
-// Dir returns the lab's folder.
+// Dir returns the lab's directory.
 func (l *Lab) Dir() string { return l.dir }
 
 // List returns the lab's daemons with their current state: monitors, then OSDs.
@@ -49,7 +49,7 @@ func (l *Lab) List() ([]Daemon, error) {
 	return list, nil
 }
 
-// Down ends all daemons: first by SIGTERM, and after a timeout by SIGKILL. The data stays.
+// Down stops all daemons with SIGTERM, falling back to SIGKILL after a timeout. The data is kept.
 func (l *Lab) Down(ctx context.Context) error {
 	err := l.update(ctx, func(s *state) error {
 		err := l.removeNetworkFaults(s)
@@ -61,7 +61,8 @@ func (l *Lab) Down(ctx context.Context) error {
 				err = errors.Join(err, d.releaseDisk(ctx))
 			}
 		}
-		// S3 before the OSDs, because it still writes; OSDs before the monitors, while there are monitors to receive their goodbye.
+		// Stop the S3 gateway before the OSDs, because it may still be writing, and the OSDs before the monitors, so
+		// that they can report their shutdown.
 		var osds, mons []*Daemon
 		for _, d := range s.running() {
 			if d.Kind == OSD {
@@ -78,7 +79,7 @@ func (l *Lab) Down(ctx context.Context) error {
 	return running.Unregister(l.dir)
 }
 
-// Mend undoes the faults of daemons that run: cuts, hanging disks, pauses, twins.
+// Mend undoes all faults on running daemons: partitions, hung disks, pauses and twins.
 func (l *Lab) Mend(ctx context.Context) error {
 	return l.update(ctx, func(s *state) error {
 		s.clearRules()
@@ -98,8 +99,8 @@ func (l *Lab) Mend(ctx context.Context) error {
 	})
 }
 
-// Remove removes the folder of a lab that is down, with all its data. If the folder cannot be removed because a file system is
-// mounted there, or because its parent is read-only, it stays, empty.
+// Remove deletes a stopped lab's directory and all of its data. If the directory itself cannot be removed, because it
+// is a mount point or its parent is read-only, it is left empty.
 func (l *Lab) Remove() error {
 	list, err := l.List()
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 	"zeph/pkg/durable"
 )
 
-// flags returns the daemon's flags, which mkfs and run share.
+// flags returns the daemon flags that mkfs and run share.
 func (l *Lab) flags(s *state, d *Daemon) []string {
 	common := []string{"--data", d.Folder, "--cluster", l.ClusterFile()}
 	if s.CopyID != "" {
@@ -26,12 +26,12 @@ func (l *Lab) flags(s *state, d *Daemon) []string {
 	if d.Kind == Mon {
 		return slices.Concat([]string{"--name", d.ID()}, common, s.MonArgs)
 	}
-	host, _ := s.host(d) // no error: the lab has already listened at this address
+	host, _ := s.host(d) // cannot fail: the lab has already listened on this address
 	return slices.Concat([]string{"--weight", "1", "--capacity", fmt.Sprint(cmp.Or(d.Capacity, s.Capacity)), "--id", d.ID()}, common,
 		[]string{"--public-addr", host, "--cluster-addr", host, "--crush-location", d.Location}, s.OSDArgs)
 }
 
-// mkfs makes the daemon's data folder.
+// mkfs creates the daemon's data directory.
 func (l *Lab) mkfs(ctx context.Context, s *state, d *Daemon) error {
 	if err := durable.MkdirAll(d.Folder, 0o755); err != nil {
 		return err
@@ -47,7 +47,7 @@ func (l *Lab) mkfs(ctx context.Context, s *state, d *Daemon) error {
 	return nil
 }
 
-// startProcess starts the daemon's process in a session of its own, with sockets that are open already.
+// startProcess starts the daemon in its own session, passing it sockets that are already open.
 func (l *Lab) startProcess(s *state, d *Daemon, socks *sockets) error {
 	if d.isFolderMissing() {
 		return fmt.Errorf("%s: %w", d.Name, d.missingFolderError())
@@ -76,8 +76,8 @@ func (l *Lab) startProcess(s *state, d *Daemon, socks *sockets) error {
 	return nil
 }
 
-// openBlank opens a daemon's stdout, and erases the "ready" of an earlier run. It overwrites the file rather than
-// truncating it, so that the daemon can report "ready" on a full disk.
+// openBlank opens a daemon's stdout file and erases the "ready" of the previous incarnation. It overwrites the file
+// rather than truncating it, so that the daemon can report "ready" even on a full disk.
 func openBlank(name string) (*os.File, error) {
 	if err := diskspace.Overwrite(name, paddedToFile(nil, name), 0o666); err != nil {
 		return os.Create(name)
@@ -85,8 +85,8 @@ func openBlank(name string) (*os.File, error) {
 	return os.OpenFile(name, os.O_WRONLY, 0)
 }
 
-// processors returns the variable that makes a daemon use its share of the processors. With more threads, daemons
-// would mostly pass work from one thread to another.
+// processors returns a GOMAXPROCS setting that limits a daemon to its share of the CPUs. With more threads, the daemons
+// would spend most of their time handing work between them.
 func processors(daemons int) []string {
 	if os.Getenv("GOMAXPROCS") != "" {
 		return nil
@@ -102,12 +102,12 @@ func (l *Lab) launch(s *state, d *Daemon) error {
 	}
 	defer socks.close()
 	d.Addresses = socks.addrs
-	if d.Kind == Mon { // its ports may be new
+	if d.Kind == Mon { // its ports may have changed
 		if err := l.writeClusterFile(s); err != nil {
 			return err
 		}
 	}
-	if len(s.Cuts) > 0 { // cuts may name its ports
+	if len(s.Cuts) > 0 { // cuts may refer to its ports
 		if err := l.applyCuts(s); err != nil {
 			return err
 		}

@@ -9,7 +9,8 @@ import (
 	"time"
 )
 
-// lock waits until no other program changes the lab, and locks it. The system releases the lock when this process ends.
+// lock takes the lab's lock, waiting for any other process that holds it. The kernel releases the lock if this process
+// exits.
 func (l *Lab) lock(ctx context.Context) (unlock func(), err error) {
 	f, err := os.OpenFile(filepath.Join(l.dir, "lab.lock"), os.O_RDWR|os.O_CREATE, 0o644)
 	if err != nil {
@@ -31,7 +32,7 @@ func (l *Lab) lock(ctx context.Context) (unlock func(), err error) {
 	}
 }
 
-// Sleep waits for a duration. If ctx ends first, it returns the cause.
+// Sleep waits for d. If ctx is done first, it returns the cause.
 func Sleep(ctx context.Context, d time.Duration) error {
 	t := time.NewTimer(d)
 	defer t.Stop()
@@ -43,8 +44,8 @@ func Sleep(ctx context.Context, d time.Duration) error {
 	}
 }
 
-// update changes the lab's state under the lock, and saves it. It also saves the state when change fails, as part of
-// the change may have been made.
+// update changes the lab's state under the lock and saves it. The state is saved even if change fails, because the
+// change may have been partly applied.
 func (l *Lab) update(ctx context.Context, change func(*state) error) error {
 	unlock, err := l.lock(ctx)
 	if err != nil {

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// Memory returns the highest memory use of the daemon's process so far, in bytes. It returns 0 if the daemon does not
-// run, or if the system does not report it.
+// Memory returns the peak memory use of the daemon's process, in bytes. It returns 0 if the daemon is not running or
+// the OS does not report it.
 func (d *Daemon) Memory() uint64 {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", d.Pid))
 	if err != nil || d.hasExited() {

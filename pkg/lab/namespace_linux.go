@@ -10,11 +10,11 @@ import (
 	"syscall"
 )
 
-// setns is the number of the system call, by architecture. Package syscall does not define it for all of them.
+// setns is the system call's number on each architecture. Package syscall does not define it for all of them.
 var setns = map[string]uintptr{"386": 346, "amd64": 308, "arm": 375, "arm64": 268, "loong64": 268, "riscv64": 268, "ppc64le": 350, "s390x": 339}
 
-// inNamespace calls a function in a network namespace: sockets that it opens and processes that it starts belong to the
-// namespace. The namespace belongs to a thread, so inNamespace uses a thread of its own, which then exits.
+// inNamespace calls do in a network namespace, so that the sockets it opens and the processes it starts belong to that
+// namespace. Namespaces are per thread, so inNamespace uses a dedicated thread that exits afterwards.
 func inNamespace(namespace string, do func() error) error {
 	if !strings.HasPrefix(namespace, "/") {
 		namespace = filepath.Join(namespaces, namespace)

@@ -15,29 +15,29 @@ import (
 	"zeph/pkg/lab/running"
 )
 
-// A lab can have a network of its own (Options.Netns). Each daemon and each client is in a network namespace with an
-// address and a link to a router, which is one more namespace. The router's packet filter makes the cuts. The machine's
-// own network does not change.
+// A lab can have its own network (Options.Netns). Each daemon and each client then lives in a network namespace with
+// its own address and a link to a router, which is another namespace. Partitions are implemented by the router's packet
+// filter, and the host's network is left untouched.
 //
 //	mon.a    10.77.0.0 ──┐            ┌── osd.0 10.77.2.0
 //	                     ├── router ──┤
 //	client.0 10.77.1.0 ──┘            └── osd.1 10.77.2.1
 //
-// A namespace stays when its processes have ended, so a restarted daemon is still cut off.
+// A namespace outlives its processes, so a restarted daemon remains partitioned.
 
 const (
 	router  = "router"
 	gateway = "10.77.255.1" // the router's address on every link
 
-	// Clients names all clients as the other side of a cut.
+	// Clients stands for all clients as the other side of a cut.
 	Clients = "clients"
-	// clientPrefix and a number from 0 to 255 name a single client, in labs with a network of their own.
+	// In a lab with its own network, a single client is named by clientPrefix and a number from 0 to 255.
 	clientPrefix  = "client."
 	clientsSubnet = "10.77.1.0/24"
 	FirstClient   = clientPrefix + "0" // the node that Connect connects from
 )
 
-// CanNetns returns why this machine cannot run labs with a network of their own; nil if it can.
+// CanNetns returns nil if this machine can give a lab its own network, and otherwise the reason why not.
 func CanNetns() error {
 	if os.Getuid() != 0 {
 		return errors.New("a lab with its own network needs root")
@@ -48,7 +48,7 @@ func CanNetns() error {
 	return CanCut("")
 }
 
-// address returns the address of a daemon or client in a lab with a network of its own.
+// address returns the address of a daemon or client in a lab with its own network.
 func (s *state) address(name string) (string, error) {
 	kind, id, _ := strings.Cut(name, ".")
 	n, err := strconv.ParseUint(id, 10, 16)
@@ -75,7 +75,8 @@ func (s *state) host(d *Daemon) (string, error) {
 	return s.address(d.Name)
 }
 
-// namespace returns the name of a node's namespace, as the ip command uses it. A node is a daemon, a client or the router.
+// namespace returns the name of a node's namespace, as used by the ip command. A node is a daemon, a client or the
+// router.
 func (l *Lab) namespace(node string) string {
 	return namespacePrefix + running.FolderHash(l.dir)[:8] + "-" + node
 }
@@ -125,7 +126,7 @@ func (l *Lab) connectNode(s *state, node string) error {
 		return err
 	}
 	end := "to-" + node
-	if len(end) > 15 { // the system's limit for the name of an interface
+	if len(end) > 15 { // the kernel's limit on interface names
 		end = end[:15]
 	}
 	for _, step := range []struct{ ns, commands string }{
@@ -151,15 +152,15 @@ func (l *Lab) removeNetwork() error {
 	found, err := filepath.Glob(filepath.Join(namespaces, l.namespace("*")))
 	for _, path := range found {
 		e := run("", "ip", "netns", "del", filepath.Base(path))
-		if _, there := os.Stat(path); there == nil { // otherwise another program removed it first
+		if _, there := os.Stat(path); there == nil { // otherwise another process removed it first
 			err = errors.Join(err, e)
 		}
 	}
 	return err
 }
 
-// ownerPrefix and the lab's folder are the alias of the router's loopback interface. They identify networks whose lab
-// no longer exists.
+// ownerPrefix followed by the lab's directory is the alias of the router's loopback interface. It is used to find
+// networks whose lab no longer exists.
 const ownerPrefix = "zeph lab "
 
 // removeStaleNetworks removes the networks of labs without a running daemon.
@@ -171,7 +172,7 @@ func removeStaleNetworks() error {
 	for _, path := range routers {
 		dir := labOfRouter(filepath.Base(path))
 		if dir == "" {
-			continue // it has no folder yet or any more: another program is creating or removing the network
+			continue // no owner: another process is creating or removing this network
 		}
 		if err := removeStaleNetwork(&Lab{dir: dir}); err != nil {
 			return err
@@ -180,7 +181,7 @@ func removeStaleNetworks() error {
 	return nil
 }
 
-// labOfRouter returns the folder of the lab that a router belongs to, or "".
+// labOfRouter returns the directory of the lab that a router belongs to, or "".
 func labOfRouter(routerNS string) string {
 	out, err := exec.Command("ip", "-n", routerNS, "-j", "link", "show", "lo").Output()
 	var links []struct{ IfAlias string }
@@ -191,12 +192,13 @@ func labOfRouter(routerNS string) string {
 	return dir
 }
 
-// removeStaleNetwork removes a lab's network, unless another program is changing the lab or one of its daemons runs.
+// removeStaleNetwork removes a lab's network, unless another process is changing the lab or one of its daemons is
+// running.
 func removeStaleNetwork(l *Lab) error {
 	if _, err := os.Stat(l.dir); err == nil {
 		ended, cancel := context.WithCancel(context.Background())
 		cancel()
-		unlock, err := l.lock(ended) // does not wait: an error means that another program has the lock
+		unlock, err := l.lock(ended) // does not block; fails if another process holds the lock
 		if err != nil {
 			return nil
 		}
@@ -208,8 +210,8 @@ func removeStaleNetwork(l *Lab) error {
 	return l.removeNetwork()
 }
 
-// routerRules returns the router's rules for the cuts. Each packet between two nodes passes the router, and shows its
-// sender and receiver.
+// routerRules returns the router's rules for the cuts. Every packet between two nodes passes through the router, where
+// its addresses identify the sender and the receiver.
 func (s *state) routerRules() ([]string, error) {
 	var all CutRules
 	for _, c := range s.Cuts {
@@ -258,7 +260,7 @@ func (s *state) cutAddress(name string) (string, error) {
 	return s.address(name)
 }
 
-// setRouterRules replaces all rules of the router atomically. If there are no rules, the router may be missing.
+// setRouterRules atomically replaces the router's rules. If there are no rules, the router need not exist.
 func (l *Lab) setRouterRules(rules []string) error {
 	if _, err := os.Stat(filepath.Join(namespaces, l.namespace(router))); err != nil && len(rules) == 0 {
 		return nil
@@ -272,8 +274,8 @@ func (l *Lab) setRouterRules(rules []string) error {
 	})
 }
 
-// DialFrom returns a function that dials from a network namespace. The namespace is a name of the ip command, or a path
-// such as /proc/PID/ns/net.
+// DialFrom returns a function that dials from a network namespace. The namespace is either a name known to the ip
+// command or a path such as /proc/PID/ns/net.
 func DialFrom(namespace string) func(ctx context.Context, network, addr string) (net.Conn, error) {
 	return func(ctx context.Context, network, addr string) (c net.Conn, err error) {
 		err = inNamespace(namespace, func() (err error) {

@@ -12,11 +12,11 @@ import (
 	"zeph/pkg/core"
 )
 
-// removed returns the monitors that must not start, and for each the monitor that was recovered without it. zeph-mon
-// recover leaves a file in the folder of the recovered monitor, with name/store of each monitor that is no longer a
-// member. Two of the removed monitors could agree with each other, and would form a second cluster.
+// removed returns the monitors that must not start, each mapped to the monitor that was recovered without it. zeph-mon
+// recover leaves a file in the recovered monitor's directory that lists the name/store of each former member. If two
+// removed monitors started, they could form a quorum and thus a second cluster.
 func (s *state) removed() map[string]string {
-	without := make(map[string]string) // by name/store: the recovered monitor
+	without := make(map[string]string) // from name/store to the recovered monitor
 	for _, m := range s.daemonsOf(Mon) {
 		text, err := os.ReadFile(filepath.Join(m.Folder, "removed"))
 		if err != nil {
@@ -35,7 +35,7 @@ func (s *state) removed() map[string]string {
 	return found
 }
 
-// store returns the id of a monitor's store. The folder may have been made again since the lab was.
+// store returns the id of a monitor's store, which may have been recreated since the lab was set up.
 func (d *Daemon) store() string {
 	text, _ := os.ReadFile(filepath.Join(d.Folder, "monitor"))
 	for line := range strings.Lines(string(text)) {
@@ -46,7 +46,7 @@ func (d *Daemon) store() string {
 	return d.Store
 }
 
-// NotMemberError means that a monitor must not start from its old folder.
+// NotMemberError means that a monitor must not start from its old directory.
 type NotMemberError struct{ Mon, Recovered string }
 
 func (e *NotMemberError) Error() string {
@@ -58,12 +58,13 @@ func (u *startup) startableMons() []*Daemon {
 	return slices.DeleteFunc(u.s.daemonsOf(Mon), func(m *Daemon) bool { return u.removed[m.Name] != "" || u.lost[m.Name] })
 }
 
-// startableOSDs returns the OSDs that have a folder to start from.
+// startableOSDs returns the OSDs that have a directory to start from.
 func (u *startup) startableOSDs() []*Daemon {
 	return slices.DeleteFunc(u.s.daemonsOf(OSD), func(d *Daemon) bool { return u.lost[d.Name] })
 }
 
-// findMissingFolders finds daemons of a complete lab whose folders are missing. The other daemons start without them.
+// findMissingFolders finds the daemons of an established lab whose directories are missing. The other daemons start
+// without them.
 func (u *startup) findMissingFolders() {
 	u.lost = make(map[string]bool)
 	removed := u.s.removed()
@@ -78,13 +79,13 @@ func (u *startup) findMissingFolders() {
 	}
 }
 
-// isFolderMissing reports whether the daemon's folder was removed or renamed.
+// isFolderMissing reports whether the daemon's directory was removed or renamed.
 func (d *Daemon) isFolderMissing() bool {
 	_, err := os.Stat(d.Folder)
 	return errors.Is(err, fs.ErrNotExist)
 }
 
-// missingFolderError returns the error for a daemon whose folder is missing.
+// missingFolderError returns the error for a daemon whose directory is missing.
 func (d *Daemon) missingFolderError() error {
 	if d.Kind == Mon {
 		return fmt.Errorf("its folder %s does not exist: put it back, or remove the monitor: zeph mon rm %s --yes; %s", d.Folder, d.ID(), core.LostMonitors)

@@ -8,38 +8,42 @@ import (
 	"time"
 )
 
-// Options describe the cluster that Up makes. Zero values mean the defaults.
+// Options describes the cluster that Up creates. Zero values select the defaults.
 type Options struct {
-	Dir   string // the lab's folder, which Up creates; required
+	Dir   string // the lab's directory, which Up creates; required
 	Mons  int    // default 3
 	OSDs  int    // default 6
 	Hosts int    // number of hosts that the OSDs are spread over; default 3
 	Racks int    // number of racks that the hosts are spread over; default 2
 	Addr  string // address that the daemons listen on; default 127.0.0.1
 
-	Location func(id int) string // CRUSH location of an OSD, such as "host=h1 rack=r1"; by default, OSDs with neighbouring ids share a host
+	// Location returns an OSD's CRUSH location, such as "host=h1 rack=r1". By default, OSDs with adjacent ids share a
+	// host.
+	Location func(id int) string
 
-	Capacity uint64 // of each OSD in bytes; default: a share of the free space in Dir
+	Capacity uint64 // bytes per OSD; default: a share of the free space in Dir
 
-	Auth  bool // serve only clients and daemons that have keys
-	Cuts  bool // support cuts; needs root and iptables (see CanCut)
-	Netns bool // support cuts, and give each daemon a network namespace and an address; also needs ip (see CanNetns)
+	Auth bool // require authentication from clients and daemons
+	Cuts bool // allow partitions; requires root and iptables (see CanCut)
+	// Netns allows partitions and gives each daemon its own network namespace and address. It also requires the ip
+	// command (see CanNetns).
+	Netns bool
 
 	Pool    Pool          // the first pool; default: a pool named demo
-	NoPool  bool          // make no pool
-	Config  []Setting     // settings of the cluster, which Up applies before it creates the pool
-	Timeout time.Duration // limit for the whole start; default 60s
-	Page    bool          // also start zeph serve, which shows the lab to browsers
-	PageAt  string        // HOST:PORT at which the page listens; default: a port of 127.0.0.1, which stays the same if it is free
+	NoPool  bool          // create no pool
+	Config  []Setting     // cluster settings, applied before the pool is created
+	Timeout time.Duration // timeout for the whole startup; default 60s
+	Page    bool          // also start the web UI (zeph serve)
+	PageAt  string        // HOST:PORT of the web UI; default: a loopback port, reused if still free
 
-	S3   bool   // also start zeph-s3, which serves programs that speak S3; a lab that had it before gets it again
-	S3At string // HOST:PORT at which it listens; default: port 9000 of 127.0.0.1, or another one if that is in use
+	S3   bool   // also start the S3 gateway; a lab that had one gets it again
+	S3At string // HOST:PORT of the gateway; default: 127.0.0.1:9000, or another port if taken
 
-	Foreground bool // the caller stays, and ends the lab when it is interrupted; Up says so instead of naming zeph lab down
+	Foreground bool // the caller stops the lab on Ctrl-C, so Up does not suggest zeph lab down
 
 	MonArgs, OSDArgs []string  // additional flags for the daemons
 	Bin              Binaries  // default: FindBinaries
-	Progress         io.Writer // Up prints its progress here, for people; default: nowhere
+	Progress         io.Writer // receives human-readable progress; default: discarded
 
 	// Deprecated: use Progress.
 	Talk io.Writer
@@ -47,7 +51,7 @@ type Options struct {
 	connect dialer // default: dial; tests without a real cluster replace it
 }
 
-// Pool describes a pool. Zero values mean the defaults.
+// Pool describes a pool. Zero values select the defaults.
 type Pool struct {
 	Name    string `json:"name"`     // default demo
 	Size    int    `json:"size"`     // default 3, at most the number of hosts
@@ -55,14 +59,14 @@ type Pool struct {
 	PGs     int    `json:"pgs"`      // default 32
 }
 
-// Setting is a setting of the cluster.
+// Setting is a cluster setting.
 type Setting struct {
 	Who   string `json:"who"` // daemon type or name, as in zeph config set
 	Name  string `json:"name"`
 	Value string `json:"value"`
 }
 
-// setDefaults fills in the defaults, and returns an error for options that make no sense.
+// setDefaults fills in the defaults and validates the options.
 func (o *Options) setDefaults() error {
 	o.Mons = cmp.Or(o.Mons, 3)
 	o.OSDs = cmp.Or(o.OSDs, 6)
@@ -78,7 +82,7 @@ func (o *Options) setDefaults() error {
 	return o.validate()
 }
 
-// Check returns an error for options that make no sense. It does not check the folder.
+// Check validates the options. It does not check the directory.
 func (o Options) Check() error {
 	if o.Dir == "" {
 		o.Dir = "."
@@ -104,8 +108,8 @@ func (o *Options) validate() error {
 	return errors.Join(errs...)
 }
 
-// location returns the CRUSH location of an OSD. By default, OSDs with neighbouring ids share a host, and neighbouring
-// hosts a rack.
+// location returns an OSD's CRUSH location. By default, OSDs with adjacent ids share a host, and adjacent hosts share a
+// rack.
 func (o *Options) location(id int) string {
 	if o.Location != nil {
 		return o.Location(id)

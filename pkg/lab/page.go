@@ -6,10 +6,10 @@ import (
 	"time"
 )
 
-// pageKind is the kind of the process that shows the lab to browsers.
+// pageKind is the kind of the web UI process.
 const pageKind Kind = "page"
 
-// startPage starts zeph serve for the lab, which listens as bindBeside says.
+// startPage starts the lab's web UI (zeph serve) on an address chosen by bindBeside.
 func (l *Lab) startPage(s *state, at string) error {
 	program, err := findBinary("zeph")
 	if err != nil {
@@ -31,8 +31,8 @@ func (l *Lab) startPage(s *state, at string) error {
 	return nil
 }
 
-// PageAddress returns the address at which a browser finds the lab, such as http://127.0.0.1:12345. It returns "" if the lab has no
-// page, or its process has ended.
+// PageAddress returns the URL of the lab's web UI, such as http://127.0.0.1:12345. It returns "" if the lab has no web
+// UI or its process has exited.
 func (l *Lab) PageAddress() string {
 	s, err := l.load()
 	if err != nil || s.Page == nil || s.Page.hasExited() {
@@ -41,15 +41,18 @@ func (l *Lab) PageAddress() string {
 	return s.Page.url()
 }
 
-// HasPage reports whether a process is the one that serves the lab's page. It is not if the lab was removed, or is down.
+// HasPage reports whether pid is the process that serves the lab's web UI. It returns false if the lab has been removed
+// or is down.
 func (l *Lab) HasPage(pid int) bool {
 	s, err := l.load()
 	return err == nil && s.Page != nil && s.Page.Pid == pid
 }
 
-// printPage starts the page if it is wanted, and prints its address. Without a page, the cluster works as well.
+// printPage starts the web UI if it was requested and prints its URL. Failure is not fatal, since the cluster works
+// without it.
 func (u *startup) printPage(ctx context.Context) {
-	if err := terminate(ctx, withProcess(u.s.page()), time.Second); err != nil { // it outlived the daemons, if those were killed
+	// Stop the old web UI first, which is still running if only the daemons were killed.
+	if err := terminate(ctx, withProcess(u.s.page()), time.Second); err != nil {
 		u.print("%-11s %v", "page", err)
 	}
 	if !u.opts.Page {

@@ -11,36 +11,36 @@ import (
 	"time"
 )
 
-// Queue is a queue of the packet filter. Packets that a rule sends to it continue later, in order. The system keeps the
-// packets: this process only receives their numbers and decides when they continue. When this process ends, packets
-// pass without delay.
+// Queue is a netfilter queue, which holds the packets that a rule sends to it and releases them later, in order. The
+// packets stay in the kernel: this process only receives their ids and decides when to release them. Once this process
+// exits, packets pass without delay.
 type Queue struct {
 	Number int
 
 	delay   time.Duration
-	rate    int // bytes a second; 0: no limit
+	rate    int // bytes per second; 0 means unlimited
 	sock    *os.File
 	due     chan packet
-	closing chan struct{} // closed by Close: packets pass without delay from then on
+	closing chan struct{} // closed by Close; packets then pass without delay
 	done    chan struct{} // closed when all packets have passed
 }
 
 type packet struct {
 	id uint32
-	at time.Time // when the packet may continue
+	at time.Time // when to release the packet
 }
 
-// The used parts of linux/netfilter/nfnetlink_queue.h.
+// Constants from linux/netfilter/nfnetlink_queue.h.
 const (
 	netfilter     = 12     // the netlink family
 	queueMessages = 3 << 8 // the subsystem, in a message's type
-	msgPacket     = 0      // from the system: a packet has arrived
+	msgPacket     = 0      // from the kernel: a packet has arrived
 	msgConfig     = 2
-	msgUpTo       = 3 // a verdict on all packets up to a number
+	msgUpTo       = 3 // a verdict on all packets up to an id
 
-	attrPacket  = 1 // begins with the packet's number
+	attrPacket  = 1 // starts with the packet's id
 	attrVerdict = 2
-	attrSize    = 13 // size of a packet that was not copied completely
+	attrSize    = 13 // original size of a packet that was copied only in part
 
 	attrCommand = 1
 	attrParams  = 2
@@ -50,19 +50,19 @@ const (
 
 	commandBind = 1
 	onlyMeta    = 1 // do not copy the packet's content
-	someBytes   = 2 // copy a number of bytes: then the message also has the packet's size
+	someBytes   = 2 // copy a prefix, so that the message also reports the packet's size
 	wholeGSO    = 4 // do not split large packets
 	accept      = 1
 
 	maxQueued = 1 << 16
 )
 
-// OpenQueue opens a queue that delays packets, in a network namespace; "" is that of this process.
+// OpenQueue opens a queue that delays packets in a network namespace, or in this process's own if namespace is "".
 func OpenQueue(namespace string, by time.Duration) (*Queue, error) {
 	return (&Queue{delay: by}).open(namespace)
 }
 
-// OpenThrottle opens a queue that lets a number of bytes a second pass, as a slow link does.
+// OpenThrottle opens a queue that passes rate bytes per second, like a slow link.
 func OpenThrottle(namespace string, rate int) (*Queue, error) {
 	return (&Queue{rate: rate}).open(namespace)
 }
@@ -70,7 +70,7 @@ func OpenThrottle(namespace string, rate int) (*Queue, error) {
 func (q *Queue) open(namespace string) (*Queue, error) {
 	q.due, q.closing, q.done = make(chan packet, maxQueued), make(chan struct{}), make(chan struct{})
 	open := func() (err error) {
-		for range 20 { // another program may use the number
+		for range 20 { // another process may be using the number
 			q.Number = 1 + rand.IntN(1<<16-1)
 			if q.sock, err = openQueue(q.Number, q.rate > 0); !errors.Is(err, syscall.EPERM) {
 				break
@@ -100,7 +100,7 @@ func openQueue(number int, sizes bool) (*os.File, error) {
 	big := binary.BigEndian
 	copied := append(big.AppendUint32(nil, 0), onlyMeta)
 	if sizes {
-		// Four bytes, although none is needed: with fewer, the length of a message would not be a multiple of four.
+		// No bytes are needed, but with fewer than four the message length would not be a multiple of four.
 		copied = append(big.AppendUint32(nil, 4), someBytes)
 	}
 	want := slices.Concat(
@@ -120,12 +120,13 @@ func openQueue(number int, sizes bool) (*os.File, error) {
 		syscall.Close(fd)
 		return nil, err
 	}
-	_ = syscall.SetsockoptInt(fd, syscall.SOL_SOCKET, syscall.SO_RCVBUFFORCE, 16<<20) // a smaller buffer loses more messages
+	// A smaller buffer loses more messages.
+	_ = syscall.SetsockoptInt(fd, syscall.SOL_SOCKET, syscall.SO_RCVBUFFORCE, 16<<20)
 	return os.NewFile(uintptr(fd), "queue"), nil
 }
 
-// configure sends a message and reads the system's answer. No packet can arrive before the answer, as no rule names the
-// queue yet.
+// configure sends a message and reads the kernel's reply. No packet can arrive before the reply, because no rule refers
+// to the queue yet.
 func configure(fd int, text []byte) error {
 	if err := syscall.Sendto(fd, text, 0, &syscall.SockaddrNetlink{Family: syscall.AF_NETLINK}); err != nil {
 		return err
@@ -145,13 +146,13 @@ func configure(fd int, text []byte) error {
 	return nil
 }
 
-// message encodes a message to the system about a queue.
+// message encodes a netlink message about a queue.
 func message(kind, queue, flags int, attributes []byte) []byte {
 	native := binary.NativeEndian
 	b := native.AppendUint32(nil, uint32(syscall.NLMSG_HDRLEN+4+len(attributes)))
 	b = native.AppendUint16(b, uint16(queueMessages|kind))
 	b = native.AppendUint16(b, uint16(syscall.NLM_F_REQUEST|flags))
-	b = append(b, 0, 0, 0, 0, 0, 0, 0, 0) // sequence number and port, which are not used
+	b = append(b, 0, 0, 0, 0, 0, 0, 0, 0) // sequence number and port, both unused
 	b = append(b, syscall.AF_UNSPEC, 0)   // family, version
 	b = binary.BigEndian.AppendUint16(b, uint16(queue))
 	return append(b, attributes...)
@@ -165,15 +166,15 @@ func attribute(kind int, value []byte) []byte {
 	return append(b, make([]byte, -len(b)&3)...)
 }
 
-// receive receives the numbers of packets until Close.
+// receive receives packet ids until Close.
 func (q *Queue) receive() {
 	defer close(q.due)
 	buffer := make([]byte, 1<<16)
-	var last time.Time // with a rate: when the slow link has sent all packets so far
+	var last time.Time // with a rate, when the slow link will have sent everything so far
 	for {
 		n, err := q.sock.Read(buffer)
 		if errors.Is(err, syscall.ENOBUFS) {
-			continue // the system has dropped some packets, as a congested link does
+			continue // the kernel dropped some packets, as a congested link would
 		}
 		if err != nil {
 			return
@@ -196,7 +197,7 @@ func (q *Queue) receive() {
 	}
 }
 
-// packetIn returns the number of the packet that a message announces, and its size if the queue requested that.
+// packetIn returns the id of the packet that a message announces, and its size if the queue requested sizes.
 func packetIn(m *syscall.NetlinkMessage) (id, size uint32, ok bool) {
 	if m.Header.Type != queueMessages|msgPacket || len(m.Data) < 4 {
 		return 0, 0, false
@@ -217,7 +218,7 @@ func packetIn(m *syscall.NetlinkMessage) (id, size uint32, ok bool) {
 	return id, size, ok
 }
 
-// release lets packets continue when they are due.
+// release releases packets when they are due.
 func (q *Queue) release() {
 	defer close(q.done)
 	for p := range q.due {
@@ -231,7 +232,7 @@ func (q *Queue) release() {
 	}
 }
 
-// Close releases all packets and closes the queue. No rule may name it any more.
+// Close releases all packets and closes the queue. Any rule that refers to it must be removed first.
 func (q *Queue) Close() error {
 	close(q.closing)
 	err := q.sock.SetReadDeadline(time.Now())

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Queue is a queue of the packet filter, which only Linux has.
+// Queue is a netfilter queue, which exists only on Linux.
 type Queue struct{ Number int }
 
 // OpenQueue works on Linux only.

@@ -6,10 +6,10 @@ import (
 	"zeph/pkg/lab/running"
 )
 
-// ErrNotRunning means that none of the user's labs runs.
+// ErrNotRunning means that none of the user's labs is running.
 var ErrNotRunning = running.ErrNone
 
-// RunningLab returns the user's running lab. It is an error if several run.
+// RunningLab returns the user's running lab. It is an error if several are running.
 func RunningLab() (*Lab, error) {
 	dir, err := running.Lab()
 	if err != nil {
@@ -28,7 +28,7 @@ func RunningLabs() ([]*Lab, error) {
 	return labs, err
 }
 
-// DefaultDir returns the folder for a lab if the user names none.
+// DefaultDir returns the lab directory to use when the user does not name one.
 func DefaultDir() (string, error) {
 	dir, err := running.StateDir()
 	if err != nil {

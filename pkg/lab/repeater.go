@@ -12,31 +12,31 @@ import (
 	"sync"
 )
 
-// Repeater is a proxy that sends some messages of a daemon twice. A network never does that, but an attacker between
-// two machines might. The proxy ends with this process; after that, Mend makes the daemon connect without it.
+// Repeater is a proxy that duplicates some of a daemon's messages. TCP never does that, but an attacker between two
+// machines might. The proxy dies with this process, after which Mend lets the daemon connect directly again.
 type Repeater struct {
-	share    int // how many of a million messages are sent twice, on average
+	share    int // average number of duplicated messages per million
 	listener net.Listener
 	pipes    sync.WaitGroup
 
 	mu       sync.Mutex
-	open     map[net.Conn]bool // open connections; nil: the proxy is closed
-	repeated int               // number of messages that were sent twice
+	open     map[net.Conn]bool // open connections; nil once the proxy is closed
+	repeated int               // number of messages duplicated
 	broken   error             // the first error, such as data that is not ZMTP
 }
 
-// Repeated returns how many messages were sent twice.
+// Repeated returns how many messages were duplicated.
 func (r *Repeater) Repeated() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.repeated
 }
 
-// CanRepeat returns why this machine cannot repeat messages; nil if it can.
+// CanRepeat returns nil if this machine can duplicate messages, and otherwise the reason why not.
 func CanRepeat() error { return CanCut("") }
 
-// Repeat redirects the connections that a daemon opens to a proxy, until RemoveProxy. Of a million messages, the proxy
-// sends about share twice. Existing connections end with their next packet. The lab must have been made with
+// Repeat redirects a daemon's outgoing connections to a proxy, until RemoveProxy. The proxy duplicates about share
+// messages per million. Existing connections are reset on their next packet. The lab must have been created with
 // Options.Cuts.
 func (l *Lab) Repeat(ctx context.Context, name string, share int) (*Repeater, error) {
 	listener, err := net.Listen("tcp4", "127.0.0.1:0")
@@ -72,8 +72,7 @@ func (l *Lab) detours() Filter {
 	return Filter{Hook: "OUTPUT", Owner: ownerPrefix + l.dir, Table: "nat"}
 }
 
-// applyDetours makes the packet filter redirect the connections of daemons that have a detour: they lead to the port of
-// a proxy.
+// applyDetours makes the packet filter redirect each detoured daemon's connections to its proxy port.
 func (l *Lab) applyDetours(s *state) error {
 	var rules []string
 	for _, d := range s.Daemons {
@@ -98,7 +97,7 @@ func (r *Repeater) accept() {
 	}
 }
 
-// proxy connects to the original destination, and copies both directions.
+// proxy connects to the original destination and copies data in both directions.
 func (r *Repeater) proxy(from net.Conn) {
 	defer r.untrack(from)
 	to, err := originalDestination(from.(*net.TCPConn))
@@ -121,7 +120,7 @@ func (r *Repeater) proxy(from net.Conn) {
 	r.recordError(r.repeat(peer, from))
 }
 
-// track records connections that Close must end. It returns false if Close has been called.
+// track registers connections for Close to close. It returns false if Close has already been called.
 func (r *Repeater) track(all ...net.Conn) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -148,16 +147,17 @@ func (r *Repeater) recordError(err error) {
 	}
 }
 
-// The used parts of ZMTP (rfc.zeromq.org, 23): a greeting, then frames. One or more frames are a message.
+// The parts of ZMTP (rfc.zeromq.org, 23) that the proxy needs: a greeting, then frames, one or more of which form a
+// message.
 const (
 	greeting     = 64
-	frameMore    = 1 // flags of a frame
+	frameMore    = 1 // frame flags
 	frameLong    = 2
 	frameCommand = 4
 	maxMessage   = 1 << 30 // longest accepted message in bytes
 )
 
-// repeat copies one direction of a connection, and sends some messages twice. It returns nil when the connection ends.
+// repeat copies one direction of a connection, duplicating some messages. It returns nil when the connection closes.
 func (r *Repeater) repeat(to io.Writer, from io.Reader) error {
 	in := bufio.NewReaderSize(from, 1<<16)
 	if _, err := io.CopyN(to, in, greeting); err != nil {
@@ -186,8 +186,8 @@ func (r *Repeater) repeat(to io.Writer, from io.Reader) error {
 	}
 }
 
-// readMessage reads all frames of a message. plain is false for a command of ZMTP itself. message is nil if the
-// connection has ended.
+// readMessage reads all frames of a message. plain is false for a ZMTP command, and message is nil if the connection
+// has closed.
 func readMessage(in *bufio.Reader) (message []byte, plain bool, err error) {
 	for {
 		flags, err := in.ReadByte()
@@ -218,7 +218,7 @@ func readMessage(in *bufio.Reader) (message []byte, plain bool, err error) {
 	}
 }
 
-// Close ends the proxy and its connections. No daemon may be redirected to it any more.
+// Close closes the proxy and its connections. Any redirection to it must be removed first.
 func (r *Repeater) Close() error {
 	err := r.listener.Close()
 	r.mu.Lock()

@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 )
 
-// Replace replaces the disk of an OSD that does not run by an empty one. The monitors accept the OSD only after the old
-// disk was declared lost (zeph osd lost).
+// Replace gives a stopped OSD an empty disk. The monitors accept the OSD only after the old disk has been declared lost
+// (zeph osd lost).
 func (l *Lab) Replace(ctx context.Context, name string) error {
 	return l.update(ctx, func(s *state) error {
 		d, err := s.find(name)

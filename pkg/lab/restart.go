@@ -5,8 +5,8 @@ import (
 	"fmt"
 )
 
-// Resize restarts an OSD with another disk capacity in bytes; 0 is that of the lab's other OSDs. It can make a disk
-// full without writing data.
+// Resize restarts an OSD with a different capacity in bytes, or with the lab's default if capacity is 0. It can be used
+// to fill a disk without writing any data.
 func (l *Lab) Resize(ctx context.Context, name string, capacity uint64) error {
 	return l.restart(ctx, name, func(d *Daemon) error {
 		if d.Kind != OSD {
@@ -23,7 +23,7 @@ func (l *Lab) SetEnv(ctx context.Context, name string, env ...string) error {
 	return l.restart(ctx, name, func(d *Daemon) error { d.Env = env; return nil })
 }
 
-// restart ends a daemon if it runs, changes it, and starts it.
+// restart stops a daemon if it is running, applies change, and starts it again.
 func (l *Lab) restart(ctx context.Context, name string, change func(*Daemon) error) error {
 	var started Daemon
 	err := l.update(ctx, func(s *state) error {

@@ -11,32 +11,34 @@ import (
 	"time"
 )
 
-// s3Kind is the kind of the process that serves S3.
+// s3Kind is the kind of the S3 gateway process.
 const s3Kind Kind = "s3"
 
 const (
-	s3Program = "zeph-s3" // a program of its own, because it needs many libraries
+	s3Program = "zeph-s3" // a separate binary, because it has many dependencies
 	s3Pool    = "s3"      // where zeph-s3 keeps the buckets
-	s3Bucket  = "demo"    // the first bucket, unless the environment names others, or the caller wants no pool
-	s3Port    = "9000"    // that of other S3 servers for development; if it is in use, the lab chooses another
-	s3PGs     = 32        // placement groups of that pool
+	s3Bucket  = "demo"    // created at first start, unless the environment names buckets or NoPool is set
+	s3Port    = "9000"    // as with other development S3 servers; the lab picks another if it is taken
+	s3PGs     = 32        // number of placement groups in s3Pool
 )
 
-// s3Server is the process that serves S3.
+// s3Server is the S3 gateway process.
 type s3Server struct {
 	Daemon
-	Given *s3Keys `json:"given,omitempty"` // the variables with the keys, if the environment had some: "$MINIO_ROOT_USER"; nil: the lab drew the keys
+	// Given names the environment variables that supplied the keys, such as "$MINIO_ROOT_USER". It is nil if the lab
+	// generated the keys.
+	Given *s3Keys `json:"given,omitempty"`
 }
 
-// S3 describes the lab's server for programs that speak S3.
+// S3 describes the lab's S3 gateway.
 type S3 struct {
 	Endpoint  string `json:"endpoint"`             // such as http://127.0.0.1:9000
-	AccessKey string `json:"access_key,omitempty"` // "": the environment of the start had the keys, or they belong to another user
+	AccessKey string `json:"access_key,omitempty"` // empty if the keys came from the environment or are unreadable
 	SecretKey string `json:"secret_key,omitempty"`
-	Command   string `json:"command"` // a line for the shell that lists the buckets, by Amazon's client
+	Command   string `json:"command"` // an AWS CLI command line that lists the buckets
 }
 
-// String returns the endpoint and the keys, for people.
+// String returns the endpoint and the keys in human-readable form.
 func (s *S3) String() string {
 	if s.AccessKey == "" {
 		return s.Endpoint
@@ -44,7 +46,7 @@ func (s *S3) String() string {
 	return s.Endpoint + "   access key " + s.AccessKey + "   secret key " + s.SecretKey
 }
 
-// S3 returns the lab's S3 server, or nil if none runs.
+// S3 returns the lab's S3 gateway, or nil if none is running.
 func (l *Lab) S3() *S3 {
 	s, err := l.load()
 	if err != nil || s.S3 == nil || s.S3.hasExited() {
@@ -55,7 +57,8 @@ func (l *Lab) S3() *S3 {
 
 func (d *s3Server) describe() *S3 {
 	s3 := &S3{Endpoint: d.url()}
-	if out, _ := os.ReadFile(d.stdout()); bytes.HasPrefix(out, []byte("s3 https:")) { // the environment has a certificate
+	if out, _ := os.ReadFile(d.stdout()); bytes.HasPrefix(out, []byte("s3 https:")) {
+		// The environment supplied a certificate.
 		s3.Endpoint = strings.Replace(s3.Endpoint, "http:", "https:", 1)
 	}
 	keys := "AWS_SHARED_CREDENTIALS_FILE=" + s3KeysFile(d.Folder)
@@ -68,7 +71,7 @@ func (d *s3Server) describe() *S3 {
 	return s3
 }
 
-// FindS3 returns the path of the program that serves S3: next to the running program, or in PATH.
+// FindS3 returns the path of the zeph-s3 binary, looking next to the running executable and then in PATH.
 func FindS3() (string, error) {
 	if path := besideSelf(s3Program); path != "" {
 		return path, nil
@@ -80,7 +83,7 @@ func FindS3() (string, error) {
 	return path, nil
 }
 
-// startS3 starts the S3 server, which listens as bindBeside says. env are additional environment variables.
+// startS3 starts the S3 gateway on an address chosen by bindBeside, with the additional environment variables in env.
 func (l *Lab) startS3(s *state, at string, env ...string) error {
 	program, err := FindS3()
 	if err != nil {
@@ -126,10 +129,10 @@ func (d *s3Server) awaitS3(ctx context.Context) error {
 	}
 }
 
-// wantsS3 reports whether the lab gets an S3 server: the caller wants one, or the lab had one before.
+// wantsS3 reports whether to start an S3 gateway, because the caller asked for one or the lab had one before.
 func (u *startup) wantsS3() bool { return u.opts.S3 || u.s.S3 != nil }
 
-// createS3Pool creates the pool with the buckets, if it is missing. zeph-s3 would do that too, but for a cluster with three hosts.
+// createS3Pool creates the gateway's pool if it is missing. zeph-s3 would do so too, but would assume three hosts.
 func (u *startup) createS3Pool(ctx context.Context, conn commander) error {
 	if !u.wantsS3() {
 		return nil
@@ -139,15 +142,15 @@ func (u *startup) createS3Pool(ctx context.Context, conn commander) error {
 	return u.makePool(ctx, conn, &Pool{Name: s3Pool, Size: size, MinSize: size/2 + 1, PGs: s3PGs})
 }
 
-// printS3 starts the S3 server if it is wanted, and prints its address. It returns an error only if the caller has asked for the
-// server: a lab that had one before works as well without it.
+// printS3 starts the S3 gateway if it is wanted and prints its address. It returns an error only if the caller
+// explicitly asked for the gateway, since a lab that merely had one before also works without it.
 func (u *startup) printS3(ctx context.Context) error {
 	if !u.wantsS3() {
 		return nil
 	}
 	first := u.s.S3 == nil
 	s3, err := u.runS3(ctx)
-	if err != nil && u.opts.S3 && !u.warned { // the warning may be the cause, and clearing it needs the daemons
+	if err != nil && u.opts.S3 && !u.warned { // the warning may be the cause, and fixing it needs the daemons
 		return fmt.Errorf("s3: %w", err)
 	}
 	if err != nil {
@@ -163,7 +166,7 @@ func (u *startup) printS3(ctx context.Context) error {
 }
 
 func (u *startup) runS3(ctx context.Context) (*S3, error) {
-	if err := terminate(ctx, withProcess(u.s.s3()), time.Second); err != nil { // it outlived the daemons, if those were killed
+	if err := terminate(ctx, withProcess(u.s.s3()), time.Second); err != nil { // it survives if the daemons were killed
 		return nil, err
 	}
 	var env []string
@@ -171,7 +174,7 @@ func (u *startup) runS3(ctx context.Context) (*S3, error) {
 		env = append(env, "ZEPH_S3_BUCKETS="+s3Bucket)
 	}
 	if variableOf("ZEPH_S3_CORS_ORIGIN", "MINIO_API_CORS_ALLOW_ORIGIN") == "" {
-		env = append(env, "ZEPH_S3_CORS_ORIGIN=*") // pages under development upload from ports of their own
+		env = append(env, "ZEPH_S3_CORS_ORIGIN=*") // web apps under development upload from other ports
 	}
 	if err := u.l.startS3(u.s, u.opts.S3At, env...); err != nil {
 		return nil, err

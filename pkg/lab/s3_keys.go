@@ -12,18 +12,18 @@ import (
 	"zeph/pkg/durable"
 )
 
-// s3Keys are the access key and the secret key of the user that may do everything.
+// s3Keys holds the root user's access key and secret key.
 type s3Keys struct {
 	AccessKey string `json:"access_key"`
 	SecretKey string `json:"secret_key"`
 }
 
-// environment returns the variables that give the keys to Amazon's clients.
+// environment returns the variable assignments that pass the keys to AWS clients.
 func (k s3Keys) environment() string {
 	return "AWS_ACCESS_KEY_ID=" + k.AccessKey + " AWS_SECRET_ACCESS_KEY=" + k.SecretKey
 }
 
-// ownS3Keys returns the lab's own keys. It draws them the first time.
+// ownS3Keys returns the lab's own keys, generating them on first use.
 func ownS3Keys(folder string) (s3Keys, error) {
 	keys, err := readS3Keys(folder)
 	if !errors.Is(err, fs.ErrNotExist) {
@@ -34,7 +34,7 @@ func ownS3Keys(folder string) (s3Keys, error) {
 	return keys, errors.Join(durable.MkdirAll(folder, 0o755), durable.WriteFile(s3KeysFile(folder), []byte(text), 0o600))
 }
 
-// s3KeysFile returns the path of the file with the lab's own keys. It has the format of ~/.aws/credentials.
+// s3KeysFile returns the path of the file that holds the lab's own keys, in the format of ~/.aws/credentials.
 func s3KeysFile(folder string) string { return filepath.Join(folder, "credentials") }
 
 func readS3Keys(folder string) (keys s3Keys, err error) {
@@ -57,8 +57,8 @@ func readS3Keys(folder string) (keys s3Keys, err error) {
 	return keys, nil
 }
 
-// givenS3Keys returns the variables of the environment from which zeph-s3 takes its keys, as a shell reads them, so that no output
-// has a secret that the user chose. It returns nil if no variable is set.
+// givenS3Keys returns shell expressions for the environment variables from which zeph-s3 takes its keys, so that output
+// never contains a secret that the user chose. It returns nil if none of them is set.
 func givenS3Keys() *s3Keys {
 	given := s3Keys{
 		variableOf("ZEPH_S3_ACCESS_KEY", "MINIO_ROOT_USER", "MINIO_ACCESS_KEY"),
@@ -70,8 +70,8 @@ func givenS3Keys() *s3Keys {
 	return &given
 }
 
-// variableOf returns an expression for the value of the first variable that is set, or that names a file as NAME_FILE. It returns "" if
-// none is.
+// variableOf returns a shell expression for the first of the variables that is set, either directly or through
+// NAME_FILE. It returns "" if none is.
 func variableOf(names ...string) string {
 	for _, name := range names {
 		switch {

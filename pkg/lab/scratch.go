@@ -10,17 +10,17 @@ import (
 	"time"
 )
 
-// Scratch is a lab for one run of a program that measures or tests. It has a folder of its own.
+// Scratch is a throwaway lab, in its own directory, for one run of a test or benchmark.
 type Scratch struct {
 	*Lab
 	folder string
-	owner  *os.File // locked while the run's program is alive
+	owner  *os.File // locked as long as the owning process is alive
 }
 
 const scratchEnd = 30 * time.Second
 
-// NewScratch starts a lab for a program. First it removes the processes, faults and folders of earlier runs that were
-// killed. It sets the folder in opts.
+// NewScratch starts a lab for the named program, after cleaning up the processes, faults and directories of earlier
+// runs that were killed. It overrides opts.Dir.
 func NewScratch(ctx context.Context, program string, opts Options) (*Scratch, error) {
 	if err := removeScratch(program); err != nil {
 		return nil, err
@@ -40,7 +40,8 @@ func NewScratch(ctx context.Context, program string, opts Options) (*Scratch, er
 	return s, nil
 }
 
-// End takes the lab down and removes its folder. If keep is set, it keeps the folder and prints where the logs are.
+// End takes the lab down and removes its directory. If keep is set, it keeps the directory and prints where the logs
+// are.
 func (s *Scratch) End(keep bool) error {
 	ctx, cancel := context.WithTimeout(context.Background(), scratchEnd)
 	defer cancel()
@@ -52,10 +53,11 @@ func (s *Scratch) End(keep bool) error {
 		return os.RemoveAll(s.folder)
 	}
 	fmt.Fprintln(os.Stderr, "logs:", s.Dir())
-	return os.Remove(s.owner.Name()) // without this file, no later run removes the folder
+	return os.Remove(s.owner.Name()) // without this file, later runs leave the directory alone
 }
 
-// A folder belongs to a run that was killed if it has an owner file that is not locked.
+// scratchName returns the name pattern of a program's scratch directories. One whose owner file exists but is not
+// locked was left behind by a killed run.
 
 func scratchName(program string) string { return "zeph-" + program + "-*" }
 
@@ -78,11 +80,11 @@ func removeScratch(program string) error {
 	}
 	for _, folder := range folders {
 		if _, err := os.Stat(filepath.Join(folder, "owner")); err != nil {
-			continue // kept, or not a scratch folder
+			continue // kept on purpose, or not a scratch directory
 		}
 		owner, err := lockOwner(folder)
 		if err != nil {
-			continue // its program is alive
+			continue // its owner is still running
 		}
 		err = removeLab(filepath.Join(folder, "lab"))
 		if err == nil {
@@ -96,7 +98,7 @@ func removeScratch(program string) error {
 	return nil
 }
 
-// removeLab takes down the lab in a folder, if there is one.
+// removeLab takes down the lab in a directory, if there is one.
 func removeLab(dir string) error {
 	l, err := Open(dir)
 	if errors.Is(err, ErrNoLab) {

@@ -10,13 +10,13 @@ import (
 	"zeph/pkg/lab/running"
 )
 
-// signal sends a signal to the daemon's process, and never to another process with the same pid: it opens a handle
-// first, then checks the process. It returns nil if the process has exited.
+// signal sends a signal to the daemon's process. It opens a handle before verifying the process's identity, so it never
+// signals another process that has reused the pid. It returns nil if the process has exited.
 func (d *Daemon) signal(sig syscall.Signal) error {
 	if d.Pid == 0 {
 		return nil
 	}
-	p, err := os.FindProcess(d.Pid) // on Linux, a handle of this process, even if the pid is reused
+	p, err := os.FindProcess(d.Pid) // on Linux a pidfd, which is immune to pid reuse
 	if err != nil {
 		return nil
 	}
@@ -36,7 +36,7 @@ func (d *Daemon) hasExited() bool {
 	return now != Running && now != Paused
 }
 
-// awaitExit waits until the process has exited, but no longer than timeout. It reports whether the process has exited.
+// awaitExit waits up to timeout for the process to exit, and reports whether it did.
 func (d *Daemon) awaitExit(ctx context.Context, timeout time.Duration) bool {
 	for end := time.Now().Add(timeout); !d.hasExited(); {
 		if time.Now().After(end) || Sleep(ctx, pollInterval) != nil {
@@ -46,7 +46,7 @@ func (d *Daemon) awaitExit(ctx context.Context, timeout time.Duration) bool {
 	return true
 }
 
-// exitTimeout is how long a daemon may take to exit after SIGTERM. Daemons promise five seconds.
+// exitTimeout is how long a daemon may take to exit after SIGTERM. Daemons are expected to exit within five seconds.
 const exitTimeout = 8 * time.Second
 
 // terminate sends SIGTERM to all processes at once, and SIGKILL to those that have not exited after timeout.
@@ -74,13 +74,13 @@ func terminate(ctx context.Context, daemons []*Daemon, timeout time.Duration) er
 	return first
 }
 
-// kill ends a process by SIGKILL, and waits until it has exited. It has no context to end the wait early: the process
-// exits soon, and must not be left behind.
+// kill sends SIGKILL and waits for the process to exit. It takes no context, because the wait is short and the process
+// must not be left behind.
 func kill(d *Daemon) error {
 	if err := d.signal(syscall.SIGKILL); err != nil {
 		return err
 	}
-	if d.isDiskHeld() { // otherwise the process would stay until its disk is released
+	if d.isDiskHeld() { // the process cannot exit until its disk is released
 		if err := d.releaseDisk(context.Background()); err != nil {
 			return err
 		}

@@ -11,14 +11,14 @@ import (
 	"time"
 )
 
-// sockets are a daemon's listening sockets, which the lab opens before it starts the daemon.
+// sockets holds a daemon's listening sockets, which the lab opens before it starts the daemon.
 type sockets struct {
 	files []*os.File
 	addrs []Address
 }
 
 // bind opens a daemon's sockets, in its network namespace if it has one. A monitor gets its old ports, since cluster
-// files name them. If another program uses one of them, it gets new ones.
+// files list them, unless another process has taken one of them.
 func (l *Lab) bind(s *state, d *Daemon) (socks *sockets, err error) {
 	host, err := s.host(d)
 	if err != nil {
@@ -49,8 +49,8 @@ func (l *Lab) inDaemonNamespace(s *state, d *Daemon, do func() error) error {
 	return inNamespace(l.namespace(d.Name), do)
 }
 
-// bind opens a listening socket for each address. For an empty address it uses host and port. If port is empty, too, it
-// chooses a port that will probably be free when the daemon restarts.
+// bind opens a listening socket for each address, using host and port for any that is empty. If port is empty too, it
+// picks one that is likely to still be free when the daemon restarts.
 func bind(host string, addrs []Address, port string) (*sockets, error) {
 	s := &sockets{}
 	for _, a := range addrs {
@@ -67,7 +67,7 @@ func bind(host string, addrs []Address, port string) (*sockets, error) {
 }
 
 func (s *sockets) add(name string, l net.Listener) error {
-	defer l.Close() // the file has a descriptor of its own
+	defer l.Close() // File duplicates the descriptor
 	f, err := l.(*net.TCPListener).File()
 	if err != nil {
 		return err
@@ -94,8 +94,8 @@ func listen(host, port, at string) (net.Listener, error) {
 	return net.Listen("tcp", net.JoinHostPort(host, "0"))
 }
 
-// stablePorts returns a range of ports (low to high-1) that the system gives only to programs that name them. So a lab
-// that is down finds its ports free when it starts again. The range is empty if there are no such ports.
+// stablePorts returns a port range [low, high) below the ephemeral range, so that a stopped lab finds its ports still
+// free when it restarts. The range is empty if there are no such ports.
 func stablePorts() (low, high int) {
 	low, high = 10_000, 32_768 // Linux's default
 	text, _ := os.ReadFile("/proc/sys/net/ipv4/ip_local_port_range")
@@ -103,8 +103,8 @@ func stablePorts() (low, high int) {
 	return low, max(low, high)
 }
 
-// listenAtOld listens on an address that a daemon had before. If the port is in use it retries for a while: the port
-// may be the local end of a short connection.
+// listenAtOld listens on an address that a daemon had before. If the port is in use it retries for a while, because the
+// port may be the local end of a short-lived connection.
 func listenAtOld(at string) (net.Listener, error) {
 	for end := time.Now().Add(portTimeout); ; time.Sleep(10 * pollInterval) {
 		l, err := net.Listen("tcp", at)
@@ -116,7 +116,7 @@ func listenAtOld(at string) (net.Listener, error) {
 
 const portTimeout = 3 * time.Second
 
-// flags returns the daemon's flags for the sockets. Their descriptors in the child process begin at 3.
+// flags returns the daemon's flags for the sockets, whose descriptors start at 3 in the child process.
 func (s *sockets) flags() []string {
 	var flags []string
 	for i, a := range s.addrs {
@@ -131,7 +131,7 @@ func (s *sockets) close() {
 	}
 }
 
-// noAddresses returns the listeners of a type of daemon, without addresses.
+// noAddresses returns the listeners of a kind of daemon, with empty addresses.
 func noAddresses(k Kind) []Address {
 	var addrs []Address
 	for _, name := range k.listeners() {

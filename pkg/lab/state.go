@@ -24,32 +24,33 @@ type state struct {
 	OSDArgs []string `json:"osd_args,omitempty"` // additional flags for all OSDs
 	Bin     Binaries `json:"binaries"`
 
-	Capacity uint64 `json:"capacity"` // of each OSD, in bytes
+	Capacity uint64 `json:"capacity"` // bytes per OSD
 
-	Home   running.FolderID `json:"home,omitzero"`     // the lab's folder; zero: written by a release without folder ids
-	CopyID string           `json:"copy_id,omitempty"` // the daemons' --copy-id; empty: the lab is not a copy
+	Home   running.FolderID `json:"home,omitzero"`     // the lab's directory; zero if written by an older release
+	CopyID string           `json:"copy_id,omitempty"` // the daemons' --copy-id; empty unless the lab is a copy
 
-	Groups int   `json:"groups,omitempty"` // first group id of the daemons; 0: they have none of their own
-	Keys   bool  `json:"keys,omitempty"`   // the daemons have keys
-	Netns  bool  `json:"netns,omitempty"`  // each daemon has a network namespace
+	Groups int   `json:"groups,omitempty"` // the daemons' first group id; 0 if they have none
+	Keys   bool  `json:"keys,omitempty"`   // whether the daemons have keys
+	Netns  bool  `json:"netns,omitempty"`  // whether each daemon has a network namespace
 	Cuts   []Cut `json:"cuts,omitempty"`   // active cuts and delays
 
-	Complete bool          `json:"complete"`         // the cluster was healthy once; false: Up was interrupted, and the next Up continues
+	// Complete is true once the cluster has been healthy. Until then, the next Up continues the setup.
+	Complete bool          `json:"complete"`
 	Setup    *initialSetup `json:"wanted,omitempty"` // what Up still has to apply; nil if complete
 
 	Daemons []*Daemon `json:"daemons"` // monitors, then OSDs, sorted by id
 
-	Page *Daemon   `json:"page,omitempty"` // the process that shows the lab to browsers; nil: none was started
-	S3   *s3Server `json:"s3,omitempty"`   // the process that serves S3; nil: none was started
+	Page *Daemon   `json:"page,omitempty"` // the web UI process; nil if never started
+	S3   *s3Server `json:"s3,omitempty"`   // the S3 gateway process; nil if never started
 }
 
-// initialSetup is what Up applies to a new cluster once its monitors answer.
+// initialSetup is what Up applies to a new cluster once its monitors have a quorum.
 type initialSetup struct {
 	Config []Setting `json:"config,omitempty"`
-	Pool   *Pool     `json:"pool,omitempty"` // nil: none
+	Pool   *Pool     `json:"pool,omitempty"` // nil for no pool
 }
 
-// ErrNoLab means that there is no lab in the folder.
+// ErrNoLab means that there is no lab in the directory.
 var ErrNoLab = errors.New("no lab")
 
 func (l *Lab) load() (*state, error) {
@@ -81,7 +82,7 @@ func (l *Lab) save(s *state) error {
 	if err := durable.WriteFile(name, append(text, '\n'), 0o644); !diskspace.IsFull(err) {
 		return err
 	}
-	// Without its indentation, the state fits into the old file. Padding keeps the file's blocks for the next time.
+	// Without indentation the state fits in the old file. The padding keeps the file's blocks allocated for next time.
 	if text, err = json.Marshal(s); err != nil {
 		return err
 	}
@@ -95,7 +96,7 @@ func (l *Lab) save(s *state) error {
 	return err
 }
 
-// paddedToFile appends newlines to text until it is as long as a file.
+// paddedToFile pads text with newlines to the current size of the named file.
 func paddedToFile(text []byte, name string) []byte {
 	info, err := os.Stat(name)
 	if err != nil {
@@ -104,7 +105,7 @@ func paddedToFile(text []byte, name string) []byte {
 	return append(text, bytes.Repeat([]byte{'\n'}, max(0, int(info.Size())-len(text)))...)
 }
 
-// find returns the daemon with a name.
+// find returns the daemon with the given name.
 func (s *state) find(name string) (*Daemon, error) {
 	for _, d := range s.Daemons {
 		if d.Name == name {
@@ -114,7 +115,7 @@ func (s *state) find(name string) (*Daemon, error) {
 	return nil, fmt.Errorf("%s: no such daemon in this lab", name)
 }
 
-// add adds a daemon, and keeps the list sorted.
+// add adds a daemon, keeping the list sorted.
 func (s *state) add(d *Daemon) {
 	s.Daemons = append(s.Daemons, d)
 	slices.SortStableFunc(s.Daemons, byName)
@@ -161,5 +162,5 @@ func (s *state) running() []*Daemon {
 	return some
 }
 
-// pollInterval is the pause between two checks of something that the lab waits for.
+// pollInterval is how often the lab polls a condition that it is waiting for.
 const pollInterval = 10 * time.Millisecond

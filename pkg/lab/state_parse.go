@@ -10,8 +10,8 @@ import (
 	"zeph/pkg/mapfile"
 )
 
-// parseState parses lab.json, which users edit to change the daemons' flags. It rejects unknown and repeated keys,
-// because the next save would remove them unnoticed.
+// parseState parses lab.json, which users edit to change the daemons' flags. It rejects unknown and duplicate keys,
+// because the next save would silently drop them.
 func parseState(text []byte) (*state, error) {
 	text, err := mapfile.Text(text)
 	if err != nil {
@@ -31,7 +31,7 @@ func parseState(text []byte) (*state, error) {
 	return s, nil
 }
 
-// checkKeysOnce reads one value, and returns an error if an object in it has a key twice.
+// checkKeysOnce reads one JSON value and returns an error if any object in it has a duplicate key.
 func checkKeysOnce(in *json.Decoder) error {
 	open, err := in.Token()
 	if _, nests := open.(json.Delim); err != nil || !nests {
@@ -43,7 +43,7 @@ func checkKeysOnce(in *json.Decoder) error {
 			if err != nil {
 				return err
 			}
-			key := strings.ToLower(fmt.Sprint(token)) // package json ignores the case
+			key := strings.ToLower(fmt.Sprint(token)) // package json matches keys case-insensitively
 			if seen[key] {
 				return fmt.Errorf("the key %q is repeated", token)
 			}

@@ -9,8 +9,8 @@ import (
 	"syscall"
 )
 
-// Twin starts an OSD a second time, from a copy of its folder. That happens when someone moves a folder to another
-// machine and forgets to stop the first OSD. The OSD is paused while its folder is copied. EndTwin ends the twin.
+// Twin starts a second instance of an OSD from a copy of its directory, as happens when someone moves the directory to
+// another machine and forgets to stop the original. The OSD is paused during the copy. EndTwin stops the twin.
 func (l *Lab) Twin(ctx context.Context, name string) error {
 	return l.update(ctx, func(s *state) error {
 		d, err := s.find(name)
@@ -38,8 +38,8 @@ func (l *Lab) Twin(ctx context.Context, name string) error {
 
 func twinFolder(d *Daemon) string { return d.Folder + ".twin" }
 
-// EndTwin ends the twin of an OSD, if it has one, and removes the copied folder. It returns an error if the twin has served
-// clients: it must notice that it is a copy, and exit.
+// EndTwin stops an OSD's twin, if it has one, and removes the copied directory. It returns an error if the twin ever
+// served, since it should have detected that it is a copy and exited.
 func (l *Lab) EndTwin(ctx context.Context, name string) error {
 	return l.update(ctx, func(s *state) error {
 		d, err := s.find(name)

@@ -15,15 +15,15 @@ import (
 	"zeph/pkg/lab/running"
 )
 
-// Up starts a cluster in a folder and waits until it is healthy. If the folder has a lab that is down, Up starts that
-// one again, and ignores all options but Dir, Bin, Page, PageAt, S3, S3At, Foreground, Progress and Timeout. If an earlier Up was
-// interrupted, it makes what is missing.
+// Up starts a cluster in a directory and waits until it is healthy. If the directory holds a stopped lab, Up restarts
+// it and ignores all options except Dir, Bin, Page, PageAt, S3, S3At, Foreground, Progress and Timeout. If an earlier
+// Up was interrupted, it creates whatever is missing.
 //
-// A lab that was healthy once need not be so again: Up returns as soon as it serves, or when no more PGs become active.
-// It prints the health warnings, and the daemons that did not start, to Progress.
+// A lab that has been healthy before does not have to become healthy again: Up returns as soon as it serves, or when no
+// more PGs are becoming active. Health warnings and daemons that failed to start are reported to Progress.
 //
-// When Up fails or ctx ends, it leaves no process behind. If the lab is new, it also removes the data, unless other
-// programs could have stored objects in the first pool already.
+// If Up fails or ctx is canceled, it leaves no process behind. For a new lab it also removes the data, unless other
+// clients could already have stored objects in the first pool.
 func Up(ctx context.Context, opts Options) (*Lab, error) {
 	if err := opts.setDefaults(); err != nil {
 		return nil, err
@@ -48,21 +48,21 @@ func Up(ctx context.Context, opts Options) (*Lab, error) {
 	return l, nil
 }
 
-// startup is one call of Up.
+// startup is the state of one call to Up.
 type startup struct {
 	l     *Lab
 	opts  Options
 	began time.Time
 
-	mu    sync.Mutex // guards the lab's state, as daemons start in parallel
+	mu    sync.Mutex // guards the lab's state, because daemons start in parallel
 	s     *state
-	isNew bool // this call made the cluster, and no other program can have stored objects; so cleanUp may remove it
+	isNew bool // this call created the cluster and it cannot hold user data, so cleanUp may remove it
 
-	removed map[string]string // by name of a monitor that must not start: the monitor that was recovered without it
-	lost    map[string]bool   // names of the daemons whose folders are missing
+	removed map[string]string // monitors that must not start; see state.removed
+	lost    map[string]bool   // daemons whose directories are missing
 	started []*Daemon
-	newPGs  int  // placement groups of the pools that this call has created
-	warned  bool // an existing lab has come up with a health warning
+	newPGs  int  // number of PGs in the pools that this call created
+	warned  bool // an existing lab came up with a health warning
 }
 
 func (u *startup) run(ctx context.Context) error {
@@ -94,7 +94,7 @@ func (u *startup) run(ctx context.Context) error {
 	return u.l.save(u.s)
 }
 
-// prepare loads the lab in the folder, or makes a new one.
+// prepare loads the lab in the directory or creates a new one.
 func (u *startup) prepare() error {
 	s, err := u.l.load()
 	switch {
@@ -103,7 +103,7 @@ func (u *startup) prepare() error {
 			return fmt.Errorf("%s: a lab runs here already: %s has pid %d%s", u.l.dir, alive[0].Name, alive[0].Pid, s.adviseToStart())
 		}
 		u.s = s
-		if !s.Complete && s.Setup == nil { // an older release wrote lab.json, without Setup
+		if !s.Complete && s.Setup == nil { // older releases did not record Setup
 			s.Setup = u.opts.initialSetup()
 		}
 		return u.chooseBinaries()
@@ -116,8 +116,8 @@ func (u *startup) prepare() error {
 	return u.create()
 }
 
-// adviseToStart returns the end of an error for a lab of which only a part runs: the command that starts another daemon. It
-// returns "" if no other one can start.
+// adviseToStart returns an error suffix for a partly running lab, with the command that starts a stopped daemon. It
+// returns "" if no daemon can be started.
 func (s *state) adviseToStart() string {
 	removed := s.removed()
 	for _, d := range s.Daemons {
@@ -128,13 +128,14 @@ func (s *state) adviseToStart() string {
 	return ""
 }
 
-// ignored are the files that an empty folder may have: those of an interrupted Up, of a new file system, and of a folder in git.
+// ignored lists the files that do not stop a directory from counting as empty: leftovers of an interrupted Up, of mkfs,
+// and git placeholders.
 var ignored = []string{"lab.lock", "lab.json" + durable.Suffix, "lost+found", ".keep", ".gitkeep"}
 
-// IsEmpty reports whether a folder exists, and has neither a lab nor anything else.
+// IsEmpty reports whether a directory exists and contains neither a lab nor anything else.
 func IsEmpty(dir string) bool { return (&Lab{dir: dir}).checkEmpty() == nil }
 
-// checkEmpty returns an error if the folder has files that do not belong to a lab.
+// checkEmpty returns an error if the directory contains any file that is not in ignored.
 func (l *Lab) checkEmpty() error {
 	entries, err := os.ReadDir(l.dir)
 	if err != nil {
@@ -148,11 +149,11 @@ func (l *Lab) checkEmpty() error {
 	return nil
 }
 
-// spareShares is how many more OSDs the free space of the disk is divided by. So there is space left for further OSDs and
-// for other programs.
+// spareShares is added to the number of OSDs when the disk's free space is divided among them, to leave room for more
+// OSDs and for other programs.
 const spareShares = 3
 
-// create makes the state of a new cluster.
+// create builds the state of a new cluster.
 func (u *startup) create() error {
 	o := &u.opts
 	if o.Bin == (Binaries{}) {
@@ -193,8 +194,8 @@ func (u *startup) create() error {
 	return nil
 }
 
-// chooseBinaries selects the daemons' programs for a lab that starts again: those in the options, or those that
-// FindBinaries finds now, or else those that the lab was made with.
+// chooseBinaries selects the daemon binaries for a restarted lab. It prefers the options, then whatever FindBinaries
+// finds now, and then the binaries that the lab was created with.
 func (u *startup) chooseBinaries() error {
 	bin := u.opts.Bin
 	if bin == (Binaries{}) {
@@ -216,7 +217,7 @@ func (l *Lab) newDaemon(k Kind, id, at string) *Daemon {
 	return d
 }
 
-// startAll starts all daemons in parallel. Before that it opens the monitors' sockets, since every daemon reads their
+// startAll starts all daemons in parallel. It opens the monitors' sockets first, since every daemon reads their
 // addresses from the cluster file.
 func (u *startup) startAll(ctx context.Context) error {
 	socks := make(map[*Daemon]*sockets)
@@ -252,8 +253,8 @@ func (u *startup) startAll(ctx context.Context) error {
 	return forEach(append(u.startableMons(), u.startableOSDs()...), func(d *Daemon) error { return u.startOne(ctx, d, socks[d]) })
 }
 
-// startOne makes a daemon's data if necessary, and starts the daemon. It saves lab.json after each start, so that no
-// process is forgotten if this program is killed.
+// startOne creates a daemon's data directory if necessary and starts the daemon. It saves lab.json after each start, so
+// that no process is orphaned if this one is killed.
 func (u *startup) startOne(ctx context.Context, d *Daemon, socks *sockets) error {
 	if (!u.s.Complete || d.Unmade) && !d.hasStore() {
 		if err := u.l.mkfs(ctx, u.s, d); err != nil {
@@ -281,7 +282,7 @@ func (u *startup) startOne(ctx context.Context, d *Daemon, socks *sockets) error
 	return u.l.save(u.s)
 }
 
-// forEach calls a function for all daemons in parallel, and returns the first error.
+// forEach calls do for all daemons in parallel and returns the first error.
 func forEach(daemons []*Daemon, do func(*Daemon) error) error {
 	errs := make([]error, len(daemons))
 	var wg sync.WaitGroup
@@ -297,7 +298,7 @@ func forEach(daemons []*Daemon, do func(*Daemon) error) error {
 	return nil
 }
 
-// cleanUp ends the daemons that a failed Up has started, and removes the data that it made.
+// cleanUp stops the daemons that a failed Up started and removes the data that it created.
 func (u *startup) cleanUp() error {
 	ctx := context.Background()
 	started := u.started
@@ -318,7 +319,7 @@ func (u *startup) cleanUp() error {
 		return err
 	}
 	err = errors.Join(err, u.removeData(), running.Unregister(u.l.dir), os.Remove(filepath.Join(u.l.dir, "lab.lock")))
-	os.Remove(u.l.dir) // only succeeds if the folder is empty
+	os.Remove(u.l.dir) // succeeds only if the directory is empty
 	return err
 }
 

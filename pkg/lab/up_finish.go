@@ -12,8 +12,8 @@ import (
 	"zeph/pkg/status"
 )
 
-// finish configures the started cluster, makes the first pool, and waits until the cluster is healthy. It prints the
-// progress.
+// finish configures the newly started cluster, creates the first pool and waits until the cluster is healthy, printing
+// progress as it goes.
 func (u *startup) finish(ctx context.Context, conn commander) error {
 	if err := u.awaitQuorum(ctx, conn); err != nil {
 		return err
@@ -48,7 +48,7 @@ func (u *startup) announce(ctx context.Context) error {
 	stop := "zeph lab down"
 	if u.opts.Foreground {
 		stop = "Ctrl-C"
-	} else if _, err := RunningLab(); err != nil { // others run, too, or this one has a state folder of its own
+	} else if _, err := RunningLab(); err != nil { // other labs are running, or this one is not registered
 		stop += " --dir " + u.l.dir
 	}
 	u.print("ready in %s   stop: %s", u.elapsed(), stop)
@@ -63,7 +63,7 @@ func (u *startup) elapsed() string { return seconds(time.Since(u.began)) }
 
 func seconds(d time.Duration) string { return fmt.Sprintf("%.1f s", d.Seconds()) }
 
-// ids formats the ids of daemons: "a,b,c". More than two OSDs with consecutive ids from 0 on are "0..5".
+// ids formats daemon ids, as in "a,b,c". Three or more OSDs with consecutive ids from 0 are abbreviated, as in "0..5".
 func ids(daemons []*Daemon) string {
 	var all []string
 	for _, d := range daemons {
@@ -83,7 +83,7 @@ func (u *startup) awaitQuorum(ctx context.Context, conn commander) error {
 	return err
 }
 
-// awaitLeader waits until the monitors, which are ready, have elected a leader.
+// awaitLeader waits until the ready monitors have elected a leader.
 func (u *startup) awaitLeader(ctx context.Context, conn commander, mons []*Daemon) (*status.Status, error) {
 	st, err := waitStatus(ctx, conn, hasLeader)
 	if err != nil {
@@ -93,8 +93,8 @@ func (u *startup) awaitLeader(ctx context.Context, conn commander, mons []*Daemo
 	return st, nil
 }
 
-// markOriginalDown marks the OSDs of the original lab down, if this lab is a copy. They are up in the copied osdmap,
-// but are not part of this cluster, which would wait for them.
+// markOriginalDown marks the original lab's OSDs down if this lab is a copy. They are up in the copied osdmap but do
+// not belong to this cluster, which would otherwise wait for them.
 func (u *startup) markOriginalDown(ctx context.Context, conn commander) error {
 	if u.s.CopyID == "" {
 		return nil
@@ -120,7 +120,7 @@ func (u *startup) markOriginalDown(ctx context.Context, conn commander) error {
 	return err
 }
 
-// isOurs reports whether an OSD of the osdmap has an address at which a daemon of this lab listens.
+// isOurs reports whether an OSD in the osdmap has an address on which one of this lab's daemons listens.
 func (u *startup) isOurs(o status.OSD) bool {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -181,21 +181,21 @@ func locations(osds []*Daemon) (hosts, racks []string) {
 	return hosts, racks
 }
 
-// rule is the name of the CRUSH rule for a lab's pools, which places each copy on a different host.
+// rule is the name of the CRUSH rule for a lab's pools, which places each replica on a different host.
 const rule = "spread-host"
 
 func (u *startup) createPool(ctx context.Context, conn commander) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	u.isNew = false // as soon as the pool exists, other programs can store objects
+	u.isNew = false // once the pool exists, other clients can store objects
 	if u.s.Setup.Pool == nil {
 		return nil
 	}
 	return u.makePool(ctx, conn, u.s.Setup.Pool)
 }
 
-// makePool makes a pool unless it exists, with a rule that places each copy on a different host.
+// makePool creates a pool unless it exists, with a rule that places each replica on a different host.
 func (u *startup) makePool(ctx context.Context, conn commander, p *Pool) error {
 	_, err := conn.MonCommand(ctx, "crush rule create-replicated", map[string]string{"name": rule, "root": "default", "type": "host"})
 	if err != nil && !errors.Is(err, client.ErrExists) {
@@ -235,7 +235,7 @@ func (u *startup) printHealth(h status.Health) {
 func (u *startup) isHealthy(h status.Health) bool {
 	for _, c := range h.Checks {
 		switch c.Code {
-		case "TOO_FEW_OSDS", "POOL_NO_REDUNDANCY": // the lab's options cause it
+		case "TOO_FEW_OSDS", "POOL_NO_REDUNDANCY": // caused by the lab's options
 		case "MON_DOWN":
 			if len(u.removed) == 0 {
 				return false
@@ -276,7 +276,7 @@ func waitStatus(ctx context.Context, conn commander, wanted func(*status.Status)
 	}
 }
 
-// timeoutError returns an error that says why waiting ended, and what the last status was.
+// timeoutError returns an error that explains why the wait ended and includes the last status.
 func timeoutError(ended error, last *status.Status, err error) error {
 	if last == nil && err != nil {
 		return fmt.Errorf("%w; the last answer: %w", ended, err)

@@ -16,7 +16,7 @@ const (
 	// stragglerWait is how long Up waits for the remaining daemons once the cluster works without them.
 	stragglerWait = 10 * time.Second
 
-	// settleWait is how long Up waits for the warnings that a restart itself causes, once all PGs are active.
+	// settleWait is how long Up waits, once all PGs are active, for the warnings caused by the restart itself to clear.
 	settleWait = 2 * time.Second
 
 	// stuckWait is how long Up waits for the next PG to become active. It is longer than the default read lease, which
@@ -24,8 +24,8 @@ const (
 	stuckWait = 10 * time.Second
 )
 
-// resume waits until a lab that was healthy once serves again. Only monitors without a quorum make it fail. It prints
-// every other problem and leaves the daemons running, because the commands that fix a problem need them.
+// resume waits until a previously healthy lab serves again. It fails only if the monitors have no quorum. Any other
+// problem is printed and the daemons are left running, because the commands that fix problems need them.
 func (u *startup) resume(ctx context.Context, conn commander) error {
 	limited, cancel := u.withTimeout(ctx)
 	defer cancel()
@@ -55,12 +55,12 @@ func (u *startup) resume(ctx context.Context, conn commander) error {
 	if inactive := st.PGs.Total - activePGs(st); u.warned && inactive > 0 {
 		u.print("%d of %d PGs do not serve; to see why: zeph health detail", inactive, st.PGs.Total)
 	}
-	limited, cancel = u.withTimeout(ctx) // the first limit may be used up
+	limited, cancel = u.withTimeout(ctx) // the first timeout may have expired
 	defer cancel()
 	return u.announce(limited)
 }
 
-// resumeMons waits for a quorum, which may be without some monitors.
+// resumeMons waits for a quorum, which need not include every monitor.
 func (u *startup) resumeMons(ctx context.Context, conn commander) (*status.Status, error) {
 	mons, problems := awaitReady(ctx, conn, u.startableMons(), hasLeader)
 	if len(mons) == 0 {
@@ -76,8 +76,8 @@ func (u *startup) printProblems(problems []error) {
 	}
 }
 
-// awaitReady waits until each daemon is ready or has exited, but only for stragglerWait after the cluster's status is
-// good enough. It returns the daemons that are ready, and why the others are not.
+// awaitReady waits until each daemon is ready or has exited, but for no more than stragglerWait once the cluster's
+// status is good enough. It returns the daemons that are ready, and the reasons why the others are not.
 func awaitReady(ctx context.Context, conn commander, daemons []*Daemon, enough func(*status.Status) bool) (ready []*Daemon, problems []error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	var watch sync.WaitGroup
@@ -104,10 +104,11 @@ func awaitReady(ctx context.Context, conn commander, daemons []*Daemon, enough f
 	return ready, problems
 }
 
-// awaitServing waits until all PGs are active, or no more become so. It returns the last status, or nil if it got none.
+// awaitServing waits until all PGs are active or progress stops. It returns the last status, or nil if it never got
+// one.
 func (u *startup) awaitServing(ctx context.Context, conn commander) *status.Status {
 	most, progressed := -1, time.Now()
-	st, _ := waitStatus(ctx, conn, func(st *status.Status) bool { // the caller continues when time is up
+	st, _ := waitStatus(ctx, conn, func(st *status.Status) bool { // a timeout is not an error here
 		if n := activePGs(st); n > most && st.Known {
 			most, progressed = n, time.Now()
 		}
@@ -144,7 +145,7 @@ func activePGs(st *status.Status) (n int) {
 	return n
 }
 
-// withTimeout limits a context to the time that the options allow for a start.
+// withTimeout applies Options.Timeout to a context.
 func (u *startup) withTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeoutCause(ctx, u.opts.Timeout, fmt.Errorf("not healthy within %v: %w", u.opts.Timeout, context.DeadlineExceeded))
 }

@@ -14,26 +14,26 @@ import (
 	"zeph/pkg/client"
 )
 
-// App is one run of the program, with its streams and the values of the global flags.
+// App holds the streams and the global flags of one invocation of zeph.
 type App struct {
 	Stdin          io.Reader
 	Stdout, Stderr io.Writer
 	Output         render.Format
-	Cluster        string        // the cluster file of --cluster; "": not given
-	Name           string        // the client of --name, such as client.bob; "": not given
-	keyring        string        // the file or folder of --keyring; "": not given
-	KeyFile        string        // the file of --keyfile, a flag of ceph and rados; "": not given
-	Timeout        time.Duration // limit for each request to a cluster
-	waitQuota      bool          // writes to a pool that has reached its quota wait for space
+	Cluster        string        // value of --cluster, or empty
+	Name           string        // value of --name, such as client.bob, or empty
+	keyring        string        // value of --keyring, a file or directory, or empty
+	KeyFile        string        // value of the ceph and rados flag --keyfile, or empty
+	Timeout        time.Duration // timeout for each request to the cluster
+	waitQuota      bool          // whether writes to a pool at its quota wait for space
 
-	Connect func(context.Context, *App) (Commander, error)      // connects to a cluster, to send commands
-	Open    func(context.Context, *App) (*client.Client, error) // connects to a cluster, to work on objects
+	Connect func(context.Context, *App) (Commander, error)      // connects for administrative commands
+	Open    func(context.Context, *App) (*client.Client, error) // connects for object operations
 
-	CleansUp      atomic.Bool // the command cleans up when it is interrupted, so the process must not exit before it has ended
-	BreaksCluster atomic.Bool // the command injects faults into a cluster, and undoes them when it is interrupted
+	CleansUp      atomic.Bool // the command cleans up after an interrupt, so the process must wait for it
+	BreaksCluster atomic.Bool // the command injects faults and undoes them after an interrupt
 }
 
-// AddFlags adds the global flags to the root command, and sets their values to the defaults.
+// AddFlags adds the global flags to the root command and resets them to their defaults.
 func (a *App) AddFlags(root *cobra.Command) {
 	root.PersistentFlags().VarP(&a.Output, "output", "o", "output `FORMAT`: "+strings.Join(render.FormatNames, ", "))
 	root.PersistentFlags().StringVar(&a.Cluster, "cluster", "", "cluster `FILE` (default $ZEPH_CLUSTER, then ./zeph.yaml, then the one of the running lab, then /etc/zeph/zeph.yaml)")

@@ -9,14 +9,14 @@ import (
 	"zeph/pkg/daemon"
 )
 
-// Build describes this program.
+// Build identifies this binary.
 type Build struct {
 	Version  string `json:"version"`
 	Go       string `json:"go"`
 	Platform string `json:"platform"`
 }
 
-// ThisBuild returns the version and platform of this program.
+// ThisBuild returns this binary's version and platform.
 func ThisBuild() Build {
 	return Build{Version: daemon.Version(), Go: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH}
 }
@@ -25,7 +25,7 @@ func (b Build) WriteText(w *bufio.Writer) {
 	fmt.Fprintf(w, "zeph %s, %s, %s\n", b.Version, b.Go, b.Platform)
 }
 
-// Source returns the revision that this program was built from.
+// Source returns the revision that this binary was built from.
 func Source() string {
 	revision, modified := "", ""
 	if info, ok := debug.ReadBuildInfo(); ok {

@@ -16,13 +16,16 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// Commander sends commands to a cluster. An answer has JSON, a text for people, or both.
+// Commander sends commands to a cluster. A reply contains JSON, human-readable text, or both.
 type Commander interface {
-	MonCommand(ctx context.Context, name string, args map[string]string) ([]byte, string, error)    // to any monitor
-	PGCommand(ctx context.Context, pg, name string, args map[string]string) ([]byte, string, error) // to the PG's primary
+	// MonCommand sends a command to any monitor.
+	MonCommand(ctx context.Context, name string, args map[string]string) ([]byte, string, error)
+	// PGCommand sends a command to a PG's primary.
+	PGCommand(ctx context.Context, pg, name string, args map[string]string) ([]byte, string, error)
 	OSDCommand(ctx context.Context, osd osdmap.OSDID, name string) ([]byte, error)
 
-	Map(ctx context.Context) (*osdmap.Map, error)                                     // the newest osdmap, with its CRUSH map
+	// Map returns the newest osdmap, with its CRUSH map.
+	Map(ctx context.Context) (*osdmap.Map, error)
 	MapAt(ctx context.Context, epoch osdmap.Epoch) (*osdmap.Map, error)               // see client.Client
 	Maps(ctx context.Context, first, last osdmap.Epoch) iter.Seq2[*osdmap.Map, error] // see client.Client
 
@@ -34,7 +37,7 @@ func (a *App) Dial(ctx context.Context) (Commander, error) {
 	return a.Connect(ctx, a)
 }
 
-// Arguments are those of a command, by name. An empty value means that the argument was not given.
+// Arguments holds a command's arguments by name. An empty value means that the argument was not given.
 type Arguments map[string]string
 
 // Given returns the arguments that have a value.
@@ -48,13 +51,13 @@ func (args Arguments) Given() map[string]string {
 	return given
 }
 
-// With sets an argument, and returns all.
+// With sets an argument and returns args.
 func (args Arguments) With(name, value string) Arguments {
 	args[name] = value
 	return args
 }
 
-// BoolArg returns a flag as an argument of a command.
+// BoolArg encodes a boolean flag as a command argument.
 func BoolArg(set bool) string {
 	if set {
 		return "true"
@@ -62,7 +65,7 @@ func BoolArg(set bool) string {
 	return ""
 }
 
-// Answer is a cluster's answer to a command. Programs get it unchanged, and show prints it for people.
+// Answer is the cluster's reply to a command. JSON and YAML output pass Raw through, and text output uses Show.
 type Answer struct {
 	Raw  json.RawMessage
 	Show func(w *bufio.Writer)
@@ -71,7 +74,7 @@ type Answer struct {
 func (a Answer) MarshalJSON() ([]byte, error) { return a.Raw, nil }
 func (a Answer) WriteText(w *bufio.Writer)    { a.Show(w) }
 
-// NewAnswer parses an answer into value, and returns a result that show prints.
+// NewAnswer parses a reply into value and returns a result whose text form is printed by show.
 func NewAnswer[T any](raw []byte, show func(w *bufio.Writer, value *T), value *T) (render.Result, error) {
 	if err := UnmarshalAnswer(raw, value); err != nil {
 		return nil, err
@@ -79,7 +82,7 @@ func NewAnswer[T any](raw []byte, show func(w *bufio.Writer, value *T), value *T
 	return Answer{raw, func(w *bufio.Writer) { show(w, value) }}, nil
 }
 
-// UnmarshalAnswer parses the JSON of an answer into value.
+// UnmarshalAnswer parses a JSON reply into value.
 func UnmarshalAnswer(raw []byte, value any) error {
 	if err := json.Unmarshal(raw, value); err != nil {
 		return fmt.Errorf("unexpected answer; the cluster may have another version: %w", err)
@@ -87,7 +90,7 @@ func UnmarshalAnswer(raw []byte, value any) error {
 	return nil
 }
 
-// Ask sends a command to the monitors, and parses the answer.
+// Ask sends a command to the monitors and parses the reply.
 func Ask[T any](ctx context.Context, c Commander, name string, args Arguments) (*T, error) {
 	raw, _, err := c.MonCommand(ctx, name, args.Given())
 	if err != nil {
@@ -97,8 +100,7 @@ func Ask[T any](ctx context.Context, c Commander, name string, args Arguments) (
 	return value, UnmarshalAnswer(raw, value)
 }
 
-// RunQuery returns the function of a cobra command that asks the monitors a question and prints the answer. With --watch it
-// repeats that.
+// RunQuery returns a cobra run function that queries the monitors and prints the reply, repeatedly with --watch.
 func RunQuery[T any](a *App, name string, args func(given []string) (Arguments, error), show func(w *bufio.Writer, value *T)) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, given []string) error {
 		var asked Arguments
@@ -118,7 +120,7 @@ func RunQuery[T any](a *App, name string, args func(given []string) (Arguments, 
 	}
 }
 
-// RunChange sends the monitors a command that changes something, and prints the outcome.
+// RunChange sends a mutating command to the monitors and prints the outcome.
 func (a *App) RunChange(cmd *cobra.Command, name string, args Arguments) error {
 	return a.WithCluster(cmd, func(ctx context.Context, c Commander) error {
 		raw, text, err := c.MonCommand(ctx, name, args.Given())
@@ -129,8 +131,8 @@ func (a *App) RunChange(cmd *cobra.Command, name string, args Arguments) error {
 	})
 }
 
-// WithTimeout returns a context that limits a request to a cluster. The client library has the same limit, and its errors say
-// what the request waited for. So the context ends a second later.
+// WithTimeout returns a context for one request to the cluster. It expires a second after --timeout, so that the client
+// library times out first and its error can say what the request was waiting for.
 func (a *App) WithTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(ctx, a.Timeout+time.Second)
 }

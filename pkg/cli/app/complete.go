@@ -11,10 +11,11 @@ import (
 	"zeph/pkg/status"
 )
 
-// completeTime is how long a completion may wait for the cluster.
+// completeTime is how long shell completion may wait for the cluster.
 const completeTime = time.Second
 
-// CompleteFrom returns a completion function that asks the cluster for words. If the cluster does not answer, there are none.
+// CompleteFrom returns a completion function that gets its candidates from the cluster. It offers none if the cluster
+// does not respond.
 func CompleteFrom[T any](a *App, name string, words func(*T) []string) func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 	return func(cmd *cobra.Command, _ []string, begin string) ([]string, cobra.ShellCompDirective) {
 		ctx, cancel := context.WithTimeout(cmd.Context(), completeTime)
@@ -75,7 +76,7 @@ func (a *App) CompleteItems(cmd *cobra.Command, args []string, begin string) ([]
 	})(cmd, args, begin)
 }
 
-// CompleteObject completes the pool of an object, and then the name of a file.
+// CompleteObject completes an object's pool, and then a file name.
 func (a *App) CompleteObject(cmd *cobra.Command, args []string, begin string) ([]string, cobra.ShellCompDirective) {
 	if len(args) == 1 {
 		return nil, cobra.ShellCompDirectiveDefault
@@ -94,7 +95,7 @@ func (a *App) CompleteMons(cmd *cobra.Command, args []string, begin string) ([]s
 	})(cmd, args, begin)
 }
 
-// CompleteEntities completes the first argument with the entities that have keys, and later ones with services for caps.
+// CompleteEntities completes the first argument with entity names, and later ones with the service names used in caps.
 func (a *App) CompleteEntities(cmd *cobra.Command, args []string, begin string) ([]string, cobra.ShellCompDirective) {
 	if len(args) > 0 {
 		return completeCaps(args)
@@ -108,7 +109,7 @@ func (a *App) CompleteEntities(cmd *cobra.Command, args []string, begin string) 
 	})(cmd, args, begin)
 }
 
-// completeCaps completes the names of services in front of caps.
+// completeCaps completes the service name that precedes a cap string.
 func completeCaps(args []string) ([]string, cobra.ShellCompDirective) {
 	if len(args)%2 == 0 {
 		return nil, cobra.ShellCompDirectiveNoFileComp

@@ -12,27 +12,27 @@ import (
 	"zeph/pkg/world"
 )
 
-// Options returns the options with which this run connects to the cluster.
+// Options returns the options for connecting to the cluster.
 func (a *App) Options() client.OpenOptions {
 	return client.OpenOptions{ClusterFile: a.Cluster, Keyring: a.keyring, KeyFile: a.KeyFile, Config: client.Config{
 		Name: a.Name, Timeout: a.Timeout, Software: "zeph " + ThisBuild().Version, OnWaiting: a.waitPrinter(), RefuseQuota: !a.waitQuota,
 	}}
 }
 
-// ReadCluster reads the cluster file, and returns its path, too. Its keys are those that the user selected.
+// ReadCluster reads the cluster file, with the keys that the user selected, and also returns its path.
 func (a *App) ReadCluster() (*world.Cluster, string, error) {
 	o := a.Options()
 	cluster, path, err := o.ReadCluster()
 	return cluster, path, splitAdvice(err)
 }
 
-// OpenClient connects to the cluster. It prints to stderr what operations wait for.
+// OpenClient connects to the cluster. The client reports on stderr whenever an operation has to wait.
 func OpenClient(ctx context.Context, a *App) (*client.Client, error) {
 	c, err := client.Open(ctx, func(o *client.OpenOptions) { *o = a.Options() })
 	return c, splitAdvice(err)
 }
 
-// splitAdvice turns the advice of the client library into one that is printed on a line of its own.
+// splitAdvice moves the client library's advice out of the error text, so that it is printed on its own line.
 func splitAdvice(err error) error {
 	if advised := (*client.OpenError)(nil); errors.As(err, &advised) {
 		return cmdline.WithAdvice(advised.Err, "%s", advised.Next)
@@ -40,8 +40,7 @@ func splitAdvice(err error) error {
 	return err
 }
 
-// waitPrinter returns a function that prints to stderr what operations wait for. It does not print the same reason twice in a
-// row.
+// waitPrinter returns a function that prints why an operation is waiting to stderr, suppressing consecutive duplicates.
 func (a *App) waitPrinter() func(why string) {
 	var mu sync.Mutex
 	var last string
@@ -55,10 +54,10 @@ func (a *App) waitPrinter() func(why string) {
 	}
 }
 
-// ClusterConnection sends commands by the client library.
+// ClusterConnection implements Commander with the client library.
 type ClusterConnection struct{ *client.Client }
 
-// ConnectCluster connects to the cluster, to send commands.
+// ConnectCluster connects to the cluster for sending commands.
 func ConnectCluster(ctx context.Context, a *App) (Commander, error) {
 	c, err := OpenClient(ctx, a)
 	if err != nil {

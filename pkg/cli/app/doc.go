@@ -1,18 +1,19 @@
-// Package app is one run of zeph, as its commands see it: streams, global flags, and the way to the cluster.
+// Package app gives commands their environment: the standard streams, the global flags and the cluster connection.
 //
-// A command gets the App when it is built, and reads its fields only when it runs, because flags are parsed in between.
-// It prints results with Print, and returns errors. Report prints the error once, and selects the exit code.
+// A command receives the App when it is constructed, but must not read its fields until it runs, because flags are
+// parsed in between. It prints results with Print and returns errors, which Report prints once and maps to an exit
+// code.
 //
-// Commands reach a cluster only through App.Connect and App.Open. Tests replace these with a recorded, simulated or
+// Commands reach a cluster only through App.Connect and App.Open, so tests can substitute a recorded, simulated or
 // in-process cluster.
 //
-//	app.go        App, and the global flags
-//	connect.go    finds the cluster file, and connects
-//	commander.go  commands for monitors and PGs: questions and changes
+//	app.go        App and the global flags
+//	connect.go    finds the cluster file and connects
+//	commander.go  queries and changes sent to monitors and PGs
 //	watch.go      --watch
-//	complete.go   completion of names that the cluster knows
+//	complete.go   shell completion of names from the cluster
 //	print.go      results and summaries
 //	report.go     errors and exit codes
-//	listen.go     the socket of commands that serve a page
-//	build.go      the version of this program
+//	listen.go     the listener for commands that serve the web UI
+//	build.go      the binary's version
 package app

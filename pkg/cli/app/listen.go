@@ -12,7 +12,7 @@ import (
 	"zeph/pkg/daemon"
 )
 
-// ListenHTTP listens at an address of --listen.
+// ListenHTTP listens on the address given with --listen.
 func ListenHTTP(cmd *cobra.Command, address string) (net.Listener, error) {
 	at, err := daemon.Listen(address)
 	switch {
@@ -24,7 +24,7 @@ func ListenHTTP(cmd *cobra.Command, address string) (net.Listener, error) {
 	return at, err
 }
 
-// Serving is what zeph serve prints when it listens.
+// Serving is what zeph serve prints once it is listening.
 type Serving struct {
 	Address string `json:"address"`
 }

@@ -8,10 +8,10 @@ import (
 	"zeph/pkg/cli/render"
 )
 
-// Print writes a result to stdout in the form of -o.
+// Print writes a result to stdout in the format selected with -o.
 func (a *App) Print(r render.Result) error { return a.Output.Write(a.Stdout, r) }
 
-// PrintDone prints the outcome of a change. For people it prints the text to stderr, for programs the JSON to stdout.
+// PrintDone prints the outcome of a change: text on stderr by default, or JSON or YAML on stdout with -o.
 func (a *App) PrintDone(raw []byte, text string) error {
 	if a.Output != render.FormatTable {
 		if len(raw) == 0 {
@@ -25,13 +25,13 @@ func (a *App) PrintDone(raw []byte, text string) error {
 	return nil
 }
 
-// Summary is a result whose form for people is a single line.
+// Summary is a result whose text form is a single line.
 type Summary struct {
 	JSON any
 	Line string
 }
 
-// PrintSummary prints what was done: for people as a line on stderr, for programs as a document on stdout.
+// PrintSummary reports what was done: as a line on stderr by default, or as a document on stdout with -o.
 func (a *App) PrintSummary(s Summary) error {
 	if a.Output == render.FormatTable {
 		_, err := fmt.Fprintln(a.Stderr, s.Line)
@@ -40,7 +40,7 @@ func (a *App) PrintSummary(s Summary) error {
 	return a.Print(render.JSON{Value: s.JSON})
 }
 
-// WriteFile writes a file by localfile.Write, or to stdout for "-".
+// WriteFile writes a file with localfile.Write, or writes to stdout if path is "-".
 func (a *App) WriteFile(path string, content []byte) error {
 	if path == "-" {
 		_, err := a.Stdout.Write(content)

@@ -23,7 +23,7 @@ func (a *App) Report(err error) int {
 		errors.As(err, &code)
 		return int(code)
 	case errors.Is(err, syscall.EPIPE), errors.Is(err, io.ErrClosedPipe):
-		return cmdline.ExitFailed // the program that reads our output has ended: no message
+		return cmdline.ExitFailed // the reader of our output has exited, so stay quiet
 	case errors.Is(err, context.Canceled):
 		err = errors.New("interrupted")
 	}
@@ -46,7 +46,7 @@ func (a *App) Report(err error) int {
 	return cmdline.ExitFailed
 }
 
-// adviseOnKeys adds the next step to the error of a request that was refused for want of a key or of caps.
+// adviseOnKeys suggests a next step for a request that was rejected because of a missing key or insufficient caps.
 func (a *App) adviseOnKeys(err error) error {
 	switch {
 	case client.WantsKey(err) && a.ClientName() == auth.AdminName:

@@ -13,14 +13,14 @@ import (
 	"zeph/pkg/cli/render"
 )
 
-// AddWatch adds the flag --watch to a command that shows something.
+// AddWatch adds the --watch flag to a read-only command.
 func AddWatch(cmd *cobra.Command) *cobra.Command {
 	cmd.Flags().Duration("watch", 0, "repeat the command until interrupted, every second or at another `INTERVAL`, as in --watch=5s")
 	cmd.Flags().Lookup("watch").NoOptDefVal = "1s"
 	return cmd
 }
 
-// PrintFromCluster connects to the cluster, and prints the result of fetch. With --watch it repeats that.
+// PrintFromCluster connects to the cluster and prints the result of fetch, repeatedly with --watch.
 func (a *App) PrintFromCluster(cmd *cobra.Command, fetch func(context.Context, Commander) (render.Result, error)) error {
 	ctx, cancel := a.WithTimeout(cmd.Context())
 	c, err := a.Dial(ctx)
@@ -32,8 +32,8 @@ func (a *App) PrintFromCluster(cmd *cobra.Command, fetch func(context.Context, C
 	return a.PrintWatched(cmd, func(ctx context.Context) (render.Result, error) { return fetch(ctx, c) })
 }
 
-// PrintWatched prints the result of fetch. With --watch it repeats that until it is interrupted, even if the cluster does not
-// answer for a while.
+// PrintWatched prints the result of fetch. With --watch it repeats until interrupted, even if the cluster is
+// unresponsive for a while.
 func (a *App) PrintWatched(cmd *cobra.Command, fetch func(context.Context) (render.Result, error)) error {
 	every, _ := cmd.Flags().GetDuration("watch")
 	if every == 0 && !cmd.Flags().Changed("watch") {
@@ -54,14 +54,14 @@ func (a *App) PrintWatched(cmd *cobra.Command, fetch func(context.Context) (rend
 		}
 		select {
 		case <-cmd.Context().Done():
-			return nil // the user has interrupted the command
+			return nil // interrupted by the user
 		case <-time.After(every):
 		}
 	}
 }
 
-// printOnce prints one result of a watch. On a terminal it replaces the last one. Elsewhere results are separated by an empty
-// line, in YAML by "---".
+// printOnce prints one iteration of --watch. On a terminal it replaces the previous output. Otherwise results are
+// separated by a blank line, or by "---" in YAML.
 func (a *App) printOnce(ctx context.Context, fetch func(context.Context) (render.Result, error)) error {
 	limited, cancel := a.WithTimeout(ctx)
 	defer cancel()

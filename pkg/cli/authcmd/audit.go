@@ -28,7 +28,7 @@ func auditCommand(a *app.App) *cobra.Command {
 	)
 }
 
-// auditLines is the number of lines of the cluster log in which audit ls looks for records. Older ones are in the monitors' files.
+// auditLines is how many lines of the cluster log audit ls searches. Older records are in the monitors' files.
 const auditLines = "2000"
 
 func auditListCommand(a *app.App) *cobra.Command {
@@ -62,7 +62,7 @@ func auditListCommand(a *app.App) *cobra.Command {
 	return app.AddWatch(cmd)
 }
 
-// mentions reports whether a text has a name as a whole word.
+// mentions reports whether text contains name as a whole word.
 func mentions(text, name string) bool {
 	for _, word := range strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(" ,;:()\"", r) }) {
 		if word == name {
@@ -72,7 +72,7 @@ func mentions(text, name string) bool {
 	return false
 }
 
-// auditRecords are records of the audit trail.
+// auditRecords is a list of audit trail records.
 type auditRecords status.LogLines
 
 func (r *auditRecords) WriteText(w *bufio.Writer) {

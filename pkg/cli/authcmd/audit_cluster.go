@@ -15,12 +15,12 @@ import (
 const (
 	// filingDelay is how long a monitor collects records before it appends them to its file.
 	filingDelay = time.Second
-	// maxBehind is how many records a copy may be missing because they were logged after it was made.
+	// maxBehind is how many records a copied file may be missing because they were logged after the copy was made.
 	maxBehind = 20
 )
 
 // compareWithCluster checks both ends of the trail against the records that the cluster still has. It returns the trail
-// to verify, because it reads the files again if their monitor may just be writing them.
+// to verify, which may be a new one: the files are read again if their monitor may still be writing them.
 func compareWithCluster(ctx context.Context, a *app.App, c app.Commander, t *trail) (*trail, error) {
 	oldest, newest := t.ends()
 	ask := func() ([]status.LogLine, error) {
@@ -74,7 +74,7 @@ func compareWithCluster(ctx context.Context, a *app.App, c app.Commander, t *tra
 	return t, nil
 }
 
-// checkEnd reports why the files end before record due. next is the cluster's first record after their end.
+// checkEnd reports why the files end before record due. next is the cluster's first record after the end of the files.
 func (t *trail) checkEnd(a *app.App, next *status.LogLine, due uint64) {
 	const advice = "to check old copies, use --offline and --head"
 	_, last := t.ends()

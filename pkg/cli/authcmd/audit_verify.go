@@ -17,27 +17,27 @@ import (
 	"zeph/pkg/status"
 )
 
-// trail is the audit trail as files of monitors have it.
+// trail is the audit trail as read from the monitors' files.
 type trail struct {
 	files    []string
-	records  map[uint64][]filedRecord // by number; several files may have the same record
+	records  map[uint64][]filedRecord // by sequence number; a record may be in several files
 	noted    []notedHead
-	before   *status.LogLine // the cluster's line before the oldest record; nil if unknown
+	before   *status.LogLine // the cluster's line just before the oldest record; nil if unknown
 	problems []string
 }
 
-// filedRecord is a record with its place.
+// filedRecord is a record and its position in a file.
 type filedRecord struct {
 	mon.Record
 	file string
 	line int
 }
 
-// at returns the place, such as 2026-12.jsonl:17.
+// at returns the position, such as 2026-12.jsonl:17.
 func (r *filedRecord) at() string { return fmt.Sprintf("%s:%d", r.file, r.line) }
 
 // previous returns the hash and time that the record states for its predecessor. The hash is empty in the first record
-// of a chain, and in records of release 0.2.
+// of a chain, and in records written by release 0.2.
 func (r *filedRecord) previous() (hash string, at osdmap.UnixMilli) {
 	var l status.LogLine
 	if json.Unmarshal(r.JSON, &l) != nil {
@@ -46,14 +46,14 @@ func (r *filedRecord) previous() (hash string, at osdmap.UnixMilli) {
 	return l.Prev, l.PrevTimeMS
 }
 
-// monthOf returns the name of the file for a time, without its extension.
+// monthOf returns the base name of the file that covers a time.
 func monthOf(t osdmap.UnixMilli) string { return time.UnixMilli(int64(t)).UTC().Format("2006-01") }
 
-// notedHead is the hash that a record must have.
+// notedHead is the expected hash of a record.
 type notedHead struct {
 	seq  uint64
 	hash string // in hexadecimal
-	from string // whose hash it is
+	from string // where the hash came from
 }
 
 // trailVerdict is the result of zeph audit verify.
@@ -63,10 +63,10 @@ type trailVerdict struct {
 	First    uint64   `json:"first,omitempty"` // number of the oldest record
 	Last     uint64   `json:"last,omitempty"`  // number of the newest record
 	Head     string   `json:"head,omitempty"`  // hash of the newest record
-	Compared int      `json:"compared"`        // number of hashes from elsewhere that were found
+	Compared int      `json:"compared"`        // number of records compared with an external hash
 	Problems []string `json:"problems"`
 
-	Unverified uint64 `json:"unverified,omitempty"` // number of the oldest record if nothing proves its content
+	Unverified uint64 `json:"unverified,omitempty"` // the oldest record, if its content cannot be verified
 }
 
 func (v *trailVerdict) WriteText(w *bufio.Writer) {
@@ -95,7 +95,7 @@ func (t *trail) problem(format string, args ...any) {
 	t.problems = append(t.problems, fmt.Sprintf(format, args...))
 }
 
-// maxRecord is the largest length of a line in bytes.
+// maxRecord is the maximum length of a line, in bytes.
 const maxRecord = 1 << 20
 
 // readTrail reads the records of files.
@@ -149,14 +149,14 @@ func (t *trail) read(path string) error {
 	return lines.Err()
 }
 
-// ends returns the oldest and the newest record. The trail must have records.
+// ends returns the oldest and the newest record. The trail must not be empty.
 func (t *trail) ends() (oldest, newest *filedRecord) {
 	numbers := slices.Collect(maps.Keys(t.records))
 	return &t.records[slices.Min(numbers)][0], &t.records[slices.Max(numbers)][0]
 }
 
-// anchor returns the hash that the oldest record must follow, which is empty at the start of a chain. ok is false if
-// nothing tells. It also checks that the record is the first of its month.
+// anchor returns the hash that the oldest record must chain from, which is empty at the start of a chain. ok is false
+// if that hash is unknown. It also checks that the record is the first of its month.
 func (t *trail) anchor(v *trailVerdict) (head []byte, ok bool) {
 	copies := t.records[v.First]
 	r := &copies[0]
@@ -172,10 +172,10 @@ func (t *trail) anchor(v *trailVerdict) (head []byte, ok bool) {
 	}
 	startsChain := v.First <= 1 || slices.ContainsFunc(copies, func(r filedRecord) bool { return r.Follows(nil) })
 	if hash != "" || t.before != nil || startsChain {
-		head, _ = hex.DecodeString(hash) // the record does not follow a malformed hash
+		head, _ = hex.DecodeString(hash) // a malformed hash simply fails to match
 		return head, true
 	}
-	// Only release 0.2 writes records without the previous hash. Before a newer record, it may have been edited out.
+	// Only release 0.2 omits the previous hash. If the next record has one, this record's may have been edited out.
 	next := t.records[v.First+1]
 	if len(next) > 0 {
 		hash, _ = next[0].previous()
@@ -188,10 +188,10 @@ func (t *trail) anchor(v *trailVerdict) (head []byte, ok bool) {
 	return nil, false
 }
 
-// verify follows the chain of hashes, and compares it with the noted ones.
+// verify follows the hash chain and compares it with the expected hashes.
 func (t *trail) verify() *trailVerdict {
 	v := &trailVerdict{Records: len(t.records)}
-	var head []byte // of the record before
+	var head []byte // hash of the previous record
 	var known bool  // whether head is known
 	for i, seq := range slices.Sorted(maps.Keys(t.records)) {
 		if i == 0 {

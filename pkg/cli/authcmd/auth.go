@@ -66,7 +66,7 @@ func authKeyCommand(a *app.App) *cobra.Command {
 	return cmd
 }
 
-// printKey sends a command whose answer is an entity with its key, and prints only the key.
+// printKey sends a command that returns an entity and prints only its key.
 func printKey(a *app.App, cmd *cobra.Command, name string, args app.Arguments) error {
 	return a.WithCluster(cmd, func(ctx context.Context, c app.Commander) error {
 		e, err := app.Ask[status.AuthEntity](ctx, c, name, args)
@@ -204,7 +204,7 @@ func addOut(cmd *cobra.Command, out *string) *cobra.Command {
 	return cmd
 }
 
-// capsArguments parses a name, and pairs of a service and its caps, as in ceph auth.
+// capsArguments parses an entity name followed by pairs of service and caps, as in ceph auth.
 func capsArguments(a *app.App, cmd *cobra.Command, args []string) (app.Arguments, error) {
 	asked := app.Arguments{"name": args[0]}
 	for pairs := args[1:]; len(pairs) > 0; pairs = pairs[2:] {
@@ -244,7 +244,7 @@ func noKeyOf(e *status.AuthEntity) error {
 	return fmt.Errorf("%s has no key: persons and services log in as it", render.Plain(e.Entity))
 }
 
-// printKeyring sends a command whose answer is an entity with its key, and writes the keyring to a file, or to stdout for "-".
+// printKeyring sends a command that returns an entity and writes its keyring to a file, or to stdout for "-".
 func printKeyring(a *app.App, cmd *cobra.Command, name string, args app.Arguments, out string) error {
 	return a.WithCluster(cmd, func(ctx context.Context, c app.Commander) error {
 		e, err := app.Ask[status.AuthEntity](ctx, c, name, args)
@@ -259,7 +259,7 @@ func printKeyring(a *app.App, cmd *cobra.Command, name string, args app.Argument
 			return a.Print(keyringResult{e, text})
 		}
 		if err := localfile.WriteSecret(out, text); err != nil {
-			if name == "auth rotate" { // the new key must not be lost, since it may be the one that this command needs next time
+			if name == "auth rotate" { // do not lose the new key: the user may need it for the next command
 				a.Stdout.Write(text)
 			}
 			return err
@@ -269,7 +269,7 @@ func printKeyring(a *app.App, cmd *cobra.Command, name string, args app.Argument
 	})
 }
 
-// keyringResult is an entity with its key. For people it is printed as a keyring file.
+// keyringResult is an entity with its key. Its text form is a keyring file.
 type keyringResult struct {
 	*status.AuthEntity
 	ring []byte
@@ -277,7 +277,7 @@ type keyringResult struct {
 
 func (k keyringResult) WriteText(w *bufio.Writer) { w.Write(k.ring) }
 
-// keyringOf returns the text of the keyring file of an entity.
+// keyringOf returns the contents of an entity's keyring file.
 func keyringOf(e *status.AuthEntity) ([]byte, error) {
 	entry := auth.Entry{Name: e.Entity, Caps: make(map[caps.Service]string)}
 	if e.Key != "" {

@@ -1,5 +1,5 @@
-// Package authcmd has the commands for access to a cluster: keys and caps (auth, whoami), logins through a
-// provider (login, logout), and the record of changes (audit).
+// Package authcmd implements the access control commands: keys and caps (auth, whoami), logins through an identity
+// provider (login, logout), and the audit trail (audit).
 //
-// Files with keys or tokens are written so that only their owner can read them.
+// Files that contain keys or tokens are readable only by their owner.
 package authcmd

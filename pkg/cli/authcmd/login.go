@@ -118,7 +118,7 @@ func logoutCommand(a *app.App) *cobra.Command {
 	})
 }
 
-// clientNamed returns the name of a client, such as client.app. The user may leave out "client.".
+// clientNamed returns a client's full name, such as client.app. The "client." prefix is optional.
 func clientNamed(cmd *cobra.Command, name string) (string, error) {
 	name = "client." + strings.TrimPrefix(name, "client.")
 	if _, err := wire.ParseEntity(name); err != nil {
@@ -138,7 +138,7 @@ func loginFile(cluster *world.Cluster, name string) (string, error) {
 
 // readToken reads a token from a file, or from stdin for "-".
 func readToken(a *app.App, path string) (string, error) {
-	const most = 64 << 10 // the monitors accept less
+	const most = 64 << 10 // above the monitors' own limit
 	in := io.NopCloser(a.Stdin)
 	if path != "-" {
 		f, err := os.Open(path)

@@ -19,7 +19,7 @@ func whoamiCommand(a *app.App) *cobra.Command {
 	return cmdline.Verb("whoami", "Show who this client is for the cluster, how it has proven that, and what it may do", cmdline.ExactArgs(), app.RunQuery(a, "auth whoami", nil, showIdentity))
 }
 
-// proofText explains the values of status.Identity.Proof to people.
+// proofText describes the values of status.Identity.Proof, the authentication method.
 var proofText = map[string]string{
 	"key":         "its key",
 	"login":       "a login",

@@ -16,28 +16,28 @@ import (
 	"zeph/pkg/status"
 )
 
-// cephAnswer makes the answer that a command of Ceph gives, from answers of the cluster. Its JSON has the keys of Ceph's 18th
-// release. Keys whose values Zeph does not have are left out.
+// cephAnswer builds the output of a Ceph command from the cluster's replies. Its JSON uses the keys of Ceph 18,
+// omitting those for which Zeph has no value.
 type cephAnswer struct {
 	json  func(context.Context, cephQuestion) (any, error)
-	plain func(answer any) string // the text that scripts read, if the text of Zeph's own command would not do
+	plain func(answer any) string // Ceph's text form, where scripts cannot use Zeph's
 }
 
-// cephQuestion is what a cephAnswer depends on.
+// cephQuestion is the input to a cephAnswer.
 type cephQuestion struct {
 	app.Commander
 	given map[string][]string // arguments of the command line
 }
 
-// object is an object in JSON.
+// object is a JSON object.
 type object = map[string]any
 
-// fits reports whether the answer can be printed in a format: json, or "" for text. It returns false if a is nil.
+// fits reports whether the answer supports a format, which is "json", or "" for text. It returns false if a is nil.
 func (a *cephAnswer) fits(format string) bool {
 	return a != nil && (format == "json" || format == "" && a.plain != nil)
 }
 
-// answerCommand returns a command that prints the answer to a command line of Ceph.
+// answerCommand returns a command that prints the output of a Ceph command line.
 func answerCommand(a *app.App, answer *cephAnswer, given map[string][]string, t *translation) *cobra.Command {
 	return &cobra.Command{Use: "ceph-answer", Hidden: true, RunE: func(cmd *cobra.Command, _ []string) error {
 		return a.PrintFromCluster(cmd, func(ctx context.Context, c app.Commander) (render.Result, error) {
@@ -54,7 +54,7 @@ func answerCommand(a *app.App, answer *cephAnswer, given map[string][]string, t 
 	}}
 }
 
-// cephText is a text that is printed as it is.
+// cephText is text that is printed verbatim.
 type cephText string
 
 func (t cephText) WriteText(w *bufio.Writer) { w.WriteString(string(t) + "\n") }
@@ -71,11 +71,11 @@ func cephJSON(value any, pretty bool) (string, error) {
 	return strings.TrimSuffix(b.String(), "\n"), err
 }
 
-// alwaysJSON is the plain form of commands that print JSON unless another format is given.
+// alwaysJSON is the plain form of commands that print JSON by default.
 func alwaysJSON(answer any) string {
 	text, err := cephJSON(answer, true)
 	if err != nil {
-		panic("cli: answer of Ceph: " + err.Error()) // it consists of numbers, strings, lists and objects
+		panic("cli: answer of Ceph: " + err.Error()) // it holds only numbers, strings, lists and objects
 	}
 	return text
 }
@@ -89,7 +89,7 @@ func linesOf[T any](answer any) string {
 	return strings.Join(lines, "\n")
 }
 
-// answerFrom returns a function that makes an answer from the cluster's answer to one command without arguments.
+// answerFrom returns a function that sends one command without arguments and converts the reply with form.
 func answerFrom[T any](name string, form func(*T) any) func(context.Context, cephQuestion) (any, error) {
 	return func(ctx context.Context, q cephQuestion) (any, error) {
 		value, err := app.Ask[T](ctx, q, name, nil)
@@ -100,7 +100,7 @@ func answerFrom[T any](name string, form func(*T) any) func(context.Context, cep
 	}
 }
 
-// cephRelease is the release of Ceph whose answers these are. Scripts compare it.
+// cephRelease is the Ceph release whose output is imitated. Scripts check it.
 const cephRelease = "18.2.0"
 
 var cephVersion = &cephAnswer{
@@ -110,7 +110,7 @@ var cephVersion = &cephAnswer{
 	plain: func(answer any) string { return answer.(object)["version"].(string) },
 }
 
-// cephVersionOf returns a version of Zeph in the form in which Ceph's programs print theirs.
+// cephVersionOf formats a Zeph version the way Ceph's tools print theirs.
 func cephVersionOf(version string) string {
 	return fmt.Sprintf("ceph version %s (zeph-%s) reef (stable)", cephRelease, strings.Trim(version, "()"))
 }
@@ -126,11 +126,12 @@ var cephStatus = &cephAnswer{json: func(ctx context.Context, q cephQuestion) (an
 	}
 	answer := object{
 		"fsid": s.FSID, "health": healthObject(&s.Health, false), "election_epoch": s.Mons.Term,
-		"monmap":          object{"epoch": mons.Version, "min_mon_release_name": "reef", "num_mons": len(mons.Mons)},
-		"osdmap":          osdCounts(s),
-		"pgmap":           pgSummary(s),
-		"fsmap":           object{"epoch": 1, "by_rank": []any{}, "up:standby": 0},
-		"mgrmap":          object{"available": s.Mons.Leader != "", "num_standbys": 0, "modules": []any{}, "services": object{}}, // the leader does the work of mgr
+		"monmap": object{"epoch": mons.Version, "min_mon_release_name": "reef", "num_mons": len(mons.Mons)},
+		"osdmap": osdCounts(s),
+		"pgmap":  pgSummary(s),
+		"fsmap":  object{"epoch": 1, "by_rank": []any{}, "up:standby": 0},
+		// The leader does the mgr's job.
+		"mgrmap":          object{"available": s.Mons.Leader != "", "num_standbys": 0, "modules": []any{}, "services": object{}},
 		"servicemap":      object{"epoch": 1, "modified": "0.000000", "services": object{}},
 		"progress_events": object{},
 	}
@@ -149,7 +150,8 @@ func osdCounts(s *status.Status) object {
 	return object{"epoch": s.Epoch, "num_osds": s.OSDs.Total, "num_up_osds": s.OSDs.Up, "num_in_osds": s.OSDs.In, "num_remapped_pgs": remapped}
 }
 
-// pgSummary returns Ceph's pgmap section. Like Ceph, it leaves out what is zero because the cluster is healthy or idle.
+// pgSummary returns Ceph's pgmap section. Like Ceph, it omits counters that are zero because the cluster is healthy or
+// idle.
 func pgSummary(s *status.Status) object {
 	states, inactive, unknown := []object{}, 0, 0
 	for _, n := range s.PGs.States {
@@ -202,7 +204,8 @@ var (
 	cephHealthDetail = &cephAnswer{json: answerFrom("health", func(h *status.Health) any { return healthObject(h, true) })}
 )
 
-// healthObject returns the cluster's health as Ceph does. Ceph has no HEALTH_UNKNOWN: that is a warning with a check of its own.
+// healthObject returns the cluster's health in Ceph's format. Ceph has no HEALTH_UNKNOWN, so that state becomes a
+// warning with its own check.
 func healthObject(h *status.Health, detail bool) object {
 	checks := object{}
 	add := func(code, severity, summary string, count int, lines []string) {

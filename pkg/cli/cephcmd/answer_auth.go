@@ -7,7 +7,7 @@ import (
 	"zeph/pkg/status"
 )
 
-// cephAuthList lists the entities. Monitors do not send the keys of all, so these are left out.
+// cephAuthList lists the entities without their keys, which the monitors do not send in bulk.
 var cephAuthList = &cephAnswer{json: answerFrom("auth ls", func(l *status.AuthList) any {
 	all := []object{}
 	for _, e := range l.Entities {
@@ -16,7 +16,7 @@ var cephAuthList = &cephAnswer{json: answerFrom("auth ls", func(l *status.AuthLi
 	return object{"auth_dump": all}
 })}
 
-// cephAuthGet has one entity with its key.
+// cephAuthGet returns one entity with its key.
 var cephAuthGet = &cephAnswer{json: func(ctx context.Context, q cephQuestion) (any, error) {
 	e, err := app.Ask[status.AuthEntity](ctx, q, "auth get", app.Arguments{"name": q.given["ENTITY"][0]})
 	if err != nil {

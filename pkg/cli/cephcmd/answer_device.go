@@ -13,7 +13,7 @@ import (
 	"zeph/pkg/status"
 )
 
-// cephClasses lists the device classes that OSDs have.
+// cephClasses lists the device classes in use.
 var cephClasses = &cephAnswer{plain: alwaysJSON, json: func(ctx context.Context, q cephQuestion) (any, error) {
 	m, err := q.Map(ctx)
 	if err != nil {
@@ -44,7 +44,7 @@ var cephClassOSDs = &cephAnswer{plain: linesOf[int32], json: func(ctx context.Co
 	return ids, nil
 }}
 
-// cephOSDMetadata describes the program of one OSD or of all.
+// cephOSDMetadata describes the software of one OSD or of all OSDs.
 var cephOSDMetadata = &cephAnswer{plain: alwaysJSON, json: func(ctx context.Context, q cephQuestion) (any, error) {
 	if len(q.given["OSD"]) > 0 {
 		o, err := askOSD(ctx, q, q.given["OSD"][0])
@@ -82,7 +82,7 @@ func metadataObject(o *status.OSD) object {
 	return m
 }
 
-// cephDaemonVersion has the version of one OSD, or counts the daemons of each version.
+// cephDaemonVersion returns the version of one OSD, or counts the daemons running each version.
 var cephDaemonVersion = &cephAnswer{plain: alwaysJSON, json: func(ctx context.Context, q cephQuestion) (any, error) {
 	name := q.given["DAEMON"][0]
 	if !isForm("OSD", name) {
@@ -99,12 +99,12 @@ var cephDaemonVersion = &cephAnswer{plain: alwaysJSON, json: func(ctx context.Co
 }}
 
 func versionOfOSD(o *status.OSD) string {
-	software, _, _ := strings.Cut(o.Software, ",") // the rest is about the machine
+	software, _, _ := strings.Cut(o.Software, ",") // the rest describes the machine
 	_, number, _ := strings.Cut(software, " ")
 	return cephVersionOf(cmp.Or(number, "old"))
 }
 
-// askOSD returns one OSD of the map.
+// askOSD looks up one OSD in the map.
 func askOSD(ctx context.Context, c app.Commander, name string) (*status.OSD, error) {
 	wanted, err := cmdline.OSDNumber(name)
 	if err != nil {
@@ -122,7 +122,7 @@ func askOSD(ctx context.Context, c app.Commander, name string) (*status.OSD, err
 	return nil, cmdline.WithAdvice(fmt.Errorf("osd.%s does not exist", wanted), "list the OSDs: zeph osd ls")
 }
 
-// cephVersions counts the daemons of each version.
+// cephVersions counts the daemons running each version.
 var cephVersions = &cephAnswer{plain: alwaysJSON, json: func(ctx context.Context, q cephQuestion) (any, error) {
 	running, err := clustercmd.AskVersions(ctx, q)
 	if err != nil {

@@ -6,7 +6,8 @@ import (
 	"zeph/pkg/status"
 )
 
-// quorumOf returns the ranks and names of the monitors that answer the leader, and of the leader. The rank is the place in the list.
+// quorumOf returns the ranks and names of the leader and the monitors that respond to it. A monitor's rank is its
+// position in the list.
 func quorumOf(l *status.MonList) (ranks []int, names []string) {
 	ranks, names = []int{}, []string{}
 	for rank, m := range l.Mons {
@@ -17,7 +18,7 @@ func quorumOf(l *status.MonList) (ranks []int, names []string) {
 	return ranks, names
 }
 
-// monmap returns the monitors as Ceph's monmap has them. The address is the one for control messages.
+// monmap returns the monitors in Ceph's monmap format, with their control addresses.
 func monmap(l *status.MonList) object {
 	mons := []object{}
 	for rank, m := range l.Mons {

@@ -30,7 +30,7 @@ var cephOSDList = &cephAnswer{plain: linesOf[int32], json: answerFrom("osd ls", 
 	return ids
 })}
 
-// cephOSDTree has the buckets and OSDs. With states, it has only OSDs in one of these, and the buckets above them.
+// cephOSDTree returns the buckets and OSDs. If states are given, it includes only matching OSDs and their ancestors.
 var cephOSDTree = &cephAnswer{json: func(ctx context.Context, q cephQuestion) (any, error) {
 	t, err := clustercmd.AskOSDTree(ctx, q, q.given["STATE"])
 	if err != nil {
@@ -50,7 +50,7 @@ var cephOSDTree = &cephAnswer{json: func(ctx context.Context, q cephQuestion) (a
 	return object{"nodes": nodes, "stray": stray}, nil
 }}
 
-// cephOSDsBelow lists the OSDs of a bucket.
+// cephOSDsBelow lists the OSDs under a bucket.
 var cephOSDsBelow = &cephAnswer{plain: linesOf[int32], json: func(ctx context.Context, q cephQuestion) (any, error) {
 	t, err := clustercmd.AskSubtree(ctx, q, q.given["BUCKET"][0], nil)
 	if err != nil {
@@ -65,7 +65,7 @@ var cephOSDsBelow = &cephAnswer{plain: linesOf[int32], json: func(ctx context.Co
 	return ids, nil
 }}
 
-// typeIDs returns the numbers of the types of buckets, such as 1 for host.
+// typeIDs maps bucket type names to their ids, such as 1 for host.
 func typeIDs(ctx context.Context, c app.Commander) (map[string]crush.TypeID, error) {
 	m, err := c.Map(ctx)
 	if err != nil {
@@ -234,7 +234,7 @@ var cephConfig = &cephAnswer{json: answerFrom("config ls", func(c *status.Config
 	return all
 })}
 
-// cephConfigGet has one value, or all settings of a daemon.
+// cephConfigGet returns one setting of a daemon, or all of them.
 var cephConfigGet = &cephAnswer{json: func(ctx context.Context, q cephQuestion) (any, error) {
 	name := strings.Join(q.given["SETTING"], "")
 	c, err := app.Ask[status.Config](ctx, q, "config get", app.Arguments{"who": here("DAEMON", q.given["DAEMON"][0]), "name": here("SETTING", name)})

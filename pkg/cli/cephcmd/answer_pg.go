@@ -65,7 +65,7 @@ var cephPGs = &cephAnswer{json: answerFrom("pg dump", func(l *status.PGList) any
 	return object{"pg_ready": l.Known, "pg_stats": pgObjects(l, pgObject)}
 })}
 
-// cephPGDump has the PGs, their sum, and how full the OSDs are.
+// cephPGDump returns the PGs, their totals, and the OSDs' utilization.
 var cephPGDump = &cephAnswer{json: func(ctx context.Context, q cephQuestion) (any, error) {
 	l, err := app.Ask[status.PGList](ctx, q, "pg dump", nil)
 	if err != nil {
@@ -93,7 +93,7 @@ var cephPGDump = &cephAnswer{json: func(ctx context.Context, q cephQuestion) (an
 	}}, nil
 }}
 
-// cephPGQuery has the details that Zeph's own answer has, too, and not all that Ceph's has.
+// cephPGQuery returns only the details that Zeph's own reply has, which is a subset of Ceph's.
 var cephPGQuery = &cephAnswer{plain: alwaysJSON, json: func(ctx context.Context, q cephQuestion) (any, error) {
 	raw, _, err := q.PGCommand(ctx, q.given["PG"][0], "pg query", nil)
 	if err != nil {

@@ -22,7 +22,7 @@ var cephPoolNames = &cephAnswer{plain: linesOf[string], json: answerFrom("pool l
 	return names
 })}
 
-// cephLsPools has the numbers and names of pools. Its text has a line for each, such as "1 demo".
+// cephLsPools returns the ids and names of the pools. Its text form has one line per pool, such as "1 demo".
 var cephLsPools = &cephAnswer{
 	json: answerFrom("pool ls", func(l *status.Pools) any {
 		pools := []object{}
@@ -65,8 +65,8 @@ func poolObject(p *status.Pool) object {
 	}
 }
 
-// cephPoolStats lists the pools. The cluster measures clients and recovery for all pools together, so each pool has empty rates, as
-// pools without load have in Ceph.
+// cephPoolStats lists the pools. The cluster measures client and recovery traffic only in total, so each pool's rates
+// are empty, like those of an idle pool in Ceph.
 var cephPoolStats = &cephAnswer{json: func(ctx context.Context, q cephQuestion) (any, error) {
 	l, err := app.Ask[status.Pools](ctx, q, "pool ls", nil)
 	if err == nil {
@@ -94,7 +94,8 @@ func onlyPool[T any](q cephQuestion, pools []T, nameOf func(T) string) ([]T, err
 	return pools, nil
 }
 
-// cephPoolGet has one property of a pool, or all. Its text has a line for each, such as "size: 3".
+// cephPoolGet returns one property of a pool, or all of them. Its text form has one line per property, such as "size:
+// 3".
 var cephPoolGet = &cephAnswer{json: func(ctx context.Context, q cephQuestion) (any, error) {
 	l, err := app.Ask[status.Pools](ctx, q, "pool get", app.Arguments{"name": q.given["POOL"][0]})
 	if err != nil {
@@ -126,7 +127,7 @@ var cephPoolGet = &cephAnswer{json: func(ctx context.Context, q cephQuestion) (a
 	return strings.Join(lines, "\n")
 }}
 
-// poolProperties are properties in their order. In JSON they are one object.
+// poolProperties is an ordered list of properties that marshals as a single JSON object.
 type poolProperties []property
 
 type property struct {
@@ -150,7 +151,7 @@ var cephRuleNames = &cephAnswer{plain: linesOf[string], json: answerFrom("crush 
 	return names
 })}
 
-// cephRules has one rule or all of them, as in the CRUSH map's JSON.
+// cephRules returns one rule or all of them, in the JSON format of a CRUSH map.
 var cephRules = &cephAnswer{plain: alwaysJSON, json: func(ctx context.Context, q cephQuestion) (any, error) {
 	m, err := q.Map(ctx)
 	if err != nil {

@@ -11,9 +11,9 @@ import (
 	"zeph/pkg/cli/render"
 )
 
-// The texts in this file have the form of Ceph's, because common checks find values by their place in a line.
+// The output in this file follows Ceph's layout exactly, because common monitoring checks parse it by column.
 
-// reread returns the values of an answer that T has fields for.
+// reread converts an answer to T by way of JSON.
 func reread[T any](answer any) T {
 	var value T
 	text, err := json.Marshal(answer)
@@ -21,12 +21,12 @@ func reread[T any](answer any) T {
 		err = json.Unmarshal(text, &value)
 	}
 	if err != nil {
-		panic("cli: answer of Ceph: " + err.Error()) // this package has made it
+		panic("cli: answer of Ceph: " + err.Error()) // this package built the value
 	}
 	return value
 }
 
-// tablesText returns what write writes, without the last line break.
+// tablesText returns the output of write without the final newline.
 func tablesText(write func(w *bufio.Writer)) string {
 	var b strings.Builder
 	w := bufio.NewWriter(&b)

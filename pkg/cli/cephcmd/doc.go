@@ -1,13 +1,14 @@
-// Package cephcmd understands the command lines of Ceph's programs ceph and rados.
+// Package cephcmd accepts the command lines of Ceph's ceph and rados tools.
 //
-//	words ──▶ cephLine ──▶ a row of the table ──▶ translation ──▶ Program.Execute
+//	words ──▶ cephLine ──▶ table entry ──▶ translation ──▶ Program.Execute
 //
-// The Translator runs a line as the command of Zeph that does the same. It knows these commands only as a Program. Under the
-// name ceph, answers that scripts read have Ceph's keys. docs/use/coming-from-ceph.md has the table.
+// The translator runs each line as the equivalent zeph command, which it reaches only through the Program interface.
+// When invoked as ceph, output that scripts parse uses Ceph's keys. docs/use/coming-from-ceph.md lists the
+// translations.
 //
-//	translator.go           "zeph ceph", "zeph rados", and lines that zeph itself has refused
-//	line.go                 parses a line, and finds its row
-//	table.go                the commands and flags of Ceph, with those of Zeph
-//	translate.go            builds the command line of Zeph
-//	answer.go, answer_*.go  answers in the form of Ceph
+//	translator.go           "zeph ceph", "zeph rados", and lines that zeph itself rejected
+//	line.go                 parses a line and finds its table entry
+//	table.go                Ceph's commands and flags, with their Zeph equivalents
+//	translate.go            builds the zeph command line
+//	answer.go, answer_*.go  output in Ceph's format
 package cephcmd

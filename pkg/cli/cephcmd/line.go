@@ -13,12 +13,12 @@ import (
 	"zeph/pkg/cli/cmdline"
 )
 
-// cephLine is a command line as ceph or rados reads it.
+// cephLine is a command line as ceph or rados would parse it.
 type cephLine struct {
-	strict bool                // it was typed for ceph or rados, not for zeph
-	words  []string            // without flags
-	given  map[string][]string // by argument: its values; a flag without a value has none
-	odd    string              // a flag that is in no table
+	strict bool                // invoked as ceph or rados rather than as zeph
+	words  []string            // the line without its flags
+	given  map[string][]string // values by argument; empty for a flag without a value
+	odd    string              // the first unknown flag
 
 	inherited map[string]bool // the arguments in given that come from the environment
 }
@@ -75,8 +75,8 @@ func parseCeph(args []string, rados bool) (*cephLine, error) {
 	return l, nil
 }
 
-// inherit adds what Ceph's environment variables select, unless the line overrides it. The flags in CEPH_ARGS
-// override the other variables.
+// inherit applies Ceph's environment variables, unless the line overrides them. Flags in CEPH_ARGS take precedence over
+// the other variables.
 func (l *cephLine) inherit(getenv func(string) string, rados bool) error {
 	env, err := parseCeph(strings.Fields(getenv("CEPH_ARGS")), rados)
 	if err != nil {
@@ -118,7 +118,7 @@ func isAbsentDefault(path string) bool {
 // cluster returns the cluster file that the line selects, or "". In Ceph, --cluster is a name, and -c overrides it.
 func (l *cephLine) cluster() string {
 	for _, name := range []string{"CONF", "CLUSTER"} {
-		if value := strings.Join(l.given[name], ""); value != "" && value != "ceph" { // the default name of Ceph's clusters
+		if value := strings.Join(l.given[name], ""); value != "" && value != "ceph" { // Ceph's default cluster name
 			return value
 		}
 	}
@@ -150,7 +150,7 @@ func injected(args []string) []string {
 	return args
 }
 
-// argumentForms describes the arguments of cephCommands that not every word can be.
+// argumentForms restricts the syntax of some arguments in cephCommands. The others accept any word.
 var argumentForms = map[string]*regexp.Regexp{
 	"PG_NUM": digits, "PGP_NUM": digits, "SECONDS": digits, "LINES": digits, "EPOCH": digits, "COUNT": digits,
 	"PG":    regexp.MustCompile(`^\d+\.[0-9a-f]+$`),
@@ -162,7 +162,7 @@ var argumentForms = map[string]*regexp.Regexp{
 
 var digits = regexp.MustCompile(`^\d+$`)
 
-// fits compares words with a pattern of cephCommand. It returns the arguments, and the words that are the same in both.
+// fits matches words against a cephCommand pattern. It returns the arguments and the literal words that matched.
 func fits(pattern, words []string) (given map[string][]string, same []string, ok bool) {
 	if len(pattern) == 0 {
 		return map[string][]string{}, nil, len(words) == 0
@@ -172,7 +172,7 @@ func fits(pattern, words []string) (given map[string][]string, same []string, ok
 	isArgument := strings.ToLower(part) != part
 	switch {
 	case len(words) == 0:
-	case repeated: // only the last part of a pattern is
+	case repeated: // only the last part of a pattern can repeat
 		if !slices.ContainsFunc(words, func(word string) bool { return !isForm(part, word) }) {
 			return map[string][]string{part: words}, nil, true
 		}
@@ -198,7 +198,7 @@ func isForm(argument, word string) bool {
 	return form == nil || form.MatchString(word)
 }
 
-// find returns the first command that fits the line, with the line's arguments added to those of its flags.
+// find returns the first command that matches the line, and the arguments from both its words and its flags.
 func (l *cephLine) find(table []cephCommand) (*cephCommand, map[string][]string, error) {
 	for i := range table {
 		c := &table[i]

@@ -1,19 +1,20 @@
 package cephcmd
 
-// cephCommand is a command line of Ceph, and the one of Zeph that does the same.
+// cephCommand pairs a Ceph command line with its Zeph equivalent.
 //
-// In ceph, a|b are alternatives, [x] may be missing, x... may be repeated, and words in capitals are arguments. In zeph the same
-// words stand for what was given. An argument that is missing is left out, together with the flag before it; SIZE=4M has a value
-// for that case. Flags are not part of ceph: cephFlags lists them, by the argument that they set.
+// In the ceph pattern, a|b are alternatives, [x] is optional, x... may repeat, and uppercase words are arguments. In
+// the zeph template, those words are replaced by their values. A missing argument is omitted together with the flag
+// before it, unless it has a default, as in SIZE=4M. Flags are not part of the pattern: cephFlags lists them by the
+// argument that they set.
 type cephCommand struct {
 	ceph   string
 	zeph   string
-	answer *cephAnswer // for scripts that expect Ceph's answer; nil: there is only Zeph's
+	answer *cephAnswer // Ceph-format output for scripts; nil if only Zeph's exists
 	not    string      // why Zeph has no such command, and what to do instead
 }
 
-// cephCommands has the command lines of ceph that Zeph calls something else, and those whose answers scripts read. The first that
-// fits is used. What is not here has the same words in both, such as osd out 3.
+// cephCommands lists the ceph command lines that have a different name in Zeph or whose output scripts parse. The first
+// match wins. Commands that are not listed, such as osd out 3, are the same in both.
 var cephCommands = []cephCommand{
 	// The cluster.
 	{"-s|status", "status", cephStatus, ""},
@@ -171,7 +172,7 @@ var cephCommands = []cephCommand{
 	{"auth get-or-create-key ENTITY [CAPS...]", "auth get-or-create ENTITY CAPS --key-only", nil, ""},
 	{"auth add|import [TEXT...]", "", nil, "keys are made by the cluster: zeph auth get-or-create NAME mon 'allow r'"},
 
-	// What Zeph does not have.
+	// Features that Zeph does not have.
 	{"fs|mds|nfs|smb|rbd ls|list|stat|status|dump|get|info [TEXT...]", "", nil, "there are no file systems and no block devices, only pools of objects: zeph pool ls"},
 	{"orch ps|ls|status [TEXT...]", "", nil, "there is no orchestrator; the daemons are in: zeph status"},
 	{"osd blocklist|blacklist ls", "", nil, "there is no blocklist; the clients that have access are in: zeph auth ls"},
@@ -192,12 +193,12 @@ var cephCommands = []cephCommand{
 	{"osd pg-upmap|pg-upmap-items|rm-pg-upmap|rm-pg-upmap-items|pg-temp|primary-temp TEXT...", "", nil, "mappings of single PGs cannot be set; to change an OSD's share: zeph osd reweight OSD WEIGHT"},
 	{"osd require-osd-release|set-require-min-compat-client|setmaxosd TEXT...", "", nil, "the cluster sees to this itself; to see the map: zeph osd dump"},
 
-	// All other commands on pools and on CRUSH, for their errors.
+	// All other pool and CRUSH commands, so that they get Zeph's error messages.
 	{"osd pool TEXT...", "pool TEXT", nil, ""},
 	{"osd crush TEXT...", "crush TEXT", nil, ""},
 }
 
-// radosCommands has the command lines of rados. The pool comes from the flag -p.
+// radosCommands lists the rados command lines. The pool comes from the -p flag.
 var radosCommands = []cephCommand{
 	{"lspools", "pool ls", cephPoolNames, ""},
 	{"df", "df", cephDF, ""},
@@ -239,19 +240,19 @@ var radosCommands = []cephCommand{
 	{"load-gen [TEXT...]", "", nil, "to put load on a pool: zeph bench mixed POOL"},
 }
 
-// cephHarm lists lines of ceph that are refused without --yes-i-really-mean-it, as in Ceph, with the reason. Zeph's own form of these
-// lines does not ask.
+// cephHarm lists the ceph commands that require --yes-i-really-mean-it, as they do in Ceph, with the reason. Their Zeph
+// equivalents need no confirmation.
 var cephHarm = map[string]string{
 	"osd pool set POOL size 1": "each object would have one copy only, and be lost with its OSD",
 }
 
-// cephDiffers lists lines that run, but do something other than in Ceph. The difference is printed as a warning.
+// cephDiffers lists commands that work but behave differently than in Ceph. The difference is printed as a warning.
 var cephDiffers = map[string]string{
 	"tell|daemon DAEMON config set SETTING VALUE":                  "the setting is stored by the monitors, so unlike in Ceph it outlasts a restart; to undo it: zeph config rm",
 	"tell|daemon MON mon_status|quorum_status|status|sessions|ops": "this is the leader's view of all monitors",
 }
 
-// cephFlags lists flags of ceph and rados that have a value, by the argument that they set.
+// cephFlags lists the ceph and rados flags that take a value, by the argument that they set.
 var cephFlags = map[string][]string{
 	"FORMAT": {"-f", "--format"}, "OUT": {"-o", "--out-file", "--output"}, "NAME": {"-n", "--name"}, "ID": {"--id", "--user"},
 	"KEYRING": {"-k", "--keyring"}, "CONF": {"-c", "--conf"}, "CLUSTER": {"--cluster"}, "TIMEOUT": {"--connect-timeout", "--timeout"},
@@ -262,7 +263,8 @@ var cephFlags = map[string][]string{
 	"KEYFILE": {"--keyfile"},
 }
 
-// cephSwitches lists flags of ceph and rados without a value. Some are words of commands, such as -s.
+// cephSwitches lists the ceph and rados flags that take no value. See cephWords for those that act as commands, such as
+// -s.
 var cephSwitches = map[string][]string{
 	"YES": {"--yes-i-really-mean-it", "--yes-i-really-really-mean-it", "--yes"}, "FORCE": {"--force"}, "WATCH": {"--watch"}, "DRY-RUN": {"--dry-run"}, "KEEP": {"--no-cleanup"},
 	"ALL": {"--all"}, "DEFAULT": {"--default"}, "STRIPER": {"--striper"}, "SHADOW": {"--show-shadow"}, "FORCE_FULL": {"--force-full"},
@@ -270,5 +272,5 @@ var cephSwitches = map[string][]string{
 	"ALWAYS": {"--concise", "--no-hints"}, // they ask for what Zeph does anyway
 }
 
-// cephWords lists flags of ceph that are commands, by the word that stands for them in cephCommands.
+// cephWords lists the ceph flags that act as commands, by the word that represents them in cephCommands.
 var cephWords = map[string][]string{"-s": {"-s", "--status"}, "-w": {"-w"}, "--version": {"-v", "--version"}}

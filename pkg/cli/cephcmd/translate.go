@@ -14,21 +14,21 @@ import (
 	"zeph/pkg/client"
 )
 
-// translation is a command line of Zeph for one of Ceph.
+// translation is the zeph equivalent of a Ceph command line.
 type translation struct {
 	args   []string
-	common []string // flags that select cluster, client and time limit; args contains them, too
-	watch  []string // the flag --watch, if it was given; args contains it, too
+	common []string // flags for the cluster, client and timeout; also included in args
+	watch  []string // the --watch flag, if given; also included in args
 	format string   // json, yaml, or "" for text
-	pretty bool     // JSON on several lines
-	out    string   // file for the output; "": stdout
+	pretty bool     // indent JSON
+	out    string   // output file; empty for stdout
 
-	keyFile  string   // file with the client's key, for which zeph has no flag; "": none
-	dropped  []string // values of the line's words that args has no place for; the command's cephAnswer applies them
-	warnings []string // about flags without an effect, and other differences from Ceph
+	keyFile  string   // the client's key file, if any, for which zeph has no flag
+	dropped  []string // argument values that args cannot express; the cephAnswer applies them
+	warnings []string // ineffective flags and other differences from Ceph
 }
 
-// cephRefused lists flags that Zeph refuses, by the argument that they set, with the reason.
+// cephRefused gives the reason for each flag that Zeph rejects, by the argument that the flag sets.
 var cephRefused = map[string]string{
 	"MONITOR":     "the addresses of the monitors are in the cluster file: --cluster FILE",
 	"SOCKET":      "daemons have no admin sockets; to see what an OSD does: zeph osd stats OSD",
@@ -55,10 +55,12 @@ var cephHints = map[string]string{
 	"NO_VERIFY": "--no-verify has no effect: reads always verify checksums",
 }
 
-// isImplied reports whether a flag asks for what a command does anyway, or only tunes how data is transferred. c may be nil.
+// isImplied reports whether a flag asks for what a command does anyway, or only tunes how data is transferred. c may be
+// nil.
 func (l *cephLine) isImplied(name string, c *cephCommand, verb string) bool {
 	switch name {
-	case "ALWAYS", "DEFAULT", "NAME", "ID", "KEYRING", "CONF", "CLUSTER", "TIMEOUT", "KEYFILE": // translate applies the latter
+	// CommonFlags and translate handle the rest.
+	case "ALWAYS", "DEFAULT", "NAME", "ID", "KEYRING", "CONF", "CLUSTER", "TIMEOUT", "KEYFILE":
 		return true
 	case "ALL":
 		return l.given["DEFAULT"] != nil
@@ -68,14 +70,14 @@ func (l *cephLine) isImplied(name string, c *cephCommand, verb string) bool {
 		return verb == "rm"
 	case "THREADS", "BLOCK", "OBJECT_SIZE":
 		return verb == "put" || verb == "get" || verb == "append"
-	case "POOL": // rados accepts one for all its commands
+	case "POOL": // rados accepts a pool with every command
 		return l.inherited[name] || c != nil && slices.Contains(radosCommands, *c)
 	}
 	return false
 }
 
-// translate returns the command line of Zeph for a line that fits c. If c is nil, the words are Zeph's own, and only the flags are
-// Ceph's.
+// translate returns the zeph command line for a line that matches c. If c is nil, the words are already Zeph's and only
+// the flags need translating.
 func (tr *translator) translate(l *cephLine, c *cephCommand, given map[string][]string) (*translation, error) {
 	refuse := func(format string, args ...any) error {
 		return cmdline.Usage(fmt.Errorf("%s: %w", strings.Join(l.words, " "), fmt.Errorf(format, args...)))
@@ -153,13 +155,14 @@ func (tr *translator) translate(l *cephLine, c *cephCommand, given map[string][]
 
 // flagOf returns the long form of the flag that sets an argument.
 func flagOf(argument string) string {
-	flags := slices.Concat([]string{"--watch-LEVEL"}, cephFlags[argument], cephSwitches[argument]) // only LEVEL is in neither table
+	// Only LEVEL is in neither table.
+	flags := slices.Concat([]string{"--watch-LEVEL"}, cephFlags[argument], cephSwitches[argument])
 	return flags[len(flags)-1]
 }
 
-// dropped returns the values of a line's arguments that the command of Zeph does not get.
+// dropped returns the argument values that are not passed on to the zeph command.
 func (l *cephLine) dropped(c *cephCommand, given map[string][]string, used []string) (values []string) {
-	if c == nil || cephDiffers[c.ceph] != "" { // that warning says it better
+	if c == nil || cephDiffers[c.ceph] != "" { // its warning already explains the difference
 		return nil
 	}
 	names := argument.FindAllString(c.ceph, -1)
@@ -174,7 +177,7 @@ func (l *cephLine) dropped(c *cephCommand, given map[string][]string, used []str
 	return values
 }
 
-// commonFlags returns the flags of Zeph that select the cluster, the client and the time limit.
+// commonFlags returns the zeph flags that select the cluster, the client and the timeout.
 func (l *cephLine) commonFlags() (flags []string) {
 	value := func(name string) string { return strings.Join(l.given[name], "") }
 	name, timeout := value("NAME"), value("TIMEOUT")
@@ -192,12 +195,13 @@ func (l *cephLine) commonFlags() (flags []string) {
 	return flags
 }
 
-// argument matches an argument in cephCommand.zeph, with its value for the case that it is missing.
+// argument matches the name of an argument in a cephCommand.
 var argument = regexp.MustCompile(`[A-Z][A-Z_]+`)
 
 var errNoPool = errors.New("the pool is missing: add -p POOL")
 
-// expand puts the given arguments into cephCommand.zeph. It returns the words and the flags, and the names of the arguments.
+// expand substitutes the given arguments into a cephCommand.zeph template. It returns the words, the flags, and the
+// names of the arguments that it used.
 func expand(zeph string, given map[string][]string) (words, flags, used []string, err error) {
 	parts := strings.Fields(zeph)
 	for i := 0; i < len(parts); i++ {
@@ -247,7 +251,7 @@ func expand(zeph string, given map[string][]string) (words, flags, used []string
 	return words, flags, used, nil
 }
 
-// joinFlags returns a command line of words and flags. Words that look like flags come after a --.
+// joinFlags combines words and flags into a command line. Words that look like flags are placed after "--".
 func joinFlags(words, flags []string) []string {
 	at := slices.IndexFunc(words, func(word string) bool { return len(word) > 1 && word[0] == '-' })
 	if at < 0 {
@@ -256,7 +260,7 @@ func joinFlags(words, flags []string) []string {
 	return slices.Concat(words[:at], flags, []string{"--"}, words[at:])
 }
 
-// here returns the value of an argument in the form that Zeph expects.
+// here converts an argument's value to the form that Zeph expects.
 func here(argument, value string) string {
 	switch argument {
 	case "OBJECT", "TARGET", "ATTR":
@@ -273,7 +277,7 @@ func here(argument, value string) string {
 	return value
 }
 
-// ZephWords returns the words of Zeph for a command of ceph that needs no flags here. It returns other words unchanged.
+// ZephWords translates a ceph command whose Zeph equivalent needs no flags. It returns any other words unchanged.
 func ZephWords(words []string) []string {
 	if c, given, err := (&cephLine{words: words}).find(cephCommands); c != nil && err == nil {
 		if ours, flags, _, err := expand(c.zeph, given); err == nil && len(flags) == 0 {

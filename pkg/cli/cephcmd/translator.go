@@ -17,22 +17,22 @@ import (
 	"zeph/pkg/cli/render"
 )
 
-// Program is the program zeph, which runs the translations.
+// Program is the zeph command tree, which executes the translations.
 type Program interface {
-	// Root returns a new root command, with all commands below it and those in more.
+	// Root returns a new root command containing all commands, plus those in more.
 	Root(more ...*cobra.Command) *cobra.Command
 
-	// Execute runs a command line. The commands in more exist only for this line.
+	// Execute runs a command line. The extra commands in more exist only for this call.
 	Execute(ctx context.Context, args []string, more ...*cobra.Command) error
 }
 
-// translator runs command lines of ceph and rados as those of zeph.
+// translator runs ceph and rados command lines as zeph commands.
 type translator struct {
 	app  *app.App
 	zeph Program
 }
 
-// NewTranslator returns a translator for a program that runs with a.
+// NewTranslator returns a translator that executes commands through zeph.
 func NewTranslator(a *app.App, zeph Program) *translator { return &translator{a, zeph} }
 
 // Commands returns "zeph ceph" and "zeph rados".
@@ -51,7 +51,7 @@ func (tr *translator) radosCommand() *cobra.Command {
 		"Run a command line of Ceph's program rados. A link called rados to this program does the same.")
 }
 
-// foreignCommand returns a command that runs command lines of another program. Its help has the table.
+// foreignCommand returns a command that runs another tool's command lines. Its help lists the translations.
 func (tr *translator) foreignCommand(program, short string, table []cephCommand, long string) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: program + " COMMAND...", Short: short, DisableFlagParsing: true,
@@ -72,10 +72,10 @@ func (tr *translator) foreignCommand(program, short string, table []cephCommand,
 	return cmd
 }
 
-// shortForm leaves out of a line of Zeph what a reader can guess.
+// shortForm abbreviates a zeph template for the help text by dropping the obvious parts.
 var shortForm = strings.NewReplacer(" --namespace NAMESPACE", "", " --to-namespace TARGET_NS", "", " --show-shadow SHADOW", "", "=4M", "", "=-", "")
 
-// cephHelp lists the lines of a table that have another name in Zeph.
+// cephHelp lists the commands in a table that have a different name in Zeph.
 func cephHelp(table []cephCommand) string {
 	var b strings.Builder
 	for _, c := range table {
@@ -109,7 +109,7 @@ func nextWords(table []cephCommand, args []string) []string {
 	return slices.Compact(words)
 }
 
-// runCeph runs a command line of ceph or rados. A line that neither has is one of Zeph's.
+// runCeph runs a ceph or rados command line. A line that is not in the table is treated as a zeph command.
 func (tr *translator) runCeph(ctx context.Context, args []string, rados bool) error {
 	l, err := parseCeph(args, rados)
 	if err != nil {
@@ -142,10 +142,11 @@ func (tr *translator) runCeph(ctx context.Context, args []string, rados bool) er
 	if c != nil && strings.HasPrefix(c.ceph, "osd getcrushmap") && t.out != "" {
 		fmt.Fprintln(tr.app.Stderr, "zeph: the map is written as text: edit it without crushtool -d, and load it with osd setcrushmap -i FILE")
 	}
-	if c != nil && c.answer.fits(t.format) && (len(given["OUT"]) == 0 || t.out != "") { // else the command itself writes the file
+	if c != nil && c.answer.fits(t.format) && (len(given["OUT"]) == 0 || t.out != "") {
+		// A command with its own --out flag writes the file itself, so it is not replaced by an answer.
 		return tr.runTranslation(ctx, t, answerCommand(tr.app, c.answer, given, t))
 	}
-	if dropped := quotedLine(t.dropped); dropped != "" && t.format != "" { // a program would take the whole for the part
+	if dropped := quotedLine(t.dropped); dropped != "" && t.format != "" { // a script would trust the unfiltered output
 		err := fmt.Errorf("%s: the output cannot be limited to %s", strings.Join(l.words, " "), dropped)
 		return cmdline.WithAdvice(cmdline.Usage(err), "for all of it: zeph %s", quotedLine(t.args))
 	} else if dropped != "" {
@@ -154,7 +155,8 @@ func (tr *translator) runCeph(ctx context.Context, args []string, rados bool) er
 	return tr.runTranslation(ctx, t, nil)
 }
 
-// runTranslation runs a translation, with its output in a file if the line says so. If answer is not nil, it is run instead.
+// runTranslation runs a translation, redirecting its output to a file if requested. If answer is not nil, it is run in
+// place of the translated command.
 func (tr *translator) runTranslation(ctx context.Context, t *translation, answer *cobra.Command) error {
 	for _, warning := range t.warnings {
 		tr.app.Warn("%s", warning)
@@ -183,14 +185,14 @@ func (tr *translator) runTranslation(ctx context.Context, t *translation, answer
 	return nil
 }
 
-// Understand runs a command line that Zeph does not have, if it is one of ceph or rados. It returns refused otherwise, which is
-// Zeph's own error.
+// Understand retries a command line that zeph rejected as a ceph or rados command. If it is neither, Understand returns
+// refused, which is zeph's original error.
 func (tr *translator) Understand(ctx context.Context, args []string, refused error) error {
 	l, err := parseCeph(args, false)
 	if err != nil || len(l.words) == 0 {
 		return refused
 	}
-	accepted := accepts(tr.zeph.Root(), args) // then the error is about the values of arguments
+	accepted := accepts(tr.zeph.Root(), args) // if so, the error is about argument values
 	tables := [][]cephCommand{cephCommands, radosCommands}
 	if len(l.given["POOL"]) > 0 {
 		slices.Reverse(tables)
@@ -224,7 +226,7 @@ func (tr *translator) Understand(ctx context.Context, args []string, refused err
 	return refused
 }
 
-// runHere runs a translation, and first prints what the command is called here.
+// runHere prints the equivalent zeph command and then runs it.
 func (tr *translator) runHere(ctx context.Context, t *translation) error {
 	if accepts(tr.zeph.Root(), t.args) {
 		fmt.Fprintf(tr.app.Stderr, "zeph: here this is: zeph %s\n", quotedLine(t.args))
@@ -240,7 +242,7 @@ func quotedLine(args []string) string {
 	return strings.Join(words, " ")
 }
 
-// accepts reports whether a command line names a command, and has the flags and arguments that it expects.
+// accepts reports whether a command line names a command and gives it valid flags and arguments.
 func accepts(root *cobra.Command, args []string) bool {
 	cmd, rest, err := root.Find(args)
 	return err == nil && cmd.ParseFlags(rest) == nil && cmd.ValidateArgs(cmd.Flags().Args()) == nil

@@ -6,7 +6,7 @@ import (
 	"zeph/pkg/cli/app"
 )
 
-// Commands returns the commands that show and change a running cluster.
+// Commands returns the commands that inspect and administer a running cluster.
 func Commands(a *app.App) []*cobra.Command {
 	return []*cobra.Command{
 		statusCommand(a), healthCommand(a), dfCommand(a), versionsCommand(a), heartbeatCommand(a),

@@ -72,7 +72,7 @@ func health(a *app.App, cmd *cobra.Command, detail, check bool) error {
 	return healthCode(h.Status)
 }
 
-// healthCode returns the exit code of --check, as an error without a message.
+// healthCode returns the exit code for --check, as an error without a message.
 func healthCode(health string) error {
 	switch health {
 	case status.OK:

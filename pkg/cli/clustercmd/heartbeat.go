@@ -26,7 +26,7 @@ than two seconds, its age follows. A dot means that the pair does not ping.`
 	return cmdline.Group("heartbeat", "Show which daemons reach each other", matrix)
 }
 
-// mostColumns is the largest number of OSDs for which a matrix fits on a terminal. With more OSDs, each gets one line.
+// mostColumns is the largest number of OSDs whose matrix fits on a terminal. Larger clusters get one line per OSD.
 const mostColumns = 8
 
 func showHeartbeats(w *bufio.Writer, h *status.Heartbeats) {
@@ -84,7 +84,7 @@ func heartbeatCell(all []status.Heartbeat, id, peer osdmap.OSDID) string {
 	return unheardText(&all[i])
 }
 
-// unheardText returns why a peer does not answer, in one word, and for how long.
+// unheardText returns a one-word reason why a peer is not responding, and for how long.
 func unheardText(e *status.Heartbeat) string {
 	word, ok := map[string]string{"connection refused": "refused", "no progress": "hangs"}[e.Reason]
 	if !ok {
@@ -111,7 +111,7 @@ func microsText(us uint32) string {
 	return fmt.Sprintf("%dms", us/1000)
 }
 
-// heartbeatLines prints one line for each OSD, because a matrix would not fit.
+// heartbeatLines prints one line per OSD, for clusters too large for a matrix.
 func heartbeatLines(w *bufio.Writer, h *status.Heartbeats, osds []osdmap.OSDID) {
 	t := render.Columns("OSD<", "PINGS", "ANSWERED", "SLOWEST", "PEER<", "NO ANSWER FROM<")
 	for _, id := range osds {

@@ -69,10 +69,10 @@ func (f logFilter) hides(l status.LogLine) bool {
 	return slices.Index(logLevels, l.Level) < slices.Index(logLevels, f.level) || f.channel != "" && f.channel != "*" && f.channel != l.Channel
 }
 
-// logPause is the interval at which --follow asks for new lines.
+// logPause is how often --follow polls for new lines.
 const logPause = 500 * time.Millisecond
 
-// followLog prints new lines as they appear. In JSON it prints one object for each line.
+// followLog prints new lines as they appear. In JSON it prints one object per line.
 func followLog(a *app.App, cmd *cobra.Command, last uint, only logFilter) error {
 	ctx := cmd.Context()
 	c, err := a.Dial(ctx)
@@ -83,15 +83,15 @@ func followLog(a *app.App, cmd *cobra.Command, last uint, only logFilter) error 
 	return printLog(ctx, a, c, app.Arguments{"last": fmt.Sprint(last)}, only)
 }
 
-// printLog prints the lines of the log that the arguments ask for, and then new ones until ctx ends.
+// printLog prints the requested log lines, and then new ones until ctx is done.
 func printLog(ctx context.Context, a *app.App, c app.Commander, asked app.Arguments, only logFilter) error {
 	for {
 		lines, err := logLines(ctx, a, c, asked)
 		if ctx.Err() != nil {
-			return nil // the user has interrupted the command
+			return nil // interrupted by the user
 		}
 		if err != nil {
-			fmt.Fprintf(a.Stderr, "zeph: %v\n", err) // continue: the cluster may elect a leader soon
+			fmt.Fprintf(a.Stderr, "zeph: %v\n", err) // keep going: the cluster may elect a leader soon
 		}
 		for _, l := range lines {
 			asked = app.Arguments{"after": fmt.Sprint(l.Seq)}
@@ -122,7 +122,7 @@ func logLines(ctx context.Context, a *app.App, c app.Commander, asked app.Argume
 	return lines.Lines, err
 }
 
-// printLine prints one line of a log: as JSON on a single line, as YAML in a document of its own.
+// printLine prints one log entry, as a single line in JSON or as a separate document in YAML.
 func printLine(a *app.App, l render.Result) error {
 	switch a.Output {
 	case render.FormatJSON:
@@ -155,7 +155,7 @@ func logText(w *bufio.Writer, l *status.LogLine) {
 	w.WriteString("\n")
 }
 
-// PrintNewLog prints the lines that are added to the cluster log, until ctx ends.
+// PrintNewLog prints lines as they are added to the cluster log, until ctx is done.
 func PrintNewLog(ctx context.Context, a *app.App) error {
 	c, err := a.Dial(ctx)
 	if err != nil {

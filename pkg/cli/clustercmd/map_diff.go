@@ -17,7 +17,7 @@ import (
 
 func mapDiffCommand(a *app.App) *cobra.Command {
 	cmd := cmdline.Verb("diff EPOCH [EPOCH]", "Say what differs between the osdmaps of two epochs, or between one and the newest", cmdline.ArgRange(1, "EPOCH", "EPOCH"), func(cmd *cobra.Command, args []string) error {
-		var epochs [2]osdmap.Epoch // 0: the newest
+		var epochs [2]osdmap.Epoch // 0 means the newest
 		for i, arg := range args {
 			var err error
 			if epochs[i], err = cmdline.ParseEpoch(arg); err != nil {
@@ -40,7 +40,7 @@ func mapDiffCommand(a *app.App) *cobra.Command {
 	return cmd
 }
 
-// mapDiff is what differs between two osdmaps, and what that means for PGs.
+// mapDiff is the difference between two osdmaps and its effect on PGs.
 type mapDiff struct {
 	From    osdmap.Epoch        `json:"from_epoch"`
 	To      osdmap.Epoch        `json:"to_epoch"`

@@ -31,22 +31,22 @@ func mapLogCommand(a *app.App) *cobra.Command {
 	return app.AddWatch(cmd)
 }
 
-// mapLog has the newest epochs, in ascending order.
+// mapLog holds the most recent epochs, in ascending order.
 type mapLog struct {
 	Epochs []mapEpoch   `json:"epochs"`
-	Oldest osdmap.Epoch `json:"oldest_epoch,omitempty"` // the first epoch of the list, if older ones were requested but are not kept
+	Oldest osdmap.Epoch `json:"oldest_epoch,omitempty"` // set if older epochs were requested but have been trimmed
 }
 
-// mapEpoch says what one epoch of the osdmap changed.
+// mapEpoch describes what one osdmap epoch changed.
 type mapEpoch struct {
 	Epoch   osdmap.Epoch        `json:"epoch"`
 	TimeMS  osdmap.UnixMilli    `json:"time_ms"`
-	Who     []string            `json:"who"`     // clients and daemons that caused it, as far as the cluster log has them
+	Who     []string            `json:"who"`     // clients and daemons that caused it, according to the cluster log
 	Log     []string            `json:"log"`     // lines of the cluster log
-	Changes []osdmap.Difference `json:"changes"` // from the epoch before
+	Changes []osdmap.Difference `json:"changes"` // relative to the previous epoch
 }
 
-// readMapLog computes what the last epochs changed. The cluster log says who caused them and why.
+// readMapLog computes what the most recent epochs changed. The cluster log supplies who caused them and why.
 func readMapLog(ctx context.Context, c app.Commander, last osdmap.Epoch) (render.Result, error) {
 	newest, err := c.Map(ctx)
 	if err != nil {
@@ -74,8 +74,8 @@ func readMapLog(ctx context.Context, c app.Commander, last osdmap.Epoch) (render
 	return log, log.addLines(ctx, c)
 }
 
-// addLines adds the lines of the cluster log to the epochs that they belong to. It requests more and more lines until they reach
-// back to the first epoch.
+// addLines attaches cluster log lines to their epochs. It requests increasingly many lines until they reach back to the
+// first epoch.
 func (l *mapLog) addLines(ctx context.Context, c app.Commander) error {
 	if len(l.Epochs) == 0 {
 		return nil

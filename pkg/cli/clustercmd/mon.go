@@ -89,7 +89,7 @@ func heardText(m *status.Mon) string {
 	return units.SecondsText(m.Seconds) + " ago"
 }
 
-// showMonFile prints a cluster file: zeph mon file > zeph.yaml.
+// showMonFile prints a cluster file, as in zeph mon file > zeph.yaml.
 func showMonFile(w *bufio.Writer, l *status.MonList) {
 	fmt.Fprintf(w, "# Monitors of monmap version %d.\nfsid: %s\nmons:\n", l.Version, render.Plain(l.FSID))
 	for _, m := range l.Mons {

@@ -39,7 +39,7 @@ func osdCommand(a *app.App) *cobra.Command {
 	)
 }
 
-// runOSDChange sends one command for several OSDs, so that the map changes only once.
+// runOSDChange sends a single command for several OSDs, so that the map changes only once.
 func runOSDChange(a *app.App, cmd *cobra.Command, name string, args []string, more app.Arguments) error {
 	ids, err := cmdline.OSDNumbers(args)
 	if err != nil {
@@ -48,7 +48,7 @@ func runOSDChange(a *app.App, cmd *cobra.Command, name string, args []string, mo
 	return a.RunChange(cmd, name, more.With("ids", strings.Join(ids, ",")))
 }
 
-// osdChangeCommand returns a command for OSDs that destroys nothing.
+// osdChangeCommand returns a nondestructive OSD command.
 func osdChangeCommand(a *app.App, name, short string) *cobra.Command {
 	cmd := cmdline.Verb(name+" OSD...", short, cmdline.AtLeastOneArg("OSD"), func(cmd *cobra.Command, args []string) error {
 		return runOSDChange(a, cmd, "osd "+name, args, app.Arguments{})
@@ -57,7 +57,7 @@ func osdChangeCommand(a *app.App, name, short string) *cobra.Command {
 	return cmd
 }
 
-// osdMoveCommand returns a command for OSDs that moves data.
+// osdMoveCommand returns an OSD command that moves data.
 func osdMoveCommand(a *app.App, name, short string) *cobra.Command {
 	cmd := cmdline.Verb(name+" OSD...", short, cmdline.AtLeastOneArg("OSD"), func(cmd *cobra.Command, args []string) error {
 		ids, err := cmdline.OSDNumbers(args)
@@ -70,7 +70,7 @@ func osdMoveCommand(a *app.App, name, short string) *cobra.Command {
 	return whatif.AddDryRun(cmd)
 }
 
-// osdHarmfulCommand returns a command for OSDs that destroys something, and needs --yes.
+// osdHarmfulCommand returns a destructive OSD command, which requires --yes.
 func osdHarmfulCommand(a *app.App, name, short, harm string) *cobra.Command {
 	var yes, force bool
 	cmd := cmdline.Verb(name+" OSD... --yes", short, cmdline.AtLeastOneArg("OSD"), func(cmd *cobra.Command, args []string) error {
@@ -98,7 +98,8 @@ func osdAffinityCommand(a *app.App) *cobra.Command {
 	return osdFactorCommand(a, "primary-affinity", "AFFINITY", "Make an OSD the primary of fewer PGs: 1 is normal; with 0, it is a primary only if no other OSD can be", nil)
 }
 
-// osdFactorCommand returns a command that sets a factor from 0 to 1 of an OSD. edit describes what that moves; nil: nothing.
+// osdFactorCommand returns a command that sets one of an OSD's factors, from 0 to 1. edit describes the resulting data
+// movement, and is nil if there is none.
 func osdFactorCommand(a *app.App, name, what, short string, edit func(words ...string) whatif.Edit) *cobra.Command {
 	cmd := cmdline.Verb(name+" OSD "+what, short, cmdline.ExactArgs("OSD", what), func(cmd *cobra.Command, args []string) error {
 		if x, err := strconv.ParseFloat(args[1], 64); err != nil || !(x >= 0 && x <= 1) {
@@ -141,7 +142,7 @@ func osdNewCommand(a *app.App) *cobra.Command {
 	return cmd
 }
 
-// osdCheckCommand returns a command that asks a question about OSDs. If the answer is no, the exit code is 1.
+// osdCheckCommand returns a command that asks a yes-or-no question about OSDs. It exits with 1 if the answer is no.
 func osdCheckCommand(a *app.App, name, short string, check func(*app.App, *cobra.Command, app.Arguments) error) *cobra.Command {
 	cmd := cmdline.Verb(name+" OSD...", short, cmdline.AtLeastOneArg("OSD"), func(cmd *cobra.Command, args []string) error {
 		ids, err := cmdline.OSDNumbers(args)
@@ -154,7 +155,7 @@ func osdCheckCommand(a *app.App, name, short string, check func(*app.App, *cobra
 	return cmd
 }
 
-// questionOSD asks an OSD a question. It does not wait for one that is down.
+// questionOSD queries an OSD directly. It fails immediately if the OSD is down.
 func questionOSD(ctx context.Context, c app.Commander, id osdmap.OSDID, question string) ([]byte, error) {
 	m, err := c.Map(ctx)
 	if err != nil {

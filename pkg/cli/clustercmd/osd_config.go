@@ -19,14 +19,15 @@ import (
 	"zeph/pkg/units"
 )
 
-// osdConfigCommand returns the command that asks an OSD which settings it uses, and compares them with those of the monitors.
+// osdConfigCommand returns the command that asks an OSD for its effective settings and compares them with the monitors'
+// values.
 func osdConfigCommand(a *app.App) *cobra.Command {
 	show := cmdline.Verb("show OSD", "Show the settings that a running OSD uses, and where each value comes from", cmdline.ExactArgs("OSD"), func(cmd *cobra.Command, args []string) error {
 		id, err := cmdline.OSDNumber(args[0])
 		if err != nil {
 			return cmdline.Usagef(cmd, "%w", err)
 		}
-		n, _ := strconv.ParseInt(id, 10, 32) // cmdline.OSDNumber has checked it
+		n, _ := strconv.ParseInt(id, 10, 32) // validated by cmdline.OSDNumber
 		return a.PrintFromCluster(cmd, func(ctx context.Context, c app.Commander) (render.Result, error) {
 			raw, err := questionOSD(ctx, c, osdmap.OSDID(n), "config show")
 			if err != nil {
@@ -54,7 +55,7 @@ func osdConfigCommand(a *app.App) *cobra.Command {
 	return cmdline.Group("config", "Show the settings of a running OSD", app.AddWatch(show))
 }
 
-// osdConfig has the settings of a running OSD.
+// osdConfig holds the settings of a running OSD.
 type osdConfig struct {
 	OSD      osdmap.OSDID       `json:"osd"`
 	Settings []osdSetting       `json:"settings"`
@@ -64,9 +65,9 @@ type osdConfig struct {
 // osdSetting is a setting that the monitors can change.
 type osdSetting struct {
 	osd.ShownSetting
-	SetFor   string `json:"set_for"`  // for whom the monitors' value was set: default, global, osd or osd.3
-	Monitors string `json:"monitors"` // the value that the monitors have for the OSD; empty: they do not know the setting
-	Same     bool   `json:"same"`     // the OSD uses the value of the monitors
+	SetFor   string `json:"set_for"`  // scope of the monitors' value: default, global, osd or osd.3
+	Monitors string `json:"monitors"` // the monitors' value for this OSD; empty if they do not know the setting
+	Same     bool   `json:"same"`     // whether the OSD uses the monitors' value
 }
 
 func newOSDConfig(id osdmap.OSDID, shown *osd.Shown, wanted *status.Config) *osdConfig {
@@ -82,7 +83,8 @@ func newOSDConfig(id osdmap.OSDID, shown *osd.Shown, wanted *status.Config) *osd
 	return c
 }
 
-// sameSetting reports whether two texts are the same duration or number, such as 1m0s and 60s, or 67108864 and 64M.
+// sameSetting reports whether two strings represent the same duration or number, such as 1m0s and 60s, or 67108864 and
+// 64M.
 func sameSetting(a, b string) bool {
 	if x, err := units.ParseSize(a); err == nil {
 		y, err := units.ParseSize(b)
@@ -98,14 +100,14 @@ func (c *osdConfig) WriteText(w *bufio.Writer) {
 	for _, s := range c.Settings {
 		value, other := s.Value, ""
 		if s.Same {
-			value = s.Monitors // in the form in which people set it
+			value = s.Monitors // show it the way the user wrote it
 		} else {
 			other = cmp.Or(s.Monitors, "-")
 		}
 		t.Row(render.Plain(s.Name), render.OneLine(value), render.Plain(s.SetFor), render.OneLine(other))
 	}
 	t.Write(w)
-	if len(c.Started) == 0 { // an older release does not send them
+	if len(c.Started) == 0 { // older releases do not send them
 		return
 	}
 	fmt.Fprintf(w, "\n%v was started with\n", c.OSD)

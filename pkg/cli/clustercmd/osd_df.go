@@ -31,7 +31,7 @@ func osdDFCommand(a *app.App) *cobra.Command {
 	return app.AddWatch(cmd)
 }
 
-// AskOSDDF returns how full the OSDs are. A name selects an OSD, a bucket or a device class; "" selects all.
+// AskOSDDF returns OSD utilization. name selects an OSD, a bucket or a device class, and "" selects all OSDs.
 func AskOSDDF(ctx context.Context, c app.Commander, name string) (*status.OSDDF, error) {
 	d, err := app.Ask[status.OSDDF](ctx, c, "osd df", nil)
 	if err != nil || name == "" {

@@ -54,7 +54,7 @@ With --format ceph it has the form of "ceph osd dump -f json", for scripts that 
 // cephDump prints the map of an epoch in Ceph's JSON.
 func cephDump(a *app.App, cmd *cobra.Command, epoch osdmap.Epoch) error {
 	if a.Output == render.FormatTable {
-		a.Output = render.FormatJSON // Ceph has this form only for programs
+		a.Output = render.FormatJSON // Ceph's format exists only as JSON
 	}
 	return a.PrintFromCluster(cmd, func(ctx context.Context, c app.Commander) (render.Result, error) {
 		m, err := mapinput.MapAt(ctx, c, epoch)

@@ -16,14 +16,14 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// osdOpsCommand returns the command that lists the requests that an OSD has not answered yet.
+// osdOpsCommand returns the command that lists an OSD's in-flight requests.
 func osdOpsCommand(a *app.App) *cobra.Command {
 	cmd := cmdline.Verb("ops OSD", "List the operations that an OSD is carrying out, and what each waits for", cmdline.ExactArgs("OSD"), func(cmd *cobra.Command, args []string) error {
 		id, err := cmdline.OSDNumber(args[0])
 		if err != nil {
 			return cmdline.Usagef(cmd, "%w", err)
 		}
-		n, _ := strconv.ParseInt(id, 10, 32) // cmdline.OSDNumber has checked it
+		n, _ := strconv.ParseInt(id, 10, 32) // validated by cmdline.OSDNumber
 		return a.PrintFromCluster(cmd, func(ctx context.Context, c app.Commander) (render.Result, error) {
 			raw, err := questionOSD(ctx, c, osdmap.OSDID(n), "osd ops")
 			if err != nil {

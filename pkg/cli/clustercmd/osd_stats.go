@@ -17,14 +17,14 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// osdStatsCommand returns the command that asks an OSD, and not the monitors, for its numbers.
+// osdStatsCommand returns the command that fetches statistics directly from an OSD rather than from the monitors.
 func osdStatsCommand(a *app.App) *cobra.Command {
 	cmd := cmdline.Verb("stats OSD", "Show what an OSD does: operations and how long they take, queue of its store, time of its syncs", cmdline.ExactArgs("OSD"), func(cmd *cobra.Command, args []string) error {
 		id, err := cmdline.OSDNumber(args[0])
 		if err != nil {
 			return cmdline.Usagef(cmd, "%w", err)
 		}
-		n, _ := strconv.ParseInt(id, 10, 32) // cmdline.OSDNumber has checked it
+		n, _ := strconv.ParseInt(id, 10, 32) // validated by cmdline.OSDNumber
 		return a.PrintFromCluster(cmd, func(ctx context.Context, c app.Commander) (render.Result, error) {
 			raw, err := questionOSD(ctx, c, osdmap.OSDID(n), "osd stats")
 			if err != nil {
@@ -41,13 +41,13 @@ func showOSDStats(w *bufio.Writer, n *osd.Numbers) {
 	fmt.Fprintf(w, "%v  %s   epoch %d   pgs %d, primary of %d\n", n.OSD, render.Plain(n.Phase), n.Epoch, n.PGs, n.Leads)
 	fmt.Fprintf(w, "ops    %s in progress (%s), %d slow; since the start %s done, %s refused\n",
 		render.Count(n.Ops), render.Size(n.Bytes), n.Slow, render.Count(n.Done), render.Count(n.Refused))
-	if n.Served != nil { // an older release does not send these numbers
+	if n.Served != nil { // older releases do not send these statistics
 		showServed(w, n.Served)
 	}
 	fmt.Fprintf(w, "disk   %s of %s used, %d reads found damage\n", render.Size(n.Used), render.Size(n.Size), n.Damaged)
 	showPeers(w, n.Peers)
 	s := n.Store
-	if s.Batches == 0 { // an older release does not send these numbers
+	if s.Batches == 0 { // older releases do not send these statistics
 		return
 	}
 	ms := func(us uint64) string { return fmt.Sprintf("%.1f ms", float64(us)/1000) }
@@ -61,7 +61,7 @@ func showOSDStats(w *bufio.Writer, n *osd.Numbers) {
 	fmt.Fprintf(w, "index  %d checkpoints, %s; %s in the journal\n", s.Checkpoints, running, render.Size(s.JournalBytes))
 }
 
-// showPeers prints which of the OSDs that this one pings are unwell, and whose clocks run at another rate.
+// showPeers prints the OSD's heartbeat peers that are unhealthy or whose clocks drift.
 func showPeers(w *bufio.Writer, peers []osd.PeerState) {
 	if len(peers) == 0 {
 		return
@@ -92,7 +92,7 @@ func showServed(w *bufio.Writer, s *osd.Served) {
 	}
 }
 
-// within returns the duration that a share of the operations did not exceed, such as "at most 2 ms"; "" if there were none.
+// within returns a latency percentile as text, such as "at most 2 ms", or "" if there were no operations.
 func within(s *osd.Served, percent uint64) string {
 	var all, seen uint64
 	for _, n := range s.Ops {

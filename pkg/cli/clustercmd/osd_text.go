@@ -54,7 +54,7 @@ func showOSDDF(w *bufio.Writer, d *status.OSDDF) {
 	t.Write(w)
 }
 
-// usageCells returns the cells of an OSD from SIZE to STATUS.
+// usageCells returns an OSD's cells for the columns SIZE through STATUS.
 func usageCells(o *status.OSDUse) []string {
 	state := "down"
 	if o.Up {
@@ -69,7 +69,7 @@ func usageCells(o *status.OSDUse) []string {
 
 func showOSDList(w *bufio.Writer, l *status.OSDList) { osdTable(w, l.OSDs, true) }
 
-// osdTable prints a line for each OSD, with the duration of its commits if commits is set.
+// osdTable prints one line per OSD, including its commit latency if commits is set.
 func osdTable(w *bufio.Writer, osds []status.OSD, commits bool) {
 	names := []string{"OSD<", "STATE<", "REWEIGHT", "UP FROM", "UP THRU", "DOWN AT", "LOCATION<", "ADDRESS<"}
 	if commits {
@@ -159,7 +159,7 @@ func printRisks(w *bufio.Writer, bad []status.PGRisk) {
 	}
 }
 
-// yesOrNo asks a question, and prints the answer with show. If the answer is no, the exit code is 1, for all forms of output.
+// yesOrNo sends a query and prints the reply with show. If the answer is no, the exit code is 1 in every output format.
 func yesOrNo(a *app.App, cmd *cobra.Command, name string, args app.Arguments, value any, show func(*bufio.Writer) bool) error {
 	err := a.PrintFromCluster(cmd, func(ctx context.Context, c app.Commander) (render.Result, error) {
 		raw, _, err := c.MonCommand(ctx, name, args.Given())

@@ -15,7 +15,7 @@ import (
 	"zeph/pkg/status"
 )
 
-// osdStates lists the states of OSDs by which a tree can be filtered.
+// osdStates lists the OSD states by which a tree can be filtered.
 var osdStates = []string{"up", "down", "in", "out", "destroyed"}
 
 func osdTreeCommand(a *app.App) *cobra.Command {
@@ -42,26 +42,26 @@ func osdTreeCommand(a *app.App) *cobra.Command {
 	return app.AddWatch(cmd)
 }
 
-// filteredAnswer returns an answer of the cluster from which the client has removed something.
+// filteredAnswer wraps a reply that the client has filtered as a result.
 func filteredAnswer[T any](value *T, show func(*bufio.Writer, *T)) (render.Result, error) {
 	raw, err := json.Marshal(value)
 	return app.Answer{Raw: raw, Show: func(w *bufio.Writer) { show(w, value) }}, err
 }
 
-// subtree returns the part of the hierarchy that starts at a bucket or an OSD, and false if there is no such item.
+// subtree returns the part of the hierarchy rooted at a bucket or an OSD, or false if there is no such item.
 func subtree(t *status.OSDTree, name string) ([]status.TreeNode, bool) {
 	top := slices.IndexFunc(t.Nodes, func(n status.TreeNode) bool { return n.Name == name })
 	if top < 0 {
 		return nil, false
 	}
 	end := top + 1
-	for end < len(t.Nodes) && t.Nodes[end].Depth > t.Nodes[top].Depth { // the items of a bucket follow it, and are deeper
+	for end < len(t.Nodes) && t.Nodes[end].Depth > t.Nodes[top].Depth { // descendants follow their bucket
 		end++
 	}
 	return t.Nodes[top:end], true
 }
 
-// AskSubtree returns a bucket and what is below it, or for "" the whole hierarchy. States select OSDs as in AskOSDTree.
+// AskSubtree returns a bucket and its descendants, or the whole hierarchy for "". states filters OSDs as in AskOSDTree.
 func AskSubtree(ctx context.Context, c app.Commander, bucket string, states []string) (*status.OSDTree, error) {
 	if bucket == "" {
 		return AskOSDTree(ctx, c, states)
@@ -78,7 +78,7 @@ func AskSubtree(ctx context.Context, c app.Commander, bucket string, states []st
 			return nil, err
 		}
 	}
-	nodes, _ := subtree(t, bucket) // it is missing if none of its OSDs has the states
+	nodes, _ := subtree(t, bucket) // absent if none of its OSDs matches
 	t.Nodes, t.Stray = append([]status.TreeNode{}, nodes...), t.Stray[:0]
 	for i := len(t.Nodes) - 1; i >= 0; i-- {
 		t.Nodes[i].Depth -= t.Nodes[0].Depth
@@ -86,7 +86,8 @@ func AskSubtree(ctx context.Context, c app.Commander, bucket string, states []st
 	return t, nil
 }
 
-// AskOSDTree returns the hierarchy. With states, it has only OSDs in all of these, and the buckets above them.
+// AskOSDTree returns the hierarchy. If states are given, it includes only the OSDs that are in all of them, and their
+// ancestors.
 func AskOSDTree(ctx context.Context, c app.Commander, states []string) (*status.OSDTree, error) {
 	for _, state := range states {
 		if !slices.Contains(osdStates, state) {
@@ -98,7 +99,7 @@ func AskOSDTree(ctx context.Context, c app.Commander, states []string) (*status.
 		return t, err
 	}
 	kept, above := make(map[int32]bool), 0
-	for _, n := range slices.Backward(t.Nodes) { // what is in a bucket comes after it, and is deeper
+	for _, n := range slices.Backward(t.Nodes) { // descendants follow their bucket and are deeper
 		if hasStates(&n, states) || n.Depth < above {
 			kept[n.ID], above = true, n.Depth
 		}

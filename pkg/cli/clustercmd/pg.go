@@ -32,20 +32,20 @@ func pgCommand(a *app.App) *cobra.Command {
 	)
 }
 
-// pgStates are the words in the states of PGs, including those that only Ceph has and scripts ask for.
+// pgStates lists the words that PG states consist of, including Ceph-only ones that scripts query.
 const pgStates = "active activating backfill_toofull backfill_unfound backfill_wait backfilling clean creating deep degraded down " +
 	"failed_repair forced_backfill forced_recovery incomplete inconsistent laggy peered peering premerge recovering recovery_toofull " +
 	"recovery_unfound recovery_wait remapped repair scrubbing snaptrim_error snaptrim_wait stale undersized unknown"
 
 const inactiveStates = "peer,activating,down,incomplete,unknown"
 
-// pgStateGroups are Ceph's names for several states.
+// pgStateGroups holds Ceph's names for groups of states.
 var pgStateGroups = map[string]string{
 	"inactive": inactiveStates,
 	"unclean":  inactiveStates + ",undersized,degraded,remapped,recover,backfill",
 }
 
-// expandStates checks the value of --state, because an unknown state would select no PG and look like good news.
+// expandStates validates and expands the value of --state. An unknown state would match no PG and look like good news.
 func expandStates(list string) (string, error) {
 	states := strings.Split(list, ",")
 	for i, state := range states {
@@ -108,20 +108,21 @@ func pgMapCommand(a *app.App) *cobra.Command {
 	return app.AddWatch(cmd)
 }
 
-// primaryCommand returns a command that the primary of a PG answers. If show is nil, the command changes something.
+// primaryCommand returns a command that is sent to a PG's primary. A nil show means that the command is a change, not a
+// query.
 func primaryCommand(a *app.App, name, short string, show func([]byte) (render.Result, error)) *cobra.Command {
 	return cmdline.Verb(name+" PG", short, cmdline.ExactArgs("PG"), func(cmd *cobra.Command, args []string) error {
 		return runPGCommand(a, cmd, "pg "+name, args[0], nil, show)
 	})
 }
 
-// parseAnswer returns a function that parses an answer, for show to print.
+// parseAnswer returns a function that parses a reply for show to print.
 func parseAnswer[T any](show func(*bufio.Writer, *T)) func([]byte) (render.Result, error) {
 	return func(raw []byte) (render.Result, error) { return app.NewAnswer(raw, show, new(T)) }
 }
 
-// runPGCommand sends a command to the primary of a PG, and prints the answer with show. If show is nil, the command changes
-// something.
+// runPGCommand sends a command to a PG's primary and prints the reply with show. A nil show means that the command is a
+// change, not a query.
 func runPGCommand(a *app.App, cmd *cobra.Command, name, pg string, args app.Arguments, show func([]byte) (render.Result, error)) error {
 	id, err := osdmap.ParsePGID(pg)
 	if err != nil {

@@ -37,7 +37,7 @@ func showPGDump(w *bufio.Writer, l *status.PGList) {
 	unknownNote(w, l.Known)
 }
 
-// unknownNote prints a note if the leader does not have the reports of all OSDs yet.
+// unknownNote prints a note if some OSDs have not reported to the leader yet.
 func unknownNote(w *bufio.Writer, known bool) {
 	if !known {
 		w.WriteString("incomplete: some OSDs have not reported to the leader yet\n")

@@ -42,7 +42,7 @@ func poolCreateCommand(a *app.App) *cobra.Command {
 	return cmd
 }
 
-// The user must type the pool's name twice, which is hard to do by mistake.
+// poolRemoveCommand requires the pool's name twice, which is hard to type by accident.
 func poolRemoveCommand(a *app.App) *cobra.Command {
 	var yes bool
 	cmd := cmdline.Verb("rm POOL POOL --yes", "Remove a pool and all its objects; type its name twice", cmdline.ArgRange(1, "POOL", "POOL"), func(cmd *cobra.Command, args []string) error {

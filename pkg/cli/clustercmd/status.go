@@ -29,7 +29,7 @@ func RunStatus(a *app.App) func(*cobra.Command, []string) error {
 func showStatus(w *bufio.Writer, s *status.Status) {
 	showVerdict(w, view.Judge(s))
 	fmt.Fprintf(w, "cluster  %s   %s   epoch %d   %s", firstBytes(s.FSID), healthText(&s.Health), s.Epoch, leaderText(s.Mons.Leader))
-	if s.Auth != "" { // monitors of the first release do not tell
+	if s.Auth != "" { // release 0.1 monitors do not report it
 		fmt.Fprintf(w, "   auth %s", render.Plain(s.Auth))
 	}
 	w.WriteString("\n")
@@ -49,7 +49,8 @@ func showStatus(w *bufio.Writer, s *status.Status) {
 	}
 }
 
-// showVerdict prints what the status means: a headline, and whether the data is safe, clients are served, and what happens next.
+// showVerdict interprets the status: a headline, whether the data is safe, whether clients are served, and what happens
+// next.
 func showVerdict(w *bufio.Writer, v view.Verdict) {
 	fmt.Fprintln(w, withDetail(v.Headline, v.Detail))
 	for _, a := range []struct {
@@ -102,7 +103,7 @@ func leaderText(leader string) string {
 	return "leader mon." + render.Plain(leader)
 }
 
-// checkTable prints health checks, each with the duration for which it has been true.
+// checkTable prints health checks and how long each has been raised.
 func checkTable(w *bufio.Writer, checks []status.Check) {
 	wide := 0
 	for _, c := range checks {
@@ -156,7 +157,7 @@ func statesText(states []status.StateCount) string {
 	return strings.Join(all, "   ")
 }
 
-// movingText describes data that moves: the cause, the amount left, the speed and the remaining time.
+// movingText describes data movement: its cause, the amount left, the rate and the remaining time.
 func movingText(m *status.Moving) string {
 	text := fmt.Sprintf("%s: %s left of %s in %d PGs, %s/s", render.OneLine(m.Cause), render.Size(m.LeftBytes), render.Size(m.LeftBytes+m.DoneBytes), m.PGs, render.Size(m.Rate))
 	if m.ETASeconds >= 0 {
@@ -165,7 +166,7 @@ func movingText(m *status.Moving) string {
 	return text
 }
 
-// newLeaderNote prints which OSDs have not reported yet to a leader that was just elected.
+// newLeaderNote lists the OSDs that have not yet reported to a newly elected leader.
 func newLeaderNote(w *bufio.Writer, waiting []osdmap.OSDID) {
 	fmt.Fprintf(w, "  the leader is new, and waits for reports from: %s\n", osdsText(waiting))
 }

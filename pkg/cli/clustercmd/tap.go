@@ -51,7 +51,8 @@ func tapCommand(a *app.App) *cobra.Command {
 	cmd.Flags().StringSliceVar(&f.types, "type", nil, "show only messages of this `TYPE`, such as write; may be repeated")
 	cmd.Flags().StringVar(&f.pg, "pg", "", "show only messages about this `PG`, such as 1.3")
 	cmd.Flags().StringVar(&f.object, "object", "", "show only messages about this object: `POOL/NAME`, or its name in any pool")
-	_ = cmd.RegisterFlagCompletionFunc("type", cobra.FixedCompletions(tapTypes(), cobra.ShellCompDirectiveNoFileComp)) // fails only for an unknown flag
+	// Fails only for an unknown flag.
+	_ = cmd.RegisterFlagCompletionFunc("type", cobra.FixedCompletions(tapTypes(), cobra.ShellCompDirectiveNoFileComp))
 	cmd.ValidArgsFunction = func(cmd *cobra.Command, args []string, begin string) ([]string, cobra.ShellCompDirective) {
 		if strings.HasPrefix(begin, "m") {
 			return a.CompleteMons(cmd, args, begin)
@@ -61,7 +62,7 @@ func tapCommand(a *app.App) *cobra.Command {
 	return cmd
 }
 
-// tapTypes returns the names of all types of messages, as --type has them.
+// tapTypes returns the names of all message types, as spelled in --type.
 func tapTypes() (names []string) {
 	for _, t := range wire.Types() {
 		names = append(names, strings.ReplaceAll(t.String(), " ", "-"))
@@ -74,7 +75,7 @@ type tapFlags struct {
 	pg, object string
 }
 
-// parse returns the tap that the user has described.
+// parse builds a tap from the command line.
 func (f *tapFlags) parse(cmd *cobra.Command, daemon string) (*tap, error) {
 	t := &tap{asked: client.Args{}}
 	if id, ok := strings.CutPrefix(daemon, "mon."); ok && id != "" {
@@ -85,7 +86,7 @@ func (f *tapFlags) parse(cmd *cobra.Command, daemon string) (*tap, error) {
 			return nil, cmdline.Usagef(cmd, "%q: expected a daemon, such as osd.3 or mon.a", daemon)
 		}
 		t.daemon, t.isOSD = "osd."+id, true
-		_, _ = fmt.Sscan(id, &t.osd) // cmdline.OSDNumber has checked it
+		_, _ = fmt.Sscan(id, &t.osd) // validated by cmdline.OSDNumber
 	}
 	for _, name := range f.types {
 		if _, ok := wire.ParseType(name); ok {
@@ -117,7 +118,7 @@ type tap struct {
 	daemon  string
 	isOSD   bool
 	osd     osdmap.OSDID
-	pg      osdmap.PGID // of --pg or --object; zero: any
+	pg      osdmap.PGID // from --pg or --object; zero matches any
 	asked   client.Args // filters, and the number of the next message
 }
 
@@ -154,17 +155,17 @@ func (t *tap) find(ctx context.Context, object string) error {
 	return nil
 }
 
-// tapPause is the interval at which the daemon is asked for new messages.
+// tapPause is how often the daemon is polled for new messages.
 const tapPause = 200 * time.Millisecond
 
-// run prints messages until ctx ends.
+// run prints messages until ctx is done.
 func (t *tap) run(ctx context.Context) error {
 	began := false
 	for {
 		some, err := t.read(ctx)
 		switch {
 		case ctx.Err() != nil:
-			return nil // the user has interrupted the command
+			return nil // interrupted by the user
 		case err != nil && !began:
 			return err
 		case err != nil:
@@ -188,7 +189,7 @@ func (t *tap) run(ctx context.Context) error {
 	}
 }
 
-// tapped is what the daemon answers: a messenger.Tapped.
+// tapped is the daemon's reply, a messenger.Tapped.
 type tapped struct {
 	Next     uint64       `json:"next"`
 	Lost     uint64       `json:"lost"`
@@ -227,10 +228,10 @@ func (t *tap) read(ctx context.Context) (*tapped, error) {
 	return some, nil
 }
 
-// tappedLine is a message.
+// tappedLine is one captured message.
 type tappedLine struct {
 	messenger.WireLine
-	Lost uint64 `json:"lost,omitempty"` // messages that are missing before this one
+	Lost uint64 `json:"lost,omitempty"` // number of messages dropped before this one
 }
 
 func (l *tappedLine) WriteText(w *bufio.Writer) {

@@ -16,14 +16,14 @@ import (
 	"zeph/pkg/status"
 )
 
-// RunningVersion is a program of which daemons run.
+// RunningVersion is a software version and the daemons that run it.
 type RunningVersion struct {
-	Kind     string   `json:"kind"`     // mon, osd
-	Software string   `json:"software"` // name and version; "": an old release does not report it
+	Kind     string   `json:"kind"`     // mon or osd
+	Software string   `json:"software"` // name and version; empty for old releases, which do not report it
 	Daemons  []string `json:"daemons"`
 }
 
-// RunningVersions lists the programs of all daemons that run: monitors first.
+// RunningVersions lists the versions of all running daemons, monitors first.
 type RunningVersions struct {
 	Versions []RunningVersion `json:"versions"`
 }
@@ -34,7 +34,7 @@ func versionsCommand(a *app.App) *cobra.Command {
 	}))
 }
 
-// AskVersions asks the monitors which programs the daemons run.
+// AskVersions asks the monitors which versions the daemons are running.
 func AskVersions(ctx context.Context, c app.Commander) (*RunningVersions, error) {
 	mons, err := app.Ask[status.MonList](ctx, c, "mon ls", nil)
 	if err != nil {
@@ -46,7 +46,7 @@ func AskVersions(ctx context.Context, c app.Commander) (*RunningVersions, error)
 	}
 	all := &RunningVersions{Versions: []RunningVersion{}}
 	add := func(kind, name, software string) {
-		software, _, _ = strings.Cut(software, ",") // the rest is about the machine
+		software, _, _ = strings.Cut(software, ",") // the rest describes the machine
 		for i := range all.Versions {
 			if v := &all.Versions[i]; v.Kind == kind && v.Software == software {
 				v.Daemons = append(v.Daemons, name)
@@ -79,7 +79,7 @@ func (all *RunningVersions) WriteText(w *bufio.Writer) {
 	t.Write(w)
 }
 
-// someNames lists the first names, and counts the others.
+// someNames lists the first few names and counts the rest.
 func someNames(names []string) string {
 	const most = 8
 	if len(names) <= most {

@@ -35,7 +35,7 @@ func AtLeastOneArg(name string) cobra.PositionalArgs {
 	}
 }
 
-// ArgRange checks that a command has the first n of the named arguments, and no more than all of them.
+// ArgRange checks that a command has at least the first n of the named arguments, and at most all of them.
 func ArgRange(n int, names ...string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if len(args) < n {
@@ -48,7 +48,7 @@ func ArgRange(n int, names ...string) cobra.PositionalArgs {
 	}
 }
 
-// Optional returns an argument that may be missing, or "".
+// Optional returns an optional argument, or "" if it is absent.
 func Optional(args []string, i int) string {
 	if i < len(args) {
 		return args[i]
@@ -90,7 +90,7 @@ func ParseEpoch(s string) (osdmap.Epoch, error) {
 	return osdmap.Epoch(n), nil
 }
 
-// SplitObject splits POOL/NAME. The name may contain slashes, be empty, or be quoted as in the output of commands.
+// SplitObject splits POOL/NAME. The name may contain slashes, be empty, or be quoted as in zeph's output.
 func SplitObject(s string) (pool, name string) {
 	pool, name, _ = strings.Cut(s, "/")
 	return pool, client.UnquoteName(name)

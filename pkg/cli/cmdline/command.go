@@ -6,12 +6,12 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// Verb returns a command without flags of its own.
+// Verb returns a leaf command that has no flags yet.
 func Verb(use, short string, args cobra.PositionalArgs, run func(*cobra.Command, []string) error) *cobra.Command {
 	return &cobra.Command{Use: use, Short: short, Args: args, RunE: run}
 }
 
-// Group returns a command that only contains others, such as osd in "zeph osd tree".
+// Group returns a command that only contains subcommands, such as osd in "zeph osd tree".
 func Group(name, short string, verbs ...*cobra.Command) *cobra.Command {
 	cmd := &cobra.Command{Use: name, Short: short}
 	cmd.AddCommand(verbs...)
@@ -19,7 +19,7 @@ func Group(name, short string, verbs ...*cobra.Command) *cobra.Command {
 	return cmd
 }
 
-// AsGroup makes a command refuse anything but its subcommands. Otherwise cobra would print its help, and report success.
+// AsGroup makes a command reject anything but its subcommands. Otherwise cobra would print its help and report success.
 func AsGroup(cmd *cobra.Command) {
 	cmd.Args = RefuseUnknownVerb
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -27,7 +27,7 @@ func AsGroup(cmd *cobra.Command) {
 	}
 }
 
-// RefuseUnknownVerb returns an error if arguments are left in which cobra found no subcommand.
+// RefuseUnknownVerb rejects leftover arguments, which mean that cobra found no matching subcommand.
 func RefuseUnknownVerb(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil

@@ -9,11 +9,11 @@ import (
 	"zeph/pkg/units"
 )
 
-// decimal is the value of a flag for an integer. Without it, pflag reads 010 as 8, and refuses 08. Numbers in other bases have
-// a letter, as in 0x10.
+// decimal wraps an integer flag so that leading zeros do not mean octal. Without it, pflag reads 010 as 8 and rejects
+// 08. Other bases still work with a prefix such as 0x.
 type decimal struct{ pflag.Value }
 
-// Set removes leading zeros, and reads the number.
+// Set strips leading zeros and parses the number.
 func (d decimal) Set(text string) error {
 	digits := strings.TrimLeft(text, "+-")
 	if sign := text[:len(text)-len(digits)]; strings.Trim(digits, "0123456789") == "" && len(digits) > 1 {
@@ -31,7 +31,7 @@ func ReadDecimals(cmd *cobra.Command) {
 		case t == "duration":
 			f.Value = units.DurationFlag{Flag: f.Value}
 			if f.DefValue == "0s" {
-				f.DefValue = "0" // otherwise pflag would print this default in help texts, as the type is not its own
+				f.DefValue = "0" // pflag does not recognize the wrapped type's zero value and would print it
 			}
 		}
 	})

@@ -8,23 +8,23 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// Looking lists commands that only look: they change neither a cluster nor files. Those with the flag --watch look, too. All others
-// count as commands that change something.
+// Looking lists the read-only commands, which change neither a cluster nor any file. Commands with a --watch flag are
+// implicitly read-only. All others are assumed to change something.
 var Looking = strings.Split("audit head,audit verify,auth get,auth get-key,cat,chaos ls,chaos table,chaos verify,config get,"+
 	"crush compile,crush decompile,crush dump,crush test,crush tree,crush why,log,ls,map diff,mon dump,mon file,mon ok-to-stop,omap get,omap ls,"+
 	"osd dump,osd ok-to-stop,osd safe-to-destroy,pg list-inconsistent,pg unfound list,place compare,place object,place pgs,pool get,"+
 	"sim scenarios,stat,version,whatif,whoami,xattr get,xattr ls", ",")
 
-// Effect is what a command does, at worst.
+// Effect is the worst that a command can do.
 type Effect int
 
 const (
-	Looks    Effect = iota // it changes nothing
-	Changes                // it changes something
-	Destroys               // it can destroy something, so it has the flag --yes
+	Looks    Effect = iota // read-only
+	Changes                // modifies something
+	Destroys               // destructive, and therefore has a --yes flag
 )
 
-// EffectOf returns the effect of a command. A command that only contains others has none.
+// EffectOf returns a command's effect. A command group counts as read-only.
 func EffectOf(cmd *cobra.Command) Effect {
 	switch path := strings.TrimPrefix(cmd.CommandPath(), cmd.Root().Name()+" "); {
 	case cmd.HasSubCommands(), cmd.Flags().Lookup("watch") != nil, slices.Contains(Looking, path):
@@ -35,8 +35,8 @@ func EffectOf(cmd *cobra.Command) Effect {
 	return Changes
 }
 
-// NearestVerb returns the subcommand that was probably meant by a word, or "". One that changes something is returned
-// only if no query is similar and the word does not ask for one. One that can destroy something is never returned.
+// NearestVerb returns the subcommand that the user probably meant by word, or "". It suggests a mutating command only
+// if no read-only one is similar and the word does not look like a query. It never suggests a destructive command.
 func NearestVerb(cmd *cobra.Command, word string) string {
 	var queries, changes []string
 	for _, sub := range cmd.Commands() {
@@ -51,13 +51,13 @@ func NearestVerb(cmd *cobra.Command, word string) string {
 	return cmp.Or(Nearest(word, queries), Nearest(word, changes))
 }
 
-// queryWords are the words with which people ask for information, in Zeph, Ceph and other tools.
+// queryWords lists words that name queries in Zeph, Ceph and other tools.
 var queryWords = strings.Fields("cat check count describe df diff display du dump exists find get has help history info inspect is " +
 	"list log ls map metadata ok perf print ps query read report safe search see show stat state stats status test top tree " +
 	"usage verify version view watch what where which who why")
 
-// mayBeTypoOf reports whether a word may be a misspelling of a command that changes something. It is not if it is
-// another word altogether, or if a part that the command does not have resembles a query, as "get" in get-device-class.
+// mayBeTypoOf reports whether word could be a misspelling of a mutating command. It cannot be if it is a different word
+// altogether, or if one of its extra parts resembles a query, like "get" in get-device-class.
 func mayBeTypoOf(word, change string) bool {
 	if word = strings.ToLower(word); word == "" || word[0] != change[0] || len(word) > len(change)+1 {
 		return false

@@ -15,11 +15,11 @@ const (
 	ExitDone     = 0
 	ExitFailed   = 1
 	ExitUsage    = 2
-	ExitDenied   = 3 // the caps do not permit it, or there is no valid key
-	ExitNoAnswer = 4 // no monitor leads, or there was no answer in time
+	ExitDenied   = 3 // insufficient caps, or no valid key
+	ExitNoAnswer = 4 // no monitor quorum, or a timeout
 )
 
-// ExitError ends the program with an exit code, without a message.
+// ExitError makes zeph exit with the given code without printing a message.
 type ExitError int
 
 func (e ExitError) Error() string { return fmt.Sprintf("exit code %d", int(e)) }
@@ -29,13 +29,13 @@ type usageError struct{ error }
 
 func (e usageError) Unwrap() error { return e.error }
 
-// Usage marks err as an error in the command line.
+// Usage marks err as a usage error.
 func Usage(err error) error { return usageError{err} }
 
-// IsUsage reports whether err is an error in the command line.
+// IsUsage reports whether err is a usage error.
 func IsUsage(err error) bool { return errors.As(err, new(usageError)) }
 
-// Usagef returns an error in the command line of cmd.
+// Usagef returns a usage error for cmd.
 func Usagef(cmd *cobra.Command, format string, args ...any) error {
 	err := fmt.Errorf(format, args...)
 	if verb, ok := strings.CutPrefix(cmd.CommandPath(), cmd.Root().Name()+" "); ok {
@@ -44,7 +44,7 @@ func Usagef(cmd *cobra.Command, format string, args ...any) error {
 	return WithAdvice(usageError{err}, "see: %s --help", cmd.CommandPath())
 }
 
-// AsUsage turns an error that cobra found before the command started into an error in the command line.
+// AsUsage converts an error that cobra returned before the command started into a usage error.
 func AsUsage(cmd *cobra.Command, err error) error {
 	if IsUsage(err) {
 		return err
@@ -60,7 +60,7 @@ type adviceError struct {
 
 func (e adviceError) Unwrap() error { return e.error }
 
-// WithAdvice adds advice to err, and replaces earlier advice. The advice is printed on a line of its own.
+// WithAdvice attaches advice to err, replacing any earlier advice. The advice is printed on its own line.
 func WithAdvice(err error, format string, args ...any) error {
 	return adviceError{err, fmt.Sprintf(format, args...)}
 }

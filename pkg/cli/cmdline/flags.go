@@ -19,13 +19,13 @@ func Require(cmd *cobra.Command, flags ...string) error {
 	return nil
 }
 
-// AddYes adds the flag --yes to a command that destroys something.
+// AddYes adds the --yes flag to a destructive command.
 func AddYes(cmd *cobra.Command, yes *bool) *cobra.Command {
 	cmd.Flags().BoolVar(yes, "yes", false, "confirm that the command may destroy something")
 	return cmd
 }
 
-// RequireYes returns an error that names the harm of a command, unless the user gave --yes.
+// RequireYes returns an error that describes what the command would destroy, unless the user passed --yes.
 func RequireYes(cmd *cobra.Command, yes bool, harm string, words ...any) error {
 	if yes {
 		return nil
@@ -34,7 +34,7 @@ func RequireYes(cmd *cobra.Command, yes bool, harm string, words ...any) error {
 	return WithAdvice(err, "to confirm, add --yes")
 }
 
-// FlagError turns an error of pflag into one for the user.
+// FlagError rewords a pflag error for the user.
 func FlagError(cmd *cobra.Command, err error) error {
 	usage := Usagef(cmd, "%w", err)
 	var invalid *pflag.InvalidValueError
@@ -58,7 +58,7 @@ func FlagError(cmd *cobra.Command, err error) error {
 	return usage
 }
 
-// expectedOf describes the values of a flag, by pflag's name of its type. Errors of pflag quote Go's parser instead.
+// expectedOf describes the valid values for each pflag type. pflag's own errors would quote Go's parser instead.
 var expectedOf = map[string]string{
 	"int": "a number", "int32": "a number", "uint64": "a number", "float64": "a number",
 	"bool": "true or false", "duration": "a duration, such as 300ms or 5s",

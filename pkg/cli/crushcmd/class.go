@@ -13,7 +13,7 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// crushClassCommands returns the commands that change the device class of OSDs, with Ceph's names.
+// crushClassCommands returns the commands that set and remove device classes, named as in Ceph.
 func crushClassCommands(a *app.App) (set, remove *cobra.Command) {
 	change := func(cmd *cobra.Command, class string, osds []string) error {
 		ids, err := cmdline.OSDNumbers(osds)
@@ -43,7 +43,7 @@ func crushClassCommands(a *app.App) (set, remove *cobra.Command) {
 	return set, remove
 }
 
-// thenClass returns the edit, followed by another one that gives OSDs a device class.
+// thenClass extends an edit so that it also assigns a device class to OSDs.
 func thenClass(e whatif.Edit, class string, osds ...string) whatif.Edit {
 	first := e.Apply
 	e.Still = false

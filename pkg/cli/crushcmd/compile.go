@@ -15,7 +15,7 @@ import (
 	"zeph/pkg/crush"
 )
 
-// mapForms are the values of --to: the forms of a CRUSH map.
+// mapForms lists the CRUSH map formats that --to accepts.
 var mapForms = []string{"text", "json", "cbor"}
 
 func crushCompileCommand(a *app.App) *cobra.Command {
@@ -39,7 +39,7 @@ func crushDecompileCommand(a *app.App) *cobra.Command {
 	return cmd
 }
 
-// convertCommand returns the command compile or decompile. They differ only in the default of --to.
+// convertCommand returns the compile or decompile command, which differ only in the default of --to.
 func convertCommand(a *app.App, form string) *cobra.Command {
 	var out string
 	cmd := &cobra.Command{

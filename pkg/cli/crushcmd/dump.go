@@ -37,7 +37,7 @@ func crushDumpCommand(a *app.App) *cobra.Command {
 				return err
 			}
 			origin := originOf(m)
-			if epoch > 0 { // crush set compares the origin with the present map, and would refuse to return to this one
+			if epoch > 0 { // crush set would reject a file whose origin is not the current map
 				origin = fmt.Sprintf("crush map of epoch %d", epoch)
 			}
 			src, err := encode(a, m.Crush(), "the cluster's map", form)
@@ -64,15 +64,15 @@ func crushDumpCommand(a *app.App) *cobra.Command {
 	return cmd
 }
 
-// originOf returns a comment that says from which CRUSH map a file was made.
+// originOf returns a comment that identifies the CRUSH map from which a file was dumped.
 func originOf(m *osdmap.Map) string {
 	return fmt.Sprintf("made from crush map %s of epoch %d", m.Crush().Fingerprint(), m.Epoch())
 }
 
 var originPattern = regexp.MustCompile(`made from crush map ([0-9a-f]{16}) of epoch ([0-9]{1,9})\b`)
 
-// parseOrigin returns the fingerprint and the epoch of the CRUSH map from which a file was made. It returns "" if the file does not
-// say it.
+// parseOrigin returns the fingerprint and epoch of the CRUSH map from which a file was dumped, or "" if the file does
+// not record them.
 func parseOrigin(src []byte) (fingerprint string, epoch osdmap.Epoch) {
 	text, err := mapfile.Text(src)
 	if err != nil {
@@ -82,6 +82,6 @@ func parseOrigin(src []byte) (fingerprint string, epoch osdmap.Epoch) {
 	if found == nil {
 		return "", 0
 	}
-	n, _ := strconv.ParseUint(string(found[2]), 10, 32) // the pattern has only digits
+	n, _ := strconv.ParseUint(string(found[2]), 10, 32) // the pattern matches only digits
 	return string(found[1]), osdmap.Epoch(n)
 }

@@ -18,7 +18,7 @@ import (
 
 // The commands in this file change the CRUSH map of a cluster.
 
-// itemCommand completes a command that changes an OSD or a bucket of the map.
+// itemCommand adds shell completion and --dry-run to a command that changes an OSD or a bucket.
 func itemCommand(a *app.App, cmd *cobra.Command) *cobra.Command {
 	cmd.ValidArgsFunction = a.CompleteItems
 	return whatif.AddDryRun(cmd)
@@ -45,7 +45,7 @@ func crushAddCommand(a *app.App) *cobra.Command {
 	return cmd
 }
 
-// weightAndLocation checks the arguments ITEM WEIGHT TYPE=NAME..., and returns the location.
+// weightAndLocation validates the arguments ITEM WEIGHT TYPE=NAME... and returns the location.
 func weightAndLocation(cmd *cobra.Command, args []string) (app.Arguments, error) {
 	if len(args) < 3 {
 		return nil, cmdline.Usagef(cmd, "%s is missing", []string{"WEIGHT", "TYPE=NAME"}[len(args)-1])
@@ -60,7 +60,8 @@ func weightAndLocation(cmd *cobra.Command, args []string) (app.Arguments, error)
 	return where, nil
 }
 
-// crushCreateOrMoveCommand chooses between "crush add" and "crush move" itself, so it works with monitors of any release.
+// crushCreateOrMoveCommand chooses between "crush add" and "crush move" itself, so it works with monitors of any
+// release.
 func crushCreateOrMoveCommand(a *app.App) *cobra.Command {
 	return itemCommand(a, cmdline.Verb("create-or-move OSD WEIGHT TYPE=NAME...", "Add an OSD to the cluster's map with a weight; if it is there, move it and keep its weight",
 		cmdline.AtLeastOneArg("OSD"), func(cmd *cobra.Command, args []string) error {
@@ -147,7 +148,7 @@ func showRules(w *bufio.Writer, rules *status.Rules) {
 	t.Write(w)
 }
 
-// crushLocation checks words such as host=h1, and returns them as an argument.
+// crushLocation validates words such as host=h1 and returns them as the location argument.
 func crushLocation(words []string) (app.Arguments, error) {
 	for _, w := range words {
 		if kind, name, ok := strings.Cut(w, "="); !ok || kind == "" || name == "" {

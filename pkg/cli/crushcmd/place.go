@@ -86,7 +86,7 @@ func placePGs(ctx context.Context, a *app.App, m *osdmap.Map, pools []osdmap.Poo
 }
 
 // pgMapping is the mapping of one PG. As in Ceph's output, -1 stands for a missing primary, and 2147483647 for an empty
-// position.
+// slot.
 type pgMapping struct {
 	PG     string         `json:"pg"`
 	Raw    osdsAndPrimary `json:"raw"`

@@ -18,7 +18,7 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// maxNewCrush is the size of the largest CRUSH map that fits into a command, in binary form. It has about 25,000 OSDs.
+// maxNewCrush is the size of the largest binary CRUSH map that fits in a command, which is about 25,000 OSDs.
 const maxNewCrush = 700 << 10
 
 func crushSetCommand(a *app.App) *cobra.Command {
@@ -42,14 +42,14 @@ data or the rule of a pool, and if the cluster's map has changed since crush dum
 	return cmdline.AddYes(whatif.AddDryRun(cmd), &yes)
 }
 
-// newCrush is a CRUSH map in a file, for the cluster.
+// newCrush is a CRUSH map read from a file, to be installed in the cluster.
 type newCrush struct {
 	path    string
 	m       *crush.Map
 	encoded []byte
 
-	base  string       // fingerprint of the map that the file was made from; empty: unknown
-	epoch osdmap.Epoch // an epoch with that map
+	base  string       // fingerprint of the map that the file was dumped from; empty if unknown
+	epoch osdmap.Epoch // the epoch of that dump
 }
 
 func readNewCrush(a *app.App, path string) (*newCrush, error) {
@@ -61,7 +61,7 @@ func readNewCrush(a *app.App, path string) (*newCrush, error) {
 	if err != nil {
 		return nil, mapinput.AdviseIfMixedUp(src, mapinput.OSDMapKeys, mapinput.CrushKeys, "this looks like an osdmap; to get the CRUSH map: zeph crush dump --to text", err)
 	}
-	n := &newCrush{path: path, m: m.RebuildShadows()} // an edited file may have old shadows
+	n := &newCrush{path: path, m: m.RebuildShadows()} // shadow trees may be stale after editing
 	n.base, n.epoch = parseOrigin(src)
 	if n.encoded, err = n.m.MarshalBinary(); err != nil {
 		return nil, localfile.Error(path, err)
@@ -79,7 +79,7 @@ func (n *newCrush) imagine(m *osdmap.Map) (*osdmap.Map, error) {
 	return m.Apply(change)
 }
 
-// setCrush shows what a new CRUSH map changes, and installs it if the user has confirmed that.
+// setCrush shows the effect of a new CRUSH map and installs it if the user has confirmed.
 func setCrush(ctx context.Context, a *app.App, cmd *cobra.Command, c app.Commander, n *newCrush, yes, dry bool) error {
 	m, err := c.Map(ctx)
 	if err != nil {
@@ -117,7 +117,7 @@ func setCrush(ctx context.Context, a *app.App, cmd *cobra.Command, c app.Command
 	if err := cmdline.RequireYes(cmd, yes, "the cluster's crush map would be replaced"); err != nil {
 		return err
 	}
-	ctx, cancel := a.WithTimeout(cmd.Context()) // the summary has used a part of the other context's time
+	ctx, cancel := a.WithTimeout(cmd.Context()) // the preview used up part of the first timeout
 	defer cancel()
 	raw, text, err := c.MonCommand(ctx, "crush set", command)
 	if err != nil {

@@ -42,13 +42,13 @@ func crushTreeCommand(a *app.App) *cobra.Command {
 	return cmd
 }
 
-// maxTreeNodes limits the size of a tree. A few buckets that contain each other many times would unfold to a tree that is
-// larger than any memory.
+// maxTreeNodes limits the size of a tree. A few buckets that are shared many times could otherwise expand to a tree
+// that does not fit in memory.
 const maxTreeNodes = 4 << 20
 
-// tree is the unfolded hierarchy. An item that is in two buckets is in the tree twice.
+// tree is the expanded hierarchy, in which an item that belongs to two buckets appears twice.
 type tree struct {
-	Nodes []treeNode `json:"nodes"` // each node before its children
+	Nodes []treeNode `json:"nodes"` // in preorder
 	Stray []treeNode `json:"stray"` // devices that are in no bucket
 
 	m *crush.Map
@@ -60,7 +60,7 @@ type treeNode struct {
 	Type       string         `json:"type"`
 	TypeID     crush.TypeID   `json:"type_id"`
 	Class      string         `json:"device_class,omitempty"`
-	Depth      int            `json:"depth"` // 0: a root
+	Depth      int            `json:"depth"` // 0 for a root
 	Weight     float64        `json:"crush_weight"`
 	Share      float64        `json:"share_percent"` // share of the root's data
 	WeightSets []setWeight    `json:"weight_sets,omitempty"`
@@ -101,7 +101,7 @@ func (t *tree) roots(shadows bool) []crush.ItemID {
 	return roots
 }
 
-// addSubtree adds an item and everything below it. The item is at position at of its parent.
+// addSubtree adds an item and its descendants. at is the item's position in its parent.
 func (t *tree) addSubtree(id crush.ItemID, parent *crush.Bucket, at, depth int, share float64) error {
 	if len(t.Nodes) == maxTreeNodes {
 		return fmt.Errorf("the tree has more than %d items: some are held by many buckets", maxTreeNodes)
@@ -131,7 +131,7 @@ func (t *tree) addSubtree(id crush.ItemID, parent *crush.Bucket, at, depth int, 
 	return nil
 }
 
-// shareOf returns an item's part of its bucket's share. A bucket draws only by the weights of its items.
+// shareOf returns an item's portion of its bucket's share, which depends only on the weights of the bucket's items.
 func shareOf(share float64, item, bucket crush.Weight) float64 {
 	if bucket == 0 {
 		return 0
@@ -150,8 +150,8 @@ func (t *tree) node(id crush.ItemID) treeNode {
 	return n
 }
 
-// setWeights returns the weights that the weight sets have for the item at a position of a bucket. A set may have different
-// weights for each copy; setWeights returns that of the first copy.
+// setWeights returns an item's weight in each weight set. A set may have a different weight for each replica position,
+// in which case the first is used.
 func (t *tree) setWeights(bucket crush.ItemID, at int) []setWeight {
 	var all []setWeight
 	for _, set := range t.m.ChooseArgs {
@@ -165,8 +165,8 @@ func (t *tree) setWeights(bucket crush.ItemID, at int) []setWeight {
 	return all
 }
 
-// order returns the positions of a bucket's items in the order in which Ceph shows them: buckets by name, devices by class and
-// id.
+// order returns the positions of a bucket's items in the order in which Ceph shows them: buckets by name, devices by
+// class and id.
 func (t *tree) order(b *crush.Bucket) []int {
 	positions := make([]int, len(b.Items))
 	keys := make([]string, len(b.Items))

@@ -16,7 +16,7 @@ import (
 	"zeph/pkg/crush"
 )
 
-// tryFlags are the flags of "zeph crush test". Names and defaults are those of "crushtool --test".
+// tryFlags holds the flags of "zeph crush test", whose names and defaults match "crushtool --test".
 type tryFlags struct {
 	input            string
 	rule             string
@@ -93,7 +93,7 @@ func (s *tryShow) addFlags(cmd *cobra.Command) {
 	}
 }
 
-// counts reports whether the numbers of mappings by size are printed. The flags for the utilization imply them.
+// counts reports whether to print the number of mappings of each size. The utilization flags imply it.
 func (s *tryShow) counts() bool { return s.statistics || s.utilization || s.utilizationAll }
 
 func try(a *app.App, cmd *cobra.Command, f *tryFlags, args []string) error {
@@ -126,7 +126,7 @@ func try(a *app.App, cmd *cobra.Command, f *tryFlags, args []string) error {
 	return runTry(cmd.Context(), a, m, plan)
 }
 
-// checkRanges checks the numbers, and turns --x and --num-rep into ranges.
+// checkRanges validates the numeric flags and converts --x and --num-rep to ranges.
 func (f *tryFlags) checkRanges(given func(flag string) bool) error {
 	if given("x") {
 		f.minX, f.maxX = f.x, f.x
@@ -146,7 +146,7 @@ func (f *tryFlags) checkRanges(given func(flag string) bool) error {
 	return nil
 }
 
-// plan returns what to try on a map.
+// plan returns the tests to run on a map.
 func (f *tryFlags) plan(m *crush.Map, given func(flag string) bool) (*tryPlan, error) {
 	p := &tryPlan{show: f.show, minX: f.minX, maxX: f.maxX, pool: f.pool, weightSet: f.weightSet}
 	if given("weight-set") && !hasWeightSet(m, f.weightSet) {
@@ -172,7 +172,8 @@ func (f *tryFlags) plan(m *crush.Map, given func(flag string) bool) (*tryPlan, e
 	return p, nil
 }
 
-// rulesBetween returns the rules with ids from first to last, or to the last id of the map. Ids without a rule are included.
+// rulesBetween returns the rules with ids from first to last or, unless bounded, to the map's highest id. Unused ids
+// are included.
 func rulesBetween(m *crush.Map, first, last int, bounded bool) []tryRule {
 	end := -1
 	if n := len(m.Rules); n > 0 {
@@ -199,9 +200,9 @@ type deviceWeight struct {
 	weight crush.Weight
 }
 
-// deviceWeights reads the values of --weight. In crushtool's form, "--weight 3 0.5", the flag parser takes only the 3 as the
-// value, and leaves the 0.5 among the arguments. The command has no other arguments. So the first value without a weight
-// belongs to the first argument, the next to the next. "--weight 3=0.5" has both in one value.
+// deviceWeights parses the values of --weight. In crushtool's syntax, "--weight 3 0.5", the flag parser takes only 3 as
+// the value and leaves 0.5 among the arguments. Since the command has no other arguments, values without a weight are
+// paired with the arguments in order. "--weight 3=0.5" gives both in one value.
 func deviceWeights(values, args []string) ([]deviceWeight, error) {
 	var all []deviceWeight
 	for _, value := range values {
@@ -228,7 +229,8 @@ func deviceWeights(values, args []string) ([]deviceWeight, error) {
 	return all, nil
 }
 
-// reweights returns the reweight of each device: the one that was asked for, or else 1 if a bucket contains the device.
+// reweights returns each device's reweight: the requested value if there is one, and otherwise 1 for every device that
+// is in a bucket.
 func reweights(a *app.App, m *crush.Map, asked []deviceWeight) []crush.Weight {
 	weights := make([]crush.Weight, m.MaxDevices())
 	for id, held := range m.Holds() {

@@ -9,23 +9,23 @@ import (
 	"zeph/pkg/crush"
 )
 
-// tryJSON prints one JSON document in parts, because the mappings may need more memory than there is.
+// tryJSON streams a single JSON document, because the mappings may not fit in memory.
 //
 //	{"runs": [{"rule_id": 0, "rule_name": "r", "num_rep": 3, "min_x": 0, "max_x": 1023,
 //	  "mappings": [{"x": 0, "result": [4, null, 2], "bad": true}, …],
 //	  "sizes": [{"size": 3, "count": 1024}],
 //	  "devices": [{"id": 0, "stored": 300, "expected": 307.2}, …]}, …]}
 //
-// Mappings, sizes and devices are there only if they were asked for.
+// Mappings, sizes and devices appear only if they were requested.
 type tryJSON struct {
 	w    *bufio.Writer
 	plan *tryPlan
-	line []byte // buffer for one line, reused
+	line []byte // reused line buffer
 	runs separator
 	maps separator
 }
 
-// separator returns what stands before the next element of a list. Its value is the number of elements so far.
+// separator yields the text that precedes each list element. Its value is the number of elements so far.
 type separator int
 
 func (s *separator) next() string {

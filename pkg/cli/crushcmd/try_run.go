@@ -14,20 +14,20 @@ import (
 	"zeph/pkg/crush"
 )
 
-// tryPlan is what to try, after all flags were checked.
+// tryPlan describes the tests to run, after the flags have been validated.
 type tryPlan struct {
 	rules      []tryRule
 	minX, maxX int64
-	pool       int64 // -1: no pool
+	pool       int64 // -1 for no pool
 	weightSet  int64
 	reweight   []crush.Weight // by device
 	show       tryShow
 }
 
-// tryRule is a rule to try, once for each number of copies from minRep to maxRep.
+// tryRule is a rule to test, once for each replica count from minRep to maxRep.
 type tryRule struct {
 	id             crush.RuleID
-	rule           *crush.Rule // nil: the map has no rule with this id
+	rule           *crush.Rule // nil if the map has no rule with this id
 	minRep, maxRep int
 }
 
@@ -44,9 +44,9 @@ type tryPrinter interface {
 // tally counts the mappings of a run.
 type tally struct {
 	inputs   int64
-	sizes    []int64   // by number of items: number of mappings that have it
-	stored   []int64   // by device: number of mappings that contain it
-	expected []float32 // by device: what stored would be if the spread was perfect
+	sizes    []int64   // number of mappings, by result size
+	stored   []int64   // by device, the number of mappings that include it
+	expected []float32 // by device, the value of stored under a perfect distribution
 }
 
 func runTry(ctx context.Context, a *app.App, m *crush.Map, plan *tryPlan) error {
@@ -75,7 +75,7 @@ func hexList(weights []crush.Weight) string {
 	return strings.Join(hex, ",")
 }
 
-// tryRunner carries out a plan.
+// tryRunner executes a plan.
 type tryRunner struct {
 	plan    *tryPlan
 	m       *crush.Map
@@ -107,7 +107,7 @@ func (t *tryRunner) run(ctx context.Context) error {
 	return nil
 }
 
-// mapAll maps every input by one rule.
+// mapAll maps every input with one rule.
 func (t *tryRunner) mapAll(ctx context.Context, r *tryRule, copies int) (*tally, error) {
 	all := t.newTally(r, copies)
 	query := crush.Query{
@@ -159,8 +159,8 @@ func (t *tally) add(items []crush.ItemID) {
 	}
 }
 
-// shownDevices returns the devices whose utilization is printed. If both flags for it are set, --show-utilization wins, as in
-// crushtool.
+// shownDevices returns the devices whose utilization is printed. If both flags for it are set, --show-utilization wins,
+// as in crushtool.
 func (p *tryPlan) shownDevices(t *tally) iter.Seq[int] {
 	return func(yield func(int) bool) {
 		for id := range t.stored {
@@ -181,10 +181,10 @@ func (p *tryPlan) totalWeight() int64 {
 	return sum
 }
 
-// mostItems returns crushtool's estimate of the largest number of items that a rule can find. For each type that the rule
-// chooses, that is the number of buckets of this type, shadows included, or the number that the rule asks for, if it is lower.
-// The estimate is the lowest of these. If two steps choose the same type, its buckets count twice, and the last step determines
-// the number asked for. The number of devices is no limit.
+// mostItems returns crushtool's estimate of the most items that a rule can find. Each type that the rule chooses is
+// limited to the number of buckets of that type, including shadows, or to the number that the rule requests if that is
+// lower, and the estimate is the lowest of these limits. If two steps choose the same type, its buckets count twice and
+// the last step determines the number requested. The number of devices is not a limit.
 func mostItems(m *crush.Map, rule *crush.Rule) int {
 	most := max(bucketSlots(m), m.MaxDevices())
 	asked := make(map[crush.TypeID]int)
@@ -210,7 +210,7 @@ func mostItems(m *crush.Map, rule *crush.Rule) int {
 	return most
 }
 
-// bucketSlots returns the size of crushtool's table of buckets. It starts with 8 and doubles.
+// bucketSlots returns the size of crushtool's bucket table, which starts at 8 and doubles.
 func bucketSlots(m *crush.Map) int {
 	if len(m.Buckets) == 0 {
 		return 0

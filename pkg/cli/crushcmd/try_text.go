@@ -8,13 +8,13 @@ import (
 	"zeph/pkg/crush"
 )
 
-// tryText prints the same lines as crushtool, including spaces.
+// tryText prints exactly the same lines as crushtool, including whitespace.
 type tryText struct {
 	w    *bufio.Writer
 	plan *tryPlan
-	line []byte   // buffer for one line, reused
+	line []byte   // reused line buffer
 	of   *tryRule // the rule of the current run
-	n    int      // number of copies in the current run
+	n    int      // replica count of the current run
 }
 
 func (p *tryText) begin() {}

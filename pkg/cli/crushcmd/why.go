@@ -78,10 +78,10 @@ type whyStep struct {
 	Events []whyEvent `json:"events,omitempty"`
 }
 
-// whyEvent is either one draw, in a bucket and with a winner, or the outcome for an item.
+// whyEvent is either a draw, with its bucket and winner, or the outcome for an item.
 type whyEvent struct {
 	Bucket  string    `json:"bucket,omitempty"`
-	Attempt *uint32   `json:"attempt,omitempty"` // of a draw; nil in an outcome
+	Attempt *uint32   `json:"attempt,omitempty"` // set for a draw, nil for an outcome
 	Straws  []whyDraw `json:"straws,omitempty"`
 	Winner  string    `json:"winner,omitempty"`
 	Leaf    bool      `json:"leaf,omitempty"`
@@ -91,8 +91,8 @@ type whyEvent struct {
 	Outcome  string `json:"verdict,omitempty"`
 }
 
-// whyDraw is the straw of one item. Its length is ln(u)/weight, where u is the hash. Lengths are negative or zero, so zero is
-// the longest. Items without weight have no straw.
+// whyDraw is the straw of one item. Its length is ln(u)/weight, where u is the hash. Lengths are negative or zero, so
+// zero is the longest. Items with zero weight have no straw.
 type whyDraw struct {
 	Item   string   `json:"item"`
 	Weight string   `json:"weight"`
@@ -134,14 +134,14 @@ func newWhyEvent(m *crush.Map, ev placement.Event) whyEvent {
 	return e
 }
 
-// strawLength returns ln(u)/weight, rounded to four digits. It returns nil for an item without weight.
+// strawLength returns ln(u)/weight, rounded to four digits. It returns nil for an item with zero weight.
 func strawLength(s crush.Straw2Draw) *float64 {
 	if s.Weight == 0 {
 		return nil
 	}
-	const unit = 1 << 44 // stands for 1 in crush's fixed-point logarithm, which has base 2
+	const unit = 1 << 44 // 1.0 in package crush's fixed-point base-2 logarithm
 	length := -float64(s.Quotient) * float64(crush.One) / unit * math.Ln2
-	length = math.Round(length*1e4)/1e4 + 0 // no −0
+	length = math.Round(length*1e4)/1e4 + 0 // avoid −0
 	return &length
 }
 
@@ -155,8 +155,8 @@ func (r *whyResult) WriteText(w *bufio.Writer) {
 	fmt.Fprintf(w, "\nraw %v   up %v   acting %v\n", r.Raw, r.Up, r.Acting)
 }
 
-// WriteText prints the events of a step. It prints only the first few of many failed attempts in a row, because a rule that
-// cannot be satisfied makes dozens of them.
+// WriteText prints the events of a step. It elides long runs of failed attempts, because an unsatisfiable rule produces
+// dozens of them.
 func (s whyStep) WriteText(w *bufio.Writer) {
 	const show = 4
 	failed, hidden := 0, 0
@@ -186,7 +186,7 @@ func moreText(w *bufio.Writer, hidden int) {
 	}
 }
 
-// attempts splits the events of a step into attempts. Each one ends with the outcome for an item, and contains the
+// attempts splits the events of a step into attempts. Each attempt ends with the outcome for an item and includes the
 // search for a device below that item.
 func attempts(events []whyEvent) [][]whyEvent {
 	var parts [][]whyEvent
@@ -216,7 +216,7 @@ func (e whyEvent) WriteText(w *bufio.Writer) {
 	fmt.Fprintf(w, "%s%s %s: %s %d\n", indent, e.Item, e.Outcome, what, *e.Position+1)
 }
 
-// drawsText returns the straws as text, the longest first.
+// drawsText formats the straws, longest first.
 func drawsText(draws []whyDraw) string {
 	const show = 6
 	sorted := slices.SortedStableFunc(slices.Values(draws), func(a, b whyDraw) int {

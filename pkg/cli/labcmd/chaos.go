@@ -23,7 +23,7 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// exitVoid is the exit code for a run that proves nothing, because too little was done.
+// exitVoid is the exit code for an inconclusive run, in which too little happened.
 const exitVoid = 5
 
 const targetUsage = "`TARGET` to run on: lab (processes), netns (processes, each with its own network) or compose (containers)"
@@ -103,7 +103,7 @@ func knownTarget(cmd *cobra.Command, name string) error {
 	return nil
 }
 
-// runFolder returns the name of a new folder for a run.
+// runFolder returns the path of a new directory for a run.
 func runFolder(name, target string, seed uint64) (string, error) {
 	dir, err := chaos.DefaultDir()
 	if err != nil {
@@ -124,7 +124,7 @@ func chaosRun(ctx context.Context, a *app.App, p chaos.Plan) error {
 	return printVerdict(a, report, p.Folder)
 }
 
-// afterRun adds to the error of a run without a verdict what is left of the run.
+// afterRun adds advice about what a run left behind when it ended without a verdict.
 func afterRun(err error, folder string) error {
 	switch {
 	case errors.Is(err, chaos.ErrClusterLeft):
@@ -208,7 +208,7 @@ func chaosListCommand(a *app.App) *cobra.Command {
 	return cmd
 }
 
-// runnable lists the shipped scenarios, with what a target cannot do of each.
+// runnable lists the built-in scenarios and the parts of each that a target does not support.
 type runnable struct {
 	Target    string        `json:"target"`
 	Scenarios []runnableOne `json:"scenarios"`
@@ -217,8 +217,8 @@ type runnable struct {
 type runnableOne struct {
 	Name    string   `json:"name"`
 	About   string   `json:"about"`
-	Lacks   []string `json:"lacks,omitempty"`   // steps that the target cannot carry out, so it refuses the scenario
-	Without []string `json:"without,omitempty"` // random faults that the target leaves out
+	Lacks   []string `json:"lacks,omitempty"`   // unsupported steps, which make the target reject the scenario
+	Without []string `json:"without,omitempty"` // random faults that the target skips
 }
 
 func (l runnable) WriteText(w *bufio.Writer) {
@@ -301,7 +301,7 @@ func (rows chaosTable) WriteText(w *bufio.Writer) {
 	t.Write(w)
 }
 
-// cleaned lists the folders of runs whose clusters were removed.
+// cleaned lists the directories of the runs whose clusters were removed.
 type cleaned []string
 
 func (c cleaned) WriteText(w *bufio.Writer) {

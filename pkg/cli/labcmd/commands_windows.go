@@ -9,12 +9,12 @@ import (
 	"zeph/pkg/cli/cmdline"
 )
 
-// Commands returns stand-ins for the commands that start daemons, or look into their folders.
+// Commands returns stubs for the commands that start daemons or inspect their directories.
 func Commands(*app.App) []*cobra.Command {
 	return []*cobra.Command{missing("lab"), missing("s3"), missing("chaos"), missing("learn"), missing("serve")}
 }
 
-// missing returns a command that only says why it does nothing. Help texts do not list it.
+// missing returns a hidden command that only explains why it is unavailable.
 func missing(name string) *cobra.Command {
 	return &cobra.Command{Use: name, Hidden: true, DisableFlagParsing: true, RunE: func(*cobra.Command, []string) error {
 		return cmdline.WithAdvice(errors.New("zeph "+name+" needs daemons, which do not run on Windows"), "use it on Linux, on macOS or in WSL; here, select a cluster with --cluster FILE")

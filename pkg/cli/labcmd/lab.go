@@ -49,14 +49,14 @@ func labCommand(a *app.App) *cobra.Command {
 	return cmd
 }
 
-// labFlags select a lab.
+// labFlags selects a lab.
 type labFlags struct {
 	app *app.App
 	dir string
 }
 
-// open finds the lab: the one of --dir, the one of the cluster file if that belongs to a lab, the running one, or the one in
-// the default folder.
+// open finds the lab. In order, it tries --dir, the lab that owns the cluster file, the running lab, and the default
+// directory.
 func (f *labFlags) open() (*lab.Lab, error) {
 	if f.dir == "" {
 		if l, err := f.labOfClusterFile(); l != nil || err != nil {
@@ -85,8 +85,8 @@ func (f *labFlags) open() (*lab.Lab, error) {
 	return l, nil
 }
 
-// labOfClusterFile returns the lab whose folder contains the cluster file that other commands would use. It returns nil if that
-// file belongs to no lab, but an error if the file was given by --cluster.
+// labOfClusterFile returns the lab whose directory contains the cluster file that other commands would use. If that
+// file does not belong to a lab, it returns nil, or an error if the file was given with --cluster.
 func (f *labFlags) labOfClusterFile() (*lab.Lab, error) {
 	file := cmp.Or(f.app.Cluster, client.SelectedClusterFile())
 	if file == "" {
@@ -108,8 +108,8 @@ func (f *labFlags) labOfClusterFile() (*lab.Lab, error) {
 	return nil, cmdline.WithAdvice(fmt.Errorf("--cluster %s: not the cluster file of a lab: %w", file, err), "list the daemons of the running lab: zeph lab ls")
 }
 
-// dirToStart returns the folder of the lab to start: that of --dir, of --cluster, or of $ZEPH_CLUSTER if it has a lab or is empty. Without
-// those, it is the user's default folder.
+// dirToStart returns the directory of the lab to start. It comes from --dir, from --cluster, or from $ZEPH_CLUSTER if
+// that directory holds a lab or is empty, and defaults to lab.DefaultDir.
 func (f *labFlags) dirToStart() (string, error) {
 	if f.dir != "" {
 		return f.dir, nil
@@ -145,7 +145,7 @@ func labUpCommand(a *app.App, l *labFlags) *cobra.Command {
 			if !opts.Foreground {
 				return err
 			}
-			a.Warn("%v", err) // a container starts again with the same command
+			a.Warn("%v", err) // a container restarts with the same command line
 		}
 		if err := checkPageFlags(cmd, opts.PageAt, noPage); err != nil {
 			return err
@@ -210,7 +210,7 @@ func labUpCommand(a *app.App, l *labFlags) *cobra.Command {
 	return cmd
 }
 
-// Flags of zeph lab up that also apply to a lab that exists.
+// The flags of zeph lab up that also apply to an existing lab.
 const (
 	flagNoPage     = "no-page"
 	flagPageListen = "page-listen"
@@ -220,8 +220,8 @@ const (
 	flagRemove     = "rm"
 )
 
-// refuseFlagsOfNewLab returns an error if the folder has a lab, which would only be restarted, and the user gave flags that
-// describe a new one.
+// refuseFlagsOfNewLab returns an error if the user passed flags that describe a new lab but the directory already holds
+// one, which would merely be restarted.
 func refuseFlagsOfNewLab(cmd *cobra.Command, dir string) error {
 	if _, err := lab.Open(dir); err != nil {
 		return nil
@@ -268,7 +268,7 @@ func labDownCommand(a *app.App, f *labFlags) *cobra.Command {
 	return cmd
 }
 
-// stillThere returns the message about a lab that is down and keeps its data.
+// stillThere returns the message for a lab that has been stopped with its data kept.
 func stillThere(l *lab.Lab) string {
 	return fmt.Sprintf("down; the data is still in %s   to start it again: zeph lab up --dir %s", l.Dir(), l.Dir())
 }
@@ -323,7 +323,8 @@ func labMonCommand(a *app.App, f *labFlags) *cobra.Command {
 	return cmd
 }
 
-// labDaemonCommand returns a command that calls do for daemons of a lab. name turns an argument into a daemon's name.
+// labDaemonCommand returns a command that calls do for each named daemon of a lab. name converts an argument to a
+// daemon name.
 func labDaemonCommand(a *app.App, f *labFlags, use, short, done string, name func(string) (string, error), do func(*lab.Lab, context.Context, string) error) *cobra.Command {
 	what := strings.Fields(use)[1]
 	cmd := cmdline.Verb(use+"...", short, cmdline.AtLeastOneArg(what), func(cmd *cobra.Command, args []string) error {
@@ -354,7 +355,7 @@ func labDaemonCommand(a *app.App, f *labFlags, use, short, done string, name fun
 	return cmd
 }
 
-// complete returns the names of the daemons of a kind that have the prefix begin.
+// complete returns the names of the daemons of the given kind that start with begin.
 func (f *labFlags) complete(kind, begin string) []string {
 	l, err := f.open()
 	if err != nil {
@@ -393,8 +394,8 @@ func printLab(a *app.App, l *lab.Lab) error {
 type labList struct {
 	Dir     string       `json:"dir"`
 	Cluster string       `json:"cluster_file"`
-	Page    string       `json:"page,omitempty"` // address for browsers
-	S3      *lab.S3      `json:"s3,omitempty"`   // server for programs that speak S3
+	Page    string       `json:"page,omitempty"` // URL of the web UI
+	S3      *lab.S3      `json:"s3,omitempty"`   // the S3 gateway, if any
 	Daemons []lab.Daemon `json:"daemons"`
 }
 
@@ -429,7 +430,7 @@ func (l *labList) WriteText(w *bufio.Writer) {
 	t.Write(w)
 }
 
-// portsText joins addresses. Those with the same host as the first are shortened to their port.
+// portsText joins addresses, abbreviating those on the same host as the first to just their port.
 func portsText(addrs []string) string {
 	if len(addrs) == 0 {
 		return "-"

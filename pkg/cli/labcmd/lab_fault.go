@@ -16,7 +16,7 @@ import (
 	"zeph/pkg/lab"
 )
 
-// labFaultCommands returns the commands that inject faults into running daemons of a kind, and undo them.
+// labFaultCommands returns the commands that inject and undo faults on running daemons of one kind.
 func labFaultCommands(a *app.App, f *labFlags, what string, name func(string) (string, error)) []*cobra.Command {
 	daemon := daemonText(what)
 	return []*cobra.Command{
@@ -28,7 +28,7 @@ func labFaultCommands(a *app.App, f *labFlags, what string, name func(string) (s
 	}
 }
 
-// daemonText returns the words for the argument OSD or MON in help texts.
+// daemonText returns the noun phrase for the argument OSD or MON in help texts.
 func daemonText(what string) string {
 	if what == "MON" {
 		return "a monitor"

@@ -20,7 +20,7 @@ import (
 	"zeph/pkg/lab"
 )
 
-// checkPageFlags returns an error if the flags for the page are wrong.
+// checkPageFlags validates the web UI flags.
 func checkPageFlags(cmd *cobra.Command, listen string, noPage bool) error {
 	if !cmd.Flags().Changed(flagPageListen) {
 		return nil
@@ -31,7 +31,7 @@ func checkPageFlags(cmd *cobra.Command, listen string, noPage bool) error {
 	return checkAddress(cmd, flagPageListen, listen, "0.0.0.0:9283")
 }
 
-// checkAddress returns an error if a flag has no address.
+// checkAddress returns an error if a flag's value is not a valid address.
 func checkAddress(cmd *cobra.Command, flag, value, example string) error {
 	if _, _, err := net.SplitHostPort(value); err != nil {
 		return cmdline.Usagef(cmd, "--%s %q: expected HOST:PORT, such as %s", flag, value, example)
@@ -39,7 +39,7 @@ func checkAddress(cmd *cobra.Command, flag, value, example string) error {
 	return nil
 }
 
-// runAsInit runs this command in a child process, and does the work of an init process meanwhile.
+// runAsInit reruns this command in a child process while acting as its init process.
 func runAsInit(a *app.App) error {
 	a.CleansUp.Store(true)
 	code, err := lab.RunAsInit()
@@ -49,7 +49,7 @@ func runAsInit(a *app.App) error {
 	return err
 }
 
-// upLab starts a lab, and prints it for programs. People see the progress instead.
+// upLab starts a lab and, with -o, prints its description. Text output shows only the progress.
 func upLab(ctx context.Context, a *app.App, opts lab.Options) error {
 	up, err := lab.Up(ctx, opts)
 	if err != nil || a.Output == render.FormatTable {
@@ -58,8 +58,8 @@ func upLab(ctx context.Context, a *app.App, opts lab.Options) error {
 	return printLab(a, up)
 }
 
-// upUntilSignal starts a lab, keeps it running until a signal arrives, and takes it down. It prints the cluster log. A second signal ends the
-// daemons at once.
+// upUntilSignal starts a lab, supervises it and prints the cluster log until a signal arrives, and then stops it. A
+// second signal kills the daemons immediately.
 func upUntilSignal(ctx context.Context, a *app.App, opts lab.Options, remove bool) error {
 	ctx, hurry, stop := twoSignals(ctx)
 	defer stop()
@@ -97,12 +97,12 @@ func upUntilSignal(ctx context.Context, a *app.App, opts lab.Options, remove boo
 	return a.PrintDone(nil, stillThere(l))
 }
 
-// twoSignals returns a context that ends at the first signal that ends programs, and another one that ends at the second.
+// twoSignals returns two contexts, which are canceled by the first and the second termination signal respectively.
 func twoSignals(ctx context.Context) (first, second context.Context, stop func()) {
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
-	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // otherwise this process would end, and leave the daemons, when its output is closed
-	if !signal.Ignored(syscall.SIGHUP) {                    // as nohup does
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // or a closed stdout would kill us and orphan the daemons
+	if !signal.Ignored(syscall.SIGHUP) {                    // respect nohup
 		signal.Notify(signals, syscall.SIGHUP)
 	}
 	first, endFirst := context.WithCancel(ctx)

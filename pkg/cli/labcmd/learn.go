@@ -69,7 +69,7 @@ func learnStartCommand(a *app.App) *cobra.Command {
 	}
 }
 
-// startLab writes the files of a lab. It overwrites none.
+// startLab writes an exercise's files without overwriting any.
 func startLab(ctx context.Context, a *app.App, lab *learn.Lab, dir string) error {
 	if err := os.MkdirAll(dir, 0o777); err != nil {
 		return localfile.Error(dir, localfile.Cause(err))
@@ -132,7 +132,7 @@ The exit code is 0 if every claim holds, 1 if one does not, and 2 if the answer 
 	return cmd
 }
 
-// checkAnswer judges an answer and prints the result. If the answer is a folder, it also writes the result there.
+// checkAnswer grades an answer and prints the result. If the answer is a directory, it also saves the result there.
 func checkAnswer(ctx context.Context, a *app.App, answer *learn.Answer, o learn.Options) error {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(400) // see simulate
@@ -197,14 +197,14 @@ func learnPackCommand(a *app.App) *cobra.Command {
 	return cmd
 }
 
-// argsUpTo checks that a command has its first arguments, and no more than there are names.
+// argsUpTo checks that a command has at least least arguments and at most one per name.
 func argsUpTo(least int, names ...string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		return cmdline.ExactArgs(names[:min(max(least, len(args)), len(names))]...)(cmd, args)
 	}
 }
 
-// folderArg returns the folder of an optional argument.
+// folderArg returns the directory named by an optional argument, or ".".
 func folderArg(args []string) string {
 	if len(args) > 0 {
 		return args[0]
@@ -212,7 +212,7 @@ func folderArg(args []string) string {
 	return "."
 }
 
-// asInvalid gives errors in an answer the exit code 2.
+// asInvalid makes errors in an answer exit with code 2.
 func asInvalid(err error) error {
 	if errors.As(err, new(*learn.Problem)) {
 		return cmdline.Usage(err)
@@ -220,7 +220,7 @@ func asInvalid(err error) error {
 	return err
 }
 
-// runsBar shows on a terminal how many runs have ended.
+// runsBar is a terminal progress bar that counts finished runs.
 type runsBar struct {
 	a   *app.App
 	bar *pb.ProgressBar
@@ -228,7 +228,7 @@ type runsBar struct {
 
 func learnProgress(a *app.App) *runsBar { return &runsBar{a: a} }
 
-// set shows that a part of the runs has ended.
+// set updates the number of finished runs.
 func (b *runsBar) set(done, total int) {
 	out := io.Writer(b.a.Stderr)
 	if w, ok := out.(render.PlainWriter); ok {

@@ -20,7 +20,7 @@ type courseLine struct {
 	Path  string      `json:"folder,omitempty"` // where the answer is
 }
 
-// listLabs returns all labs, with the state of the answers in the folders here.
+// listLabs returns all labs, with the state of any answers under the current directory.
 func listLabs() (courseList, error) {
 	var list courseList
 	for _, l := range learn.Labs() {
@@ -51,10 +51,10 @@ func (l courseList) WriteText(w *bufio.Writer) {
 	}
 }
 
-// gradeResult is a grade. As JSON it is a list with an object for each claim.
+// gradeResult is a grade. Its JSON form is a list with one object per claim.
 type gradeResult struct {
 	*learn.Grade
-	saved bool // the result and the story are in the answer's folder
+	saved bool // whether the result and the story were saved in the answer's directory
 }
 
 func (g gradeResult) MarshalJSON() ([]byte, error) { return json.Marshal(g.Claims) }
@@ -81,7 +81,7 @@ func (g gradeResult) WriteText(w *bufio.Writer) {
 		if len(c.Seeds) > 0 && c.Runs > 1 {
 			fmt.Fprintf(w, "      It does not hold in %d of %d runs, such as that with seed %d.\n", len(c.Seeds), c.Runs, c.Seeds[0])
 		}
-		if len(c.Seeds) == 0 || c.Seeds[0] != told { // otherwise the same run is told above
+		if len(c.Seeds) == 0 || c.Seeds[0] != told { // otherwise this run was already shown above
 			for _, m := range c.Story {
 				fmt.Fprintf(w, "      %6.2f s  %s\n", m.At().Seconds(), m.Text)
 			}

@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/lab"
 )
 
-// checkS3Flags returns an error if the flags for the S3 server are wrong, or its program is missing. An address selects the server, too.
+// checkS3Flags validates the S3 flags and checks that zeph-s3 is installed. Giving an address implies --s3.
 func checkS3Flags(cmd *cobra.Command, opts *lab.Options) error {
 	if cmd.Flags().Changed(flagS3Listen) {
 		if err := checkAddress(cmd, flagS3Listen, opts.S3At, "0.0.0.0:9000"); err != nil {
@@ -20,11 +20,11 @@ func checkS3Flags(cmd *cobra.Command, opts *lab.Options) error {
 	if !opts.S3 {
 		return nil
 	}
-	_, err := lab.FindS3() // now, and not after the cluster has started
+	_, err := lab.FindS3() // fail now rather than after the cluster has started
 	return err
 }
 
-// s3Command returns zeph lab up with other defaults: those of a server for development.
+// s3Command returns a variant of zeph lab up whose defaults suit a development S3 server.
 func s3Command(a *app.App) *cobra.Command {
 	l := &labFlags{app: a}
 	cmd := labUpCommand(a, l)
@@ -34,7 +34,7 @@ func s3Command(a *app.App) *cobra.Command {
 		"ZEPH_S3_BUCKETS, or from MINIO_ROOT_USER, MINIO_ROOT_PASSWORD and MINIO_DEFAULT_BUCKETS."
 	for _, name := range []string{flagS3, flagForeground, "no-pool"} {
 		f := cmd.Flags().Lookup(name)
-		_ = f.Value.Set("true") // fails only for a value that is no boolean
+		_ = f.Value.Set("true") // fails only for a non-boolean value
 		f.DefValue = "true"
 	}
 	cmd.PersistentFlags().StringVar(&l.dir, "dir", "", "`FOLDER` of the cluster, with all its data (default as for zeph lab up)")

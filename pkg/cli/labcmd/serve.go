@@ -60,11 +60,12 @@ func serveCommand(a *app.App) *cobra.Command {
 	})
 	cmd.Flags().StringVar(&listen, "listen", "127.0.0.1:9283", "`ADDRESS` at which to listen; port 0: a free one")
 	cmd.Flags().StringVar(&act, "act", "", "what pages may change: none; operator: such as to mark OSDs out; faults: the same, and to break a lab (default faults for a lab, none for others)")
-	_ = cmd.RegisterFlagCompletionFunc("act", cobra.FixedCompletions(serve.Acts(), cobra.ShellCompDirectiveNoFileComp)) // fails only for an unknown flag
+	// Fails only for an unknown flag.
+	_ = cmd.RegisterFlagCompletionFunc("act", cobra.FixedCompletions(serve.Acts(), cobra.ShellCompDirectiveNoFileComp))
 	return cmd
 }
 
-// labOf returns the lab whose folder has a cluster file, or nil if that is no lab's.
+// labOf returns the lab that owns a cluster file, or nil if no lab does.
 func labOf(clusterFile string) *lab.Lab {
 	if real, err := filepath.EvalSymlinks(clusterFile); err == nil {
 		clusterFile = real
@@ -76,7 +77,8 @@ func labOf(clusterFile string) *lab.Lab {
 	return l
 }
 
-// whatToAct returns what pages may change. If the user did not say, that is everything on a lab that only this machine can reach.
+// whatToAct returns which actions the web UI may take. By default it may do everything to a lab that is reachable only
+// from this machine, and nothing otherwise.
 func whatToAct(cmd *cobra.Command, act string, at net.Addr, l *lab.Lab) (serve.Act, error) {
 	if act == "" {
 		if l == nil || !page.IsLocal(at) {
@@ -97,8 +99,8 @@ func whatToAct(cmd *cobra.Command, act string, at net.Addr, l *lab.Lab) (serve.A
 	return known, nil
 }
 
-// untilLabEnds returns a context that ends when this process is no longer the page of the lab in a folder, because another program
-// has removed the lab, or has ended it without ending its page.
+// untilLabEnds returns a context that is canceled once this process no longer serves the web UI of the lab in dir,
+// because another process removed the lab or stopped it without stopping the web UI.
 func untilLabEnds(ctx context.Context, dir string) context.Context {
 	ctx, cancel := context.WithCancel(ctx)
 	go func() {

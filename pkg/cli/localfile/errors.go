@@ -10,7 +10,8 @@ import (
 	"zeph/pkg/mapfile"
 )
 
-// Error adds the file's name to an error. A syntax error also gets line and column, in the form that editors understand.
+// Error prefixes an error with the file's name. A syntax error also gets its line and column, in the format that
+// editors understand.
 func Error(path string, err error) error {
 	var syntax *mapfile.Error
 	if errors.As(err, &syntax) {
@@ -30,7 +31,7 @@ func DisplayName(path string) string {
 	return path
 }
 
-// Cause returns the cause of a file error, without the file's name and the system call.
+// Cause strips the file name and the system call from a file error.
 func Cause(err error) error {
 	var p *os.PathError
 	if errors.As(err, &p) {
@@ -39,8 +40,8 @@ func Cause(err error) error {
 	return err
 }
 
-// Unwritable returns the error for a file that cannot be replaced. The file itself may still be writable: in a folder of
-// another user, or if it is a mount point.
+// Unwritable returns the error for a file that cannot be replaced. The file itself may still be writable, for example
+// if it is a mount point or in another user's directory.
 func Unwritable(to string, err error) error {
 	err = Error(client.QuoteName(to), Cause(err))
 	if info, e := os.Stat(to); e == nil && info.Mode().IsRegular() {

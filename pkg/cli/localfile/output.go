@@ -12,24 +12,23 @@ import (
 	"zeph/pkg/durable"
 )
 
-// Write writes a file. Readers never see a part of the new content, because it goes to another file first, which then replaces
-// the old one.
+// Write writes a file atomically, by writing a temporary file and renaming it over the old one.
 func Write(path string, content []byte) error {
 	return replaceFile(path, content, func(*Output) error { return nil })
 }
 
-// WriteSecret writes a file that only its owner may read, even if others could read the one that it replaces.
+// WriteSecret writes a file that only its owner may read, even if the file that it replaces was readable by others.
 func WriteSecret(path string, content []byte) error {
 	return replaceFile(path, content, func(f *Output) error {
 		if !f.Replaces() {
 			return nil
 		}
-		f.old = nil // otherwise finish would restore its mode
+		f.old = nil // or Finish would restore the old mode
 		return f.Chmod(0o600)
 	})
 }
 
-// replaceFile writes a file. It calls prepare before it writes the content.
+// replaceFile writes a file atomically, calling prepare before it writes the content.
 func replaceFile(path string, content []byte, prepare func(*Output) error) error {
 	f, err := Create(path)
 	if err == nil {
@@ -54,16 +53,16 @@ func replaceFile(path string, content []byte, prepare func(*Output) error) error
 	return nil
 }
 
-// Output is a file that is being written. The new content goes to another file in the same folder, and finish replaces the old
-// file by it. A pipe, a device or an open file of a process cannot be replaced, and is written directly.
+// Output is a file being written. The content goes to a temporary file in the same directory, which Finish renames over
+// the old one. Pipes, devices and open file descriptors cannot be replaced, so they are written directly.
 type Output struct {
 	*os.File
-	path  string      // the file that finish replaces; "": the file is written directly
-	old   fs.FileInfo // of the file that is replaced; nil if it is new
-	named bool        // finish has replaced the file
+	path  string      // the file that Finish replaces; empty if writing directly
+	old   fs.FileInfo // the file being replaced; nil if there is none
+	named bool        // whether Finish has renamed the file
 }
 
-// Create starts to write a file. It follows symbolic links, so that the links stay and their targets are replaced.
+// Create starts writing a file. It follows symbolic links, so that the target is replaced and the links remain.
 func Create(path string) (*Output, error) {
 	at, old, open, err := FollowLinks(path)
 	switch {
@@ -72,31 +71,32 @@ func Create(path string) (*Output, error) {
 	case old != nil && old.IsDir():
 		return nil, syscall.EISDIR
 	case open && old.Mode().IsRegular():
-		f, err := os.OpenFile(at, os.O_WRONLY|os.O_APPEND, 0) // other programs may have written to it before
+		f, err := os.OpenFile(at, os.O_WRONLY|os.O_APPEND, 0) // keep what other programs have written to it
 		return &Output{File: f}, err
 	case open, old != nil && !old.Mode().IsRegular():
 		f, err := os.OpenFile(at, os.O_WRONLY, 0)
 		return &Output{File: f}, err
 	}
-	mode := fs.FileMode(0o666) // less the umask
+	mode := fs.FileMode(0o666) // before the umask
 	if old != nil {
-		mode = 0o600 // finish sets the final mode
+		mode = 0o600 // Finish sets the final mode
 	}
 	f, err := os.OpenFile(besideName(at), os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
 	return &Output{File: f, path: at, old: old}, err
 }
 
-// besideName returns a new name in the folder of a file. It begins with the file's name, which is shortened if it is long.
+// besideName returns a temporary name in the same directory as path, based on the file's name, which is truncated if it
+// is long.
 func besideName(path string) string {
 	dir, name := filepath.Split(path)
 	name = strings.ToValidUTF8(name[:min(len(name), 80)], "")
 	return filepath.Join(dir, "."+name+"."+rand.Text()[:10]+".tmp")
 }
 
-// Replaces reports whether finish replaces a file.
+// Replaces reports whether Finish will replace a file, as opposed to writing directly.
 func (o *Output) Replaces() bool { return o.path != "" }
 
-// Finish closes the file, gives it the mode and owner of the file that it replaces, and replaces that file.
+// Finish closes the file, copies the old file's mode and owner, and replaces the old file.
 func (o *Output) Finish() error {
 	if !o.Replaces() {
 		return o.Close()
@@ -111,13 +111,13 @@ func (o *Output) Finish() error {
 	}
 	err = os.Rename(o.Name(), o.path)
 	if link := (*os.LinkError)(nil); errors.As(err, &link) {
-		return link.Err // link would name the temporary file, which users do not know
+		return link.Err // link names the temporary file, which means nothing to users
 	}
 	o.named = true
 	return err
 }
 
-// Discard closes the file. If finish has not replaced the old file, discard removes the new one.
+// Discard closes the file and removes the temporary file, unless Finish has already renamed it.
 func (o *Output) Discard() {
 	o.Close()
 	if o.Replaces() && !o.named {
@@ -125,11 +125,12 @@ func (o *Output) Discard() {
 	}
 }
 
-// maxLinks is the largest number of symbolic links that are followed, as in Linux.
+// maxLinks is the maximum number of symbolic links to follow, as in Linux.
 const maxLinks = 40
 
-// FollowLinks follows symbolic links. It returns the path at their end, and the file there, or nil if there is none. If the
-// path is an open file of a process, such as /dev/stdout, open is true, and the file must not be replaced.
+// FollowLinks resolves symbolic links. It returns the final path and that file's info, which is nil if the file does
+// not exist. open is true if the path refers to an open file descriptor, such as /dev/stdout, which must not be
+// replaced.
 func FollowLinks(path string) (at string, info fs.FileInfo, open bool, err error) {
 	for range maxLinks {
 		dir, name := filepath.Split(path)
@@ -150,7 +151,7 @@ func FollowLinks(path string) (at string, info fs.FileInfo, open bool, err error
 			return "", nil, false, syscall.ENOTDIR
 		case info.Mode()&fs.ModeSymlink == 0:
 			return at, info, false, nil
-		case strings.HasPrefix(dir, "/proc/"): // the text of a link to an open file may not be a path, such as pipe:[123]
+		case strings.HasPrefix(dir, "/proc/"): // such a link's target may not be a path, as in pipe:[123]
 			info, err = os.Stat(at)
 			return at, info, true, err
 		}

@@ -11,7 +11,7 @@ import (
 // keepOwner gives a file the owner of the file that it replaces.
 func keepOwner(file *os.File, old fs.FileInfo) {
 	if was, ok := old.Sys().(*syscall.Stat_t); ok {
-		file.Chown(-1, int(was.Gid)) // ignore errors: not every user may do that
+		file.Chown(-1, int(was.Gid)) // best effort: not every user may change owners
 		file.Chown(int(was.Uid), -1)
 	}
 }

@@ -1,5 +1,5 @@
-// Package mapinput gives commands their maps: from files if flags name some, and otherwise from the cluster.
+// Package mapinput loads the maps that commands work on, from files if flags name any and otherwise from the cluster.
 //
-// A file may have any form that Zeph or Ceph writes, and "-" is stdin. So the same command works on a running cluster, and
-// on the dump of a cluster of Ceph.
+// A file may be in any format that Zeph or Ceph writes, and "-" means stdin, so the same command works on a running
+// cluster and on a dump of a Ceph cluster.
 package mapinput

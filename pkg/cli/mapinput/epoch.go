@@ -19,7 +19,7 @@ func MapAt(ctx context.Context, c app.Commander, epoch osdmap.Epoch) (*osdmap.Ma
 	return m, AdviseOnEpochs(err)
 }
 
-// AdviseOnEpochs adds advice to the error of a request for a map that the monitors do not have.
+// AdviseOnEpochs adds advice to the error for a map that the monitors do not have.
 func AdviseOnEpochs(err error) error {
 	if !errors.Is(err, wire.NotFound) {
 		return err

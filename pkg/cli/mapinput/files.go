@@ -18,7 +18,7 @@ import (
 // maxMapFile limits how much is read from a file. No map is larger.
 const maxMapFile = 1 << 28
 
-// ReadCrush reads a CRUSH map in any form from a file, or from stdin for "-". It prints warnings to stderr.
+// ReadCrush reads a CRUSH map in any format from a file, or from stdin for "-". It prints warnings to stderr.
 func ReadCrush(a *app.App, path string) (*crush.Map, error) {
 	src, err := ReadFile(a, path)
 	if err != nil {
@@ -27,7 +27,7 @@ func ReadCrush(a *app.App, path string) (*crush.Map, error) {
 	return ParseCrush(a, path, src)
 }
 
-// ParseCrush parses a CRUSH map in any form, which was read from path. It prints warnings to stderr.
+// ParseCrush parses a CRUSH map in any format that was read from path. It prints warnings to stderr.
 func ParseCrush(a *app.App, path string, src []byte) (*crush.Map, error) {
 	m, warnings, err := crush.Read(src)
 	if err != nil {
@@ -37,7 +37,7 @@ func ParseCrush(a *app.App, path string, src []byte) (*crush.Map, error) {
 	return m, nil
 }
 
-// AdviseIfMixedUp adds advice to an error if the file has the keys of the other kind of map, and not those of the wanted kind.
+// AdviseIfMixedUp adds advice to an error if the file's keys show that it holds the other kind of map.
 func AdviseIfMixedUp(src []byte, other, wanted []string, advice string, err error) error {
 	if holdsKeys(src, other...) && !holdsKeys(src, wanted...) {
 		return cmdline.WithAdvice(err, "%s", advice)
@@ -45,7 +45,7 @@ func AdviseIfMixedUp(src []byte, other, wanted []string, advice string, err erro
 	return err
 }
 
-// holdsKeys reports whether a file has a JSON object with all of the keys.
+// holdsKeys reports whether a file contains a JSON object with all of the keys.
 func holdsKeys(src []byte, keys ...string) bool {
 	text, err := mapfile.Text(src)
 	if err != nil {
@@ -61,8 +61,8 @@ var (
 	CrushKeys  = []string{"buckets", "rules"}
 )
 
-// ReadOSDMap reads an osdmap, as "zeph osd dump -o json" or "ceph osd dump -f json" prints it, and its CRUSH map. If both paths are the same, the file
-// must contain both, as the output of "ceph report" does.
+// ReadOSDMap reads an osdmap, as printed by "zeph osd dump -o json" or "ceph osd dump -f json", and its CRUSH map. If
+// the two paths are the same, the file must contain both maps, as the output of "ceph report" does.
 func ReadOSDMap(a *app.App, osdmapPath, crushPath string) (*osdmap.Map, error) {
 	crushSrc, err := ReadFile(a, crushPath)
 	if err != nil {
@@ -88,10 +88,10 @@ func ReadOSDMap(a *app.App, osdmapPath, crushPath string) (*osdmap.Map, error) {
 	return m, nil
 }
 
-// errNotBoth is the error for one file that was given for both maps, but contains only one.
+// errNotBoth is returned when one file was given for both maps but contains only one.
 var errNotBoth = errors.New("expected both an osdmap and a CRUSH map, as in the output of \"ceph report\"")
 
-// ReadFile reads a file, or stdin for "-". It refuses an empty one, and one that is larger than any map.
+// ReadFile reads a file, or stdin for "-". It rejects input that is empty or larger than any map.
 func ReadFile(a *app.App, path string) ([]byte, error) {
 	in := a.Stdin
 	if path != "-" {

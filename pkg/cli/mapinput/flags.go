@@ -18,15 +18,16 @@ import (
 	"zeph/pkg/placement"
 )
 
-// Flags are the flags of commands that compute placements, and need an osdmap and a CRUSH map. Without files, these commands
-// use the maps of the cluster. The output of "zeph osd dump" and "ceph osd dump" has no CRUSH map; that of "ceph report" has both.
+// Flags holds the flags of commands that need an osdmap and a CRUSH map to compute placements. Without files, these
+// commands use the cluster's maps. The output of "zeph osd dump" and "ceph osd dump" does not include the CRUSH map,
+// whereas "ceph report" includes both.
 type Flags struct {
 	osdmap, crush string
 	markUpIn      bool
 }
 
-// warnIfUnrelated prints a warning if the two maps seem to be of different clusters: if more than a quarter of the OSDs that
-// are in are not in the hierarchy.
+// warnIfUnrelated warns if the two maps appear to come from different clusters, that is, if more than a quarter of the
+// OSDs marked in are missing from the hierarchy.
 func warnIfUnrelated(a *app.App, m *osdmap.Map) {
 	in, missing := 0, 0
 	held := m.Crush().Holds()
@@ -55,7 +56,7 @@ func (f *Flags) Given(cmd *cobra.Command) bool {
 	return cmd.Flags().Changed("osdmap") || cmd.Flags().Changed("crush")
 }
 
-// ReadMaps reads the maps from the files that the flags name. Without such flags, it asks the cluster.
+// ReadMaps reads the maps from the files that the flags name. Without such flags, it fetches them from the cluster.
 func ReadMaps(a *app.App, cmd *cobra.Command, f *Flags) (*osdmap.Map, error) {
 	var m *osdmap.Map
 	var err error
@@ -70,7 +71,7 @@ func ReadMaps(a *app.App, cmd *cobra.Command, f *Flags) (*osdmap.Map, error) {
 	return f.Assume(m)
 }
 
-// Assume returns the map with the assumption of --mark-up-in.
+// Assume applies --mark-up-in to a map.
 func (f *Flags) Assume(m *osdmap.Map) (*osdmap.Map, error) {
 	if !f.markUpIn {
 		return m, nil
@@ -98,8 +99,8 @@ func readMapFiles(a *app.App, cmd *cobra.Command, f *Flags) (*osdmap.Map, error)
 	return m, nil
 }
 
-// refuseEmpty returns an error if a flag was given an empty value, as a shell does for an unset variable. Without this check the
-// command would use the cluster, or no file.
+// refuseEmpty rejects an empty flag value, which usually comes from an unset shell variable. Without this check the
+// command would silently fall back to the cluster or to no file.
 func refuseEmpty(cmd *cobra.Command, flag string) error {
 	if f := cmd.Flags().Lookup(flag); f.Changed && f.Value.String() == "" {
 		return cmdline.Usagef(cmd, "--%s is empty", flag)
@@ -107,7 +108,7 @@ func refuseEmpty(cmd *cobra.Command, flag string) error {
 	return nil
 }
 
-// clusterMap returns the newest map of the cluster.
+// clusterMap returns the cluster's newest map.
 func clusterMap(a *app.App, cmd *cobra.Command) (m *osdmap.Map, err error) {
 	err = WithMapSource(a, cmd, func(ctx context.Context, c app.Commander) error {
 		m, err = c.Map(ctx)
@@ -116,8 +117,8 @@ func clusterMap(a *app.App, cmd *cobra.Command) (m *osdmap.Map, err error) {
 	return m, err
 }
 
-// WithMapSource connects to the cluster to get its maps, calls work, and disconnects. If the user has no cluster, the error names
-// the other source of maps.
+// WithMapSource connects to the cluster, calls work, and disconnects. If there is no cluster, the error points out that
+// maps can also come from files.
 func WithMapSource(a *app.App, cmd *cobra.Command, work func(context.Context, app.Commander) error) error {
 	err := a.WithCluster(cmd, work)
 	if errors.Is(err, running.ErrNone) {
@@ -126,7 +127,7 @@ func WithMapSource(a *app.App, cmd *cobra.Command, work func(context.Context, ap
 	return err
 }
 
-// ReadInput reads the CRUSH map of --input, or asks the cluster if the flag is not given.
+// ReadInput reads the CRUSH map named by --input, or fetches the cluster's if the flag is not set.
 func ReadInput(a *app.App, cmd *cobra.Command, path string) (*crush.Map, error) {
 	if err := refuseEmpty(cmd, "input"); err != nil {
 		return nil, err
@@ -162,12 +163,12 @@ func FindPool(m *osdmap.Map, pool string) (osdmap.Pool, error) {
 	return osdmap.Pool{}, cmdline.WithAdvice(err, "pools of the osdmap: %q", names)
 }
 
-// AddInputFlag adds the flag of commands that read one CRUSH map.
+// AddInputFlag adds --input to a command that reads one CRUSH map.
 func AddInputFlag(cmd *cobra.Command, path *string) {
 	cmd.Flags().StringVarP(path, "input", "i", "", "CRUSH map `FILE`: text, JSON or binary; - is stdin (default the map of the cluster)")
 }
 
-// CompletePoolsOf completes pools of the cluster, unless the flags select maps in files.
+// CompletePoolsOf completes the cluster's pool names, unless the flags select map files.
 func CompletePoolsOf(a *app.App, maps *Flags) func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 	return func(cmd *cobra.Command, args []string, begin string) ([]string, cobra.ShellCompDirective) {
 		if maps.Given(cmd) {

@@ -24,13 +24,13 @@ func benchCommand(a *app.App) *cobra.Command {
 	)
 }
 
-// benchFlags are the flags of zeph bench.
+// benchFlags holds the flags of zeph bench.
 type benchFlags struct {
 	size    string
 	threads int
 	seconds float64
 	objects int
-	reads   int // percentage of operations that read
+	reads   int // percentage of operations that are reads
 	keep    bool
 }
 
@@ -66,7 +66,7 @@ func benchVerb(a *app.App, use, short string, reads int) *cobra.Command {
 	return cmd
 }
 
-// benchResult is the result of a measurement.
+// benchResult is the result of a benchmark.
 type benchResult struct {
 	What    string     `json:"bench"`
 	Pool    string     `json:"pool"`
@@ -80,7 +80,7 @@ type benchResult struct {
 	Errors  []string   `json:"errors,omitempty"` // the first five
 }
 
-// benchSide is the result for all writes, or for all reads.
+// benchSide summarizes either the writes or the reads.
 type benchSide struct {
 	Ops        uint64  `json:"ops"`
 	PerSecond  float64 `json:"ops_per_second"`
@@ -93,7 +93,7 @@ type benchSide struct {
 	Max        float64 `json:"max_us"`
 }
 
-// side returns the result for the operations in h. It returns nil if there were none.
+// side summarizes the operations in h. It returns nil if there were none.
 func side(h *stats.Histogram, size int, seconds float64) *benchSide {
 	if h.Count() == 0 {
 		return nil

@@ -15,7 +15,7 @@ import (
 	"zeph/pkg/client"
 )
 
-// bench runs one measurement.
+// bench runs one benchmark.
 type bench struct {
 	p     client.Pool
 	f     *benchFlags
@@ -24,7 +24,7 @@ type bench struct {
 	name  string // prefix of the objects' names
 	data  []byte
 
-	next          atomic.Int64 // number of the next object to create; at least count: none is left to create
+	next          atomic.Int64 // index of the next object to create; all exist once it reaches count
 	reads, writes stats.Histogram
 	total         *loadgen.Result
 }
@@ -40,8 +40,8 @@ func newBench(p client.Pool, size int, f *benchFlags) *bench {
 	return b
 }
 
-// run creates objects if the measurement reads, and then measures for the given duration. Operations that have begun before the
-// end are finished, and count.
+// run creates the objects if the benchmark reads, and then measures for the given duration. Operations still in flight
+// at the deadline are completed and counted.
 func (b *bench) run(ctx context.Context) error {
 	if b.f.reads > 0 {
 		if err := b.fill(ctx); err != nil {
@@ -78,12 +78,12 @@ func (b *bench) op(ctx context.Context, _, _ int) (err error) {
 	return err
 }
 
-// write creates the next object until all exist. After that it overwrites a random one.
+// write creates the next object or, once all exist, overwrites a random one.
 func (b *bench) write(ctx context.Context) error {
 	i, opt := b.next.Add(1)-1, client.PutOptions{}
 	if i >= int64(b.count) {
 		i = rand.Int64N(int64(b.count))
-		opt.IfExists = true // so that Put does not try first to create the object
+		opt.IfExists = true // skip Put's initial attempt to create the object
 	}
 	_, err := b.p.Put(ctx, b.object(i), bytes.NewReader(b.data), opt)
 	if opt.IfExists && errors.Is(err, client.ErrNotFound) { // another thread is still creating it
@@ -98,7 +98,7 @@ func (b *bench) clear(ctx context.Context) {
 		return
 	}
 	loadgen.Each(ctx, b.f.threads, min(int(b.next.Load()), b.count), func(ctx context.Context, i int) error {
-		b.p.Remove(ctx, b.object(int64(i))) // an object that is left can be recognised by its name
+		b.p.Remove(ctx, b.object(int64(i))) // best effort: leftovers are recognizable by name
 		return nil
 	})
 }

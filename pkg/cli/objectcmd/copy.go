@@ -52,7 +52,8 @@ not a snapshot. After a failure or Ctrl-C, the finished copies stay and unfinish
 	return cmd
 }
 
-// withPools connects to the cluster, and calls work with the pools of a copy. dest has the destination's namespace.
+// withPools connects to the cluster and calls work with the source and destination pools. dest supplies the destination
+// namespace.
 func (o *objects) withPools(cmd *cobra.Command, dest *objects, from, to target, work func(ctx context.Context, src, dst client.Pool) error) error {
 	return withClient(o.a, cmd, func(ctx context.Context, c *client.Client) error {
 		src, err := o.pool(ctx, c, from.pool)
@@ -91,10 +92,11 @@ func (o *objects) copyOne(cmd *cobra.Command, dest *objects, from, to target) er
 	})
 }
 
-// undoTimeout limits the removal of an unfinished copy.
+// undoTimeout limits the time spent removing an unfinished copy.
 const undoTimeout = 10 * time.Second
 
-// copyObject copies one object. It removes a copy that has got only part of a large omap, which would pass for a whole one.
+// copyObject copies one object. If only part of a large omap was copied, it removes the copy, which would otherwise
+// look complete.
 func (o *objects) copyObject(ctx context.Context, src client.Pool, name string, dst client.Pool, toName string, bar *progress) (client.Info, error) {
 	info, err := src.Copy(ctx, name, dst, toName, client.PutOptions{Progress: bar.add})
 	if err == nil || info.Version == (client.Version{}) || src == dst && name == toName {
@@ -109,7 +111,8 @@ func (o *objects) copyObject(ctx context.Context, src client.Pool, name string, 
 	return client.Info{}, err
 }
 
-// prefixAt returns the prefix that replaces that of the source. As with cp of directories, a/b to c/ gives c/b, and a/b/ to c gives c/.
+// prefixAt returns the prefix that replaces the source's. As when cp copies directories, a/b to c/ gives c/b, and a/b/
+// to c gives c/.
 func prefixAt(from, to target) string {
 	switch {
 	case !from.wantsName():
@@ -120,7 +123,7 @@ func prefixAt(from, to target) string {
 	return to.name
 }
 
-// treeCopy is one run of cp -r.
+// treeCopy is the state of one cp -r.
 type treeCopy struct {
 	o             *objects
 	from, to      target // their names are prefixes
@@ -136,11 +139,11 @@ type treeCopy struct {
 type copyResult struct {
 	Source   string        `json:"source"`
 	Target   string        `json:"target"`
-	Objects  int           `json:"objects"` // number of objects that were copied
+	Objects  int           `json:"objects"` // number of objects copied
 	Bytes    uint64        `json:"bytes"`
 	Failed   int           `json:"failed"`
 	Failures []copyFailure `json:"failures,omitempty"` // the first maxFailures; stderr has all
-	Complete bool          `json:"complete"`           // every object was copied
+	Complete bool          `json:"complete"`           // whether every object was copied
 	Seconds  float64       `json:"seconds"`
 }
 
@@ -169,13 +172,13 @@ func (o *objects) copyAll(cmd *cobra.Command, dest *objects, from, to target, pa
 	})
 }
 
-// run copies the objects while it lists them, so its memory does not grow with their number.
+// run copies objects as it lists them, so that memory use does not grow with their number.
 func (t *treeCopy) run(ctx context.Context, parallel int) error {
 	var listErr error
 	listed := 0
 	objects := func(yield func(client.Info) bool) {
 		for info, err := range t.src.List(ctx, client.ListOptions{Prefix: t.from.name, AllNamespaces: t.allNamespaces}) {
-			if err != nil && info.Name == "" { // with a name, that object is corrupt, and its copy fails like any other
+			if err != nil && info.Name == "" { // with a name, only that object is corrupt, and its copy will fail
 				listErr = err
 			} else if listed++; !yield(info) {
 				return
@@ -208,7 +211,7 @@ func (t *treeCopy) run(ctx context.Context, parallel int) error {
 func (t *treeCopy) copy(ctx context.Context, object client.Info) error {
 	info, err := t.copyListed(ctx, object)
 	if errors.Is(err, client.ErrNotFound) {
-		return nil // it was removed since it was listed
+		return nil // removed since it was listed
 	}
 	t.mu.Lock()
 	switch r := &t.result; {
@@ -235,14 +238,14 @@ func (t *treeCopy) copyListed(ctx context.Context, object client.Info) (_ client
 			return client.Info{}, err
 		}
 	}
-	if src == dst && strings.HasPrefix(toName, t.from.name) { // as when a/a/x of the prefix a/ would become a/x
+	if src == dst && strings.HasPrefix(toName, t.from.name) { // with the prefix a/, a/a/x would become a/x
 		return client.Info{}, fmt.Errorf("copy %s: its copy %s would be among the objects that are being copied",
 			target{t.from.pool, object.Name}.shown(), client.QuoteName(toName))
 	}
 	return t.o.copyObject(ctx, src, object.Name, dst, toName, t.fails.bar)
 }
 
-// printResult prints what was copied. finished is false if some objects were not even tried.
+// printResult prints what was copied. finished is false if some objects were never attempted.
 func (t *treeCopy) printResult(finished bool) error {
 	r, took := &t.result, time.Since(t.fails.bar.begun)
 	r.Source, r.Target, r.Seconds, r.Complete = t.from.String(), t.to.String(), took.Seconds(), finished && r.Failed == 0

@@ -1,17 +1,17 @@
-// Package objectcmd has the commands that work on objects. They use the client library, as any other program would.
+// Package objectcmd implements the object commands. They use the client library like any other program.
 //
-// --timeout limits each operation, but not a whole command. A command for many objects continues after an error, and reports
-// all errors at its end.
+// --timeout applies to each operation, not to the whole command. A command that handles many objects continues after an
+// error and reports every error by the time it exits.
 //
 //	commands.go                           the list of commands
-//	target.go                             POOL/NAME, and what all commands share
-//	put.go, get.go, range.go              whole objects, and parts of them
+//	target.go                             POOL/NAME parsing and shared helpers
+//	put.go, get.go, range.go              whole objects and byte ranges
 //	object.go                             stat, rm, append, cas, gc
 //	copy.go                               cp of an object, a prefix or a pool
 //	ls.go, du.go, xattr.go                listings, space, xattrs and omaps
-//	folder.go, filenames.go               puts and gets of whole folders, and the file of each object
-//	inputfile.go                          files that are stored
-//	parallel.go, progress.go              work on many objects, and the progress bar
-//	bench.go, bench_run.go                "zeph bench" and its measurement
-//	trace.go                              where the time of one operation goes
+//	folder.go, filenames.go               put and get of directories; mapping object names to files
+//	inputfile.go                          input files
+//	parallel.go, progress.go              concurrent work on many objects, and the progress bar
+//	bench.go, bench_run.go                "zeph bench"
+//	trace.go                              the latency breakdown of one operation
 package objectcmd

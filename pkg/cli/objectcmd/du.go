@@ -15,7 +15,8 @@ import (
 	"zeph/pkg/client"
 )
 
-// maxFolders limits the memory of du. If there are more folders, it counts those of the deepest level only as parts of others.
+// maxFolders limits du's memory use. Beyond this many directories, the deepest level is counted only as part of its
+// parents.
 const maxFolders = 100_000
 
 func duCommand(a *app.App) *cobra.Command {
@@ -56,15 +57,15 @@ func duCommand(a *app.App) *cobra.Command {
 	return cmd
 }
 
-// usage is the answer of du.
+// usage is the result of du.
 type usage struct {
 	Used []folderUse `json:"used"`
 }
 
-// folderUse counts the objects whose names begin with a prefix.
+// folderUse counts the objects whose names start with a prefix.
 type folderUse struct {
 	Pool    string `json:"pool"`
-	Prefix  string `json:"prefix"` // "": all objects
+	Prefix  string `json:"prefix"` // empty for all objects
 	Objects uint64 `json:"objects"`
 	Bytes   uint64 `json:"size_bytes"`
 }
@@ -81,7 +82,7 @@ func (u *usage) WriteText(w *bufio.Writer) {
 	t.Write(w)
 }
 
-// count adds the folders below a target, and then the target itself.
+// count adds the directories under a target, and then the target itself.
 func (o *objects) count(ctx context.Context, c *client.Client, t target, depth int, all *usage) error {
 	p, err := o.pool(ctx, c, t.pool)
 	if err != nil {
@@ -117,15 +118,15 @@ func (f *folderUse) add(size uint64) {
 	f.Bytes += size
 }
 
-// folders counts the objects of folders, up to a depth.
+// folders counts objects per directory, down to a given depth.
 type folders struct {
-	base  int // length of the part of all names that is not divided into levels
+	base  int // length of the common prefix, which is not split into levels
 	depth int // number of levels
-	most  int // largest number of folders
+	most  int // maximum number of directories
 	used  map[string]*folderUse
 }
 
-// add counts an object in all folders above it. If there are too many folders, it forgets the deepest level.
+// add counts an object in all of its parent directories. If there are too many directories, it drops the deepest level.
 func (f *folders) add(name string, size uint64) {
 	at := f.base
 	for range f.depth {

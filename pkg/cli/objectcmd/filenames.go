@@ -12,14 +12,14 @@ import (
 	"zeph/pkg/client"
 )
 
-// refusal is an object that cannot be stored as a file below a folder.
+// refusal is an object that cannot be written as a file under a directory.
 type refusal struct {
 	name string
 	err  error
 }
 
-// filesFor returns the files in which objects are stored below a folder. It refuses an object that has the same file as another
-// one, or whose file would be where another one needs a folder.
+// filesFor maps objects to files under a directory. It rejects an object whose path collides with another object's file
+// or with a directory that another object needs.
 func filesFor(objects []client.Info, prefix string) (files []file, refused []refusal) {
 	refuse := func(name, format string, args ...any) {
 		refused = append(refused, refusal{name, fmt.Errorf("object %s: %s", client.QuoteName(name), fmt.Sprintf(format, args...))})
@@ -35,7 +35,7 @@ func filesFor(objects []client.Info, prefix string) (files []file, refused []ref
 	slices.SortFunc(files, func(a, b file) int {
 		return cmp.Or(cmp.Compare(a.path, b.path), cmp.Compare(len(a.name), len(b.name)), cmp.Compare(a.name, b.name))
 	})
-	below := make(map[string]string) // by path of a folder: the name of an object whose file is below it
+	below := make(map[string]string) // by directory, the name of an object stored under it
 	taken := files[:0]
 	for _, f := range files {
 		if n := len(taken); n > 0 && taken[n-1].path == f.path {
@@ -57,15 +57,15 @@ func filesFor(objects []client.Info, prefix string) (files []file, refused []ref
 	return files, refused
 }
 
-// fileFor returns the path of an object's file, relative to the folder. Other people may have named the object, so fileFor
-// refuses names that lead out of the folder.
+// fileFor returns the path of an object's file, relative to the directory. Object names are untrusted, so it rejects
+// any that would escape the directory.
 func fileFor(name, prefix string) (string, error) {
 	rel := strings.TrimPrefix(name, prefix)
 	if prefix != "" && !strings.HasSuffix(prefix, "/") {
 		if after, ok := strings.CutPrefix(rel, "/"); ok {
 			rel = after
 		} else {
-			rel = path.Base(prefix) + rel // the prefix ends within a file's name, such as photos/ca for photos/cat.jpg
+			rel = path.Base(prefix) + rel // the prefix ends mid-name, like photos/ca for photos/cat.jpg
 		}
 	}
 	local := filepath.FromSlash(rel)

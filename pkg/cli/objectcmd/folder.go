@@ -21,14 +21,14 @@ import (
 	"zeph/pkg/client"
 )
 
-// folderResult is the result of storing or reading a folder.
+// folderResult is the result of uploading or downloading a directory.
 type folderResult struct {
 	Folder  string   `json:"folder"`
 	Target  string   `json:"target"`
-	Objects int      `json:"objects"` // number of objects that were stored or read
+	Objects int      `json:"objects"` // number of objects transferred
 	Failed  int      `json:"failed,omitempty"`
 	Bytes   uint64   `json:"bytes"`
-	Skipped []string `json:"skipped,omitempty"` // files that are not regular, or objects that cannot be files
+	Skipped []string `json:"skipped,omitempty"` // irregular files, or objects that cannot be written as files
 	Seconds float64  `json:"seconds"`
 }
 
@@ -41,7 +41,7 @@ func (r *folderResult) summary(verb string) app.Summary {
 	return app.Summary{JSON: r, Line: line}
 }
 
-// transfer stores or reads the files of a folder, several at a time. It continues after errors.
+// transfer tracks the concurrent upload or download of a directory, which continues after errors.
 type transfer struct {
 	*failures
 	objects atomic.Int64
@@ -65,17 +65,17 @@ func (t *transfer) end(verb string, res *folderResult) error {
 	return errors.Join(t.a.PrintSummary(res.summary(verb)), t.failures.end())
 }
 
-// file is a file below a folder.
+// file is a file under a directory.
 type file struct {
-	path string // where to read it, or when objects are read: where to write it, relative to the folder
+	path string // the source of an upload, or a download's destination relative to the directory
 	name string // name of the object
 	size int64
 }
 
-// walk lists the files below a folder. It skips everything that is neither a file nor a folder, because a link may lead
-// anywhere. Files and folders that cannot be read are failures.
+// walk lists the regular files under a directory. It skips everything else, because a link could lead anywhere.
+// Unreadable files and directories are recorded as failures.
 func walk(root, prefix string, fails *failures) (files []file, skipped []string, err error) {
-	top := root + string(filepath.Separator) // the folder itself, even if root is a symbolic link
+	top := root + string(filepath.Separator) // follow root itself if it is a symbolic link
 	err = filepath.WalkDir(top, func(path string, d fs.DirEntry, err error) error {
 		if err != nil {
 			if path == top {
@@ -99,7 +99,7 @@ func walk(root, prefix string, fails *failures) (files []file, skipped []string,
 		}
 		info, err := d.Info()
 		if errors.Is(err, fs.ErrNotExist) {
-			return nil // it was removed meanwhile
+			return nil // removed in the meantime
 		}
 		if err != nil {
 			return fails.add(localfile.Error(client.QuoteName(path), localfile.Cause(err)))
@@ -142,7 +142,7 @@ func (o *objects) putFolder(cmd *cobra.Command, t target, root string, opt clien
 	})
 }
 
-// putOne stores one file of a folder.
+// putOne uploads one file of a directory.
 func (o *objects) putOne(ctx context.Context, p client.Pool, f file, opt client.PutOptions, bar *progress) (client.Info, error) {
 	in, err := openInput(ctx, o.a, f.path)
 	if err != nil {
@@ -166,7 +166,7 @@ func (o *objects) getFolder(cmd *cobra.Command, t target, folder string, paralle
 	return o.with(cmd, t.pool, func(ctx context.Context, p client.Pool) error {
 		var found []client.Info
 		for info, err := range p.List(ctx, client.ListOptions{Prefix: t.name}) {
-			if err != nil && !isCorrupt(info, err) { // a corrupt object fails by itself, and the others are copied
+			if err != nil && !isCorrupt(info, err) { // a corrupt object fails on its own, without stopping the rest
 				return err
 			}
 			found = append(found, info)

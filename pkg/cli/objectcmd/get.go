@@ -107,12 +107,12 @@ func (o *objects) getFile(cmd *cobra.Command, t target, to string) error {
 		bar := startProgress(o.a, t.name, int64(info.Size))
 		defer bar.end()
 		if to == "-" {
-			o.a.CleansUp.Store(false) // the program that reads stdout may have stopped reading
+			o.a.CleansUp.Store(false) // nothing to clean up, and a write to stdout may block forever
 			_, err = p.GetTo(ctx, t.name, counted{o.a.Stdout, bar})
 			return err
 		}
 		if special, err := os.Stat(to); err == nil && !special.Mode().IsRegular() {
-			o.a.CleansUp.Store(false) // a pipe may never have a reader
+			o.a.CleansUp.Store(false) // opening a pipe may block forever
 		}
 		if info, err = fetch(ctx, p, t.name, to, bar); err != nil {
 			return err
@@ -122,7 +122,8 @@ func (o *objects) getFile(cmd *cobra.Command, t target, to string) error {
 	})
 }
 
-// fetch reads an object into a file. The file gets its name after the object was read completely and its checksum was verified.
+// fetch downloads an object to a file. The file appears under its name only after the whole object has been read and
+// its checksum verified.
 func fetch(ctx context.Context, p client.Pool, name, to string, bar *progress) (client.Info, error) {
 	f, err := localfile.Create(to)
 	if err != nil {
@@ -143,7 +144,7 @@ func fetch(ctx context.Context, p client.Pool, name, to string, bar *progress) (
 	return info, nil
 }
 
-// fileSink writes to a file, and can start again from the beginning.
+// fileSink writes to a file and can restart from the beginning.
 type fileSink struct {
 	f       *localfile.Output
 	to      string // the name that the user gave
@@ -161,7 +162,7 @@ func (s *fileSink) Write(b []byte) (int, error) {
 	return n, err
 }
 
-// Restart removes what was written, because the object was replaced while it was read.
+// Restart discards what has been written. It is called when the object is replaced during the read.
 func (s *fileSink) Restart() error {
 	s.bar.add(-s.written)
 	s.written = 0

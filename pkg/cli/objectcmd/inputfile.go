@@ -17,14 +17,14 @@ import (
 type input struct {
 	io.ReadCloser
 	path string
-	size int64 // in bytes; -1: unknown
+	size int64 // in bytes; -1 if unknown
 
 	file *os.File    // nil unless it is a regular file
 	was  fs.FileInfo // the regular file's state when it was opened
-	now  fs.FileInfo // its state when its end was read; nil before that
+	now  fs.FileInfo // its state at EOF; nil until then
 }
 
-// openInput opens a file, or stdin for "-". Stdin may never end, so reading it ends with ctx.
+// openInput opens a file, or stdin for "-". Stdin may never reach EOF, so reading it is canceled with ctx.
 func openInput(ctx context.Context, a *app.App, path string) (*input, error) {
 	if path == "-" {
 		r, w := io.Pipe()
@@ -61,8 +61,8 @@ func (in *input) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// warnIfChanged prints a warning if the file changed while it was read, because then the object may contain parts of both
-// states.
+// warnIfChanged prints a warning if the file changed while it was being read, because the object may then be a mix of
+// old and new contents.
 func warnIfChanged(a *app.App, in *input, bar *progress) {
 	if in.now == nil {
 		return
@@ -82,8 +82,8 @@ func warnIfChanged(a *app.App, in *input, bar *progress) {
 	a.Warn("%s %s while it was read", client.QuoteName(in.path), how)
 }
 
-// hasNoName reports whether an object cannot be named after a file: stdin, or a file that the shell has opened, such as
-// /dev/fd/0.
+// hasNoName reports whether path provides no name for an object, because it is stdin or a descriptor opened by the
+// shell, such as /dev/fd/0.
 func hasNoName(path string) bool {
 	if path == "-" {
 		return true

@@ -28,7 +28,7 @@ func lsCommand(a *app.App) *cobra.Command {
 		}
 		opt := client.ListOptions{Prefix: t.name}
 		if limit > 0 {
-			opt.Limit = limit + 1 // the last one only shows that there are more
+			opt.Limit = limit + 1 // the extra one only reveals whether there are more
 		}
 		if after != "" {
 			last, err := base64.RawURLEncoding.DecodeString(after)
@@ -82,12 +82,13 @@ func lsCommand(a *app.App) *cobra.Command {
 
 type objectList struct {
 	Objects []objectInfo `json:"objects"`
-	Next    string       `json:"next,omitempty"`    // continues the listing; empty: there are no more objects
-	Corrupt []string     `json:"corrupt,omitempty"` // names of further objects, whose records are corrupt
+	Next    string       `json:"next,omitempty"`    // continuation token; empty at the end of the listing
+	Corrupt []string     `json:"corrupt,omitempty"` // objects omitted because their records are corrupt
 	long    bool
 }
 
-// isCorrupt reports whether an element of a listing names an object whose record is corrupt. The listing continues after it.
+// isCorrupt reports whether a listing entry names an object whose record is corrupt. The listing continues after such
+// an entry.
 func isCorrupt(info client.Info, err error) bool { return err != nil && info.Name != "" }
 
 // reportCorrupt names the objects that a listing had to leave out, and returns an error if there are any.

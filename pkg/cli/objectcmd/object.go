@@ -49,7 +49,7 @@ func statCommand(a *app.App) *cobra.Command {
 		})
 }
 
-// place adds the object's PG and OSDs to its information.
+// place adds the object's PG and OSDs to i.
 func (o *objects) place(ctx context.Context, c *client.Client, p client.Pool, name string, i *objectInfo) error {
 	m, err := c.Map(ctx, client.MapOptions{})
 	if err != nil {
@@ -165,8 +165,8 @@ func objectsText(n int) string {
 	return fmt.Sprintf("%d objects", n)
 }
 
-// someOf returns a few of the names that begin with a prefix. Objects outside the folder of that name come first, because the
-// user may not expect them.
+// someOf returns a sample of the names that start with prefix. Objects outside the directory of that name come first,
+// because the user may not expect them to match.
 func someOf(names []string, prefix string) string {
 	const most = 5
 	var inside, some []string
@@ -186,7 +186,7 @@ func someOf(names []string, prefix string) string {
 	return strings.Join(some, ", ")
 }
 
-// maxAppend is the largest number of bytes that one command appends, or sets as a value.
+// maxAppend is the most bytes that one command can append or set as a value.
 const maxAppend = 16 << 20
 
 func appendCommand(a *app.App) *cobra.Command {
@@ -275,7 +275,7 @@ func gcCommand(a *app.App) *cobra.Command {
 		"A put stores a large object in pieces, which become the object in its last step. An interrupted put leaves pieces that\n" +
 		"belong to no object. gc removes them, in all namespaces of the pool. If such a put is in fact still under way, it fails\n" +
 		"with an error, and the object stays as it was."
-	_ = cmd.Flags().MarkHidden("namespace") // gc works on all of them; fails only if there is no such flag
+	_ = cmd.Flags().MarkHidden("namespace") // gc covers all namespaces; fails only for an unknown flag
 	cmd.Flags().DurationVar(&opt.Older, "older", time.Hour, "skip puts that stored something within this `duration`, as they may be under way")
 	cmd.Flags().BoolVar(&opt.DryRun, "dry-run", false, "only print what would be removed")
 	return cmd

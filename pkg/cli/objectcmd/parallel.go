@@ -16,20 +16,20 @@ import (
 	"zeph/pkg/client"
 )
 
-// failures collects the errors of a command that works on many objects or files. It prints a line for each error, and the
-// command continues with the others.
+// failures collects the errors of a command that works on many objects or files. It prints each error as it occurs and
+// lets the command continue.
 type failures struct {
 	a   *app.App
-	of  int       // number of objects or files; 1: the error is returned instead of printed; 0: unknown
+	of  int       // number of objects or files, or 0 if unknown; if 1, the error is returned, not printed
 	bar *progress // the progress bar on the terminal; may be nil
 
 	mu      sync.Mutex
 	count   int
-	silent  int      // number of timeouts in a row
-	advices []string // each advice once, printed at the end
+	silent  int      // number of consecutive timeouts
+	advices []string // deduplicated advice, printed at the end
 }
 
-// maxSilent is the number of timeouts in a row after which a command gives up.
+// maxSilent is the number of consecutive timeouts after which a command gives up.
 const maxSilent = 16
 
 // add counts the outcome of one object or file. It returns an error if the command must stop.
@@ -67,7 +67,8 @@ func (f *failures) add(err error) error {
 	return cmdline.WithAdvice(fmt.Errorf("the others were skipped: %w, %d times in a row", client.ErrTimeout, f.silent), "find out what is wrong: zeph status")
 }
 
-// end prints the advice, and returns the command's error. The failures are already printed, so the error is only an exit code.
+// end prints the advice and returns the command's error, which is only an exit code because the failures have already
+// been printed.
 func (f *failures) end() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -80,10 +81,10 @@ func (f *failures) end() error {
 	return nil
 }
 
-// stopError marks an error that ends the command, because all other objects would have it, too.
+// stopError marks an error that aborts the command, because every other object would fail the same way.
 type stopError struct{ error }
 
-// each calls do for each target, one after the other. It continues after errors.
+// each calls do for each target in turn, continuing after errors.
 func (o *objects) each(ctx context.Context, c *client.Client, targets []target, do func(client.Pool, target) error) error {
 	fails := &failures{a: o.a, of: len(targets)}
 	for _, t := range targets {
@@ -98,12 +99,12 @@ func (o *objects) each(ctx context.Context, c *client.Client, targets []target, 
 	return fails.end()
 }
 
-// forEachParallel calls work for each thing, with several calls at a time, until one returns an error.
+// forEachParallel calls work for each item, up to parallel at a time, until a call returns an error.
 func forEachParallel[T any](ctx context.Context, parallel int, things []T, work func(context.Context, T) error) error {
 	return forAllParallel(ctx, parallel, slices.Values(things), work)
 }
 
-// forAllParallel is forEachParallel for a sequence, which it reads only as fast as the work is done.
+// forAllParallel is forEachParallel for a sequence, which it consumes only as fast as the work completes.
 func forAllParallel[T any](ctx context.Context, parallel int, things iter.Seq[T], work func(context.Context, T) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)

@@ -13,21 +13,21 @@ import (
 
 // progress shows the progress of a transfer on a terminal: a bar with speed and remaining time.
 type progress struct {
-	bar   *pb.ProgressBar // nil: there is no terminal, or nothing to transfer
+	bar   *pb.ProgressBar // nil without a terminal, or if there is nothing to transfer
 	out   io.Writer       // the terminal
 	begun time.Time
 	bytes atomic.Int64
 }
 
-// Templates of the progress line: with bar, amount, speed and remaining time; or, if the total is unknown, with amount, speed
-// and elapsed time.
+// Templates for the progress line. If the total is known, it shows a bar, the amount, the speed and the remaining time;
+// otherwise it shows the amount, the speed and the elapsed time.
 const (
 	progressLine = `{{string . "prefix"}} {{bar . "[" "=" ">" " " "]"}} {{counters . }} {{speed . "%s/s" "…"}} {{rtime . "%s left" "%s" ""}}`
 	endlessLine  = `{{string . "prefix"}} {{counters . }} {{speed . "%s/s" "…"}} {{etime .}}`
 	counterLine  = `{{string . "prefix"}}: {{counters . }} objects, {{etime .}}`
 )
 
-// startProgress starts to show the transfer of total bytes; -1 means that the total is unknown.
+// startProgress starts a progress bar for total bytes, or for an unknown amount if total is -1.
 func startProgress(a *app.App, what string, total int64) *progress {
 	line := progressLine
 	if total < 0 {
@@ -36,7 +36,7 @@ func startProgress(a *app.App, what string, total int64) *progress {
 	return newProgress(a, what, line, total)
 }
 
-// startCounter starts to show how many objects were counted.
+// startCounter starts a progress line that counts objects.
 func startCounter(a *app.App, what string) *progress { return newProgress(a, what, counterLine, -1) }
 
 func newProgress(a *app.App, what, line string, total int64) *progress {
@@ -55,7 +55,7 @@ func newProgress(a *app.App, what, line string, total int64) *progress {
 	return p
 }
 
-// add counts bytes. Several goroutines may call it.
+// add counts bytes. It is safe for concurrent use.
 func (p *progress) add(n int) {
 	p.bytes.Add(int64(n))
 	if p.bar != nil {
@@ -70,7 +70,7 @@ func (p *progress) label(what string) {
 	}
 }
 
-// clear clears the bar's line, so that other text can be printed there. The bar appears again below that text.
+// clear erases the bar so that other text can be printed. The bar is then redrawn below that text.
 func (p *progress) clear() {
 	if p != nil && p.bar != nil {
 		io.WriteString(p.out, "\r\x1b[K")

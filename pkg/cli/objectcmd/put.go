@@ -128,7 +128,7 @@ func (o *objects) putFile(cmd *cobra.Command, t target, path string, opt client.
 	})
 }
 
-// printTransfer prints a message about an object that was stored, or read into a file if file is not empty.
+// printTransfer reports that an object was uploaded, or downloaded if file is not empty.
 func printTransfer(a *app.App, t target, file string, info client.Info, bar *progress) error {
 	took := time.Since(bar.begun)
 	i := newObjectInfo(t, info)
@@ -138,7 +138,7 @@ func printTransfer(a *app.App, t target, file string, info client.Info, bar *pro
 		what += " → " + file
 	}
 	text := fmt.Sprintf("%s  %s in %s, %s   version %v", render.OneLine(what), render.Size(info.Size), render.Took(took), render.Rate(info.Size, took), info.Version)
-	if info.Sum != "" { // only a put stores one
+	if info.Sum != "" { // only a put stores a checksum
 		text += "   xxh64 " + info.Sum
 	}
 	return a.PrintSummary(app.Summary{JSON: i, Line: text})

@@ -18,13 +18,13 @@ import (
 
 // The commands in this file read and change parts of an object.
 
-// byteRange has the flags that select a part of an object.
+// byteRange holds the flags that select part of an object.
 type byteRange struct{ offset, length string }
 
 // isGiven reports whether the user selected a part.
 func (r *byteRange) isGiven() bool { return r.offset != "" || r.length != "" }
 
-// parse returns the first byte, and the number of bytes. Without --length, that number is the largest possible one.
+// parse returns the offset and the length. Without --length, the length is the maximum possible value.
 func (r *byteRange) parse(cmd *cobra.Command) (from, n uint64, err error) {
 	n = 1<<64 - 1
 	if r.offset != "" {
@@ -40,7 +40,7 @@ func (r *byteRange) parse(cmd *cobra.Command) (from, n uint64, err error) {
 	return from, n, nil
 }
 
-// readSmallInput reads a file, or stdin, that one atomic step can store.
+// readSmallInput reads a file, or stdin, that must be small enough for a single atomic write.
 func readSmallInput(a *app.App, cmd *cobra.Command, path string) ([]byte, error) {
 	in, err := openInput(cmd.Context(), a, path)
 	if err != nil {
@@ -59,7 +59,7 @@ func readSmallInput(a *app.App, cmd *cobra.Command, path string) ([]byte, error)
 	return data, nil
 }
 
-// putAt writes a file into an object, from an offset on.
+// putAt writes a file's contents into an object at an offset.
 func (o *objects) putAt(cmd *cobra.Command, t target, path, offset string) error {
 	off, err := units.ParseSize(offset)
 	if err != nil {
@@ -108,7 +108,8 @@ func truncateCommand(a *app.App) *cobra.Command {
 	return cmd
 }
 
-// adviseOnParts adds the next step if a part of an object cannot be changed, because the object is in pieces or would be too large.
+// adviseOnParts suggests a next step when a partial write fails because the object is striped or would become too
+// large.
 func adviseOnParts(err error, t target) error {
 	if errors.Is(err, client.ErrStriped) {
 		return cmdline.WithAdvice(err, "it is larger than 4 MiB, and can only be replaced as a whole: zeph get %s FILE, change the file, zeph put %s FILE", t.shown(), t.shown())
@@ -119,7 +120,7 @@ func adviseOnParts(err error, t target) error {
 	return err
 }
 
-// getPart reads a part of an object into a file, or to stdout for "-".
+// getPart reads a byte range of an object into a file, or to stdout for "-".
 func (o *objects) getPart(cmd *cobra.Command, t target, to string, r byteRange) error {
 	from, n, err := r.parse(cmd)
 	if err != nil {
@@ -134,7 +135,7 @@ func (o *objects) getPart(cmd *cobra.Command, t target, to string, r byteRange) 
 		bar := startProgress(o.a, t.name, int64(n))
 		defer bar.end()
 		if to == "-" {
-			o.a.CleansUp.Store(false) // the program that reads stdout may have stopped reading
+			o.a.CleansUp.Store(false) // nothing to clean up, and a write to stdout may block forever
 			return copyPart(ctx, p, info, counted{o.a.Stdout, bar}, from, n)
 		}
 		f, err := localfile.Create(to)
@@ -156,8 +157,8 @@ func (o *objects) getPart(cmd *cobra.Command, t target, to string, r byteRange) 
 	})
 }
 
-// copyPart writes n bytes of an object to w. It fails if the object changes meanwhile, because then the bytes could be of two
-// versions.
+// copyPart writes n bytes of an object to w. It fails if the object changes in the meantime, because the bytes could
+// then come from two versions.
 func copyPart(ctx context.Context, p client.Pool, info client.Info, w io.Writer, from, n uint64) error {
 	buf := make([]byte, min(n, 4<<20))
 	for end := from + n; from < end; {

@@ -38,11 +38,11 @@ func (t target) named(cmd *cobra.Command) (target, error) {
 	return t, nil
 }
 
-// wantsName reports whether the target is only a pool, or ends in a slash. Then the object gets the name of the file or object
-// that is copied there.
+// wantsName reports whether the target is just a pool or ends in a slash, in which case the object is named after its
+// source.
 func (t target) wantsName() bool { return t.name == "" || strings.HasSuffix(t.name, "/") }
 
-// namedAfter returns the target with the name of the file or object source, if wantsName.
+// namedAfter appends the base name of source to the target if wantsName is true.
 func (t target) namedAfter(source string) target {
 	if t.wantsName() {
 		t.name += path.Base(source)
@@ -50,7 +50,7 @@ func (t target) namedAfter(source string) target {
 	return t
 }
 
-// objects has the flags of commands that work on objects.
+// objects holds the flags shared by all object commands.
 type objects struct {
 	a         *app.App
 	namespace string
@@ -87,7 +87,8 @@ func (o *objects) pool(ctx context.Context, c *client.Client, name string) (clie
 	return p.Namespace(client.UnquoteName(o.namespace))
 }
 
-// withClient connects to the cluster, calls work, and disconnects. --timeout limits each operation, but not the whole.
+// withClient connects to the cluster, calls work, and disconnects. --timeout applies to each operation, not to work as
+// a whole.
 func withClient(a *app.App, cmd *cobra.Command, work func(context.Context, *client.Client) error) error {
 	c, err := a.Open(cmd.Context(), a)
 	if err != nil {

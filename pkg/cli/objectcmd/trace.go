@@ -85,7 +85,7 @@ func (r *traceResult) WriteText(w *bufio.Writer) {
 	}
 }
 
-// objectText names what was traced.
+// objectText describes what was traced.
 func (r *traceResult) objectText() string {
 	name := client.QuoteName(r.Object)
 	switch {

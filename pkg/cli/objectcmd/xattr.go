@@ -17,7 +17,7 @@ import (
 	"zeph/pkg/client"
 )
 
-// pairs are names with values: attributes of an object, or rows of its omap.
+// pairs is a list of key-value pairs: an object's xattrs or omap entries.
 type pairs []pair
 
 type pair struct {
@@ -86,7 +86,7 @@ func xattrCommand(a *app.App) *cobra.Command {
 	)
 }
 
-// raw writes a value unchanged. On a terminal it escapes the value, and adds a line break.
+// raw writes a value verbatim. On a terminal it escapes the value and adds a newline.
 func raw(a *app.App, v []byte) error {
 	if render.IsTerminal(a.Stdout) {
 		v = append([]byte(render.Plain(string(v))), '\n')

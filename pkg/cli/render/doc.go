@@ -1,5 +1,6 @@
-// Package render writes the results of commands: as text for people, or as JSON or YAML for programs.
+// Package render writes command results as human-readable text, JSON or YAML.
 //
-// A command returns a Result, and the Format of -o writes it. Table and the functions in text.go give all texts the same
-// look. Names may come from other people, so they pass through Plain or OneLine before they reach a terminal.
+// A command returns a Result, which the Format selected with -o writes. Table and the functions in text.go give all
+// text output a consistent look. Names are untrusted, so they must pass through Plain or OneLine before they reach a
+// terminal.
 package render

@@ -10,8 +10,8 @@ import (
 	"unicode/utf8"
 )
 
-// Plain escapes characters that are not printable, as in Go, except line breaks. Names may come from other people and contain
-// anything, and must not control the terminal.
+// Plain escapes unprintable characters other than newlines, using Go syntax. Names are untrusted and may contain
+// anything, and must not be able to control the terminal.
 func Plain(s string) string {
 	if utf8.ValidString(s) && strings.IndexFunc(s, hidden) < 0 {
 		return s
@@ -35,10 +35,10 @@ func Plain(s string) string {
 
 func hidden(r rune) bool { return !unicode.IsPrint(r) && r != '\n' }
 
-// OneLine is like Plain, and also escapes line breaks.
+// OneLine is like Plain, but also escapes newlines.
 func OneLine(s string) string { return strings.ReplaceAll(Plain(s), "\n", `\n`) }
 
-// PlainWriter escapes everything that is written to it by Plain.
+// PlainWriter escapes everything written to it with Plain.
 type PlainWriter struct{ io.Writer }
 
 func (w PlainWriter) Write(p []byte) (int, error) {

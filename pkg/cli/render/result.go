@@ -11,20 +11,20 @@ import (
 // Format is the value of -o.
 type Format int
 
-// The forms of output.
+// The output formats.
 const (
 	FormatTable Format = iota
 	FormatJSON
 	FormatYAML
 )
 
-// FormatNames has the name of each Format.
+// FormatNames holds the name of each Format.
 var FormatNames = []string{FormatTable: "table", FormatJSON: "json", FormatYAML: "yaml"}
 
 func (f Format) String() string { return FormatNames[f] }
 func (f Format) Type() string   { return "FORMAT" }
 
-// Set parses the value of -o. The form for people is called table, and text is accepted as another name.
+// Set parses the value of -o. The human-readable format is called table, with text as an alias.
 func (f *Format) Set(name string) error {
 	if name == "text" {
 		name = "table"
@@ -38,14 +38,14 @@ func (f *Format) Set(name string) error {
 	return fmt.Errorf("expected one of: %s", strings.Join(FormatNames, ", "))
 }
 
-// Result is what a command prints. Its JSON form is that of encoding/json. Keys are in snake_case, and must not change, because
-// scripts depend on them. YAML has the same content.
+// Result is the output of a command. Its JSON form comes from encoding/json, and YAML has the same content. Keys are in
+// snake_case and must not change, because scripts depend on them.
 type Result interface {
-	// WriteText writes the form for people. The writer returns errors when it is flushed.
+	// WriteText writes the human-readable form. Write errors surface when w is flushed.
 	WriteText(w *bufio.Writer)
 }
 
-// Write writes a result in the form f.
+// Write writes a result in format f.
 func (f Format) Write(out io.Writer, r Result) error {
 	w := bufio.NewWriter(out)
 	switch f {
@@ -70,7 +70,7 @@ func writeJSON(w io.Writer, r Result) error {
 	return enc.Encode(r)
 }
 
-// JSON is a result that is only for programs.
+// JSON is a result that has no separate text form.
 type JSON struct{ Value any }
 
 func (r JSON) MarshalJSON() ([]byte, error) { return json.Marshal(r.Value) }

@@ -7,14 +7,14 @@ import (
 	"unicode/utf8"
 )
 
-// Table aligns columns, two spaces apart, as Ceph does: numbers to the right, heads to the left.
+// Table aligns columns two spaces apart, as Ceph does, with numbers right-aligned and headers left-aligned.
 type Table struct {
 	heads []string
-	left  []bool // by column: its cells are aligned to the left
+	left  []bool // by column, whether it is left-aligned
 	rows  [][]string
 }
 
-// Column adds a column. Its cells are aligned to the left or to the right.
+// Column adds a left-aligned or right-aligned column.
 func (t *Table) Column(head string, left bool) {
 	t.heads = append(t.heads, head)
 	t.left = append(t.left, left)
@@ -23,7 +23,7 @@ func (t *Table) Column(head string, left bool) {
 // Row adds a row, with a cell for each column.
 func (t *Table) Row(cells ...string) { t.rows = append(t.rows, cells) }
 
-// Write writes the heads and the rows.
+// Write writes the headers and the rows.
 func (t *Table) Write(w *bufio.Writer) {
 	widths := make([]int, len(t.heads))
 	all := append([][]string{t.heads}, t.rows...)
@@ -48,12 +48,12 @@ func (t *Table) Write(w *bufio.Writer) {
 		}
 		w.WriteString(strings.TrimRight(line.String(), " "))
 		last := row[len(row)-1]
-		w.WriteString(last[len(strings.TrimRight(last, " ")):]) // spaces at the end of a name are part of the name
+		w.WriteString(last[len(strings.TrimRight(last, " ")):]) // trailing spaces are part of a name
 		w.WriteByte('\n')
 	}
 }
 
-// Columns returns an empty table. Columns are aligned to the right, unless the head ends in <.
+// Columns returns an empty table. Columns are right-aligned unless the header ends in "<".
 func Columns(heads ...string) *Table {
 	t := &Table{}
 	for _, head := range heads {
@@ -63,7 +63,7 @@ func Columns(heads ...string) *Table {
 	return t
 }
 
-// Drop removes a column if all its cells are equal to cell. That saves space on a narrow terminal.
+// Drop removes a column if every cell in it equals cell, which saves space on a narrow terminal.
 func (t *Table) Drop(head, cell string) {
 	i := slices.Index(t.heads, head)
 	if i < 0 || slices.ContainsFunc(t.rows, func(row []string) bool { return row[i] != cell }) {

@@ -21,7 +21,7 @@ func Plural(n int, what string) string {
 	return fmt.Sprintf("%d %ss", n, what)
 }
 
-// FirstOf joins the first few texts, and the number of the others.
+// FirstOf joins the first few strings and counts the rest.
 func FirstOf(show int, texts []string) string {
 	if more := len(texts) - show; more > 1 {
 		return strings.Join(texts[:show], "; ") + fmt.Sprintf("; and %d more", more)
@@ -37,7 +37,7 @@ func List(all []string) string {
 	return Plain(strings.Join(all, ","))
 }
 
-// Count formats a number with commas between thousands.
+// Count formats a number with thousands separators.
 func Count(n uint64) string {
 	s := fmt.Sprint(n)
 	for i := len(s) - 3; i > 0; i -= 3 {
@@ -54,7 +54,7 @@ func Moment(ms osdmap.UnixMilli) string {
 	return time.UnixMilli(int64(ms)).Format("2006-01-02 15:04:05")
 }
 
-// Object formats the name of an object, after its namespace if it has one. Both are quoted if necessary.
+// Object formats an object's name, preceded by its namespace if it has one. Both are quoted if necessary.
 func Object(namespace, name string) string {
 	if namespace == "" {
 		return client.QuoteName(name)
@@ -62,7 +62,7 @@ func Object(namespace, name string) string {
 	return client.QuoteName(namespace) + "/" + client.QuoteName(name)
 }
 
-// OSDSet formats a set of OSDs as Ceph does. A dash stands for an empty position.
+// OSDSet formats a set of OSDs as Ceph does. A dash stands for an empty slot.
 func OSDSet(osds []osdmap.OSDID) string {
 	var all []string
 	for _, id := range osds {
@@ -75,7 +75,7 @@ func OSDSet(osds []osdmap.OSDID) string {
 	return "[" + strings.Join(all, ",") + "]"
 }
 
-// Stamp formats a time for programs: in UTC, with milliseconds. The zero time is "".
+// Stamp formats a time for machine-readable output, in UTC with milliseconds. The zero time becomes "".
 func Stamp(t time.Time) string {
 	if t.IsZero() {
 		return ""
@@ -83,7 +83,7 @@ func Stamp(t time.Time) string {
 	return t.UTC().Format("2006-01-02T15:04:05.000Z")
 }
 
-// Took formats how long something took, with a precision that fits the duration.
+// Took formats an elapsed time with a precision that suits its magnitude.
 func Took(d time.Duration) string {
 	switch {
 	case d < 10*time.Millisecond:

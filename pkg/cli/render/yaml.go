@@ -8,9 +8,9 @@ import (
 	"strings"
 )
 
-// writeYAML converts the JSON form of a result, so both forms have the same keys in the same order. It quotes a string if a
-// YAML reader could read something else, such as the number 1e3 or the boolean no. Quoted strings are as in JSON, which is
-// valid YAML, and contain no control characters.
+// writeYAML converts a result's JSON form, so that both formats have the same keys in the same order. It quotes any
+// string that a YAML parser might read as something else, such as the number 1e3 or the boolean no. Quoted strings use
+// JSON syntax, which is valid YAML and escapes control characters.
 func writeYAML(w *bufio.Writer, r Result) error {
 	text, err := json.Marshal(r)
 	if err != nil {
@@ -24,10 +24,10 @@ func writeYAML(w *bufio.Writer, r Result) error {
 type yamlWriter struct {
 	w       *bufio.Writer
 	dec     *json.Decoder
-	bullets int // number of dashes that the next line begins with, because lists begin there; each takes the place of an indent
+	bullets int // lists that open on the next line, each with a dash in place of an indent
 }
 
-// value writes the next value of the JSON text. lead is the text before it on its line: "key:", "-", or nothing.
+// value writes the next JSON value. lead is what precedes it on its line: "key:", "-", or nothing.
 func (y *yamlWriter) value(depth int, lead string) error {
 	t, err := y.dec.Token()
 	if err != nil {
@@ -77,7 +77,7 @@ func (y *yamlWriter) inside(depth int, lead string, open json.Delim) error {
 			if err != nil {
 				return err
 			}
-			next = yamlString(key.(string)) + ":" // in an object, every second token is a key
+			next = yamlString(key.(string)) + ":" // in an object, every other token is a key
 		}
 		if err := y.value(depth, next); err != nil {
 			return err

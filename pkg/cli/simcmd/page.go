@@ -9,13 +9,13 @@ import (
 	"zeph/pkg/view"
 )
 
-// simPage is the flag --page, which writes a run as a page.
+// simPage implements --page, which writes a run as a self-contained web page.
 type simPage struct {
 	file   string
 	frames []view.Frame
 }
 
-// recorder returns the function that keeps the frames of a run; nil without the flag.
+// recorder returns a function that collects the run's frames, or nil if --page is not set.
 func (p *simPage) recorder() func(*view.Frame) {
 	if p.file == "" {
 		return nil
@@ -23,13 +23,14 @@ func (p *simPage) recorder() func(*view.Frame) {
 	return func(f *view.Frame) { p.frames = append(p.frames, *f) }
 }
 
-// writeSimPage writes the page. It begins with what went wrong, or else with what the scenario says to look at.
+// writeSimPage writes the web page. It opens with the first violation, if any, followed by what the scenario says to
+// watch for.
 func writeSimPage(a *app.App, p *simPage, r *simResult, scenario string) error {
 	if p.file == "" {
 		return nil
 	}
 	about := page.About{Name: fmt.Sprintf("simulator, seed %d", r.Seed), Title: r.Scenario.About}
-	if scenario != "" && scenario != "-" { // standard input has been read already
+	if scenario != "" && scenario != "-" { // stdin has already been consumed
 		lesson, err := readLesson(a, scenario)
 		if err != nil {
 			return err

@@ -11,7 +11,7 @@ import (
 	"zeph/pkg/sim"
 )
 
-// simPlan are the flags of a run whose steps, faults and operations are listed, as zeph sim shrink prints them.
+// simPlan holds the flags that list a run's steps, faults and operations explicitly, as zeph sim shrink prints them.
 type simPlan struct {
 	luck    uint64
 	objects int
@@ -69,7 +69,7 @@ func parsePlan[T any](text string, parse func(string) (T, error)) ([]T, error) {
 	return all, nil
 }
 
-// replay appends the flags that were given to a command.
+// replay appends the flags that are set to a command line.
 func (p *simPlan) replay(b *strings.Builder) {
 	if p.luck != 0 {
 		fmt.Fprintf(b, " --luck %d", p.luck)
@@ -88,7 +88,7 @@ func (p *simPlan) replay(b *strings.Builder) {
 	}
 }
 
-// withOptions returns the flags for a smaller run, which has the options o.
+// withOptions returns the flags that describe the shrunken run o.
 func (f simFlags) withOptions(o *sim.Options) *simFlags {
 	f.mons, f.osds, f.pgs, f.seconds, f.end = o.Mons, o.OSDs, o.PGs, o.Seconds, string(o.End)
 	f.plan = simPlan{luck: o.Luck, objects: o.Objects}

@@ -52,7 +52,7 @@ func readLesson(a *app.App, name string) (*scenario.Lesson, error) {
 	return scenario.ParseLesson(file, text)
 }
 
-// simPlay serves the page. first is the lesson that it shows first; nil: the page chooses one.
+// simPlay serves the web UI. first is the lesson to open with; if it is nil, the web UI chooses.
 func simPlay(a *app.App, cmd *cobra.Command, listen string, first *scenario.Lesson) error {
 	at, err := app.ListenHTTP(cmd, listen)
 	if err != nil {

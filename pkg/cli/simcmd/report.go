@@ -74,7 +74,7 @@ func timesText(n int) string {
 	return fmt.Sprintf("%d times", n)
 }
 
-// story prints what was done to the cluster, and what the cluster did, by time.
+// story prints a chronological account of the faults and the cluster's reactions.
 func (r *simResult) story(w *bufio.Writer) {
 	lines := slices.Clone(r.Story)
 	for _, s := range r.Strikes {
@@ -92,13 +92,13 @@ func (r *simResult) story(w *bufio.Writer) {
 	}
 }
 
-// failure prints what helps to find the cause of a failure.
+// failure prints the details needed to debug a failure.
 func (r *simResult) failure(w *bufio.Writer) {
 	fmt.Fprintf(w, "last events before it (all of them: --trace FILE)\n")
 	for _, line := range r.Last {
 		fmt.Fprintf(w, "  %s\n", line)
 	}
-	const most = 5 // how many violations of each kind are printed: the first ones are closest to the cause
+	const most = 5 // violations printed per kind; the earliest are closest to the cause
 	kinds := make(map[string]int)
 	for _, v := range r.Violations {
 		if kinds[v.What]++; kinds[v.What] <= most {

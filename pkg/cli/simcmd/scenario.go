@@ -17,7 +17,7 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// readScenario reads a scenario from a file, from stdin for "-", or from the shipped ones.
+// readScenario reads a scenario from a file, from stdin for "-", or from the built-in scenarios.
 func readScenario(a *app.App, name string) (*scenario.Scenario, error) {
 	name, text, err := ScenarioText(a, name)
 	if err != nil {
@@ -45,7 +45,7 @@ func ScenarioText(a *app.App, name string) (string, []byte, error) {
 	return name + ".yaml", text, nil
 }
 
-// CompleteScenarios completes the name of a shipped scenario, or of a file.
+// CompleteScenarios completes the name of a built-in scenario or a file.
 func CompleteScenarios(_ *cobra.Command, _ []string, begin string) ([]string, cobra.ShellCompDirective) {
 	var fit []string
 	for _, name := range scenario.Shipped() {
@@ -93,7 +93,7 @@ Then run it:                           zeph sim run --seed 1 --scenario mine.yam
 	}
 }
 
-// scenarioList lists the scenarios that come with Zeph.
+// scenarioList lists the built-in scenarios.
 type scenarioList []scenarioLine
 
 type scenarioLine struct {
@@ -128,7 +128,7 @@ func (l scenarioList) WriteText(w *bufio.Writer) {
 	fmt.Fprintf(w, "\nto print one: zeph sim scenarios NAME   to run it: zeph sim run --seed 1 --scenario NAME\n")
 }
 
-// scenarioFile is one scenario. Its form for people is the file.
+// scenarioFile is one scenario. Its text form is the file itself.
 type scenarioFile struct {
 	*scenario.Scenario
 	file string

@@ -76,8 +76,8 @@ func parseSeeds(s string) (first, last uint64, err error) {
 	return first, last, nil
 }
 
-// simSearch runs all seeds from that of o to last. If during is not 0, it starts no new runs after that duration. After an
-// interrupt it reports the runs that have ended.
+// simSearch runs every seed from o.Seed to last. If during is not 0, it starts no new runs after that long. When
+// interrupted, it reports the runs that have finished.
 func simSearch(ctx context.Context, a *app.App, f *simFlags, o sim.Options, last uint64, jobs int, during time.Duration) error {
 	out := searchResult{First: o.Seed, Last: last, Source: app.Source(), during: during, began: time.Now()}
 	begins := func(seed uint64) bool {
@@ -133,8 +133,8 @@ func simSearch(ctx context.Context, a *app.App, f *simFlags, o sim.Options, last
 	return nil
 }
 
-// rerunWithStory repeats a run that has violations, to get all details. If the second run has none, the first result stands,
-// with another violation: the same seed must give the same run.
+// rerunWithStory replays a failing run to collect the full details. If the replay passes, the first result stands and
+// gains another violation, because the same seed must give the same run.
 func rerunWithStory(o sim.Options, first simResult) simResult {
 	o.Quiet = false
 	r := simulate(o, nil)
@@ -182,10 +182,10 @@ type searchResult struct {
 	Wall    time.Duration `json:"wall"`
 	Done    int           `json:"operations"`
 	Faults  int           `json:"faults"`
-	Open    int           `json:"undecided,omitempty"`     // number of objects whose history could not be checked in time
-	Beyond  int           `json:"beyond_budget,omitempty"` // number of runs in which more was destroyed than a cluster can survive
+	Open    int           `json:"undecided,omitempty"`     // objects whose history could not be checked in time
+	Beyond  int           `json:"beyond_budget,omitempty"` // runs that exceeded the fault budget
 	Source  string        `json:"source"`
-	Missed  []string      `json:"never_reached,omitempty"` // rare states that a search should reach, but this one did not
+	Missed  []string      `json:"never_reached,omitempty"` // rare states that the search did not reach
 	reached map[string]int
 	during  time.Duration
 	began   time.Time

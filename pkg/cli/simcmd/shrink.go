@@ -73,7 +73,7 @@ func simShrink(ctx context.Context, a *app.App, o sim.Options, f *simFlags, jobs
 	return a.Print(&r)
 }
 
-// tryAll carries out several runs at the same time.
+// tryAll executes several runs concurrently.
 func tryAll(all []sim.Options) []*sim.Report {
 	reports := make([]*sim.Report, len(all))
 	var wg sync.WaitGroup
@@ -84,8 +84,8 @@ func tryAll(all []sim.Options) []*sim.Report {
 	return reports
 }
 
-// statusLine returns a function that replaces the last line on a terminal; "" removes it. Without a terminal the function does
-// nothing.
+// statusLine returns a function that overwrites the current line on a terminal, or clears it when given "". Without a
+// terminal the function does nothing.
 func statusLine(a *app.App) func(string) {
 	out := io.Writer(a.Stderr)
 	if w, ok := out.(render.PlainWriter); ok {
@@ -105,7 +105,7 @@ type shrinkResult struct {
 	Mons    int           `json:"mons"`
 	OSDs    int           `json:"osds"`
 	PGs     int           `json:"pgs"`
-	Steps   []string      `json:"steps,omitempty"` // of the scenario
+	Steps   []string      `json:"steps,omitempty"` // scenario steps that remain
 	Strikes []*sim.Strike `json:"strikes"`
 	Ops     []string      `json:"operations"`
 	Events  int           `json:"events"`

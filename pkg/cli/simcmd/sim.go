@@ -18,7 +18,7 @@ import (
 	"zeph/pkg/view"
 )
 
-// simFlags select a simulated run. Without a flag, the scenario or the seed determines the value.
+// simFlags describes a simulated run. Values without a flag come from the scenario or the seed.
 type simFlags struct {
 	scenario                 string
 	mons, osds, pgs, seconds int
@@ -70,7 +70,7 @@ func (f *simFlags) add(cmd *cobra.Command) {
 	_ = cmd.RegisterFlagCompletionFunc("end", words(ends))
 }
 
-// simOptions checks the flags, and returns them as options of a run.
+// simOptions validates the flags and converts them to run options.
 func simOptions(a *app.App, f *simFlags, cmd *cobra.Command, seed uint64) (sim.Options, error) {
 	for name, n := range map[string]int{"mons": f.mons, "osds": f.osds, "pgs": f.pgs, "seconds": f.seconds, "objects": f.plan.objects} {
 		if n < 0 {
@@ -102,7 +102,7 @@ func simOptions(a *app.App, f *simFlags, cmd *cobra.Command, seed uint64) (sim.O
 	return o, nil
 }
 
-// replay returns the command that repeats a run.
+// replay returns the command line that reproduces a run.
 func (f *simFlags) replay(seed uint64) string {
 	b := new(strings.Builder)
 	fmt.Fprintf(b, "zeph sim run --seed %d", seed)
@@ -187,7 +187,7 @@ func simRun(a *app.App, o sim.Options, f *simFlags, trace *simTrace, page *simPa
 	return nil
 }
 
-// lastShown is the number of events before a violation that are printed.
+// lastShown is how many events are printed before a violation.
 const lastShown = 40
 
 // simResult is the result of a run, with the speed of the simulation.
@@ -198,18 +198,18 @@ type simResult struct {
 	Source    string   `json:"source"`
 	Replay    string   `json:"replay"`
 	Last      []string `json:"last_events,omitempty"`
-	withStory bool     // print the story of the run, too
+	withStory bool     // whether to print the story as well
 }
 
-// simulate runs a simulation. If a core panics, the result contains the panic.
-// It passes frames for a page to record, unless that is nil.
+// simulate runs a simulation and captures any panic in the result. If record is not nil, it receives frames for the web
+// UI.
 func simulate(o sim.Options, record func(*view.Frame)) (r simResult) {
 	began := time.Now()
 	r.Source = app.Source()
 	running := sim.NewRunning(o)
 	running.Record(record)
 	if running.Scenario().OSDs < 100 && os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(400) // a small cluster needs few megabytes, but produces much garbage
+		debug.SetGCPercent(400) // a small cluster has a small heap but produces a lot of garbage
 	}
 	defer func() {
 		if e := recover(); e != nil {

@@ -15,7 +15,7 @@ import (
 	"zeph/pkg/sim"
 )
 
-// simTrace are the flags that record the events of a run: all as lines, or some as a diagram.
+// simTrace holds the flags that record a run's events, either all of them as JSON lines or a selection as a diagram.
 type simTrace struct {
 	file     string
 	detail   bool
@@ -35,7 +35,7 @@ func (t *simTrace) add(cmd *cobra.Command) {
 	cmd.Flags().DurationVar(&t.to, "to", 0, "end of the diagram, in virtual time (default the end of the run)")
 }
 
-// check returns an error if the flags do not fit together.
+// check returns an error if the flags are inconsistent.
 func (t *simTrace) check() error {
 	if t.detail && t.file == "" {
 		return errors.New("--detail needs --trace")
@@ -60,7 +60,7 @@ func (t *simTrace) check() error {
 	return nil
 }
 
-// begin makes a run write its events. The returned function completes the files.
+// begin sets up a run to record its events. The returned function finishes the files.
 func (t *simTrace) begin(o *sim.Options) (end func() error, err error) {
 	o.Detail = t.detail
 	var to []io.Writer

@@ -14,7 +14,7 @@ import (
 	"zeph/pkg/status"
 )
 
-// ofCluster returns what an edit moves on the cluster. Sizes that the flags do not have come from the cluster.
+// ofCluster returns what an edit would move on the cluster. PG sizes come from the cluster unless flags specify them.
 func ofCluster(ctx context.Context, a *app.App, c app.Commander, edit Edit, maps *mapinput.Flags, data *dataFlags) (*result, error) {
 	m, err := c.Map(ctx)
 	if err == nil {
@@ -33,7 +33,7 @@ func ofCluster(ctx context.Context, a *app.App, c app.Commander, edit Edit, maps
 	return compareWithUse(ctx, c, m, edit, s)
 }
 
-// compareWithUse adds to the result of whatif what the cluster knows about its OSDs: how fast they recover, and how full they are.
+// compareWithUse is compare plus what the cluster knows about its OSDs: their recovery speed and their utilization.
 func compareWithUse(ctx context.Context, c app.Commander, m *osdmap.Map, edit Edit, s sizes) (*result, error) {
 	r, err := compare(m, edit, s)
 	if err != nil {
@@ -46,14 +46,14 @@ func compareWithUse(ctx context.Context, c app.Commander, m *osdmap.Map, edit Ed
 	return r, err
 }
 
-// sizes tell how much data the PGs have.
+// sizes describes how much data each PG holds.
 type sizes struct {
-	of         placement.Bytes // size of one copy, or shard, of a PG; nil: unknown
+	of         placement.Bytes // size of one replica or shard of a PG; nil if unknown
 	unknown    []string        // names of pools of unknown size, which count as empty
 	incomplete bool            // some OSDs have not reported to the leader yet
 }
 
-// clusterSizes returns the size of each PG, as its primary has reported it.
+// clusterSizes returns the size of each PG, as reported by its primary.
 func clusterSizes(ctx context.Context, c app.Commander) (sizes, error) {
 	list, err := app.Ask[struct {
 		PGs []struct {
@@ -76,8 +76,8 @@ func clusterSizes(ctx context.Context, c app.Commander) (sizes, error) {
 	return sizes{of: func(pg osdmap.PGID) uint64 { return byPG[pg] }, incomplete: !list.Known}, nil
 }
 
-// averageSizes returns the average size of a pool's PGs for each of them. Clusters with many PGs answer this much faster than
-// clusterSizes, and the sums are almost the same.
+// averageSizes assigns each PG the average size for its pool. On clusters with many PGs this is much faster than
+// clusterSizes, and the totals are nearly the same.
 func averageSizes(ctx context.Context, c app.Commander) (sizes, error) {
 	df, err := app.Ask[status.DF](ctx, c, "df", nil)
 	if err != nil {
@@ -90,13 +90,13 @@ func averageSizes(ctx context.Context, c app.Commander) (sizes, error) {
 	return sizes{of: func(pg osdmap.PGID) uint64 { return byPool[pg.Pool] }, incomplete: !df.Known}, nil
 }
 
-// fullOSD is an OSD that would get more data than it accepts.
+// fullOSD is an OSD that would receive more data than it can accept.
 type fullOSD struct {
 	OSD  osdmap.OSDID   `json:"osd"`
 	Used status.Decimal `json:"used_share"`
 }
 
-// tooFull returns the OSDs that would be fuller than backfillfull_ratio after some data has moved. Recovery would stop there.
+// tooFull returns the OSDs that would exceed backfillfull_ratio after the data movement, which would stall recovery.
 func tooFull(ctx context.Context, c app.Commander, m *osdmap.Map, flows []placement.Flow) ([]fullOSD, error) {
 	df, err := app.Ask[status.OSDDF](ctx, c, "osd df", nil)
 	if err != nil {
@@ -122,15 +122,16 @@ func tooFull(ctx context.Context, c app.Commander, m *osdmap.Map, flows []placem
 
 // recovery estimates how long a cluster needs to move data.
 type recovery struct {
-	ETASeconds int64     `json:"eta_seconds"`               // until all data has moved; -1: unknown
-	Rate       uint64    `json:"recovery_bytes_per_second"` // measured by the monitors; 0: nothing has moved for long enough
-	Now        bool      `json:"recovery_now"`              // the rate is that of data that moves now
-	LeftBytes  uint64    `json:"left_bytes"`                // data that moves already, and is moved first
-	HeldBy     []string  `json:"held_by"`                   // flags of the cluster that prevent the move
-	TooFull    []fullOSD `json:"too_full"`                  // OSDs that do not have enough space for what they would get
+	ETASeconds int64     `json:"eta_seconds"`               // until all data has moved; -1 if unknown
+	Rate       uint64    `json:"recovery_bytes_per_second"` // as measured by the monitors; 0 without enough samples
+	Now        bool      `json:"recovery_now"`              // whether Rate comes from a recovery in progress
+	LeftBytes  uint64    `json:"left_bytes"`                // data that is already moving and goes first
+	HeldBy     []string  `json:"held_by"`                   // cluster flags that block the movement
+	TooFull    []fullOSD `json:"too_full"`                  // OSDs without enough space for the data they would get
 }
 
-// newRecovery asks the cluster how fast it moves data, and estimates the time for more bytes.
+// newRecovery asks the cluster for its recovery rate and estimates the time needed to move an additional amount of
+// data.
 func newRecovery(ctx context.Context, c app.Commander, m *osdmap.Map, bytes uint64) (*recovery, error) {
 	st, err := app.Ask[status.Status](ctx, c, "status", nil)
 	if err != nil {
@@ -157,7 +158,7 @@ func newRecovery(ctx context.Context, c app.Commander, m *osdmap.Map, bytes uint
 	return r, nil
 }
 
-// describe returns the estimate as text, and where it comes from.
+// describe returns the estimate and its basis as text.
 func (r *recovery) describe() string {
 	switch {
 	case len(r.HeldBy) > 0:
@@ -175,7 +176,7 @@ func (r *recovery) describe() string {
 	return text
 }
 
-// roughTime formats an estimate in its largest unit, because the rest would not be true.
+// roughTime formats an estimate in its largest unit only, since more precision would be misleading.
 func roughTime(seconds int64) string {
 	switch {
 	case seconds < 120:

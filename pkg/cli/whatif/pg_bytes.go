@@ -17,7 +17,7 @@ import (
 	"zeph/pkg/units"
 )
 
-// dataFlags describe how much data there is.
+// dataFlags holds the flags that describe the amount of data.
 type dataFlags struct {
 	pools  []string // POOL=SIZE
 	shards []string // POOL=K
@@ -30,7 +30,7 @@ func (f *dataFlags) add(cmd *cobra.Command) {
 	cmd.Flags().StringArrayVar(&f.shards, "data-shards", nil, "number of data shards of an erasure-coded pool, as `POOL=K`")
 }
 
-// givenSizes returns the sizes of PGs that the flags describe. They are unknown if there are no flags.
+// givenSizes returns the PG sizes that the flags describe. Without flags, the sizes are unknown.
 func givenSizes(a *app.App, m *osdmap.Map, f *dataFlags) (sizes, error) {
 	if len(f.pools) == 0 && f.pgDump == "" {
 		return sizes{}, nil
@@ -95,8 +95,8 @@ func perPool(m *osdmap.Map, flag string, values []string, parse func(string) (ui
 	return all, nil
 }
 
-// readPGDump reads the size of each PG from the JSON of "zeph pg dump" or "ceph pg dump". Depending on its version, Ceph writes
-// pg_stats at the top level or below pg_map.
+// readPGDump reads the size of each PG from the JSON of "zeph pg dump" or "ceph pg dump". Depending on its version,
+// Ceph writes pg_stats at the top level or below pg_map.
 func readPGDump(a *app.App, path string) (map[osdmap.PGID]uint64, error) {
 	if path == "" {
 		return nil, nil

@@ -16,14 +16,14 @@ import (
 	"zeph/pkg/placement"
 )
 
-// PreviewTime limits how long a change waits for its summary.
+// PreviewTime limits how long a change may be delayed by its preview.
 const PreviewTime = 3 * time.Second
 
-// Edit is a change of the osdmap that can be imagined before it is made.
+// Edit is an osdmap change that can be previewed before it is made.
 type Edit struct {
-	Text  string // for people, such as "osd out 3"
+	Text  string // human-readable, such as "osd out 3"
 	Apply func(*osdmap.Map) (*osdmap.Map, error)
-	Still bool // it moves no data, so it needs no summary
+	Still bool // it moves no data and needs no preview
 }
 
 // PlanEdit returns the edit that a plan describes.
@@ -31,7 +31,8 @@ func PlanEdit(plan string) Edit {
 	return Edit{Text: plan, Apply: func(m *osdmap.Map) (*osdmap.Map, error) { return placement.Imagine(m, plan) }}
 }
 
-// WordsEdit returns one edit of the language of plans. It may contain names that a plan cannot have.
+// WordsEdit returns a single edit in the plan language, already split into words, so it may contain names that a plan
+// cannot express.
 func WordsEdit(words ...string) Edit {
 	return Edit{Text: strings.Join(words, " "), Apply: func(m *osdmap.Map) (*osdmap.Map, error) { return placement.ImagineEdit(m, words) }}
 }
@@ -41,13 +42,13 @@ func NoMove(words ...string) Edit {
 	return Edit{Text: strings.Join(words, " "), Apply: func(m *osdmap.Map) (*osdmap.Map, error) { return m, nil }, Still: true}
 }
 
-// AddDryRun adds the flag --dry-run to a command that runs RunChange.
+// AddDryRun adds the --dry-run flag to a command that calls RunChange.
 func AddDryRun(cmd *cobra.Command) *cobra.Command {
 	cmd.Flags().Bool("dry-run", false, "only show what would move; change nothing")
 	return cmd
 }
 
-// RunChange prints what a command will move, and sends the command. With --dry-run it only prints that.
+// RunChange prints what a command will move and then sends it. With --dry-run it only prints.
 func RunChange(a *app.App, cmd *cobra.Command, name string, args app.Arguments, edit Edit) error {
 	dry, err := cmd.Flags().GetBool("dry-run")
 	if err != nil {
@@ -61,7 +62,7 @@ func RunChange(a *app.App, cmd *cobra.Command, name string, args app.Arguments, 
 		if !edit.Still {
 			unknown = Preview(ctx, a, c, edit)
 		}
-		ctx, cancel := a.WithTimeout(cmd.Context()) // the summary has used a part of the other context's time
+		ctx, cancel := a.WithTimeout(cmd.Context()) // the preview used up part of the first timeout
 		defer cancel()
 		raw, text, err := c.MonCommand(ctx, name, args.Given())
 		if err != nil {
@@ -74,10 +75,10 @@ func RunChange(a *app.App, cmd *cobra.Command, name string, args app.Arguments, 
 	})
 }
 
-// DryRun prints what a command would move, or why the monitors would refuse it.
+// DryRun prints what a command would move, or why the monitors would reject it.
 func DryRun(ctx context.Context, a *app.App, c app.Commander, name string, args app.Arguments, edit Edit) error {
 	_, _, err := c.MonCommand(ctx, name, args.With("dry_run", "true").Given())
-	if err != nil && !strings.Contains(err.Error(), `unknown argument "dry_run"`) { // an older monitor refuses the argument, and cannot check the command
+	if err != nil && !strings.Contains(err.Error(), `unknown argument "dry_run"`) { // older monitors have no dry run
 		return err
 	}
 	r, err := summarize(ctx, c, edit)
@@ -90,10 +91,10 @@ func DryRun(ctx context.Context, a *app.App, c app.Commander, name string, args 
 	return a.Print(r)
 }
 
-// manyPGs is the number of PGs from which a summary uses their average size.
+// manyPGs is the number of PGs above which a preview uses average sizes.
 const manyPGs = 4096
 
-// summarize returns what an edit moves on the cluster.
+// summarize returns what an edit would move on the cluster.
 func summarize(ctx context.Context, c app.Commander, edit Edit) (*result, error) {
 	m, err := c.Map(ctx)
 	if err != nil {
@@ -114,8 +115,8 @@ func summarize(ctx context.Context, c app.Commander, edit Edit) (*result, error)
 	return compareWithUse(ctx, c, m, edit, s)
 }
 
-// Preview prints a summary of what an edit moves to stderr. It gives up after PreviewTime, because a change must not wait for its
-// summary.
+// Preview prints a summary of what an edit would move to stderr. It gives up after PreviewTime, because the preview
+// must not hold up the change.
 func Preview(ctx context.Context, a *app.App, c app.Commander, edit Edit) error {
 	ctx, cancel := context.WithTimeout(ctx, PreviewTime)
 	defer cancel()
@@ -174,7 +175,8 @@ func (s moveSummary) WriteText(w *bufio.Writer) {
 	s.risks(w)
 }
 
-// removed returns the size of the copies that are removed, and not replaced. PGs for which CRUSH finds too few OSDs keep theirs.
+// removed returns the total size of the replicas that are removed without replacement. PGs for which CRUSH finds too
+// few OSDs keep their replicas.
 func (s moveSummary) removed() uint64 {
 	sum := uint64(0)
 	for _, f := range s.Flows {

@@ -20,7 +20,8 @@ import (
 	"zeph/pkg/status"
 )
 
-// Command returns "zeph whatif". It passes the words of each change to translate, which may replace them by those of Zeph.
+// Command returns "zeph whatif". It passes the words of each change through translate, which may convert Ceph syntax to
+// Zeph's.
 func Command(a *app.App, translate func(words []string) []string) *cobra.Command {
 	var maps mapinput.Flags
 	var data dataFlags
@@ -53,7 +54,7 @@ func Command(a *app.App, translate func(words []string) []string) *cobra.Command
 	return cmd
 }
 
-// planOf returns the plan that a user typed, perhaps without quotes. Changes in the words of ceph become those of Zeph.
+// planOf assembles the plan that the user typed, quoted or not, and translates any changes written in Ceph syntax.
 func planOf(args []string, translate func([]string) []string) string {
 	edits := strings.Split(strings.Join(args, " "), ";")
 	for i, edit := range edits {
@@ -82,7 +83,7 @@ func ofFiles(a *app.App, cmd *cobra.Command, plan string, maps *mapinput.Flags, 
 	return a.Print(r)
 }
 
-// compare returns what an edit moves.
+// compare returns what an edit would move.
 func compare(m *osdmap.Map, edit Edit, s sizes) (*result, error) {
 	imagined, err := edit.Apply(m)
 	if err != nil {
@@ -102,8 +103,8 @@ func compare(m *osdmap.Map, edit Edit, s sizes) (*result, error) {
 	}, nil
 }
 
-// newlyUnreached returns the OSDs that no rule can choose after a plan, and that either could be chosen before or are new. Most
-// likely, the plan has a mistake.
+// newlyUnreached returns the OSDs that no rule can choose after a plan but that were either reachable before or are
+// new. These usually indicate a mistake in the plan.
 func newlyUnreached(before, after *osdmap.Map) []osdmap.OSDID {
 	old := placement.Unreached(before)
 	return slices.DeleteFunc(placement.Unreached(after), func(id osdmap.OSDID) bool { return slices.Contains(old, id) })
@@ -115,12 +116,12 @@ type result struct {
 	BytesKnown bool         `json:"bytes_known"`
 
 	BytesUnknown []string       `json:"bytes_unknown,omitempty"` // pools of unknown size, which count as empty
-	Unreached    []osdmap.OSDID `json:"unreached,omitempty"`     // OSDs that are in, but that no rule can choose
+	Unreached    []osdmap.OSDID `json:"unreached,omitempty"`     // OSDs that are in but that no rule can choose
 
-	Incomplete bool `json:"bytes_incomplete,omitempty"` // some OSDs have not reported the size of their PGs yet
+	Incomplete bool `json:"bytes_incomplete,omitempty"` // some OSDs have not reported PG sizes yet
 
 	*placement.Moves
-	*recovery // nil for maps in files
+	*recovery // nil when the maps come from files
 
 	imagined *osdmap.Map
 }
@@ -165,14 +166,14 @@ func (r *result) risks(w *bufio.Writer) {
 		}
 		fmt.Fprintf(w, "WARNING: not enough space on %s: data stops moving to an OSD that is %s %% full\n", render.FirstOf(5, full), status.OfRatio(r.imagined.Ratios().BackfillFull).Percent())
 	}
-	// An OSD without a weight is being drained, or was removed from the CRUSH map.
+	// An OSD with zero weight is being drained or was removed from the CRUSH map.
 	lost := slices.DeleteFunc(slices.Clone(r.Unreached), func(id osdmap.OSDID) bool { return !hasWeight(r.imagined.Crush(), id) })
 	if len(lost) > 0 {
 		fmt.Fprintf(w, "WARNING: no rule can choose %v: it is not below a bucket that a rule takes, or has no weight, or another device class\n", lost)
 	}
 }
 
-// hasWeight reports whether a bucket holds an OSD with a weight.
+// hasWeight reports whether some bucket holds the OSD with a nonzero weight.
 func hasWeight(m *crush.Map, id osdmap.OSDID) bool {
 	for i := range m.Buckets {
 		for _, it := range m.Buckets[i].Items {
@@ -209,7 +210,7 @@ func (r *result) flows(w *bufio.Writer) {
 	}
 }
 
-// endText returns the name of an end of a flow. A dash stands for no OSD: a copy is created, or removed.
+// endText returns the name of one end of a flow. A dash means no OSD, because the replica is created or removed.
 func endText(id osdmap.OSDID) string {
 	if id == osdmap.NoOSD {
 		return "–"

@@ -8,16 +8,15 @@ import (
 	"strings"
 )
 
-// Process is the system's information about a process.
+// Process is what the OS reports about a process.
 type Process struct {
-	Began   string // start time and id of the boot
+	Began   string // boot id and start time
 	Stopped bool   // by a signal
-	Exiting bool   // all of its threads have exited, except one that its hanging disk blocks
-	Exited  bool   // a zombie: it has exited, but its parent has not waited for it yet
+	Exiting bool   // all threads have exited except one that is blocked on a hung disk
+	Exited  bool   // a zombie: it has exited but has not been reaped
 }
 
-// FindProcess returns the process with a pid. It reads /proc/PID/stat. Its 22nd field is the start time in ticks since
-// the boot.
+// FindProcess looks up a process in /proc/PID/stat, whose 22nd field is the start time in ticks since boot.
 func FindProcess(pid int) (Process, bool) {
 	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
@@ -34,8 +33,8 @@ func FindProcess(pid int) (Process, bool) {
 	return p, true
 }
 
-// worksIn reports whether a daemon's process works in a folder. It also returns true if that cannot be determined: the
-// folder was removed, or another user runs the process.
+// worksIn reports whether a process's working directory is folder. It also returns true if that cannot be determined,
+// because the directory was removed or the process belongs to another user.
 func worksIn(pid int, folder string) bool {
 	at, err := os.Stat(fmt.Sprintf("/proc/%d/cwd", pid))
 	if err != nil {
@@ -45,11 +44,11 @@ func worksIn(pid int, folder string) bool {
 	return err != nil || os.SameFile(at, is)
 }
 
-// isExiting reports whether a process has exited except for one thread, which strace blocks because its disk hangs. The
-// process still has its files open, so a new one must wait.
+// isExiting reports whether a process has exited except for one thread, which strace is blocking to simulate a hung
+// disk. Such a process still has its files open, so its successor must wait.
 //
-// state is that of the first thread. Either it is dead (Z) and another thread is left, or it is the blocked one (t) and
-// no other is left. A Go program that is not exiting has several threads.
+// state is the state of the main thread. Either that thread is dead (Z) and another remains, or it is the blocked one
+// (t) and no other remains. A Go program that is not exiting always has several threads.
 func isExiting(pid int, state string) bool {
 	if state != "Z" && state != "t" {
 		return false
@@ -58,17 +57,17 @@ func isExiting(pid int, state string) bool {
 	return (state == "t") == (len(threads) == 1)
 }
 
-// statFields returns the fields of a stat file from the third on. The first of them is the state.
+// statFields returns the fields of a stat file, starting with the third, which is the state.
 func statFields(stat []byte) []string {
-	i := bytes.LastIndexByte(stat, ')') // it ends the second field, the program's name, which may contain any character
+	i := bytes.LastIndexByte(stat, ')') // ends the command name, which may contain any character
 	if i < 0 {
 		return nil
 	}
 	return strings.Fields(string(stat[i+1:]))
 }
 
-// isStopped reports whether a process was stopped by a signal. state is that of its first thread. Under strace (t), a
-// single thread may be stopped because its disk hangs.
+// isStopped reports whether a process was stopped by a signal, given the state of its main thread. Under strace (t),
+// individual threads may instead be stopped by a simulated disk hang.
 func isStopped(pid int, state string) bool {
 	if state != "t" {
 		return state == "T"

@@ -8,15 +8,15 @@ import (
 	"strings"
 )
 
-// Process is the system's information about a process.
+// Process is what the OS reports about a process.
 type Process struct {
 	Began   string
 	Stopped bool // by a signal
 	Exiting bool // always false: disks can be made to hang on Linux only
-	Exited  bool // a zombie: it has exited, but its parent has not waited for it yet
+	Exited  bool // a zombie: it has exited but has not been reaped
 }
 
-// FindProcess returns the process with a pid.
+// FindProcess looks up a process by pid.
 func FindProcess(pid int) (Process, bool) {
 	out, err := exec.Command("ps", "-o", "state=,lstart=", "-p", strconv.Itoa(pid)).Output()
 	state, began, ok := strings.Cut(strings.TrimSpace(string(out)), " ")
@@ -26,5 +26,5 @@ func FindProcess(pid int) (Process, bool) {
 	return Process{Began: strings.TrimSpace(began), Stopped: state[0] == 'T', Exited: state[0] == 'Z'}, true
 }
 
-// worksIn reports whether a daemon's process works in a folder. Only Linux can tell.
+// worksIn reports whether a process's working directory is the given one. Only Linux can tell.
 func worksIn(int, string) bool { return true }

@@ -16,12 +16,12 @@ import (
 	"zeph/pkg/durable"
 )
 
-// A registry is a folder with one file for each lab that the user has started and not taken down. The file contains the
-// path of the lab's folder. The registry is only a hint: a lab runs if its processes do.
+// A registry is a directory with one file for each lab that the user has started and not taken down. The file contains
+// the path of the lab's directory. The registry is only a hint: a lab is running if its processes are.
 
-// Registries returns the user's registries. One belongs to the login session, $XDG_RUNTIME_DIR/zeph/labs. The other is
-// in the user's state folder, and outlives the session. A lab is registered in both: programs started by cron and
-// systemd have no session, and often lack its environment variables.
+// Registries returns the user's registries. One, $XDG_RUNTIME_DIR/zeph/labs, belongs to the login session. The other is
+// in the user's state directory and outlives the session. A lab is registered in both, because programs started by cron
+// or systemd have no session and often do not have its environment variables.
 func Registries() []string {
 	var all []string
 	if dir := os.Getenv("XDG_RUNTIME_DIR"); dir != "" {
@@ -40,7 +40,7 @@ func isFolder(path string) bool {
 	return err == nil && info.IsDir()
 }
 
-// StateDir returns the folder for files that should outlive the user's programs and sessions.
+// StateDir returns the directory for files that should outlive the user's processes and sessions.
 func StateDir() (string, error) {
 	if dir := os.Getenv("XDG_STATE_HOME"); dir != "" {
 		return filepath.Join(dir, "zeph"), nil
@@ -56,10 +56,10 @@ func StateDir() (string, error) {
 	return filepath.Join(home, ".local", "state", "zeph"), nil
 }
 
-// FolderHash returns a short name for a folder.
+// FolderHash returns a short name for a directory.
 func FolderHash(dir string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(dir)))[:16] }
 
-// Register adds a lab to all registries that can be written. It returns an error if none can.
+// Register adds a lab to every writable registry. It returns an error if there is none.
 func Register(dir string) error {
 	err := errors.New("this user has neither a home folder nor a login session")
 	registered := false
@@ -94,9 +94,9 @@ func Unregister(dir string) error {
 	return errors.Join(errs...)
 }
 
-// registered returns the folders of all registered labs, sorted by their hashes.
+// registered returns the directories of all registered labs, sorted by their hashes.
 func registered() ([]string, error) {
-	dirs := make(map[string]string) // the labs' folders, by their hash
+	dirs := make(map[string]string) // lab directories, by hash
 	for _, reg := range Registries() {
 		entries, err := os.ReadDir(reg)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrPermission) && !errors.Is(err, syscall.ENOTDIR) {

@@ -1,10 +1,10 @@
-// Package running finds the labs of the user that run on this machine, and identifies their processes. Clients use it to connect
-// to the running lab. Package lab starts and ends labs.
+// Package running finds the user's running labs on this machine and identifies their processes. Clients use it to
+// connect to the running lab. Package lab starts and stops labs.
 //
-//	running.go    Labs, Lab: the folders of the labs that run
-//	registry.go   the lists in which labs are registered while they run
-//	process_*.go  what the system reports about a process
-//	folder*.go    the id of a folder, by which a copy differs from the original
+//	running.go    Labs and Lab: the directories of the running labs
+//	registry.go   where labs are registered while they run
+//	process_*.go  what the OS reports about a process
+//	folder*.go    directory ids, which tell a copy from the original
 package running
 
 import (
@@ -16,10 +16,10 @@ import (
 	"strings"
 )
 
-// ErrNone means that none of the user's labs runs.
+// ErrNone means that none of the user's labs is running.
 var ErrNone = errors.New("no lab is running")
 
-// Lab returns the folder of the user's running lab. It is an error if several run.
+// Lab returns the directory of the user's running lab. It is an error if several are running.
 func Lab() (string, error) {
 	dirs, err := Labs()
 	switch {
@@ -33,10 +33,10 @@ func Lab() (string, error) {
 	return dirs[0], nil
 }
 
-// ClusterFile returns the path of the cluster file of the lab in a folder.
+// ClusterFile returns the path of the cluster file for the lab in dir.
 func ClusterFile(dir string) string { return filepath.Join(dir, "zeph.yaml") }
 
-// Labs returns the folders of the user's labs that have a running daemon, sorted by their hashes.
+// Labs returns the directories of the user's labs that have a running daemon, sorted by their hashes.
 func Labs() ([]string, error) {
 	registered, err := registered()
 	var dirs []string
@@ -48,9 +48,9 @@ func Labs() ([]string, error) {
 	return dirs, err
 }
 
-// hasDaemon reports whether a daemon of the lab in a folder runs, or is paused.
+// hasDaemon reports whether any daemon of the lab in dir is running or paused.
 func hasDaemon(dir string) bool {
-	var lab struct { // a part of lab.json
+	var lab struct { // a subset of lab.json
 		Home    FolderID
 		Daemons []struct {
 			Name, Began string
@@ -62,7 +62,7 @@ func hasDaemon(dir string) bool {
 		return false
 	}
 	if id, err := FolderIDOf(dir); err != nil || lab.Home != (FolderID{}) && lab.Home != id {
-		return false // a copy of the folder: the processes belong to the original lab
+		return false // a copied directory; the processes belong to the original lab
 	}
 	for _, d := range lab.Daemons {
 		if _, ok := FindDaemon(d.Pid, d.Began, filepath.Join(dir, d.Name)); ok {
@@ -72,8 +72,8 @@ func hasDaemon(dir string) bool {
 	return false
 }
 
-// FindDaemon returns a daemon's process, if it has not exited. The start time and the folder in which it works distinguish it from
-// another process that got the same pid. An empty folder is not checked.
+// FindDaemon returns a daemon's process if it has not exited. The start time and the working directory distinguish it
+// from another process that has reused the pid. The directory is not checked if folder is empty.
 func FindDaemon(pid int, began, folder string) (Process, bool) {
 	if pid == 0 {
 		return Process{}, false
