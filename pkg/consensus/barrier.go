@@ -2,15 +2,14 @@ package consensus
 
 import "zeph/pkg/core"
 
-// sharedBarrier is one barrier for all requests that wait (protocol 14.3). A request does not join
-// a barrier that is under way: commands may have been acknowledged since that one was agreed on,
-// and it does not cover them.
+// sharedBarrier batches all waiting requests into one barrier (protocol 14.3). A request never joins a barrier that is
+// already in flight, because that barrier does not cover commands acknowledged after it was committed.
 type sharedBarrier struct {
 	waiting  []core.Token // requests for the next barrier
 	underWay bool
 }
 
-// joinBarrier lets a request wait for the next barrier that starts.
+// joinBarrier makes a request wait for the next barrier to start.
 func (n *Node) joinBarrier(token core.Token) {
 	n.mu.Lock()
 	n.barrier.waiting = append(n.barrier.waiting, token)
@@ -22,7 +21,7 @@ func (n *Node) joinBarrier(token core.Token) {
 	}
 }
 
-// nextBarrier starts a barrier for all waiting requests. No other barrier is under way.
+// nextBarrier starts a barrier for all waiting requests. No other barrier may be in flight.
 func (n *Node) nextBarrier() {
 	n.mu.Lock()
 	tokens := n.barrier.waiting

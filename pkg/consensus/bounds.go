@@ -7,8 +7,8 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// bounds holds the indexes of the first and the last entry of a log store, and of the last entry
-// that was known to be committed. first and last are 0 if there are no entries.
+// bounds holds the indexes of a log store's first and last entries, and of the last entry known to be committed. first
+// and last are 0 if the log is empty.
 type bounds struct {
 	first, last, commit uint64
 }
@@ -25,7 +25,7 @@ func (b *bounds) extend(index uint64) bool {
 	return true
 }
 
-// remove removes the entries from lowest to highest, which must include the first or the last.
+// remove removes the entries from lowest to highest. The range must include the first or the last entry.
 func (b *bounds) remove(lowest, highest uint64) {
 	switch {
 	case lowest <= b.first && highest >= b.last:

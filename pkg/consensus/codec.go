@@ -24,7 +24,7 @@ const (
 const (
 	maxName    = 512      // bytes of an id or an address
 	maxEntries = 1024     // entries in an append request
-	maxConfig  = 64 << 10 // bytes of a configuration
+	maxConfig  = 64 << 10 // bytes in a configuration
 )
 
 var errMalformed = errors.New("malformed request")
@@ -58,8 +58,7 @@ func appendHead(dst []byte, h raft.RPCHeader, term uint64) []byte {
 	return appendNumbers(dst, term)
 }
 
-// encodeRequest returns the kind of a request and its bytes. For an append request, the entries are
-// left out.
+// encodeRequest returns a request's kind and encoding. For an append request, the entries are omitted.
 func encodeRequest(request any) (kind uint8, b []byte) {
 	switch r := request.(type) {
 	case *raft.AppendEntriesRequest:
@@ -85,7 +84,7 @@ func encodeRequest(request any) (kind uint8, b []byte) {
 	panic(fmt.Sprintf("consensus: encode %T", request))
 }
 
-// entrySize returns the bytes that an entry needs in an append request.
+// entrySize returns the encoded size of an entry in an append request.
 func entrySize(e *raft.Log) int { return 8 + 8 + 1 + 8 + 4 + len(e.Data) }
 
 func appendEntries(dst []byte, entries []*raft.Log) []byte {
@@ -99,7 +98,7 @@ func appendEntries(dst []byte, entries []*raft.Log) []byte {
 	return dst
 }
 
-// reader reads values from bytes. After the first error it returns zeros.
+// reader decodes values from a byte slice. After the first error it returns zero values.
 type reader struct {
 	b   []byte
 	err error
@@ -146,7 +145,7 @@ func (r *reader) number() uint64 {
 	return 0
 }
 
-// bytes returns a copy, because raft keeps it.
+// bytes returns a copy, because raft retains it.
 func (r *reader) bytes(limit int) []byte {
 	n := r.count()
 	if n > limit && r.err == nil {
@@ -174,7 +173,7 @@ func (r *reader) head() (raft.RPCHeader, uint64) {
 	return h, r.number()
 }
 
-// decodeRequest parses a request of a kind. It refuses everything that would make raft panic.
+// decodeRequest parses a request of the given kind. It rejects anything that would make raft panic.
 func decodeRequest(kind uint8, b []byte) (any, error) {
 	r := &reader{b: b}
 	head, term := r.head()
@@ -259,7 +258,7 @@ func (r *reader) snapshot(head raft.RPCHeader, term uint64) (*raft.InstallSnapsh
 	return s, err
 }
 
-// decodeConfiguration calls raft's decoder, and turns its panics into errors.
+// decodeConfiguration calls raft's decoder and turns its panics into errors.
 func decodeConfiguration(b []byte) (c raft.Configuration, err error) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -276,11 +275,11 @@ func decodeConfiguration(b []byte) (c raft.Configuration, err error) {
 	return c, nil
 }
 
-// answer has the fields of the answers to all kinds of requests.
+// answer is the union of the fields of all response types.
 type answer struct {
-	head      raft.RPCHeader // set by the transport, because raft leaves it out of some answers
+	head      raft.RPCHeader // set by the transport, because raft omits it from some responses
 	term      uint64
-	success   bool // or: the vote is granted
+	success   bool // for a vote: it was granted
 	last      uint64
 	noBackoff bool
 }
@@ -314,7 +313,7 @@ func decodeAnswer(b []byte) (answer, error) {
 	return a, r.end()
 }
 
-// copyTo copies an answer into raft's type for it.
+// copyTo copies the answer into the corresponding raft response type.
 func (a answer) copyTo(response any) {
 	switch r := response.(type) {
 	case *raft.AppendEntriesResponse:

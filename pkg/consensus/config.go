@@ -14,28 +14,29 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Config describes a Node and its log. Zero durations and numbers stand for the defaults.
+// Config describes a Node and its log. Zero durations and numbers select the defaults.
 type Config struct {
-	Dir     string           // folder of this member, created by Make
+	Dir     string           // this member's directory, created by Make
 	Name    string           // name of the monitor, such as "a"
-	Store   string           // uuid of the folder; together with Name it is the member's id
-	Addr    string           // endpoint of this monitor's control class, for the other members
+	Store   string           // uuid of the directory; Name and Store together form the member's id
+	Addr    string           // this monitor's control endpoint, as other members reach it
 	Machine core.Machine     // applies the commands
 	Call    Caller           // sends calls to the other members
-	Deliver func(core.Event) // gets Leading, Applied, Proposed and Members events, one at a time, in order
-	Log     *slog.Logger     // nil: no log
+	Deliver func(core.Event) // receives Leading, Applied, Proposed and Members events, one at a time, in order
+	Log     *slog.Logger     // if nil, nothing is logged
 
-	Heartbeat time.Duration // a member starts an election after the leader was silent for this long; default 500ms
-	Election  time.Duration // timeout of one attempt to be elected; default 1s
-	Lease     time.Duration // a leader without answers from a majority steps down after this time; default 500ms
-	HangAfter time.Duration // a member whose disk needs longer than this for a write stops sending; default 500ms
-	ExitAfter time.Duration // Run ends when the disk needs longer than this for a write; default 5s
+	Heartbeat time.Duration // a follower starts an election after this long without a leader; default 500ms
+	Election  time.Duration // election timeout; default 1s
+	Lease     time.Duration // a leader steps down after this long without replies from a majority; default 500ms
+	HangAfter time.Duration // a member goes silent while a disk write takes longer than this; default 500ms
+	ExitAfter time.Duration // Run returns if a disk write takes longer than this; default 5s
 
-	SnapshotAfter uint64        // a snapshot is made after this many entries; default 2048
-	Keep          uint64        // entries kept after a snapshot, for members that were away for a while; default 2048
-	SnapshotEvery time.Duration // interval of the checks for SnapshotAfter; default 10s
-	Pending       int           // how many proposals can be under way, further ones are refused; default and maximum: a quarter of Keep
-	NoSync        bool          // for tests: do not wait for the disk
+	SnapshotAfter uint64        // number of entries between snapshots; default 2048
+	Keep          uint64        // entries retained after a snapshot, for lagging members; default 2048
+	SnapshotEvery time.Duration // how often to check SnapshotAfter; default 10s
+	// Maximum proposals in flight, beyond which they are rejected; default and upper limit: Keep/4.
+	Pending int
+	NoSync  bool // skip fsync, for tests
 }
 
 // MaxCommand is the maximum length of a command in bytes.
@@ -52,8 +53,8 @@ func (c *Config) setDefaults() {
 	c.Keep = cmp.Or(c.Keep, 2048)
 	c.SnapshotEvery = cmp.Or(c.SnapshotEvery, 10*time.Second)
 
-	// Entries that were never agreed on must not reach beyond those that other members keep: raft
-	// cannot repair such a log.
+	// Uncommitted entries must not extend beyond the entries that other members retain, because raft cannot repair such
+	// a log.
 	most := max(1, int(c.Keep/4))
 	c.Pending = min(cmp.Or(c.Pending, most), most)
 
@@ -85,7 +86,7 @@ func (c *Config) raft() *raft.Config {
 	r.ProtocolVersion = protocolVersion
 	r.LocalID = raft.ServerID(c.id())
 	r.HeartbeatTimeout, r.ElectionTimeout, r.LeaderLeaseTimeout = c.Heartbeat, c.Election, c.Lease
-	r.BatchApplyCh = true // waiting commands are written to the disk together
+	r.BatchApplyCh = true // write queued commands to disk in one batch
 	r.ShutdownOnRemove = false
 	r.SnapshotThreshold, r.TrailingLogs, r.SnapshotInterval = c.SnapshotAfter, c.Keep, c.SnapshotEvery
 	r.RestoreCommittedLogs = true
@@ -95,12 +96,12 @@ func (c *Config) raft() *raft.Config {
 	return r
 }
 
-// timeouts returns the timeouts of calls. A lost heartbeat must not cost the leader its lease. An
-// append may have to wait for a disk that is slow but does not hang.
+// timeouts returns the RPC timeouts. A lost heartbeat must not cost the leader its lease, and an append may have to
+// wait for a disk that is slow but not hung.
 //
-// With the defaults, a heartbeat is sent every 200 ms. A follower starts an election, and a leader
-// without a majority steps down, after 500 ms. TCP sends a lost packet again after 200 ms. So a lost
-// packet causes a silence of 400 ms, which both tolerate.
+// With the defaults, a heartbeat is sent every 200 ms. After 500 ms of silence a follower starts an election and a
+// leader without a majority steps down. TCP retransmits a lost packet after 200 ms, so one lost packet causes 400 ms of
+// silence, which both tolerate.
 func (c *Config) timeouts() timeouts {
 	return timeouts{beat: 2 * min(c.Heartbeat, c.Lease) / 5, heartbeat: c.Lease, vote: c.Election, append: 2 * c.Election, part: 5 * c.Election, install: 30 * c.Election}
 }

@@ -1,5 +1,5 @@
-// Package consensus is the replicated log of the monitors: hashicorp/raft over the messenger, with
-// a log store of its own. No other package imports raft.
+// Package consensus is the monitors' replicated log: hashicorp/raft over the messenger, with a custom log store. No
+// other package imports raft.
 //
 //	core's effects                                          core's events
 //	Propose, Barrier, ChangeMembers                         Leading, Applied, Proposed, Members
@@ -13,47 +13,41 @@
 //	  └────────────── transport ───────────────────────────────────────┘
 //	         Caller: LogCall out      Serve: LogCall in
 //
-// Package core defines what Propose, Barrier and Applied promise. Package logtest tests this log,
-// and each model of it, against that. The log is more careful than raft alone in these ways, which
-// docs/decisions/0004-raft.md explains:
+// Package core defines the guarantees of Propose, Barrier and Applied, and package logtest checks this log and every
+// model of it against them. The log adds the following safeguards to raft, which docs/decisions/0004-raft.md explains:
 //
-//   - A member whose disk hangs becomes silent. While a write takes longer than HangAfter, it
-//     sends nothing and accepts nothing, so that the others elect a leader. After ExitAfter, Run
-//     ends with ErrDisk.
-//   - A member whose disk fails does the same at once. Raft does not get the error, because it
-//     would panic.
-//   - A member whose disk is full uses preallocated space, and then stays silent until there is more.
-//   - A vote is for an id, not for an address. The id consists of a name and a store, so a monitor
-//     that has lost its store is another member.
-//   - Pipelining, VerifyLeader and the time of the last contact are not used.
+//   - A member whose disk hangs goes silent. While a write takes longer than HangAfter, it sends and accepts nothing,
+//     so that the others elect a new leader. After ExitAfter, Run returns ErrDisk.
+//   - A member whose disk fails does the same immediately. The error is hidden from raft, which would panic.
+//   - A member whose disk is full uses up its preallocated space, and then stays silent until space is freed.
+//   - A vote is cast for an id, not for an address. The id consists of a name and a store, so a monitor that has lost
+//     its store is a different member.
+//   - Pipelining, VerifyLeader and the last-contact time are not used.
 //
-// The bulk part of a LogCall is a request, or a part of a snapshot. That of a LogReply is the
-// answer. Integers are big-endian. Byte strings have a length of four bytes in front:
+// The bulk part of a LogCall is a request or a part of a snapshot, and the bulk part of a LogReply is the response.
+// Integers are big-endian, and byte strings have a four-byte length prefix:
 //
 //	every request    version u8, id bytes, address bytes (of the sender), term u64
 //	append           previous index u64, its term u64, commit index u64, entries u32, then each:
 //	                 index u64, term u64, type u8, appended at i64 (ns), data bytes
 //	vote, pre-vote   last index u64, last term u64, transfer u8 (0 or 1)
 //	timeout now      nothing more
-//	identify         nothing more; the answer contains the id of the member that answers
-//	origin           nothing more; the answer is version, id, address, term 0, then the origin as stored
+//	identify         nothing more; the response carries the responding member's id
+//	origin           nothing more; the response is version, id, address, term 0, then the origin as stored
 //	snapshot (Body)  last index u64, last term u64, configuration index u64, size u64, configuration bytes
-//	every answer     version u8, id bytes, address bytes, term u64, success u8, last index u64, no backoff u8
+//	every response    version u8, id bytes, address bytes, term u64, success u8, last index u64, no backoff u8
 //
 // The files:
 //
-//   - node.go, config.go: the Node, from Open to the end of Run
-//   - propose.go, barrier.go, members.go, queue.go: proposals, barriers, changes of the members,
-//     and events for the core
-//   - fsm.go, snapshots.go: the state that the entries lead to, and its snapshots
+//   - node.go, config.go: the Node, from Open to the return of Run
+//   - propose.go, barrier.go, members.go, queue.go: proposals, barriers, membership changes, and events for the core
+//   - fsm.go, snapshots.go: the state machine and its snapshots
 //   - logstore.go, openlog.go, bounds.go, row.go, stable.go: the log on disk
-//   - writetimer.go, lock.go: a disk that hangs, and a folder that is in use
+//   - writetimer.go, lock.go: detecting a hung disk, and locking the directory
 //   - space.go, unsaved.go: a full disk
-//   - transport.go, serve.go, codec.go, peer.go: calls to other members, calls from them, and
-//     their format
-//   - make.go, origin.go, newlog.go, prepare.go: new folders, which members may vote in a new
-//     log, and what a start corrects
-//   - identify.go, excluded.go, recover.go: which member answers at an address, and the
-//     loss of a majority
+//   - transport.go, serve.go, codec.go, peer.go: outgoing and incoming calls, and their encoding
+//   - make.go, origin.go, newlog.go, prepare.go: new directories, who may vote in a new log, and repairs at startup
+//   - identify.go, excluded.go, recover.go: identifying the member at an address, and recovering from the loss of a
+//     majority
 //   - logger.go: raft's own log lines
 package consensus

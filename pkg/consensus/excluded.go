@@ -7,22 +7,20 @@ import (
 	"zeph/pkg/core"
 )
 
-// ErrExcluded ends a member that does not belong to the log any more, because another member was
-// recovered without it. It must not start again from its folder: several such members could agree
-// with each other, and would be a second cluster.
+// ErrExcluded stops a member that no longer belongs to the log because another member was recovered without it. It must
+// not restart from its directory, because several such members could form a quorum and become a second cluster.
 var ErrExcluded = errors.New("another monitor was recovered without this one")
 
-// exclude makes Run end with ErrExcluded. answer is the error that another member sent.
+// exclude makes Run return ErrExcluded. answer is the error that another member sent.
 func (n *Node) exclude(answer error) {
 	select {
 	case n.excluded <- fmt.Errorf("%w: %w", ErrExcluded, answer):
-	default: // Run ends already
+	default: // Run is already returning
 	}
 }
 
-// excludes reports whether the state names a member that must never take part again. Such a member
-// may lead others like it in a higher term. This member would follow it, and lose what was agreed
-// on since the recovery.
+// excludes reports whether the state bans a member permanently. Such a member may be leading other excluded members in
+// a higher term, and by following it this member would lose everything committed since the recovery.
 func (f *fsm) excludes(member string) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -11,20 +11,20 @@ import (
 	"zeph/pkg/core"
 )
 
-// fsm applies the entries that raft has agreed on, and publishes each new state with its index.
+// fsm applies the entries that raft has committed, and publishes each new state with its index.
 //
-// The data of a snapshot is: index u64 of the last command or configuration in it, configuration
-// bytes, then the machine's own encoding of the state.
+// A snapshot's data consists of the index (u64) of its last command or configuration, the configuration (bytes), and
+// the machine's own encoding of the state.
 type fsm struct {
 	machine core.Machine
 	publish func(core.Event)
-	changed func() // called after entries were applied; nil: the member does not run yet
+	changed func() // called after entries are applied; nil until the member runs
 
 	mu        sync.Mutex
 	published bool // a state has been published
 	index     uint64
 	state     core.State
-	members   raft.Configuration // of the last configuration that was agreed on
+	members   raft.Configuration // the last committed configuration
 }
 
 var _ raft.BatchingFSM = (*fsm)(nil)
@@ -39,7 +39,7 @@ func newFSM(m core.Machine, publish func(core.Event)) *fsm {
 	return &fsm{machine: m, publish: publish, state: m.New()}
 }
 
-// begin publishes the first state, unless a snapshot's state was published.
+// begin publishes the initial state, unless a snapshot's state has already been published.
 func (f *fsm) begin() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -92,7 +92,7 @@ func (f *fsm) lastApplied() uint64 {
 	return f.index
 }
 
-// Snapshot returns the present state. States never change, so nothing is copied.
+// Snapshot returns the current state. States are immutable, so nothing is copied.
 func (f *fsm) Snapshot() (raft.FSMSnapshot, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -126,7 +126,7 @@ func (s *fsmSnapshot) Persist(sink raft.SnapshotSink) error {
 // Release does nothing, because nothing is held.
 func (s *fsmSnapshot) Release() {}
 
-// Restore replaces the state by that of a snapshot.
+// Restore replaces the state with a snapshot's.
 func (f *fsm) Restore(from io.ReadCloser) error {
 	b, err := io.ReadAll(from)
 	if err != nil {

@@ -10,19 +10,18 @@ import (
 	"zeph/pkg/core"
 )
 
-// identifyRequest asks a monitor for its member id. Raft does not get it, because the monitor may
-// not be a member yet.
+// identifyRequest asks a monitor for its member id. It bypasses raft, because the monitor may not be a member yet.
 type identifyRequest struct {
 	raft.RPCHeader
 }
 
 func (w *identifyRequest) GetRPCHeader() raft.RPCHeader { return w.RPCHeader }
 
-// identifyTimeout is how long a new member may take to identify itself. A client that asked for the
-// change waits that long for a monitor's answer before it asks another monitor.
+// identifyTimeout is how long a new member may take to identify itself. The client that requested the change waits this
+// long for a monitor's reply before trying another monitor.
 const identifyTimeout = 2 * time.Second
 
-// wrongMemberError is an answer from another member than the intended one.
+// wrongMemberError reports a reply from a member other than the intended one.
 type wrongMemberError struct {
 	got, want string
 	addr      raft.ServerAddress
@@ -32,11 +31,10 @@ func (e *wrongMemberError) Error() string {
 	return fmt.Sprintf("%s answered at %s, which is the address of %s", e.got, e.addr, e.want)
 }
 
-// identify checks that member id answers at an address, before the address becomes part of the
-// log's configuration. A member that never answers would keep the change pending, and one with
-// another id must not vote.
+// identify verifies that member id is listening at an address before the address enters the log's configuration. A
+// member that never replies would leave the change pending, and one with a different id must not vote.
 func (t *transport) identify(id raft.ServerID, addr raft.ServerAddress) error {
-	var cause error // the last error, but not a timeout if there was another error
+	var cause error // the last error, preferring any other error to a timeout
 	for began := time.Now(); ; {
 		var a answer
 		err := t.request(id, addr, &identifyRequest{t.header()}, &a, identifyTimeout-time.Since(began))

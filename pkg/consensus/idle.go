@@ -6,30 +6,31 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Raft wants to send each follower thirteen heartbeats a second, and as many appends, even if there is nothing to append: so a
-// follower soon learns which entries are committed. The transport sends five messages a second instead. It holds an append that
-// contains nothing new until there is something new, and heartbeats have the content of the held append:
+// Even when there is nothing to append, raft wants to send each follower thirteen heartbeats and as many appends per
+// second, so that followers quickly learn which entries are committed. The transport cuts this to five messages per
+// second. It holds back an append that contains nothing new until there is news, and sends the held append's content in
+// place of heartbeats:
 //
 //	raft ──▶ append ──▶ nothing new ──▶ news ──▶ return to raft, which sends the news
 //	                      ▲      └────▶ the follower may have changed ──▶ send it
 //	                      │ content
 //	raft ──▶ heartbeat ──▶ wait until it is due ──▶ send it
 
-// confirmed is what a follower has confirmed by its answer to an append. The zero value stands for nothing.
+// confirmed is what a follower has confirmed in its reply to an append. The zero value means nothing.
 type confirmed struct{ term, previous, previousTerm, commit uint64 }
 
 func confirmedBy(r *raft.AppendEntriesRequest) confirmed {
 	return confirmed{r.Term, r.PrevLogEntry, r.PrevLogTerm, r.LeaderCommitIndex}
 }
 
-// confirm records a follower's answer to an append.
+// confirm records a follower's reply to an append.
 func (t *transport) confirm(id raft.ServerID, r *raft.AppendEntriesRequest) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.contact(id).confirmed = confirmedBy(r)
 }
 
-// doubt makes the next append to a follower a real one. It is called when a follower did not answer, or no
+// doubt forces the next append to a follower to really be sent. It is called when a follower fails to reply or no
 // longer follows this member.
 func (t *transport) doubt(id raft.ServerID) {
 	t.mu.Lock()
@@ -42,21 +43,21 @@ func (t *transport) doubt(id raft.ServerID) {
 	t.wake()
 }
 
-// hasNews is called when entries were stored or applied.
+// hasNews is called when entries have been stored or applied.
 func (t *transport) hasNews() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.wake()
 }
 
-// wake ends the waits for news. t.mu must be held.
+// wake wakes everything that is waiting for news. t.mu must be held.
 func (t *transport) wake() {
 	close(t.news)
 	t.news = make(chan struct{})
 }
 
-// awaitNews waits while an append contains nothing that its follower has not confirmed. It returns true if raft can do without the
-// append, because there is something newer to send.
+// awaitNews blocks while an append contains only what its follower has already confirmed. It returns true if the append
+// can be skipped because there is something newer to send.
 func (t *transport) awaitNews(id raft.ServerID, r *raft.AppendEntriesRequest) bool {
 	if len(r.Entries) > 0 {
 		return false
@@ -69,7 +70,7 @@ func (t *transport) awaitNews(id raft.ServerID, r *raft.AppendEntriesRequest) bo
 			return false
 		}
 		if stored, applied := t.lastEntry(); stored > r.PrevLogEntry || applied > r.LeaderCommitIndex {
-			return t.answeredWithin(id, 2*t.times.beat) // raft takes the result for a contact with the follower
+			return t.answeredWithin(id, 2*t.times.beat) // raft counts a success as contact with the follower
 		}
 		select {
 		case <-news:
@@ -79,8 +80,8 @@ func (t *transport) awaitNews(id raft.ServerID, r *raft.AppendEntriesRequest) bo
 	}
 }
 
-// hold records that an append is held for a follower, and returns a channel that is closed at the next news. It returns nil if
-// the follower has not confirmed the content of the append.
+// hold records that an append is being held for a follower, and returns a channel that is closed when there is news. It
+// returns nil if the follower has not confirmed the append's content.
 func (t *transport) hold(id raft.ServerID, r *raft.AppendEntriesRequest) <-chan struct{} {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -100,8 +101,9 @@ func (t *transport) release(id raft.ServerID, r *raft.AppendEntriesRequest) {
 	}
 }
 
-// heartbeat sends a heartbeat when it is due. If an append is held for the follower, its content is sent. So the leader notices a
-// follower that has restarted without the last entries, and a restarted follower learns which entries are committed.
+// heartbeat sends a heartbeat once it is due. If an append is being held for the follower, its content is sent instead.
+// This lets the leader notice a follower that has restarted without its last entries, and tells a restarted follower
+// which entries are committed.
 func (t *transport) heartbeat(id raft.ServerID, addr raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	t.awaitBeat(id)
 	t.mu.Lock()
@@ -110,7 +112,7 @@ func (t *transport) heartbeat(id raft.ServerID, addr raft.ServerAddress, args *r
 	switch {
 	case held == nil:
 	case held.Term != args.Term || !t.leads(args.Term) || !t.member(id):
-		t.doubt(id) // ends the append: only after that, raft stops these heartbeats
+		t.doubt(id) // releases the append; raft only stops these heartbeats after that
 	default:
 		err := t.request(id, addr, held, resp, t.times.heartbeat)
 		if err == nil && resp.Success {
@@ -128,8 +130,8 @@ func (t *transport) heartbeat(id raft.ServerID, addr raft.ServerAddress, args *r
 	return err
 }
 
-// awaitBeat waits until the next heartbeat to a follower is due: at most times.beat after it last followed this member. Heartbeats
-// to all followers are due at the same moment, so that this process wakes up once for all of them.
+// awaitBeat waits until the next heartbeat to a follower is due, at most times.beat after it last accepted one.
+// Heartbeats to all followers are aligned, so that the process wakes only once for all of them.
 func (t *transport) awaitBeat(id raft.ServerID) {
 	t.mu.Lock()
 	followed := t.contact(id).followed

@@ -8,8 +8,7 @@ import (
 	"syscall"
 )
 
-// lockFolder locks a member's folder for this process. The kernel releases the lock when the
-// process ends.
+// lockFolder locks a member's directory for this process. The kernel releases the lock when the process exits.
 func lockFolder(dir string) (*os.File, error) {
 	file, err := os.OpenFile(filepath.Join(dir, "lock"), os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
@@ -25,8 +24,8 @@ func lockFolder(dir string) (*os.File, error) {
 	return nil, errors.Join(fmt.Errorf("monitor's folder %s: %w", dir, err), file.Close())
 }
 
-// unlock releases the folder at once. Closing the file would not be enough: a process that was just
-// forked has the file open, too, and would keep the lock.
+// unlock releases the directory lock immediately. Closing the file is not enough, because a freshly forked child
+// process also has it open and would keep the lock.
 func unlock(file *os.File) error {
 	return errors.Join(syscall.Flock(int(file.Fd()), syscall.LOCK_UN), file.Close())
 }

@@ -12,18 +12,18 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// raftLog forwards the log lines of raft. While a member is away, raft logs the same error many
-// times a second. raftLog makes that a warning, and repeats it only after repeatAfter.
+// raftLog forwards raft's log output. While a member is down, raft logs the same error many times a second; raftLog
+// turns that into one warning per repeatAfter.
 type raftLog struct {
 	to *slog.Logger
 
 	mu     sync.Mutex
-	warned map[string]time.Time // when a message of a kind was last logged as a warning
+	warned map[string]time.Time // when each kind of message was last logged as a warning
 }
 
 const repeatAfter = 10 * time.Second
 
-// normal are warnings of raft that every new cluster causes. The node logs the leaders itself.
+// normal lists the raft warnings that every new cluster triggers. The node logs leader changes itself.
 var normal = []string{"skipping application of old log", "heartbeat timeout reached, starting election"}
 
 func newRaftLog(to *slog.Logger) hclog.Logger {
@@ -53,7 +53,7 @@ func (l *raftLog) Accept(_ string, level hclog.Level, msg string, args ...any) {
 	l.to.Log(context.Background(), to, "raft: "+msg, args...)
 }
 
-// noteWarning reports whether no similar warning was logged lately, and if so records this one.
+// noteWarning reports whether no similar warning was logged recently, and if so records this one.
 func (l *raftLog) noteWarning(msg string, args []any) bool {
 	for i := 0; i+1 < len(args); i += 2 {
 		if args[i] == "peer" || args[i] == "server-id" || args[i] == "target" {

@@ -13,47 +13,47 @@ import (
 	"zeph/pkg/boltmeta"
 )
 
-// logStore keeps what a member must not forget: the entries of the log, its term and its vote. It
-// is one bbolt file with two buckets. Each row has a checksum:
+// logStore persists what a member must not forget: its log entries, term and vote. It is one bbolt file with two
+// buckets, and every key-value pair has a checksum:
 //
 //	log   index → entry, without gaps
 //	self  "format" → kind and version of the file; "member" → the member's id; "bounds" → first, last, commit index;
 //	      "stable" → values that raft stores by key: term, vote
 //
-// The bounds are written with every change of the log, and the rows of self always exist. So a
-// missing row is always noticed.
+// The bounds are written with every change to the log, and the keys in self always exist, so a missing key is always
+// detected.
 //
-// A write that fails does not return: raft would panic, or draw a wrong conclusion about the entry.
-// The store treats it as a write that hangs, and the process ends (ErrDisk). A write that a full
-// disk rejects is repeated instead: see space.go.
+// A failed write never returns, because raft would panic or draw the wrong conclusion about the entry. The store treats
+// it like a hung write, and the process exits (ErrDisk). A write that fails because the disk is full is retried
+// instead; see space.go.
 type logStore struct {
 	db         *bbolt.DB
 	writeTimer *writeTimer
 	failed     func(error) // called once, when the disk fails
 	once       sync.Once
 
-	// Not a mutex: the virtual clock of tests stands still while a goroutine waits for one.
+	// Not a mutex, because the tests' virtual clock does not advance while a goroutine is blocked on one.
 	writing     chan struct{} // holds an element during a write
 	beforeWrite func()        // for tests: called before each write
 	staged      atomic.Uint64 // commit index for the next write
-	reserve     int64         // bytes to preallocate past the last page; 0: none
+	reserve     int64         // bytes to preallocate past the last page; may be 0
 	reservedTo  int64         // end of the preallocated part of the file
 
-	isLeader func() bool // reports whether this member leads; nil: it does not run yet
-	added    func()      // called when entries were added; nil: it does not run yet
+	isLeader func() bool // reports whether this member is the leader; nil until it runs
+	added    func()      // called after entries are added; nil until the member runs
 
 	mu          sync.Mutex
 	bounds      bounds
 	stable      stable
 	snapshotEnd snapshotEnd
-	removedUpTo uint64 // when all entries were last removed: the index of the last one, to which raft may still refer
+	removedUpTo uint64 // last index before the log was last emptied, which raft may still refer to
 }
 
 // snapshotEnd is the last entry that the newest snapshot contains.
 type snapshotEnd struct{ index, term uint64 }
 
-// placeholder is the type of an entry of which only index and term are left. Raft has no such type.
-// It can compare the entry with others, but neither apply nor send it.
+// placeholder is the type of an entry that has only an index and a term. Raft has no such type: it can compare the
+// entry with others, but can neither apply nor send it.
 const placeholder raft.LogType = 0xff
 
 var (
@@ -76,10 +76,10 @@ var (
 // gap.
 func (s *logStore) IsMonotonic() bool { return true }
 
-// FirstIndex returns the index of the oldest entry; 0: there is none.
+// FirstIndex returns the index of the oldest entry, or 0 if the log is empty.
 func (s *logStore) FirstIndex() (uint64, error) { return s.currentBounds().first, nil }
 
-// LastIndex returns the index of the newest entry; 0: there is none.
+// LastIndex returns the index of the newest entry, or 0 if the log is empty.
 func (s *logStore) LastIndex() (uint64, error) { return s.currentBounds().last, nil }
 
 // GetCommitIndex returns the commit index that was known when the last entries were written.
@@ -94,15 +94,15 @@ func (s *logStore) StageCommitIndex(index uint64) error {
 	return nil
 }
 
-// GetLog reads an entry. For some entries that are not in the log it returns a placeholder, because
-// raft (v1.8.0) looks for them only in the log:
+// GetLog reads an entry. For some entries that are not in the log it returns a placeholder, because raft (v1.8.0) only
+// looks for them in the log:
 //
-//   - The last entry of the newest snapshot. Without it, a member whose log begins with entries
-//     that were never agreed on would refuse all others for ever. A leader gets no placeholder: it
-//     would try to send it to a new member, and sends the snapshot only if the entry is missing.
-//   - Entries that were removed when a snapshot replaced the log. Raft still refers to them, and
-//     would refuse the entries that follow the snapshot. The placeholder has term 0, which no real
-//     entry has. So raft removes it and continues.
+//   - The last entry of the newest snapshot. Without it, a member whose log starts with uncommitted entries would
+//     reject all other entries forever. A leader gets no placeholder, because it would try to send it to a new member;
+//     it only sends the snapshot if the entry is missing.
+//   - Entries that were removed when a snapshot replaced the log. Raft still refers to them and would reject the
+//     entries that follow the snapshot. The placeholder has term 0, which no real entry has, so raft removes it and
+//     continues.
 func (s *logStore) GetLog(index uint64, e *raft.Log) error {
 	s.mu.Lock()
 	b, a, gone := s.bounds, s.snapshotEnd, s.removedUpTo
@@ -147,7 +147,7 @@ func (s *logStore) StoreLog(e *raft.Log) error { return s.StoreLogs([]*raft.Log{
 
 var errGap = errors.New("entries do not follow each other")
 
-// StoreLogs writes all entries, or none. They must follow the last entry, without gaps.
+// StoreLogs writes entries atomically. They must follow the last entry without gaps.
 func (s *logStore) StoreLogs(entries []*raft.Log) error {
 	if len(entries) == 0 {
 		return nil
@@ -174,7 +174,7 @@ func (s *logStore) StoreLogs(entries []*raft.Log) error {
 	})
 }
 
-// DeleteRange removes entries at either end.
+// DeleteRange removes entries from either end of the log.
 func (s *logStore) DeleteRange(lowest, highest uint64) error {
 	return s.write(func(tx *bbolt.Tx, b *bounds) error {
 		lowest, highest := max(lowest, b.first), min(highest, b.last)
@@ -277,12 +277,12 @@ func (s *logStore) write(do func(*bbolt.Tx, *bounds) error) error {
 	return nil
 }
 
-// fail makes this member silent for good. It does not return: see logStore.
+// fail silences this member permanently. It never returns; see logStore.
 func (s *logStore) fail(err error) {
 	s.writeTimer.failed.Store(true)
 	s.once.Do(func() { s.failed(err) })
 	select {}
 }
 
-// close closes the file. No read or write may be under way.
+// close closes the file. No read or write may be in progress.
 func (s *logStore) close() error { return boltmeta.Guard(s.db.Close) }

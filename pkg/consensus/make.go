@@ -12,33 +12,31 @@ import (
 	"zeph/pkg/core"
 )
 
-// Make creates the folder of a new member. first are the members that the log begins with. All of
-// them get the same list, so they agree on the first entry without exchanging a message. It is nil
-// for a member that is to be added to an existing log. Make refuses a folder that has a log.
+// Make creates the directory of a new member. first lists the log's initial members. They all get the same list, so
+// they agree on the first entry without exchanging messages. first is nil for a member that will be added to an
+// existing log. Make rejects a directory that already has a log.
 //
-// The caller guarantees that no member of first ever had another folder, because that member may
-// have voted.
+// The caller guarantees that no member of first ever had another directory, in which it might have voted.
 func Make(dir, name, store string, first []core.Member) error {
 	return makeFolder(dir, MemberID(name, store), first, true)
 }
 
-// MakeUnverified is Make for a caller that does not know whether the member had another folder
-// before. When the member runs, it asks the other members of first. It votes once all of them are
-// new, too, or once one of them knows this folder as a founder's. Otherwise Run ends with
-// ErrEmptied.
+// MakeUnverified is like Make, for a caller that does not know whether the member previously had another directory.
+// When the member runs, it queries the other members of first. It starts voting once all of them are new too, or once
+// one of them recognizes this directory as a founder's. Otherwise Run returns ErrEmptied.
 func MakeUnverified(dir, name, store string, first []core.Member) error {
 	return makeFolderAs(dir, MemberID(name, store), first, unverifiedFolder{folder: newFolderID()}, true)
 }
 
-// MakeVouched is MakeUnverified for an operator who states that the log is new. The member votes
-// once a majority of first is known to be new, too. So a member that cannot be reached does not
-// keep a new cluster from starting. A member whose folder was lost still finds that out.
+// MakeVouched is like MakeUnverified, for an operator who asserts that the log is new. The member starts voting once a
+// majority of first is known to be new, so one unreachable member does not keep a new cluster from starting. A member
+// whose directory was lost still detects that.
 func MakeVouched(dir, name, store string, first []core.Member) error {
 	return makeFolderAs(dir, MemberID(name, store), first, unverifiedFolder{newFolderID(), true}, true)
 }
 
-// Renew replaces the folder of a member that has never voted by that of another member, which is to
-// be added to the log. It does nothing if that has happened already.
+// Renew converts the directory of a member that has never voted into the directory of a new member, to be added to the
+// log. It does nothing if that has already been done.
 func Renew(dir, name, old, store string) error {
 	lock, err := lockFolder(dir)
 	if err != nil {
@@ -58,7 +56,7 @@ func Renew(dir, name, old, store string) error {
 	return writeFolder(dir, MemberID(name, store), nil, unverifiedFolder{}, true)
 }
 
-// checkNeverVoted returns an error if the member of a folder may have voted.
+// checkNeverVoted returns an error if a directory's member may have voted.
 func checkNeverVoted(dir, id string) error {
 	s, err := openLog(dir, id, true, func(error) {})
 	if err != nil {
@@ -78,8 +76,8 @@ func makeFolder(dir, id string, first []core.Member, sync bool) error {
 	return makeFolderAs(dir, id, first, unverifiedFolder{}, sync)
 }
 
-// unverifiedFolder is what a new folder stores for the first run of its member. With the zero value
-// the member may vote at once.
+// unverifiedFolder is what a new directory stores for its member's first run. With the zero value, the member may vote
+// immediately.
 type unverifiedFolder struct {
 	folder  folderID
 	vouched bool // see MakeVouched
@@ -101,7 +99,7 @@ func makeFolderAs(dir, id string, first []core.Member, b unverifiedFolder, sync 
 	return writeFolder(dir, id, first, b, sync)
 }
 
-// writeFolder writes a new log into a locked folder. It replaces an existing log.
+// writeFolder writes a new log into a locked directory, replacing any existing log.
 func writeFolder(dir, id string, first []core.Member, b unverifiedFolder, sync bool) error {
 	work, err := os.MkdirTemp(dir, "making-*")
 	if err != nil {

@@ -11,8 +11,8 @@ import (
 	"zeph/pkg/core"
 )
 
-// changeTimeout is how long a change waits for the previous one. joinTimeout is how long it waits
-// for a new member to answer.
+// changeTimeout is how long a change waits for the previous one. joinTimeout is how long it waits for a new member to
+// reply.
 const (
 	changeTimeout = 5 * time.Second
 	joinTimeout   = 5 * time.Second
@@ -23,9 +23,9 @@ func (n *Node) startChange(c core.ChangeMembers) {
 	err := n.accept()
 	if err == nil {
 		if c.Action == core.RemoveMember {
-			n.leaving[raft.ServerID(c.Member.ID)]++ // do not wait for it to join any more
+			n.leaving[raft.ServerID(c.Member.ID)]++ // stop waiting for it to join
 		}
-		n.changes <- c // does not block, because the channel has space for all accepted changes
+		n.changes <- c // never blocks, because the channel has room for all accepted changes
 	}
 	n.mu.Unlock()
 	if err != nil {
@@ -38,7 +38,7 @@ func (n *Node) endChange(c core.ChangeMembers, p core.Proposed) {
 	n.queue.put(p)
 }
 
-// change carries out changes of the members, one after the other.
+// change executes membership changes one at a time.
 func (n *Node) change() {
 	for {
 		select {
@@ -85,8 +85,7 @@ func changeResult(f raft.IndexFuture) core.Proposed {
 	return core.Proposed{Outcome: core.Unknown, Err: err}
 }
 
-// add adds a member, at first without a vote: a voter that does not answer may cost the log its
-// majority.
+// add adds a member, initially as a non-voter, because an unresponsive voter could cost the log its majority.
 func (n *Node) add(id raft.ServerID, addr raft.ServerAddress, voter bool) core.Proposed {
 	if id == "" || addr == "" || entityOf(string(id)).IsZero() || len(id)+len(addr) >= maxName {
 		return refused(fmt.Errorf("member %q at %q: expected an id such as NAME/STORE, and an address", id, addr))
@@ -104,8 +103,8 @@ func (n *Node) add(id raft.ServerID, addr raft.ServerAddress, voter bool) core.P
 	}
 	if known && s.Suffrage == raft.Voter && voter {
 		if n.addrInUse(id, addr) {
-			// Raft accepts each address only once. If members have swapped theirs, calls still
-			// reach them: the Caller finds a member by its id.
+			// Raft requires addresses to be unique. If members have swapped addresses, calls still reach them, because
+			// the Caller finds a member by its id.
 			return core.Proposed{Outcome: core.Committed}
 		}
 		return changeResult(n.raft.AddVoter(id, addr, 0, changeTimeout)) // this updates its address
@@ -142,8 +141,7 @@ func (n *Node) isLeaving(id raft.ServerID) bool {
 	return n.leaving[id] > 0
 }
 
-// waitForAnswer waits until a new member answers. It returns false if that takes too long, or if
-// the member is to be removed.
+// waitForAnswer waits until a new member replies. It returns false on timeout, or if the member is about to be removed.
 func (n *Node) waitForAnswer(id raft.ServerID) bool {
 	tick := time.NewTicker(n.cfg.Heartbeat / 5)
 	defer tick.Stop()
@@ -160,8 +158,8 @@ func (n *Node) waitForAnswer(id raft.ServerID) bool {
 	return false
 }
 
-// remove removes a member in two steps: first its vote, then the member. The leader removes itself
-// in one step: without a vote it would step down, and could not do the second step.
+// remove removes a member in two steps, first demoting it to a non-voter. The leader removes itself in one step,
+// because once demoted it would step down and could not take the second step.
 func (n *Node) remove(id raft.ServerID) core.Proposed {
 	s, known := n.server(id)
 	if !known {
@@ -184,7 +182,7 @@ func (n *Node) server(id raft.ServerID) (raft.Server, bool) {
 	return raft.Server{}, false
 }
 
-// successor returns a voter that has answered just now, or "".
+// successor returns a voter that has replied recently, or "".
 func (n *Node) successor() raft.ServerID {
 	for _, s := range n.raft.GetConfiguration().Configuration().Servers {
 		if s.Suffrage == raft.Voter && string(s.ID) != n.cfg.id() && n.transport.answeredWithin(s.ID, n.cfg.Heartbeat) {
@@ -194,9 +192,8 @@ func (n *Node) successor() raft.ServerID {
 	return ""
 }
 
-// transfer makes another member the leader; any other one if id is empty. The member must have
-// answered just now. Raft waits for a member that does not answer, and accepts no proposals in the
-// meantime.
+// transfer hands leadership to another member, or to any other member if id is empty. The member must have replied
+// recently, because raft would wait for an unresponsive member and accept no proposals in the meantime.
 func (n *Node) transfer(id raft.ServerID) core.Proposed {
 	if id == "" {
 		id = n.successor()
@@ -206,7 +203,7 @@ func (n *Node) transfer(id raft.ServerID) core.Proposed {
 	case n.raft.State() != raft.Leader:
 		return refused(ErrNotLeader)
 	case string(id) == n.cfg.id():
-		return core.Proposed{Outcome: core.Committed} // this member leads already
+		return core.Proposed{Outcome: core.Committed} // this member is already the leader
 	case !known || s.Suffrage != raft.Voter:
 		return refused(fmt.Errorf("%s is not a voting member", id))
 	case !n.transport.answeredWithin(id, n.cfg.Heartbeat):

@@ -15,28 +15,28 @@ import (
 	"zeph/pkg/wire"
 )
 
-// ErrEmptied means that the log exists already, although the member's folder is new. So its former
-// folder is lost, and with it the votes that the member gave. Run returns this error. The monitor
-// can join the log as another member (Renew).
+// ErrEmptied means that the log already exists although this member's directory is new, so its previous directory has
+// been lost along with the votes that it cast. Run returns this error. The monitor can rejoin the log as a different
+// member (see Renew).
 var ErrEmptied = errors.New("the cluster exists already, and this folder is new")
 
-// A new member asks each of the others this often, and waits this long for one answer.
+// How often a new member queries each of the others, and how long it waits for a reply.
 const (
 	askInterval = 100 * time.Millisecond
 	askTimeout  = time.Second
 
-	firstReminder    = 3 * time.Second  // time before the first log line about missing answers
-	reminderInterval = 30 * time.Second // time between further ones
+	firstReminder    = 3 * time.Second  // time before the first log line about missing replies
+	reminderInterval = 30 * time.Second // interval between later reminders
 )
 
-// confirmNewLog waits until a member with a new folder may vote (protocol 14.11). For any other
-// member it returns at once.
+// confirmNewLog waits until a member with a new directory may vote (protocol 14.11). For any other member it returns
+// immediately.
 func (n *Node) confirmNewLog(ctx context.Context) error {
 	own, err := n.origin()
 	if err != nil || own.status != statusNew || own.folder == (folderID{}) {
 		return err
 	}
-	n.fsm.begin() // publish the empty state: no entries will come before the member may vote
+	n.fsm.begin() // publish the empty state, since no entries arrive until the member may vote
 	var first raft.Log
 	if err := n.store.GetLog(1, &first); err != nil {
 		return err
@@ -56,16 +56,15 @@ func (n *Node) confirmNewLog(ctx context.Context) error {
 	return n.store.Set(keyOrigin, (&origin{status: statusMember, folder: own.folder, founders: founders}).encode())
 }
 
-// originAnswer is the answer of another member to an originRequest.
+// originAnswer is another member's reply to an originRequest.
 type originAnswer struct {
 	from   raft.ServerID
 	origin origin
 	err    error
 }
 
-// askFounders asks the other members of the first configuration until it is known whether the log
-// is new. It returns the folder ids of the founders that it found. vouched is true for folders of
-// MakeVouched.
+// askFounders queries the other members of the initial configuration until it knows whether the log is new. It returns
+// the directory ids of the founders that it found. vouched is true for directories created by MakeVouched.
 func (n *Node) askFounders(ctx context.Context, c raft.Configuration, own folderID, vouched bool) ([]folderID, error) {
 	ctx, stop := context.WithCancel(ctx)
 	var asking sync.WaitGroup
@@ -115,24 +114,23 @@ func (n *Node) keepAsking(ctx context.Context, s raft.Server, answers chan<- ori
 	}
 }
 
-// inquiry collects the latest answer of each other member.
+// inquiry collects the latest reply from each other member.
 type inquiry struct {
 	ownFolder folderID
 	others    map[raft.ServerID]originAnswer
-	size      int // members of the first configuration, this one included
+	size      int // size of the initial configuration, including this member
 
-	majorityIsEnough bool // set when an operator vouches for the new log, and all other members had time to answer
+	majorityIsEnough bool // an operator vouches that the log is new, and the others have had time to reply
 }
 
-// isNew reports whether enough of the other members answered that they are new, too, and none that
-// it may have voted.
+// isNew reports whether enough other members have replied that they are new too, and none that it may have voted.
 func (q *inquiry) isNew() bool {
 	n := len(q.withStatus(statusNew))
 	return n == q.size-1 || q.majorityIsEnough && 1+n > q.size/2 && len(q.withStatus(statusMember)) == 0
 }
 
-// verdict returns the folder ids of all founders once this member is known to be one of them. It
-// returns ErrEmptied once it is known not to be. If both results are nil, more answers are needed.
+// verdict returns the directory ids of all founders once this member is known to be one of them, or ErrEmptied once it
+// is known not to be. If both results are nil, more replies are needed.
 func (q *inquiry) verdict() ([]folderID, error) {
 	founders := []folderID{q.ownFolder}
 	exists := false
@@ -153,15 +151,14 @@ func (q *inquiry) verdict() ([]folderID, error) {
 			}
 		}
 		return founders, nil
-	// All have answered. That is needed, because one that is missing may know this member as a
-	// founder.
+	// Everyone has replied, which is required because a silent member might know this one as a founder.
 	case exists && len(q.others) == q.size-1:
 		return nil, fmt.Errorf("%w (%s)", ErrEmptied, q.summary())
 	}
 	return nil, nil
 }
 
-// withStatus returns the names of the other members that answered with a status.
+// withStatus returns the names of the other members that replied with status s.
 func (q *inquiry) withStatus(s status) (names []string) {
 	for id, o := range q.others {
 		if o.err == nil && o.origin.status == s {
@@ -172,7 +169,7 @@ func (q *inquiry) withStatus(s status) (names []string) {
 	return names
 }
 
-// missing lists the members whose answers are missing or do not help, with the reason.
+// missing lists the members whose replies are missing or unhelpful, with the reason.
 func (q *inquiry) missing() string {
 	var list []string
 	for id, o := range q.others {
@@ -199,16 +196,14 @@ func (q *inquiry) summary() string {
 	return text
 }
 
-// originRequest asks another member for its origin. Raft does not get it, because neither side may
-// vote yet.
+// originRequest asks another member for its origin. It bypasses raft, because neither side may vote yet.
 type originRequest struct {
 	raft.RPCHeader
 }
 
 func (a *originRequest) GetRPCHeader() raft.RPCHeader { return a.RPCHeader }
 
-// originOf asks for the origin of a member. The monitor of that name answers, even if it is another
-// member by now.
+// originOf requests a member's origin. The monitor with that name replies, even if it has become a different member.
 func (t *transport) originOf(id raft.ServerID, addr raft.ServerAddress) (origin, error) {
 	ctx, cancel := context.WithTimeout(t.done, askTimeout)
 	defer cancel()
@@ -228,9 +223,8 @@ func (t *transport) originOf(id raft.ServerID, addr raft.ServerAddress) (origin,
 	return o, r.end()
 }
 
-// originByTerm returns the origin of a monitor of an older release, which does not know
-// originRequest. The monitor's term shows whether there was an election. A pre-vote for a past term
-// returns that term, and changes nothing.
+// originByTerm infers the origin of a monitor that runs an older release without originRequest. The monitor's term
+// shows whether there has been an election, and a pre-vote for a past term returns that term without side effects.
 func (t *transport) originByTerm(id raft.ServerID, addr raft.ServerAddress) (origin, error) {
 	var resp raft.RequestPreVoteResponse
 	err := t.request(id, addr, &raft.RequestPreVoteRequest{RPCHeader: t.header()}, &resp, askTimeout)
@@ -244,7 +238,7 @@ func (t *transport) originByTerm(id raft.ServerID, addr raft.ServerAddress) (ori
 	return origin{status: statusNew}, nil
 }
 
-// serveOrigin answers an originRequest.
+// serveOrigin replies to an originRequest.
 func (n *Node) serveOrigin(from wire.Entity, b []byte) (*wire.LogReply, []byte, error) {
 	request, err := decodeRequest(kindOrigin, b)
 	if err == nil && entityOf(string(request.(*originRequest).ID)) != from {

@@ -14,8 +14,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// ErrDisk means that a write failed, or took too long. The process must end, because the goroutines
-// that wait for the disk cannot be stopped.
+// ErrDisk means that a write failed or took too long. The process must exit, because goroutines that are blocked on the
+// disk cannot be stopped.
 var ErrDisk = errors.New("the disk of the monitor's log does not work")
 
 // Node is one member of a replicated log. Open creates it, and Run runs it. Do and Serve may be
@@ -30,26 +30,26 @@ type Node struct {
 	queue     *queue
 	raft      *raft.Raft // set before ready is closed
 
-	ready    chan struct{} // closed when raft runs
-	stopping chan struct{} // closed when Run must end
-	failed   chan error    // an error of the disk
-	excluded chan error    // an answer of a member that excludes this one
+	ready    chan struct{} // closed once raft is running
+	stopping chan struct{} // closed when Run must return
+	failed   chan error    // a disk error
+	excluded chan error    // a reply from a member that has excluded this one
 	closed   sync.Once
 
 	proposals chan proposal
 	changes   chan core.ChangeMembers
-	changed   chan struct{} // has an element when raft's leader or state may have changed
+	changed   chan struct{} // signaled when raft's leader or state may have changed
 	announced core.Leading  // the last Leading event
 
 	mu      sync.Mutex
 	ended   bool          // no further proposals are accepted
-	pending int           // accepted proposals and changes that have not ended
+	pending int           // accepted proposals and changes that have not completed
 	idle    chan struct{} // closed when ended is set and pending is 0
 	barrier sharedBarrier
-	leaving map[raft.ServerID]int // by id: removals that wait or are under way
+	leaving map[raft.ServerID]int // number of queued or running removals, by member id
 }
 
-// Open locks a member's folder, checks its content, and prepares it for Run.
+// Open locks a member's directory, verifies its contents and prepares it for Run.
 func Open(cfg Config) (*Node, error) {
 	cfg.setDefaults()
 	if err := cfg.Validate(); err != nil {
@@ -92,14 +92,14 @@ func (n *Node) open() error {
 	return nil
 }
 
-// Close releases the folder of a Node that does not run.
+// Close releases the directory of a Node that is not running.
 func (n *Node) Close() error {
 	var err error
 	n.closed.Do(func() { err = errors.Join(n.store.close(), unlock(n.lock)) })
 	return err
 }
 
-// leads reports whether this member leads in a term, according to raft.
+// leads reports whether raft considers this member the leader in the given term.
 func (n *Node) leads(term uint64) bool { return n.isLeader() && n.raft.CurrentTerm() == term }
 
 func (n *Node) isLeader() bool {
@@ -129,10 +129,10 @@ func (n *Node) member(id raft.ServerID) bool {
 
 func (n *Node) hung() bool { return n.store.writeTimer.hung(n.cfg.HangAfter) }
 
-// Run runs the member until ctx ends, the disk fails (ErrDisk), another member excludes this one
-// (ErrExcluded), or the folder turns out to replace a lost one (ErrEmptied). It returns after all
-// its goroutines have ended, and closes the folder. If the disk hangs, it does not close the
-// folder, because that could take for ever, and Close does nothing either.
+// Run runs the member until ctx is done, the disk fails (ErrDisk), another member excludes this one (ErrExcluded), or
+// the directory turns out to replace a lost one (ErrEmptied). It waits for all of its goroutines and closes the
+// directory before it returns. If the disk hangs, the directory stays open because closing it could block forever, and
+// Close does nothing either.
 func (n *Node) Run(ctx context.Context) error {
 	var delivering sync.WaitGroup
 	delivering.Go(func() { n.queue.deliver(n.cfg.Deliver) })
@@ -168,7 +168,7 @@ func (n *Node) run(ctx context.Context) error {
 	return n.stop(err, &working)
 }
 
-// startRaft starts raft as soon as this member may vote. That writes to the disk, which may hang.
+// startRaft starts raft as soon as this member may vote. Starting writes to the disk, which may hang.
 func (n *Node) startRaft(ctx context.Context) error {
 	started := make(chan error, 1)
 	go func() {
@@ -225,8 +225,9 @@ func (n *Node) observe() {
 	}))
 }
 
-// supervise announces leaders and checks the disk, until Run is to end. Its timer runs only while there are writes, because
-// each tick would wake an idle process. Raft stores a new term before it uses it, so the tick after a write finds it.
+// supervise announces leaders and checks the disk until Run has to return. Its timer only runs while there are writes,
+// because every tick would wake an idle process. Raft persists a new term before using it, so the tick after a write
+// picks it up.
 func (n *Node) supervise(ctx context.Context) error {
 	every := min(readEvery, n.cfg.HangAfter/4)
 	tick := time.NewTimer(every)
@@ -299,9 +300,8 @@ func (n *Node) leading() core.Leading {
 	}
 }
 
-// Serve answers the call of another member. The messenger has verified that it comes from from.
-// Serve may wait for the disk, so a loop that others wait for must not call it. An error is a
-// *wire.Error, to be sent as the answer.
+// Serve handles a call from another member, whose identity the messenger has verified. Serve may block on the disk, so
+// it must not be called from a loop that others depend on. Any error is a *wire.Error to be sent as the reply.
 func (n *Node) Serve(ctx context.Context, from wire.Entity, call *wire.LogCall, bulk []byte) (*wire.LogReply, []byte, error) {
 	if call.Kind == kindOrigin {
 		return n.serveOrigin(from, bulk)
@@ -314,7 +314,7 @@ func (n *Node) Serve(ctx context.Context, from wire.Entity, call *wire.LogCall, 
 	return n.transport.serve(ctx, from, call, bulk)
 }
 
-// Snapshot makes a snapshot now.
+// Snapshot takes a snapshot now.
 func (n *Node) Snapshot() error {
 	<-n.ready
 	err := n.raft.Snapshot().Error()
@@ -324,12 +324,11 @@ func (n *Node) Snapshot() error {
 	return err
 }
 
-// stopTimeout is how long the end of Run may take, in addition to the lease of a leader with
-// proposals under way.
+// stopTimeout is how long Run may take to shut down, in addition to the lease of a leader with proposals in flight.
 const stopTimeout = 5 * time.Second
 
-// stop ends raft and all goroutines. The proposals must end first, because raft forgets them when
-// it is shut down. Without a connection to the others, raft steps down by itself, which ends them.
+// stop stops raft and all goroutines. Pending proposals must complete first, because raft forgets them when it shuts
+// down. With the transport closed, raft steps down by itself, which completes them.
 func (n *Node) stop(err error, working *sync.WaitGroup) error {
 	n.transport.close()
 	idle := n.refuseNew()

@@ -18,7 +18,7 @@ import (
 	"zeph/pkg/durable"
 )
 
-// Errors of Open.
+// Errors returned by Open.
 var (
 	ErrInUse   = errors.New("another process uses this folder")
 	ErrDamaged = errors.New("the log is damaged")
@@ -28,15 +28,15 @@ var (
 const (
 	logName   = "log.db"
 	logFormat = "zeph monitor log 1"
-	fill      = 0.95     // share of a page that bbolt fills: high, because the log grows only at its end
-	mapSize   = 64 << 20 // bytes of address space, not memory: large, so that the mapping rarely has to grow
+	fill      = 0.95     // bbolt's page fill ratio; high because the log is append-only
+	mapSize   = 64 << 20 // bytes of address space, not memory; large so that remapping is rare
 	allocSize = 1 << 20  // bytes by which the file grows
 )
 
-// openLog opens the log store in a locked folder. First it reads every row and writes all of them
-// to a new file, which replaces the old one. Bbolt trusts the pages of a file that it writes to,
-// and they have no checksums. So the store that openLog returns is intact, and a damaged file is an
-// error. On a disk that is nearly full, it checks all pages in place instead.
+// openLog opens the log store in a locked directory. It first reads every key-value pair and writes them all to a new
+// file, which replaces the old one, because bbolt trusts the pages of a file that it writes to and they have no
+// checksums. The returned store is therefore intact, and a corrupt file is an error. On a nearly full disk, it verifies
+// all pages in place instead.
 //
 // failed is called once if the disk fails later.
 func openLog(dir, member string, sync bool, failed func(error)) (*logStore, error) {
@@ -59,7 +59,7 @@ func openLog(dir, member string, sync bool, failed func(error)) (*logStore, erro
 	return s, nil
 }
 
-// makeLog creates an empty log store. It returns an error if there is one.
+// makeLog creates an empty log store. It returns an error if one already exists.
 func makeLog(dir, member string) error {
 	name := filepath.Join(dir, logName)
 	if _, err := os.Stat(name); err == nil {
@@ -75,9 +75,9 @@ func makeLog(dir, member string) error {
 	return errors.Join(err, db.Close())
 }
 
-// openNew opens a file that was just written, or creates one. Bbolt stores its list of free pages,
-// although the next start does not use it. Without that list, bbolt reads the whole file after a
-// failed write, in a goroutine in which an unreadable page ends the process.
+// openNew opens a freshly written file, or creates one. It has bbolt persist its freelist even though the next start
+// does not use it. Without the freelist, bbolt rescans the whole file after a failed write, in a goroutine where an
+// unreadable page would crash the process.
 func openNew(name string, sync bool) (*bbolt.DB, error) {
 	db, err := boltmeta.Open(name, 0o600, bbolt.Options{Timeout: time.Second, InitialMmapSize: mapSize,
 		FreelistType: bbolt.FreelistMapType, NoSync: !sync})
@@ -87,7 +87,7 @@ func openNew(name string, sync bool) (*bbolt.DB, error) {
 	return db, err
 }
 
-// asDamage wraps an error as ErrDamaged, except for errors with another meaning.
+// asDamage wraps an error in ErrDamaged, unless it indicates something other than corruption.
 func asDamage(err error) error {
 	if diskspace.Caused(err) {
 		return fmt.Errorf("%w: free some space, or move the directory to a larger disk: %w", ErrNoSpace, err)
@@ -122,7 +122,7 @@ func makeBuckets(tx *bbolt.Tx, member string) error {
 // preallocated space that the old file has.
 const copyMargin = 4 * logReserve
 
-// rewrite checks a log store, and replaces it by a copy if the disk has space for one.
+// rewrite verifies a log store, and replaces it with a fresh copy if the disk has room for one.
 func rewrite(name, member string, sync bool) error {
 	info, err := os.Stat(name)
 	if err != nil {
@@ -132,7 +132,7 @@ func rewrite(name, member string, sync bool) error {
 		return errors.New("the file is empty") // bbolt would turn it into a new database
 	}
 	if err := boltmeta.Check(name); err != nil {
-		return err // bbolt would return to the previous commit, and a vote could be forgotten
+		return err // bbolt would roll back to the previous commit, which could forget a vote
 	}
 	from, err := boltmeta.Open(name, 0o600, bbolt.Options{Timeout: time.Second, ReadOnly: true})
 	if err != nil {
@@ -150,7 +150,7 @@ func rewrite(name, member string, sync bool) error {
 		}
 		if !inPlace {
 			err = copyLog(tx, copied, member, b, kept)
-			if inPlace = diskspace.Caused(err); !inPlace { // a quota does not show in the free space
+			if inPlace = diskspace.Caused(err); !inPlace { // quotas are not reflected in the free space
 				return err
 			}
 		}
@@ -188,7 +188,7 @@ func syncFolder(dir string, sync bool) error {
 	return durable.SyncDir(dir)
 }
 
-// readSelf checks the bucket self, and returns its content.
+// readSelf verifies the "self" bucket and returns its contents.
 func readSelf(tx *bbolt.Tx, member string) (b bounds, kept stable, err error) {
 	if tx.Bucket(bucketLog) == nil || tx.Bucket(bucketSelf) == nil {
 		return b, nil, errors.New("a bucket is missing")
@@ -198,7 +198,7 @@ func readSelf(tx *bbolt.Tx, member string) (b bounds, kept stable, err error) {
 	return b, kept, err
 }
 
-// copyLog copies the rows that a transaction sees to a new file, and checks them.
+// copyLog verifies the key-value pairs that a transaction sees and copies them to a new file.
 func copyLog(tx *bbolt.Tx, name, member string, b bounds, kept stable) error {
 	if err := os.RemoveAll(name); err != nil {
 		return err

@@ -7,8 +7,8 @@ import (
 	"slices"
 )
 
-// folderID identifies a folder. It is random, and drawn when the folder is created. If a monitor's
-// folder is lost and created again, it gets another folderID, although name and store are the same.
+// folderID is a random id that is generated when a directory is created. If a monitor's directory is lost and
+// recreated, it gets a different folderID even though its name and store are the same.
 type folderID [16]byte
 
 func newFolderID() (b folderID) {
@@ -16,30 +16,30 @@ func newFolderID() (b folderID) {
 	return b
 }
 
-// status is the relation of a folder to its log.
+// status is a directory's relationship to its log.
 type status uint8
 
 const (
-	statusNone   status = iota // not a member yet: waits to be added to a log
+	statusNone   status = iota // not a member yet; waiting to be added to a log
 	statusNew                  // created for a new log; the member has not voted yet
 	statusMember               // a member that may have voted
 )
 
-// origin describes how a folder relates to its log: whether its member may have voted, and which
-// folders the log began with. The log store keeps it under keyOrigin, and other members ask for it
-// (protocol 14.11). Folders of earlier releases have the zero origin.
+// origin describes how a directory relates to its log: whether its member may have voted, and which directories the log
+// started with. The log store keeps it under keyOrigin, and other members query it (protocol 14.11). Directories from
+// earlier releases have the zero origin.
 //
-//	status u8, folder id 16 bytes, founders u32, 16 bytes each
+//	status u8, directory id 16 bytes, founders u32, 16 bytes each
 type origin struct {
 	status   status
 	folder   folderID
-	founders []folderID // folder ids of the log's first members, as this member found them; only with statusMember
+	founders []folderID // directory ids of the log's initial members; only set with statusMember
 }
 
 var (
 	keyOrigin  = []byte("Origin")
-	keyVouched = []byte("Vouched")     // 1: see MakeVouched
-	keyTerm    = []byte("CurrentTerm") // raft's
+	keyVouched = []byte("Vouched")     // set to 1 by MakeVouched
+	keyTerm    = []byte("CurrentTerm") // raft's own key
 )
 
 func (o *origin) encode() []byte {
@@ -74,14 +74,14 @@ func (r *reader) folderID() (b folderID) {
 	return b
 }
 
-// maxFounders limits the length of an answer: it must fit into wire.MaxLogAnswer.
+// maxFounders keeps a reply within wire.MaxLogAnswer.
 const maxFounders = 50
 
-// founds reports whether the log began with a folder, which is then one of its founders.
+// founds reports whether a directory is one of the log's founders.
 func (o *origin) founds(b folderID) bool { return slices.Contains(o.founders, b) }
 
-// origin returns the origin of this folder. The stored record is valid only while the log is as it
-// was created: a folder that was recovered since has a log of its own.
+// origin returns this directory's origin. The stored record is only valid while the log is still as it was created; a
+// directory that has been recovered since has a log of its own.
 func (n *Node) origin() (origin, error) {
 	b, err := n.store.Get(keyOrigin)
 	if err != nil {
@@ -106,7 +106,7 @@ func (n *Node) origin() (origin, error) {
 	case len(snaps) > 0 || last > 1 || last == 1 && term > 1:
 		o = origin{status: statusMember}
 	case last == 1:
-		o.status = statusNew // without a folder id, it was created by Make or by an earlier release: such a member does not ask
+		o.status = statusNew // with no directory id, it comes from Make or an earlier release and does not ask
 	default:
 		o = origin{}
 	}

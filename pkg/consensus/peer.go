@@ -10,9 +10,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// MemberID returns the id of a monitor in the log: its name and its store (protocol 14.6). A
-// monitor that has lost its store is another member, because its forgotten vote could elect two
-// leaders in one term.
+// MemberID returns a monitor's id in the log, which consists of its name and its store (protocol 14.6). A monitor that
+// has lost its store is a different member, because its forgotten vote could elect two leaders in one term.
 func MemberID(name, store string) string { return name + "/" + store }
 
 // nameOf returns the monitor's name in an id.
@@ -32,8 +31,8 @@ func entityOf(id string) wire.Entity {
 	return e
 }
 
-// encodePeer returns the bytes that stand for a member in raft's messages: its id and address. Raft
-// stores them as its vote, and compares them. So a vote is for an id, not for an address.
+// encodePeer encodes a member's id and address for raft's messages. Raft stores and compares these bytes as its vote,
+// so a vote is cast for an id and not for an address.
 func encodePeer(id raft.ServerID, addr raft.ServerAddress) []byte {
 	return []byte(string(id) + "\n" + string(addr))
 }

@@ -10,16 +10,14 @@ import (
 	"zeph/pkg/core"
 )
 
-// maxReplay is how many entries raft may have to replay at its start. It passes them to a goroutine
-// that does not run yet, through a channel of 128 batches. With more entries than fit there, it
-// would wait for ever.
+// maxReplay is the most entries that raft can replay at startup. It sends them through a channel of 128 batches to a
+// goroutine that has not started yet, so it would block forever on more entries than fit.
 const maxReplay = 4096
 
-// prepare makes a folder fit for a start of raft. It handles states that a crash or damage may have
-// left, and that raft does not check. It also replays committed entries into a snapshot where raft
-// would make a mistake: with RestoreCommittedLogs, NewRaft (v1.8.0) overlooks configurations among
-// the entries that it replays. A member that does not know the members never starts an election
-// again.
+// prepare makes a directory safe for raft to start from. It handles states that a crash or corruption may have left and
+// that raft does not check. It also replays committed entries into a snapshot where raft would get them wrong: with
+// RestoreCommittedLogs, NewRaft (v1.8.0) overlooks configurations among the entries that it replays, and a member that
+// does not know its peers never starts an election again.
 func prepare(s *logStore, snaps *snapshots, machine core.Machine) error {
 	newest, err := newestIntact(snaps)
 	if err != nil {
@@ -44,8 +42,7 @@ func prepare(s *logStore, snaps *snapshots, machine core.Machine) error {
 	return replay(s, snaps, machine, newest, commit)
 }
 
-// newestIntact returns the newest snapshot that is not damaged. It returns the zero value if there
-// was never a snapshot.
+// newestIntact returns the newest snapshot that is not corrupt, or the zero value if there has never been a snapshot.
 func newestIntact(snaps *snapshots) (*raft.SnapshotMeta, error) {
 	ids, err := snaps.ids()
 	if err != nil || len(ids) == 0 {
@@ -61,8 +58,8 @@ func newestIntact(snaps *snapshots) (*raft.SnapshotMeta, error) {
 	return nil, fmt.Errorf("%w: all %d snapshots are damaged", ErrDamaged, len(ids))
 }
 
-// staleEntries reports whether a snapshot from another member replaces the entries. They are still
-// there if the process ended after it had received the snapshot, and before it had removed them.
+// staleEntries reports whether the entries have been superseded by a snapshot from another member. They remain if the
+// process exited after receiving the snapshot but before removing them.
 func staleEntries(s *logStore, b bounds, newest *raft.SnapshotMeta) (bool, error) {
 	if b.last == 0 || newest.Index == 0 {
 		return false, nil
@@ -78,8 +75,8 @@ func staleEntries(s *logStore, b bounds, newest *raft.SnapshotMeta) (bool, error
 	return e.Term != newest.Term, err
 }
 
-// replay applies the committed entries after the newest snapshot, and makes a snapshot of the
-// result. It does nothing if raft can replay these entries itself.
+// replay applies the committed entries after the newest snapshot and snapshots the result. It does nothing if raft can
+// replay these entries itself.
 func replay(s *logStore, snaps *snapshots, machine core.Machine, newest *raft.SnapshotMeta, commit uint64) error {
 	configuration, index, found, err := lastConfiguration(s, newest, commit)
 	if err != nil || !found && commit-newest.Index <= maxReplay {

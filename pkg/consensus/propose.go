@@ -17,7 +17,7 @@ type proposal struct {
 	end     func(core.Proposed) // called with the result; fills in the Token itself
 }
 
-// Errors of refused proposals.
+// Errors for rejected proposals.
 var (
 	ErrNotLeader = errors.New("this monitor is not the leader")
 	ErrBusy      = errors.New("too many proposals are under way")
@@ -28,8 +28,8 @@ var (
 // loop accepts none.
 const enqueueTimeout = time.Second
 
-// Do carries out a Propose, Barrier or ChangeMembers effect. It does not block. The result is
-// delivered later, as a Proposed event.
+// Do executes a Propose, Barrier or ChangeMembers effect without blocking. The result is delivered later as a Proposed
+// event.
 func (n *Node) Do(ef core.Effect) {
 	switch ef := ef.(type) {
 	case core.Propose:
@@ -46,7 +46,7 @@ func (n *Node) Do(ef core.Effect) {
 	}
 }
 
-// start accepts or refuses a proposal.
+// start accepts or rejects a proposal.
 func (n *Node) start(p proposal) {
 	if len(p.command) > MaxCommand {
 		p.end(refused(fmt.Errorf("the command has %d bytes, at most %d are allowed", len(p.command), MaxCommand)))
@@ -55,7 +55,7 @@ func (n *Node) start(p proposal) {
 	n.mu.Lock()
 	err := n.accept()
 	if err == nil {
-		n.proposals <- p // does not block, because the channel has space for all accepted proposals
+		n.proposals <- p // never blocks, because the channel has room for all accepted proposals
 	}
 	n.mu.Unlock()
 	if err != nil {
@@ -65,8 +65,8 @@ func (n *Node) start(p proposal) {
 
 func refused(err error) core.Proposed { return core.Proposed{Outcome: core.Refused, Err: err} }
 
-// accept counts one more proposal or change, or returns an error. release must be called at its
-// end. n.mu must be held.
+// accept admits one more proposal or change, or returns an error. The caller must call release when it completes. n.mu
+// must be held.
 func (n *Node) accept() error {
 	switch {
 	case n.ended:
@@ -89,8 +89,8 @@ func (n *Node) release() {
 	}
 }
 
-// refuseNew makes accept refuse everything. It returns a channel that is closed when everything
-// accepted has ended.
+// refuseNew makes accept reject everything. It returns a channel that is closed once everything already accepted has
+// completed.
 func (n *Node) refuseNew() <-chan struct{} {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -140,8 +140,8 @@ func (n *Node) submit(p proposal) {
 	}()
 }
 
-// outcome waits for the result of a proposal. Raft returns it after the machine has applied the
-// command, so the Applied event is in the queue already.
+// outcome waits for the result of a proposal. Raft returns it after the machine has applied the command, so the Applied
+// event is already queued.
 func outcome(f raft.Future) core.Proposed {
 	err := f.Error()
 	if err != nil {
@@ -157,7 +157,7 @@ func outcome(f raft.Future) core.Proposed {
 	return p
 }
 
-// outcomeOf returns what an error of raft means for a proposal (protocol 14.4).
+// outcomeOf returns what a raft error means for a proposal (protocol 14.4).
 func outcomeOf(err error) core.Outcome {
 	for _, definite := range []error{raft.ErrNotLeader, raft.ErrEnqueueTimeout, raft.ErrLeadershipTransferInProgress} {
 		if errors.Is(err, definite) {
@@ -167,7 +167,7 @@ func outcomeOf(err error) core.Outcome {
 	return core.Unknown
 }
 
-// ownError replaces an error of raft by the matching one of this package.
+// ownError translates a raft error into this package's equivalent.
 func ownError(err error) error {
 	if errors.Is(err, raft.ErrNotLeader) {
 		return ErrNotLeader

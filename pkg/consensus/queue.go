@@ -6,8 +6,8 @@ import (
 	"zeph/pkg/core"
 )
 
-// queue holds the events for the core. Raft's goroutines add events and must never wait, so the
-// queue has no limit. It stays short, because successive Applied events are merged into one.
+// queue holds the events for the core. It is unbounded, because raft's goroutines add events and must never block. It
+// stays short because consecutive Applied events are merged.
 type queue struct {
 	mu     sync.Mutex
 	events []core.Event
@@ -40,7 +40,7 @@ func (q *queue) merge(ev core.Event) bool {
 	return true
 }
 
-// end makes deliver return when the queue is empty.
+// end makes deliver return once the queue is empty.
 func (q *queue) end() {
 	q.mu.Lock()
 	q.ended = true
@@ -55,7 +55,7 @@ func (q *queue) notify() {
 	}
 }
 
-// deliver passes the events on, in order, until the queue ends.
+// deliver delivers the events in order until the queue is closed.
 func (q *queue) deliver(to func(core.Event)) {
 	for range q.wake {
 		q.mu.Lock()

@@ -11,24 +11,23 @@ import (
 	"zeph/pkg/core"
 )
 
-// Recovery describes what Recover has found and done.
+// Recovery describes what Recover found and did.
 type Recovery struct {
-	Member      string        // id of the folder's member
-	Snapshot    uint64        // last entry of the newest intact snapshot; 0: there was none
-	First, Last uint64        // first and last entry in the log
-	Known       uint64        // last entry that was known to be agreed on; later ones may not have been
-	Index       uint64        // last entry of the present state
+	Member      string        // id of the directory's member
+	Snapshot    uint64        // last entry of the newest intact snapshot; 0 if there was none
+	First, Last uint64        // first and last entries in the log
+	Known       uint64        // last entry known to be committed; later ones may not have been
+	Index       uint64        // last entry in the recovered state
 	Was, Is     []core.Member // members before and after
 }
 
-// Recover gives the log in a folder new members. Its member must not run. It is for the case that
-// so many others are lost for good that there will never be a majority again. All entries in the
-// folder count as agreed on, whether they were or not. What only lost members had is lost. Recover
-// only one folder, the most recent one, with its own member as the only voter. Add the others again
-// afterwards, with new stores.
+// Recover rewrites the membership of the log in a directory, whose member must not be running. It is for when so many
+// members are permanently lost that there can never be a majority again. Every entry in the directory is treated as
+// committed, whether or not it was, and anything that only the lost members had is gone. Recover only one directory,
+// the most recent one, with its own member as the only voter. Then add the others back with new stores.
 //
-// edit, if it is not nil, returns the state to continue with. It is called before anything is
-// written. It gets what was found so far, and the state that the log led to.
+// If edit is not nil, it is called before anything is written, with the findings so far and the log's final state, and
+// returns the state to continue with.
 func Recover(dir, name, store string, machine core.Machine, members []core.Member, edit func(*Recovery, core.State) (core.State, error)) (*Recovery, error) {
 	id := MemberID(name, store)
 	if err := checkFirst(id, members); err != nil || len(members) == 0 {
@@ -42,7 +41,7 @@ func Recover(dir, name, store string, machine core.Machine, members []core.Membe
 	}
 	done := make(chan error, 1)
 	r := new(Recovery)
-	go func() { done <- n.recover(r, members, edit) }() // a write that fails does not return
+	go func() { done <- n.recover(r, members, edit) }() // a failed write never returns
 	select {
 	case err := <-n.failed:
 		return nil, fmt.Errorf("%w: %w", ErrDisk, err)
@@ -81,12 +80,11 @@ func (n *Node) recover(r *Recovery, members []core.Member, edit func(*Recovery, 
 	return err
 }
 
-// recoveredFSM is a state machine whose snapshots name the new members, and contain the state that
-// edit returns.
+// recoveredFSM is a state machine whose snapshots name the new members and contain the state that edit returns.
 type recoveredFSM struct {
 	*fsm
 	to   raft.Configuration
-	edit func(core.State) (core.State, error) // nil: the state stays as it is
+	edit func(core.State) (core.State, error) // if nil, the state is unchanged
 }
 
 // Snapshot returns the state with the new members.
@@ -106,7 +104,7 @@ func (f *recoveredFSM) Snapshot() (raft.FSMSnapshot, error) {
 // Report writes a description of the recovery for the operator.
 func (r *Recovery) Report(w io.Writer) error {
 	_, err := fmt.Fprintf(w, "member %s: state up to entry %d\n", r.Member, r.Index)
-	if r.Index > max(r.Known, 1) { // entry 1 is the same in all folders: see Make
+	if r.Index > max(r.Known, 1) { // entry 1 is the same in all directories; see Make
 		_, err2 := fmt.Fprintf(w, "entries %d to %d may not have been agreed on before; they are now\n", r.Known+1, r.Index)
 		err = errors.Join(err, err2)
 	}

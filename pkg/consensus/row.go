@@ -10,9 +10,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Each row of the log store ends with a checksum of its bucket, key and value. Bbolt has no
-// checksums of its own. The key is included, because a value under a wrong key is as wrong as one
-// with a flipped bit.
+// Every value in the log store ends with a checksum of its bucket, key and value, because bbolt has no checksums of its
+// own. The key is included because a value under the wrong key is as bad as one with a flipped bit.
 
 const sumSize = 4
 
@@ -33,7 +32,7 @@ func sealRow(bucket, key, value []byte) []byte {
 	return binary.BigEndian.AppendUint32(sealed, checksum(bucket, key, value))
 }
 
-// openRow returns the value of a sealed row. The value shares the row's memory.
+// openRow verifies a sealed value and returns it without its checksum. The result aliases sealed.
 func openRow(bucket, key, sealed []byte) ([]byte, error) {
 	if len(sealed) < sumSize {
 		return nil, fmt.Errorf("row of %d bytes: %w", len(sealed), errChecksum)
@@ -45,9 +44,8 @@ func openRow(bucket, key, sealed []byte) ([]byte, error) {
 	return value, nil
 }
 
-// entryHead is the length of the fixed part of an entry's value. The value is: term u64, type u8,
-// appended at i64 (nanoseconds since 1970, 0: unknown), length of the extensions u32, extensions,
-// data.
+// entryHead is the length of the fixed part of an entry's value. The value is: term u64, type u8, appended at i64
+// (nanoseconds since 1970, 0 if unknown), length of the extensions u32, extensions, data.
 const entryHead = 8 + 1 + 8 + 4
 
 func entryKey(index uint64) []byte { return binary.BigEndian.AppendUint64(nil, index) }

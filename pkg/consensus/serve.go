@@ -13,8 +13,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// serve answers a call of another member. It waits until raft has carried out the request, which
-// often includes a write to the disk.
+// serve handles a call from another member. It blocks until raft has processed the request, which often involves a disk
+// write.
 func (t *transport) serve(ctx context.Context, from wire.Entity, call *wire.LogCall, bulk []byte) (*wire.LogReply, []byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, t.times.install)
 	defer cancel()
@@ -63,8 +63,7 @@ func (t *transport) handle(ctx context.Context, from wire.Entity, call *wire.Log
 	}
 	if s, ok := request.(*raft.InstallSnapshotRequest); ok {
 		if s.LastLogIndex <= t.applied() {
-			// The snapshot is late: its entries are applied here already, and raft would go back to
-			// it.
+			// The snapshot is stale: its entries are already applied here, and raft would roll back to it.
 			return answer{term: s.Term, success: true}, nil
 		}
 		file, err := t.addPart(string(head.ID), s.Size, call, bulk)
@@ -77,7 +76,7 @@ func (t *transport) handle(ctx context.Context, from wire.Entity, call *wire.Log
 	return t.submit(ctx, request, data)
 }
 
-// submit passes a request to raft and waits for its answer.
+// submit passes a request to raft and waits for its response.
 func (t *transport) submit(ctx context.Context, request any, data io.Reader) (answer, error) {
 	answered := make(chan raft.RPCResponse, 1)
 	rpc := raft.RPC{Command: request, Reader: data, RespChan: answered}
@@ -101,9 +100,8 @@ func (t *transport) submit(ctx context.Context, request any, data io.Reader) (an
 	}
 }
 
-// incomingSnapshot is a snapshot that another member is sending. It is written to a file first.
-// Otherwise raft's loop would wait for the bytes and do nothing else, however slow or dead the
-// sender is.
+// incomingSnapshot is a snapshot that another member is sending. It is spooled to a file first, because otherwise
+// raft's loop would block on the data, however slow or dead the sender is.
 type incomingSnapshot struct {
 	from string
 	id   uint64
@@ -148,8 +146,8 @@ func (t *transport) addPart(from string, size int64, call *wire.LogCall, part []
 	return file, nil
 }
 
-// incomingFor returns the snapshot that a part belongs to. Only one can be under way. A new one
-// replaces it.
+// incomingFor returns the snapshot that a part belongs to. Only one can be in transit at a time, so a new one replaces
+// it.
 func (t *transport) incomingFor(from string, call *wire.LogCall) (*incomingSnapshot, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -19,32 +19,31 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// snapshots keeps the newest states, one file for each. A checksum covers the state and what raft
-// needs to know about it. So a damaged file causes an error, and is never taken for another
-// snapshot:
+// snapshots keeps the newest states, one per file. A checksum covers both the state and raft's metadata, so a corrupt
+// file causes an error and is never mistaken for another snapshot:
 //
 //	magic "ZEPHSNP1", term u64, index u64, configuration index u64, configuration bytes, state, CRC-64 of all
 //
-// A file gets its final name when it is complete and on disk.
+// A file gets its final name once it is complete and durable.
 type snapshots struct {
 	dir       string
 	sync      bool
 	log       *slog.Logger
 	onCreated func(index, term uint64) // called after each new snapshot
 
-	unsaved atomic.Pointer[unsavedSnapshot] // newer than all files; nil: there is none
+	unsaved atomic.Pointer[unsavedSnapshot] // if not nil, newer than all files
 }
 
 const (
 	snapshotMagic  = "ZEPHSNP1"
 	snapshotPrefix = "snapshot-"
 	unfinished     = ".tmp"
-	retained       = 2 // number of snapshots that are kept: the previous one replaces the newest if that is damaged
+	retained       = 2 // snapshots to keep; the previous one is the fallback if the newest is corrupt
 )
 
 var ecma = crc64.MakeTable(crc64.ECMA)
 
-// openSnapshots opens the snapshots in a folder, and removes unfinished ones.
+// openSnapshots opens the snapshots in a directory and removes unfinished ones.
 func openSnapshots(dir string, sync bool, log *slog.Logger, made func(index, term uint64)) (*snapshots, error) {
 	s := &snapshots{dir: dir, sync: sync, log: log, onCreated: made}
 	left, err := filepath.Glob(filepath.Join(dir, snapshotPrefix+"*"+unfinished))
@@ -115,7 +114,7 @@ func (s *snapshots) ids() ([]string, error) {
 	return ids, err
 }
 
-// Open checks a snapshot, and opens its state for reading.
+// Open verifies a snapshot and opens its state for reading.
 func (s *snapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	if u := s.unsaved.Load(); u != nil && u.meta.ID == id {
 		return &u.meta, io.NopCloser(bytes.NewReader(u.Bytes())), nil
@@ -144,8 +143,7 @@ type stateReader struct {
 
 func (r *stateReader) Close() error { return r.file.Close() }
 
-// open reads the head of a snapshot, and leaves the file positioned at its state. It does not
-// verify the checksum.
+// open reads a snapshot's header and leaves the file positioned at its state. It does not verify the checksum.
 func (s *snapshots) open(id string) (*os.File, *raft.SnapshotMeta, error) {
 	file, err := os.Open(filepath.Join(s.dir, id))
 	if err != nil {
@@ -192,7 +190,7 @@ func readHead(file *os.File) (*raft.SnapshotMeta, error) {
 		Configuration: c, Size: state}, nil
 }
 
-// verify reads size bytes and the checksum behind them, and returns an error if it does not match.
+// verify reads size bytes and the checksum that follows them, and returns an error if it does not match.
 func verify(file *os.File, size int64) error {
 	if _, err := file.Seek(0, io.SeekStart); err != nil {
 		return err
@@ -229,7 +227,7 @@ func (s *snapshotSink) ID() string { return s.id }
 // Write appends to the state.
 func (s *snapshotSink) Write(p []byte) (int, error) { return s.w.Write(p) }
 
-// Close completes the snapshot, and removes old ones.
+// Close completes the snapshot and removes old ones.
 func (s *snapshotSink) Close() error {
 	if s.ended {
 		return nil

@@ -12,7 +12,7 @@ import (
 )
 
 // Monitors often share a disk with each other or with OSDs, and clients need a quorum even to delete. So the log
-// preallocates space for some thousand entries. When that is used up, writes wait for space (protocol 14.5).
+// preallocates space for a few thousand entries. When that is used up, writes wait for space (protocol 14.5).
 const (
 	logReserve = 4 << 20 // bytes past the log's last page
 	spacePause = 200 * time.Millisecond
@@ -39,8 +39,8 @@ func (s *logStore) reserveSpace() {
 	}
 }
 
-// commit runs a transaction, and repeats it for as long as a full disk rejects it. Meanwhile the member counts as hung,
-// but the time does not count towards ExitAfter.
+// commit runs a transaction, retrying for as long as the disk is full. Meanwhile the member counts as hung, but the
+// time does not count toward ExitAfter.
 func (s *logStore) commit(do func(*bbolt.Tx) error) error {
 	defer s.writeTimer.full.Store(false)
 	for {
@@ -57,8 +57,8 @@ func (s *logStore) commit(do func(*bbolt.Tx) error) error {
 	}
 }
 
-// abandon gives up a member that waits for space. Raft cannot be shut down in the middle of a write, so its goroutines
-// stay blocked and the directory stays locked until the process exits.
+// abandon gives up on a member that is waiting for space. Raft cannot be shut down in the middle of a write, so its
+// goroutines stay blocked and the directory stays locked until the process exits.
 func (n *Node) abandon() {
 	n.store.writeTimer.failed.Store(true)
 	n.closed.Do(func() {})

@@ -8,8 +8,8 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// stable holds the values that raft stores by key, sorted by key. It is written as one row: each
-// key is followed by its value, both as bytes.
+// stable holds the values that raft stores by key, sorted by key. It is written as a single value, in which each key is
+// followed by its value, both as bytes.
 type stable []setting
 
 type setting struct {
@@ -28,7 +28,7 @@ func (s stable) get(key string) []byte {
 	return nil
 }
 
-// with returns a copy of s in which key has a value.
+// with returns a copy of s in which key is set to value.
 func (s stable) with(key string, value []byte) stable {
 	next := slices.Clone(s)
 	i, ok := next.find(key)

@@ -15,19 +15,19 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Caller sends a call to another member and returns its answer. ctx has a deadline. The bulk part
-// of an answer has at most wire.MaxLogAnswer bytes. A member is identified by its ID, and the
-// caller may know a newer endpoint than Addr. Without an ID, the call goes to the monitor with that
-// name at Addr. Calls come from many goroutines, a few at a time for each member.
+// Caller sends a call to another member and returns its reply. ctx has a deadline. The bulk part of a reply is at most
+// wire.MaxLogAnswer bytes. A member is identified by its ID, and the Caller may know a newer endpoint than Addr.
+// Without an ID, the call goes to the monitor with that name at Addr. It is called from many goroutines, with a few
+// concurrent calls per member.
 type Caller func(ctx context.Context, to core.Member, class wire.Class, call *wire.LogCall, bulk []byte) (*wire.LogReply, []byte, error)
 
 const (
 	protocolVersion = 3 // raft's protocol version
 
-	controlBulk  = 256 << 10 // longer requests use class bulk
+	controlBulk  = 256 << 10 // larger requests use the bulk class
 	appendBulk   = 4 << 20   // bytes of entries in one append request, unless a single entry is larger
 	snapshotPart = 1 << 20   // bytes in one part of a snapshot
-	minRate      = 1 << 20   // bytes per second: deadlines are long enough for this rate
+	minRate      = 1 << 20   // deadlines allow for this transfer rate, in bytes per second
 )
 
 var (
@@ -36,18 +36,17 @@ var (
 	errNoReply = errors.New("there was no answer")
 )
 
-// transport connects raft to the other members. It sends nothing while the disk of this member
-// hangs.
+// transport connects raft to the other members. It sends nothing while this member's disk is hung.
 type transport struct {
 	id      raft.ServerID
 	addr    raft.ServerAddress
 	call    Caller
 	hung    func() bool
-	leads   func(term uint64) bool // reports whether this member leads in a term
+	leads   func(term uint64) bool // reports whether this member is the leader in a term
 	applied func() uint64          // returns the index up to which entries are applied
-	// returns the index of the last entry in the log, and of the last command that is applied
+	// lastEntry returns the indexes of the last stored entry and the last applied command.
 	lastEntry func() (stored, applied uint64)
-	// reports whether the log has a member with this id
+	// member reports whether the log has a member with this id.
 	member func(raft.ServerID) bool
 
 	excludes func(member string) bool // see core.Excluder
@@ -55,15 +54,15 @@ type transport struct {
 
 	times   timeouts
 	started time.Time // heartbeats are due at multiples of times.beat after it
-	dir     string    // folder for incoming snapshots
+	dir     string    // directory for incoming snapshots
 
 	rpc  chan raft.RPC   // requests for raft
-	done context.Context // ends when the transport closes
+	done context.Context // canceled when the transport closes
 	stop context.CancelFunc
 
 	mu            sync.Mutex
 	contacts      map[raft.ServerID]*contact
-	news          chan struct{} // closed when entries were stored or applied, and when a follower is in doubt
+	news          chan struct{} // closed when entries are stored or applied, or a follower is in doubt
 	snapshotsSent uint64        // number of snapshots sent so far
 	incoming      *incomingSnapshot
 	discarding    sync.WaitGroup // goroutines that remove replaced snapshots
@@ -72,16 +71,16 @@ type transport struct {
 // timeouts limits the durations of calls.
 type timeouts struct {
 	heartbeat, vote, append, part, install time.Duration
-	beat                                   time.Duration // interval of heartbeats: see awaitBeat
+	beat                                   time.Duration // heartbeat interval; see awaitBeat
 }
 
-// contact records when a member last answered a call.
+// contact records when a member last replied to a call.
 type contact struct {
 	last       time.Time
-	nextAnswer chan struct{} // closed at the next answer
+	nextAnswer chan struct{} // closed at the next reply
 	followed   time.Time     // when it last accepted an append or heartbeat
 	confirmed  confirmed
-	held       *raft.AppendEntriesRequest // the append that awaitNews holds; nil: none
+	held       *raft.AppendEntriesRequest // the append that awaitNews is holding, if any
 }
 
 var (
@@ -103,27 +102,26 @@ func (t *transport) Consumer() <-chan raft.RPC { return t.rpc }
 // LocalAddr returns the endpoint of this member.
 func (t *transport) LocalAddr() raft.ServerAddress { return t.addr }
 
-// header identifies this member as the sender of a request or answer.
+// header identifies this member as the sender of a request or response.
 func (t *transport) header() raft.RPCHeader {
 	return raft.RPCHeader{ProtocolVersion: protocolVersion, ID: []byte(t.id), Addr: encodePeer(t.id, t.addr)}
 }
 
-// AppendEntriesPipeline is not supported: it can block a follower for ever (hashicorp/raft#612).
+// AppendEntriesPipeline is not supported: it can block a follower forever (hashicorp/raft#612).
 func (t *transport) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (raft.AppendPipeline, error) {
 	return nil, raft.ErrPipelineReplicationNotSupported
 }
 
-// EncodePeer returns the bytes that stand for a member in raft's messages.
+// EncodePeer encodes a member for raft's messages.
 func (t *transport) EncodePeer(id raft.ServerID, addr raft.ServerAddress) []byte {
 	return encodePeer(id, addr)
 }
 
-// DecodePeer returns the address in such bytes.
+// DecodePeer extracts the address from the output of EncodePeer.
 func (t *transport) DecodePeer(b []byte) raft.ServerAddress { return decodePeer(b) }
 
-// SetHeartbeatHandler ignores the handler. A heartbeat that bypasses raft's loop changes state and
-// term under it. A candidate would then count a late vote for a past term, and lead in the term of
-// another member.
+// SetHeartbeatHandler ignores the handler. A heartbeat that bypassed raft's loop would change the state and term
+// underneath it, so a candidate could count a late vote for a past term and become leader in another member's term.
 func (t *transport) SetHeartbeatHandler(func(raft.RPC)) {}
 
 // RequestVote asks a member for its vote.
@@ -131,8 +129,8 @@ func (t *transport) RequestVote(id raft.ServerID, addr raft.ServerAddress, args 
 	return t.request(id, addr, args, resp, t.times.vote)
 }
 
-// RequestPreVote asks a member whether it would vote for this one. If the call fails, the error has
-// a fixed text, because raft takes one of the texts from other members for a yes.
+// RequestPreVote asks a member whether it would vote for this one. If the call fails, the error has a fixed text,
+// because raft interprets one particular error text from other members as a yes.
 func (t *transport) RequestPreVote(id raft.ServerID, addr raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
 	if err := t.request(id, addr, args, resp, t.times.vote); err != nil {
 		return errNoReply
@@ -140,12 +138,12 @@ func (t *transport) RequestPreVote(id raft.ServerID, addr raft.ServerAddress, ar
 	return nil
 }
 
-// TimeoutNow asks a member to start an election at once.
+// TimeoutNow asks a member to start an election immediately.
 func (t *transport) TimeoutNow(id raft.ServerID, addr raft.ServerAddress, args *raft.TimeoutNowRequest, resp *raft.TimeoutNowResponse) error {
 	return t.request(id, addr, args, resp, t.times.vote)
 }
 
-// AppendEntries sends entries or a heartbeat. It splits what is too large for one message.
+// AppendEntries sends entries or a heartbeat, splitting requests that are too large for one message.
 func (t *transport) AppendEntries(id raft.ServerID, addr raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	if isHeartbeat(args) {
 		return t.heartbeat(id, addr, args, resp)
@@ -180,7 +178,7 @@ func isHeartbeat(r *raft.AppendEntriesRequest) bool {
 	return r.PrevLogEntry == 0 && r.PrevLogTerm == 0 && len(r.Entries) == 0 && r.LeaderCommitIndex == 0
 }
 
-// fitting returns how many entries fit into one message: at least one, if there are any.
+// fitting returns how many entries fit in one message, which is at least one if there are any.
 func fitting(entries []*raft.Log) int {
 	size := 0
 	for i, e := range entries {
@@ -195,10 +193,9 @@ func (t *transport) append(id raft.ServerID, addr raft.ServerAddress, args *raft
 	return t.request(id, addr, args, resp, t.times.append)
 }
 
-// holdError delays the error of an append until the member answers any call, such as a heartbeat.
-// After each error, raft waits longer, up to ten seconds. A member that is back would get no
-// entries for that long, although it may be needed for a majority. holdError returns at once if the
-// member was removed.
+// holdError delays an append's error until the member replies to any call, such as a heartbeat. Raft backs off after
+// each error, for up to ten seconds, so a member that has come back would get no entries for that long even if it is
+// needed for a majority. holdError returns immediately if the member has been removed.
 func (t *transport) holdError(id raft.ServerID, term uint64) {
 	t.mu.Lock()
 	heard := t.contact(id).nextAnswer
@@ -214,7 +211,7 @@ func (t *transport) holdError(id raft.ServerID, term uint64) {
 	}
 }
 
-// contact returns the contact of a member, and creates it if necessary. t.mu must be held.
+// contact returns a member's contact record, creating it if necessary. t.mu must be held.
 func (t *transport) contact(id raft.ServerID) *contact {
 	c := t.contacts[id]
 	if c == nil {
@@ -224,7 +221,7 @@ func (t *transport) contact(id raft.ServerID) *contact {
 	return c
 }
 
-// answered records an answer of a member. follows means that the member has accepted an append or heartbeat.
+// answered records a reply from a member. follows means that the member has accepted an append or heartbeat.
 func (t *transport) answered(id raft.ServerID, follows bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -236,7 +233,7 @@ func (t *transport) answered(id raft.ServerID, follows bool) {
 	c.nextAnswer = make(chan struct{})
 }
 
-// answeredWithin reports whether a member answered a call within the last d.
+// answeredWithin reports whether a member replied to a call within the last d.
 func (t *transport) answeredWithin(id raft.ServerID, d time.Duration) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -263,7 +260,7 @@ func (t *transport) request(id raft.ServerID, addr raft.ServerAddress, request, 
 	return nil
 }
 
-// exchange sends one message and parses its answer.
+// exchange sends one message and parses its reply.
 func (t *transport) exchange(id raft.ServerID, addr raft.ServerAddress, class wire.Class, call *wire.LogCall, bulk []byte, timeout time.Duration) (answer, error) {
 	if t.hung() {
 		return answer{}, errHung
@@ -330,7 +327,7 @@ func (t *transport) InstallSnapshot(id raft.ServerID, addr raft.ServerAddress, a
 	}
 }
 
-// close ends all calls. Further ones fail.
+// close cancels all calls and makes later ones fail.
 func (t *transport) close() {
 	t.stop()
 	t.mu.Lock()

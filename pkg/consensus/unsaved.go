@@ -6,8 +6,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// unsavedSnapshot is the snapshot that prepare needs for a start, kept in memory because the disk is full. That is
-// safe, because the log still has all its entries, and raft removes entries only after it has saved another snapshot.
+// unsavedSnapshot is a snapshot that prepare needs for startup but keeps in memory because the disk is full. This is
+// safe because the log still has all of its entries, and raft only removes entries after it has saved another snapshot.
 type unsavedSnapshot struct {
 	bytes.Buffer
 	meta  raft.SnapshotMeta

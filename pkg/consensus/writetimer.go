@@ -6,15 +6,15 @@ import (
 	"time"
 )
 
-// writeTimer measures how long the present write takes (protocol 14.5). Raft does not notice that a
-// disk hangs: the loop that would notice it is the one that waits for the disk.
+// writeTimer measures how long the current write has been running (protocol 14.5). Raft cannot detect a hung disk,
+// because the loop that would notice is the one that is blocked on it.
 type writeTimer struct {
 	clock  runningClock
-	begun  atomic.Int64 // when the write began, by the clock, plus one; 0: no write is under way
-	failed atomic.Bool  // a write has failed, which counts as one that hangs for ever
-	full   atomic.Bool  // the write waits for space on the disk
+	begun  atomic.Int64 // clock reading when the write started, plus one; 0 if no write is running
+	failed atomic.Bool  // a write has failed, which counts as hanging forever
+	full   atomic.Bool  // the write is waiting for disk space
 
-	started chan struct{} // has an element after a write has begun; its capacity is 1
+	started chan struct{} // signaled when a write starts; capacity 1
 }
 
 func newWriteTimer() *writeTimer {
@@ -31,16 +31,15 @@ func (w *writeTimer) begin() {
 
 func (w *writeTimer) end() { w.begun.Store(0) }
 
-// isRunning reports whether a write is under way.
+// isRunning reports whether a write is in progress.
 func (w *writeTimer) isRunning() bool { return w.begun.Load() != 0 }
 
-// hung reports whether the present write takes longer than limit, or the disk has failed.
+// hung reports whether the current write has taken longer than limit, or the disk has failed.
 func (w *writeTimer) hung(limit time.Duration) bool {
 	return w.failed.Load() || w.full.Load() || w.age() > limit
 }
 
-// age returns how long the present write has taken, without the time in which this process was
-// stopped.
+// age returns how long the current write has been running, excluding time during which the process was suspended.
 func (w *writeTimer) age() time.Duration {
 	now := w.clock.now()
 	begun := w.begun.Load()
@@ -50,20 +49,20 @@ func (w *writeTimer) age() time.Duration {
 	return max(0, now-time.Duration(begun-1))
 }
 
-// runningClock is a clock that stands still while its process is stopped, for example by SIGSTOP or
-// in a paused virtual machine. During a write, the process reads it at least every readEvery. So a
-// longer gap between two readings is time in which the process did not run.
+// runningClock is a clock that does not advance while the process is suspended, for example by SIGSTOP or in a paused
+// virtual machine. During a write it is read at least every readEvery, so a longer gap between two readings means that
+// the process was not running.
 type runningClock struct {
 	base time.Time
 
 	mu      sync.Mutex
 	last    time.Duration // latest reading, since base
-	stopped time.Duration // time in which the process was stopped
+	stopped time.Duration // total time suspended
 }
 
 const (
 	readEvery = 125 * time.Millisecond
-	maxGap    = 2 * readEvery // the longest gap that counts fully
+	maxGap    = 2 * readEvery // the longest gap that counts in full
 )
 
 func (a *runningClock) now() time.Duration {

@@ -6,19 +6,18 @@ import (
 	"zeph/pkg/core"
 )
 
-// Judge checks the requests to all members and their events, in the order in which an observer of
-// all members would see them. It reports where the log breaks a rule. Each token may be used only
-// once in a test.
+// Judge is the checker. It examines the requests and events of all members, in the order in which a global observer
+// would see them, and reports where the log breaks a rule. Each token may only be used once per test.
 type Judge struct {
 	fail           func(string)
 	members        []member
-	order          []entry        // the one order, as far as any member has shown it
-	position       map[uint64]int // by command: its index in order
+	order          []entry        // the global order, as far as any member has revealed it
+	position       map[uint64]int // each command's position in order
 	requests       map[core.Token]*request
-	refused        map[uint64]bool   // by command
+	refused        map[uint64]bool   // keyed by command
 	acknowledged   uint64            // highest index that was reported as committed
-	acknowledgedID map[uint64]uint64 // by index: the command that was reported as committed there
-	leaders        map[uint64]int    // by term: the leader
+	acknowledgedID map[uint64]uint64 // the command that was reported as committed at each index
+	leaders        map[uint64]int    // the leader of each term
 }
 
 type entry struct{ index, id, hash uint64 }
@@ -27,14 +26,14 @@ type member struct {
 	hasState bool   // there was an Applied event since the member started
 	to       uint64 // index up to which the member has applied entries
 	count    uint64 // number of commands in its state
-	term     uint64 // of its last Leading event
+	term     uint64 // term of its last Leading event
 }
 
 type request struct {
 	member  int
 	barrier bool
 	change  bool
-	id      uint64 // of the command
+	id      uint64 // the command's id
 	acked   uint64 // Judge.acknowledged at the time of the request
 }
 
@@ -66,10 +65,10 @@ func (j *Judge) Request(m int, ef core.Effect) {
 	j.requests[token] = a
 }
 
-// Open returns the number of a member's requests that have not ended.
+// Open returns the number of a member's requests that have not completed.
 func (j *Judge) Open(m int) int {
 	open := 0
-	for _, a := range j.requests { // the order does not matter for a sum
+	for _, a := range j.requests { // iteration order does not affect a sum
 		if a.member == m {
 			open++
 		}
@@ -77,9 +76,9 @@ func (j *Judge) Open(m int) int {
 	return open
 }
 
-// Stop records that a member's process has ended. Its open requests never end.
+// Stop records that a member's process has exited. Its open requests never complete.
 func (j *Judge) Stop(m int) {
-	for token, a := range j.requests { // the order does not matter for a removal
+	for token, a := range j.requests { // iteration order does not affect deletion
 		if a.member == m {
 			delete(j.requests, token)
 		}
@@ -87,7 +86,7 @@ func (j *Judge) Stop(m int) {
 	j.members[m] = member{}
 }
 
-// Event checks an event of a member.
+// Event checks an event from a member.
 func (j *Judge) Event(m int, ev core.Event) {
 	switch ev := ev.(type) {
 	case core.Applied:
@@ -140,8 +139,8 @@ func (j *Judge) applied(m int, a core.Applied) {
 	*mem = member{hasState: true, to: a.To, count: s.Count, term: mem.term}
 }
 
-// learn compares the commands in a member's state with those that other members have shown. It adds
-// new ones to the order.
+// learn compares the commands in a member's state with what other members have revealed, and appends new ones to the
+// order.
 func (j *Judge) learn(m int, s *State) {
 	var fresh []*State
 	for ; s.Count > uint64(len(j.order)); s = s.Before {

@@ -11,7 +11,7 @@ import (
 // and padding.
 type Machine struct{}
 
-// State is the list of all commands so far, as the last one and the state before it.
+// State is a linked list of all commands so far, newest first.
 type State struct {
 	Count  uint64 // number of commands
 	Index  uint64 // index of the last command
@@ -20,12 +20,12 @@ type State struct {
 	Before *State // nil in the state that New returns
 }
 
-// Command returns the command with an id, padded to size bytes.
+// Command returns the command with the given id, padded to size bytes.
 func Command(id uint64, size int) []byte {
 	return append(binary.BigEndian.AppendUint64(nil, id), make([]byte, max(0, size-8))...)
 }
 
-// New returns the state without commands.
+// New returns the empty state.
 func (Machine) New() core.State { return new(State) }
 
 // Apply adds a command. The result is the number of commands.
@@ -43,7 +43,7 @@ func (s *State) next(index, id uint64) *State {
 	return &State{Count: s.Count + 1, Index: index, ID: id, Hash: h, Before: s}
 }
 
-// Encode returns the index and id of each command, the last one first.
+// Encode returns the index and id of each command, newest first.
 func (Machine) Encode(s core.State) ([]byte, error) {
 	var b []byte
 	for s := s.(*State); s.Before != nil; s = s.Before {
@@ -53,7 +53,7 @@ func (Machine) Encode(s core.State) ([]byte, error) {
 	return b, nil
 }
 
-// Decode returns the state that Encode has written.
+// Decode reverses Encode.
 func (Machine) Decode(b []byte) (core.State, error) {
 	if len(b)%16 != 0 {
 		return nil, fmt.Errorf("state of %d bytes", len(b))

@@ -6,18 +6,17 @@ import (
 	"zeph/pkg/core"
 )
 
-// Cluster is a log with its members, numbered from 0, and the faults that a test can cause. Time
-// passes only in Wait.
+// Cluster is a log whose members are numbered from 0, with the faults that a test can inject. Time only passes in Wait.
 type Cluster interface {
 	Do(m int, ef core.Effect)  // passes an effect to a running member
 	Events(m int) []core.Event // returns the member's events since the last call
 	Wait(d time.Duration)      // lets time pass
-	Crash(m int)               // ends the member's process; what is not on disk is lost
+	Crash(m int)               // kills the member's process, losing whatever is not on disk
 	Restart(m int)             // starts the member after Crash
-	Cut(m int)                 // cuts the member off from all others
-	Pause(m int)               // stops the member, like SIGSTOP, or at least delays all its messages
+	Cut(m int)                 // partitions the member from all others
+	Pause(m int)               // suspends the member, like SIGSTOP, or at least delays all its messages
 	Hang(m int)                // makes the member's disk hang; the test heals it soon
-	Heal(m int)                // ends Cut, Pause and Hang
+	Heal(m int)                // undoes Cut, Pause and Hang
 	Snapshot(m int)            // makes the member write a snapshot now
 }
 
@@ -37,12 +36,12 @@ type Play struct {
 	n    int
 	rand *core.Rand
 
-	step    time.Duration                // interval at which the events are collected
+	step    time.Duration                // how often events are collected
 	next    uint64                       // the newest token
-	down    []bool                       // by member: its process does not run
-	leading []core.Leading               // by member: its last Leading event
-	ended   map[core.Token]core.Proposed // results of the requests that have ended
-	jumps   []int                        // by member: how often a snapshot replaced its state
+	down    []bool                       // per member: its process is not running
+	leading []core.Leading               // per member: its last Leading event
+	ended   map[core.Token]core.Proposed // results of completed requests
+	jumps   []int                        // per member: how often a snapshot replaced its state
 }
 
 const normalStep = 50 * time.Millisecond
@@ -57,7 +56,7 @@ func newPlay(t T, c Cluster, members int, seed uint64) *Play {
 	return p
 }
 
-// collect passes the members' events to the judge.
+// collect passes the members' events to the checker.
 func (p *Play) collect() {
 	for m := range p.n {
 		if p.down[m] {
@@ -120,12 +119,12 @@ func (p *Play) barrier(m int) core.Token {
 }
 
 func (p *Play) do(m int, ef core.Effect) {
-	p.collect() // earlier events must reach the judge before the request
+	p.collect() // earlier events must reach the checker before the request
 	p.j.Request(m, ef)
 	p.c.Do(m, ef)
 }
 
-// outcome returns the outcome of a request; 0 while it is under way.
+// outcome returns a request's outcome, or 0 while it is in flight.
 func (p *Play) outcome(t core.Token) core.Outcome { return p.ended[t].Outcome }
 
 func (p *Play) crash(m int) {
@@ -141,8 +140,8 @@ func (p *Play) restart(m int) {
 	p.down[m] = false
 }
 
-// leader waits until a member leads, and returns it. If several do, it returns the one with the
-// highest term. If among is not empty, only these members count.
+// leader waits until there is a leader and returns it, choosing the highest term if there are several. If among is not
+// empty, only those members are considered.
 func (p *Play) leader(among ...int) int {
 	p.Helper()
 	found := -1
@@ -153,8 +152,7 @@ func (p *Play) leader(among ...int) int {
 	return found
 }
 
-// leads returns the member that leads now, in the highest term if there are several; -1 if there is
-// none.
+// leads returns the current leader, choosing the highest term if there are several, or -1 if there is none.
 func (p *Play) leads(among ...int) int {
 	best := -1
 	for m := range p.n {
@@ -185,8 +183,7 @@ func (p *Play) others(m int) []int {
 	return o
 }
 
-// commit proposes commands until count of them are committed. If among is not empty, only these
-// members are asked.
+// commit proposes commands until count of them are committed. If among is not empty, only those members are asked.
 func (p *Play) commit(count int, among ...int) {
 	p.Helper()
 	for done := 0; done < count; {
@@ -198,7 +195,7 @@ func (p *Play) commit(count int, among ...int) {
 	}
 }
 
-// settle ends all faults, and waits until all members have applied the same commands.
+// settle heals all faults and waits until all members have applied the same commands.
 func (p *Play) settle() {
 	p.Helper()
 	for m := range p.n {

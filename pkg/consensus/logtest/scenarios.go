@@ -67,7 +67,7 @@ func alone(p *Play) {
 func largeCommands(p *Play) {
 	l := p.leader()
 	away := p.others(l)[0]
-	p.crash(away) // the member gets all commands at once later
+	p.crash(away) // the member later receives all commands at once
 	for range 7 {
 		t := p.proposeSized(l, 3<<20)
 		p.until(30*time.Second, "a large command ends", func() bool { return p.outcome(t) != 0 })
@@ -106,8 +106,7 @@ func leaderCrashes(p *Play) {
 	}
 }
 
-// leaderCutOff checks that a leader that is cut off neither acknowledges commands nor completes
-// barriers.
+// leaderCutOff checks that a partitioned leader neither acknowledges commands nor completes barriers.
 func leaderCutOff(p *Play) {
 	p.commit(5)
 	l := p.leader()
@@ -126,7 +125,7 @@ func leaderCutOff(p *Play) {
 	p.commit(3)
 }
 
-// leaderPaused checks a leader that continues after a pause, and still believes that it leads.
+// leaderPaused checks a leader that resumes after a pause and still believes that it is the leader.
 func leaderPaused(p *Play) {
 	for range 3 {
 		p.commit(5)
@@ -134,13 +133,13 @@ func leaderPaused(p *Play) {
 		p.c.Pause(l)
 		p.commit(5, p.others(l)...)
 		p.c.Heal(l)
-		p.barrier(l) // the judge checks that it covers what the others have committed
+		p.barrier(l) // the checker checks that it covers what the others have committed
 		p.propose(l)
 		p.wait(2 * time.Second)
 	}
 }
 
-// diskHangs checks that a leader with a hanging disk is replaced, although its process answers.
+// diskHangs checks that a leader with a hung disk is replaced even though its process is responsive.
 func diskHangs(p *Play) {
 	p.commit(5)
 	l := p.leader()
@@ -206,8 +205,8 @@ func backBySnapshot(p *Play) {
 	p.restart(away)
 }
 
-// longAway checks that a member that was away for minutes gets new entries at once. Another member
-// stops soon after its return, so the majority needs it.
+// longAway checks that a member that was down for minutes receives new entries immediately. Another member stops soon
+// after it returns, so it is needed for the majority.
 func longAway(p *Play) {
 	p.commit(3)
 	l := p.leader()
@@ -266,10 +265,9 @@ func Soak(members int, duration time.Duration) Scenario {
 	}}
 }
 
-// chaos causes random faults for a while. Usually they affect at most a minority at once, but
-// sometimes all members.
+// chaos injects random faults for a while. Usually they affect at most a minority at once, but sometimes all members.
 func chaos(p *Play, duration time.Duration) {
-	hurt := make([]time.Duration, p.n) // by member: time at which the fault ends
+	hurt := make([]time.Duration, p.n) // per member: when its fault ends
 	for at := time.Duration(0); at < duration; at += p.step {
 		for m := range p.n {
 			p.chaosStep(m, at, hurt)
@@ -324,6 +322,6 @@ func (p *Play) startFault(m int, until *time.Duration, at time.Duration) {
 		p.c.Pause(m)
 	case 3:
 		p.c.Hang(m)
-		*until = min(*until, at+3*time.Second) // a process ends when its disk hangs for five seconds
+		*until = min(*until, at+3*time.Second) // a process exits when its disk hangs for five seconds
 	}
 }
