@@ -1,4 +1,4 @@
-// Command client is the command line of Zeph. It is the same program as cmd/zeph.
+// Command client is Zeph's command line. It is identical to cmd/zeph.
 package main
 
 import (

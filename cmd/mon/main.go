@@ -1,4 +1,4 @@
-// Command mon is the daemon zeph-mon. It is the same program as cmd/zeph-mon.
+// Command mon is the zeph-mon daemon. It is identical to cmd/zeph-mon.
 package main
 
 import (

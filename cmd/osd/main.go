@@ -1,4 +1,4 @@
-// Command osd is the daemon zeph-osd. It is the same program as cmd/zeph-osd.
+// Command osd is the zeph-osd daemon. It is identical to cmd/zeph-osd.
 package main
 
 import (

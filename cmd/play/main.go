@@ -1,6 +1,6 @@
 //go:build !js
 
-// Play prints about.json for a static page. Compiled to WebAssembly, it is the simulator of that page: see main_js.go.
+// Play prints about.json for the static web UI. Compiled to WebAssembly, it is that UI's simulator; see main_js.go.
 package main
 
 import (

@@ -1,5 +1,5 @@
-// Play is the simulator for a page, as WebAssembly. It registers the global object zeph with the functions of package play. Each
-// takes its arguments as JavaScript values, and returns JSON text.
+// Play is the web UI's simulator, compiled to WebAssembly. It registers a global object, zeph, with the functions of
+// package play. Each function takes JavaScript values as arguments and returns JSON text.
 package main
 
 import (
@@ -10,7 +10,7 @@ import (
 )
 
 func main() {
-	debug.SetGCPercent(400) // a small cluster needs few megabytes, but produces much garbage
+	debug.SetGCPercent(400) // a small cluster has a heap of a few megabytes but produces a lot of garbage
 	var engine play.Engine
 	functions := make(map[string]any)
 	for _, name := range play.Functions() {

@@ -1,4 +1,4 @@
-// Command zeph-mon is the daemon zeph-mon. Package mondaemon describes it.
+// Command zeph-mon is the monitor daemon. See package mondaemon.
 package main
 
 import (

@@ -1,4 +1,4 @@
-// Command zeph-osd is the daemon zeph-osd. Package osddaemon describes it.
+// Command zeph-osd is the OSD daemon. See package osddaemon.
 package main
 
 import (

@@ -1,5 +1,5 @@
-// Command zeph is the command line of Zeph: objects, the cluster, and tools that need no cluster. It also contains the daemons,
-// and runs one of them when it is called zeph-mon or zeph-osd.
+// Command zeph is Zeph's command line, for working with objects, managing the cluster and running offline tools. It
+// also contains the daemons, and runs as one of them when invoked as zeph-mon or zeph-osd.
 package main
 
 import (

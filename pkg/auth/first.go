@@ -2,14 +2,14 @@ package auth
 
 import "zeph/pkg/caps"
 
-// The clients that each new cluster with keys has.
+// The clients that every new cluster with keys starts with.
 const (
-	AdminName     = "client.admin"         // may do everything; programs use it unless they are told another name
+	AdminName     = "client.admin"         // has full access; the default client name
 	BootstrapName = "client.bootstrap-osd" // may add OSDs
 )
 
-// FirstKeys returns the keyring of the monitors of a new cluster: a new cluster key with first values of settings, and new keys
-// for the first clients with their caps.
+// FirstKeys returns the monitors' keyring for a new cluster: a new cluster key with the initial settings, and new keys
+// and caps for the initial clients.
 func FirstKeys(settings map[string]string) *Keyring {
 	signer := NewClusterKey()
 	ring := &Keyring{Entries: []Entry{{Name: MonName, Signer: signer, Settings: settings}}}

@@ -1,9 +1,9 @@
-// Package auth proves who a daemon or client is.
+// Package auth authenticates daemons and clients.
 //
-//   - A Key is the secret of one entity, such as client.app. The handshake of a session shows that the peer holds it.
-//   - A ticket states that a public key belongs to an entity, which has these caps. The ClusterKey, which all monitors hold,
-//     signs tickets. Every process that knows its public half can check them.
-//   - A Keyring is a file with keys, in Ceph's form.
+//   - A Key is the secret of one entity, such as client.app. A session's handshake proves that the peer holds it.
+//   - A ticket states that a public key belongs to an entity, and lists that entity's caps. Tickets are signed with the
+//     ClusterKey, which all monitors hold, and any process that knows the cluster's public key can verify them.
+//   - A Keyring is a file of keys in Ceph's format.
 package auth
 
 import (
@@ -19,9 +19,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Key is the secret of an entity: an X25519 private key and its public half. The zero Key stands for a missing key.
+// Key is an entity's secret: an X25519 key pair. The zero Key means no key.
 type Key struct {
-	private *[32]byte // a pointer, because package fmt does not follow it: so no verb prints the secret
+	private *[32]byte // a pointer, which fmt does not follow, so no verb prints the secret
 	public  wire.PublicKey
 }
 
@@ -29,13 +29,13 @@ type Key struct {
 func NewKey() Key {
 	k, err := ecdh.X25519().GenerateKey(rand.Reader)
 	if err != nil {
-		panic("auth: " + err.Error()) // the random numbers of the system never fail
+		panic("auth: " + err.Error()) // the system's random source never fails
 	}
 	private := [32]byte(k.Bytes())
 	return Key{&private, wire.PublicKey(k.PublicKey().Bytes())}
 }
 
-// ParseKey parses the form that Text returns. Most typing errors are found, because both halves must match.
+// ParseKey parses the format that Text returns. It catches most typos, because the private and public keys must match.
 func ParseKey(text string) (Key, error) {
 	b, err := decode(text, 64)
 	if err != nil {
@@ -48,7 +48,7 @@ func ParseKey(text string) (Key, error) {
 	return Key{(*[32]byte)(b), wire.PublicKey(b[32:])}, nil
 }
 
-// Text returns the key in base64. It is secret.
+// Text returns the key in base64. The result is secret.
 func (k Key) Text() string {
 	if k.IsZero() {
 		return ""
@@ -56,16 +56,17 @@ func (k Key) Text() string {
 	return base64.StdEncoding.EncodeToString(append(k.private[:], k.public[:]...))
 }
 
-// Public returns the public half.
+// Public returns the public key.
 func (k Key) Public() wire.PublicKey { return k.public }
 
 // IsZero reports whether there is no key.
 func (k Key) IsZero() bool { return k.public.IsZero() }
 
-// String returns the public half, so that the secret never gets into a log.
+// String describes only the public key, so that the secret never ends up in a log.
 func (k Key) String() string { return "key with the public half " + k.public.String() }
 
-// ClusterKey is the secret that all monitors of a cluster hold: an Ed25519 key, which signs tickets. The zero ClusterKey stands for a missing key.
+// ClusterKey is the secret that all of a cluster's monitors hold: an Ed25519 key that signs tickets. The zero
+// ClusterKey means no key.
 type ClusterKey struct {
 	private *ed25519.PrivateKey // see Key
 }
@@ -74,12 +75,12 @@ type ClusterKey struct {
 func NewClusterKey() ClusterKey {
 	_, k, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {
-		panic("auth: " + err.Error()) // the random numbers of the system never fail
+		panic("auth: " + err.Error()) // the system's random source never fails
 	}
 	return ClusterKey{&k}
 }
 
-// ParseClusterKey parses the form that Text returns.
+// ParseClusterKey parses the format that Text returns.
 func ParseClusterKey(text string) (ClusterKey, error) {
 	b, err := decode(text, ed25519.PrivateKeySize)
 	if err != nil {
@@ -92,7 +93,7 @@ func ParseClusterKey(text string) (ClusterKey, error) {
 	return ClusterKey{&k}, nil
 }
 
-// Text returns the key in base64. It is secret.
+// Text returns the key in base64. The result is secret.
 func (k ClusterKey) Text() string {
 	if k.IsZero() {
 		return ""
@@ -100,7 +101,7 @@ func (k ClusterKey) Text() string {
 	return base64.StdEncoding.EncodeToString(*k.private)
 }
 
-// Public returns the public half, which proves monitors to clients.
+// Public returns the public key, which clients use to authenticate the monitors.
 func (k ClusterKey) Public() ClusterPublic {
 	if k.IsZero() {
 		return ClusterPublic{}
@@ -108,7 +109,7 @@ func (k ClusterKey) Public() ClusterPublic {
 	return ClusterPublic((*k.private)[ed25519.SeedSize:])
 }
 
-// Derive returns a secret of 32 bytes for a purpose. It reveals nothing about the cluster key or about the secrets for
+// Derive returns a 32-byte secret for a purpose. It reveals nothing about the cluster key or about the secrets for
 // other purposes. Stored data is encrypted with these secrets, so the derivation must never change.
 func (k ClusterKey) Derive(purpose string) []byte {
 	secret, err := hkdf.Key(sha256.New, k.private.Seed(), nil, "zeph derived secret: "+purpose, 32)
@@ -121,13 +122,13 @@ func (k ClusterKey) Derive(purpose string) []byte {
 // IsZero reports whether there is no key.
 func (k ClusterKey) IsZero() bool { return k.private == nil }
 
-// String returns the public half, so that the secret never gets into a log.
+// String describes only the public key, so that the secret never ends up in a log.
 func (k ClusterKey) String() string { return "cluster key with the public half " + k.Public().String() }
 
-// ClusterPublic is the public half of a ClusterKey.
+// ClusterPublic is the public key of a ClusterKey.
 type ClusterPublic [ed25519.PublicKeySize]byte
 
-// ParseClusterPublic parses the form that String returns.
+// ParseClusterPublic parses the format that String returns.
 func ParseClusterPublic(text string) (ClusterPublic, error) {
 	b, err := decode(text, ed25519.PublicKeySize)
 	if err != nil {
@@ -142,7 +143,7 @@ func (p ClusterPublic) String() string { return base64.StdEncoding.EncodeToStrin
 // IsZero reports whether there is no key.
 func (p ClusterPublic) IsZero() bool { return p == ClusterPublic{} }
 
-// ID returns the first 8 bytes, by which monitors compare their keys.
+// ID returns the first 8 bytes, which monitors use to compare their keys.
 func (p ClusterPublic) ID() []byte { return p[:8:8] }
 
 func decode(text string, size int) ([]byte, error) {

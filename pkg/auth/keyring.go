@@ -17,7 +17,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Keyring is the content of a keyring file: the keys of some entities.
+// Keyring is the content of a keyring file, which holds the keys of one or more entities.
 //
 //	[client.app]
 //		key = mG0x…
@@ -28,25 +28,25 @@ type Keyring struct {
 	Entries []Entry
 }
 
-// Entry is the section of one entity.
+// Entry is one entity's section of a keyring.
 type Entry struct {
-	Name    string                  // such as client.app; "mon.": the monitors
-	Key     Key                     // of the entity; zero in the section of the monitors
-	Signer  ClusterKey              // only in the section of the monitors
-	Cluster []ClusterPublic         // public keys that prove the monitors to this entity: one, or two while the key is being replaced
-	Ticket  []byte                  // of a login; empty: the entity gets its tickets by its key
-	Caps    map[caps.Service]string // for people; the monitors have those that count
+	Name    string                  // such as client.app, or "mon." for the monitors
+	Key     Key                     // the entity's key; zero in the monitors' section
+	Signer  ClusterKey              // only in the monitors' section
+	Cluster []ClusterPublic         // public keys that authenticate the monitors; two during a key rotation
+	Ticket  []byte                  // from a login; if empty, the entity uses its key to get tickets
+	Caps    map[caps.Service]string // informational; the monitors hold the authoritative caps
 
-	Settings map[string]string // only in the section of the monitors: first values of settings such as auth_cluster_required
+	Settings map[string]string // monitors' section only: initial settings such as auth_cluster_required
 }
 
 // MonName is the name of the section with the cluster key.
 const MonName = "mon."
 
-// maxKeyring is the largest size of a keyring file in bytes.
+// maxKeyring is the maximum size of a keyring file in bytes.
 const maxKeyring = 1 << 20
 
-// Entry returns the section of an entity.
+// Entry returns an entity's section.
 func (k *Keyring) Entry(name string) (*Entry, bool) {
 	for i := range k.Entries {
 		if k.Entries[i].Name == name {
@@ -99,7 +99,7 @@ func ParseKeyring(text []byte) (*Keyring, error) {
 	return k, nil
 }
 
-// addLine parses a line. seen has the values of the earlier lines, by section and name.
+// addLine parses a line. seen holds the values of the earlier lines, by section and name.
 func (k *Keyring) addLine(line string, seen map[[2]string]string) error {
 	if name, ok := strings.CutPrefix(line, "["); ok {
 		name, ok = strings.CutSuffix(name, "]")
@@ -115,7 +115,8 @@ func (k *Keyring) addLine(line string, seen map[[2]string]string) error {
 	}
 	name, value, ok := strings.Cut(line, "=")
 	if !ok || len(k.Entries) == 0 {
-		return errors.New("expected a section such as [client.app], then lines such as key = …") // the line may have a secret
+		// Do not echo the line, which may contain a secret.
+		return errors.New("expected a section such as [client.app], then lines such as key = …")
 	}
 	name = strings.Join(strings.FieldsFunc(name, func(r rune) bool { return strings.ContainsRune(" \t_", r) }), " ")
 	e, value := &k.Entries[len(k.Entries)-1], unquote(strings.TrimSpace(value))
@@ -169,9 +170,10 @@ func (e *Entry) set(name, value string) (err error) {
 			e.Settings = make(map[string]string)
 		}
 		e.Settings[strings.ReplaceAll(name, " ", "_")] = value
-	case "caps mds", "caps mgr", "auid": // Ceph's files have them; they have no meaning here
+	case "caps mds", "caps mgr", "auid": // found in Ceph's files; they mean nothing here
 	default:
-		err = errors.New("unknown line; expected key = …, cluster = …, caps mon = … or caps osd = …") // the line may have a secret
+		// Do not echo the line, which may contain a secret.
+		err = errors.New("unknown line; expected key = …, cluster = …, caps mon = … or caps osd = …")
 	}
 	if err != nil {
 		return fmt.Errorf("[%s]: %w", e.Name, err)
@@ -179,7 +181,7 @@ func (e *Entry) set(name, value string) (err error) {
 	return nil
 }
 
-// unquote removes the quotes around a value, and the backslashes within them.
+// unquote removes the quotes around a valueand unescapes its content.
 func unquote(v string) string {
 	if len(v) < 2 || v[0] != '"' || v[len(v)-1] != '"' {
 		return v

@@ -9,20 +9,21 @@ import (
 	"zeph/pkg/wire"
 )
 
-// The handshake of a session is Noise_IX_25519_AESGCM_SHA256. Its two messages are the bulk of the hello and of the welcome.
+// The session handshake is Noise_IX_25519_AESGCM_SHA256. Its two messages are the bulk parts of the hello and the
+// welcome.
 //
-//	dialler   Greet  ── hello, message 1 ──▶  Meet     answerer
+//	initiator Greet  ── hello, message 1 ──▶  Meet     responder
 //	          Finish ◀── welcome, message 2 ──  Answer
 //	                 ── confirm, sealed ──▶
 //
-// Message 1 can be recorded and sent again, so it proves nothing. The answerer knows the dialler's key only after a frame that
-// the session's keys open: the confirm.
+// Message 1 can be replayed, so it proves nothing. The responder only trusts the initiator's key once it has received a
+// frame that decrypts with the session keys, which is the confirm.
 var suite = noise.NewCipherSuite(noise.DH25519, noise.CipherAESGCM, noise.HashSHA256)
 
 // Lengths of the two messages in bytes, without their payloads.
 const (
 	greetingSize = 32 + 32                  // ephemeral and static public key
-	answerSize   = 32 + 32 + 2*wire.TagSize // the same, of which the second is encrypted
+	answerSize   = 32 + 32 + 2*wire.TagSize // the same, with the static key encrypted
 )
 
 // GreetingSize returns the length of message 1.
@@ -36,7 +37,7 @@ type Handshake struct {
 	state *noise.HandshakeState
 }
 
-// Channel is what a handshake results in: the peer's key, and the keys that seal the session's messages.
+// Channel is the result of a handshake: the peer's key, and the keys that seal the session's messages.
 type Channel struct {
 	Peer    wire.PublicKey
 	Out, In *Sealer
@@ -50,8 +51,8 @@ func newHandshake(k Key, dials bool, hello []byte) (Handshake, error) {
 	return Handshake{s}, err
 }
 
-// Greet begins a handshake as the side that dials. It returns message 1. hello is the header and body of the hello, which the
-// handshake protects.
+// Greet starts a handshake as the initiator and returns message 1. hello is the header and body of the hello, which the
+// handshake authenticates.
 func Greet(k Key, hello []byte, p *wire.HelloProof) (Handshake, []byte, error) {
 	h, err := newHandshake(k, true, hello)
 	if err != nil {
@@ -61,7 +62,7 @@ func Greet(k Key, hello []byte, p *wire.HelloProof) (Handshake, []byte, error) {
 	return h, m, err
 }
 
-// Meet begins a handshake as the side that answers. It reads message 1, and returns the key that the dialler claims to have.
+// Meet starts a handshake as the responder. It reads message 1 and returns the key that the initiator claims to have.
 func Meet(k Key, hello, message []byte) (Handshake, wire.PublicKey, *wire.HelloProof, error) {
 	h, err := newHandshake(k, false, hello)
 	if err != nil {
@@ -75,7 +76,8 @@ func Meet(k Key, hello, message []byte) (Handshake, wire.PublicKey, *wire.HelloP
 	return h, wire.PublicKey(h.state.PeerStatic()), p, wire.ParseBody(payload, p, false)
 }
 
-// Answer returns message 2, and the keys of the session. The dialler has proven its key once a frame from it opens with them.
+// Answer returns message 2 and the session keys. The initiator is authenticated once one of its frames decrypts with
+// those keys.
 func (h Handshake) Answer(p *wire.WelcomeProof) ([]byte, *Channel, error) {
 	m, in, out, err := h.state.WriteMessage(nil, wire.AppendBody(nil, p))
 	if err != nil {
@@ -84,7 +86,8 @@ func (h Handshake) Answer(p *wire.WelcomeProof) ([]byte, *Channel, error) {
 	return m, h.channel(out, in), nil
 }
 
-// Finish reads message 2. welcome is the header and body of the welcome, which the answerer must have signed for.
+// Finish reads message 2. welcome is the header and body of the welcome, which must match the digest in the responder's
+// message.
 func (h Handshake) Finish(welcome, message []byte) (*wire.WelcomeProof, *Channel, error) {
 	payload, out, in, err := h.state.ReadMessage(nil, message)
 	if err != nil {

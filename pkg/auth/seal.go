@@ -8,20 +8,21 @@ import (
 	"math"
 )
 
-// Sealer encrypts the frames of one direction of a session at one end, or decrypts them at the other. Each frame has a body, and
-// perhaps bulk. They have numbers of their own, which follow from the frame's counter, so no number is ever used twice.
+// Sealer encrypts or decrypts the frames of one direction of a session. Each frame has a body and optional bulk data,
+// each with its own nonce. Nonces are derived from the frame's counter, so none is ever reused.
 //
-// One goroutine uses a Sealer at a time.
+// A Sealer is not safe for concurrent use.
 type Sealer struct {
 	key    [32]byte
 	part   part
-	rekeys uint64 // how often the key was replaced
+	rekeys uint64 // number of times the key has been replaced
 }
 
-// rekeyEvery is the number of frames after which both ends replace the key, so that none encrypts more than about 2^40 bytes.
+// rekeyEvery is the number of frames after which both ends replace the key, so that no key encrypts more than about
+// 2^40 bytes.
 const rekeyEvery = 1 << 16
 
-// ErrSeal is the error of a frame that was changed on its way, or that belongs to another place or session.
+// ErrSeal means that a frame was modified in transit, or belongs to another position or session.
 var ErrSeal = errors.New("the frame was changed on its way, or belongs elsewhere")
 
 func newSealer(key [32]byte) *Sealer {
@@ -31,16 +32,16 @@ func newSealer(key [32]byte) *Sealer {
 func newAEAD(key [32]byte) cipher.AEAD {
 	b, err := aes.NewCipher(key[:])
 	if err != nil {
-		panic("auth: " + err.Error()) // 32 bytes are always a key
+		panic("auth: " + err.Error()) // 32 bytes are always a valid key
 	}
 	a, err := cipher.NewGCM(b)
 	if err != nil {
-		panic("auth: " + err.Error()) // AES has the block size of GCM
+		panic("auth: " + err.Error()) // AES has the block size that GCM requires
 	}
 	return a
 }
 
-// part has what the encryption of one body or bulk needs.
+// part holds the state needed to encrypt one body or bulk.
 type part struct {
 	aead  cipher.AEAD
 	nonce [12]byte
@@ -51,7 +52,7 @@ func (p *part) number(n uint64) []byte {
 	return p.nonce[:]
 }
 
-// turnTo replaces the key as often as frames up to this counter need it: Noise's REKEY.
+// turnTo rekeys as often as needed to reach this counter, using Noise's REKEY.
 func (s *Sealer) turnTo(counter uint64) {
 	for ; s.rekeys < counter/rekeyEvery; s.rekeys++ {
 		var zeros [32]byte
@@ -60,47 +61,48 @@ func (s *Sealer) turnTo(counter uint64) {
 	}
 }
 
-// SealBody encrypts a body in place, and returns it with its tag, which proves the header, too. The slice needs capacity for the
-// tag.
+// SealBody encrypts a body in place and returns it with its tag, which also authenticates the header. The slice must
+// have spare capacity for the tag.
 func (s *Sealer) SealBody(counter uint64, header, body []byte) []byte {
 	s.turnTo(counter)
 	return s.part.aead.Seal(body[:0], s.part.number(2*counter), body, header)
 }
 
-// SealBulk appends the encrypted bulk of a frame to dst, and its tag.
+// SealBulk appends a frame's encrypted bulk data and its tag to dst.
 func (s *Sealer) SealBulk(counter uint64, dst, bulk []byte) []byte {
 	s.turnTo(counter)
 	return s.part.aead.Seal(dst, s.part.number(2*counter+1), bulk, nil)
 }
 
-// LaterBulk returns what encrypts the bulk of a frame later, on any goroutine, when the Sealer may have another key already.
+// LaterBulk returns a value that can encrypt a frame's bulk data later, on any goroutine, even after the Sealer has
+// rekeyed.
 func (s *Sealer) LaterBulk(counter uint64) *LaterBulk {
 	s.turnTo(counter)
 	return &LaterBulk{part{aead: s.part.aead}, 2*counter + 1}
 }
 
-// LaterBulk encrypts the bulk of one frame.
+// LaterBulk encrypts the bulk data of one frame.
 type LaterBulk struct {
 	part part
 	n    uint64
 }
 
-// Seal appends the encrypted bulk to dst, and its tag. It panics when it is called again, because a second bulk with the same
-// number would reveal both.
+// Seal appends the encrypted bulk data and its tag to dst. It panics if called twice, because reusing the nonce would
+// expose both plaintexts.
 func (l *LaterBulk) Seal(dst, bulk []byte) []byte {
 	aead := l.part.aead
 	l.part.aead = nil
 	return aead.Seal(dst, l.part.number(l.n), bulk, nil)
 }
 
-// OpenBody decrypts a body in place. sealed includes the tag. The caller must have checked the counter, because the Sealer turns
-// to it.
+// OpenBody decrypts a body in place. sealed includes the tag. The caller must have checked the counter, because the
+// Sealer rekeys up to it.
 func (s *Sealer) OpenBody(counter uint64, header, sealed []byte) ([]byte, error) {
 	s.turnTo(counter)
 	return open(s.part.aead.Open(sealed[:0], s.part.number(2*counter), sealed, header))
 }
 
-// OpenBulk decrypts the bulk of a frame in place. sealed includes the tag.
+// OpenBulk decrypts a frame's bulk data in place. sealed includes the tag.
 func (s *Sealer) OpenBulk(counter uint64, sealed []byte) ([]byte, error) {
 	s.turnTo(counter)
 	return open(s.part.aead.Open(sealed[:0], s.part.number(2*counter+1), sealed, nil))

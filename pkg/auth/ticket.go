@@ -8,23 +8,23 @@ import (
 	"zeph/pkg/wire"
 )
 
-// MaxTicket is the largest length of a ticket in bytes.
+// MaxTicket is the maximum length of a ticket in bytes.
 const MaxTicket = 2560
 
-// purpose begins the signed bytes of each ticket, so that no other signature of the cluster key can pass for one.
+// purpose prefixes the signed bytes of every ticket, so that no other signature by the cluster key can pass for one.
 const purpose = "zeph ticket"
 
-// Sign returns a ticket: the claims in CBOR, then the signature.
+// Sign returns a ticket: the claims in CBOR, followed by the signature.
 func (k ClusterKey) Sign(c *wire.Claims) []byte {
 	b := wire.AppendBody(nil, c)
 	return append(b, ed25519.Sign(*k.private, append([]byte(purpose), b...))...)
 }
 
-// ErrTicket is the error of a ticket that no known cluster key has signed.
+// ErrTicket means that a ticket was not signed by any known cluster key.
 var ErrTicket = errors.New("the ticket was not signed by this cluster's monitors")
 
-// OpenTicket returns the claims of a ticket, if one of the cluster keys has signed it. It does not check when the ticket ends:
-// only its receiver knows the ticket time.
+// OpenTicket returns a ticket's claims if it was signed by one of the cluster keys. It does not check expiry, because
+// only the receiver knows the current ticket time.
 func OpenTicket(ticket []byte, keys []ClusterPublic) (*wire.Claims, error) {
 	n := len(ticket) - ed25519.SignatureSize
 	if n <= 0 || len(ticket) > MaxTicket {

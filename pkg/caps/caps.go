@@ -1,10 +1,11 @@
-// Package caps has the capabilities of an entity: what it may do at monitors and at OSDs, in Ceph's grammar.
+// Package caps implements capabilities, which say what an entity may do on monitors and OSDs, using Ceph's grammar.
 //
 //	caps  = grant {("," | ";") grant}
 //	grant = "allow" ("*" | PERMS | "command" WORD) {match} | ["allow"] "profile" WORD
 //	match = ("pool" | "namespace" | "object_prefix") ["="] WORD
 //
-// PERMS are letters of rwx. A WORD may be quoted. The matches may also stand before PERMS, as in old files of Ceph.
+// PERMS is any combination of the letters r, w and x. A WORD may be quoted. The matches may also come before PERMS, as
+// in old Ceph files.
 //
 //	mon 'allow r'
 //	osd 'allow rw pool=app namespace=prod, allow r pool=shared'
@@ -18,7 +19,7 @@ import (
 // Perm is a set of permissions.
 type Perm uint8
 
-// The permissions. Exec at a monitor includes the keys of others.
+// The permissions. On a monitor, Exec includes access to other entities' keys.
 const (
 	Read Perm = 1 << iota
 	Write
@@ -26,7 +27,7 @@ const (
 	All = Read | Write | Exec
 )
 
-// String returns letters of rwx.
+// String returns the permissions as a subset of "rwx".
 func (p Perm) String() string {
 	var b strings.Builder
 	for i, letter := range "rwx" {
@@ -37,7 +38,7 @@ func (p Perm) String() string {
 	return b.String()
 }
 
-// Service is the kind of daemon that caps are for. It decides which grants have a meaning.
+// Service is the kind of daemon that caps are for. It determines which grants are valid.
 type Service string
 
 // The services.
@@ -46,13 +47,13 @@ const (
 	OSD Service = "osd"
 )
 
-// The profiles: sets of permissions that a daemon needs.
+// The profiles, which are predefined sets of permissions for daemons.
 const (
-	ProfileOSD       = "osd"           // what an OSD does at monitors
+	ProfileOSD       = "osd"           // what an OSD needs from the monitors
 	ProfileBootstrap = "bootstrap-osd" // what a host needs to create OSDs
 )
 
-// Caps are the permissions of one entity at one service. The zero value permits nothing. Caps are immutable.
+// Caps are the permissions of one entity for one service. The zero value permits nothing. Caps are immutable.
 type Caps struct {
 	grants []grant
 }
@@ -60,12 +61,12 @@ type Caps struct {
 type grant struct {
 	all     bool // allow *
 	perm    Perm
-	command string // name of the only command that the grant permits; "": none
-	profile string // "": none
+	command string // if set, the only command that the grant permits
+	profile string // empty if the grant is not a profile
 
-	pool      *string // nil: all pools
-	namespace *string // nil: all namespaces; a final * stands for any ending
-	prefix    *string // nil: all objects
+	pool      *string // nil means all pools
+	namespace *string // nil means all namespaces; a trailing * matches any suffix
+	prefix    *string // nil means all objects
 }
 
 // Admin returns the caps "allow *".
@@ -91,7 +92,7 @@ func (c *Caps) HasProfile(name string) bool {
 	return false
 }
 
-// AllowsMon reports whether the caps permit p at a monitor. As in Ceph, several grants may provide the permissions together.
+// AllowsMon reports whether the caps permit p on a monitor. As in Ceph, permissions from several grants add up.
 func (c *Caps) AllowsMon(p Perm) bool {
 	var sum Perm
 	for i := range c.grants {
@@ -100,7 +101,7 @@ func (c *Caps) AllowsMon(p Perm) bool {
 	return sum&p == p
 }
 
-// AllowsCommand reports whether a grant permits a command by its name.
+// AllowsCommand reports whether a grant permits a command by name.
 func (c *Caps) AllowsCommand(name string) bool {
 	for i := range c.grants {
 		if g := &c.grants[i]; g.command != "" && g.command == name {
@@ -121,16 +122,16 @@ func (c *Caps) Commands() []string {
 	return names
 }
 
-// Scope is what a request to an OSD concerns.
+// Scope is what a request to an OSD accesses.
 type Scope struct {
 	Pool       string
 	Namespace  string
 	Object     string // the object's name; not used if Everything is set
-	Namespaces bool   // the request concerns all namespaces of the pool
-	Everything bool   // the request concerns all objects, as a listing does
+	Namespaces bool   // the request accesses all namespaces in the pool
+	Everything bool   // the request accesses all objects, as a listing does
 }
 
-// AllowsOSD reports whether one grant permits p for everything that the request concerns.
+// AllowsOSD reports whether a single grant permits p for the whole scope.
 func (c *Caps) AllowsOSD(p Perm, s *Scope) bool {
 	for i := range c.grants {
 		if g := &c.grants[i]; g.perm&p == p && g.covers(s) {
@@ -145,7 +146,7 @@ func (c *Caps) AllowsPool(p Perm, pool string) bool {
 	return c.AllowsOSD(p, &Scope{Pool: pool, Namespaces: true, Everything: true})
 }
 
-// PrefersPool reports whether a grant names a pool, and no grant permits all of the same for another one.
+// PrefersPool reports whether some grant names pool and no grant gives the same access to other.
 func (c *Caps) PrefersPool(pool, other string) bool {
 	return slices.ContainsFunc(c.grants, func(g grant) bool {
 		return g.pool != nil && *g.pool == pool && !slices.ContainsFunc(c.grants, func(h grant) bool {
@@ -155,7 +156,7 @@ func (c *Caps) PrefersPool(pool, other string) bool {
 	})
 }
 
-// WithPool returns the caps, and for each grant that names a pool the same for another one.
+// WithPool returns the caps with every grant that names pool duplicated for other.
 func (c *Caps) WithPool(pool, other string) *Caps {
 	all := slices.Clone(c.grants)
 	for _, g := range c.grants {
@@ -167,7 +168,7 @@ func (c *Caps) WithPool(pool, other string) *Caps {
 	return &Caps{all}
 }
 
-// includes reports whether a condition of a grant is missing, or equal to that of another grant.
+// includes reports whether a grant's condition is absent or equal to another grant's.
 func includes(condition, other *string) bool {
 	return condition == nil || other != nil && *condition == *other
 }
@@ -195,7 +196,7 @@ func (g *grant) coversNamespace(s *Scope) bool {
 	return s.Namespace == *g.namespace
 }
 
-// String returns the caps in the usual order. Equal caps have equal texts, if their grants have the same order.
+// String returns the caps in canonical form. Equal caps produce equal strings if their grants are in the same order.
 func (c *Caps) String() string {
 	texts := make([]string, len(c.grants))
 	for i := range c.grants {
@@ -227,13 +228,13 @@ func (g *grant) text() string {
 	return b.String()
 }
 
-// quote returns a word so that Parse reads it back.
+// quote quotes a word if that is necessary for Parse to read it back.
 func quote(word string) string {
 	if word != "" && !strings.ContainsFunc(word, isSpecial) {
 		return word
 	}
 	if strings.Contains(word, `"`) {
-		return "'" + word + "'" // Parse accepts no word with both quotes
+		return "'" + word + "'" // Parse accepts no word with both kinds of quote
 	}
 	return `"` + word + `"`
 }

@@ -7,10 +7,10 @@ import (
 	"unicode/utf8"
 )
 
-// MaxText is the largest length of caps in bytes.
+// MaxText is the maximum length of a caps string in bytes.
 const MaxText = 1 << 10
 
-// Parse parses the caps for a service. An empty text permits nothing.
+// Parse parses the caps for a service. An empty string permits nothing.
 func Parse(s Service, text string) (*Caps, error) {
 	c, err := parse(s, text)
 	if err != nil {
@@ -49,7 +49,7 @@ func parse(s Service, text string) (*Caps, error) {
 	}
 }
 
-// word is a word, or one of the signs "=", "," and ";".
+// word is a token: a word, or one of the punctuation signs "=", "," and ";".
 type word struct {
 	text string
 	sign bool
@@ -93,7 +93,7 @@ type parser struct {
 	words   []word
 }
 
-// take removes the next word if it is the given sign.
+// take consumes the next word if it is the given sign.
 func (p *parser) take(sign string) bool {
 	if len(p.words) == 0 || p.words[0] != (word{sign, true}) {
 		return false
@@ -102,7 +102,7 @@ func (p *parser) take(sign string) bool {
 	return true
 }
 
-// next removes and returns the next word. It returns "" at the end of the text, and before a sign.
+// next consumes and returns the next word. It returns "" at the end of the text or at a sign.
 func (p *parser) next() string {
 	if len(p.words) == 0 || p.words[0].sign {
 		return ""

@@ -35,7 +35,7 @@
 //	identify         nothing more; the response carries the responding member's id
 //	origin           nothing more; the response is version, id, address, term 0, then the origin as stored
 //	snapshot (Body)  last index u64, last term u64, configuration index u64, size u64, configuration bytes
-//	every response    version u8, id bytes, address bytes, term u64, success u8, last index u64, no backoff u8
+//	every response   version u8, id bytes, address bytes, term u64, success u8, last index u64, no backoff u8
 //
 // The files:
 //

@@ -48,7 +48,7 @@ It is healthy if it answers, and neither its loop nor its disk has been stuck fo
 	return cmd
 }
 
-// check pings the daemon at one of its endpoints.
+// check pings the daemon on one of its endpoints.
 func (c *Common) check(ctx context.Context, endpoint string, most time.Duration) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, most)
 	defer cancel()
@@ -70,9 +70,8 @@ func (c *Common) check(ctx context.Context, endpoint string, most time.Duration)
 	return fmt.Sprintf("%v is healthy", entity), nil
 }
 
-// Ask sends a request to the daemon that uses the data folder. endpoint is the name of one of the
-// daemon's endpoints. Ask parses the answer into reply. It returns the entity that answered, and
-// the bulk part of the answer.
+// Ask sends a request to the daemon that is using the data directory, on the endpoint with the given name, and parses
+// the response into reply. It returns the entity that responded and the bulk part of the response.
 func (c *Common) Ask(ctx context.Context, endpoint string, typ wire.Type, body, reply any) (wire.Entity, []byte, error) {
 	addrs, err := c.announced()
 	if err != nil {
@@ -85,8 +84,7 @@ func (c *Common) Ask(ctx context.Context, endpoint string, typ wire.Type, body, 
 	return entity, bulk, err
 }
 
-// AskAt sends a request to any daemon of the cluster, at the address where it listens for messages
-// of class control. It returns the same as Ask.
+// AskAt is like Ask, but sends the request to any daemon in the cluster, given the address of its control endpoint.
 func (c *Common) AskAt(ctx context.Context, addr string, typ wire.Type, body, reply any) (wire.Entity, []byte, error) {
 	cluster, err := c.ReadCluster()
 	if err != nil {
@@ -116,10 +114,10 @@ func (c *Common) AskAt(ctx context.Context, addr string, typ wire.Type, body, re
 	return answer.Entity, bytes.Clone(answer.Bulk), answer.Parse(reply)
 }
 
-// maxAnswer is the maximum length in bytes of the bulk part of an answer to Ask.
+// maxAnswer is the maximum length in bytes of the bulk part of a reply to Ask.
 const maxAnswer = wire.MaxControlFrame - 16<<10
 
-// announced returns the daemon's endpoints by name, as Announce has written them.
+// announced returns the daemon's endpoints by name, as written by Announce.
 func (c *Common) announced() (map[string]string, error) {
 	file := filepath.Join(c.Data, "addrs.json")
 	text, err := os.ReadFile(file)

@@ -23,27 +23,27 @@ import (
 	"zeph/pkg/world"
 )
 
-// Common holds the settings that all daemons have.
+// Common holds the settings common to all daemons.
 type Common struct {
-	Data      string   // path of the data folder
+	Data      string   // path of the data directory
 	Cluster   string   // path of the cluster file
-	Config    string   // path of the file with settings; "": none
-	Listen    []string // endpoints to listen at, each as NAME=ENDPOINT
+	Config    string   // optional path of the settings file
+	Listen    []string // endpoints to listen on, each as NAME=ENDPOINT
 	Messenger string   // name of the transport
 	LogLevel  string
 	LogFormat string
-	StopWait  time.Duration // how long the daemon continues after a signal to end, if the cluster needs it
-	CopyID    string        // UUID that all daemons of a copied cluster share; "": the cluster is not a copy
+	StopWait  time.Duration // how long the daemon keeps running after a stop signal if the cluster needs it
+	CopyID    string        // UUID shared by all daemons of a copied cluster; empty if it is not a copy
 
-	openFiles []fs.FileInfo // files in Data that the daemon has open, see Hold
+	openFiles []fs.FileInfo // files in Data that the daemon has open; see Hold
 	private   bool          // see MakePrivate
 
-	announcements map[string][]byte // by file name: what Announce could not write yet
-	spareSockets  map[string]int    // by endpoint: see reusable
+	announcements map[string][]byte // files that Announce could not write yet, by name
+	spareSockets  map[string]int    // keyed by endpoint; see reusable
 
-	// For tests of clusters. Help texts do not list these settings.
+	// For cluster tests. These settings are hidden from the help text.
 	WallSkew time.Duration // added to the wall clock, to test a machine whose clock is wrong
-	Fail     string        // state of a placement group at which the process crashes: see crashHandler
+	Fail     string        // PG state at which the process crashes; see crashHandler
 }
 
 // Flags defines the flags for the settings.
@@ -61,19 +61,19 @@ func (c *Common) Flags(f *pflag.FlagSet) {
 	f.StringVar(&c.Fail, "fail", "", "")
 	stopWait := f.Lookup("stop-wait")
 	stopWait.Value = units.DurationFlag{Flag: stopWait.Value}
-	stopWait.DefValue = "0" // for 0s, pflag would print this default in help texts, as the type is not its own
+	stopWait.DefValue = "0" // pflag would print "0s" as a default, because it does not know this type
 	for _, name := range []string{"wall-skew", "fail"} {
 		_ = f.MarkHidden(name) // fails only if there is no such flag
 	}
 }
 
-// DataFlag defines only the flag for the data folder, for commands that need no other setting.
+// DataFlag defines only the data directory flag, for commands that need no other setting.
 func (c *Common) DataFlag(f *pflag.FlagSet) {
 	f.StringVar(&c.Data, "data", "", "the daemon's `folder`; %h stands for the name of this machine")
 }
 
-// Complete replaces %h in Data by the name of this machine. It returns an error that lists everything
-// that is wrong with the settings. names are the names of the listeners that this kind of daemon has.
+// Complete replaces %h in Data with the host name, and returns an error that lists every problem with the settings.
+// names lists the listeners that this kind of daemon has.
 func (c *Common) Complete(names []string) error {
 	var errs []error
 	if err := c.FindData(); err != nil {
@@ -95,7 +95,7 @@ func (c *Common) Complete(names []string) error {
 	return errors.Join(append(errs, err)...)
 }
 
-// FindData replaces %h in the path of the data folder. Complete does this, too.
+// FindData replaces %h in the data directory's path with the host name. Complete also does this.
 func (c *Common) FindData() error {
 	if strings.Contains(c.Data, "%h") {
 		host, err := os.Hostname()
@@ -117,9 +117,9 @@ func (c *Common) copyID() (osdmap.UUID, error) {
 	return osdmap.ParseUUID(c.CopyID)
 }
 
-// Copy returns the id that the daemons of a copied cluster share; zero: the cluster is not a copy.
+// Copy returns the id that the daemons of a copied cluster share, or zero if the cluster is not a copy.
 func (c *Common) Copy() osdmap.UUID {
-	id, _ := c.copyID() // Complete has checked it
+	id, _ := c.copyID() // already validated by Complete
 	return id
 }
 
@@ -142,10 +142,9 @@ func (c *Common) listen(names []string) (map[string]string, error) {
 	return listen, errors.Join(errs...)
 }
 
-// Endpoints returns the endpoints to listen at, by name. For names without a --listen flag it calls
-// otherwise.
+// Endpoints returns the endpoints to listen on, by name. It calls otherwise for names that have no --listen flag.
 func (c *Common) Endpoints(names []string, otherwise func(name string) string) map[string]string {
-	listen, _ := c.listen(names) // Complete has reported errors
+	listen, _ := c.listen(names) // Complete has already reported any errors
 	for _, name := range names {
 		if listen[name] == "" {
 			listen[name] = otherwise(name)
@@ -155,7 +154,7 @@ func (c *Common) Endpoints(names []string, otherwise func(name string) string) m
 	return listen
 }
 
-// TryListen checks that the daemon could listen at endpoints, so that it need not create its data to find out. It
+// TryListen checks that the daemon could listen on the endpoints, so that it can fail before creating any data. It
 // skips empty endpoints and inherited sockets.
 func (c *Common) TryListen(endpoints map[string]string) error {
 	transport, err := c.Transport()
@@ -170,7 +169,7 @@ func (c *Common) TryListen(endpoints map[string]string) error {
 				errs = append(errs, fmt.Errorf("listen for %s on %s: %w", name, at, err))
 				continue
 			}
-			defer l.Close() // only at the end, so that two names with one port are noticed
+			defer l.Close() // deferred, to detect two names that use the same port
 		}
 	}
 	return errors.Join(errs...)
@@ -193,7 +192,7 @@ func (c *Common) Transport() (messenger.Transport, error) {
 // Logger returns a logger that writes to w, with the level and format of the settings.
 func (c *Common) Logger(w io.Writer) *slog.Logger {
 	var level slog.Level
-	level.UnmarshalText([]byte(c.LogLevel)) // Complete has checked it
+	level.UnmarshalText([]byte(c.LogLevel)) // already validated by Complete
 	o := &slog.HandlerOptions{Level: level}
 	var h slog.Handler = slog.NewTextHandler(w, o)
 	if c.LogFormat == "json" {
@@ -205,8 +204,8 @@ func (c *Common) Logger(w io.Writer) *slog.Logger {
 	return slog.New(h)
 }
 
-// Announce writes the daemon's endpoints and process id to files in the data folder. If the disk is too full
-// for that, Serve writes them later.
+// Announce writes the daemon's endpoints and process id to files in the data directory. If the disk is too full for
+// that, Serve writes them later.
 func (c *Common) Announce(addrs []osdmap.Addr) error {
 	where := make(map[string]string)
 	for _, a := range addrs {

@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// crashHandler is a log handler that kills the process when a placement group reaches a state, such
-// as activating. With it, a test can crash a daemon at an exact step (--fail, ZEPH_FAIL).
+// crashHandler is a log handler that kills the process when a placement group reaches a state, such as activating. It
+// lets a test crash a daemon at an exact step (--fail, ZEPH_FAIL).
 type crashHandler struct {
 	slog.Handler
 	state string
@@ -20,8 +20,7 @@ type crashHandler struct {
 // level.
 func (f crashHandler) Enabled(context.Context, slog.Level) bool { return true }
 
-// Handle kills the process if the record reports the state. It passes other records on, if the log
-// includes their level.
+// Handle kills the process if the record reports the target state. It forwards other records if their level is enabled.
 func (f crashHandler) Handle(ctx context.Context, r slog.Record) error {
 	if r.Message == "pg state" {
 		r.Attrs(func(a slog.Attr) bool {
@@ -37,19 +36,19 @@ func (f crashHandler) Handle(ctx context.Context, r slog.Record) error {
 	return f.Handler.Handle(ctx, r)
 }
 
-// WithAttrs returns a crashHandler, too.
+// WithAttrs implements slog.Handler.
 func (f crashHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
 	f.Handler = f.Handler.WithAttrs(attrs)
 	return f
 }
 
-// WithGroup returns a crashHandler, too.
+// WithGroup implements slog.Handler.
 func (f crashHandler) WithGroup(name string) slog.Handler {
 	f.Handler = f.Handler.WithGroup(name)
 	return f
 }
 
-// die kills this process, and does not return.
+// die kills this process and never returns.
 func die() {
 	if p, err := os.FindProcess(os.Getpid()); err == nil {
 		_ = p.Kill()

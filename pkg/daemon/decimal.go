@@ -9,8 +9,7 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// decimal is the value of a flag for a whole number. Without it, pflag reads 010 as 8, and refuses
-// 08.
+// decimal is an integer flag value that is always parsed in base 10. By default, pflag reads 010 as 8 and rejects 08.
 type decimal struct{ pflag.Value }
 
 // Set parses a decimal number, with or without leading zeros.

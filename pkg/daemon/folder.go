@@ -15,16 +15,15 @@ import (
 	"zeph/pkg/world"
 )
 
-// ErrFolderGone ends a daemon whose folder was removed, renamed or replaced, or whose file system
-// was unmounted. The process could still write to its open files. But writes that it acknowledged
-// would be lost at its next start.
+// ErrFolderGone stops a daemon whose directory was removed, renamed or replaced, or whose file system was unmounted.
+// The process could still write to its open files, but the writes that it acknowledged would be gone at its next start.
 var ErrFolderGone = errors.New("it is not the file that this daemon has open, so the next start would not find what is written now")
 
-// checkFolderEvery is how often a daemon checks its folder.
+// checkFolderEvery is how often a daemon checks its directory.
 const checkFolderEvery = 3 * time.Second
 
-// Hold records files in the data folder that the daemon has open. CheckFolder then checks that they
-// are still at their paths.
+// Hold records which files in the data directory the daemon has open, so that CheckFolder can verify that they are
+// still at their paths.
 func (c *Common) Hold(files ...string) error {
 	c.openFiles = nil
 	for _, name := range files {
@@ -37,8 +36,8 @@ func (c *Common) Hold(files ...string) error {
 	return nil
 }
 
-// Serve runs a core until ctx ends or something fails. If CheckFolder returns ErrFolderGone in the
-// meantime, the core is stopped, and Serve returns that error.
+// Serve runs a core until ctx is done or something fails. If CheckFolder returns ErrFolderGone in the meantime, the
+// core is stopped, and Serve returns that error.
 func (c *Common) Serve(ctx context.Context, w *world.World, machine core.Core) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	var watch sync.WaitGroup
@@ -52,8 +51,7 @@ func (c *Common) Serve(ctx context.Context, w *world.World, machine core.Core) e
 	return err
 }
 
-// watchFolder checks the folder regularly. It returns the error of CheckFolder, or nil when ctx
-// ends.
+// watchFolder checks the directory periodically. It returns the error from CheckFolder, or nil once ctx is done.
 func (c *Common) watchFolder(ctx context.Context) error {
 	for sleepUntilNext(ctx, checkFolderEvery) {
 		if err := c.CheckFolder(); err != nil {
@@ -64,8 +62,9 @@ func (c *Common) watchFolder(ctx context.Context) error {
 	return nil
 }
 
-// sleepUntilNext waits until the clock shows the next multiple of a duration. So this process wakes up once for all its periodic
-// work, which costs more than the work. It returns false if ctx ends before that.
+// sleepUntilNext sleeps until the clock reaches the next multiple of every, and returns false if ctx is done first. The
+// alignment lets the process wake only once for all of its periodic work, since waking up costs more than the work
+// itself.
 func sleepUntilNext(ctx context.Context, every time.Duration) bool {
 	now := time.Now()
 	timer := time.NewTimer(now.Truncate(every).Add(every).Sub(now))
@@ -78,14 +77,14 @@ func sleepUntilNext(ctx context.Context, every time.Duration) bool {
 	}
 }
 
-// CheckFolder returns ErrFolderGone if the folder at the path Data is no longer the one that the
-// daemon uses. Then the daemon must not write anything at that path.
+// CheckFolder returns ErrFolderGone if the directory at Data is no longer the one that the daemon is using. In that
+// case the daemon must not write anything to that path.
 func (c *Common) CheckFolder() error {
 	for _, was := range c.openFiles {
 		path := filepath.Join(c.Data, was.Name())
 		now, err := os.Stat(path)
 		gone := errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR)
-		// Other errors may be temporary. If they are not, the store gets them, too, and ends the daemon.
+		// Other errors may be temporary. If they are not, the store runs into them too and stops the daemon.
 		if gone || err == nil && !os.SameFile(was, now) {
 			return fmt.Errorf("%s: %w", path, ErrFolderGone)
 		}

@@ -22,7 +22,7 @@ const (
 	ballastEvery = 500 * time.Millisecond // how often the ballast is adjusted; writes may wait that long for it
 	restartPause = time.Second
 	fullBelow    = 1 << 20  // free bytes below which the log calls the disk full
-	freeAbove    = 32 << 20 // free bytes above which the log says that it has space again
+	freeAbove    = 32 << 20 // free bytes above which the log reports free space again
 )
 
 // Supervise calls run, which opens the data directory and serves. If run fails because the disk is full, Supervise
@@ -59,7 +59,7 @@ func isForLackOfSpace(err error, final []error) bool {
 	return errors.Is(err, store.ErrFull) || diskspace.Caused(err)
 }
 
-// watchSpace follows the free space of the disk until ctx is done.
+// watchSpace monitors the free space of the disk until ctx is done.
 func (c *Common) watchSpace(ctx context.Context, log *slog.Logger) {
 	every, cow := checkFolderEvery, diskspace.CopyOnWrite(c.Data)
 	if cow != "" {
@@ -113,7 +113,7 @@ func (c *Common) writeAnnouncements() error {
 	return nil
 }
 
-// reusable returns an endpoint for one more listener. Listening at an inherited socket closes its descriptor, so a
+// reusable returns an endpoint for one more listener. Listening on an inherited socket closes its descriptor, so a
 // duplicate is kept for the next restart.
 func (c *Common) reusable(endpoint string) string {
 	number, inherited := strings.CutPrefix(endpoint, Inherited)

@@ -14,7 +14,7 @@ import (
 	"zeph/pkg/world"
 )
 
-// KeyringPath returns the path of the daemon's keyring, which is in its data folder.
+// KeyringPath returns the path of the daemon's keyring, which is in its data directory.
 func (c *Common) KeyringPath() string { return filepath.Join(c.Data, "keyring") }
 
 // Keyring reads the daemon's keyring. It returns an empty one if there is none.
@@ -26,14 +26,14 @@ func (c *Common) Keyring() (*auth.Keyring, error) {
 	return k, err
 }
 
-// Auth returns the keys with which the daemon proves that it is the entity name, such as osd.3. A monitor has the cluster key.
-// Without a keyring, Auth returns nil, and the daemon proves nothing.
+// Auth returns the keys that the daemon uses to authenticate as the named entity, such as osd.3. A monitor uses the
+// cluster key. Without a keyring, Auth returns nil and the daemon is unauthenticated.
 func (c *Common) Auth(name string) (*world.Auth, error) {
 	k, err := c.Keyring()
 	if err != nil {
 		return nil, err
 	}
-	// Until the daemon knows what the cluster demands, it serves nobody without a key.
+	// Until the daemon knows what the cluster requires, every peer must authenticate.
 	all := core.Demand{Mons: true, OSDs: true, Clients: true}
 	if mon, ok := k.Entry(auth.MonName); ok && !mon.Signer.IsZero() {
 		return &world.Auth{Key: auth.NewKey(), Cluster: []auth.ClusterPublic{mon.Signer.Public()}, Signer: mon.Signer, Demand: all}, nil
@@ -59,7 +59,7 @@ func (c *Common) ConnectAsDaemon(ctx context.Context, cluster *world.Cluster, na
 	return client.Connect(ctx, c.withOwnKey(client.Config{Cluster: cluster, Transport: transport, Name: name}))
 }
 
-// withOwnKey makes a client prove itself with the daemon's keyring, if there is one. An OSD then connects as itself.
+// withOwnKey makes a client authenticate with the daemon's keyring, if there is one. An OSD then connects as itself.
 func (c *Common) withOwnKey(cfg client.Config) client.Config {
 	ring, err := c.Keyring()
 	if err != nil || len(ring.Entries) == 0 {

@@ -10,13 +10,14 @@ import (
 	"syscall"
 )
 
-// Inherited is the prefix of an address that names an open socket by its descriptor, such as fd://3. A lab starts its servers so.
+// Inherited is the prefix of an address that names an open socket by its descriptor, such as fd://3. A lab starts its
+// servers this way.
 const Inherited = "fd://"
 
-// ErrPortInUse is the error of Listen that callers branch on.
+// ErrPortInUse means that Listen failed because the port is taken.
 var ErrPortInUse = errors.New("another program uses this port")
 
-// Listen listens at the address that a flag --listen gives for HTTP. IsUsage reports whether the address is wrong.
+// Listen listens on the address given by an HTTP --listen flag. If the address is invalid, the error satisfies IsUsage.
 func Listen(address string) (net.Listener, error) {
 	l, err := listen(address)
 	if errors.Is(err, syscall.EADDRINUSE) {
@@ -44,6 +45,6 @@ func inheritedListener(fd string) (net.Listener, error) {
 		return nil, Usage(errors.New("expected the number of an open socket, from 3 on"))
 	}
 	file := os.NewFile(uintptr(n), "socket")
-	defer file.Close() // the listener has a descriptor of its own
+	defer file.Close() // the listener has its own descriptor
 	return net.FileListener(file)
 }

@@ -22,8 +22,7 @@ type usageError struct{ error }
 
 func (e usageError) Unwrap() error { return e.error }
 
-// Usage marks an error as one of the command line or settings: the exit code is then 2. It returns
-// nil for nil.
+// Usage marks an error as a usage error, which results in exit code 2. It returns nil if err is nil.
 func Usage(err error) error {
 	if err == nil {
 		return nil
@@ -31,13 +30,13 @@ func Usage(err error) error {
 	return usageError{err}
 }
 
-// IsUsage reports whether an error is one of the command line or settings.
+// IsUsage reports whether err is a usage error, meaning a mistake in the command line or settings.
 func IsUsage(err error) bool { return errors.As(err, new(usageError)) }
 
-// Main runs a program with the arguments and signals of this process, and returns the exit code.
+// Main runs a command with this process's arguments and signals, and returns the exit code.
 func Main(root *cobra.Command) int {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	context.AfterFunc(ctx, stop) // after the first signal, so that a second one ends the process at once
+	context.AfterFunc(ctx, stop) // so that a second signal kills the process immediately
 	keepWithinMemory(ctx)
 	return execute(ctx, root, os.Args[1:], os.Stdout, os.Stderr)
 }
@@ -69,8 +68,8 @@ func execute(ctx context.Context, root *cobra.Command, args []string, stdout, st
 	return 1
 }
 
-// addVersion adds the flag --version. The one of cobra prints with a template. A program with templates contains all methods of all
-// types, which makes it 2 MB larger.
+// addVersion adds the --version flag. Cobra's own flag prints through a template, and a binary that uses templates
+// retains every method of every type, which makes it 2 MB larger.
 func addVersion(root *cobra.Command) {
 	asked := root.Flags().BoolP("version", "v", false, "version for "+root.Name())
 	run := root.RunE
@@ -83,11 +82,10 @@ func addVersion(root *cobra.Command) {
 	}
 }
 
-// endTimeout is how long a daemon may take to end after a signal.
+// endTimeout is how long a daemon may take to exit after a signal.
 const endTimeout = 5 * time.Second
 
-// runWithin runs f. After ctx has ended it waits no longer than timeout, because a disk that hangs
-// may block f for ever.
+// runWithin runs f. Once ctx is done it waits at most timeout, because a hung disk may block f forever.
 func runWithin(ctx context.Context, timeout time.Duration, f func() error) error {
 	done := make(chan error, 1)
 	go func() { done <- f() }()
@@ -112,7 +110,7 @@ func NoArgs(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-// OneOf handles a call without a known command. It returns an error that lists the commands.
+// OneOf handles an invocation without a known subcommand by returning an error that lists the subcommands.
 func OneOf(cmd *cobra.Command, args []string) error {
 	var names []string
 	for _, c := range cmd.Commands() {
@@ -130,7 +128,7 @@ func OneOf(cmd *cobra.Command, args []string) error {
 // the linker.
 var release string
 
-// Version returns the version of this program.
+// Version returns the version of this binary.
 func Version() string {
 	if info, ok := debug.ReadBuildInfo(); ok && info.Main.Version != "" && (release == "" || info.Main.Version != "(devel)") {
 		return info.Main.Version
@@ -138,7 +136,7 @@ func Version() string {
 	return cmp.Or(release, "unknown")
 }
 
-// Software returns the name and version of a program, as it sends them to peers.
+// Software returns a binary's name and version, as sent to peers.
 func Software(program string) string {
 	return fmt.Sprintf("%s %s, %s, %s/%s", program, Version(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
 }

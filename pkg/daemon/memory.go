@@ -19,11 +19,11 @@ const memoryShare = 80
 
 const (
 	memoryEvery = 5 * time.Second // how often the cgroup's limit is read, because it may change
-	findEvery   = 12              // how many of these times pass until the process looks again for its cgroup, which costs much more
+	findEvery   = 12              // number of such reads between cgroup lookups, which are much more expensive
 )
 
-// keepWithinMemory sets the memory limit of the Go runtime from the process's cgroup, until ctx
-// ends. GOMEMLIMIT in the environment has precedence.
+// keepWithinMemory keeps the Go runtime's memory limit in line with the process's cgroup until ctx is done. GOMEMLIMIT
+// in the environment takes precedence.
 func keepWithinMemory(ctx context.Context) {
 	if os.Getenv("GOMEMLIMIT") != "" {
 		return
@@ -40,7 +40,7 @@ func keepWithinMemory(ctx context.Context) {
 	}()
 }
 
-// setMemoryLimit sets the memory limit of the Go runtime from the files of the process's cgroup.
+// setMemoryLimit sets the Go runtime's memory limit from the given cgroup files.
 func setMemoryLimit(files []string) {
 	limit := int64(math.MaxInt64)
 	if n := leastLimit(files); n > 0 {
@@ -51,8 +51,8 @@ func setMemoryLimit(files []string) {
 	}
 }
 
-// Memory returns how many bytes the Go runtime may use, according to GOMEMLIMIT or the cgroup; 0:
-// no limit.
+// Memory returns how many bytes the Go runtime may use, according to GOMEMLIMIT or the cgroup, or 0 if there is no
+// limit.
 func Memory() int64 {
 	if n := debug.SetMemoryLimit(-1); n < math.MaxInt64 {
 		return n
@@ -60,8 +60,8 @@ func Memory() int64 {
 	return 0
 }
 
-// limitFiles returns the files with the memory limits of the process's cgroups and their parents. root is the folder that
-// contains proc and the mounted cgroups.
+// limitFiles returns the files with the memory limits of the process's cgroups and their parents. root is the directory
+// that contains proc and the mounted cgroups.
 func limitFiles(root string) []string {
 	groups, err := os.ReadFile(filepath.Join(root, "proc/self/cgroup"))
 	if err != nil {
@@ -96,18 +96,17 @@ func limitFiles(root string) []string {
 	return files
 }
 
-// noLimit is lower than the number that cgroups of version 1 have for "no limit", and higher than
-// any machine's memory.
+// noLimit is below the value that cgroup v1 uses for "no limit", and above any machine's memory.
 const noLimit = 1 << 60
 
-// cgroupMount is a mounted hierarchy of cgroups that may have the memory controller.
+// cgroupMount is a mounted cgroup hierarchy that may have the memory controller.
 type cgroupMount struct {
 	root  string // path of the cgroup that is mounted, such as / or /system.slice
-	point string // path of the folder where it is mounted
+	point string // mount point
 }
 
-// within returns the path of a cgroup below the mount point. A container may see a path that its
-// mount does not contain. Then its own cgroup is the top of the mount.
+// within returns a cgroup's path relative to the mount point. A container may see a path that is outside its mount, in
+// which case its own cgroup is the root of the mount.
 func (m *cgroupMount) within(path string) string {
 	rel, err := filepath.Rel(m.root, path)
 	if err != nil || rel == ".." || strings.HasPrefix(rel, "../") {
@@ -116,7 +115,7 @@ func (m *cgroupMount) within(path string) string {
 	return rel
 }
 
-// cgroupMounts returns the mounts of a version of cgroups, from the text of /proc/self/mountinfo.
+// cgroupMounts extracts the mounts of one cgroup version from the contents of /proc/self/mountinfo.
 func cgroupMounts(mountinfo, version string) []cgroupMount {
 	var all []cgroupMount
 	for line := range strings.Lines(mountinfo) {
@@ -134,12 +133,12 @@ func cgroupMounts(mountinfo, version string) []cgroupMount {
 	return all
 }
 
-// leastLimit returns the lowest limit in the files, in bytes; 0: no limit.
+// leastLimit returns the lowest limit in the files, in bytes, or 0 if there is none.
 func leastLimit(files []string) int64 {
 	least := int64(noLimit)
 	for _, name := range files {
 		if text, err := os.ReadFile(name); err == nil {
-			if n, err := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64); err == nil && n > 0 { // no number: "max"
+			if n, err := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64); err == nil && n > 0 { // skips "max"
 				least = min(least, n)
 			}
 		}

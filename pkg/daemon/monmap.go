@@ -14,14 +14,14 @@ import (
 	"zeph/pkg/world"
 )
 
-// MonmapName is the name of a file in the data folder. It lists the newest monitors that the daemon
-// has received, in the format of a cluster file.
+// MonmapName is the file in the data directory that holds the latest list of monitors that the daemon has received, in
+// cluster file format.
 const MonmapName = "monmap.yaml"
 
-// Monitors returns the monitors to which the daemon connects at the start: first those of its stored
-// list (see MonmapName), then those of the cluster file, which may be newer. version is that of the
-// stored list, or 0. If the list is invalid, Monitors logs that and uses the cluster file alone. The
-// next monmap from a monitor then replaces the list.
+// Monitors returns the monitors that the daemon connects to at startup: first the ones in its stored list (see
+// MonmapName), then the ones in the cluster file, which may be newer. version is the stored list's version, or 0. If
+// that list is invalid, Monitors logs a warning and uses only the cluster file, and the next monmap from a monitor
+// replaces the list.
 func (c *Common) Monitors(file *world.Cluster, log *slog.Logger) (dests []core.Dest, version uint64) {
 	name := filepath.Join(c.Data, MonmapName)
 	kept, err := world.ReadCluster(name)

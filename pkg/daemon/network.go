@@ -6,9 +6,8 @@ import (
 	"net/netip"
 )
 
-// AddrIn returns this machine's address in a network, such as 10.0.0.0/24. So a setting can name the
-// network instead of the address, if a machine has several addresses and gets them automatically. Ceph
-// has public_network and cluster_network for that.
+// AddrIn returns this machine's address in a network such as 10.0.0.0/24. It lets a setting name a network instead of
+// an address when a machine has several dynamically assigned addresses, like Ceph's public_network and cluster_network.
 func AddrIn(network string) (string, error) {
 	prefix, err := netip.ParsePrefix(network)
 	if err != nil {

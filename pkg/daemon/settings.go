@@ -10,8 +10,7 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// applySettings sets the flags that are missing on the command line, from the environment and the
-// --config file.
+// applySettings fills in the flags that were not given on the command line from the environment and the --config file.
 func applySettings(flags *pflag.FlagSet, env func(string) (string, bool)) error {
 	errs := fill(flags, environment, func(name string) ([]string, bool) {
 		v, ok := env(Variable(name))
@@ -26,17 +25,17 @@ func applySettings(flags *pflag.FlagSet, env func(string) (string, bool)) error 
 // environment is the origin of settings that come from environment variables.
 const environment = "the environment"
 
-// originKey is the annotation of a flag that names the origin of its value, if that is not the command line.
+// originKey is the flag annotation that records where a value came from, if not from the command line.
 const originKey = "origin"
 
-// Setting is a setting with which a daemon was started.
+// Setting is a setting that a daemon was started with.
 type Setting struct {
-	Name  string // of its flag
+	Name  string // flag name
 	Value string
 	From  string // default, command line, environment, or the path of a file
 }
 
-// Settings returns the settings of a daemon that have a value, and where each value comes from.
+// Settings returns a daemon's non-empty settings and where each value came from.
 func Settings(flags *pflag.FlagSet) []Setting {
 	var all []Setting
 	flags.VisitAll(func(f *pflag.Flag) {
@@ -62,8 +61,7 @@ func Variable(flag string) string {
 	return "ZEPH_" + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
 }
 
-// fill sets the flags that are not set yet to the values that find returns. origin is the name of the
-// source in errors.
+// fill sets the flags that are still unset to the values that find returns. origin names the source in errors.
 func fill(flags *pflag.FlagSet, origin string, find func(name string) ([]string, bool)) []error {
 	var errs []error
 	flags.VisitAll(func(f *pflag.Flag) {
@@ -81,7 +79,8 @@ func fill(flags *pflag.FlagSet, origin string, find func(name string) ([]string,
 	return errs
 }
 
-// sharedVariables match the variables that are not flags of every daemon, but belong in an environment that all share.
+// sharedVariables matches the variables that are not flags of every daemon but belong in an environment that all
+// daemons share.
 var sharedVariables = regexp.MustCompile(`^ZEPH_(S3_.*|TEST_.*|KEYRING|WIRE_LOG|AUTH|(PUBLIC|CLUSTER)_(NETWORK|ADDR))$`)
 
 // warnOfVariables logs the ZEPH_ variables that no command of this binary reads. They are probably misspelled, but not

@@ -14,7 +14,7 @@ import (
 	"zeph/pkg/world"
 )
 
-// Words is the annotation of a flag whose value is several words. A --config file may have them as a list.
+// Words is the annotation for a flag whose value consists of several words, which a --config file may give as a list.
 const Words = "words"
 
 // notInFile are the flags that have no effect in a --config file.
@@ -71,8 +71,8 @@ func readPairs(path string) ([]*ast.MappingValueNode, error) {
 	return nil, fmt.Errorf("%s: expected YAML, with lines such as log-level: debug", path)
 }
 
-// valuesOf returns the values to set a flag to, or nil if the file leaves it empty. They stay as they are written, so
-// a name such as 007 does not become a number.
+// valuesOf returns the values to set a flag to, or nil if the file leaves it empty. Values are kept as written, so a
+// name such as 007 does not become a number.
 func valuesOf(f *pflag.Flag, n ast.Node) ([]string, error) {
 	if n.Type() == ast.NullType {
 		return nil, nil

@@ -14,17 +14,17 @@ import (
 	"zeph/pkg/world"
 )
 
-// shutdown holds the function that a daemon calls after a signal to end. It is a value in the context
-// of each command, so that BeforeEnd can set the function.
+// shutdown holds the function that a daemon calls when it gets a stop signal. It is stored in each command's context,
+// so that BeforeEnd can set the function.
 type shutdown struct {
 	mu   sync.Mutex
-	wait func(context.Context) // returns when the daemon may end; nil: it ends at once
+	wait func(context.Context) // returns when the daemon may exit; if nil, it exits immediately
 }
 
 type shutdownKey struct{}
 
-// withShutdown returns a context that ends later than signalled: after the function that BeforeEnd
-// has set has returned.
+// withShutdown returns a context that is canceled once signalled is done and the function set by BeforeEnd has
+// returned.
 func withShutdown(signalled context.Context) (context.Context, context.CancelFunc) {
 	e := &shutdown{}
 	ctx, end := context.WithCancel(context.WithValue(context.WithoutCancel(signalled), shutdownKey{}, e))
@@ -40,8 +40,8 @@ func withShutdown(signalled context.Context) (context.Context, context.CancelFun
 	return ctx, func() { stop(); end() }
 }
 
-// BeforeEnd sets a function that the daemon calls after a signal to end. The daemon continues to
-// serve until wait returns.
+// BeforeEnd sets a function that the daemon calls when it gets a stop signal. The daemon keeps serving until wait
+// returns.
 func BeforeEnd(ctx context.Context, wait func(context.Context)) {
 	if e, ok := ctx.Value(shutdownKey{}).(*shutdown); ok {
 		e.mu.Lock()
@@ -50,9 +50,9 @@ func BeforeEnd(ctx context.Context, wait func(context.Context)) {
 	}
 }
 
-// StopWhenDispensable makes the daemon serve after a signal to end, until the monitors answer yes
-// to a question such as "osd ok-to-stop", or StopWait has passed. So the cluster stays available
-// when all daemons are restarted, one after the other or at once.
+// StopWhenDispensable makes the daemon keep serving after a stop signal until the monitors approve a query such as "osd
+// ok-to-stop", or until StopWait has passed. This keeps the cluster available when all daemons are restarted, whether
+// one by one or all at once.
 func (c *Common) StopWhenDispensable(ctx context.Context, cluster *world.Cluster, log *slog.Logger, question string, args client.Args) {
 	if c.StopWait <= 0 {
 		return
@@ -70,8 +70,7 @@ func (c *Common) StopWhenDispensable(ctx context.Context, cluster *world.Cluster
 	})
 }
 
-// reasonToStay asks the monitors why the cluster needs the daemon. It returns "" if the daemon may
-// end.
+// reasonToStay asks the monitors why the cluster needs the daemon. It returns "" if the daemon may exit.
 func (c *Common) reasonToStay(ctx context.Context, cluster *world.Cluster, question string, args client.Args) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
@@ -101,11 +100,10 @@ func (c *Common) reasonToStay(ctx context.Context, cluster *world.Cluster, quest
 	return cmp.Or(reply.Why, "the monitors do not know yet"), nil
 }
 
-// askAgain is how often a daemon that should end asks whether it may.
+// askAgain is how often a stopping daemon asks whether it may exit.
 const askAgain = time.Second
 
-// awaitDispensable waits until reasonToStay returns "", but no longer than timeout. It calls log with
-// each new reason.
+// awaitDispensable waits until reasonToStay returns "" or the timeout expires. It calls log with each new reason.
 func awaitDispensable(ctx context.Context, timeout time.Duration, reasonToStay func(context.Context) (reason string), log func(reason string)) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()

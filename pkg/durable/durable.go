@@ -1,9 +1,8 @@
-// Package durable replaces files in such a way that a power failure leaves either the old content
-// or the new content, complete.
+// Package durable replaces files so that a power failure leaves either the complete old content or the complete new
+// content.
 //
-// A rename alone is not enough. The file system may store the new name before the new bytes, and
-// after a power failure the file may be empty. So this package syncs the bytes before the rename,
-// and the folder after it.
+// A rename alone is not enough, because the file system may persist the new name before the new data, leaving an empty
+// file after a power failure. So this package syncs the file before the rename, and the directory after it.
 package durable
 
 import (
@@ -13,13 +12,12 @@ import (
 	"path/filepath"
 )
 
-// Suffix is the end of the name of an incomplete replacement. Such a file may remain after a power
-// failure. The next WriteFile to the same path overwrites it.
+// Suffix is appended to the name of a replacement file until it is complete. Such a file may remain after a power
+// failure, and the next WriteFile to the same path overwrites it.
 const Suffix = ".new"
 
-// WriteFile replaces the file at path with data. After it has returned nil, a power failure cannot
-// undo the change. Readers see either the old content or the new content. Concurrent calls for the
-// same path are not allowed.
+// WriteFile replaces the file at path with data. Once it returns nil, a power failure cannot undo the change. Readers
+// see either the old content or the new content. Concurrent calls for the same path are not allowed.
 func WriteFile(path string, data []byte, mode fs.FileMode) error {
 	f, err := os.OpenFile(path+Suffix, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, mode)
 	if err != nil {
@@ -32,8 +30,8 @@ func WriteFile(path string, data []byte, mode fs.FileMode) error {
 	return Rename(path+Suffix, path)
 }
 
-// Create writes a new file. It returns fs.ErrExist if the file exists. A power failure leaves the
-// complete file or none.
+// Create writes a new file. It returns fs.ErrExist if the file exists. A power failure leaves either the complete file
+// or no file.
 func Create(path string, data []byte, mode fs.FileMode) error {
 	f, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*"+Suffix)
 	if err != nil {
@@ -50,7 +48,7 @@ func Create(path string, data []byte, mode fs.FileMode) error {
 	return SyncDir(filepath.Dir(path))
 }
 
-// Rename moves a file whose content is synced, and syncs the old and the new folder.
+// Rename moves a file whose content is already synced, and syncs the old and new directories.
 func Rename(from, to string) error {
 	if err := os.Rename(from, to); err != nil {
 		return err
@@ -61,7 +59,7 @@ func Rename(from, to string) error {
 	return SyncDir(filepath.Dir(from))
 }
 
-// SyncDir makes the names in a folder durable, after files were created, renamed or removed in it.
+// SyncDir makes a directory's entries durable after files have been created, renamed or removed in it.
 func SyncDir(dir string) error {
 	d, err := os.Open(dir)
 	if err != nil {
@@ -70,14 +68,13 @@ func SyncDir(dir string) error {
 	return errors.Join(d.Sync(), d.Close())
 }
 
-// MkdirAll creates a folder and its missing parents, as os.MkdirAll does, and makes their names
-// durable. It also syncs the name of an existing folder, because another process may have created
-// it a moment ago without a sync.
+// MkdirAll is like os.MkdirAll, but makes the new directory entries durable. It also syncs the entry of an existing
+// directory, because another process may have just created it without a sync.
 func MkdirAll(dir string, mode fs.FileMode) error {
 	dir = filepath.Clean(dir)
 	parent := filepath.Dir(dir)
 	if info, err := os.Stat(dir); err == nil && info.IsDir() {
-		if err := SyncDir(parent); !errors.Is(err, fs.ErrPermission) { // another user's folder may not be readable
+		if err := SyncDir(parent); !errors.Is(err, fs.ErrPermission) { // another user's directory may not be readable
 			return err
 		}
 		return nil

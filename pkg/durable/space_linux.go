@@ -15,6 +15,6 @@ func FreeSpace(path string) (uint64, error) {
 	return free(&fs), nil
 }
 
-// free returns the free bytes of a file system. Bavail counts fragments, whose size is Frsize, or Bsize if Frsize is 0. Otherwise
-// Bsize is only the best size for a transfer, and may be larger.
+// free returns the free bytes of a file system. Bavail counts fragments, whose size is Frsize, or Bsize if Frsize is 0.
+// Otherwise Bsize is only the preferred transfer size, and may be larger.
 func free(fs *syscall.Statfs_t) uint64 { return fs.Bavail * uint64(cmp.Or(fs.Frsize, fs.Bsize)) }

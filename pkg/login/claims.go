@@ -11,11 +11,11 @@ import (
 	"zeph/pkg/wire"
 )
 
-// claims are those of a token, in its order.
+// claims is a token's claims, in their original order.
 type claims []wire.Claim
 
-// parseClaims parses the payload of a token. A claim that occurs twice is an error, even if upper and lower case differ: two programs
-// could read different values. Values that are objects are left out, because no rule can name them.
+// parseClaims parses a token's payload. A duplicate claim is an error even if its case differs, because two parsers
+// could pick different values. Object values are dropped, because no rule can refer to them.
 func parseClaims(payload []byte) (claims, error) {
 	if !json.Valid(payload) {
 		return nil, errors.New("expected claims in JSON")
@@ -32,7 +32,7 @@ func parseClaims(payload []byte) (claims, error) {
 		if err != nil {
 			return nil, fmt.Errorf("claims: %w", err)
 		}
-		name := t.(string) // the names of valid JSON are strings
+		name := t.(string) // keys in valid JSON are always strings
 		folded := strings.ToLower(strings.ToUpper(name))
 		if seen[folded] {
 			return nil, fmt.Errorf("the claim %.80q occurs twice", name)
@@ -54,7 +54,7 @@ func parseClaims(payload []byte) (claims, error) {
 	return all, nil
 }
 
-// textsOf returns the values of a claim as texts: one, or those of a list.
+// textsOf returns a claim's value, or the elements of its list, as strings.
 func textsOf(value any) []string {
 	switch v := value.(type) {
 	case string:
@@ -85,7 +85,7 @@ func (c claims) get(name string) []string {
 	return nil
 }
 
-// one returns the value of a claim that has exactly one, else an empty text.
+// one returns the value of a claim that has exactly one, and "" otherwise.
 func (c claims) one(name string) string {
 	if values := c.get(name); len(values) == 1 {
 		return values[0]
@@ -93,7 +93,7 @@ func (c claims) one(name string) string {
 	return ""
 }
 
-// seconds returns a time in seconds since 1970; ok is false if the claim is missing or wrong.
+// seconds returns a claim as a Unix time. ok is false if the claim is missing or invalid.
 func (c claims) seconds(name string) (s int64, ok bool) {
 	f, err := strconv.ParseFloat(c.one(name), 64)
 	return int64(f), err == nil && f > 0 && f < 1<<40

@@ -17,7 +17,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// scopes are what a login on another device asks an issuer for, as far as the issuer knows them.
+// scopes are requested in a device login, if the issuer supports them.
 var scopes = []string{oidc.ScopeOpenID, oidc.ScopeProfile, oidc.ScopeEmail, "groups"}
 
 // Polling follows RFC 8628, section 3.5.
@@ -28,13 +28,13 @@ const (
 	maxFailures = 8               // consecutive failed polls after which the login fails: several minutes
 )
 
-// deviceLogin is the state of a login on another device. Monitors do not store it: the client sends it back with each
-// poll, so any monitor can continue the login.
+// deviceLogin is the state of a device login. Monitors do not store it: the client sends it back with each poll, so any
+// monitor can continue the login.
 type deviceLogin struct {
 	from     Trust
 	code     string        // the issuer's device code
 	interval time.Duration // between polls
-	failures int           // consecutive polls that the issuer has not answered
+	failures int           // consecutive polls that the issuer has not replied to
 }
 
 // reply tells the client to poll again after the interval, but not before the given delay.
@@ -59,7 +59,7 @@ func parseDevice(text string) (deviceLogin, error) {
 	return d, errors.Join(err, badInterval, badCount)
 }
 
-// begin starts a login on another device, at the first trusted issuer that offers this.
+// begin starts a device login at the first trusted issuer that supports it.
 func (c *Checker) begin(ctx context.Context, trusted []Trust) (*wire.TicketReply, error) {
 	var errs []error
 	for _, t := range trusted {
@@ -89,7 +89,7 @@ func (c *Checker) begin(ctx context.Context, trusted []Trust) (*wire.TicketReply
 	return nil, errors.Join(errs...)
 }
 
-// poll asks whether the person has agreed. If so, it returns the claims of the person's token.
+// poll asks whether the user has approved the login. If so, it returns the claims of the user's token.
 func (c *Checker) poll(ctx context.Context, text string, trusted []Trust) ([]wire.Claim, *wire.TicketReply, error) {
 	d, err := parseDevice(text)
 	if err != nil || !slices.Contains(trusted, d.from) {
@@ -109,7 +109,7 @@ func (c *Checker) poll(ctx context.Context, text string, trusted []Trust) ([]wir
 	return all, nil, err
 }
 
-// exchange asks the issuer once for the person's token.
+// exchange asks the issuer once for the user's token.
 func (d deviceLogin) exchange(ctx context.Context) (*oauth2.Token, error) {
 	config, err := configOf(ctx, d.from)
 	if err != nil {
@@ -149,7 +149,7 @@ func (d deviceLogin) next(err error) (*wire.TicketReply, error) {
 	return d.reply(delay), nil
 }
 
-// configOf returns how to ask an issuer for a login on another device.
+// configOf returns the OAuth configuration for a device login at an issuer.
 func configOf(ctx context.Context, t Trust) (*oauth2.Config, error) {
 	provider, err := oidc.NewProvider(ctx, t.Issuer)
 	if err != nil {
@@ -162,7 +162,7 @@ func configOf(ctx context.Context, t Trust) (*oauth2.Config, error) {
 		return nil, fmt.Errorf("issuer %s: %w", t.Issuer, clip(err))
 	}
 	config := &oauth2.Config{ClientID: t.Audience, Endpoint: provider.Endpoint()}
-	config.Endpoint.AuthStyle = oauth2.AuthStyleInParams // the client has an id, and no secret
+	config.Endpoint.AuthStyle = oauth2.AuthStyleInParams // a public client, with an id but no secret
 	for _, s := range scopes {
 		if s == oidc.ScopeOpenID || slices.Contains(offer.Scopes, s) {
 			config.Scopes = append(config.Scopes, s)
@@ -174,7 +174,7 @@ func configOf(ctx context.Context, t Trust) (*oauth2.Config, error) {
 	return config, nil
 }
 
-// refused returns the error of an issuer that refused a request.
+// refused builds the error for a request that an issuer rejected.
 func refused(t Trust, err error) error {
 	var answer *oauth2.RetrieveError
 	if errors.As(err, &answer) {

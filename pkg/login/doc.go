@@ -1,13 +1,14 @@
-// Package login checks the tokens of people and machines that log in through another system, such as Okta or AWS. That system,
-// the issuer, speaks OpenID Connect.
+// Package login verifies the tokens of users and machines that log in through an OpenID Connect provider, called the
+// issuer, such as Okta or AWS.
 //
-//   - A program that has a token sends it. Checker checks it and returns its claims.
-//   - For a person without one, Checker begins a login on another device: the person opens a page of the issuer, and agrees there.
-//     Meanwhile the program repeats its request. The token goes from the issuer to the monitor, and no further.
+//   - A client that has a token sends it, and Checker verifies it and returns its claims.
+//   - For a user without a token, Checker starts a device login: the user opens the issuer's web page and approves the
+//     login there while the client polls. The token goes from the issuer to the monitor and no further.
 //
-// The package decides whether a token is genuine and meant for this cluster. The monitor that leads decides who may log in, from the
-// claims.
+// This package decides whether a token is genuine and intended for this cluster. The leading monitor then uses the
+// claims to decide who may log in.
 //
-// Issuers are asked over HTTPS, within the limits of transport. Their keys are kept for a minute, so requests with bad tokens cause no
-// load there. Nothing else depends on an issuer: if one is down, only new logins fail.
+// Issuers are contacted over HTTPS, within the limits that transport sets. Their keys are cached for a minute, so
+// requests with bad tokens put no load on them. Nothing else depends on an issuer, so if one is down, only new logins
+// fail.
 package login

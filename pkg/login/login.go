@@ -17,21 +17,21 @@ import (
 )
 
 const (
-	maxToken = 16 << 10       // largest length of a token in bytes
-	maxAhead = time.Minute    // a token may be from the future by as much, because clocks differ
-	maxValid = 24 * time.Hour // longest time for which a token may be valid
+	maxToken = 16 << 10       // maximum length of a token in bytes
+	maxAhead = time.Minute    // allowed clock skew for tokens issued in the future
+	maxValid = 24 * time.Hour // maximum token lifetime
 )
 
-// algorithms are those by which a token may be signed.
+// algorithms lists the accepted signature algorithms.
 var algorithms = []string{oidc.RS256, oidc.ES256, oidc.ES384, oidc.EdDSA}
 
-// Trust names tokens that count: those of an issuer that were issued for an audience.
+// Trust identifies the tokens to accept: those from one issuer for one audience.
 type Trust struct {
-	Issuer   string // address, exactly as in the tokens
-	Audience string // what the issuer calls this cluster; for logins on another device also the client id
+	Issuer   string // URL, exactly as it appears in the tokens
+	Audience string // the issuer's name for this cluster; also the client id for device logins
 }
 
-// Checker answers requests to log in. Any number of goroutines may use it.
+// Checker handles login requests. It is safe for concurrent use.
 type Checker struct {
 	client *http.Client
 	now    func() time.Time
@@ -59,8 +59,9 @@ func (c *Checker) AnyParty() *Checker {
 	return &lenient
 }
 
-// Ask carries out a request to log in. It returns the claims of a token that is genuine and trusted. If a person has to agree on
-// another device first, it returns what to show, or that the person has not agreed yet, in place of claims.
+// Ask handles a login request and returns the claims of a genuine, trusted token. If the user first has to approve the
+// login on another device, it instead returns a reply that says what to show the user, or that approval is still
+// pending.
 func (c *Checker) Ask(ctx context.Context, ask *wire.TicketAsk, trusted []Trust) (all []wire.Claim, wait *wire.TicketReply, err error) {
 	ctx = oidc.ClientContext(ctx, c.client)
 	switch {
@@ -75,12 +76,12 @@ func (c *Checker) Ask(ctx context.Context, ask *wire.TicketAsk, trusted []Trust)
 	}
 	var issuer *IssuerError
 	if errors.As(err, &issuer) {
-		err = issuer // without the words that libraries added
+		err = issuer // drop the prefixes that libraries added
 	}
 	return all, wait, err
 }
 
-// check returns the claims of a token, if one of the trusted issuers has signed it for the right audience.
+// check returns a token's claims if one of the trusted issuers signed it for the right audience.
 func (c *Checker) check(ctx context.Context, token string, trusted []Trust) ([]wire.Claim, error) {
 	token = strings.TrimSpace(token)
 	unproven, err := read(token)
@@ -127,7 +128,7 @@ func (c *Checker) check(ctx context.Context, token string, trusted []Trust) ([]w
 	return all, nil
 }
 
-// keySet notes the error of a key set, of which the verifier passes on the text alone.
+// keySet captures the key set's error, because the verifier only passes on its text.
 type keySet struct {
 	keys *oidc.RemoteKeySet
 	err  error
@@ -139,7 +140,7 @@ func (s *keySet) VerifySignature(ctx context.Context, token string) (payload []b
 	return payload, s.err
 }
 
-// read returns the claims of a token whose signature has not been checked, to find the issuer that can check it.
+// read returns a token's claims without verifying its signature, in order to find the issuer that can verify it.
 func read(token string) (claims, error) {
 	if len(token) > maxToken {
 		return nil, fmt.Errorf("it has %d bytes, and at most %d are allowed", len(token), maxToken)
@@ -204,7 +205,7 @@ func (c *Checker) validate(all claims, from Trust) error {
 	return nil
 }
 
-// clip shortens the error of a library, which may quote the answer of an issuer.
+// clip truncates a library error, which may quote an issuer's response.
 func clip(err error) error {
 	const most = 300
 	var issuer *IssuerError

@@ -17,13 +17,13 @@ import (
 )
 
 const (
-	answerTime = 5 * time.Second // longest time of a request to an issuer, with its answer
-	answerSize = 1 << 20         // largest answer of an issuer in bytes
-	atOnce     = 8               // requests to issuers at the same time
-	keepTime   = time.Minute     // time for which the answer to a GET is used again
+	answerTime = 5 * time.Second // timeout of a request to an issuer, including the response
+	answerSize = 1 << 20         // maximum response size in bytes
+	atOnce     = 8               // maximum concurrent requests to issuers
+	keepTime   = time.Minute     // how long the response to a GET is cached
 )
 
-// IssuerError is the error of an issuer that could not be asked, or whose answer is of no use. It says nothing about the token.
+// IssuerError means that an issuer was unreachable or sent an unusable response. It says nothing about the token.
 type IssuerError struct {
 	URL string
 	Err error
@@ -37,28 +37,29 @@ func (e *IssuerError) Error() string {
 // Unwrap returns the cause.
 func (e *IssuerError) Unwrap() error { return e.Err }
 
-// transport carries out all requests to issuers. It limits their number, duration and size, follows no redirect, and uses the answer
-// to a GET again for a minute, failures included, unless the issuer is only busy. Its answers are JSON.
+// transport sends all requests to issuers. It limits their number, duration and size, and follows no redirects. It
+// caches the response to a GET for a minute, including failures, unless the issuer is merely busy. Responses must be
+// JSON.
 type transport struct {
 	base  http.RoundTripper
 	slots chan struct{}
 	now   func() time.Time
-	limit time.Duration // longest time of a request
+	limit time.Duration // request timeout
 
 	mu   sync.Mutex
-	kept map[string]*answer // by address
+	kept map[string]*answer // cached responses by URL
 }
 
-// answer is the answer to a GET. Several requests may wait for the same one.
+// answer is the response to a GET. Several requests may wait for the same one.
 type answer struct {
-	at   time.Time     // of the request
+	at   time.Time     // when the request was sent
 	done chan struct{} // closed when the fields below are set
 	resp *http.Response
 	body []byte
 	err  error
 }
 
-// lifetime returns how long the answer is reused.
+// lifetime returns how long the response is cached.
 func (a *answer) lifetime() time.Duration {
 	select {
 	case <-a.done:
@@ -74,7 +75,7 @@ func newTransport(base http.RoundTripper, now func() time.Time, limit time.Durat
 	return &transport{base: base, slots: make(chan struct{}, atOnce), now: now, limit: limit, kept: make(map[string]*answer)}
 }
 
-// RoundTrip sends a request, or returns the answer that an equal one got within the last minute.
+// RoundTrip sends a request, or returns the cached response to an identical one.
 func (t *transport) RoundTrip(req *http.Request) (*http.Response, error) {
 	resp, body, err := t.answer(req)
 	if err != nil {
@@ -91,7 +92,7 @@ func (t *transport) answer(req *http.Request) (*http.Response, []byte, error) {
 		return t.ask(req.Context(), req)
 	}
 	a, first := t.keep(req.URL.String())
-	if first { // others may wait for the answer, so the request does not end with the context of the first
+	if first { // others may wait for the response, so detach from the first caller's context
 		ctx := context.WithoutCancel(req.Context())
 		go func() {
 			a.resp, a.body, a.err = t.ask(ctx, req.Clone(ctx))
@@ -106,7 +107,7 @@ func (t *transport) answer(req *http.Request) (*http.Response, []byte, error) {
 	}
 }
 
-// keep returns the answer of an address. If first is true, the caller has to get it.
+// keep returns the cache entry for a URL. If first is true, the caller must fetch it.
 func (t *transport) keep(address string) (a *answer, first bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -120,7 +121,7 @@ func (t *transport) keep(address string) (a *answer, first bool) {
 	return a, true
 }
 
-// ask sends a request and reads its answer.
+// ask sends a request and reads its response.
 func (t *transport) ask(ctx context.Context, req *http.Request) (*http.Response, []byte, error) {
 	if err := checkAddress(req.URL); err != nil {
 		return nil, nil, err
@@ -141,7 +142,7 @@ func (t *transport) ask(ctx context.Context, req *http.Request) (*http.Response,
 	if busy := busyErrorOf(resp, t.now()); busy != nil {
 		return nil, nil, busy
 	}
-	if resp.StatusCode != http.StatusOK && (req.Method == http.MethodGet || resp.StatusCode/100 != 4) { // 4xx has the reason why a POST was refused
+	if resp.StatusCode != http.StatusOK && (req.Method == http.MethodGet || resp.StatusCode/100 != 4) { // a 4xx body explains why a POST was rejected
 		return nil, nil, fmt.Errorf("it answered %.60q", resp.Status)
 	}
 	body, err := io.ReadAll(io.LimitReader(resp.Body, answerSize+1))
@@ -156,7 +157,8 @@ func (t *transport) ask(ctx context.Context, req *http.Request) (*http.Response,
 	return resp, body, nil
 }
 
-// checkAddress returns an error if an address must not be asked. Only HTTPS proves an issuer. Within this machine that is not needed.
+// checkAddress returns an error if a URL must not be contacted. Only HTTPS authenticates an issuer, but it is not
+// required on loopback.
 func checkAddress(u *url.URL) error {
 	ip := net.ParseIP(u.Hostname())
 	local := u.Hostname() == "localhost" || ip != nil && ip.IsLoopback()

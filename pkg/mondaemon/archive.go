@@ -15,31 +15,31 @@ import (
 	"zeph/pkg/mon"
 )
 
-// archive appends the records of the cluster log to files in the folder audit of the data folder, one file for each month. The
-// monitor's state has only the newest lines. A start does not need these files.
+// archive appends cluster log records to monthly files in the audit subdirectory of the data directory, because the
+// monitor's state only keeps the newest lines. The monitor does not need these files to start.
 type archive struct {
 	dir  string
 	log  *slog.Logger
-	wake chan struct{} // has an element while records wait; its capacity is 1
+	wake chan struct{} // signaled while records are waiting; capacity 1
 
 	mu      sync.Mutex
 	waiting []mon.Record
 
-	known   map[string]bool // heads of the newest records that the files had at the start; nil: they were not read yet
-	warning string          // the last one that was logged
+	known   map[string]bool // heads of the newest records in the files at startup; nil until read
+	warning string          // the last warning logged
 }
 
 const (
-	maxWaiting  = 10_000          // records that wait while the disk is full
-	archiveTail = 2 << 20         // bytes that are read at the start: more than the records that a state keeps
-	archiveSync = 1 * time.Second // time between two syncs
+	maxWaiting  = 10_000          // maximum records buffered while the disk is full
+	archiveTail = 2 << 20         // bytes read at startup, which cover more records than a state keeps
+	archiveSync = 1 * time.Second // interval between syncs
 )
 
 func newArchive(dir string, log *slog.Logger) *archive {
 	return &archive{dir: dir, log: log, wake: make(chan struct{}, 1)}
 }
 
-// add passes records to the archive. It does not wait for the disk.
+// add queues records for the archive without waiting for the disk.
 func (a *archive) add(records []mon.Record) {
 	a.mu.Lock()
 	a.waiting = append(a.waiting, records...)
@@ -55,7 +55,8 @@ func (a *archive) wakeUp() {
 	}
 }
 
-// run writes records until done is closed. After the first one it waits a moment for others. An idle monitor does not wake up.
+// run writes records until done is closed. After the first record it waits briefly to batch more, and it never wakes an
+// idle monitor.
 func (a *archive) run(done <-chan struct{}) {
 	for ended := false; !ended; {
 		select {
@@ -76,7 +77,7 @@ func (a *archive) run(done <-chan struct{}) {
 	}
 }
 
-// sleep waits for a duration. It returns false if done is closed before that.
+// sleep waits for a duration. It returns false if done is closed first.
 func sleep(d time.Duration, done <-chan struct{}) bool {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
@@ -88,7 +89,7 @@ func sleep(d time.Duration, done <-chan struct{}) bool {
 	}
 }
 
-// flush writes the waiting records that the files lack. After an error they wait again.
+// flush writes the queued records that are not in the files yet. On error they are queued again.
 func (a *archive) flush() error {
 	a.mu.Lock()
 	records := a.waiting
@@ -117,7 +118,7 @@ func (a *archive) flush() error {
 
 func monthOf(r *mon.Record) string { return time.UnixMilli(int64(r.Time)).UTC().Format("2006-01") }
 
-// write appends records to the file of a month, and syncs it.
+// write appends records to a month's file and syncs it.
 func (a *archive) write(month string, records []mon.Record) error {
 	if a.known == nil {
 		known, err := a.readKnown()
@@ -153,13 +154,14 @@ func (a *archive) write(month string, records []mon.Record) error {
 	if err == nil && end == 0 {
 		err = durable.SyncDir(a.dir) // the file may be new
 	}
-	if err != nil { // a later sync would not report the error again, so the next attempt must write the records again
+	if err != nil { // a later sync would not report the error again, so the retry must rewrite the records
 		return errors.Join(err, f.Truncate(end))
 	}
 	return nil
 }
 
-// wholeLines returns where the last whole line of a file ends. What follows is left from an interrupted write.
+// wholeLines returns the offset after a file's last complete line. Anything after it is left over from an interrupted
+// write.
 func wholeLines(f *os.File) (int64, error) {
 	tail, from, err := readTail(f)
 	return from + int64(bytes.LastIndexByte(tail, '\n')+1), err
@@ -175,7 +177,7 @@ func readTail(f *os.File) (tail []byte, from int64, err error) {
 	return tail, from, err
 }
 
-// readKnown returns the heads of the newest records in the folder.
+// readKnown returns the heads of the newest records in the directory.
 func (a *archive) readKnown() (map[string]bool, error) {
 	files, err := filepath.Glob(filepath.Join(a.dir, "*.jsonl"))
 	if err != nil {

@@ -16,7 +16,7 @@ import (
 	"zeph/pkg/world"
 )
 
-// clusterCommand returns the command that writes the cluster file of a new cluster, and its keys.
+// clusterCommand returns the command that writes a new cluster's cluster file and keys.
 func clusterCommand() *cobra.Command {
 	var k keyFlags
 	var keys bool
@@ -44,7 +44,7 @@ Clients without a key are served, too. With --auth cephx, they are not, and neit
 			if _, err := os.Lstat(k.Cluster); err == nil && !k.Keep {
 				return fmt.Errorf("cluster file %s: %w", k.Cluster, fs.ErrExist)
 			}
-			// The keys come first. So a cluster file without keys was never meant to have any.
+			// Write the keys first, so that a cluster file without keys was never meant to have any.
 			if keys || k.auth == strict {
 				if err := k.write(cmd.OutOrStdout()); err != nil {
 					return err
@@ -120,7 +120,7 @@ func endpoint(host string, port int) string {
 	return "tcp://" + net.JoinHostPort(host, strconv.Itoa(port))
 }
 
-// create writes the file, if it does not exist. made is false if keep is set and the file exists.
+// create writes the file if it does not exist. made is false if keep is set and the file exists.
 func create(file string, text []byte, keep bool) (made bool, err error) {
 	err = durable.Create(file, text, 0o644)
 	if errors.Is(err, fs.ErrExist) && keep {
@@ -132,8 +132,7 @@ func create(file string, text []byte, keep bool) (made bool, err error) {
 	return true, nil
 }
 
-// cause returns an error of the os package without the path, because the caller names the file
-// itself.
+// cause strips the path from an error of package os, because the caller names the file itself.
 func cause(err error) error {
 	if below := errors.Unwrap(err); below != nil {
 		return below

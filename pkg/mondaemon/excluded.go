@@ -12,12 +12,12 @@ import (
 	"zeph/pkg/durable"
 )
 
-// excludedName is the name of a file in the folder of a monitor that no longer belongs to the
-// cluster, because another monitor was recovered without it. The file contains the reason. The
-// monitor must not start again, even if no other monitor is there to refuse it.
+// excludedName is a marker file in the directory of a monitor that no longer belongs to the cluster, because another
+// monitor was recovered without it. The file contains the reason. The monitor must not start again, even if no other
+// monitor is around to reject it.
 const excludedName = "excluded"
 
-// checkExcluded returns an error if the folder has the file "excluded".
+// checkExcluded returns an error if the directory contains the "excluded" file.
 func (s *settings) checkExcluded() error {
 	why, err := os.ReadFile(filepath.Join(s.Data, excludedName))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -29,8 +29,8 @@ func (s *settings) checkExcluded() error {
 	return s.excluded(errors.New(strings.TrimSpace(string(why))))
 }
 
-// noteExcluded writes the file "excluded" if the monitor ended because another one was recovered
-// without it. It returns the error of the monitor, with advice in that case.
+// noteExcluded writes the "excluded" file if the monitor exited because another one was recovered without it. It
+// returns the monitor's error, with advice added in that case.
 func (s *settings) noteExcluded(err error) error {
 	if !errors.Is(err, consensus.ErrExcluded) {
 		return err

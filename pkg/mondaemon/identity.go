@@ -13,8 +13,8 @@ import (
 	"zeph/pkg/world"
 )
 
-// identity names the monitor that a data folder belongs to. A monitor that has lost its folder is
-// another member, even with the same name (protocol 14.6). The identity is in the file monitor:
+// identity names the monitor that a data directory belongs to. A monitor that has lost its directory is a different
+// member, even if it has the same name (protocol 14.6). The identity is stored in the file "monitor":
 //
 //	zeph-mon
 //	format 1
@@ -24,12 +24,12 @@ import (
 //	replaces 0c4be1d2-…
 //	joins yes
 //
-// The last two lines exist only if a monitor's folder was lost and made again.
+// The last two lines exist only if a monitor's directory was lost and recreated.
 type identity struct {
 	fsid     osdmap.UUID
 	name     string
 	store    osdmap.UUID
-	replaces osdmap.UUID // the store that the cluster file names; zero: the file names this store, or none
+	replaces osdmap.UUID // the store in the cluster file; zero if the file names this store or none
 	joins    bool        // the monitor has yet to become a member
 }
 
@@ -96,13 +96,12 @@ func readIdentity(dir string) (identity, error) {
 	return id, nil
 }
 
-// write writes the identity, in one step. mkfs does this last, because a folder with an identity
-// counts as complete.
+// write writes the identity atomically. mkfs does this last, because a directory with an identity counts as complete.
 func (id identity) write(dir string) error {
 	return durable.WriteFile(filepath.Join(dir, identityName), []byte(id.text()), 0o640)
 }
 
-// check returns an error if the folder belongs to another monitor, cluster or store.
+// check returns an error if the directory belongs to another monitor, cluster or store.
 func (id identity) check(dir, name string, fsid, store osdmap.UUID) error {
 	switch {
 	case id.fsid != fsid:
@@ -115,9 +114,9 @@ func (id identity) check(dir, name string, fsid, store osdmap.UUID) error {
 	return nil
 }
 
-// renew gives the folder a new identity, because the monitor has lost its former folder, and with
-// it the votes that it gave. With the new identity, it is a member that has never voted. The log
-// gets this identity when the monitor starts.
+// renew gives the directory a new identity, because the monitor has lost its previous directory and the votes that it
+// cast. Under the new identity it is a member that has never voted. The log adopts this identity when the monitor
+// starts.
 func (s *settings) renew() (identity, error) {
 	id, err := readIdentity(s.Data)
 	if err != nil {

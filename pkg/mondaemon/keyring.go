@@ -17,14 +17,14 @@ import (
 	"zeph/pkg/world"
 )
 
-// keys are the keys of a monitor: for its core, and for its world. Both are nil if it has no keyring.
+// keys holds a monitor's keys for its core and for its world. Both are nil if it has no keyring.
 type keys struct {
 	core     *mon.Auth
 	world    *world.Auth
-	settings []wire.Setting // of a new cluster
+	settings []wire.Setting // initial settings of a new cluster
 }
 
-// keys reads the keyring of the monitor.
+// keys reads the monitor's keyring.
 func (s *settings) keys() (k keys, err error) {
 	if err := s.takeKeyring(); err != nil {
 		return k, err
@@ -40,8 +40,8 @@ func (s *settings) keys() (k keys, err error) {
 	return k, nil
 }
 
-// takeKeyring copies the keyring of the monitors into the data folder, unless the folder has one. Without such a keyring, the
-// monitor has no keys.
+// takeKeyring copies the monitors' keyring into the data directory, unless it already has one. Without that keyring,
+// the monitor has no keys.
 func (s *settings) takeKeyring() error {
 	if _, err := os.Lstat(s.KeyringPath()); err == nil {
 		return nil
@@ -55,15 +55,15 @@ func (s *settings) takeKeyring() error {
 		if err != nil {
 			return fmt.Errorf("keyring of the monitors: %w", err)
 		}
-		if e, ok := ring.Entry(auth.MonName); ok && !e.Signer.IsZero() { // otherwise it is the keyring of a client
+		if e, ok := ring.Entry(auth.MonName); ok && !e.Signer.IsZero() { // otherwise it is a client's keyring
 			return durable.WriteFile(s.KeyringPath(), ring.Encode(), 0o600)
 		}
 	}
 	return nil
 }
 
-// coreKeys returns the keys of the monitor's core, and the first settings of a new cluster, from the monitor's keyring. The
-// result is nil if the keyring has no cluster key.
+// coreKeys extracts the core's keys and a new cluster's initial settings from the monitor's keyring. It returns nil if
+// the keyring has no cluster key.
 func coreKeys(ring *auth.Keyring) (*mon.Auth, []wire.Setting) {
 	e, ok := ring.Entry(auth.MonName)
 	if !ok || e.Signer.IsZero() {

@@ -15,13 +15,13 @@ import (
 	"zeph/pkg/world"
 )
 
-// The values of --auth, which are those of the settings auth_cluster_required and auth_service_required.
+// The values of --auth, which match the settings auth_cluster_required and auth_service_required.
 const (
 	lax    = "none"
 	strict = "cephx"
 )
 
-// keyFlags are the flags of commands that draw the keys of a cluster.
+// keyFlags are the flags of commands that generate a cluster's keys.
 type keyFlags struct {
 	world.NewKeys
 	auth string
@@ -34,7 +34,7 @@ func (k *keyFlags) check() error {
 	return nil
 }
 
-// write writes the keyring files, and prints their names.
+// write writes the keyring files and prints their names.
 func (k *keyFlags) write(stdout io.Writer) error {
 	if k.auth == strict {
 		k.Settings = map[string]string{"auth_cluster_required": strict, "auth_service_required": strict}
@@ -52,7 +52,7 @@ func (k *keyFlags) write(stdout io.Writer) error {
 	return err
 }
 
-// keysCommand returns the command that draws keys for a cluster that has none.
+// keysCommand returns the command that generates keys for a cluster that has none.
 func keysCommand() *cobra.Command {
 	k := keyFlags{auth: lax}
 	cmd := &cobra.Command{

@@ -11,10 +11,10 @@ import (
 	"zeph/pkg/wire"
 )
 
-// loginTime is how long the check of a login may take. The monitor that forwarded the request waits a little longer.
+// loginTime is the timeout for verifying a login. The monitor that forwarded the request waits slightly longer.
 const loginTime = 8 * time.Second
 
-// checkLogin asks the issuer of a token about a login, and returns the event with the result.
+// checkLogin verifies a login with the token's issuer and returns the result as an event.
 func checkLogin(ctx context.Context, c *login.Checker, e mon.CheckLogin) core.Event {
 	ctx, cancel := context.WithTimeoutCause(ctx, loginTime, errors.New("the issuer takes too long; try again"))
 	defer cancel()

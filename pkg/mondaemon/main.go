@@ -1,11 +1,11 @@
-// Package mondaemon is the program zeph-mon: one of the monitors of a cluster. Together they keep the maps and settings of
-// the cluster, and the list of monitors.
+// Package mondaemon implements zeph-mon, the monitor daemon. Together, the monitors maintain the cluster's maps, its
+// settings and the list of monitors.
 //
-//	zeph-mon mkfs    --name a --data DIR --cluster zeph.yaml    create the data folder, once
+//	zeph-mon mkfs    --name a --data DIR --cluster zeph.yaml    create the data directory, once
 //	zeph-mon run     --name a --data DIR --cluster zeph.yaml    run the monitor
-//	zeph-mon recover --name a --data DIR --cluster zeph.yaml    continue alone, when most monitors are lost
+//	zeph-mon recover --name a --data DIR --cluster zeph.yaml    continue alone when most monitors are lost
 //
-// Package daemon describes where settings come from, what is logged, and how the process ends.
+// Package daemon describes where settings come from, what is logged, and how the process exits.
 package mondaemon
 
 import (
@@ -14,10 +14,10 @@ import (
 	"zeph/pkg/daemon"
 )
 
-// Main runs the program with the arguments of this process, and returns the exit code.
+// Main runs the command with this process's arguments and returns the exit code.
 func Main() int { return daemon.Main(Command()) }
 
-// Command returns the program's command, with all below it.
+// Command returns the root command with all of its subcommands.
 func Command() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "zeph-mon",

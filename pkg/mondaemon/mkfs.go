@@ -81,8 +81,8 @@ func (s *settings) mkfs(join bool, make makeFunc) (identity, error) {
 	return id, id.write(s.Data)
 }
 
-// makeLog creates the log. An existing log stays as it is. Either an earlier mkfs was interrupted
-// before it wrote the identity, or the log contains a vote that must not be forgotten.
+// makeLog creates the log. An existing log is left alone, because either an earlier mkfs was interrupted before it
+// wrote the identity, or the log contains a vote that must not be forgotten.
 func makeLog(dir string, id identity, first []core.Member, make makeFunc) error {
 	err := make(dir, id.name, id.store.String(), first)
 	if errors.Is(err, fs.ErrExist) && len(first) > 0 {

@@ -65,15 +65,15 @@ Without --yes the command only reports what it would do.`,
 	return cmd
 }
 
-// recovery is one run of zeph-mon recover, with its settings.
+// recovery is one invocation of zeph-mon recover, with its settings.
 type recovery struct {
 	settings
 	fromOSDs, yes bool
-	backup        string // path of a file of zeph mon backup; "": recover without one
+	backup        string // path of a file from zeph mon backup; may be empty
 	output        string
 }
 
-// check returns an error that lists everything that is wrong with the command line.
+// check returns an error that lists every problem with the command line.
 func (r *recovery) check(args []string) error {
 	errs := []error{r.validate()}
 	switch {
@@ -148,8 +148,7 @@ func (r *recovery) run(ctx context.Context, out io.Writer, args []string) error 
 	return report.write(out, r.output)
 }
 
-// othersStopped returns an error if another monitor answers, because it would continue without this
-// one.
+// othersStopped returns an error if another monitor is still running, because it would continue without this one.
 func (r *recovery) othersStopped(ctx context.Context, cluster *world.Cluster) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
@@ -170,7 +169,8 @@ func (r *recovery) othersStopped(ctx context.Context, cluster *world.Cluster) er
 	return errors.Join(errs...)
 }
 
-// readBackup reads the state in the backup. The monitor must not have a folder, because that could have a newer state.
+// readBackup reads the state in the backup. The monitor must not have a directory, because that could hold a newer
+// state.
 func (r *recovery) readBackup(cluster *world.Cluster) (*mon.State, error) {
 	if _, err := os.Stat(filepath.Join(r.Data, identityName)); err == nil {
 		return nil, fmt.Errorf("folder %s exists, and may have a newer state than the backup: recover it without --backup, or move it away", r.Data)
@@ -182,8 +182,7 @@ func (r *recovery) readBackup(cluster *world.Cluster) (*mon.State, error) {
 	return mon.ReadBackup(text, cluster.FSID)
 }
 
-// readOSDs reads what the OSDs store about the cluster. One that cannot be read is reported, and
-// the others are used.
+// readOSDs reads what the OSDs store about the cluster. An unreadable OSD is reported, and the others are used.
 func (r *recovery) readOSDs(ctx context.Context, cluster *world.Cluster, paths []string) (*mon.Rebuilt, error) {
 	var sources []mon.Source
 	for _, path := range paths {
@@ -193,9 +192,9 @@ func (r *recovery) readOSDs(ctx context.Context, cluster *world.Cluster, paths [
 	return mon.Rebuild(cluster.FSID, sources)
 }
 
-// identity returns the identity of the folder. If the state comes from OSDs or a backup, it creates a
-// missing folder. That folder may get the store from the cluster file, although the votes given under it
-// are lost: the members that know of these votes are excluded for ever.
+// identity returns the directory's identity. If the state comes from OSDs or a backup, it creates the directory if
+// necessary. The new directory may reuse the store id from the cluster file even though the votes cast under that id
+// are lost, because the members that know about those votes are excluded permanently.
 func (r *recovery) identity(m *world.ClusterMon, cluster *world.Cluster) (identity, error) {
 	id, err := readIdentity(r.Data)
 	if err == nil {
@@ -215,7 +214,7 @@ func (r *recovery) identity(m *world.ClusterMon, cluster *world.Cluster) (identi
 	return id, makeLog(r.Data, id, []core.Member{me}, consensus.Make)
 }
 
-// others returns the ids of all other members that the log, the cluster file, the OSDs or the backup know.
+// others returns the ids of all other members known to the log, the cluster file, the OSDs or the backup.
 func others(found *consensus.Recovery, cluster *world.Cluster, plan *mon.Recovery, me string) []string {
 	var all []string
 	for _, m := range found.Was {
@@ -236,12 +235,11 @@ func others(found *consensus.Recovery, cluster *world.Cluster, plan *mon.Recover
 	return slices.DeleteFunc(slices.Compact(all), func(id string) bool { return id == me })
 }
 
-// removedName is the name of a file in the folder of a recovered monitor. It lists the former
-// members, as name/store, one on each line. Programs that start monitors read there which ones must
-// not run.
+// removedName is a file in a recovered monitor's directory that lists the former members, one name/store per line.
+// Tools that start monitors read it to find out which ones must not run.
 const removedName = "removed"
 
-// noteRemoved adds ids to the file "removed". It runs before the recovery takes effect.
+// noteRemoved adds ids to the "removed" file. It runs before the recovery takes effect.
 func noteRemoved(dir string, ids []string) error {
 	path := filepath.Join(dir, removedName)
 	old, err := os.ReadFile(path)

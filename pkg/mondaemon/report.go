@@ -11,23 +11,24 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// report describes what a recovery has found and done. If the recovery is only planned, the fields
-// from Recovered on are empty.
+// report describes what a recovery found and did. In a dry run, Recovered and the fields after it are empty.
 type report struct {
 	Mon  string `json:"mon"`
 	FSID string `json:"fsid"`
 
-	OSDs     []mon.Found    `json:"osds,omitempty"`           // the named OSDs, and what was found at each
+	// The OSDs given on the command line, and what each one had.
+	OSDs     []mon.Found    `json:"osds,omitempty"`
 	Missing  []osdmap.OSDID `json:"missing_osds,omitempty"`   // OSDs in the map that were not read
 	Found    osdmap.Epoch   `json:"found_epoch,omitempty"`    // epoch of the newest map that was found
-	Pools    []string       `json:"pools,omitempty"`          // pools of that map
-	Settings *int           `json:"settings_found,omitempty"` // absent: the release of the OSDs does not store settings
+	Pools    []string       `json:"pools,omitempty"`          // pools in that map
+	Settings *int           `json:"settings_found,omitempty"` // nil if the OSDs' release does not store settings
 
-	Backup osdmap.Epoch `json:"backup_epoch,omitempty"` // epoch of the newest map in the backup; 0: there is no backup
+	Backup osdmap.Epoch `json:"backup_epoch,omitempty"` // epoch of the newest map in the backup; 0 without a backup
 
 	Recovered bool         `json:"recovered"`
-	Epoch     osdmap.Epoch `json:"epoch,omitempty"`   // first epoch of the recovered monitor
-	Without   []string     `json:"without,omitempty"` // former members, which must never start again from their old folders
+	Epoch     osdmap.Epoch `json:"epoch,omitempty"` // first epoch of the recovered monitor
+	// Former members, which must never restart from their old directories.
+	Without []string `json:"without,omitempty"`
 
 	osds bool
 	log  *consensus.Recovery
@@ -44,7 +45,7 @@ func (r *report) rebuilt(o *mon.Rebuilt) {
 	}
 }
 
-// recovered adds the state with which the monitor continues.
+// recovered adds the state that the monitor continues with.
 func (r *report) recovered(s *mon.State, without []string) {
 	r.Recovered, r.Epoch, r.Without = true, s.Epoch(), without
 }
@@ -63,7 +64,7 @@ func (r *report) write(out io.Writer, form string) error {
 		r.writeOSDs(&b)
 	}
 	if r.log != nil {
-		_ = r.log.Report(&b) // a Builder returns no errors
+		_ = r.log.Report(&b) // a Builder never fails
 		fmt.Fprintf(&b, "the osdmap continues at epoch %d\n", r.Epoch)
 	}
 	_, err := io.WriteString(out, b.String())

@@ -49,8 +49,8 @@ func runCommand() *cobra.Command {
 	return cmd
 }
 
-// run runs the monitor until ctx ends or something fails. If the monitor turns out to have lost its
-// former folder, it continues with a new identity.
+// run runs the monitor until ctx is done or something fails. If the monitor turns out to have lost its previous
+// directory, it continues with a new identity.
 func (s *settings) run(ctx context.Context, stdout, stderr io.Writer) error {
 	serves := daemon.ReportStart()
 	ready := sync.OnceFunc(func() {
@@ -71,7 +71,7 @@ func (s *settings) run(ctx context.Context, stdout, stderr io.Writer) error {
 	}
 }
 
-// serve runs the monitor with the identity that the folder has now.
+// serve runs the monitor with the directory's current identity.
 func (s *settings) serve(ctx context.Context, ready func(), stderr io.Writer) error {
 	m, cluster, err := s.mine()
 	if err != nil {
@@ -104,13 +104,13 @@ func (s *settings) serve(ctx context.Context, ready func(), stderr io.Writer) er
 	if err := cfg.Validate(); err != nil {
 		return fmt.Errorf("cluster file %s: %w", s.Cluster, err)
 	}
-	var background sync.WaitGroup // because the loop must not wait for the disk
+	var background sync.WaitGroup // the event loop must not wait for the disk
 	defer background.Wait()
 	lines := newArchive(filepath.Join(s.Data, "audit"), s.Logger(stderr).With("mon", s.name))
 	ended := make(chan struct{})
 	defer close(ended)
 	background.Go(func() { lines.run(ended) })
-	checker := login.New().AnyParty() // the rules decide about azp
+	checker := login.New().AnyParty() // the trust rules check azp
 	checking, stopChecking := context.WithCancel(ctx)
 	defer stopChecking()
 	var w *world.World

@@ -27,7 +27,7 @@ func (s *settings) flags(f *pflag.FlagSet) {
 	f.StringVar(&s.name, "name", "", "`name` of the monitor, such as a")
 }
 
-// validate returns an error that lists everything that is wrong with the settings.
+// validate returns an error that lists every problem with the settings.
 func (s *settings) validate() error {
 	errs := []error{s.Common.Complete(listenerNames)}
 	if err := checkName(s.name); err != nil {
@@ -36,8 +36,8 @@ func (s *settings) validate() error {
 	return daemon.Usage(errors.Join(errs...))
 }
 
-// checkName returns an error if name cannot be the name of a monitor. Names are text, so 01 and 1
-// are two monitors.
+// checkName returns an error if name is not a valid monitor name. Names are strings, so 01 and 1 are different
+// monitors.
 func checkName(name string) error {
 	if _, err := wire.ParseEntity("mon." + name); err != nil || strings.ContainsAny(name, "/\n") {
 		return fmt.Errorf("%q: expected a short name without spaces and slashes, such as a", name)
@@ -58,7 +58,7 @@ func (s *settings) mine() (*world.ClusterMon, *world.Cluster, error) {
 	return m, cluster, nil
 }
 
-// mons returns the monitors of the cluster file in the form that the monitor's core needs.
+// mons returns the monitors in the cluster file in the form that the monitor's core needs.
 func mons(c *world.Cluster) []mon.Mon {
 	var all []mon.Mon
 	for _, m := range c.Mons {

@@ -31,27 +31,27 @@ type benchResult struct {
 type benchRow struct {
 	What       string  `json:"what"`
 	Size       int     `json:"size_bytes"`
-	Submitters int     `json:"submitters"` // writes at a time
+	Submitters int     `json:"submitters"` // concurrent writes
 	Writes     int     `json:"writes"`
 	PerSecond  float64 `json:"writes_per_second"`
-	Ratio      float64 `json:"ratio"` // to the rate of the raw disk just before
+	Ratio      float64 `json:"ratio"` // relative to the raw disk rate measured just before
 	CPU        float64 `json:"cpu_us_per_write"`
 	P50        float64 `json:"p50_us"`
 	P99        float64 `json:"p99_us"`
 }
 
-// Limits of the space that a measurement takes, in bytes.
+// Limits on the space that a benchmark uses, in bytes.
 const (
 	benchFree   = 2 << 30    // free space that the command needs
 	benchStore  = 1536 << 20 // size of a store
-	benchNew    = 512 << 20  // data of new objects in a store
-	benchRawLen = 16 << 20   // length of the file for the raw disk
+	benchNew    = 512 << 20  // total data of the new objects in a store
+	benchRawLen = 16 << 20   // size of the raw disk test file
 )
 
 // benchPlan says what to measure.
 type benchPlan struct {
-	sizes      []int // of objects, in bytes
-	submitters []int // numbers of writes at a time
+	sizes      []int // object sizes in bytes
+	submitters []int // concurrency levels
 	time       time.Duration
 }
 
@@ -62,15 +62,16 @@ func wholePlan(seconds float64) benchPlan {
 // bench measures a disk.
 type bench struct {
 	ctx    context.Context
-	dir    string        // created for the bench
-	each   time.Duration // for a row
+	dir    string        // the benchmark's temporary directory
+	each   time.Duration // time per result row
 	raw    *blockio.File
-	at     int64           // of the next write to raw
-	took   []time.Duration // for each write to raw
+	at     int64           // offset of the next write to raw
+	took   []time.Duration // latency of each write to raw
 	result benchResult
 }
 
-// runBench measures in a new folder below dir, and removes it. progress receives the number of the present row.
+// runBench runs the benchmark in a temporary directory under dir. progress receives the number of the current result
+// row.
 func runBench(ctx context.Context, dir string, plan benchPlan, progress func(row, rows int)) (result *benchResult, err error) {
 	free, err := durable.FreeSpace(dir)
 	if err != nil {
@@ -110,7 +111,7 @@ func sum(all []time.Duration) (s time.Duration) {
 	return s
 }
 
-// newRow computes a row from the durations of all writes. cpu is in microseconds for each write.
+// newRow computes a result row from the latencies of all writes. cpu is in microseconds per write.
 func newRow(what string, size, submitters int, took []time.Duration, all time.Duration, cpu float64) benchRow {
 	slices.Sort(took)
 	us := func(share float64) float64 {
@@ -119,7 +120,7 @@ func newRow(what string, size, submitters int, took []time.Duration, all time.Du
 	return benchRow{What: what, Size: size, Submitters: submitters, Writes: len(took), PerSecond: float64(len(took)) / all.Seconds(), CPU: cpu, P50: us(.5), P99: us(.99)}
 }
 
-// openRaw creates the file for the raw disk, with its space.
+// openRaw creates and fully allocates the raw disk test file.
 func (b *bench) openRaw() (err error) {
 	if b.raw, err = blockio.Open(filepath.Join(b.dir, "raw"), nil); err != nil {
 		return err
@@ -127,7 +128,7 @@ func (b *bench) openRaw() (err error) {
 	return errors.Join(b.raw.WriteDirect(blockio.Buffer(benchRawLen), 0), b.raw.Sync())
 }
 
-// measureRaw writes to the raw disk for a quarter of a row's time, and returns the number of writes a second.
+// measureRaw writes to the raw disk for a quarter of a row's time, and returns the writes per second.
 func (b *bench) measureRaw() (float64, error) {
 	data, first, cpu := blockio.Buffer(4096), len(b.took), cpuTime()
 	for end := time.Now().Add(b.each / 4); len(b.took) == first || time.Now().Before(end); b.at = (b.at + 4096) % benchRawLen {
@@ -144,14 +145,14 @@ func (b *bench) measureRaw() (float64, error) {
 	return float64(len(b.took)-first) / sum(b.took[first:]).Seconds(), nil
 }
 
-// cpuTime returns the processor time that the process has used.
+// cpuTime returns the CPU time that the process has used.
 func cpuTime() time.Duration {
 	var u syscall.Rusage
 	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &u) // fails only for an invalid argument
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// measureStore measures new objects in a new store, and then overwrites them.
+// measureStore measures writing new objects to a fresh store, and then overwriting them.
 func (b *bench) measureStore(size, submitters int) (err error) {
 	dir := filepath.Join(b.dir, "store")
 	if _, err := disk.Mkfs(dir, disk.Identity{FSID: osdmap.UUID{1}}); err != nil {
@@ -163,7 +164,7 @@ func (b *bench) measureStore(size, submitters int) (err error) {
 	}
 	defer func() {
 		if err != nil {
-			_ = os.RemoveAll(b.dir) // first, because Close may take longer than an interrupted process has
+			_ = os.RemoveAll(b.dir) // remove it first, because an interrupted process may exit before Close returns
 			_ = st.Close()
 			return
 		}
@@ -171,7 +172,7 @@ func (b *bench) measureStore(size, submitters int) (err error) {
 	}()
 	w := &benchWriter{st: st, data: blockio.Buffer(size)}
 	for i := range w.data {
-		w.data[i] = byte(i * i >> 8) // not only zeros, which some disks do not store
+		w.data[i] = byte(i * i >> 8) // avoid all zeros, which some disks do not store
 	}
 	t := new(store.Txn)
 	t.MakePG(benchPG, 1)
@@ -186,8 +187,8 @@ func (b *bench) measureStore(size, submitters int) (err error) {
 	return err
 }
 
-// measureWrites measures the raw disk, and then writes to the store. most is the largest number of writes, and
-// object returns the number of the object for each. It returns the number of writes.
+// measureWrites measures the raw disk and then up to most writes to the store. object maps a write's number to an
+// object's number. It returns the number of writes.
 func (b *bench) measureWrites(what string, w *benchWriter, submitters, most int, object func(n uint64) uint64) (uint64, error) {
 	raw, err := b.measureRaw()
 	if err != nil {
@@ -227,10 +228,10 @@ var benchPG = osdmap.PGID{Pool: 1}
 // benchWriter writes objects to a store.
 type benchWriter struct {
 	st   *disk.Store
-	data []byte // of each object
+	data []byte // content of each object
 }
 
-// write writes an object, with what an OSD records beside it: its version, the state of the PG, and a row for
+// write writes an object along with the metadata that an OSD would record: its version, the PG's info, and an entry for
 // the client's request.
 func (w *benchWriter) write(object, n uint64) error {
 	t, k := new(store.Txn), store.Key{Pool: 1, Hash: uint32(object * 0x9e3779b9), Name: fmt.Sprint("object ", object)}

@@ -49,7 +49,7 @@ begin without it. It may be interrupted at any moment, and repeated.`,
 				return withStopAdvice(err)
 			}
 			return print(cmd.OutOrStdout(), f.output, &c, func(w io.Writer) {
-				freed := "nothing" // a converted folder has a journal, which the first release did not have
+				freed := "nothing" // conversion adds a journal, so the directory can grow
 				if c.After < c.Before {
 					freed = units.SizeText(c.Before - c.After)
 				}

@@ -19,10 +19,11 @@ import (
 	"zeph/pkg/world"
 )
 
-// enroll gets a key for an OSD that has none: it draws one, stores it as DATA/keyring.new, registers its public half, and renames
-// the file to DATA/keyring. After an interruption it continues with the same key, which may be registered already.
+// enroll obtains a key for an OSD that has none. It generates the key, stores it as DATA/keyring.new, registers the
+// public key, and renames the file to DATA/keyring. After an interruption it resumes with the same key, which may
+// already be registered.
 //
-// That needs the key of client.bootstrap-osd, and a cluster with keys. Without them the OSD starts without a key.
+// This requires the client.bootstrap-osd key and a cluster that has keys. Otherwise the OSD starts without a key.
 func (s *settings) enroll(ctx context.Context, cluster *world.Cluster, log *slog.Logger, register registerFunc) error {
 	if _, err := os.Lstat(s.KeyringPath()); !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -37,12 +38,12 @@ func (s *settings) enroll(ctx context.Context, cluster *world.Cluster, log *slog
 	if err != nil {
 		return err
 	}
-	var giveUp time.Time // when the OSD starts without a key, because the cluster has none; zero: that is not known yet
+	var giveUp time.Time // when to start without a key because the cluster has none; zero until that is known
 	for {
 		known, err := register(ctx, cluster, key)
 		switch {
 		case ctx.Err() != nil:
-			return nil // the caller ends, too
+			return nil // the caller is stopping too
 		case err == nil && known:
 			log.Info("the OSD has registered its key", "public", key.Public().String())
 			return durable.Rename(s.KeyringPath()+durable.Suffix, s.KeyringPath())
@@ -68,17 +69,17 @@ func (s *settings) enroll(ctx context.Context, cluster *world.Cluster, log *slog
 // registerFunc is settings.register, or a substitute in tests.
 type registerFunc func(context.Context, *world.Cluster, auth.Key) (known bool, err error)
 
-// enrollPause is the time between two attempts to register a key.
+// enrollPause is the time between attempts to register a key.
 const enrollPause = time.Second
 
-// enrollWait is how long an OSD waits for a cluster without keys. The monitors have the cluster key, because the client insists on
-// that. So the cluster gets keys as soon as its last monitor has restarted.
+// enrollWait is how long an OSD waits for a cluster that has no keys yet. The monitors that it reached have the cluster
+// key, because the client requires that, so the cluster gets its keys as soon as its last monitor has restarted.
 const enrollWait = 10 * time.Second
 
-// drawnKey returns the key in DATA/keyring.new. If the file has no key, drawnKey draws one and writes the file.
+// drawnKey returns the key in DATA/keyring.new, generating one and writing the file if necessary.
 func (s *settings) drawnKey(cluster *world.Cluster) (auth.Key, error) {
 	file, name := s.KeyringPath()+durable.Suffix, osdmap.OSDID(s.id).String()
-	if ring, err := auth.ReadKeyring(file); err == nil { // otherwise there is no file, or an incomplete one
+	if ring, err := auth.ReadKeyring(file); err == nil { // otherwise the file is missing or incomplete
 		if e, ok := ring.Entry(name); ok && !e.Key.IsZero() && len(e.Cluster) > 0 {
 			return e.Key, nil
 		}
@@ -92,7 +93,7 @@ func (s *settings) drawnKey(cluster *world.Cluster) (auth.Key, error) {
 	return key, durable.WriteFile(file, ring.Encode(), 0o600)
 }
 
-// register tells the monitors the public half of the OSD's key. known is false if the cluster has no keys yet.
+// register tells the monitors the OSD's public key. known is false if the cluster has no keys yet.
 func (s *settings) register(ctx context.Context, cluster *world.Cluster, key auth.Key) (known bool, err error) {
 	c, err := s.connect(ctx, cluster)
 	if err != nil {
@@ -103,7 +104,7 @@ func (s *settings) register(ctx context.Context, cluster *world.Cluster, key aut
 	if err == nil || !errors.Is(err, wire.Denied) {
 		return err == nil, err
 	}
-	// Monitors without keys refuse the command, too.
+	// Monitors without keys also reject the command.
 	answer, err2 := c.MonCommand(ctx, "auth whoami", nil)
 	if err2 != nil {
 		return false, err
@@ -115,8 +116,8 @@ func (s *settings) register(ctx context.Context, cluster *world.Cluster, key aut
 	return false, err
 }
 
-// connect connects to the monitors as the client that may add OSDs. If that has no key here, the client's name only appears in
-// logs.
+// connect connects to the monitors as the client that may add OSDs. If that client's key is not available, the name
+// only matters for logs.
 func (s *settings) connect(ctx context.Context, cluster *world.Cluster) (*client.Client, error) {
 	transport, err := s.Transport()
 	if err != nil {

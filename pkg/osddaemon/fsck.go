@@ -11,7 +11,7 @@ import (
 	"zeph/pkg/store/disk"
 )
 
-// fsckResult is the JSON form of a check.
+// fsckResult is the JSON form of an fsck result.
 type fsckResult struct {
 	Folder   string    `json:"folder"`
 	Deep     bool      `json:"deep"`

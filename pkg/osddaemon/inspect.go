@@ -90,7 +90,7 @@ func showInspection(w io.Writer, in *disk.Inspection) {
 	})
 }
 
-// inspectObject shows the records of the objects with a name.
+// inspectObject shows the records of the objects with the given name.
 func (f *folder) inspectObject(cmd *cobra.Command, arg string) error {
 	id, name, found := strings.Cut(arg, "/")
 	pool, err := strconv.ParseInt(id, 10, 32)

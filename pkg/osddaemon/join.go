@@ -13,8 +13,8 @@ import (
 	"zeph/pkg/store/disk"
 )
 
-// join makes sure that the OSD has an id and a store. With --mkfs it creates a missing store. So the
-// same command can start an OSD for the first time, and every time after that.
+// join ensures that the OSD has an id and a store. With --mkfs it creates the store if necessary, so the same command
+// works for the first start and for every later one.
 func (s *settings) join(ctx context.Context, stderr io.Writer) error {
 	s.adopt(stderr)
 	had, err := disk.ReadSuper(s.Data)
@@ -72,9 +72,9 @@ func (s *settings) chooseID(ctx context.Context, stderr io.Writer) error {
 	return nil
 }
 
-// adopt moves an unused store from a neighbouring folder to this folder, if --adopt asks for it and
-// the folder has no store. Such a store belonged to a container that no longer exists. The OSD's id
-// comes from the store, not from the folder's name.
+// adopt moves an unused store from a sibling directory into the data directory, if --adopt is set and there is no store
+// yet. Such a store belonged to a container that no longer exists. The OSD's id comes from the store, not from the
+// directory's name.
 func (s *settings) adopt(stderr io.Writer) {
 	if _, err := disk.ReadSuper(s.Data); !s.adopts || !errors.Is(err, disk.ErrNoStore) {
 		return

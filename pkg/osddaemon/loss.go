@@ -21,7 +21,8 @@ import (
 	"zeph/pkg/world"
 )
 
-// acceptedName is a file that an accepted loss leaves in the data directory, until the OSD has adopted its last incarnation.
+// acceptedName is a file that an accepted loss leaves in the data directory, until the OSD has adopted its last
+// incarnation.
 const acceptedName = "loss-accepted"
 
 // openStore opens the OSD's store. If only the end of its journal is lost and every acknowledged write has another
@@ -90,10 +91,11 @@ func checkReplicated(currentMap func() (*osdmap.Map, error)) error {
 	return nil
 }
 
-// mapWait is how long an OSD with a corrupt journal waits for the monitors, which may be starting, too.
+// mapWait is how long an OSD with a corrupt journal waits for the monitors, which may also be starting.
 const mapWait = 30 * time.Second
 
-// currentMap gets the osdmap from the monitors. The store's own maps will not do: the newest ones may be lost.
+// currentMap gets the osdmap from the monitors. The store's own maps are not enough, because the newest ones may be
+// lost.
 func (s *settings) currentMap(ctx context.Context, cluster *world.Cluster) (*osdmap.Map, error) {
 	ctx, cancel := context.WithTimeout(ctx, mapWait)
 	defer cancel()

@@ -43,8 +43,8 @@ func mkfsCommand() *cobra.Command {
 	return cmd
 }
 
-// mkfs creates the store, and writes the OSD's identity into it. If an earlier mkfs was interrupted
-// between the two, it does the rest.
+// mkfs creates the store and writes the OSD's identity into it. If an earlier mkfs was interrupted between these steps,
+// it finishes the job.
 func (s *settings) mkfs() (disk.Identity, error) {
 	cluster, err := s.ReadCluster()
 	if err != nil {
@@ -69,9 +69,8 @@ func (s *settings) mkfs() (disk.Identity, error) {
 	return id, errors.Join(err, st.Close())
 }
 
-// begin writes the OSD's identity into an empty store, and reports whether the store was empty. Each
-// start of the OSD calls it, too, because mkfs may have been interrupted before it wrote the
-// identity.
+// begin writes the OSD's identity into an empty store, and reports whether the store was empty. It is also called on
+// every start, because mkfs may have been interrupted before it wrote the identity.
 func begin(st store.Store, id disk.Identity) (bool, error) {
 	if used, err := hasContent(st); err != nil || used {
 		return false, err
@@ -79,7 +78,7 @@ func begin(st store.Store, id disk.Identity) (bool, error) {
 	return true, submit(st, osd.Mkfs(id.FSID, id.OSD, id.Store))
 }
 
-// unfinished returns the identity of an existing store, if mkfs was asked for the same one.
+// unfinished returns the identity of an existing store if it matches what mkfs was asked to create.
 func (s *settings) unfinished(fsid osdmap.UUID, exists error) (disk.Identity, error) {
 	id, err := disk.ReadSuper(s.Data)
 	if err != nil {
@@ -101,7 +100,7 @@ func hasContent(st store.Store) (bool, error) {
 	return len(pgs) > 0, err
 }
 
-// submit runs a transaction, and waits until it is durable.
+// submit runs a transaction and waits until it is durable.
 func submit(st store.Store, t *store.Txn) error {
 	done := make(chan error, 1)
 	if err := st.Submit(t, func(err error) { done <- err }); err != nil {

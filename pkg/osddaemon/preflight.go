@@ -14,10 +14,11 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// preflightWait is how long an OSD that was given its id waits for the monitors before it creates its store unchecked.
+// preflightWait is how long an OSD with an explicit id waits for the monitors before it skips the checks and creates
+// its store.
 const preflightWait = 5 * time.Second
 
-// preflight finds the mistakes that would stop a new OSD only after its store and key were created.
+// preflight catches mistakes that would otherwise stop a new OSD only after its store and key had been created.
 func (s *settings) preflight(ctx context.Context) error {
 	if err := s.TryListen(s.Endpoints(listenerNames, s.endpoint)); err != nil || s.id < 0 { // chooseID asks the monitors
 		return err

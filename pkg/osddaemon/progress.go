@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-// progress shows a line on a terminal, and replaces it. Elsewhere it shows nothing.
+// progress shows a status line that updates in place on a terminal. For any other output it shows nothing.
 type progress struct {
-	w     io.Writer // nil: not a terminal
+	w     io.Writer // nil if the output is not a terminal
 	shown time.Time
 }
 
@@ -22,7 +22,7 @@ func newProgress(w io.Writer) *progress {
 	return &progress{}
 }
 
-// show replaces the line, at most ten times a second.
+// show updates the line, at most ten times a second.
 func (p *progress) show(format string, args ...any) {
 	if p.w != nil && time.Since(p.shown) > 100*time.Millisecond {
 		p.shown = time.Now()
@@ -30,7 +30,7 @@ func (p *progress) show(format string, args ...any) {
 	}
 }
 
-// end removes the line.
+// end erases the line.
 func (p *progress) end() {
 	if p.w != nil && !p.shown.IsZero() {
 		fmt.Fprint(p.w, "\r\x1b[K")

@@ -49,7 +49,7 @@ beside zeph.yaml. Clusters that demand no keys need neither.`,
 	return cmd
 }
 
-// run runs the OSD until ctx ends or something fails.
+// run runs the OSD until ctx is done or something fails.
 func (s *settings) run(ctx context.Context, stdout, stderr io.Writer) error {
 	serves := daemon.ReportStart()
 	cluster, err := s.ReadCluster()
@@ -71,11 +71,11 @@ func (s *settings) run(ctx context.Context, stdout, stderr io.Writer) error {
 	return s.Supervise(ctx, log, func() error { return s.serve(ctx, cluster, log, ready) })
 }
 
-// serve opens the store, and runs one incarnation of the OSD.
+// serve opens the store and runs one incarnation of the OSD.
 func (s *settings) serve(ctx context.Context, cluster *world.Cluster, log *slog.Logger, ready func()) (err error) {
 	id := osdmap.OSDID(s.id)
 	mons, known := s.Monitors(cluster, log)
-	size, _ := s.size() // complete has checked it
+	size, _ := s.size() // already validated by complete
 	cfg := disk.Config{Want: &disk.Identity{FSID: cluster.FSID, OSD: id}, Size: size, Strict: true}
 	st, err := openStore(s.Data, cfg, log, func() (*osdmap.Map, error) { return s.currentMap(ctx, cluster) })
 	if err != nil {
@@ -156,10 +156,9 @@ func (s *settings) core(cluster *world.Cluster, mons []core.Dest, known uint64, 
 	return osd.New(cfg), nil
 }
 
-// messageMemory returns how many bytes of messages and their data the OSD may hold, given the memory
-// of the process. It is a third of that memory, because the Go runtime lets garbage of the same size
-// accumulate. The limit is 256 MiB, because more does not make any disk faster. 0 means that the
-// memory is unknown, and that the default applies.
+// messageMemory returns the OSD's memory budget for messages and their data, given the process's memory limit. It is a
+// third of that limit, because the Go runtime lets as much garbage again accumulate, and at most 256 MiB, because more
+// does not make any disk faster. It returns 0, which selects the default, if the limit is unknown.
 func messageMemory(memory int64) int64 {
 	if memory == 0 {
 		return 0

@@ -39,8 +39,8 @@ type settings struct {
 	location                string
 	weight, capacity, class string
 
-	overridden []string           // settings that others override, for a warning
-	started    []osd.ShownSetting // all settings, with their origins, for operators
+	overridden []string           // warnings about settings that other settings override
+	started    []osd.ShownSetting // all settings and their origins, for operators
 }
 
 func (s *settings) flags(f *pflag.FlagSet) {
@@ -58,8 +58,8 @@ func (s *settings) flags(f *pflag.FlagSet) {
 	f.StringVar(&s.class, "class", "", "device `class` of a new OSD, such as ssd")
 }
 
-// complete sets the addresses that --public-network and --cluster-network stand for. It returns an
-// error that lists everything that is wrong with the settings.
+// complete resolves --public-network and --cluster-network to addresses. It returns an error that lists every problem
+// with the settings.
 func (s *settings) complete() error {
 	errs := []error{s.Common.Complete(listenerNames)}
 	wrong := func(format string, args ...any) { errs = append(errs, fmt.Errorf(format, args...)) }
@@ -106,7 +106,7 @@ func (s *settings) complete() error {
 	return daemon.Usage(errors.Join(errs...))
 }
 
-// size returns how many bytes the store may use; 0: not limited by the settings.
+// size returns how many bytes the store may use, or 0 if the settings impose no limit.
 func (s *settings) size() (uint64, error) {
 	if s.capacity == "" {
 		return 0, nil
@@ -114,24 +114,23 @@ func (s *settings) size() (uint64, error) {
 	return units.ParseSize(s.capacity)
 }
 
-// crushWeight returns the weight of a new OSD: by default 1 for each TiB.
+// crushWeight returns the weight of a new OSD, which defaults to 1 per TiB.
 func (s *settings) crushWeight(size uint64) uint32 {
 	if s.weight != "" {
-		w, _ := crush.ParseWeight(s.weight) // complete has checked it
-		return uint32(max(w, 1))            // the closest to 0 for monitors that do not know ZeroWeight
+		w, _ := crush.ParseWeight(s.weight) // already validated by complete
+		return uint32(max(w, 1))            // as close to 0 as possible, for monitors that do not know ZeroWeight
 	}
 	const unit = 1 << 40 / uint64(crush.One)
 	return uint32(min(max(size/unit, 1), 1<<32-1))
 }
 
-// hasZeroWeight reports whether a new OSD is to get no data yet.
+// hasZeroWeight reports whether a new OSD should receive no data yet.
 func (s *settings) hasZeroWeight() bool {
 	w, err := crush.ParseWeight(s.weight)
 	return err == nil && w == 0
 }
 
-// crushLocation returns where a new OSD goes in the hierarchy: by default in the bucket of its
-// machine.
+// crushLocation returns a new OSD's position in the hierarchy, which defaults to its host's bucket.
 func (s *settings) crushLocation() []string {
 	if s.location != "" {
 		return strings.Fields(s.location)

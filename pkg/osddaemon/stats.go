@@ -37,7 +37,7 @@ func statsCommand() *cobra.Command {
 	return cmd
 }
 
-// bucketNames describes the buckets of the index: see docs/reference/store-format.md.
+// bucketNames describes the buckets of the index; see docs/reference/store-format.md.
 var bucketNames = map[string]string{
 	"S": "the store itself", "O": "objects", "B": "places of further blocks", "M": "omap rows of objects", "G": "PGs",
 	"L": "log entries of PGs", "R": "rows of PGs", "D": "format 1: data", "C": "format 1: hashes of data",

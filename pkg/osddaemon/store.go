@@ -29,10 +29,10 @@ func storeCommand() *cobra.Command {
 	return cmd
 }
 
-// folder has the flags of commands for a stopped OSD.
+// folder holds the flags of the commands that work on a stopped OSD's directory.
 type folder struct {
 	daemon.Common
-	output string // form of the result: text or json
+	output string // output format: text or json
 }
 
 func (f *folder) flags(flags *pflag.FlagSet) {
@@ -56,7 +56,7 @@ func (f *folder) check() error {
 	return daemon.Usage(errors.Join(f.FindData(), checkOutput(f.output)))
 }
 
-// read calls a function with the folder, which is open for reading.
+// read opens the directory read-only and passes it to do.
 func (f *folder) read(cmd *cobra.Command, do func(*disk.Folder) error) error {
 	if err := f.check(); err != nil {
 		return err
@@ -73,11 +73,11 @@ func (f *folder) read(cmd *cobra.Command, do func(*disk.Folder) error) error {
 	})
 }
 
-// interruptGrace is how long a command may take to clean up after an interrupt. No step of it leaves a
-// damaged folder if the process ends.
+// interruptGrace is how long a command may take to clean up after an interrupt. The directory stays consistent even if
+// the process exits partway through.
 const interruptGrace = 3 * time.Second
 
-// untilInterrupted calls a function, and waits for its end. After an interrupt it does not wait for long.
+// untilInterrupted runs do and waits for it to return. After an interrupt it waits only for interruptGrace.
 func untilInterrupted(ctx context.Context, do func() error) error {
 	done := make(chan error, 1)
 	go func() { done <- do() }()
@@ -94,7 +94,7 @@ func untilInterrupted(ctx context.Context, do func() error) error {
 	}
 }
 
-// withStopAdvice adds the next step to the error for a folder in use.
+// withStopAdvice adds the next step to the error for a directory that is in use.
 func withStopAdvice(err error) error {
 	if errors.Is(err, disk.ErrInUse) {
 		return fmt.Errorf("%w: stop the OSD first; while it runs, zeph osd stats shows its numbers", err)
@@ -102,7 +102,7 @@ func withStopAdvice(err error) error {
 	return err
 }
 
-// print writes a result as JSON, or in the form for people.
+// print writes a result as JSONor as human-readable text.
 func print(w io.Writer, output string, result any, text func(w io.Writer)) error {
 	b := bufio.NewWriter(w)
 	if output == "json" {
@@ -122,7 +122,7 @@ func print(w io.Writer, output string, result any, text func(w io.Writer)) error
 func columns(w io.Writer, write func(w io.Writer)) {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
 	write(t)
-	_ = t.Flush() // the writer below keeps the error
+	_ = t.Flush() // the underlying writer retains the error
 }
 
 func problems(n int) string {
@@ -132,7 +132,8 @@ func problems(n int) string {
 	return fmt.Sprint(n, " problems")
 }
 
-// interrupted names an interrupt as such. The context's own error does not say what ended it.
+// interrupted replaces a cancellation with the error "interrupted", because the context's own error does not say what
+// happened.
 func interrupted(err error) error {
 	if errors.Is(err, context.Canceled) {
 		return errors.New("interrupted")

@@ -1,9 +1,9 @@
-// Package salvage reads what an OSD stores about its cluster, to recover lost monitors from it. The
-// path that it reads is one of these:
+// Package salvage reads what an OSD stores about its cluster, so that lost monitors can be recovered from it. How it
+// does so depends on the path:
 //
-//	the OSD's folder, daemon stopped    it opens the store
-//	the OSD's folder, daemon running    it asks the daemon, at the endpoint in the folder
-//	a file                              zeph-osd export-maps has written it, perhaps on another host
+//	the OSD's directory, daemon stopped    it opens the store
+//	the OSD's directory, daemon running    it asks the daemon, at the endpoint recorded in the directory
+//	a file                                 it reads the output of zeph-osd export-maps, perhaps from another host
 package salvage
 
 import (
@@ -22,8 +22,8 @@ import (
 	"zeph/pkg/world"
 )
 
-// Read returns what an OSD stores about its cluster. path is the OSD's folder, or a file from
-// zeph-osd export-maps. From common, Read uses the cluster file and the transport.
+// Read returns what an OSD stores about its cluster. path is the OSD's directory, or a file from zeph-osd export-maps.
+// common provides the cluster file and the transport.
 func Read(ctx context.Context, common daemon.Common, path string) (*wire.Kept, error) {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -57,10 +57,10 @@ func readStore(dir string) (*wire.Kept, error) {
 	return kept, errors.Join(err, s.Close())
 }
 
-// answerTimeout is how long a running daemon may take for one part of its answer.
+// answerTimeout is how long a running daemon may take to send one part of its reply.
 const answerTimeout = 10 * time.Second
 
-// ask requests the data from the running daemon whose folder is common.Data, part by part.
+// ask fetches the data, in parts, from the running daemon whose directory is common.Data.
 func ask(ctx context.Context, common daemon.Common) (*wire.Kept, error) {
 	var all []byte
 	for {
@@ -85,8 +85,8 @@ func ask(ctx context.Context, common daemon.Common) (*wire.Kept, error) {
 	}
 }
 
-// addMonmap adds the newest list of monitors that the daemon has stored. It ignores errors, because
-// the maps are useful without that list, too.
+// addMonmap adds the newest list of monitors that the daemon has stored. It ignores errors, because the maps are still
+// useful without that list.
 func addMonmap(dir string, kept *wire.Kept) {
 	c, err := world.ReadCluster(filepath.Join(dir, daemon.MonmapName))
 	if err != nil || c.FSID != kept.FSID {
