@@ -67,9 +67,14 @@ func (r *release) packDebian(p *program) error {
 				return err
 			}
 		}
-		if f.name != "" {
-			files = append(files, f)
+		files = append(files, f)
+	}
+	for _, f := range r.pages { // not compressed, which would break the links
+		if f.name == "LICENSE" {
+			f = file{name: f.name, link: "../../common-licenses/Apache-2.0"} // as Debian policy asks
 		}
+		f.name = "usr/share/doc/zeph/" + f.name
+		files = append(files, f)
 	}
 	var control []file
 	for name, to := range map[string]string{"default": "etc/default/zeph", "copyright": "usr/share/doc/zeph/copyright", "control": "", "conffiles": "", "postinst": "", "prerm": "", "postrm": ""} {
@@ -99,7 +104,7 @@ func (r *release) packDebian(p *program) error {
 	return r.write(fmt.Sprintf("zeph_%s_%s.deb", debianVersion(r.version), p.arch), text)
 }
 
-// debianPath returns where Debian expects a file of the archives; "": the package does not have it.
+// debianPath returns where Debian expects a file of the archives.
 func debianPath(name string) string {
 	dir, base := path.Split(name)
 	switch {
@@ -113,8 +118,6 @@ func debianPath(name string) string {
 		return "usr/share/zsh/vendor-completions/" + base
 	case dir == "completions/fish/":
 		return "usr/share/fish/vendor_completions.d/" + base
-	case base == "LICENSE":
-		return "" // Debian has it in /usr/share/common-licenses
 	}
 	return "usr/share/doc/zeph/" + base + ".gz"
 }

@@ -31,7 +31,7 @@ func manuals() []manual {
 	}
 }
 
-// documents returns the files that are the same on all platforms: licences, readme, units, manual pages and completions.
+// documents returns the files that are the same on all platforms: license notices, units, man pages and completions.
 func (r *release) documents(modules []debug.Module) ([]file, error) {
 	notices, err := r.notices(modules)
 	if err != nil {
@@ -39,7 +39,6 @@ func (r *release) documents(modules []debug.Module) ([]file, error) {
 	}
 	all := []file{{name: "LICENSES-OF-MODULES", mode: 0o644, text: notices}}
 	for name, from := range map[string]string{
-		"LICENSE": "LICENSE", "README.md": "README.md",
 		"systemd/zeph-mon@.service": "deploy/systemd/zeph-mon@.service", "systemd/zeph-osd@.service": "deploy/systemd/zeph-osd@.service",
 		"systemd/zeph-s3.service": "deploy/systemd/zeph-s3.service",
 	} {

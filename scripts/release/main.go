@@ -16,6 +16,7 @@ import (
 	"os/exec"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 )
@@ -44,6 +45,7 @@ type release struct {
 	revision string
 	at       time.Time // of the commit
 	common   []file    // files that each archive has
+	pages    []file    // the manual and the files it links to, including LICENSE
 	sums     strings.Builder
 }
 
@@ -56,6 +58,10 @@ func run(ctx context.Context, out string, platforms []string, module string) err
 		if err := r.checkModule(); err != nil {
 			return err
 		}
+	}
+	var err error
+	if r.pages, err = collectManual(os.DirFS(".")); err != nil {
+		return err
 	}
 	if err := errors.Join(os.RemoveAll(out), os.MkdirAll(out, 0o755)); err != nil {
 		return err
@@ -99,11 +105,11 @@ func run(ctx context.Context, out string, platforms []string, module string) err
 func (r *release) pack(p *program) error {
 	name := fmt.Sprintf("zeph-%s-%s-%s", r.version, p.os, p.arch)
 	if p.os == "windows" {
-		files := append([]file{{name: "zeph.exe", mode: 0o755, text: p.text}}, r.top()...)
+		files := slices.Concat([]file{{name: "zeph.exe", mode: 0o755, text: p.text}}, r.top(), r.pages)
 		return r.writeArchive(name+".zip", name+"/", files, zipped)
 	}
 	links := []file{{name: "zeph", mode: 0o755, text: p.text}, {name: "zeph-mon", link: "zeph"}, {name: "zeph-osd", link: "zeph"}, {name: "zeph-s3", mode: 0o755, text: p.s3}}
-	if err := r.writeArchive(name+".tar.gz", name+"/", append(links, r.common...), tarball); err != nil || p.os != "linux" {
+	if err := r.writeArchive(name+".tar.gz", name+"/", slices.Concat(links, r.common, r.pages), tarball); err != nil || p.os != "linux" {
 		return err
 	}
 	if err := r.packDebian(p); err != nil {

@@ -21,7 +21,8 @@ var released = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 func example(t *testing.T) (*release, *program) {
 	t.Chdir("../..") // as make does
 	r := &release{ctx: t.Context(), out: t.TempDir(), version: "1.2.0-rc1", revision: "88fa0ca", at: released}
-	r.common = []file{{name: "README.md", mode: 0o644, text: []byte("x")}, {name: "man/man1/zeph.1", mode: 0o644, text: []byte(".TH")}, {name: "systemd/zeph-mon@.service", mode: 0o644, text: []byte("[Unit]")}}
+	r.common = []file{{name: "man/man1/zeph.1", mode: 0o644, text: []byte(".TH")}, {name: "systemd/zeph-mon@.service", mode: 0o644, text: []byte("[Unit]")}}
+	r.pages = []file{{name: "README.md", mode: 0o644, text: []byte("x")}, {name: "LICENSE", mode: 0o644, text: []byte("y")}}
 	return r, &program{os: "linux", arch: "arm64", text: []byte("program"), s3: []byte("gateway")}
 }
 
@@ -62,7 +63,8 @@ func TestDebianPackage(t *testing.T) {
 		{"--info", []string{"Version: 1.2.0~rc1\n", "Architecture: arm64\n", "ca-certificates", "postinst", "conffiles"}},
 		{"--contents", []string{
 			"-rwxr-xr-x root/root         7 2026-01-02 03:04 ./usr/bin/zeph\n", "./usr/bin/zeph-osd -> zeph\n", "./usr/bin/zeph-s3\n", "./etc/default/zeph\n",
-			"./usr/lib/systemd/system/zeph-mon@.service\n", "./usr/share/man/man1/zeph.1.gz\n", "./usr/share/doc/zeph/README.md.gz\n",
+			"./usr/lib/systemd/system/zeph-mon@.service\n", "./usr/share/man/man1/zeph.1.gz\n", "./usr/share/doc/zeph/README.md\n",
+			"./usr/share/doc/zeph/LICENSE -> ../../common-licenses/Apache-2.0\n",
 		}},
 	} {
 		cmd := exec.Command("dpkg-deb", c.flag, path)
