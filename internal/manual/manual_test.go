@@ -15,7 +15,10 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/spf13/cobra"
+
 	"zeph/internal/programs"
+	"zeph/pkg/cli"
 )
 
 const root = "../.."
@@ -66,6 +69,28 @@ func TestLinksResolve(t *testing.T) {
 	}
 }
 
+// TestIndexIsComplete checks that every page can be reached from the manual's index, directly or through the README of
+// its own directory.
+func TestIndexIsComplete(t *testing.T) {
+	t.Parallel()
+	texts := documents(t)
+	linksTo := func(index, page string) bool {
+		return slices.ContainsFunc(matches(link, texts[index]), func(target string) bool {
+			file, _, _ := strings.Cut(target, "#")
+			return filepath.Join(filepath.Dir(index), file) == page
+		})
+	}
+	const index = "docs/README.md"
+	for page := range texts {
+		if !strings.HasPrefix(page, "docs/") || page == index || linksTo(index, page) {
+			continue
+		}
+		if local := filepath.Join(filepath.Dir(page), "README.md"); !linksTo(index, local) || !linksTo(local, page) {
+			t.Errorf("%s is not listed in %s", page, index)
+		}
+	}
+}
+
 var heading = regexp.MustCompile(`(?m)^#+ (.+)$`)
 
 func hasSection(t *testing.T, path, section string) bool {
@@ -82,10 +107,12 @@ func hasSection(t *testing.T, path, section string) bool {
 	return false
 }
 
+var notInAnchor = regexp.MustCompile(`[^\p{L}\p{N}_-]`)
+
 // anchor returns the link target that GitHub generates for a heading.
 func anchor(title string) string {
 	title = strings.ReplaceAll(strings.ToLower(title), " ", "-")
-	return regexp.MustCompile(`[^\p{L}\p{N}_-]`).ReplaceAllString(title, "")
+	return notInAnchor.ReplaceAllString(title, "")
 }
 
 // treePath matches files and folders of the tree in backquotes, such as `pkg/crush/straw2.go` or `pkg/pg/testdata`.
@@ -251,63 +278,53 @@ func TestDependenciesAreDecided(t *testing.T) {
 var command = regexp.MustCompile("(?m)(?:^|`|\\$ )(?:bin/)?zeph ([a-z][a-z0-9]*(?: [a-z][a-z-]*)?)")
 
 func TestCommandsExist(t *testing.T) {
-	t.Parallel()
-	zeph := buildZeph(t)
-	help := func(args ...string) string {
-		out, err := exec.Command(zeph, append(args, "--help")...).CombinedOutput()
-		if err != nil {
-			t.Fatalf("zeph %s --help: %v\n%s", strings.Join(args, " "), err, out)
-		}
-		return string(out)
-	}
-	nouns := help()
+	zeph := cli.Command()
+	zeph.InitDefaultHelpCmd()
+	zeph.InitDefaultCompletionCmd()
 	for name, text := range documents(t) {
 		for _, words := range matches(command, text) {
 			noun, verb, _ := strings.Cut(words, " ")
-			if !lists(nouns, noun) {
-				t.Errorf("%s names zeph %s: no such command", name, noun)
-				continue
-			}
-			verbs := help(noun)
-			if verb != "" && strings.Contains(verbs, "Available Commands:") && !lists(verbs, verb) {
+			c := subcommand(zeph, noun)
+			if c == nil || verb != "" && c.HasAvailableSubCommands() && subcommand(c, verb) == nil {
 				t.Errorf("%s names zeph %s: no such command", name, words)
 			}
 		}
 	}
 }
 
-// TestCommandsAreDocumented checks that one of two pages has each command. A verb may be on a line that begins with its
-// noun.
-func TestCommandsAreDocumented(t *testing.T) {
-	t.Parallel()
-	zeph := buildZeph(t)
-	texts := documents(t)
-	lines := strings.Split(texts["docs/use/cli.md"]+texts["docs/use/go.md"], "\n")
-	var walk func(words ...string)
-	walk = func(words ...string) {
-		out, err := exec.Command(zeph, append(words, "--help")...).CombinedOutput()
-		if err != nil {
-			t.Fatalf("zeph %v --help: %v", words, err)
-		}
-		_, verbs, some := strings.Cut(string(out), "Available Commands:\n")
-		verbs, _, _ = strings.Cut(verbs, "\n\n")
-		for _, verb := range matches(regexp.MustCompile(`(?m)^  (\S+) `), verbs) {
-			if verb != "help" && verb != "completion" {
-				walk(append(slices.Clone(words), verb)...)
-			}
-		}
-		if some {
-			return
-		}
-		noun, verb := strings.Join(words[:len(words)-1], " "), words[len(words)-1]
-		if !slices.ContainsFunc(lines, func(line string) bool {
-			return strings.Contains(line, "`zeph "+strings.Join(words, " ")) ||
-				noun != "" && strings.Contains(line, "`zeph "+noun) && strings.Contains(line, "`"+verb+"`")
-		}) {
-			t.Errorf("no page has zeph %s", strings.Join(words, " "))
+// subcommand returns the subcommand that the parent's help lists under a name, or nil.
+func subcommand(parent *cobra.Command, name string) *cobra.Command {
+	for _, c := range parent.Commands() {
+		if c.Name() == name && !c.Hidden {
+			return c
 		}
 	}
-	walk()
+	return nil
+}
+
+// TestCommandsAreDocumented checks that the command tables list every command. A verb may stand alone on a line that
+// also names its noun.
+func TestCommandsAreDocumented(t *testing.T) {
+	texts := documents(t)
+	lines := strings.Split(texts["docs/use/cli.md"]+texts["docs/use/placement-tools.md"]+
+		texts["docs/experiment/local-cluster.md"], "\n")
+	var walk func(parent *cobra.Command)
+	walk = func(parent *cobra.Command) {
+		for _, c := range parent.Commands() {
+			names := func(line string) bool {
+				return strings.Contains(line, "`"+c.CommandPath()) || parent.HasParent() &&
+					strings.Contains(line, "`"+parent.CommandPath()) && strings.Contains(line, "`"+c.Name()+"`")
+			}
+			switch {
+			case !c.IsAvailableCommand() || c.Name() == "completion":
+			case c.HasAvailableSubCommands():
+				walk(c)
+			case !slices.ContainsFunc(lines, names):
+				t.Errorf("no command table lists %s", c.CommandPath())
+			}
+		}
+	}
+	walk(cli.Command())
 }
 
 // TestTranscripts runs the commands in console blocks from the root of the tree, and compares their output with the
@@ -372,9 +389,6 @@ func buildZeph(t *testing.T) string {
 	}
 	return zeph
 }
-
-// lists reports whether a help text has a line for the command.
-func lists(help, command string) bool { return strings.Contains(help, "\n  "+command+" ") }
 
 // matches returns the text of the first group for each match of a pattern.
 func matches(pattern *regexp.Regexp, text string) []string {
