@@ -84,7 +84,7 @@ func (o *Objecter) route(op *op) route {
 		return waiting("pg %v of pool '%s' has no OSD that is up", op.pg, pool.Name)
 	}
 	r := o.routeToOSD(at.ActingPrimary)
-	r.interval.Interval = placement.IntervalOf(pool, &at)
+	r.interval.Interval = placement.IntervalOfPG(pool, op.pg, &at)
 	return r
 }
 

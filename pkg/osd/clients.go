@@ -20,7 +20,7 @@ func (c *Core) fromClient(m core.Received, id osdmap.PGID, on *wire.Target, byte
 		c.gate.noAccess(&m, what)
 		return
 	}
-	if err := c.checkTarget(id, on); err != nil {
+	if err := c.checkTarget(id, on, m.Epoch); err != nil {
 		c.fail(m.Request, err)
 		return
 	}
@@ -33,8 +33,8 @@ func (c *Core) fromClient(m core.Received, id osdmap.PGID, on *wire.Target, byte
 	c.give(c.pgs.get(id), m)
 }
 
-// checkTarget returns an error if an operation was sent to the wrong PG or OSD.
-func (c *Core) checkTarget(id osdmap.PGID, on *wire.Target) *wire.Error {
+// checkTarget returns an error if an operation was sent to the wrong PG or OSD. sent is the epoch of the sender's osdmap.
+func (c *Core) checkTarget(id osdmap.PGID, on *wire.Target, sent osdmap.Epoch) *wire.Error {
 	m := c.cur.Map()
 	pool, ok := m.Pool(id.Pool)
 	if !ok {
@@ -46,7 +46,11 @@ func (c *Core) checkTarget(id osdmap.PGID, on *wire.Target) *wire.Error {
 	if on != nil {
 		o := placement.Object{Name: on.Object, Namespace: on.Namespace, Key: on.Key}
 		if at := o.PG(&pool); at != id {
-			return wire.Denied.Errorf("object %q belongs to pg %v, not %v", on.Object, at, id)
+			code := wire.Denied
+			if sent < pool.LastChange { // the PG may have split since
+				code = wire.WrongPrimary
+			}
+			return code.Errorf("object %q belongs to pg %v, not %v", on.Object, at, id)
 		}
 	}
 	at, _ := c.cur.PG(id)

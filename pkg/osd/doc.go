@@ -15,6 +15,7 @@
 //	core.go, start.go, stop.go   the parts and their wiring; loading the store; graceful shutdown
 //	messages.go, clients.go      dispatch of messages and results; routing a client operation to its PG
 //	epochs.go, pgs.go            applying new osdmaps to the PGs, which process every epoch
+//	split.go                     splits PGs that are too wide for an osdmap
 //	effects.go                   what PGs request from each other and from the OSD
 //	tick.go, rest.go             the timer, which fires less often on an idle OSD
 //	inspect.go, numbers.go       read-only access for tests and simulations; the reply to "osd stats"

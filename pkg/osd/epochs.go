@@ -26,6 +26,7 @@ func (c *Core) enforce(upTo osdmap.Epoch) {
 // enter acts on the osdmap t, which has just replaced the previous one.
 func (c *Core) enter(before, t *placement.Table) {
 	if c.phase != stopping {
+		c.reshape(t)
 		c.createPGs(before, t)
 	}
 	switch c.life.noteOwnState(t.Map()) {

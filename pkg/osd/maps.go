@@ -187,7 +187,7 @@ func (ms *maps) views(ids []osdmap.PGID, t *placement.Table) ([][]pg.View, error
 			}
 			v := pg.View{Map: m}
 			if pool, ok := m.Pool(id.Pool); ok {
-				v.Mapping = mp.Map(&s, &pool, id)
+				v.Mapping = mp.Map(&s, &pool, pool.PGOf(id.Seed)) // before a split, the ancestor had the objects
 			}
 			views[i] = append(views[i], v)
 		}

@@ -32,8 +32,10 @@ type mini struct {
 	failed map[osdmap.OSDID]map[osdmap.OSDID]bool                  // by target: OSDs that report it
 	stats  map[osdmap.PGID]wire.PGStat
 	logs   strings.Builder
-	set    Settings // for OSDs that start from now on
-	pgs    uint32   // number of PGs in the pool
+	set    Settings                               // for OSDs that start from now on
+	pgs    uint32                                 // number of PGs in the pool
+	table  *placement.Table                       // cache of the method primary
+	loses  func(from *miniOSD, e *core.Send) bool // selects messages that never arrive; nil: none
 }
 
 type miniOSD struct {
@@ -153,7 +155,9 @@ func (m *mini) post(o *miniOSD, ev core.Event) {
 func (m *mini) effect(o *miniOSD, e core.Effect) {
 	switch e := e.(type) {
 	case core.Send:
-		m.send(o, e, 0, 0)
+		if m.loses == nil || !m.loses(o, &e) {
+			m.send(o, e, 0, 0)
+		}
 	case core.Call:
 		m.call(o, e)
 	case core.Reply:
@@ -239,6 +243,10 @@ func (m *mini) call(o *miniOSD, e core.Call) {
 				m.step(o, a)
 			}
 		})
+	}
+	if m.loses != nil && m.loses(o, &e.Send) {
+		m.after(e.Timeout, func() { then(nil, nil, core.ErrTimeout) })
+		return
 	}
 	if e.To.Entity.Kind() == wire.Mon {
 		from := *o
@@ -417,11 +425,13 @@ func (m *mini) clean() bool {
 }
 
 func (m *mini) primary(id osdmap.PGID) *miniOSD {
-	table, err := placement.NewTable(m.atlas.newest())
-	if err != nil {
-		m.t.Fatal(err)
+	if m.table == nil || m.table.Map() != m.atlas.newest() {
+		var err error
+		if m.table, err = placement.NewTable(m.atlas.newest()); err != nil {
+			m.t.Fatal(err)
+		}
 	}
-	at, _ := table.PG(id)
+	at, _ := m.table.PG(id)
 	if at.ActingPrimary < 0 || m.osds[at.ActingPrimary].core == nil {
 		return nil
 	}

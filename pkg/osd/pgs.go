@@ -34,11 +34,17 @@ func (c *Core) feed(s *localPG, ev any) {
 }
 
 // catchUp passes a PG all epochs up to the current one, one by one (protocol 3.1, hazard 30).
-func (c *Core) catchUp(s *localPG) {
-	if s.epoch >= c.epoch() {
+func (c *Core) catchUp(s *localPG) { c.catchUpTo(s, c.epoch()) }
+
+// catchUpTo is like catchUp, but stops after an epoch.
+func (c *Core) catchUpTo(s *localPG, last osdmap.Epoch) {
+	if s.epoch >= last {
 		return
 	}
 	for _, t := range c.maps.since(s.epoch + 1) {
+		if t.Map().Epoch() > last {
+			return
+		}
 		s.epoch = t.Map().Epoch()
 		c.feed(s, pg.NewMap{View: view(t, s.id)})
 	}

@@ -50,12 +50,21 @@ import (
 //	rot PG                                    damage the record of a PG in the store
 //	pgs                                       show new intervals of PGs from now on
 //	disk holds · disk goes on                 make nothing durable · make all that waits durable
+//
+// A script that starts with the command "cluster" runs several OSDs instead, see clusterPlay.
 func TestScripts(t *testing.T) {
 	t.Parallel()
 	script.Play(t, func(t *testing.T) script.Machine {
 		t.Parallel()
 		p := newPlay(t)
+		var cluster *clusterPlay
 		return func(command string) script.Result {
+			if strings.HasPrefix(command, "cluster ") {
+				cluster = &clusterPlay{t: t}
+			}
+			if cluster != nil {
+				return script.Lines(cluster.do(strings.Fields(command)))
+			}
 			p.trace.Reset()
 			p.do(strings.Fields(command))
 			return script.Result{Output: p.trace.String()}

@@ -116,10 +116,13 @@ func (c *Core) begin(l *loaded) error {
 			c.open(s.image)
 		case known:
 			c.log(core.Error, "damaged pg: it will be replaced from its other copies", "pg", s.image.PG, "epoch", c.epoch(), "err", s.image.Err)
-			damaged = append(damaged, s.image.PG)
+			damaged = append(damaged, c.splitCorrupt(s.image.Span)...)
 		default:
 			c.log(core.Error, "damaged pg of a deleted pool: its data stay in the store", "pg", s.image.PG, "epoch", c.epoch(), "err", s.image.Err)
 		}
+	}
+	for _, t := range c.maps.since(0) {
+		c.reshape(t)
 	}
 	c.create(damaged, c.cur, true)
 	c.catchUpSome()

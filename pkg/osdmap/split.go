@@ -25,6 +25,19 @@ func (p *Pool) PGOf(hash uint32) PGID {
 	return PGID{p.ID, hash & mask}
 }
 
+// SpanBits returns how many low bits of a hash must equal a PG's seed for the object to belong to it, in a pool with
+// pgNum PGs. Each split of the PG adds one.
+func SpanBits(seed, pgNum uint32) uint8 {
+	if pgNum <= 1 {
+		return 0
+	}
+	b := bits.Len32(pgNum - 1)
+	if half := uint32(1) << (b - 1); seed < half && uint64(seed)+uint64(half) >= uint64(pgNum) {
+		b-- // the other half would be a PG that the pool does not have yet
+	}
+	return uint8(b)
+}
+
 // checkResize checks a pool's pg_num and targets, and clears the targets that it has reached. old is the pool's previous
 // state, or nil if it is new.
 func (m *Map) checkResize(old, p *Pool) error {

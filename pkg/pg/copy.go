@@ -29,16 +29,8 @@ type localCopy struct {
 // load initializes the replica from its stored image.
 func (c *localCopy) load(img *Image) {
 	c.info, c.stats, c.unsure = img.Info, img.Stats, img.Unsure
-	c.log = pglog{tail: img.Info.LogTail, entries: img.Log}
+	c.narrow(pglog{tail: img.Info.LogTail, entries: img.Log}, img.Dups, img.Missing)
 	c.info.LastUpdate = c.log.head() // a write appends a log entry without rewriting the stored info
-	for _, m := range img.Missing {
-		c.missing.set(c.keyOf(m.Object), m)
-	}
-	c.results.trimmed = img.Dups
-	for _, d := range img.Dups {
-		c.results.byAsker[d.Asker] = result{d.Version, d.Code}
-	}
-	c.addResults(c.log.entries)
 }
 
 // describe returns this replica's info in the form that is sent to peers.
@@ -54,7 +46,7 @@ func (c *localCopy) describe() wire.PGInfo {
 
 // putInfo adds the info to a transaction.
 func (c *localCopy) putInfo(t *store.Txn) {
-	c.info.Epoch = c.m.Epoch()
+	c.info.Epoch = max(c.info.Epoch, c.Epoch()) // a PG whose maps were trimmed splits before it has one
 	t.SetInfo(c.cfg.PG, wire.AppendBody(nil, &c.info))
 }
 

@@ -57,6 +57,7 @@
 //	pg.go               PG, Step, and event dispatch
 //	interval.go         startup, new maps and interval changes
 //	remove.go           removal of a replica
+//	split.go            dividing a replica in two when pg_num rises
 //	corrupt.go          corrupt records in pools of size 1
 //	damaged.go          replicas that are unreadable or have lost data
 //	event.go            events that the OSD passes to a PG, and effects that it executes

@@ -23,6 +23,7 @@ type Open struct {
 type Create struct {
 	// Views holds the PG's mapping for each epoch, in order. It starts at the pool's creation or at the oldest
 	// available map, whichever is later, and ends at the current epoch.
+	// In epochs before a split created the PG, they have the mapping of its ancestor.
 	Views []View
 
 	// Damaged is set if the PG is in the store but is corrupt and cannot be read. Only its objects are kept (5.11).

@@ -11,6 +11,7 @@ import (
 // Image holds a PG's stored metadata, which is everything except its objects.
 type Image struct {
 	PG      osdmap.PGID
+	Span    store.Span // as the store reports it, even if Err is set
 	Info    wire.PGInfo
 	Log     []wire.PGEntry
 	Missing []wire.PGMissing
@@ -22,7 +23,7 @@ type Image struct {
 
 // ReadImage reads a PG from the store. It is called within a core.Read.
 func ReadImage(r store.Reader, id osdmap.PGID) *Image {
-	img := &Image{PG: id}
+	img := &Image{PG: id, Span: store.Span{PG: id, Bits: 32}} // never too wide, if the store does not tell
 	if err := img.read(r); err != nil {
 		img.Err = fmt.Errorf("pg %v: %w", id, err)
 	}
@@ -31,12 +32,18 @@ func ReadImage(r store.Reader, id osdmap.PGID) *Image {
 
 func (img *Image) read(r store.Reader) error {
 	state, err := r.PG(img.PG)
+	if state.Span.PG == img.PG {
+		img.Span = state.Span
+	}
 	if err != nil {
 		return err
 	}
 	img.Stats, img.Unsure = state.Stats, state.LostWrites
 	if err := wire.ParseBody(state.Info, &img.Info, false); err != nil {
 		return fmt.Errorf("info: %w", err)
+	}
+	if store.SpanOf(img.PG, img.Info.PGNum) != state.Span {
+		return fmt.Errorf("info: pg_num %d does not give a span of %d bits", img.Info.PGNum, state.Span.Bits)
 	}
 	if img.Log, err = readLog(r, img.PG, store.Version{}); err != nil {
 		return err

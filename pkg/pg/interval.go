@@ -28,8 +28,7 @@ func (pg *PG) open(ev Open) {
 
 // create initializes a PG that is not in the store, reconstructing its past intervals from the old maps (11.1).
 func (pg *PG) create(ev Create) {
-	first := ev.Views[0].Map
-	pool, _ := first.Pool(pg.cfg.PG.Pool)
+	pool, _ := ev.Views[len(ev.Views)-1].Map.Pool(pg.cfg.PG.Pool)
 	pg.own.info = wire.PGInfo{Created: pool.Created, PGNum: pool.PGNum, Cleared: pool.Created}
 	var t store.Txn
 	t.MakePG(pg.cfg.PG, pool.PGNum)
@@ -40,7 +39,7 @@ func (pg *PG) create(ev Create) {
 		if i == 0 {
 			next.CutOff = v.Map.Epoch() > pool.Created
 			pg.own.info.Interval = next
-		} else if !sameInterval(&pg.own.info.Interval, &next) {
+		} else if !pg.continues(prev, &next) {
 			pg.closeInterval(prev, v.Map.Epoch())
 			pg.own.info.Interval = next
 		}
@@ -69,11 +68,12 @@ func (pg *PG) newMap(v View) {
 	}
 	next := pg.intervalOf(v)
 	oldUp := pg.iv.Up
-	if !gap && pg.intervalSeq > 0 && sameInterval(&pg.own.info.Interval, &next) {
+	same := !gap && pg.continues(prev, &next)
+	if same && pg.intervalSeq > 0 {
 		pg.continueInterval()
 		return
 	}
-	if !gap && pg.intervalSeq == 0 && sameInterval(&pg.own.info.Interval, &next) {
+	if same {
 		return // the PG is still starting up, and more maps will follow
 	}
 	pg.stop(wire.Interrupted.Errorf("pg %v has a new interval", pg.cfg.PG))
@@ -130,6 +130,12 @@ func (pg *PG) intervalOf(v View) wire.PGInterval {
 func memberOf(m *osdmap.Map, id osdmap.OSDID) wire.PGMember {
 	o, _ := m.OSD(id)
 	return wire.PGMember{OSD: id, Store: o.Store, GID: wire.GID(o.GID)}
+}
+
+// continues reports whether the current interval goes on in pg.m. prev is the map before it, and next the result of
+// intervalOf. A split ends the interval of both halves, even if their members stay the same (4.1).
+func (pg *PG) continues(prev *osdmap.Map, next *wire.PGInterval) bool {
+	return sameInterval(&pg.own.info.Interval, next) && pg.spanIn(prev) == pg.spanIn(pg.m)
 }
 
 // sameInterval reports whether two maps belong to the same interval (4.1). One side may have been loaded from the

@@ -33,6 +33,9 @@ func (r keyRange) bounds(span store.Span) (from, to store.Key) {
 	if !r.end && r.to.Compare(to) < 0 {
 		to = r.to.Next()
 	}
+	if from.Compare(to) > 0 { // after a split, a cursor may lie in the other half
+		from = to
+	}
 	return from, to
 }
 

@@ -184,6 +184,9 @@ func listPage(r store.Reader, span store.Span, pool *osdmap.Pool, l *wire.List) 
 			}
 		}
 		if !more {
+			if to.Pool == span.PG.Pool { // otherwise this is the last span
+				reply.Next = cursorAt(to)
+			}
 			return page
 		}
 	}

@@ -11,6 +11,9 @@ import (
 // pglog is a replica's log, oldest entry first. If two logs contain an entry with the same version, they are identical
 // up to and including that entry, because only an epoch's primary creates versions in that epoch and a replica appends
 // an entry only after its predecessor.
+//
+// A split removes the entries of the other half, which leaves gaps. The last version of each epoch always has an entry,
+// if only a marker, so the log still tells which versions belong to its history (21.3).
 type pglog struct {
 	tail    wire.PGVersion // version of the newest entry that was trimmed
 	entries []wire.PGEntry
@@ -29,13 +32,14 @@ func (l *pglog) after(v wire.PGVersion) int {
 	return sort.Search(len(l.entries), func(i int) bool { return l.entries[i].Version.Compare(v) > 0 })
 }
 
-// has reports whether v is the version of an entry or of the tail.
+// has reports whether a version is that of the tail, of an entry, or of one that a split has removed. The versions of an
+// epoch form a single chain, so a log with one of them has the earlier ones in its history.
 func (l *pglog) has(v wire.PGVersion) bool {
-	if v == l.tail {
-		return true
+	if v.Compare(l.tail) <= 0 {
+		return v == l.tail
 	}
-	at := l.after(v)
-	return at > 0 && l.entries[at-1].Version == v
+	at := sort.Search(len(l.entries), func(i int) bool { return l.entries[i].Version.Compare(v) >= 0 })
+	return at < len(l.entries) && l.entries[at].Version.Epoch == v.Epoch
 }
 
 // common returns the newest version that both logs contain, or false if they do not overlap.
@@ -44,6 +48,9 @@ func common(own, other *pglog) (wire.PGVersion, bool) {
 		if other.has(own.entries[i].Version) {
 			return own.entries[i].Version, true
 		}
+	}
+	if own.has(other.tail) { // it may lie in a gap
+		return other.tail, true
 	}
 	return own.tail, other.has(own.tail)
 }
@@ -73,11 +80,16 @@ func (c *localCopy) merge(t *store.Txn, auth *pglog) bool {
 	}
 	divergent := slices.Clone(c.log.entries[c.log.after(at):])
 	fresh := auth.entries[auth.after(at):]
+	if kept := (pglog{c.log.tail, c.log.entries[:c.log.after(at)]}); kept.head() != at {
+		c.sometimes("pg undoes entries up to a gap in its log")
+		fresh = slices.Concat([]wire.PGEntry{{Version: at}}, fresh) // at ends its epoch now, so it needs a marker
+		at = kept.head()
+	}
 	changed := map[store.Key]*wire.PGMissing{}
 	removed := map[store.Key]bool{}
 	for _, e := range divergent { // an object's oldest divergent entry names the version to roll back to
 		k := c.keyOf(e.Object)
-		if _, seen := changed[k]; seen || isBeyondCursor(&c.info, k) {
+		if _, seen := changed[k]; seen || isMarker(&e) || isBeyondCursor(&c.info, k) {
 			continue
 		}
 		removed[k] = true
@@ -88,7 +100,7 @@ func (c *localCopy) merge(t *store.Txn, auth *pglog) bool {
 	}
 	for _, e := range fresh {
 		k := c.keyOf(e.Object)
-		if isBeyondCursor(&c.info, k) {
+		if isMarker(&e) || isBeyondCursor(&c.info, k) {
 			continue
 		}
 		if e.Delete {

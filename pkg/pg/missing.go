@@ -105,9 +105,6 @@ func (c *localCopy) changeMissing(t *store.Txn, changed map[store.Key]*wire.PGMi
 	var rows []store.Row
 	keys := sortedKeys(changed)
 	rewriteAll := len(keys) > maxChangedRows // individual changes could make the transaction too large
-	if rewriteAll {
-		t.DeleteRows(c.cfg.PG, missingPrefix, afterPrefix(missingPrefix))
-	}
 	for _, k := range keys {
 		if old, ok := c.missing.need[k]; ok {
 			if key := missingPrefix + versionKey(old.Need); !rewriteAll {
@@ -123,11 +120,24 @@ func (c *localCopy) changeMissing(t *store.Txn, changed map[store.Key]*wire.PGMi
 		}
 	}
 	if rewriteAll {
-		rows = rows[:0]
-		for _, m := range c.missing.list() {
-			rows = append(rows, missingRow(m))
-		}
+		c.putMissing(t)
+	} else {
+		c.setMissingRows(t, rows)
 	}
+}
+
+// putMissing replaces the stored missing set by the one in memory.
+func (c *localCopy) putMissing(t *store.Txn) {
+	t.DeleteRows(c.cfg.PG, missingPrefix, afterPrefix(missingPrefix))
+	var rows []store.Row
+	for _, m := range c.missing.list() {
+		rows = append(rows, missingRow(m))
+	}
+	c.setMissingRows(t, rows)
+}
+
+// setMissingRows adds rows of missing objects, in any order, to a transaction.
+func (c *localCopy) setMissingRows(t *store.Txn, rows []store.Row) {
 	if len(rows) > 0 {
 		slices.SortFunc(rows, func(a, b store.Row) int { return compareStrings(a.Key, b.Key) })
 		t.SetRows(c.cfg.PG, rows...)

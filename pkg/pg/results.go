@@ -50,7 +50,7 @@ func (c *localCopy) keepTrimmedResults(t *store.Txn, cut []wire.PGEntry) {
 		if n := len(c.results.trimmed); e.Asker.GID == 0 || n > 0 && e.Version.Compare(c.results.trimmed[n-1].Version) <= 0 {
 			continue // no client request, or already trimmed: a log merge can bring back trimmed entries
 		}
-		d := wire.PGDup{Asker: e.Asker, Version: e.Version, Code: e.Code, Modified: e.Modified}
+		d := wire.PGDup{Asker: e.Asker, Version: e.Version, Code: e.Code, Modified: e.Modified, Hash: e.Object.Hash}
 		c.results.trimmed = append(c.results.trimmed, d)
 		rows = append(rows, resultRow(d))
 	}
@@ -66,16 +66,24 @@ func (c *localCopy) dropOldResults(t *store.Txn) {
 	n := 0
 	for n < len(c.results.trimmed) {
 		left := len(c.results.trimmed) - n + len(c.log.entries)
-		old := int64(c.now.Wall)-int64(c.results.trimmed[n].Modified) > c.settings.DupAge.Milliseconds()
-		if left > c.settings.MaxDups || left > c.settings.MinDups && old {
+		if left > c.settings.MaxDups || left > c.settings.MinDups && c.isExpired(&c.results.trimmed[n]) {
 			n++
 			continue
 		}
 		break
 	}
-	if n == 0 {
-		return
+	if n > 0 {
+		c.dropResults(t, n)
 	}
+}
+
+// isExpired reports whether a result is so old that no client waits for it any more.
+func (c *localCopy) isExpired(d *wire.PGDup) bool {
+	return int64(c.now.Wall)-int64(d.Modified) > c.settings.DupAge.Milliseconds()
+}
+
+// dropResults drops the n oldest results.
+func (c *localCopy) dropResults(t *store.Txn, n int) {
 	for _, d := range c.results.trimmed[:n] {
 		if c.results.byAsker[d.Asker].version == d.Version {
 			delete(c.results.byAsker, d.Asker)
@@ -93,15 +101,22 @@ func (c *localCopy) replaceResults(t *store.Txn, kept []wire.PGDup, tail wire.PG
 	c.results = newResults()
 	c.results.trimmed = slices.Clone(kept)
 	c.info.DupTail = tail
-	var rows []store.Row
 	for _, d := range kept {
 		c.results.byAsker[d.Asker] = result{d.Version, d.Code}
-		rows = append(rows, resultRow(d))
+	}
+	c.putResults(t)
+	c.addResults(c.log.entries)
+}
+
+// putResults adds the results of all trimmed entries to a transaction.
+func (c *localCopy) putResults(t *store.Txn) {
+	rows := make([]store.Row, len(c.results.trimmed))
+	for i, d := range c.results.trimmed {
+		rows[i] = resultRow(d)
 	}
 	if len(rows) > 0 {
 		t.SetRows(c.cfg.PG, rows...)
 	}
-	c.addResults(c.log.entries)
 }
 
 // resultRow returns the key-value entry that stores a result.

@@ -10,9 +10,8 @@ import (
 // epoch that changes one of them. OSDs, monitors and clients must agree on when that happens, because the PG's members
 // then peer, the leader rejects a pg_temp for the old interval, and clients resend their operations.
 //
-// Three values need no field, because they cannot change on their own from one epoch to the next:
+// Two values need no field, because they cannot change on their own from one epoch to the next:
 //
-//   - the pool's pg_num, which osdmap.Map.Apply never lets change;
 //   - the primary of Up, which is Up[0] in a replicated pool, the only type that monitors create;
 //   - a member's incarnation and store, which change only after an epoch in which it is down (protocol 3.2).
 //
@@ -23,9 +22,17 @@ type Interval struct {
 	Primary       osdmap.OSDID   // the primary of Acting, or NoOSD
 	Size, MinSize uint32
 	LeaseMS       uint32 // the pool's read_lease_interval, in milliseconds
+	Bits          uint8  // of the PG's span, see osdmap.SpanBits; a split adds one
 }
 
-// IntervalOf returns the values of a PG's interval, from its pool and its mapping in one epoch.
+// IntervalOfPG returns the values of a PG's interval, from its pool and its mapping in one epoch.
+func IntervalOfPG(pool *osdmap.Pool, pg osdmap.PGID, m *Mapping) Interval {
+	iv := IntervalOf(pool, m)
+	iv.Bits = osdmap.SpanBits(pg.Seed, pool.PGNum)
+	return iv
+}
+
+// IntervalOf is like IntervalOfPG, but leaves Bits zero, so comparing its results misses splits.
 func IntervalOf(pool *osdmap.Pool, m *Mapping) Interval {
 	return Interval{
 		Up: m.Up, Acting: m.Acting, Primary: m.ActingPrimary,
@@ -36,5 +43,5 @@ func IntervalOf(pool *osdmap.Pool, m *Mapping) Interval {
 // Equal reports whether all values are the same. The order of the OSDs matters.
 func (iv Interval) Equal(other Interval) bool {
 	return iv.Primary == other.Primary && iv.Size == other.Size && iv.MinSize == other.MinSize && iv.LeaseMS == other.LeaseMS &&
-		slices.Equal(iv.Up, other.Up) && slices.Equal(iv.Acting, other.Acting)
+		iv.Bits == other.Bits && slices.Equal(iv.Up, other.Up) && slices.Equal(iv.Acting, other.Acting)
 }

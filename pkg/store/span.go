@@ -17,17 +17,7 @@ type Span struct {
 // pool has PGs of two sizes: those that the next power of two would split are twice as large. The
 // seed must be lower than pgNum.
 func SpanOf(pg osdmap.PGID, pgNum uint32) Span {
-	if pgNum == 0 {
-		return Span{PG: pg}
-	}
-	b := bits.Len32(pgNum - 1)
-	if b > 0 {
-		half := uint32(1) << (b - 1)
-		if pg.Seed < half && uint64(pg.Seed)+uint64(half) >= uint64(pgNum) {
-			b-- // the other half would be a PG that the pool does not have
-		}
-	}
-	return Span{PG: pg, Bits: uint8(b)}
+	return Span{PG: pg, Bits: osdmap.SpanBits(pg.Seed, pgNum)}
 }
 
 // Has reports whether an object belongs to the span.

@@ -117,11 +117,12 @@ type Cursor struct {
 	Name      string `cbor:"3,keyasint,omitempty"` // empty: before all objects with this hash
 }
 
-// ListReply is the reply to a List.
+// ListReply is the reply to a List. Without More, Next is zero for the last PG in hash order, and for every PG in
+// releases up to 0.2, whose PGs never split.
 type ListReply struct {
 	Objects []Listed `cbor:"1,keyasint,omitempty"`
-	Next    Cursor   `cbor:"2,keyasint,omitzero"` // where to continue
-	More    bool     `cbor:"3,keyasint,omitzero"` // more objects follow
+	Next    Cursor   `cbor:"2,keyasint,omitzero"` // where to continue; without More: the start of the next PG
+	More    bool     `cbor:"3,keyasint,omitzero"` // more objects of this PG follow
 }
 
 // Listed is an object in a listing.

@@ -57,7 +57,7 @@ type PGInfo struct {
 	DupTail    PGVersion    `cbor:"13,keyasint,omitzero"`  // newest entry whose result is no longer kept
 	// Objects in the log that the replica is missing; only in messages.
 	Missing      uint64 `cbor:"14,keyasint,omitzero"`
-	PGNum        uint32 `cbor:"15,keyasint,omitzero"` // pg_num of the pool
+	PGNum        uint32 `cbor:"15,keyasint,omitzero"` // a pg_num that gives the replica's span
 	Objects      uint64 `cbor:"16,keyasint,omitzero"` // only in messages
 	Bytes        uint64 `cbor:"17,keyasint,omitzero"` // only in messages
 	Scrubbed     uint64 `cbor:"18,keyasint,omitzero"` // time of the last scrub, in milliseconds since 1970
@@ -87,7 +87,7 @@ type PGObject struct {
 // PGEntry is one entry of a PG's log.
 type PGEntry struct {
 	Version  PGVersion        `cbor:"1,keyasint"`
-	Object   PGObject         `cbor:"2,keyasint"`
+	Object   PGObject         `cbor:"2,keyasint"`          // empty: a marker for entries that a split has removed
 	Prior    PGVersion        `cbor:"3,keyasint,omitzero"` // version of the object before this write; zero: the object did not exist
 	Delete   bool             `cbor:"4,keyasint,omitzero"` // the write removed the object
 	Asker    Asker            `cbor:"5,keyasint"`
@@ -101,6 +101,7 @@ type PGDup struct {
 	Version  PGVersion        `cbor:"2,keyasint"`
 	Code     Code             `cbor:"3,keyasint,omitzero"`
 	Modified osdmap.UnixMilli `cbor:"4,keyasint,omitzero"` // when the primary ordered the write, in milliseconds since 1970
+	Hash     uint32           `cbor:"5,keyasint,omitzero"` // the object's hash, by which a split divides results; 0: unknown
 }
 
 // PGMissing is an object that a replica is missing.

@@ -54,13 +54,11 @@ func (m *mutant) scriptFile() string {
 	return filepath.Join(root, m.pkg, "testdata", name+".txt")
 }
 
-// hazards returns the hazards of the table. H33 is missing, since it needs a placement group that splits.
+// hazards returns the hazards of the table.
 func hazards() []string {
 	var all []string
-	for n := 1; n <= 45; n++ {
-		if n != 33 {
-			all = append(all, fmt.Sprintf("H%d", n))
-		}
+	for n := 1; n <= 53; n++ {
+		all = append(all, fmt.Sprintf("H%d", n))
 	}
 	return all
 }

@@ -135,7 +135,7 @@ func parseEdits(text string) (edits []edit, err error) {
 func (m *mutant) editedFiles(root fs.FS) (map[string]string, error) {
 	files := map[string]string{}
 	for _, e := range m.edits {
-		path := m.pkg + "/" + e.file
+		path := filepath.ToSlash(filepath.Join(m.pkg, e.file))
 		text, ok := files[path]
 		if !ok {
 			b, err := fs.ReadFile(root, path)

@@ -50,12 +50,13 @@ func (p *Mappings) Advance(m *osdmap.Map) {
 		}
 		before, after := old.Pool(pool.ID), t.Pool(pool.ID)
 		for seed := range before {
-			if !placement.IntervalOf(&was, &before[seed]).Equal(placement.IntervalOf(&pool, &after[seed])) {
-				p.intervalStart[osdmap.PGID{Pool: pool.ID, Seed: uint32(seed)}] = m.Epoch()
+			id := osdmap.PGID{Pool: pool.ID, Seed: uint32(seed)}
+			if !placement.IntervalOfPG(&was, id, &before[seed]).Equal(placement.IntervalOfPG(&pool, id, &after[seed])) {
+				p.intervalStart[id] = m.Epoch()
 			}
 		}
-		for seed := was.PGNum; seed < pool.PGNum; seed++ { // a split starts an interval in the parent and the child
-			p.intervalStart[was.PGOf(seed)], p.intervalStart[pool.PGOf(seed)] = m.Epoch(), m.Epoch()
+		for seed := was.PGNum; seed < pool.PGNum; seed++ { // children of a split
+			p.intervalStart[pool.PGOf(seed)] = m.Epoch()
 		}
 	}
 	for pool := range old.Map().Pools() {

@@ -1,0 +1,156 @@
+package pg
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"reflect"
+	"slices"
+	"testing"
+
+	"zeph/pkg/osdmap"
+	"zeph/pkg/store"
+	"zeph/pkg/store/mem"
+	"zeph/pkg/wire"
+)
+
+// storedCopy is a replica with a store of its own.
+type storedCopy struct {
+	*localCopy
+	t     *testing.T
+	store *mem.Store
+}
+
+func (c storedCopy) submit(txn *store.Txn) {
+	c.t.Helper()
+	check := func(err error) {
+		if err != nil {
+			c.t.Fatal(err)
+		}
+	}
+	check(c.store.Submit(txn, check))
+}
+
+// wholeCopy returns a replica of the only PG of a pool.
+func wholeCopy(t *testing.T, log pglog) storedCopy {
+	c := storedCopy{&New(Config{PG: thePG}).own, t, mem.New(mem.Config{})}
+	c.info.PGNum = 1
+	var txn store.Txn
+	txn.MakePG(thePG, 1)
+	c.replaceLog(&txn, &log, nil, wire.PGVersion{})
+	c.info.Incomplete = false
+	c.putInfo(&txn)
+	c.submit(&txn)
+	return c
+}
+
+// halves splits the replica.
+func (c storedCopy) halves() [2]storedCopy {
+	child := storedCopy{&New(Config{PG: osdmap.PGID{Pool: 1, Seed: 1}}).own, c.t, c.store}
+	var txn store.Txn
+	c.split(&txn, child.localCopy)
+	c.submit(&txn)
+	return [2]storedCopy{c, child}
+}
+
+// mergeAndReload merges a log, and returns the replica as a restart would find it.
+func (c storedCopy) mergeAndReload(auth *pglog) (reloaded *localCopy, ok bool) {
+	var txn store.Txn
+	ok = c.merge(&txn, auth)
+	c.putInfo(&txn)
+	c.submit(&txn)
+	img := ReadImage(c.store, c.cfg.PG)
+	if img.Err != nil {
+		c.t.Fatal(img.Err)
+	}
+	reloaded = &New(c.cfg).own
+	reloaded.load(img)
+	return reloaded, ok
+}
+
+// extended returns a log with up to n more writes to a few objects, from an epoch on.
+func extended(r *rand.Rand, log []wire.PGEntry, epoch osdmap.Epoch, n int) []wire.PGEntry {
+	log = slices.Clone(log)
+	for range r.IntN(n + 1) {
+		hash := 1 + r.Uint32N(6)
+		e := wire.PGEntry{
+			Version: wire.PGVersion{Epoch: epoch, Seq: uint64(len(log) + 1)},
+			Object:  wire.PGObject{Hash: hash, Name: fmt.Sprint(hash)}, Delete: r.IntN(4) == 0,
+		}
+		for i := range log {
+			if log[i].Object == e.Object {
+				e.Prior = versionAfter(&log[i])
+			}
+		}
+		log = append(log, e)
+		epoch += osdmap.Epoch(r.IntN(4) / 3)
+	}
+	return log
+}
+
+// trimmedAtRandom returns a log without some of its oldest entries.
+func trimmedAtRandom(r *rand.Rand, entries []wire.PGEntry) pglog {
+	if n := r.IntN(len(entries) + 1); n > 0 {
+		return pglog{entries[n-1].Version, entries[n:]}
+	}
+	return pglog{entries: entries}
+}
+
+// Merging the halves of two logs must have the same result as merging the whole logs, wherever they diverge and end.
+func TestSplitCommutesWithMerge(t *testing.T) {
+	t.Parallel()
+	for seed := range uint64(1000) {
+		r := rand.New(rand.NewPCG(seed, 0))
+		history := extended(r, nil, 1, 12)
+		own := trimmedAtRandom(r, history)
+		auth := trimmedAtRandom(r, extended(r, history[:r.IntN(len(history)+1)], 100, 4))
+
+		want, overlap := wholeCopy(t, own).mergeAndReload(&auth)
+		authHalves := wholeCopy(t, auth).halves()
+		var missing []wire.PGMissing
+		for i, half := range wholeCopy(t, own).halves() {
+			got, ok := half.mergeAndReload(&authHalves[i].log)
+			if ok != overlap || got.log.head() != want.log.head() || half.log.head() != want.log.head() {
+				t.Fatalf("seed %d: half %d overlaps: %v, and ends at %v; the whole: %v, %v", seed, i, ok, got.log.head(), overlap, want.log.head())
+			}
+			for _, e := range slices.Concat(own.entries, auth.entries) {
+				if has := got.log.has(e.Version); has != want.log.has(e.Version) || has != half.log.has(e.Version) {
+					t.Fatalf("seed %d: half %d has %v: %v", seed, i, e.Version, has)
+				}
+			}
+			missing = append(missing, got.missing.list()...)
+		}
+		if !reflect.DeepEqual(missing, want.missing.list()) {
+			t.Fatalf("seed %d: the halves miss %v, the whole %v", seed, missing, want.missing.list())
+		}
+	}
+}
+
+// A log that has not been trimmed for a long time must not make the split too large for the store.
+func TestSplitOfLongLog(t *testing.T) {
+	t.Parallel()
+	c := wholeCopy(t, pglog{})
+	for seq := range uint64(store.MaxTxnRows + 1) {
+		c.log.entries = append(c.log.entries, wire.PGEntry{
+			Version: wire.PGVersion{Epoch: 1, Seq: seq + 1}, Object: wire.PGObject{Hash: 1, Name: "a"}, Asker: wire.Asker{GID: 1, Request: seq},
+		})
+	}
+	head := c.log.head()
+	if child := c.halves()[1]; child.log.head() != head || child.info.DupTail != child.log.tail || child.log.tail.IsZero() {
+		t.Errorf("the child's log is %v to %v, and its results start after %v", child.log.tail, child.log.head(), child.info.DupTail)
+	}
+}
+
+// Results that an older release stored have no hash. Both halves keep them until they expire.
+func TestSplitOfResultsWithoutHash(t *testing.T) {
+	t.Parallel()
+	c := wholeCopy(t, pglog{})
+	c.now.Wall = osdmap.UnixMilli(2 * c.settings.DupAge.Milliseconds())
+	expired := wire.PGDup{Asker: wire.Asker{GID: 1, Request: 1}, Version: wire.PGVersion{Epoch: 1, Seq: 1}}
+	recent := wire.PGDup{Asker: wire.Asker{GID: 1, Request: 2}, Version: wire.PGVersion{Epoch: 1, Seq: 2}, Modified: c.now.Wall}
+	c.results.trimmed = []wire.PGDup{expired, recent}
+	for i, half := range c.halves() {
+		if !slices.Equal(half.results.trimmed, []wire.PGDup{recent}) || half.info.DupTail != expired.Version {
+			t.Errorf("half %d keeps %v, after %v", i, half.results.trimmed, half.info.DupTail)
+		}
+	}
+}
