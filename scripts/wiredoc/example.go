@@ -22,9 +22,9 @@ func example(src *source) string {
 		Clock: 1_767_225_600_001, GID: 0xfedcba9876543210, Epoch: 12,
 	}
 	welcome.Kind, welcome.Entity = entity("osd.3")
-	return dump(src, "The hello of client.admin, on its way to osd.3", hello, &wire.Hello{
+	return dump(src, "A hello from client.admin to osd.3", hello, &wire.Hello{
 		Class: wire.Data, FSID: fsid, Max: wire.MaxDataFrame, Window: 32 << 20, To: "osd.3", Software: "example 1.0",
-	}) + "\n" + dump(src, "The welcome of osd.3", welcome, &wire.Welcome{
+	}) + "\n" + dump(src, "The welcome from osd.3", welcome, &wire.Welcome{
 		Session: session, FSID: fsid, Max: wire.MaxDataFrame, Window: 32 << 20, Replies: 64 << 20, Software: "zeph-osd",
 	})
 }
@@ -42,7 +42,7 @@ func dump(src *source, title string, h wire.Header, body any) string {
 	h.Body, h.Payload = uint32(len(enc)), uint32(len(enc))
 	b := h.Append(nil)
 	var text strings.Builder
-	fmt.Fprintf(&text, "%s, %d bytes in all:\n\n```\n", title, len(b)+len(enc))
+	fmt.Fprintf(&text, "%s, %d bytes:\n\n```\n", title, len(b)+len(enc))
 	w := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
 	for _, row := range headerFields(src) {
 		offset, _ := strconv.Atoi(row[0])

@@ -62,7 +62,7 @@ func flagTable(src *source) string {
 }
 
 func needTable(src *source) string {
-	t := newTable("bit", "name", "authority")
+	t := newTable("bit", "name", "permission")
 	for _, c := range src.consts["Need"] {
 		t.row(fmt.Sprintf("0x%02x", c.value), strings.ToLower(strings.TrimPrefix(c.name, "Need")), c.text)
 	}
@@ -70,7 +70,7 @@ func needTable(src *source) string {
 }
 
 func kindTable(src *source) string {
-	t := newTable("kind", "name begins with", "meaning")
+	t := newTable("kind", "name prefix", "meaning")
 	for _, c := range src.consts["Kind"] {
 		t.row(fmt.Sprint(c.value), "`"+wire.Kind(c.value).String()+".`", c.text)
 	}
@@ -78,7 +78,7 @@ func kindTable(src *source) string {
 }
 
 func classTable(src *source) string {
-	t := newTable("class", "name", "longest message, bytes", "carries")
+	t := newTable("class", "name", "maximum frame, bytes", "carries")
 	for _, c := range src.consts["Class"] {
 		if class := wire.Class(c.value); class < wire.NumClasses {
 			t.row(fmt.Sprint(c.value), class.String(), fmt.Sprint(class.MaxFrame()), c.text)
@@ -88,7 +88,7 @@ func classTable(src *source) string {
 }
 
 func typeTable(src *source) string {
-	t := newTable("type", "name", "classes", "body", "answer", "meaning")
+	t := newTable("type", "name", "classes", "body", "reply", "meaning")
 	for _, c := range src.consts["Type"] {
 		typ := wire.Type(c.value)
 		var classes []string
@@ -100,11 +100,11 @@ func typeTable(src *source) string {
 		if len(classes) == int(wire.NumClasses) {
 			classes = []string{"all"}
 		}
-		answer := "none: one way"
+		reply := "none (one-way)"
 		if !typ.OneWay() {
-			answer = bodyName(typ.NewBody(wire.Reply))
+			reply = bodyName(typ.NewBody(wire.Reply))
 		}
-		t.row(fmt.Sprint(c.value), typ.String(), strings.Join(classes, ", "), bodyName(typ.NewBody(0)), answer, c.text)
+		t.row(fmt.Sprint(c.value), typ.String(), strings.Join(classes, ", "), bodyName(typ.NewBody(0)), reply, c.text)
 	}
 	return t.String()
 }
@@ -136,7 +136,7 @@ func stepTable(src *source) string {
 			listed(op, use{wire.InWrite, "write"}, use{wire.InRead, "read"}),
 			listed(op,
 				use{wire.UsesOffset, "offset"}, use{wire.UsesLength, "length"}, use{wire.UsesName, "name"}, use{wire.UsesVersion, "version"},
-				use{wire.SendsBulk, "bulk"}, use{wire.GetsBulk, "bulk of the answer"}),
+				use{wire.SendsBulk, "bulk"}, use{wire.GetsBulk, "reply bulk"}),
 			c.text)
 	}
 	return t.String()
@@ -169,7 +169,7 @@ func ackTable(src *source) string {
 // without package time.
 func limitTable(src *source) string {
 	times := map[string]fmt.Stringer{"HelloTimeout": wire.HelloTimeout, "StallTimeout": wire.StallTimeout}
-	t := newTable("limit", "value", "of what")
+	t := newTable("limit", "value", "meaning")
 	for _, c := range src.consts[""] {
 		value := fmt.Sprint(c.value)
 		if d, ok := times[c.name]; ok {
