@@ -156,5 +156,6 @@ func cloneChange(c *osdmap.Change) *osdmap.Change {
 	n.OSDs = maps.Clone(c.OSDs)
 	n.Upmap, n.UpmapItems = maps.Clone(c.Upmap), maps.Clone(c.UpmapItems)
 	n.PGTemp, n.PrimaryTemp = maps.Clone(c.PGTemp), maps.Clone(c.PrimaryTemp)
+	n.UpmapPrimary = maps.Clone(c.UpmapPrimary)
 	return &n
 }

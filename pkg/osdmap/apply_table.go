@@ -23,6 +23,9 @@ func (m *Map) applyTables(c *Change) (err error) {
 	if m.primaryTemp, err = applyEdits(m, c, m.primaryTemp, c.PrimaryTemp, isNoOSD, m.checkPrimary); err != nil {
 		return fmt.Errorf("primary_temp %w", err)
 	}
+	if m.upmapPrimary, err = applyEdits(m, c, m.upmapPrimary, c.UpmapPrimary, isNoOSD, m.checkUpmapPrimary); err != nil {
+		return fmt.Errorf("pg_upmap_primaries %w", err)
+	}
 	return nil
 }
 
@@ -56,6 +59,7 @@ func (m *Map) dropUnknownPGs() {
 	m.upmapItems = m.upmapItems.filter(m.HasPG)
 	m.pgTemp = m.pgTemp.filter(m.HasPG)
 	m.primaryTemp = m.primaryTemp.filter(m.HasPG)
+	m.upmapPrimary = m.upmapPrimary.filter(m.HasPG)
 }
 
 func isEmpty[T any](list []T) bool { return len(list) == 0 }
@@ -119,4 +123,15 @@ func (m *Map) checkPrimary(_ *Pool, id OSDID) error {
 		return fmt.Errorf("osd %d: %w", id, ErrUnknownOSD)
 	}
 	return nil
+}
+
+// checkUpmapPrimary checks an entry of pg_upmap_primaries. In an erasure pool it would make two shards trade places.
+func (m *Map) checkUpmapPrimary(p *Pool, id OSDID) error {
+	switch {
+	case m.requires&FeatureUpmapPrimaries == 0:
+		return invalid("the map does not require %v", FeatureUpmapPrimaries)
+	case !p.CanShift():
+		return invalid("pool %d %q is not replicated", p.ID, p.Name)
+	}
+	return m.checkPrimary(p, id)
 }

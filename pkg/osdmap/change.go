@@ -23,6 +23,8 @@ type Change struct {
 	PGTemp      map[PGID][]OSDID
 	PrimaryTemp map[PGID]OSDID // NoOSD removes the entry
 
+	UpmapPrimary map[PGID]OSDID // NoOSD removes the entry; other values need FeatureUpmapPrimaries
+
 	SetFlags   Flags
 	ClearFlags Flags
 	Ratios     *Ratios // nil if unchanged
@@ -65,6 +67,8 @@ func (m *Map) Next(modified UnixMilli) *Change {
 		UpmapItems:  make(map[PGID][]UpmapItem),
 		PGTemp:      make(map[PGID][]OSDID),
 		PrimaryTemp: make(map[PGID]OSDID),
+
+		UpmapPrimary: make(map[PGID]OSDID),
 	}
 }
 

@@ -46,10 +46,12 @@ func Diff(before, after *Map) *Change {
 	diffTable(c.UpmapItems, before.upmapItems, after.upmapItems, slices.Equal, nil)
 	diffTable(c.PGTemp, before.pgTemp, after.pgTemp, slices.Equal, nil)
 	diffTable(c.PrimaryTemp, before.primaryTemp, after.primaryTemp, func(a, b OSDID) bool { return a == b }, NoOSD)
+	diffTable(c.UpmapPrimary, before.upmapPrimary, after.upmapPrimary, func(a, b OSDID) bool { return a == b }, NoOSD)
 	diffInherited(c.Upmap, before, after, after.upmap, nil)
 	diffInherited(c.UpmapItems, before, after, after.upmapItems, nil)
 	diffInherited(c.PGTemp, before, after, after.pgTemp, nil)
 	diffInherited(c.PrimaryTemp, before, after, after.primaryTemp, NoOSD)
+	diffInherited(c.UpmapPrimary, before, after, after.upmapPrimary, NoOSD)
 	return c
 }
 

@@ -24,8 +24,8 @@
 //	          incarnation; up_from, up_thru, down_at, lost_at
 //	Pool      type, size, min_size, pg_num, pgp_num, CRUSH rule, flags, quota
 //	CRUSH     the hierarchy, its rules and weight sets: package crush
-//	PG        per-PG overrides: pg_upmap, pg_upmap_items (made by a balancer), pg_temp,
-//	          primary_temp (while data moves)
+//	PG        per-PG overrides: pg_upmap, pg_upmap_items, pg_upmap_primaries (made by a balancer),
+//	          pg_temp, primary_temp (while data moves)
 //	cluster   fsid, flags (noout, pause, …), full ratios, required client features
 //
 // Up and in are independent. CRUSH still chooses an OSD that is down, and its data stays where it is for a while. CRUSH

@@ -93,10 +93,17 @@ func (r *dumpReader) cephFields(o *dumpObject, m *Map) {
 	r.reorderShards(m, temps, primaries)
 	m.pgTemp = tableOf(temps)
 	m.primaryTemp = tableOf(primaries)
-	if n := len(o.list("pg_upmap_primaries")); n > 0 {
-		r.warn("PGs in pg_upmap_primaries: %d: not supported: their primary may differ", n)
-	}
+	readUpmapPrimaries(o, m, "pgid", "primary_osd")
 	r.checkCompatible(o)
+}
+
+// readUpmapPrimaries reads pg_upmap_primaries, whose entries have different keys in Ceph's and Zeph's JSON.
+func readUpmapPrimaries(o *dumpObject, m *Map, pgKey, osdKey string) {
+	primaries := readPGs(o, "pg_upmap_primaries", pgKey, func(e *dumpObject) OSDID { return e.osd(osdKey) })
+	if len(primaries) > 0 {
+		m.upmapPrimary = tableOf(primaries)
+		m.requires |= FeatureUpmapPrimaries
+	}
 }
 
 // releases are the releases of Ceph whose clients compute the same mappings as Zeph, apart from the features that have

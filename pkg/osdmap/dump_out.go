@@ -44,6 +44,10 @@ func (m *Map) Dump() []byte {
 		}
 		d.UpmapItems = append(d.UpmapItems, moves)
 	}
+	for pg, osd := range m.upmapPrimary.all() {
+		d.UpmapPrimaries = append(d.UpmapPrimaries, dumpPrimary{pg.String(), osd})
+		d.RequireMinClient, d.MinClient = "reef", "reef"
+	}
 	for pg, osds := range m.pgTemp.all() {
 		d.PGTemp = append(d.PGTemp, dumpMapping{pg.String(), osds})
 	}
@@ -85,6 +89,7 @@ type dumpMap struct {
 	XInfo            []dumpXInfo   `json:"osd_xinfo"`
 	Upmap            []dumpMapping `json:"pg_upmap"`
 	UpmapItems       []dumpItems   `json:"pg_upmap_items"`
+	UpmapPrimaries   []dumpPrimary `json:"pg_upmap_primaries,omitempty"` // since Ceph 18
 	PGTemp           []dumpMapping `json:"pg_temp"`
 	PrimaryTemp      []any         `json:"primary_temp"` // PGs and OSDs alternate
 
@@ -115,6 +120,11 @@ type dumpMapping struct {
 type dumpItems struct {
 	PG       string     `json:"pgid"`
 	Mappings []dumpItem `json:"mappings"`
+}
+
+type dumpPrimary struct {
+	PG  string `json:"pgid"`
+	OSD OSDID  `json:"primary_osd"`
 }
 
 type dumpItem struct {

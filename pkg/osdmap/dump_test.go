@@ -126,7 +126,6 @@ func TestParseDumpReadsRealCluster(t *testing.T) {
 		t.Errorf("upmap %v, items %v, pg_temp %v and %v, primary_temp %v", upmap, items, temp, holes, primary)
 	}
 	wantWarnings := []string{
-		`PGs in pg_upmap_primaries: 1: not supported: their primary may differ`,
 		`pools with a cache tier: 1: not supported: clients of Ceph look for objects in the tier first`,
 	}
 	slices.Sort(wantWarnings)

@@ -22,6 +22,7 @@ func (r *dumpReader) zephFields(o *dumpObject, m *Map) {
 	m.pgTemp = tableOf(readPGs(o, "pg_temp", "pg", readZephMapping))
 	m.upmap = tableOf(readPGs(o, "pg_upmap", "pg", readZephMapping))
 	m.upmapItems = tableOf(readPGs(o, "pg_upmap_items", "pg", func(e *dumpObject) []UpmapItem { return e.readItems("moves") }))
+	readUpmapPrimaries(o, m, "pg", "osd")
 }
 
 func (e *dumpObject) readZephPool() Pool {

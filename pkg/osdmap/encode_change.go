@@ -28,7 +28,8 @@ type changeWire struct {
 	ClearFlags Flags   `cbor:"14,keyasint,omitzero"`
 	Ratios     *Ratios `cbor:"15,keyasint,omitempty"`
 
-	Require Features `cbor:"16,keyasint,omitzero"`
+	Require      Features       `cbor:"16,keyasint,omitzero"`
+	UpmapPrimary pgTable[OSDID] `cbor:"17,keyasint,omitempty"` // ascending PG
 }
 
 // Encode returns the encoding of the Change. It does not check whether a map would accept the Change.
@@ -40,6 +41,7 @@ func (c *Change) Encode() ([]byte, error) {
 		OSDs:         c.OSDs,
 		Upmap:        tableOf(c.Upmap), UpmapItems: tableOf(c.UpmapItems), PGTemp: tableOf(c.PGTemp), PrimaryTemp: tableOf(c.PrimaryTemp),
 		SetFlags: c.SetFlags, ClearFlags: c.ClearFlags, Ratios: c.Ratios, Require: c.Require,
+		UpmapPrimary: tableOf(c.UpmapPrimary),
 	}
 	var err error
 	if w.Crush, err = encodeCrush(c.Crush); err != nil {
@@ -60,6 +62,7 @@ func DecodeChange(b []byte) (*Change, error) {
 		Pools: w.Pools, RemovedPools: w.RemovedPools, OSDs: w.OSDs,
 		Upmap: w.Upmap.byPG(), UpmapItems: w.UpmapItems.byPG(), PGTemp: w.PGTemp.byPG(), PrimaryTemp: w.PrimaryTemp.byPG(),
 		SetFlags: w.SetFlags, ClearFlags: w.ClearFlags, Ratios: w.Ratios, Require: w.Require,
+		UpmapPrimary: w.UpmapPrimary.byPG(),
 	}
 	var err error
 	if c.Crush, err = decodeCrush(w.Crush); err == nil {

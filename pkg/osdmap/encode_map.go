@@ -28,7 +28,8 @@ type mapWire struct {
 	PGTemp      pgTable[[]OSDID]     `cbor:"15,keyasint,omitempty"`
 	PrimaryTemp pgTable[OSDID]       `cbor:"16,keyasint,omitempty"`
 
-	Requires Features `cbor:"17,keyasint,omitzero"`
+	Requires     Features       `cbor:"17,keyasint,omitzero"`
+	UpmapPrimary pgTable[OSDID] `cbor:"18,keyasint,omitempty"` // ascending PG
 }
 
 // osdWire is the CBOR form of an OSD.
@@ -56,6 +57,7 @@ func (m *Map) Encode() ([]byte, error) {
 		Epoch: m.epoch, FSID: m.fsid, Created: m.created, Modified: m.modified, Flags: m.flags, Ratios: m.ratios,
 		MaxOSD: m.maxOSD, PoolMax: m.poolMax, Pools: m.pools, Requires: m.requires,
 		Upmap: m.upmap, UpmapItems: m.upmapItems, PGTemp: m.pgTemp, PrimaryTemp: m.primaryTemp,
+		UpmapPrimary: m.upmapPrimary,
 	}
 	lists := make(map[string]uint32) // index in w.AddrNames
 	for id, o := range m.OSDs() {
@@ -111,6 +113,7 @@ func (w *mapWire) unpack() (*Map, error) {
 		epoch: w.Epoch, fsid: w.FSID, created: w.Created, modified: w.Modified, flags: w.Flags, ratios: w.Ratios,
 		maxOSD: w.MaxOSD, poolMax: w.PoolMax, pools: w.Pools, requires: w.Requires,
 		upmap: w.Upmap, upmapItems: w.UpmapItems, pgTemp: w.PGTemp, primaryTemp: w.PrimaryTemp,
+		upmapPrimary: w.UpmapPrimary,
 	}
 	for i := range w.OSDs {
 		in := &w.OSDs[i]

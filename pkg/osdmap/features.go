@@ -93,7 +93,7 @@ func (m *Map) Requires() Features { return m.requires }
 // lets an older client reach a daemon, which then tells it to upgrade. Do not apply Changes to it.
 func (m *Map) WithoutFeatures() *Map {
 	plain := *m
-	plain.requires = 0
+	plain.requires, plain.upmapPrimary = 0, nil
 	plain.pools = slices.Clone(m.pools)
 	for i := range plain.pools {
 		plain.pools[i].PGNumTarget, plain.pools[i].PGPNumTarget = 0, 0

@@ -32,6 +32,8 @@ type Map struct {
 	upmapItems  pgTable[[]UpmapItem]
 	pgTemp      pgTable[[]OSDID]
 	primaryTemp pgTable[OSDID]
+
+	upmapPrimary pgTable[OSDID] // empty unless requires has FeatureUpmapPrimaries
 }
 
 // UpmapItem replaces one OSD in the mapping that CRUSH chose for a PG.
@@ -183,14 +185,18 @@ func (m *Map) Upmap(pg PGID) ([]OSDID, bool) { return m.upmap.get(pg) }
 // UpmapItems returns the individual OSD replacements for the PG, in the order in which they apply to CRUSH's choice.
 func (m *Map) UpmapItems(pg PGID) ([]UpmapItem, bool) { return m.upmapItems.get(pg) }
 
+// UpmapPrimary returns the OSD that moves to the front of the PG's mapping after its upmaps (pg_upmap_primaries).
+func (m *Map) UpmapPrimary(pg PGID) (OSDID, bool) { return m.upmapPrimary.get(pg) }
+
 // PGTemp returns the OSDs that serve the PG until the OSDs of its up set have the data.
 func (m *Map) PGTemp(pg PGID) ([]OSDID, bool) { return m.pgTemp.get(pg) }
 
 // PrimaryTemp returns the OSD that is the primary of the PG until the usual one can take over.
 func (m *Map) PrimaryTemp(pg PGID) (OSDID, bool) { return m.primaryTemp.get(pg) }
 
-// AllUpmaps iterates over all upmaps, by ascending PG. The next three methods do the same for the other tables.
+// AllUpmaps iterates over all upmaps, by ascending PG. The next four methods do the same for the other tables.
 func (m *Map) AllUpmaps() iter.Seq2[PGID, []OSDID]         { return m.upmap.all() }
 func (m *Map) AllUpmapItems() iter.Seq2[PGID, []UpmapItem] { return m.upmapItems.all() }
 func (m *Map) AllPGTemps() iter.Seq2[PGID, []OSDID]        { return m.pgTemp.all() }
 func (m *Map) AllPrimaryTemps() iter.Seq2[PGID, OSDID]     { return m.primaryTemp.all() }
+func (m *Map) AllUpmapPrimaries() iter.Seq2[PGID, OSDID]   { return m.upmapPrimary.all() }

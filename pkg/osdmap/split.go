@@ -72,6 +72,7 @@ func (m *Map) inherit(previous *Map, c *Change) {
 	m.upmapItems = withChildren(previous, m, m.upmapItems, c.UpmapItems)
 	m.pgTemp = withChildren(previous, m, m.pgTemp, c.PGTemp)
 	m.primaryTemp = withChildren(previous, m, m.primaryTemp, c.PrimaryTemp)
+	m.upmapPrimary = withChildren(previous, m, m.upmapPrimary, c.UpmapPrimary)
 }
 
 // withChildren returns a table of after, with inherited entries for the new PGs that are not in edited.

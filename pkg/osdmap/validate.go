@@ -157,6 +157,12 @@ func (v *validator) tables() {
 	})
 	checkTable(v, "pg_temp", v.m.pgTemp, checkOSDs)
 	checkTable(v, "primary_temp", v.m.primaryTemp, func(id OSDID) error { return checkOSDs([]OSDID{id}) })
+	checkTable(v, "pg_upmap_primaries", v.m.upmapPrimary, func(id OSDID) error {
+		if v.m.requires&FeatureUpmapPrimaries == 0 {
+			return fmt.Errorf("the map does not require %v", FeatureUpmapPrimaries)
+		}
+		return checkOSDs([]OSDID{id})
+	})
 }
 
 func checkTable[V any](v *validator, name string, t pgTable[V], check func(V) error) {

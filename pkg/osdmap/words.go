@@ -47,6 +47,7 @@ func Compare(before, after *Map) []Difference {
 	w.crushMap()
 	pgWords(w, "pg_upmap", before.upmap, after.upmap, osdsText)
 	pgWords(w, "pg_upmap_items", before.upmapItems, after.upmapItems, itemsText)
+	pgWords(w, "pg_upmap_primaries", before.upmapPrimary, after.upmapPrimary, OSDID.String)
 	pgWords(w, "pg_temp", before.pgTemp, after.pgTemp, osdsText)
 	pgWords(w, "primary_temp", before.primaryTemp, after.primaryTemp, OSDID.String)
 	w.upThru()

@@ -80,6 +80,9 @@ func (d *difference) addCorrected(m *osdmap.Map) {
 	for pg := range m.AllUpmapItems() {
 		d.corrected[pg] = true
 	}
+	for pg := range m.AllUpmapPrimaries() {
+		d.corrected[pg] = true
+	}
 	for pg := range m.AllPGTemps() {
 		d.corrected[pg] = true
 	}

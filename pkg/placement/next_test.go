@@ -133,6 +133,10 @@ func drawEdit(t *rapid.T, m *osdmap.Map, c *osdmap.Change) {
 		c.PGTemp[pg] = []osdmap.OSDID{osd, other}
 	case 7:
 		c.PrimaryTemp[pg] = osd
+		if pool, _ := m.Pool(pg.Pool); pool.CanShift() {
+			pg.Seed += 4
+			c.Require, c.UpmapPrimary[pg] = osdmap.FeatureUpmapPrimaries, other
+		}
 	case 8:
 		pool, _ := m.Pool(pg.Pool)
 		pool.PGPNum = rapid.Uint32Range(1, 24).Draw(t, "pgp_num")

@@ -56,7 +56,7 @@ func newMapper(m *osdmap.Map, mp *crush.Mapper) *Mapper {
 
 // Map computes the mapping of one PG. The stages and their order are the same as in Ceph:
 //
-//	pg → seed → CRUSH → exists → upmap, upmap items → up → primary affinity → pg_temp, primary_temp
+//	pg → seed → CRUSH → exists → upmap, items, primary → up → primary affinity → pg_temp, primary_temp
 func (mp *Mapper) Map(s *Scratch, pool *osdmap.Pool, pg osdmap.PGID) Mapping {
 	return mp.finish(pool, pg, mp.raw(nil, s, pool, Seed(pool, pg)))
 }
@@ -88,7 +88,7 @@ func (mp *Mapper) raw(dst []osdmap.OSDID, s *Scratch, pool *osdmap.Pool, seed ui
 // finish computes the stages after CRUSH. Slices of the result may share memory with each other and with raw.
 func (mp *Mapper) finish(pool *osdmap.Pool, pg osdmap.PGID, raw []osdmap.OSDID) Mapping {
 	m := Mapping{Raw: raw, RawPrimary: firstOSD(raw)}
-	m.Up = mp.withoutDown(pool, mp.applyUpmaps(pg, raw))
+	m.Up = mp.withoutDown(pool, mp.applyUpmapPrimary(pg, mp.Upmapped(pg, raw)))
 	m.UpPrimary = firstOSD(m.Up)
 	if !mp.defaultAffinity {
 		m.Up, m.UpPrimary = mp.choosePrimary(pool, Seed(pool, pg), m.Up, m.UpPrimary)
@@ -105,12 +105,13 @@ func (mp *Mapper) finish(pool *osdmap.Pool, pg osdmap.PGID, raw []osdmap.OSDID) 
 	return m
 }
 
-// applyUpmaps applies the PG's upmaps, which replace either the whole raw mapping or individual OSDs in it. Operators
-// and balancers create upmaps.
+// Upmapped applies the PG's upmaps, which replace either the whole raw mapping or individual OSDs in it. Operators and
+// balancers create upmaps. Unlike the up set, the result includes OSDs that are down, and every OSD is at the position
+// for which the rule chose it. The result may be shared: do not modify it.
 //
 // An upmap to an OSD that is out is ignored. Items are applied in order, and an item whose target is already in the
 // mapping is ignored.
-func (mp *Mapper) applyUpmaps(pg osdmap.PGID, raw []osdmap.OSDID) []osdmap.OSDID {
+func (mp *Mapper) Upmapped(pg osdmap.PGID, raw []osdmap.OSDID) []osdmap.OSDID {
 	if whole, ok := mp.osds.Upmap(pg); ok {
 		if slices.ContainsFunc(whole, mp.isOut) {
 			return raw // the items are ignored as well
@@ -129,6 +130,22 @@ func (mp *Mapper) applyUpmaps(pg osdmap.PGID, raw []osdmap.OSDID) []osdmap.OSDID
 		}
 	}
 	return mapped
+}
+
+// applyUpmapPrimary swaps the OSD that pg_upmap_primaries names with the first of the mapping. The entry is ignored if
+// that OSD is out or not in the mapping, or if the PG's pg_upmap is ignored.
+func (mp *Mapper) applyUpmapPrimary(pg osdmap.PGID, mapping []osdmap.OSDID) []osdmap.OSDID {
+	primary, ok := mp.osds.UpmapPrimary(pg)
+	if !ok || mp.osds.IsOut(primary) || len(mapping) == 0 {
+		return mapping
+	}
+	at := 1 + slices.Index(mapping[1:], primary)
+	if whole, _ := mp.osds.Upmap(pg); at == 0 || slices.ContainsFunc(whole, mp.isOut) {
+		return mapping
+	}
+	swapped := slices.Clone(mapping)
+	swapped[0], swapped[at] = primary, mapping[0]
+	return swapped
 }
 
 // isOut reports whether an id is below max_osd and has weight 0.

@@ -56,6 +56,9 @@ func TestStagesAfterCRUSH(t *testing.T) {
 	primary := func(pg osdmap.PGID, id osdmap.OSDID) func(*osdmap.Change) {
 		return func(c *osdmap.Change) { c.PrimaryTemp[pg] = id }
 	}
+	first := func(id osdmap.OSDID) func(*osdmap.Change) {
+		return func(c *osdmap.Change) { c.Require, c.UpmapPrimary[rep] = osdmap.FeatureUpmapPrimaries, id }
+	}
 	type changes = []func(*osdmap.Change)
 
 	for _, c := range []struct {
@@ -84,6 +87,16 @@ func TestStagesAfterCRUSH(t *testing.T) {
 		{"item to an OSD of the same mapping", rep, ids{1, 4, 7}, changes{items(rep, osdmap.UpmapItem{From: 4, To: 7})}, ids{1, 4, 7}, 1, nil, 1},
 		{"item to an OSD that is out", rep, ids{1, 4, 7}, changes{items(rep, osdmap.UpmapItem{From: 4, To: 5}), out(5)}, ids{1, 4, 7}, 1, nil, 1},
 		{"item from an OSD that is down", rep, ids{1, 4, 7}, changes{items(rep, osdmap.UpmapItem{From: 4, To: 5}), down(4)}, ids{1, 5, 7}, 1, nil, 1},
+
+		{"upmap primary trades places with the first", rep, ids{1, 4, 7}, changes{first(7)}, ids{7, 4, 1}, 7, nil, 7},
+		{"upmap primary is first already", rep, ids{1, 4, 7}, changes{first(1)}, ids{1, 4, 7}, 1, nil, 1},
+		{"upmap primary is not a member", rep, ids{1, 4, 7}, changes{first(8)}, ids{1, 4, 7}, 1, nil, 1},
+		{"upmap primary is down", rep, ids{1, 4, 7}, changes{first(7), down(7)}, ids{4, 1}, 4, nil, 4},
+		{"upmap primary is out", rep, ids{1, 4, 7}, changes{first(7), out(7)}, ids{1, 4, 7}, 1, nil, 1},
+		{"upmap primary after items", rep, ids{1, 4, 7}, changes{items(rep, osdmap.UpmapItem{From: 7, To: 8}), first(8)}, ids{8, 4, 1}, 8, nil, 8},
+		{"upmap primary after an ignored upmap", rep, ids{1, 4, 7}, changes{upmap(rep, 2, 5, 7), first(7), out(5)}, ids{1, 4, 7}, 1, nil, 1},
+		{"upmap primary has affinity 0", rep, ids{1, 4, 7}, changes{first(7), affinity(0, 7)}, ids{4, 7, 1}, 4, nil, 4},
+		{"upmap primary and pg_temp", rep, ids{1, 4, 7}, changes{first(7), temp(rep, 1, 7)}, ids{7, 4, 1}, 7, ids{1, 7}, 1},
 
 		{"first OSD has affinity 0", rep, ids{1, 4, 7}, changes{affinity(0, 1)}, ids{4, 1, 7}, 4, nil, 4},
 		{"first two OSDs have affinity 0", rep, ids{1, 4, 7}, changes{affinity(0, 1, 4)}, ids{7, 1, 4}, 7, nil, 7},

@@ -55,27 +55,34 @@ type Pool struct {
 
 // ClusterMap is an osdmap in a form for display. Clients that compute placement use the map itself (wire.GetMaps).
 type ClusterMap struct {
-	Epoch        osdmap.Epoch     `json:"epoch"`
-	FSID         string           `json:"fsid"`
-	CreatedMS    osdmap.UnixMilli `json:"created_ms"`
-	ModifiedMS   osdmap.UnixMilli `json:"modified_ms"`
-	Flags        []string         `json:"flags"`
-	NearFull     Decimal          `json:"nearfull_ratio"`
-	BackfillFull Decimal          `json:"backfillfull_ratio"`
-	Full         Decimal          `json:"full_ratio"`
-	MaxOSD       int              `json:"max_osd"`
-	Pools        []Pool           `json:"pools"`
-	OSDs         []OSD            `json:"osds"`
-	PGTemp       []PGOSDs         `json:"pg_temp"`
-	Upmap        []PGOSDs         `json:"pg_upmap"`
-	UpmapItems   []PGMoves        `json:"pg_upmap_items"`
-	OldestEpoch  osdmap.Epoch     `json:"oldest_epoch"` // oldest map that the monitors still have
+	Epoch          osdmap.Epoch     `json:"epoch"`
+	FSID           string           `json:"fsid"`
+	CreatedMS      osdmap.UnixMilli `json:"created_ms"`
+	ModifiedMS     osdmap.UnixMilli `json:"modified_ms"`
+	Flags          []string         `json:"flags"`
+	NearFull       Decimal          `json:"nearfull_ratio"`
+	BackfillFull   Decimal          `json:"backfillfull_ratio"`
+	Full           Decimal          `json:"full_ratio"`
+	MaxOSD         int              `json:"max_osd"`
+	Pools          []Pool           `json:"pools"`
+	OSDs           []OSD            `json:"osds"`
+	PGTemp         []PGOSDs         `json:"pg_temp"`
+	Upmap          []PGOSDs         `json:"pg_upmap"`
+	UpmapItems     []PGMoves        `json:"pg_upmap_items"`
+	UpmapPrimaries []PGPrimary      `json:"pg_upmap_primaries,omitempty"`
+	OldestEpoch    osdmap.Epoch     `json:"oldest_epoch"` // oldest map that the monitors still have
 }
 
 // PGOSDs is a PG with a list of OSDs.
 type PGOSDs struct {
 	PG   string         `json:"pg"`
 	OSDs []osdmap.OSDID `json:"osds"`
+}
+
+// PGPrimary is a PG with its entry in pg_upmap_primaries.
+type PGPrimary struct {
+	PG  string       `json:"pg"`
+	OSD osdmap.OSDID `json:"osd"`
 }
 
 // PGMoves is a PG with its pg_upmap_items.

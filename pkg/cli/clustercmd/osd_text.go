@@ -112,6 +112,9 @@ func showClusterMap(w *bufio.Writer, m *status.ClusterMap) {
 			fmt.Fprintf(w, "pg_upmap_items %s %v → %v\n", p.PG, move.From, move.To)
 		}
 	}
+	for _, p := range m.UpmapPrimaries {
+		fmt.Fprintf(w, "pg_upmap_primary %s %v\n", p.PG, p.OSD)
+	}
 }
 
 func showOSDNew(w *bufio.Writer, n *status.OSDNew) { fmt.Fprintln(w, int32(n.ID)) }

@@ -27,6 +27,9 @@ func Map(m *osdmap.Map, oldest osdmap.Epoch) *status.ClusterMap {
 		}
 		c.UpmapItems = append(c.UpmapItems, moves)
 	}
+	for pg, osd := range m.AllUpmapPrimaries() {
+		c.UpmapPrimaries = append(c.UpmapPrimaries, status.PGPrimary{PG: pg.String(), OSD: osd})
+	}
 	return c
 }
 

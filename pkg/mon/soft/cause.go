@@ -92,7 +92,7 @@ func describeChange(c *osdmap.Change) string {
 	for _, p := range c.Pools {
 		words = append(words, "pool "+p.Name)
 	}
-	if len(c.Upmap)+len(c.UpmapItems) > 0 {
+	if len(c.Upmap)+len(c.UpmapItems)+len(c.UpmapPrimary) > 0 {
 		words = append(words, "upmap")
 	}
 	if len(words) > 4 {
