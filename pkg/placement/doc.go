@@ -25,6 +25,7 @@
 //	up_in.go       the map if all OSDs were up and in, or all that are in were up
 //	moves.go       the data that moves between two tables
 //	domains.go     whether a mapping respects the failure domains of its rule
+//	constraints.go the mappings that a rule permits, for upmaps
 //	unreached.go   OSDs that no rule can choose
 //	compare.go     other placement algorithms, to compare with CRUSH
 //	score.go       the measurements of that comparison
