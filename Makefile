@@ -1,6 +1,6 @@
 # `make` alone lists the targets.
 
-PURE     = ./internal/yamlfile ./pkg/mapfile ./pkg/units ./pkg/crush ./pkg/osdmap ./pkg/placement ./pkg/wire ./pkg/store ./pkg/store/mem ./pkg/store/storetest ./pkg/caps ./pkg/core ./pkg/mapsync ./pkg/status ./pkg/view ./pkg/mon ./pkg/mon/soft ./pkg/mon/soft/softtest ./pkg/mon/health ./pkg/mon/query ./pkg/pg ./pkg/osd ./pkg/history ./pkg/scenario ./pkg/sim ./pkg/objecter ./pkg/consensus/logtest
+PURE     = ./internal/yamlfile ./pkg/mapfile ./pkg/units ./pkg/crush ./pkg/osdmap ./pkg/placement ./internal/balance ./pkg/wire ./pkg/store ./pkg/store/mem ./pkg/store/storetest ./pkg/caps ./pkg/core ./pkg/mapsync ./pkg/status ./pkg/view ./pkg/mon ./pkg/mon/soft ./pkg/mon/soft/softtest ./pkg/mon/health ./pkg/mon/query ./pkg/pg ./pkg/osd ./pkg/history ./pkg/scenario ./pkg/sim ./pkg/objecter ./pkg/consensus/logtest
 CHECKS   = gofmt vet staticcheck wasm darwin bench-test idp-vet page-types page-lint browser-and-prometheus s3-vet s3-staticcheck python-lint python-types python-test
 S3_RACE  = ./index ./bucket
 S3_TESTS = -- -C gateway/s3 -race -vet=off $(1) $(S3_RACE) -- -C gateway/s3 -vet=off $(1) $$(cd gateway/s3 && go list ./... | grep -vE '/(index|bucket)$$')

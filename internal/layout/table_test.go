@@ -17,6 +17,7 @@ internal/yamlfile    core  mapfile                                           yam
 pkg/crush            pure  mapfile                                           xxhash,cbor
 pkg/osdmap           pure  crush                                             cbor
 pkg/placement        pure  osdmap                                            -
+internal/balance     core  placement,units                                   -
 pkg/wire             core  osdmap                                            cbor
 pkg/store            core  osdmap                                            -
 pkg/store/mem        core  store                                             -
@@ -28,7 +29,7 @@ pkg/consensus/logtest core core                                              -
 pkg/status           core  osdmap                                            -
 pkg/view             core  placement,status,units                            -
 pkg/pg               core  core,placement,status                             -
-pkg/mon/soft         core  core,placement,status,units                       -
+pkg/mon/soft         core  core,status,internal/balance                      -
 pkg/mon/soft/softtest core mon/soft                                          -
 pkg/mon/health       core  mon/soft                                          -
 pkg/mon/query        core  mon/health                                        -

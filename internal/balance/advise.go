@@ -1,0 +1,134 @@
+package balance
+
+import (
+	"cmp"
+	"fmt"
+	"math/bits"
+
+	"zeph/pkg/osdmap"
+	"zeph/pkg/placement"
+	"zeph/pkg/units"
+)
+
+// Defaults of AdviceOptions.
+const (
+	DefaultPGsPerOSD = 100
+	DefaultMinPGNum  = 32
+)
+
+const (
+	// minPGBytes is the size below which splitting a PG only adds overhead.
+	minPGBytes = 64 << 20
+
+	// urgentFactor is how far a pool must be below its ideal pg_num before growing is worth the data that it moves.
+	urgentFactor = 4
+)
+
+// AdviceOptions are the settings of Advise. A zero field means the default.
+type AdviceOptions struct {
+	PGsPerOSD uint32 // mon_target_pg_per_osd: the replicas that an OSD should have, over all pools
+	MinPGNum  uint32 // osd_pool_default_pg_num: no pool is advised to have fewer PGs
+}
+
+// Advice is the number of PGs that a pool should have.
+type Advice struct {
+	Pool   osdmap.PoolID `json:"pool"`
+	Name   string        `json:"name"`
+	Bytes  uint64        `json:"bytes"`        // size of one replica or shard of all its PGs
+	PGNum  uint32        `json:"pg_num"`       // its pg_num, or the target if it is growing
+	Ideal  uint32        `json:"ideal_pg_num"` // may be below PGNum, although PGs cannot be merged
+	Urgent bool          `json:"urgent"`       // Ideal is at least four times PGNum, so the autoscaler warns or grows
+	Reason string        `json:"reason"`
+}
+
+// Advise returns advice for each pool, by ascending id.
+//
+// Each OSD has PGsPerOSD replicas to give, and divides them among the pools that can use it, in proportion to the bytes
+// that they would store there in an even cluster. Overlapping roots are therefore no special case. A pool's sum,
+// divided by its size, is rounded to a power of two.
+func Advise(in Input, opt AdviceOptions) []Advice {
+	opt.PGsPerOSD, opt.MinPGNum = cmp.Or(opt.PGsPerOSD, DefaultPGsPerOSD), cmp.Or(opt.MinPGNum, DefaultMinPGNum)
+	c := newCluster(in, Options{})
+	demands, totals := make([][]uint64, len(c.pools)), make([]uint64, len(c.osds))
+	for i, p := range c.pools {
+		demands[i] = c.demand(p)
+		for id, bytes := range demands[i] {
+			totals[id] += bytes
+		}
+	}
+	all := make([]Advice, len(c.pools))
+	for i, p := range c.pools {
+		var osds, part uint64 // part is the sum of its fractions of the OSDs, in units of 1/pgUnit
+		for id, bytes := range demands[i] {
+			if bytes > 0 {
+				osds, part = osds+1, part+mulDiv(bytes, pgUnit, totals[id])
+			}
+		}
+		all[i] = advise(p, osds, part, opt)
+	}
+	return all
+}
+
+func (p *pool) bytes() (sum uint64) {
+	for i := range p.pgs {
+		sum += p.pgs[i].bytes
+	}
+	return sum
+}
+
+// demand returns, by OSD, the bytes that a pool would store there if they were divided by weight.
+func (c *cluster) demand(p *pool) []uint64 {
+	demand, bytes := make([]uint64, len(c.osds)), p.bytes()
+	for _, t := range p.rule.Takes() {
+		osds, weight := c.below(&t)
+		for _, o := range osds {
+			demand[o.id] += max(min(bytes, 1), mulDiv(bytes, o.weight*uint64(t.Count), weight))
+		}
+	}
+	return demand
+}
+
+func advise(p *pool, osds, part uint64, opt AdviceOptions) Advice {
+	a := Advice{Pool: p.ID, Name: p.Name, Bytes: p.bytes(), PGNum: p.TargetPGNum()}
+	ideal := nearestPowerOfTwo(min(part*uint64(opt.PGsPerOSD)/pgUnit/uint64(p.Size), osdmap.MaxPGs))
+	switch {
+	case a.Bytes == 0:
+		a.Reason = "has no data"
+	case osds == 0:
+		a.Reason = "its rule can choose no OSD"
+	default:
+		a.Reason = fmt.Sprintf("has %d %% of the data on %s; a PG has %s", (part*100/osds+pgUnit/2)/pgUnit,
+			units.CountText(int(osds), "OSD"), units.SizeText(a.Bytes/uint64(a.PGNum)))
+	}
+	if most := powerOfTwoBelow(a.Bytes / minPGBytes); ideal > most {
+		if ideal > uint64(max(opt.MinPGNum, a.PGNum)) {
+			a.Reason += fmt.Sprintf(", and should have at least %s", units.SizeText(minPGBytes))
+		}
+		ideal = most
+	}
+	a.Ideal = max(uint32(ideal), opt.MinPGNum)
+	a.Urgent = a.Ideal/urgentFactor >= a.PGNum
+	return a
+}
+
+// powerOfTwoBelow returns the largest power of two that is at most n, or 0.
+func powerOfTwoBelow(n uint64) uint64 { return 1 << bits.Len64(n) >> 1 }
+
+func nearestPowerOfTwo(n uint64) uint64 { return powerOfTwoBelow(n + n/3) }
+
+// Cost returns the bytes that move if a pool's pg_num and pgp_num rise to Ideal in one step, or 0 if they would not
+// rise. It maps all PGs of the grown pool, which is why Advise does not call it.
+func (a *Advice) Cost(in Input) (uint64, error) {
+	if a.Ideal <= a.PGNum {
+		return 0, nil
+	}
+	m, err := in.Table.Map().WithPGNum(a.Pool, a.Ideal)
+	if err != nil {
+		return 0, err
+	}
+	after, err := in.Table.Next(m)
+	if err != nil {
+		return 0, err
+	}
+	return placement.CompareTables(in.Table, after, in.Bytes).Bytes, nil
+}

@@ -1,0 +1,206 @@
+package balance
+
+import (
+	"math"
+	"math/bits"
+	"slices"
+
+	"zeph/pkg/crush"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/placement"
+)
+
+// Input is the state of a cluster.
+type Input struct {
+	Table *placement.Table
+	Bytes placement.Bytes       // size of one replica or shard of a PG; nil if unknown
+	Disks map[osdmap.OSDID]Disk // optional; an OSD that is listed is not filled beyond backfillfull_ratio
+}
+
+// Disk is the capacity and the current usage of an OSD, in bytes.
+type Disk struct{ Size, Used uint64 }
+
+// minLoad is the least that a PG counts for.
+const minLoad = 1 << 20
+
+// cluster is the mutable model in which moves are tried.
+type cluster struct {
+	in      Input
+	osdmap  *osdmap.Map
+	osds    []osd // by id
+	pools   []*pool
+	groups  []*group
+	scratch []osdmap.OSDID // backs the result of moved
+}
+
+type osd struct {
+	id       osdmap.OSDID
+	weight   uint64 // CRUSH weight × reweight, in 16.16 fixed point; 0 if it is out or no rule can choose it
+	group    *group // nil if weight is 0
+	pgs      []*pg
+	load     uint64
+	fill     uint64
+	share    uint64
+	limit    uint64
+	incoming uint64 // bytes that are assigned to it but have not arrived
+}
+
+type pool struct {
+	osdmap.Pool
+	rule    *rule
+	pgs     []pg
+	skipped bool    // see Options.SkipPools
+	surplus []int64 // by OSD: its PGs minus its share of them, in units of 1/pgUnit
+}
+
+// pgUnit is one PG in fixed-point counts of PGs.
+const pgUnit = 1 << 16
+
+type pg struct {
+	id     osdmap.PGID
+	pool   *pool
+	bytes  uint64
+	raw    []osdmap.OSDID // CRUSH's choice
+	start  []osdmap.OSDID // the mapping before the plan, including OSDs that are down
+	osds   []osdmap.OSDID // the same after the moves so far; replaced, never edited
+	acting []osdmap.OSDID // where its data is
+	pinned bool           // upmap items cannot move it
+}
+
+func (p *pg) load() uint64 { return max(p.bytes, minLoad) }
+
+// holds reports whether a mapping of the PG has an OSD for position at. Only shards are tied to their position.
+func (p *pg) holds(mapping []osdmap.OSDID, at int, id osdmap.OSDID) bool {
+	if p.pool.CanShift() {
+		return slices.Contains(mapping, id)
+	}
+	return at < len(mapping) && mapping[at] == id
+}
+
+// missing returns the number of replicas of the PG's current mapping that another mapping does not have.
+func (p *pg) missing(other []osdmap.OSDID) uint64 {
+	n := uint64(0)
+	for at, id := range p.osds {
+		if id != osdmap.NoOSD && !p.holds(other, at, id) {
+			n++
+		}
+	}
+	return n
+}
+
+func newCluster(in Input, opt Options) *cluster {
+	m := in.Table.Map()
+	c := &cluster{in: in, osdmap: m, osds: make([]osd, m.MaxOSD())}
+	for i := range c.osds {
+		c.osds[i].id = osdmap.OSDID(i)
+	}
+	rules := newRules(m, opt.ForCeph)
+	for p := range m.Pools() {
+		c.addPool(&pool{Pool: p, rule: rules.of(&p), skipped: slices.Contains(opt.SkipPools, p.ID)})
+	}
+	for _, p := range c.pools {
+		for i := range p.pgs {
+			c.account(&p.pgs[i], +1)
+		}
+	}
+	return c
+}
+
+func (c *cluster) addPool(p *pool) {
+	c.pools = append(c.pools, p)
+	p.surplus = make([]int64, len(c.osds))
+	for _, t := range p.rule.Takes() {
+		for i := range c.osds {
+			o := &c.osds[i]
+			if w := uint64(t.Weight(o.id)) * uint64(c.osdmap.Weight(o.id)); w > 0 {
+				o.weight = max(o.weight, w/uint64(crush.One), 1)
+			}
+		}
+	}
+	for seed, m := range c.in.Table.Pool(p.ID) {
+		g := pg{id: osdmap.PGID{Pool: p.ID, Seed: uint32(seed)}, pool: p, raw: m.Raw, acting: m.Acting}
+		g.start = c.in.Table.Mapper().Upmapped(g.id, m.Raw)
+		g.osds = g.start
+		if slices.Equal(m.Up, m.Acting) {
+			g.acting = g.start // an OSD that is down still has its data
+		}
+		if c.in.Bytes != nil {
+			g.bytes = c.in.Bytes(g.id)
+		}
+		_, g.pinned = c.osdmap.Upmap(g.id)
+		p.pgs = append(p.pgs, g)
+	}
+}
+
+// osd returns an OSD, or nil for a hole or an id beyond max_osd.
+func (c *cluster) osd(id osdmap.OSDID) *osd {
+	if id < 0 || int(id) >= len(c.osds) {
+		return nil
+	}
+	return &c.osds[id]
+}
+
+// pg returns a PG that exists.
+func (c *cluster) pg(id osdmap.PGID) *pg {
+	at := slices.IndexFunc(c.pools, func(p *pool) bool { return p.ID == id.Pool })
+	return &c.pools[at].pgs[id.Seed]
+}
+
+// account adds a PG to its OSDs if sign is +1, and removes it from them if sign is −1.
+func (c *cluster) account(p *pg, sign int64) {
+	for at, id := range p.osds {
+		o := c.osd(id)
+		if o == nil {
+			continue
+		}
+		o.load += uint64(sign) * p.load()
+		o.fill = o.fillAt(o.load)
+		if !p.holds(p.acting, at, id) {
+			o.incoming += uint64(sign) * p.bytes
+		}
+		p.pool.surplus[id] += sign * pgUnit
+		if sign > 0 {
+			o.pgs = append(o.pgs, p)
+		} else {
+			i := slices.Index(o.pgs, p)
+			o.pgs = slices.Delete(o.pgs, i, i+1)
+		}
+	}
+}
+
+// remap gives a PG another mapping.
+func (c *cluster) remap(p *pg, mapping []osdmap.OSDID) {
+	c.account(p, -1)
+	p.osds = slices.Clone(mapping)
+	c.account(p, +1)
+}
+
+// fillAt returns the fill that the OSD would have with a load.
+func (o *osd) fillAt(load uint64) uint64 { return mulDiv(load, uint64(crush.One), o.weight) }
+
+// excess returns the load above the OSD's limit.
+func (o *osd) excess() uint64 { return above(o.load, o.limit) }
+
+// hasRoom reports whether an OSD stays below backfillfull_ratio when a PG arrives. Data that leaves the OSD does not
+// count, because it is only deleted after backfill.
+func (c *cluster) hasRoom(o *osd, p *pg) bool {
+	disk, known := c.in.Disks[o.id]
+	if !known || slices.Contains(p.acting, o.id) {
+		return true
+	}
+	ratio := c.osdmap.Ratios().BackfillFull
+	return ratio == 0 || disk.Used+o.incoming+p.bytes < mulDiv(disk.Size, uint64(ratio), uint64(osdmap.Whole))
+}
+
+// mulDiv returns a×b/c without intermediate overflow. It saturates, also if c is 0.
+func mulDiv(a, b, c uint64) uint64 {
+	hi, lo := bits.Mul64(a, b)
+	if hi >= c {
+		return math.MaxUint64
+	}
+	q, _ := bits.Div64(hi, lo, c)
+	return q
+}
+
+// above returns by how much a exceeds b.
+func above(a, b uint64) uint64 { return a - min(a, b) }

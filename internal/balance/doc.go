@@ -1,0 +1,28 @@
+// Package balance plans upmaps that even out how full the OSDs are, and advises on pg_num. It is pure and uses only integers, so monitors, the
+// simulator and "zeph balancer" compute the same plan from the same input.
+//
+//	placement.Table, sizes of PGs ──▶ cluster ──▶ Eval       how far each OSD is from its share
+//	                                          ──▶ Optimize   moves that relieve the fullest OSDs
+//	                                          ──▶ Hold       moves that cancel pending backfill
+//	                                          ──▶ Advise     the pg_num that each pool should have
+//	placement.Table ──────────────────────────────▶ Review     upmaps that are illegal or have no effect
+//
+// # Terms
+//
+// An OSD's load is the size of the PGs that the map assigns to it, whether or not their data has arrived. Each PG
+// counts as at least 1 MiB, so without sizes PGs are balanced by number. An OSD that is down but in keeps its PGs.
+//
+// Its fill is its load divided by its weight, which is CRUSH weight × reweight. Weight sets only steer CRUSH, and do not
+// count.
+//
+// A group is a set of OSDs that the rules allow to reach the same fill, typically one device class. An OSD's share is
+// the load that it would have at the mean fill of its group, and its limit is the share plus the tolerance.
+//
+// # Guarantees
+//
+// Every move leaves its PG in a mapping that placement.Constraints allows, with at least as many failure domains as
+// before. A move of Optimize leaves its target emptier than its source was, so each prefix of a plan is an improvement,
+// and planning terminates. If no limit cuts a plan short, a second plan is empty.
+//
+// PGs with a pg_upmap, which fixes the whole mapping, count towards the load but are not moved.
+package balance

@@ -1,0 +1,96 @@
+package balance
+
+import (
+	"fmt"
+	"math"
+
+	"zeph/pkg/osdmap"
+)
+
+// Deviation is the distance of an OSD's load from its share, in parts per million of the share.
+type Deviation int64
+
+// String returns the deviation in percent, such as "+21.3 %".
+func (d Deviation) String() string { return d.number() + " %" }
+
+func (d Deviation) number() string {
+	tenths := (max(d, -d) + 500) / 1000
+	if d < 0 && tenths > 0 {
+		return fmt.Sprintf("-%d.%d", tenths/10, tenths%10)
+	}
+	return fmt.Sprintf("+%d.%d", tenths/10, tenths%10)
+}
+
+// MarshalJSON writes the deviation as a number, in percent.
+func (d Deviation) MarshalJSON() ([]byte, error) {
+	sign := ""
+	if d < 0 {
+		sign, d = "-", -d
+	}
+	return fmt.Appendf(nil, "%s%d.%04d", sign, d/10_000, d%10_000), nil
+}
+
+func (o *osd) deviation() Deviation {
+	if o.load == o.share {
+		return 0
+	}
+	return Deviation(min(mulDiv(o.load, uint64(osdmap.Whole), o.share), math.MaxInt64/2)) - Deviation(osdmap.Whole)
+}
+
+// Report says how evenly the OSDs are filled. It omits OSDs that are out or that no pool's rule can choose.
+type Report struct {
+	Groups []Group `json:"groups"` // by name
+	OSDs   []OSD   `json:"osds"`   // by id
+}
+
+// Group is a set of OSDs that should be equally full.
+type Group struct {
+	Name     string `json:"name"` // the buckets that rules take, such as "default~ssd"
+	OSDs     int    `json:"osds"`
+	Load     uint64 `json:"load_bytes"`
+	Fullest  OSD    `json:"fullest"`
+	Emptiest OSD    `json:"emptiest"`
+}
+
+// OSD is the load of one OSD.
+type OSD struct {
+	ID        osdmap.OSDID `json:"osd"`
+	Group     string       `json:"group"`
+	PGs       int          `json:"pgs"`
+	Load      uint64       `json:"load_bytes"`
+	Share     uint64       `json:"share_bytes"`
+	Deviation Deviation    `json:"deviation_percent"`
+}
+
+// Eval reports how far each OSD is from its share.
+func Eval(in Input) *Report {
+	c := newCluster(in, Options{})
+	c.setShares(0)
+	return c.report()
+}
+
+func (c *cluster) report() *Report {
+	r := &Report{Groups: make([]Group, len(c.groups)), OSDs: []OSD{}}
+	byGroup := make(map[*group]*Group)
+	for i, g := range c.groups {
+		r.Groups[i] = Group{Name: g.name(c.osdmap.Crush()), Load: g.load}
+		byGroup[g] = &r.Groups[i]
+	}
+	for i := range c.osds {
+		o := &c.osds[i]
+		g := byGroup[o.group]
+		if g == nil {
+			continue
+		}
+		row := OSD{ID: o.id, Group: g.Name, PGs: len(o.pgs), Load: o.load, Share: o.share, Deviation: o.deviation()}
+		if g.OSDs == 0 || row.Deviation > g.Fullest.Deviation {
+			g.Fullest = row
+		}
+		if g.OSDs == 0 || row.Deviation < g.Emptiest.Deviation {
+			g.Emptiest = row
+		}
+		g.OSDs++
+		r.OSDs = append(r.OSDs, row)
+	}
+	return r
+}

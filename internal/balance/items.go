@@ -1,0 +1,110 @@
+package balance
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+
+	"zeph/pkg/osdmap"
+)
+
+// applyItems applies upmap items as the mapper does. It returns the result, the items that had an effect, and the
+// reason why the first of the others had none.
+func applyItems(m *osdmap.Map, base []osdmap.OSDID, items []osdmap.UpmapItem) (
+	mapping []osdmap.OSDID, used []osdmap.UpmapItem, unused error,
+) {
+	mapping = slices.Clone(base)
+	for _, it := range items {
+		switch at := slices.Index(mapping, it.From); {
+		case at < 0:
+			unused = cmp.Or(unused, fmt.Errorf("CRUSH does not map the PG to %v, but to %d", it.From, base))
+		case !m.Exists(it.To):
+			unused = cmp.Or(unused, fmt.Errorf("%v does not exist", it.To))
+		case m.IsOut(it.To):
+			unused = cmp.Or(unused, fmt.Errorf("%v is out", it.To))
+		case slices.Contains(mapping, it.To):
+			unused = cmp.Or(unused, fmt.Errorf("%v already has a replica", it.To))
+		default:
+			mapping[at] = it.To
+			used = append(used, it)
+		}
+	}
+	return mapping, used, unused
+}
+
+// itemsFor returns the upmap items that turn raw into want. Every source is in raw, because Ceph's monitors drop other
+// items. An item has no effect while its target is in the mapping, so their order matters, and two OSDs cannot trade
+// places; in that case ok is false.
+func itemsFor(raw, want []osdmap.OSDID) (items []osdmap.UpmapItem, ok bool) {
+	now := slices.Clone(raw)
+	for progress := true; progress; {
+		progress = false
+		for at, from := range now {
+			if to := want[at]; from != osdmap.NoOSD && slices.Index(now, from) == at && !slices.Contains(now, to) {
+				items = append(items, osdmap.UpmapItem{From: from, To: to})
+				now[at], progress = to, true
+			}
+		}
+	}
+	for i, it := range items {
+		if slices.ContainsFunc(items[:i], func(old osdmap.UpmapItem) bool { return old.From == it.From }) {
+			return nil, false // CRUSH chose an OSD twice, and a map accepts it as a source only once
+		}
+	}
+	return items, slices.Equal(now, want)
+}
+
+// moved returns the PG's mapping with another OSD at one position. The result is valid until the next call.
+func (c *cluster) moved(p *pg, at int, to osdmap.OSDID) []osdmap.OSDID {
+	c.scratch = append(c.scratch[:0], p.osds...)
+	c.scratch[at] = to
+	p.settle(c.scratch)
+	return c.scratch
+}
+
+// settle puts each replica that CRUSH chose back at its own position, where it needs no upmap item.
+func (p *pg) settle(mapping []osdmap.OSDID) {
+	if !p.pool.CanShift() {
+		return
+	}
+	for at, id := range p.raw {
+		if i := slices.Index(mapping, id); i >= 0 && mapping[i] != p.raw[i] {
+			mapping[at], mapping[i] = id, mapping[at]
+		}
+	}
+}
+
+// permits reports whether upmap items can give the PG a mapping, and whether the rule allows it.
+func (c *cluster) permits(p *pg, mapping []osdmap.OSDID) bool {
+	r := p.pool.rule
+	if !r.allows(mapping) {
+		return false
+	}
+	// Ceph checks the mapping after pg_upmap_primaries has reordered it.
+	if primary, ok := c.osdmap.UpmapPrimary(p.id); ok && r.forCeph && !r.cephKeeps(withPrimary(mapping, primary)) {
+		return false
+	}
+	_, ok := itemsFor(p.raw, mapping)
+	return ok
+}
+
+// objection returns the reason why permits rejects a mapping, or nil.
+func (c *cluster) objection(p *pg, mapping []osdmap.OSDID) error {
+	if err := p.pool.rule.check(mapping); err != nil || c.permits(p, mapping) {
+		return err
+	}
+	if _, ok := itemsFor(p.raw, mapping); ok {
+		return errCephDrops
+	}
+	return errors.New("upmap items cannot make two shards trade places")
+}
+
+// withPrimary returns a mapping as a pg_upmap_primaries entry reorders it.
+func withPrimary(mapping []osdmap.OSDID, primary osdmap.OSDID) []osdmap.OSDID {
+	mapping = slices.Clone(mapping)
+	if at := slices.Index(mapping, primary); at > 0 {
+		mapping[0], mapping[at] = primary, mapping[0]
+	}
+	return mapping
+}

@@ -1,0 +1,241 @@
+package balance
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+)
+
+// Optimize plans moves until no OSD is above its limit, no move helps any more, or the options stop it. Each move takes
+// one replica from the fullest OSD that can still be relieved.
+func Optimize(in Input, opt Options) *Plan {
+	s := &search{planner: newPlanner(in, opt)}
+	s.repair()
+	s.setShares(s.opt.Tolerance)
+	s.plan.Before = s.report()
+	for i := range s.osds {
+		if o := &s.osds[i]; o.group != nil {
+			s.byFill = append(s.byFill, o)
+			s.allowance += o.excess() / allowanceDivisor
+		}
+	}
+	slices.SortFunc(s.byFill, compareFill)
+	for !s.stopped() && s.pass() {
+	}
+	for _, o := range slices.Backward(s.byFill) {
+		if o.excess() > 0 && !s.stopped() {
+			s.block(o.id.String(), "stays at %v: %s", o.deviation(), s.obstacle(o))
+		}
+	}
+	if opt.Primaries {
+		s.balancePrimaries()
+	}
+	plan := s.finish()
+	plan.Least = s.least()
+	return plan
+}
+
+const (
+	// maxSurplus is how far from its share an OSD's number of PGs of one pool should be at most. Balancing by bytes
+	// alone can strip an OSD of a small pool, and that pool's requests then concentrate on the other OSDs.
+	maxSurplus = 2 * pgUnit
+
+	// allowanceDivisor limits the extra data that a plan moves for maxSurplus to this fraction of the initial excess.
+	allowanceDivisor = 20
+
+	// overheadDivisor gives each move a fixed cost of this fraction of its source's share, because it adds an upmap and
+	// makes a PG peer. Without it, many tiny PGs would always beat one that is slightly too large.
+	overheadDivisor = 8192
+
+	// negligibleDivisor excludes an OSD's smallest PGs if together they are less than this fraction of its excess.
+	negligibleDivisor = 8
+)
+
+// search is the state of Optimize.
+type search struct {
+	*planner
+	byFill    []*osd // the OSDs with weight, emptiest first
+	allowance uint64 // bytes that may still be wasted to keep pools spread
+}
+
+func compareFill(a, b *osd) int { return cmp.Or(cmp.Compare(a.fill, b.fill), cmp.Compare(a.id, b.id)) }
+
+// pass relieves OSDs until each is within its limit or has been found without a move. It reports whether it moved
+// anything, in which case those OSDs may have a move again.
+func (s *search) pass() (moved bool) {
+	stuck := make([]bool, len(s.osds))
+	for i := len(s.byFill) - 1; i >= 0; i-- {
+		from := s.byFill[i]
+		if from.excess() == 0 || stuck[from.id] || s.osdmap.IsDown(from.id) {
+			continue
+		}
+		best := s.bestMove(from)
+		if best.pg == nil {
+			stuck[from.id] = true
+			continue
+		}
+		if !s.take(from, best) {
+			return false
+		}
+		moved, i = true, len(s.byFill)
+	}
+	return moved
+}
+
+// take adds a move to the plan, unless a limit forbids it.
+func (s *search) take(from *osd, c candidate) bool {
+	fromWas, toWas := from.deviation(), c.to.deviation()
+	m := s.setItems(c.pg, s.moved(c.pg, c.pg.position(from), c.to.id))
+	if m == nil {
+		return false
+	}
+	m.Reason = fmt.Sprintf("relieves %v, %s → %v; %v %s → %v",
+		from.id, fromWas.number(), from.deviation(), c.to.id, toWas.number(), c.to.deviation())
+	switch {
+	case c.saves == 2:
+		m.Reason += "; cancels a backfill"
+	case c.undoes:
+		m.Reason += "; removes an upmap item"
+	}
+	slices.SortFunc(s.byFill, compareFill)
+	return true
+}
+
+// candidate is a possible move of a PG from a given OSD. The zero value is no move, and is worse than any other.
+type candidate struct {
+	pg     *pg
+	to     *osd
+	waste  uint64 // the part of the PG's load that does not reduce the total excess; up to twice the load
+	yield  int64  // excess removed for each byte moved, in fixed point; see perfect
+	saves  int    // 1 if the source has not received the data yet or the target still has it, 2 if both
+	undoes bool   // the target is CRUSH's choice
+}
+
+// perfect is the yield of a move that wastes nothing and is worth its overhead.
+const perfect = 1 << 30
+
+func (c *candidate) betterThan(other *candidate) bool {
+	return other.pg == nil || cmp.Or(
+		cmp.Compare(c.yield, other.yield),
+		cmp.Compare(c.saves, other.saves),
+		cmp.Compare(count(c.undoes), count(other.undoes)),
+		cmp.Compare(c.pg.load(), other.pg.load()),
+	) > 0
+}
+
+func count(b bool) int {
+	if b {
+		return 1
+	}
+	return 0
+}
+
+func newCandidate(p *pg, from, to *osd) candidate {
+	load, at, overhead := p.load(), p.position(from), from.share/overheadDivisor
+	relief, added := min(load, from.excess()), above(to.load+load, to.limit)-to.excess()
+	c := candidate{
+		pg: p, to: to, waste: load - relief + added, yield: perfect,
+		saves:  count(!p.holds(p.acting, at, from.id)) + count(p.holds(p.acting, at, to.id)),
+		undoes: p.holds(p.raw, at, to.id),
+	}
+	if c.waste > 0 || load < 8*overhead {
+		c.yield = int64(mulDiv(relief, perfect-1, load+overhead)) - int64(mulDiv(added, perfect-1, load+overhead))
+	}
+	return c
+}
+
+// bestMove returns the best move from an OSD. It prefers one that keeps the pool spread, as long as the allowance pays
+// for the difference.
+func (s *search) bestMove(from *osd) candidate {
+	var best, spread candidate
+	for _, p := range s.worthMoving(from) {
+		// try considers one target, and reports whether the fuller ones cannot be better.
+		try := func(to *osd) bool {
+			if to == nil || !s.improves(p, from, to) {
+				return false
+			}
+			c := newCandidate(p, from, to)
+			fromOK := p.pool.surplus[from.id]-pgUnit >= -maxSurplus
+			spreads := fromOK && p.pool.surplus[to.id]+pgUnit <= maxSurplus
+			enough := to.load+p.load() <= to.limit && (spreads || !fromOK)
+			isBest, isSpread := c.betterThan(&best), spreads && c.betterThan(&spread)
+			if !isBest && !isSpread {
+				return enough
+			}
+			if !s.hasRoom(to, p) || !s.canMove(p, from, to) {
+				return false
+			}
+			if isBest {
+				best = c
+			}
+			if isSpread {
+				spread = c
+			}
+			return enough
+		}
+		for _, id := range slices.Concat(p.acting, p.raw) {
+			try(s.osd(id))
+		}
+		for _, to := range s.byFill {
+			if to.fill >= from.fill || try(to) {
+				break
+			}
+		}
+	}
+	if extra := above(spread.waste, best.waste); spread.pg != nil && extra <= s.allowance {
+		s.allowance -= extra
+		return spread
+	}
+	return best
+}
+
+// worthMoving returns the PGs that a plan may take from an OSD, largest first. It omits those that are too small to
+// matter even together, such as the PGs of empty pools.
+func (s *search) worthMoving(from *osd) []*pg {
+	pgs := slices.DeleteFunc(slices.Clone(from.pgs), func(p *pg) bool { return !p.movable() })
+	slices.SortFunc(pgs, func(a, b *pg) int { return cmp.Or(cmp.Compare(b.load(), a.load()), a.id.Compare(b.id)) })
+	sum, keep := uint64(0), len(pgs)
+	for i, p := range slices.Backward(pgs) {
+		if sum += p.load(); sum >= from.excess()/negligibleDivisor {
+			break
+		}
+		if i == 0 || pgs[i-1].load() > 2*p.load() { // PGs of similar size are all kept or all omitted
+			keep = i
+		}
+	}
+	return pgs[:keep]
+}
+
+// improves reports whether a target would stay emptier than the source is now.
+func (s *search) improves(p *pg, from, to *osd) bool {
+	return to.group != nil && to.fillAt(to.load+p.load()) < from.fill && s.osdmap.IsUp(to.id)
+}
+
+// canMove reports whether a move is legal and does not reduce the PG's failure domains.
+func (s *search) canMove(p *pg, from, to *osd) bool {
+	mapping, r := s.moved(p, p.position(from), to.id), p.pool.rule
+	return s.permits(p, mapping) && (len(r.Takes()) == 1 || r.Domains(mapping) >= r.Domains(p.osds))
+}
+
+// least computes Plan.Least. An OSD that stays above its limit does not raise the final fill of the others.
+func (s *search) least() uint64 {
+	final := make(map[*group]*osd) // the fullest OSD of each group
+	for _, o := range s.byFill {
+		final[o.group] = o
+	}
+	var least, moved uint64
+	for _, before := range s.plan.Before.OSDs {
+		o := s.osd(before.ID)
+		level := mulDiv(final[o.group].load, o.weight, final[o.group].weight)
+		least += above(before.Load, max(o.load, min(level, o.limit)))
+	}
+	for _, p := range s.pools {
+		for i := range p.pgs {
+			moved += p.pgs[i].missing(p.pgs[i].start) * p.pgs[i].load()
+		}
+	}
+	if least >= moved {
+		return s.plan.Bytes
+	}
+	return mulDiv(s.plan.Bytes, least, moved) // from load to bytes, which differ for PGs below minLoad
+}

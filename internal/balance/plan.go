@@ -1,0 +1,181 @@
+package balance
+
+import (
+	"fmt"
+	"slices"
+
+	"zeph/pkg/osdmap"
+	"zeph/pkg/units"
+)
+
+// DefaultTolerance is how far above its share an OSD may stay: 1 %.
+const DefaultTolerance = osdmap.Whole / 100
+
+// Options restricts a plan. The zero value plans until no move is left.
+type Options struct {
+	Tolerance osdmap.Ratio // 0 means DefaultTolerance
+	MaxMoves  int          // 0 means no limit
+
+	// MaxBytes limits Plan.Bytes; 0 means no limit. The plan ends before the first move that would exceed it, so it is
+	// empty if the limit is below the size of one PG.
+	MaxBytes uint64
+
+	SkipPools []osdmap.PoolID // their PGs count towards the load, but are not moved
+	Primaries bool            // also balance the primaries, which needs clients that know pg_upmap_primaries
+	ForCeph   bool            // plan only upmaps that Ceph's monitors keep; their check is stricter for some rules
+}
+
+// Plan is a list of changes to the upmaps of a map.
+type Plan struct {
+	Moves     []Move     // in order; a later move of the same PG supersedes an earlier one
+	Stop      Stop       // why there are no more moves
+	Obstacles []Obstacle // what the plan cannot fix, if Stop is Blocked; the fullest OSD is first
+
+	Before, After *Report
+
+	Replicas int    // replicas that end on another OSD than the map had for them
+	Bytes    uint64 // their size
+
+	// Least is a lower bound on Bytes for any plan with this result: the bytes that lay above the final fill at the
+	// start. It is 0 for Hold.
+	Least uint64
+
+	// BackfillBefore and BackfillAfter are the bytes that are not yet on the OSDs to which they are mapped.
+	BackfillBefore, BackfillAfter uint64
+}
+
+// Move replaces one upmap entry of a PG.
+type Move struct {
+	PG      osdmap.PGID
+	Kind    Kind
+	Items   []osdmap.UpmapItem // for SetItems: all items of the PG after the move; empty removes the entry
+	Primary osdmap.OSDID       // for SetPrimary; NoOSD removes the entry
+	Bytes   uint64             // size of the replicas that it reassigns
+	Reason  string
+}
+
+// Kind is the table of the osdmap that a Move changes.
+type Kind int
+
+const (
+	SetItems    Kind = iota // pg_upmap_items
+	RemoveUpmap             // pg_upmap
+	SetPrimary              // pg_upmap_primaries
+)
+
+// AddTo adds moves to a change of the map for which they were planned.
+func AddTo(c *osdmap.Change, moves []Move) {
+	for _, m := range moves {
+		switch m.Kind {
+		case SetItems:
+			c.UpmapItems[m.PG] = m.Items
+		case RemoveUpmap:
+			c.Upmap[m.PG] = nil
+		case SetPrimary:
+			c.UpmapPrimary[m.PG] = m.Primary
+		}
+	}
+}
+
+// Stop is the reason why a plan ends.
+type Stop string
+
+const (
+	Done      Stop = "done"       // the goal is reached
+	Blocked   Stop = "blocked"    // no move is left, and the obstacles say why
+	MoveLimit Stop = "move_limit" // Options.MaxMoves is reached
+	ByteLimit Stop = "byte_limit" // the next move would exceed Options.MaxBytes
+)
+
+// Obstacle is an OSD that stays above its limit, a PG that Hold cannot keep in place, or a pool with uneven primaries.
+type Obstacle struct {
+	Subject string `json:"subject"` // such as "osd.5" or "pg 3.1a"
+	Reason  string `json:"reason"`  // a sentence that starts with the subject
+}
+
+// planner records moves in a plan while it applies them to the cluster.
+type planner struct {
+	*cluster
+	opt  Options
+	plan *Plan
+}
+
+func newPlanner(in Input, opt Options) *planner {
+	if opt.Tolerance == 0 {
+		opt.Tolerance = DefaultTolerance
+	}
+	pl := &planner{cluster: newCluster(in, opt), opt: opt, plan: &Plan{Stop: Done}}
+	pl.plan.BackfillBefore = pl.backfill()
+	return pl
+}
+
+// stopped reports whether the plan has hit a limit.
+func (pl *planner) stopped() bool { return pl.plan.Stop == MoveLimit || pl.plan.Stop == ByteLimit }
+
+// add appends a move that gives a PG a mapping, and returns it. If a limit forbids the move, add stops the plan and
+// returns nil.
+func (pl *planner) add(m Move, mapping []osdmap.OSDID) *Move {
+	p := pl.pg(m.PG)
+	next := *p
+	next.osds = mapping
+	was, is := p.missing(p.start), next.missing(p.start)
+	bytes := pl.plan.Bytes + is*p.bytes - was*p.bytes
+	switch {
+	case pl.stopped():
+		return nil
+	case pl.opt.MaxMoves > 0 && len(pl.plan.Moves) == pl.opt.MaxMoves:
+		pl.plan.Stop = MoveLimit
+		return nil
+	case pl.opt.MaxBytes > 0 && bytes > pl.opt.MaxBytes:
+		pl.plan.Stop = ByteLimit
+		return nil
+	}
+	m.Bytes = next.missing(p.osds) * p.bytes
+	pl.plan.Bytes, pl.plan.Replicas = bytes, pl.plan.Replicas+int(is)-int(was)
+	pl.remap(p, mapping)
+	pl.plan.Moves = append(pl.plan.Moves, m)
+	return &pl.plan.Moves[len(pl.plan.Moves)-1]
+}
+
+// setItems adds the move that gives a PG a mapping which permits has accepted.
+func (pl *planner) setItems(p *pg, mapping []osdmap.OSDID) *Move {
+	items, _ := itemsFor(p.raw, mapping)
+	return pl.add(Move{PG: p.id, Kind: SetItems, Items: items}, mapping)
+}
+
+// block records an obstacle.
+func (pl *planner) block(subject, format string, args ...any) {
+	pl.plan.Obstacles = append(pl.plan.Obstacles, Obstacle{subject, subject + " " + fmt.Sprintf(format, args...)})
+}
+
+func (pl *planner) finish() *Plan {
+	if pl.stopped() {
+		pl.plan.Obstacles = nil
+	} else if len(pl.plan.Obstacles) > 0 {
+		pl.plan.Stop = Blocked
+	}
+	pl.plan.After, pl.plan.BackfillAfter = pl.report(), pl.backfill()
+	return pl.plan
+}
+
+func (c *cluster) backfill() uint64 {
+	sum := uint64(0)
+	for i := range c.osds {
+		sum += c.osds[i].incoming
+	}
+	return sum
+}
+
+// sizeOf describes the size of a PG for a reason.
+func (c *cluster) sizeOf(p *pg) string {
+	if c.in.Bytes == nil {
+		return p.id.String()
+	}
+	return fmt.Sprintf("%v with %s", p.id, units.SizeText(p.bytes))
+}
+
+// movable reports whether a plan may change the PG's upmap items.
+func (p *pg) movable() bool { return !p.pinned && !p.pool.skipped }
+
+// position returns the position of an OSD in the PG's mapping.
+func (p *pg) position(o *osd) int { return slices.Index(p.osds, o.id) }

@@ -1,0 +1,160 @@
+package balance
+
+import (
+	"fmt"
+	"slices"
+
+	"zeph/pkg/crush"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/placement"
+)
+
+// balancePrimaries brings every OSD within one primary of its share, in each replicated pool. This moves no data.
+func (pl *planner) balancePrimaries() {
+	for _, p := range pl.pools {
+		if !p.CanShift() || p.skipped || pl.stopped() {
+			continue
+		}
+		e := pl.newElection(p)
+		over := func(id osdmap.OSDID) bool { return e.surplus(id) >= primaryUnit }
+		under := func(id osdmap.OSDID) bool { return e.surplus(id) <= -primaryUnit }
+		e.shift(over, under)
+		e.shift(over, func(id osdmap.OSDID) bool { return e.surplus(id) < 0 })
+		e.shift(func(id osdmap.OSDID) bool { return e.surplus(id) > 0 }, under)
+		pl.addPrimaries(p, e)
+		if slices.ContainsFunc(pl.osds, func(o osd) bool { return over(o.id) || under(o.id) }) {
+			pl.block("pool "+p.Name, "keeps uneven primaries: Ceph changes a PG's primary only after its backfill")
+		}
+	}
+}
+
+// primaryUnit is one primary in fixed point. Every number up to 16 divides it, so shares are exact.
+const primaryUnit = 720720
+
+// election assigns the primaries of one pool. Each PG adds equally to the shares of the OSDs that can be its primary,
+// so an assignment within one of every share always exists.
+type election struct {
+	seats []seat    // by PG
+	led   [][]*seat // by OSD: the PGs whose primary it is
+	share []int64   // by OSD, in units of 1/primaryUnit
+}
+
+// seat is the primary role of one PG.
+type seat struct {
+	eligible    []osdmap.OSDID
+	was, holder osdmap.OSDID
+}
+
+func (e *election) surplus(id osdmap.OSDID) int64 { return int64(len(e.led[id]))*primaryUnit - e.share[id] }
+
+func (c *cluster) newElection(p *pool) *election {
+	e := &election{seats: make([]seat, len(p.pgs)), led: make([][]*seat, len(c.osds)), share: make([]int64, len(c.osds))}
+	for i := range p.pgs {
+		g, s := &p.pgs[i], &e.seats[i]
+		entry, ok := c.osdmap.UpmapPrimary(g.id)
+		if !ok {
+			entry = osdmap.NoOSD
+		}
+		if s.was = c.primaryOf(g, entry); s.was == osdmap.NoOSD {
+			s.holder = s.was
+			continue
+		}
+		s.holder, e.led[s.was] = s.was, append(e.led[s.was], s)
+		for _, id := range g.osds {
+			// A rule with several takes reserves the primary role for the first, which often has the faster devices.
+			if id == s.was || c.primaryOf(g, id) == id && p.rule.allows(withPrimary(g.osds, id)) {
+				s.eligible = append(s.eligible, id)
+			}
+		}
+		for _, id := range s.eligible {
+			e.share[id] += primaryUnit / int64(len(s.eligible))
+		}
+		if _, remapped := c.osdmap.PGTemp(g.id); p.rule.forCeph && (remapped || !slices.Equal(g.osds, g.start)) {
+			s.eligible = nil // Ceph's monitors check a new primary against the acting set
+		}
+	}
+	return e
+}
+
+// primaryOf returns the up primary that a PG would have with an entry in pg_upmap_primaries. Primary affinity is applied
+// after the entry, so an OSD with a lower affinity rejects a matching fraction of the PGs.
+func (c *cluster) primaryOf(p *pg, entry osdmap.OSDID) osdmap.OSDID {
+	primary, seed := osdmap.NoOSD, placement.Seed(&p.pool.Pool, p.id)
+	for _, id := range slices.DeleteFunc(withPrimary(p.osds, entry), c.osdmap.IsDown) {
+		if crush.Weight(crush.Hash2(seed, uint32(id))>>16) < c.osdmap.PrimaryAffinity(id) {
+			return id
+		}
+		if primary == osdmap.NoOSD {
+			primary = id
+		}
+	}
+	return primary
+}
+
+// shift passes primary roles from OSDs that give to OSDs that take, as long as a chain of PGs connects two such OSDs.
+func (e *election) shift(gives, takes func(osdmap.OSDID) bool) {
+	via := make([]*seat, len(e.led)) // by OSD: the PG through which the search has reached it
+	for start := range osdmap.OSDID(len(e.led)) {
+		// After a failed search, via keeps its marks: nothing that it reached leads to a taker.
+		for via[start] == nil && gives(start) {
+			reached, end := e.search(start, via, takes)
+			if end == osdmap.NoOSD {
+				break
+			}
+			for id := end; id != start; {
+				s, from := via[id], via[id].holder
+				e.led[from] = slices.DeleteFunc(e.led[from], func(other *seat) bool { return other == s })
+				s.holder, e.led[id] = id, append(e.led[id], s)
+				id = from
+			}
+			for _, id := range reached {
+				via[id] = nil
+			}
+		}
+	}
+}
+
+// search finds a shortest chain from start to a taker, and among direct neighbors the taker furthest below its share.
+// It returns the OSDs that it has marked in via, and the taker or NoOSD.
+func (e *election) search(start osdmap.OSDID, via []*seat, takes func(osdmap.OSDID) bool) ([]osdmap.OSDID, osdmap.OSDID) {
+	reached, end := []osdmap.OSDID{start}, osdmap.NoOSD
+	via[start] = new(seat)
+	for i := 0; i < len(reached) && end == osdmap.NoOSD; i++ {
+		for _, s := range e.led[reached[i]] {
+			for _, id := range s.eligible {
+				if via[id] != nil {
+					continue
+				}
+				via[id], reached = s, append(reached, id)
+				if takes(id) && (end == osdmap.NoOSD || e.surplus(id) < e.surplus(end)) {
+					end = id
+				}
+			}
+		}
+	}
+	return reached, end
+}
+
+func (pl *planner) addPrimaries(p *pool, e *election) {
+	had := make([]int, len(pl.osds))
+	for _, s := range e.seats {
+		if s.was != osdmap.NoOSD {
+			had[s.was]++
+		}
+	}
+	describe := func(id osdmap.OSDID) string {
+		return fmt.Sprintf("%v %d → %d (share %d)", id, had[id], len(e.led[id]), (e.share[id]+primaryUnit/2)/primaryUnit)
+	}
+	for i, s := range e.seats {
+		if s.holder == s.was {
+			continue
+		}
+		g := &p.pgs[i]
+		m := Move{PG: g.id, Kind: SetPrimary, Primary: s.holder}
+		if s.holder == g.osds[0] {
+			m.Primary = osdmap.NoOSD
+		}
+		m.Reason = fmt.Sprintf("primaries in this pool: %s, %s", describe(s.was), describe(s.holder))
+		pl.add(m, g.osds)
+	}
+}
