@@ -18,6 +18,8 @@ import (
 	"time"
 
 	"github.com/goccy/go-yaml"
+
+	"zeph/internal/testenv"
 )
 
 const root = ".."
@@ -25,9 +27,7 @@ const root = ".."
 // TestCompose runs docker-compose.yml as on a new machine. The cluster becomes healthy, accepts OSDs that ask for their
 // id, and keeps its data when all containers are replaced. The tests of pkg/chaos check faults of containers.
 func TestCompose(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts containers")
-	}
+	testenv.Long(t, "starts containers")
 	needsDocker(t)
 	p := newProject(t)
 	p.compose("up", "-d", "--build")
@@ -58,12 +58,7 @@ func TestCompose(t *testing.T) {
 // ZEPH_EXTRA in .env sets the number of extra OSDs for every "up", so that none removes them. The test needs no
 // container engine.
 func TestExtra(t *testing.T) {
-	if _, err := exec.LookPath("docker-compose"); err != nil {
-		if os.Getenv("CI") != "" {
-			t.Fatalf("CI must have docker-compose: %v", err)
-		}
-		t.Skip(err)
-	}
+	testenv.Program(t, "docker-compose", "docker-compose")
 	text, err := os.ReadFile(filepath.Join(root, "docker-compose.yml"))
 	if err != nil {
 		t.Fatal(err)
@@ -119,9 +114,7 @@ func TestProfiles(t *testing.T) {
 // The image that is built without a container engine equals the Dockerfile's. Both are smaller than maxImage and do not run as
 // root.
 func TestImage(t *testing.T) {
-	if testing.Short() {
-		t.Skip("builds an image")
-	}
+	testenv.Long(t, "builds an image")
 	needsDocker(t)
 	binaries(t)
 	tarred, built := name("tar"), name("built")
@@ -346,12 +339,9 @@ func name(what string) string { return fmt.Sprintf("zeph-test:%s-%d", what, os.G
 func needsDocker(t *testing.T) {
 	t.Helper()
 	for _, try := range [][]string{{"docker", "info"}, {"docker-compose", "version"}} {
-		if _, err := command(nil, nil, try[0], try[1:]...); err == nil {
-			continue
-		} else if os.Getenv("CI") != "" {
-			t.Fatalf("%v: in CI a container engine must run", err)
+		if _, err := command(nil, nil, try[0], try[1:]...); err != nil {
+			testenv.Needs(t, fmt.Errorf("install Debian's docker.io and docker-compose, and start dockerd: %w", err))
 		}
-		t.Skipf("%s does not work: install Debian's docker.io and docker-compose, and start dockerd", strings.Join(try, " "))
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"zeph/internal/testenv"
 	"zeph/pkg/client"
 	"zeph/zephtest"
 )
@@ -25,9 +26,7 @@ var (
 // TestSoak kills daemons, cuts them off and restores them, while clients write and read. After a write was acknowledged, all
 // clients must read this write or a later one.
 func TestSoak(t *testing.T) {
-	if testing.Short() {
-		t.Skip("-short")
-	}
+	testenv.Long(t, "injects faults for a long time")
 	var opts []zephtest.Option
 	if *onDisk {
 		opts = append(opts, zephtest.Disk())

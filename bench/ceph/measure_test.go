@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	_ "zeph/internal/testenv"
 )
 
 func TestParseOutput(t *testing.T) {

@@ -3,6 +3,7 @@ package main
 import (
 	"testing"
 
+	_ "zeph/internal/testenv"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 )

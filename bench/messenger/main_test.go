@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"os"
 	"testing"
+
+	_ "zeph/internal/testenv"
 )
 
 // TestMain lets the test binary run as an end of a measurement, as the program itself does.

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"zeph/internal/testenv"
 	"zeph/pkg/play"
 )
 
@@ -22,15 +23,7 @@ const maxSize = 4 << 20
 // trace.
 func TestWasm(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("compiles the simulator again, which takes long")
-	}
-	if _, err := exec.LookPath("node"); err != nil {
-		if os.Getenv("CI") != "" {
-			t.Fatal("no node: apt-get install nodejs")
-		}
-		t.Skip("no node: apt-get install nodejs")
-	}
+	testenv.Program(t, "node", "nodejs")
 	root, err := exec.Command("go", "env", "GOROOT").Output()
 	if err != nil {
 		t.Skip("no go command: ", err)

@@ -15,6 +15,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 )
 
@@ -85,21 +86,56 @@ func TestTree(t *testing.T) {
 	}
 }
 
+// dependencies returns everything that each package and each test binary (named like zeph/pkg/osd.test) imports,
+// directly or not.
+var dependencies = sync.OnceValues(func() (map[string][]string, error) {
+	const format = `{{.ImportPath}}:{{join .Deps " "}}`
+	all := make(map[string][]string)
+	for _, dir := range []string{root, filepath.Join(root, gateway)} {
+		list, err := exec.Command("go", "list", "-C", dir, "-test", "-f", format, "./...").Output()
+		if err != nil {
+			return nil, err
+		}
+		for line := range strings.Lines(string(list)) {
+			name, deps, _ := strings.Cut(line, ":")
+			all[name] = strings.Fields(deps)
+		}
+	}
+	return all, nil
+})
+
 // TestDependenciesOfPurePackages checks that no pure package depends on one of farOff, not even through a library.
 func TestDependenciesOfPurePackages(t *testing.T) {
+	t.Parallel()
+	all, err := dependencies()
+	if err != nil {
+		t.Fatal(err)
+	}
 	for name := range purePackages(t, readTable(t)) {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			list, err := exec.Command("go", "list", "-deps", module+name).Output()
-			if err != nil {
-				t.Fatal(err)
+		if _, listed := all[module+name]; !listed {
+			t.Errorf("go list does not know %s", name)
+		}
+		for _, dep := range all[module+name] {
+			if slices.ContainsFunc(farOff, func(far string) bool { return within(dep, far) }) {
+				t.Errorf("%s is pure, but depends on %s", name, dep)
 			}
-			for _, dep := range strings.Fields(string(list)) {
-				if slices.ContainsFunc(farOff, func(far string) bool { return within(dep, far) }) {
-					t.Errorf("%s is pure, but depends on %s", name, dep)
-				}
-			}
-		})
+		}
+	}
+}
+
+// TestTestsAreIsolated checks that tests which could read the user's settings or labs import internal/testenv.
+func TestTestsAreIsolated(t *testing.T) {
+	t.Parallel()
+	all, err := dependencies()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, deps := range all {
+		uses := func(pkg string) bool { return slices.Contains(deps, module+pkg) }
+		exposed := uses("pkg/messenger") || uses("pkg/lab/running") || uses("internal/programs")
+		if strings.HasSuffix(name, ".test") && exposed && !uses("internal/testenv") {
+			t.Errorf(`%s: add import _ "zeph/internal/testenv" to one test file`, name)
+		}
 	}
 }
 

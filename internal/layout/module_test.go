@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"golang.org/x/mod/zip"
+
+	"zeph/internal/testenv"
 )
 
 // moduleFile is a file of the tree, by its path from the root. It implements zip.File.
@@ -53,6 +55,7 @@ func TestGoAcceptsModule(t *testing.T) {
 // TestOtherModule checks that another module can use this one as docs/use/go.md describes, from a folder and from a repository.
 func TestOtherModule(t *testing.T) {
 	t.Parallel()
+	testenv.Long(t, "compiles Zeph as a dependency")
 	if err := exec.Command("git", "-C", root, "rev-parse", "HEAD").Run(); err != nil {
 		t.Skipf("needs a git repository: git rev-parse HEAD: %v", err)
 	}

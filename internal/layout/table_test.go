@@ -97,6 +97,7 @@ pkg/cli/cephcmd      io    cli/clustercmd                                    cob
 pkg/cli              io    cli/objectcmd,cli/authcmd,cli/crushcmd,cli/labcmd,cli/cephcmd,mondaemon,osddaemon  cobra
 internal/idp         io    -                                                 -
 internal/smalldisk   io    -                                                 -
+internal/testenv     io    -                                                 -
 internal/programs    io    -                                                 -
 zephtest             io    world,consensus,mon,osd,client,store/mem,store/disk,messenger/inproc                    -
 

@@ -18,6 +18,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"zeph/internal/programs"
+	_ "zeph/internal/testenv"
 	"zeph/pkg/cli"
 )
 

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"zeph/internal/testenv"
 	"zeph/pkg/chaos/targets"
 	"zeph/pkg/scenario"
 )
@@ -19,9 +20,7 @@ import (
 // TestCompose injects all faults into containers while clients work. In the end, another process undoes what is still
 // active.
 func TestCompose(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts containers")
-	}
+	testenv.Long(t, "starts containers")
 	needsCompose(t)
 	buildImage(t)
 	t.Setenv("ZEPH_CAPACITY", "1G")
@@ -110,12 +109,7 @@ func needsCompose(t *testing.T) {
 			err = target.Can(verb)
 		}
 	}
-	if err != nil && os.Getenv("CI") != "" {
-		t.Fatalf("CI must support faults in containers: %v", err)
-	}
-	if err != nil {
-		t.Skip(err)
-	}
+	testenv.Needs(t, err)
 }
 
 // buildImage builds an image with the current programs, unless ZEPH_VERSION names one to test.

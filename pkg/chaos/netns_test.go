@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"zeph/internal/programs"
+	"zeph/internal/testenv"
 	"zeph/pkg/lab"
 	"zeph/pkg/scenario"
 )
@@ -14,15 +15,7 @@ import (
 // clients must not get outdated answers. Meanwhile OSDs move in the CRUSH hierarchy, join and leave, links are too
 // narrow, a monitor is broken, and there are ten times the clients. In the end an OSD is lost for good and purged.
 func TestNetns(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts processes")
-	}
-	if err := lab.CanNetns(); err != nil {
-		if os.Getenv("CI") != "" {
-			t.Fatalf("CI must support network namespaces: %v", err)
-		}
-		t.Skip(err)
-	}
+	testenv.Needs(t, lab.CanNetns())
 	daemonsInPath(t)
 	runScenario(t, scenario.Netns, `
 cluster: {mons: 3, osds: 4, pg_num: 4}

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"zeph/internal/testenv"
 	"zeph/pkg/chaos"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/lab"
@@ -41,9 +42,7 @@ seconds: 100
 // TestRealChaos kills an OSD while clients are recorded, checks the run, and checks it again from its folder. It interrupts
 // another run, and kills a third one. Of those, only the folders may be left.
 func TestRealChaos(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts processes")
-	}
+	testenv.Long(t, "starts processes")
 	t.Parallel()
 	x := newTerminal(t)
 	x.write("short.yaml", shortKill)

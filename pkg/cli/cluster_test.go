@@ -11,8 +11,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"testing"
-	"time"
 
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
@@ -21,11 +19,6 @@ import (
 	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
 )
-
-func TestMain(m *testing.M) {
-	time.Local = time.UTC // the scripts expect times in UTC
-	os.Exit(m.Run())
-}
 
 // recorded is a cluster that answers from files in testdata/cluster. For a command without a file, which changes something, the
 // answer repeats the command and its arguments.

@@ -10,6 +10,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"zeph/internal/testenv"
 )
 
 // The tests in this file compare the output with that of the real crushtool, byte for byte.
@@ -20,12 +22,7 @@ type cephMap struct{ name, text, compiled string }
 // cephMaps compiles all maps of the crush package, and some from testdata.
 func cephMaps(t *testing.T) []cephMap {
 	t.Helper()
-	if _, err := exec.LookPath("crushtool"); err != nil {
-		if os.Getenv("CI") != "" {
-			t.Fatal("crushtool is missing: install the Debian package ceph-base")
-		}
-		t.Skip("crushtool is missing: install the Debian package ceph-base to compare with it")
-	}
+	testenv.Program(t, "crushtool", "ceph-base")
 	texts, err := filepath.Glob("../../pkg/crush/testdata/vectors/*.txt")
 	if err != nil || len(texts) == 0 {
 		t.Fatalf("no maps to compare: %v", err)

@@ -11,15 +11,14 @@ import (
 	"testing"
 
 	"zeph/internal/idp"
+	"zeph/internal/testenv"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/status"
 )
 
 // TestLogin logs in through a real provider, as a person and as a service, to a running monitor with keys.
 func TestLogin(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts processes")
-	}
+	testenv.Long(t, "starts processes")
 	t.Parallel()
 	provider := idp.Start(t)
 	x := newTerminal(t)

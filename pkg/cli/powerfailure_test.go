@@ -12,18 +12,14 @@ import (
 	"testing"
 	"time"
 
+	"zeph/internal/testenv"
 	"zeph/pkg/cli/cmdline"
 )
 
 // testPowerFailure runs each command that creates files under strace. When the program has reported success, the disk must have
 // all files and folders that the next start needs.
 func testPowerFailure(t *testing.T, x *terminal) {
-	if _, err := exec.LookPath("strace"); err != nil {
-		if os.Getenv("CI") != "" {
-			t.Fatal("strace is missing: apt-get install strace")
-		}
-		t.Skip("strace is missing: apt-get install strace")
-	}
+	testenv.Program(t, "strace", "strace")
 	dir := t.TempDir()
 	for _, command := range []string{
 		"zeph-mon new-cluster --cluster DIR/zeph.yaml a=127.0.0.1",

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"zeph/internal/testenv"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/lab"
 	"zeph/pkg/status"
@@ -69,9 +70,7 @@ func (x *terminal) run(want int, words ...string) string {
 // TestRealLab runs the commands of the README on real processes. An object must survive the death of an OSD, and no process may
 // be left at the end.
 func TestRealLab(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts processes")
-	}
+	testenv.Long(t, "starts processes")
 	t.Parallel()
 	x := newTerminal(t)
 	if out := x.run(cmdline.ExitDone, "version"); !strings.HasPrefix(out, "zeph v1+tried, ") {

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"zeph/internal/testenv"
 )
 
 const writerEnv = "ZEPH_LOG_WRITER"
@@ -48,9 +50,7 @@ func write(dir string) error {
 // TestKilledWriter checks that a store has everything that it reported as written after its process
 // was killed, and nothing else.
 func TestKilledWriter(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts processes")
-	}
+	testenv.Long(t, "starts processes")
 	dir := makeTest(t)
 	for range max(5, int(*soak/time.Minute)*100) {
 		last, term := killWriter(t, dir)

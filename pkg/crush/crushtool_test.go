@@ -6,21 +6,15 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"zeph/internal/testenv"
 )
 
 // crushtool returns the path of Ceph's compiler for CRUSH maps. If it is not installed, the test is skipped, or fails
 // in CI.
 func crushtool(t *testing.T) string {
 	t.Helper()
-	path, err := exec.LookPath("crushtool")
-	if err == nil {
-		return path
-	}
-	if os.Getenv("CI") != "" {
-		t.Fatal("crushtool is missing: install Debian's ceph-base")
-	}
-	t.Skip("crushtool is missing: install Debian's ceph-base to compare with Ceph")
-	return ""
+	return testenv.Program(t, "crushtool", "ceph-base")
 }
 
 // compileAndDump compiles a text with crushtool and returns the dump of the result. If crushtool refuses the text, ok

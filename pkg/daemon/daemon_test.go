@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+
+	_ "zeph/internal/testenv"
 )
 
 // program returns a program with the common settings and one number.

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"zeph/internal/testenv"
 	"zeph/pkg/lab/running"
 )
 
@@ -103,7 +104,7 @@ func outcome(c net.Conn, err error) string {
 }
 
 func TestCut(t *testing.T) {
-	skipUnless(t, CanCut("127.0.0.1"))
+	testenv.Needs(t, CanCut("127.0.0.1"))
 	f := &fakeMons{}
 	opts := f.options(t, t.TempDir())
 	opts.Mons, opts.OSDs, opts.Cuts = 1, 2, true
@@ -168,7 +169,7 @@ func TestCut(t *testing.T) {
 
 // A new lab removes the rules of a lab whose daemons ended without Down.
 func TestStaleRules(t *testing.T) {
-	skipUnless(t, CanCut("127.0.0.1"))
+	testenv.Needs(t, CanCut("127.0.0.1"))
 	gone := &Lab{dir: t.TempDir() + "/a folder"}
 	if err := gone.filter().Set([]string{"-p tcp -m owner --gid-owner 19999 -j DROP"}); err != nil {
 		t.Fatal(err)
@@ -207,7 +208,7 @@ func TestReplace(t *testing.T) {
 }
 
 func TestHang(t *testing.T) {
-	skipUnless(t, CanHang())
+	testenv.Needs(t, CanHang())
 	f := &fakeMons{}
 	opts := f.options(t, t.TempDir())
 	opts.Mons, opts.OSDs = 1, 1
@@ -225,7 +226,7 @@ func TestHang(t *testing.T) {
 	}
 	if err := l.Hang(ctx, "osd.0"); err != nil {
 		if strings.Contains(err.Error(), "not permitted") {
-			skipUnless(t, err)
+			testenv.Needs(t, err)
 		}
 		t.Fatal(err)
 	}
@@ -258,13 +259,13 @@ func TestHang(t *testing.T) {
 
 // A process may not exit before its disk is released. Until then, no other process can use its files.
 func TestExitWhileDiskHangs(t *testing.T) {
-	skipUnless(t, CanHang())
+	testenv.Needs(t, CanHang())
 	f := &fakeMons{}
 	opts := f.options(t, t.TempDir())
 	opts.Mons, opts.OSDs = 1, 1
 	l := up(t, f, opts)
 	if err := l.Hang(t.Context(), "osd.0"); err != nil {
-		skipUnless(t, err)
+		testenv.Needs(t, err)
 	}
 	d := find(t, l, "osd.0")
 	await := func(what string, ok func() bool) {

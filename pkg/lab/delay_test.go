@@ -7,12 +7,14 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"zeph/internal/testenv"
 )
 
 // Delayed packets arrive later, complete and in order. When the delay is healed or its process ends, packets pass at
 // once.
 func TestDelay(t *testing.T) {
-	skipUnless(t, CanDelay())
+	testenv.Needs(t, CanDelay())
 	f := &fakeMons{}
 	opts := f.options(t, t.TempDir())
 	opts.Mons, opts.OSDs, opts.Cuts = 1, 1, true
@@ -47,7 +49,7 @@ func TestDelay(t *testing.T) {
 
 // TestQueue sends a stream through a queue that is closed meanwhile.
 func TestQueue(t *testing.T) {
-	skipUnless(t, CanDelay())
+	testenv.Needs(t, CanDelay())
 	listener, err := net.Listen("tcp4", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -123,7 +125,7 @@ func leadTo(t *testing.T, to net.Listener, q *Queue) {
 
 // A throttled link takes its time. After Close, packets pass at once.
 func TestThrottle(t *testing.T) {
-	skipUnless(t, CanDelay())
+	testenv.Needs(t, CanDelay())
 	listener, err := net.Listen("tcp4", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

@@ -10,15 +10,14 @@ import (
 	"time"
 
 	"zeph/internal/smalldisk"
+	"zeph/internal/testenv"
 	"zeph/pkg/client"
 )
 
 // TestSharedDiskFills fills the disk of all daemons to its last byte. They must survive a write that does not fit,
 // restart, serve reads and deletes, and accept writes again when there is space.
 func TestSharedDiskFills(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts processes")
-	}
+	testenv.Long(t, "starts processes")
 	smalldisk.Run(t, "200m", func(t *testing.T, dir string) {
 		bin := daemons(t)
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"zeph/internal/testenv"
 )
 
 func TestRouterRules(t *testing.T) {
@@ -40,7 +42,7 @@ func TestRouterRules(t *testing.T) {
 
 // Each daemon is a node of its own, which cuts can distinguish. In the end, nothing of the network is left.
 func TestNetns(t *testing.T) {
-	skipUnless(t, CanNetns())
+	testenv.Needs(t, CanNetns())
 	f := &fakeMons{}
 	opts := f.options(t, t.TempDir())
 	opts.Mons, opts.OSDs, opts.Netns = 1, 2, true
@@ -91,7 +93,7 @@ func TestNetns(t *testing.T) {
 
 // A new lab removes the network of a lab whose daemons ended without Down.
 func TestStaleNetwork(t *testing.T) {
-	skipUnless(t, CanNetns())
+	testenv.Needs(t, CanNetns())
 	gone := &Lab{dir: t.TempDir() + "/a folder"}
 	if err := os.Mkdir(gone.dir, 0o755); err != nil {
 		t.Fatal(err)

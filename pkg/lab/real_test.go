@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"zeph/internal/programs"
+	"zeph/internal/testenv"
 	"zeph/pkg/client"
 )
 
@@ -46,9 +47,7 @@ func (w progressLog) Write(p []byte) (int, error) {
 // TestRealCluster runs the real daemons. Data survives a killed OSD, the lab knows every socket, a client in another
 // language works, and nothing is left in the end.
 func TestRealCluster(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts processes")
-	}
+	testenv.Long(t, "starts processes")
 	opts := Options{Dir: filepath.Join(t.TempDir(), "lab"), OSDs: 4, Hosts: 4, Cuts: CanRepeat() == nil, Bin: daemons(t), Progress: progressLog{t}}
 	l, err := Up(t.Context(), opts)
 	if err != nil {
@@ -109,7 +108,7 @@ func TestRealCluster(t *testing.T) {
 		get(t)
 	})
 	t.Run("a disk fails", func(t *testing.T) {
-		skipUnless(t, CanHang())
+		testenv.Needs(t, CanHang())
 		failed := make(chan error, 1)
 		go func() { failed <- l.FailCommit(t.Context(), "osd.2") }()
 		for i := 0; ; i++ {
@@ -172,7 +171,7 @@ func TestRealCluster(t *testing.T) {
 		}
 	})
 	t.Run("an OSD sends messages twice", func(t *testing.T) {
-		skipUnless(t, CanRepeat())
+		testenv.Needs(t, CanRepeat())
 		r, err := l.Repeat(t.Context(), "osd.1", 20_000)
 		if err != nil {
 			t.Fatal(err)
@@ -224,34 +223,10 @@ func printLogs(t *testing.T, l *Lab) {
 	}
 }
 
-// needsProgram skips a test if a program is missing. In CI that is an error.
-func needsProgram(t *testing.T, has bool, what, pkg string) {
-	t.Helper()
-	if has {
-		return
-	}
-	if os.Getenv("CI") != "" {
-		t.Fatalf("%s is missing: install Debian's %s", what, pkg)
-	}
-	t.Skipf("%s is missing: it is in Debian's %s", what, pkg)
-}
-
-// skipUnless skips a test that this machine does not support. In CI that is an error.
-func skipUnless(t *testing.T, err error) {
-	t.Helper()
-	if err != nil && os.Getenv("CI") != "" {
-		t.Fatalf("CI must support this: %v", err)
-	}
-	if err != nil {
-		t.Skip(err)
-	}
-}
-
 // testSockets compares the daemons' TCP sockets with the addresses that the lab lists. Each socket must listen on one
 // of the daemon's addresses, or be connected from or to a listed one. So all traffic is that of the messenger.
 func testSockets(t *testing.T, l *Lab) {
-	_, err := exec.LookPath("ss")
-	needsProgram(t, err == nil, "ss", "iproute2")
+	testenv.Program(t, "ss", "iproute2")
 	out, err := exec.Command("ss", "-Htuanp").Output()
 	if err != nil {
 		t.Fatal(err)
@@ -299,14 +274,7 @@ func testSockets(t *testing.T, l *Lab) {
 // testPython runs the client that was written from docs/reference/wire.md alone, and reads its objects with our own client. No
 // zeph is in the Python client's PATH.
 func testPython(t *testing.T, l *Lab) {
-	python := ""
-	for _, p := range []string{"/usr/bin/python3", "python3"} {
-		if exec.Command(p, "-c", "import zmq").Run() == nil {
-			python = p
-			break
-		}
-	}
-	needsProgram(t, python != "", "libzmq's binding for Python", "python3-zmq")
+	python := testenv.Python(t, "zmq", "python3-zmq")
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	run := func(stdin []byte, args ...string) string {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"zeph/internal/testenv"
 	"zeph/pkg/auth"
 	"zeph/pkg/client"
 	"zeph/pkg/world"
@@ -17,9 +18,7 @@ import (
 // TestAttack35_SecretsInFiles searches the files of a cluster for keys. Only keyrings and the monitors' data may have them, and only
 // their owner may read these. An OSD has no key but its own.
 func TestAttack35_SecretsInFiles(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts processes")
-	}
+	testenv.Long(t, "starts processes")
 	debug := []string{"--log-level", "debug"}
 	opts := Options{Dir: filepath.Join(t.TempDir(), "lab"), Mons: 1, OSDs: 1, Auth: true, MonArgs: debug, OSDArgs: debug, Bin: daemons(t), Progress: progressLog{t}}
 	l, err := Up(t.Context(), opts)

@@ -10,15 +10,14 @@ import (
 	"time"
 
 	"zeph/internal/programs"
+	"zeph/internal/testenv"
 	"zeph/pkg/client"
 	"zeph/pkg/lab"
 )
 
 // TestOnCall solves lab 6 on real processes. The packed answer gets the same result when the cluster is gone.
 func TestOnCall(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts processes")
-	}
+	testenv.Long(t, "starts processes")
 	t.Parallel()
 	bin, dir := t.TempDir(), t.TempDir()
 	for _, name := range []string{"mon", "osd"} {

@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	_ "zeph/internal/testenv"
 	"zeph/pkg/messenger"
 	"zeph/pkg/wire"
 )

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"zeph/internal/programs"
+	"zeph/internal/testenv"
 	"zeph/pkg/auth"
 	"zeph/pkg/client"
 	"zeph/pkg/lab"
@@ -132,9 +133,7 @@ func (l *lostMons) copy(from, to string) {
 // Everything must be there, and the other monitors must never serve again. In the end all monitors
 // are lost, and one is recovered from stopped OSDs.
 func TestAllMonitorsLost(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts processes")
-	}
+	testenv.Long(t, "starts processes")
 	t.Parallel()
 	l := newLostMons(t)
 	l.write("demo", "before")

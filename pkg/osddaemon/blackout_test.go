@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"zeph/internal/programs"
+	"zeph/internal/testenv"
 	"zeph/pkg/client"
 	"zeph/pkg/lab"
 )
@@ -17,9 +18,7 @@ import (
 // TestBlackout kills all OSDs, and takes the newest writes from osd.0 without leaving a trace in its store. osd.2 was
 // already down, so only osd.1 has them, and it returns last. Until then the PGs must wait, and health must say why.
 func TestBlackout(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts processes")
-	}
+	testenv.Long(t, "starts processes")
 	t.Parallel()
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"zeph/internal/programs"
+	"zeph/internal/testenv"
 	"zeph/pkg/lab"
 	"zeph/pkg/store/disk"
 )
@@ -38,9 +39,7 @@ func (s *output) String() string {
 // When the first daemon is killed, the second one takes over the OSD, and the first one is refused
 // from then on.
 func TestCopiedFolder(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts processes")
-	}
+	testenv.Long(t, "starts processes")
 	t.Parallel()
 	mon := filepath.Join(t.TempDir(), "mon")
 	if err := programs.Put("mon", mon); err != nil {

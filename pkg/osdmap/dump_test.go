@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"zeph/internal/testenv"
 	"zeph/pkg/crush"
 )
 
@@ -281,13 +282,7 @@ func TestParseTime(t *testing.T) {
 
 func TestParseDumpReadsWhatOSDMapToolWrites(t *testing.T) {
 	t.Parallel()
-	tool, err := exec.LookPath("osdmaptool")
-	if err != nil {
-		if os.Getenv("CI") != "" {
-			t.Fatal("osdmaptool is not installed: apt-get install ceph-base")
-		}
-		t.Skip("osdmaptool is not installed: apt-get install ceph-base")
-	}
+	tool := testenv.Program(t, "osdmaptool", "ceph-base")
 	file := filepath.Join(t.TempDir(), "map")
 	if out, err := exec.Command(tool, file, "--createsimple", "25", "--pg-bits", "3", "--pgp-bits", "2", "--with-default-pool").CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	_ "zeph/internal/testenv"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 	"zeph/pkg/view"

@@ -10,12 +10,14 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"zeph/internal/testenv"
 )
 
 // TestWasm checks that a run has the same hash in a WebAssembly build.
 func TestWasm(t *testing.T) {
 	t.Parallel()
-	needs(t, "node", "nodejs")
+	testenv.Program(t, "node", "nodejs")
 	root, err := exec.Command("go", "env", "GOROOT").Output()
 	if err != nil {
 		t.Skip("no go command: ", err)
@@ -27,22 +29,8 @@ func TestWasm(t *testing.T) {
 // TestRace checks that a run has the same hash with the race detector, on one processor.
 func TestRace(t *testing.T) {
 	t.Parallel()
-	needs(t, "gcc", "gcc")
-	sameHashes(t, []string{"-race"}, "GOMAXPROCS=1")
-}
-
-// needs skips the test if a program is missing. In CI that is a failure.
-func needs(t *testing.T, program, debian string) {
-	t.Helper()
-	if testing.Short() {
-		t.Skip("compiles the simulator again, which takes long")
-	}
-	if _, err := exec.LookPath(program); err != nil {
-		if os.Getenv("CI") != "" {
-			t.Fatalf("no %s: apt-get install %s", program, debian)
-		}
-		t.Skipf("no %s: apt-get install %s", program, debian)
-	}
+	testenv.Program(t, "gcc", "gcc")
+	sameHashes(t, []string{"-race"}, "GOMAXPROCS=1", "CGO_ENABLED=1")
 }
 
 // sameHashes runs TestHashes in another build, and compares the hashes with those of this build.
@@ -50,7 +38,7 @@ func sameHashes(t *testing.T, flags []string, env ...string) {
 	t.Helper()
 	args := append([]string{"test", "-count=1", "-vet=off", "-run=^TestHashes$", "-v"}, flags...)
 	cmd := exec.Command("go", append(args, ".")...)
-	cmd.Env = append(append(os.Environ(), "GOFLAGS="), env...)
+	cmd.Env = append(os.Environ(), env...)
 	out, err := cmd.CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v: %v\n%s", cmd.Args, err, out)

@@ -3,7 +3,6 @@ package sim
 import (
 	"flag"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"path"
 	"strings"
@@ -132,7 +131,10 @@ func listed[T any](all []T, name func(T) string) string {
 
 // TestSeeds simulates clusters under faults. Every violation is a bug, either of the cores or of this package.
 func TestSeeds(t *testing.T) {
-	first, last := uint64(1), uint64(8)
+	first, last := uint64(1), uint64(18)
+	if testing.Short() {
+		last = 6
+	}
 	if *seeds != "" {
 		if _, err := fmt.Sscanf(*seeds, "%d-%d", &first, &last); err != nil {
 			t.Fatalf("-seeds %s: %v", *seeds, err)
@@ -146,23 +148,6 @@ func TestSeeds(t *testing.T) {
 			simulate(t, r.o)
 		}
 	}
-}
-
-// freshSeeds is small, so that the test stays quick.
-const freshSeeds = 10
-
-// TestFreshSeeds simulates seeds that it draws itself. It always reports them, and make test prints them.
-func TestFreshSeeds(t *testing.T) {
-	if *seeds != "" {
-		t.Skip("-seeds names others")
-	}
-	var drawn []string
-	for range freshSeeds {
-		seed := 1 + rand.Uint64N(1_000_000_000)
-		drawn = append(drawn, fmt.Sprint(seed))
-		simulate(t, Options{Seed: seed})
-	}
-	t.Attr("seeds", strings.Join(drawn, " "))
 }
 
 func simulate(t *testing.T, o Options) {

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	_ "zeph/internal/testenv"
 	"zeph/pkg/client"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"

@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	_ "zeph/internal/testenv"
 	"zeph/pkg/buffers"
 	"zeph/pkg/core"
 	"zeph/pkg/messenger"

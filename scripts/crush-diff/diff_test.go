@@ -2,20 +2,16 @@ package main
 
 import (
 	"io"
-	"os"
 	"testing"
+
+	"zeph/internal/testenv"
 )
 
 // TestSlice runs a small trial for every 17th corner. As there are six features and six profiles, the test covers all
 // of them.
 func TestSlice(t *testing.T) {
 	tools, err := findTools()
-	if err != nil && os.Getenv("CI") == "" {
-		t.Skip(err)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	testenv.Needs(t, err)
 	all := corners()
 	for i := 0; i < len(all); i += 17 {
 		id := trialID{all[i], i % 3} // of three trials, each reads the map in another way

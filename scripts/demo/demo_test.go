@@ -10,13 +10,12 @@ import (
 	"testing"
 
 	"zeph/internal/programs"
+	"zeph/internal/testenv"
 )
 
 // TestStory runs the whole demo with little data.
 func TestStory(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts processes, for half a minute")
-	}
+	testenv.Long(t, "starts processes, for half a minute")
 	bin, dir := t.TempDir(), filepath.Join(t.TempDir(), "lab")
 	for _, name := range []string{"mon", "osd"} {
 		if err := programs.Put(name, filepath.Join(bin, "zeph-"+name)); err != nil {

@@ -9,7 +9,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
+
+	"zeph/internal/testenv"
 )
 
 const (
@@ -147,13 +148,10 @@ func mutantsOf(hazard string, all []mutant) []string {
 	return names
 }
 
-// TestSome tries five mutants with their scripts, and on each day other ones, so that a run stays short. MUTANTS names
-// others, separated by commas.
+// TestSome tries five mutants with their scripts; make mutants tries all of them.
 func TestSome(t *testing.T) {
-	if testing.Short() {
-		t.Skip("compiles a package for each mutant")
-	}
-	chosen := chosenToday(mutants(t), func(m *mutant) bool { return m.script != "" })
+	testenv.Long(t, "compiles a package for each mutant")
+	chosen := sample(mutants(t), func(m *mutant) bool { return m.script != "" })
 	for i := range chosen {
 		chosen[i].sim = simRecord{}
 	}
@@ -166,32 +164,46 @@ func TestSome(t *testing.T) {
 // TestSimulated checks that the simulator notices five mutants at their known seeds, and finds no violation there
 // without them. After a change of the cores a mutant may need another seed, which the test then searches for.
 func TestSimulated(t *testing.T) {
-	if testing.Short() {
-		t.Skip("compiles a simulator for each mutant")
-	}
-	chosen := chosenToday(mutants(t), func(m *mutant) bool { return m.sim.scenario != "" })
+	testenv.Long(t, "compiles a simulator for each mutant")
+	chosen := sample(mutants(t), func(m *mutant) bool { return m.sim.scenario != "" })
 	try := trial{root: root, jobs: 2, known: true, noScript: true, out: t.Output()}
 	if err := try.run(t.Context(), chosen); err != nil {
 		t.Error(err)
 	}
 }
 
-// chosenToday returns five of the mutants for which can returns true, or those that MUTANTS names.
-func chosenToday(all []mutant, can func(*mutant) bool) []mutant {
+// sample returns five of the mutants for which can returns true, spread evenly over the list.
+func sample(all []mutant, can func(*mutant) bool) []mutant {
 	all = slices.DeleteFunc(all, func(m mutant) bool { return !can(&m) })
-	if names := os.Getenv("MUTANTS"); names != "" {
-		return slices.DeleteFunc(all, func(m mutant) bool { return !slices.Contains(strings.Split(names, ","), m.name) })
-	}
-	const some = 5
-	var chosen []mutant
-	for i := range some {
-		chosen = append(chosen, all[(time.Now().YearDay()*some+i)%len(all)])
+	chosen := make([]mutant, 5)
+	for i := range chosen {
+		chosen[i] = all[i*len(all)/len(chosen)]
 	}
 	return chosen
 }
 
-// TestEnough checks that the simulator notices enough mutants, each within the limits, and that docs/internals/planted-bugs.md
-// lists them.
+func TestVerdict(t *testing.T) {
+	const ran = "=== RUN   TestScripts/x\n"
+	for out, want := range map[string]verdict{
+		ran + "    --- FAIL: TestScripts/x (0.00s)\n": caught,
+		ran + "panic: broken invariant\n":             caught,
+		ran + "panic: test timed out after 1m0s\n":    timedOut,
+		ran + "*** Test killed: ran too long\n":       timedOut,
+		ran + "signal: killed\n":                      broken,
+		"--- FAIL: TestScripts (0.00s)\n":             broken,
+		"FAIL\tzeph/pkg/pg [build failed]\n":          broken,
+	} {
+		if got := verdictOf(out, true, "TestScripts/x"); got != want {
+			t.Errorf("%q: got %s, want %s", out, got, want)
+		}
+	}
+	if got := verdictOf(ran, false, "TestScripts/x"); got != survived {
+		t.Errorf("a script that passes: got %s", got)
+	}
+}
+
+// TestEnough checks that the simulator notices enough mutants, each within the limits, and that
+// docs/internals/planted-bugs.md lists them.
 func TestEnough(t *testing.T) {
 	all := mutants(t)
 	shown := 0

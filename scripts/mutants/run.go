@@ -20,6 +20,7 @@ const (
 	survived verdict = "SURVIVED"
 	broken   verdict = "BROKEN" // it does not fit the code, or does not compile
 	harmless verdict = "harmless"
+	timedOut verdict = "TIMEOUT" // the script neither passed nor failed, which proves nothing
 	notTried verdict = "-"
 )
 
@@ -50,16 +51,20 @@ func (m *mutant) try(ctx context.Context, root string) result {
 	}
 	begin := time.Now()
 	out, failed := goTest(ctx, root, m.pkg, m.script, "-overlay", overlay)
-	r := result{verdict: survived, took: time.Since(begin), output: out}
+	return result{verdict: verdictOf(out, failed, m.script), took: time.Since(begin), output: out}
+}
+
+// verdictOf interprets the output of go test. A script catches a mutant by failing a check or by a panic.
+func verdictOf(out string, failed bool, script string) verdict {
 	switch {
-	case strings.Contains(out, "[build failed]") || strings.Contains(out, "[setup failed]"):
-		r.verdict = broken
-	case failed && wasRun(out, m.script):
-		r.verdict = caught
-	case failed:
-		r.verdict = broken
+	case !failed:
+		return survived
+	case strings.Contains(out, "panic: test timed out") || strings.Contains(out, "*** Test killed"):
+		return timedOut
+	case wasRun(out, script) && (strings.Contains(out, "--- FAIL: "+script) || strings.Contains(out, "\npanic: ")):
+		return caught
 	}
-	return r
+	return broken
 }
 
 // writeOverlay writes the edited files, and the JSON file for go test -overlay.

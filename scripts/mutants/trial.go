@@ -53,7 +53,7 @@ func (t *trial) run(ctx context.Context, chosen []mutant) error {
 		if o.script.verdict == broken || t.verbose {
 			fmt.Fprintln(t.out, o.script.output)
 		}
-		if o.script.verdict == survived || o.script.verdict == broken || o.sim.err != nil {
+		if v := o.script.verdict; v == survived || v == broken || v == timedOut || o.sim.err != nil {
 			bad++
 		} else if m.sim.scenario != "" {
 			if !t.known || o.sim.Seed != m.sim.seed { // a run of the known seed alone does not tell how long a search takes

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+
+	"zeph/internal/testenv"
 )
 
 var released = time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
@@ -48,9 +50,7 @@ func TestSameBytes(t *testing.T) {
 
 // TestDebianPackage checks that Debian's own tool reads the package, and finds everything in its place.
 func TestDebianPackage(t *testing.T) {
-	if _, err := exec.LookPath("dpkg-deb"); err != nil {
-		t.Skip("needs dpkg-deb, which Debian has")
-	}
+	testenv.Program(t, "dpkg-deb", "dpkg")
 	r, p := example(t)
 	if err := r.packDebian(p); err != nil {
 		t.Fatal(err)

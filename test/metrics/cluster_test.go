@@ -18,14 +18,15 @@ import (
 	"testing"
 	"time"
 
+	"zeph/internal/testenv"
 	"zeph/pkg/client"
 	"zeph/pkg/lab"
 )
 
 // TestCluster lets Prometheus watch a lab, in which first an OSD and then the monitor dies.
 func TestCluster(t *testing.T) {
-	needs(t, "promtool")
-	needs(t, "prometheus")
+	testenv.Program(t, "promtool", "prometheus")
+	testenv.Program(t, "prometheus", "prometheus")
 	queries := readDashboard(t)
 	cluster, zeph := startLab(t)
 	store(t, cluster)

@@ -5,13 +5,15 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"zeph/internal/testenv"
 )
 
 const rules = root + "/deploy/prometheus/rules.yml"
 
 // TestRules checks the alert rules, and lets an OSD and a monitor die in made-up series.
 func TestRules(t *testing.T) {
-	needs(t, "promtool")
+	testenv.Program(t, "promtool", "prometheus")
 	run(t, nil, "promtool", "check", "rules", rules)
 	run(t, nil, "promtool", "check", "config", root+"/deploy/prometheus/prometheus.yml")
 	run(t, nil, "promtool", "test", "rules", "testdata/rules_test.yml")

@@ -4,7 +4,6 @@ package page
 import (
 	"context"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -15,6 +14,8 @@ import (
 	"github.com/chromedp/cdproto/network"
 	"github.com/chromedp/cdproto/runtime"
 	"github.com/chromedp/chromedp"
+
+	"zeph/internal/testenv"
 )
 
 // browser is the one that all tests share: starting it takes longer than most of them.
@@ -48,13 +49,7 @@ type tab struct {
 // newTab returns an empty page of the given size. It skips the test if there is no browser, except in CI.
 func newTab(t *testing.T, width, height int64) *tab {
 	t.Helper()
-	path, err := exec.LookPath("chromium")
-	if err != nil {
-		if os.Getenv("CI") != "" {
-			t.Fatal("CI needs chromium: .ci/run installs it")
-		}
-		t.Skip("no chromium: apt-get install chromium")
-	}
+	path := testenv.Program(t, "chromium", "chromium")
 	browser.Do(func() {
 		options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(path), chromedp.NoSandbox)
 		alloc, stop := chromedp.NewExecAllocator(context.Background(), options...)

@@ -1,12 +1,14 @@
 package page
 
 import (
+	"fmt"
 	"os"
 	"strings"
 	"testing"
 
 	"github.com/chromedp/chromedp/kb"
 
+	"zeph/internal/testenv"
 	"zeph/pkg/page"
 )
 
@@ -14,10 +16,7 @@ import (
 func TestNames(t *testing.T) {
 	axe, err := os.ReadFile("node_modules/axe-core/axe.min.js")
 	if err != nil {
-		if os.Getenv("CI") != "" {
-			t.Fatal(err)
-		}
-		t.Skip("no axe-core: npm ci --prefix test/page")
+		testenv.Needs(t, fmt.Errorf("run npm ci --prefix test/page: %w", err))
 	}
 	p := newTab(t, 1440, 900)
 	for _, theme := range []string{"dark", "light"} {

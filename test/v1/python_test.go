@@ -1,11 +1,14 @@
 package v1
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"zeph/internal/testenv"
 )
 
 // python is Debian's Python, for which Debian's packages install their modules.
@@ -15,7 +18,7 @@ const python = "/usr/bin/python3"
 func needPython(t *testing.T, modules string) {
 	t.Helper()
 	if err := command(".", python, "-c", "import "+modules); err != nil {
-		unavailable(t, "needs Python with %s: %v", modules, err)
+		testenv.Needs(t, fmt.Errorf("needs Python with %s: %w", modules, err))
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	shared "zeph/internal/programs"
+	"zeph/internal/testenv"
 	"zeph/pkg/lab"
 )
 
@@ -50,9 +51,7 @@ func TestMain(m *testing.M) {
 // begin starts a parallel test that compiles code or runs processes, which -short skips.
 func begin(t *testing.T) {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("compiles code and starts processes")
-	}
+	testenv.Long(t, "compiles code and starts processes")
 	t.Parallel()
 }
 
@@ -75,7 +74,7 @@ func (r release) source(t *testing.T) string {
 		return root
 	}
 	if err := command(root, "git", "cat-file", "-e", r.commit+"^{commit}"); err != nil {
-		unavailable(t, "release %s needs git and a clone with its commit, %s: %v", r.name, r.commit, err)
+		testenv.Needs(t, fmt.Errorf("release %s needs git and a clone with its commit, %s: %w", r.name, r.commit, err))
 	}
 	return r.artifact(t, "source", func(dir string) error {
 		err := errors.Join(os.Mkdir(dir, 0o755), command(root, "git", "archive", "-o", dir+".tar", r.commit))
@@ -84,15 +83,6 @@ func (r release) source(t *testing.T) string {
 		}
 		return command(dir, "tar", "-xf", dir+".tar")
 	})
-}
-
-// unavailable skips a test that lacks a prerequisite. CI has them all, so there it fails.
-func unavailable(t *testing.T, format string, args ...any) {
-	t.Helper()
-	if os.Getenv("CI") != "" {
-		t.Fatalf(format, args...)
-	}
-	t.Skipf(format, args...)
 }
 
 // programs is a directory with the binaries of a release: zeph, zeph-mon and zeph-osd.

@@ -13,6 +13,7 @@ import (
 	"zeph/gateway/s3/api"
 	"zeph/gateway/s3/bucket"
 	"zeph/gateway/s3/s3test"
+	_ "zeph/internal/testenv"
 	"zeph/pkg/auth"
 	"zeph/pkg/client"
 	"zeph/pkg/status"

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	_ "zeph/internal/testenv"
 	"zeph/pkg/client"
 	"zeph/zephtest"
 )

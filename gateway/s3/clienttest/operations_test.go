@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"zeph/internal/testenv"
 )
 
 var operationsTable = regexp.MustCompile(`(?s)\n## Operations\n.*?\n(\|.*?)\n\n`)
@@ -32,7 +34,7 @@ func documentedOperations(t *testing.T) map[string]bool {
 
 // TestOperations calls all operations that boto3 has, and compares the results with the table in docs/use/s3.md.
 func TestOperations(t *testing.T) {
-	need(t, "import boto3", "python3-boto3")
+	testenv.Python(t, "boto3", "python3-boto3")
 	c := program(t, start(t), "operations.py")
 	var stderr strings.Builder
 	c.Stderr = &stderr

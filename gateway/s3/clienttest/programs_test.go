@@ -6,6 +6,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
+
+	"zeph/internal/testenv"
 )
 
 // python is Debian's, because the AWS command line, s3cmd and boto3 are installed for it.
@@ -13,32 +15,24 @@ const python = "/usr/bin/python3"
 
 // TestPrograms runs the programs that Debian has.
 func TestPrograms(t *testing.T) {
+	testenv.Long(t, "needs other S3 clients")
 	s := start(t)
-	for _, test := range []struct{ name, needs, install string }{
-		{"aws", "import awscli", "awscli"},
-		{"rclone", "import shutil; assert shutil.which('rclone')", "rclone"},
-		{"s3cmd", "import S3", "s3cmd"},
+	for _, test := range []struct{ name, module, debian string }{
+		{"aws", "awscli", "awscli"},
+		{"rclone", "subprocess", "python3"},
+		{"s3cmd", "S3", "s3cmd"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			t.Parallel()
-			need(t, test.needs, test.install)
+			if testenv.Python(t, test.module, test.debian); test.name == "rclone" {
+				testenv.Program(t, "rclone", "rclone")
+			}
 			output, err := program(t, s, "run.py", test.name+".txt").CombinedOutput()
 			if err != nil {
 				t.Errorf("%v\n%s", err, output)
 			}
 		})
 	}
-}
-
-// need skips a test whose program is not installed, and fails in CI.
-func need(t *testing.T, condition, install string) {
-	if err := exec.Command(python, "-c", condition).Run(); err == nil {
-		return
-	}
-	if os.Getenv("CI") != "" {
-		t.Fatalf("missing: apt-get install %s", install)
-	}
-	t.Skipf("skipped: apt-get install %s", install)
 }
 
 // program returns a command that runs a program of testdata. It has a new folder, and an environment with the server alone.

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	_ "zeph/internal/testenv"
 	"zeph/pkg/client"
 	"zeph/zephtest"
 )

@@ -9,6 +9,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
 	"zeph/gateway/s3/s3test"
+	_ "zeph/internal/testenv"
 )
 
 // A program keeps working while an OSD is down.

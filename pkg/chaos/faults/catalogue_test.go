@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	_ "zeph/internal/testenv"
 	"zeph/pkg/chaos/targets"
 	"zeph/pkg/scenario"
 )

@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	_ "zeph/internal/testenv"
 )
 
 // recorded is the folder of a run on a lab in which an OSD was killed.

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"zeph/internal/programs"
+	"zeph/internal/testenv"
 	"zeph/pkg/lab"
 	"zeph/pkg/scenario"
 )
@@ -19,15 +20,7 @@ import (
 // A machine without power refuses no connections, unlike the system of a killed process. When the power returns, the
 // daemon is connected again.
 func TestPower(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts processes")
-	}
-	if err := lab.CanCut("127.0.0.1"); err != nil {
-		if os.Getenv("CI") != "" {
-			t.Fatalf("CI must support cuts: %v", err)
-		}
-		t.Skip(err)
-	}
+	testenv.Needs(t, lab.CanCut("127.0.0.1"))
 	dir := t.TempDir() // the lab finds the daemons in PATH
 	if err := errors.Join(programs.Put("mon", filepath.Join(dir, "zeph-mon")), programs.Put("osd", filepath.Join(dir, "zeph-osd"))); err != nil {
 		t.Fatal(err)

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	_ "zeph/internal/testenv"
 	"zeph/pkg/chaos/record"
 	"zeph/pkg/chaos/workload"
 )

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	_ "zeph/internal/testenv"
 	"zeph/pkg/chaos/record"
 	"zeph/pkg/chaos/workload"
 	"zeph/pkg/osdmap"

@@ -5,6 +5,7 @@ import (
 	"os"
 	"testing"
 
+	_ "zeph/internal/testenv"
 	"zeph/pkg/chaos/targets"
 	"zeph/pkg/crush"
 	"zeph/pkg/history"

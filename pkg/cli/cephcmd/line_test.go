@@ -3,6 +3,8 @@ package cephcmd
 import (
 	"os"
 	"testing"
+
+	_ "zeph/internal/testenv"
 )
 
 // TestAbsentDefaults checks that Ceph's default paths in the environment select a file only if it exists.

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	_ "zeph/internal/testenv"
 	"zeph/pkg/messenger"
 )
 

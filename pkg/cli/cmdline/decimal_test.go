@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/spf13/cobra"
+
+	_ "zeph/internal/testenv"
 )
 
 func TestReadDecimals(t *testing.T) {

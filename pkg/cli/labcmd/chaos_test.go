@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	_ "zeph/internal/testenv"
 	"zeph/pkg/chaos"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"

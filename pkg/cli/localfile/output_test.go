@@ -8,6 +8,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	_ "zeph/internal/testenv"
 )
 
 // save writes a file in the same way as commands do.

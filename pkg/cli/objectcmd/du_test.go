@@ -3,6 +3,8 @@ package objectcmd
 import (
 	"fmt"
 	"testing"
+
+	_ "zeph/internal/testenv"
 )
 
 // TestManyFolders checks that du needs little memory, however many folders there are.

@@ -2,6 +2,8 @@ package render
 
 import (
 	"testing"
+
+	_ "zeph/internal/testenv"
 )
 
 func TestPlain(t *testing.T) {

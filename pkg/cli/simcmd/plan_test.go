@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	_ "zeph/internal/testenv"
 	"zeph/pkg/scenario"
 	"zeph/pkg/sim"
 )

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"testing"
 
+	_ "zeph/internal/testenv"
 	"zeph/pkg/cli/app"
 
 	"zeph/pkg/osdmap"

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	_ "zeph/internal/testenv"
 	"zeph/pkg/messenger/zmq"
 )
 

@@ -3,6 +3,7 @@ package inproc
 import (
 	"testing"
 
+	_ "zeph/internal/testenv"
 	"zeph/pkg/messenger"
 	"zeph/pkg/messenger/messengertest"
 )

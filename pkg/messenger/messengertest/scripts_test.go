@@ -4,6 +4,7 @@ import (
 	"io/fs"
 	"testing"
 
+	_ "zeph/internal/testenv"
 	"zeph/pkg/messenger/messengertest/script"
 )
 

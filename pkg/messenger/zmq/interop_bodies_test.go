@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"zeph/internal/testenv"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
 )
@@ -58,7 +59,7 @@ func TestBodiesInPython(t *testing.T) {
 		fmt.Fprintln(&in, text)
 		fmt.Fprintln(&want, "malformed")
 	}
-	cmd := exec.Command(pythonWithLibzmq(t), "-B", "testdata/zephbodies.py")
+	cmd := exec.Command(testenv.Python(t, "zmq", "python3-zmq"), "-B", "testdata/zephbodies.py")
 	cmd.Stdin = strings.NewReader(in.String())
 	out, err := cmd.Output()
 	if err != nil {

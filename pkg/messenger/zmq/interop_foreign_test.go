@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"os"
 	"os/exec"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
+
+	"zeph/internal/testenv"
 )
 
 // foreignPeer is a Zeph daemon or client that does not use package messenger. testdata/zephpeer.py describes
@@ -59,7 +59,7 @@ func startLibzmq(t testing.TB, role, name string, gid int, s settings) *foreignP
 		args = append(args, key+"="+s[key])
 	}
 	complaints := new(bytes.Buffer)
-	cmd := exec.Command(pythonWithLibzmq(t), args...)
+	cmd := exec.Command(testenv.Python(t, "zmq", "python3-zmq"), args...)
 	cmd.Stderr = complaints
 	in, err := cmd.StdinPipe()
 	if err != nil {
@@ -104,30 +104,6 @@ func (f *foreignPeer) finish(in io.Closer, ended <-chan struct{}) {
 	_ = in.Close()
 	<-ended
 }
-
-// pythonWithLibzmq returns a Python that has the binding of libzmq. Without one the test is skipped, or fails
-// in CI.
-func pythonWithLibzmq(t testing.TB) string {
-	t.Helper()
-	const missing = "libzmq's binding for Python is missing: install Debian's python3-zmq"
-	switch python := findPython(); {
-	case python != "":
-		return python
-	case os.Getenv("CI") != "":
-		t.Fatal(missing)
-	}
-	t.Skip(missing)
-	return ""
-}
-
-var findPython = sync.OnceValue(func() string {
-	for _, python := range []string{"/usr/bin/python3", "python3"} {
-		if exec.Command(python, "-c", "import zmq").Run() == nil {
-			return python
-		}
-	}
-	return ""
-})
 
 // bound waits until the peer listens, and returns its endpoints.
 func (f *foreignPeer) bound(t testing.TB, names ...string) map[string]string {

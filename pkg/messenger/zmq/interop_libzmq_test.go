@@ -4,11 +4,11 @@ import (
 	"bufio"
 	"bytes"
 	"io"
-	"os"
 	"os/exec"
 	"strings"
 	"testing"
 
+	"zeph/internal/testenv"
 	"zeph/pkg/messenger"
 )
 
@@ -58,19 +58,9 @@ func TestLibzmqREQIsRefused(t *testing.T) {
 }
 
 // pythonWithZMQ returns a Python that has the binding of libzmq.
-func pythonWithZMQ(t *testing.T) string {
+func pythonWithZMQ(t testing.TB) string {
 	t.Helper()
-	for _, python := range []string{"python3", "/usr/bin/python3"} {
-		if exec.Command(python, "-c", "import zmq").Run() == nil {
-			return python
-		}
-	}
-	const missing = "needs libzmq's binding for Python (Debian package python3-zmq)"
-	if os.Getenv("CI") != "" {
-		t.Fatal(missing)
-	}
-	t.Skip(missing)
-	return ""
+	return testenv.Python(t, "zmq", "python3-zmq")
 }
 
 // peer is a libzmq socket in a process of its own.

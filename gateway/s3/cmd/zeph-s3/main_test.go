@@ -24,6 +24,7 @@ import (
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
+	_ "zeph/internal/testenv"
 	"zeph/pkg/client"
 	"zeph/zephtest"
 )

@@ -1,0 +1,10 @@
+// Package testenv makes tests independent of the machine and the user that run them.
+//
+// Importing it isolates the test process and its children: they see none of the user's Zeph, Ceph or AWS settings and
+// none of the user's labs, and they run in UTC with the C locale and umask 022. A test that starts a lab points
+// XDG_RUNTIME_DIR and XDG_STATE_HOME at a directory of its own.
+//
+// Tests come in two sizes. "go test -short" runs those that need only Go and finish quickly. The others start with
+// [Long], or with [Needs], [Program] or [Python] if they have a prerequisite. A missing prerequisite skips the test,
+// except in CI, which installs them all and so fails.
+package testenv

@@ -1,0 +1,35 @@
+package testenv
+
+import (
+	"os"
+	"regexp"
+	"strings"
+	"time"
+)
+
+// isolated marks an environment that is already isolated. Some tests start their own binary again as a daemon, and pass
+// it settings that must survive.
+const isolated = "ZEPH_TEST_ISOLATED"
+
+// setting matches the variables that change what Zeph, or a client under test, does or prints.
+var setting = regexp.MustCompile(`^((ZEPH|CEPH|AWS|MINIO|RCLONE|COMPOSE|LC)_.*|LANGUAGE|NOTIFY_SOCKET|GOMEMLIMIT)$`)
+
+func init() {
+	time.Local = time.UTC
+	if os.Getenv(isolated) != "" {
+		return
+	}
+	for _, variable := range os.Environ() {
+		name, _, _ := strings.Cut(variable, "=")
+		if setting.MatchString(name) && !strings.HasPrefix(name, "ZEPH_TEST_") && name != "ZEPH_NO_UPLINK" {
+			os.Unsetenv(name)
+		}
+	}
+	const nowhere = "/proc/none" // lists no lab, and not even root can create it
+	for name, value := range map[string]string{
+		isolated: "yes", "TZ": "UTC", "LANG": "C.UTF-8", "XDG_RUNTIME_DIR": nowhere, "XDG_STATE_HOME": nowhere,
+	} {
+		os.Setenv(name, value)
+	}
+	resetUmask()
+}

@@ -1,0 +1,56 @@
+package testenv
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"testing"
+)
+
+// ShortReason starts the message of each test that -short skips, so that a summary can leave these out.
+const ShortReason = "not with -short: "
+
+// Long skips the test under -short. The reason says what makes it long, such as "compiles the simulator".
+func Long(t testing.TB, reason string) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip(ShortReason + reason)
+	}
+}
+
+// Needs skips the test under -short, and if missing is not nil. In CI a missing prerequisite is a failure.
+func Needs(t testing.TB, missing error) {
+	t.Helper()
+	Long(t, "needs more than Go")
+	if missing != nil && os.Getenv("CI") != "" {
+		t.Fatalf("CI must support this test: %v", missing)
+	}
+	if missing != nil {
+		t.Skip(missing)
+	}
+}
+
+// Program returns the path of a program that the test [Needs]. It comes from the named Debian package.
+func Program(t testing.TB, name, debian string) string {
+	t.Helper()
+	path, err := exec.LookPath(name)
+	if err != nil {
+		err = fmt.Errorf("%s is missing: apt-get install %s", name, debian)
+	}
+	Needs(t, err)
+	return path
+}
+
+// Python returns the path of a Python that can import the modules, which are separated by commas and come from the
+// named Debian packages. The test [Needs] them.
+func Python(t testing.TB, modules, debian string) string {
+	t.Helper()
+	Long(t, "needs Python")
+	for _, python := range []string{"/usr/bin/python3", "python3"} {
+		if exec.Command(python, "-c", "import "+modules).Run() == nil {
+			return python
+		}
+	}
+	Needs(t, fmt.Errorf("no Python can import %s: apt-get install %s", modules, debian))
+	return ""
+}
