@@ -11,6 +11,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"zeph/internal/testenv"
 )
 
 // Provider is a running provider.
@@ -29,6 +31,7 @@ type Issuer struct {
 // Start builds and starts the provider, and stops it when the test ends.
 func Start(t testing.TB) *Provider {
 	t.Helper()
+	testenv.Long(t, "compiles an identity provider")
 	module, err := exec.Command("go", "env", "GOMOD").Output()
 	if err != nil {
 		t.Fatal(err)

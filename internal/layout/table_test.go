@@ -95,9 +95,9 @@ pkg/cli/simcmd       io    cli/app,play                                      cob
 pkg/cli/labcmd       io    cli/clustercmd,cli/simcmd,serve,learn             cobra,pflag,progress
 pkg/cli/cephcmd      io    cli/clustercmd                                    cobra
 pkg/cli              io    cli/objectcmd,cli/authcmd,cli/crushcmd,cli/labcmd,cli/cephcmd,mondaemon,osddaemon  cobra
-internal/idp         io    -                                                 -
-internal/smalldisk   io    -                                                 -
 internal/testenv     io    -                                                 -
+internal/idp         io    internal/testenv                                  -
+internal/smalldisk   io    -                                                 -
 internal/programs    io    -                                                 -
 zephtest             io    world,consensus,mon,osd,client,store/mem,store/disk,messenger/inproc                    -
 

@@ -14,6 +14,7 @@ import (
 
 	"zeph/internal/idp"
 	"zeph/internal/programs"
+	"zeph/internal/testenv"
 )
 
 // shBlock matches a block of commands, which may belong to a list.
@@ -23,6 +24,7 @@ var shBlock = regexp.MustCompile("(?ms)^ *```sh\n(.*?)^ *```")
 // first command starts it. A local provider issues the tokens that come from Okta and AWS in the page's examples.
 func TestSecurityCommands(t *testing.T) {
 	t.Parallel()
+	testenv.Long(t, "runs several labs")
 	buildZeph(t)
 	for _, name := range []string{"mon", "osd"} {
 		if err := programs.Put(name, filepath.Join(bin, "zeph-"+name)); err != nil {

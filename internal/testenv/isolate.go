@@ -3,6 +3,7 @@ package testenv
 import (
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 )
@@ -16,6 +17,10 @@ var setting = regexp.MustCompile(`^((ZEPH|CEPH|AWS|MINIO|RCLONE|COMPOSE|LC)_.*|L
 
 func init() {
 	time.Local = time.UTC
+	benchmark := func(arg string) bool { return strings.HasPrefix(arg, "-test.bench=") }
+	if slices.ContainsFunc(os.Args, benchmark) { // a benchmark may be aimed at the user's cluster
+		return
+	}
 	if os.Getenv(isolated) != "" {
 		return
 	}

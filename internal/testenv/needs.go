@@ -54,3 +54,11 @@ func Python(t testing.TB, modules, debian string) string {
 	Needs(t, fmt.Errorf("no Python can import %s: apt-get install %s", modules, debian))
 	return ""
 }
+
+// Size returns how often a test repeats something: quick under -short, and full otherwise.
+func Size(quick, full int) int {
+	if testing.Short() {
+		return quick
+	}
+	return full
+}

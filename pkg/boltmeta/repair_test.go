@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"go.etcd.io/bbolt"
+
+	"zeph/internal/testenv"
 )
 
 // makeTree writes a file with two buckets of three levels, and with free pages. The value of each
@@ -72,6 +74,7 @@ func rowsOf(t *testing.T, name string) (rows []string) {
 
 // TestRepair flips one bit in each kind of number that bbolt trusts.
 func TestRepair(t *testing.T) {
+	testenv.Long(t, "tries many kinds of corruption")
 	name := makeTree(t)
 	whole, err := os.ReadFile(name)
 	if err != nil {

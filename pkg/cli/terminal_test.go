@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"zeph/internal/programs"
 	"zeph/internal/testenv"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/lab"
@@ -25,16 +26,27 @@ type terminal struct {
 	dir string
 }
 
-// newTerminal builds the programs.
+// newTerminal returns a terminal whose directory holds the binaries.
 func newTerminal(t *testing.T) *terminal {
 	t.Helper()
 	x := &terminal{t, t.TempDir()}
 	for name, pkg := range map[string]string{"zeph": "client", "zeph-mon": "mon", "zeph-osd": "osd"} {
-		if out, err := exec.Command("go", "build", "-buildvcs=false", "-ldflags=-X zeph/pkg/daemon.release=v1+tried", "-o", filepath.Join(x.dir, name), "zeph/cmd/"+pkg).CombinedOutput(); err != nil {
-			t.Fatalf("%v: %s", err, out)
+		if err := programs.Put(pkg, filepath.Join(x.dir, name)); err != nil {
+			t.Fatal(err)
 		}
 	}
 	return x
+}
+
+// TestReleaseVersion checks that the linker flag of scripts/release sets the version.
+func TestReleaseVersion(t *testing.T) {
+	t.Parallel()
+	testenv.Long(t, "links another binary")
+	const flag = "-ldflags=-X zeph/pkg/daemon.release=v1+tried"
+	out, err := exec.Command("go", "run", "-buildvcs=false", flag, "zeph/cmd/client", "version").CombinedOutput()
+	if err != nil || !bytes.HasPrefix(out, []byte("zeph v1+tried, ")) {
+		t.Errorf("%v: %s", err, out)
+	}
 }
 
 // state returns the folder for the registry of labs, and for labs without --dir.
@@ -70,12 +82,8 @@ func (x *terminal) run(want int, words ...string) string {
 // TestRealLab runs the commands of the README on real processes. An object must survive the death of an OSD, and no process may
 // be left at the end.
 func TestRealLab(t *testing.T) {
-	testenv.Long(t, "starts processes")
 	t.Parallel()
 	x := newTerminal(t)
-	if out := x.run(cmdline.ExitDone, "version"); !strings.HasPrefix(out, "zeph v1+tried, ") {
-		t.Error(out)
-	}
 	x.run(cmdline.ExitFailed, "status")
 	x.run(cmdline.ExitFailed, "lab", "ls")
 	if out := x.run(cmdline.ExitDone, "lab", "up", "--mons", "1", "--osds", "4", "--hosts", "4"); !strings.Contains(out, "ready in") {
@@ -148,7 +156,7 @@ func (x *terminal) waitGone(d lab.Daemon) {
 // waitStatus waits until the cluster's status meets a condition.
 func (x *terminal) waitStatus(what string, is func(*status.Status) bool) {
 	x.t.Helper()
-	for end := time.Now().Add(time.Minute); ; {
+	for end := time.Now().Add(time.Minute); ; time.Sleep(50 * time.Millisecond) {
 		var st status.Status
 		if err := json.Unmarshal([]byte(x.run(cmdline.ExitDone, "status", "-o", "json")), &st); err != nil {
 			x.t.Fatal(err)

@@ -9,11 +9,14 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"zeph/internal/testenv"
 )
 
 // TestAnswers judges the answers in testdata. README.md explains the files.
 func TestAnswers(t *testing.T) {
 	t.Parallel()
+	testenv.Long(t, "grades every answer in the simulator")
 	paths, err := filepath.Glob("testdata/lab*.txt")
 	if err != nil || len(paths) == 0 {
 		t.Fatalf("no answers: %v", err)

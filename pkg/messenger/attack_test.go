@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"zeph/internal/testenv"
 	"zeph/pkg/auth"
 	"zeph/pkg/messenger"
 	"zeph/pkg/wire"
@@ -128,6 +129,7 @@ func TestAttack01_RecordedHello(t *testing.T) {
 
 func TestAttack02_ChangedHandshake(t *testing.T) {
 	t.Parallel()
+	testenv.Long(t, "tries every byte of the handshake")
 	synctest.Test(t, func(t *testing.T) {
 		v := startVictims(t)
 		v.dial()

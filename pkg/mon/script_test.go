@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"zeph/internal/script"
+	"zeph/internal/testenv"
 )
 
 // TestScripts plays the scripts in testdata. Package script describes their notation, and the comment of type world lists the
@@ -17,8 +18,11 @@ func TestScripts(t *testing.T) {
 	})
 }
 
-// check plays one script.
-func check(t *testing.T, file string) { script.PlayFile(t, file, newMachine(t)) }
+// check plays one script under the name of a test that the manual cites.
+func check(t *testing.T, file string) {
+	testenv.Long(t, "repeats a script of TestScripts")
+	script.PlayFile(t, file, newMachine(t))
+}
 
 // newMachine returns a machine that carries out commands in a new world.
 func newMachine(t *testing.T) script.Machine {

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"zeph/internal/testenv"
 	"zeph/pkg/objecter"
 	"zeph/pkg/scenario"
 )
@@ -55,6 +56,7 @@ func TestAwayForWeeks(t *testing.T) {
 // TestFlappingLinkCostsFewEpochs checks that links which break and recover for a minute cause few new maps (R12).
 func TestFlappingLinkCostsFewEpochs(t *testing.T) {
 	t.Parallel()
+	testenv.Long(t, "simulates a minute under load")
 	var strikes []Strike
 	for n := range 5 { // each strike lasts twelve seconds
 		strikes = append(strikes, Strike{Kind: "link", Number: n + 1, At: time.Duration(12*n) * time.Second})

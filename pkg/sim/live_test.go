@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"zeph/internal/testenv"
 	"zeph/pkg/scenario"
 )
 
@@ -50,6 +51,7 @@ var clicks = []scenario.Step{
 // TestLiveIsRepeatable clicks into each shipped scenario at random times. The steps that result are a scenario with the same trace.
 func TestLiveIsRepeatable(t *testing.T) {
 	t.Parallel()
+	testenv.Long(t, "simulates every shipped scenario")
 	for i, name := range scenario.Shipped() {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"zeph/internal/testenv"
 	"zeph/pkg/scenario"
 )
 
@@ -131,10 +132,7 @@ func listed[T any](all []T, name func(T) string) string {
 
 // TestSeeds simulates clusters under faults. Every violation is a bug, either of the cores or of this package.
 func TestSeeds(t *testing.T) {
-	first, last := uint64(1), uint64(18)
-	if testing.Short() {
-		last = 6
-	}
+	first, last := uint64(1), uint64(testenv.Size(6, 18))
 	if *seeds != "" {
 		if _, err := fmt.Sscanf(*seeds, "%d-%d", &first, &last); err != nil {
 			t.Fatalf("-seeds %s: %v", *seeds, err)
@@ -143,7 +141,7 @@ func TestSeeds(t *testing.T) {
 	for seed := first; seed <= last; seed++ {
 		simulate(t, Options{Seed: seed})
 	}
-	if *seeds == "" {
+	if *seeds == "" && !testing.Short() {
 		for _, r := range regressions {
 			simulate(t, r.o)
 		}

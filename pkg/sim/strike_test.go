@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"zeph/internal/testenv"
 	"zeph/pkg/scenario"
 )
 
@@ -74,6 +75,7 @@ func TestEventNames(t *testing.T) {
 // TestEveryFaultStrikes checks that each kind of fault does something.
 func TestEveryFaultStrikes(t *testing.T) {
 	t.Parallel()
+	testenv.Long(t, "simulates every kind of fault")
 	for _, k := range scenario.Kinds {
 		t.Run(k.Name, func(t *testing.T) {
 			t.Parallel()

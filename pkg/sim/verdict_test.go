@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"zeph/internal/testenv"
 	"zeph/pkg/mon"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/scenario"
@@ -27,6 +28,7 @@ func beliefLag(what string) time.Duration {
 // at each moment. That of zeph status, which knows only what the monitors know, must be right soon.
 func TestVerdict(t *testing.T) {
 	t.Parallel()
+	testenv.Long(t, "simulates every shipped scenario")
 	for _, name := range scenario.Shipped() {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"zeph/internal/testenv"
 	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/store"
@@ -127,6 +128,7 @@ func runTalkers(t *testing.T, seed uint64) (*World, *talker) {
 
 func TestLinks(t *testing.T) {
 	t.Parallel()
+	testenv.Long(t, "simulates many seeds")
 	all := make(map[string]int)
 	for seed := range uint64(12) {
 		w, a := runTalkers(t, seed)

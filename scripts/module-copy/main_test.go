@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"zeph/internal/testenv"
 )
 
 func TestRewrite(t *testing.T) {
@@ -35,6 +37,7 @@ func TestRewrite(t *testing.T) {
 
 // TestCopy checks that all imports of the copied tree can be resolved.
 func TestCopy(t *testing.T) {
+	testenv.Long(t, "copies the whole tree")
 	if err := exec.Command("git", "rev-parse", "HEAD").Run(); err != nil {
 		t.Skipf("needs a git repository: git rev-parse HEAD: %v", err)
 	}

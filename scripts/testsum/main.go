@@ -1,61 +1,72 @@
-// Testsum runs the tests and counts them. It passes its arguments to "go test -json", and prints a line for each
-// package and the output of failed tests. Then it lists skipped tests with the reason, and the attributes that tests
-// set (testing.T.Attr). The last line is:
+// Testsum runs tests and checks, and counts them. Its arguments are a list of jobs, each introduced by "--". A job is
+// the arguments of "go test", or a command that starts with "make" and counts as one test. Two jobs run at a time.
+//
+//	go run ./scripts/testsum -- -race ./pkg/osd -- -C gateway/s3 ./... -- make python-test
+//
+// It prints a line for each package or check as it finishes, the output of whatever failed, and the skipped tests with
+// their reasons. The last line is:
 //
 //	412 passed, 0 failed, 3 skipped
 //
 // A test with subtests is not counted, only its subtests are. A package that fails without a failed test counts as one
-// failure: it does not compile, crashes, or runs out of time. So does each check named with -failed. The exit code is 0
-// if the number of failures is 0.
-//
-//	go run ./scripts/testsum -failed "gofmt vet" -- -race ./...
-//
-// Several calls of go test, with "--" between their arguments, are counted together:
-//
-//	go run ./scripts/testsum -- -race ./pkg/osd -- ./pkg/sim
-//
-// A call that begins with -C runs the tests of the module in another folder:
-//
-//	go run ./scripts/testsum -- -C gateway/s3 ./...
+// failure: it does not compile, crashes, or runs out of time. The exit code is 0 if nothing failed.
 package main
 
 import (
 	"errors"
-	"flag"
 	"fmt"
 	"os"
 	"os/exec"
 	"strings"
+	"sync"
+	"time"
 )
 
+// workers is the number of jobs that run at a time. With two, one job can compile while the other waits for its last
+// tests.
+const workers = 2
+
 func main() {
-	checks := flag.String("failed", "", "names of other checks that failed")
-	flag.Parse()
-	sum := newSummary(os.Stdout)
-	for _, args := range calls(flag.Args()) {
-		if err := sum.run(args); err != nil {
-			fmt.Fprintln(os.Stderr, "testsum:", err)
-			os.Exit(1)
-		}
+	all := jobs(os.Args[1:])
+	if len(all) == 0 {
+		fmt.Fprintln(os.Stderr, "usage: testsum -- JOB [-- JOB ...]")
+		os.Exit(2)
 	}
-	for _, check := range strings.Fields(*checks) {
-		sum.failedCheck(check)
+	var (
+		sum     tally
+		running sync.WaitGroup
+		slots   = make(chan struct{}, workers)
+		results = make([]*summary, len(all))
+	)
+	for i, job := range all {
+		slots <- struct{}{}
+		results[i] = newSummary(os.Stdout)
+		running.Go(func() {
+			results[i].run(job)
+			<-slots
+		})
 	}
-	sum.print()
+	running.Wait()
+	for _, s := range results {
+		sum.add(s.tally)
+	}
+	sum.print(os.Stdout)
 	if sum.failed > 0 {
 		os.Exit(1)
 	}
 }
 
-// calls splits arguments at each "--".
-func calls(args []string) [][]string {
-	all := [][]string{nil}
-	for _, arg := range args {
-		if arg == "--" {
+// jobs splits the arguments at each "--". It returns nil if the first argument is not "--", or a job is empty.
+func jobs(args []string) (all [][]string) {
+	for i, arg := range args {
+		switch {
+		case arg == "--" && i+1 < len(args) && args[i+1] != "--":
 			all = append(all, nil)
-			continue
+		case arg == "--" || i == 0:
+			return nil
+		default:
+			all[len(all)-1] = append(all[len(all)-1], arg)
 		}
-		all[len(all)-1] = append(all[len(all)-1], arg)
 	}
 	return all
 }
@@ -69,8 +80,19 @@ func command(args []string) []string {
 	return append(append(command, "-json"), args...)
 }
 
-// run runs go test with the arguments, and counts its tests.
-func (s *summary) run(args []string) error {
+// run runs one job and counts its tests.
+func (s *summary) run(job []string) {
+	if job[0] == "make" {
+		start := time.Now()
+		out, err := exec.Command("make", append([]string{"--silent", "--no-print-directory"}, job[1:]...)...).CombinedOutput()
+		s.check(strings.Join(job, " "), string(out), err, time.Since(start))
+	} else if err := s.goTest(job); err != nil {
+		s.check("go test "+strings.Join(job, " "), "", err, 0)
+	}
+}
+
+// goTest runs go test. It returns an error only if no failed test explains it.
+func (s *summary) goTest(args []string) error {
 	cmd := exec.Command("go", command(args)...)
 	cmd.Stderr = os.Stderr
 	events, err := cmd.StdoutPipe()
@@ -80,11 +102,10 @@ func (s *summary) run(args []string) error {
 	if err := cmd.Start(); err != nil {
 		return err
 	}
-	before := s.failed
 	readErr := s.read(events)
 	err = cmd.Wait()
-	if exit := (*exec.ExitError)(nil); errors.As(err, &exit) && s.failed > before {
-		err = nil // the failed tests explain it
+	if exit := (*exec.ExitError)(nil); errors.As(err, &exit) && s.failed > 0 {
+		err = nil
 	}
 	return errors.Join(readErr, err)
 }

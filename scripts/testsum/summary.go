@@ -9,6 +9,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 )
 
 // event is a line of "go test -json"; see "go doc test2json".
@@ -18,16 +19,23 @@ type event struct {
 	Test    string // empty: the package as a whole
 	Output  string
 	Elapsed float64 // seconds
-	Key     string  // with Value: an attribute that a test sets, such as the seeds that it drew
-	Value   string
 }
 
-// summary counts the tests of a stream of events.
-type summary struct {
-	out                     io.Writer
-	running                 map[string]map[string]*test // by package and name; "" is the package itself
+// shortReason starts the message of a test that -short skips; see internal/testenv.
+const shortReason = "not with -short: "
+
+// tally is the count of one job, or of all.
+type tally struct {
 	passed, failed, skipped int
-	notes                   []string // skipped tests, attributes and failed checks
+	long                    int      // tests that -short leaves to make test-all
+	notes                   []string // skipped and failed tests
+}
+
+// summary counts the tests of one job.
+type summary struct {
+	tally
+	out     io.Writer
+	running map[string]map[string]*test // by package and name; "" is the package itself
 }
 
 // test is a test that has begun and not ended.
@@ -72,8 +80,6 @@ func (s *summary) take(e event) {
 		if t := s.running[e.Package][e.Test]; t != nil && !strings.HasPrefix(e.Output, "=== ") {
 			t.output.WriteString(e.Output)
 		}
-	case "attr":
-		s.notes = append(s.notes, fmt.Sprintf("%s: %s %s: %s", e.Key, e.Package, e.Test, e.Value))
 	case "pass", "fail", "skip":
 		if t := s.running[e.Package][e.Test]; t != nil {
 			s.end(e, t)
@@ -122,8 +128,12 @@ func (s *summary) settle(e event, t *test) {
 		s.passed++
 		return
 	}
-	s.skipped++
 	reason, _, _ := strings.Cut(t.output.String(), "--- SKIP")
+	if strings.Contains(reason, shortReason) {
+		s.long++
+		return
+	}
+	s.skipped++
 	reason = strings.Join(strings.Fields(reason), " ")
 	s.notes = append(s.notes, fmt.Sprintf("skipped: %s %s: %s", e.Package, e.Test, reason))
 }
@@ -133,6 +143,7 @@ func (s *summary) settle(e event, t *test) {
 func (s *summary) fail(e event, t *test) {
 	if !t.hasFailed {
 		s.failed++
+		s.notes = append(s.notes, strings.TrimSpace("failed: "+e.Package+" "+e.Test))
 	}
 	if t.parent != nil {
 		t.parent.hasFailed = true
@@ -148,15 +159,39 @@ func (s *summary) fail(e event, t *test) {
 	}
 }
 
-// failedCheck counts a failed check that is not a test.
-func (s *summary) failedCheck(name string) {
-	s.failed++
-	s.notes = append(s.notes, "failed check: "+name)
+// check counts a job that is not a Go test. One that is missing a tool prints "skipped: " and the reason.
+func (s *summary) check(name, output string, err error, took time.Duration) {
+	action := "pass"
+	switch reason, skipped := strings.CutPrefix(output, "skipped: "); {
+	case err != nil:
+		action = "fail"
+		s.failed++
+		s.notes = append(s.notes, fmt.Sprintf("failed: %s: %v", name, err))
+		fmt.Fprint(s.out, output)
+	case skipped:
+		action = "skip"
+		s.skipped++
+		s.notes = append(s.notes, fmt.Sprintf("skipped: %s: %s", name, strings.TrimSpace(reason)))
+	default:
+		s.passed++
+	}
+	fmt.Fprintf(s.out, "%s %s %.1fs\n", action, name, took.Seconds())
 }
 
-func (s *summary) print() {
-	for _, note := range s.notes {
-		fmt.Fprintln(s.out, note)
+func (t *tally) add(other tally) {
+	t.passed += other.passed
+	t.failed += other.failed
+	t.skipped += other.skipped
+	t.long += other.long
+	t.notes = append(t.notes, other.notes...)
+}
+
+func (t *tally) print(out io.Writer) {
+	for _, note := range t.notes {
+		fmt.Fprintln(out, note)
 	}
-	fmt.Fprintf(s.out, "%d passed, %d failed, %d skipped\n", s.passed, s.failed, s.skipped)
+	if t.long > 0 {
+		fmt.Fprintf(out, "left out by -short: %d (make test-all runs every test)\n", t.long)
+	}
+	fmt.Fprintf(out, "%d passed, %d failed, %d skipped\n", t.passed, t.failed, t.skipped)
 }

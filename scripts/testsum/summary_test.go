@@ -1,10 +1,13 @@
 package main
 
 import (
+	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
+	"time"
+
+	"zeph/internal/testenv"
 )
 
 // stream turns "action test output" lines into the events of package p.
@@ -41,7 +44,7 @@ func TestSummary(t *testing.T) {
 			events: stream("start", "run A", "run A/1", "output A/1 wanted 3", "fail A/1", "run A/2", "pass A/2",
 				"fail A", "fail"),
 			counts: "1 passed, 1 failed, 0 skipped",
-			says:   []string{"wanted 3", "fail p"},
+			says:   []string{"wanted 3", "fail p", "failed: p A/1\n"},
 		},
 		{
 			name:   "a test that fails after its subtests",
@@ -57,11 +60,9 @@ func TestSummary(t *testing.T) {
 			says:   []string{"skipped: p A: a_test.go:7: no crushtool: it is in ceph-base\n"},
 		},
 		{
-			name: "a test says what it drew",
-			events: stream("start", "run A") + `{"Action":"attr","Package":"p","Test":"A","Key":"seeds","Value":"3 17"}` + "\n" +
-				stream("pass A", "pass"),
-			counts: "1 passed, 0 failed, 0 skipped",
-			says:   []string{"seeds: p A: 3 17\n"},
+			name:   "a test that -short leaves out is not listed",
+			events: stream("start", "run A", "output A a_test.go:7: "+testenv.ShortReason+"slow\n", "skip A", "pass"),
+			counts: "left out by -short: 1 (make test-all runs every test)\n0 passed, 0 failed, 0 skipped",
 		},
 		{
 			name:   "a package without tests",
@@ -96,7 +97,7 @@ func TestSummary(t *testing.T) {
 			if err := s.read(strings.NewReader(tt.events)); err != nil {
 				t.Fatal(err)
 			}
-			s.print()
+			s.print(&out)
 			if !strings.HasSuffix(out.String(), tt.counts+"\n") {
 				t.Errorf("last line: want %q, output:\n%s", tt.counts, &out)
 			}
@@ -109,20 +110,30 @@ func TestSummary(t *testing.T) {
 	}
 }
 
-func TestFailedChecksCount(t *testing.T) {
+func TestChecksCount(t *testing.T) {
+	t.Parallel()
 	var out strings.Builder
 	s := newSummary(&out)
-	s.failedCheck("gofmt")
-	s.print()
-	if want := "failed check: gofmt\n0 passed, 1 failed, 0 skipped\n"; out.String() != want {
+	s.check("make vet", "", nil, time.Second)
+	s.check("make gofmt", "a.go\n", errors.New("exit status 2"), 0)
+	s.check("make python-lint", "skipped: no flake8\n", nil, 0)
+	var sum tally
+	sum.add(s.tally)
+	sum.print(&out)
+	want := "pass make vet 1.0s\na.go\nfail make gofmt 0.0s\nskip make python-lint 0.0s\n" +
+		"failed: make gofmt: exit status 2\nskipped: make python-lint: no flake8\n1 passed, 1 failed, 1 skipped\n"
+	if out.String() != want {
 		t.Errorf("got %q, want %q", &out, want)
 	}
 }
 
-func TestCalls(t *testing.T) {
+func TestJobs(t *testing.T) {
 	t.Parallel()
-	got := calls([]string{"-race", "./a", "--", "./b"})
-	if len(got) != 2 || !slices.Equal(got[0], []string{"-race", "./a"}) || !slices.Equal(got[1], []string{"./b"}) {
-		t.Errorf("got %q", got)
+	for args, want := range map[string]string{
+		"-- -race ./a -- make vet": "[[-race ./a] [make vet]]", "./a": "[]", "-- ./a --": "[]", "-- -- ./a": "[]", "": "[]",
+	} {
+		if got := fmt.Sprint(jobs(strings.Fields(args))); got != want {
+			t.Errorf("%q: got %s, want %s", args, got, want)
+		}
 	}
 }

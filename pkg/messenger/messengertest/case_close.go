@@ -124,27 +124,13 @@ func everyCallEndsOnce(t *testing.T, b Backend) {
 			for i := range each {
 				p.waitUp()
 				p.callOnce(&ends[thread*each+i], i)
+				if i%20 == thread { // paced by calls, since a timer could outrun the handshake on a busy machine
+					p.link().Reset(nil)
+				}
 			}
 		})
 	}
-	stop := make(chan struct{})
-	resets := make(chan struct{})
-	go func() {
-		defer close(resets)
-		tick := time.NewTicker(3 * time.Millisecond)
-		defer tick.Stop()
-		for {
-			select {
-			case <-tick.C:
-				p.link().Reset(nil)
-			case <-stop:
-				return
-			}
-		}
-	}()
 	work.Wait()
-	close(stop)
-	<-resets
 	eventually(t, "all calls have ended", func() bool {
 		for i := range ends {
 			if ends[i].Load() == 0 {

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"zeph/internal/testenv"
 	"zeph/pkg/messenger"
 	"zeph/pkg/messenger/zmq"
 )
@@ -151,7 +152,8 @@ func wantRefused(t *testing.T, s *target, n int) {
 }
 
 func TestHostileMutatedHandshakes(t *testing.T) {
-	const n, workers = 10_000, 8
+	const workers = 8
+	n := testenv.Size(500, 10_000)
 	s := startTarget(t, messenger.Limits{Hello: maxWait})
 	work := make(chan []byte, n)
 	for _, sent := range zmq.MutatedHandshakes(rand.New(rand.NewPCG(4, 7)), n) {

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"zeph/internal/testenv"
 	"zeph/pkg/store"
 )
 
@@ -101,6 +102,7 @@ func TestFullDisk(t *testing.T) {
 // TestFormat1FullDisk moves the data of a folder with format 1 that nearly fills its disk.
 func TestFormat1FullDisk(t *testing.T) {
 	t.Parallel()
+	testenv.Long(t, "migrates 30 MiB")
 	dir := t.TempDir()
 	objects := map[uint32]oldObject{}
 	for i := range uint32(240) {

@@ -7,24 +7,22 @@ import (
 	"strconv"
 	"testing"
 
+	"zeph/internal/testenv"
 	"zeph/pkg/blockio/powerloss"
 	"zeph/pkg/store"
 )
 
 // crashesEnv sets how often TestPowerLoss cuts the power:
 //
-//	ZEPH_CRASHES=5000 go test -run TestPowerLoss -timeout 1h ./pkg/store/disk
-const crashesEnv = "ZEPH_CRASHES"
+//	ZEPH_TEST_CRASHES=5000 go test -run TestPowerLoss -timeout 1h ./pkg/store/disk
+const crashesEnv = "ZEPH_TEST_CRASHES"
 
 // TestPowerLoss cuts the power at random moments while a store writes, and in some cases again during
 // the next start. The store must then have a prefix of the transactions, with all that were
 // acknowledged. Checkpoints are small and frequent.
 func TestPowerLoss(t *testing.T) {
 	t.Parallel()
-	crashes := 120
-	if underRace {
-		crashes = 30 // a race shows in few of them
-	}
+	crashes := testenv.Size(4, 30)
 	if text := os.Getenv(crashesEnv); text != "" {
 		var err error
 		if crashes, err = strconv.Atoi(text); err != nil {

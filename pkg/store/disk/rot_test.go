@@ -16,6 +16,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
+	"zeph/internal/testenv"
 	"zeph/pkg/store"
 )
 
@@ -39,10 +40,7 @@ func (b rotBits) String() string { return fmt.Sprint(b.from, " ", b.end, " ", b.
 // process, because damaged pages can crash bbolt's check.
 func TestRot(t *testing.T) {
 	t.Parallel()
-	flips := 200
-	if testing.Short() {
-		flips = 30
-	}
+	flips := testenv.Size(20, 200)
 	dir := t.TempDir()
 	bits := rotBits{end: flips, high: fillForRot(t, dir)}
 	whole, err := os.ReadFile(filepath.Join(dir, dbName))

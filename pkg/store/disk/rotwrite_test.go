@@ -11,16 +11,17 @@ import (
 
 	"go.etcd.io/bbolt"
 
+	"zeph/internal/testenv"
 	"zeph/pkg/store/storetest"
 )
 
 // rotSeedsEnv sets the number of bits that TestRotThenWrite flips, one in each copy of a store:
 //
-//	ZEPH_ROT_SEEDS=5000 go test -run TestRotThenWrite -timeout 1h ./pkg/store/disk
-const rotSeedsEnv = "ZEPH_ROT_SEEDS"
+//	ZEPH_TEST_ROT_SEEDS=5000 go test -run TestRotThenWrite -timeout 1h ./pkg/store/disk
+const rotSeedsEnv = "ZEPH_TEST_ROT_SEEDS"
 
 func TestRotThenWrite(t *testing.T) {
-	seeds := 24
+	seeds := testenv.Size(3, 24)
 	if text := os.Getenv(rotSeedsEnv); text != "" {
 		var err error
 		if seeds, err = strconv.Atoi(text); err != nil {
