@@ -1,79 +1,103 @@
 # `make` alone lists the targets.
 
-PURE     = ./internal/yamlfile ./pkg/mapfile ./pkg/units ./pkg/crush ./pkg/osdmap ./pkg/placement ./internal/balance ./pkg/wire ./pkg/store ./pkg/store/mem ./pkg/store/storetest ./pkg/caps ./pkg/core ./pkg/mapsync ./pkg/status ./pkg/view ./pkg/mon ./pkg/mon/soft ./pkg/mon/soft/softtest ./pkg/mon/health ./pkg/mon/query ./pkg/pg ./pkg/osd ./pkg/history ./pkg/scenario ./pkg/sim ./pkg/objecter ./pkg/consensus/logtest
-CHECKS   = gofmt vet staticcheck wasm darwin bench-test idp-vet page-types page-lint browser-and-prometheus s3-vet s3-staticcheck python-lint python-types python-test
-S3_RACE  = ./index ./bucket
-S3_TESTS = -- -C gateway/s3 -race -vet=off $(1) $(S3_RACE) -- -C gateway/s3 -vet=off $(1) $$(cd gateway/s3 && go list ./... | grep -vE '/(index|bucket)$$')
-SIM      = zeph/pkg/sim zeph/pkg/learn# they simulate, without concurrency: the race detector would only slow them down
-VCS      = $(shell git status >/dev/null 2>&1 && echo true || echo false)
-ANEW     = -count=1 -timeout=20m# with a cold cache, test/v1 first compiles two releases
-FUZZTIME = 10s
+VCS = $(shell git status >/dev/null 2>&1 && echo true || echo false)
 
-.PHONY: help demo demo-placement image-binaries image-tar release release-check release-trial test $(CHECKS) page-test metrics-test wasm-test page race build s3 s3-test wheel bench bench-messenger bench-ceph bench-growth bench-failure bench-crowd fuzz mutants sim soak bench-sim sim-scale sim-reached sim-hashes soak-crush soak-consensus soak-heartbeat soak-lab soak-update soak-s3 chaos picture picture-story clean
+##@ Start here
 
 help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "make %-15s %s\n", $$1, $$2 }' Makefile
+	@awk -F ':.*## ' '/^##@ / { printf "%s%s\n", n++ ? "\n" : "", substr($$0, 5) } \
+		/^[a-z0-9-]+:.*## / { printf "  make %-22s %s\n", $$1, $$2 }' Makefile
 
-demo: build ## show a cluster that stores files, survives faults, and returns every byte (SIZE=1G, ARGS=folder)
+demo: build ## store files on a local cluster, inject faults, and verify every byte (SIZE=1G, ARGS=directory)
 	@go build -buildvcs=false -o bin/demo ./scripts/demo
 	@bin/demo $(ARGS)
 
-demo-placement: build ## show how placement works, on an example cluster
+build: ## build zeph, zeph-mon and zeph-osd into bin/
+	@go build -buildvcs=$(VCS) -o bin/zeph ./cmd/client
+	@go build -buildvcs=$(VCS) -o bin/zeph-mon ./cmd/mon
+	@go build -buildvcs=$(VCS) -o bin/zeph-osd ./cmd/osd
+
+s3: ## build the S3 gateway, zeph-s3, into bin/
+	@cd gateway/s3 && go build -buildvcs=$(VCS) -o ../../bin/zeph-s3 ./cmd/zeph-s3
+
+# The three suites share one set of compiler flags, because Go compiles every package again for each set. The flags
+# favor compile time: no debug information, and no inlining in third-party libraries.
+SUITES = test lint test-all
+$(SUITES): export GOFLAGS := $(GOFLAGS) -trimpath -buildvcs=false -gcflags=all=-dwarf=false '-gcflags=github.com/...=-dwarf=false -l'
+$(SUITES): export CGO_ENABLED := 0
+$(SUITES): export GOGC := 400
+$(SUITES): export ZEPH_TEST_PROGRAMS := $(CURDIR)/bin/test
+
+# Many tests mostly wait, so more of them run at a time than there are CPUs.
+JOBS   = $(shell echo $$(($$(getconf _NPROCESSORS_ONLN) + 2)))
+GOTEST = -count=1 -vet=off -timeout=20m -p=$(JOBS) -parallel=$(JOBS)
+BUILD_TOOLS = echo "building the binaries"; go build -ldflags='-s -w' -o bin/test/ ./cmd/client ./cmd/mon ./cmd/osd ./scripts/testsum
+
+test: ## run the quick tests; needs only Go
+	@$(BUILD_TOOLS)
+	@bin/test/testsum -- $(GOTEST) -short ./... -- -C gateway/s3 $(GOTEST) -short ./...
+
+CHECKS = gofmt vet s3-vet bench-vet idp-vet page-vet metrics-vet staticcheck s3-staticcheck darwin windows wasm page-types page-lint python-lint python-types
+
+lint: ## run the static checks, and cross-compile
+	@go build -ldflags='-s -w' -o bin/lint/ ./scripts/testsum
+	@bin/lint/testsum $(CHECKS:%=-- make %)
+
+# PURE lists the packages without I/O or goroutines; internal/layout checks it. NO_RACE adds those whose tests mostly
+# compute or drive other processes, where the race detector would cost much and see little. Of these, RACE_SHORT have
+# concurrent code, so their quick tests run under the race detector as well.
+PURE       = ./internal/yamlfile ./pkg/mapfile ./pkg/units ./pkg/crush ./pkg/osdmap ./pkg/placement ./internal/balance ./pkg/wire ./pkg/store ./pkg/store/mem ./pkg/store/storetest ./pkg/caps ./pkg/core ./pkg/mapsync ./pkg/status ./pkg/view ./pkg/mon ./pkg/mon/soft ./pkg/mon/soft/softtest ./pkg/mon/health ./pkg/mon/query ./pkg/pg ./pkg/osd ./pkg/history ./pkg/scenario ./pkg/sim ./pkg/objecter ./pkg/consensus/logtest
+RACE_SHORT = ./pkg/store/disk ./pkg/cli
+NO_RACE    = ./test/v1 ./deploy ./scripts/... ./internal/layout ./internal/manual ./cmd/... $(RACE_SHORT) ./pkg/learn ./pkg/play \
+	./pkg/boltmeta $(PURE)
+RACE       = $(filter-out $(shell go list $(NO_RACE)),$(shell go list ./...))
+
+test-all: ## run all tests: race detector, containers, browser, Python, other clients, released binaries
+	@$(BUILD_TOOLS)
+	@bin/test/testsum -- $(GOTEST) $(NO_RACE) -- -race $(GOTEST) $(RACE) -- -race $(GOTEST) -short $(RACE_SHORT) \
+		-- -C gateway/s3 -race $(GOTEST) ./index ./bucket -- -C gateway/s3 $(GOTEST) ./api ./clienttest ./cmd/... ./s3test \
+		-- -C test/page $(GOTEST) . -- make python-test -- -C test/metrics $(GOTEST) . -- -C bench $(GOTEST) ./...
+
+clean: ## remove everything that was built
+	@rm -rf bin dist
+
+##@ Experiment
+
+demo-placement: build ## show how placement works on an example cluster
 	@sh scripts/demo-placement.sh
 
-# All checks and tests run, without cached results, even if some fail. The last line counts the
-# tests. A failed check counts as one more failure. All of them compile with -trimpath, as the tests of releases and of the page
-# must: a package is compiled once more for each set of flags. The check vet does more than go test would.
-test: export GOFLAGS := $(GOFLAGS) -trimpath
-test: export ZEPH_TEST_PROGRAMS := $(CURDIR)/bin/test
-test: ## gofmt, vet, staticcheck, wasm build, benchmarks' tests, race tests
-	@go build -buildvcs=false -o bin/testsum ./scripts/testsum
-	@failed=; go build -buildvcs=false -o bin/test/ ./cmd/client ./cmd/mon ./cmd/osd || failed=build; \
-	for check in $(CHECKS); do \
-		echo "check $$check"; \
-		$(MAKE) --silent --no-print-directory $$check || failed="$$failed $$check"; \
-	done; \
-	bin/testsum -failed "$$failed" -- -race -vet=off $(ANEW) $$(go list ./... | grep -vxF $(SIM:%=-e %)) -- -vet=off $(ANEW) $(SIM) \
-		$(call S3_TESTS,$(ANEW))
+SEEDS = 1-200
 
-gofmt: ## list files that gofmt would change
-	@files=$$(gofmt -l .) && if [ -n "$$files" ]; then echo "gofmt would change:" $$files; exit 1; fi
+# Long simulations are optimized with a profile, which this command writes:
+# go test -trimpath ./pkg/sim -run '^$$' -bench World -benchtime 8s -cpu 1 -cpuprofile scripts/soak-sim/cpu.pgo
+PROFILED = -pgo="$(CURDIR)/scripts/soak-sim/cpu.pgo"
 
-vet: ## go vet
-	@go vet ./...
+sim: ## simulate clusters under faults in virtual time (SEEDS=1-1000)
+	@go build $(PROFILED) -buildvcs=$(VCS) -o bin/zeph ./cmd/client && bin/zeph sim search --seeds $(SEEDS)
 
-staticcheck: ## staticcheck, in the version that go.mod pins
-	@go tool staticcheck ./...
+chaos: build $(if $(filter compose,$(TARGET)),image-tar) ## run every scenario on real processes, seed after seed (HOURS=1, TARGET=lab, ARGS=directory)
+	@PATH="$(CURDIR)/bin:$$PATH" sh scripts/chaos/hours.sh "$(or $(HOURS),1)" "$(or $(TARGET),lab)" $(ARGS)
 
-wasm: ## compile the pure packages and the simulator of the page for the browser
-	@GOOS=js GOARCH=wasm go build $(PURE)
-	@GOOS=js GOARCH=wasm go vet ./cmd/play
-
-page: ## write dist/page/: the simulator as a page, which any web server can serve
+page: ## write the simulator with its web UI to dist/page/, for any web server
 	@rm -rf dist/page && mkdir -p dist/page
 	@GOOS=js GOARCH=wasm go build -trimpath -buildvcs=false -ldflags='-s -w' -o dist/page/play.wasm ./cmd/play
 	@cp "$$(go env GOROOT)/lib/wasm/wasm_exec.js" pkg/page/static/* dist/page/
 	@go run ./cmd/play > dist/page/about.json
 	@echo "dist/page is ready; to look at it: python3 -m http.server -d dist/page"
 
-darwin: ## compile the programs and zephtest for macOS
-	@GOOS=darwin go build ./zephtest ./cmd/...
+##@ Package
 
-wasm-test: ## run the reference mappings compiled for the browser, under Node
-	@GOOS=js GOARCH=wasm go test -exec="$$(go env GOROOT)/lib/wasm/go_js_wasm_exec" -run 'Equal|Straw|Root|Next' ./pkg/crush ./pkg/placement
+release: ## write archives and packages to dist/release/ (PLATFORMS=linux/amd64, MODULE=example.org/zeph)
+	@go run ./scripts/release $(if $(PLATFORMS),-platforms $(PLATFORMS)) $(if $(MODULE),-module $(MODULE))
 
-race: ## run the tests with the race detector; unchanged packages use cached results
-	@go test -race ./...
+release-check: ## check that the same commit gives the same release in another directory
+	@rm -rf dist/again && git clone -q . dist/again && $(MAKE) --silent release && $(MAKE) --silent -C dist/again release
+	@diff dist/release/SHA256SUMS dist/again/dist/release/SHA256SUMS && rm -rf dist/again && echo "the same bytes twice"
 
-build: ## build zeph, zeph-mon and zeph-osd into bin/, with the version from git if there is git
-	@go build -buildvcs=$(VCS) -o bin/zeph ./cmd/client
-	@go build -buildvcs=$(VCS) -o bin/zeph-mon ./cmd/mon
-	@go build -buildvcs=$(VCS) -o bin/zeph-osd ./cmd/osd
+release-trial: ## install the Debian package on a fresh Debian with systemd, and start a cluster (needs root)
+	@scripts/release/trial.sh
 
-s3: ## build zeph-s3, the gateway for programs that speak S3, into bin/; this compiles many more modules than make build
-	@cd gateway/s3 && go build -buildvcs=$(VCS) -o ../../bin/zeph-s3 ./cmd/zeph-s3
-
-image-binaries: ## build the static programs for a container image into dist/image/
+image-binaries: ## build static binaries for a container image into dist/image/
 	@rm -rf dist/image && mkdir -p dist/image
 	@CGO_ENABLED=0 go build -trimpath -buildvcs=$(VCS) -ldflags='-s -w' -o dist/image/zeph ./cmd/zeph
 	@cd gateway/s3 && CGO_ENABLED=0 go build -trimpath -buildvcs=$(VCS) -ldflags='-s -w' -o ../../dist/image/zeph-s3 ./cmd/zeph-s3
@@ -84,43 +108,108 @@ image-tar: image-binaries ## write dist/zeph-image.tar for docker load, without 
 	@go run ./scripts/image-tar -version "$$(git describe --tags --always --dirty 2>/dev/null || echo unknown)" \
 		-revision "$$(git rev-parse HEAD 2>/dev/null || echo unknown)"
 
-release: ## write what users install into dist/release/; PLATFORMS=linux/amd64 writes less, MODULE=example.org/zeph also a module with that path
-	@go run ./scripts/release $(if $(PLATFORMS),-platforms $(PLATFORMS)) $(if $(MODULE),-module $(MODULE))
+wheel: ## build the Python package into dist/, with the version of git's tag
+	@rm -rf dist/python && mkdir -p dist && cp -r python dist/python && cp LICENSE dist/python
+	@version=$$(git describe --tags --exact-match 2>/dev/null) && echo "__version__ = \"$${version#v}\"" >dist/python/zeph/_version.py; \
+	cd dist/python && $(PYTHON) -W ignore -c "import setuptools.build_meta as b; print('dist/' + b.build_wheel('..'))" | tail -1 && rm -r ../python
 
-release-check: ## check that the same commit gives the same release in another folder (PLATFORMS=linux/amd64)
-	@rm -rf dist/again && git clone -q . dist/again && $(MAKE) --silent release && $(MAKE) --silent -C dist/again release
-	@diff dist/release/SHA256SUMS dist/again/dist/release/SHA256SUMS && rm -rf dist/again && echo "the same bytes twice"
+picture: ## regenerate the README's screenshot of the web UI (best with Debian's fonts-inter)
+	@cd test/page && go test -count=1 -run TestPicture -picture "$(CURDIR)/docs/images/page.png" .
 
-release-trial: ## install the Debian package on a new Debian with systemd, and start a cluster there (needs root)
-	@scripts/release/trial.sh
+picture-story: build ## regenerate the picture of the teaching guide (needs Chromium)
+	@sh scripts/story-picture.sh
 
-bench: ## run the benchmarks
-	@go test -run '^$$' -bench . -benchmem ./...
+##@ Parts of make lint
 
-bench-messenger: ## compare Zeph's messenger with bare TCP
-	@cd bench && go build -buildvcs=false -o ../bin/bench-messenger ./messenger
-	@bin/bench-messenger $(ARGS)
+gofmt: ## list the files that gofmt would change
+	@files=$$(gofmt -l .) && if [ -n "$$files" ]; then echo "gofmt would change:" $$files; exit 1; fi
 
-bench-ceph: build ## measure Zeph beside a real Ceph on this machine, in turns; bench/ceph/README.md says what to install
-	@cd bench && go build -buildvcs=false -o ../bin/bench-ceph ./ceph
-	@bin/bench-ceph $(ARGS)
+vet: ## vet the main module
+	@go vet ./...
 
-bench-growth: build ## measure how speed, memory and processor use change with clients, OSDs, PGs and objects (ARGS="-quick")
-	@cd bench && go build -buildvcs=false -o ../bin/bench-growth ./growth
-	@bin/bench-growth $(ARGS)
+s3-vet: ## vet the S3 gateway
+	@go vet -C gateway/s3 ./...
 
-bench-failure: build ## measure how long clients feel killed, paused or cut-off daemons, and hanging disks
-	@go build -buildvcs=false -o bin/bench-failure ./scripts/bench-failure
-	@bin/bench-failure $(ARGS)
+bench-vet: ## vet the benchmarks
+	@go vet -C bench ./...
 
-bench-crowd: build ## measure how fast thousands of clients are served that connect at once, or when all monitors restart (ARGS="-clients 3000")
-	@go build -buildvcs=false -o bin/bench-crowd ./scripts/bench-crowd
-	@bin/bench-crowd $(ARGS)
+idp-vet: ## vet the tests' identity provider
+	@go vet -C test/idp ./...
 
-chaos: build $(if $(filter compose,$(TARGET)),image-tar) ## run all scenarios on real processes, seed after seed, for HOURS (default 1), and print a table (TARGET=lab, ARGS=folder)
-	@PATH="$(CURDIR)/bin:$$PATH" sh scripts/chaos/hours.sh "$(or $(HOURS),1)" "$(or $(TARGET),lab)" $(ARGS)
+page-vet: ## vet the web UI's tests
+	@go vet -C test/page ./...
 
-fuzz: ## run every fuzz target for FUZZTIME each (default 10s)
+metrics-vet: ## vet the metrics' tests
+	@go vet -C test/metrics ./...
+
+staticcheck: ## run the version of staticcheck that go.mod pins
+	@go tool staticcheck ./...
+
+s3-staticcheck: ## run staticcheck on the S3 gateway
+	@staticcheck=$$(go tool -n staticcheck) && cd gateway/s3 && $$staticcheck ./...
+
+# These builds are thrown away, so they skip optimization.
+CROSS = go build -gcflags='all=-dwarf=false -N -l' ./zephtest ./cmd/zeph
+
+darwin: ## compile for macOS
+	@GOOS=darwin GOARCH=arm64 $(CROSS)
+
+windows: ## compile for Windows
+	@GOOS=windows $(CROSS)
+
+wasm: ## compile the pure packages and the simulator for the browser
+	@GOOS=js GOARCH=wasm go build $(PURE)
+	@GOOS=js GOARCH=wasm go vet ./cmd/play
+
+# A check whose tool is missing says so and passes, except in CI. Python is checked with Debian's tools.
+NPM    = if [ ! -d test/page/node_modules ]; then echo "skipped: npm ci --prefix test/page installs the tools"; [ -z "$$CI" ]; exit; fi;
+PYTHON = /usr/bin/python3
+NEEDS  = needed=$(1); $(PYTHON) -c "import $$needed" 2>/dev/null || { echo "skipped: apt-get install $(2)"; [ -z "$$CI" ]; exit; };
+
+page-types: ## type-check the web UI's scripts
+	@$(NPM) test/page/node_modules/.bin/tsc -p test/page
+
+page-lint: ## lint all JavaScript
+	@$(NPM) test/page/node_modules/.bin/eslint -c test/page/eslint.config.js --max-warnings 0 pkg/page/static test/page/eslint.config.js
+
+python-lint: ## lint all Python
+	@$(call NEEDS,flake8,flake8) $(PYTHON) -m flake8 --max-line-length 150 python scripts pkg
+
+python-types: ## type-check the Python package
+	@$(call NEEDS,mypy,mypy) cd python && $(PYTHON) -m mypy --no-error-summary
+
+##@ Parts of make test-all
+
+race: ## test the main module with the race detector, using cached results
+	@go test -race ./...
+
+s3-test: s3-vet s3-staticcheck ## check and test the S3 gateway, using cached results
+	@go test -C gateway/s3 ./...
+
+python-test: ## test the Python package; in CI no test may be skipped
+	@$(call NEEDS,zmq,python3-zmq python3-cryptography) cd python && out=$$($(PYTHON) -m unittest discover -s tests 2>&1) || { echo "$$out"; exit 1; }; \
+		case "$$CI:$$out" in ?*:*skipped=*) echo "$$out"; exit 1;; esac
+
+page-test: page-vet ## test the web UI in Chromium, and keep screenshots in dist/pictures
+	@rm -rf dist/pictures && mkdir -p dist/pictures
+	@go test -C test/page -count=1 -artifacts -outputdir "$(CURDIR)/dist/pictures" .
+
+metrics-test: metrics-vet ## test metrics, alerts and the dashboard with a real Prometheus
+	@go test -C test/metrics -count=1 ./...
+
+browser-and-prometheus: page-test metrics-test ## run page-test and metrics-test
+
+bench-test: bench-vet ## test the benchmarks
+	@go test -C bench ./...
+
+##@ Longer checks, outside CI
+
+mutants: ## check that a test catches each planted bug (ARGS="-run H8"), and update their table
+	@go run ./scripts/mutants -write $(ARGS)
+
+FUZZTIME = 10s
+
+fuzz: ## run every fuzz target (FUZZTIME=10s)
 	@set -e; for pkg in $$(go list ./...); do \
 		listed=$$(go test -list '^Fuzz' $$pkg); \
 		for target in $$(echo "$$listed" | grep '^Fuzz'); do \
@@ -129,118 +218,78 @@ fuzz: ## run every fuzz target for FUZZTIME each (default 10s)
 		done; \
 	done
 
-bench-test: ## vet and test the module of the benchmarks
-	@cd bench && go vet ./... && out=$$(go test ./...) || { echo "$$out"; exit 1; }
+wasm-test: ## run the reference mappings as WebAssembly under Node
+	@GOOS=js GOARCH=wasm go test -exec="$$(go env GOROOT)/lib/wasm/go_js_wasm_exec" -run 'Equal|Straw|Root|Next' ./pkg/crush ./pkg/placement
 
-idp-vet: ## vet the provider of logins, a module of its own that tests start
-	@cd test/idp && go vet ./...
-
-# The tools of these checks come from npm, which only test/page needs. Without them the checks say so, and in CI they fail.
-NPM = if [ ! -d test/page/node_modules ]; then echo "skipped: npm ci --prefix test/page installs the tools"; [ -z "$$CI" ]; exit; fi;
-
-s3-vet: ## vet the module of the S3 gateway
-	@cd gateway/s3 && go vet ./...
-
-s3-staticcheck: ## run staticcheck on the module of the S3 gateway
-	@staticcheck=$$(go tool -n staticcheck) && cd gateway/s3 && $$staticcheck ./...
-
-s3-test: s3-vet s3-staticcheck ## check and test the S3 gateway; unchanged packages use cached results
-	@go build -buildvcs=false -o bin/testsum ./scripts/testsum
-	@bin/testsum $(S3_TESTS)
-
-# The Python package is checked by Debian's tools, with Debian's Python. Without them the checks say so, and in CI they fail.
-PYTHON = /usr/bin/python3
-NEEDS  = needed=$(1); $(PYTHON) -c "import $$needed" 2>/dev/null || { echo "skipped: apt-get install $(2)"; [ -z "$$CI" ]; exit; };
-
-python-lint: ## lint all Python
-	@$(call NEEDS,flake8,flake8) $(PYTHON) -m flake8 --max-line-length 150 python scripts pkg
-
-python-types: ## check the types of the Python package
-	@$(call NEEDS,mypy,mypy) cd python && $(PYTHON) -m mypy --no-error-summary
-
-python-test: ## test the Python package; in CI no test may be skipped
-	@$(call NEEDS,zmq,python3-zmq python3-cryptography) cd python && out=$$($(PYTHON) -m unittest discover -s tests 2>&1) || { echo "$$out"; exit 1; }; \
-		case "$$CI:$$out" in ?*:*skipped=*) echo "$$out"; exit 1;; esac
-
-wheel: ## build the Python package into dist/, with the version of git's tag
-	@rm -rf dist/python && mkdir -p dist && cp -r python dist/python && cp LICENSE dist/python
-	@version=$$(git describe --tags --exact-match 2>/dev/null) && echo "__version__ = \"$${version#v}\"" >dist/python/zeph/_version.py; \
-	cd dist/python && $(PYTHON) -W ignore -c "import setuptools.build_meta as b; print('dist/' + b.build_wheel('..'))" | tail -1 && rm -r ../python
-
-page-types: ## check the types of the page's scripts
-	@$(NPM) test/page/node_modules/.bin/tsc -p test/page
-
-page-lint: ## lint all JavaScript
-	@$(NPM) test/page/node_modules/.bin/eslint -c test/page/eslint.config.js --max-warnings 0 pkg/page/static test/page/eslint.config.js
-
-page-test: ## vet the module that tests the page, and run it in Chromium; pictures of the page stay in dist/pictures
-	@rm -rf dist/pictures && mkdir -p dist/pictures && cd test/page && go vet ./... && out=$$(go test -count=1 -artifacts -outputdir $(CURDIR)/dist/pictures .) || { echo "$$out"; exit 1; }
-
-browser-and-prometheus: ## run page-test and metrics-test at the same time, because both wait a lot
-	@$(MAKE) --silent --no-print-directory -j2 page-test metrics-test
-
-metrics-test: ## test metrics, alerts and dashboard with a real Prometheus, in a module of its own
-	@cd test/metrics && go vet ./... && out=$$(go test -count=1 ./...) || { echo "$$out"; exit 1; }
-
-picture: ## write the README's picture: the page of a real lab with an OSD down (Debian's fonts-inter makes it nicer)
-	@cd test/page && go test -count=1 -run TestPicture -picture $(CURDIR)/docs/images/page.png .
-
-mutants: ## leave out each rule of the protocol: its script and the simulator must fail (ARGS="-run H8"); writes docs/internals/planted-bugs.md
-	@go run ./scripts/mutants -write $(ARGS)
-
-soak-crush: ## compare with Ceph's crushtool on many random maps
-	@go run ./scripts/crush-diff
-
-soak-heartbeat: build ## ten minutes of full load, in which no OSD may be marked down
-	@go build -buildvcs=false -o bin/soak-heartbeat ./scripts/soak-heartbeat
-	@bin/soak-heartbeat $(ARGS)
-
-soak-s3: ## for MINUTES (default 10), crash S3 gateways and kill OSDs, and compare the buckets with what was answered
-	@cd gateway/s3 && go test ./bucket -run TestChaos -soak $(or $(MINUTES),10)m -timeout 0 -v
-
-soak-update: ## for MINUTES (default 10), replace daemons of release 0.1 by present ones and back, under load
-	@go test ./test/v1 -run TestSoakUpdate -soak $(or $(MINUTES),10)m -timeout 0 -v
-
-SEEDS = 1-200
-
-# Programs that simulate for a long time are optimized by a profile, which this command writes:
-# go test -trimpath ./pkg/sim -run '^$$' -bench World -benchtime 8s -cpu 1 -cpuprofile scripts/soak-sim/cpu.pgo
-PROFILED = -pgo=$(CURDIR)/scripts/soak-sim/cpu.pgo
-
-sim: ## simulate clusters under faults, in virtual time: SEEDS=1-1000
-	@go build $(PROFILED) -buildvcs=$(VCS) -o bin/zeph ./cmd/client && bin/zeph sim search --seeds $(SEEDS)
-
-soak: ## simulate clusters under faults for HOURS (default 1): half of it with one placement group, half with a high load; SEED=1 is the first seed
+soak: ## simulate faults, half of the time on one PG and half under high load (HOURS=1, SEED=1)
 	@go build $(PROFILED) -buildvcs=$(VCS) -o bin/zeph ./cmd/client
 	@for kind in one-pg loaded; do \
 		GOGC=1600 bin/zeph sim search --scenario scripts/soak-sim/$$kind.yaml --seeds $(or $(SEED),$$(date +%s))- \
 			--for $$(awk 'BEGIN { print 30 * $(or $(HOURS),1) }')m || failed=1; \
 	done; [ -z "$$failed" ]
 
-bench-sim: ## measure how many virtual seconds of a cluster one core simulates in a second
-	@GOGC=400 go test $(PROFILED) ./pkg/sim -run '^$$' -bench World -cpu 1 -benchmem
+soak-store: ## cut the power and flip bits under the OSD store, thousands of times
+	@ZEPH_TEST_CRASHES=2000 ZEPH_TEST_ROT_SEEDS=2000 go test ./pkg/store/disk -run 'TestPowerLoss|TestRotThenWrite' -timeout 0 -v
+
+soak-consensus: ## test the replicated log under faults in virtual time (SOAK=6h, SEED=1)
+	@go test ./pkg/consensus -run 'Soak|Damaged|Killed' -soak $(or $(SOAK),6h) -seed $(or $(SEED),1) -timeout 0 -v
+
+soak-crush: ## compare with Ceph's crushtool on many random maps
+	@go run ./scripts/crush-diff
+
+soak-heartbeat: build ## run ten minutes of full load, in which no OSD may be marked down
+	@go build -buildvcs=false -o bin/soak-heartbeat ./scripts/soak-heartbeat
+	@bin/soak-heartbeat $(ARGS)
+
+soak-lab: build ## inject random faults into real processes, and check every reply
+	@go build -buildvcs=false -o bin/soak-lab ./scripts/soak-lab
+	@bin/soak-lab $(ARGS)
+
+soak-s3: ## crash S3 gateways and OSDs, and compare the buckets with the replies (MINUTES=10)
+	@cd gateway/s3 && go test ./bucket -run TestChaos -soak $(or $(MINUTES),10)m -timeout 0 -v
+
+soak-update: ## swap daemons between release 0.1 and this tree under load (MINUTES=10)
+	@go test ./test/v1 -run TestSoakUpdate -soak $(or $(MINUTES),10)m -timeout 0 -v
 
 OSDS = 1000
 PGS  = 32768
 
-sim-scale: ## lose a rack of a large simulated cluster: OSDS=1000 PGS=32768, in minutes
+sim-scale: ## lose a rack of a large simulated cluster (OSDS=1000 PGS=32768)
 	@go test $(PROFILED) ./pkg/sim -run RackLost -scale-osds $(OSDS) -scale-pgs $(PGS) -timeout 0 -v
 
 sim-reached: ## check that a fixed set of seeds reaches every rare state of the cores
 	@go test ./pkg/sim -run TestReached -reached $(or $(REACHED),400) -timeout 0 -v
 
-sim-hashes: ## print the trace hashes of 200 runs (RUNS=200): a change in words alone keeps them
+sim-hashes: ## print trace hashes, which a change to comments must preserve (RUNS=200)
 	@go test ./pkg/sim -run TestManyHashes -hashes $(or $(RUNS),200) -timeout 0 -v | grep seed
 
-soak-consensus: ## test the replicated log under faults for hours of virtual time (SOAK=6h, SEED=1)
-	@go test ./pkg/consensus -run 'Soak|Damaged|Killed' -soak $(or $(SOAK),6h) -seed $(or $(SEED),1) -timeout 0 -v
+##@ Benchmarks
 
-soak-lab: build ## inject random faults into real processes, and check every answer
-	@go build -buildvcs=false -o bin/soak-lab ./scripts/soak-lab
-	@bin/soak-lab $(ARGS)
+bench: ## run the packages' Go benchmarks
+	@go test -run '^$$' -bench . -benchmem ./...
 
-picture-story: build ## write the picture of docs/experiment/teaching.md: the story of a claim that does not hold (needs Chromium)
-	@sh scripts/story-picture.sh
+bench-ceph: build ## compare with a real Ceph on this machine; see bench/ceph/README.md
+	@cd bench && go build -buildvcs=false -o ../bin/bench-ceph ./ceph
+	@bin/bench-ceph $(ARGS)
 
-clean: ## remove what was built
-	@rm -rf bin dist
+bench-messenger: ## compare Zeph's messenger with bare TCP
+	@cd bench && go build -buildvcs=false -o ../bin/bench-messenger ./messenger
+	@bin/bench-messenger $(ARGS)
+
+bench-growth: build ## measure how speed, memory and CPU scale with clients, OSDs, PGs and objects (ARGS=-quick)
+	@cd bench && go build -buildvcs=false -o ../bin/bench-growth ./growth
+	@bin/bench-growth $(ARGS)
+
+bench-failure: build ## measure how long clients wait when daemons are killed, paused or partitioned, or disks hang
+	@go build -buildvcs=false -o bin/bench-failure ./scripts/bench-failure
+	@bin/bench-failure $(ARGS)
+
+bench-crowd: build ## measure how fast thousands of clients connect at once (ARGS="-clients 3000")
+	@go build -buildvcs=false -o bin/bench-crowd ./scripts/bench-crowd
+	@bin/bench-crowd $(ARGS)
+
+bench-sim: ## measure how many virtual seconds one core simulates per second
+	@GOGC=400 go test $(PROFILED) ./pkg/sim -run '^$$' -bench World -cpu 1 -benchmem
+
+# No target is a file.
+.PHONY: $(shell sed -n 's/^\([a-z0-9-]*\):.*/\1/p' Makefile)

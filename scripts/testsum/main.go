@@ -17,6 +17,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -95,6 +96,9 @@ func (s *summary) run(job []string) {
 func (s *summary) goTest(args []string) error {
 	cmd := exec.Command("go", command(args)...)
 	cmd.Stderr = os.Stderr
+	if slices.Contains(args, "-race") { // the race detector needs cgo, which the other jobs do without
+		cmd.Env = append(os.Environ(), "CGO_ENABLED=1")
+	}
 	events, err := cmd.StdoutPipe()
 	if err != nil {
 		return err
