@@ -8,9 +8,9 @@ import (
 	"time"
 )
 
-// isolated marks an environment that is already isolated. Some tests start their own binary again as a daemon, and pass
-// it settings that must survive.
-const isolated = "ZEPH_TEST_ISOLATED"
+// Isolated is the variable that marks an environment that is already isolated. Some tests start their own binary again
+// as a daemon, and pass it settings that must survive.
+const Isolated = "ZEPH_TEST_ISOLATED"
 
 // setting matches the variables that change what Zeph, or a client under test, does or prints.
 var setting = regexp.MustCompile(`^((ZEPH|CEPH|AWS|MINIO|RCLONE|COMPOSE|LC)_.*|LANGUAGE|NOTIFY_SOCKET|GOMEMLIMIT)$`)
@@ -21,7 +21,7 @@ func init() {
 	if slices.ContainsFunc(os.Args, benchmark) { // a benchmark may be aimed at the user's cluster
 		return
 	}
-	if os.Getenv(isolated) != "" {
+	if os.Getenv(Isolated) != "" {
 		return
 	}
 	for _, variable := range os.Environ() {
@@ -32,7 +32,7 @@ func init() {
 	}
 	const nowhere = "/proc/none" // lists no lab, and not even root can create it
 	for name, value := range map[string]string{
-		isolated: "yes", "TZ": "UTC", "LANG": "C.UTF-8", "XDG_RUNTIME_DIR": nowhere, "XDG_STATE_HOME": nowhere,
+		Isolated: "yes", "TZ": "UTC", "LANG": "C.UTF-8", "XDG_RUNTIME_DIR": nowhere, "XDG_STATE_HOME": nowhere,
 	} {
 		os.Setenv(name, value)
 	}

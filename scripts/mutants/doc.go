@@ -22,7 +22,7 @@
 // The shipped code has no trace of mutants. Edited files replace the originals by go test -overlay and go build
 // -overlay.
 //
-//	go run ./scripts/mutants [-run REGEXP] [-jobs N]     try all, and print a table; -write: update docs/internals/planted-bugs.md and the sim lines
-//	go test ./scripts/mutants                            check that all still fit the code, and try five, others each day
-//	go test ./scripts/mutants -update                    update the tables in docs/internals/hazards.md and docs/internals/planted-bugs.md
+//	go run ./scripts/mutants [-run REGEXP] [-jobs N]  try all of them; -write updates the sim lines and the manual
+//	go test ./scripts/mutants                         check that all of them still apply, and try a sample
+//	go test ./scripts/mutants -update                 update the tables in the manual
 package main

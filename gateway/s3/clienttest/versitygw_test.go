@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"zeph/gateway/s3/s3test"
+	"zeph/internal/testenv"
 )
 
 // flow is the environment variable that makes this program run the tests of versitygw. They print their results, and may end the
@@ -82,12 +83,13 @@ var verdict = regexp.MustCompile(`(PASS|FAIL) \x1b\[0m(\w+)(.*)`)
 // TestVersitygw runs the tests of the command versitygw test full-flow.
 func TestVersitygw(t *testing.T) {
 	t.Parallel()
+	testenv.Long(t, "runs versitygw's own suite")
 	c := program(t, start(t, s3test.OSDs(1)), "")
 	if err := os.Symlink(os.Args[0], filepath.Join(c.Dir, adminName)); err != nil {
 		t.Fatal(err)
 	}
 	c.Path, c.Args = os.Args[0], os.Args[:1]
-	c.Env = append(c.Env, flow+"=1")
+	c.Env = append(c.Env, flow+"=1", testenv.Isolated+"=yes")
 	var stderr strings.Builder
 	c.Stderr = &stderr
 	output, err := c.Output()
