@@ -1,18 +1,15 @@
 package client
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"iter"
-	"math/bits"
 	"slices"
 	"strings"
 	"time"
 
 	"zeph/pkg/core"
 	"zeph/pkg/objecter"
-	"zeph/pkg/osdmap"
 	"zeph/pkg/placement"
 	"zeph/pkg/store"
 	"zeph/pkg/wire"
@@ -70,57 +67,47 @@ func (p Pool) List(ctx context.Context, opt ListOptions) iter.Seq2[Info, error] 
 	}
 }
 
-// inListOrder returns the seeds of a pool's PGs in listing order. Each PG covers a contiguous range of the bit-reversed
-// hashes, so the order of objects is preserved when PGs split.
-func inListOrder(pgNum uint32) []uint32 {
-	seeds := make([]uint32, pgNum)
-	for i := range seeds {
-		seeds[i] = uint32(i)
-	}
-	slices.SortFunc(seeds, func(a, b uint32) int { return cmp.Compare(bits.Reverse32(a), bits.Reverse32(b)) })
-	return seeds
-}
-
-// listPages returns the listings of all of the pool's PGs, page by page. If after is not empty, it starts after the
-// object with that name.
+// listPages returns the pool's objects page by page. If after is not empty, it starts after the object with that name.
 func (p Pool) listPages(ctx context.Context, what *wire.List, after string) iter.Seq2[[]wire.Listed, error] {
 	return func(yield func([]wire.Listed, error) bool) {
-		m, err := p.c.Map(ctx, MapOptions{})
+		from, err := p.cursorAfter(ctx, what.Namespace, after)
 		if err != nil {
 			yield(nil, err)
 			return
 		}
-		pool, ok := m.Pool(p.id)
-		if !ok {
-			yield(nil, p.wrap("list", "", wire.NoPool.Errorf("'%s'", p.name)))
-			return
-		}
-		seeds := inListOrder(pool.PGNum)
-		var from wire.Cursor
-		if after != "" {
-			last := placement.Object{Name: after, Namespace: what.Namespace}
-			from = wire.Cursor{Hash: last.Hash(&pool), Namespace: what.Namespace, Name: after + "\x00"}
-			seeds = seeds[slices.Index(seeds, last.PG(&pool).Seed):]
-		}
-		for _, seed := range seeds {
-			for more := true; more; {
-				d, err := p.c.do(ctx, func(tok core.Token, timeout time.Duration) core.Event {
-					return objecter.List{Token: tok, PG: osdmap.PGID{Pool: p.id, Seed: seed},
-						Namespace: what.Namespace, All: what.All, From: from, Max: what.Max, Timeout: timeout}
-				})
-				if err != nil {
-					yield(nil, p.wrap("list", "", err))
-					return
-				}
-				page := d.Body.(*wire.ListReply)
-				if !yield(page.Objects, nil) {
-					return
-				}
-				from, more = page.Next, page.More
+		for more := true; more; {
+			d, err := p.c.do(ctx, func(tok core.Token, timeout time.Duration) core.Event {
+				return objecter.ListPool{Token: tok, Pool: objecter.Pool{ID: p.id, Name: p.name},
+					Namespace: what.Namespace, All: what.All, From: from, Max: what.Max, Timeout: timeout}
+			})
+			if err != nil {
+				yield(nil, p.wrap("list", "", err))
+				return
 			}
-			from = wire.Cursor{}
+			page := d.Body.(*wire.ListReply)
+			if !yield(page.Objects, nil) {
+				return
+			}
+			from, more = page.Next, page.More
 		}
 	}
+}
+
+// cursorAfter returns the position after an object, or the start of the pool if the name is empty.
+func (p Pool) cursorAfter(ctx context.Context, namespace, name string) (wire.Cursor, error) {
+	m, err := p.c.Map(ctx, MapOptions{})
+	if err != nil {
+		return wire.Cursor{}, err
+	}
+	pool, ok := m.Pool(p.id)
+	switch {
+	case !ok:
+		return wire.Cursor{}, p.wrap("list", "", wire.NoPool.Errorf("'%s'", p.name))
+	case name == "":
+		return wire.Cursor{}, nil
+	}
+	last := placement.Object{Name: name, Namespace: namespace}
+	return wire.Cursor{Hash: last.Hash(&pool), Namespace: namespace, Name: name + "\x00"}, nil
 }
 
 // listedInfo is an element of a listing. err is set for an object whose record is corrupt.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"zeph/pkg/core"
+	"zeph/pkg/store"
 	"zeph/pkg/wire"
 )
 
@@ -67,6 +68,9 @@ func (o *Objecter) settle(op *op, c *call, ev core.Answered) {
 				o.madeEpoch = max(o.madeEpoch, reply.Epoch)
 				o.maps.preferMon(o, c.to.Entity)
 			}
+			if page, ok := ev.Body.(*wire.ListReply); ok && op.byPosition {
+				ev.Body = continued(*page, c.span)
+			}
 			o.finish(op, Done{Body: ev.Body, Bulk: ev.Bulk, Took: ev.Took})
 			return
 		}
@@ -101,6 +105,14 @@ func (o *Objecter) settle(op *op, c *call, ev core.Answered) {
 	default:
 		o.retry(op, failed, ev)
 	}
+}
+
+// continued returns a page whose cursor leads to the next PG if the page is the last one of a span (protocol 13.5).
+func continued(page wire.ListReply, span store.Span) *wire.ListReply {
+	if _, end := span.Bounds(); !page.More && end.Pool == span.PG.Pool {
+		page.More, page.Next = true, wire.Cursor{Hash: end.Hash}
+	}
+	return &page
 }
 
 // stepError returns the error of the step that failed, or nil if none did.

@@ -50,7 +50,8 @@ type Read struct {
 	Timeout time.Duration
 }
 
-// List lists objects of one PG, in the store's order, one page at a time.
+// List lists objects of one PG, in the store's order, one page at a time. If the PG splits, the
+// pages after that leave out the objects of its children: use ListPool to list a pool.
 type List struct {
 	Token     core.Token
 	PG        osdmap.PGID
@@ -58,6 +59,19 @@ type List struct {
 	All       bool        // list objects of all namespaces
 	From      wire.Cursor // where the page starts
 	Max       uint32      // maximum number of objects in the page; if 0, as many as fit
+	Timeout   time.Duration
+}
+
+// ListPool returns the page of a pool's objects that starts at a position, whichever PG contains it. The Body of Done is
+// a *wire.ListReply whose Next and More refer to the whole pool, so a listing that follows them returns each object once,
+// even if PGs split meanwhile. A page may be empty although there are more.
+type ListPool struct {
+	Token     core.Token
+	Pool      Pool
+	Namespace string
+	All       bool        // list objects of all namespaces
+	From      wire.Cursor // zero: the start of the pool
+	Max       uint32      // maximum number of objects in the page; 0: as many as fit
 	Timeout   time.Duration
 }
 

@@ -113,7 +113,7 @@ func New(cfg Config) *Objecter {
 func (o *Objecter) Step(now core.Time, ev core.Event) []core.Effect {
 	o.now, o.out = now, o.out[:0]
 	switch ev := ev.(type) {
-	case Write, Read, Traced, List, MonCommand, OSDCommand, LookUp, GetMap, GetOldMaps:
+	case Write, Read, Traced, List, ListPool, MonCommand, OSDCommand, LookUp, GetMap, GetOldMaps:
 		o.begin(ev)
 	case Cancel:
 		if op := o.byToken[ev.Token]; op != nil {

@@ -29,6 +29,8 @@ type op struct {
 	bulk  []byte
 	reply int // maximum bytes of data in the reply
 
+	byPosition bool // a listing goes to the PG that contains its cursor
+
 	begun     time.Duration
 	deadline  time.Duration
 	notBefore time.Duration // earliest time of the next attempt; 0 means now
@@ -121,7 +123,11 @@ func newOp(ev core.Event) (*op, time.Duration) {
 			steps: ev.Steps, bulk: ev.Bulk, reply: cmp.Or(ev.Expect, expect(ev.Steps))}, ev.Timeout
 	case List:
 		return &op{token: ev.Token, kind: list, what: "list", pool: Pool{ID: ev.PG.Pool}, pg: ev.PG, reply: 256 << 10,
-			body: &wire.List{PG: wire.PG(ev.PG), Namespace: ev.Namespace, All: ev.All, From: ev.From, Max: ev.Max, Corrupt: true}}, ev.Timeout
+			body: &wire.List{Namespace: ev.Namespace, All: ev.All, From: ev.From, Max: ev.Max, Corrupt: true}}, ev.Timeout
+	case ListPool:
+		op, _ := newOp(List{Token: ev.Token, Namespace: ev.Namespace, All: ev.All, From: ev.From, Max: ev.Max})
+		op.pool, op.byPosition = ev.Pool, true
+		return op, ev.Timeout
 	case MonCommand:
 		return &op{token: ev.Token, kind: monCommand, what: ev.Name,
 			body: &wire.Command{Name: ev.Name, Args: ev.Args}, reply: maxPart}, ev.Timeout

@@ -48,10 +48,12 @@ func (o *Objecter) resolve(op *op) {
 		}
 		op.pool = Pool{ID: pool.ID, Name: pool.Name}
 	}
-	if op.kind == write || op.kind == read {
-		if pool, ok := o.maps.m.Pool(op.pool.ID); ok {
-			op.pg = op.obj.PG(&pool)
-		}
+	switch pool, ok := o.maps.m.Pool(op.pool.ID); {
+	case !ok:
+	case op.kind == write || op.kind == read:
+		op.pg = op.obj.PG(&pool)
+	case op.byPosition:
+		op.pg = pool.PGOf(op.body.(*wire.List).From.Hash)
 	}
 }
 

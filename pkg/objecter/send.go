@@ -6,6 +6,7 @@ import (
 
 	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
+	"zeph/pkg/store"
 	"zeph/pkg/wire"
 )
 
@@ -14,6 +15,8 @@ type call struct {
 	op *op
 	n  uint64
 	to core.Dest
+
+	span store.Span // of a listing by position: what the PG covered in the map of this send
 }
 
 // attempt sends an operation if the current map allows it. Otherwise the operation fails or waits.
@@ -116,6 +119,10 @@ func (o *Objecter) send(op *op, r route) {
 	class, typ, body := op.message(o, resend)
 	op.lastCall = o.call(core.Send{To: r.to, Class: class, Type: typ, Body: body, Bulk: op.bulk, Trace: uint64(op.trace)}, op,
 		op.id, op.reply, min(o.answerTimeout(op), op.deadline-o.now.Mono))
+	if op.byPosition {
+		pool, _ := o.maps.m.Pool(op.pg.Pool)
+		o.calls[op.lastCall].span = store.SpanOf(op.pg, pool.PGNum)
+	}
 }
 
 // answerTimeout returns how long to wait for the reply to one attempt.
@@ -147,7 +154,7 @@ func (op *op) message(o *Objecter, resend bool) (wire.Class, wire.Type, any) {
 		return wire.Data, wire.TypeRead, &wire.Read{Target: target, Timeout: millis(left), Steps: op.steps}
 	case list:
 		body := *op.body.(*wire.List)
-		body.Timeout = millis(left)
+		body.PG, body.Timeout = target.PG, millis(left)
 		return wire.Data, wire.TypeList, &body
 	case askMons:
 		return wire.Control, wire.TypeGetMaps, op.body
