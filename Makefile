@@ -46,7 +46,7 @@ lint: ## run the static checks, and cross-compile
 # PURE lists the packages without I/O or goroutines; internal/layout checks it. NO_RACE adds those whose tests mostly
 # compute or drive other processes, where the race detector would cost much and see little. Of these, RACE_SHORT have
 # concurrent code, so their quick tests run under the race detector as well.
-PURE       = ./internal/yamlfile ./pkg/mapfile ./pkg/units ./pkg/crush ./pkg/osdmap ./pkg/placement ./internal/balance ./pkg/wire ./pkg/store ./pkg/store/mem ./pkg/store/storetest ./pkg/caps ./pkg/core ./pkg/mapsync ./pkg/status ./pkg/view ./pkg/mon ./pkg/mon/soft ./pkg/mon/soft/softtest ./pkg/mon/health ./pkg/mon/query ./pkg/pg ./pkg/osd ./pkg/history ./pkg/scenario ./pkg/sim ./pkg/objecter ./pkg/consensus/logtest
+PURE       = ./internal/yamlfile ./pkg/mapfile ./pkg/units ./pkg/crush ./pkg/osdmap ./pkg/placement ./internal/balance ./internal/compat ./pkg/wire ./pkg/store ./pkg/store/mem ./pkg/store/storetest ./pkg/caps ./pkg/core ./pkg/mapsync ./pkg/status ./pkg/view ./pkg/mon ./pkg/mon/soft ./pkg/mon/soft/softtest ./pkg/mon/health ./pkg/mon/query ./pkg/pg ./pkg/osd ./pkg/history ./pkg/scenario ./pkg/sim ./pkg/objecter ./pkg/consensus/logtest
 RACE_SHORT = ./pkg/store/disk ./pkg/cli
 NO_RACE    = ./test/v1 ./deploy ./scripts/... ./internal/layout ./internal/manual ./cmd/... $(RACE_SHORT) ./pkg/learn ./pkg/play \
 	./pkg/boltmeta $(PURE)

@@ -29,13 +29,14 @@ pkg/consensus/logtest core core                                              -
 pkg/status           core  osdmap                                            -
 pkg/view             core  placement,status,units                            -
 pkg/pg               core  core,placement,status                             -
+internal/compat      core  core                                              -
 pkg/mon/soft         core  core,status,internal/balance                      -
 pkg/mon/soft/softtest core mon/soft                                          -
 pkg/mon/health       core  mon/soft                                          -
 pkg/mon/query        core  mon/health                                        -
-pkg/mon              core  mapsync,mon/query                                 cbor
+pkg/mon              core  mapsync,mon/query,internal/compat                 cbor
 pkg/objecter         core  core,mapsync,placement                            -
-pkg/osd              core  core,mapsync,pg,units                             -
+pkg/osd              core  core,mapsync,pg,units,internal/compat             -
 pkg/history          core  -                                                 porcupine
 pkg/scenario         core  status,units,internal/yamlfile                    yaml
 pkg/sim              core  core,mon,osd,objecter,store/mem,history,scenario,view  -
@@ -60,7 +61,7 @@ pkg/boltmeta         io    blockio                                           bbo
 pkg/store/journal    io    blockio,durable                                   xxhash
 pkg/consensus        io    core,messenger,boltmeta,durable                   raft,hclog,bbolt
 pkg/store/disk       io    store,store/journal,boltmeta,durable              bbolt,xxhash,btree
-pkg/world            io    core,messenger,store,durable,internal/yamlfile    yaml
+pkg/world            io    core,messenger,store,durable,internal/yamlfile,internal/compat yaml
 pkg/lab/running      io    durable                                           -
 pkg/client           io    objecter,world,status,messenger/zmq,lab/running   xxhash
 pkg/trace            io    client,view                                       -

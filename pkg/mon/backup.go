@@ -10,8 +10,11 @@ import (
 	"zeph/pkg/status"
 )
 
-// backupFormat is the version of the format of backups.
-const backupFormat = 1
+// Formats of backups. They have the same fields, but older releases reject the second one.
+const (
+	backupFormat         = 1
+	backupFormatFeatures = 2 // the state requires features
+)
 
 // monBackup returns the monitors' replicated state, including the keys of all clients.
 func monBackup(v *view, a args) (any, error) {
@@ -21,7 +24,11 @@ func monBackup(v *view, a args) (any, error) {
 		return nil, err
 	}
 	sum := sha256.Sum256(b)
-	return &status.MonBackup{Format: backupFormat, FSID: st.m.FSID().String(), Epoch: st.Epoch(), TimeMS: v.Now.Wall, SHA256: sum[:], State: b}, nil
+	format := backupFormat
+	if st.Requires() != 0 {
+		format = backupFormatFeatures
+	}
+	return &status.MonBackup{Format: format, FSID: st.m.FSID().String(), Epoch: st.Epoch(), TimeMS: v.Now.Wall, SHA256: sum[:], State: b}, nil
 }
 
 // noteBackup records a backup in the audit log.
@@ -36,8 +43,8 @@ func ReadBackup(text []byte, fsid osdmap.UUID) (*State, error) {
 	if err := json.Unmarshal(text, &b); err != nil || b.Format == 0 {
 		return nil, fmt.Errorf("this is not a file of zeph mon backup, or not a whole one")
 	}
-	if b.Format != backupFormat {
-		return nil, fmt.Errorf("the backup has format %d, and this program knows format %d: use the release that wrote it, or a newer one", b.Format, backupFormat)
+	if b.Format != backupFormat && b.Format != backupFormatFeatures {
+		return nil, fmt.Errorf("the backup has format %d, and this program knows formats up to %d: use the release that wrote it, or a newer one", b.Format, backupFormatFeatures)
 	}
 	if sum := sha256.Sum256(b.State); !bytes.Equal(sum[:], b.SHA256) {
 		return nil, fmt.Errorf("the backup is damaged: its checksum is wrong; use another one")
@@ -49,6 +56,9 @@ func ReadBackup(text []byte, fsid osdmap.UUID) (*State, error) {
 	st := s.(*State)
 	if st.m == nil || st.m.FSID() != fsid {
 		return nil, fmt.Errorf("the backup is of cluster %s, not of %v, which the cluster file names", b.FSID, fsid)
+	}
+	if unknown := st.Requires() &^ osdmap.SupportedFeatures(); unknown != 0 {
+		return nil, fmt.Errorf("the backup requires a feature of a later release (%v): restore it with that release", unknown)
 	}
 	return st, nil
 }

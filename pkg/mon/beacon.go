@@ -21,6 +21,7 @@ func (l *leader) beacon(a asker, b *wire.Beacon) {
 	}
 	id := l.c.st.identify(a.entity, a.who)
 	l.soft.Beacon(l.c.st.m, history{l.c.st}, l.c.now.Mono, b, id.isProven())
+	l.soft.OSD(b.OSD).Lacks = a.lacks
 	l.audit.noteBeacon(l.c.st, l.c.now, b)
 	l.c.reply(a, l.beaconReply(b), nil)
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"zeph/internal/compat"
 	"zeph/pkg/core"
 	"zeph/pkg/crush"
 	"zeph/pkg/mon/soft"
@@ -111,6 +112,9 @@ func (l *leader) noteBootWaits(a asker, ask *wire.Boot) {
 // check rejects a store other than the one in the map. It also rejects a rolled-back or cloned store, which has no
 // record of the last incarnation in the map (protocol 1.3).
 func (b *boot) check(d *draft, o *osdmap.OSD, exists bool) *wire.Error {
+	if err := compat.Check(b.entity, b.lacks, d.requires()); err != nil {
+		return err // the cluster has opted in while the request waited
+	}
 	id, ask := b.ask.OSD, b.ask
 	switch {
 	case id < 0 || int(id) >= osdmap.MaxOSDs:

@@ -41,6 +41,7 @@ func answerWith[T any](answer func(*soft.View) T) queryFunc {
 // commands holds all commands by name. Their reply types are in package status.
 var commands = join(
 	statusCommands, osdCommands, crushCommands, poolCommands, pgCommands, clusterCommands, monCommands, authCommands,
+	featureCommands,
 )
 
 // IsCommand reports whether the monitors have a command of this name, such as "osd out".
@@ -266,7 +267,7 @@ func (l *leader) answerQuery(a asker, c *command, cmd *wire.Command) {
 func commandError(cmd *wire.Command, err error) *wire.Error {
 	var e *wire.Error
 	if errors.As(err, &e) {
-		return e.Code.Errorf("%s: %s", cmd.Name, e.Text)
+		return &wire.Error{Code: e.Code, Text: cmd.Name + ": " + e.Text, Confirm: e.Confirm}
 	}
 	return wire.Denied.Errorf("%s: %v", cmd.Name, err)
 }

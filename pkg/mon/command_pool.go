@@ -20,7 +20,7 @@ var poolCommands = map[string]command{
 	"pool get":    {args: "name", query: poolGet},
 	"pool create": {args: "name size min_size pg_num rule application read_lease_interval yes", change: poolCreate},
 	"pool rm":     {args: "name name2 yes", change: poolRemove},
-	"pool set":    {args: "name key value yes size min_size pg_num rule application read_lease_interval", change: poolSet},
+	"pool set":    {args: "name key value yes size min_size pg_num pgp_num rule application read_lease_interval", change: poolSet},
 	"pool quota":  {args: "name bytes objects", change: poolQuota},
 	"pool rename": {args: "name to yes", change: poolRename},
 }
@@ -107,15 +107,16 @@ func checkPoolName(name string) error {
 // checkPool repeats osdmap's validation with errors worded for operators. It also rejects a valid pg_num that would put
 // too many PGs on each OSD.
 func checkPool(d *draft, p *osdmap.Pool) error {
+	pgs := p.TargetPGNum()
 	switch {
 	case p.Size < 1 || p.Size > osdmap.MaxPoolSize:
 		return fmt.Errorf("size %d: must be 1 to %d", p.Size, osdmap.MaxPoolSize)
 	case p.MinSize < 1 || p.MinSize > p.Size:
 		return fmt.Errorf("min_size %d: must be 1 to size, which is %d", p.MinSize, p.Size)
-	case p.PGNum < 1 || p.PGNum > 1<<16:
-		return fmt.Errorf("pg_num %d: must be 1 to %d", p.PGNum, 1<<16)
+	case pgs < 1 || pgs > 1<<16:
+		return fmt.Errorf("pg_num %d: must be 1 to %d", pgs, 1<<16)
 	}
-	in, copies := uint64(0), uint64(p.PGNum)*uint64(p.Size)
+	in, all, copies := uint64(0), uint64(pgs), uint64(pgs)*uint64(p.Size)
 	for _, o := range d.m.OSDs() {
 		if o.Weight > 0 {
 			in++
@@ -123,12 +124,16 @@ func checkPool(d *draft, p *osdmap.Pool) error {
 	}
 	for other := range d.m.Pools() {
 		if other.ID != p.ID {
-			copies += uint64(other.PGNum) * uint64(other.Size)
+			all += uint64(other.TargetPGNum())
+			copies += uint64(other.TargetPGNum()) * uint64(other.Size)
 		}
+	}
+	if all > osdmap.MaxPGs {
+		return fmt.Errorf("all pools together would have %d PGs, and at most %d are allowed", all, osdmap.MaxPGs)
 	}
 	if most := d.st.number("mon_max_pg_per_osd"); in > 0 && copies > in*most {
 		return fmt.Errorf("%d PGs of size %d: all pools together would have %d copies of PGs, %d on each of %d osds that are in; mon_max_pg_per_osd allows %d",
-			p.PGNum, p.Size, copies, copies/in, in, most)
+			pgs, p.Size, copies, copies/in, in, most)
 	}
 	return nil
 }
@@ -170,7 +175,7 @@ func poolRemove(_ *view, d *draft, a args) (outcome, error) {
 	})
 }
 
-func poolSet(_ *view, d *draft, a args) (outcome, error) {
+func poolSet(v *view, d *draft, a args) (outcome, error) {
 	p, err := a.pool(d.m)
 	if err != nil {
 		return outcome{}, err
@@ -182,17 +187,20 @@ func poolSet(_ *view, d *draft, a args) (outcome, error) {
 	}
 	for _, s := range a.cmd.Args {
 		switch s.Name {
-		case "size", "min_size", "pg_num", "rule", "application", leaseKey:
+		case "size", "min_size", "pg_num", "pgp_num", "rule", "application", leaseKey:
 			given = append(given, s)
 		}
 	}
 	if len(given) == 0 {
-		return outcome{}, fmt.Errorf("nothing to set: expected size, min_size, rule, application, read_lease_interval or a flag")
+		return outcome{}, fmt.Errorf("nothing to set: expected size, min_size, pg_num, pgp_num, rule, application, read_lease_interval or a flag")
 	}
 	var words []string
 	for _, s := range given {
 		if err := setPool(d, &p, s.Name, s.Value, a.isTrue("yes")); err != nil {
 			return outcome{}, fmt.Errorf("pool %s: %w", p.Name, err)
+		}
+		if s.Name == "pg_num" && p.PGNumTarget != 0 || s.Name == "pgp_num" && p.PGPNumTarget != 0 {
+			s.Name = "the target " + s.Name
 		}
 		words = append(words, s.Name+" "+s.Value)
 	}
@@ -205,6 +213,18 @@ func poolSet(_ *view, d *draft, a args) (outcome, error) {
 	}
 	if err := checkPool(d, &p); err != nil {
 		return outcome{}, fmt.Errorf("pool %s: %w", p.Name, err)
+	}
+	if n := p.TargetPGNum(); n != before.TargetPGNum() && n&(n-1) != 0 {
+		text += "; that is not a power of two, so some PGs will be twice as large as others"
+	}
+	if p.Resizing() {
+		optIn, err := v.require(d, osdmap.FeatureSplit, a)
+		if err != nil {
+			return outcome{}, err
+		}
+		if optIn != "" {
+			text += "; " + optIn
+		}
 	}
 	return outcome{text: text}.withPool(d, p)
 }
@@ -237,10 +257,10 @@ func setPool(d *draft, p *osdmap.Pool, key, value string, confirmed bool) error 
 		return err
 	case "pg_num", "pgp_num":
 		n, err := number()
-		if err == nil && n != p.PGNum {
-			err = fmt.Errorf("%s stays %d: the PGs of an existing pool cannot be split yet; create a new pool and copy the objects", key, p.PGNum)
+		if err != nil {
+			return err
 		}
-		return err
+		return setPGTarget(p, key, n)
 	case "rule", "crush_rule":
 		r, err := ruleNamed(d.m.Crush(), value)
 		if err != nil {
@@ -261,7 +281,7 @@ func setPoolFlag(p *osdmap.Pool, key, value string) error {
 	const settable = osdmap.PoolNoDelete | osdmap.PoolNoPGChange | osdmap.PoolNoSizeChange | osdmap.PoolNoScrub | osdmap.PoolNoDeepScrub
 	f, err := osdmap.ParsePoolFlag(key)
 	if err != nil || f&settable == 0 {
-		return fmt.Errorf("%q: expected size, min_size, rule, application, read_lease_interval, or one of the flags %v", key, settable)
+		return fmt.Errorf("%q: expected size, min_size, pg_num, pgp_num, rule, application, read_lease_interval, or one of the flags %v", key, settable)
 	}
 	switch value {
 	case "true", "1", "yes":

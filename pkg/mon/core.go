@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"zeph/internal/compat"
 	"zeph/pkg/core"
 	"zeph/pkg/mapsync"
 	"zeph/pkg/osdmap"
@@ -30,6 +31,8 @@ type Core struct {
 	nextLine    uint64        // next cluster log line to publish
 	members     []core.Member // members of the replicated log
 	mapServer   mapsync.Server
+	oldServer   mapsync.Server // for clients that cannot decode the newest map
+	served      compat.Clients
 	demanded    *core.Demand // last Demand emitted, or nil
 	nextRecord  uint64       // number of the next record to archive
 	pinged      []*pingedMon // the other monitors, sorted by name
@@ -192,6 +195,7 @@ func (c *Core) applied(ev core.Applied) {
 	c.enrolment.compareMons(old)
 	c.demand()
 	c.checkKeyring()
+	c.checkFeatures()
 	c.publishLines(old)
 	c.archive()
 	if c.lead != nil {

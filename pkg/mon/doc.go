@@ -59,6 +59,8 @@
 //	downtime.go                                 how long OSDs have been down, across leader changes
 //	fullness.go                                 sets the full flags of the cluster and of pools
 //	watch.go, mute.go                           logs health changes; mutes checks
+//	resize.go                                   moves pg_num and pgp_num to their targets
+//	features.go                                 opts into features, and rejects peers without them
 //	config.go, monmap.go, enrol.go, monping.go  this monitor, the list of all monitors, and pings between them
 //	membership.go, transfer.go                  adds and removes monitors; transfers leadership
 //	command.go, command_*.go                    operator commands, by noun

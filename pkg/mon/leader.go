@@ -173,6 +173,7 @@ func (l *leader) carryOut(a asker, body any) {
 func (l *leader) follow(a asker, f *wire.Follow) {
 	if a.entity == entityOf(f.Name) {
 		l.soft.Follow(l.c.now, f)
+		l.soft.Mons[f.Name].Lacks = a.lacks
 		l.poolKeyMons[f.Name] = f.PoolKeys
 	}
 	l.c.reply(a, &wire.Followed{Term: l.term, Epoch: l.c.st.Epoch()}, nil)
@@ -207,6 +208,9 @@ func (l *leader) tick() {
 	l.markSilentDown(v)
 	l.markOut(v)
 	l.updateFullness(v)
+	if len(resizingPools(v.Map)) > 0 {
+		l.enqueue(&resize{}, urgent)
+	}
 	l.trim()
 	l.watchHealth(v)
 	l.beginAuthWhenReady()

@@ -1,6 +1,8 @@
 package mon
 
 import (
+	"zeph/internal/compat"
+	"zeph/pkg/mapsync"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
 )
@@ -12,13 +14,51 @@ func (c *Core) getMaps(a asker, ask *wire.GetMaps) {
 		c.fail(a, wire.NoQuorum.Errorf("%v has no map yet", c.entity))
 		return
 	}
-	r, part, err := c.mapServer.Answer(keptMaps{c.st}, ask)
+	r, part, err := c.mapsFor(a, ask)
 	if err != nil {
 		c.fail(a, err)
 		return
 	}
 	r.Monmap = c.monmap(ask.Mons)
 	c.reply(a, r, part)
+}
+
+// mapsFor returns the reply to a request for maps. A sender that cannot decode the newest map gets just enough to send
+// a request whose rejection it shows to its user, because it would retry a rejected GetMaps indefinitely (protocol 20.4).
+func (c *Core) mapsFor(a asker, ask *wire.GetMaps) (*wire.GetMapsReply, []byte, *wire.Error) {
+	st := c.st
+	rejection := compat.Check(a.entity, a.lacks, st.m.Requires())
+	switch {
+	case rejection == nil:
+		return c.mapServer.Answer(keptMaps{st}, ask)
+	case a.entity.Kind() == wire.Client: // it finds the current primaries, which reject its operations
+		return c.oldServer.Answer(plainMaps{st, st.Epoch()}, ask)
+	case !ask.Whole && ask.After > 0: // an OSD concludes that it is up to date, and its Boot is rejected
+		return &wire.GetMapsReply{Oldest: min(st.Oldest(), ask.After), Newest: ask.After}, nil, nil
+	case st.base.Requires() == 0 && ask.Epoch <= st.base.Epoch(): // a new OSD stores its first map, so it must be genuine
+		return new(mapsync.Server).Answer(plainMaps{st, st.base.Epoch()}, ask)
+	}
+	return nil, nil, wire.NoAccess.Errorf("%s", rejection.Text) // release 0.2 logs this code
+}
+
+// plainMaps is a mapsync.Source of the maps up to an epoch, without the fields of features. It claims that all changes
+// were trimmed, so that the receiver fetches whole maps.
+type plainMaps struct {
+	st     *State
+	newest osdmap.Epoch
+}
+
+func (p plainMaps) Epoch() osdmap.Epoch                { return p.newest }
+func (p plainMaps) Oldest() osdmap.Epoch               { return p.newest + 1 }
+func (plainMaps) Change(osdmap.Epoch) ([]byte, bool)   { return nil, false }
+func (plainMaps) MadeAt(osdmap.Epoch) osdmap.UnixMilli { return 0 }
+
+func (p plainMaps) MapAt(e osdmap.Epoch) (*osdmap.Map, bool) {
+	m, ok := p.st.MapAt(e)
+	if !ok {
+		return nil, false
+	}
+	return m.WithoutFeatures(), true
 }
 
 // keptMaps adapts a State to mapsync.Source.

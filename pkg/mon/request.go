@@ -6,6 +6,7 @@ import (
 
 	"zeph/pkg/core"
 	"zeph/pkg/mapsync"
+	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
 )
 
@@ -13,8 +14,9 @@ import (
 type asker struct {
 	req        core.Request
 	entity     wire.Entity
-	who        *wire.Who  // the sender's credentials, or nil
-	key        wire.Asker // unique request id
+	who        *wire.Who       // the sender's credentials, or nil
+	key        wire.Asker      // unique request id
+	lacks      osdmap.Features // see core.Received.Lacks
 	forwarded  bool
 	repeatable bool // the request is read-only or idempotent, so it is safe to retry
 }
@@ -49,10 +51,14 @@ func (c *Core) drop(a asker) {
 // received handles a message from another daemon or a client. Map requests are served locally; everything else goes to
 // the leader, and is forwarded if this monitor does not lead.
 func (c *Core) received(ev core.Received) {
-	a := asker{req: ev.Request, entity: ev.From.Entity, key: wire.Asker{GID: ev.From.GID, Request: ev.ID}}
+	a := asker{req: ev.Request, entity: ev.From.Entity, key: wire.Asker{GID: ev.From.GID, Request: ev.ID}, lacks: ev.Lacks}
 	if ev.Who != nil {
 		a.who = &ev.Who.Who
 	}
+	if c.rejectOld(a, ev.Body) {
+		return
+	}
+	c.noteOldClient(a, &ev)
 	switch body := ev.Body.(type) {
 	case *wire.GetMaps:
 		if c.st.admit(&a, ev.Type, body) != nil {
@@ -132,6 +138,9 @@ func (c *Core) forwarded(a asker, f *wire.Forward) {
 		return
 	}
 	origin := asker{req: a.req, entity: entity, key: wire.Asker{GID: f.GID, Request: f.ID}, forwarded: true}
+	if origin.lacks = osdmap.SupportedFeatures() &^ f.Features; c.rejectOld(origin, body) {
+		return
+	}
 	if !f.Who.Key.IsZero() {
 		origin.who = &f.Who
 	}
@@ -173,6 +182,7 @@ func (c *Core) forward(a asker, typ wire.Type, body any) {
 // bulk payload.
 func (c *Core) passOn(to core.Dest, a asker, typ wire.Type, body any, expect int, then func(core.Answered)) {
 	f := &wire.Forward{Type: typ, Body: wire.AppendBody(nil, body), Entity: a.entity.String(), GID: a.key.GID, ID: a.key.Request}
+	f.Features = osdmap.SupportedFeatures() &^ a.lacks
 	if a.who != nil {
 		f.Who = *a.who
 	}
@@ -252,6 +262,7 @@ func (c *Core) reportToLeader() {
 		return
 	}
 	body := &wire.Follow{Name: c.cfg.Name, Epoch: c.st.Epoch(), Clock: c.now.Wall, Term: c.term, Hears: c.ownHeartbeats(), Software: c.cfg.Software}
+	body.OldClients = c.served.Report(c.now.Mono)
 	body.PoolKeys = c.cfg.Auth != nil && c.cfg.Auth.Derive != nil
 	c.call(core.Call{Send: core.Send{To: to, Class: wire.Control, Type: wire.TypeFollow, Body: body, Full: true}, Timeout: time.Second},
 		func(core.Answered) {})

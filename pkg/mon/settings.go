@@ -57,6 +57,7 @@ var settings = []Setting{
 	{"mon_osd_min_up_ratio", Share, "0.3", "mon", "do not mark OSDs down for missing beacons if less than this share of all would stay up", 0, nil},
 	{"mon_osd_report_timeout", Duration, "10s", "mon", "mark an OSD down when it has sent no beacon for this time", 1000, nil},
 	{"mon_osd_reporter_subtree_level", Word, "host", "mon", "CRUSH type of the failure domains in which OSDs that report others are counted", 0, nil},
+	{"mon_warn_on_resize_wait", Duration, "10m", "mon", "warn when a pool has taken no step towards its new pg_num or pgp_num for this long", 1000, nil},
 	{"mon_warn_on_slow_ping_ratio", Share, "0.25", "mon", "warn when pings between OSDs take longer than this share of the grace; 0: never (Ceph: 0.05 of 20 s)", 0, nil},
 	{"osd_beacon_interval", Duration, "1s", "osd", "time between two beacons of an OSD to the monitors", 100, nil},
 	{"osd_client_message_cap", Number, "4096", "osd", "how many operations of clients can be under way; further ones are refused, and clients send them again", 1, nil},
@@ -74,6 +75,7 @@ var settings = []Setting{
 	{"osd_recovery_max_ops", Number, "500", "osd", "objects per second that recovery sends while clients are active", 1, nil},
 	{"osd_scrub_max_interval", Duration, "168h", "osd", "longest time between two scrubs of a PG, even if clients are active; up to half of it is added", 1000, nil},
 	{"osd_scrub_min_interval", Duration, "24h", "osd", "time between two scrubs of a PG while clients are idle; up to half of it is added", 1000, nil},
+	{"target_max_misplaced_ratio", Share, "0.05", "mon", "largest share of all stored bytes that steps of pgp_num may leave waiting to move; 1: take a single step", 0, nil},
 }
 
 func settingNamed(name string) (Setting, bool) {

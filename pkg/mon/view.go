@@ -3,6 +3,7 @@ package mon
 import (
 	"iter"
 
+	"zeph/internal/compat"
 	"zeph/pkg/caps"
 	"zeph/pkg/mon/health"
 	"zeph/pkg/mon/soft"
@@ -18,6 +19,7 @@ type view struct {
 
 	auth        *Auth           // this monitor's keys; nil if it has none
 	poolKeyMons map[string]bool // see leader
+	served      *compat.Clients // clients of older releases that this monitor has served
 }
 
 // view returns the cluster as the leader knows it now. Plans, health checks and queries all read it.
@@ -60,7 +62,7 @@ func (l *leader) viewFor(from *asker, checker *health.Checker) *view {
 		return from == nil || !st.demandsClients() || st.identify(from.entity, from.who).osd.AllowsPool(caps.Read, pool)
 	}
 	check := func() status.Health { return checker.Health(v, st.mutes(), mayName) }
-	return &view{v, st, check, l.c.cfg.Auth, l.poolKeyMons}
+	return &view{v, st, check, l.c.cfg.Auth, l.poolKeyMons, &l.c.served}
 }
 
 // softSettings extracts the settings that a soft.View needs.
@@ -78,6 +80,9 @@ func (s *State) softSettings() soft.Settings {
 		SlowPingRatio:   s.share("mon_warn_on_slow_ping_ratio"),
 		ClockDrift:      s.duration("mon_clock_drift_allowed"),
 		DefaultSize:     int(s.number("osd_pool_default_size")),
+		MaxPGsPerOSD:    int(s.number("mon_max_pg_per_osd")),
+		MaxMisplaced:    s.share("target_max_misplaced_ratio"),
+		ResizePatience:  s.duration("mon_warn_on_resize_wait"),
 	}
 }
 

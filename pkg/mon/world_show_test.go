@@ -42,8 +42,14 @@ func changeText(c *osdmap.Change) string {
 	for _, id := range slices.Sorted(maps.Keys(c.OSDs)) {
 		parts = append(parts, id.String()+osdText(c.OSDs[id]))
 	}
+	if c.Require != 0 {
+		parts = append(parts, "requires "+c.Require.String())
+	}
 	for _, p := range c.Pools {
 		text := fmt.Sprintf("pool %s size %d/%d flags %v", p.Name, p.Size, p.MinSize, p.Flags)
+		if p.PGNumTarget+p.PGPNumTarget > 0 {
+			text += fmt.Sprintf(" pg_num %d/%d pgp_num %d/%d", p.PGNum, p.TargetPGNum(), p.PGPNum, p.TargetPGPNum())
+		}
 		if p.ReadLeaseMS != 0 {
 			text += fmt.Sprintf(" leases %dms", p.ReadLeaseMS)
 		}
@@ -157,7 +163,7 @@ func (w *world) matrix() {
 func (w *world) show(parts []string) {
 	s := query.Status(w.mons[w.leader].core.lead.view(), status.Health{}, "")
 	for _, part := range parts {
-		v := map[string]any{"io": s.IO, "moving": s.Moving, "recovery": s.Recovery, "pgs": s.PGs, "osds": s.OSDs, "mons": s.Mons, "data": s.Data}[part]
+		v := map[string]any{"io": s.IO, "moving": s.Moving, "recovery": s.Recovery, "pgs": s.PGs, "osds": s.OSDs, "mons": s.Mons, "data": s.Data, "resizing": s.Resizing}[part]
 		w.printf("%s %s", part, must(json.Marshal(v)))
 	}
 }

@@ -48,6 +48,7 @@ import (
 //	stall 15s                        let time pass without any event
 //	wall -1h                         set all wall clocks
 //	cut a, mend a                    cut all connections of a monitor; restore them
+//	old osd.1 client.x mon.b         these peers now claim no features, like release 0.2; old: none does
 //	warnings on                      also print warnings in the logs of the monitors; off
 //	+2s                              let time pass
 //
@@ -81,8 +82,9 @@ type world struct {
 	pgs           map[osdmap.PGID]wire.PGStat
 	allPGs        wire.PGStat
 	counter       uint64
-	printWarnings bool // print warnings in the logs of the monitors
-	keys          bool // entities prove their keys by default
+	printWarnings bool     // print warnings in the logs of the monitors
+	keys          bool     // entities prove their keys by default
+	old           []string // peers that claim no features
 	archived      []Record
 	holdLogins    bool // keep the answers of issuers back
 	heldLogins    []queued
@@ -228,6 +230,8 @@ func (w *world) do(words []string) error {
 		})
 	case "apart":
 		w.apart[plain[0]] = strings.Join(plain[1:], "")
+	case "old":
+		w.old = plain
 	case "matrix":
 		w.matrix()
 	case "warnings":
@@ -429,6 +433,9 @@ func (w *world) receive(n *node, r request, ev core.Received) {
 	w.next++
 	w.requests[w.next] = r
 	ev.Request = w.next
+	if slices.Contains(w.old, ev.From.Entity.String()) {
+		ev.Lacks, ev.Software = osdmap.SupportedFeatures(), "zeph 0.2, linux"
+	}
 	w.queueEvent(n, ev)
 }
 

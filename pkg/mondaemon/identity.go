@@ -6,7 +6,9 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
+	"sync"
 
 	"zeph/pkg/durable"
 	"zeph/pkg/osdmap"
@@ -31,20 +33,33 @@ type identity struct {
 	store    osdmap.UUID
 	replaces osdmap.UUID // the store in the cluster file; zero if the file names this store or none
 	joins    bool        // the monitor has yet to become a member
+
+	requires osdmap.Features // features that the cluster uses, as far as this monitor has applied them
 }
 
 const (
 	identityName = "monitor"
 	format       = "1"
+
+	// formatFeatures replaces format once the cluster requires a feature, and adds the line "requires HEX". Older
+	// releases would misread the log, so they must not open it. They quote this line in their error.
+	formatFeatures = "2 (needs a newer zeph-mon)"
 )
 
 func (id identity) text() string {
-	text := fmt.Sprintf("zeph-mon\nformat %s\nfsid %v\nname %s\nstore %v\n", format, id.fsid, id.name, id.store)
+	version := format
+	if id.requires != 0 {
+		version = formatFeatures
+	}
+	text := fmt.Sprintf("zeph-mon\nformat %s\nfsid %v\nname %s\nstore %v\n", version, id.fsid, id.name, id.store)
 	if !id.replaces.IsZero() {
 		text += fmt.Sprintf("replaces %v\n", id.replaces)
 	}
 	if id.joins {
 		text += "joins yes\n"
+	}
+	if id.requires != 0 {
+		text += fmt.Sprintf("requires %x\n", uint64(id.requires))
 	}
 	return text
 }
@@ -54,8 +69,8 @@ func parseIdentity(text string) (id identity, err error) {
 	if len(lines) < 2 || lines[0] != "zeph-mon" {
 		return id, errors.New("it does not belong to a monitor")
 	}
-	if f, ok := strings.CutPrefix(lines[1], "format "); !ok || f != format {
-		return id, fmt.Errorf("%.40q: this program knows format %s", lines[1], format)
+	if f, ok := strings.CutPrefix(lines[1], "format "); !ok || f != format && f != formatFeatures {
+		return id, fmt.Errorf("%.40q: this program knows format 1 and format 2", lines[1])
 	}
 	for _, line := range lines[2:] {
 		key, value, _ := strings.Cut(line, " ")
@@ -71,6 +86,8 @@ func parseIdentity(text string) (id identity, err error) {
 			id.replaces, wrong = osdmap.ParseUUID(value)
 		case "joins":
 			id.joins = value == "yes"
+		case "requires":
+			id.requires, wrong = parseRequires(value)
 		}
 		err = errors.Join(err, wrong)
 	}
@@ -78,6 +95,14 @@ func parseIdentity(text string) (id identity, err error) {
 		err = errors.New("the fsid, the store or the name is missing")
 	}
 	return id, err
+}
+
+func parseRequires(hex string) (osdmap.Features, error) {
+	bits, err := strconv.ParseUint(hex, 16, 64)
+	if unknown := osdmap.Features(bits) &^ osdmap.SupportedFeatures(); err == nil && unknown != 0 {
+		err = fmt.Errorf("the cluster requires a feature of a later release (%v): upgrade zeph-mon", unknown)
+	}
+	return osdmap.Features(bits), err
 }
 
 func readIdentity(dir string) (identity, error) {
@@ -129,8 +154,24 @@ func (s *settings) renew() (identity, error) {
 	return id, id.write(s.Data)
 }
 
-// enrolled records that the monitor has become a member.
-func (id identity) enrolled(dir string) error {
-	id.joins = false
-	return id.write(dir)
+// identityFile updates the identity of a running monitor. It is safe for concurrent use.
+type identityFile struct {
+	dir string
+	mu  sync.Mutex
+	id  identity // as in the file
+}
+
+// update applies an edit, and writes the file if that changes the identity.
+func (f *identityFile) update(edit func(*identity)) error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	next := f.id
+	if edit(&next); next == f.id {
+		return nil
+	}
+	if err := next.write(f.dir); err != nil {
+		return err
+	}
+	f.id = next
+	return nil
 }

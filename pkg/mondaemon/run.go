@@ -113,6 +113,7 @@ func (s *settings) serve(ctx context.Context, ready func(), stderr io.Writer) er
 	checker := login.New().AnyParty() // the trust rules check azp
 	checking, stopChecking := context.WithCancel(ctx)
 	defer stopChecking()
+	file := &identityFile{dir: s.Data, id: id}
 	var w *world.World
 	other := func(e core.Effect) {
 		switch e := e.(type) {
@@ -122,13 +123,13 @@ func (s *settings) serve(ctx context.Context, ready func(), stderr io.Writer) er
 			lines.add(e.Records)
 		case mon.Enrolled:
 			background.Go(func() {
-				if err := id.enrolled(s.Data); err != nil {
+				if err := file.update(func(id *identity) { id.joins = false }); err != nil {
 					s.Logger(stderr).Warn("cannot record that the monitor is a member; the next start joins again", "mon", s.name, "err", err)
 				}
 			})
 		}
 	}
-	w, err = s.world(m, cluster, id, keys.world, ready, other, stderr)
+	w, err = s.world(m, cluster, file, keys.world, ready, other, stderr)
 	if err != nil {
 		return err
 	}
@@ -143,7 +144,7 @@ func (s *settings) serve(ctx context.Context, ready func(), stderr io.Writer) er
 	return s.noteExcluded(s.Serve(ctx, w, mon.New(cfg)))
 }
 
-func (s *settings) world(m *world.ClusterMon, cluster *world.Cluster, id identity, keys *world.Auth, ready func(), other func(core.Effect), stderr io.Writer) (*world.World, error) {
+func (s *settings) world(m *world.ClusterMon, cluster *world.Cluster, file *identityFile, keys *world.Auth, ready func(), other func(core.Effect), stderr io.Writer) (*world.World, error) {
 	transport, err := s.Transport()
 	if err != nil {
 		return nil, err
@@ -158,14 +159,24 @@ func (s *settings) world(m *world.ClusterMon, cluster *world.Cluster, id identit
 			return nil, fmt.Errorf("cluster file %s: mon.%s: the %s address is missing", s.Cluster, s.name, name)
 		}
 	}
+	store := file.id.store.String()
 	return world.New(world.Config{
 		Entity: entity, Auth: keys, FSID: cluster.FSID, Copy: s.Copy(), Transport: transport,
 		Listen:   s.Endpoints(listenerNames, func(name string) string { return endpoints[name] }),
 		Monitors: cluster.Dests(),
 		Log: func(ways world.LogEnv) (world.LogMember, error) {
+			deliver := func(ev core.Event) {
+				if a, ok := ev.(core.Applied); ok {
+					err := file.update(func(id *identity) { id.requires |= a.State.(*mon.State).Requires() })
+					if err != nil { // the next entry tries again
+						ways.Logger.Warn("cannot record the features that the cluster requires", "err", err)
+					}
+				}
+				ways.Deliver(ev)
+			}
 			return consensus.Open(consensus.Config{
-				Dir: s.Data, Name: s.name, Store: id.store.String(), Addr: m.Control, Machine: mon.Machine(),
-				Call: ways.Call, Deliver: ways.Deliver, Log: ways.Logger,
+				Dir: s.Data, Name: s.name, Store: store, Addr: m.Control, Machine: mon.Machine(),
+				Call: ways.Call, Deliver: deliver, Log: ways.Logger,
 			})
 		},
 		LogDests: func(st core.State) []core.Dest { return st.(*mon.State).Dests() },

@@ -3,6 +3,7 @@ package osd
 import (
 	"fmt"
 
+	"zeph/internal/compat"
 	"zeph/pkg/caps"
 	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
@@ -28,11 +29,15 @@ type gate struct {
 	*env
 	keys  keys
 	usage usage
+	old   compat.Clients
 }
 
 // admit reports whether a message's sender may be served. If not, it rejects the message.
 func (g *gate) admit(m *core.Received) bool {
 	err := g.checkSender(m)
+	if err == nil && m.Lacks != 0 {
+		err = g.checkFeatures(m)
+	}
 	if err == nil {
 		return true
 	}
@@ -41,6 +46,16 @@ func (g *gate) admit(m *core.Received) bool {
 	}
 	g.fail(m.Request, err)
 	return false
+}
+
+// checkFeatures returns an error if the sender lacks a feature that the osdmap requires (protocol 20.4). Otherwise it
+// remembers a client that a later opt-in would exclude.
+func (g *gate) checkFeatures(m *core.Received) *wire.Error {
+	err := compat.Check(m.From.Entity, m.Lacks, g.cur.Map().Requires())
+	if err == nil {
+		g.old.Note(m, g.now.Mono)
+	}
+	return err
 }
 
 // checkSender returns an error if the sender is required to authenticate but has not, or if its ticket is no longer

@@ -51,6 +51,9 @@ type Pool struct {
 	Application string        `json:"application,omitempty"`
 	Created     osdmap.Epoch  `json:"created_epoch"`
 	Changed     osdmap.Epoch  `json:"changed_epoch"`
+
+	PGNumTarget  uint32 `json:"pg_num_target,omitempty"`  // 0: pg_num has reached its target
+	PGPNumTarget uint32 `json:"pgp_num_target,omitempty"` // 0: pgp_num has reached its target
 }
 
 // ClusterMap is an osdmap in a form for display. Clients that compute placement use the map itself (wire.GetMaps).
@@ -70,7 +73,8 @@ type ClusterMap struct {
 	Upmap          []PGOSDs         `json:"pg_upmap"`
 	UpmapItems     []PGMoves        `json:"pg_upmap_items"`
 	UpmapPrimaries []PGPrimary      `json:"pg_upmap_primaries,omitempty"`
-	OldestEpoch    osdmap.Epoch     `json:"oldest_epoch"` // oldest map that the monitors still have
+	OldestEpoch    osdmap.Epoch     `json:"oldest_epoch"`       // oldest map that the monitors still have
+	Requires       []string         `json:"requires,omitempty"` // client features that the cluster uses
 }
 
 // PGOSDs is a PG with a list of OSDs.

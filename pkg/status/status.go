@@ -23,6 +23,8 @@ type Status struct {
 	Changed osdmap.UnixMilli `json:"changed_ms,omitempty"` // when the newest map was made
 	Known   bool             `json:"known"`                // every OSD that is up has sent a complete report to this leader
 	Waiting []osdmap.OSDID   `json:"waiting"`              // OSDs that are up and have not sent a complete report to this leader
+
+	Resizing []Resize `json:"resizing,omitempty"` // pools whose PGs are being split or placed
 }
 
 // Mons is the state of the monitors.

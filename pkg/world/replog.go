@@ -5,9 +5,12 @@ import (
 	"fmt"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 
+	"zeph/internal/compat"
 	"zeph/pkg/core"
 	"zeph/pkg/messenger"
+	"zeph/pkg/osdmap"
 	"zeph/pkg/wire"
 )
 
@@ -20,7 +23,8 @@ type replog struct {
 	cancel  context.CancelFunc
 	serving sync.WaitGroup
 
-	mons *monAddrs
+	mons     *monAddrs
+	requires atomic.Uint64 // osdmap.Features that the newest state requires of members
 
 	mu     sync.Mutex
 	closed bool // no further calls are served
@@ -73,10 +77,15 @@ func (l *replog) stop() {
 	l.serving.Wait()
 }
 
-// deliver passes a log event to the core. It takes the monitors' addresses from a new state.
+// deliver passes a log event to the core. It takes the monitors' addresses and the required features from a new state.
 func (l *replog) deliver(ev core.Event) {
 	if a, ok := ev.(core.Applied); ok && l.w.cfg.LogDests != nil {
 		l.mons.setAgreed(l.w.cfg.LogDests(a.State))
+	}
+	if a, ok := ev.(core.Applied); ok {
+		if s, ok := a.State.(interface{ Requires() osdmap.Features }); ok {
+			l.requires.Store(uint64(s.Requires()))
+		}
 	}
 	l.w.box.put(ev)
 }
@@ -94,25 +103,29 @@ func (l *replog) call(ctx context.Context, to core.Member, c wire.Class, call *w
 	if to.ID == "" {
 		link, end := r.probe(e, to.Addr, c)
 		defer end()
-		return exchange(ctx, link, call, bulk)
+		return l.exchange(ctx, link, call, bulk)
 	}
 	d := l.mons.ofMember(e, to.Addr)
 	link := r.linkTo(d, c)
 	if link == nil {
 		return nil, nil, fmt.Errorf("%v: the address for class %v is not known: %w", d.Entity, c, core.ErrDown)
 	}
-	reply, b, err := exchange(ctx, link, call, bulk)
+	reply, b, err := l.exchange(ctx, link, call, bulk)
 	l.w.noteResult(d, err)
 	return reply, b, err
 }
 
-func exchange(ctx context.Context, link *messenger.Link, call *wire.LogCall, bulk []byte) (*wire.LogReply, []byte, error) {
+func (l *replog) exchange(ctx context.Context, link *messenger.Link, call *wire.LogCall, bulk []byte) (*wire.LogReply, []byte, error) {
 	// Pad to a full packet, because otherwise small heartbeats could keep a leader in office while its appends are
 	// being lost.
 	full := *call
 	full.Pad = wire.Padding(len(call.Body) + len(bulk))
+	header := wire.Header{Type: wire.TypeLog}
+	if full.Requires = osdmap.Features(l.requires.Load()); full.Requires != 0 {
+		header.Flags = wire.MustUnderstand // older releases reject the call, instead of misreading its entries
+	}
 	m := messenger.Message{
-		Header: wire.Header{Type: wire.TypeLog}, Body: wire.AppendBody(nil, &full),
+		Header: header, Body: wire.AppendBody(nil, &full),
 		Bulk: bulk, Expect: wire.MaxLogAnswer, Reserved: true,
 	}
 	a, err := link.Call(ctx, &m)
@@ -129,6 +142,11 @@ func exchange(ctx context.Context, link *messenger.Link, call *wire.LogCall, bul
 
 // serve replies to another member's call, which may have to wait for the disk.
 func (l *replog) serve(m *messenger.Message, call *wire.LogCall) {
+	if err := l.checkFeatures(m, call); err != nil {
+		m.Fail(err)
+		m.Release()
+		return
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.closed {
@@ -146,4 +164,14 @@ func (l *replog) serve(m *messenger.Message, call *wire.LogCall) {
 		full.Pad = wire.Padding(len(bulk))
 		m.Reply(&messenger.Message{Body: wire.AppendBody(nil, &full), Bulk: bulk})
 	})
+}
+
+// checkFeatures rejects a call if either member lacks a feature that the other one requires. Such a member would
+// misread the log, so it must neither receive entries nor win a vote (protocol 20.5).
+func (l *replog) checkFeatures(m *messenger.Message, call *wire.LogCall) *wire.Error {
+	if err := compat.Check(l.w.cfg.Entity, ^osdmap.SupportedFeatures(), call.Requires); err != nil {
+		return err
+	}
+	lacks, _ := m.Session().Lacks()
+	return compat.Check(m.Entity, lacks, osdmap.Features(l.requires.Load()))
 }

@@ -151,6 +151,11 @@ POOL_NO_REDUNDANCY:
   run: [zeph pool create scratch --size 1 --pg-num 1]
   says: pool scratch has only one copy of each object
 
+POOL_RESIZE_WAITS:
+  about: A pool has a new pgp_num, but somebody has left the flag norebalance set.
+  run: [zeph config set mon mon_warn_on_resize_wait 5s, zeph flag set norebalance, zeph pool set sim pgp_num 2]
+  says: the resize of pool sim waits while the flag norebalance is set
+
 POOL_TOO_FEW_PLACES:
   about: Somebody creates a pool with four copies in a cluster with three hosts.
   run: [zeph pool create wide --size 4 --pg-num 4]

@@ -172,11 +172,21 @@ var checkCases = []struct {
 
 	{"one copy", func(c *cluster) { c.EditPool(func(p *osdmap.Pool) { p.Size, p.MinSize = 1, 1 }) },
 		[]string{"WARN POOL_NO_REDUNDANCY 1: pool data has only one copy of each object"}, []string{"zeph pool set data size 3"}},
+	{"resize that waits", func(c *cluster) { pauseResize(c); c.Pass(10 * time.Minute) },
+		[]string{"WARN POOL_RESIZE_WAITS 1: the resize of pool data waits while the pool has the flag nopgchange"},
+		[]string{"growing to 8 PGs: 2 split, 2 placed; no step for 10", "zeph pool set data nopgchange false"}},
+	{name: "resize that has not waited long", setup: func(c *cluster) { pauseResize(c); c.Pass(9 * time.Minute) }},
 	{"more copies than hosts", func(c *cluster) { c.View().Mappings.ShortPools(); c.EditPool(func(p *osdmap.Pool) { p.Size = 5 }) },
 		[]string{"WARN POOL_TOO_FEW_PLACES 1: pool data wants 5 copies, and its rule finds OSDs for 4"}, []string{"only 4 of its 5 copies\n", "zeph pool set data size 4"}},
 	{name: "as many copies as hosts", setup: func(c *cluster) { c.EditPool(func(p *osdmap.Pool) { p.Size = 4 }) }},
 	{"too few OSDs in", func(c *cluster) { c.Out(1, 2) },
 		[]string{"WARN PG_NO_PLACE 2: CRUSH finds too few OSDs for the copies of 2 PGs"}, []string{"for 2 of 3 copies", "zeph osd in 1 2"}},
+}
+
+// pauseResize gives the pool targets that it cannot move to.
+func pauseResize(c *cluster) {
+	c.Edit(func(ch *osdmap.Change) { ch.Require = osdmap.FeatureSplit })
+	c.EditPool(func(p *osdmap.Pool) { p.PGNumTarget, p.PGPNumTarget, p.Flags = 8, 8, osdmap.PoolNoPGChange })
 }
 
 func TestChecks(t *testing.T) {

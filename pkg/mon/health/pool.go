@@ -3,6 +3,9 @@ package health
 import (
 	"cmp"
 	"fmt"
+	"slices"
+	"strings"
+	"time"
 
 	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
@@ -128,5 +131,31 @@ func checkUnmapped(v *soft.View) *status.Check {
 		return nil
 	}
 	c.Summary, c.Detail = fmt.Sprintf("CRUSH finds too few OSDs for the copies of %s", units.CountText(d.all, "PG")), d.list()
+	return c
+}
+
+func checkResizes(v *soft.View) *status.Check {
+	c := &status.Check{
+		Code: "POOL_RESIZE_WAITS", Severity: status.Warn, Next: []string{"zeph status"},
+		Why: "the data is safe, but it is not spread over the OSDs as planned until the resize has finished",
+	}
+	var d details
+	for _, r := range v.Resizes() {
+		if r.Waits == "" || time.Duration(r.Seconds)*time.Second < v.Settings.ResizePatience {
+			continue
+		}
+		c.Summary = fmt.Sprintf("the resize of pool %s waits %s", r.Pool, r.Waits)
+		d.add("pool %s: %s; no step for %s, waits %s", r.Pool, r.Progress(), units.SecondsText(r.Seconds), r.Waits)
+		next := strings.Replace(cmp.Or(r.Next, "find the PGs that are not clean: zeph pg ls"), "POOL", shellWord(r.Pool), 1)
+		if !slices.Contains(c.Next, next) && len(c.Next) <= maxDetails {
+			c.Next = append(c.Next, next)
+		}
+	}
+	if d.all == 0 {
+		return nil
+	}
+	if c.Detail = d.list(); d.all > 1 {
+		c.Summary = fmt.Sprintf("the resizes of %d pools make no progress", d.all)
+	}
 	return c
 }

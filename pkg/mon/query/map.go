@@ -12,7 +12,7 @@ func Map(m *osdmap.Map, oldest osdmap.Epoch) *status.ClusterMap {
 		Epoch: m.Epoch(), FSID: m.FSID().String(), CreatedMS: m.Created(), ModifiedMS: m.Modified(), Flags: status.List(m.Flags().String()),
 		NearFull: status.OfRatio(r.NearFull), BackfillFull: status.OfRatio(r.BackfillFull), Full: status.OfRatio(r.Full), MaxOSD: m.MaxOSD(),
 		Pools: Pools(m, "").Pools, OSDs: describeOSDs(m), PGTemp: []status.PGOSDs{}, Upmap: []status.PGOSDs{}, UpmapItems: []status.PGMoves{},
-		OldestEpoch: oldest,
+		OldestEpoch: oldest, Requires: m.Requires().Names(),
 	}
 	for pg, osds := range m.AllPGTemps() {
 		c.PGTemp = append(c.PGTemp, status.PGOSDs{PG: pg.String(), OSDs: status.IDs(osds)})
@@ -54,6 +54,7 @@ func Pool(m *osdmap.Map, p *osdmap.Pool) status.Pool {
 		ID: p.ID, Name: p.Name, Type: p.Type.String(), Size: p.Size, MinSize: p.MinSize, PGNum: p.PGNum, PGPNum: p.PGPNum,
 		Rule: rule, RuleID: int32(p.Rule), Flags: status.List(p.Flags.String()), QuotaBytes: p.Quota.MaxBytes, QuotaCount: p.Quota.MaxObjects,
 		ReadLeaseMS: p.LeaseMS(), Application: p.Application, Created: p.Created, Changed: p.LastChange,
+		PGNumTarget: p.PGNumTarget, PGPNumTarget: p.PGPNumTarget,
 	}
 }
 

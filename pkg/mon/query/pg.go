@@ -79,7 +79,7 @@ func PGMap(v *soft.View, pool *osdmap.Pool, o placement.Object) (*status.PGMap, 
 	r := &status.PGMap{
 		Epoch: m.Epoch(), Pool: pool.Name, PoolID: pool.ID, Object: o.Name, Namespace: o.Namespace, Hash: o.Hash(pool), PG: pg.String(), Seed: pg.Seed,
 		Up: status.IDs(mapping.Up), Acting: status.IDs(mapping.Acting), UpPrimary: status.ID(mapping.UpPrimary), Primary: status.ID(mapping.ActingPrimary),
-		PrimaryAddr: map[string]string{},
+		PrimaryAddr: map[string]string{}, PGNum: pool.PGNum,
 	}
 	if primary, ok := m.OSD(mapping.ActingPrimary); ok {
 		r.PrimaryGID = wire.GID(primary.GID).String()

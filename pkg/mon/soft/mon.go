@@ -16,6 +16,9 @@ type Mon struct {
 	Skew        int64 // milliseconds by which its clock is ahead of the leader's
 	Heartbeats  []wire.HeardMon
 	Software    string // binary name and version; empty for old releases
+
+	Lacks      osdmap.Features // features of the leader that it does not support
+	OldClients []wire.OldClient
 }
 
 // StopTurn is the monitor that was last allowed to stop.
@@ -26,7 +29,10 @@ type StopTurn struct {
 
 // Follow stores a follower's periodic report.
 func (s *State) Follow(now core.Time, f *wire.Follow) {
-	s.Mons[f.Name] = &Mon{now.Mono, f.Epoch, int64(f.Clock) - int64(now.Wall), f.Hears, f.Software}
+	s.Mons[f.Name] = &Mon{
+		LastContact: now.Mono, Epoch: f.Epoch, Skew: int64(f.Clock) - int64(now.Wall), Heartbeats: f.Hears,
+		Software: f.Software, OldClients: f.OldClients,
+	}
 }
 
 // MonResponds reports whether the named monitor is this one or has been heard from in the last few seconds. Just after

@@ -20,6 +20,8 @@ type OSD struct {
 	Reports    []*Report     // failure reports about this OSD, sorted by reporter
 	Heartbeats []Heartbeat   // its pings to its peers, sorted by peer
 
+	Lacks osdmap.Features // features of the leader that it does not support, as of its last beacon
+
 	Up          bool            // as in the newest map
 	UpAt        time.Duration   // when it came up, as far as this leader knows
 	WhyDown     string          // why it went down

@@ -15,13 +15,15 @@ type PG struct {
 	Primary osdmap.OSDID
 	GID     wire.GID      // the primary's incarnation
 	Since   time.Duration // when it entered its current state
+
+	splitAt osdmap.Epoch // if set, the counts are estimates, and reports from before this epoch are of the whole parent
 }
 
 // storePG stores a PG's statistics, ignoring late reports from an earlier interval.
 func (s *State) storePG(h History, now time.Duration, b *wire.Beacon, n *wire.PGStat) {
 	pg := osdmap.PGID(n.PG)
 	old := s.PGs[pg]
-	if old != nil && n.Interval < old.Interval {
+	if old != nil && n.Interval < max(old.Interval, old.splitAt) {
 		return
 	}
 	next := &PG{PGStat: *n, Primary: b.OSD, GID: b.GID, Since: now}

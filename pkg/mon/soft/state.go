@@ -20,19 +20,21 @@ type Facts struct {
 	Outdated Outdated
 	StopTurn StopTurn
 
-	traffic *traffic
+	traffic   *traffic
+	resizedAt map[osdmap.PoolID]time.Duration // when a resizing pool got its targets or took its last step
 }
 
 // State is the soft state of a leader. Its methods store what daemons and clients report.
 type State struct {
 	Facts
 	cleanEpochs cleanEpochs // last_epoch_clean of all PGs
+	updated     *osdmap.Map // the map of the last Update; nil before the first
 }
 
 // New returns the empty state of a term.
 func New(term uint64, now time.Duration) *State {
 	return &State{Facts: Facts{
-		Term: term, Since: now, traffic: newTraffic(),
+		Term: term, Since: now, traffic: newTraffic(), resizedAt: make(map[osdmap.PoolID]time.Duration),
 		OSDs: make(map[osdmap.OSDID]*OSD), PGs: make(map[osdmap.PGID]*PG), Mons: make(map[string]*Mon),
 	}}
 }
@@ -40,6 +42,10 @@ func New(term uint64, now time.Duration) *State {
 // Update brings the state up to date with the newest map.
 func (s *State) Update(m *osdmap.Map, now core.Time) {
 	s.updateOSDs(m, now)
+	if s.updated != nil {
+		s.noteResizes(m, now.Mono)
+	}
+	s.updated = m
 	s.forgetPGs(m)
 }
 

@@ -52,6 +52,9 @@ type Settings struct {
 	SlowPingRatio   osdmap.Ratio  // mon_warn_on_slow_ping_ratio
 	ClockDrift      time.Duration // mon_clock_drift_allowed
 	DefaultSize     int           // osd_pool_default_size
+	MaxPGsPerOSD    int           // mon_max_pg_per_osd
+	MaxMisplaced    osdmap.Ratio  // target_max_misplaced_ratio
+	ResizePatience  time.Duration // mon_warn_on_resize_wait
 }
 
 // History gives access to the map changes and log lines that the monitors retain.

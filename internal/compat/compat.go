@@ -1,0 +1,88 @@
+// Package compat handles peers of older releases for monitors and OSDs: it remembers the clients that a feature would
+// exclude, and rejects peers once the cluster requires a feature that they do not have (protocol 20).
+package compat
+
+import (
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+
+	"zeph/pkg/core"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/wire"
+)
+
+// Check returns the error for a peer that lacks a required feature, or nil. Daemon features do not concern clients.
+//
+// The code is Denied because every release treats it as final. Release 0.1 does not know NoAccess, and would retry
+// until its timeout.
+func Check(peer wire.Entity, lacks, required osdmap.Features) *wire.Error {
+	missing := lacks & required
+	if peer.Kind() == wire.Client {
+		missing = missing.Client()
+	}
+	if missing == 0 {
+		return nil
+	}
+	return wire.Denied.Errorf("%v runs an older release of Zeph without a feature that this cluster requires (%v); "+
+		"upgrade it", peer, missing)
+}
+
+// Memory is how long a client is remembered after its last request.
+const Memory = time.Hour
+
+// Limits that keep a report small, whatever clients call themselves.
+const (
+	maxClients  = 16
+	maxSoftware = 64 // characters
+)
+
+// Clients remembers the most recent clients that lack a client feature. The zero value is ready for use.
+type Clients struct {
+	seen []client // least recently seen first
+}
+
+type client struct {
+	entity   wire.Entity
+	software string
+	lacks    osdmap.Features
+	at       time.Duration
+}
+
+// Note records the sender of a message if it is such a client, and reports whether it was not known before.
+func (c *Clients) Note(m *core.Received, now time.Duration) bool {
+	if m.Lacks.Client() == 0 || m.From.Entity.Kind() != wire.Client {
+		return false
+	}
+	before := len(c.seen)
+	c.seen = slices.DeleteFunc(c.seen, func(old client) bool {
+		return old.entity == m.From.Entity && old.software == m.Software && old.lacks == m.Lacks
+	})
+	isNew := len(c.seen) == before
+	if len(c.seen) == maxClients {
+		c.seen = slices.Delete(c.seen, 0, 1)
+	}
+	c.seen = append(c.seen, client{m.From.Entity, m.Software, m.Lacks, now})
+	return isNew
+}
+
+// Report returns the clients that were seen within Memory.
+func (c *Clients) Report(now time.Duration) []wire.OldClient {
+	var list []wire.OldClient
+	for _, s := range c.seen {
+		if age := now - s.at; age <= Memory {
+			list = append(list, wire.OldClient{
+				Entity: s.entity.String(), Software: printable(s.software),
+				Features: (osdmap.SupportedFeatures() &^ s.lacks).Client(), Age: wire.Millis(age / time.Millisecond),
+			})
+		}
+	}
+	return list
+}
+
+// printable shortens a peer's text and removes control characters, because it ends up in messages and the cluster log.
+func printable(s string) string {
+	runes := slices.DeleteFunc([]rune(s), func(r rune) bool { return !unicode.IsPrint(r) })
+	return strings.TrimSpace(string(runes[:min(len(runes), maxSoftware)]))
+}

@@ -1,0 +1,72 @@
+package soft
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"zeph/pkg/osdmap"
+	"zeph/pkg/wire"
+)
+
+// Peer is a daemon or client, with the features that it supports.
+type Peer struct {
+	Name     string // such as osd.3
+	Software string // name and version; may be empty
+	Known    bool   // it has reported to this leader; if not, Features is 0
+	Features osdmap.Features
+	Age      time.Duration // since its last report or request; if not Known, how long the leader has waited for one
+}
+
+// Daemons returns all monitors, and the OSDs that are up in m, which may be newer than the view's map.
+func (v *View) Daemons(m *osdmap.Map) []Peer {
+	var list []Peer
+	for _, mon := range v.Monmap {
+		p := Peer{Name: "mon." + mon.Name, Age: v.Now.Mono - v.Since}
+		if s := v.Mons[mon.Name]; mon.Name == v.Self.Name {
+			p = Peer{Name: p.Name, Software: v.Self.Software, Known: true, Features: osdmap.SupportedFeatures()}
+		} else if s != nil {
+			p = Peer{p.Name, s.Software, true, osdmap.SupportedFeatures() &^ s.Lacks, v.Now.Mono - s.LastContact}
+		}
+		list = append(list, p)
+	}
+	for id, o := range m.OSDs() {
+		if !o.Up {
+			continue
+		}
+		p := Peer{Name: id.String()}
+		if s := v.OSD(id); s.Up && s.GID == wire.GID(o.GID) {
+			p.Age = v.Now.Mono - v.LastContact(s)
+			if s.BeaconAt != 0 {
+				p.Software, p.Known, p.Features = s.Beacon.Software, true, osdmap.SupportedFeatures()&^s.Lacks
+			}
+		}
+		list = append(list, p)
+	}
+	return list
+}
+
+// OldClients returns the clients that lack a client feature and that a daemon has served within the given time, sorted
+// by name. own are the ones that the leader has served itself.
+func (v *View) OldClients(own []wire.OldClient, within time.Duration) []Peer {
+	var list []Peer
+	add := func(reports []wire.OldClient, at time.Duration) {
+		for _, r := range reports {
+			if age := v.Now.Mono - at + r.Age.Duration(); age <= within {
+				list = append(list, Peer{r.Entity, r.Software, true, r.Features, age})
+			}
+		}
+	}
+	add(own, v.Now.Mono)
+	for _, s := range v.Mons {
+		add(s.OldClients, s.LastContact)
+	}
+	for _, s := range v.OSDs {
+		add(s.Beacon.OldClients, s.BeaconAt)
+	}
+	identity := func(a, b Peer) int {
+		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Software, b.Software), cmp.Compare(a.Features, b.Features))
+	}
+	slices.SortFunc(list, func(a, b Peer) int { return cmp.Or(identity(a, b), cmp.Compare(a.Age, b.Age)) })
+	return slices.CompactFunc(list, func(a, b Peer) bool { return identity(a, b) == 0 })
+}

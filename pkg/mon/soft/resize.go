@@ -1,0 +1,237 @@
+package soft
+
+import (
+	"fmt"
+	"maps"
+	"math/bits"
+	"slices"
+	"time"
+
+	"zeph/pkg/osdmap"
+	"zeph/pkg/placement"
+	"zeph/pkg/status"
+	"zeph/pkg/units"
+)
+
+// Step is the next step of a pool towards its targets (protocol 14.19). It changes either pg_num or pgp_num. If Waits
+// is set, it changes neither.
+type Step struct {
+	PGNum, PGPNum uint32
+	Waits         string // the end of a sentence, such as "for 3 PGs to become active"
+	Unblock       string // the command that ends the wait, if an operator caused it
+}
+
+// maxSplitObjects limits the objects in the PGs that one step splits on an OSD. The store counts them while it splits,
+// which delays all writes on that OSD.
+const maxSplitObjects = 200_000
+
+// NextStep returns the next step of a pool that is resizing. It depends only on the map and the reports, so a new
+// leader continues where the last one stopped.
+func (v *View) NextStep(pool *osdmap.Pool) Step {
+	step := Step{PGNum: pool.PGNum, PGPNum: pool.PGPNum}
+	if pool.Flags&osdmap.PoolNoPGChange != 0 {
+		step.Waits = "while the pool has the flag nopgchange"
+		step.Unblock = "zeph pool set POOL nopgchange false"
+		return step
+	}
+	inactive := 0
+	for seed := range pool.PGNum {
+		if !v.isActive(osdmap.PGID{Pool: pool.ID, Seed: seed}) {
+			inactive++
+		}
+	}
+	if inactive > 0 {
+		step.Waits = "for " + units.CountText(inactive, "PG") + " to become active"
+		return step
+	}
+	goal := min(pool.TargetPGPNum(), pool.PGNum)
+	if step.PGNum = v.nextPGNum(pool, pool.PGPNum == goal); step.PGNum > pool.PGNum {
+		return step
+	}
+	for _, f := range []osdmap.Flags{osdmap.FlagNoRebalance, osdmap.FlagNoBackfill} {
+		if v.Map.Has(f) {
+			step.Waits, step.Unblock = fmt.Sprintf("while the flag %v is set", f), fmt.Sprintf("zeph flag unset %v", f)
+			return step
+		}
+	}
+	moving, budget := v.MoveBudget()
+	if step.PGPNum = v.nextPGPNum(pool, goal, moving, budget); step.PGPNum == pool.PGPNum {
+		step.Waits = fmt.Sprintf("for %s to move", units.SizeText(moving))
+	}
+	return step
+}
+
+// isActive reports whether a PG's primary has reported it active in the current interval.
+func (v *View) isActive(pg osdmap.PGID) bool {
+	state := v.PGState(pg)
+	return status.HasState(state, "active") && !status.HasState(state, "stale")
+}
+
+// nextPGNum returns how far pg_num can rise in one step: at most to the next power of two, so that no PG splits twice.
+//
+// Children start on their parents' OSDs, so the step stops when one of those reaches mon_max_pg_per_osd, and continues
+// after pgp_num has spread them. If pgp_num has caught up already, the limit gives way a little. The command has checked
+// the average, and CRUSH always leaves some OSDs above that.
+func (v *View) nextPGNum(pool *osdmap.Pool, caughtUp bool) uint32 {
+	goal := min(pool.TargetPGNum(), 1<<bits.Len32(pool.PGNum))
+	if goal == pool.PGNum {
+		return goal
+	}
+	replicas := make(map[osdmap.OSDID]int)
+	for p := range v.Map.Pools() {
+		for _, mapping := range v.Mappings.Table.Pool(p.ID) {
+			for _, id := range holders(&mapping) {
+				replicas[id]++
+			}
+		}
+	}
+	limit := v.Settings.MaxPGsPerOSD
+	if caughtUp && len(replicas) > 0 {
+		limit = max(limit, slices.Max(slices.Collect(maps.Values(replicas)))+limit/10+1)
+	}
+	objects := make(map[osdmap.OSDID]uint64)
+	n := pool.PGNum
+	for ; n < goal; n++ {
+		parent := pool.PGOf(n)
+		mapping, _ := v.Mappings.Table.PG(parent)
+		for _, id := range holders(&mapping) {
+			replicas[id]++
+			objects[id] += v.PGs[parent].Objects
+			if replicas[id] > limit || objects[id] > maxSplitObjects && n > pool.PGNum {
+				return n
+			}
+		}
+	}
+	return n
+}
+
+// holders returns the OSDs that are in a PG's up set or acting set.
+func holders(m *placement.Mapping) []osdmap.OSDID {
+	all := slices.Concat(m.Up, m.Acting)
+	slices.Sort(all)
+	return slices.DeleteFunc(slices.Compact(all), func(id osdmap.OSDID) bool { return id == osdmap.NoOSD })
+}
+
+// MoveBudget returns how many bytes have yet to be copied in the whole cluster, and how many may be:
+// target_max_misplaced_ratio of all replicas.
+func (v *View) MoveBudget() (moving, budget uint64) {
+	var all uint64
+	for pool := range v.Map.Pools() {
+		for seed, mapping := range v.Mappings.Table.Pool(pool.ID) {
+			pg := osdmap.PGID{Pool: pool.ID, Seed: uint32(seed)}
+			p := v.PGs[pg]
+			if p == nil {
+				continue
+			}
+			all += p.Bytes * uint64(pool.Size)
+			holding := mapping.Acting
+			if !v.isActive(pg) {
+				holding = p.Acting // it may have been remapped since its last report, and have no pg_temp yet
+			}
+			moving += max(p.ToRecover, p.Bytes*v.newcomers(mapping.Up, holding))
+		}
+	}
+	hi, lo := bits.Mul64(all, uint64(v.Settings.MaxMisplaced))
+	budget, _ = bits.Div64(hi, lo, uint64(osdmap.Whole))
+	return moving, budget
+}
+
+// newcomers counts the OSDs in want that are up and not in have.
+func (v *View) newcomers(want, have []osdmap.OSDID) uint64 {
+	n := uint64(0)
+	for _, id := range want {
+		if v.Map.IsUp(id) && !slices.Contains(have, id) {
+			n++
+		}
+	}
+	return n
+}
+
+// nextPGPNum returns how far pgp_num can move towards goal while the bytes to be copied stay within the budget. If
+// nothing is being copied, it moves at least one PG, however large.
+func (v *View) nextPGPNum(pool *osdmap.Pool, goal uint32, moving, budget uint64) uint32 {
+	trial := *pool
+	var scratch placement.Scratch
+	costs := make(map[uint32]uint64) // by seed; a long step can remap a PG more than once
+	for trial.PGPNum != goal {
+		reached, before := trial.PGPNum, moving
+		if goal > reached {
+			trial.PGPNum++
+		} else {
+			trial.PGPNum--
+		}
+		// The PG at the boundary gets another CRUSH input, together with all PGs that were split off from it.
+		first := min(reached, trial.PGPNum)
+		for seed := first; seed < pool.PGNum; seed += 1 << bits.Len32(first) {
+			pg := osdmap.PGID{Pool: pool.ID, Seed: seed}
+			if size := v.PGs[pg].Bytes; size > 0 {
+				now, _ := v.Mappings.Table.PG(pg)
+				cost := size * v.newcomers(v.Mappings.Table.Mapper().Map(&scratch, &trial, pg).Raw, now.Acting)
+				moving, costs[seed] = moving-costs[seed]+cost, cost
+			}
+		}
+		if moving > max(budget, before) && before > 0 {
+			return reached
+		}
+	}
+	return goal
+}
+
+// Resizes returns the progress of the pools that are resizing.
+func (v *View) Resizes() []status.Resize {
+	var list []status.Resize
+	for p := range v.Map.Pools() {
+		if !p.Resizing() {
+			continue
+		}
+		step := v.NextStep(&p)
+		list = append(list, status.Resize{
+			Pool: p.Name, PoolID: p.ID,
+			PGNum: p.PGNum, PGNumTarget: p.TargetPGNum(), PGPNum: p.PGPNum, PGPNumTarget: p.TargetPGPNum(),
+			Waits: step.Waits, Next: step.Unblock, Seconds: int64((v.Now.Mono - max(v.Since, v.resizedAt[p.ID])) / time.Second),
+		})
+	}
+	return list
+}
+
+// noteResizes records the steps that pools have taken since the last map.
+func (s *State) noteResizes(m *osdmap.Map, now time.Duration) {
+	maps.DeleteFunc(s.resizedAt, func(id osdmap.PoolID, _ time.Duration) bool { p, _ := m.Pool(id); return !p.Resizing() })
+	for pool := range m.Pools() {
+		was, known := s.updated.Pool(pool.ID)
+		if !known {
+			continue
+		}
+		if pool.Resizing() && (!was.Resizing() || pool.PGNum != was.PGNum || pool.PGPNum != was.PGPNum) {
+			s.resizedAt[pool.ID] = now
+		}
+		s.splitPGs(&was, &pool, s.updated.Epoch()+1)
+	}
+}
+
+// splitPGs divides the statistics of each PG that has split among its parts, until their primaries report. Otherwise a
+// pool's size would be wrong for a moment, and could exceed its quota.
+func (s *State) splitPGs(was, pool *osdmap.Pool, earliest osdmap.Epoch) {
+	parts := make(map[osdmap.PGID][]uint32)
+	for seed := was.PGNum; seed < pool.PGNum; seed++ {
+		parts[was.PGOf(seed)] = append(parts[was.PGOf(seed)], seed)
+	}
+	for parent, children := range parts {
+		whole := s.PGs[parent]
+		if whole == nil {
+			continue
+		}
+		for i, seed := range append(children, parent.Seed) {
+			part := *whole
+			part.PG.Seed, part.splitAt = seed, earliest
+			for _, n := range []*uint64{
+				&part.Objects, &part.Bytes, &part.Degraded, &part.Misplaced, &part.Unfound, &part.Damaged, &part.ToRecover,
+			} {
+				*n = (*n + uint64(i)) / uint64(len(children)+1) // the parts add up to the whole
+			}
+			pg := osdmap.PGID(part.PG)
+			s.cleanEpochs.replace(s.PGs[pg], &part)
+			s.PGs[pg] = &part
+		}
+	}
+}
