@@ -32,6 +32,10 @@ WRONG_PRIMARY, INTERRUPTED, NO_QUORUM, OVERTAKEN = 22, 23, 27, 28
 AGAIN = (BUSY, CLOSING, WRONG_PRIMARY, INTERRUPTED, NO_QUORUM, OVERTAKEN)
 PIECE = 4 << 20                                       # bytes that one read requests
 
+# The features pg_split and pg_upmap_primaries. This client follows both, because it asks a monitor for the object's PG
+# and primary before every attempt, and sends that answer's epoch with the request.
+FEATURES = 1 << 1 | 1 << 2
+
 
 class Gone(Exception):
     """No answer was received. The request may have been carried out or not."""
@@ -46,7 +50,7 @@ class Link:
         s.linger, s.immediate = 0, 1
         s.reconnect_ivl = -1  # a new connection would need a new hello
         s.connect(endpoint)
-        self._send(self.session.hello(of), deadline)
+        self._send(self.session.hello(of, features=FEATURES), deadline)
         self.session.welcomed(self._receive(deadline))
 
     def call(self, type, body, bulk, request, need, expect, epoch, deadline):

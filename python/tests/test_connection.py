@@ -51,7 +51,7 @@ class ConnectionCase(unittest.TestCase):
             names += [o.name for o in page.objects]
             at = page.next
         self.assertEqual(sorted(names), ["a", *(f"b{i}" for i in range(8))])
-        self.assertNotIn(names[4], [o.name for o in c.list(pool, name, c.position_after(pool, name, names[4])).objects])
+        self.assertNotIn(names[4], [o.name for o in c.list(pool, name, c.position_after(name, names[4])).objects])
 
 
 class TestConnection(ConnectionCase):

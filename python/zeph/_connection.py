@@ -18,7 +18,7 @@ from zeph import _cluster, errors
 from zeph._keyring import Entry, Keyrings
 from zeph._monitors import CommandAnswer, Monitors
 from zeph._network import SILENCE, Network
-from zeph._placement import object_hash, pg_of
+from zeph._placement import next_span, object_hash
 from zeph._places import PG, Place, Places
 from zeph._request import Client, Request
 from zeph._session import Answer, Call, Sender
@@ -76,8 +76,7 @@ class Listed:
 class Position(NamedTuple):
     """Where a listing continues. The order of two objects never changes, so a program may keep it for any time."""
 
-    pg: int             # number of the PG
-    hash: int = 0       # the objects of a PG are in the order of their hashes, and then of their names
+    hash: int = 0       # objects are in the order of their bit-reversed hashes, and then of their names
     name: str = ""
 
 
@@ -138,10 +137,6 @@ class Connection:
         """Makes later requests use the newest osdmap."""
         self._places.forget_all()
 
-    def _pg_num(self, pool: int) -> int:
-        """Returns the number of PGs of a pool."""
-        return self._places.pool(pool, _deadline(self.osd_timeout)).pg_num
-
     def read(self, pool: int, namespace: str, name: str, steps: Sequence[Step], *, expect: int = 0) -> Reply:
         """Carries out reads and conditions on an object. expect is the most bytes that the steps read; 0: as the steps say."""
         length = expect or sum(s.length for s in steps if s.op == Op.READ)
@@ -160,47 +155,51 @@ class Connection:
 
     def _on_object(self, type: Type, pool: int, namespace: str, name: str, steps: Sequence[Step], expect: int) -> tuple[Body, Any]:
         """Sends steps to the primary of an object's PG. Returns body and bulk of the answer."""
-        pg = pool, pg_of(namespace, name, self._pg_num(pool))
-        body: Body = {1: {1: pg[0], 2: pg[1]}, 4: name, 6: [s.body() for s in steps]}
+        body: Body = {4: name, 6: [s.body() for s in steps]}
         if namespace:
             body[2] = namespace
-        answer = self._ask_osd(type, pg, body, steps, expect)
+        answer, _ = self._ask_osd(type, pool, object_hash(namespace, name), body, steps, expect)
         return answer.body, answer.bulk
 
-    def _ask_osd(self, type: Type, pg: PG, body: Body, steps: Sequence[Step] = (), expect: int = 0) -> Answer:
-        """Sends a request to the primary of a PG, until it has an answer."""
+    def _ask_osd(self, type: Type, pool: int, hash: int, body: Body, steps: Sequence[Step] = (),
+                 expect: int = 0) -> tuple[Answer, Place]:
+        """Sends a request to the primary of the PG that contains a hash, until it replies.
+
+        Each send looks the PG up again, because it may have split. The result includes the place that replied.
+        """
         request = Request(next(self._client.ids), type == Type.WRITE, _deadline(self.osd_timeout))
         need, bulk = MAY_READ | MAY_WRITE if request.changes else MAY_READ, b"".join(s.data for s in steps)
         try:
             while True:
                 if type != Type.LIST:
                     self._places.wait_while_paused(request)
-                place = self._places.place(pg, request)
-                self._complete(type, body, pg, place, request)
+                place = self._places.place(pool, hash, request)
+                self._complete(type, body, place, request)
                 call = Call(type, body, bulk, request=request.id, expect=expect, need=need, epoch=place.epoch)
-                answer = self._client.send(place.primary, call, request, SILENCE, functools.partial(self._has_moved, pg, place, request))
+                answer = self._client.send(place.primary, call, request, SILENCE, functools.partial(self._has_moved, hash, place, request))
                 if answer:
                     self._places.note(answer.header.epoch)
                     if type != Type.LIST:
-                        self._see(pg, _version(answer.body.get(1)))
+                        self._see(place.pg, _version(answer.body.get(1)))
                     _check_results(answer.body.get(2 if request.changes else 4) if steps else None, steps)
-                    return answer
-                self._places.forget(pg, place)
+                    return answer, place
+                self._places.forget(place)
         except errors.Error as e:
             raise request.outcome(e) from e
 
-    def _has_moved(self, pg: PG, place: Place, request: Request) -> bool:
+    def _has_moved(self, hash: int, place: Place, request: Request) -> bool:
         """Reports whether a PG has another primary than the one that has not answered yet."""
         request.waits(f"{place.primary.entity} has not answered yet")
-        return self._places.has_moved(pg, place)
+        return self._places.has_moved(hash, place)
 
-    def _complete(self, type: Type, body: Body, pg: PG, place: Place, request: Request) -> None:
-        """Sets the fields of a body that depend on the time and on earlier sends."""
+    def _complete(self, type: Type, body: Body, place: Place, request: Request) -> None:
+        """Sets the fields of a body that depend on the place, the time and earlier sends."""
+        body[1] = {1: place.pg[0], 2: place.pg[1]}
         if request.changes:
             if not request.open:    # this counts as the first send
                 request.runs.clear()
                 with self._lock:
-                    body[7] = _version_body(max(self._newest.get(pg, Version()), Version(place.epoch)))
+                    body[7] = _version_body(max(self._newest.get(place.pg, Version()), Version(place.epoch)))
             body[8] = request.open > 0
         left = request.deadline - time.monotonic()
         body[6 if type == Type.LIST else 5] = max(1, int(1000 * (left - min(left / 8, MARGIN))))
@@ -216,21 +215,22 @@ class Connection:
         limit is the most objects of the page; 0: as many as fit into a message. A page may be empty although there are more objects.
         An object in pieces has size 0 here, because that is the size of its record.
         """
-        pgs = sorted(range(self._pg_num(pool)), key=_reversed)     # the order of their hashes, even after PGs have split
-        pg, hash, name = after or Position(pgs[0])
-        body: Body = {1: {1: pool, 2: pg}, 2: namespace, 5: limit, 7: True}  # 7: this client understands Listed.corrupt
+        hash, name = after or Position()
+        body: Body = {2: namespace, 5: limit, 7: True}  # 7: this client understands Listed.corrupt
         if hash or name:
             body[4] = {1: hash, 2: namespace, 3: name}
-        answer = self._ask_osd(Type.LIST, (pool, pg), body).body
+        reply, place = self._ask_osd(Type.LIST, pool, hash, body)
+        answer = reply.body
         objects = [Listed(o[2], o.get(3) or 0, _version(o.get(4)), _time(o.get(5)), bool(o.get(6))) for o in answer.get(1) or []]
         if answer.get(3):
-            return Page(objects, Position(pg, answer[2].get(1) or 0, answer[2].get(3) or ""))
-        rest = pgs[pgs.index(pg) + 1:]
-        return Page(objects, Position(rest[0]) if rest else None)
+            return Page(objects, Position(answer[2].get(1) or 0, answer[2].get(3) or ""))
+        # The OSD would have rejected the request if the PG had split since the epoch of this place.
+        end = next_span(place.pg[1], place.pg_num)
+        return Page(objects, None if end is None else Position(end))
 
-    def position_after(self, pool: int, namespace: str, name: str) -> Position:
+    def position_after(self, namespace: str, name: str) -> Position:
         """Returns the position behind an object, whether it still exists or not."""
-        return Position(pg_of(namespace, name, self._pg_num(pool)), object_hash(namespace, name), name + "\0")
+        return Position(object_hash(namespace, name), name + "\0")
 
 
 def _deadline(timeout: float) -> float:
@@ -242,11 +242,6 @@ def _check_results(results: Optional[list[Body]], steps: Sequence[Step]) -> None
     for i, result in enumerate(results or []):
         if result.get(1):
             raise errors.of_code(result[1], str(steps[i]), i)
-
-
-def _reversed(n: int) -> int:
-    """Returns the 32 bits of a number in the opposite order."""
-    return int(f"{n:032b}"[::-1], 2)
 
 
 def _version(body: Optional[Body]) -> Version:

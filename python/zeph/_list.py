@@ -46,7 +46,7 @@ def _objects(records: Records, prefix: str, after: str, page_size: int, team: Th
             return listed.name, None
 
     connection = records.connection
-    position = connection.position_after(records.pool, records.namespace, after) if after else None
+    position = connection.position_after(records.namespace, after) if after else None
     while True:
         page = connection.list(records.pool, records.namespace, position, page_size)
         for name, record in team.map(describe, [listed for listed in page.objects if listed.name.startswith(prefix)]):

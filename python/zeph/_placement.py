@@ -9,7 +9,7 @@ GOLDEN = 0x9E3779B9
 
 def pg_of(namespace: str, name: str, pg_num: int) -> int:
     """Returns the number of the PG that has the object, in a pool with pg_num of them."""
-    return _stable_mod(object_hash(namespace, name), pg_num)
+    return stable_mod(object_hash(namespace, name), pg_num)
 
 
 def object_hash(namespace: str, name: str) -> int:
@@ -17,10 +17,27 @@ def object_hash(namespace: str, name: str) -> int:
     return _rjenkins((f"{namespace}\x1f{name}" if namespace else name).encode())
 
 
-def _stable_mod(x: int, n: int) -> int:
+def stable_mod(x: int, n: int) -> int:
     """Returns x modulo n in a way that changes few results when n grows."""
     mask = (1 << (n - 1).bit_length()) - 1
     return x & mask if x & mask < n else x & mask >> 1
+
+
+def next_span(pg: int, pg_num: int) -> int | None:
+    """Returns the first hash after those of a PG, in the order of listings, or None if the PG is the last one.
+
+    Listings sort hashes by their reversed bits, so each PG covers one range, and a split only divides that range.
+    """
+    bits = (pg_num - 1).bit_length()
+    if bits and stable_mod(pg | 1 << bits - 1, pg_num) == pg < 1 << bits - 1:
+        bits -= 1   # it has not split yet, so it is twice as large as the others
+    end = _reversed(pg) + (1 << 32 - bits)
+    return _reversed(end) if end <= MASK else None
+
+
+def _reversed(n: int) -> int:
+    """Returns the 32 bits of a number in the opposite order."""
+    return int(f"{n:032b}"[::-1], 2)
 
 
 def _rjenkins(text: bytes) -> int:

@@ -11,7 +11,7 @@ from typing import Optional
 from zeph import errors
 from zeph._monitors import SILENCE, Monitors
 from zeph._network import Peer
-from zeph._placement import pg_of
+from zeph._placement import pg_of, stable_mod
 from zeph._request import Request
 from zeph._wire import Class
 
@@ -39,6 +39,8 @@ class Pool:
 class Place:
     """Where a PG is served."""
 
+    pg: PG
+    pg_num: int     # of its pool, in the same osdmap
     epoch: int      # of the osdmap that says so
     primary: Peer
 
@@ -82,24 +84,28 @@ class Places:
             self._pools = pools
         return pools
 
-    def place(self, pg: PG, request: Request) -> Place:
-        """Returns where a PG is served. Waits until it is."""
+    def place(self, pool_id: int, hash: int, request: Request) -> Place:
+        """Returns the PG that contains a hash, and where it is served. Waits until it is."""
         while True:
+            pg_num = self.pool(pool_id, request.deadline).pg_num
+            pg = stable_mod(hash, pg_num)
             with self._lock:
-                place = self._places.get(pg)
-            place = place or self._find(pg, request.deadline)
+                place = self._places.get((pool_id, pg))
+            if place is None or place.pg_num != pg_num:
+                place = self._find(pool_id, hash, request.deadline)
             if place:
                 with self._lock:
-                    self._places[pg] = place
+                    self._places[place.pg] = place
                 return place
-            request.last = f"pg {pg[0]}.{pg[1]:x} has no OSD that is up"
+            request.last = f"pg {pool_id}.{pg:x} has no OSD that is up"
             request.pause()
 
-    def _find(self, pg: PG, deadline: float) -> Optional[Place]:
-        """Asks the monitors where a PG is served. Returns None if it is not served now."""
-        pool = self.pool(pg[0], deadline)
+    def _find(self, pool_id: int, hash: int, deadline: float) -> Optional[Place]:
+        """Asks the monitors where the PG that contains a hash is served. Returns None if it is not served now."""
+        pool = self.pool(pool_id, deadline)
+        pg = stable_mod(hash, pool.pg_num)
         with self._lock:
-            name = pool.name_in(pg[1])
+            name = pool.name_in(pg)
         try:
             at = self._monitors.query("pg map", {"pool": pool.name, "object": name}, deadline)
         except errors.NoPool:
@@ -108,24 +114,30 @@ class Places:
             self._learn_pools(deadline)
             self.pool(pool.id, deadline)
             return None
+        if at.get("pg_num", pool.pg_num) != pool.pg_num:    # PGs have split; monitors that cannot split omit the key
+            with self._lock:
+                self._pools = {**self._pools, pool.id: Pool(pool.id, pool.name, at["pg_num"])}
+            return self._find(pool_id, hash, deadline)
         endpoint = at["primary_addrs"].get("public.data")
-        return Place(at["epoch"], Peer(endpoint, Class.DATA, f"osd.{at['primary']}")) if endpoint and at["primary"] >= 0 else None
+        if not endpoint or at["primary"] < 0:
+            return None
+        return Place((pool.id, pg), pool.pg_num, at["epoch"], Peer(endpoint, Class.DATA, f"osd.{at['primary']}"))
 
-    def forget(self, pg: PG, place: Place) -> None:
+    def forget(self, place: Place) -> None:
         """Removes the place of a PG, unless there is a newer one."""
         with self._lock:
-            if self._places.get(pg) is place:
-                del self._places[pg]
+            if self._places.get(place.pg) is place:
+                del self._places[place.pg]
 
     def forget_all(self) -> None:
         """Removes the places of all PGs, and the flags."""
         with self._lock:
             self._places, self._flags_at = {}, -1
 
-    def has_moved(self, pg: PG, place: Place) -> bool:
-        """Reports whether another OSD serves a PG now."""
+    def has_moved(self, hash: int, place: Place) -> bool:
+        """Reports whether another OSD serves a hash now."""
         try:
-            now = self._find(pg, time.monotonic() + SILENCE)
+            now = self._find(place.pg[0], hash, time.monotonic() + SILENCE)
         except errors.Error:
             return False
         return now is not None and now.primary != place.primary

@@ -27,6 +27,7 @@ from zeph._wire import HEADER, LONGEST_FRAME, Body, Bytes, Class, Flag, Header, 
 WINDOW = 64 << 20       # bytes that the daemon may have in flight; more than the longest frame
 ALLOWANCE = 128 + 4096  # bytes that an answer may have besides the expected bulk
 SOFTWARE = "zeph-python"
+FEATURES = 1 << 1 | 1 << 2      # pg_split and pg_upmap_primaries: see osdmap.Features
 SEALED = 1              # bit of the features in a welcome: all later messages are sealed
 
 
@@ -117,7 +118,7 @@ class Session:
 
     def hello(self) -> bytes:
         """Returns the first frame."""
-        body: Body = {1: int(self.of), 4: LONGEST_FRAME, 5: WINDOW, 6: self.to, 8: SOFTWARE}
+        body: Body = {1: int(self.of), 3: FEATURES, 4: LONGEST_FRAME, 5: WINDOW, 6: self.to, 8: SOFTWARE}
         if self.sender.fsid:
             body[2] = self.sender.fsid
         header, encoded, key = Header(type=Type.HELLO, request=1), dumps(body), self.sender.key

@@ -45,9 +45,9 @@ class Session:
         self.calls = {}                                 # by request id: bytes that its answer may have
         self.queue = collections.deque()
 
-    def hello(self, of, to="", to_gid=0):
+    def hello(self, of, to="", to_gid=0, features=0):
         """Returns the first frame of the dialling side."""
-        body = {1: CLASSES[of], 2: self.fsid, 4: self.longest, 5: self.holds, 6: to, 7: to_gid, 8: SOFTWARE}
+        body = {1: CLASSES[of], 2: self.fsid, 3: features, 4: self.longest, 5: self.holds, 6: to, 7: to_gid, 8: SOFTWARE}
         return self._stamp(Header(type=HELLO, request=1), _without_empty(body))
 
     def welcomed(self, frame):
