@@ -13,7 +13,9 @@ import (
 )
 
 // EditHelp returns all edits that Imagine accepts, one per line.
-func EditHelp() string { return PlanHelp + "\ncrush create-or-move OSD W TYPE=NAME..." }
+func EditHelp() string {
+	return PlanHelp + "\ncrush create-or-move OSD W TYPE=NAME...\npool set POOL pgp_num VALUE"
+}
 
 // PlanHelp lists the edits that Imagine has accepted since 0.2, one per line. EditHelp includes later ones.
 const PlanHelp = `osd out|in|down|drain|remove ID...
@@ -26,8 +28,8 @@ crush rm NAME
 pool set POOL size|min_size|rule|pg_num VALUE`
 
 // Imagine returns the map as it would be after a plan. A plan is a list of edits, separated by semicolons, such as "osd
-// out 3; crush weight osd.5 2.0". Each edit is checked like a real change, except for pg_num, which cannot be changed
-// in a real map.
+// out 3; crush weight osd.5 2.0". Each edit is checked like a real change, except for pg_num, which takes effect at
+// once instead of in steps, and may also be lowered.
 func Imagine(m *osdmap.Map, plan string) (*osdmap.Map, error) {
 	edits := 0
 	for edit := range strings.SplitSeq(plan, ";") {
@@ -324,7 +326,7 @@ func setPool(m *osdmap.Map, name, key, value string) (*osdmap.Map, error) {
 		pool.Rule = id
 		return applyChange(m, func(c *osdmap.Change) { c.Pools = []osdmap.Pool{pool} })
 	}
-	if !slices.Contains([]string{"pg_num", "size", "min_size"}, key) {
+	if !slices.Contains([]string{"pg_num", "pgp_num", "size", "min_size"}, key) {
 		return nil, errUnknownEdit
 	}
 	n, err := strconv.ParseUint(value, 10, 32)
@@ -334,6 +336,12 @@ func setPool(m *osdmap.Map, name, key, value string) (*osdmap.Map, error) {
 	switch {
 	case key == "pg_num":
 		return m.WithPGNum(pool.ID, uint32(n))
+	case key == "pgp_num":
+		if target := pool.TargetPGNum(); target > pool.PGNum && uint32(n) <= target {
+			pool.PGNum = target // pgp_num can only get there after the split
+		}
+		pool.PGPNum, pool.PGPNumTarget = uint32(n), 0
+		return applyChange(m, func(c *osdmap.Change) { c.Pools, c.Require = []osdmap.Pool{pool}, osdmap.FeatureSplit })
 	case key == "min_size":
 		pool.MinSize = uint32(n)
 	case !pool.CanShift():

@@ -89,6 +89,9 @@ func headline(s *status.Status) Verdict {
 			names = append(names, g.OSD.String())
 		}
 		return Verdict{Level: Warn, Headline: subject("", "", names) + " down", Detail: sinceText(down, true)}
+	case len(s.Resizing) > 0 && s.Known && s.PGs.Degraded == 0 && (len(checks) == 0 || agree(s) && checks[0].Code == "PG_AVAILABILITY"):
+		r := &s.Resizing[0]
+		return Verdict{Level: Busy, Headline: "Pool " + r.Pool + " is being resized", Detail: r.Progress()}
 	case copies(s):
 		return Verdict{Level: Busy, Headline: "New copies are being made", Detail: s.Moving[0].Cause}
 	case agree(s) && (len(checks) == 0 || checks[0].Severity != status.Err):
@@ -259,6 +262,9 @@ func nextOf(s *status.Status) Answer {
 			soonest = i
 		}
 	}
+	if len(s.Resizing) > 0 && len(down) == 0 && s.PGs.Degraded == 0 && len(checksOf(s)) == 0 {
+		return nextStep(&s.Resizing[0])
+	}
 	// A down OSD's data counts as left to copy, although nothing is copied until the OSD is out.
 	if a, ok := recovery(s); ok && (len(down) == 0 || pgsWith(&s.PGs, "recovering", "backfilling") > 0) {
 		return a
@@ -286,6 +292,23 @@ func nextOf(s *status.Status) Answer {
 		}
 	}
 	return Answer{Level: Good, Text: "Nothing to do"}
+}
+
+// nextStep answers what happens next to a pool that is being resized.
+func nextStep(r *status.Resize) Answer {
+	a := Answer{Level: Busy, Text: "More PGs move to their own OSDs"}
+	switch {
+	case r.Next != "":
+		return Answer{Level: Warn, Text: "Waits for you", Detail: r.Next}
+	case r.PGNum < r.PGNumTarget:
+		a.Text = "More PGs split"
+	case r.PGPNum > r.PGPNumTarget:
+		a.Text = "More PGs move to their parents' OSDs"
+	}
+	if r.Waits != "" {
+		a.Detail = "the next step waits " + r.Waits
+	}
+	return a
 }
 
 // startOSDs asks the operator to start the OSDs that are down. why is the reason that the cluster does not replace

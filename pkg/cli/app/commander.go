@@ -122,8 +122,8 @@ func RunQuery[T any](a *App, name string, args func(given []string) (Arguments, 
 
 // RunChange sends a mutating command to the monitors and prints the outcome.
 func (a *App) RunChange(cmd *cobra.Command, name string, args Arguments) error {
-	return a.WithCluster(cmd, func(ctx context.Context, c Commander) error {
-		raw, text, err := c.MonCommand(ctx, name, args.Given())
+	return a.WithCluster(cmd, func(_ context.Context, c Commander) error {
+		raw, text, err := a.Change(cmd.Context(), c, name, args)
 		if err != nil {
 			return err
 		}

@@ -1,8 +1,11 @@
 package cephcmd
 
 import (
+	"fmt"
+	"slices"
 	"strings"
 
+	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 )
 
@@ -55,3 +58,30 @@ var cephFSID = &cephAnswer{
 	json:  answerFrom("status", func(s *status.Status) any { return object{"fsid": s.FSID} }),
 	plain: func(answer any) string { return answer.(object)["fsid"].(string) },
 }
+
+// cephFeatures groups daemons and older clients by their features, as Ceph does. The bits are Zeph's own.
+var cephFeatures = &cephAnswer{plain: alwaysJSON, json: answerFrom("features", func(f *status.Features) any {
+	groups := map[string][]object{}
+	for _, peer := range slices.Concat(f.Daemons, f.OldClients) {
+		if !peer.Known {
+			continue
+		}
+		var set osdmap.Features
+		for _, name := range peer.Features {
+			one, _ := osdmap.ParseFeature(name)
+			set |= one
+		}
+		kind, _, _ := strings.Cut(peer.Name, ".")
+		bits := fmt.Sprintf("%#x", uint64(set))
+		at := slices.IndexFunc(groups[kind], func(g object) bool { return g["features"] == bits })
+		if at < 0 {
+			release := "luminous" // what Ceph calls the clients that know upmaps, but not pg_upmap_primaries
+			if set&osdmap.FeatureUpmapPrimaries != 0 {
+				release = "reef"
+			}
+			at, groups[kind] = len(groups[kind]), append(groups[kind], object{"features": bits, "release": release, "num": 0})
+		}
+		groups[kind][at]["num"] = groups[kind][at]["num"].(int) + 1
+	}
+	return groups
+})}

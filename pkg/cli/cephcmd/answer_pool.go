@@ -1,6 +1,7 @@
 package cephcmd
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -59,7 +60,8 @@ func poolObject(p *status.Pool) object {
 	}
 	return object{
 		"pool_id": p.ID, "pool_name": p.Name, "type": kind, "size": p.Size, "min_size": p.MinSize, "crush_rule": p.RuleID, "object_hash": 2,
-		"pg_autoscale_mode": "off", "pg_num": p.PGNum, "pg_placement_num": p.PGPNum, "pg_num_target": p.PGNum, "pg_placement_num_target": p.PGPNum,
+		"pg_autoscale_mode": "off", "pg_num": p.PGNum, "pg_placement_num": p.PGPNum,
+		"pg_num_target": cmp.Or(p.PGNumTarget, p.PGNum), "pg_placement_num_target": cmp.Or(p.PGPNumTarget, p.PGPNum),
 		"flags_names": strings.Join(p.Flags, ","), "last_change": fmt.Sprint(p.Changed), "quota_max_bytes": p.QuotaBytes, "quota_max_objects": p.QuotaCount,
 		"erasure_code_profile": "", "stripe_width": 0, "application_metadata": apps,
 	}

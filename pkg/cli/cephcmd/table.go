@@ -27,6 +27,7 @@ var cephCommands = []cephCommand{
 	{"fsid", "mon file", cephFSID, ""},
 	{"-v|--version|version", "version", cephVersion, ""},
 	{"versions", "versions", cephVersions, ""},
+	{"features", "features", cephFeatures, ""},
 	{"iostat", "status --watch", nil, ""},
 	{"progress", "status", nil, ""},
 	{"node ls mon", "mon ls", nil, ""},
@@ -40,6 +41,7 @@ var cephCommands = []cephCommand{
 	{"mon getmap", "mon file", nil, ""},
 	{"mon metadata|count-metadata [MON]", "mon dump", nil, ""},
 	{"mon|osd versions", "versions", nil, ""},
+	{"mon feature ls", "features", nil, ""},
 	{"mon remove MON", "mon rm MON", nil, ""},
 	{"time-sync-status", "mon ls", nil, ""},
 
@@ -89,7 +91,7 @@ var cephCommands = []cephCommand{
 	{"osd pool application enable POOL APP", "pool set POOL application APP", nil, ""},
 	{"osd pool application get POOL [APP]", "pool get POOL", nil, ""},
 	{"osd pool application get", "pool ls", nil, ""},
-	{"osd pool autoscale-status", "", nil, "there is no autoscaler, and the number of PGs of a pool is fixed; to see it: zeph pool ls"},
+	{"osd pool autoscale-status", "", nil, "there is no autoscaler; to add PGs: zeph pool set POOL pg_num N"},
 	{"osd pool mksnap|rmsnap NAME...", "", nil, "there are no snapshots; to keep a copy of an object: zeph cp POOL/NAME POOL/COPY"},
 
 	// CRUSH.
@@ -182,7 +184,7 @@ var cephCommands = []cephCommand{
 	{"mgr|balancer [TEXT...]", "", nil, "there is no mgr and no balancer, and the leading monitor gathers statistics; to see what a change would move: zeph whatif"},
 	{"dashboard|prometheus|restful|influx|telegraf|zabbix [TEXT...]", "", nil, "there are no mgr modules; a page for browsers and metrics for Prometheus come from: zeph serve"},
 	{"orch|cephadm|rook [TEXT...]", "", nil, "there is no orchestrator; to move all data off an OSD: zeph osd drain OSD; to run a cluster on this machine: zeph lab up"},
-	{"crash|telemetry|insights|device|service|features|report|compact|scrub|sync|quorum|heap|injectargs [TEXT...]", "", nil, "there is no such command; what is wrong is in: zeph health detail"},
+	{"crash|telemetry|insights|device|service|report|compact|scrub|sync|quorum|heap|injectargs [TEXT...]", "", nil, "there is no such command; what is wrong is in: zeph health detail"},
 	{"osd tier [TEXT...]", "", nil, "there are no cache tiers; a pool is on one kind of device with: zeph crush rule create-replicated RULE --class CLASS"},
 	{"osd erasure-code-profile [TEXT...]", "", nil, "pools are replicated, so there are no profiles; to see them: zeph pool ls"},
 	{"osd crush rule create-erasure TEXT...", "", nil, "pools are replicated: zeph crush rule create-replicated RULE"},
@@ -191,7 +193,8 @@ var cephCommands = []cephCommand{
 	{"osd set-full-ratio|set-nearfull-ratio|set-backfillfull-ratio TEXT...", "", nil, "the ratios are fixed; to see them: zeph osd dump"},
 	{"osd set-group|unset-group|add-noout|rm-noout|add-noup|rm-noup|add-nodown|rm-nodown|add-noin|rm-noin TEXT...", "", nil, "flags are for the whole cluster: zeph flag set noout"},
 	{"osd pg-upmap|pg-upmap-items|rm-pg-upmap|rm-pg-upmap-items|pg-temp|primary-temp TEXT...", "", nil, "mappings of single PGs cannot be set; to change an OSD's share: zeph osd reweight OSD WEIGHT"},
-	{"osd require-osd-release|set-require-min-compat-client|setmaxosd TEXT...", "", nil, "the cluster sees to this itself; to see the map: zeph osd dump"},
+	{"osd set-require-min-compat-client|get-require-min-compat-client [TEXT...]", "", nil, "features are required one by one, when a command first needs them; to see them: zeph features"},
+	{"osd require-osd-release|setmaxosd TEXT...", "", nil, "the cluster sees to this itself; to see the map: zeph osd dump"},
 
 	// All other pool and CRUSH commands, so that they get Zeph's error messages.
 	{"osd pool TEXT...", "pool TEXT", nil, ""},

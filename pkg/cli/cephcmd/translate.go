@@ -47,8 +47,8 @@ var cephRefused = map[string]string{
 
 // cephHints lists flags that only tune Ceph or its output, with a warning that says why they have no effect.
 var cephHints = map[string]string{
-	"AUTOSCALE": "--autoscale-mode has no effect: the number of PGs of a pool is fixed",
-	"BULK":      "--bulk has no effect: the number of PGs of a pool is fixed",
+	"AUTOSCALE": "--autoscale-mode has no effect: to add PGs later: zeph pool set POOL pg_num N",
+	"BULK":      "--bulk has no effect: to add PGs later: zeph pool set POOL pg_num N",
 	"RUN":       "--run-name has no effect: each benchmark creates its own objects",
 	"SHOW_TIME": "--show-time has no effect",
 	"VERBOSE":   "--verbose has no effect",

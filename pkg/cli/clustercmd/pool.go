@@ -64,24 +64,30 @@ func poolSetCommand(a *app.App) *cobra.Command {
 	cmd := cmdline.Verb("set POOL NAME VALUE", "Change a property of a pool, such as its size", cmdline.ExactArgs("POOL", "NAME", "VALUE"),
 		func(cmd *cobra.Command, args []string) error {
 			edit := whatif.NoMove
-			if slices.Contains([]string{"size", "rule", "crush_rule"}, args[1]) {
+			if slices.Contains([]string{"size", "rule", "crush_rule", "pg_num", "pgp_num"}, args[1]) {
 				edit = whatif.WordsEdit
 			}
-			return whatif.RunChange(a, cmd, "pool set", app.Arguments{"name": args[0], "key": args[1], "value": args[2], "yes": app.BoolArg(yes)},
-				edit("pool", "set", args[0], args[1], args[2]))
+			e := edit("pool", "set", args[0], args[1], args[2])
+			e.Staged = args[1] == "pg_num" || args[1] == "pgp_num"
+			return whatif.RunChange(a, cmd, "pool set", app.Arguments{"name": args[0], "key": args[1], "value": args[2], "yes": app.BoolArg(yes)}, e)
 		})
 	cmd.Long = `Change a property of a pool. NAME is one of these:
 
   size                 number of copies of each object
   min_size             number of copies that a PG needs to serve clients
+  pg_num               number of PGs; it can only rise. The PGs split in steps, which zeph status shows
+  pgp_num              number of PGs that CRUSH places separately; it follows pg_num unless you set it
   rule                 name of the CRUSH rule that places the objects
   application          what the pool is used for, in any words
   read_lease_interval  how long a primary may serve without a new permission of the other OSDs, such as 800ms
   nodelete, nosizechange, nopgchange, noscrub, nodeep-scrub
-                       flags, which are true or false`
+                       flags, which are true or false
+
+The first change of pg_num or pgp_num opts the cluster into the feature pg_split, which excludes clients and daemons of
+releases 0.1 and 0.2: see zeph features.`
 	cmd.ValidArgsFunction = a.CompletePools
 	whatif.AddDryRun(cmdline.AddYes(cmd, &yes))
-	cmd.Flags().Lookup("yes").Usage = "accept a long read_lease_interval, although PGs then wait longer after their primary fails"
+	cmd.Flags().Lookup("yes").Usage = "confirm that older clients are excluded, or that a long read_lease_interval delays failover"
 	return cmd
 }
 
@@ -132,17 +138,25 @@ func showPools(w *bufio.Writer, p *status.Pools) { poolTable(w, p.Pools) }
 func poolTable(w *bufio.Writer, pools []status.Pool) {
 	t := render.Columns("ID", "POOL<", "TYPE<", "SIZE", "MIN", "PGS", "RULE<", "FLAGS<", "QUOTA<")
 	for _, p := range pools {
-		t.Row(fmt.Sprint(p.ID), render.Plain(p.Name), p.Type, fmt.Sprint(p.Size), fmt.Sprint(p.MinSize), fmt.Sprint(p.PGNum),
+		t.Row(fmt.Sprint(p.ID), render.Plain(p.Name), p.Type, fmt.Sprint(p.Size), fmt.Sprint(p.MinSize), withTarget(p.PGNum, p.PGNumTarget),
 			render.Plain(p.Rule), render.List(p.Flags), quotaText(p.QuotaBytes, p.QuotaCount))
 	}
 	t.Write(w)
+}
+
+// withTarget formats pg_num or pgp_num, together with its target unless that is 0.
+func withTarget(n, target uint32) string {
+	if target == 0 {
+		return fmt.Sprint(n)
+	}
+	return fmt.Sprintf("%d → %d", n, target)
 }
 
 func showPool(w *bufio.Writer, pools *status.Pools) {
 	for _, p := range pools.Pools {
 		for _, line := range [][2]string{
 			{"pool", render.Plain(p.Name)}, {"id", fmt.Sprint(p.ID)}, {"type", p.Type}, {"size", fmt.Sprint(p.Size)}, {"min_size", fmt.Sprint(p.MinSize)},
-			{"pg_num", fmt.Sprint(p.PGNum)}, {"pgp_num", fmt.Sprint(p.PGPNum)}, {"rule", fmt.Sprintf("%s (%d)", render.Plain(p.Rule), p.RuleID)},
+			{"pg_num", withTarget(p.PGNum, p.PGNumTarget)}, {"pgp_num", withTarget(p.PGPNum, p.PGPNumTarget)}, {"rule", fmt.Sprintf("%s (%d)", render.Plain(p.Rule), p.RuleID)},
 			{"flags", render.List(p.Flags)}, {"leases", fmt.Sprintf("%d ms", p.ReadLeaseMS)}, {"quota", quotaText(p.QuotaBytes, p.QuotaCount)},
 			{"created", fmt.Sprintf("epoch %d", p.Created)}, {"changed", fmt.Sprintf("epoch %d", p.Changed)},
 		} {

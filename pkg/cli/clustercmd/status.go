@@ -44,6 +44,13 @@ func showStatus(w *bufio.Writer, s *status.Status) {
 	}
 	fmt.Fprintf(w, "pgs  %d:  %s\n", s.PGs.Total, statesText(s.PGs.States))
 	fmt.Fprintf(w, "io   client %s/s rd, %s/s wr, %s op/s\n", render.Size(s.IO.ReadBytes), render.Size(s.IO.WriteBytes), render.Count(s.IO.ReadOps+s.IO.WriteOps))
+	for _, r := range s.Resizing {
+		text := r.Progress()
+		if r.Waits != "" {
+			text += "; waits " + r.Waits
+		}
+		fmt.Fprintf(w, "pool %s: %s\n", render.Plain(r.Pool), render.OneLine(text))
+	}
 	for _, m := range s.Moving {
 		fmt.Fprintf(w, "move %s\n", movingText(&m))
 	}

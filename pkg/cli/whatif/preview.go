@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"strings"
 	"time"
 
@@ -24,6 +25,10 @@ type Edit struct {
 	Text  string // human-readable, such as "osd out 3"
 	Apply func(*osdmap.Map) (*osdmap.Map, error)
 	Still bool // it moves no data and needs no preview
+
+	// Staged marks a change that the monitors apply in steps, and may have reasons to reject that the map does not show.
+	// They check it before the preview, and a dry run also prints their description.
+	Staged bool
 }
 
 // PlanEdit returns the edit that a plan describes.
@@ -58,13 +63,16 @@ func RunChange(a *app.App, cmd *cobra.Command, name string, args app.Arguments, 
 		if dry {
 			return DryRun(ctx, a, c, name, args, edit)
 		}
+		if edit.Staged {
+			if _, err := check(ctx, c, name, args); err != nil {
+				return err
+			}
+		}
 		var unknown error
 		if !edit.Still {
 			unknown = Preview(ctx, a, c, edit)
 		}
-		ctx, cancel := a.WithTimeout(cmd.Context()) // the preview used up part of the first timeout
-		defer cancel()
-		raw, text, err := c.MonCommand(ctx, name, args.Given())
+		raw, text, err := a.Change(cmd.Context(), c, name, args) // the preview used up part of the first timeout
 		if err != nil {
 			return err
 		}
@@ -75,11 +83,23 @@ func RunChange(a *app.App, cmd *cobra.Command, name string, args app.Arguments, 
 	})
 }
 
+// check asks the monitors whether they would accept a command, and returns their description of it.
+func check(ctx context.Context, c app.Commander, name string, args app.Arguments) (string, error) {
+	_, text, err := c.MonCommand(ctx, name, maps.Clone(args).With("dry_run", "true").Given())
+	if err != nil && strings.Contains(err.Error(), `unknown argument "dry_run"`) { // older monitors have no dry run
+		return "", nil
+	}
+	return text, err
+}
+
 // DryRun prints what a command would move, or why the monitors would reject it.
 func DryRun(ctx context.Context, a *app.App, c app.Commander, name string, args app.Arguments, edit Edit) error {
-	_, _, err := c.MonCommand(ctx, name, args.With("dry_run", "true").Given())
-	if err != nil && !strings.Contains(err.Error(), `unknown argument "dry_run"`) { // older monitors have no dry run
+	text, err := check(ctx, c, name, args)
+	if err != nil {
 		return err
+	}
+	if edit.Staged && text != "" {
+		fmt.Fprintln(a.Stderr, text)
 	}
 	r, err := summarize(ctx, c, edit)
 	if err != nil {

@@ -1,0 +1,56 @@
+package app
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"zeph/pkg/cli/render"
+	"zeph/pkg/wire"
+)
+
+// Change sends the monitors a command that changes something. If they want a confirmation and stdin is a terminal, it
+// asks the user, and sends the command again with the argument "yes". Scripts get the monitors' error instead.
+func (a *App) Change(ctx context.Context, c Commander, name string, args Arguments) ([]byte, string, error) {
+	send := func() ([]byte, string, error) {
+		ctx, cancel := a.WithTimeout(ctx)
+		defer cancel()
+		return c.MonCommand(ctx, name, args.Given())
+	}
+	raw, text, err := send()
+	var rejected *wire.Error
+	if !errors.As(err, &rejected) || !rejected.Confirm || !a.isInteractive() {
+		return raw, text, err
+	}
+	if !a.confirm(ctx, rejected.Text) {
+		return nil, "", fmt.Errorf("%s: not confirmed, so nothing has changed", name)
+	}
+	args.With("yes", "true")
+	return send()
+}
+
+// isInteractive reports whether a person can see a question and answer it.
+func (a *App) isInteractive() bool {
+	in, ok := a.Stdin.(io.Writer)
+	return ok && render.IsTerminal(in) && render.IsTerminal(a.Stdout)
+}
+
+// confirm prints a warning and reports whether the user wants to continue. Ctrl-C counts as no.
+func (a *App) confirm(ctx context.Context, warning string) bool {
+	fmt.Fprintf(a.Stderr, "%s\nContinue? [y/N] ", render.OneLine(warning))
+	reply := make(chan string, 1)
+	go func() {
+		line, _ := bufio.NewReader(a.Stdin).ReadString('\n')
+		reply <- strings.ToLower(strings.TrimSpace(line))
+	}()
+	select {
+	case word := <-reply:
+		return word == "y" || word == "yes"
+	case <-ctx.Done():
+		fmt.Fprintln(a.Stderr)
+		return false
+	}
+}
