@@ -17,11 +17,11 @@ import (
 	"zeph/pkg/status"
 )
 
-// access decides who sends a request, and what the caps of that entity permit. versitygw also permits what the policy or the access
-// control list of a bucket does.
+// access identifies the sender of a request and decides what that entity's caps permit. versitygw additionally permits
+// whatever the bucket's policy or ACL allows.
 //
-// An account of versitygw has the name of its entity, not of the access key: so an entity keeps what buckets grant to it when its
-// keys are replaced. The account of a user of the gateway has the name of its access key.
+// A versitygw account is named after its entity rather than its access key, so an entity keeps its bucket grants when
+// its keys are rotated. A gateway user's account is named after its access key.
 type access struct {
 	store    *bucket.Store
 	pool     string
@@ -32,19 +32,19 @@ type access struct {
 	encrypter encrypter
 
 	mu    sync.Mutex
-	known map[string]*knownKey // the keys that were used lately
+	known map[string]*knownKey // recently used keys
 }
 
-// knownKey is an access key that was used lately.
+// knownKey is a recently used access key.
 type knownKey struct {
 	recent[*Key]
-	since time.Time // when it was used for the first time
+	since time.Time // time of first use
 }
 
-// entity is an entity of the cluster, as far as it matters here.
+// entity holds the parts of a cluster entity that the gateway needs.
 type entity struct {
 	osd   *caps.Caps
-	admin bool // may do everything, also at monitors
+	admin bool // has full access, including to the monitors
 }
 
 var (
@@ -92,8 +92,8 @@ func readEntities(ctx context.Context, c *client.Client) (map[string]entity, err
 	return all, nil
 }
 
-// entity returns an entity by its name, such as client.app. Before it reports that
-// the entity does not exist, it reads the entities again, unless they were read after the given moment.
+// entity returns an entity by its name, such as client.app. Before reporting that the entity does not exist, it reloads
+// the entities, unless they were loaded after the given time.
 func (a *access) entity(name string, after time.Time) (e entity, ok bool, err error) {
 	lately := time.Now().Add(-maxAge)
 	all, err := a.entities.get(lately)
@@ -104,7 +104,7 @@ func (a *access) entity(name string, after time.Time) (e entity, ok bool, err er
 	return e, ok, err
 }
 
-// key returns an access key and when it was used for the first time. The key is nil if it does not exist.
+// key returns an access key and the time of its first use. The key is nil if it does not exist.
 func (a *access) key(accessKey string) (*Key, time.Time, error) {
 	a.mu.Lock()
 	k := a.known[accessKey]
@@ -132,7 +132,7 @@ func (a *access) GetUserAccount(accessKey string) (auth.Account, error) {
 	if accessKey == a.root.AccessKey {
 		return auth.Account{Access: a.root.AccessKey, Secret: a.root.SecretKey, Role: auth.RoleAdmin}, nil
 	}
-	accessKey = strings.Clone(accessKey) // the HTTP server uses its memory for the next request
+	accessKey = strings.Clone(accessKey) // the HTTP server reuses this memory for the next request
 	key, since, err := a.key(accessKey)
 	if err != nil {
 		return auth.Account{}, apiError(err, subject{})
@@ -171,13 +171,13 @@ func (a *access) EvaluatePolicy(account, _ string, actions []auth.Action, resour
 	return all, nil
 }
 
-// decision is what versitygw calls a policy decision. It does not export the type.
+// decision mirrors versitygw's unexported policy decision type.
 type decision int
 
 const (
 	undecided decision = iota // the bucket decides
 	allowed
-	denied // also if the bucket permits it
+	denied // even if the bucket permits it
 )
 
 // fill makes a matrix of decisions.
@@ -215,7 +215,7 @@ func (a *access) decider(account string) (func(action auth.Action, bucket, key s
 	}, nil
 }
 
-// decideUser returns what a user of the gateway may do, apart from what a bucket grants.
+// decideUser returns what a gateway user may do, apart from bucket grants.
 func decideUser(role auth.Role, action auth.Action) decision {
 	if action == auth.ListAllMyBucketsAction || action == auth.CreateBucketAction && role == auth.RoleUserPlus {
 		return allowed
@@ -223,8 +223,8 @@ func decideUser(role auth.Role, action auth.Action) decision {
 	return undecided
 }
 
-// permits reports whether the caps of an entity permit an action. A bucket is a namespace, and a key is a name in it. Reading and
-// writing objects also works with caps for a prefix. Everything else concerns the whole bucket.
+// permits reports whether the caps of an entity permit an action. A bucket is a namespace, and a key is a name in it.
+// Caps restricted to a prefix are enough to read and write objects; every other action needs caps for the whole bucket.
 func permits(c *caps.Caps, pool string, action auth.Action, bucket, key string) bool {
 	perm := caps.Write
 	verb := strings.TrimPrefix(string(action), "s3:")
@@ -243,10 +243,10 @@ func (a *access) owns(account, name string) bool {
 	return err == nil && b.Owner == account
 }
 
-// isEntity reports whether an account is that of an entity of the cluster.
+// isEntity reports whether an account belongs to a cluster entity.
 func isEntity(account string) bool { return strings.HasPrefix(account, "client.") }
 
-// ResolveAccounts returns those accounts that do not exist. Policies and access control lists name accounts.
+// ResolveAccounts returns the accounts that do not exist, among those that a policy or ACL names.
 func (a *access) ResolveAccounts(accounts []string) ([]string, error) {
 	missing := []string{}
 	for _, name := range accounts {
@@ -269,5 +269,5 @@ func (a *access) ResolveAccounts(accounts []string) ([]string, error) {
 	return missing, nil
 }
 
-// Shutdown does nothing: there is nothing to end.
+// Shutdown does nothing, since there is nothing to stop.
 func (a *access) Shutdown() error { return nil }

@@ -8,8 +8,8 @@ import (
 	"github.com/versity/versitygw/s3response"
 )
 
-// permitted is the backend with a list of buckets that depends on the caller's caps. versitygw would list those that the caller has
-// created.
+// permitted wraps the backend to list buckets according to the caller's caps. versitygw would list the buckets that the
+// caller created.
 type permitted struct {
 	*s3Backend
 	access *access

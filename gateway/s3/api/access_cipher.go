@@ -30,7 +30,7 @@ type poolKeys struct {
 	mu      sync.Mutex
 	current string                 // ID of the key that encrypts; empty before the first fetch
 	ciphers map[string]cipher.AEAD // by ID
-	missing map[string]time.Time   // by ID: when the monitors last turned out not to have a key
+	missing map[string]time.Time   // by ID: when the monitors last reported that the key is missing
 }
 
 // missingTime is how long a key is assumed to stay missing. Each fetch is an audit record, and anyone who knows an

@@ -21,8 +21,8 @@ var (
 	errUndecryptable = errors.New("its secret cannot be decrypted")
 )
 
-// encrypts reports whether secrets must be stored encrypted, and enables that for the pool if the time has come. If it
-// returns true, the pool's keys are loaded. It returns errPostponed while older daemons are in the way.
+// encrypts reports whether secrets must be stored encrypted, and enables that for the pool once it is possible. If it
+// returns true, the pool's keys are loaded. It returns errPostponed while older daemons prevent it.
 func (k Keys) encrypts(ctx context.Context) (bool, error) {
 	enabled, err := bucket.KeyEncryptionEnabled(ctx, k.pool)
 	if err != nil {
@@ -59,9 +59,9 @@ func requiresAuth(ctx context.Context, c *client.Client) (bool, error) {
 	return id.Auth == "all", nil
 }
 
-// Encrypt encrypts the secret keys that are stored in clear or under an earlier key of the pool, and returns their
-// number. It does nothing in a cluster that has never required authentication. While gateways or monitors of an older
-// release may be running, it returns an error that says so. Servers call it periodically.
+// Encrypt encrypts the secret keys that are stored in plaintext or under an earlier key of the pool, and returns how
+// many it encrypted. It does nothing in a cluster that has never required authentication. While gateways or monitors of
+// an older release may be running, it returns an error that says so. Servers call it periodically.
 func (k Keys) Encrypt(ctx context.Context) (int, error) {
 	if encrypts, err := k.encrypts(ctx); !encrypts || err != nil {
 		return 0, err
@@ -75,7 +75,7 @@ func (k Keys) encryptAll(ctx context.Context) (n int, err error) {
 	if err != nil {
 		return 0, err
 	}
-	var lost error // one key that cannot be decrypted must not keep the others in clear
+	var lost error // one key that cannot be decrypted must not keep the others in plaintext
 	for _, e := range all {
 		if e.Secret != nil && e.Secret.PoolKey == k.cipher.currentID() {
 			continue
@@ -93,8 +93,8 @@ func (k Keys) encryptAll(ctx context.Context) (n int, err error) {
 }
 
 const (
-	encryptEvery = 5 * time.Second // between two checks for keys to encrypt
-	encryptFirst = 3 * time.Second // longest time by which the first check delays the start of a server
+	encryptEvery = 5 * time.Second // interval between checks for keys to encrypt
+	encryptFirst = 3 * time.Second // the longest that the first check may delay server startup
 )
 
 // encrypter keeps the keys of a server's pool encrypted. It also catches keys that an older zeph-s3 key add stores.
@@ -102,8 +102,8 @@ type encrypter struct {
 	keys Keys
 	log  *slog.Logger
 
-	checked client.Version // of the keys object when it last had nothing to encrypt
-	problem string         // the last one that was logged
+	checked client.Version // version of the keys object when it last had nothing to encrypt
+	problem string         // the last problem logged
 }
 
 // run checks periodically until ctx is done.

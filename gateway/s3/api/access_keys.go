@@ -18,15 +18,15 @@ var (
 	ErrNoKey     = errors.New("the access key does not exist")
 )
 
-// Key is an access key with its secret. It belongs to an entity of the cluster, whose caps decide, or to a user of the gateway, who has
-// only what the lists and policies of buckets permit.
+// Key is an access key with its secret. It belongs either to a cluster entity, whose caps apply, or to a gateway user,
+// who may do only what bucket ACLs and policies permit.
 type Key struct {
 	AccessKey string    `json:"-"`
 	SecretKey string    `json:"secret"`
-	Entity    string    `json:"entity,omitempty"` // such as client.app; "": it belongs to a user of the gateway
+	Entity    string    `json:"entity,omitempty"` // such as client.app; empty for a gateway user
 	Created   time.Time `json:"created"`
 
-	// Of a user of the gateway, as versitygw has them.
+	// versitygw's attributes of a gateway user.
 	Role      string `json:"role,omitempty"`
 	UserID    int    `json:"user_id,omitempty"`
 	GroupID   int    `json:"group_id,omitempty"`
@@ -53,8 +53,8 @@ func (c Credentials) Check() error {
 	return nil
 }
 
-// Keys are the access keys for the buckets of a pool. They are rows of the object keys, in the default namespace. Once
-// the secrets are encrypted (see Encrypt), only a client with a gateway's caps can read or add them.
+// Keys are the access keys for the buckets of a pool. They are omap entries of the object "keys" in the default
+// namespace. Once the secrets are encrypted (see Encrypt), only a client with a gateway's caps can read or add them.
 type Keys struct {
 	pool   client.Pool
 	cipher *poolKeys
@@ -70,10 +70,10 @@ func NewKeys(pool client.Pool) Keys {
 // keyEntry is a key as it is stored.
 type keyEntry struct {
 	Key                     // without SecretKey if that is encrypted
-	Secret *encryptedSecret // nil: the secret is stored in clear
+	Secret *encryptedSecret // nil if the secret is stored in plaintext
 }
 
-// encryptedKey is the encoding of an entry with an encrypted secret. An entry in clear is encoded as a Key.
+// encryptedKey is the encoding of an entry with an encrypted secret. A plaintext entry is encoded as a Key.
 type encryptedKey struct {
 	// Release 0.2 must fail to parse the entry, because it would otherwise accept requests signed with an empty secret.
 	// It expects a time in this field, and quotes the value in its error.
@@ -196,7 +196,7 @@ func (k Keys) entry(ctx context.Context, accessKey string) (*keyEntry, error) {
 	return parseKey(client.Row{Key: accessKey, Value: text})
 }
 
-// All returns all keys, in the order of their names.
+// All returns all keys, sorted by name.
 func (k Keys) All(ctx context.Context) ([]Key, error) {
 	entries, err := k.entries(ctx)
 	var all []Key
@@ -221,7 +221,7 @@ func (k Keys) List(ctx context.Context) ([]Key, error) {
 	return all, err
 }
 
-// entries returns the entries of all keys, in the order of their names.
+// entries returns the entries of all keys, sorted by name.
 func (k Keys) entries(ctx context.Context) ([]*keyEntry, error) {
 	var all []*keyEntry
 	for row, err := range k.pool.Omap(ctx, keysObject, "") {
@@ -240,7 +240,8 @@ func (k Keys) entries(ctx context.Context) ([]*keyEntry, error) {
 	return all, nil
 }
 
-// change replaces a key by what f returns; nil removes it. It may call f several times, because other programs may change keys, too.
+// change replaces a key with f's result, or removes it if that is nil. It may call f several times, because other
+// processes may change keys concurrently.
 func (k Keys) change(ctx context.Context, accessKey string, f func(old *keyEntry) (*keyEntry, error)) error {
 	for {
 		info, err := k.pool.Stat(ctx, keysObject)

@@ -6,29 +6,29 @@ import (
 	"time"
 )
 
-// recent keeps a value of the cluster, so that not every request has to read it. While it cannot be read, as during an election of the
-// monitors, the last known value is used for some time.
+// recent caches a value read from the cluster, so that not every request has to read it. While the value is
+// unavailable, such as during a monitor election, the last known one is served for a limited time.
 type recent[T any] struct {
 	read func(context.Context) (T, error)
 
 	mu      sync.Mutex
 	value   T
-	at      time.Time     // when the read of value began; zero: there is no value
-	err     error         // of the last read
-	reading chan struct{} // closed when the read in progress ends; nil: no read is in progress
+	at      time.Time     // when the read of value started; zero if there is no value
+	err     error         // error of the last read
+	reading chan struct{} // closed when the read in flight finishes; nil if there is none
 }
 
 const (
-	maxAge   = 2 * time.Second        // of a value that is used without a new read, normally
-	maxOld   = time.Minute            // of a value that is used if it cannot be read
-	patience = 500 * time.Millisecond // for which a request waits for a read before it uses an old value
+	maxAge   = 2 * time.Second        // how long a value is normally served from the cache
+	maxOld   = time.Minute            // how long a stale value is served while reads fail
+	patience = 500 * time.Millisecond // how long a request waits for a read before using a stale value
 )
 
-// get returns the value as it was after the given moment, or an older one if the cluster does not answer.
+// get returns a value read after the given time, or an older one if the cluster does not respond.
 func (r *recent[T]) get(after time.Time) (T, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for range 2 { // the read in progress may have begun before that moment
+	for range 2 { // the read in flight may have started before that time
 		if r.at.After(after) {
 			return r.value, nil
 		}
@@ -47,7 +47,8 @@ func (r *recent[T]) get(after time.Time) (T, error) {
 	return none, r.err
 }
 
-// wait waits for a read, and reports whether it has ended. If there is an old value, it does not wait long. The caller has locked r.
+// wait waits for a read and reports whether it finished. It waits only briefly if a stale value is available. The
+// caller must hold r's lock.
 func (r *recent[T]) wait(done chan struct{}) bool {
 	var enough <-chan time.Time
 	if r.usable() {

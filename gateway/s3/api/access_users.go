@@ -13,10 +13,10 @@ import (
 	"github.com/versity/versitygw/s3err"
 )
 
-// Users of the gateway are created by the admin requests of versitygw. They are no entities of the cluster: what they may do is up to
-// the access control lists and policies of buckets.
+// Gateway users are created through versitygw's admin API. They are not cluster entities, so only bucket ACLs and
+// policies determine what they may do.
 
-// account returns the account of a user of the gateway.
+// account returns the account of a gateway user.
 func (k *Key) account() auth.Account {
 	return auth.Account{
 		Access: k.AccessKey, Secret: k.SecretKey, Role: auth.Role(k.Role), UserID: k.UserID, GroupID: k.GroupID, ProjectID: k.ProjectID,
@@ -27,7 +27,7 @@ var errReserved = s3err.APIError{
 	Code: "InvalidArgument", Description: "Names that begin with client. are reserved for entities of the cluster.", HTTPStatusCode: fiber.StatusBadRequest,
 }
 
-// CreateAccount creates a user of the gateway.
+// CreateAccount creates a gateway user.
 func (a *access) CreateAccount(u auth.Account) error {
 	if isEntity(u.Access) {
 		return errReserved
@@ -45,7 +45,7 @@ func (a *access) CreateAccount(u auth.Account) error {
 	return err
 }
 
-// UpdateUserAccount changes a user of the gateway.
+// UpdateUserAccount changes a gateway user.
 func (a *access) UpdateUserAccount(accessKey string, props auth.MutableProps) error {
 	accessKey = strings.Clone(accessKey)
 	defer a.forget(accessKey)
@@ -74,7 +74,7 @@ func set[T any](to, value *T) {
 	}
 }
 
-// DeleteUserAccount removes a user of the gateway.
+// DeleteUserAccount removes a gateway user.
 func (a *access) DeleteUserAccount(accessKey string) error {
 	accessKey = strings.Clone(accessKey)
 	defer a.forget(accessKey)
@@ -98,11 +98,11 @@ func (a *access) ListUserAccounts() ([]auth.Account, error) {
 	return users, err
 }
 
-// noPolicy matches the message with which versitygw refuses a request if there are identity policies.
+// noPolicy matches the message with which versitygw rejects a request if there are identity policies.
 var noPolicy = regexp.MustCompile(`User: [^<]* because no identity-based policy allows the (s3:\w+) action`)
 
-// simplify replaces that message in answers to users of the gateway, who have no such policies. The new message is the one that
-// versitygw sends when no policies exist.
+// simplify replaces that message in responses to gateway users, who have no such policies. The new message is the one
+// that versitygw sends when no policies exist.
 func (a *access) simplify(ctx fiber.Ctx) error {
 	err := ctx.Next()
 	r := ctx.Response()

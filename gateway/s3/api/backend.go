@@ -12,13 +12,13 @@ import (
 	"zeph/gateway/s3/bucket"
 )
 
-// s3Backend carries out the requests that versitygw has read and permitted. Its methods are those of backend.Backend. Requests that
-// it does not have answer NotImplemented.
+// s3Backend implements backend.Backend, executing the requests that versitygw has parsed and authorized. Methods that
+// it does not define return NotImplemented.
 type s3Backend struct {
 	backend.BackendUnsupported
 	store *bucket.Store
 
-	ctx  context.Context // ends with Shutdown
+	ctx  context.Context // canceled by Shutdown
 	stop context.CancelFunc
 }
 
@@ -30,14 +30,15 @@ func newBackend(store *bucket.Store) *s3Backend {
 	return &s3Backend{store: store, ctx: ctx, stop: stop}
 }
 
-// Shutdown ends all requests that are under way.
+// Shutdown cancels all requests in flight.
 func (b *s3Backend) Shutdown() { b.stop() }
 
 // String returns the backend's name in logs.
 func (b *s3Backend) String() string { return "Zeph" }
 
-// The context of a request and all strings in it belong to the HTTP server, which uses their memory for the next request. The store
-// may still use a key when a request has ended early. So the backend passes on a context of its own, and copies of strings.
+// A request's context and all its strings belong to the HTTP server, which reuses their memory for the next request.
+// The store may still be using a key after a request is aborted, so the backend passes it a separate context and copies
+// of the strings.
 
 // text returns a copy of a string, and an empty one for nil.
 func text[T ~string](s *T) string {
@@ -59,7 +60,7 @@ func texts(m map[string]string) map[string]string {
 	return c
 }
 
-// caller returns the access key that has signed a request. It is empty for an anonymous request.
+// caller returns the access key that signed a request. It is empty for an anonymous request.
 func caller(ctx context.Context) string {
 	account, _ := ctx.Value("account").(auth.Account)
 	return strings.Clone(account.Access)
@@ -73,7 +74,8 @@ func query(ctx context.Context, name string) string {
 	return ""
 }
 
-// header returns a copy of a request's header that versitygw does not pass on. In a form it is the field of that name.
+// header returns a copy of a request's header that versitygw does not pass on. For a form upload, it returns the field
+// of that name.
 func header(ctx context.Context, name string) string {
 	r := requestOf(ctx)
 	if r == nil {
@@ -82,7 +84,7 @@ func header(ctx context.Context, name string) string {
 	return strings.Clone(r.Get(name, r.fields()[name]))
 }
 
-// with returns a map with one more entry, and leaves the given map as it is.
+// with returns a copy of a map with one entry added.
 func with[V any](m map[string]V, name string, value V) map[string]V {
 	c := maps.Clone(m)
 	if c == nil {
@@ -92,7 +94,7 @@ func with[V any](m map[string]V, name string, value V) map[string]V {
 	return c
 }
 
-// without returns a map without an entry, and leaves the given map as it is.
+// without returns a copy of a map with one entry removed.
 func without[V any](m map[string]V, name string) map[string]V {
 	c := maps.Clone(m)
 	delete(c, name)

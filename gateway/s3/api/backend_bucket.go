@@ -49,7 +49,7 @@ func (b *s3Backend) ListBuckets(_ context.Context, in s3response.ListBucketsInpu
 	}
 }
 
-// ListBucketsAndOwners returns all buckets, for versitygw's requests of administrators.
+// ListBucketsAndOwners returns all buckets, for versitygw's admin API.
 func (b *s3Backend) ListBucketsAndOwners(context.Context) ([]s3response.Bucket, error) {
 	var all []s3response.Bucket
 	for after := ""; ; {
@@ -75,7 +75,7 @@ func (b *s3Backend) HeadBucket(_ context.Context, in *s3.HeadBucketInput) (*s3.H
 	return &s3.HeadBucketOutput{}, nil
 }
 
-// bucket returns a bucket. It may be outdated by a second.
+// bucket returns a bucket, which may be up to a second stale.
 func (b *s3Backend) bucket(name string) (*bucket.Bucket, error) {
 	found, err := b.store.Bucket(b.ctx, name)
 	return found, apiError(err, subject{bucket: name})
@@ -134,12 +134,12 @@ func (b *s3Backend) DeleteBucket(_ context.Context, name string) error {
 	return apiError(err, subject{bucket: name})
 }
 
-// ChangeBucketOwner gives a bucket to another owner, who alone may use it then.
+// ChangeBucketOwner transfers a bucket to another owner, who is then the only one with access.
 func (b *s3Backend) ChangeBucketOwner(ctx context.Context, name, owner string) error {
 	return auth.UpdateBucketACLOwner(ctx, b, name, strings.Clone(owner))
 }
 
-// PutBucketVersioning enables or suspends versions.
+// PutBucketVersioning enables or suspends versioning.
 func (b *s3Backend) PutBucketVersioning(_ context.Context, name string, status types.BucketVersioningStatus) error {
 	return b.change(name, func(e *bucket.Bucket) error {
 		if _, locked := e.Settings[settingLock]; locked && status == types.BucketVersioningStatusSuspended {

@@ -19,13 +19,13 @@ import (
 	"github.com/versity/versitygw/s3response"
 )
 
-// checksumType is the entry of Object.Checksums with one of types.ChecksumType. The other entry has the name of the algorithm.
+// checksumType is the key in Object.Checksums that holds a types.ChecksumType. The other key is the algorithm's name.
 const checksumType = "Type"
 
-// defaultAlgorithm is that of objects whose clients do not choose one, as on AWS.
+// defaultAlgorithm is used when the client does not choose a checksum algorithm, as on AWS.
 const defaultAlgorithm = string(types.ChecksumAlgorithmCrc64nvme)
 
-// algorithms are the names of all algorithms. Requests and answers of S3 have a field for each: ChecksumCRC32 and so on.
+// algorithms are the names of all algorithms. S3 requests and responses have a field for each: ChecksumCRC32 and so on.
 var algorithms = func() (names []string) {
 	for _, a := range types.ChecksumAlgorithm("").Values() {
 		names = append(names, string(a))
@@ -59,7 +59,7 @@ func givenChecksum(request any) (algorithm, sum string, more bool) {
 	return algorithm, sum, false
 }
 
-// setChecksums sets the fields of an answer, a pointer to a struct, from stored checksums.
+// setChecksums sets the fields of a response, a pointer to a struct, from stored checksums.
 func setChecksums(answer any, sums map[string]string) {
 	v := reflect.ValueOf(answer).Elem()
 	for a, sum := range sums {
@@ -76,16 +76,16 @@ func setChecksums(answer any, sums map[string]string) {
 	}
 }
 
-// body is the body of a request. Reading it computes a checksum, and fails at the end if that differs from the client's.
+// body is the body of a request. Reading it computes a checksum, and fails at the end if it differs from the client's.
 type body struct {
 	io.Reader
 	algorithm string
-	chosen    bool // by the client
+	chosen    bool // the client chose the algorithm
 	sum       func() string
 }
 
-// newBody returns the body of a request. The algorithm is that of the checksum in the request, or in the body's trailer, or
-// otherwise the given one.
+// newBody returns the body of a request. It uses the algorithm of the checksum in the request or the body's trailer,
+// and falls back to the given one.
 func newBody(r io.Reader, request any, algorithm string) (*body, error) {
 	if trailer, ok := r.(middlewares.ChecksumReader); ok && trailer.Algorithm() != "" { // it checks the sum itself
 		return &body{r, strings.ToUpper(trailer.Algorithm()), true, trailer.Checksum}, nil
@@ -120,8 +120,7 @@ func uploadAlgorithm(ctx context.Context, in *s3response.PutObjectInput) (string
 	return cmp.Or(given, named, defaultAlgorithm), nil
 }
 
-// crcReader computes the default checksum. The library's reader does, too, but it is much slower, and nearly all objects have
-// this checksum.
+// crcReader computes the default checksum, which nearly all objects use. The library's reader is much slower.
 type crcReader struct {
 	io.Reader
 	crc  hash.Hash64
@@ -139,12 +138,12 @@ func (c *crcReader) Read(p []byte) (int, error) {
 
 func (c *crcReader) sum() string { return base64.StdEncoding.EncodeToString(c.crc.Sum(nil)) }
 
-// checksums returns what is stored for an object that was sent in one piece.
+// checksums returns the checksums to store for a single-part object.
 func (b *body) checksums() map[string]string {
 	return map[string]string{b.algorithm: b.sum(), checksumType: string(types.ChecksumTypeFullObject)}
 }
 
-// combined returns the checksums of an object that consists of parts, from theirs.
+// combined computes the checksums of a multipart object from its parts' checksums.
 func combined(algorithm string, kind types.ChecksumType, sums []string, sizes []int64) (map[string]string, error) {
 	stored := map[string]string{checksumType: string(kind)}
 	if kind == types.ChecksumTypeComposite {
@@ -175,7 +174,8 @@ func combined(algorithm string, kind types.ChecksumType, sums []string, sizes []
 	return stored, nil
 }
 
-// checkLength refuses a body that ended early. The connection of a client may break at any byte, and versitygw takes that for the end.
+// checkLength rejects a truncated body. A client's connection may break at any byte, which versitygw mistakes for the
+// end of the body.
 func checkLength(got int64, announced *int64) error {
 	if announced != nil && got != *announced {
 		return s3err.GetAPIError(s3err.ErrContentLengthMismatch)

@@ -12,7 +12,7 @@ import (
 	"zeph/gateway/s3/bucket"
 )
 
-// conditions returns the conditions of a write.
+// conditions returns the preconditions of a write.
 func conditions(match, noneMatch *string) (bucket.Conditions, error) {
 	c := bucket.Conditions{IfMatch: strings.Trim(text(match), `"`), IfNoneMatch: strings.Trim(text(noneMatch), `"`)}
 	if c.IfNoneMatch != "" && c.IfNoneMatch != "*" {
@@ -24,7 +24,7 @@ func conditions(match, noneMatch *string) (bucket.Conditions, error) {
 	return c, nil
 }
 
-// writeError returns the error of a write with conditions.
+// writeError returns the error for a failed conditional write.
 func writeError(err error, of subject, c bucket.Conditions) error {
 	if errors.Is(err, bucket.ErrCondition) {
 		failed := s3err.ConditionIfNoneMatch
@@ -39,7 +39,7 @@ func writeError(err error, of subject, c bucket.Conditions) error {
 // dateHeader returns the date in a header of a request, or nil. versitygw drops a date that is in the future.
 func dateHeader(ctx context.Context, name string) *time.Time { return parseDate(header(ctx, name)) }
 
-// sourceConditions returns the conditions of a copy on its source.
+// sourceConditions returns the preconditions that a copy places on its source.
 func sourceConditions(ctx context.Context, match, noneMatch *string) backend.PreConditions {
 	return backend.PreConditions{
 		IfMatch: match, IfNoneMatch: noneMatch,
@@ -51,7 +51,7 @@ func sourceConditions(ctx context.Context, match, noneMatch *string) backend.Pre
 // checkRead returns an error if an object does not meet the conditions of a read. Dates are compared with the
 // Last-Modified header, which has whole seconds.
 func checkRead(o *bucket.Object, c backend.PreConditions) error {
-	if c.IfUnmodeSince != nil { // versitygw takes an equal time for a modification
+	if c.IfUnmodeSince != nil { // versitygw treats an equal time as a modification
 		c.IfUnmodeSince = new(c.IfUnmodeSince.Add(time.Nanosecond))
 	}
 	c.IfMatch, c.IfNoneMatch = pickETag(c.IfMatch, o.ETag, `" `), pickETag(c.IfNoneMatch, o.ETag, `" W/`)

@@ -38,7 +38,7 @@ func (b *s3Backend) source(ctx context.Context, path, owner *string, cond backen
 	return of, o, cmp.Or(checkPrivate(ctx, of, &o), checkRead(&o, cond))
 }
 
-// CopyObject copies an object, or changes what belongs to it besides its bytes.
+// CopyObject copies an object, or updates its metadata in place.
 func (b *s3Backend) CopyObject(ctx context.Context, in s3response.CopyObjectInput) (s3response.CopyObjectOutput, error) {
 	var none s3response.CopyObjectOutput
 	to := subject{bucket: text(in.Bucket), key: text(in.Key)}
@@ -118,8 +118,8 @@ func (b *s3Backend) CopyObject(ctx context.Context, in s3response.CopyObjectInpu
 	return out, nil
 }
 
-// describe gives an object new headers, metadata and tags. Clients do this often, for example to set the time of a file. So the bytes
-// stay where they are.
+// describe replaces an object's headers, metadata and tags without copying its data. Clients do this often, for example
+// to set a file's modification time.
 func (b *s3Backend) describe(of subject, old, o bucket.Object, c bucket.Conditions) (bucket.Object, error) {
 	var changed bucket.Object
 	err := b.edit(of, func(current *bucket.Object) error {

@@ -83,10 +83,10 @@ func isMissing(err error) bool {
 	return errors.Is(err, bucket.ErrNoKey) || errors.Is(err, bucket.ErrNoVersion)
 }
 
-// deletesAtOnce is the number of objects of one request that are deleted at the same time.
+// deletesAtOnce is how many objects of one request are deleted concurrently.
 const deletesAtOnce = 32
 
-// DeleteObjects deletes up to 1000 objects. Each of them succeeds or fails by itself.
+// DeleteObjects deletes up to 1000 objects. Each succeeds or fails independently.
 func (b *s3Backend) DeleteObjects(ctx context.Context, in *s3.DeleteObjectsInput) (s3response.DeleteResult, error) {
 	type result struct {
 		out *s3.DeleteObjectOutput
@@ -114,7 +114,7 @@ func (b *s3Backend) DeleteObjects(ctx context.Context, in *s3.DeleteObjectsInput
 	return all, nil
 }
 
-// inParallel calls f with 0 to n-1, at most limit times at once, and returns when all calls have.
+// inParallel calls f for 0 to n-1, with at most limit calls running at once, and waits for all of them.
 func inParallel(n, limit int, f func(i int)) {
 	var wg sync.WaitGroup
 	free := make(chan struct{}, limit)

@@ -14,15 +14,15 @@ import (
 	"zeph/pkg/client"
 )
 
-// maxKey is the largest number of bytes of a key.
+// maxKey is the maximum length of a key in bytes.
 const maxKey = 1000
 
-// invalid returns an error about a wrong request.
+// invalid returns the error for an invalid request.
 func invalid(code, format string, args ...any) error {
 	return s3err.APIError{Code: code, Description: fmt.Sprintf(format, args...), HTTPStatusCode: http.StatusBadRequest}
 }
 
-// notImplemented returns an error about a request for something that the gateway does not do.
+// notImplemented returns the error for a feature that the gateway does not support.
 func notImplemented(format string, args ...any) error {
 	return s3err.APIError{
 		Code: "NotImplemented", Description: fmt.Sprintf(format, args...), HTTPStatusCode: http.StatusNotImplemented,
@@ -32,7 +32,7 @@ func notImplemented(format string, args ...any) error {
 // subject names what a request is about, for errors.
 type subject struct{ bucket, key, version, upload string }
 
-// apiError returns the error of S3 for an error of the store. Clients repeat a request after the codes SlowDown and InternalError.
+// apiError converts a store error to an S3 error. Clients retry after SlowDown and InternalError.
 func apiError(err error, of subject) error {
 	if err == nil {
 		return nil
@@ -88,5 +88,5 @@ func apiError(err error, of subject) error {
 			HTTPStatusCode: http.StatusServiceUnavailable,
 		}
 	}
-	return err // versitygw logs it, and answers InternalError
+	return err // versitygw logs it and responds with InternalError
 }

@@ -14,8 +14,8 @@ import (
 	"zeph/gateway/s3/bucket"
 )
 
-// encoder returns the function for keys in the answer to a listing. Most clients ask for keys in the form of URLs, because XML cannot
-// contain all characters.
+// encoder returns the function that encodes keys in a listing. Most clients ask for URL encoding, because XML cannot
+// represent every character.
 func encoder(ctx context.Context) (types.EncodingType, func(string) *string) {
 	if query(ctx, "encoding-type") != string(types.EncodingTypeUrl) {
 		return "", func(s string) *string { return &s }
@@ -25,10 +25,11 @@ func encoder(ctx context.Context) (types.EncodingType, func(string) *string) {
 	}
 }
 
-// tokenPrefix begins tokens that are encoded.
+// tokenPrefix marks encoded continuation tokens.
 const tokenPrefix = "base64:"
 
-// token returns a key as a continuation token. Clients return it as it is, so it is only encoded if XML cannot contain the key.
+// token returns a key as a continuation token. Clients return it verbatim, so it is only encoded if XML cannot contain
+// the key.
 func token(key string) string {
 	plain := utf8.ValidString(key) && !strings.HasPrefix(key, tokenPrefix) &&
 		!strings.ContainsFunc(key, func(r rune) bool { return r < ' ' || r == utf8.RuneError || r == 0xfffe || r == 0xffff })
@@ -48,7 +49,7 @@ func untoken(t string) string {
 	return strings.Clone(t)
 }
 
-// listing is what the two requests for current objects have in common.
+// listing holds what ListObjects and ListObjectsV2 have in common.
 type listing struct {
 	objects   []s3response.Object
 	prefixes  []types.CommonPrefix
@@ -103,7 +104,7 @@ func commonPrefixes(page *bucket.Page, encode func(string) *string) []types.Comm
 	return all
 }
 
-// ListObjects lists objects. The next page begins after a marker, which is a key.
+// ListObjects lists objects. The next page starts after a marker, which is a key.
 func (b *s3Backend) ListObjects(ctx context.Context, in *s3.ListObjectsInput) (s3response.ListObjectsResult, error) {
 	name := text(in.Bucket)
 	encoding, encode := encoder(ctx)
@@ -122,7 +123,7 @@ func (b *s3Backend) ListObjects(ctx context.Context, in *s3.ListObjectsInput) (s
 	return out, nil
 }
 
-// ListObjectsV2 lists objects. The next page begins after a continuation token.
+// ListObjectsV2 lists objects. The next page starts after a continuation token.
 func (b *s3Backend) ListObjectsV2(ctx context.Context, in *s3.ListObjectsV2Input) (s3response.ListObjectsV2Result, error) {
 	name := text(in.Bucket)
 	encoding, encode := encoder(ctx)

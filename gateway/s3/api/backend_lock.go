@@ -15,11 +15,11 @@ import (
 	"zeph/gateway/s3/bucket"
 )
 
-// The names of documents in the Extra of an object. They are stored, so they must not change.
+// Keys of Object.Extra. They are stored, so they must not change.
 const (
 	extraRetention = "retention" // JSON of types.ObjectLockRetention
-	extraHold      = "hold"      // 1: the object has a legal hold, 0: it had one
-	extraACL       = "acl"       // the canned ACL that the client sent; none of those that are accepted grants to others
+	extraHold      = "hold"      // 1 if the object has a legal hold, 0 if the hold was released
+	extraACL       = "acl"       // the canned ACL that the client sent; no accepted one grants access to others
 )
 
 // extra returns the Extra of a new object.
@@ -33,7 +33,7 @@ func (b *s3Backend) extra(
 	return extra, err
 }
 
-// locks returns the locks of a new object: those that its request wants, or the default retention of the bucket.
+// locks returns the locks for a new object: the requested ones, or else the bucket's default retention.
 func (b *s3Backend) locks(name string, mode types.ObjectLockMode, until *time.Time, hold types.ObjectLockLegalHoldStatus) (map[string][]byte, error) {
 	config, err := b.lockConfig(name)
 	if err != nil {
@@ -68,7 +68,7 @@ func (b *s3Backend) locks(name string, mode types.ObjectLockMode, until *time.Ti
 	return extra, nil
 }
 
-// lockConfig returns the object lock of a bucket, and nil if it is not enabled.
+// lockConfig returns a bucket's object lock configuration, or nil if object lock is not enabled.
 func (b *s3Backend) lockConfig(name string) (*auth.BucketLockConfig, error) {
 	e, err := b.bucket(name)
 	if err != nil {
@@ -92,7 +92,7 @@ func (b *s3Backend) lockConfig(name string) (*auth.BucketLockConfig, error) {
 	return &config, nil
 }
 
-// shownLocks returns the locks of an object as the headers of an answer show them.
+// shownLocks returns an object's locks in the form used by response headers.
 func shownLocks(extra map[string][]byte) (mode types.ObjectLockMode, until *time.Time, hold types.ObjectLockLegalHoldStatus) {
 	if r := retentionOf(extra); r != nil {
 		mode, until = types.ObjectLockMode(r.Mode), r.RetainUntilDate
@@ -132,7 +132,7 @@ func weakens(old, next *types.ObjectLockRetention, bypass bool) bool {
 		(next == nil || next.Mode != old.Mode || next.RetainUntilDate.Before(*old.RetainUntilDate))
 }
 
-// edit changes what belongs to a version besides its bytes.
+// edit changes a version's metadata.
 func (b *s3Backend) edit(of subject, f func(*bucket.Object) error) error {
 	if err := checkVersion(of.version); err != nil {
 		return err
@@ -160,7 +160,7 @@ func (b *s3Backend) setLock(of subject, name string, doc []byte, bypass bool) er
 func (b *s3Backend) lock(of subject, name string) ([]byte, error) {
 	o, err := b.head(of)
 	if errors.Is(err, s3err.GetAPIError(s3err.ErrNoSuchVersion)) && of.version != "" {
-		// versitygw asks this before it deletes a version, which succeeds if there is no object.
+		// versitygw calls this before deleting a version, and the delete must succeed if the object does not exist.
 		if _, missing := b.store.Head(b.ctx, of.bucket, of.key, ""); errors.Is(missing, bucket.ErrNoKey) {
 			err = apiError(missing, of)
 		}

@@ -19,11 +19,11 @@ import (
 )
 
 const (
-	maxParts     = 10000 // of an upload
+	maxParts     = 10000 // per upload
 	partsPerPage = 1000  // in a response, unless the request asks for fewer
 )
 
-// CreateMultipartUpload begins an upload. Its parts become an object when it is complete.
+// CreateMultipartUpload starts a multipart upload.
 func (b *s3Backend) CreateMultipartUpload(ctx context.Context, in s3response.CreateMultipartUploadInput) (s3response.InitiateMultipartUploadResult, error) {
 	var none s3response.InitiateMultipartUploadResult
 	of := subject{bucket: text(in.Bucket), key: text(in.Key)}
@@ -41,7 +41,7 @@ func (b *s3Backend) CreateMultipartUpload(ctx context.Context, in s3response.Cre
 	if o.Extra, err = b.extra(ctx, of.bucket, in.ObjectLockMode, in.ObjectLockRetainUntilDate, in.ObjectLockLegalHoldStatus); err != nil {
 		return none, err
 	}
-	if in.ChecksumAlgorithm != "" { // the sum follows when the upload is complete
+	if in.ChecksumAlgorithm != "" { // the checksum is filled in when the upload completes
 		o.Checksums = map[string]string{text(&in.ChecksumAlgorithm): "", checksumType: text(&in.ChecksumType)}
 	}
 	u, err := b.store.Begin(b.ctx, of.bucket, o)
@@ -63,7 +63,8 @@ func (b *s3Backend) UploadPart(_ context.Context, in *s3.UploadPartInput) (*s3.U
 	return out, nil
 }
 
-// putPart stores a part. It returns the part, and the checksum for the answer. A part that is copied needs no checksum of the client.
+// putPart stores a part and returns it with the checksum for the response. A copied part needs no checksum from the
+// client.
 func (b *s3Backend) putPart(of subject, number int, r io.Reader, request any, length *int64, copied bool) (bucket.Part, map[string]string, error) {
 	var none bucket.Part
 	u, err := b.store.Upload(b.ctx, of.bucket, of.key, of.upload)
@@ -106,7 +107,7 @@ func (b *s3Backend) putPart(of subject, number int, r io.Reader, request any, le
 	return p, nil, nil
 }
 
-// CompleteMultipartUpload makes an object of the parts of an upload.
+// CompleteMultipartUpload assembles the parts of an upload into an object.
 func (b *s3Backend) CompleteMultipartUpload(_ context.Context, in *s3.CompleteMultipartUploadInput) (s3response.CompleteMultipartUploadResult, string, error) {
 	var none s3response.CompleteMultipartUploadResult
 	of := subject{bucket: text(in.Bucket), key: text(in.Key), upload: text(in.UploadId)}
@@ -124,7 +125,7 @@ func (b *s3Backend) CompleteMultipartUpload(_ context.Context, in *s3.CompleteMu
 	done := &completion{request: in}
 	done.upload, err = b.store.Upload(b.ctx, of.bucket, of.key, of.upload)
 	switch {
-	case errors.Is(err, bucket.ErrNoUpload): // a client may repeat its request: then the store returns the object
+	case errors.Is(err, bucket.ErrNoUpload): // the client may be retrying, in which case the store returns the object
 		done = nil
 	case err != nil:
 		return none, "", apiError(err, of)
@@ -152,7 +153,7 @@ func (b *s3Backend) CompleteMultipartUpload(_ context.Context, in *s3.CompleteMu
 	return out, o.Version, nil
 }
 
-// wrongPart returns the error about the first part of a list that was not uploaded, or was uploaded with another ETag.
+// wrongPart returns the error for the first listed part that was not uploaded, or was uploaded with a different ETag.
 func (b *s3Backend) wrongPart(of subject, list []bucket.Part) error {
 	found, err := b.store.Parts(b.ctx, of.bucket, of.key, of.upload, 0, maxParts)
 	if err != nil {
@@ -191,13 +192,13 @@ func completedParts(list []types.CompletedPart) ([]bucket.Part, error) {
 	return parts, nil
 }
 
-// completion checks the checksums of an upload that becomes an object.
+// completion verifies the checksums of an upload that is being completed.
 type completion struct {
 	upload  *bucket.Upload
 	request *s3.CompleteMultipartUploadInput
 }
 
-// checkType refuses a request that expects another type of checksum than the upload has.
+// checkType rejects a request whose checksum type differs from the upload's.
 func (c *completion) checkType() error {
 	has := types.ChecksumType(c.upload.Checksums[checksumType])
 	if want := c.request.ChecksumType; want == "" || want == has {
@@ -209,7 +210,7 @@ func (c *completion) checkType() error {
 	return s3err.GetChecksumTypeMismatchOnMpErr(has)
 }
 
-// checksums returns the checksums of the object, after a comparison with those in the request.
+// checksums returns the object's checksums after verifying them against the request.
 func (c *completion) checksums(parts []bucket.Part) (map[string]string, error) {
 	wanted, kind := algorithmOf(c.upload.Checksums), types.ChecksumType(c.upload.Checksums[checksumType])
 	algorithm := wanted
@@ -247,8 +248,8 @@ func (c *completion) checksums(parts []bucket.Part) (map[string]string, error) {
 	return all, nil
 }
 
-// checkPart compares the checksum of a part with that in the request. It may be missing there, unless the checksum of the object is
-// made of those of the parts.
+// checkPart compares a part's checksum with the one in the request. The request may omit it unless the object's
+// checksum is a composite of the parts' checksums.
 func (c *completion) checkPart(p bucket.Part, asked types.CompletedPart, wanted string, kind types.ChecksumType) error {
 	given, sum, more := givenChecksum(&asked)
 	switch {
@@ -271,10 +272,10 @@ func (c *completion) checkPart(p bucket.Part, asked types.CompletedPart, wanted 
 	return nil
 }
 
-// AbortMultipartUpload ends an upload, and removes its parts.
+// AbortMultipartUpload aborts an upload and removes its parts.
 func (b *s3Backend) AbortMultipartUpload(ctx context.Context, in *s3.AbortMultipartUploadInput) error {
 	of := subject{bucket: text(in.Bucket), key: text(in.Key), upload: text(in.UploadId)}
-	if want := dateHeader(ctx, "x-amz-if-match-initiated-time"); want != nil { // an upload never changes its time
+	if want := dateHeader(ctx, "x-amz-if-match-initiated-time"); want != nil { // an upload's initiation time never changes
 		u, err := b.store.Upload(b.ctx, of.bucket, of.key, of.upload)
 		if err != nil {
 			return apiError(err, of)
@@ -341,7 +342,8 @@ func (b *s3Backend) ListParts(_ context.Context, in *s3.ListPartsInput) (s3respo
 		return none, apiError(err, of)
 	}
 	limit := int(*in.MaxParts)
-	parts, err := b.store.Parts(b.ctx, of.bucket, of.key, of.upload, after, limit+1) // one more shows whether there are more
+	// One extra part reveals whether the list is truncated.
+	parts, err := b.store.Parts(b.ctx, of.bucket, of.key, of.upload, after, limit+1)
 	if err != nil {
 		return none, apiError(err, of)
 	}

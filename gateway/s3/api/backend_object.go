@@ -58,7 +58,7 @@ func contentEncoding(h map[string]string) *string {
 	return optionalText(strings.TrimSpace(strings.Join(codings, ",")))
 }
 
-// metadata returns the user metadata of a new object: those in the request's headers and those in its URL.
+// metadata returns the user metadata of a new object: the pairs from both the request's headers and its URL.
 func metadata(ctx context.Context, inHeaders map[string]string) (map[string]string, error) {
 	r := requestOf(ctx)
 	if r == nil || r.meta == nil {
@@ -111,7 +111,7 @@ func (b *s3Backend) PutObject(ctx context.Context, in s3response.PutObjectInput)
 	return out, nil
 }
 
-// put stores an object with the bytes of a request, or of another object.
+// put stores an object whose data comes from a request body or from another object.
 func (b *s3Backend) put(of subject, o bucket.Object, r io.Reader, request any, algorithm string, length *int64, c bucket.Conditions) (bucket.Object, error) {
 	body, err := newBody(r, request, algorithm)
 	if err != nil {
@@ -127,7 +127,7 @@ func (b *s3Backend) put(of subject, o bucket.Object, r io.Reader, request any, a
 	return stored, nil
 }
 
-// versionID returns the version of an object as S3 shows it. Buckets that have never kept versions show none.
+// versionID returns an object's version ID as S3 reports it. Buckets that never had versioning report none.
 func (b *s3Backend) versionID(name string, o bucket.Object) (*string, error) {
 	if o.Version != "" {
 		return &o.Version, nil
@@ -138,20 +138,20 @@ func (b *s3Backend) versionID(name string, o bucket.Object) (*string, error) {
 	return new(nullVersion), nil
 }
 
-// nullVersion is the version of objects that were stored while their bucket kept no versions.
+// nullVersion is the version ID of objects stored while versioning was off.
 const nullVersion = "null"
 
-// selected is the part of an object that a request wants.
+// selected is the part of an object that a request asks for.
 type selected struct {
 	bucket.Object
 	version        *string // as versionID returns it
 	offset, length int64
 	contentRange   *string // nil: the whole object
-	parts          *int32  // number of parts of the object, if the request wants one
+	parts          *int32  // the object's part count, if the request asks for a single part
 	sums           map[string]string
 }
 
-// checkVersion refuses a version that no object can have.
+// checkVersion rejects a malformed version ID.
 func checkVersion(id string) error {
 	for _, r := range id {
 		if !('0' <= r && r <= '9' || 'a' <= r && r <= 'z' || 'A' <= r && r <= 'Z') {
@@ -161,7 +161,7 @@ func checkVersion(id string) error {
 	return nil
 }
 
-// head returns a version of an object. For a delete marker it returns the marker, and an error.
+// head returns a version of an object. For a delete marker it returns both the marker and an error.
 func (b *s3Backend) head(of subject) (bucket.Object, error) {
 	if err := checkVersion(of.version); err != nil {
 		return bucket.Object{}, err
@@ -170,7 +170,7 @@ func (b *s3Backend) head(of subject) (bucket.Object, error) {
 	return o, apiError(err, of)
 }
 
-// find returns what a GET or HEAD wants. For a delete marker it returns the marker, and an error.
+// find returns the data that a GET or HEAD asks for. For a delete marker it returns both the marker and an error.
 func (b *s3Backend) find(ctx context.Context, of subject, cond backend.PreConditions, ranges string, part *int32, sums bool) (*selected, error) {
 	o, err := b.head(of)
 	if err != nil {
@@ -219,7 +219,7 @@ func (b *s3Backend) find(ctx context.Context, of subject, cond backend.PreCondit
 			s.contentRange = new(fmt.Sprintf("bytes %d-%d/%d", offset, offset+length-1, o.Size))
 		}
 	}
-	if sums && s.length == o.Size { // they belong to the whole object
+	if sums && s.length == o.Size { // the checksums cover the whole object
 		s.sums = o.Checksums
 	}
 	return s, nil
@@ -233,7 +233,7 @@ func optional(m map[string]string, name string) *string {
 	return nil
 }
 
-// HeadObject returns what is known about an object.
+// HeadObject returns an object's metadata.
 func (b *s3Backend) HeadObject(ctx context.Context, in *s3.HeadObjectInput) (*s3.HeadObjectOutput, error) {
 	of := subject{bucket: text(in.Bucket), key: text(in.Key), version: text(in.VersionId)}
 	s, err := b.find(ctx, of, backend.PreConditions{
@@ -259,7 +259,7 @@ func (b *s3Backend) HeadObject(ctx context.Context, in *s3.HeadObjectInput) (*s3
 	return out, nil
 }
 
-// GetObject returns the bytes of an object, and what is known about it.
+// GetObject returns an object's data and metadata.
 func (b *s3Backend) GetObject(ctx context.Context, in *s3.GetObjectInput) (*s3.GetObjectOutput, error) {
 	of := subject{bucket: text(in.Bucket), key: text(in.Key), version: text(in.VersionId)}
 	s, err := b.find(ctx, of, backend.PreConditions{
@@ -290,7 +290,8 @@ func (b *s3Backend) GetObject(ctx context.Context, in *s3.GetObjectInput) (*s3.G
 	return out, nil
 }
 
-// GetObjectAttributes returns the ETag, size and checksum of an object. versitygw removes what the request does not want.
+// GetObjectAttributes returns the ETag, size and checksum of an object. versitygw removes what the request did not ask
+// for.
 func (b *s3Backend) GetObjectAttributes(ctx context.Context, in *s3.GetObjectAttributesInput) (s3response.GetObjectAttributesResponse, error) {
 	var none s3response.GetObjectAttributesResponse
 	of := subject{bucket: text(in.Bucket), key: text(in.Key), version: text(in.VersionId)}
@@ -321,7 +322,7 @@ func (b *s3Backend) GetObjectAttributes(ctx context.Context, in *s3.GetObjectAtt
 	return out, nil
 }
 
-// objectParts returns a page of the parts of an object that was a multipart upload. nil is the default limit.
+// objectParts returns one page of a multipart object's parts. A nil limit selects the default.
 func (b *s3Backend) objectParts(of subject, o bucket.Object, marker string, limit *int32) (*objectParts, error) {
 	page := &objectParts{PartsCount: o.Parts}
 	page.MaxParts = int(*cmp.Or(limit, new(int32(partsPerPage))))

@@ -18,24 +18,25 @@ import (
 	"zeph/gateway/s3/bucket"
 )
 
-// The names of documents in the settings of a bucket. They are stored, so they must not change.
+// Keys of a bucket's settings. They are stored, so they must not change.
 const (
 	settingACL         = "acl"          // JSON of auth.ACL
-	settingPolicy      = "policy"       // JSON, as the client has sent it
-	settingCORS        = "cors"         // XML, as the client has sent it
+	settingPolicy      = "policy"       // JSON, as the client sent it
+	settingCORS        = "cors"         // XML, as the client sent it
 	settingOwnership   = "ownership"    // one of types.ObjectOwnership
 	settingTags        = "tags"         // JSON of a map
 	settingLock        = "lock"         // JSON of auth.BucketLockConfig
 	settingLifecycle   = "lifecycle"    // XML of lifecycle
-	settingMinimumSize = "minimum-size" // the lifecycle's minimumSizeHeader; none: the default
-	settingNextPass    = "next-pass"    // time of the next pass of the lifecycle, as RFC 3339; none: now
+	settingMinimumSize = "minimum-size" // the lifecycle's minimumSizeHeader; absent for the default
+	settingNextPass    = "next-pass"    // RFC 3339 time of the next lifecycle pass; absent if it is due now
 )
 
-// packFrom is the length in bytes from which documents are compressed. All settings of a bucket share one row of 64 KiB, and some
-// clients write long policies.
+// packFrom is the length in bytes at which documents are compressed. All settings of a bucket share one 64 KiB omap
+// entry, and some clients write long policies.
 const packFrom = 1 << 10
 
-// pack returns a document as it is stored: compressed if it is long. No document begins with the two bytes that begin compressed ones.
+// pack returns a document in its stored form, which is compressed if the document is long. No plain document starts
+// with the two magic bytes of a compressed one.
 func pack(doc []byte) []byte {
 	if len(doc) < packFrom {
 		return bytes.Clone(doc)
@@ -59,7 +60,7 @@ func unpack(stored []byte) ([]byte, error) {
 	return io.ReadAll(r)
 }
 
-// change changes a bucket in one atomic step.
+// change updates a bucket atomically.
 func (b *s3Backend) change(name string, f func(*bucket.Bucket) error) error {
 	name = strings.Clone(name)
 	return apiError(b.store.Change(b.ctx, name, f), subject{bucket: name})
@@ -82,7 +83,7 @@ func setSetting(e *bucket.Bucket, setting string, doc []byte) {
 	}
 }
 
-// get returns a document of a bucket's settings. If there is none it returns the error with the code missing.
+// get returns a document from a bucket's settings, or the error with the code given in missing if there is none.
 func (b *s3Backend) get(name, setting string, missing s3err.ErrorCode) ([]byte, error) {
 	name = strings.Clone(name)
 	e, err := b.bucket(name)
@@ -209,7 +210,8 @@ func (b *s3Backend) DeleteBucketTagging(_ context.Context, name string) error {
 	return b.set(name, settingTags, nil)
 }
 
-// PutObjectLockConfiguration sets the object lock of a bucket. Locks protect versions, so the bucket must keep them.
+// PutObjectLockConfiguration configures object lock for a bucket. Locks protect versions, so versioning must be
+// enabled.
 func (b *s3Backend) PutObjectLockConfiguration(_ context.Context, name string, config []byte) error {
 	var parsed auth.BucketLockConfig
 	if err := json.Unmarshal(config, &parsed); err != nil {

@@ -6,9 +6,9 @@
 //
 // The files:
 //
-//   - server*.go: the HTTP server, buckets that exist from the start, and clients of any region
+//   - server*.go: the HTTP server, buckets created at startup, and support for any region
 //   - request*.go: the steps above; request_operations.go has the table of operations and their inputs
-//   - access*.go: access keys, the caps of the entities to which they belong, and users of the gateway
+//   - access*.go: access keys, the caps of the entities to which they belong, and gateway users
 //   - policy.go: the parts of bucket policies that versitygw would skip
 //   - backend*.go: executing requests that have been validated and authorized
 //   - lifecycle*.go: lifecycle rules, which versitygw does not have, and the removal of what has expired

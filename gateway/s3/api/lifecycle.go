@@ -12,26 +12,26 @@ import (
 )
 
 const (
-	maxRules = 1000      // of a bucket
+	maxRules = 1000      // per bucket
 	maxDays  = 1<<31 - 1 // in a rule, as on AWS; far more would overflow into a date in the past
 )
 
-// lifecycleName is the name of the element with a lifecycle.
+// lifecycleName is the name of a lifecycle document's root element.
 var lifecycleName = xml.Name{Space: "http://s3.amazonaws.com/doc/2006-03-01/", Local: "LifecycleConfiguration"}
 
-// lifecycle says which objects of a bucket are removed when they have reached an age.
+// lifecycle is a bucket's lifecycle configuration: the rules that expire objects by age.
 type lifecycle struct {
 	XMLName xml.Name // lifecycleName; some clients leave out the namespace
 	Rules   []rule   `xml:"Rule"`
 }
 
-// rule is a rule of a lifecycle. Absent elements are nil, so that GET returns what PUT was given.
+// rule is a lifecycle rule. Absent elements are nil, so that GET returns what PUT was given.
 type rule struct {
 	ID         string      `xml:"ID"`
 	Status     string      `xml:"Status"`     // Enabled or Disabled
-	Prefix     *string     `xml:"Prefix"`     // in the place of a filter, from old clients
+	Prefix     *string     `xml:"Prefix"`     // sent by old clients instead of a filter
 	Filter     *ruleFilter `xml:"Filter"`     // nil: all objects
-	Expiration *expiration `xml:"Expiration"` // of current versions
+	Expiration *expiration `xml:"Expiration"` // applies to current versions
 	Noncurrent *noncurrent `xml:"NoncurrentVersionExpiration"`
 	Abort      *abort      `xml:"AbortIncompleteMultipartUpload"`
 }
@@ -57,7 +57,7 @@ type ruleTag struct {
 	Value string `xml:"Value"`
 }
 
-// expiration removes objects, or in a bucket with versions adds delete markers. It has one of its fields.
+// expiration removes objects, or adds delete markers in a versioned bucket. Exactly one field is set.
 type expiration struct {
 	Days    *int  `xml:"Days"`
 	Date    *date `xml:"Date"`
@@ -75,10 +75,10 @@ func (d *date) UnmarshalText(text []byte) (err error) {
 	return err
 }
 
-// noncurrent removes older versions.
+// noncurrent expires noncurrent versions.
 type noncurrent struct {
 	Days *int `xml:"NoncurrentDays"`          // since the version was replaced
-	Keep *int `xml:"NewerNoncurrentVersions"` // number of older versions that stay
+	Keep *int `xml:"NewerNoncurrentVersions"` // number of noncurrent versions to keep
 }
 
 // abort removes multipart uploads that were not completed.
@@ -115,7 +115,7 @@ func parseLifecycle(doc []byte) (*lifecycle, error) {
 	return &l, nil
 }
 
-// check returns an error if a rule makes no sense, or needs what Zeph does not have.
+// check returns an error if a rule is invalid or needs a feature that Zeph does not support.
 func (r *rule) check() error {
 	malformed := s3err.GetAPIError(s3err.ErrMalformedXML)
 	if r.Status != "Enabled" && r.Status != "Disabled" || r.Prefix != nil && r.Filter != nil || len(r.ID) > 255 {
@@ -180,7 +180,7 @@ func (r *rule) check() error {
 	return nil
 }
 
-// filter returns the conditions of a rule. Those that are absent are empty or nil.
+// filter returns the conditions of a rule. Absent ones are empty or nil.
 func (r *rule) filter() (prefix string, tags []ruleTag, above, below *int64) {
 	first := r.Prefix
 	if f := r.Filter; f != nil {
@@ -248,8 +248,8 @@ func (l *lifecycle) expiresMarker(o *bucket.Object, now time.Time) bool {
 	return false
 }
 
-// expiresOlder reports whether a rule removes an older version. It was replaced at a time, and newer is the number of older versions
-// that are newer than this one.
+// expiresOlder reports whether a rule expires a noncurrent version, given when it was replaced and, in newer, how many
+// noncurrent versions are more recent.
 func (l *lifecycle) expiresOlder(o *bucket.Object, replaced time.Time, newer int, now time.Time) bool {
 	for i := range l.Rules {
 		r := &l.Rules[i]

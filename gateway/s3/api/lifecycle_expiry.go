@@ -12,12 +12,12 @@ import (
 	"zeph/gateway/s3/bucket"
 )
 
-// The lifecycle of a bucket removes objects in passes. All rules count days that end at midnight UTC, so one pass a day is enough, and
-// one after each change of the rules.
+// Lifecycle rules are applied in passes over a bucket. All rules count days that end at midnight UTC, so it is enough
+// to run one pass a day and one after each change to the rules.
 const (
-	passCheck = 5 * time.Minute // between two looks for buckets that need a pass
-	passLease = time.Hour       // for which other gateways leave a pass to the one that has begun it
-	passPage  = 1000            // versions that are read at a time
+	passCheck = 5 * time.Minute // interval between checks for buckets that need a pass
+	passLease = time.Hour       // how long other gateways leave a pass to the one that started it
+	passPage  = 1000            // versions read per request
 )
 
 var (
@@ -25,7 +25,7 @@ var (
 	errChanged = errors.New("the object was replaced, tagged or locked since it was listed")
 )
 
-// runLifecycles removes objects as the lifecycles of their buckets say, until ctx ends.
+// runLifecycles expires objects according to their buckets' lifecycle rules until ctx is done.
 func (b *s3Backend) runLifecycles(ctx context.Context, log *slog.Logger) {
 	tick := time.NewTicker(passCheck)
 	defer tick.Stop()
@@ -75,7 +75,7 @@ func needsPass(e *bucket.Bucket, now time.Time) bool {
 	return err != nil || !now.Before(next)
 }
 
-// pass goes once through a bucket, and removes what its lifecycle says.
+// pass is one scan of a bucket that removes whatever has expired.
 type pass struct {
 	store   *bucket.Store
 	bucket  string
@@ -84,7 +84,7 @@ type pass struct {
 	removed int
 }
 
-// run makes the pass, unless another gateway does.
+// run performs the pass, unless another gateway is already doing so.
 func (p *pass) run(ctx context.Context) error {
 	err := p.store.Change(ctx, p.bucket, func(e *bucket.Bucket) (err error) {
 		if !needsPass(e, p.now) {
@@ -112,7 +112,8 @@ func (p *pass) run(ctx context.Context) error {
 	})
 }
 
-// scope returns the longest prefix that those enabled rules have in common that satisfy has. It reports whether there are any.
+// scope returns the longest common prefix of the enabled rules that satisfy has, and reports whether there are any such
+// rules.
 func (l *lifecycle) scope(has func(*rule) bool) (prefix string, ok bool) {
 	for i := range l.Rules {
 		r := &l.Rules[i]
@@ -130,13 +131,13 @@ func (l *lifecycle) scope(has func(*rule) bool) (prefix string, ok bool) {
 	return prefix, ok
 }
 
-// removal is a version to remove. Without ID it is the current version of an object.
+// removal is a version to remove. An empty ID means the current version of an object.
 type removal struct {
 	bucket.Object
 	id string
 }
 
-// versions removes versions of objects.
+// versions expires object versions.
 func (p *pass) versions(ctx context.Context) error {
 	prefix, ok := p.rules.scope(func(r *rule) bool { return r.Expiration != nil || r.Noncurrent != nil })
 	if !ok {
@@ -146,7 +147,7 @@ func (p *pass) versions(ctx context.Context) error {
 		batch  []removal
 		marker *bucket.Object // a current delete marker, until it is known whether it has older versions
 		last   bucket.Object  // the version before this one in the list, which is newer
-		older  int            // number of older versions of the key that have passed
+		older  int            // number of noncurrent versions of the key seen so far
 		errs   []error
 	)
 	flush := func() {
@@ -173,7 +174,7 @@ func (p *pass) versions(ctx context.Context) error {
 				batch = append(batch, removal{o, ""})
 			}
 		case o.Key != last.Key || o.Modified.After(last.Modified):
-			// The key has changed during the listing. The next pass sees it in order.
+			// The key changed during the listing. The next pass will see it in order.
 		default:
 			marker = nil
 			if p.rules.expiresOlder(&o, last.Modified, older, p.now) && !isLocked(o, p.now, false) {
@@ -191,7 +192,7 @@ func (p *pass) versions(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// versionOf returns the version of an object as the store's methods want it.
+// versionOf returns an object's version ID in the form that the store expects.
 func versionOf(o *bucket.Object) string {
 	if o.Version == "" {
 		return nullVersion
@@ -239,14 +240,14 @@ func (p *pass) remove(ctx context.Context, batch []removal) []error {
 		switch {
 		case err == nil:
 			p.removed++
-		case !isMissing(err) && !errors.Is(err, errChanged): // otherwise a client was faster
+		case !isMissing(err) && !errors.Is(err, errChanged): // otherwise a client got there first
 			errs = append(errs, err)
 		}
 	}
 	return errs
 }
 
-// uploads ends multipart uploads that were not completed.
+// uploads aborts expired multipart uploads.
 func (p *pass) uploads(ctx context.Context) error {
 	prefix, ok := p.rules.scope(func(r *rule) bool { return r.Abort != nil })
 	if !ok {

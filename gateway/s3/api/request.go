@@ -15,7 +15,7 @@ import (
 	"github.com/versity/versitygw/s3err"
 )
 
-// router serves the S3 requests of one region. It replaces versitygw's router, which takes a request with an unknown
+// router serves the S3 requests of one region. It replaces versitygw's router, which mistakes a request with an unknown
 // subresource for a plain PUT or DELETE, but it calls versitygw's signature checks and controllers.
 type router struct {
 	backend    *permitted
@@ -111,7 +111,7 @@ func (r *request) resolve() error {
 	return middlewares.BucketObjectNameValidator()(r)
 }
 
-// applyCORS sets the CORS headers first, so that a page can read errors, too.
+// applyCORS sets the CORS headers first, so that a web page can also read error responses.
 func (r *request) applyCORS() error {
 	if r.bucket == "" {
 		return middlewares.ApplyDefaultCORS(r.origin)(r)

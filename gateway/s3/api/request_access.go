@@ -17,7 +17,7 @@ import (
 	"zeph/gateway/s3/bucket"
 )
 
-// versionActions has the action that replaces another one when a request names a version.
+// versionActions maps an action to the one that replaces it when a request names a version.
 var versionActions = map[auth.Action]auth.Action{
 	auth.GetObjectAction:           auth.GetObjectVersionAction,
 	auth.GetObjectAttributesAction: auth.GetObjectVersionAttributesAction,
@@ -27,7 +27,7 @@ var versionActions = map[auth.Action]auth.Action{
 	auth.DeleteObjectTaggingAction: auth.DeleteObjectVersionTaggingAction,
 }
 
-// headerActions has the action that a header of a new object needs in addition to s3:PutObject.
+// headerActions maps a header of a new object to the action that it needs in addition to s3:PutObject.
 var headerActions = map[string]auth.Action{
 	"x-amz-tagging":                auth.PutObjectTaggingAction,
 	"x-amz-object-lock-legal-hold": auth.PutObjectLegalHoldAction,
@@ -220,7 +220,7 @@ func checkPrivate(ctx context.Context, of subject, o *bucket.Object) error {
 	if who := r.account().Access; who != "" && (who == o.Owner || who == e.Owner) {
 		return nil
 	}
-	action := auth.GetObjectAction // of a copy
+	action := auth.GetObjectAction // the source of a copy
 	if r.reads() {
 		action = r.actions()[0]
 	}

@@ -11,8 +11,8 @@ import (
 	"github.com/versity/versitygw/s3err"
 )
 
-// schema has the elements that an XML element may contain, by name. An element with a nil schema contains text. A name
-// that ends with * may be repeated, and one that ends with ! is valid in S3 but not implemented.
+// schema lists the elements that an XML element may contain, by name. An element with a nil schema contains text. A
+// name that ends with * may be repeated, and one that ends with ! is valid in S3 but not implemented.
 //
 // encoding/xml skips unknown elements and keeps the last of repeated ones, so documents are checked first.
 type schema map[string]schema

@@ -14,7 +14,7 @@ import (
 	"github.com/versity/versitygw/s3err"
 )
 
-// Inputs that every operation takes.
+// Inputs that every operation accepts.
 const (
 	signatureParameters = "X-Amz-Algorithm X-Amz-Credential X-Amz-Date X-Amz-Expires X-Amz-SignedHeaders " +
 		"X-Amz-Signature X-Amz-Security-Token X-Amz-Content-Sha256"
@@ -36,9 +36,8 @@ const (
 const queryHeaders = "x-amz-* content-type content-encoding content-disposition content-language " +
 	"cache-control content-md5"
 
-// defaults has the values of unimplemented features that every operation accepts. They ask for what the gateway does
-// anyway, with one exception: many clients send AES256 by default, so it is accepted although nothing is
-// encrypted.
+// defaults lists the values of unimplemented features that every operation accepts. They ask for what the gateway does
+// anyway, with one exception: many clients send AES256 by default, so it is accepted although nothing is encrypted.
 var defaults = map[string][]string{
 	"x-amz-acl":                    {"private", "bucket-owner-read", "bucket-owner-full-control"},
 	"x-amz-storage-class":          {"STANDARD"},
@@ -206,7 +205,7 @@ func (r *request) checkParameter(name, value string) error {
 	return r.checkInput("query parameter", name, value, taken)
 }
 
-// moveToHeader makes a header of a query parameter with a lowercase name.
+// moveToHeader turns a query parameter, given by its lowercase name, into a header.
 func (r *request) moveToHeader(name, value string) error {
 	// The framing of the body is decided before the signature is verified, so it has to be in real headers.
 	taken := (r.op.takes(name) || lists(commonHeaders, name)) && !lists("x-amz-trailer x-amz-decoded-content-length", name)

@@ -24,7 +24,7 @@ type operation struct {
 
 	action   auth.Action // what a policy must allow
 	body     bodyKind
-	document schema // of the XML body; nil: the body is not XML
+	document schema // schema of the XML body; nil if the body is not XML
 	serve    func(*request) (*response, error)
 }
 
@@ -265,7 +265,8 @@ func (r *request) misrouted() error {
 	return nil
 }
 
-// checkID returns an error if x-id, in which SDKs name the operation, names another one than was selected.
+// checkID returns an error if x-id, in which SDKs name the operation, names a different operation from the selected
+// one.
 func (r *request) checkID() error {
 	if id := r.Query("x-id", r.op.name); id != r.op.name && r.Method() != http.MethodHead {
 		return notImplemented("%s is not implemented, or the request is missing a part of it.", id)

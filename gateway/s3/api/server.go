@@ -33,16 +33,16 @@ type Credentials struct {
 type Config struct {
 	Store  *bucket.Store
 	Client *client.Client
-	Pool   string       // name of the pool with the buckets and the access keys; caps name it
-	Root   Credentials  // of a user that may do everything; zero: there is none
-	Region string       // the only one that clients may use; "": they may use any
-	Domain string       // name of this server, if clients address a bucket as BUCKET.DOMAIN, too; "": they do not
-	Origin string       // "*" or the origin of a page, which may use buckets without a CORS configuration; "": none may
-	Memory int64        // bytes that requests may take together, roughly; 0: no limit but their number
-	Log    *slog.Logger // nil: none
+	Pool   string       // pool that holds the buckets and access keys, as named in caps
+	Root   Credentials  // credentials of the root user, who may do everything; zero for none
+	Region string       // the only region that clients may use; empty to accept any
+	Domain string       // enables virtual-hosted addressing (BUCKET.DOMAIN); empty to disable it
+	Origin string       // origin (or "*") allowed to use buckets that have no CORS configuration; empty for none
+	Memory int64        // approximate memory budget for all requests, in bytes; 0 limits only their number
+	Log    *slog.Logger // nil disables logging
 }
 
-// requests returns how many requests may be under way.
+// requests returns how many requests may be in flight.
 func (c *Config) requests() int {
 	if c.Memory == 0 {
 		return maxRequests
@@ -50,16 +50,16 @@ func (c *Config) requests() int {
 	return int(min(maxRequests, max(minRequests, c.Memory/requestMemory)))
 }
 
-// DefaultRegion is the region that clients use if they are not configured.
+// DefaultRegion is the region that clients use when none is configured.
 const DefaultRegion = "us-east-1"
 
-// Limits of a server. Clients repeat a request that is refused because too many others are under way.
+// Server limits. Clients retry a request that is rejected because too many others are in flight.
 const (
 	maxConnections = 16 << 10
 	minRequests    = 16
 	maxRequests    = 1 << 10
-	requestMemory  = 8 << 20         // bytes that a large upload takes: 64 at a time took 450 MB
-	idleTimeout    = 3 * time.Minute // of a connection without requests
+	requestMemory  = 8 << 20         // memory used by one large upload: 64 concurrent uploads took 450 MB
+	idleTimeout    = 3 * time.Minute // how long an idle connection stays open
 )
 
 // Server serves the buckets of a pool.
@@ -70,7 +70,7 @@ type Server struct {
 	log     *slog.Logger
 }
 
-// setGlobals sets those settings of versitygw that all servers of a process share.
+// setGlobals applies the versitygw settings that all servers in a process share.
 var setGlobals = sync.OnceFunc(func() { utils.SetBucketNameValidationStrict(true) })
 
 // New returns a server. It starts nothing.
@@ -80,7 +80,8 @@ func New(cfg Config) (*Server, error) {
 		cfg.Log = slog.New(slog.DiscardHandler)
 	}
 	if cfg.Root == (Credentials{}) {
-		cfg.Root = Credentials{rand.Text(), rand.Text()} // versitygw needs a root user; this one is unknown to all
+		// Versitygw requires a root user, so generate one with secret credentials.
+		cfg.Root = Credentials{rand.Text(), rand.Text()}
 	}
 	if err := cfg.Root.Check(); err != nil {
 		return nil, fmt.Errorf("root user: %w", err)
@@ -99,12 +100,12 @@ func New(cfg Config) (*Server, error) {
 	if s.app, err = s.newApp(&cfg, cmp.Or(cfg.Region, DefaultRegion), first...); err != nil {
 		return nil, err
 	}
-	s.app.Server().Name = "Zeph" // in the header Server of answers
+	s.app.Server().Name = "Zeph" // for the Server response header
 	s.app.Server().IdleTimeout = idleTimeout
 	return s, nil
 }
 
-// newApp returns an HTTP server for a region. more are options that come first.
+// newApp returns an HTTP server for a region. The options in more are applied first.
 func (s *Server) newApp(cfg *Config, region string, more ...s3api.Option) (*fiber.App, error) {
 	root := middlewares.RootUserConfig{Access: cfg.Root.AccessKey, Secret: cfg.Root.SecretKey}
 	controller := controllers.New(s.backend, s.backend.access, nil, nil, nil, false, false, cfg.Domain, 0)
@@ -128,8 +129,8 @@ func (s *Server) newApp(cfg *Config, region string, more ...s3api.Option) (*fibe
 	return appOf(inner)
 }
 
-// closeAfterChunks closes the connection after a request whose body has no length. versitygw may leave the end of such a body unread,
-// which would be taken for the next request. minio-go sends empty objects like that.
+// closeAfterChunks closes the connection after a request whose body has no length. versitygw may leave the end of such
+// a body unread, which would be parsed as the next request. minio-go sends empty objects like that.
 func closeAfterChunks(ctx fiber.Ctx) error {
 	err := ctx.Next()
 	if ctx.Request().Header.ContentLength() == -1 {
@@ -138,7 +139,8 @@ func closeAfterChunks(ctx fiber.Ctx) error {
 	return err
 }
 
-// healthChecks answers the health checks for which many compose files of MinIO's users ask. No bucket can be called minio/health.
+// healthChecks serves MinIO's health endpoints, which many compose files probe. They cannot collide with a bucket,
+// since none can be called minio/health.
 func healthChecks() []s3api.Option {
 	var all []s3api.Option
 	for _, check := range []string{"live", "ready", "cluster"} {
@@ -149,8 +151,8 @@ func healthChecks() []s3api.Option {
 	return all
 }
 
-// appOf returns the HTTP server of versitygw, which keeps it to itself, and listens only at addresses. Tests need a free port, and
-// the program has to know its port before it serves.
+// appOf extracts versitygw's private HTTP server. versitygw can only listen on an address, but tests need a free port
+// and the daemon has to know its port before it serves.
 func appOf(s *s3api.S3ApiServer) (*fiber.App, error) {
 	field := reflect.ValueOf(s).Elem().FieldByName("app")
 	if !field.IsValid() || field.Type() != reflect.TypeFor[*fiber.App]() {
@@ -159,7 +161,8 @@ func appOf(s *s3api.S3ApiServer) (*fiber.App, error) {
 	return (*fiber.App)(field.UnsafePointer()), nil
 }
 
-// Serve serves the connections of l until Close is called. It closes l. Meanwhile it removes objects whose lifecycles say so.
+// Serve accepts connections on l until Close is called, and then closes l. It also applies lifecycle rules in the
+// background.
 func (s *Server) Serve(l net.Listener) error {
 	ctx, stop := context.WithCancel(s.backend.ctx)
 	var background sync.WaitGroup
@@ -170,7 +173,7 @@ func (s *Server) Serve(l net.Listener) error {
 	return s.app.Listener(l, fiber.ListenConfig{DisableStartupMessage: true})
 }
 
-// Close accepts no more connections, and waits for requests under way until ctx ends. Then it ends them.
+// Close stops accepting connections and waits for requests in flight. When ctx is done, it cancels the remaining ones.
 func (s *Server) Close(ctx context.Context) error {
 	err := s.app.ShutdownWithContext(ctx)
 	s.backend.Shutdown()

@@ -16,13 +16,13 @@ import (
 	"github.com/versity/versitygw/s3err"
 )
 
-// BucketSpec describes a bucket that exists from the start, as the images of MinIO do: NAME or NAME:POLICY.
+// BucketSpec describes a bucket to create at startup, in the syntax of MinIO's images: NAME or NAME:POLICY.
 type BucketSpec struct {
 	Name   string
-	Policy string // what everybody may do without an access key; "": nothing
+	Policy string // what anonymous clients may do; empty for nothing
 }
 
-// publicActions are the actions that each policy of a BucketSpec permits to everybody.
+// publicActions are the actions that each policy of a BucketSpec grants to anonymous clients.
 var publicActions = map[string][]auth.Action{
 	"none":     nil,
 	"download": {auth.GetObjectAction, auth.ListBucketAction},

@@ -20,20 +20,20 @@ import (
 	"github.com/versity/versitygw/s3err"
 )
 
-// oldPresigned accepts presigned URLs with signatures of version 2. boto3 makes them unless it is configured otherwise. versitygw
-// knows version 4 only, so a valid URL is signed again, for the time that it has left.
+// oldPresigned accepts Signature Version 2 presigned URLs, which boto3 generates by default. versitygw supports only
+// version 4, so a valid URL is re-signed for its remaining lifetime.
 type oldPresigned struct {
 	iam    auth.IAMService
 	region string
 }
 
-// maxPresigned is how long a presigned URL of version 4 can be valid.
+// maxPresigned is how long a version 4 presigned URL can be valid.
 const maxPresigned = 7 * 24 * time.Hour
 
-// oldParameters are the parameters of a presigned URL of version 2.
+// oldParameters are the parameters of a version 2 presigned URL.
 var oldParameters = []string{"AWSAccessKeyId", "Signature", "Expires"}
 
-// signedParameters are the other parameters that a signature of version 2 includes.
+// signedParameters are the other parameters that a version 2 signature covers.
 var signedParameters = []string{
 	"acl", "cors", "delete", "lifecycle", "location", "logging", "notification", "object-lock", "partNumber", "policy", "replication",
 	"requestPayment", "response-cache-control", "response-content-disposition", "response-content-encoding", "response-content-language",
@@ -41,13 +41,13 @@ var signedParameters = []string{
 	"versions", "website",
 }
 
-// listParameters only select what a listing returns. Signatures of version 2 do not include them.
+// listParameters only select what a listing returns. Version 2 signatures do not cover them.
 var listParameters = []string{
 	"continuation-token", "delimiter", "encoding-type", "fetch-owner", "key-marker", "list-type", "marker", "max-keys", "max-uploads",
 	"prefix", "start-after", "upload-id-marker", "version-id-marker",
 }
 
-// handle signs a request anew if its URL has a valid signature of version 2. It is a middleware.
+// handle is a middleware that re-signs a request whose URL has a valid version 2 signature.
 func (o *oldPresigned) handle(ctx fiber.Ctx) error {
 	args := ctx.Request().URI().QueryArgs()
 	if !slices.ContainsFunc(oldParameters, args.Has) {
@@ -104,7 +104,7 @@ func (o *oldPresigned) sign(ctx fiber.Ctx) error {
 	return nil
 }
 
-// newURI returns the path and the parameters of a request, with a signature of version 4.
+// newURI returns the path and the parameters of a request, with a version 4 signature.
 func (o *oldPresigned) newURI(ctx fiber.Ctx, path string, query url.Values, accessKey, secret string, now time.Time, valid time.Duration) string {
 	headers := append(amazonHeaders(ctx), "host:"+string(ctx.Request().Host())+"\n")
 	slices.Sort(headers)
@@ -131,7 +131,7 @@ func (o *oldPresigned) newURI(ctx fiber.Ctx, path string, query url.Values, acce
 	return path + "?" + parameters + "&X-Amz-Signature=" + hex.EncodeToString(key)
 }
 
-// escape replaces the plus signs by which Go encodes spaces.
+// escape replaces the plus signs with which Go encodes spaces.
 func escape(encoded string) string { return strings.ReplaceAll(encoded, "+", "%20") }
 
 func sign(h func() hash.Hash, key []byte, text string) []byte {
@@ -152,7 +152,7 @@ func amazonHeaders(ctx fiber.Ctx) []string {
 	return all
 }
 
-// oldStringToSign returns what a signature of version 2 signs, if it is in an URL.
+// oldStringToSign returns the string that a version 2 signature in a URL signs.
 func oldStringToSign(ctx fiber.Ctx, path string, query url.Values) string {
 	var parameters []string
 	for _, name := range signedParameters {

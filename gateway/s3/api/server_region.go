@@ -8,8 +8,9 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// regions lets clients use any region. Other S3 servers for development do so, and programs are configured for many regions. versitygw
-// accepts one region only, so each region gets an HTTP server of its own, which is a table of functions without connections.
+// regions lets clients use any region, as other S3 servers for development do, since applications come configured for
+// many different ones. versitygw accepts only one region, so each region gets its own HTTP server, which is just a
+// routing table without connections.
 type regions struct {
 	build func(region string) (*fiber.App, error)
 
@@ -20,7 +21,7 @@ type regions struct {
 // maxRegions limits the memory that requests with made-up regions can take.
 const maxRegions = 16
 
-// handle passes a request for another region than the default one to the server of that region. It is a middleware.
+// handle is a middleware that forwards a request for a non-default region to that region's server.
 func (r *regions) handle(ctx fiber.Ctx) error {
 	name := regionOf(ctx)
 	if name == "" || name == DefaultRegion {
@@ -41,7 +42,7 @@ func (r *regions) handler(name string) (fasthttp.RequestHandler, error) {
 	if h := r.handlers[name]; h != nil {
 		return h, nil
 	}
-	name = strings.Clone(name) // the HTTP server uses its memory for the next request
+	name = strings.Clone(name) // the HTTP server reuses this memory for the next request
 	app, err := r.build(name)
 	if err != nil {
 		return nil, err

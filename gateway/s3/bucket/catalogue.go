@@ -15,31 +15,33 @@ import (
 	"zeph/pkg/client"
 )
 
-// catalogueObject is the object of the default namespace with the buckets. Its omap has a row for each, a record as JSON.
+// catalogueObject is the object, in the default namespace, that lists the buckets. Its omap has one JSON record per
+// bucket.
 const catalogueObject = "buckets"
 
-// record is the row of a bucket in the catalogue.
+// record is a bucket's entry in the catalogue.
 type record struct {
 	Bucket
 	State string `json:"state,omitempty"`
 }
 
-// The states of a record. A gateway that exits during a creation or removal leaves the state, and the next request continues.
+// The states of a record. If a gateway exits while creating or removing a bucket, the state remains and the next
+// request resumes the work.
 const (
 	creating = "creating" // the index may be incomplete, so the bucket does not exist yet
 	removing = "removing" // the bucket exists, but its index may have been removed
 )
 
-// bucketLifetime is how long a gateway uses what it has read of a bucket.
+// bucketLifetime is how long a gateway caches a bucket's record.
 const bucketLifetime = time.Second
 
-// catalogue keeps what was read of buckets. The zero value is ready for use.
+// catalogue caches bucket records. The zero value is ready for use.
 type catalogue struct {
 	mu      sync.Mutex
-	changes int // by this gateway; what was read before one of them may be outdated
+	changes int // counts this gateway's changes; a record read before one of them may be stale
 	known   map[string]knownBucket
 
-	// editing is held during an edit. The rows are in one object, so only one of several edits at the same time can succeed.
+	// editing serializes edits. All records are in one object, so only one of several concurrent edits could succeed.
 	editing sync.Mutex
 }
 
@@ -59,7 +61,7 @@ func (c *catalogue) get(name string) (*Bucket, int) {
 	return nil, c.changes
 }
 
-// keep keeps a bucket that was read, unless there was a change since.
+// keep caches a bucket, unless there has been a change since it was read.
 func (c *catalogue) keep(b *Bucket, changes int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -72,7 +74,7 @@ func (c *catalogue) keep(b *Bucket, changes int) {
 	c.known[b.Name] = knownBucket{b, time.Now().Add(bucketLifetime)}
 }
 
-// forget forgets a bucket that this gateway has changed.
+// forget evicts a bucket that this gateway has changed.
 func (c *catalogue) forget(name string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -80,7 +82,7 @@ func (c *catalogue) forget(name string) {
 	delete(c.known, name)
 }
 
-// Buckets returns up to limit buckets whose names begin with a prefix, after a name.
+// Buckets returns up to limit buckets whose names have the given prefix and sort after the given name.
 func (s *Store) Buckets(ctx context.Context, prefix, after string, limit int) ([]Bucket, error) {
 	var found []Bucket
 	if !utf8.ValidString(prefix) || limit <= 0 {
@@ -126,7 +128,7 @@ func (s *Store) record(ctx context.Context, name string) (*record, error) {
 	return parseRecord(name, value)
 }
 
-// parseRecord parses the row of a bucket.
+// parseRecord parses a bucket's catalogue entry.
 func parseRecord(name string, value []byte) (*record, error) {
 	r := &record{}
 	if err := json.Unmarshal(value, r); err != nil {
@@ -138,7 +140,7 @@ func parseRecord(name string, value []byte) (*record, error) {
 	return r, nil
 }
 
-// Bucket returns a bucket, or ErrNoBucket. It may be outdated by a second.
+// Bucket returns a bucket, or ErrNoBucket. The result may be up to a second stale.
 func (s *Store) Bucket(ctx context.Context, name string) (*Bucket, error) {
 	b, changes := s.catalogue.get(name)
 	if b == nil {
@@ -157,7 +159,7 @@ func (s *Store) Bucket(ctx context.Context, name string) (*Bucket, error) {
 	return &mine, nil
 }
 
-// edit changes the record of a bucket in one atomic step. f gets nil if there is none, and returns nil to remove it. It may be
+// edit updates a bucket's record atomically. f receives nil if there is no record, returns nil to remove it, and may be
 // called several times.
 func (s *Store) edit(ctx context.Context, name string, f func(*record) (*record, error)) error {
 	defer s.catalogue.forget(name)
@@ -171,7 +173,7 @@ func (s *Store) edit(ctx context.Context, name string, f func(*record) (*record,
 	}
 }
 
-// tryEdit is edit, but returns false if another program has changed the catalogue at the same time.
+// tryEdit is like edit, but returns false if another process changed the catalogue concurrently.
 func (s *Store) tryEdit(ctx context.Context, name string, f func(*record) (*record, error)) (done bool, err error) {
 	fail := func(err error) (bool, error) { return true, fmt.Errorf("change the bucket %s: %w", name, err) }
 	w := new(client.Write)
@@ -242,13 +244,13 @@ func (s *Store) Create(ctx context.Context, b Bucket) error {
 	}
 	return s.edit(ctx, b.Name, func(old *record) (*record, error) {
 		if old == nil || !old.Created.Equal(b.Created) {
-			return nil, ErrBucketExists // another request has created it at the same time
+			return nil, ErrBucketExists // another request created it concurrently
 		}
 		return &record{Bucket: b}, nil
 	})
 }
 
-// Change changes a bucket in one atomic step. It may call f several times.
+// Change updates a bucket atomically. It may call f several times.
 func (s *Store) Change(ctx context.Context, name string, f func(*Bucket) error) error {
 	return s.edit(ctx, name, func(old *record) (*record, error) {
 		if old == nil || old.State == creating {
@@ -261,7 +263,7 @@ func (s *Store) Change(ctx context.Context, name string, f func(*Bucket) error) 
 	})
 }
 
-// Remove removes an empty bucket. Uploads in progress end.
+// Remove removes an empty bucket and aborts its uploads in progress.
 func (s *Store) Remove(ctx context.Context, name string) error {
 	s.catalogue.forget(name)
 	b, err := s.space(ctx, name)
@@ -289,8 +291,8 @@ func (s *Store) Remove(ctx context.Context, name string) error {
 	})
 }
 
-// seal removes what a bucket without versions still has, and seals its index. It returns the name of the index's removal, and
-// ErrNotEmpty if there is a version.
+// seal clears out a bucket that holds no object versions and seals its index. It returns the name of the index removal,
+// or ErrNotEmpty if a version exists.
 func (b *space) seal(ctx context.Context) (removal string, err error) {
 	for {
 		err := b.empty(ctx)
@@ -308,8 +310,8 @@ func (b *space) seal(ctx context.Context) (removal string, err error) {
 	}
 }
 
-// empty removes what a bucket without versions still has: uploads in progress, and data that wait for their removal. It returns
-// ErrNotEmpty if there is a version.
+// empty clears out a bucket that holds no object versions, removing its uploads in progress and its garbage. It returns
+// ErrNotEmpty if a version exists.
 func (b *space) empty(ctx context.Context) error {
 	for _, err := range b.index.Scan(ctx, kindCurrent, "", index.Position{}).Expect(1).Rows() {
 		if err != nil {
@@ -328,7 +330,7 @@ func (b *space) empty(ctx context.Context) error {
 	return b.sweep(ctx, func(*garbage) bool { return true })
 }
 
-// errSame ends an edit that would change nothing.
+// errSame aborts an edit that would change nothing.
 var errSame = errors.New("the bucket has this state")
 
 // setState sets the state of a bucket's record.
@@ -349,10 +351,10 @@ func (b *space) setState(ctx context.Context, state string) error {
 	return err
 }
 
-// creationTime is how long the creation of a bucket takes at most.
+// creationTime is the longest that creating a bucket can take.
 const creationTime = 10 * time.Minute
 
-// finish completes removals of buckets that were interrupted, and removes buckets whose creation was.
+// finish completes interrupted bucket removals and rolls back interrupted creations.
 func (s *Store) finish(ctx context.Context) error {
 	for row, err := range s.cfg.Pool.Omap(ctx, catalogueObject, "") {
 		if errors.Is(err, client.ErrNotFound) {

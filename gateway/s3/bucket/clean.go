@@ -15,20 +15,20 @@ import (
 	"zeph/pkg/client"
 )
 
-// garbage is data to remove after a time. It is a row in the index, so it is found after a crash.
+// garbage is data scheduled for removal. It is recorded in the index, so it is still found after a crash.
 type garbage struct {
 	Data   string    `json:"data"`
-	Listed bool      `json:"listed,omitempty"` // Data has a list of parts, whose data go, too
-	Upload bool      `json:"upload,omitempty"` // Data is the object of an upload, whose parts go, too
-	Needed string    `json:"needed,omitempty"` // with Upload: the list of the parts that stay
+	Listed bool      `json:"listed,omitempty"` // Data is a part list, and the parts' data is removed too
+	Upload bool      `json:"upload,omitempty"` // Data is an upload object, and its parts are removed too
+	Needed string    `json:"needed,omitempty"` // with Upload: the list of parts to keep
 	After  time.Time `json:"after"`
-	Run    string    `json:"run"` // the run that removes it, while it is alive
+	Run    string    `json:"run"` // the run responsible for removing it, as long as that run is alive
 }
 
 // cleaner removes garbage, and what dead runs have left behind.
 type cleaner struct {
 	store *Store
-	wake  chan struct{} // has an element after a change of due
+	wake  chan struct{} // signaled when due changes
 
 	mu    sync.Mutex
 	due   map[string]time.Time // by bucket: when garbage can be removed next
@@ -38,7 +38,7 @@ type cleaner struct {
 // sighting is what is known of another run.
 type sighting struct {
 	row   runRow
-	since time.Time // when this row was read first
+	since time.Time // when this entry was first read
 }
 
 func newCleaner(s *Store) *cleaner {
@@ -59,7 +59,7 @@ func (c *cleaner) expect(bucket string, at time.Time) {
 	}
 }
 
-// next returns a bucket whose garbage can be removed now, or how long to wait for one.
+// next returns a bucket whose garbage can be removed now, or else how long to wait for one.
 func (c *cleaner) next() (bucket string, wait time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -75,7 +75,7 @@ func (c *cleaner) next() (bucket string, wait time.Duration) {
 	return "", wait
 }
 
-// run removes garbage until the context ends.
+// run removes garbage until the context is done.
 func (c *cleaner) run(ctx context.Context) {
 	var watched time.Time
 	for ctx.Err() == nil {
@@ -105,14 +105,14 @@ func (c *cleaner) run(ctx context.Context) {
 	}
 }
 
-// cleanParallel is how many data the cleaner removes at a time.
+// cleanParallel is how many data objects the cleaner removes concurrently.
 const cleanParallel = 8
 
-// clean removes the garbage of a bucket whose time has come.
+// clean removes a bucket's garbage that is due.
 func (c *cleaner) clean(ctx context.Context, bucket string) error {
 	b, err := c.store.space(ctx, bucket)
 	if errors.Is(err, ErrNoBucket) {
-		return nil // its garbage was removed before
+		return nil // its garbage was already removed
 	}
 	if err != nil {
 		return err
@@ -134,7 +134,7 @@ func (c *cleaner) clean(ctx context.Context, bucket string) error {
 		return nil
 	}
 	if !next.IsZero() {
-		// Wait for more, because each sweep reads all garbage of the bucket.
+		// Let more accumulate, because each sweep reads all of the bucket's garbage.
 		c.expect(bucket, maxTime(next, time.Now().Add(c.store.cfg.Grace/4)))
 	}
 	return err
@@ -192,7 +192,7 @@ func (b *space) removeGarbage(ctx context.Context, g *garbage) error {
 	case g.Listed:
 		parts, err := b.parts(ctx, g.Data)
 		if errors.Is(err, client.ErrNotFound) {
-			return nil // removed before the gateway ended
+			return nil // removed before the gateway exited
 		}
 		if err != nil {
 			return err
@@ -206,7 +206,7 @@ func (b *space) removeGarbage(ctx context.Context, g *garbage) error {
 	return removeData(ctx, b.pool, g.Data)
 }
 
-// removeData removes data, if they exist.
+// removeData removes a data object if it exists.
 func removeData(ctx context.Context, pool client.Pool, name string) error {
 	if name == "" {
 		return nil
@@ -217,7 +217,7 @@ func removeData(ctx context.Context, pool client.Pool, name string) error {
 	return nil
 }
 
-// removeUpload removes the object of an upload that has ended, and the data of the parts that are not needed.
+// removeUpload removes the object of a completed or aborted upload, and the data of its unused parts.
 func (b *space) removeUpload(ctx context.Context, g *garbage) error {
 	_, err := b.pool.Apply(ctx, g.Data, new(client.Write).Exists().SetXattr(attrState, []byte(uploadEnded)))
 	if errors.Is(err, client.ErrNotFound) {

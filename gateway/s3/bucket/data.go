@@ -15,25 +15,26 @@ import (
 	"zeph/pkg/client"
 )
 
-// The attributes of a data object, from which a sweep finds the row that needs it.
+// The xattrs of a data object, which let a sweep find the index entry that references it.
 const (
 	attrKey    = "s3.key"    // the key of the S3 object
 	attrUpload = "s3.upload" // the object of the upload to which the part belongs
 )
 
-// dataID returns the part of a data object's name that makes it unique. The rest is the beginning of the key, for people.
+// dataID returns the part of a data object's name that makes it unique. The rest is a prefix of the key, for
+// readability.
 func dataID(name string) string {
 	id, _, _ := strings.Cut(name, ".")
 	return id
 }
 
-// dropTimeout is how long a failed request takes at most to remove its data.
+// dropTimeout limits how long a failed request spends removing its data.
 const dropTimeout = 5 * time.Second
 
 // nameKeyBytes is how much of a key is in the name of its data.
 const nameKeyBytes = 100
 
-// newName returns a new name for data of a key in a bucket. It begins with the ID of this run.
+// newName returns a unique name for a key's data object. The name starts with this run's ID.
 func (r *run) newName(ctx context.Context, bucket, key string) (string, error) {
 	id, err := r.touch(ctx, bucket)
 	if err != nil {
@@ -41,21 +42,21 @@ func (r *run) newName(ctx context.Context, bucket, key string) (string, error) {
 	}
 	if len(key) > nameKeyBytes {
 		key = key[:nameKeyBytes]
-		for !utf8.ValidString(key) { // the cut is within a character
+		for !utf8.ValidString(key) { // do not truncate in the middle of a character
 			key = key[:len(key)-1]
 		}
 	}
 	return fmt.Sprintf("%s-%x.%s", id, r.names.Add(1), key), nil
 }
 
-// data is what was stored of a body.
+// data describes a stored request body.
 type data struct {
-	name string // empty: the body was empty, so nothing was stored
+	name string // empty if the body was empty, in which case nothing was stored
 	size int64
 	md5  string
 }
 
-// storeData stores a body in a new object of the cluster. attrs are attributes besides the key.
+// storeData writes a body to a new Zeph object. attrs are xattrs to set in addition to the key.
 func (b *space) storeData(ctx context.Context, key string, body io.Reader, attrs map[string][]byte) (data, error) {
 	in := &bodyReader{r: body, sum: md5.New()}
 	in.peek()
@@ -74,12 +75,12 @@ func (b *space) storeData(ctx context.Context, key string, body io.Reader, attrs
 		}
 		d.name = name
 		if _, err := b.pool.Put(ctx, d.name, in, client.PutOptions{Xattrs: all}); err != nil {
-			if errors.Is(err, client.ErrUnknown) { // they may still be stored after their removal
+			if errors.Is(err, client.ErrUnknown) { // the write may still complete after the removal
 				b.store.run.leave()
 			}
 			b.dropData(ctx, d.name)
 			if in.err != nil && in.err != io.EOF {
-				err = in.err // as the caller's reader has returned it, so that the caller can branch on it
+				err = in.err // return the reader's error unwrapped, so that the caller can branch on it
 			}
 			return data{}, err
 		}
@@ -88,7 +89,7 @@ func (b *space) storeData(ctx context.Context, key string, body io.Reader, attrs
 	return d, nil
 }
 
-// dropData removes data that no row has ever named. If that fails, a later sweep removes them.
+// dropData removes data that no index entry has ever referenced. If it fails, a later sweep removes the data.
 func (b *space) dropData(ctx context.Context, name string) {
 	if name == "" {
 		return
@@ -101,7 +102,7 @@ func (b *space) dropData(ctx context.Context, name string) {
 	}
 }
 
-// bodyReader counts and hashes the bytes that are read through it. It keeps the error of the reader below.
+// bodyReader counts and hashes the bytes that are read through it. It records the underlying reader's error.
 type bodyReader struct {
 	r      io.Reader
 	sum    hash.Hash

@@ -24,8 +24,8 @@ func (o *ListOptions) commonPrefix(key string) string {
 	return key[:len(o.Prefix)+i+len(o.Delimiter)]
 }
 
-// start returns the position after which the listing begins. An After within a common prefix is behind all of its keys, because
-// an earlier page has shown it.
+// start returns the position after which the listing starts. An After within a common prefix skips all keys with that
+// prefix, because an earlier page has already returned it.
 func (o *ListOptions) start() index.Position {
 	if common := o.commonPrefix(o.After); common != "" {
 		return index.Position{Key: common, PastAll: true}
@@ -40,8 +40,8 @@ type pager struct {
 	used int // number of objects, uploads and common prefixes in the page
 }
 
-// add decides about the next item. It reports whether the caller has to add it to the page, and whether the page is full. If the
-// item is within a common prefix, it adds that, and moves the scans behind it.
+// add handles the next item. It reports whether the caller should add the item to the page, and whether the page is
+// full. For an item within a common prefix, it adds the prefix instead and advances the scans past it.
 func (p *pager) add(key, id string, scans ...*index.Scan) (item, full bool) {
 	common := p.opt.commonPrefix(key)
 	if n := len(p.page.Prefixes); common != "" && n > 0 && p.page.Prefixes[n-1] == common {
@@ -140,7 +140,7 @@ func (s *Store) ListVersions(ctx context.Context, bucket string, opt ListOptions
 	return &p.page, nil
 }
 
-// placeOf returns the place of a version, or "" if that is before all older versions of the key.
+// placeOf returns a version's sort position, or "" if it sorts before all noncurrent versions of the key.
 func (b *space) placeOf(ctx context.Context, key, version string) (string, error) {
 	if version != nullVersion {
 		return version, nil // it may have been removed since the last page
@@ -152,7 +152,7 @@ func (b *space) placeOf(ctx context.Context, key, version string) (string, error
 	return now.Null, nil
 }
 
-// byKey merges two scans in the order of the keys. For the same key, rows of the first scan come first.
+// byKey merges two scans in key order. For the same key, rows of the first scan come first.
 func byKey(one, two iter.Seq2[index.Row, error]) iter.Seq2[index.Row, error] {
 	return func(yield func(index.Row, error) bool) {
 		nextA, stopA := iter.Pull2(one)

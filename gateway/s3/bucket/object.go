@@ -10,14 +10,15 @@ import (
 	"zeph/pkg/client"
 )
 
-// Put stores an object, and returns it with Version, Modified, and ETag if that was empty. The MD5 hash of the body is the ETag
-// then. finish is called when the body was read, before the object appears: it may set checksums, or refuse. It may be nil.
+// Put stores an object and returns it with Version and Modified set. An empty ETag is set to the MD5 hash of the body.
+// If finish is not nil, it is called after the body has been read and before the object becomes visible; it may set
+// checksums or reject the object.
 func (s *Store) Put(ctx context.Context, bucket string, o Object, body io.Reader, c Conditions, finish func(*Object) error) (Object, error) {
 	b, err := s.space(ctx, bucket)
 	if err == nil {
 		err = checkKey(o.Key)
 	}
-	if err == nil && c != (Conditions{}) { // refuse a large body before it is read
+	if err == nil && c != (Conditions{}) { // reject a large body before reading it
 		err = b.checkNow(ctx, o.Key, c)
 	}
 	if err != nil {
@@ -49,8 +50,8 @@ func (s *Store) Put(ctx context.Context, bucket string, o Object, body io.Reader
 	return o, nil
 }
 
-// dropUnnamed removes data after a change that should have named them has failed. If the change may have happened, it keeps
-// them.
+// dropUnnamed removes data after the index update that should have referenced it has failed. It keeps the data if the
+// update may have been applied.
 func (b *space) dropUnnamed(ctx context.Context, name string, err error) {
 	if errors.Is(err, client.ErrUnknown) {
 		b.store.run.leave()
@@ -91,9 +92,9 @@ func (b *space) current(ctx context.Context, key string) (*current, error) {
 	return parseCurrent(key, value)
 }
 
-// Head returns a version of an object. Without version it returns the current one. If that is a delete marker, it returns the
-// marker and ErrNoKey. With the version of a marker it returns the marker and ErrMarker. The version "null" is the one without
-// an ID.
+// Head returns a version of an object, or the current one if version is empty. If the current version is a delete
+// marker, it returns the marker and ErrNoKey; if a marker is requested by its version, it returns the marker and
+// ErrMarker. The version "null" is the one without an ID.
 func (s *Store) Head(ctx context.Context, bucket, key, version string) (Object, error) {
 	b, err := s.space(ctx, bucket)
 	if err == nil {
@@ -147,7 +148,7 @@ func (b *space) head(ctx context.Context, key, version string) (*Object, error) 
 	}
 }
 
-// Edit changes what belongs to a version of an object besides its bytes. It may call f several times.
+// Edit changes the metadata of an object version. It may call f several times.
 func (s *Store) Edit(ctx context.Context, bucket, key, version string, f func(*Object) error) error {
 	b, err := s.space(ctx, bucket)
 	if err == nil {
@@ -170,7 +171,7 @@ func (s *Store) Edit(ctx context.Context, bucket, key, version string, f func(*O
 		if err := f(&changed); err != nil {
 			return err
 		}
-		// These belong to the bytes, or to the order of the versions. Only the newest version may become newer.
+		// These fields describe the data or order the versions. Only the newest version's time may advance.
 		changed.Version, changed.Marker = o.Version, o.Marker
 		if place != "" || changed.Modified.Before(o.Modified) {
 			changed.Modified = o.Modified
@@ -183,7 +184,7 @@ func (s *Store) Edit(ctx context.Context, bucket, key, version string, f func(*O
 	})
 }
 
-// Delete removes an object. In a bucket with versions it adds a delete marker, or removes the given version. It returns the
+// Delete removes an object. In a versioned bucket it adds a delete marker, or removes the given version. It returns the
 // marker that it has added or removed, or the removed version. If there is nothing to remove, it returns a zero Object.
 func (s *Store) Delete(ctx context.Context, bucket, key, version string, c Conditions) (Object, error) {
 	return s.remove(ctx, bucket, key, version, func(v *versions) error {

@@ -9,8 +9,8 @@ import (
 	"sync"
 )
 
-// Read returns a range of an object's bytes. The object comes from Head. Read returns when the first bytes have arrived. The data
-// stay until the reader is closed or has ended, even if the object is replaced.
+// Read returns a range of an object that Head returned. It blocks until the first bytes arrive. The data stays readable
+// until the reader is closed or exhausted, even if the object is replaced.
 func (s *Store) Read(ctx context.Context, bucket string, o Object, offset, length int64) (io.ReadCloser, error) {
 	if offset < 0 || length < 0 || length > o.Size-offset {
 		return nil, fmt.Errorf("read %s/%s: the range of %d bytes from %d is not within its %d bytes", bucket, o.Key, length, offset, o.Size)
@@ -41,7 +41,7 @@ func (s *Store) Read(ctx context.Context, bucket string, o Object, offset, lengt
 	return r, nil
 }
 
-// extentsOf returns the ranges of data objects that have a range of an object of several parts.
+// extentsOf maps a range of a multipart object to ranges of its data objects.
 func extentsOf(parts []Part, offset, length int64) (list []extent) {
 	for _, p := range parts {
 		if from := max(offset, 0); from < p.Size && length > 0 {
@@ -54,7 +54,7 @@ func extentsOf(parts []Part, offset, length int64) (list []extent) {
 	return list
 }
 
-// parts returns a list of parts, which is the data of an object that was a multipart upload. The caller must not change it.
+// parts returns the part list of a multipart object. The caller must not modify it.
 func (b *space) parts(ctx context.Context, name string) ([]Part, error) {
 	if parts := b.store.lists.get(name); parts != nil {
 		return parts, nil
@@ -71,14 +71,14 @@ func (b *space) parts(ctx context.Context, name string) ([]Part, error) {
 	return parts, nil
 }
 
-// partLists keeps lists of parts that were read, because clients read a large object by many requests. Lists never change.
+// partLists caches part lists, because clients read a large object with many requests. A list never changes.
 type partLists struct {
 	mu    sync.Mutex
 	lists map[string][]Part // by the name of the list's object
 	parts int               // number of parts in all lists
 }
 
-// keptParts is how many parts are kept, in lists of up to 10,000. Each takes some hundred bytes.
+// keptParts is how many parts are cached, in lists of up to 10,000. Each part takes a few hundred bytes.
 const keptParts = 50_000
 
 func (l *partLists) get(name string) []Part {
@@ -87,7 +87,7 @@ func (l *partLists) get(name string) []Part {
 	return l.lists[name]
 }
 
-// keep adds a list. If there are too many parts, the other lists go.
+// keep caches a list, evicting all others if there are too many parts.
 func (l *partLists) keep(name string, parts []Part) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

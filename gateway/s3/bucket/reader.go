@@ -10,12 +10,13 @@ import (
 	"zeph/pkg/client"
 )
 
-// A reader requests chunks before they are needed, so that the cluster works while the client receives. The first chunk may always be
-// requested. The others share a limit, because thousands of readers would fill the memory.
+// A reader prefetches chunks, so that the cluster keeps working while the client receives. It may always request its
+// first chunk. Further chunks count against a shared limit, because thousands of readers would otherwise exhaust
+// memory.
 const (
 	chunkSize    = client.PieceSize
-	chunksAhead  = 3  // of one reader, besides the chunk that is being received
-	sharedChunks = 48 // of all readers, besides the first one of each
+	chunksAhead  = 3  // per reader, in addition to the chunk being received
+	sharedChunks = 48 // across all readers, in addition to each one's first chunk
 )
 
 // extent is a range of a data object.
@@ -24,24 +25,24 @@ type extent struct {
 	offset, length int64
 }
 
-// reader reads extents one after the other. Only one goroutine may use it.
+// reader reads extents sequentially. It is not safe for concurrent use.
 type reader struct {
 	ctx     context.Context
-	end     func() // ends requests in progress, and the use of the data
+	end     func() // cancels requests in flight and releases the data
 	b       *space
 	key     string
-	extents []extent // that were not requested yet
-	chunks  []*chunk // that were requested, in order
-	now     *chunk   // that is being returned; nil: none
-	left    []byte   // of now
+	extents []extent // not yet requested
+	chunks  []*chunk // already requested, in order
+	now     *chunk   // the chunk being returned, or nil
+	left    []byte   // unread bytes of now
 }
 
 // chunk is a part of an extent that was requested.
 type chunk struct {
 	data   []byte
-	done   chan struct{} // closed when data have arrived, or err is set
+	done   chan struct{} // closed when the data has arrived or err is set
 	err    error
-	shared bool // it counts for the shared limit
+	shared bool // counts against the shared limit
 }
 
 // Read returns the next bytes.
@@ -88,7 +89,7 @@ func (r *reader) request() {
 			}
 		}
 		e := &r.extents[0]
-		n := min(e.length, chunkSize-e.offset%chunkSize) // a chunk is in one piece of a large object
+		n := min(e.length, chunkSize-e.offset%chunkSize) // never cross a chunk boundary of the large object
 		c.data = buffers.Get(int(n))
 		name, offset := e.name, uint64(e.offset)
 		r.chunks = append(r.chunks, c)
@@ -106,7 +107,7 @@ func (r *reader) request() {
 	}
 }
 
-// free ends the use of a chunk.
+// free releases a chunk.
 func (r *reader) free(c *chunk) {
 	if c == nil {
 		return
@@ -118,7 +119,7 @@ func (r *reader) free(c *chunk) {
 	}
 }
 
-// Close ends requests in progress.
+// Close cancels requests in flight.
 func (r *reader) Close() error {
 	r.end()
 	r.free(r.now)
@@ -129,7 +130,7 @@ func (r *reader) Close() error {
 	return nil
 }
 
-// readers counts the readers of each data object, so that the cleaner leaves it.
+// readers counts the readers of each data object, so that the cleaner does not remove it.
 type readers struct {
 	mu     sync.Mutex
 	byData map[string]int

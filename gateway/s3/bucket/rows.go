@@ -13,21 +13,21 @@ import (
 	"zeph/gateway/s3/index"
 )
 
-// The kinds of rows in the index of a bucket. All rows of a key are in one shard, so they change in one atomic step. A key
-// without a current version has no older ones.
+// The kinds of entries in a bucket's index. All entries of a key are in one shard, so they are updated atomically. A
+// key without a current version has no noncurrent ones.
 const (
 	kindCurrent = 'c' // the current version of an object, which may be a delete marker; Sub is empty
-	kindOlder   = 'o' // an older version; Sub is its place, so that the newest one comes first
+	kindOlder   = 'o' // a noncurrent version; Sub is its sort position, newest first
 	kindUpload  = 'u' // a multipart upload in progress; Sub is its ID, so that the oldest one comes first
-	kindGarbage = 'g' // data to remove after a time; Sub is the ID of the data
+	kindGarbage = 'g' // data scheduled for removal; Sub is the data's ID
 )
 
 const digitSet = "0123456789abcdefghijklmnopqrstuv"
 
-// digits encode numbers so that the order of the texts is that of the numbers.
+// digits encodes numbers as strings that sort in numeric order.
 var digits = base32.NewEncoding(digitSet).WithPadding(base32.NoPadding)
 
-// stamp returns a number as text of 13 bytes.
+// stamp encodes a number as a 13-byte string.
 func stamp(n uint64) string { return digits.EncodeToString(binary.BigEndian.AppendUint64(nil, n)) }
 
 // randomText returns n random digits.
@@ -39,15 +39,15 @@ func randomText(n int) string {
 	return string(b)
 }
 
-// newVersion returns the ID of a version that was created at a time. IDs of newer versions come first.
+// newVersion returns the ID for a version created at the given time. Newer versions sort first.
 func newVersion(at time.Time) string {
 	return stamp(math.MaxUint64-uint64(at.UnixNano())) + randomText(5)
 }
 
-// newUploadID returns the ID of an upload that began at a time. IDs of older uploads come first.
+// newUploadID returns the ID for an upload started at the given time. Older uploads sort first.
 func newUploadID(at time.Time) string { return stamp(uint64(at.UnixNano())) + randomText(5) }
 
-// validID reports whether an ID can be that of a version or an upload.
+// validID reports whether an ID is a well-formed version or upload ID.
 func validID(id string) bool {
 	return id != "" && len(id) <= index.MaxSub && strings.Trim(id, digitSet) == ""
 }

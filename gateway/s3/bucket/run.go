@@ -14,50 +14,53 @@ import (
 	"zeph/pkg/client"
 )
 
-// runsObject is the object of the default namespace with the runs of gateways. Its omap has a row run/ID for each run that
-// still works or has left something behind, and a row wrote/ID/BUCKET for each bucket to which that run has written.
+// runsObject is the object, in the default namespace, that registers gateway runs. Its omap has an entry run/ID for
+// each run that is alive or has left something behind, and an entry wrote/ID/BUCKET for each bucket that the run has
+// written to.
 const (
 	runsObject = "runs"
 	rowRun     = "run/"
 	rowWrote   = "wrote/"
 )
 
-// run is one run of a gateway. Its ID is in the names of its data, so another gateway can find what it has left behind.
+// run is one incarnation of a gateway. Its ID is part of the names of its data objects, so another gateway can find
+// what it left behind.
 //
-// A run notes again and again that it is alive. If it does not for a while, another one marks it as dead, and then removes its data that
-// no row names. A gateway that was only stopped finds the mark. It continues with a new ID, and confirms that older data are still there.
+// A run writes a heartbeat periodically. If the heartbeats stop for a while, another run marks it dead and removes its
+// unreferenced data. A gateway that was merely paused sees the mark, continues under a new ID, and verifies that the
+// data it wrote earlier still exists.
 type run struct {
 	pool  client.Pool // the default namespace
 	times times
-	names atomic.Uint64 // number of names that were given out
-	left  atomic.Bool   // there may be old data that no row names
+	names atomic.Uint64 // number of names generated
+	left  atomic.Bool   // there may be old unreferenced data
 
 	mu      sync.Mutex
 	id      string
-	begun   time.Time // when the first beat was stored; zero: it was not yet
-	beaten  time.Time // when the last beat began that was stored
+	begun   time.Time // when the first heartbeat was stored; zero until then
+	beaten  time.Time // when the last successful heartbeat started
 	buckets map[string]*touched
 }
 
-// times are the durations of a run's life.
+// times holds a run's heartbeat timing.
 type times struct {
-	beat time.Duration // between two beats
-	dead time.Duration // without a beat, after which others sweep the data of the run
+	beat time.Duration // heartbeat interval
+	dead time.Duration // time without a heartbeat after which others sweep the run's data
 }
 
 // touched is a bucket to which the run writes.
 type touched struct {
 	mu    sync.Mutex
-	noted bool // it has its row
+	noted bool // its wrote/ entry has been stored
 }
 
-// runRow is the row of a run.
+// runRow is a run's entry in runsObject.
 type runRow struct {
 	Begun time.Time `json:"begun"`
-	Last  time.Time `json:"last"`            // when the run was alive last
-	Left  bool      `json:"left,omitempty"`  // there may be old data that no row names
-	Ended bool      `json:"ended,omitempty"` // the gateway has ended, and what it has left behind is in the indexes
-	Dead  bool      `json:"dead,omitempty"`  // another run removes the data that no row names
+	Last  time.Time `json:"last"`            // time of the last heartbeat
+	Left  bool      `json:"left,omitempty"`  // there may be old unreferenced data
+	Ended bool      `json:"ended,omitempty"` // the gateway has exited, and its leftovers are recorded in the indexes
+	Dead  bool      `json:"dead,omitempty"`  // another run is removing its unreferenced data
 
 	Decrypts bool `json:"decrypts,omitempty"` // the gateway can decrypt secret keys; false in release 0.2
 }
@@ -74,17 +77,17 @@ func newRun(pool client.Pool, t times) *run {
 	return &run{pool: pool, times: t, id: randomText(10), buckets: map[string]*touched{}}
 }
 
-// now returns the ID of the run, and when it began.
+// now returns the run's ID and start time.
 func (r *run) now() (id string, begun time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.id, r.begun
 }
 
-// leave notes that there may be data that no row names. So they are swept when the run has ended.
+// leave records that there may be unreferenced data, so that it is swept after the run exits.
 func (r *run) leave() { r.left.Store(true) }
 
-// beat stores that the run is alive. If another run has marked it as dead, it gets a new ID.
+// beat writes a heartbeat. If another run has marked this one dead, it switches to a new ID.
 func (r *run) beat(ctx context.Context) error {
 	start := time.Now()
 	id, begun := r.now()
@@ -114,10 +117,10 @@ func (r *run) beat(ctx context.Context) error {
 	return nil
 }
 
-// errRefused is the error of changeRun if its function has returned nil.
+// errRefused is returned by changeRun when its function returns nil.
 var errRefused = errors.New("the row of the run is not as expected")
 
-// changeRun changes the row of a run in one atomic step. f gets nil if there is none, and may be called several times.
+// changeRun updates a run's entry atomically. f receives nil if there is none, and may be called several times.
 func changeRun(ctx context.Context, pool client.Pool, id string, f func(*runRow) *runRow) error {
 	for {
 		now, err := pool.State(ctx, runsObject)
@@ -137,7 +140,7 @@ func changeRun(ctx context.Context, pool client.Pool, id string, f func(*runRow)
 		if next == nil {
 			return errRefused
 		}
-		// The row was read after the version, so it is not older than that.
+		// The entry was read after the version, so it is at least as recent.
 		_, err = pool.Apply(ctx, runsObject, new(client.Write).IsVersion(now.Version).SetOmap(rowRun+id, next.encode()))
 		if errors.Is(err, client.ErrUnknown) || !errors.Is(err, client.ErrMismatch) {
 			return err
@@ -145,8 +148,9 @@ func changeRun(ctx context.Context, pool client.Pool, id string, f func(*runRow)
 	}
 }
 
-// owns reports whether no other run can have taken data for left behind. It counts the time since the last beat by both clocks, because
-// one may stop while the machine is suspended, and the other may be set.
+// owns reports whether it is certain that no other run has treated the data as abandoned. It measures the time since
+// the last heartbeat on both clocks, because the monotonic clock may stop during suspend and the wall clock may be
+// stepped.
 func (r *run) owns(data string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -154,7 +158,8 @@ func (r *run) owns(data string) bool {
 	return strings.HasPrefix(data, r.id+"-") && !r.beaten.IsZero() && since < r.times.dead/2
 }
 
-// touch notes that the run writes to a bucket, before the first write. It returns the ID of the run, for the names of the data.
+// touch records that the run writes to a bucket, and must precede the first write. It returns the run's ID, for use in
+// data object names.
 func (r *run) touch(ctx context.Context, bucket string) (id string, err error) {
 	r.mu.Lock()
 	id = r.id
@@ -176,8 +181,8 @@ func (r *run) touch(ctx context.Context, bucket string) (id string, err error) {
 	return id, nil
 }
 
-// end removes the rows of the run, except those that another run needs: if there may be data that no row names, all of them, and
-// otherwise those of the buckets with garbage.
+// end removes the run's entries, except those that another run will need: all of them if there may be unreferenced
+// data, and otherwise the entries for buckets with garbage.
 func (r *run) end(ctx context.Context, garbage map[string]time.Time) error {
 	id, begun := r.now()
 	if left := r.left.Load(); left || len(garbage) > 0 {
@@ -192,7 +197,7 @@ func (r *run) end(ctx context.Context, garbage map[string]time.Time) error {
 // rowsAtOnce is how many rows one request removes.
 const rowsAtOnce = 500
 
-// forgetRun removes the rows of a run. If some buckets are to be kept, it keeps their rows and that of the run.
+// forgetRun removes a run's entries. If some buckets are to be kept, it keeps their entries and the run's own.
 func forgetRun(ctx context.Context, pool client.Pool, id string, keep map[string]time.Time) error {
 	buckets, err := bucketsOf(ctx, pool, id)
 	if err != nil {
@@ -205,7 +210,7 @@ func forgetRun(ctx context.Context, pool client.Pool, id string, keep map[string
 		}
 	}
 	if len(keep) == 0 {
-		rows = append(rows, rowRun+id) // the last one, so that another run repeats this if it is interrupted
+		rows = append(rows, rowRun+id) // last, so that another run retries if this is interrupted
 	}
 	for some := range slices.Chunk(rows, rowsAtOnce) {
 		if err := pool.RemoveOmap(ctx, runsObject, some...); err != nil {

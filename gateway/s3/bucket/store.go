@@ -14,30 +14,30 @@ import (
 
 // Config configures a Store.
 type Config struct {
-	Pool   client.Pool   // all buckets are in it: the catalogue in the default namespace, each bucket in one of its own
-	Log    *slog.Logger  // nil: none
-	Shards int           // of the indexes of new buckets; default 16
-	Grace  time.Duration // for which replaced data stay, for readers that have begun; default 5 min
+	Pool   client.Pool   // holds the catalogue in its default namespace, and each bucket in its own namespace
+	Log    *slog.Logger  // nil disables logging
+	Shards int           // number of index shards for new buckets; default 16
+	Grace  time.Duration // how long replaced data is kept for readers in progress; default 5 min
 }
 
-// Store is all buckets of a pool.
+// Store provides access to all buckets in a pool.
 type Store struct {
 	cfg       Config
 	catalogue catalogue
 	run       *run
 	cleaner   *cleaner
 	stop      context.CancelFunc
-	work      sync.WaitGroup // the goroutines in the background
-	ahead     chan struct{}  // has an element for each chunk that counts for the shared limit of readers
+	work      sync.WaitGroup // background goroutines
+	ahead     chan struct{}  // semaphore for the readers' shared prefetch limit
 	readers   readers
 	lists     partLists
 	minPart   int64 // minPartSize, except in tests
 
 	mu     sync.Mutex
-	spaces map[string]*space // by the name of the bucket
+	spaces map[string]*space // by bucket name
 }
 
-// Open opens the buckets of a pool, and begins to remove what is no longer needed.
+// Open opens the buckets of a pool and starts background garbage collection.
 func Open(ctx context.Context, cfg Config) (*Store, error) {
 	return open(ctx, cfg, times{beat: 20 * time.Second, dead: 3 * time.Minute})
 }
@@ -78,10 +78,10 @@ func open(ctx context.Context, cfg Config, t times) (*Store, error) {
 	return s, nil
 }
 
-// closeTimeout is how long Close takes at most.
+// closeTimeout limits how long Close takes.
 const closeTimeout = 10 * time.Second
 
-// Close ends the work in the background. Another Store continues it: the next one that is opened, or one that is open.
+// Close stops the background work. Another Store, either already open or opened later, takes it over.
 func (s *Store) Close() error {
 	s.stop()
 	s.work.Wait()
@@ -107,8 +107,8 @@ func (s *Store) space(ctx context.Context, name string) (*space, error) {
 	return s.spaceOf(b)
 }
 
-// spaceOf returns the namespace and the index of a bucket. All callers share one index, so that it can write their changes
-// together.
+// spaceOf returns the namespace and the index of a bucket. All callers share one index, so that it can batch their
+// changes.
 func (s *Store) spaceOf(b *Bucket) (*space, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -13,7 +13,7 @@ import (
 	"zeph/pkg/client"
 )
 
-// watch reads the rows of the other runs, and takes over what those have left behind that are dead.
+// watch reads the other runs' entries and takes over the cleanup for dead runs.
 func (c *cleaner) watch(ctx context.Context) error {
 	s := c.store
 	rows, err := s.run.others(ctx)
@@ -79,7 +79,7 @@ func (s *Store) takeOver(ctx context.Context, id string, row runRow) error {
 		if err := s.findData(ctx, id, row); err != nil {
 			return err
 		}
-		// Large data that were being stored have no object yet, only pieces.
+		// A large object that was still being written has only chunks, and no head object yet.
 		if _, err := s.cfg.Pool.GC(ctx, client.GCOptions{Prefix: id + "-"}); err != nil {
 			return err
 		}
@@ -90,11 +90,11 @@ func (s *Store) takeOver(ctx context.Context, id string, row runRow) error {
 	return forgetRun(ctx, s.cfg.Pool, id, nil)
 }
 
-// unnamedFor is how long before its last beat a run may have stored data that no row names, unless it has noted older ones. It is
-// longer than any request to the index takes, and than clocks differ.
+// unnamedFor is how long before its last heartbeat a run may have stored unreferenced data, unless it recorded that
+// there is older data. It exceeds both the duration of any index request and any clock skew.
 const unnamedFor = time.Hour
 
-// findData marks the data of a dead run as garbage that no row names.
+// findData marks a dead run's unreferenced data as garbage.
 func (s *Store) findData(ctx context.Context, id string, row runRow) error {
 	team, ctx := errgroup.WithContext(ctx)
 	team.SetLimit(cleanParallel)
@@ -125,7 +125,7 @@ func (s *Store) findData(ctx context.Context, id string, row runRow) error {
 	return team.Wait()
 }
 
-// checkData marks data as garbage if no row names them.
+// checkData marks data as garbage if no index entry references it.
 func (b *space) checkData(ctx context.Context, info client.Info) error {
 	attrs, err := b.pool.Xattrs(ctx, info.Name)
 	if errors.Is(err, client.ErrNotFound) {
@@ -136,7 +136,7 @@ func (b *space) checkData(ctx context.Context, info client.Info) error {
 	}
 	key, upload := string(attrs[attrKey]), string(attrs[attrUpload])
 	if upload != "" {
-		// While the upload is in progress, its end decides about the data of its parts.
+		// If the upload is still in progress, its completion or abort decides what happens to the parts' data.
 		w := new(client.Write).IsXattr(attrState, []byte(uploadOpen)).SetOmap(foundRow+dataID(info.Name), []byte(info.Name))
 		_, err := b.pool.Apply(ctx, upload, w)
 		if errors.Is(err, client.ErrUnknown) || !errors.Is(err, client.ErrNotFound) && !errors.Is(err, client.ErrMismatch) {
@@ -152,7 +152,7 @@ func (b *space) checkData(ctx context.Context, info client.Info) error {
 	})
 }
 
-// names reports whether a row of the key names data, or a list of parts that does.
+// names reports whether an entry of the key references the data, directly or through a part list.
 func (v *versions) names(ctx context.Context, info client.Info, part bool) (bool, error) {
 	value, err := v.rows.Get(kindGarbage, dataID(info.Name))
 	found := value != nil
@@ -170,7 +170,7 @@ func (v *versions) names(ctx context.Context, info client.Info, part bool) (bool
 				break
 			}
 			if kind == kindOlder && o.Modified.Before(info.Modified.Add(-unnamedFor)) {
-				break // a version cannot name data that were stored later
+				break // a version cannot reference data that was stored later
 			}
 			found, err = v.b.has(ctx, &o, info.Name, part)
 			sub = row.Sub
@@ -179,7 +179,7 @@ func (v *versions) names(ctx context.Context, info client.Info, part bool) (bool
 	return found, err
 }
 
-// has reports whether a version needs data.
+// has reports whether a version references the data.
 func (b *space) has(ctx context.Context, o *Object, data string, part bool) (bool, error) {
 	if o.Data == data {
 		return true, nil
@@ -188,7 +188,7 @@ func (b *space) has(ctx context.Context, o *Object, data string, part bool) (boo
 		return false, nil
 	}
 	list, err := b.parts(ctx, o.Data)
-	if errors.Is(err, client.ErrNotFound) { // damage, perhaps: then the data must stay
+	if errors.Is(err, client.ErrNotFound) { // possibly corruption, so keep the data
 		return true, nil
 	}
 	return slices.ContainsFunc(list, func(p Part) bool { return p.Data == data }), err

@@ -1,8 +1,8 @@
 // Package bucket stores S3 buckets in a pool of a Zeph cluster. It knows nothing of HTTP.
 //
-// The index of a bucket is the truth: a version of an object exists if the index has its row. The row names the objects of the
-// cluster that have the bytes. They are written before the row, and removed after it. So a crash at any point leaves at most
-// objects that no row names, which a sweep removes.
+// A bucket's index is the source of truth: an object version exists if and only if the index has an entry (a "row") for
+// it. The entry references the Zeph objects that hold the data, which are written before the entry and removed after
+// it. A crash at any point therefore leaves at most unreferenced objects, which a sweep removes.
 package bucket
 
 import (
@@ -27,7 +27,7 @@ var (
 	ErrKeyTooLong   = errors.New("the key has more than 1000 bytes")
 )
 
-// The states of a bucket's versioning. It is empty if the bucket never had versions.
+// A bucket's versioning states. The state is empty if versioning was never enabled.
 const (
 	Enabled   = "Enabled"
 	Suspended = "Suspended"
@@ -35,15 +35,16 @@ const (
 
 // Bucket is a bucket and its settings.
 type Bucket struct {
-	Name       string            `json:"name"`
-	Owner      string            `json:"owner"` // the access key that has created it
-	Created    time.Time         `json:"created"`
-	Versioning string            `json:"versioning,omitempty"` // "", Enabled or Suspended
-	Shards     int               `json:"shards"`
-	Settings   map[string][]byte `json:"settings,omitempty"` // documents of the gateway, by name: acl, policy, cors, tags, lifecycle, …
+	Name       string    `json:"name"`
+	Owner      string    `json:"owner"` // the access key that created it
+	Created    time.Time `json:"created"`
+	Versioning string    `json:"versioning,omitempty"` // "", Enabled or Suspended
+	Shards     int       `json:"shards"`
+	// The gateway's documents, by name: acl, policy, cors, tags, lifecycle, ….
+	Settings map[string][]byte `json:"settings,omitempty"`
 }
 
-// Object is one version of an object, without its bytes.
+// Object is the metadata of one object version.
 type Object struct {
 	Key       string            `json:"-"`
 	Version   string            `json:"version,omitempty"` // empty: the null version
@@ -55,18 +56,20 @@ type Object struct {
 	Owner     string            `json:"owner,omitempty"`
 	Headers   map[string]string `json:"headers,omitempty"`   // Content-Type, Cache-Control, …: returned with the object
 	Meta      map[string]string `json:"meta,omitempty"`      // x-amz-meta-…, without that prefix
-	Tags      map[string]string `json:"tags,omitempty"`      // tags of S3
+	Tags      map[string]string `json:"tags,omitempty"`      // S3 object tags
 	Checksums map[string]string `json:"checksums,omitempty"` // by algorithm as S3 names it (CRC32, …); Type has COMPOSITE or FULL_OBJECT
-	Extra     map[string][]byte `json:"extra,omitempty"`     // documents of the gateway, by name: retention, legal hold, …
-	Parts     int               `json:"parts,omitempty"`     // of a multipart upload; 0: none
-	Upload    string            `json:"upload,omitempty"`    // the ID of that upload
-	Data      string            `json:"data,omitempty"`      // the object of the cluster with the bytes, or with the list of parts; empty if there are no bytes
+	// The gateway's documents, by name: retention, legal hold, ….
+	Extra  map[string][]byte `json:"extra,omitempty"`
+	Parts  int               `json:"parts,omitempty"`  // number of parts; 0 unless it was a multipart upload
+	Upload string            `json:"upload,omitempty"` // ID of the multipart upload
+	// The Zeph object with the data or the part list; empty if the size is 0.
+	Data string `json:"data,omitempty"`
 }
 
-// Conditions must be met for a write. The zero value always is.
+// Conditions are the preconditions of a write. The zero value imposes none.
 type Conditions struct {
-	IfMatch     string // ETag of the current version; "*": there is one
-	IfNoneMatch string // the current version has another ETag; "*": there is none
+	IfMatch     string // the current version must have this ETag; "*" requires that one exists
+	IfNoneMatch string // the current version must not have this ETag; "*" requires that none exists
 }
 
 // Upload is a multipart upload in progress.
@@ -83,7 +86,7 @@ type Part struct {
 	ETag      string            `json:"etag"`
 	Modified  time.Time         `json:"modified"`
 	Checksums map[string]string `json:"checksums,omitempty"`
-	Data      string            `json:"data"` // the object of the cluster with the bytes
+	Data      string            `json:"data"` // the Zeph object with the data
 }
 
 // ListOptions select a part of a listing.
@@ -95,7 +98,7 @@ type ListOptions struct {
 	Limit     int
 }
 
-// Page is a part of a listing, in the order of the keys.
+// Page is one page of a listing, in key order.
 type Page struct {
 	Objects   []Object
 	Prefixes  []string // common prefixes, up to the delimiter

@@ -16,9 +16,10 @@ import (
 	"zeph/pkg/client"
 )
 
-// An upload has a row in the index and an object of the cluster, whose omap has a row for each part that was stored. A part that
-// replaces another one adds a row: nothing is removed before the upload ends. So a completion can use each part that it has
-// found. When the upload ends, its row goes, and the cleaner removes the object and the parts that are not needed.
+// An upload has an entry in the index and a Zeph object whose omap has an entry for each stored part. Replacing a part
+// adds another entry, and nothing is removed while the upload is open, so a completion can use any part that it finds.
+// When the upload is completed or aborted, its index entry is deleted, and the cleaner removes the object and the
+// unused parts.
 
 // attrState is the attribute of an upload's object. Parts can be added while it is uploadOpen.
 const (
@@ -30,10 +31,10 @@ const (
 // The limits of S3.
 const (
 	maxParts    = 10_000
-	minPartSize = 5 << 20 // of all parts but the last
+	minPartSize = 5 << 20 // applies to all parts but the last
 )
 
-// Begin begins a multipart upload.
+// Begin starts a multipart upload.
 func (s *Store) Begin(ctx context.Context, bucket string, o Object) (*Upload, error) {
 	b, err := s.space(ctx, bucket)
 	if err == nil {
@@ -91,11 +92,11 @@ func (b *space) upload(ctx context.Context, key, id string) (*Upload, error) {
 	return &u, err
 }
 
-// foundRow is the beginning of the rows that come after those of the parts. Their values are the names of data that a sweep has
-// found. They may belong to a part, or to a request that was interrupted.
+// foundRow is the prefix of the entries that sort after the parts. Their values name data objects found by a sweep,
+// which may belong to a part or to an interrupted request.
 const foundRow = "~"
 
-// partRow returns the name of a part's row. Rows are in the order of the numbers.
+// partRow returns the omap key of a part. The keys sort by part number.
 func partRow(p *Part) string { return fmt.Sprintf("%05d.%s", p.Number, dataID(p.Data)) }
 
 // PutPart stores a part. It replaces an earlier one with the same number. finish is as for Put.
@@ -132,7 +133,7 @@ func (s *Store) PutPart(ctx context.Context, bucket, key, id string, p Part, bod
 	return p, nil
 }
 
-// addPart adds the row of a part to an upload, unless the upload has ended.
+// addPart adds a part's entry to an upload, unless the upload has been completed or aborted.
 func (b *space) addPart(ctx context.Context, u *Upload, p *Part) error {
 	value, err := json.Marshal(p)
 	if err != nil {
@@ -147,8 +148,8 @@ func (b *space) addPart(ctx context.Context, u *Upload, p *Part) error {
 	return err
 }
 
-// partsAfter returns the parts of an upload whose rows come after a name, up to a limit. Of several with one number it returns
-// the newest.
+// partsAfter returns up to a limit of an upload's parts whose omap keys sort after the given one. If a part number
+// occurs several times, it returns the newest.
 func (b *space) partsAfter(ctx context.Context, u *Upload, after, limit int) ([]Part, error) {
 	var parts []Part
 	for row, err := range b.pool.Omap(ctx, u.Data, fmt.Sprintf("%05d~", after)) {
@@ -192,10 +193,12 @@ func (s *Store) Parts(ctx context.Context, bucket, key, id string, after, limit 
 	return b.partsAfter(ctx, u, max(after, 0), limit)
 }
 
-// Complete makes an object of the parts. The caller sets Number and ETag of each; finish gets the complete parts, and sets
-// ETag and Checksums. Without an ETag the object gets that of S3: the hash of the parts' hashes, and their number.
+// Complete assembles the parts into an object. The caller sets each part's Number and ETag; finish receives the full
+// parts and sets the object's ETag and Checksums. If it leaves the ETag empty, the object gets S3's usual one: the hash
+// of the parts' hashes, followed by the part count.
 //
-// A client that has lost the answer repeats its request. So Complete returns the object if it is still the current version.
+// A client that lost the response will retry, so a repeated Complete returns the object if it is still the current
+// version.
 func (s *Store) Complete(ctx context.Context, bucket, key, id string, parts []Part, c Conditions, finish func(*Object, []Part) error) (Object, error) {
 	o, err := s.complete(ctx, bucket, key, id, parts, c, finish)
 	if errors.Is(err, ErrNoUpload) {
@@ -210,7 +213,7 @@ func (s *Store) Complete(ctx context.Context, bucket, key, id string, parts []Pa
 	return o, err
 }
 
-// complete is Complete, but returns ErrNoUpload if the upload is complete.
+// complete is like Complete, but returns ErrNoUpload if the upload is already complete.
 func (s *Store) complete(ctx context.Context, bucket, key, id string, parts []Part, c Conditions, finish func(*Object, []Part) error) (Object, error) {
 	b, err := s.space(ctx, bucket)
 	if err != nil {
@@ -275,8 +278,8 @@ func (s *Store) complete(ctx context.Context, bucket, key, id string, parts []Pa
 	return o, nil
 }
 
-// choose returns the stored parts that a completion names. Both lists are in the order of the numbers. All parts but the last need a
-// size.
+// choose returns the stored parts that a completion names. Both lists are sorted by part number. All parts but the last
+// must have the minimum size.
 func choose(named, stored []Part, size int64) ([]Part, error) {
 	if len(named) == 0 {
 		return nil, fmt.Errorf("%w: the request names no parts", ErrPart)
@@ -302,7 +305,7 @@ func choose(named, stored []Part, size int64) ([]Part, error) {
 	return list, nil
 }
 
-// etagOf returns the ETag that S3 gives to an object of several parts.
+// etagOf returns the ETag that S3 gives to a multipart object.
 func etagOf(parts []Part) string {
 	sum := md5.New()
 	for _, p := range parts {
@@ -315,7 +318,7 @@ func etagOf(parts []Part) string {
 	return fmt.Sprintf("%x-%d", sum.Sum(nil), len(parts))
 }
 
-// Abort ends an upload, and removes its parts.
+// Abort aborts an upload and removes its parts.
 func (s *Store) Abort(ctx context.Context, bucket, key, id string) error {
 	b, err := s.space(ctx, bucket)
 	if err != nil {

@@ -11,26 +11,27 @@ import (
 	"zeph/pkg/client"
 )
 
-// nullVersion is the name that requests use for the version that was stored while the bucket had no versions.
+// nullVersion is the ID by which requests refer to the version stored while versioning was off.
 const nullVersion = "null"
 
-// versions are all versions of one key, during a change of the index.
+// versions gives access to all versions of one key during an index update.
 type versions struct {
 	b       *space
 	rows    *index.Rows
 	key     string
 	current *current  // nil: there is no version of any kind
-	due     time.Time // when the first of the data can be removed that the change discards; zero: there are none
-	now     []garbage // data that the change discards, and that are removed at once
+	due     time.Time // when the first data discarded by this change can be removed; zero if there is none
+	now     []garbage // discarded data that is removed immediately
 }
 
 // current is the row of a current version.
 type current struct {
 	Object
-	Null string `json:"null,omitempty"` // place of the null version among the older ones; empty: it is not there
+	// Sort position of the null version among the noncurrent ones; empty if it is not among them.
+	Null string `json:"null,omitempty"`
 }
 
-// change changes the versions of a key in one atomic step. It may call f several times.
+// change updates the versions of a key atomically. It may call f several times.
 func (b *space) change(ctx context.Context, key string, f func(*versions) error) error {
 	var due time.Time
 	var now []garbage
@@ -115,9 +116,9 @@ func (v *versions) name(ctx context.Context, o *Object) error {
 	return v.add(o)
 }
 
-// confirm returns an error if data were removed before a row could name them. That happens if this gateway has stopped for so long
-// that another one has taken it for dead. The other one marks data as garbage before it removes them, which changes the index. So
-// either this change fails and is repeated, or the other one finds the row.
+// confirm returns an error if data was removed before an entry could reference it, which happens if this gateway was
+// paused for so long that another one declared it dead. The other gateway marks data as garbage before removing it, and
+// that changes the index, so either this update fails and is retried, or the other gateway sees the entry.
 func (v *versions) confirm(ctx context.Context, data string) error {
 	if data == "" || v.b.store.run.owns(data) {
 		return nil
@@ -134,14 +135,14 @@ func (v *versions) confirm(ctx context.Context, data string) error {
 	return fmt.Errorf("the gateway did not run for a while, and another one has removed the data of this request: repeat it")
 }
 
-// add makes o the current version. In a bucket with versions, the present one becomes an older version. Otherwise o replaces the
-// null version. add sets the version and the time of o.
+// add makes o the current version. In a versioned bucket, the previous one becomes noncurrent. Otherwise o replaces the
+// null version. add sets o's version and modification time.
 func (v *versions) add(o *Object) error {
 	versioning := v.b.Versioning
 	o.Key, o.Latest, o.Version, o.Modified = v.key, true, "", time.Now().UTC()
 	null := ""
 	if c := v.current; c != nil {
-		if !o.Modified.After(c.Modified) { // the clock of another gateway is ahead; places need rising times
+		if !o.Modified.After(c.Modified) { // another gateway's clock is ahead; sort positions need increasing times
 			o.Modified = c.Modified.Add(1)
 		}
 		null = c.Null
@@ -172,7 +173,7 @@ func (v *versions) add(o *Object) error {
 	return v.set(kindCurrent, "", current{*o, null})
 }
 
-// older returns the older version at a place, or ErrNoVersion.
+// older returns the noncurrent version at a sort position, or ErrNoVersion.
 func (v *versions) older(place string) (*Object, error) {
 	value, err := v.rows.Get(kindOlder, place)
 	if err != nil {
@@ -185,7 +186,7 @@ func (v *versions) older(place string) (*Object, error) {
 	return &o, err
 }
 
-// discard marks the data of a version for removal after the grace.
+// discard marks the data of a version for removal after the grace period.
 func (v *versions) discard(o *Object) error {
 	if o.Data == "" {
 		return nil
@@ -193,8 +194,8 @@ func (v *versions) discard(o *Object) error {
 	return v.discardData(garbage{Data: o.Data, Listed: o.Parts > 0, After: time.Now().Add(v.b.store.cfg.Grace).UTC()})
 }
 
-// discardData marks data for removal after a time. A full cluster cannot store that, so it removes them at once: readers that have
-// begun get an error, but there is space again.
+// discardData schedules data for removal. A full cluster cannot store the garbage entry, so there the data is removed
+// immediately: readers in progress get an error, but space is freed.
 func (v *versions) discardData(g garbage) error {
 	if v.rows.Full() {
 		v.now = append(v.now, g)
@@ -207,7 +208,7 @@ func (v *versions) discardData(g garbage) error {
 	return v.set(kindGarbage, dataID(g.Data), g)
 }
 
-// find returns a version, and its place if it is an older one.
+// find returns a version, and its sort position if it is noncurrent.
 func (v *versions) find(version string) (o *Object, place string, err error) {
 	if v.current == nil {
 		return nil, "", ErrNoVersion
@@ -219,7 +220,7 @@ func (v *versions) find(version string) (o *Object, place string, err error) {
 	return o, place, err
 }
 
-// placeOf returns the place of a version among the older ones. It returns an empty place if it is the current version.
+// placeOf returns a version's sort position among the noncurrent ones, or "" if it is the current version.
 func (c *current) placeOf(version string) string {
 	switch {
 	case version == "", version == c.Version, version == nullVersion && c.Version == "":

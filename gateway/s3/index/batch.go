@@ -13,7 +13,7 @@ import (
 	"zeph/pkg/client"
 )
 
-// The limits of a batch keep its requests below the limits of OSDs: 1024 steps, and 16 MiB for a request or answer.
+// The batch limits keep requests within the OSDs' limits of 1024 steps and 16 MiB per request or reply.
 const (
 	maxBatch      = 500     // changes
 	maxBatchRows  = 900     // rows to write
@@ -25,17 +25,17 @@ const (
 type batch struct {
 	shard   *shard
 	changes []*change
-	rest    []*change // for which there is no space
+	rest    []*change // changes that did not fit
 
-	version client.Version        // of the shard; the next three fields belong to it. Zero: unknown
-	read    map[string]client.Row // the first row after a key of the omap; without Key: there is none
-	mark    string                // of a removal that is under way
+	version client.Version        // the shard version that the next three fields describe; zero if unknown
+	read    map[string]client.Row // maps an omap key to the first row after it; Key is empty if there is none
+	mark    string                // the mark of a removal in progress
 	writers map[string][]byte     // attributes with the last write of each Index
 
-	many   bool                         // the shard has refused more rows
+	many   bool                         // the shard has rejected additional rows
 	full   bool                         // the cluster or the shard accepts only removals, so changes that set rows fail
-	unread map[string]bool              // changes need the first row after each of these keys
-	writes map[string]map[string][]byte // rows to write, by S3 key and by their own key; nil: to remove
+	unread map[string]bool              // omap keys whose following row still has to be read
+	writes map[string]map[string][]byte // rows to write, by S3 key and then omap key; nil removes the row
 	rows   int                          // number of these rows
 	bytes  int                          // size of these rows
 }
@@ -53,7 +53,7 @@ func (b *batch) run(ctx context.Context) error {
 			return err
 		}
 		b.version = client.Version{}
-		if conflicts > 2 { // several gateways write to the shard all the time
+		if conflicts > 2 { // heavy contention from other gateways
 			time.Sleep(rand.N(time.Millisecond << min(conflicts, 6)))
 		}
 	}
@@ -80,8 +80,8 @@ func (b *batch) prepare(ctx context.Context) error {
 	}
 }
 
-// call calls the function of a change, unless its caller has left, and adds what it writes to the batch. It returns false if
-// there is no space for that.
+// call runs a change's function, unless its caller has given up, and adds its writes to the batch. It returns false if
+// they do not fit.
 func (b *batch) call(c *change) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -97,7 +97,7 @@ func (b *batch) call(c *change) bool {
 	size := 0
 	for k, v := range r.mine {
 		if v != nil && b.full {
-			c.err = client.ErrFull // it would wait, and the removals with it
+			c.err = client.ErrFull // it would block, and hold up the removals
 			return true
 		}
 		size += len(k) + len(v)
@@ -115,7 +115,7 @@ func (b *batch) call(c *change) bool {
 	return true
 }
 
-// fetch reads the rows that changes need. If the shard has another version than the rows that were read before, it forgets those.
+// fetch reads the rows that changes need. If the shard's version has changed, it discards the rows read earlier.
 func (b *batch) fetch(ctx context.Context) error {
 	after := slices.Sorted(maps.Keys(b.unread))
 	for {
@@ -159,8 +159,8 @@ func (b *batch) setAttrs(attrs map[string][]byte) {
 	}
 }
 
-// An Index notes its last write in an attribute of the shard, as the write's number after the time. So it can find out whether a
-// write without an answer has happened. Attributes of other programs are removed if there are too many.
+// An Index records the time and sequence number of its last write in an xattr of the shard, so that it can tell whether
+// a write that got no reply was applied. Other processes' xattrs are removed if there are too many.
 const (
 	attrWriter = "s3.writer."
 	maxWriters = 16
@@ -172,7 +172,8 @@ func (s *shard) note() []byte {
 	return fmt.Appendf(nil, "%d %d", time.Now().Unix(), s.writes)
 }
 
-// write writes the results of the changes. It returns false if another program has changed the shard, so nothing was written.
+// write writes the results of the changes. It returns false if another process changed the shard, in which case nothing
+// was written.
 func (b *batch) write(ctx context.Context) (done bool, err error) {
 	s := b.shard
 	note := s.note()
@@ -217,11 +218,11 @@ func isConflict(err error) bool {
 		(errors.Is(err, client.ErrMismatch) || errors.Is(err, client.ErrNotFound) || errors.Is(err, client.ErrExists))
 }
 
-// resolveTries is how often resolve looks.
+// resolveTries is how many attempts resolve makes.
 const resolveTries = 3
 
-// resolve finds out whether a write without an answer has happened. The results are those of write. If it cannot find out, it
-// returns the error of the write.
+// resolve determines whether a write that got no reply was applied. It returns the same results as write, or the
+// write's error if it cannot tell.
 func (b *batch) resolve(ctx context.Context, note string, unknown error) (done bool, err error) {
 	s := b.shard
 	for range resolveTries {
@@ -235,11 +236,11 @@ func (b *batch) resolve(ctx context.Context, note string, unknown error) (done b
 			s.version = now.Version
 			return true, nil
 		case now.Version != b.version && (noted || len(now.Xattrs) < maxWriters):
-			return false, nil // the condition of the write cannot be met any more
+			return false, nil // the write's precondition can no longer hold
 		case now.Version != b.version:
-			return true, unknown // other programs have removed the note
+			return true, unknown // another process has removed the xattr
 		}
-		// The write may still happen. It cannot after another one.
+		// The write may still be applied, so fence it off with another write.
 		_, err = s.x.pool.Apply(ctx, s.name, new(client.Write).IsVersion(b.version).SetXattr(s.x.writer, s.note()))
 		if err == nil {
 			return false, nil

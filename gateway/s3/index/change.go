@@ -11,18 +11,18 @@ import (
 	"zeph/pkg/client"
 )
 
-// shard is an object of the cluster with a part of the rows.
+// shard is a Zeph object that holds a subset of the rows.
 type shard struct {
 	x    *Index
 	name string
 
 	mu      sync.Mutex
 	waiting []*change
-	running bool // a goroutine writes changes
+	running bool // a writer goroutine is running
 
 	// The other fields belong to that goroutine.
-	version client.Version // of the object after this Index's last write; zero: unknown
-	writes  uint64         // number of writes that were begun
+	version client.Version // the object's version after this Index's last write; zero if unknown
+	writes  uint64         // number of writes started
 }
 
 // change is one call of Change.
@@ -32,18 +32,18 @@ type change struct {
 	done chan error // gets the result
 
 	mu   sync.Mutex
-	left bool // the caller has left, so f must not be called any more
+	left bool // the caller has given up, so f must not be called again
 
 	err  error // what f returned last
 	open bool  // f has asked for a row that was not read yet, or has seen one that another change of the batch writes
 }
 
-// Change changes the rows of a key in one atomic step. It calls f with the present rows, perhaps several times, because other
-// programs may change the index meanwhile. If f returns an error, nothing changes, and Change returns that error. Changes of
-// several goroutines go to the cluster together.
+// Change updates the rows of a key atomically. It calls f with the current rows, possibly several times, because other
+// processes may change the index concurrently. If f returns an error, nothing changes and Change returns that error.
+// Changes from concurrent goroutines are batched.
 //
-// The cluster is asked for rows only after f has asked for them: Rows returns an error then, and f is called again. f must not call
-// Change, because no other change of the shard goes on meanwhile.
+// Rows are fetched on demand: when f asks for one that has not been read, Rows returns an error and f is called again
+// later. f must not call Change, because the shard's other changes are blocked while it runs.
 func (x *Index) Change(ctx context.Context, key string, f func(*Rows) error) error {
 	if err := CheckKey(key); err != nil {
 		return err
@@ -62,7 +62,8 @@ func (x *Index) Change(ctx context.Context, key string, f func(*Rows) error) err
 	}
 }
 
-// add queues a change, and starts a goroutine that writes it unless there is one. The goroutine ends when no change waits.
+// add queues a change and starts the writer goroutine if it is not running. The goroutine exits when the queue is
+// empty.
 func (s *shard) add(c *change) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -73,7 +74,7 @@ func (s *shard) add(c *change) {
 	}
 }
 
-// leave ends a change whose context has ended. It returns the result if there is one already.
+// leave abandons a change whose context is done. It returns the result if there already is one.
 func (s *shard) leave(ctx context.Context, c *change) error {
 	c.mu.Lock()
 	c.left = true

@@ -1,18 +1,19 @@
-// Package index keeps the rows of a bucket in the order of their keys. The rows are in the omaps of several objects of the
-// cluster, the shards, so that many clients can write at once.
+// Package index stores a bucket's index as entries (rows) sorted by key. The rows are spread over the omaps of several
+// Zeph objects, the shards, so that many clients can write at once.
 //
-// A row belongs to the key of an S3 object, whose hash selects the shard. So all rows of one key can change in one atomic step.
+// Each row belongs to an S3 key, whose hash selects the shard, so all rows of one key can be updated atomically.
 //
 // # Changes
 //
-// The changes that goroutines make to a shard are collected while an earlier write is under way. One request reads the rows that
-// they need, and one writes all of them, on the condition that the shard still has the version that was read. If another gateway
-// has changed it, the changes are made again. So gateways need no locks, and know nothing of each other.
+// Changes to a shard are batched while an earlier write is in flight. One request reads the rows that the batch needs,
+// and a second writes all its changes, on the condition that the shard's version is unchanged. If another gateway has
+// modified the shard, the batch is retried. Gateways therefore need no locks and no coordination.
 //
 // # Removal
 //
-// An index is removed only if it is empty, but other gateways may add rows at any time, and no request can change two shards.
-// So the removal first marks each shard, and then decides in shard 0. A change that finds a mark wins: it calls the removal off.
+// An index may be removed only if it is empty, but other gateways can add rows at any time, and no request can update
+// two shards. Removal therefore marks every shard first and then commits in shard 0. A change that finds a mark takes
+// priority and cancels the removal.
 //
 // # Files
 //
@@ -42,17 +43,17 @@ var (
 	ErrRemoved  = errors.New("the index does not exist")
 )
 
-// Index is the index of one bucket. Any number of goroutines may share it.
+// Index is the index of one bucket. It is safe for concurrent use.
 type Index struct {
 	pool   pool   // the namespace of the bucket
-	writer string // attribute of each shard with the number of this Index's last write, see batch.resolve
+	writer string // name of the shard xattr that records this Index's last write; see batch.resolve
 	shards []*shard
 }
 
 // shardName returns the name of the object of a shard. It contains the number of shards, because that decides which rows are in it.
 func shardName(i, shards int) string { return fmt.Sprintf("index.%dof%d", i, shards) }
 
-// pool has the methods of client.Pool that an Index uses. Tests add faults.
+// pool is the subset of client.Pool that an Index uses, so that tests can inject faults.
 type pool interface {
 	Apply(ctx context.Context, name string, w *client.Write) (client.Version, error)
 	GetOmap(ctx context.Context, name, key string) ([]byte, error)
@@ -72,7 +73,7 @@ func New(pool client.Pool, shards int) *Index {
 // Row is a row of an index. Kind separates rows that serve different purposes: a scan returns those of one kind.
 type Row struct {
 	Kind  byte   // an ASCII character
-	Key   string // of the S3 object
+	Key   string // the S3 object's key
 	Sub   string // distinguishes rows of the same kind and key, such as versions; may be empty
 	Value []byte
 }
@@ -80,7 +81,7 @@ type Row struct {
 // shard returns the shard with the rows of a key.
 func (x *Index) shard(key string) *shard { return x.shards[shardOf(key, len(x.shards))] }
 
-// each calls f for all elements at the same time, and returns the first error.
+// each calls f for all elements concurrently and returns the first error.
 func each[T any](list []T, f func(T) error) error {
 	var team errgroup.Group
 	for _, one := range list {

@@ -13,14 +13,14 @@ import (
 // The limits of a row, in bytes.
 const (
 	MaxKey   = 1000
-	MaxSub   = store.MaxRowKey - MaxKey - 3 // the three are the kind, and the zero bytes after key and sub
+	MaxSub   = store.MaxRowKey - MaxKey - 3 // 3 bytes for the kind and the zero bytes after key and sub
 	MaxValue = store.MaxRowValue
 )
 
-// ErrKey is the error of a key that cannot have rows.
+// ErrKey is returned for a key that cannot be stored in the index.
 var ErrKey = errors.New("the key cannot be used")
 
-// CheckKey returns an error if a key cannot have rows. It wraps ErrKey.
+// CheckKey returns an error if a key cannot be stored in the index. It wraps ErrKey.
 func CheckKey(key string) error {
 	switch {
 	case len(key) > MaxKey:
@@ -33,8 +33,8 @@ func CheckKey(key string) error {
 
 // rowKey returns the key of a row in the omap of its shard. Keys in an omap must be UTF-8.
 //
-// It ends with a zero byte, and there is none in key and sub. So the string without that byte is the last one before it, and
-// rows can be read that come after it.
+// The result ends with a zero byte, which cannot occur in key or sub. Dropping that byte gives the string that sorts
+// immediately before it, so a read of the rows after that string starts with this row.
 func rowKey(kind byte, key, sub string) string {
 	k := string(rune(kind)) + key + "\x00"
 	if sub != "" {
@@ -52,7 +52,8 @@ func parseRow(omapKey string, value []byte) (Row, error) {
 	return Row{Kind: key[0], Key: key[1:], Sub: strings.TrimSuffix(sub, "\x00"), Value: value}, nil
 }
 
-// shardOf returns the shard with the rows of a key. The result must never change, because rows are stored by it.
+// shardOf returns the shard with the rows of a key. The result must never change, because it determines where rows are
+// stored.
 func shardOf(key string, shards int) int {
 	h := fnv.New64a()
 	h.Write([]byte(key))
@@ -73,7 +74,8 @@ func (p Position) from(kind byte) string {
 	return rowKey(kind, possible(p.Key), possible(p.Sub))
 }
 
-// possible returns the longest beginning of a text that rows can have. Clients may begin a listing behind any text.
+// possible returns the longest prefix of a string that is valid in a row key. Clients may start a listing after any
+// string.
 func possible(text string) string {
 	text, _, _ = strings.Cut(text[:min(len(text), MaxKey)], "\x00")
 	for i, r := range text {
@@ -84,7 +86,7 @@ func possible(text string) string {
 	return text
 }
 
-// afterPrefix returns the lowest string that sorts after all strings with a prefix. The prefix begins with a kind.
+// afterPrefix returns the lowest string that sorts after all strings with a prefix. The prefix starts with a kind.
 func afterPrefix(prefix string) string {
 	for {
 		last, n := utf8.DecodeLastRuneInString(prefix)

@@ -10,8 +10,8 @@ import (
 	"zeph/pkg/client"
 )
 
-// attrMark is the attribute that marks a shard for removal. Its value is the random name of the removal. In shard 0, the state
-// of the removal comes first: its change from begun to decided removes the index.
+// attrMark is the attribute that marks a shard for removal. Its value is the random name of the removal. In shard 0 the
+// name is preceded by the removal's state, and the change from begun to decided is the commit point.
 const (
 	attrMark = "s3.removal"
 	begun    = "begun "
@@ -45,11 +45,11 @@ func (s *shard) stateIfEmpty(ctx context.Context, kinds []byte) (*client.State, 
 	return now, nil
 }
 
-// Seal decides to remove the index, unless it has rows of the given kinds. Changes that come later fail with ErrRemoved. The
-// other rows can still be read. It returns the name of the removal, and "" if there is no index.
+// Seal commits to removing the index, unless it has rows of the given kinds. Later changes fail with ErrRemoved, but
+// the remaining rows can still be read. It returns the name of the removal, or "" if there is no index.
 //
-// Another gateway may remove the index at the same time, and then create one with the same name. So Seal first marks the index, and
-// then calls confirm. If that returns an error, the marked index is not the one to remove, and stays.
+// Another gateway may concurrently remove the index and create a new one with the same name, so Seal marks the index
+// first and then calls confirm. If confirm returns an error, the marked index is not the intended one and is kept.
 func (x *Index) Seal(ctx context.Context, confirm func() error, unless ...byte) (name string, err error) {
 	first := x.shards[0]
 	for {
@@ -108,8 +108,8 @@ func (s *shard) mark(ctx context.Context, name string, unless []byte) error {
 	}
 }
 
-// callOff calls off the removal whose mark a change has found in a shard. It returns ErrRemoved if the removal is decided. The
-// change removes the mark.
+// callOff cancels the removal whose mark a change has found in a shard, or returns ErrRemoved if the removal has
+// already committed. The change itself clears the mark.
 func (s *shard) callOff(ctx context.Context, mark string) error {
 	first := s.x.shards[0]
 	if s == first {
@@ -129,15 +129,15 @@ func (s *shard) callOff(ctx context.Context, mark string) error {
 		w := new(client.Write).IsXattr(attrMark, []byte(begun+mark)).RemoveXattr(attrMark)
 		_, err = s.x.pool.Apply(ctx, first.name, w)
 		if isConflict(err) {
-			return s.callOff(ctx, mark) // it was decided or called off meanwhile
+			return s.callOff(ctx, mark) // committed or canceled in the meantime
 		}
 		return err
 	}
-	return nil // it was called off before
+	return nil // already canceled
 }
 
-// Remove removes the shards after Seal, which has returned the name. It never removes a later index with the same name, because that
-// lacks the marks.
+// Remove deletes the shards, given the name that Seal returned. It never deletes a later index with the same name,
+// because that index does not have the marks.
 func (x *Index) Remove(ctx context.Context, name string) error {
 	if name == "" {
 		return nil

@@ -7,7 +7,8 @@ import (
 	"zeph/pkg/client"
 )
 
-// errUnread is returned to a change that asks for a row that was not read yet. The change is called again when it was.
+// errUnread is returned to a change that asks for a row that has not been read yet. The change is called again once the
+// row is available.
 var errUnread = errors.New("the row of the index is being read")
 
 // Rows are the rows of one key during a Change.
@@ -63,7 +64,7 @@ func (r *Rows) First(kind byte, sub string) (Row, error) {
 	return parseRow(row.Key, row.Value)
 }
 
-// Full reports whether only changes can succeed that do nothing but remove rows, because there is no space for others.
+// Full reports whether space has run out, so that only changes that do nothing but remove rows can succeed.
 func (r *Rows) Full() bool { return r.batch.full }
 
 // Set sets a row. A nil value removes it.

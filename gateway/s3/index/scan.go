@@ -12,9 +12,9 @@ import (
 
 // Position is a place between the rows of a kind. The zero Position is before all rows.
 type Position struct {
-	Key, Sub string // behind this row
-	PastKey  bool   // behind all rows of the key
-	PastAll  bool   // behind all keys that begin with Key
+	Key, Sub string // after this row
+	PastKey  bool   // after all rows of the key
+	PastAll  bool   // after all keys with the prefix Key
 }
 
 // The sizes of the pages in which a scan reads a shard. Pages grow while all of their rows are used, and shrink when the scan skips
@@ -28,7 +28,7 @@ const (
 type Scan struct {
 	ctx    context.Context
 	kind   byte
-	prefix string // of the keys in the omap, so it begins with the kind
+	prefix string // omap key prefix, which starts with the kind
 	from   string // the rows after this key are still to be returned
 	skips  int    // number of skips so far
 	parts  []*part
@@ -37,14 +37,14 @@ type Scan struct {
 // part is the part of a scan in one shard.
 type part struct {
 	shard *shard
-	rows  []client.Row // that were read and not returned yet
+	rows  []client.Row // read but not yet returned
 	ended bool         // no rows follow these
 	page  int          // size of the next page
 	skips int          // number of the scan's skips when the last page was read
 }
 
-// Scan returns the rows of a kind whose keys begin with a prefix, after a position, in the order of their keys. The receiver
-// may skip rows: skip moves the scan forward.
+// Scan returns, in key order, the rows of a kind that have the given key prefix and follow the given position. The
+// caller can skip ahead with SkipTo.
 func (x *Index) Scan(ctx context.Context, kind byte, prefix string, after Position) *Scan {
 	s := &Scan{ctx: ctx, kind: kind, prefix: string(rune(kind)) + prefix}
 	s.from = max(after.from(kind), s.prefix)
@@ -56,7 +56,7 @@ func (x *Index) Scan(ctx context.Context, kind byte, prefix string, after Positi
 	return s
 }
 
-// Expect says how many rows the receiver will probably take, so that the scan reads no more than needed.
+// Expect hints how many rows the caller will consume, so that the scan reads no more than needed.
 func (s *Scan) Expect(rows int) *Scan {
 	for _, p := range s.parts {
 		p.page = min(rows/len(s.parts)*5/4+8, maxPage) // keys are not spread quite evenly
@@ -70,7 +70,7 @@ func (s *Scan) SkipTo(p Position) {
 	s.skips++
 }
 
-// Rows returns the remaining rows. It ends at the first error.
+// Rows returns the remaining rows. It stops at the first error.
 func (s *Scan) Rows() iter.Seq2[Row, error] {
 	return func(yield func(Row, error) bool) {
 		for {
@@ -97,7 +97,7 @@ func (s *Scan) Rows() iter.Seq2[Row, error] {
 	}
 }
 
-// fill drops rows that were skipped, and reads more from the shards of which no rows are left.
+// fill drops rows that were skipped, and reads more from the shards that have no buffered rows left.
 func (s *Scan) fill() error {
 	var empty []*part
 	for _, p := range s.parts {

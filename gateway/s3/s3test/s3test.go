@@ -22,16 +22,16 @@ import (
 	"zeph/zephtest"
 )
 
-// Server is an S3 server with its cluster. Both end with the test.
+// Server is an S3 server with its cluster. Both are stopped when the test finishes.
 type Server struct {
-	URL       string // of the endpoint, such as http://127.0.0.1:40123
-	Addr      string // the same without http://
-	AccessKey string // of the root user
+	URL       string // the endpoint, such as http://127.0.0.1:40123
+	Addr      string // URL without http://
+	AccessKey string // the root user's access key
 	SecretKey string
 	Region    string
 
-	// Cluster is the cluster with the buckets. It has one monitor and the OSDs osd.0, osd.1 and osd.2: Cluster.Kill ends one, and
-	// Cluster.Restart starts it again.
+	// Cluster is the cluster with the buckets. It has one monitor and the OSDs osd.0, osd.1 and osd.2: Cluster.Kill
+	// stops one, and Cluster.Restart starts it again.
 	Cluster *zephtest.Cluster
 
 	t    testing.TB
@@ -57,7 +57,7 @@ func Cluster(opts ...zephtest.Option) Option {
 	return func(o *options) { o.cluster = append(o.cluster, opts...) }
 }
 
-// Start starts a cluster and an S3 server, and returns when both serve.
+// Start starts a cluster and an S3 server, and returns when both are ready.
 func Start(t testing.TB, opts ...Option) *Server {
 	t.Helper()
 	o := options{osds: 3}
@@ -90,7 +90,7 @@ func Start(t testing.TB, opts ...Option) *Server {
 	return s
 }
 
-// Environ returns the environment variables with which Amazon's programs and libraries use the server.
+// Environ returns the environment variables that point the AWS CLI and SDKs at the server.
 func (s *Server) Environ() []string {
 	return []string{
 		"AWS_ENDPOINT_URL=" + s.URL, "AWS_ACCESS_KEY_ID=" + s.AccessKey, "AWS_SECRET_ACCESS_KEY=" + s.SecretKey, "AWS_REGION=" + s.Region,

@@ -13,7 +13,7 @@ import (
 	"zeph/pkg/daemon"
 )
 
-// ofMinIO has the environment variables of MinIO, and of its images, by the flag that they set. The first one that has a value counts.
+// ofMinIO maps a flag to the equivalent environment variables of MinIO and its images. The first one that is set wins.
 var ofMinIO = map[string][]string{
 	"access-key":  {"MINIO_ROOT_USER", "MINIO_ACCESS_KEY"},
 	"secret-key":  {"MINIO_ROOT_PASSWORD", "MINIO_SECRET_KEY"},
@@ -24,8 +24,8 @@ var ofMinIO = map[string][]string{
 	"listen":      {"MINIO_ADDRESS"},
 }
 
-// useEnvironment makes a command take flags that are not on its command line from the environment: --access-key from
-// ZEPH_S3_ACCESS_KEY, or from a variable of MinIO. If the variable with _FILE at the end of its name exists, that file has the value.
+// useEnvironment makes a command read unset flags from the environment: --access-key from ZEPH_S3_ACCESS_KEY or MinIO's
+// equivalent, for example. If a variable with the suffix _FILE is set, the value is read from that file.
 func useEnvironment(cmd *cobra.Command) {
 	cmd.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
 		var errs []error

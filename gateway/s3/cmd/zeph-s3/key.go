@@ -51,7 +51,7 @@ func (o *output) Set(name string) error {
 	return nil
 }
 
-// print prints a value as JSON, or by a function as a table.
+// print prints a value as JSON, or as a table using the given function.
 func (o *output) print(cmd *cobra.Command, value any, table func(io.Writer)) error {
 	if *o == "json" {
 		e := json.NewEncoder(cmd.OutOrStdout())
@@ -65,9 +65,9 @@ func (o *output) print(cmd *cobra.Command, value any, table func(io.Writer)) err
 
 // shownKey is an access key as the commands print it.
 type shownKey struct {
-	Entity    string    `json:"entity"` // "": a user of the gateway
+	Entity    string    `json:"entity"` // empty for a gateway user
 	AccessKey string    `json:"access_key"`
-	SecretKey string    `json:"secret_key,omitempty"` // only of a new key
+	SecretKey string    `json:"secret_key,omitempty"` // set only for a new key
 	Created   time.Time `json:"created"`
 	Encrypted bool      `json:"encrypted,omitempty"` // the secret is stored encrypted; only in listings
 }

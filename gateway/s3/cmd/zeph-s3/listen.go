@@ -12,7 +12,7 @@ import (
 	"zeph/pkg/daemon"
 )
 
-// listen listens at an address of --listen.
+// listen opens a listener for a --listen address.
 func listen(address string) (net.Listener, error) {
 	l, err := daemon.Listen(address)
 	if errors.Is(err, daemon.ErrPortInUse) {
@@ -29,13 +29,14 @@ func reachable(a net.Addr) string {
 	return a.String()
 }
 
-// certificate is a certificate in files. When they are replaced, as tools that renew certificates do, new connections get the new one.
+// certificate is a TLS certificate loaded from files. When the files are replaced, for example by a renewal tool, new
+// connections use the new certificate.
 type certificate struct {
 	cert, key string // paths
 
 	mu     sync.Mutex
 	loaded *tls.Certificate
-	at     time.Time // when the newer one of the loaded files was changed
+	at     time.Time // the later modification time of the two loaded files
 }
 
 // listener returns l with TLS, or l itself if there is no certificate.
@@ -52,7 +53,8 @@ func (c *certificate) listener(l net.Listener) (net.Listener, error) {
 	return tls.NewListener(l, &tls.Config{GetCertificate: c.get, MinVersion: tls.VersionTLS12}), nil
 }
 
-// get returns the certificate. If the new files cannot be used, perhaps because only one is replaced yet, it returns the old one.
+// get returns the certificate. If the new files cannot be used, perhaps because only one has been replaced so far, it
+// returns the old one.
 func (c *certificate) get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -70,7 +72,7 @@ func (c *certificate) get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	return c.loaded, nil
 }
 
-// changed returns when the newer one of the files was changed.
+// changed returns the later modification time of the two files.
 func (c *certificate) changed() time.Time {
 	var last time.Time
 	for _, path := range []string{c.cert, c.key} {

@@ -1,4 +1,4 @@
-// Command zeph-s3 serves the buckets of a cluster by the protocol of S3.
+// Command zeph-s3 serves a cluster's buckets over the S3 API.
 //
 //	zeph-s3 run --listen :9000    serve buckets
 //	zeph-s3 key add client.app    create an access key for an entity of the cluster

@@ -146,11 +146,11 @@ func (s *settings) checkNames() error {
 	return nil
 }
 
-// endTimeout limits how long the server waits for its requests, and then for its store. Both together take less than a process has
-// for its end.
+// endTimeout limits how long the server waits for its requests at shutdown, and then for its store. The two together
+// fit within the grace period that a process gets to exit.
 const endTimeout = 2 * time.Second
 
-// closeStore ends the work of a store in the background. If the cluster does not answer, that work is left to other servers.
+// closeStore stops the store's background work. If the cluster does not respond, that work is left to other servers.
 func closeStore(store *bucket.Store, log *slog.Logger) {
 	ended := make(chan error, 1)
 	go func() { ended <- store.Close() }()
