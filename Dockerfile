@@ -1,7 +1,7 @@
-# One image for all of Zeph: a static program that is zeph, zeph-mon and zeph-osd, another one that serves S3, and root
-# certificates, with which monitors verify identity providers.
+# One image for all of Zeph: a static binary that acts as zeph, zeph-mon and zeph-osd, a second one for the S3 gateway,
+# and the root certificates with which monitors verify identity providers.
 #
-#   docker run -p 8080:9283 zeph                              starts a cluster in one container, and its page
+#   docker run -p 8080:9283 zeph                              starts a one-container cluster and its web UI
 #   docker run -p 9000:9000 zeph s3                           the same with an S3 server, for development
 #   docker build -t zeph .                                    builds inside a Go image
 #   make image-binaries && docker build -t zeph --target local .    takes the binaries that this machine built
@@ -17,7 +17,7 @@ LABEL org.opencontainers.image.title="zeph" \
       org.opencontainers.image.version="${VERSION}" \
       org.opencontainers.image.revision="${REVISION}"
 ENV PATH=/usr/bin ZEPH_CLUSTER=/cluster/zeph.yaml
-# Named volumes take owner and mode from what the image has at their place: so these three are the user's.
+# Named volumes inherit their owner and mode from the image, so these three directories must belong to the user.
 COPY --chown=65532:65532 deploy/data /cluster
 COPY --chown=65532:65532 deploy/data /keys
 COPY --chown=65532:65532 deploy/data /data
@@ -38,7 +38,7 @@ COPY cmd cmd
 COPY internal internal
 COPY pkg pkg
 COPY gateway gateway
-# There is no git here: the programs' version is what the labels say.
+# git is not available here, so the binaries take their version from the labels.
 ARG VERSION=unknown
 ARG REVISION=unknown
 ENV CGO_ENABLED=0 GOFLAGS="-trimpath -buildvcs=false"

@@ -3,12 +3,12 @@
 #   docker-compose up -d --build                    start the cluster; its data outlives the containers
 #   docker-compose exec client zeph status          print its state
 #   echo ZEPH_EXTRA=2 >>.env; docker-compose up -d  add two OSDs, which join without a command
-#   docker-compose --profile metrics up -d          also start the page, at port 9283 of this machine, and Prometheus, at 9090
-#   docker-compose --profile s3 up -d               also start a server for programs that speak S3, at port 9000
+#   docker-compose --profile metrics up -d          also start the web UI on port 9283 and Prometheus on port 9090
+#   docker-compose --profile s3 up -d               also start the S3 gateway on port 9000
 #   docker-compose down -v                          remove everything, data included
 #
-# The cluster has keys, which the daemons and the service client use. It also serves clients without a key, unless it is
-# created by ZEPH_AUTH=cephx docker-compose up -d --build.
+# The cluster has keys, which the daemons and the "client" service use. It also accepts unauthenticated clients, unless
+# it is created with ZEPH_AUTH=cephx docker-compose up -d --build.
 #
 # If no image can be pulled: run make image-binaries, and put ZEPH_BUILD_TARGET=local in front of the first command.
 
@@ -34,7 +34,7 @@ x-osd: &osd
   <<: *zeph
   command: [zeph-osd, run, --mkfs]
   networks: [public, cluster]
-  depends_on: # also sets the order in which they stop: OSDs first, while there are monitors to receive their goodbye
+  depends_on: # also sets the stop order: OSDs first, while monitors are still there to mark them down
     setup: {condition: service_completed_successfully}
     mon-a: {condition: service_started}
     mon-b: {condition: service_started}
@@ -48,8 +48,9 @@ x-osd-env: &osd-env
   ZEPH_CAPACITY: ${ZEPH_CAPACITY:-4G}
 
 services:
-  # Writes the cluster file once, with the fsid and the addresses of the monitors, and draws the keys. The volume cluster has
-  # what each container may know. The volume keys has the keys of the monitors and of client.admin: no OSD mounts it.
+  # Writes the cluster file once, with the fsid and the monitor addresses, and generates the keys. The "cluster" volume
+  # holds what every container may know. The "keys" volume holds the keys of the monitors and of client.admin, and no
+  # OSD mounts it.
   setup:
     <<: *zeph
     build:
@@ -103,10 +104,10 @@ services:
     environment: {<<: *osd-env, ZEPH_ID: 5, ZEPH_CRUSH_LOCATION: host=h3 rack=r1}
     volumes: ["cluster:/cluster:ro", "osd-5:/data"]
 
-  # ZEPH_EXTRA is the number of these OSDs. Keep it in the file .env: an "up" without it removes them all at once, and so
-  # does one after --scale osd-extra=N. docs/operate/install.md explains how to remove one. Each is a host of its own, asks the
-  # monitors for an id, and has a data folder with the container's name: /data/HOSTNAME. A new container takes over the
-  # folder of a container that no longer exists.
+  # ZEPH_EXTRA is the number of these OSDs. Keep it in the file .env: an "up" without it removes them all at once, and
+  # so does one after --scale osd-extra=N. docs/operate/install.md explains how to remove one. Each counts as a separate
+  # host, asks the monitors for an id, and has a data directory named after the container: /data/HOSTNAME. A new
+  # container takes over the directory of a container that no longer exists.
   osd-extra:
     <<: *osd
     command: [zeph-osd, run, --mkfs, --adopt]
@@ -114,7 +115,7 @@ services:
     environment: {<<: *osd-env, ZEPH_DATA: /data/%h}
     volumes: ["cluster:/cluster:ro", "osd-extra:/data"]
 
-  # Prints the cluster's log, for docker-compose logs client. Commands run here, by docker-compose exec client zeph …
+  # Prints the cluster log, for docker-compose logs client. Run commands here with docker-compose exec client zeph …
   client:
     <<: *zeph
     command: [zeph, log, -f]
@@ -124,7 +125,7 @@ services:
     volumes: ["cluster:/cluster:ro", "keys:/keys:ro"]
     tmpfs: [/tmp]
 
-  # The page of the cluster, and its metrics.
+  # The web UI and the metrics endpoint.
   serve:
     <<: *zeph
     profiles: [metrics]
@@ -136,7 +137,7 @@ services:
     volumes: ["cluster:/cluster:ro", "keys:/keys:ro"]
     tmpfs: [/tmp]
 
-  # Serves programs that speak S3, such as aws --endpoint-url http://127.0.0.1:9000 s3 ls.
+  # The S3 gateway. Try aws --endpoint-url http://127.0.0.1:9000 s3 ls.
   s3:
     <<: *zeph
     profiles: [s3]

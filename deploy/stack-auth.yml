@@ -1,9 +1,9 @@
-# Additions to stack.yml for a cluster that serves only daemons and clients with keys:
+# Additions to stack.yml for a cluster that requires authentication:
 #
-#   zeph-mon new-cluster --auth cephx --cluster deploy/zeph.yaml a=mon-a b=mon-b c=mon-c    once: also draws the keys
+#   zeph-mon new-cluster --auth cephx --cluster deploy/zeph.yaml a=mon-a b=mon-b c=mon-c    once: also generates keys
 #   docker stack deploy -c deploy/stack.yml -c deploy/stack-auth.yml zeph
 #
-# The nodes of OSDs get the key with which OSDs register, but neither the cluster key nor that of client.admin.
+# OSD nodes get the bootstrap key with which OSDs register, but neither the cluster key nor client.admin's key.
 version: "3.8"
 
 x-mon: &mon

@@ -4,13 +4,14 @@
 #   docker node update --label-add zeph.mon.a=true NODE                       choose the node of each monitor: a, b, c
 #   docker stack deploy -c deploy/stack.yml zeph
 #
-# Every node needs the image: push it to a registry of yours and set ZEPH_IMAGE, or load dist/zeph-image.tar on each node.
-# Volumes stay on their node, so daemons do not move to other nodes. A lost node is a lost OSD, whose data Zeph copies
+# Every node needs the image: push it to your own registry and set ZEPH_IMAGE, or load dist/zeph-image.tar on each node.
+# Volumes stay on their node, so daemons do not move to other nodes. A lost node is a lost OSD, whose data Zeph recovers
 # from the others. These overlay networks are not encrypted: add driver_opts encrypted, or use a trusted network.
 version: "3.8"
 
-# The cluster continues to serve while a new image is rolled out. A daemon that is asked to stop continues until the cluster
-# can do without it, for two minutes at most (ZEPH_STOP_WAIT). Swarm updates the three monitors at once, and OSDs one by one.
+# The cluster keeps serving while a new image is rolled out. A daemon that is asked to stop keeps running until the
+# cluster can do without it, for at most two minutes (ZEPH_STOP_WAIT). Swarm updates the three monitors at once, and the
+# OSDs one by one.
 x-limits: &limits
   resources: {limits: {memory: 1g}}
   restart_policy: {condition: any, delay: 2s}

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Show how placement works, on the example cluster: 3 racks, 9 hosts, 36 OSDs, 3 pools.
-# "make demo-placement" builds bin/zeph and runs this script. Every command that it prints can be typed again.
+# Show how placement works, on the example cluster: 3 racks, 9 hosts, 36 OSDs, 3 pools. "make demo-placement" builds
+# bin/zeph and runs this script. Every command that it prints can be rerun by hand.
 set -eu
 cd "$(dirname "$0")/.."
 
@@ -10,7 +10,7 @@ osdmap=docs/examples/cluster.osdmap.json
 # tell prints a paragraph.
 tell() { printf '\n%s\n\n' "$*"; }
 
-# show prints a command of zeph as one would type it, and runs it.
+# show prints a zeph command as one would type it, and runs it.
 show() {
 	printf '$ bin/zeph'
 	for word; do

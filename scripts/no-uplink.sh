@@ -3,13 +3,14 @@
 #
 #   sudo scripts/no-uplink.sh COMMAND [ARGUMENT ...]
 #
-# The command gets a network namespace of its own that has only loopback. It also gets a container engine of its own in
-# that namespace, which ends with the command. An engine in the machine's own network would have a default route: when a
-# container network is removed while a client still dials its addresses, the packets would leave by that route, towards
-# private addresses of others.
+# The command gets its own network namespace with only loopback, and its own container engine in that namespace, which
+# exits with the command. An engine on the host network would have a default route: if a container network were removed
+# while a client was still dialing its addresses, the packets would leave by that route and reach other people's private
+# addresses.
 #
-# Programs and modules that the command needs must be installed already (go mod download). The engine cannot pull images:
-# it starts with the one that make image-tar built, if there is one. Without dockerd the command runs, too.
+# Programs and modules that the command needs must be installed already (go mod download). The engine cannot pull
+# images: it starts with the one that make image-tar built, if there is one. The command also runs if dockerd is not
+# installed.
 set -euo pipefail
 
 if [ "${ZEPH_NO_UPLINK:-}" != "$$" ]; then
@@ -54,7 +55,7 @@ elif [ -e "$image" ]; then
 	docker load --quiet --input "$image" >&2
 fi
 
-# Ctrl-C also reaches the command. It cleans up, and then the engine ends.
+# Ctrl-C also reaches the command, which cleans up before the engine exits.
 trap : INT TERM
 status=0
 "$@" || status=$?

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Write the picture of docs/experiment/teaching.md: the story that a student gets who claims that no client notices a dead OSD. "make
-# picture-story" builds bin/zeph and runs this script. It needs Chromium.
+# Generate the picture for docs/experiment/teaching.md: the story shown to a student who claims that no client notices a
+# dead OSD. "make picture-story" builds bin/zeph and runs this script. It needs Chromium.
 set -eu
 cd "$(dirname "$0")/.."
 dir=$(mktemp -d)

@@ -58,8 +58,8 @@ local function message(buf, tree)
     buf(100, 4):le_uint(), buf(8, 4):le_uint() - buf(100, 4):le_uint())
 end
 
--- frame shows the greeting or frame that begins at offset `at`. It returns its length and a
--- description, or nil if the buffer ends before it does.
+-- frame shows the greeting or frame that starts at offset `at`. It returns its length and a description, or nil if the
+-- buffer ends before it does.
 local function frame(buf, at, tree)
   local left = buf:len() - at
   if left >= 10 and buf(at, 1):uint() == 0xff and buf(at + 9, 1):uint() == 0x7f then

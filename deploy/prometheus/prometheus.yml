@@ -1,4 +1,4 @@
-# Prometheus for the cluster of docker-compose.yml. Elsewhere, replace the target by the address of "zeph serve".
+# Prometheus for the cluster of docker-compose.yml. Elsewhere, replace the target with the address of "zeph serve".
 global:
   scrape_interval: 15s
   evaluation_interval: 15s

@@ -33,7 +33,7 @@ type Answer struct {
 	files map[string][]byte // by slash-separated path within the directory
 }
 
-// Problem is the reason why an answer is not valid.
+// Problem explains why an answer is invalid.
 type Problem struct {
 	File string
 	Line int // 1-based; 0 means the whole file

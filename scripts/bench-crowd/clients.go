@@ -16,9 +16,9 @@ import (
 	"zeph/pkg/world"
 )
 
-// answers has the results of a request to all clients of a process.
+// answers holds the results of one request to all clients of a process.
 type answers struct {
-	After  []time.Duration // for each client that was served: how long it waited
+	After  []time.Duration // how long each successful client waited
 	Failed int             // number of clients that gave up
 	Cause  string          // the error of one of them
 }
@@ -26,11 +26,11 @@ type answers struct {
 // member is one client of the crowd.
 type member struct {
 	config client.Config
-	client *client.Client // nil: it could not connect
+	client *client.Client // nil if it could not connect
 }
 
-// serve runs n clients in this process. Each line of stdin is a request to all of them; the answer is a line of JSON on
-// stdout. It returns at the end of stdin.
+// serve runs n clients in this process. Each line of stdin is a request to all of them; the response is a line of JSON
+// on stdout. It returns when stdin is closed.
 func serve(ctx context.Context, clusterFile string, n int, every time.Duration) error {
 	cluster, err := world.ReadCluster(clusterFile)
 	if err != nil {
@@ -57,7 +57,7 @@ func serve(ctx context.Context, clusterFile string, n int, every time.Duration) 
 			return err
 		}
 	}
-	return in.Err() // the clients' connections end with the process
+	return in.Err() // the clients' connections close when the process exits
 }
 
 // askAll calls do for all members at once, and collects the results.
@@ -90,7 +90,7 @@ func (m *member) connect(ctx context.Context, every time.Duration) (err error) {
 	return err
 }
 
-// freshMap waits until a monitor has answered with the newest map.
+// freshMap waits until a monitor replies with the newest map.
 func (m *member) freshMap(ctx context.Context) error {
 	if m.client == nil {
 		return errors.New("the client never connected")
@@ -99,7 +99,7 @@ func (m *member) freshMap(ctx context.Context) error {
 	return err
 }
 
-// read reads a random object from time to time, until ctx ends.
+// read reads a random object periodically until ctx is done.
 func (m *member) read(ctx context.Context, every time.Duration) {
 	for {
 		select {

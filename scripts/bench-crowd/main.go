@@ -4,10 +4,10 @@
 //	make bench-crowd                        3,000 clients
 //	make bench-crowd ARGS='-clients 500'
 //
-// It starts a lab and a few processes with many clients each. Every client reads a small object from time to time. One
-// more client writes at a steady pace. The program prints how long it takes until clients are served, the slowest
-// write, and the processor time of daemons and clients. The exit code is 1 if a client gave up, a write failed, or an
-// OSD was marked down.
+// It starts a lab and a few processes with many clients each. Every client reads a small object periodically, and one
+// more client writes at a steady pace. The command prints how long it takes until the clients are served, the slowest
+// write, and the CPU time of daemons and clients. The exit code is 1 if a client gave up, a write failed, or an OSD was
+// marked down.
 package main
 
 import (
@@ -36,7 +36,7 @@ func main() {
 type options struct {
 	clients, processes int
 	every              time.Duration
-	writes             int // writes a second; 0: without pauses
+	writes             int // writes per second; 0 means unthrottled
 	program            string
 	keep               bool
 }
@@ -96,7 +96,7 @@ func bench(ctx context.Context, o options) (err error) {
 	return errors.Join(err, w.downs())
 }
 
-// rest waits for ten seconds, to measure a cluster without any event.
+// rest waits for ten seconds, to measure a cluster at rest.
 func rest(ctx context.Context) (answers, error) {
 	select {
 	case <-time.After(10 * time.Second):

@@ -17,7 +17,7 @@ const (
 	clients  = "clients"
 )
 
-// usage is the processor time of each process, by pid. It is 0 on systems without /proc.
+// usage is the CPU time of each process, by pid. It is 0 on systems without /proc.
 type usage map[int]used
 
 type used struct {
@@ -41,7 +41,7 @@ func processorTimes(l *lab.Lab, c *crowd) usage {
 	return u
 }
 
-// since returns the processor time that the running processes of a kind have used since an earlier measurement.
+// since returns the CPU time that the running processes of a kind have used since an earlier measurement.
 func (u usage) since(before usage, kind string) (sum time.Duration) {
 	for pid, now := range u {
 		if now.kind == kind {

@@ -20,7 +20,7 @@ const (
 
 func object(i int) string { return fmt.Sprintf("o%02d", i) }
 
-// writer writes one object after the other at a steady pace.
+// writer writes objects sequentially at a steady pace.
 type writer struct {
 	client *client.Client
 	pool   client.Pool
@@ -28,7 +28,8 @@ type writer struct {
 	*loadgen.Driver
 }
 
-// newWriter writes each object once, and then continues in the background with rate writes a second; 0: without pauses.
+// newWriter writes each object once, and then continues in the background at rate writes per second, or unthrottled if
+// rate is 0.
 func newWriter(ctx context.Context, l *lab.Lab, rate int) (*writer, error) {
 	c, err := l.Connect(ctx)
 	if err != nil {

@@ -39,7 +39,8 @@ func (b *bench) prepare(ctx context.Context) error {
 		return err
 	}
 	b.client = c
-	// Each OSD fails more often here than in a year. The monitors must not grant it more time for that (protocol 15.7).
+	// OSDs fail more often here than they normally would in a year. The monitors must not extend their grace period
+	// because of that (protocol 15.7).
 	if _, err := c.MonCommand(ctx, "config set", client.Args{"who": "mon", "name": "mon_osd_adjust_heartbeat_grace", "value": "false"}); err != nil {
 		return err
 	}
@@ -163,7 +164,8 @@ func (b *bench) restartOSD(ctx context.Context, i int) (sample, error) {
 	return measure(ctx, time.Now(), todo)
 }
 
-// faultOSD injects a fault into an OSD and measures until when it is marked down and clients are served again.
+// faultOSD injects a fault into an OSD and measures how long it takes until the OSD is marked down and clients are
+// served again.
 func (b *bench) faultOSD(ctx context.Context, i int, fault, mend func(context.Context, string) error) (sample, error) {
 	id, names, err := b.victim(ctx, i)
 	if err != nil {
@@ -202,7 +204,7 @@ func (b *bench) down(ctx context.Context, id osdmap.OSDID) error {
 	})
 }
 
-// measure runs several tasks in parallel. It returns how long after began each of them ended.
+// measure runs several tasks in parallel. It returns how long after began each of them finished.
 func measure(ctx context.Context, began time.Time, todo map[string]func(context.Context) error) (sample, error) {
 	var mu sync.Mutex
 	var wg sync.WaitGroup
@@ -238,7 +240,7 @@ func (b *bench) killFollower(ctx context.Context, _ int) (sample, error) {
 	return b.faultMon(ctx, false, b.lab.Kill, b.lab.Start)
 }
 
-// faultMon injects a fault into the leading monitor, or into another one.
+// faultMon injects a fault into the monitor leader or a follower.
 func (b *bench) faultMon(ctx context.Context, leads bool, fault, mend func(context.Context, string) error) (sample, error) {
 	if err := b.settled(ctx); err != nil {
 		return nil, err
@@ -269,7 +271,7 @@ func (b *bench) faultMon(ctx context.Context, leads bool, fault, mend func(conte
 	return s, errors.Join(err, writes.Err(), mend(ctx, victim))
 }
 
-// command sets a flag and clears it again. That succeeds only if a monitor leads.
+// command sets a flag and clears it again. That succeeds only if the monitors have a leader.
 func (b *bench) command(ctx context.Context) error {
 	return until(ctx, "a command is carried out", func(ctx context.Context) (bool, error) {
 		_, err := b.client.MonCommand(ctx, "flag set", client.Args{"flag": "noscrub"})

@@ -13,7 +13,7 @@ import (
 // sample is the result of one fault: a duration for each quantity in what.
 type sample map[string]time.Duration
 
-// what lists the quantities that are measured, in the order in which they are printed.
+// what lists the quantities that are measured, in print order.
 var what = []string{"down in the map", "first write", "first read", "all is clean", "next command", "longest wait of a writer"}
 
 func (s sample) String() string {
@@ -26,7 +26,7 @@ func (s sample) String() string {
 	return strings.Join(words, ", ")
 }
 
-// fault is the results of all faults of one kind.
+// fault holds the results of all faults of one kind.
 type fault struct {
 	Name    string   `json:"fault"`
 	Figures []figure `json:"figures"`

@@ -1,20 +1,20 @@
 // Command bench-failure measures how long a fault of one daemon delays clients, on real processes.
 //
-//	make bench-failure                    ten of each fault of an OSD, five of each of a monitor
+//	make bench-failure                    ten of each OSD fault, five of each monitor fault
 //	make bench-failure ARGS='-n 3 -json'
 //	make bench-failure ARGS='-only cut'   the faults with that word in their names
 //
-// An OSD is killed (SIGKILL), paused (SIGSTOP), cut off from everything, or its disk hangs while the process goes on.
-// Cuts need root and iptables, and hanging disks need strace; faults that this machine does not support are left out
-// with a message. The program measures the time from a fault until a map says that the OSD is down, and until a PG of
-// which it was the primary acknowledges a write and a read. A client starts both at the moment of the fault, so it has
-// to notice the fault itself.
+// An OSD is killed (SIGKILL), paused (SIGSTOP) or partitioned, or its disk hangs while the process keeps running.
+// Partitions need root and iptables, and hanging disks need strace; faults that this machine does not support are
+// skipped with a message. The command measures the time from a fault until a map marks the OSD down, and until a PG
+// whose primary it was acknowledges a write and a read. The client issues both at the moment of the fault, so it has to
+// detect the fault itself.
 //
-// An OSD that is restarted stops cleanly (SIGTERM) and starts again at once. There the program also measures the time
-// until all PGs are clean.
+// A restarted OSD shuts down gracefully (SIGTERM) and starts again immediately. In that case the command also measures
+// the time until all PGs are clean.
 //
-// For a monitor, the program measures the time until the next command is carried out, and the longest wait of a client
-// that writes all the time. It prints the median and the worst of each.
+// For a monitor, it measures the time until the next monitor command completes, and the longest wait of a client that
+// writes continuously. It prints the median and the worst of each figure.
 package main
 
 import (
@@ -63,7 +63,7 @@ func run(ctx context.Context) (err error) {
 		name        string
 		times       int
 		do          func(context.Context, int) (sample, error)
-		unsupported error // why this machine cannot inject it; nil: it can
+		unsupported error // why this machine cannot inject it; nil if it can
 	}{
 		{"OSD killed (SIGKILL)", *n, b.killOSD, nil},
 		{"OSD paused (SIGSTOP)", *n, b.pauseOSD, nil},

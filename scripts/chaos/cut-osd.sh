@@ -1,8 +1,8 @@
 #!/bin/sh
-# Cut an OSD off from all daemons while clients still reach it: a client with an old map must not read old values from it.
-# First packets are dropped, then connections are refused. Needs root and iptables.
+# Partition an OSD from all daemons while clients can still reach it: a client with an old map must not read stale
+# values from it. First packets are dropped, then connections are refused. Needs root and iptables.
 #
-#   scripts/chaos/cut-osd.sh [flags of zeph chaos run; with --target netns a client is cut off with the OSD]
+#   scripts/chaos/cut-osd.sh [flags of zeph chaos run; with --target netns one client shares the OSD's side]
 set -eu
 exec sh "$(dirname "$0")/zeph.sh" chaos run "$@" - <<'END'
 name: cut-osd

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Delay everything that an OSD sends, as a long or busy line does. With 200 ms, no OSD is marked down, and all is slower.
-# With 3 s, the OSD is as good as cut off. Needs root and iptables.
+# Delay everything that an OSD sends, as a long or congested link does. At 200 ms no OSD is marked down, but everything
+# is slower. At 3 s the OSD is effectively partitioned. Needs root and iptables.
 #
 #   scripts/chaos/delay-osd.sh [flags of zeph chaos run]
 set -eu

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Fill an OSD's disk. At 96 % writes are refused and reads continue. When there is space again, writes continue without
-# an operator.
+# Fill an OSD's disk. At 96 % writes are rejected and reads continue. Once there is space again, writes resume without
+# operator action.
 #
 #   scripts/chaos/fill-osd.sh [flags of zeph chaos run]
 set -eu

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Flip bits on the disks of two OSDs, one after the other. A deep scrub finds the damaged blocks, and a repair copies them
-# from an OSD whose checksum matches. No client ever reads a wrong byte.
+# Flip bits on the disks of two OSDs, one after the other. A deep scrub finds the corrupt blocks, and a repair copies
+# them from an OSD whose checksum matches. No client ever reads a wrong byte.
 #
 #   scripts/chaos/flip-bits.sh [flags of zeph chaos run]
 set -eu

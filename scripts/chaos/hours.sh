@@ -1,11 +1,11 @@
 #!/bin/sh
 # Run all scenarios that a target supports, seed after seed, for hours. Then print a table of all runs.
 #
-#   scripts/chaos/hours.sh HOURS [TARGET [FOLDER]]      HOURS may be a fraction, such as 0.1
+#   scripts/chaos/hours.sh HOURS [TARGET [DIR]]      HOURS may be a fraction, such as 0.1
 #
-# SEED is the first seed (default 1). The folders of all runs are kept. The exit code is 1 if a run failed, except when
-# only an expectation was not met: most of these are time limits, which need an idle machine. A run without a report has
-# failed.
+# SEED is the first seed (default 1). The directories of all runs are kept. The exit code is 1 if a run failed, except
+# when only an expectation was not met: most of these are time limits, which need an idle machine. A run without a
+# report has failed.
 set -eu
 hours=$1
 target=${2:-lab}
@@ -19,7 +19,7 @@ zeph version
 end=$(($(date +%s) + $(echo "$hours" | awk '{print int($1 * 3600)}')))
 mkdir -p "$folder"
 
-# Ctrl-C ends the current run, which undoes its faults. Then the table is printed.
+# Ctrl-C stops the current run, which undoes its faults. Then the table is printed.
 trap 'end=0' INT TERM
 
 names=$(zeph chaos ls --target "$target" -o json | awk -F '"' '

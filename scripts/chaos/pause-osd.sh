@@ -1,6 +1,6 @@
 #!/bin/sh
-# Pause an OSD (SIGSTOP): its sockets stay open, but it does not answer. The other OSDs notice that it is silent. When it
-# continues, it must not return outdated values.
+# Pause an OSD (SIGSTOP): its sockets stay open, but it does not respond. The other OSDs notice that it is silent. When
+# it resumes, it must not return stale values.
 #
 #   scripts/chaos/pause-osd.sh [flags of zeph chaos run]
 set -eu

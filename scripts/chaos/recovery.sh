@@ -1,6 +1,6 @@
 #!/bin/sh
 # Measure how long clients wait during a large recovery: a mixed load on an idle lab, then on one that moves the data of
-# an OSD elsewhere. Compare p99. The lab is a new one, and is removed in the end.
+# an OSD elsewhere. Compare p99. The script creates its own lab and removes it afterwards.
 #
 #   scripts/chaos/recovery.sh [MiB of data, default 1024]
 set -eu

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Restart every OSD, one after the other, as for an upgrade. Each stops cleanly (SIGTERM), and the next one waits until all
-# copies are complete again.
+# Restart the OSDs one at a time, as in an upgrade. Each shuts down gracefully (SIGTERM), and the next one waits until
+# all replicas have recovered.
 #
 #   scripts/chaos/roll.sh [flags of zeph chaos run]
 set -eu

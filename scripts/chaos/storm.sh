@@ -1,6 +1,6 @@
 #!/bin/sh
-# Inject random faults of all kinds into two pools, and lose an OSD for good in the end. Every seed gives another storm.
-# Only the kind replace is missing, since one of the pools sometimes has a single copy.
+# Inject random faults of all kinds into two pools, and finally lose an OSD permanently. Each seed gives a different
+# storm. Only the "replace" fault is left out, since one of the pools sometimes has a single replica.
 #
 #   scripts/chaos/storm.sh [flags of zeph chaos run, such as --seed 7 or --target netns]
 set -eu

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Run zeph for the other scripts in this folder: the program that ZEPH names, or the one in PATH, or the one built here.
+# Run zeph for the other scripts in this directory: the binary named by $ZEPH, else the one in PATH, else a local build.
 set -eu
 if [ -z "${ZEPH:-}" ]; then
 	ZEPH=$(command -v zeph || echo "$(dirname "$0")/../../bin/zeph")

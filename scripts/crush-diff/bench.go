@@ -34,7 +34,7 @@ type bench struct {
 	ctx   context.Context
 	tools tools
 	dir   string
-	draws int // about how many draws from buckets the trial may cost each side
+	draws int // approximate budget of bucket draws for each side
 }
 
 // mismatch is a line that the two sides print differently.
@@ -80,8 +80,8 @@ func (b *bench) trial(c *testCase) (counts, int, error) {
 	return compared, 0, err
 }
 
-// reread returns the map of the case. Of three trials, one uses the map itself, one reads it back from our text form,
-// and one reads it from crushtool's dump.
+// reread returns the case's map. Trials rotate between using the map itself, reading it back from our text form, and
+// reading it from crushtool's dump.
 func (b *bench) reread(c *testCase, text []byte) (*crush.Map, error) {
 	switch c.number % 3 {
 	case 0:

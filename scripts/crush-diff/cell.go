@@ -47,7 +47,7 @@ func corners() []corner {
 
 func (c corner) possible() bool { return c.kind != "uniform" || c.feature != "classes" }
 
-// pgs reports whether the feature belongs to osdmaps and PGs, not to CRUSH alone.
+// pgs reports whether the feature involves osdmaps and PGs rather than CRUSH alone.
 func (c corner) pgs() bool { return c.feature == "upmap" || c.feature == "affinity" }
 
 // trialID identifies a random map.

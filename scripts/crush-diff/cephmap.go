@@ -9,7 +9,7 @@ import (
 
 // osdmaptool can neither set upmaps and affinities nor read JSON. It reads Ceph's binary osdmap, so this file writes
 // the parts of one that placement needs. Ceph decodes every older version of a struct, and uses defaults for missing
-// fields. So these are old versions with few fields:
+// fields, so this writes old versions with few fields:
 //
 //	osdmap  = version 8, since 7, length; client part; osd part; crc32c of all before
 //	client  = version 5, since 1, length; fsid, epoch, times, pools, names, pool_max, flags,
@@ -111,7 +111,7 @@ func (o osd) state() uint32 {
 	return stateExists | stateUp
 }
 
-// noAddrs writes an empty list of addresses, which begins with a marker of its own.
+// noAddrs writes an empty list of addresses, which starts with its own marker.
 func (e *encoder) noAddrs(osd) {
 	e.u8(2)
 	e.u32(0)

@@ -22,7 +22,7 @@ type osd struct {
 	weight, affinity crush.Weight
 }
 
-// pgTables are the entries of an osdmap for one PG; empty: it has none.
+// pgTables holds an osdmap's overrides for one PG. An empty field means no entry.
 type pgTables struct {
 	pg          osdmap.PGID
 	upmap       []osdmap.OSDID
@@ -31,8 +31,8 @@ type pgTables struct {
 	primaryTemp []osdmap.OSDID // at most one
 }
 
-// cluster makes OSDs for the devices of the map, and a pool for each rule. It makes upmaps for OSDs that CRUSH chooses,
-// as other upmaps have no effect.
+// cluster generates OSDs for the map's devices and a pool for each rule. Upmaps are generated for OSDs that CRUSH
+// chooses, since others have no effect.
 func (c *testCase) cluster(mp *crush.Mapper, binary []byte, pgs int) *cluster {
 	cl := &cluster{crush: binary}
 	c.osds(cl)
@@ -61,7 +61,7 @@ func (c *testCase) cluster(mp *crush.Mapper, binary []byte, pgs int) *cluster {
 	return cl
 }
 
-// osds makes OSDs in all states: down, out, partly in, missing. max_osd may be higher or lower than the CRUSH map
+// osds generates OSDs in all states: down, out, partly in, missing. max_osd may be higher or lower than the CRUSH map
 // needs.
 func (c *testCase) osds(cl *cluster) {
 	weights := c.deviceWeights()
@@ -91,8 +91,8 @@ func (c *testCase) osds(cl *cluster) {
 	}
 }
 
-// poolFor makes a pool that uses the rule. The pool and the rule have the same type, because Ceph up to its 16th
-// release finds no rule otherwise.
+// poolFor generates a pool that uses the rule. The pool and the rule have the same type, because Ceph 16 and earlier
+// would otherwise not find the rule.
 func (c *testCase) poolFor(r *crush.Rule, id osdmap.PoolID, pgs int) osdmap.Pool {
 	p := osdmap.Pool{
 		ID:         id,
@@ -117,7 +117,7 @@ func (c *testCase) poolFor(r *crush.Rule, id osdmap.PoolID, pgs int) osdmap.Pool
 	return p
 }
 
-// tables makes upmaps and temporary mappings for most PGs.
+// tables generates upmaps and temporary mappings for most PGs.
 func (c *testCase) tables(cl *cluster, pg osdmap.PGID, raw []crush.ItemID) pgTables {
 	t := pgTables{pg: pg}
 	if c.feature == "upmap" {

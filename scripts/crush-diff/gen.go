@@ -18,13 +18,13 @@ type testCase struct {
 	m        *crush.Map
 	shapes   map[crush.RuleID]int // shape of each rule
 	reweight map[crush.ItemID]crush.Weight
-	pool     int // inputs are hashed with this pool id; -1: they are used unchanged
+	pool     int // pool id with which inputs are hashed; -1 uses them unchanged
 	firstX   int
 
 	count    int // number of devices that the current rule should return
 	classes  bool
-	weights  int                           // how weights are drawn: see weight
-	lie      bool                          // buckets may have another weight than the sum of their items
+	weights  int                           // how weights are generated; see weight
+	lie      bool                          // a bucket's weight may differ from the sum of its items
 	sparse   bool                          // ids have gaps
 	types    []crush.TypeID                // levels of the hierarchy, from the bottom
 	byLevel  [][]crush.ItemID              // buckets of each level
@@ -32,7 +32,7 @@ type testCase struct {
 	sums     map[crush.ItemID]crush.Weight // weight of each bucket
 }
 
-// newCase makes the case of a trial. The same seed and id give the same case.
+// newCase generates a trial's test case. The same seed and id give the same case.
 func newCase(seed uint64, id trialID) *testCase {
 	c := &testCase{
 		trialID: id,
@@ -103,7 +103,7 @@ func (c *testCase) tunables() crush.Tunables {
 	}
 }
 
-// hierarchy makes one or two trees with one to five levels.
+// hierarchy generates one or two trees with one to five levels.
 func (c *testCase) hierarchy() {
 	c.m = &crush.Map{Tunables: c.tunables(), Types: []crush.Type{{ID: 0, Name: "osd"}}}
 	c.nextItem = [2]crush.ItemID{0, -1}
@@ -128,7 +128,7 @@ func (c *testCase) hierarchy() {
 	slices.SortFunc(c.m.Buckets, func(a, b crush.Bucket) int { return cmp.Compare(b.ID, a.ID) })
 }
 
-// bucket makes a bucket and everything below it.
+// bucket generates a bucket and everything below it.
 func (c *testCase) bucket(level int) crush.ItemID {
 	id := c.newID(1)
 	size := c.size(level)
@@ -171,7 +171,7 @@ func (c *testCase) newID(which int) crush.ItemID {
 }
 
 // size returns the number of items for a bucket; some buckets are empty. Tree buckets with device classes are small:
-// crushtool 16 makes wrong shadows of tree buckets with three or more items, with weights that it never set.
+// crushtool 16 builds incorrect shadow buckets for tree buckets with three or more items, with uninitialized weights.
 func (c *testCase) size(level int) int {
 	const manyDevices = 150
 	switch {
@@ -203,14 +203,14 @@ func (c *testCase) alg(size int) crush.Alg {
 	}
 }
 
-// device makes a device. inClass counts the devices of each class in its bucket.
+// device generates a device. inClass counts the devices of each class in its bucket.
 func (c *testCase) device(inClass map[string]int, alg crush.Alg) crush.ItemID {
 	d := crush.Device{ID: c.newID(0)}
 	d.Name = fmt.Sprintf("osd.%d", d.ID)
 	if c.classes && c.chance(90) {
 		class := []string{"hdd", "ssd", "nvme"}[c.rand.IntN(3)]
 		if len(inClass) > 0 && c.chance(50) {
-			class = c.m.Devices[len(c.m.Devices)-1].Class // so that some buckets lack a class
+			class = c.m.Devices[len(c.m.Devices)-1].Class // so that some buckets are missing a class
 		}
 		if inClass[class] < 2 || alg != crush.Tree {
 			d.Class = class

@@ -6,8 +6,8 @@ import (
 	"zeph/pkg/crush"
 )
 
-// rules makes two rules of each shape. All rules end in devices: crushtool counts mappings by device, and a bucket's id
-// would be outside of its counters.
+// rules generates two rules of each shape. All rules end in devices: crushtool counts mappings by device, and a
+// bucket's id would be out of range.
 func (c *testCase) rules() {
 	clear(c.shapes)
 	id := crush.RuleID(0)
@@ -54,7 +54,7 @@ func (c *testCase) block(steps, choose []crush.Step) []crush.Step {
 	return append(steps, crush.Step{Op: crush.OpEmit})
 }
 
-// single returns one choosing step. choose ends in devices, and chooseleaf may choose at any level.
+// single returns one choose step. choose ends in devices, and chooseleaf may choose at any level.
 func (c *testCase) single(shape int) []crush.Step {
 	switch shape {
 	case chooseFirstn:
@@ -67,7 +67,7 @@ func (c *testCase) single(shape int) []crush.Step {
 	return []crush.Step{c.choose(crush.OpChooseleafIndep, c.levelBelow(len(c.types)-1))}
 }
 
-// several returns two or three choosing steps, each below the one before.
+// several returns two or three choose steps, each below the one before.
 func (c *testCase) several() []crush.Step {
 	var steps []crush.Step
 	level := len(c.types) - 1
@@ -82,7 +82,7 @@ func (c *testCase) several() []crush.Step {
 	return append(steps, c.single(c.rand.IntN(multiStep))...)
 }
 
-// levelBelow returns a type below a level, rarely that of devices.
+// levelBelow returns a type below a level, occasionally the device type.
 func (c *testCase) levelBelow(level int) crush.TypeID {
 	if level == 0 || c.chance(10) {
 		return 0
@@ -96,7 +96,7 @@ func (c *testCase) choose(op crush.Op, t crush.TypeID) crush.Step {
 	case c.chance(30):
 		n = c.between(1, 6)
 	case c.chance(20):
-		n = -c.between(1, min(3, c.count)) // by that number fewer than the rule should return
+		n = -c.between(1, min(3, c.count)) // that many fewer than the rule should return
 	}
 	return crush.Step{Op: op, Arg1: int32(n), Arg2: int32(t)}
 }

@@ -8,7 +8,7 @@ import (
 	"zeph/pkg/crush"
 )
 
-// How the weights of a map are drawn.
+// The ways to generate a map's weights.
 const (
 	equalWeights = iota
 	randomWeights
@@ -18,7 +18,7 @@ const (
 	numWeights
 )
 
-// weight draws the weight of a device. It has at most 24 significant bits, as the text form cannot represent more.
+// weight generates a device weight. It has at most 24 significant bits, as the text form cannot represent more.
 func (c *testCase) weight() crush.Weight {
 	switch c.weights {
 	case equalWeights:
@@ -46,9 +46,8 @@ func (c *testCase) itemWeight(id crush.ItemID) crush.Weight {
 	return c.sums[id]
 }
 
-// mendWeights changes weights that Ceph does not allow or define. A uniform bucket needs equal weights above zero. In a
-// tree bucket whose weights are all zero, Ceph's walk may end outside of the items, unless their number is a power of
-// two.
+// mendWeights fixes weights that Ceph does not allow or define. A uniform bucket needs equal weights above zero. In a
+// tree bucket whose weights are all zero, Ceph's walk may end outside the items, unless their number is a power of two.
 func (c *testCase) mendWeights(b *crush.Bucket) {
 	switch b.Alg {
 	case crush.Uniform:
@@ -93,8 +92,8 @@ func (c *testCase) deviceWeights() []crush.Weight {
 	return weights
 }
 
-// weightSets makes one weight set that applies, the default one or that of pool 0, and one that does not. They have
-// entries for buckets of all algorithms, though only straw2 uses them.
+// weightSets generates one weight set that applies (the default or pool 0's) and one that does not. They have entries
+// for buckets of all algorithms, though only straw2 uses them.
 func (c *testCase) weightSets() {
 	applies := []int64{crush.DefaultChooseArgs, 0}[c.rand.IntN(2)]
 	for _, id := range []int64{applies, int64(c.between(1, 9))} {
@@ -129,8 +128,8 @@ func (c *testCase) chooseArg(b *crush.Bucket) crush.ChooseArg {
 	return arg
 }
 
-// exactSets reports whether the text form can represent the weight sets. Those of shadows contain sums, which may need
-// more than 24 bits.
+// exactSets reports whether the text form can represent the weight sets. The weight sets of shadow buckets contain
+// sums, which may need more than 24 bits.
 func (c *testCase) exactSets() bool {
 	for _, set := range c.m.ChooseArgs {
 		for _, arg := range set.Args {

@@ -2,8 +2,8 @@
 //
 //	go run ./scripts/crush-diff [-seed N] [-cells N] [-time D] [-j N] [-save DIR]
 //
-// The comparisons fill a table: bucket algorithm × tunables profile × feature × shape of the rule. Each trial makes a
-// map for one corner of the table (algorithm, profile, feature), with rules of all shapes. The corner with the fewest
+// The comparisons fill a table: bucket algorithm × tunables profile × feature × shape of the rule. Each trial generates
+// a map for one corner of the table (algorithm, profile, feature), with rules of all shapes. The corner with the fewest
 // mappings comes next, until every cell has -cells mappings. The table is printed at the end.
 //
 //	map ─ text ─ crushtool -c ─┬─ crushtool --test ──────────────── mappings ─┐
@@ -11,7 +11,7 @@
 //	                           └─ osdmap, binary ─┬─ osdmaptool --test-map-pgs-dump-all
 //	                                              └─ osdmaptool --dump ─ osdmap.ParseDump
 //
-// A mismatch ends the run with exit code 1. Crush-diff prints the command and both answers, and keeps the files. "-at
+// A mismatch stops the run with exit code 1. Crush-diff prints the command and both results, and keeps the files. "-at
 // CORNER/NUMBER" with the same seed repeats a single trial. Exit code 2 means that the comparison was not possible.
 package main
 

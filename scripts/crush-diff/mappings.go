@@ -55,7 +55,7 @@ func (b *bench) compareMappings(c *testCase, m *crush.Map) (counts, error) {
 	return compared, nil
 }
 
-// query maps inputs in the way of crushtool --test.
+// query maps inputs the way crushtool --test does.
 type query struct {
 	mapper   *crush.Mapper
 	reweight []crush.Weight

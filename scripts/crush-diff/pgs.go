@@ -48,7 +48,7 @@ func (b *bench) comparePGs(c *testCase) (counts, int, error) {
 	return compared, objects, err
 }
 
-// osdmaptoolMaps is how often osdmaptool computes the CRUSH mapping of each PG.
+// osdmaptoolMaps is how many times osdmaptool computes the CRUSH mapping of each PG.
 const osdmaptoolMaps = 3
 
 // readOSDMap reads osdmaptool's dump of the cluster, and checks that it matches the cluster.

@@ -58,7 +58,7 @@ func (s *sweep) run(ctx context.Context) error {
 	}
 }
 
-// work runs one trial after the other.
+// work runs trials sequentially.
 func (s *sweep) work(ctx context.Context) error {
 	for ctx.Err() == nil {
 		id, ok := s.tally.next(s.target)
@@ -98,7 +98,7 @@ func (s *sweep) one(ctx context.Context, id trialID) error {
 	return err
 }
 
-// trial makes a map and compares both sides on it. If they differ, it keeps the trial's files.
+// trial generates a map and compares both sides on it. If they differ, it keeps the trial's files.
 func (s *sweep) trial(ctx context.Context, id trialID) (compared counts, objects int, err error) {
 	dir, err := os.MkdirTemp("", "crush-diff-")
 	if err != nil {
@@ -135,7 +135,7 @@ func (f *failure) Error() string {
 
 func (f *failure) Unwrap() error { return f.err }
 
-// keep copies the files of a trial to a folder that is not removed.
+// keep copies a trial's files to a directory that is not cleaned up.
 func (s *sweep) keep(id trialID, dir string) (string, error) {
 	parent := s.save
 	if parent == "" {

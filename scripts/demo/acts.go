@@ -17,7 +17,7 @@ import (
 // outAfter is how long an OSD may be down before its data is copied elsewhere. The default setting is a minute.
 const outAfter = 8 * time.Second
 
-// moving limits how long data may take to move. A machine that is busy with other work moves a few MiB a second.
+// moving limits how long data may take to move. A machine under other load moves only a few MiB a second.
 func (s *story) moving() time.Duration { return time.Minute + time.Duration(s.big>>22)*time.Second }
 
 func (s *story) start(ctx context.Context, dir string) error {
@@ -75,7 +75,7 @@ func (s *story) kill(ctx context.Context) error {
 	if err := s.startWriter(ctx); err != nil {
 		return err
 	}
-	select { // lets the writer get under way
+	select { // give the writer time to start
 	case <-time.After(time.Second):
 	case <-ctx.Done():
 		return context.Cause(ctx)

@@ -59,7 +59,7 @@ func (s *story) put(ctx context.Context, name string, r io.Reader) (uint64, erro
 	return count.n, nil
 }
 
-// putFolder stores all files of a folder.
+// putFolder stores all files in a directory.
 func (s *story) putFolder(ctx context.Context) (files int, bytes uint64, err error) {
 	paths, err := filesOf(s.folder)
 	if err != nil {
@@ -81,7 +81,7 @@ func (s *story) putFolder(ctx context.Context) (files int, bytes uint64, err err
 	return files, bytes, err
 }
 
-// filesOf lists the files of a folder, without the top folders .git and bin.
+// filesOf lists the files in a directory tree, skipping the top-level .git and bin.
 func filesOf(folder string) ([]string, error) {
 	var paths []string
 	err := fs.WalkDir(os.DirFS(folder), ".", func(path string, d fs.DirEntry, err error) error {
@@ -161,7 +161,7 @@ func (c *contents) compare(name string, got *counter) error {
 	return nil
 }
 
-// noise returns an endless stream of bytes that cannot be compressed. The same seed gives the same bytes.
+// noise returns an endless stream of incompressible bytes. The same seed gives the same bytes.
 func noise(seed uint64) io.Reader {
 	var key [32]byte
 	binary.LittleEndian.PutUint64(key[:], seed)

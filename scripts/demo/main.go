@@ -1,11 +1,11 @@
-// Command demo shows Zeph's main job on real processes. Three monitors and six OSDs, on three hosts in two racks, store
-// a folder and a large file. While OSDs and monitors are killed, added and drained, they keep every byte.
+// Command demo shows Zeph at work on real processes. Three monitors and six OSDs, on three hosts in two racks, store a
+// directory and a large file, and keep every byte while OSDs and monitors are killed, added and drained.
 //
 //	make demo                        the project's own tree, and a file of 256 MiB
-//	make demo ARGS='-size 1G DIR'    another folder, another size; SIZE=1G does the same
+//	make demo ARGS='-size 1G DIR'    another directory and size; SIZE=1G does the same
 //
-// The demo marks no daemon down by command: the cluster notices failures itself. The exit code is 1 if anything was
-// lost or took too long. All processes and data are removed in the end, also after Ctrl-C.
+// The demo never marks a daemon down itself; the cluster has to detect the failures. The exit code is 1 if anything was
+// lost or took too long. All processes and data are removed on exit, even after Ctrl-C.
 package main
 
 import (

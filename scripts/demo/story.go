@@ -21,7 +21,7 @@ type story struct {
 	lab    *lab.Lab
 	client *client.Client
 	pool   client.Pool
-	seen   uint64 // number of the newest line of the cluster log that was shown
+	seen   uint64 // sequence number of the last cluster log line shown
 	stored contents
 	writer *writer
 }
@@ -71,7 +71,7 @@ func (s *story) tell(ctx context.Context, dir string) error {
 	return nil
 }
 
-// connect connects the story's client, instead of an earlier one.
+// connect connects the story's client, replacing any earlier connection.
 func (s *story) connect(ctx context.Context) error {
 	s.disconnect()
 	c, err := s.lab.Connect(ctx)
@@ -90,7 +90,7 @@ func (s *story) disconnect() {
 	}
 }
 
-// ask sends a command to the monitors and decodes the answer.
+// ask sends a command to the monitors and decodes the reply.
 func ask[T any](ctx context.Context, c *client.Client, name string, args client.Args) (*T, error) {
 	answer, err := c.MonCommand(ctx, name, args)
 	if err != nil {
@@ -109,7 +109,7 @@ func (s *story) status(ctx context.Context) (*status.Status, error) {
 
 const look = 100 * time.Millisecond
 
-// until polls the cluster's status until it is as wanted. Every three seconds it prints the current state.
+// until polls the cluster's status until a condition holds. Every three seconds it prints the current state.
 func (s *story) until(ctx context.Context, what string, patience time.Duration, wanted func(*status.Status) bool) (*status.Status, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, patience, fmt.Errorf("not within %v: %s", patience, what))
 	defer cancel()
@@ -147,7 +147,7 @@ func glance(st *status.Status) string {
 	return strings.Join(words, ", ")
 }
 
-// clean reports whether all PGs are active+clean with all copies in place.
+// clean reports whether all PGs are active+clean with all replicas in place.
 func clean(st *status.Status) bool {
 	whole := 0
 	for _, p := range st.PGs.States {

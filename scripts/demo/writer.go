@@ -14,7 +14,7 @@ import (
 	"zeph/pkg/client"
 )
 
-// writer writes small objects one after the other, on a connection of its own.
+// writer writes small objects sequentially on its own connection.
 type writer struct {
 	*loadgen.Driver
 	client        *client.Client

@@ -1,5 +1,4 @@
-// hunt simulates one seed after the other until a judge finds a violation. scripts/mutants builds it with planted
-// bugs.
+// hunt simulates seeds in sequence until a checker finds a violation. scripts/mutants builds it with planted bugs.
 //
 //	hunt -scenario FILE [-seeds 1-1000] [-limit 60s]
 //
@@ -28,7 +27,8 @@ func main() {
 	}
 }
 
-// result is the result of a search. Seed is that of the last run. Judge is empty if no run had a violation.
+// result is the outcome of a search. Seed is the last seed that ran. Judge names the checker that failed, and is empty
+// if no run had a violation.
 type result struct {
 	Seed  uint64 `json:"seed"`
 	Judge string `json:"judge,omitempty"`
@@ -68,7 +68,7 @@ func run(args []string, out io.Writer) error {
 	return json.NewEncoder(out).Encode(f)
 }
 
-// processorTime returns the processor time that this process has used.
+// processorTime returns the CPU time that this process has used.
 func processorTime() time.Duration {
 	var u syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
@@ -77,7 +77,7 @@ func processorTime() time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// judge simulates one run. It returns the name and text of the first violation, which may be the panic of a core.
+// judge simulates one run. It returns the name and text of the first violation, which may be a panic in a core.
 func judge(o sim.Options) (who, what string) {
 	defer func() {
 		if e := recover(); e != nil {

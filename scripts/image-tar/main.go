@@ -1,10 +1,10 @@
-// Command image-tar writes the container image as a file that docker load and podman load read, without a container
+// Command image-tar writes the container image as a file for docker load or podman load, without needing a container
 // engine:
 //
 //	make image-tar                          dist/zeph-image.tar
 //	docker load -i dist/zeph-image.tar
 //
-// A name with .gz at its end gives a compressed file. The image is the same as that of the target local in the Dockerfile; a test
+// A name ending in .gz produces a compressed file. The image is the same as the Dockerfile's "local" target; a test
 // compares them.
 package main
 
@@ -24,7 +24,7 @@ import (
 	"time"
 )
 
-// user is the user id of the processes, and the owner of the folders where volumes are mounted.
+// user is the user id of the processes, and the owner of the directories where volumes are mounted.
 const user = 65532
 
 func main() {
@@ -110,7 +110,7 @@ func layer(from string) ([]byte, error) {
 			return nil, err
 		}
 	}
-	if err := w.Close(); err != nil { // it writes the end
+	if err := w.Close(); err != nil { // writes the tar trailer
 		return nil, err
 	}
 	return buf.Bytes(), nil
@@ -124,7 +124,7 @@ func put(w *tar.Writer, name string, mode int64, text []byte) error {
 	return err
 }
 
-// config returns the image's configuration, by the OCI image specification.
+// config returns the image's configuration, according to the OCI image specification.
 func config(layer []byte, arch, version, revision string) ([]byte, error) {
 	return json.Marshal(map[string]any{
 		"architecture": arch, "os": "linux", "created": time.Unix(0, 0).UTC(),
@@ -151,7 +151,7 @@ func sum(b []byte) string {
 	return hex.EncodeToString(s[:])
 }
 
-// archive returns a tar file such as docker save writes: a list of images, and the files that it names.
+// archive returns a tar file in the format of docker save: a list of images, and the files that it names.
 func archive(name string, layer, config []byte) ([]byte, error) {
 	layerName, configName := sum(layer)+"/layer.tar", sum(config)+".json"
 	list, err := json.Marshal([]map[string]any{{"Config": configName, "RepoTags": []string{name}, "Layers": []string{layerName}}})
@@ -168,7 +168,7 @@ func archive(name string, layer, config []byte) ([]byte, error) {
 			return nil, err
 		}
 	}
-	if err := w.Close(); err != nil { // it writes the end
+	if err := w.Close(); err != nil { // writes the tar trailer
 		return nil, err
 	}
 	return buf.Bytes(), nil

@@ -1,9 +1,9 @@
-// Module-copy writes a copy of the last commit whose Go module has another path, so that "go get" finds it at an address:
+// Module-copy writes a copy of the last commit under a different module path, so that "go get" can resolve it:
 //
-//	go run ./scripts/module-copy example.org/storage/zeph FOLDER
+//	go run ./scripts/module-copy example.org/storage/zeph DIR
 //
-// It rewrites the path in imports, go.mod files, linker flags, scripts and documents. The folder must be new or empty. The path of
-// the released module stays "zeph", because programs import it.
+// It rewrites the path in imports, go.mod files, linker flags, scripts and documents. The directory must be new or
+// empty. The path of the released module stays "zeph", because programs import it.
 package main
 
 import (
@@ -34,7 +34,7 @@ func main() {
 // address matches module paths that "go get" can resolve. The first part is a host.
 var address = regexp.MustCompile(`^[a-z0-9-]+(\.[a-z0-9-]+)+(/[A-Za-z0-9_~-][A-Za-z0-9._~-]*)+$`)
 
-// copyModule writes the files of the last commit to a folder, with module as the path of the module.
+// copyModule writes the files of the last commit to a directory, with module as the module path.
 func copyModule(module, folder string) error {
 	if !address.MatchString(module) {
 		return fmt.Errorf("%q: expected an address without https://, such as example.org/storage/zeph", module)
@@ -59,7 +59,7 @@ func copyModule(module, folder string) error {
 			return err
 		}
 		if h.Typeflag != tar.TypeReg {
-			continue // folders are made with their files
+			continue // directories are created along with their files
 		}
 		data, err := io.ReadAll(r)
 		if err != nil {
@@ -75,7 +75,7 @@ func copyModule(module, folder string) error {
 	}
 }
 
-// paths match the places in texts that have the module's path. The second group is the path.
+// paths match the places where the module path appears. The second group is the path.
 var paths = []*regexp.Regexp{
 	regexp.MustCompile(`(^|[^\w./-])(zeph)/(?:pkg|cmd|internal|scripts|test|bench|gateway|zephtest)\b`), // a package
 	regexp.MustCompile("(?m)((?:module|replace|-replace) [\"`]?)(zeph)(?:$|[ =`])"),                     // go.mod and its commands
@@ -99,7 +99,7 @@ func rewrite(name string, data []byte, module string) []byte {
 		text = b.String() + text[end:]
 	}
 	if strings.HasSuffix(name, ".go") && text != string(data) {
-		if sorted, err := format.Source([]byte(text)); err == nil { // the imports may have another order now
+		if sorted, err := format.Source([]byte(text)); err == nil { // the imports may need re-sorting
 			return sorted
 		}
 	}

@@ -1,6 +1,6 @@
-// mutants leaves out rules of the protocol, one at a time, and checks that a script and the simulator notice.
+// mutants disables protocol rules one at a time, and checks that a script test and the simulator detect each such bug.
 //
-// A mutant is a file testdata/mutants/NAME.txt of the package that it changes:
+// A mutant is a file testdata/mutants/NAME.txt in the package that it changes:
 //
 //	hazard H1
 //	script TestScripts/h01_stale_primary
@@ -11,15 +11,15 @@
 //	-	return pg.now.Mono < pg.pri.leases.until
 //	+	return true
 //
-// An edit begins with === and the name of a file; a mutant may have several. Its lines with a space or minus must
-// be in the file exactly once. Its lines with a space or plus replace them.
+// An edit starts with === and a file name; a mutant may have several. The lines prefixed with a space or minus must
+// occur in the file exactly once, and are replaced by the lines prefixed with a space or plus.
 //
-// "script - because" marks a mutant that is harmless, so that no script can notice it. It is not run.
+// "script - because" marks a harmless mutant, which no script can detect. It is not run.
 //
-// "sim leases 12 1.5s not linearizable (I1, I5)" records that the simulator notices the mutant, too. It names the
-// scenario in pkg/sim/testdata/mutants, the first seed, the processor time from seed 1 on, and the violation.
+// "sim leases 12 1.5s not linearizable (I1, I5)" records that the simulator detects the mutant, too. It names the
+// scenario in pkg/sim/testdata/mutants, the first seed, the CPU time to reach it from seed 1, and the violation.
 //
-// The shipped code has no trace of mutants. Edited files replace the originals by go test -overlay and go build
+// The shipped code has no trace of mutants. Edited files replace the originals through go test -overlay and go build
 // -overlay.
 //
 //	go run ./scripts/mutants [-run REGEXP] [-jobs N]  try all of them; -write updates the sim lines and the manual

@@ -10,12 +10,12 @@ import (
 	"strings"
 )
 
-// mutant is a rule of the protocol that is left out.
+// mutant is a planted bug that disables one protocol rule.
 type mutant struct {
 	name    string
-	pkg     string // folder, relative to the root, such as pkg/pg
+	pkg     string // directory relative to the root, such as pkg/pg
 	hazards []string
-	script  string // such as TestScripts/h01_stale_primary, or another test; empty: no script can notice it
+	script  string // such as TestScripts/h01_stale_primary, or another test; empty if none can detect it
 	sim     simRecord
 	why     string
 	edits   []edit
@@ -23,7 +23,7 @@ type mutant struct {
 
 // edit is a change of one file.
 type edit struct {
-	file     string // relative to the package's folder
+	file     string // relative to the package directory
 	old, new string
 }
 
@@ -79,7 +79,7 @@ func parseMutant(text string) (mutant, error) {
 	return m, nil
 }
 
-// parseHead parses the lines before the edits.
+// parseHead parses the header lines before the edits.
 func parseHead(head string) (m mutant, err error) {
 	var why []string
 	for _, line := range strings.Split(head, "\n") {

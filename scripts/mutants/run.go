@@ -18,7 +18,7 @@ type verdict string
 const (
 	caught   verdict = "caught"
 	survived verdict = "SURVIVED"
-	broken   verdict = "BROKEN" // it does not fit the code, or does not compile
+	broken   verdict = "BROKEN" // it does not apply to the code, or does not compile
 	harmless verdict = "harmless"
 	timedOut verdict = "TIMEOUT" // the script neither passed nor failed, which proves nothing
 	notTried verdict = "-"

@@ -13,19 +13,18 @@ import (
 	"time"
 )
 
-// simRecord says where the simulator notices a mutant.
+// simRecord records how the simulator detects a mutant.
 type simRecord struct {
-	scenario string        // a file in scenarioDir; empty: the simulator does not notice it
-	seed     uint64        // first seed that shows it
-	took     time.Duration // processor time from seed 1 up to that seed, when it was last measured
+	scenario string        // a file in scenarioDir; empty if the simulator does not detect the mutant
+	seed     uint64        // first seed that exposes it
+	took     time.Duration // last measured CPU time from seed 1 to that seed
 	judge    string        // the first violation
 }
 
-// scenarioDir has the scenarios that show mutants.
+// scenarioDir holds the scenarios that expose mutants.
 const scenarioDir = "pkg/sim/testdata/mutants"
 
-// These limit the search for a mutant. The time is processor time, so that other work on the machine does not
-// count.
+// These limit the search for a mutant. The time is CPU time, so that other work on the machine does not count.
 const (
 	maxSeeds = 1000
 	maxTime  = time.Minute
@@ -53,7 +52,7 @@ type simulator struct {
 	root, program string
 }
 
-// buildSimulator builds a simulator in a folder. If m is nil, it builds the unmodified code.
+// buildSimulator builds a simulator in a directory. If m is nil, it builds the unmodified code.
 func buildSimulator(ctx context.Context, root, dir string, m *mutant) (*simulator, error) {
 	h := &simulator{root, filepath.Join(dir, "hunt")}
 	args := []string{"build", "-ldflags=-s -w", "-o", h.program}
@@ -85,8 +84,8 @@ type found struct {
 	took  time.Duration
 }
 
-// search simulates seeds until there is a violation, or until the processor time is used up. It stops a mutant that
-// causes an endless loop, and returns an error.
+// search simulates seeds until there is a violation, or until the CPU time is used up. It stops a mutant that causes an
+// endless loop, and returns an error.
 func (h *simulator) search(ctx context.Context, mix string, first, last uint64) (f found, err error) {
 	ctx, stop := context.WithTimeout(ctx, 8*maxTime)
 	defer stop()
@@ -109,8 +108,8 @@ type simulated struct {
 	err error
 }
 
-// simulate searches for a seed that shows the mutant, or tries only the known one. If the known seed shows nothing
-// any more, it searches from seed 1 on.
+// simulate searches for a seed that exposes the mutant, or tries only the known one. If the known seed no longer
+// exposes it, the search restarts from seed 1.
 func (m *mutant) simulate(ctx context.Context, root string, known bool) (s simulated) {
 	dir, err := os.MkdirTemp("", "mutant")
 	if err != nil {

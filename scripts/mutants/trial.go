@@ -13,20 +13,20 @@ import (
 type trial struct {
 	root     string
 	jobs     int
-	known    bool // first try the seeds that are known to show a mutant
+	known    bool // first try the seeds that are known to expose a mutant
 	noScript bool
 	verbose  bool
 	out      io.Writer
 }
 
-// outcome has the results for one mutant.
+// outcome holds the results for one mutant.
 type outcome struct {
 	script result
 	sim    simulated
 }
 
-// run tries the chosen mutants, and prints a table. First it checks that their scripts pass without them. It
-// records in the mutants what the simulator found.
+// run tries the chosen mutants, and prints a table. It first checks that their scripts pass on the unmodified code, and
+// it records the simulator's findings in the mutants.
 func (t *trial) run(ctx context.Context, chosen []mutant) error {
 	if !t.noScript {
 		if err := checkScripts(ctx, t.root, chosen); err != nil {
@@ -92,7 +92,7 @@ func (t *trial) start(ctx context.Context, chosen []mutant) []chan outcome {
 	return outcomes
 }
 
-// try tries one mutant, with its script and in the simulator as far as that is wanted.
+// try runs one mutant against its script and, if requested, the simulator.
 func (t *trial) try(ctx context.Context, m *mutant) (o outcome) {
 	o.script.verdict = notTried
 	if !t.noScript {

@@ -8,12 +8,12 @@ import (
 	"strings"
 )
 
-// simPage has the table of all mutants that the simulator notices.
+// simPage is the page with the table of mutants that the simulator detects.
 const simPage = "docs/internals/planted-bugs.md"
 
 var table = regexp.MustCompile(`(?s)(<!-- planted bugs: made by make mutants -->\n\n).*?(\n<!-- end of planted bugs -->)`)
 
-// simTable formats the mutants that the simulator notices as a table.
+// simTable formats the mutants that the simulator detects as a table.
 func simTable(all []mutant) string {
 	var b strings.Builder
 	b.WriteString("| bug | what it does | scenario | seed | checker | time |\n|---|---|---|---|---|---|\n")
@@ -35,7 +35,7 @@ func withTable(page string, all []mutant) string {
 
 var simLine = regexp.MustCompile(`(?m)^sim .*$`)
 
-// writeFound writes the results of the simulator into the files of the mutants, and into the page.
+// writeFound writes the simulator's results to the mutants' files and to simPage.
 func writeFound(root string, tried []mutant) error {
 	for _, m := range tried {
 		file := filepath.Join(root, m.pkg, "testdata", "mutants", m.name+".txt")

@@ -18,10 +18,11 @@ type file struct {
 	name string // its path, such as usr/bin/zeph
 	mode fs.FileMode
 	text []byte
-	link string // target of a symbolic link; "": a regular file
+	link string // symlink target; empty for a regular file
 }
 
-// withFolders returns the files sorted by name, each folder before what it contains. Folders have a slash at the end.
+// withFolders returns the files sorted by name, with each directory before its contents. Directory names end in a
+// slash.
 func withFolders(files []file) []file {
 	all, seen := slices.Clone(files), map[string]bool{".": true}
 	for _, f := range files {
@@ -34,8 +35,8 @@ func withFolders(files []file) []file {
 	return all
 }
 
-// tarball returns a compressed tar file. The same files give the same bytes: all have one time, and belong to root. Each name gets
-// the prefix.
+// tarball returns a compressed tar file. The same files give the same bytes: all get the same timestamp and are owned
+// by root. Each name gets the prefix.
 func tarball(prefix string, files []file, at time.Time) ([]byte, error) {
 	var buf bytes.Buffer
 	w := tar.NewWriter(&buf)

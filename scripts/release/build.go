@@ -11,16 +11,16 @@ import (
 	"strings"
 )
 
-// program is the program zeph, built for a platform. With it comes zeph-s3, except for Windows.
+// program is the zeph binary for one platform, along with zeph-s3 except on Windows.
 type program struct {
 	os, arch string
-	path     string // of zeph; zeph-s3 is beside it
+	path     string // path of zeph; zeph-s3 is next to it
 	text     []byte
-	s3       []byte // zeph-s3; nil: there is none
+	s3       []byte // the zeph-s3 binary, or nil
 	infos    []*debug.BuildInfo
 }
 
-// build builds the programs for a platform such as linux/arm64.
+// build builds the binaries for a platform such as linux/arm64.
 func (r *release) build(dir, platform string) (*program, error) {
 	system, arch, ok := strings.Cut(platform, "/")
 	if !ok {
@@ -35,7 +35,7 @@ func (r *release) build(dir, platform string) (*program, error) {
 	return p, err
 }
 
-// buildOne builds a program of the module in a folder, and returns its bytes.
+// buildOne builds one command of the module in a directory and returns the binary.
 func (r *release) buildOne(p *program, module, name string) ([]byte, error) {
 	path := filepath.Join(filepath.Dir(p.path), name)
 	_, err := command(r.ctx, []string{"CGO_ENABLED=0", "GOOS=" + p.os, "GOARCH=" + p.arch},
@@ -51,7 +51,7 @@ func (r *release) buildOne(p *program, module, name string) ([]byte, error) {
 	return os.ReadFile(path)
 }
 
-// modulesOf returns the modules that the programs contain, sorted by path, and first Go's standard library.
+// modulesOf returns the modules linked into the binaries, sorted by path, with Go's standard library first.
 func modulesOf(programs []*program) []debug.Module {
 	var all []debug.Module
 	for _, p := range programs {
@@ -60,7 +60,7 @@ func modulesOf(programs []*program) []debug.Module {
 				if m.Replace != nil {
 					m = m.Replace
 				}
-				if m.Sum != "" { // otherwise it is Zeph itself, which zeph-s3 uses from a folder
+				if m.Sum != "" { // otherwise it is Zeph itself, which zeph-s3 takes from a local directory
 					all = append(all, debug.Module{Path: m.Path, Version: m.Version, Sum: m.Sum})
 				}
 			}

@@ -43,7 +43,7 @@ func debian(control []file, files []file, at time.Time) ([]byte, error) {
 // debianVersion returns a version in Debian's form, where a pre-release such as 1.2.0~rc1 is older than 1.2.0.
 func debianVersion(version string) string { return strings.ReplaceAll(version, "-", "~") }
 
-// installedSize returns the size of the files in KiB, as the package's description has it.
+// installedSize returns the size of the files in KiB, for the package's control file.
 func installedSize(files []file) int {
 	size := 0
 	for _, f := range files {
@@ -52,7 +52,7 @@ func installedSize(files []file) int {
 	return size
 }
 
-// packDebian writes the Debian package for a program.
+// packDebian writes the Debian package for one platform.
 func (r *release) packDebian(p *program) error {
 	files := []file{
 		{name: "usr/bin/zeph", mode: 0o755, text: p.text},

@@ -15,11 +15,11 @@ import (
 	"zeph/pkg/osddaemon"
 )
 
-// manual is a program with its place in the manual.
+// manual is a command and its entry in the man pages.
 type manual struct {
 	command *cobra.Command
 	section int
-	files   []string // path and description, in turns
+	files   []string // alternating paths and descriptions
 }
 
 func manuals() []manual {
@@ -70,7 +70,7 @@ func (r *release) documents(modules []debug.Module) ([]file, error) {
 	return all, nil
 }
 
-// notices returns the licences of all modules in the programs. They demand that each copy of a program has them.
+// notices returns the licenses of all modules in the binaries, which require that every copy includes them.
 func (r *release) notices(modules []debug.Module) ([]byte, error) {
 	var all bytes.Buffer
 	for _, m := range modules {

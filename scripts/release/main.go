@@ -1,9 +1,9 @@
-// Command release writes what users install into a folder: archives of the program for each platform, Debian packages, container
-// images, a list of everything that the programs contain, and checksums.
+// Command release writes the release artifacts to a directory: an archive for each platform, Debian packages, container
+// images, a software bill of materials, and checksums.
 //
 //	git tag v1.2.0 && make release    writes dist/release/
 //
-// The version and the time of all files come from git. The same commit and the same Go give the same bytes, in any folder.
+// The version and all file times come from git, so the same commit and Go version give the same bytes in any directory.
 package main
 
 import (
@@ -21,7 +21,7 @@ import (
 	"time"
 )
 
-// Platforms that a release has by default.
+// The default platforms of a release.
 const platforms = "linux/amd64,linux/arm64,darwin/amd64,darwin/arm64,windows/amd64"
 
 func main() {
@@ -37,14 +37,14 @@ func main() {
 	}
 }
 
-// release is one release while it is written.
+// release is a release being built.
 type release struct {
 	ctx      context.Context
-	out      string // the folder
-	version  string // without the v of the tag
+	out      string // output directory
+	version  string // without the tag's leading v
 	revision string
-	at       time.Time // of the commit
-	common   []file    // files that each archive has
+	at       time.Time // commit time
+	common   []file    // files included in every archive
 	pages    []file    // the manual and the files it links to, including LICENSE
 	sums     strings.Builder
 }
@@ -101,7 +101,7 @@ func run(ctx context.Context, out string, platforms []string, module string) err
 	return r.copyModule(module)
 }
 
-// pack writes everything that contains the program of one platform.
+// pack writes all artifacts for one platform.
 func (r *release) pack(p *program) error {
 	name := fmt.Sprintf("zeph-%s-%s-%s", r.version, p.os, p.arch)
 	if p.os == "windows" {
@@ -118,7 +118,7 @@ func (r *release) pack(p *program) error {
 	return r.packImage(p)
 }
 
-// top returns the common files that are in no folder.
+// top returns the common files at the top level.
 func (r *release) top() (files []file) {
 	for _, f := range r.common {
 		if !strings.Contains(f.name, "/") {
@@ -159,7 +159,7 @@ func (r *release) packImage(p *program) error {
 	return r.write(name, text)
 }
 
-// command runs a program, and returns what it prints to stdout.
+// command runs a command and returns its standard output.
 func command(ctx context.Context, env []string, name string, args ...string) ([]byte, error) {
 	cmd := exec.CommandContext(ctx, name, args...)
 	cmd.Env = append(os.Environ(), env...)

@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// manPage returns the manual page of a program, with all its commands. So one search finds everything.
+// manPage returns a single man page with all of a binary's subcommands, so that one search finds everything.
 func manPage(m manual, version string, at time.Time) []byte {
 	p, root := new(page), m.command
 	root.InitDefaultHelpFlag()
@@ -38,7 +38,7 @@ func manPage(m manual, version string, at time.Time) []byte {
 	return p.Bytes()
 }
 
-// page is a manual page while it is written.
+// page is a man page being written.
 type page struct{ bytes.Buffer }
 
 func (p *page) line(format string, args ...any) { fmt.Fprintf(p, format+"\n", args...) }
@@ -67,7 +67,7 @@ func (p *page) commands(cmd *cobra.Command) {
 	}
 }
 
-// text writes paragraphs. Lines that begin with a space keep their form.
+// text writes paragraphs. Indented lines are kept verbatim.
 func (p *page) text(text string) {
 	literal, gap := false, false
 	for i, line := range strings.Split(strings.Trim(text, "\n"), "\n") {

@@ -7,10 +7,10 @@ import (
 	"time"
 )
 
-// tagged matches the version of a commit that has a tag of its own, such as 1.2.0-rc1.
+// tagged matches the version of a commit that is tagged, such as 1.2.0-rc1.
 var tagged = regexp.MustCompile(`^\d+\.\d+\.\d+(-[a-z][\w.]*)?$`)
 
-// checkModule returns an error if the version cannot be that of a module.
+// checkModule returns an error if the version is not a valid module version.
 func (r *release) checkModule() error {
 	if !tagged.MatchString(r.version) {
 		return fmt.Errorf("a module needs a version that is a tag, not %s: commit everything, and run git tag v1.2.0", r.version)
@@ -18,8 +18,8 @@ func (r *release) checkModule() error {
 	return nil
 }
 
-// copyModule writes a git repository with one commit, which has the same files under another module path, and the same tag. The
-// repository can be pushed to the address that is its path, for go get.
+// copyModule creates a git repository with a single commit: the same files under a different module path, with the same
+// tag. Pushing it to the URL given by that path makes it available to go get.
 func (r *release) copyModule(module string) error {
 	folder := filepath.Join(r.out, "module")
 	if _, err := command(r.ctx, nil, "go", "run", "./scripts/module-copy", module, folder); err != nil {

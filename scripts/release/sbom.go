@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// The structures are those of CycloneDX 1.5, a format for lists of what a program contains.
+// These types follow CycloneDX 1.5, a format for software bills of materials.
 type (
 	bom struct {
 		Format       string          `json:"bomFormat"`
@@ -45,7 +45,7 @@ type (
 	}
 )
 
-// bill returns the list of all modules in the release's programs, as CycloneDX.
+// bill returns the list of all modules in the release's binaries, as CycloneDX.
 func (r *release) bill(modules []debug.Module) ([]byte, error) {
 	self := component("application", debug.Module{Path: "zeph", Version: "v" + r.version})
 	self.Licenses = make([]bomLicense, 1)

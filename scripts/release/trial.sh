@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
-# Install the Debian package of dist/release on a new Debian, and start a cluster as docs/operate/install.md describes it.
+# Install the Debian package from dist/release on a fresh Debian system, and start a cluster as docs/operate/install.md
+# describes.
 #
 #   make release PLATFORMS=linux/amd64 && sudo make release-trial
 #
-# The Debian is a folder that debootstrap writes. It boots with systemd-nspawn, in a network namespace that has only loopback. The
-# first run needs Debian's archive; later ones use what it left in dist/trial.
+# The system is a directory created by debootstrap. It boots with systemd-nspawn, in a network namespace that has only
+# loopback. The first run needs Debian's archive; later ones use what it left in dist/trial.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 

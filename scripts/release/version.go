@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// identify takes version, revision and time of the release from git.
+// identify reads the release's version, revision and time from git.
 func (r *release) identify() error {
 	last, err := command(r.ctx, nil, "git", "log", "-1", "--format=%H %ct")
 	if err != nil {
@@ -39,8 +39,8 @@ func (r *release) identify() error {
 // later matches what git describe adds to a tag: the number of commits since then, and the revision.
 var later = regexp.MustCompile(`-(\d+)-(g[0-9a-f]+)$`)
 
-// versionOf returns the version for what git describe prints: 1.2.0, or 1.2.0+3.g88fa0ca three commits later. Without a tag, the
-// version has time and revision, as Go writes them.
+// versionOf returns the version for the output of git describe: 1.2.0, or 1.2.0+3.g88fa0ca three commits later. Without
+// a tag, the version is made of the time and revision, like a Go pseudo-version.
 func versionOf(described, revision string, at time.Time) string {
 	if described == "" {
 		return "0.0.0-" + at.Format("20060102150405") + "-" + revision[:12]

@@ -4,9 +4,9 @@
 //	make soak-heartbeat                     ten minutes
 //	make soak-heartbeat ARGS='-for 1m'
 //
-// Writers and readers keep all OSDs busy, and a loop on every core keeps the processors from being idle. A false
-// failure report shows in the cluster log, or as an OSD that was marked down and came up again. The exit code is 1 if
-// there was one, or if an operation failed.
+// Writers and readers keep all OSDs busy, and a busy loop runs on every core. A false failure report shows in the
+// cluster log, or as an OSD that was marked down and came up again. The exit code is 1 if there was one, or if an
+// operation failed.
 package main
 
 import (
@@ -121,7 +121,7 @@ const (
 	tasks      = 16
 )
 
-// saturate keeps the cluster and every processor busy. Each operation writes an object and reads it back.
+// saturate keeps the cluster and every CPU busy. Each operation writes an object and reads it back.
 func saturate(ctx context.Context, c *client.Client, long time.Duration) (*loadgen.Result, error) {
 	pool, err := c.Pool(ctx, "demo")
 	if err != nil {
@@ -131,7 +131,7 @@ func saturate(ctx context.Context, c *client.Client, long time.Duration) (*loadg
 	defer stop()
 	for range runtime.NumCPU() {
 		go func() {
-			for spinning.Err() == nil { // polling the context keeps the processor busy
+			for spinning.Err() == nil { // polling the context keeps the CPU busy
 			}
 		}()
 	}

@@ -1,15 +1,15 @@
 // Command soak-lab injects random faults into a cluster of real processes while clients write and read, and checks
-// every answer.
+// every result.
 //
 //	make soak-lab                          two minutes
 //	make soak-lab ARGS='-for 1h -seed 7'
 //
-// It draws a scenario from the seed, and pkg/chaos runs and judges it: see docs/experiment/chaos.md. The faults are SIGKILL, SIGSTOP
-// and SIGTERM of up to two OSDs or one monitor at a time, OSDs taken out, and now and then SIGKILL of all daemons. In the
-// end the cluster must be healthy, with all OSDs up and in. The seed fixes the order of the faults. Their effects still
-// differ from run to run, as the processes are real.
+// It generates a scenario from the seed, and pkg/chaos runs and checks it: see docs/experiment/chaos.md. The faults are
+// SIGKILL, SIGSTOP and SIGTERM of up to two OSDs or one monitor at a time, OSDs taken out, and now and then SIGKILL of
+// all daemons. At the end the cluster must be healthy, with all OSDs up and in. The seed fixes the order of the faults.
+// Their effects still differ from run to run, as the processes are real.
 //
-// Each hour gets a new cluster and the next seed. A run that does not pass keeps its folder.
+// Each hour gets a new cluster and the next seed. A run that does not pass keeps its directory.
 package main
 
 import (
@@ -27,7 +27,7 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// longestRun limits the faults of one run, because the judges keep its whole history in memory.
+// longestRun limits the duration of one run, because the checkers keep its whole history in memory.
 const longestRun = time.Hour
 
 func main() {

@@ -12,7 +12,7 @@ const (
 	healTime = 2 * time.Minute // from the last fault until the cluster must be healthy
 )
 
-// drawScenario returns a scenario with one fault after the other, which begin within a duration.
+// drawScenario generates a scenario of sequential faults that all start within the given duration.
 func drawScenario(seed uint64, long time.Duration, pgs int) *scenario.Scenario {
 	s := &scenario.Scenario{
 		Name: "soak-lab", Mons: 3, OSDs: osds, Hosts: 3, Racks: 2, PGs: pgs, DownOut: 5 * time.Second, Heal: int(healTime / time.Second),
@@ -27,12 +27,12 @@ func drawScenario(seed uint64, long time.Duration, pgs int) *scenario.Scenario {
 		fault := drawFault(r)
 		fault.At = at
 		at += between(r, 50*time.Millisecond, 9*time.Second)
-		// The undo is a step of its own. Unlike `for`, it has ended before the next fault begins.
+		// The undo is a separate step, so that, unlike with `for`, it finishes before the next fault starts.
 		s.Steps = append(s.Steps, fault, scenario.Step{At: at, Do: scenario.VerbNamed(fault.Do).Undo, On: fault.On})
 		at += between(r, 200*time.Millisecond, 3*time.Second)
 	}
 	s.Seconds = int(at/time.Second) + 1
-	// The runner itself demands only clean PGs, and it marks OSDs in before it looks.
+	// The runner itself requires only clean PGs, and it marks OSDs in before it checks.
 	s.Steps = append(s.Steps, scenario.Step{Do: "wait", When: &scenario.Condition{Of: "health", Is: "ok"}, Within: healTime})
 	for id := range osds {
 		s.Steps = append(s.Steps, scenario.Step{Do: "check", That: &scenario.Condition{Of: "osd", OSD: id, Is: "in"}})
@@ -65,7 +65,7 @@ func drawFault(r *rand.Rand) scenario.Step {
 	return scenario.Step{Do: verb, On: on}
 }
 
-// between draws a duration, in whole milliseconds.
+// between picks a random duration in whole milliseconds.
 func between(r *rand.Rand, least, most time.Duration) time.Duration {
 	return (least + time.Duration(r.Int64N(int64(most-least)))).Truncate(time.Millisecond)
 }

@@ -13,12 +13,12 @@ import (
 	"strings"
 )
 
-// source is the comments and constants of the packages wire and osdmap.
+// source holds the comments and constants of packages wire and osdmap.
 type source struct {
 	header string                // the package comment of wire
 	types  map[string]string     // by type: its comment
 	fields map[string]string     // by Type.Field: the comment beside it
-	consts map[string][]constDoc // exported constants of wire, by type; under "" the constants without a type that have a comment
+	consts map[string][]constDoc // wire's exported constants by type; "" holds the untyped ones that have a comment
 }
 
 type constDoc struct {

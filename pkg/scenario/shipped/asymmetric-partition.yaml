@@ -1,15 +1,15 @@
 name: asymmetric-partition
 about: messages from one OSD are lost, but it receives all others; it is reported, and may not serve meanwhile
-# A partition in one direction is the hardest to notice. osd.0 receives the pings of its peers, but they do not receive
-# its answers.
+# A one-way partition is the hardest kind to detect. osd.0 receives its peers' pings, but they do not receive its
+# replies.
 #
 # What to look at
-#   - After osd_heartbeat_grace (2 s) its peers report it. The monitors mark it down when reports come from at least two
-#     hosts (mon_osd_min_down_reporters).
-#   - osd.0 cannot renew its lease, since its requests do not reach its replicas. So it stops serving reads before others
-#     take over, and no client reads an outdated value. Ceph has had this rule since Octopus.
-#   - The new map tells osd.0 that it is down. It tries to boot again, but its boot messages are lost, too. When the network
-#     works again, it comes back and recovers what it missed.
+#   - After osd_heartbeat_grace (2 s) its peers report it. The monitors mark it down once reports have come from at
+#     least two hosts (mon_osd_min_down_reporters).
+#   - osd.0 cannot renew its lease, since its requests do not reach its replicas. It therefore stops serving reads
+#     before others take over, and no client reads a stale value. Ceph has had this rule since Octopus.
+#   - The new map tells osd.0 that it is down. It tries to boot again, but its boot messages are lost too. When the
+#     network heals, it comes back and recovers what it missed.
 cluster: {mons: 3, osds: 5, pg_num: 16}
 workload: {writers: 3, readers: 2, objects: 32, think: 50ms}
 steps:

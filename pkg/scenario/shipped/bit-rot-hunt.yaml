@@ -3,12 +3,12 @@ about: blocks are damaged without notice; deep scrub finds them, and repair rest
 # Disks sometimes return wrong data without an error. Each block has a checksum, which every read verifies.
 #
 # What to look at
-#   - At first nothing happens, since the damaged block has not been read. If a client reads it from the primary, the
-#     checksum does not match, and the primary takes the data from another copy.
-#   - A scrub compares only metadata, and does not find the damage. A deep scrub reads all data. The placement group then
-#     becomes "inconsistent", and health reports PG_DAMAGED. OSD_TOO_MANY_REPAIRS stays after the repair, since a disk that
-#     has returned wrong data once will probably do so again.
-#   - Repair relies neither on the primary nor on the majority, but on a copy whose checksums match.
+#   - At first nothing happens, since the corrupt block has not been read. If a client reads it from the primary, the
+#     checksum does not match, and the primary fetches the data from another replica.
+#   - A scrub compares only metadata, so it misses the corruption. A deep scrub reads all data; the placement group then
+#     becomes "inconsistent", and health reports PG_DAMAGED. OSD_TOO_MANY_REPAIRS remains after the repair, since a disk
+#     that has returned wrong data once will probably do so again.
+#   - Repair trusts neither the primary nor the majority, but a replica whose checksums match.
 cluster: {mons: 3, osds: 5, pg_num: 8}
 workload: {writers: 2, readers: 1, objects: 40, think: 400ms}
 steps:

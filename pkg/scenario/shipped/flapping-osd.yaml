@@ -1,15 +1,15 @@
 name: flapping-osd
 about: an OSD crashes and restarts again and again; each time placement groups peer twice, and noout keeps the data in place
-# An OSD that restarts over and over is worse than one that is gone: each time it goes down, and each time it comes up, all
-# of its placement groups begin a new interval and peer again.
+# An OSD that restarts over and over is worse than one that is gone: each time it goes down, and each time it comes up,
+# all of its placement groups start a new interval and peer again.
 #
 # What to look at
-#   - Each round makes two maps: "marked down", then "marked up". The groups that it led do not serve from the crash until
-#     the end of peering. Groups in which it is only a replica pause for a shorter time, since a write needs every member
-#     of the acting set until the map removes that OSD.
-#   - "down" is not "out". Data only moves after mon_osd_down_out_interval, which is 3 s here and ten minutes by default.
-#     The flag noout prevents it altogether: set it before maintenance, and check that no OSD goes out.
-#   - What the OSD missed is replayed from the logs of its placement groups ("recovering"). Nothing is copied completely.
+#   - Each round produces two maps: "marked down", then "marked up". The groups whose primary it was do not serve from
+#     the crash until peering completes. Groups in which it is only a replica pause more briefly, since a write needs
+#     every member of the acting set until the map removes that OSD.
+#   - "down" is not "out". Data moves only after mon_osd_down_out_interval, which is 3 s here and ten minutes by
+#     default. The noout flag prevents it altogether: set it before maintenance, and check that no OSD goes out.
+#   - What the OSD missed is replayed from the logs of its placement groups ("recovering"). No group is copied in full.
 cluster: {mons: 3, osds: 5, pg_num: 16}
 settings: {mon_osd_down_out_interval: 3s}
 workload: {writers: 3, readers: 2, objects: 32, think: 50ms}

@@ -3,12 +3,12 @@ about: the leading monitor is paused for ten seconds; another one takes over, an
 # A process that is stopped (SIGSTOP) or swapped out, or whose virtual machine is moved, does not notice that time has passed.
 #
 # What to look at
-#   - The other monitors receive nothing from the leader, and elect another one. Reads and writes of clients
-#     continue, since OSDs need no monitor for them.
-#   - When the old leader continues, it still believes for a moment that it leads. Its proposals are refused, since a majority
-#     knows a newer term. Before it answers a question, it must confirm that it leads, by an entry in the replicated log
-#     that it proposes after the question has arrived.
-#   - The OSD that crashes meanwhile is reported to the new leader.
+#   - The other monitors hear nothing from the leader and elect a new one. Client reads and writes continue, since OSDs
+#     do not need a monitor for them.
+#   - When the old leader resumes, it briefly believes that it is still the leader. Its proposals are rejected, since a
+#     majority knows a newer term. Before it serves a query, it must confirm its leadership by committing a log entry
+#     that it proposed after the query arrived.
+#   - The OSD that crashes in the meantime is reported to the new leader.
 cluster: {mons: 3, osds: 5, pg_num: 16}
 workload: {writers: 3, readers: 2, objects: 32, think: 50ms}
 steps:

@@ -1,14 +1,14 @@
 name: rolling-restart
 about: all OSDs are restarted one after the other, as for an update; each says goodbye, and the next one waits
-# This is how to update a cluster without an interruption for clients: one OSD at a time, and the next one only after all
+# This is how to upgrade a cluster without interrupting clients: one OSD at a time, and the next one only after all
 # placement groups are clean again.
 #
 # What to look at
-#   - "stop" is SIGTERM. The OSD stops serving, and tells the monitors. They mark it down at once, and the next primary need
-#     not wait until old leases have expired. Compare the gaps with flapping-osd, where processes are killed.
-#   - The flag noout is set meanwhile, so that no data moves however long a restart takes.
-#   - The important rule is "when: all pgs clean". Without it, two OSDs of one placement group could be down at the same time,
-#     and the group would be below min_size.
+#   - "stop" is SIGTERM. The OSD stops serving and tells the monitors. They mark it down at once, and the next primary
+#     does not have to wait for old leases to expire. Compare the gaps with flapping-osd, where processes are killed.
+#   - The noout flag is set throughout, so that no data moves however long a restart takes.
+#   - The important rule is "when: all pgs clean". Without it, two OSDs of one placement group could be down at the same
+#     time, and the group would fall below min_size.
 cluster: {mons: 3, osds: 5, pg_num: 16}
 workload: {writers: 3, readers: 3, objects: 32, think: 50ms}
 steps:

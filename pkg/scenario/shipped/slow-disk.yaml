@@ -3,13 +3,13 @@ about: one disk needs 300 ms more for every commit; its OSD is not down, and all
 # Replication waits for the slowest member: a write is acknowledged when the whole acting set has it on disk.
 #
 # What to look at
-#   - No OSD is marked down, since this one answers pings in time.
-#   - All placement groups stay active. But the number of operations falls by far more than the share of one disk, since
-#     sooner or later every client uses a group with osd.2 in it, and waits there.
-#   - After some seconds health names the OSD, with its commit time and the median of the others (OSD_SLOW_COMMIT).
-#     zeph osd ls shows the commit times of all OSDs.
-#   - Making other OSDs primary (zeph osd primary-affinity osd.2 0) helps reads. Writes stay slow until the OSD is out, as in
-#     the last steps. Then the other members copy its data to other OSDs.
+#   - No OSD is marked down, since the slow one still replies to pings in time.
+#   - All placement groups stay active, but throughput falls by far more than one disk's share, since sooner or later
+#     every client uses a group that includes osd.2 and waits there.
+#   - After a few seconds a health check names the OSD, with its commit time and the median of the others
+#     (OSD_SLOW_COMMIT). zeph osd ls shows the commit times of all OSDs.
+#   - Making other OSDs primary (zeph osd primary-affinity osd.2 0) helps reads. Writes stay slow until the OSD is
+#     marked out, as in the last steps; the other members then copy its data to other OSDs.
 cluster: {mons: 3, osds: 5, pg_num: 16}
 workload: {writers: 4, readers: 2, objects: 32, think: 20ms}
 steps:

@@ -1,16 +1,17 @@
 name: stale-reader
 about: a primary is cut off together with clients that have the old map; it must not answer them with outdated values
-# The reader and the primary both have the old map, and can reach each other. Meanwhile the other OSDs have a newer map and a
-# new primary, and accept writes. If the old primary still answered, the reader would get a value that has been overwritten.
+# The reader and the primary both have the old map, and can reach each other. Meanwhile the other OSDs have a newer map
+# and a new primary, and accept writes. If the old primary still served reads, the reader would get a value that has
+# been overwritten.
 #
 # What to look at
-#   - The primary of 1.0 is cut off from all OSDs and monitors, but not from clients. Its replicas can no longer renew its
-#     lease. When the lease has expired (read_lease_interval, 800 ms), the primary answers no reads.
-#   - The monitors mark it down. The new primary does not serve at once. It waits until every lease of the old one must have
-#     expired. This is the state "wait", and the price of reads that need only one OSD.
-#   - The judge knows the times of all operations. A read that returns an old value after the next write was acknowledged
-#     would be a violation ("not linearizable").
-#   - Readers learn about new maps only from OSDs. As long as they use the one that is cut off, they wait.
+#   - The primary of 1.0 is partitioned from all OSDs and monitors, but not from clients. Its replicas can no longer
+#     renew its lease, and once the lease has expired (read_lease_interval, 800 ms), the primary serves no reads.
+#   - The monitors mark it down. The new primary does not serve at once, but waits until every lease of the old one must
+#     have expired. This is the "wait" state, and the price of reads that need only one OSD.
+#   - The checker knows the times of all operations. A read that returned an old value after the next write was
+#     acknowledged would be a violation ("not linearizable").
+#   - Readers learn about new maps only from OSDs, so they wait for as long as they use the partitioned one.
 cluster: {mons: 3, osds: 5, pg_num: 4}
 workload: {writers: 3, readers: 4, objects: 48, think: 20ms}
 steps:

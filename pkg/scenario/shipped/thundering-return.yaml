@@ -1,17 +1,17 @@
 name: thundering-return
 about: the power fails everywhere and returns; monitors, OSDs and many clients start at the same moment
-# A restart of everything at once is the highest load for a cluster: monitors elect a leader, all OSDs boot, all placement groups
-# peer, and all clients repeat their requests.
+# Restarting everything at once is the heaviest load that a cluster sees: monitors elect a leader, all OSDs boot, all
+# placement groups peer, and all clients resend their requests.
 #
 # What to look at
-#   - First the monitors elect a leader, which everything else needs. Then the OSDs boot. There are few new maps, since the
-#     monitors combine requests that arrive within a moment.
-#   - A new primary may serve only when no old one can still have a lease. Here all OSDs have restarted, which the monitors
-#     know from their boots, so no primary waits. In stale-reader an OSD is cut off instead, and the others have to wait until
-#     its lease has expired.
-#   - Disks keep what was acknowledged, since that is durable on all members. Other writes may be there or not. At worst a
-#     client gets "unknown", and until it gives up, it repeats the same request. The request is not executed twice, since the
-#     log of the placement group keeps results.
+#   - First the monitors elect a leader, which everything else depends on. Then the OSDs boot. There are few new maps,
+#     since the monitors batch requests that arrive close together.
+#   - A new primary may serve only when no old one can still hold a lease. Here all OSDs have restarted, which the
+#     monitors know from their boot messages, so no primary waits. In stale-reader an OSD is partitioned instead, and
+#     the others have to wait until its lease has expired.
+#   - Acknowledged writes survive, since they are durable on all members; other writes may or may not. A client resends
+#     the same request until it gives up, and at worst gets "unknown". The request is not executed twice, since the
+#     placement group's log keeps the results.
 cluster: {mons: 3, osds: 6, pg_num: 32}
 workload: {writers: 10, readers: 10, objects: 64, think: 100ms}
 steps:

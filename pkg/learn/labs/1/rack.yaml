@@ -3,10 +3,10 @@ about: a rack loses its power
 # This part is given. Do not change it.
 cluster:
   mons: 3
-  osds: 6 # osd.N is on host N; the hosts 0 and 3 are in rack 0, 1 and 4 in rack 1, 2 and 5 in rack 2
+  osds: 6 # osd.N is on host N; hosts 0 and 3 are in rack 0, 1 and 4 in rack 1, 2 and 5 in rack 2
   racks: 3
   pools:
-    - {name: sim, pg_num: 32, failure_domain: rack} # 3 copies of each object, in different racks; a PG serves while it has 2 of them
+    - {name: sim, pg_num: 32, failure_domain: rack} # 3 replicas in different racks; a PG serves while it has 2
 workload: {writers: 3, readers: 2, objects: 32, think: 50ms}
 steps:
   - {at: 4s, do: kill, rack: 1, power: true}

@@ -1,7 +1,7 @@
 name: lost-write
 about: an operator lowers min_size, and a disk fails
 # This part is given. Do not change it.
-cluster: {mons: 3, osds: 3, pg_num: 8, size: 3, min_size: 2} # 3 OSDs and 3 copies, so each OSD has everything
+cluster: {mons: 3, osds: 3, pg_num: 8, size: 3, min_size: 2} # 3 OSDs and 3 replicas, so each OSD has everything
 workload: {writers: 3, readers: 1, objects: 16, think: 50ms}
 seconds: 30 # then everything that is down starts again
 # Write at most six steps below, each on a line like the first one:

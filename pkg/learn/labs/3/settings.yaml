@@ -3,12 +3,12 @@ about: some OSDs only stand still for a moment, and others die
 # This part is given. Do not change it.
 cluster: {mons: 3, osds: 6, pg_num: 16}
 workload: {writers: 1, readers: 1, objects: 8, think: 500ms}
-steps: # an example; the judge draws others for each run
+steps: # an example; the checker generates different ones for each run
   - {at: 3s, do: pause, osd: 1, for: 1500ms}
   - {at: 9s, do: kill, osd: 2, power: true, for: 4s}
   - {at: 15s, do: pause, osd: 3, for: 700ms}
 seconds: 20
-# Change these two settings. They have their default values now.
+# Change these two settings. They are at their defaults.
 settings:
-  osd_heartbeat_interval: 500ms # time between two pings
-  osd_heartbeat_grace: 2s # an OSD that has been silent for so long is reported
+  osd_heartbeat_interval: 500ms # ping interval
+  osd_heartbeat_grace: 2s # an OSD that is silent for this long is reported

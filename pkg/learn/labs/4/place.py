@@ -1,5 +1,5 @@
-# A program that answers, and answers badly: it puts everything on the first three nodes.
-# Any other language will do. Then change command.txt, and delete this file.
+# A valid but bad solution: it puts everything on the first three nodes. You may use any other language instead; if you
+# do, change command.txt and delete this file.
 import sys
 
 nodes = []
