@@ -19,7 +19,7 @@ const (
 	cephName  = "ceph"
 	cephPool  = "bench"
 	cephOSDs  = 3
-	cephStart = 5 * time.Minute // limit for the whole start; it takes ten seconds on an idle machine
+	cephStart = 5 * time.Minute // limit for the whole startup, which takes ten seconds on an idle machine
 )
 
 const install = "apt-get install --no-install-recommends ceph-mon ceph-osd ceph-mgr ceph-common librados-dev gcc libc6-dev"
@@ -30,7 +30,7 @@ type ceph struct {
 	daemons []*exec.Cmd // the OSDs come last
 }
 
-// The settings are Ceph's defaults, apart from what a cluster on one machine and without keys needs.
+// The settings are Ceph's defaults, apart from what a cluster on one machine without authentication needs.
 const cephConf = `[global]
 fsid = %[1]s
 mon_host = [v2:127.0.0.1:%[2]d]
@@ -56,7 +56,7 @@ log_file =
 admin_socket =
 `
 
-// startCeph starts a cluster with a pool like that of a lab: 32 PGs with three copies, of which two must exist.
+// startCeph starts a cluster with the same pool as a lab: 32 PGs, size 3, min_size 2.
 func startCeph(ctx context.Context) (*ceph, error) {
 	for _, name := range []string{"monmaptool", "ceph-mon", "ceph-mgr", "ceph-osd", "ceph", "cc"} {
 		if _, err := exec.LookPath(name); err != nil {
@@ -119,7 +119,7 @@ func (c *ceph) start(ctx context.Context) error {
 	return c.waitClean(ctx)
 }
 
-// cephStatus is a part of the output of ceph status.
+// cephStatus is the part of ceph status output that the benchmark uses.
 type cephStatus struct {
 	OSDs struct {
 		Up int `json:"num_up_osds"`
@@ -133,7 +133,7 @@ type cephStatus struct {
 	} `json:"pgmap"`
 }
 
-// clean reports whether all OSDs are up and every PG has all its copies.
+// clean reports whether all OSDs are up and every PG has all its replicas.
 func (s *cephStatus) clean() bool {
 	return s.OSDs.Up == cephOSDs && s.PGs.All >= 32 && len(s.PGs.States) == 1 && s.PGs.States[0].Name == "active+clean"
 }
@@ -155,7 +155,7 @@ func (c *ceph) waitClean(ctx context.Context) error {
 
 func (c *ceph) conf() string { return filepath.Join(c.folder, "ceph.conf") }
 
-// run runs one of Ceph's programs, and parses its output as JSON unless into is nil.
+// run runs one of Ceph's commands and parses its output as JSON unless into is nil.
 func (c *ceph) run(ctx context.Context, into any, name string, args ...string) error {
 	return output(command(ctx, name, append([]string{"--conf", c.conf()}, args...)...), into)
 }
@@ -205,8 +205,7 @@ func (c *ceph) clear(ctx context.Context, r row) error {
 	return output(c.load(ctx, "remove", r, 0), nil)
 }
 
-// freePort returns a port that is free, and below those that the kernel chooses for outgoing connections. Ceph's other
-// daemons find free ports themselves.
+// freePort returns a free port below the kernel's ephemeral range. Ceph's other daemons find free ports themselves.
 func freePort() (int, error) {
 	lowest := 32768
 	if text, err := os.ReadFile("/proc/sys/net/ipv4/ip_local_port_range"); err == nil {

@@ -12,7 +12,7 @@ import (
 	"zeph/bench/internal/process"
 )
 
-// command returns a command that is killed when ctx ends.
+// command returns a command that is killed when ctx is done.
 func command(ctx context.Context, program string, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, program, args...)
 	cmd.SysProcAttr = process.EndWithParent
@@ -20,7 +20,7 @@ func command(ctx context.Context, program string, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// output runs a command, and parses its output as JSON unless into is nil. The error has what the command printed.
+// output runs a command, and parses its output as JSON unless into is nil. The error includes the command's output.
 func output(cmd *exec.Cmd, into any) error {
 	var stdout, stderr bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr

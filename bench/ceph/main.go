@@ -1,4 +1,5 @@
-// Ceph measures Zeph beside a real Ceph on this machine, in turns. The README in this folder describes it.
+// Ceph benchmarks Zeph against a real Ceph cluster on this machine, alternating between them. See the README in this
+// directory.
 package main
 
 import (
@@ -18,7 +19,7 @@ import (
 )
 
 func main() {
-	runtime.LockOSThread() // child processes end with the thread that started them
+	runtime.LockOSThread() // child processes are killed when the thread that started them exits
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	err := run(ctx, os.Args[1:], os.Stdout, os.Stderr)
 	stop()

@@ -18,10 +18,10 @@ import (
 type system interface {
 	name() string
 	osds() ([]int, error) // pids
-	// bench returns a command that carries out the operations of a row. It prints a result, leaves the objects, and exits
-	// directly after the measurement.
+	// bench returns a command that runs a row's operations. The command prints a result, leaves its objects in place,
+	// and exits right after the measurement.
 	bench(ctx context.Context, r row, seconds float64) *exec.Cmd
-	clear(ctx context.Context, r row) error // removes the objects that bench has left
+	clear(ctx context.Context, r row) error // removes the objects that bench left behind
 	end() error
 }
 
@@ -32,12 +32,12 @@ type reading struct {
 	Op       string  `json:"op"`
 	Size     int     `json:"size"`
 	InFlight int     `json:"in_flight"`
-	Ops      float64 `json:"ops"`             // per second
-	P50      float64 `json:"p50_ms"`          // time of an operation
-	P99      float64 `json:"p99_ms"`          // time of an operation
-	OSDs     float64 `json:"osds_cpu_us"`     // processor time of all OSDs per operation
-	Client   float64 `json:"client_cpu_us"`   // processor time of the client per operation
-	Peak     float64 `json:"largest_osd_mib"` // most resident memory of an OSD since its start
+	Ops      float64 `json:"ops"`             // operations per second
+	P50      float64 `json:"p50_ms"`          // 99th percentile latency
+	P99      float64 `json:"p99_ms"`          // 99th percentile latency
+	OSDs     float64 `json:"osds_cpu_us"`     // CPU time of all OSDs per operation
+	Client   float64 `json:"client_cpu_us"`   // CPU time of the client per operation
+	Peak     float64 `json:"largest_osd_mib"` // highest peak RSS of any OSD since it started
 }
 
 func (r reading) row() row { return row{r.Op, r.Size, r.InFlight} }
@@ -77,8 +77,8 @@ func parseOutput(text []byte, r row) (benchSide, float64, error) {
 	return *side, out.Seconds, nil
 }
 
-// measure measures all rows, one system directly after the other. Each turn begins with another system. It passes the
-// header and each reading to save.
+// measure measures all rows, running the systems back to back and rotating which one goes first. It passes the header
+// and each reading to save.
 func (r *report) measure(ctx context.Context, o options, save func(any) error, progress io.Writer) (err error) {
 	systems, err := start(ctx, o, progress)
 	defer func() {
@@ -115,7 +115,7 @@ func (r *report) measure(ctx context.Context, o options, save func(any) error, p
 	return nil
 }
 
-// start starts all systems. If it fails, it returns those that run.
+// start starts all systems. If it fails, it returns the ones that are already running.
 func start(ctx context.Context, o options, progress io.Writer) ([]system, error) {
 	var systems []system
 	if o.ceph {

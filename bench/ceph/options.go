@@ -23,20 +23,20 @@ type options struct {
 	turns   int
 	seconds float64 // duration of each measurement
 	format  string
-	from    string // file of an earlier run; empty: measure
+	from    string // results file of an earlier run; empty to measure now
 }
 
 // build is a build of Zeph.
 type build struct {
 	name   string
-	folder string // has zeph, zeph-mon and zeph-osd
+	folder string // contains zeph, zeph-mon and zeph-osd
 }
 
 // row is one row of the table.
 type row struct {
 	op       string // write or read
-	size     int    // of an object, in bytes
-	inFlight int    // number of operations at a time
+	size     int    // object size in bytes
+	inFlight int    // number of concurrent operations
 }
 
 const allRows = "write:4K:1,write:4K:16,write:4K:64,read:4K:1,read:4K:16,read:4K:64,write:64K:16,read:64K:16,write:4M:4,read:4M:4"
@@ -127,5 +127,5 @@ func (r row) String() string {
 	return fmt.Sprintf("%s %s, %d in flight", r.op, figures.Size(r.size), r.inFlight)
 }
 
-// objects returns the number of objects that are written or read. It is that of zeph bench.
+// objects returns the number of objects to write or read, which is the same as in zeph bench.
 func (r row) objects() int { return max(r.inFlight, min(1024, 64<<20/r.size)) }

@@ -14,13 +14,13 @@ import (
 	"zeph/internal/stats"
 )
 
-// report has the results of a run.
+// report holds the results of a run.
 type report struct {
 	header
 	readings []reading
 }
 
-// header describes a run. It is the first line of its output as JSON.
+// header describes a run. It is the first line of the JSON output.
 type header struct {
 	Command string  `json:"command"`
 	Machine string  `json:"machine"`
@@ -80,7 +80,7 @@ func (r *report) show(w io.Writer, format string) error {
 	return out.Flush()
 }
 
-// distinct returns the different values of a field, in the order in which they were measured first.
+// distinct returns the distinct values of a field, in order of first appearance.
 func distinct[T comparable](readings []reading, field func(reading) T) []T {
 	var all []T
 	for _, got := range readings {
@@ -145,7 +145,7 @@ func (r *report) base() string {
 	return systems[0]
 }
 
-// ratios compares each system with the base. A ratio is the median of the turns' ratios, so load from other programs
+// ratios compares each system with the base. A ratio is the median of the turns' ratios, so load from other processes
 // matters less if it lasts for a whole turn.
 func (r *report) ratios() figures.Table {
 	base := r.base()
@@ -176,7 +176,7 @@ func (r *report) ratios() figures.Table {
 	return t
 }
 
-// comparison has the figures of one system, divided by those of another.
+// comparison holds one system's figures divided by another's.
 type comparison struct{ ops, p99, osds, client float64 }
 
 // compare pairs the readings by turn. It reports false if there is no pair.
@@ -195,7 +195,7 @@ func compare(system, base []reading) (comparison, bool) {
 	return comparison{stats.Median(ops), stats.Median(p99), stats.Median(osds), stats.Median(client)}, len(ops) > 0
 }
 
-// verdict returns which targets are not met. A rate of 0 is no target.
+// verdict returns which targets are not met. A rate of 0 means no target.
 func (c comparison) verdict(rate float64) string {
 	var missed []string
 	for _, target := range []struct {

@@ -2,12 +2,12 @@ package main
 
 // The targets for Zeph, compared with Ceph on the same machine in the same run.
 const (
-	p99Target    = 1.0 // share of Ceph's
-	cpuTarget    = 1.0 // share of Ceph's, for the OSDs and for the client
+	p99Target    = 1.0 // fraction of Ceph's
+	cpuTarget    = 1.0 // fraction of Ceph's, for the OSDs and for the client
 	memoryTarget = 200 // MiB of the largest OSD after all rows
 )
 
-// rateTargets has the operations a second, as multiples of Ceph's.
+// rateTargets holds the target operations per second, as multiples of Ceph's.
 var rateTargets = map[row]float64{
 	{"write", 4 << 10, 1}: 3, {"write", 4 << 10, 16}: 5, {"write", 4 << 10, 64}: 4,
 	{"read", 4 << 10, 1}: 1.3, {"read", 4 << 10, 16}: 1.5, {"read", 4 << 10, 64}: 1.5,

@@ -9,13 +9,13 @@ import (
 	"zeph/bench/internal/process"
 )
 
-// watched has the processor times while a command ran.
+// watched holds the CPU times sampled while a command ran.
 type watched struct {
 	samples []sample // at least two: at the start and at the end
-	peak    int64    // most resident memory of one of the OSDs since its start, in bytes
+	peak    int64    // highest peak RSS of any OSD since it started, in bytes
 }
 
-// sample has the processor times that were used up to a moment.
+// sample holds the cumulative CPU times at one moment.
 type sample struct {
 	at           time.Time
 	osds, client time.Duration
@@ -23,7 +23,7 @@ type sample struct {
 
 const sampleEvery = 20 * time.Millisecond
 
-// watch runs a command, and samples its processor time and that of the OSDs.
+// watch runs a command and samples its CPU time and the OSDs'.
 func watch(cmd *exec.Cmd, osds []int) (*watched, error) {
 	w := &watched{}
 	if err := w.sample(osds, 0); err != nil {
@@ -75,7 +75,7 @@ func (w *watched) sample(osds []int, client time.Duration) error {
 	return nil
 }
 
-// last returns the processor times that were used in the last part of the command, which took d.
+// last returns the CPU times used during the final d of the command.
 func (w *watched) last(d time.Duration) sample {
 	end := w.samples[len(w.samples)-1]
 	from := w.samples[0]

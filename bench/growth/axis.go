@@ -9,7 +9,7 @@ type axis struct {
 	ticks     []float64
 }
 
-// newAxis returns an axis whose ends are ticks. A linear one begins at 0.
+// newAxis returns an axis whose ends are ticks. A linear one starts at 0.
 func newAxis(least, most float64, log bool) axis {
 	a := axis{log: log}
 	if log {
@@ -28,7 +28,7 @@ func newAxis(least, most float64, log bool) axis {
 	return a
 }
 
-// stepFor returns the lowest of the numbers …, 0.5, 1, 2, 5, 10, 20, … that is not below a value.
+// stepFor rounds a value up to the next number in the series …, 0.5, 1, 2, 5, 10, 20, …
 func stepFor(value float64) float64 {
 	if value <= 0 {
 		return 1

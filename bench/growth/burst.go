@@ -9,11 +9,11 @@ import (
 	"zeph/pkg/lab"
 )
 
-// measureBurst lets many clients write without pauses, each with connections of its own.
+// measureBurst measures many clients writing at full speed, each on its own connections.
 func measureBurst(ctx context.Context, b *bench) error {
 	for _, burst := range []struct {
 		size  int
-		limit string // memory limit of each OSD; empty: none
+		limit string // memory limit of each OSD; empty for none
 	}{{4 * kib, ""}, {4 * mib, ""}, {4 * mib, "GOMEMLIMIT=200MiB"}} {
 		n := either(b, 256, 16)
 		l := load{size: burst.size, objects: n, inFlight: n}

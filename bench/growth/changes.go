@@ -14,7 +14,7 @@ import (
 	"zeph/pkg/status"
 )
 
-// measureRecovery moves data between OSDs while clients write without pauses.
+// measureRecovery moves data between OSDs while clients write at full speed.
 func measureRecovery(ctx context.Context, b *bench) error {
 	return with(ctx, lab.Options{OSDs: 6, Hosts: 3, Racks: 1}, func(c *cluster) error {
 		stored := load{size: 4 * mib}
@@ -91,7 +91,8 @@ func (b *bench) measureChange(ctx context.Context, c *cluster, l load, do func(c
 		earlier, meanwhile := figuresOf(r.Between(began, changed)), figuresOf(r.Between(changed, clean))
 		later := figuresOf(r.Between(clean, ended))
 		v[before], v[during], v[after] = earlier[opsPerS], meanwhile[opsPerS], later[opsPerS]
-		v[slower] = 100 * (1 - meanwhile[opsPerS]/((earlier[opsPerS]+later[opsPerS])/2)) // another number of OSDs has another speed
+		// Speed depends on the number of OSDs, so compare with the mean of before and after.
+		v[slower] = 100 * (1 - meanwhile[opsPerS]/((earlier[opsPerS]+later[opsPerS])/2))
 		v[p99Before], v[p99During] = earlier[p99], meanwhile[p99]
 	}
 	return v, nil
@@ -123,8 +124,8 @@ func movedBytes(was, is []status.PG) float64 {
 	return sum
 }
 
-// awaitClean waits until all PGs have been clean for some time, and returns since when they are. The time gives OSDs the
-// chance to report that they have work.
+// awaitClean waits until all PGs have stayed clean for a while, and returns when they became clean. The delay gives the
+// OSDs time to report pending work.
 func (c *cluster) awaitClean(ctx context.Context) (time.Time, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, 3*time.Minute, fmt.Errorf("not all PGs are clean after three minutes"))
 	defer cancel()
@@ -199,7 +200,7 @@ func (c *cluster) addTogether(ctx context.Context, n int) error {
 	return nil
 }
 
-// added returns in how many epochs the new OSDs came up.
+// added returns the number of epochs over which the new OSDs came up.
 func added(was, is map[osdmap.OSDID]osdmap.Epoch) int {
 	in := map[osdmap.Epoch]bool{}
 	for id, from := range is {

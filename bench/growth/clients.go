@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// measureClients measures more and more clients that together always write at the same rate, and then only stay connected.
+// measureClients measures a growing number of clients, first writing at a fixed total rate and then idle but connected.
 func measureClients(ctx context.Context, b *bench) error {
 	return with(ctx, three, func(c *cluster) error {
 		l := load{size: 4 * kib, objects: hot, rate: 200}
@@ -18,7 +18,7 @@ func measureClients(ctx context.Context, b *bench) error {
 				return err
 			}
 			waited := time.Since(began)
-			l.inFlight = max(n, 10) // a single client would wait for each write before it begins the next
+			l.inFlight = max(n, 10) // a single client would wait for each write before it starts the next
 			if err := sleep(ctx, b.each()); err != nil {
 				return err
 			}
@@ -30,7 +30,7 @@ func measureClients(ctx context.Context, b *bench) error {
 	})
 }
 
-// measureConnected measures the clients that are connected, first without and then with their load.
+// measureConnected measures the connected clients, first without and then with their load.
 func (b *bench) measureConnected(ctx context.Context, c *cluster, l load, waited time.Duration) error {
 	idle := values{connected: waited.Seconds()}
 	if err := c.shares(idle, func() error { return sleep(ctx, 2*b.each()) }); err != nil {

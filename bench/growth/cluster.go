@@ -34,7 +34,7 @@ func start(ctx context.Context, o lab.Options) (*cluster, error) {
 	return c, nil
 }
 
-// with starts a lab, calls a function, and ends the lab.
+// with starts a lab, calls a function, and stops the lab.
 func with(ctx context.Context, o lab.Options, do func(*cluster) error) error {
 	c, err := start(ctx, o)
 	if err != nil {
@@ -45,7 +45,7 @@ func with(ctx context.Context, o lab.Options, do func(*cluster) error) error {
 
 func (c *cluster) end() error { return errors.Join(c.close(), c.End(false)) }
 
-// used is the processor time that all processes of a kind have used.
+// used is the CPU time that all processes of a kind have used.
 type used struct{ mons, osds, clients time.Duration }
 
 func (c *cluster) used() (used, error) {
@@ -69,7 +69,7 @@ func (c *cluster) used() (used, error) {
 	return u, err
 }
 
-// shares adds the processor use while a function runs to the figures, in percent of a core.
+// shares runs a function and adds the CPU usage during it to the figures, in percent of one core.
 func (c *cluster) shares(v values, do func() error) error {
 	from, err := c.used()
 	if err != nil {
@@ -86,7 +86,7 @@ func (c *cluster) shares(v values, do func() error) error {
 	return err
 }
 
-// most returns the highest result of a function for the OSDs' processes, in MiB.
+// most returns the maximum of a function over the OSD processes, in MiB.
 func (c *cluster) most(memory func(pid int) (int64, error)) (float64, error) {
 	daemons, err := c.List()
 	if err != nil {
@@ -121,5 +121,5 @@ func (c *cluster) up(ctx context.Context) (map[osdmap.OSDID]osdmap.Epoch, osdmap
 	return from, m.Epoch(), nil
 }
 
-// sleep waits for a duration, or until ctx ends.
+// sleep waits for a duration, or until ctx is done.
 func sleep(ctx context.Context, d time.Duration) error { return lab.Sleep(ctx, d) }

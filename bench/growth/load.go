@@ -17,10 +17,10 @@ import (
 // load describes what clients do: they write or read random objects, all of which exist.
 type load struct {
 	read     bool
-	size     int     // of an object, in bytes
+	size     int     // object size in bytes
 	objects  int     // number of objects
-	inFlight int     // number of operations at a time, spread over the clients
-	rate     float64 // operations a second, all clients together; 0: without pauses
+	inFlight int     // number of concurrent operations, spread over the clients
+	rate     float64 // total operations per second; 0 means unthrottled
 }
 
 func (l load) String() string {
@@ -85,7 +85,7 @@ func (c *crowd) measure(ctx context.Context, l load, duration time.Duration) (va
 	return v, errors.Join(err, all.Err())
 }
 
-// create creates the objects from number from on, before number to.
+// create creates the objects numbered from up to, but not including, to.
 func (c *crowd) create(ctx context.Context, l load, from, to int) error {
 	data := randomData(l.size)
 	return loadgen.Each(ctx, max(1, min(128, 64<<20/l.size)), to-from, func(ctx context.Context, i int) error {

@@ -1,5 +1,5 @@
-// Growth measures how speed, latency, memory and processor use change as a cluster grows. The README in this folder
-// describes it.
+// Growth measures how throughput, latency, memory and CPU usage change as a cluster grows. See the README in this
+// directory.
 package main
 
 import (

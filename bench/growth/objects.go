@@ -8,7 +8,7 @@ import (
 	"zeph/pkg/lab"
 )
 
-// measureObjects fills one OSD, and measures it in between. There is one copy of each object, so that a million of them are
+// measureObjects fills one OSD and measures it at intervals. Objects have a single replica, so that a million can be
 // written in minutes.
 func measureObjects(ctx context.Context, b *bench) error {
 	return with(ctx, lab.Options{Mons: 1, OSDs: 1}, func(c *cluster) error {

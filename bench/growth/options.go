@@ -14,8 +14,8 @@ type options struct {
 	series []*series
 	quick  bool
 	format string
-	svg    string // file for the plots; empty: none
-	from   string // file of earlier runs; empty: measure
+	svg    string // output file for the plots; empty for none
+	from   string // results file of earlier runs; empty to measure now
 }
 
 var formats = []string{"text", "markdown", "json"}

@@ -15,7 +15,7 @@ import (
 type panel struct {
 	title  string
 	series string
-	log    bool // the vertical axis is logarithmic, and does not begin at 0
+	log    bool // the vertical axis is logarithmic and does not start at 0
 	curves []curve
 }
 
@@ -41,7 +41,7 @@ func useCurves(row string) []curve {
 	return []curve{{"monitors", row, monsCPU}, {"OSDs", row, osdsCPU}, {"clients", row, clientsCPU}}
 }
 
-// Lengths in the units of the picture.
+// Lengths in SVG units.
 const (
 	panelWidth  = 480
 	panelHeight = 220
@@ -143,7 +143,7 @@ func (d *drawing) draw(w io.Writer, x, y int) {
 	}
 }
 
-// short formats a number of an axis: 0.5, 64, 1024, 1.5k, 1M.
+// short formats an axis label: 0.5, 64, 1024, 1.5k, 1M.
 func short(n float64) string {
 	switch {
 	case n >= 1e6:

@@ -15,7 +15,7 @@ import (
 	"zeph/internal/stats"
 )
 
-// report has the results of one run or several.
+// report holds the results of one or more runs.
 type report struct {
 	runs     []header
 	readings []reading
@@ -31,11 +31,11 @@ type header struct {
 type reading struct {
 	Series  string  `json:"series"`
 	Row     string  `json:"row"`          // what is measured, such as "write 4 KiB"
-	At      float64 `json:"at,omitempty"` // size of what grows, such as the number of clients
+	At      float64 `json:"at,omitempty"` // value of the growing quantity, such as the number of clients
 	Figures values  `json:"figures"`
 }
 
-// atText returns the size of what grows, or "" in series in which nothing grows.
+// atText formats the value of the growing quantity, or returns "" if the series has none.
 func (r reading) atText() string {
 	if r.At == 0 {
 		return ""
@@ -77,7 +77,7 @@ func readReport(file string) (*report, error) {
 	return r, nil
 }
 
-// medians returns one reading for each row and size of a series, with the medians of all that there are.
+// medians returns one reading for each row and size of a series, holding the medians of all matching readings.
 func (r *report) medians(series string) []reading {
 	var list []reading
 	for _, got := range r.readings {

@@ -9,16 +9,16 @@ import (
 	"time"
 )
 
-// series is a list of measurements between which one thing grows.
+// series is a list of measurements in which one quantity grows.
 type series struct {
 	name    string
 	title   string
-	grows   string   // what grows, as the head of a column; empty: nothing, the rows differ in other ways
+	grows   string   // column heading for the growing quantity; empty if the rows differ in other ways
 	columns []string // names of the figures, with their units
 	measure func(context.Context, *bench) error
 }
 
-// all has all series, in the order in which they are measured and shown.
+// all lists all series, in the order in which they are measured and shown.
 var all = []*series{
 	{"flight", "Operations in flight", "in flight", []string{opsPerS, p50, p99}, measureFlight},
 	{"clients", "Clients", "clients", []string{opsPerS, p50, p99, connected, monsCPU, osdsCPU, clientsCPU}, measureClients},
@@ -31,7 +31,7 @@ var all = []*series{
 	{"burst", "256 clients that write at once", "", []string{opsPerS, p50, p99, slowest, peak, failed, down}, measureBurst},
 }
 
-// Names of figures. Processor use is in percent of one core.
+// Names of figures. CPU usage is in percent of one core.
 const (
 	opsPerS    = "ops/s"
 	p50        = "p50 ms"
@@ -40,9 +40,9 @@ const (
 	gap        = "longest gap ms" // time without an acknowledged write
 	failed     = "failed"
 	down       = "OSDs marked down"
-	peak       = "OSD MiB" // most resident memory of an OSD since its start
+	peak       = "OSD MiB" // highest peak RSS of any OSD since it started
 	own        = "OSD's memory MiB"
-	mapped     = "mapped index MiB" // the kernel can take it back
+	mapped     = "mapped index MiB" // reclaimable by the kernel
 	healthy    = "healthy after s"
 	connected  = "connected after s"
 	monsCPU    = "monitors %"
@@ -59,7 +59,7 @@ const (
 	before     = "writes/s before"
 	during     = "meanwhile"
 	after      = "after"
-	slower     = "slower %" // than the mean of before and after
+	slower     = "slower %" // relative to the mean of before and after
 	p99Before  = "p99 ms before"
 	p99During  = "p99 ms meanwhile"
 	bootEpochs = "epochs that add OSDs"
@@ -90,7 +90,7 @@ type bench struct {
 	readings []reading
 }
 
-// values has the figures of a reading, by name.
+// values holds the figures of a reading, by name.
 type values map[string]float64
 
 // add adds a reading to the results. The row says what is measured while at grows.
@@ -115,5 +115,5 @@ func either[T any](b *bench, whole, quick T) T {
 	return whole
 }
 
-// each returns the time of a short measurement.
+// each returns the duration of a short measurement.
 func (b *bench) each() time.Duration { return either(b, 2*time.Second, 300*time.Millisecond) }

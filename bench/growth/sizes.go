@@ -11,10 +11,10 @@ const (
 	mib = 1 << 20
 )
 
-// three has three OSDs, each on a host of its own.
+// three is a cluster of three OSDs on separate hosts.
 var three = lab.Options{OSDs: 3, Hosts: 3, Racks: 1}
 
-// hot is the number of objects that are written and read again and again.
+// hot is the number of objects that are written and read repeatedly.
 const hot = 1024
 
 func measureFlight(ctx context.Context, b *bench) error {
@@ -61,7 +61,7 @@ func measurePGs(ctx context.Context, b *bench) error {
 	return nil
 }
 
-// measureSize measures writes and reads of 4 KiB in a new cluster.
+// measureSize measures 4 KiB writes and reads in a new cluster.
 func (b *bench) measureSize(ctx context.Context, at int, o lab.Options) error {
 	return with(ctx, o, func(c *cluster) error {
 		l := load{size: 4 * kib, objects: hot, inFlight: 64}
@@ -89,7 +89,7 @@ func measureIdle(ctx context.Context, b *bench) error {
 			if err := c.close(); err != nil {
 				return err
 			}
-			if err := sleep(ctx, 3*b.each()); err != nil { // the start causes work for some seconds
+			if err := sleep(ctx, 3*b.each()); err != nil { // startup causes background work for a few seconds
 				return err
 			}
 			v := values{healthy: c.healthyAfter.Seconds()}

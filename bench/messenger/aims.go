@@ -2,11 +2,11 @@ package main
 
 import "zeph/bench/internal/figures"
 
-// aim is a figure that Zeph's messenger should reach, with the figure that was measured.
+// aim is a target for Zeph's messenger, together with the measured figure.
 type aim struct {
 	text     string
 	want     float64
-	atMost   bool // the measured figure must not be larger; false: it must not be smaller
+	atMost   bool // the target is an upper bound; otherwise a lower bound
 	measured float64
 	ok       bool // the figure was measured
 }
@@ -26,7 +26,7 @@ const (
 	mib4 = 4 << 20
 )
 
-// aims returns the aims of the messenger, with the results of this run.
+// aims returns the messenger's targets, with the results of this run.
 func (r *report) aims() []aim {
 	return []aim{
 		r.share("share of bare TCP, 4 KiB, 64 in flight", kib4, 64, 0.6),
@@ -40,7 +40,7 @@ func (r *report) aims() []aim {
 	}
 }
 
-// share returns an aim for Zeph's call rate as a fraction of bare TCP's.
+// share returns a target for Zeph's call rate as a fraction of bare TCP's.
 func (r *report) share(text string, size, window int, want float64) aim {
 	zeph, ok := r.find("zeph", "call", size, window)
 	other, also := r.find("raw", "call", size, window)
@@ -60,8 +60,7 @@ func (r *report) latency(text string, want float64) aim {
 	return a
 }
 
-// allocations returns the aim for allocations of one message. A call has two messages: the request and the
-// answer.
+// allocations returns the target for allocations per message. A call is two messages: the request and the reply.
 func (r *report) allocations(text string, want float64) aim {
 	a := aim{text: text, want: want, atMost: true}
 	if call, ok := r.find("zeph", "call", kib4, 64); ok {

@@ -9,13 +9,12 @@ import (
 	"os"
 )
 
-// childArg as the first argument makes the program one end of a measurement. An end prints these lines:
+// childArg, as the first argument, makes the binary act as one end of a measurement. The ends print these lines:
 //
 //	server  listening ADDR; after each line of its input: usage JSON
 //	client  begin, when the measured time starts; sample JSON, when it is over
 //
-// An end exits when its input is closed, and not before. So no end is left when the measuring process has
-// ended.
+// An end exits when its standard input is closed, and no earlier, so none outlives the measuring process.
 const childArg = "end-of-a-measurement"
 
 // child runs one end: "server VARIANT LOAD...", "client VARIANT ADDR LOAD..." or "restarted zeph ENDPOINT".
@@ -78,7 +77,7 @@ func clientEnd(v *variant, addr string, args []string, in io.Reader, out io.Writ
 		return err
 	}
 	writeLine(out, "sample", toJSON(s))
-	select {} // a server may end when its client does, and must first report its usage
+	select {} // a server may stop when its client does, but must first report its usage
 }
 
 // writeLine prints a line in one write, so that lines do not mix.

@@ -18,7 +18,7 @@ type sample struct {
 	Usage usage `json:"usage"`
 }
 
-// answerTimeout is the longest time to wait for an answer.
+// answerTimeout is the longest time to wait for a reply.
 const answerTimeout = 20 * time.Second
 
 // drive keeps the connection under load. It calls begin when the measured time starts.
@@ -39,21 +39,20 @@ func drive(dial dialer, addr string, l load, begin func()) (sample, error) {
 	return d.calls(c, begin)
 }
 
-// driver sends the next call as soon as one is answered, in the same slot.
+// driver sends the next call as soon as one completes, in the same slot.
 type driver struct {
 	load
 	start     time.Time
 	client    atomic.Pointer[client]
 	latencies atomic.Pointer[stats.Histogram] // latencies of the current phase
-	sent      []atomic.Int64                  // by slot: time of sending in nanoseconds since start
+	sent      []atomic.Int64                  // by slot: send time in nanoseconds since start
 	stopping  atomic.Bool
 	open      sync.WaitGroup
 	counted   chan struct{}
 	broken    chan error
 }
 
-// answered handles an answer. It reads the clock only once, because the end of one call is the beginning of
-// the next.
+// answered handles a reply. It reads the clock only once, because the end of one call is the start of the next.
 func (d *driver) answered(slot uint64) {
 	if d.oneWay {
 		d.counted <- struct{}{}
@@ -101,8 +100,8 @@ func (d *driver) calls(c client, begin func()) (sample, error) {
 	return s, d.stop()
 }
 
-// measure waits for the measured time, and until at least one call has ended. It returns the latencies and
-// the usage.
+// measure waits for the measurement period, and until at least one call has completed. It returns the latencies and the
+// usage.
 func (d *driver) measure(begin func()) (sample, *stats.Histogram, error) {
 	measured := new(stats.Histogram)
 	before, t := usageNow(), time.Now()
@@ -127,7 +126,7 @@ func (d *driver) wait(t time.Duration) error {
 	}
 }
 
-// stop waits until the open calls have ended.
+// stop waits for the calls in flight to complete.
 func (d *driver) stop() error {
 	d.stopping.Store(true)
 	idle := make(chan struct{})
@@ -165,8 +164,7 @@ func (d *driver) oneWayMessages(c client, begin func()) (sample, error) {
 	return sample{Ops: int64(all - warmed), Time: int64(elapsed), Usage: usageNow().since(before)}, nil
 }
 
-// sendFor sends one-way messages for a time. sent is the number of messages before that. It returns the new
-// number.
+// sendFor sends one-way messages for a given time. It takes the number sent so far and returns the new total.
 func (d *driver) sendFor(c client, t time.Duration, sent uint64) (uint64, error) {
 	const clockEvery = 32 // reading the clock takes as long as sending a small message, so it is read for every 32nd one
 	until := time.Now().Add(t)

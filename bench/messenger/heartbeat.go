@@ -11,11 +11,10 @@ import (
 	"zeph/pkg/wire"
 )
 
-// pingEvery is the time between two pings.
+// pingEvery is the ping interval.
 const pingEvery = 20 * time.Millisecond
 
-// measureHeartbeat pings a server over class heartbeat, while calls of 4 MiB use all the bandwidth of class
-// data.
+// measureHeartbeat pings a server on the heartbeat class while 4 MiB calls saturate the data class.
 func measureHeartbeat(ctx context.Context, pings int) (*heartbeat, error) {
 	l := load{size: 4 << 20, window: 8, warmUp: 300 * time.Millisecond, measured: time.Duration(pings) * pingEvery}
 	ctx, cancel := context.WithTimeout(ctx, l.measured+answerTimeout)
@@ -75,7 +74,7 @@ func linkDialer(m *messenger.Messenger, to messenger.Peer) dialer {
 	}
 }
 
-// ping sends n pings at regular times, whether or not the previous ones were answered.
+// ping sends n pings at regular intervals, without waiting for replies.
 func ping(ctx context.Context, link *messenger.Link, n int, seen *stats.Histogram) error {
 	beat := time.NewTicker(pingEvery)
 	defer beat.Stop()

@@ -10,15 +10,15 @@ import (
 
 // load describes one measurement.
 type load struct {
-	oneWay   bool          // send messages without answers instead of calls
+	oneWay   bool          // send one-way messages instead of calls
 	size     int           // bytes of payload in a message or request
 	window   int           // number of calls in flight; 1 for one-way messages
 	empty    bool          // send an empty body instead of a write; only for zeph
-	warmUp   time.Duration // time before the measurement
-	measured time.Duration // time of the measurement
+	warmUp   time.Duration // warm-up period
+	measured time.Duration // measurement period
 }
 
-// maxBytes is the most bytes of payload in flight: 16 messages of 4 MiB.
+// maxBytes limits the payload bytes in flight: 16 messages of 4 MiB.
 const maxBytes = 64 << 20
 
 // capped returns the load with a window that does not exceed maxBytes.

@@ -64,7 +64,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 // reason why there is no report.
 func runAll(ctx context.Context, o options, args []string, progress io.Writer) (*report, error, error) {
 	if o.profile != "" {
-		os.Setenv(profileEnv, o.profile) // the two processes of a measurement read it
+		os.Setenv(profileEnv, o.profile) // read by both processes of a measurement
 	}
 	vs := o.variants
 	r := newReport(o, args, vs)
@@ -80,7 +80,7 @@ func runAll(ctx context.Context, o options, args []string, progress io.Writer) (
 	return r, failed, ctx.Err()
 }
 
-// measureZeph runs the measurements that only Zeph has.
+// measureZeph runs the measurements that apply only to Zeph.
 func (r *report) measureZeph(ctx context.Context, o options, progress io.Writer) error {
 	var failed error
 	part := func(name string, measure func() error) {

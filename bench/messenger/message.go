@@ -2,8 +2,8 @@ package main
 
 import "encoding/binary"
 
-// All variants send the same messages. A request has a header and a small body, with the lengths that Zeph
-// has, and a payload. An answer has a header and a small body. So a call looks like a replicated write.
+// All variants send the same messages, modeled on a replicated write. A request has a header and a small body of the
+// same lengths as Zeph's, plus a payload. A reply has a header and a small body.
 const (
 	headerSize = 128
 	bodySize   = 20
@@ -14,9 +14,9 @@ const (
 type flags uint16
 
 const (
-	request flags = 1 << iota // answer it, with the same slot
-	oneWay                    // count it, and send no answer
-	count                     // answer it when all one-way messages have been counted; the slot is their number
+	request flags = 1 << iota // reply with the same slot
+	oneWay                    // count it without replying
+	count                     // reply once all one-way messages have been counted; the slot holds their number
 )
 
 const (

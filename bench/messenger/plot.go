@@ -12,9 +12,9 @@ import (
 	"zeph/bench/internal/svg"
 )
 
-// The plot has a panel for each size. A panel has a group of bars for each number of calls in flight, and one
-// for one-way messages. A bar shows a variant's rate as a share of the rate of bare TCP, which is the line at
-// 100 %. Lengths are in the units of the picture.
+// The plot has a panel for each size. A panel has a group of bars for each number of calls in flight, and one for
+// one-way messages. A bar shows a variant's rate as a fraction of bare TCP's, which is the line at 100 %. Lengths are
+// in SVG units.
 const (
 	panelWidth  = 480
 	panelHeight = 210
@@ -24,11 +24,10 @@ const (
 	plotWidth   = panelWidth - plotLeft - 12
 	headHeight  = 64
 	footHeight  = 40
-	ceiling     = 1.5 // the largest share in the picture; longer bars are cut off, and have their share as a number
+	ceiling     = 1.5 // the largest fraction shown; longer bars are clipped and labeled with their value
 )
 
-// plot draws the results as SVG. It returns an error without results of bare TCP, because all others are
-// compared with those.
+// plot draws the results as SVG. It returns an error if there are no bare TCP results, since they are the baseline.
 func (r *report) plot(w io.Writer) error {
 	p := newPlotter(r)
 	if len(p.sizes) == 0 || len(p.bars) == 0 {
@@ -47,7 +46,7 @@ func (r *report) plot(w io.Writer) error {
 	return svg.End(w)
 }
 
-// plotter has the data to draw.
+// plotter holds the data to draw.
 type plotter struct {
 	report *report
 	sizes  []int

@@ -21,7 +21,7 @@ type process struct {
 	errors bytes.Buffer
 }
 
-// start starts an end. It is killed when ctx ends.
+// start starts one end, which is killed when ctx is done.
 func start(ctx context.Context, v *variant, args ...string) (*process, error) {
 	p := &process{cmd: v.end(ctx, args...)}
 	p.cmd.Stderr = &p.errors
@@ -50,7 +50,7 @@ func (v *variant) end(ctx context.Context, args ...string) *exec.Cmd {
 	return exec.CommandContext(ctx, self, append([]string{childArg, args[0], v.name}, args[1:]...)...)
 }
 
-// readLine reads a line that begins with word, and returns the rest of it.
+// readLine reads a line that starts with word, and returns the rest of it.
 func (p *process) readLine(word string) (string, error) {
 	if !p.out.Scan() {
 		p.cmd.Wait()

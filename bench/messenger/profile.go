@@ -10,11 +10,11 @@ import (
 	"zeph/bench/internal/figures"
 )
 
-// profileEnv is the environment variable with the folder for CPU profiles.
+// profileEnv is the environment variable with the directory for CPU profiles.
 const profileEnv = "BENCH_PROFILE"
 
-// profile starts a CPU profile of this end if profileEnv is set, and returns a function that ends it. The
-// file has the name of the variant, the load and the end. A later round replaces it.
+// profile starts a CPU profile of this end if profileEnv is set, and returns a function that stops it. The file is
+// named after the variant, the load and the end. A later round replaces it.
 func profile(end string, v *variant, l load) (stop func(), err error) {
 	dir := os.Getenv(profileEnv)
 	if dir == "" {

@@ -7,8 +7,8 @@ import (
 	"sync"
 )
 
-// raw is bare TCP in plain Go, with buffers of 64 KiB, reused memory and no unnecessary goroutines. It
-// flushes its buffer when nothing more has arrived.
+// raw is bare TCP in plain Go, with 64 KiB buffers, reused memory and no unnecessary goroutines. It flushes its buffer
+// when nothing more has arrived.
 var raw = &variant{
 	name:  "raw",
 	about: "bare Go TCP, bufio of 64 KiB, buffers reused",
@@ -22,7 +22,7 @@ func serveRaw(l load, ready func(string)) error {
 	return serveTCP(ready, func(conn net.Conn) error { return answerRaw(conn, l.size) })
 }
 
-// serveTCP answers each connection on a goroutine of its own.
+// serveTCP serves each connection on its own goroutine.
 func serveTCP(ready func(string), answer func(net.Conn) error) error {
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -38,7 +38,7 @@ func serveTCP(ready func(string), answer func(net.Conn) error) error {
 	}
 }
 
-// answerRaw answers on the goroutine that reads.
+// answerRaw replies from the reading goroutine.
 func answerRaw(conn net.Conn, size int) error {
 	defer conn.Close()
 	r, w := bufio.NewReaderSize(conn, rawBuffer), bufio.NewWriterSize(conn, rawBuffer)

@@ -46,7 +46,7 @@ func writeQueued(conn net.Conn, queue <-chan queued, message []byte) {
 	var err error
 	for q := range queue {
 		if err != nil {
-			continue // go on emptying the queue, so that callers do not block
+			continue // keep draining the queue, so that callers do not block
 		}
 		stamp(message, q.flags, q.slot)
 		if _, err = w.Write(message); err == nil && len(queue) == 0 {

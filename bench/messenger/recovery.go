@@ -37,10 +37,10 @@ type recoveryClient struct {
 	m    *messenger.Messenger
 	link *messenger.Link
 	srv  *process
-	addr string // endpoint of the server's class data
+	addr string // endpoint of the server's data class
 }
 
-// measureRecovery kills and restarts a server several times, and then stops and continues it several times.
+// measureRecovery kills and restarts a server several times, and then pauses and resumes it several times.
 func measureRecovery(ctx context.Context, restarts, stops int) (*recovery, error) {
 	p, err := newRecoveryClient(ctx)
 	if err != nil {
@@ -91,8 +91,8 @@ func (p *recoveryClient) close(ctx context.Context) {
 	p.srv.end()
 }
 
-// start starts the server, at its previous endpoint if there is one. It returns the time at which the server
-// listened.
+// start starts the server, at its previous endpoint if there is one. It returns the time at which the server started
+// listening.
 func (p *recoveryClient) start(ctx context.Context) (time.Time, error) {
 	srv, err := start(ctx, zeph, restarted, p.addr)
 	if err != nil {
@@ -114,8 +114,8 @@ func (p *recoveryClient) start(ctx context.Context) (time.Time, error) {
 	return time.Unix(0, ns), err
 }
 
-// restart kills the server and starts it again after a pause. It returns the milliseconds from the time at
-// which it listened until a call was answered.
+// restart kills the server and starts it again after a pause. It returns the milliseconds from when it started
+// listening until a call succeeded.
 func (p *recoveryClient) restart(ctx context.Context, dead time.Duration) (float64, error) {
 	p.srv.cmd.Process.Kill()
 	p.srv.cmd.Wait()
@@ -128,8 +128,8 @@ func (p *recoveryClient) restart(ctx context.Context, dead time.Duration) (float
 	return first.since(listened)
 }
 
-// pause stops the server until a call has timed out, and lets it continue. It returns the milliseconds from
-// then until a call was answered.
+// pause suspends the server until a call has timed out, and then resumes it. It returns the milliseconds from then
+// until a call succeeded.
 func (p *recoveryClient) pause(ctx context.Context) (float64, error) {
 	if err := p.srv.cmd.Process.Signal(syscall.SIGSTOP); err != nil {
 		return 0, err
@@ -152,13 +152,13 @@ func (p *recoveryClient) pause(ctx context.Context) (float64, error) {
 	return first.since(continued)
 }
 
-// firstAnswer receives the time of the first answer, or an error.
+// firstAnswer receives the time of the first reply, or an error.
 type firstAnswer struct {
 	at  chan time.Time
 	err chan error
 }
 
-// callUntilAnswered makes calls on another goroutine until one is answered.
+// callUntilAnswered makes calls on another goroutine until one succeeds.
 func (p *recoveryClient) callUntilAnswered(ctx context.Context) firstAnswer {
 	f := firstAnswer{make(chan time.Time, 1), make(chan error, 1)}
 	go func() {
@@ -173,7 +173,7 @@ func (f firstAnswer) since(t time.Time) (ms float64, err error) {
 	return float64((<-f.at).Sub(t)) / 1e6, <-f.err
 }
 
-// answered makes calls until one is answered, and returns the time of the answer.
+// answered makes calls until one succeeds, and returns the time of the reply.
 func (p *recoveryClient) answered(ctx context.Context) (time.Time, error) {
 	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 	defer cancel()

@@ -12,7 +12,7 @@ import (
 	"zeph/internal/stats"
 )
 
-// report has the results of a run.
+// report holds the results of a run.
 type report struct {
 	Command   string     `json:"command"`
 	Machine   string     `json:"machine"`
@@ -47,7 +47,7 @@ type result struct {
 	Most       float64 `json:"most_ops"`   // per second, fastest round
 }
 
-// heartbeat has the times of pings while calls of 4 MiB use all the bandwidth of another class.
+// heartbeat holds ping latencies measured while 4 MiB calls saturate another class.
 type heartbeat struct {
 	Pings     int     `json:"pings"`
 	P50       float64 `json:"p50_ms"`
@@ -55,7 +55,7 @@ type heartbeat struct {
 	BulkBytes float64 `json:"bulk_mb_per_s"` // millions of bytes per second
 }
 
-// recovery has the times until calls are answered again, in milliseconds.
+// recovery holds the times until calls succeed again, in milliseconds.
 type recovery struct {
 	Restarts     int     `json:"restarts"`
 	RestartP50   float64 `json:"restart_median_ms"` // time from when the new server listens
@@ -65,7 +65,7 @@ type recovery struct {
 	ContWorst    float64 `json:"cont_worst_ms"`
 }
 
-// summarize returns the medians, in the order of the loads, and for each load in the order of the variants.
+// summarize returns the medians, ordered by load and then by variant.
 func summarize(all map[key][]reading, loads []load, vs []*variant) []result {
 	var results []result
 	for _, l := range loads {

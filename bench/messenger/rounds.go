@@ -15,9 +15,9 @@ type key struct {
 	load    load
 }
 
-// measureAll measures all loads in several rounds. For one load, it measures the variants directly after each
-// other, so that a disturbance of the machine affects all of them. Each round begins with another variant. If
-// a measurement fails, the others go on.
+// measureAll measures all loads in several rounds. It runs the variants of one load back to back, so that any
+// disturbance affects all of them, and starts each round with a different variant. If a measurement fails, the others
+// continue.
 func measureAll(ctx context.Context, vs []*variant, loads []load, rounds int, progress io.Writer) (map[key][]reading, error) {
 	all := make(map[key][]reading)
 	failed := 0

@@ -8,11 +8,11 @@ import (
 	"syscall"
 )
 
-// usage has the resources that a process has used since its start.
+// usage holds the resources that a process has used since its start.
 type usage struct {
 	CPU     int64 `json:"cpu"`     // microseconds, user and system
 	Mallocs int64 `json:"mallocs"` // number of heap objects
-	Peak    int64 `json:"peak"`    // most memory in KiB; 0: unknown
+	Peak    int64 `json:"peak"`    // peak memory in KiB; 0 if unknown
 }
 
 func usageNow() usage {
@@ -30,7 +30,7 @@ func (u usage) since(earlier usage) usage {
 	return u
 }
 
-// peak returns the most resident memory that the process has used, in KiB, or 0 if the kernel does not report it.
+// peak returns the process's peak RSS in KiB, or 0 if the kernel does not report it.
 func peak() int64 {
 	status, err := os.ReadFile("/proc/self/status")
 	if err != nil {

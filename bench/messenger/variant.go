@@ -5,20 +5,20 @@ type variant struct {
 	name  string
 	about string
 
-	// serve listens, calls ready with its address, and counts and answers messages until the process ends.
+	// serve listens, calls ready with its address, and then counts and replies to messages until the process exits.
 	serve func(l load, ready func(addr string)) error
 
 	dial dialer
 }
 
-// dialer connects to a server. After that, answered is called with the slot of each answer, perhaps by
-// several goroutines. failed is called when no more answers can arrive.
+// dialer connects to a server. After that, answered is called with the slot of each reply, possibly from several
+// goroutines. failed is called when no more replies can arrive.
 type dialer func(addr string, l load, answered func(slot uint64), failed func(error)) (client, error)
 
-// client is the sending end. One goroutine calls send first. After that, the goroutines that call answered
-// do.
+// client is the sending end. At first a single goroutine calls send; after that, it is called from the goroutines that
+// call answered.
 type client interface {
-	// send queues a message. It may wait for space, but not for an answer.
+	// send queues a message. It may wait for space, but not for a reply.
 	send(f flags, slot uint64) error
 
 	// flush sends what is queued. It is called when no message follows for a while, but not from answered.

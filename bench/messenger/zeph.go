@@ -14,9 +14,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// zeph is Zeph's messenger over ZeroMQ. A call is a write of class data with all header fields. Its body is
-// encoded for each message, and parsed by the receiver. The answer is a write reply. A one-way message is the
-// same write without a request id.
+// zeph is Zeph's messenger over ZeroMQ. A call is a write on the data class with all header fields. Its body is encoded
+// for each message, and parsed by the receiver. The response is a write reply. A one-way message is the same write
+// without a request id.
 var zeph = &variant{
 	name:  "zeph",
 	about: "Zeph's messenger over ZMTP, a link of class data, writes and their replies as CBOR",
@@ -24,9 +24,10 @@ var zeph = &variant{
 	dial:  dialZeph(nil),
 }
 
-const callTimeout = 30 * time.Second // the default of clients
+const callTimeout = 30 * time.Second // the client default
 
-// serveZeph returns the serve of a variant whose ends prove what party returns; nil: nothing.
+// serveZeph returns the serve function for a variant whose ends authenticate with what party returns, or not at all if
+// it is nil.
 func serveZeph(party func(string) *messenger.Party) func(load, func(string)) error {
 	return func(_ load, ready func(string)) error {
 		m, err := listenZeph(zmq.New(zmq.Settings{}), "tcp://127.0.0.1:0", party)
@@ -38,7 +39,7 @@ func serveZeph(party func(string) *messenger.Party) func(load, func(string)) err
 	}
 }
 
-// listenZeph starts a daemon that answers writes at the given endpoint, and pings at another one.
+// listenZeph starts a daemon that serves writes on the given endpoint and pings on another.
 func listenZeph(t messenger.Transport, endpoint string, party func(string) *messenger.Party) (*messenger.Messenger, error) {
 	s := new(zephServer)
 	listen := map[string]string{"data": endpoint, "heartbeat": "tcp://127.0.0.1:0"}
@@ -66,7 +67,7 @@ func newZeph(name string, cfg messenger.Config, party func(string) *messenger.Pa
 // emptyBody is an empty CBOR map.
 var emptyBody = []byte{0xa0}
 
-// zephServer answers messages. It reuses the memory for a write when its reply was sent.
+// zephServer replies to messages. It reuses a write's memory once the reply has been sent.
 type zephServer struct{ idle sync.Pool }
 
 type writeAnswer struct {
@@ -108,7 +109,7 @@ func (s *zephServer) handle(m *messenger.Message) {
 	a.reply.Version.Seq++
 	a.body = wire.AppendBody(a.body[:0], &a.reply)
 	a.m.Header, a.m.Body = wire.Header{}, a.body
-	m.Reply(&a.m) // an error means that the session has ended, which the client notices, too
+	m.Reply(&a.m) // an error means that the session has closed, which the client notices, too
 }
 
 func answerPing(m *messenger.Message) {
@@ -146,7 +147,7 @@ func zephPeer(addr string) (messenger.Peer, error) {
 	return p, err
 }
 
-// zephClient has one request for each slot, which it reuses after the answer.
+// zephClient has one request for each slot, which it reuses after the reply.
 type zephClient struct {
 	link    *messenger.Link
 	payload []byte
@@ -185,7 +186,7 @@ func newZephClient(link *messenger.Link, l load, answered func(uint64), failed f
 	return c
 }
 
-// parse parses an answer and releases it.
+// parse parses a reply and releases it.
 func (s *zephSlot) parse(m *messenger.Message, err error) error {
 	if err != nil {
 		return err

@@ -19,7 +19,7 @@ import (
 
 const account = "123456789012"
 
-// awsStorage signs as AWS does by default: with ECDSA on the curve P-384.
+// awsStorage signs with AWS's default algorithm, ECDSA on P-384.
 type awsStorage struct {
 	*storage.Storage
 	key awsKey
@@ -46,7 +46,7 @@ func (k publicKey) Key() any                           { return k.private.Public
 func (k publicKey) Algorithm() jose.SignatureAlgorithm { return jose.ES384 }
 func (k publicKey) Use() string                        { return "sig" }
 
-// aws returns a server that issues tokens as the outbound identity federation of AWS does.
+// aws returns a server that issues tokens like AWS's outbound identity federation.
 func aws(at string) (line string, h http.Handler, err error) {
 	private, err := ecdsa.GenerateKey(elliptic.P384(), rand.Reader)
 	if err != nil {

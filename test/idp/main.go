@@ -1,16 +1,18 @@
-// Command idp is a provider of logins for tests. It issues tokens in the forms that Okta and AWS document, on loopback alone:
+// Command idp is an identity provider for tests. It issues tokens in the formats that Okta and AWS document, and
+// listens only on loopback:
 //
 //	$ go run .
 //	okta http://127.0.0.1:40001/oauth2/default 0oa1zeph
 //	aws http://127.0.0.1:40002 zeph
 //
-// Each line has an issuer, and an audience for which it issues tokens. Beside the protocol, both servers have an address that hands out
-// tokens, as a program of Okta or the command "aws sts get-web-identity-token" would get them:
+// Each line shows an issuer and an audience for which it issues tokens. In addition to the standard protocol, both
+// servers have an endpoint that hands out tokens directly, standing in for an Okta application or "aws sts
+// get-web-identity-token":
 //
 //	http://127.0.0.1:40001/token?user=alice                      members of groups: alice (app-writers), bob (none)
 //	http://127.0.0.1:40002/token?role=backup&audience=zeph
 //
-// The login on another device works at the first: a person opens the page, types the code, and agrees.
+// The first server also supports the device authorization flow: a user opens the page, types the code, and approves.
 package main
 
 import (

@@ -15,17 +15,17 @@ import (
 )
 
 const (
-	clientID   = "0oa1zeph" // of the program for which Okta's administrator allowed logins on another device
+	clientID   = "0oa1zeph" // the application for which the Okta administrator enabled the device flow
 	oktaServer = "/oauth2/default"
 )
 
-// people are those who can log in, by the ids that Okta gives them.
+// people are the users who can log in, by Okta id.
 var people = userStore{
 	"00u1alice": {ID: "00u1alice", Username: "alice@example.com", FirstName: "Alice", LastName: "Ames", Email: "alice@example.com", EmailVerified: true},
 	"00u2bob":   {ID: "00u2bob", Username: "bob@example.com", FirstName: "Bob", LastName: "Berg", Email: "bob@example.com", EmailVerified: true},
 }
 
-// groups are those of each person.
+// groups lists each user's groups.
 var groups = map[string][]string{"00u1alice": {"Everyone", "app-writers"}, "00u2bob": {"Everyone"}}
 
 type userStore map[string]*storage.User
@@ -43,10 +43,10 @@ func (u userStore) GetUserByUsername(name string) *storage.User {
 
 func (u userStore) ExampleClientID() string { return "" }
 
-// oktaStorage is the provider's storage in memory, with what Okta adds.
+// oktaStorage is the provider's in-memory storage, with Okta's extensions.
 type oktaStorage struct{ *storage.Storage }
 
-// GetClientByClientID returns a program without a secret, which may log people in on another device.
+// GetClientByClientID returns a public client, without a secret, that may use the device flow.
 func (s oktaStorage) GetClientByClientID(ctx context.Context, id string) (op.Client, error) {
 	c, err := s.Storage.GetClientByClientID(ctx, id)
 	if err != nil {
@@ -61,7 +61,7 @@ func (client) GrantTypes() []oidc.GrantType         { return []oidc.GrantType{oi
 func (client) IDTokenUserinfoClaimsAssertion() bool { return true }
 func (client) IsScopeAllowed(scope string) bool     { return scope == "groups" }
 
-// SetUserinfoFromRequest adds the claims that Okta's tokens have beside those of the standard.
+// SetUserinfoFromRequest adds Okta's non-standard claims.
 func (s oktaStorage) SetUserinfoFromRequest(ctx context.Context, info *oidc.UserInfo, r op.IDTokenRequest, scopes []string) error {
 	if err := s.Storage.SetUserinfoFromRequest(ctx, info, r, scopes); err != nil {
 		return err

@@ -14,7 +14,7 @@ import (
 // Table is a table with a title.
 type Table struct {
 	Title string
-	Words int // Number of columns at the left that have words; the others have numbers
+	Words int // number of leading text columns; the rest are numeric
 	Head  []string
 	Rows  [][]string
 }

@@ -1,4 +1,4 @@
-// Package process reads what processes have used, and ends child processes with their parent.
+// Package process reports the resource usage of processes, and ties child processes to their parent's lifetime.
 package process
 
 import (
@@ -11,11 +11,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// EndWithParent lets the kernel kill a child when the thread that started it ends. Ctrl-C in a terminal does not reach the
-// child, so this program ends it in order.
+// EndWithParent makes the kernel kill a child when the thread that started it exits. Ctrl-C in a terminal does not
+// reach the child, so the parent can shut it down in order.
 var EndWithParent = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 
-// ProcessorTime returns the processor time that all threads of a process have used.
+// ProcessorTime returns the CPU time that all threads of a process have used.
 func ProcessorTime(pid int) (time.Duration, error) {
 	const schedulerClock = 2 // CPUCLOCK_SCHED: the scheduler's time, in nanoseconds
 	var t unix.Timespec
@@ -25,13 +25,13 @@ func ProcessorTime(pid int) (time.Duration, error) {
 	return time.Duration(t.Nano()), nil
 }
 
-// PeakMemory returns the most resident memory that a process has used, in bytes.
+// PeakMemory returns a process's peak RSS in bytes.
 func PeakMemory(pid int) (int64, error) { return memory(pid, "VmHWM:") }
 
-// OwnMemory returns the resident memory that belongs to a process alone, in bytes. The kernel cannot take it back.
+// OwnMemory returns a process's private resident memory in bytes, which the kernel cannot reclaim.
 func OwnMemory(pid int) (int64, error) { return memory(pid, "RssAnon:") }
 
-// MappedMemory returns the resident parts of files that a process has mapped, in bytes. The kernel can take them back.
+// MappedMemory returns the resident size of a process's file mappings in bytes, which the kernel can reclaim.
 func MappedMemory(pid int) (int64, error) { return memory(pid, "RssFile:") }
 
 func memory(pid int, field string) (int64, error) {

@@ -1,6 +1,6 @@
 //go:build !linux
 
-// Package process reads what processes have used, and ends child processes with their parent.
+// Package process reports the resource usage of processes, and ties child processes to their parent's lifetime.
 package process
 
 import (
@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// EndWithParent puts a child into a process group of its own. Only Linux can end it with its parent.
+// EndWithParent puts a child in its own process group. Only Linux can kill it when its parent exits.
 var EndWithParent = &syscall.SysProcAttr{Setpgid: true}
 
 // ProcessorTime is only supported on Linux.

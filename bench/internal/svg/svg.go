@@ -44,7 +44,7 @@ func WriteFile(file string, draw func(io.Writer) error) error {
 	return os.WriteFile(file, b.Bytes(), 0o644)
 }
 
-// Begin begins a picture of the given size, with a title for screen readers.
+// Begin starts a picture of the given size, with a title for screen readers.
 func Begin(w io.Writer, width, height int, title string) {
 	fmt.Fprintf(w, "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 %d %d\" role=\"img\" aria-labelledby=\"t\">\n", width, height)
 	fmt.Fprintf(w, "<title id=\"t\">%s</title>\n", html.EscapeString(title))
@@ -52,7 +52,7 @@ func Begin(w io.Writer, width, height int, title string) {
 	fmt.Fprintf(w, "<rect class=\"ground\" width=\"%d\" height=\"%d\"/>\n", width, height)
 }
 
-// End ends the picture. It returns an error if w failed.
+// End finishes the picture. It returns an error if w failed.
 func End(w io.Writer) error {
 	_, err := io.WriteString(w, "</svg>\n")
 	return err
