@@ -1,4 +1,4 @@
-"""Authenticates sessions and seals their messages. See "Authentication" in docs/reference/wire.md."""
+"""Authenticates sessions and seals their messages. See "Authentication" in docs/reference/wire.md.
 
 The handshake is Noise_IX_25519_AESGCM_SHA256 (noiseprotocol.org). This is the side that dials:
 
