@@ -100,13 +100,14 @@ func advise(p *pool, osds, part uint64, opt AdviceOptions) Advice {
 		a.Reason = fmt.Sprintf("has %d %% of the data on %s; a PG has %s", (part*100/osds+pgUnit/2)/pgUnit,
 			units.CountText(int(osds), "OSD"), units.SizeText(a.Bytes/uint64(a.PGNum)))
 	}
-	if most := powerOfTwoBelow(a.Bytes / minPGBytes); ideal > most {
-		if ideal > uint64(max(opt.MinPGNum, a.PGNum)) {
-			a.Reason += fmt.Sprintf(", and should have at least %s", units.SizeText(minPGBytes))
-		}
-		ideal = most
+	limited := uint32(min(ideal, powerOfTwoBelow(a.Bytes/minPGBytes)))
+	a.Ideal = max(limited, opt.MinPGNum)
+	switch {
+	case limited < a.Ideal && a.PGNum < a.Ideal:
+		a.Reason += fmt.Sprintf("; a pool should have at least %d PGs", opt.MinPGNum)
+	case ideal > uint64(max(a.Ideal, a.PGNum)):
+		a.Reason += fmt.Sprintf(", and should have at least %s", units.SizeText(minPGBytes))
 	}
-	a.Ideal = max(uint32(ideal), opt.MinPGNum)
 	a.Urgent = a.Ideal/urgentFactor >= a.PGNum
 	return a
 }

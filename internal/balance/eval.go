@@ -48,6 +48,7 @@ type Group struct {
 	Name     string `json:"name"` // the buckets that rules take, such as "default~ssd"
 	OSDs     int    `json:"osds"`
 	Load     uint64 `json:"load_bytes"`
+	Weight   uint64 `json:"-"` // the sum of CRUSH weight × reweight, in 16.16 fixed point
 	Fullest  OSD    `json:"fullest"`
 	Emptiest OSD    `json:"emptiest"`
 }
@@ -73,7 +74,7 @@ func (c *cluster) report() *Report {
 	r := &Report{Groups: make([]Group, len(c.groups)), OSDs: []OSD{}}
 	byGroup := make(map[*group]*Group)
 	for i, g := range c.groups {
-		r.Groups[i] = Group{Name: g.name(c.osdmap.Crush()), Load: g.load}
+		r.Groups[i] = Group{Name: g.name(c.osdmap.Crush()), Load: g.load, Weight: g.weight}
 		byGroup[g] = &r.Groups[i]
 	}
 	for i := range c.osds {

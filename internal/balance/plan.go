@@ -63,6 +63,25 @@ const (
 	SetPrimary              // pg_upmap_primaries
 )
 
+// Command returns the command line of Ceph that makes the move.
+func (m *Move) Command() string {
+	switch {
+	case m.Kind == RemoveUpmap:
+		return fmt.Sprint("ceph osd rm-pg-upmap ", m.PG)
+	case m.Kind == SetPrimary && m.Primary == osdmap.NoOSD:
+		return fmt.Sprint("ceph osd rm-pg-upmap-primary ", m.PG)
+	case m.Kind == SetPrimary:
+		return fmt.Sprintf("ceph osd pg-upmap-primary %v %d", m.PG, m.Primary)
+	case len(m.Items) == 0:
+		return fmt.Sprint("ceph osd rm-pg-upmap-items ", m.PG)
+	}
+	line := fmt.Sprint("ceph osd pg-upmap-items ", m.PG)
+	for _, it := range m.Items {
+		line += fmt.Sprintf(" %d %d", it.From, it.To)
+	}
+	return line
+}
+
 // AddTo adds moves to a change of the map for which they were planned.
 func AddTo(c *osdmap.Change, moves []Move) {
 	for _, m := range moves {

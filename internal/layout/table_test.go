@@ -42,6 +42,7 @@ pkg/scenario         core  status,units,internal/yamlfile                    yam
 pkg/sim              core  core,mon,osd,objecter,store/mem,history,scenario,view  -
 
 internal/script      io    -                                                 -
+internal/cephmap     io    osdmap                                            -
 internal/stats       io    -                                                 -
 internal/loadgen     io    internal/stats                                    -
 pkg/buffers          io    -                                                 -
@@ -87,8 +88,10 @@ pkg/cli/cmdline      io    client,scenario                                   cob
 pkg/cli/localfile    io    cli/cmdline                                       -
 pkg/cli/app          io    cli/localfile,cli/render,daemon                   cobra
 pkg/cli/mapinput     io    cli/app                                           cobra
-pkg/cli/whatif       io    cli/mapinput                                      cobra
-pkg/cli/clustercmd   io    cli/whatif,osd,view                               cobra
+internal/pgsizes     io    cli/mapinput,internal/balance                     cobra
+internal/balancecmd  io    internal/pgsizes                                  cobra
+pkg/cli/whatif       io    internal/pgsizes                                  cobra
+pkg/cli/clustercmd   io    cli/whatif,internal/balancecmd,osd,view           cobra
 pkg/cli/objectcmd    io    cli/app,trace,internal/loadgen                    cobra,progress
 pkg/cli/authcmd      io    cli/app,mon                                       cobra
 pkg/cli/crushcmd     io    cli/whatif                                        cobra
@@ -117,6 +120,7 @@ cmd/zeph-mon         io    mondaemon                                         -
 cmd/zeph-osd         io    osddaemon                                         -
 cmd/play             io    play                                              -
 scripts/*            io    placement,wire                                    -
+scripts/crush-diff   io    placement,internal/cephmap                        -
 scripts/demo         io    lab,units,internal/loadgen                        -
 scripts/bench-failure       io  lab,internal/loadgen                         -
 scripts/bench-crowd         io  lab,internal/loadgen                         -

@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/balancecmd"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/authcmd"
 	"zeph/pkg/cli/cephcmd"
@@ -70,6 +71,7 @@ func (p *program) Root(more ...*cobra.Command) *cobra.Command {
 	a := p.app
 	root := cmdline.Group("zeph", "A small Ceph over ZeroMQ, to run and to experiment with",
 		whatif.Command(a, cephcmd.ZephWords),
+		balancecmd.Command(a),
 		versionCommand(a),
 	)
 	root.AddCommand(clustercmd.Commands(a)...)

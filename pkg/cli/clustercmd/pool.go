@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/balancecmd"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/render"
@@ -25,6 +26,7 @@ func poolCommand(a *app.App) *cobra.Command {
 		poolGetCommand(a),
 		poolQuotaCommand(a),
 		poolRenameCommand(a),
+		balancecmd.AutoscaleStatus(a),
 	)
 }
 

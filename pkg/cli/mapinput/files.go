@@ -64,28 +64,34 @@ var (
 // ReadOSDMap reads an osdmap, as printed by "zeph osd dump -o json" or "ceph osd dump -f json", and its CRUSH map. If
 // the two paths are the same, the file must contain both maps, as the output of "ceph report" does.
 func ReadOSDMap(a *app.App, osdmapPath, crushPath string) (*osdmap.Map, error) {
+	m, _, err := readOSDMap(a, osdmapPath, crushPath)
+	return m, err
+}
+
+// readOSDMap is like ReadOSDMap, and also returns the content of the osdmap's file.
+func readOSDMap(a *app.App, osdmapPath, crushPath string) (*osdmap.Map, []byte, error) {
 	crushSrc, err := ReadFile(a, crushPath)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	src := crushSrc
 	if osdmapPath != crushPath {
 		if src, err = ReadFile(a, osdmapPath); err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 	} else if !holdsKeys(src, OSDMapKeys...) || !holdsKeys(src, CrushKeys...) {
-		return nil, errNotBoth
+		return nil, nil, errNotBoth
 	}
 	crushMap, err := ParseCrush(a, crushPath, crushSrc)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	m, warnings, err := osdmap.ParseDump(src, crushMap)
 	if err != nil {
-		return nil, AdviseIfMixedUp(src, CrushKeys, OSDMapKeys, "this looks like a CRUSH map: use --crush for it", localfile.Error(osdmapPath, err))
+		return nil, nil, AdviseIfMixedUp(src, CrushKeys, OSDMapKeys, "this looks like a CRUSH map: use --crush for it", localfile.Error(osdmapPath, err))
 	}
 	WarnAbout(a, osdmapPath, warnings)
-	return m, nil
+	return m, src, nil
 }
 
 // errNotBoth is returned when one file was given for both maps but contains only one.

@@ -24,6 +24,7 @@ import (
 type Flags struct {
 	osdmap, crush string
 	markUpIn      bool
+	source        []byte
 }
 
 // warnIfUnrelated warns if the two maps appear to come from different clusters, that is, if more than a quarter of the
@@ -71,6 +72,10 @@ func ReadMaps(a *app.App, cmd *cobra.Command, f *Flags) (*osdmap.Map, error) {
 	return f.Assume(m)
 }
 
+// Source returns the content of the file from which ReadMaps has read the osdmap, or nil. A report of Ceph holds more
+// than the maps, and stdin cannot be read twice.
+func (f *Flags) Source() []byte { return f.source }
+
 // Assume applies --mark-up-in to a map.
 func (f *Flags) Assume(m *osdmap.Map) (*osdmap.Map, error) {
 	if !f.markUpIn {
@@ -85,7 +90,7 @@ func readMapFiles(a *app.App, cmd *cobra.Command, f *Flags) (*osdmap.Map, error)
 			return nil, err
 		}
 	}
-	m, err := ReadOSDMap(a, cmp.Or(f.osdmap, f.crush), cmp.Or(f.crush, f.osdmap))
+	m, source, err := readOSDMap(a, cmp.Or(f.osdmap, f.crush), cmp.Or(f.crush, f.osdmap))
 	if errors.Is(err, errNotBoth) {
 		if missing := cmdline.Require(cmd, "osdmap", "crush"); missing != nil {
 			return nil, missing
@@ -95,6 +100,7 @@ func readMapFiles(a *app.App, cmd *cobra.Command, f *Flags) (*osdmap.Map, error)
 	if err != nil {
 		return nil, err
 	}
+	f.source = source
 	warnIfUnrelated(a, m)
 	return m, nil
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"zeph/internal/pgsizes"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/mapinput"
 	"zeph/pkg/cli/render"
@@ -15,7 +16,7 @@ import (
 )
 
 // ofCluster returns what an edit would move on the cluster. PG sizes come from the cluster unless flags specify them.
-func ofCluster(ctx context.Context, a *app.App, c app.Commander, edit Edit, maps *mapinput.Flags, data *dataFlags) (*result, error) {
+func ofCluster(ctx context.Context, a *app.App, c app.Commander, edit Edit, maps *mapinput.Flags, data *pgsizes.Flags) (*result, error) {
 	m, err := c.Map(ctx)
 	if err == nil {
 		m, err = maps.Assume(m)
@@ -23,9 +24,9 @@ func ofCluster(ctx context.Context, a *app.App, c app.Commander, edit Edit, maps
 	if err != nil {
 		return nil, err
 	}
-	s, err := givenSizes(a, m, data)
-	if err == nil && s.of == nil {
-		s, err = clusterSizes(ctx, c)
+	s, err := data.Read(a, m, nil)
+	if err == nil && s.Of == nil {
+		s, err = pgsizes.OfCluster(ctx, c)
 	}
 	if err != nil {
 		return nil, err
@@ -34,7 +35,7 @@ func ofCluster(ctx context.Context, a *app.App, c app.Commander, edit Edit, maps
 }
 
 // compareWithUse is compare plus what the cluster knows about its OSDs: their recovery speed and their utilization.
-func compareWithUse(ctx context.Context, c app.Commander, m *osdmap.Map, edit Edit, s sizes) (*result, error) {
+func compareWithUse(ctx context.Context, c app.Commander, m *osdmap.Map, edit Edit, s pgsizes.Sizes) (*result, error) {
 	r, err := compare(m, edit, s)
 	if err != nil {
 		return nil, err
@@ -44,50 +45,6 @@ func compareWithUse(ctx context.Context, c app.Commander, m *osdmap.Map, edit Ed
 	}
 	r.recovery.TooFull, err = tooFull(ctx, c, m, r.Flows)
 	return r, err
-}
-
-// sizes describes how much data each PG holds.
-type sizes struct {
-	of         placement.Bytes // size of one replica or shard of a PG; nil if unknown
-	unknown    []string        // names of pools of unknown size, which count as empty
-	incomplete bool            // some OSDs have not reported to the leader yet
-}
-
-// clusterSizes returns the size of each PG, as reported by its primary.
-func clusterSizes(ctx context.Context, c app.Commander) (sizes, error) {
-	list, err := app.Ask[struct {
-		PGs []struct {
-			PG    string `json:"pg"`
-			Bytes uint64 `json:"bytes"`
-		} `json:"pgs"`
-		Known bool `json:"known"`
-	}](ctx, c, "pg dump", nil)
-	if err != nil {
-		return sizes{}, err
-	}
-	byPG := make(map[osdmap.PGID]uint64, len(list.PGs))
-	for _, p := range list.PGs {
-		pg, err := osdmap.ParsePGID(p.PG)
-		if err != nil {
-			return sizes{}, err
-		}
-		byPG[pg] = p.Bytes
-	}
-	return sizes{of: func(pg osdmap.PGID) uint64 { return byPG[pg] }, incomplete: !list.Known}, nil
-}
-
-// averageSizes assigns each PG the average size for its pool. On clusters with many PGs this is much faster than
-// clusterSizes, and the totals are nearly the same.
-func averageSizes(ctx context.Context, c app.Commander) (sizes, error) {
-	df, err := app.Ask[status.DF](ctx, c, "df", nil)
-	if err != nil {
-		return sizes{}, err
-	}
-	byPool := make(map[osdmap.PoolID]uint64)
-	for _, p := range df.Pools {
-		byPool[p.ID] = p.StoredBytes / uint64(max(p.PGs, 1))
-	}
-	return sizes{of: func(pg osdmap.PGID) uint64 { return byPool[pg.Pool] }, incomplete: !df.Known}, nil
 }
 
 // fullOSD is an OSD that would receive more data than it can accept.

@@ -6,6 +6,5 @@
 //
 //	whatif.go    the command, and its result
 //	preview.go   Edit, and the summary before a change
-//	cluster.go   input from a running cluster: PG sizes, free space, recovery speed
-//	pg_bytes.go  flags for the amount of data in PGs
+//	cluster.go   input from a running cluster: free space, recovery speed
 package whatif

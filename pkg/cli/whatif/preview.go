@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/pgsizes"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/render"
 	"zeph/pkg/osdmap"
@@ -124,9 +125,9 @@ func summarize(ctx context.Context, c app.Commander, edit Edit) (*result, error)
 	for pool := range m.Pools() {
 		pgs += pool.PGNum
 	}
-	read := clusterSizes
+	read := pgsizes.OfCluster
 	if pgs > manyPGs {
-		read = averageSizes
+		read = pgsizes.Averages
 	}
 	s, err := read(ctx, c)
 	if err != nil {

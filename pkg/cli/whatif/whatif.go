@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/pgsizes"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/mapinput"
@@ -24,7 +25,7 @@ import (
 // Zeph's.
 func Command(a *app.App, translate func(words []string) []string) *cobra.Command {
 	var maps mapinput.Flags
-	var data dataFlags
+	var data pgsizes.Flags
 	cmd := &cobra.Command{
 		Use:   "whatif 'CHANGE; ...'",
 		Short: "Show what would move if the cluster changed; the cluster itself stays as it is",
@@ -50,7 +51,7 @@ func Command(a *app.App, translate func(words []string) []string) *cobra.Command
 		},
 	}
 	maps.Add(cmd)
-	data.add(cmd)
+	data.Add(cmd)
 	return cmd
 }
 
@@ -67,12 +68,12 @@ func planOf(args []string, translate func([]string) []string) string {
 	return strings.Join(edits, "; ")
 }
 
-func ofFiles(a *app.App, cmd *cobra.Command, plan string, maps *mapinput.Flags, data *dataFlags) error {
+func ofFiles(a *app.App, cmd *cobra.Command, plan string, maps *mapinput.Flags, data *pgsizes.Flags) error {
 	m, err := mapinput.ReadMaps(a, cmd, maps)
 	if err != nil {
 		return err
 	}
-	s, err := givenSizes(a, m, data)
+	s, err := data.Read(a, m, nil)
 	if err != nil {
 		return err
 	}
@@ -84,7 +85,7 @@ func ofFiles(a *app.App, cmd *cobra.Command, plan string, maps *mapinput.Flags, 
 }
 
 // compare returns what an edit would move.
-func compare(m *osdmap.Map, edit Edit, s sizes) (*result, error) {
+func compare(m *osdmap.Map, edit Edit, s pgsizes.Sizes) (*result, error) {
 	imagined, err := edit.Apply(m)
 	if err != nil {
 		return nil, err
@@ -98,8 +99,8 @@ func compare(m *osdmap.Map, edit Edit, s sizes) (*result, error) {
 		return nil, err
 	}
 	return &result{
-		Epoch: m.Epoch(), Plan: edit.Text, BytesKnown: s.of != nil, BytesUnknown: s.unknown, Incomplete: s.incomplete,
-		Unreached: newlyUnreached(m, imagined), Moves: placement.CompareTables(before, after, s.of), imagined: imagined,
+		Epoch: m.Epoch(), Plan: edit.Text, BytesKnown: s.Of != nil, BytesUnknown: s.Unknown, Incomplete: s.Incomplete,
+		Unreached: newlyUnreached(m, imagined), Moves: placement.CompareTables(before, after, s.Of), imagined: imagined,
 	}, nil
 }
 

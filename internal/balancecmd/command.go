@@ -1,0 +1,32 @@
+// Package balancecmd has the commands that package balance computes: "zeph balancer" and "zeph pool autoscale-status".
+// They work on a running cluster, and on the dumps of Zeph or Ceph.
+package balancecmd
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+)
+
+// Command returns "zeph balancer".
+func Command(a *app.App) *cobra.Command {
+	return cmdline.Group("balancer", "Even out how full the OSDs are, on Zeph or on the dumps of a Ceph cluster",
+		evalCommand(a), optimizeCommand(a), holdCommand(a),
+	)
+}
+
+// compute runs a computation that has no side effects. If the context ends first, it is abandoned.
+func compute[T any](ctx context.Context, f func() T) (T, error) {
+	done := make(chan T, 1)
+	go func() { done <- f() }()
+	select {
+	case v := <-done:
+		return v, nil
+	case <-ctx.Done():
+		var none T
+		return none, context.Cause(ctx)
+	}
+}

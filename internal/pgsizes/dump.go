@@ -1,0 +1,121 @@
+package pgsizes
+
+import (
+	"errors"
+	"strconv"
+
+	"zeph/internal/balance"
+	"zeph/pkg/mapfile"
+	"zeph/pkg/osdmap"
+)
+
+// parsePGDump reads the size of each PG from the JSON of "zeph pg dump" or "ceph pg dump". Depending on its version,
+// Ceph writes pg_stats at the top level or below pg_map.
+func parsePGDump(text []byte) (map[osdmap.PGID]uint64, error) {
+	list, idKey, size := "pg_stats", "pgid", cephPGSize
+	dump, found, err := mapfile.Find(text, list)
+	if !found && err == nil {
+		list, idKey, size = "pgs", "pg", zephPGSize
+		dump, found, err = mapfile.Find(text, list)
+	}
+	if err != nil && !errors.Is(err, mapfile.ErrNoJSON) {
+		return nil, err
+	}
+	fields, _ := dump.Object()
+	stats, _ := fields[list].List()
+	if !found || len(stats) == 0 {
+		return nil, errors.New("no sizes of PGs: expected the output of \"zeph pg dump -o json\" or \"ceph pg dump -f json\"")
+	}
+	bytes := make(map[osdmap.PGID]uint64, len(stats))
+	for _, s := range stats {
+		fields, _ := s.Object()
+		id, _ := fields[idKey].Text()
+		pg, err := osdmap.ParsePGID(id)
+		if err != nil {
+			return nil, s.Errorf("%v", err)
+		}
+		value, key := size(fields)
+		n, ok := value.Int()
+		if !ok || n < 0 {
+			return nil, s.Errorf("pg %s: no %s", id, key)
+		}
+		bytes[pg] = uint64(n)
+	}
+	return bytes, nil
+}
+
+// cephPGSize returns the size of a PG in the output of "ceph pg dump", and its key.
+func cephPGSize(pg map[string]mapfile.Value) (size mapfile.Value, key string) {
+	sum, _ := pg["stat_sum"].Object()
+	return sum["num_bytes"], "stat_sum.num_bytes"
+}
+
+// zephPGSize returns the size of a PG in the output of "zeph pg dump", and its key.
+func zephPGSize(pg map[string]mapfile.Value) (size mapfile.Value, key string) {
+	return pg["bytes"], "bytes"
+}
+
+// objects returns the objects in the list with a key, or nil if the text has no such list. The lists that it is used
+// for are optional, and differ between releases of Ceph.
+func objects(text []byte, key string) []map[string]mapfile.Value {
+	outer, found, _ := mapfile.Find(text, key)
+	if !found {
+		return nil
+	}
+	fields, _ := outer.Object()
+	list, _ := fields[key].List()
+	var all []map[string]mapfile.Value
+	for _, v := range list {
+		if o, ok := v.Object(); ok {
+			all = append(all, o)
+		}
+	}
+	return all
+}
+
+// parseDisks reads the capacity and usage of OSDs from "ceph pg dump".
+func parseDisks(text []byte) map[osdmap.OSDID]balance.Disk {
+	disks := make(map[osdmap.OSDID]balance.Disk)
+	for _, o := range objects(text, "osd_stats") {
+		id, ok := o["osd"].Int()
+		size, _ := o["kb"].Int()
+		used, _ := o["kb_used"].Int()
+		if ok && id >= 0 && id < osdmap.MaxOSDs && size > 0 && used >= 0 && max(size, used) < 1<<52 {
+			disks[osdmap.OSDID(id)] = balance.Disk{Size: uint64(size) << 10, Used: uint64(used) << 10}
+		}
+	}
+	return disks
+}
+
+// parsePoolSizes reads the size of each pool from "ceph report".
+func parsePoolSizes(text []byte) map[osdmap.PoolID]uint64 {
+	sizes := make(map[osdmap.PoolID]uint64)
+	for _, o := range objects(text, "pool_stats") {
+		id, ok := o["poolid"].Int()
+		value, _ := cephPGSize(o)
+		if n, known := value.Int(); ok && known && n >= 0 {
+			sizes[osdmap.PoolID(id)] = uint64(n)
+		}
+	}
+	return sizes
+}
+
+// parseDataShards reads the number of data shards of erasure pools from their profiles in "ceph osd dump".
+func parseDataShards(text []byte) map[osdmap.PoolID]uint64 {
+	dump, _, _ := mapfile.Find(text, "pools", "erasure_code_profiles")
+	fields, _ := dump.Object()
+	profiles, _ := fields["erasure_code_profiles"].Object()
+	pools, _ := fields["pools"].List()
+	shards := make(map[osdmap.PoolID]uint64)
+	for _, v := range pools {
+		pool, _ := v.Object()
+		id, _ := pool["pool"].Int()
+		name, _ := pool["erasure_code_profile"].Text()
+		profile, _ := profiles[name].Object()
+		k, _ := profile["k"].Text()
+		if n, err := strconv.ParseUint(k, 10, 8); err == nil {
+			shards[osdmap.PoolID(id)] = n
+		}
+	}
+	return shards
+}

@@ -1,0 +1,155 @@
+// Package pgsizes tells commands how much data each PG holds: from flags, from dumps, or from a running cluster.
+package pgsizes
+
+import (
+	"fmt"
+	"maps"
+	"math/bits"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"zeph/internal/balance"
+	"zeph/pkg/cli/app"
+	"zeph/pkg/cli/cmdline"
+	"zeph/pkg/cli/localfile"
+	"zeph/pkg/cli/mapinput"
+	"zeph/pkg/mapfile"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/placement"
+	"zeph/pkg/units"
+)
+
+// Sizes describes how much data each PG holds.
+type Sizes struct {
+	Of         placement.Bytes // size of one replica or shard of a PG; nil if unknown
+	Unknown    []string        // names of pools of unknown size, which count as empty
+	Averaged   bool            // the sizes of some PGs are derived from a report's sizes of pools
+	Incomplete bool            // some OSDs have not reported to the leader yet
+
+	Disks map[osdmap.OSDID]balance.Disk // the OSDs whose usage is in a dump
+}
+
+// Flags holds the flags that describe the amount of data.
+type Flags struct {
+	pools  []string // POOL=SIZE
+	shards []string // POOL=K
+	pgDump string
+}
+
+// Add adds the flags to a command.
+func (f *Flags) Add(cmd *cobra.Command) {
+	cmd.Flags().StringArrayVar(&f.pools, "bytes", nil, "amount of data in a pool, before replication, as `POOL=SIZE`, such as rbd=10T; it is assumed to be spread evenly over the PGs")
+	cmd.Flags().StringVar(&f.pgDump, "pg-dump", "", "`FILE` with the size of each PG: the output of \"zeph pg dump -o json\" or \"ceph pg dump -f json\"")
+	cmd.Flags().StringArrayVar(&f.shards, "data-shards", nil, "number of data shards of an erasure-coded pool, as `POOL=K`")
+}
+
+// Read returns the sizes that the flags describe. If osdmapFile is not nil, it is the file that the map was read from,
+// and supplies what the flags leave open: "ceph osd dump" has erasure code profiles, and "ceph report" also has the
+// sizes of pools.
+func (f *Flags) Read(a *app.App, m *osdmap.Map, osdmapFile []byte) (Sizes, error) {
+	givenPools, err := perPool(m, "--bytes", f.pools, units.ParseSize)
+	if err != nil {
+		return Sizes{}, err
+	}
+	givenShards, err := perPool(m, "--data-shards", f.shards, func(s string) (uint64, error) { return strconv.ParseUint(s, 10, 8) })
+	if err != nil {
+		return Sizes{}, err
+	}
+	text, _ := mapfile.Text(osdmapFile) // it has been parsed as a map before
+	byPool, shards := parsePoolSizes(text), parseDataShards(text)
+	maps.Copy(byPool, givenPools)
+	maps.Copy(shards, givenShards)
+
+	var byPG map[osdmap.PGID]uint64
+	if f.pgDump != "" {
+		if byPG, text, err = readPGDump(a, f.pgDump); err != nil {
+			return Sizes{}, err
+		}
+	} else {
+		byPG, _ = parsePGDump(text) // only the reports of old releases include it
+		maps.DeleteFunc(byPG, func(pg osdmap.PGID, _ uint64) bool { _, given := givenPools[pg.Pool]; return given })
+	}
+	if len(byPG)+len(byPool) == 0 {
+		return Sizes{}, nil
+	}
+	s := combine(m, byPG, byPool, shards)
+	s.Disks, s.Averaged = parseDisks(text), len(byPG) == 0 && len(byPool) > len(givenPools)
+	return s, nil
+}
+
+// combine returns the sizes of replicas and shards, given the sizes of PGs or else of their pools.
+func combine(m *osdmap.Map, byPG map[osdmap.PGID]uint64, byPool, shards map[osdmap.PoolID]uint64) Sizes {
+	var unknown []string
+	for pool := range m.Pools() {
+		_, dumped := byPG[osdmap.PGID{Pool: pool.ID}]
+		_, given := byPool[pool.ID]
+		if pool.CanShift() {
+			shards[pool.ID] = 1
+		}
+		if !dumped && !given || shards[pool.ID] == 0 {
+			unknown = append(unknown, pool.Name)
+		}
+	}
+	return Sizes{Unknown: unknown, Of: func(pg osdmap.PGID) uint64 {
+		k := shards[pg.Pool]
+		if k == 0 {
+			return 0
+		}
+		if n, ok := byPG[pg]; ok {
+			return n / k
+		}
+		pool, _ := m.Pool(pg.Pool)
+		return shareOf(byPool[pg.Pool], &pool, pg.Seed) / k
+	}}
+}
+
+// shareOf returns a PG's share of its pool's bytes. If pg_num is not a power of two, the PGs that the next split would
+// divide are twice as large as the others.
+func shareOf(bytes uint64, pool *osdmap.Pool, seed uint32) uint64 {
+	width := bits.Len32(pool.PGNum - 1)
+	if half := uint32(1) << width >> 1; seed < half && seed+half >= pool.PGNum {
+		width--
+	}
+	return bytes >> width
+}
+
+// perPool parses the values of a flag of the form POOL=VALUE.
+func perPool(m *osdmap.Map, flag string, values []string, parse func(string) (uint64, error)) (map[osdmap.PoolID]uint64, error) {
+	all := make(map[osdmap.PoolID]uint64)
+	for _, v := range values {
+		name, text, ok := strings.Cut(v, "=")
+		if !ok {
+			return nil, cmdline.Usage(fmt.Errorf("%s %q: expected POOL=VALUE", flag, v))
+		}
+		n, err := parse(text)
+		if err != nil {
+			return nil, cmdline.Usage(fmt.Errorf("%s %q: %w", flag, v, err))
+		}
+		pool, err := mapinput.FindPool(m, name)
+		if err != nil {
+			return nil, err
+		}
+		if _, twice := all[pool.ID]; twice {
+			return nil, cmdline.Usage(fmt.Errorf("%s %q: pool %s is given twice", flag, v, pool.Name))
+		}
+		all[pool.ID] = n
+	}
+	return all, nil
+}
+
+// readPGDump returns the sizes of PGs in a file, and its text.
+func readPGDump(a *app.App, path string) (byPG map[osdmap.PGID]uint64, text []byte, err error) {
+	src, err := mapinput.ReadFile(a, path)
+	if err != nil {
+		return nil, nil, err
+	}
+	if text, err = mapfile.Text(src); err == nil {
+		byPG, err = parsePGDump(text)
+	}
+	if err != nil {
+		return nil, nil, localfile.Error(path, err)
+	}
+	return byPG, text, nil
+}
