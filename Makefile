@@ -234,6 +234,9 @@ soak-store: ## cut the power and flip bits under the OSD store, thousands of tim
 soak-consensus: ## test the replicated log under faults in virtual time (SOAK=6h, SEED=1)
 	@go test ./pkg/consensus -run 'Soak|Damaged|Killed' -soak $(or $(SOAK),6h) -seed $(or $(SEED),1) -timeout 0 -v
 
+test-ceph: ## apply the balancer's plans to a real Ceph monitor; needs root, ceph-mon and ceph-common
+	@scripts/no-uplink.sh go test -count=1 -v -run CephMonitor ./internal/balance -ceph-mon
+
 soak-crush: ## compare with Ceph's crushtool on many random maps
 	@go run ./scripts/crush-diff
 

@@ -248,3 +248,19 @@ func verify(t *testing.T, in Input, opt Options, plan *Plan) Input {
 	}
 	return after
 }
+
+// joinLike returns the edits that add a host like the one of the fullest OSD, next to it.
+func joinLike(in Input) (plan string) {
+	m := in.Table.Map()
+	parent := func(id crush.ItemID) *crush.Bucket {
+		b, _ := m.Crush().Bucket(m.Crush().Parents()[id][0])
+		return b
+	}
+	model := parent(crush.ItemID(Eval(in).Groups[0].Fullest.ID))
+	above := parent(model.ID)
+	for i, it := range model.Items {
+		d, _ := m.Crush().Device(it.ID)
+		plan += fmt.Sprintf("osd add %d %v %s host=new %s=%s;", m.MaxOSD()+i, it.Weight, d.Class, m.Crush().TypeName(above.Type), above.Name)
+	}
+	return plan
+}

@@ -54,12 +54,8 @@ func TestOptimizeReachesTargets(t *testing.T) {
 
 func TestJoinWithHold(t *testing.T) {
 	t.Parallel()
-	old := uniform.build(1)
-	join := ""
-	for id := 88; id < 96; id++ {
-		join += fmt.Sprintf("osd add %d 3.6 hdd host=new rack=r0 root=default;", id)
-	}
-	joined := old.beforeBackfill(join)
+	old := layout{uniform.hosts[:6], []poolSpec{{"hosts", 3, 2048, 30 * tib}}}.build(1)
+	joined := old.beforeBackfill(joinLike(old))
 	hold := Hold(joined, Options{ForCeph: true})
 	held := joined.apply(hold.Moves).afterBackfill()
 	if moves := placement.CompareTables(old.Table, held.Table, nil); moves.Copies != 0 || hold.Stop != Done ||

@@ -45,7 +45,9 @@ type seat struct {
 	was, holder osdmap.OSDID
 }
 
-func (e *election) surplus(id osdmap.OSDID) int64 { return int64(len(e.led[id]))*primaryUnit - e.share[id] }
+func (e *election) surplus(id osdmap.OSDID) int64 {
+	return int64(len(e.led[id]))*primaryUnit - e.share[id]
+}
 
 func (c *cluster) newElection(p *pool) *election {
 	e := &election{seats: make([]seat, len(p.pgs)), led: make([][]*seat, len(c.osds)), share: make([]int64, len(c.osds))}

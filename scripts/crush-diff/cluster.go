@@ -4,58 +4,37 @@ import (
 	"fmt"
 	"slices"
 
+	"zeph/internal/cephmap"
 	"zeph/pkg/crush"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/placement"
 )
 
-// cluster is a random osdmap. cephmap.go writes it for osdmaptool.
-type cluster struct {
-	crush []byte // the CRUSH map in Ceph's binary form
-	osds  []osd
-	pools []osdmap.Pool
-	pgs   []pgTables // sorted by pool and seed
-}
-
-type osd struct {
-	exists, up       bool
-	weight, affinity crush.Weight
-}
-
-// pgTables holds an osdmap's overrides for one PG. An empty field means no entry.
-type pgTables struct {
-	pg          osdmap.PGID
-	upmap       []osdmap.OSDID
-	items       []osdmap.UpmapItem
-	temp        []osdmap.OSDID
-	primaryTemp []osdmap.OSDID // at most one
-}
-
 // cluster generates OSDs for the map's devices and a pool for each rule. Upmaps are generated for OSDs that CRUSH
 // chooses, since others have no effect.
-func (c *testCase) cluster(mp *crush.Mapper, binary []byte, pgs int) *cluster {
-	cl := &cluster{crush: binary}
+func (c *testCase) cluster(mp *crush.Mapper, binary []byte, pgs int) *cephmap.Map {
+	cl := &cephmap.Map{Crush: binary}
 	c.osds(cl)
 	id := osdmap.PoolID(c.rand.IntN(2))
 	for i := range c.m.Rules {
-		cl.pools = append(cl.pools, c.poolFor(&c.m.Rules[i], id, pgs))
+		cl.Pools = append(cl.Pools, c.poolFor(&c.m.Rules[i], id, pgs))
 		id += osdmap.PoolID(c.between(1, 2))
 	}
-	weights := make([]crush.Weight, len(cl.osds))
-	for i, o := range cl.osds {
-		weights[i] = o.weight
+	weights := make([]crush.Weight, len(cl.OSDs))
+	for i, o := range cl.OSDs {
+		weights[i] = o.Weight
 	}
 	var s crush.Scratch
 	var raw []crush.ItemID
-	for i := range cl.pools {
-		pool := &cl.pools[i]
+	for i := range cl.Pools {
+		pool := &cl.Pools[i]
 		for seed := range pool.PGNum {
 			pg := osdmap.PGID{Pool: pool.ID, Seed: seed}
 			raw = mp.Map(raw[:0], &s, crush.Query{
 				Rule: pool.Rule, X: placement.Seed(pool, pg), Count: int(pool.Size),
 				Reweight: weights, WeightSet: mp.WeightSet(int64(pool.ID)),
 			})
-			cl.pgs = append(cl.pgs, c.tables(cl, pg, raw))
+			cl.PGs = append(cl.PGs, c.tables(cl, pg, raw))
 		}
 	}
 	return cl
@@ -63,7 +42,7 @@ func (c *testCase) cluster(mp *crush.Mapper, binary []byte, pgs int) *cluster {
 
 // osds generates OSDs in all states: down, out, partly in, missing. max_osd may be higher or lower than the CRUSH map
 // needs.
-func (c *testCase) osds(cl *cluster) {
+func (c *testCase) osds(cl *cephmap.Map) {
 	weights := c.deviceWeights()
 	n := len(weights)
 	switch {
@@ -74,20 +53,20 @@ func (c *testCase) osds(cl *cluster) {
 	}
 	affinity := c.feature == "affinity" || c.chance(25)
 	for id := range n {
-		o := osd{exists: !c.chance(5), up: !c.chance(10), affinity: crush.One}
+		o := cephmap.OSD{Exists: !c.chance(5), Up: !c.chance(10), Affinity: crush.One}
 		if id < len(weights) {
-			o.weight = weights[id]
+			o.Weight = weights[id]
 		}
 		if c.chance(5) {
-			o.weight = 0
+			o.Weight = 0
 		}
 		if affinity && c.chance(70) {
-			o.affinity = []crush.Weight{0, crush.One / 4, 1, crush.Weight(c.rand.IntN(int(crush.One)))}[c.rand.IntN(4)]
+			o.Affinity = []crush.Weight{0, crush.One / 4, 1, crush.Weight(c.rand.IntN(int(crush.One)))}[c.rand.IntN(4)]
 		}
-		if !o.exists {
-			o = osd{affinity: crush.One} // the dump of an OSD that does not exist has no other values
+		if !o.Exists {
+			o = cephmap.OSD{Affinity: crush.One} // the dump of an OSD that does not exist has no other values
 		}
-		cl.osds = append(cl.osds, o)
+		cl.OSDs = append(cl.OSDs, o)
 	}
 }
 
@@ -118,27 +97,27 @@ func (c *testCase) poolFor(r *crush.Rule, id osdmap.PoolID, pgs int) osdmap.Pool
 }
 
 // tables generates upmaps and temporary mappings for most PGs.
-func (c *testCase) tables(cl *cluster, pg osdmap.PGID, raw []crush.ItemID) pgTables {
-	t := pgTables{pg: pg}
+func (c *testCase) tables(cl *cephmap.Map, pg osdmap.PGID, raw []crush.ItemID) cephmap.PG {
+	t := cephmap.PG{ID: pg}
 	if c.feature == "upmap" {
 		if !c.chance(15) {
-			t.items = c.upmapItems(cl, raw)
+			t.Items = c.upmapItems(cl, raw)
 		}
-		if len(t.items) == 0 || c.chance(10) {
-			t.upmap = c.mapping(cl, c.between(1, max(1, len(raw))))
+		if len(t.Items) == 0 || c.chance(10) {
+			t.Upmap = c.mapping(cl, c.between(1, max(1, len(raw))))
 		}
 	}
 	if c.chance(15) {
-		t.temp = c.mapping(cl, c.between(1, 12))
+		t.Temp = c.mapping(cl, c.between(1, 12))
 	}
 	if c.chance(10) {
-		t.primaryTemp = []osdmap.OSDID{c.anyOSD(cl)}
+		t.PrimaryTemp = []osdmap.OSDID{c.anyOSD(cl)}
 	}
 	return t
 }
 
 // upmapItems moves some of the chosen OSDs, and now and then an OSD that was not chosen.
-func (c *testCase) upmapItems(cl *cluster, raw []crush.ItemID) []osdmap.UpmapItem {
+func (c *testCase) upmapItems(cl *cephmap.Map, raw []crush.ItemID) []osdmap.UpmapItem {
 	var items []osdmap.UpmapItem
 	for range c.between(1, 3) {
 		from := c.anyOSD(cl)
@@ -155,7 +134,7 @@ func (c *testCase) upmapItems(cl *cluster, raw []crush.ItemID) []osdmap.UpmapIte
 }
 
 // mapping returns a list of different OSDs, sometimes with a hole or an unknown OSD.
-func (c *testCase) mapping(cl *cluster, n int) []osdmap.OSDID {
+func (c *testCase) mapping(cl *cephmap.Map, n int) []osdmap.OSDID {
 	var list []osdmap.OSDID
 	for range n {
 		id := c.anyOSD(cl)
@@ -163,7 +142,7 @@ func (c *testCase) mapping(cl *cluster, n int) []osdmap.OSDID {
 		case c.chance(3):
 			id = osdmap.NoOSD
 		case c.chance(2):
-			id = osdmap.OSDID(len(cl.osds) + c.rand.IntN(9))
+			id = osdmap.OSDID(len(cl.OSDs) + c.rand.IntN(9))
 		}
 		if !slices.Contains(list, id) {
 			list = append(list, id)
@@ -172,43 +151,43 @@ func (c *testCase) mapping(cl *cluster, n int) []osdmap.OSDID {
 	return list
 }
 
-func (c *testCase) anyOSD(cl *cluster) osdmap.OSDID {
-	return osdmap.OSDID(c.rand.IntN(len(cl.osds)))
+func (c *testCase) anyOSD(cl *cephmap.Map) osdmap.OSDID {
+	return osdmap.OSDID(c.rand.IntN(len(cl.OSDs)))
 }
 
 // readBack compares the osdmap that was read with the one that was written.
-func (cl *cluster) readBack(m *osdmap.Map) error {
-	if m.MaxOSD() != len(cl.osds) {
-		return fmt.Errorf("max_osd %d, expected %d", m.MaxOSD(), len(cl.osds))
+func readBack(cl *cephmap.Map, m *osdmap.Map) error {
+	if m.MaxOSD() != len(cl.OSDs) {
+		return fmt.Errorf("max_osd %d, expected %d", m.MaxOSD(), len(cl.OSDs))
 	}
-	for id, want := range cl.osds {
+	for id, want := range cl.OSDs {
 		o, exists := m.OSD(osdmap.OSDID(id))
-		got := osd{exists, o.Up, o.Weight, o.PrimaryAffinity}
+		got := cephmap.OSD{Exists: exists, Up: o.Up, Weight: o.Weight, Affinity: o.PrimaryAffinity}
 		if !exists {
-			got.affinity = crush.One
+			got.Affinity = crush.One
 		}
 		if got != want {
 			return fmt.Errorf("osd.%d: %+v, expected %+v", id, got, want)
 		}
 	}
-	for _, want := range cl.pools {
+	for _, want := range cl.Pools {
 		got, _ := m.Pool(want.ID)
 		if got.Size != want.Size || got.PGNum != want.PGNum || got.PGPNum != want.PGPNum || got.Rule != want.Rule ||
 			got.Type != want.Type || got.Flags != want.Flags || got.ObjectHash != want.ObjectHash || got.Name != want.Name {
 			return fmt.Errorf("pool %+v, expected %+v", got, want)
 		}
 	}
-	for _, want := range cl.pgs {
-		got := pgTables{pg: want.pg}
-		got.upmap, _ = m.Upmap(want.pg)
-		got.items, _ = m.UpmapItems(want.pg)
-		got.temp, _ = m.PGTemp(want.pg)
-		if id, ok := m.PrimaryTemp(want.pg); ok {
-			got.primaryTemp = []osdmap.OSDID{id}
+	for _, want := range cl.PGs {
+		got := cephmap.PG{ID: want.ID}
+		got.Upmap, _ = m.Upmap(want.ID)
+		got.Items, _ = m.UpmapItems(want.ID)
+		got.Temp, _ = m.PGTemp(want.ID)
+		if id, ok := m.PrimaryTemp(want.ID); ok {
+			got.PrimaryTemp = []osdmap.OSDID{id}
 		}
-		if !slices.Equal(got.upmap, want.upmap) || !slices.Equal(got.items, want.items) ||
-			!slices.Equal(got.temp, want.temp) || !slices.Equal(got.primaryTemp, want.primaryTemp) {
-			return fmt.Errorf("pg %v: %+v, expected %+v", want.pg, got, want)
+		if !slices.Equal(got.Upmap, want.Upmap) || !slices.Equal(got.Items, want.Items) ||
+			!slices.Equal(got.Temp, want.Temp) || !slices.Equal(got.PrimaryTemp, want.PrimaryTemp) {
+			return fmt.Errorf("pg %v: %+v, expected %+v", want.ID, got, want)
 		}
 	}
 	return nil

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"zeph/internal/cephmap"
 	"zeph/pkg/crush"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/placement"
@@ -29,7 +30,7 @@ func (b *bench) comparePGs(c *testCase) (counts, int, error) {
 	}
 	q := query{mapper: mp, reweight: c.deviceWeights(), pool: -1}
 	cl := c.cluster(mp, binary, q.affordable(m, b.draws/osdmaptoolMaps))
-	if err := os.WriteFile(b.path("osdmap"), cl.encode(), 0o644); err != nil {
+	if err := os.WriteFile(b.path("osdmap"), cl.Encode(), 0o644); err != nil {
 		return counts{}, 0, err
 	}
 	om, err := b.readOSDMap(cl, m)
@@ -52,7 +53,7 @@ func (b *bench) comparePGs(c *testCase) (counts, int, error) {
 const osdmaptoolMaps = 3
 
 // readOSDMap reads osdmaptool's dump of the cluster, and checks that it matches the cluster.
-func (b *bench) readOSDMap(cl *cluster, m *crush.Map) (*osdmap.Map, error) {
+func (b *bench) readOSDMap(cl *cephmap.Map, m *crush.Map) (*osdmap.Map, error) {
 	dump, err := b.run(b.tools.osdmaptool, "osdmap", "--dump", "json")
 	if err != nil {
 		return nil, err
@@ -64,14 +65,14 @@ func (b *bench) readOSDMap(cl *cluster, m *crush.Map) (*osdmap.Map, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read osdmaptool's dump: %w", err)
 	}
-	if err := cl.readBack(om); err != nil {
+	if err := readBack(cl, om); err != nil {
 		return nil, fmt.Errorf("osdmaptool's dump differs from the osdmap that was written: %w", err)
 	}
 	return om, nil
 }
 
 // compareTable compares the mappings of all PGs. For the feature upmap, only PGs with an upmap count.
-func (b *bench) compareTable(c *testCase, cl *cluster, table *placement.Table) (counts, error) {
+func (b *bench) compareTable(c *testCase, cl *cephmap.Map, table *placement.Table) (counts, error) {
 	args := []string{"osdmap", "--test-map-pgs-dump-all"}
 	theirs, err := b.run(b.tools.osdmaptool, args...)
 	if err != nil {
@@ -79,9 +80,9 @@ func (b *bench) compareTable(c *testCase, cl *cluster, table *placement.Table) (
 	}
 	var compared counts
 	var want []byte
-	pgs := cl.pgs
-	for i := range cl.pools {
-		p := &cl.pools[i]
+	pgs := cl.PGs
+	for i := range cl.Pools {
+		p := &cl.Pools[i]
 		header := fmt.Sprintf("pool %d pg_num %d\n", p.ID, p.PGNum)
 		rest, ok := bytes.CutPrefix(theirs, []byte(header))
 		if !ok {
@@ -91,19 +92,19 @@ func (b *bench) compareTable(c *testCase, cl *cluster, table *placement.Table) (
 		for range p.PGNum {
 			pg := pgs[0]
 			pgs = pgs[1:]
-			mapping, _ := table.PG(pg.pg)
-			want = appendMapping(want[:0], pg.pg, &mapping)
+			mapping, _ := table.PG(pg.ID)
+			want = appendMapping(want[:0], pg.ID, &mapping)
 			line, rest, _ := bytes.Cut(theirs, []byte("\n"))
 			if !bytes.Equal(line, want) {
 				return counts{}, &mismatch{
 					command: commandLine(b.tools.osdmaptool, args),
-					where:   fmt.Sprintf("pg %v: %+v", pg.pg, pg),
+					where:   fmt.Sprintf("pg %v: %+v", pg.ID, pg),
 					ours:    string(want),
 					theirs:  string(line),
 				}
 			}
 			theirs = rest
-			if c.feature != "upmap" || len(pg.upmap)+len(pg.items) > 0 {
+			if c.feature != "upmap" || len(pg.Upmap)+len(pg.Items) > 0 {
 				compared[c.shapes[p.Rule]]++
 			}
 		}
@@ -129,10 +130,10 @@ func appendStage(dst []byte, name string, osds []osdmap.OSDID, primary osdmap.OS
 }
 
 // compareObjects compares the PGs of a few objects. Each object needs one run of osdmaptool.
-func (b *bench) compareObjects(c *testCase, cl *cluster, table *placement.Table) (int, error) {
+func (b *bench) compareObjects(c *testCase, cl *cephmap.Map, table *placement.Table) (int, error) {
 	const objects = 2
 	for range objects {
-		pool := &cl.pools[c.rand.IntN(len(cl.pools))]
+		pool := &cl.Pools[c.rand.IntN(len(cl.Pools))]
 		o := c.object()
 		name := o.Name
 		if o.Namespace != "" {

@@ -1,11 +1,55 @@
-package main
+// Package cephmap writes Ceph's binary osdmap, so that tests can compare Zeph with osdmaptool and ceph-mon.
+package cephmap
 
 import (
 	"encoding/binary"
 	"hash/crc32"
 
+	"zeph/pkg/crush"
 	"zeph/pkg/osdmap"
 )
+
+// Map is the part of an osdmap that placement depends on. Unlike an osdmap.Map, it may be inconsistent.
+type Map struct {
+	Crush []byte // the CRUSH map in Ceph's binary format
+	OSDs  []OSD  // by id
+	Pools []osdmap.Pool
+	PGs   []PG // sorted by pool and seed
+}
+
+// OSD is the state of an OSD.
+type OSD struct {
+	Exists, Up       bool
+	Weight, Affinity crush.Weight
+}
+
+// PG holds the entries of an osdmap for one PG. An empty list means no entry.
+type PG struct {
+	ID          osdmap.PGID
+	Upmap       []osdmap.OSDID
+	Items       []osdmap.UpmapItem
+	Temp        []osdmap.OSDID
+	PrimaryTemp []osdmap.OSDID // at most one
+}
+
+// Of converts a map, except for its primary_temps and pg_upmap_primaries. compiled is its CRUSH map in binary format.
+func Of(m *osdmap.Map, compiled []byte) *Map {
+	cl := &Map{Crush: compiled}
+	for id := range osdmap.OSDID(m.MaxOSD()) {
+		cl.OSDs = append(cl.OSDs, OSD{m.Exists(id), m.IsUp(id), m.Weight(id), m.PrimaryAffinity(id)})
+	}
+	for p := range m.Pools() {
+		cl.Pools = append(cl.Pools, p)
+		for seed := range p.PGNum {
+			pg := PG{ID: osdmap.PGID{Pool: p.ID, Seed: seed}}
+			pg.Upmap, _ = m.Upmap(pg.ID)
+			pg.Items, _ = m.UpmapItems(pg.ID)
+			pg.Temp, _ = m.PGTemp(pg.ID)
+			cl.PGs = append(cl.PGs, pg)
+		}
+	}
+	return cl
+}
 
 // osdmaptool can neither set upmaps and affinities nor read JSON. It reads Ceph's binary osdmap, so this file writes
 // the parts of one that placement needs. Ceph decodes every older version of a struct, and uses defaults for missing
@@ -50,8 +94,8 @@ func each[T any](e *encoder, list []T, entry func(T)) {
 	}
 }
 
-// encode returns the osdmap in Ceph's binary form.
-func (cl *cluster) encode() []byte {
+// Encode returns the osdmap in Ceph's binary form.
+func (cl *Map) Encode() []byte {
 	e := &encoder{}
 	e.versioned(8, 7, func() {
 		e.versioned(5, 1, func() { e.client(cl) })
@@ -64,28 +108,28 @@ func (cl *cluster) encode() []byte {
 	return e.buf
 }
 
-func (e *encoder) client(cl *cluster) {
+func (e *encoder) client(cl *Map) {
 	e.zeros(16)           // fsid
 	e.u32(1)              // epoch
 	e.zeros(2 * timeSize) // created, modified
-	each(e, cl.pools, e.pool)
-	each(e, cl.pools, func(p osdmap.Pool) {
+	each(e, cl.Pools, e.pool)
+	each(e, cl.Pools, func(p osdmap.Pool) {
 		e.u64(uint64(p.ID))
 		e.bytes([]byte(p.Name))
 	})
-	e.u32(uint32(cl.pools[len(cl.pools)-1].ID)) // pool_max
+	e.u32(uint32(cl.Pools[len(cl.Pools)-1].ID)) // pool_max
 	e.u32(0)                                    // flags
-	e.u32(uint32(len(cl.osds)))
-	each(e, cl.osds, func(o osd) { e.u32(o.state()) })
-	each(e, cl.osds, func(o osd) { e.u32(uint32(o.weight)) })
-	each(e, cl.osds, e.noAddrs)
-	pgTable(e, cl, func(t pgTables) []osdmap.OSDID { return t.temp }, e.osdIDs)
-	pgTable(e, cl, func(t pgTables) []osdmap.OSDID { return t.primaryTemp }, func(ids []osdmap.OSDID) { e.u32(uint32(ids[0])) })
-	each(e, cl.osds, func(o osd) { e.u32(uint32(o.affinity)) })
-	e.bytes(cl.crush)
+	e.u32(uint32(len(cl.OSDs)))
+	each(e, cl.OSDs, func(o OSD) { e.u32(o.state()) })
+	each(e, cl.OSDs, func(o OSD) { e.u32(uint32(o.Weight)) })
+	each(e, cl.OSDs, e.noAddrs)
+	pgTable(e, cl, func(t PG) []osdmap.OSDID { return t.Temp }, e.osdIDs)
+	pgTable(e, cl, func(t PG) []osdmap.OSDID { return t.PrimaryTemp }, func(ids []osdmap.OSDID) { e.u32(uint32(ids[0])) })
+	each(e, cl.OSDs, func(o OSD) { e.u32(uint32(o.Affinity)) })
+	e.bytes(cl.Crush)
 	e.u32(0) // erasure code profiles
-	pgTable(e, cl, func(t pgTables) []osdmap.OSDID { return t.upmap }, e.osdIDs)
-	pgTable(e, cl, func(t pgTables) []osdmap.UpmapItem { return t.items }, func(items []osdmap.UpmapItem) {
+	pgTable(e, cl, func(t PG) []osdmap.OSDID { return t.Upmap }, e.osdIDs)
+	pgTable(e, cl, func(t PG) []osdmap.UpmapItem { return t.Items }, func(items []osdmap.UpmapItem) {
 		each(e, items, func(it osdmap.UpmapItem) {
 			e.u32(uint32(it.From))
 			e.u32(uint32(it.To))
@@ -101,18 +145,18 @@ const (
 	stateUp     = 2
 )
 
-func (o osd) state() uint32 {
+func (o OSD) state() uint32 {
 	switch {
-	case !o.exists:
+	case !o.Exists:
 		return 0
-	case !o.up:
+	case !o.Up:
 		return stateExists
 	}
 	return stateExists | stateUp
 }
 
 // noAddrs writes an empty list of addresses, which starts with its own marker.
-func (e *encoder) noAddrs(osd) {
+func (e *encoder) noAddrs(OSD) {
 	e.u8(2)
 	e.u32(0)
 }
@@ -122,17 +166,17 @@ func (e *encoder) osdIDs(ids []osdmap.OSDID) {
 }
 
 // pgTable writes a map from PGs to values, for the PGs that have a value.
-func pgTable[T any](e *encoder, cl *cluster, of func(pgTables) []T, value func([]T)) {
-	var has []pgTables
-	for _, t := range cl.pgs {
+func pgTable[T any](e *encoder, cl *Map, of func(PG) []T, value func([]T)) {
+	var has []PG
+	for _, t := range cl.PGs {
 		if len(of(t)) > 0 {
 			has = append(has, t)
 		}
 	}
-	each(e, has, func(t pgTables) {
+	each(e, has, func(t PG) {
 		e.u8(1) // version
-		e.u64(uint64(t.pg.Pool))
-		e.u32(t.pg.Seed)
+		e.u64(uint64(t.ID.Pool))
+		e.u32(t.ID.Seed)
 		e.u32(1<<32 - 1) // preferred OSD, no longer in use: -1
 		value(of(t))
 	})
@@ -158,19 +202,22 @@ func (e *encoder) pool(p osdmap.Pool) {
 }
 
 // osdPart writes the fields that only OSDs read.
-func (e *encoder) osdPart(cl *cluster) {
-	each(e, cl.osds, e.noAddrs) // heartbeat, back
-	each(e, cl.osds, func(osd) {
+func (e *encoder) osdPart(cl *Map) {
+	each(e, cl.OSDs, e.noAddrs) // heartbeat, back
+	each(e, cl.OSDs, func(OSD) {
 		e.u8(1)        // version
 		e.zeros(6 * 4) // epochs
 	})
 	e.u32(0)                                    // blocklist
-	each(e, cl.osds, e.noAddrs)                 // cluster
+	each(e, cl.OSDs, e.noAddrs)                 // cluster
 	e.zeros(4 + 4)                              // snapshot epoch and name
-	each(e, cl.osds, func(osd) { e.zeros(16) }) // uuid
-	each(e, cl.osds, func(osd) {
-		e.versioned(1, 1, func() { e.zeros(timeSize + 4 + 4) }) // down_stamp, laggy
+	each(e, cl.OSDs, func(OSD) { e.zeros(16) }) // uuid
+	each(e, cl.OSDs, func(OSD) {
+		e.versioned(2, 1, func() {
+			e.zeros(timeSize + 4 + 4) // down_stamp, laggy
+			e.u64(1<<64 - 1)          // features: all, because a monitor accepts upmaps only if every OSD knows them
+		})
 	})
-	each(e, cl.osds, e.noAddrs) // heartbeat, front
+	each(e, cl.OSDs, e.noAddrs) // heartbeat, front
 	e.zeros(3 * 4)              // ratios
 }
