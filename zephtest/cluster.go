@@ -97,7 +97,7 @@ func (c *Cluster) end() {
 	for _, d := range c.daemons {
 		d.kill()
 		if d.err != nil {
-			c.t.Errorf("%s ended: %v", d.name, d.err)
+			c.t.Errorf("%s exited: %v", d.name, d.err)
 		}
 		d.discard()
 	}

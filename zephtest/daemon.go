@@ -36,7 +36,7 @@ type daemon struct {
 
 func (d *daemon) start() error {
 	if d.world != nil {
-		return fmt.Errorf("%s runs already", d.name)
+		return fmt.Errorf("%s is already running", d.name)
 	}
 	w, c, closeIt, err := d.make()
 	if err != nil {

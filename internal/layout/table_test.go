@@ -28,14 +28,14 @@ pkg/mapsync          core  wire,placement                                    -
 pkg/consensus/logtest core core                                              -
 pkg/status           core  osdmap                                            -
 pkg/view             core  placement,status,units                            -
-pkg/pg               core  core,placement,status                             -
+pkg/pg               core  core,placement,status,units                       -
 internal/compat      core  core                                              -
 pkg/mon/soft         core  core,status,internal/balance                      -
 pkg/mon/soft/softtest core mon/soft                                          -
 pkg/mon/health       core  mon/soft                                          -
 pkg/mon/query        core  mon/health                                        -
 pkg/mon              core  mapsync,mon/query,internal/compat                 cbor
-pkg/objecter         core  core,mapsync,placement                            -
+pkg/objecter         core  core,mapsync,placement,units                      -
 pkg/osd              core  core,mapsync,pg,units,internal/compat             -
 pkg/history          core  -                                                 porcupine
 pkg/scenario         core  status,units,internal/yamlfile                    yaml
@@ -60,7 +60,7 @@ pkg/blockio          io    internal/diskspace                                -
 pkg/blockio/powerloss io   blockio                                           -
 pkg/boltmeta         io    blockio                                           bbolt
 pkg/store/journal    io    blockio,durable                                   xxhash
-pkg/consensus        io    core,messenger,boltmeta,durable                   raft,hclog,bbolt
+pkg/consensus        io    core,messenger,boltmeta,durable,units             raft,hclog,bbolt
 pkg/store/disk       io    store,store/journal,boltmeta,durable              bbolt,xxhash,btree
 pkg/world            io    core,messenger,store,durable,internal/yamlfile,internal/compat yaml
 pkg/lab/running      io    durable                                           -

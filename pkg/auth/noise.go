@@ -98,7 +98,7 @@ func (h Handshake) Finish(welcome, message []byte) (*wire.WelcomeProof, *Channel
 		return nil, nil, err
 	}
 	if p.Digest != sha256.Sum256(welcome) {
-		return nil, nil, errors.New("the welcome was changed on its way")
+		return nil, nil, errors.New("the welcome was modified in transit")
 	}
 	return p, h.channel(out, in), nil
 }

@@ -23,7 +23,7 @@ type Sealer struct {
 const rekeyEvery = 1 << 16
 
 // ErrSeal means that a frame was modified in transit, or belongs to another position or session.
-var ErrSeal = errors.New("the frame was changed on its way, or belongs elsewhere")
+var ErrSeal = errors.New("the frame was modified in transit or belongs elsewhere")
 
 func newSealer(key [32]byte) *Sealer {
 	return &Sealer{key: key, part: part{aead: newAEAD(key)}}

@@ -98,7 +98,7 @@ func TestRefused(t *testing.T) {
 		"allow r pool=":                  "value is missing",
 		"allow r pool=a pool=b":          "twice",
 		"allow r pool=a x":               "comma",
-		"allow r pool='a":                "no end",
+		"allow r pool='a":                "not closed",
 		"allow r,":                       "begins with allow",
 		"allow r\x00":                    "control",
 		"allow r pool='\x00'":            "control",

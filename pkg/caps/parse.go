@@ -75,7 +75,7 @@ func split(text string) (words []word, err error) {
 		case '"', '\'':
 			w, rest, ok := strings.Cut(text[1:], text[:1])
 			if !ok {
-				return nil, fmt.Errorf("the quote %c has no end", first)
+				return nil, fmt.Errorf("the quote %c is not closed", first)
 			}
 			words, text = append(words, word{text: w}), rest
 		default:

@@ -21,9 +21,9 @@ var (
 	ErrDamaged  = error(wire.Damaged)
 	ErrTooLarge = error(wire.TooLarge) // an unstriped object would exceed 128 MiB
 
-	ErrStriped = errors.New("object is in pieces")                     // the operation needs an unstriped object
-	ErrChanged = errors.New("object changed while it was read")        // part of the old data was already returned
-	ErrSwept   = errors.New("put was removed by a garbage collection") // GC mistook a slow put for an interrupted one
-	ErrClosed  = errors.New("client is closed")                        // Close was called
+	ErrStriped = errors.New("object is striped")                      // the operation needs an unstriped object
+	ErrChanged = errors.New("object changed while it was being read") // part of the old data was already returned
+	ErrSwept   = errors.New("put was removed by garbage collection")  // GC mistook a slow put for an interrupted one
+	ErrClosed  = errors.New("client is closed")                       // Close was called
 	ErrName    = errors.New("name cannot be used")
 )

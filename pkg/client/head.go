@@ -115,7 +115,7 @@ func (p Pool) readHead(ctx context.Context, name string, more ...steps) (*head, 
 		return nil, answer{}, err
 	}
 	if attrs.More {
-		return nil, answer{}, errors.New("the object has more attributes than fit into an answer")
+		return nil, answer{}, errors.New("the object has more attributes than fit in one reply")
 	}
 	return h, a, nil
 }
@@ -143,11 +143,11 @@ func (h *head) setAttrs(attrs []wire.Pair) (err error) {
 		h.manifest = nil
 	case kindStriped:
 		if h.manifest == nil {
-			return errors.New("the object is in pieces, but has no manifest")
+			return errors.New("the object is striped but has no manifest")
 		}
 		h.size = h.manifest.Size
 	default:
-		return fmt.Errorf("the object has the unknown kind %q: a newer version may have stored it", h.kind)
+		return fmt.Errorf("the object has unknown kind %q: a newer version may have stored it", h.kind)
 	}
 	return nil
 }

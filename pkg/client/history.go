@@ -84,7 +84,7 @@ func (c *Client) getOldMaps(ctx context.Context, ask wire.GetMaps) (*wire.GetMap
 	}
 	r, ok := d.Body.(*wire.GetMapsReply)
 	if !ok {
-		return nil, nil, fmt.Errorf("get osdmaps: a monitor answered with %T", d.Body)
+		return nil, nil, fmt.Errorf("get osdmaps: unexpected reply of type %T", d.Body)
 	}
 	return r, d.Bulk, nil
 }

@@ -39,7 +39,7 @@ func (p Pool) List(ctx context.Context, opt ListOptions) iter.Seq2[Info, error] 
 	return func(yield func(Info, error) bool) {
 		what := &wire.List{Namespace: p.ns, All: opt.AllNamespaces}
 		if opt.AllNamespaces && opt.After != "" {
-			yield(Info{}, p.wrap("list", "", errors.New("a listing of all namespaces cannot begin after an object")))
+			yield(Info{}, p.wrap("list", "", errors.New("a listing of all namespaces cannot start after an object")))
 			return
 		}
 		if opt.Prefix == "" {

@@ -79,7 +79,7 @@ func LogIn(ctx context.Context, cfg Config, l Login) (*auth.Entry, error) {
 			e.Ticket = a.reply.Ticket
 			return e, nil
 		case a.reply.Device == "":
-			return nil, errors.New("log in: the cluster has no keys yet, so nobody can log in")
+			return nil, errors.New("log in: the cluster has no keys yet, so logins are not possible")
 		case a.reply.URL != "":
 			l.Show(a.reply.URL, a.reply.Code)
 		}
@@ -133,7 +133,7 @@ func (c *ticketCore) Step(now core.Time, ev core.Event) []core.Effect {
 		return []core.Effect{core.SetTimer{At: now.Mono + ticketPause}}
 	case core.Received:
 		if ev.Request != 0 {
-			return []core.Effect{core.Fail{To: ev.Request, Err: wire.NoHandler.Errorf("a client answers no requests")}}
+			return []core.Effect{core.Fail{To: ev.Request, Err: wire.NoHandler.Errorf("a client does not serve requests")}}
 		}
 	case core.Stop:
 		return []core.Effect{core.Exit{}}

@@ -75,7 +75,7 @@ func Open(ctx context.Context, change ...func(*OpenOptions)) (*Client, error) {
 	case errors.Is(err, wire.NoAccess), errors.Is(err, context.Canceled):
 		return nil, err
 	}
-	return nil, &OpenError{err, "check that the cluster runs; the monitors' addresses are from " + path}
+	return nil, &OpenError{err, "check that the cluster is running; the monitors' addresses are from " + path}
 }
 
 // withKeyFile returns c with the key in KeyFile. The public keys that authenticate the monitors still come from a
@@ -120,7 +120,7 @@ func (o *OpenOptions) ReadCluster() (c *world.Cluster, path string, err error) {
 		case err == nil:
 			path = running.ClusterFile(dir)
 		case !errors.Is(err, running.ErrNone):
-			return nil, "", &OpenError{err, "select one: ZEPH_CLUSTER=FOLDER/zeph.yaml"}
+			return nil, "", &OpenError{err, "select one: ZEPH_CLUSTER=DIR/zeph.yaml"}
 		case installed == nil:
 			path = InstalledClusterFile
 		default:
@@ -129,7 +129,7 @@ func (o *OpenOptions) ReadCluster() (c *world.Cluster, path string, err error) {
 	}
 	c, err = world.ReadCluster(path)
 	if missing := (*fs.PathError)(nil); errors.Is(err, fs.ErrNotExist) && errors.As(err, &missing) {
-		return nil, path, &OpenError{fmt.Errorf("cluster file %s: %w", path, missing.Err), "a lab's folder has one: zeph lab up"}
+		return nil, path, &OpenError{fmt.Errorf("cluster file %s: %w", path, missing.Err), "a lab's directory has one: zeph lab up"}
 	}
 	if err != nil {
 		return nil, path, err

@@ -38,7 +38,7 @@ func TestOpen(t *testing.T) {
 		{name: "running lab", labs: []*fake{one}, want: one},
 		{name: "two labs", labs: []*fake{one, two}, err: "2 labs are running: "},
 		{name: "nothing", err: "no cluster file: $ZEPH_CLUSTER is not set, there is no ./zeph.yaml, and no lab is running (to start a lab: zeph lab up)"},
-		{name: "missing file", env: nowhere, err: "cluster file " + nowhere + ": no such file or directory (a lab's folder has one: zeph lab up)"},
+		{name: "missing file", env: nowhere, err: "cluster file " + nowhere + ": no such file or directory (a lab's directory has one: zeph lab up)"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Setenv("XDG_RUNTIME_DIR", t.TempDir()) // the test has registries of its own

@@ -60,7 +60,7 @@ func (p Pool) Name() string { return p.name }
 // have the same name. The default namespace is "". Names that start with ".zeph" are reserved for the library.
 func (p Pool) Namespace(name string) (Pool, error) {
 	if strings.HasPrefix(name, ".zeph") || len(name) > store.MaxNamespace-len(wire.PiecesNamespace) {
-		return Pool{}, fmt.Errorf("namespace '%s': %w: it is too long, or begins with .zeph", name, ErrName)
+		return Pool{}, fmt.Errorf("namespace '%s': %w: it is too long, or starts with .zeph", name, ErrName)
 	}
 	if !utf8.ValidString(name) {
 		return Pool{}, fmt.Errorf("namespace '%s': %w: it is not UTF-8", name, ErrName)
@@ -138,7 +138,7 @@ func (p Pool) read(ctx context.Context, name string, s steps) (*wire.ReadReply, 
 	parts, rest := make([][]byte, len(s.steps)), d.Bulk
 	for i, r := range reply.Results {
 		if i >= len(parts) || r.Length > uint64(len(rest)) {
-			return reply, answer{}, wire.Malformed.Errorf("the answer's bulk does not fit its results")
+			return reply, answer{}, wire.Malformed.Errorf("the reply's bulk data does not match its results")
 		}
 		parts[i], rest = rest[:r.Length:r.Length], rest[r.Length:]
 	}

@@ -57,7 +57,7 @@ func (p Pool) Put(ctx context.Context, name string, r io.Reader, opt PutOptions)
 	limit := max(p.c.piece, opt.plainSize)
 	first, err := readContent(r, limit)
 	if err != nil {
-		return Info{}, p.wrap("put", name, fmt.Errorf("read the data to put: %w", err))
+		return Info{}, p.wrap("put", name, fmt.Errorf("read the input: %w", err))
 	}
 	var info Info
 	switch {

@@ -8,6 +8,7 @@ import (
 
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
+	"zeph/pkg/units"
 )
 
 // IsFull reports whether writes that need space are currently blocked, because the cluster is full or the pool has
@@ -40,10 +41,12 @@ func (p Pool) withQuota(ctx context.Context, err error) error {
 			continue
 		}
 		if pool.QuotaBytes > 0 {
-			err = fmt.Errorf("%w; it holds %d bytes, and its quota is %d", err, pool.StoredBytes, pool.QuotaBytes)
+			err = fmt.Errorf("%w; it holds %s, and its quota is %d",
+				err, units.CountText(int(pool.StoredBytes), "byte"), pool.QuotaBytes)
 		}
 		if pool.QuotaCount > 0 {
-			err = fmt.Errorf("%w; it holds %d objects, and its quota is %d", err, pool.Objects, pool.QuotaCount)
+			err = fmt.Errorf("%w; it holds %s, and its quota is %d",
+				err, units.CountText(int(pool.Objects), "object"), pool.QuotaCount)
 		}
 	}
 	return err

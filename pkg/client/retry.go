@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"zeph/pkg/units"
 	"zeph/pkg/wire"
 )
 
@@ -47,7 +48,7 @@ func (r *retries) pause(ctx context.Context, sentinel error) error {
 		r.since = time.Now()
 	}
 	r.conflicts++
-	over := fmt.Errorf("%w: other programs changed the object meanwhile, %d times", sentinel, r.conflicts)
+	over := fmt.Errorf("%w: other clients changed the object %s", sentinel, units.CountText(r.conflicts, "time"))
 	if r.conflicts >= minTries && time.Since(r.since) >= r.c.cfg.Timeout {
 		return over
 	}

@@ -109,7 +109,7 @@ func (s *stripedPut) store(ctx context.Context, buf []byte, r io.Reader) (*manif
 		var err error
 		if buf, err = nextPiece(r, size, i == 0, extra); err != nil {
 			team.wait()
-			return nil, fmt.Errorf("read the data to put: %w", err)
+			return nil, fmt.Errorf("read the input: %w", err)
 		}
 	}
 	m.Sum = fmt.Sprintf("%016x", whole.Sum64())
@@ -146,7 +146,7 @@ func (s *stripedPut) piece(ctx context.Context, i uint64, data []byte) (bool, er
 		bulk: append(data, sum...), // data has room for the checksum; see sumSpace
 	})
 	if err != nil {
-		return false, asTimeout(fmt.Errorf("piece %d: %w", i, err))
+		return false, asTimeout(fmt.Errorf("chunk %d: %w", i, err))
 	}
 	s.opt.reportProgress(len(data))
 	return d.Sends == 1, nil
@@ -238,7 +238,7 @@ func (s *stripedPut) resolve(ctx context.Context, unknown error) (Version, error
 		}
 		out, err := s.p.removeNote(ctx, s.name, h, s.noteName(), &r)
 		if out && err == nil {
-			return Version{}, fmt.Errorf("%w: %s", ErrTimeout, "the last step of the put got no answer, and was canceled")
+			return Version{}, fmt.Errorf("%w: %s", ErrTimeout, "the last step of the put got no reply and was canceled")
 		}
 		if !out || r.retry(ctx, err) != nil {
 			return Version{}, unknown

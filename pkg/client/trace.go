@@ -72,7 +72,7 @@ func (p Pool) Trace(ctx context.Context, name string, opt TraceOptions) (*Traced
 	}
 	if opt.Piece > 0 {
 		if opt.Piece > t.Pieces {
-			return fail(fmt.Errorf("there is no piece %d: the object has %d", opt.Piece, t.Pieces))
+			return fail(fmt.Errorf("there is no chunk %d: the object has %d", opt.Piece, t.Pieces))
 		}
 		at, t.Object = p.pieces(), wire.PieceName(h.manifest.Generation, opt.Piece-1, name)
 		if _, _, err := at.read(ctx, t.Object, step(wire.StepStat)); err != nil { // opens the connection to its primary
@@ -124,7 +124,7 @@ func (p Pool) trace(ctx context.Context, t *Traced, opt TraceOptions) error {
 		t.Primary = reply.Times
 	}
 	if t.Acting, err = p.acting(ctx, t.Object); err == nil && len(t.Acting) == 0 {
-		err = fmt.Errorf("pg %v answered, and has lost all of its OSDs since: try again when they run", t.PG)
+		err = fmt.Errorf("pg %v replied, but has since lost all of its OSDs: try again when they are up", t.PG)
 	}
 	t.Left = slices.DeleteFunc(before, func(osd osdmap.OSDID) bool { return slices.Contains(t.Acting, osd) })
 	return err
@@ -181,5 +181,5 @@ func (p Pool) probeName(ctx context.Context, name string) (string, error) {
 			return probe, nil
 		}
 	}
-	return "", fmt.Errorf("no name for a probe in pg %v was found; try again", want)
+	return "", fmt.Errorf("found no probe name that maps to pg %v; try again", want)
 }

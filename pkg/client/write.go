@@ -91,7 +91,7 @@ func (w *Write) check() error {
 	for i, part := range w.parts {
 		for _, s := range part.steps {
 			if s.Op == wire.StepRemove && i < len(w.parts)-1 {
-				return errors.New("a step follows on the removal of the object")
+				return errors.New("no step may follow the removal of the object")
 			}
 			if onXattr(s.Op) {
 				if err := checkAttr(s.Name); err != nil {
@@ -109,7 +109,7 @@ func onXattr(op wire.StepOp) bool {
 
 func checkAttr(name string) error {
 	if name == "" || strings.HasPrefix(name, attrOwn) {
-		return fmt.Errorf("attribute '%s': %w: names that begin with %s are reserved", name, ErrName, attrOwn)
+		return fmt.Errorf("attribute '%s': %w: names that start with %s are reserved", name, ErrName, attrOwn)
 	}
 	return nil
 }

@@ -156,7 +156,7 @@ func (r *reader) bytes(limit int) []byte {
 
 func (r *reader) end() error {
 	if r.err == nil && len(r.b) > 0 {
-		r.err = malformed("%d bytes too many at the end", len(r.b))
+		r.err = malformed("trailing bytes: %d", len(r.b))
 	}
 	return r.err
 }
@@ -188,7 +188,7 @@ func decodeRequest(kind uint8, b []byte) (any, error) {
 		v := &raft.RequestPreVoteRequest{RPCHeader: head, Term: term}
 		v.LastLogIndex, v.LastLogTerm = r.number(), r.number()
 		if r.bool() && r.err == nil {
-			r.err = malformed("a pre-vote with the flag for a transfer")
+			r.err = malformed("a pre-vote with the transfer flag")
 		}
 		return v, r.end()
 	case kindTimeoutNow:
@@ -297,7 +297,7 @@ func answerOf(response any) (answer, error) {
 	case *raft.TimeoutNowResponse:
 		return answer{}, nil
 	}
-	return answer{}, fmt.Errorf("raft answered %T", response)
+	return answer{}, fmt.Errorf("unexpected raft response %T", response)
 }
 
 func (a answer) encode() []byte {

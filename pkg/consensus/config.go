@@ -68,13 +68,13 @@ func (c *Config) Validate() error {
 		errs = append(errs, err)
 	}
 	if c.Dir == "" || c.Store == "" || c.Addr == "" {
-		errs = append(errs, fmt.Errorf("folder %q, store %q and address %q are all required", c.Dir, c.Store, c.Addr))
+		errs = append(errs, fmt.Errorf("directory %q, store %q and address %q are all required", c.Dir, c.Store, c.Addr))
 	}
 	if c.Machine == nil || c.Call == nil || c.Deliver == nil {
 		errs = append(errs, errors.New("fields Machine, Call and Deliver are all required"))
 	}
 	if len(MemberID(c.Name, c.Store))+len(c.Addr) >= maxName {
-		errs = append(errs, fmt.Errorf("name, store and address have %d bytes together: too long", len(c.Name)+len(c.Store)+len(c.Addr)))
+		errs = append(errs, fmt.Errorf("name, store and address are too long: %d bytes in total", len(c.Name)+len(c.Store)+len(c.Addr)))
 	}
 	return errors.Join(errs...)
 }

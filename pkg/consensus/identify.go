@@ -28,7 +28,7 @@ type wrongMemberError struct {
 }
 
 func (e *wrongMemberError) Error() string {
-	return fmt.Sprintf("%s answered at %s, which is the address of %s", e.got, e.addr, e.want)
+	return fmt.Sprintf("%s replied at %s, which is the address of %s", e.got, e.addr, e.want)
 }
 
 // identify verifies that member id is listening at an address before the address enters the log's configuration. A
@@ -49,7 +49,7 @@ func (t *transport) identify(id raft.ServerID, addr raft.ServerAddress) error {
 			return fmt.Errorf("mon.%s at %s has the store %s, but the command names %s: correct the store or the address",
 				nameOf(other.got), addr, storeOf(other.got), storeOf(string(id)))
 		case time.Since(began) >= identifyTimeout-identifyPause:
-			return fmt.Errorf("no mon.%s of this cluster answers at %s (%w): start it there first, or give the address where it listens", nameOf(string(id)), addr, cause)
+			return fmt.Errorf("no mon.%s of this cluster is responding at %s (%w): start it there first, or give the address where it listens", nameOf(string(id)), addr, cause)
 		}
 		select {
 		case <-time.After(identifyPause):

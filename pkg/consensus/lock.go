@@ -21,7 +21,7 @@ func lockFolder(dir string) (*os.File, error) {
 	if errors.Is(err, syscall.EWOULDBLOCK) {
 		err = ErrInUse
 	}
-	return nil, errors.Join(fmt.Errorf("monitor's folder %s: %w", dir, err), file.Close())
+	return nil, errors.Join(fmt.Errorf("monitor's directory %s: %w", dir, err), file.Close())
 }
 
 // unlock releases the directory lock immediately. Closing the file is not enough, because a freshly forked child

@@ -145,7 +145,7 @@ func (s *logStore) GetLog(index uint64, e *raft.Log) error {
 // StoreLog writes an entry.
 func (s *logStore) StoreLog(e *raft.Log) error { return s.StoreLogs([]*raft.Log{e}) }
 
-var errGap = errors.New("entries do not follow each other")
+var errGap = errors.New("entries are not contiguous")
 
 // StoreLogs writes entries atomically. They must follow the last entry without gaps.
 func (s *logStore) StoreLogs(entries []*raft.Log) error {

@@ -66,7 +66,7 @@ func checkNeverVoted(dir, id string) error {
 	if err == nil {
 		var o origin
 		if o, err = (&Node{store: s, snaps: snaps}).origin(); err == nil && o.status == statusMember {
-			err = fmt.Errorf("monitor's log in %s: %s may have voted, so the folder cannot be given to another member", dir, id)
+			err = fmt.Errorf("monitor's log in %s: %s may have voted, so the directory cannot be given to another member", dir, id)
 		}
 	}
 	return errors.Join(err, s.close())
@@ -127,7 +127,7 @@ func checkFirst(id string, first []core.Member) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("%s is not among the %d first members: its store may be another one, or it must be added to the log later", id, len(first))
+	return fmt.Errorf("%s is not among the initial members: either it has a different store, or it must be added to the log later", id)
 }
 
 // writeFirstEntry writes the first entry, as raft.BootstrapCluster does. If the member is not

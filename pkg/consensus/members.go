@@ -117,7 +117,7 @@ func (n *Node) add(id raft.ServerID, addr raft.ServerAddress, voter bool) core.P
 		if !known {
 			changeResult(n.raft.RemoveServer(id, 0, changeTimeout))
 		}
-		return refused(fmt.Errorf("mon.%s stopped answering at %s", nameOf(string(id)), addr))
+		return refused(fmt.Errorf("mon.%s stopped responding at %s", nameOf(string(id)), addr))
 	}
 	return changeResult(n.raft.AddVoter(id, addr, 0, changeTimeout))
 }
@@ -207,7 +207,7 @@ func (n *Node) transfer(id raft.ServerID) core.Proposed {
 	case !known || s.Suffrage != raft.Voter:
 		return refused(fmt.Errorf("%s is not a voting member", id))
 	case !n.transport.answeredWithin(id, n.cfg.Heartbeat):
-		return refused(fmt.Errorf("%s does not answer", id))
+		return refused(fmt.Errorf("%s is not responding", id))
 	}
 	if err := n.raft.LeadershipTransferToServer(s.ID, s.Address).Error(); err != nil {
 		return core.Proposed{Outcome: core.Unknown, Err: err} // the other member may still have received the request

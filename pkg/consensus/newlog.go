@@ -18,7 +18,7 @@ import (
 // ErrEmptied means that the log already exists although this member's directory is new, so its previous directory has
 // been lost along with the votes that it cast. Run returns this error. The monitor can rejoin the log as a different
 // member (see Renew).
-var ErrEmptied = errors.New("the cluster exists already, and this folder is new")
+var ErrEmptied = errors.New("the cluster already exists, and this directory is new")
 
 // How often a new member queries each of the others, and how long it waits for a reply.
 const (
@@ -91,7 +91,7 @@ func (n *Node) askFounders(ctx context.Context, c raft.Configuration, own folder
 			if q.majorityIsEnough = vouched; vouched && q.isNew() {
 				continue
 			}
-			n.cfg.Log.Warn("this monitor's folder is new; it waits for the other monitors to find out whether the cluster is new, too", "missing", q.missing())
+			n.cfg.Log.Warn("this monitor's directory is new; waiting for the other monitors to find out whether the cluster is new too", "missing", q.missing())
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		}
@@ -177,7 +177,7 @@ func (q *inquiry) missing() string {
 		case o.err != nil:
 			list = append(list, fmt.Sprintf("mon.%s: %v", nameOf(string(id)), o.err))
 		case o.origin.status == statusNone:
-			list = append(list, fmt.Sprintf("mon.%s waits to be added to a cluster", nameOf(string(id))))
+			list = append(list, fmt.Sprintf("mon.%s is waiting to be added to a cluster", nameOf(string(id))))
 		}
 	}
 	slices.Sort(list)

@@ -16,7 +16,7 @@ import (
 
 // ErrDisk means that a write failed or took too long. The process must exit, because goroutines that are blocked on the
 // disk cannot be stopped.
-var ErrDisk = errors.New("the disk of the monitor's log does not work")
+var ErrDisk = errors.New("the disk with the monitor's log has failed")
 
 // Node is one member of a replicated log. Open creates it, and Run runs it. Do and Serve may be
 // called at any time.
@@ -256,11 +256,11 @@ func (n *Node) supervise(ctx context.Context) error {
 			silent = hung
 			switch {
 			case hung && n.store.writeTimer.full.Load():
-				n.cfg.Log.Warn("the disk of the monitor's log is full: this monitor sends nothing until there is space")
+				n.cfg.Log.Warn("the disk with the monitor's log is full: this monitor stays silent until there is space")
 			case hung:
-				n.cfg.Log.Warn("the disk of the monitor's log hangs: this monitor sends nothing until it works again")
+				n.cfg.Log.Warn("the disk with the monitor's log is hung: this monitor stays silent until it recovers")
 			default:
-				n.cfg.Log.Warn("the disk of the monitor's log works again")
+				n.cfg.Log.Warn("the disk with the monitor's log has recovered")
 			}
 		}
 		if err := n.checkDisk(); err != nil {

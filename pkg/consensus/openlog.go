@@ -20,9 +20,9 @@ import (
 
 // Errors returned by Open.
 var (
-	ErrInUse   = errors.New("another process uses this folder")
-	ErrDamaged = errors.New("the log is damaged")
-	ErrForeign = errors.New("the folder belongs to another monitor")
+	ErrInUse   = errors.New("another process is using this directory")
+	ErrDamaged = errors.New("the log is corrupt")
+	ErrForeign = errors.New("the directory belongs to another monitor")
 )
 
 const (

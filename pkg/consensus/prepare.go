@@ -26,7 +26,7 @@ func prepare(s *logStore, snaps *snapshots, machine core.Machine) error {
 	s.setSnapshotEnd(newest.Index, newest.Term)
 	b := s.currentBounds()
 	if b.last > 0 && b.first > newest.Index+1 {
-		return fmt.Errorf("%w: entries begin at %d, but the newest intact snapshot ends at %d", ErrDamaged, b.first, newest.Index)
+		return fmt.Errorf("%w: entries start at %d, but the newest intact snapshot ends at %d", ErrDamaged, b.first, newest.Index)
 	}
 	stale, err := staleEntries(s, b, newest)
 	if err != nil {
@@ -53,9 +53,9 @@ func newestIntact(snaps *snapshots) (*raft.SnapshotMeta, error) {
 		if err == nil {
 			return meta, state.Close()
 		}
-		snaps.log.Warn("snapshot is damaged", "err", err)
+		snaps.log.Warn("snapshot is corrupt", "err", err)
 	}
-	return nil, fmt.Errorf("%w: all %d snapshots are damaged", ErrDamaged, len(ids))
+	return nil, fmt.Errorf("%w: every snapshot is corrupt", ErrDamaged)
 }
 
 // staleEntries reports whether the entries have been superseded by a snapshot from another member. They remain if the

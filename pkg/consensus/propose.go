@@ -20,7 +20,7 @@ type proposal struct {
 // Errors for rejected proposals.
 var (
 	ErrNotLeader = errors.New("this monitor is not the leader")
-	ErrBusy      = errors.New("too many proposals are under way")
+	ErrBusy      = errors.New("too many proposals are in flight")
 	ErrStopped   = errors.New("the log is closed")
 )
 

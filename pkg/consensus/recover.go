@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"zeph/pkg/core"
+	"zeph/pkg/units"
 )
 
 // Recovery describes what Recover found and did.
@@ -31,7 +32,7 @@ type Recovery struct {
 func Recover(dir, name, store string, machine core.Machine, members []core.Member, edit func(*Recovery, core.State) (core.State, error)) (*Recovery, error) {
 	id := MemberID(name, store)
 	if err := checkFirst(id, members); err != nil || len(members) == 0 {
-		return nil, errors.Join(fmt.Errorf("recover %s with %d members", id, len(members)), err)
+		return nil, errors.Join(fmt.Errorf("recover %s with %s", id, units.CountText(len(members), "member")), err)
 	}
 	cfg := Config{Dir: dir, Name: name, Store: store, Machine: machine}
 	cfg.setDefaults()
@@ -105,7 +106,7 @@ func (f *recoveredFSM) Snapshot() (raft.FSMSnapshot, error) {
 func (r *Recovery) Report(w io.Writer) error {
 	_, err := fmt.Fprintf(w, "member %s: state up to entry %d\n", r.Member, r.Index)
 	if r.Index > max(r.Known, 1) { // entry 1 is the same in all directories; see Make
-		_, err2 := fmt.Fprintf(w, "entries %d to %d may not have been agreed on before; they are now\n", r.Known+1, r.Index)
+		_, err2 := fmt.Fprintf(w, "entries %d to %d may not have been committed before; they are now\n", r.Known+1, r.Index)
 		err = errors.Join(err, err2)
 	}
 	for _, list := range []struct {

@@ -35,7 +35,7 @@ func sealRow(bucket, key, value []byte) []byte {
 // openRow verifies a sealed value and returns it without its checksum. The result aliases sealed.
 func openRow(bucket, key, sealed []byte) ([]byte, error) {
 	if len(sealed) < sumSize {
-		return nil, fmt.Errorf("row of %d bytes: %w", len(sealed), errChecksum)
+		return nil, fmt.Errorf("value of %d bytes: %w", len(sealed), errChecksum)
 	}
 	value, sum := sealed[:len(sealed)-sumSize], sealed[len(sealed)-sumSize:]
 	if binary.BigEndian.Uint32(sum) != checksum(bucket, key, value) {

@@ -50,7 +50,7 @@ func (s stable) put(tx *bbolt.Tx) error {
 func readStable(tx *bbolt.Tx) (stable, error) {
 	b, err := openRow(bucketSelf, keyStable, tx.Bucket(bucketSelf).Get(keyStable))
 	if err != nil {
-		return nil, fmt.Errorf("values of raft: %w", err)
+		return nil, fmt.Errorf("raft's term and vote: %w", err)
 	}
 	var s stable
 	r := &reader{b: b}

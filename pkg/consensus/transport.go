@@ -31,9 +31,9 @@ const (
 )
 
 var (
-	errHung    = errors.New("the disk hangs")
+	errHung    = errors.New("the disk is hung")
 	errClosed  = errors.New("the log is closed")
-	errNoReply = errors.New("there was no answer")
+	errNoReply = errors.New("no response")
 )
 
 // transport connects raft to the other members. It sends nothing while this member's disk is hung.
@@ -286,7 +286,7 @@ func (t *transport) exchange(id raft.ServerID, addr raft.ServerAddress, class wi
 	}
 	a, err := decodeAnswer(b)
 	if err != nil {
-		return answer{}, fmt.Errorf("answer of mon.%s: %w", to.Name, err)
+		return answer{}, fmt.Errorf("response from mon.%s: %w", to.Name, err)
 	}
 	if string(a.head.ID) != string(id) {
 		return answer{}, &wrongMemberError{got: string(a.head.ID), want: string(id), addr: addr}

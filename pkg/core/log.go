@@ -99,8 +99,8 @@ type Member struct {
 
 // LostMonitors is the advice to operators when the members cannot agree, because most monitors have lost their data
 // directories.
-const LostMonitors = "if most monitors are lost for good, stop all monitors, run zeph-mon recover on the one with the newest state, " +
-	"and start it again; monitors with new folders then join it automatically"
+const LostMonitors = "if most monitors are permanently lost, stop all monitors, run zeph-mon recover on the one with the newest state, " +
+	"and start it again; monitors with new directories then join it automatically"
 
 // ChangeMembers adds or removes a member, or transfers leadership. It completes with Proposed.
 type ChangeMembers struct {

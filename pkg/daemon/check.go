@@ -25,10 +25,10 @@ func CheckCommand(endpoint string) *cobra.Command {
 	c, most := new(Common), time.Duration(0)
 	cmd := &cobra.Command{
 		Use:   "check",
-		Short: "Ask the daemon that uses the folder whether it is healthy; exit code 0 means yes",
-		Long: `Ask the daemon that uses the folder whether it is healthy; exit code 0 means yes.
+		Short: "Check whether the daemon that uses the data directory is healthy; exit code 0 means yes",
+		Long: `Check whether the daemon that uses the data directory is healthy; exit code 0 means yes.
 
-It is healthy if it answers, and neither its loop nor its disk has been stuck for longer than --most.`,
+A daemon is healthy if it responds, and neither its event loop nor its disk has been stuck for longer than --most.`,
 		Args: NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := c.Complete(nil); err != nil {
@@ -42,7 +42,7 @@ It is healthy if it answers, and neither its loop nor its disk has been stuck fo
 		},
 	}
 	c.Flags(cmd.Flags())
-	cmd.Flags().DurationVar(&most, "most", 5*time.Second, "longest `time` for an answer, a turn of the loop, or a commit")
+	cmd.Flags().DurationVar(&most, "most", 5*time.Second, "maximum `time` for a reply, an event loop iteration or a commit")
 	flag := cmd.Flags().Lookup("most")
 	flag.Value = units.DurationFlag{Flag: flag.Value}
 	return cmd
@@ -63,9 +63,9 @@ func (c *Common) check(ctx context.Context, endpoint string, most time.Duration)
 	turn, commit := time.Duration(pong.Turn)*time.Microsecond, time.Duration(pong.Commit)*time.Microsecond
 	switch {
 	case turn > most:
-		return "", fmt.Errorf("%v answers, but its loop has been stuck for %v", entity, turn)
+		return "", fmt.Errorf("%v responds, but its event loop has been stuck for %v", entity, turn)
 	case commit > most:
-		return "", fmt.Errorf("%v answers, but its disk has not finished a commit for %v", entity, commit)
+		return "", fmt.Errorf("%v responds, but its disk has not finished a commit for %v", entity, commit)
 	}
 	return fmt.Sprintf("%v is healthy", entity), nil
 }
@@ -122,7 +122,7 @@ func (c *Common) announced() (map[string]string, error) {
 	file := filepath.Join(c.Data, "addrs.json")
 	text, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("folder %s: no daemon has used it yet", c.Data)
+		return nil, fmt.Errorf("directory %s: no daemon has used it yet", c.Data)
 	}
 	if err != nil {
 		return nil, err

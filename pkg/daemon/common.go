@@ -51,11 +51,11 @@ func (c *Common) Flags(f *pflag.FlagSet) {
 	c.DataFlag(f)
 	f.StringVar(&c.Cluster, "cluster", "zeph.yaml", "the cluster `file`: fsid and monitors")
 	f.StringVar(&c.Config, "config", "", "a YAML `file` with settings; the keys are the names of the flags")
-	f.StringArrayVar(&c.Listen, "listen", nil, "`name=endpoint` to listen at, such as control=tcp://10.0.0.1:7100 or control=fd://3; may be repeated")
+	f.StringArrayVar(&c.Listen, "listen", nil, "`name=endpoint` to listen on, such as control=tcp://10.0.0.1:7100 or control=fd://3; may be repeated")
 	f.StringVar(&c.Messenger, "messenger", backend.Default, "`transport` for all messages")
 	f.StringVar(&c.LogLevel, "log-level", "info", "lowest `level` to log: debug, info, warn, error")
 	f.StringVar(&c.LogFormat, "log-format", "text", "`format` of the log: text, json")
-	f.DurationVar(&c.StopWait, "stop-wait", 0, "longest `time` to continue after SIGTERM, until the cluster can do without this daemon")
+	f.DurationVar(&c.StopWait, "stop-wait", 0, "maximum `time` to keep running after SIGTERM while the cluster still needs this daemon")
 	f.StringVar(&c.CopyID, "copy-id", "", "`UUID` that all daemons of a copied cluster share, so that they ignore the original cluster; default: not a copy")
 	f.DurationVar(&c.WallSkew, "wall-skew", 0, "")
 	f.StringVar(&c.Fail, "fail", "", "")
@@ -69,7 +69,7 @@ func (c *Common) Flags(f *pflag.FlagSet) {
 
 // DataFlag defines only the data directory flag, for commands that need no other setting.
 func (c *Common) DataFlag(f *pflag.FlagSet) {
-	f.StringVar(&c.Data, "data", "", "the daemon's `folder`; %h stands for the name of this machine")
+	f.StringVar(&c.Data, "data", "", "the daemon's data `directory`; %h is replaced by the host name")
 }
 
 // Complete replaces %h in Data with the host name, and returns an error that lists every problem with the settings.
@@ -105,7 +105,7 @@ func (c *Common) FindData() error {
 		c.Data = strings.ReplaceAll(c.Data, "%h", host)
 	}
 	if c.Data == "" {
-		return errors.New("--data: expected a folder")
+		return errors.New("--data: expected a directory")
 	}
 	return nil
 }

@@ -143,7 +143,7 @@ func TestEndTimeout(t *testing.T) {
 		<-hang
 		return nil
 	})
-	if err == nil || !strings.Contains(err.Error(), "did not end within 1ms") {
+	if err == nil || !strings.Contains(err.Error(), "did not exit within 1ms") {
 		t.Error(err)
 	}
 	if err := runWithin(ctx, time.Minute, func() error { return errors.New("its own") }); err == nil || err.Error() != "its own" {

@@ -17,7 +17,7 @@ import (
 
 // ErrFolderGone stops a daemon whose directory was removed, renamed or replaced, or whose file system was unmounted.
 // The process could still write to its open files, but the writes that it acknowledged would be gone at its next start.
-var ErrFolderGone = errors.New("it is not the file that this daemon has open, so the next start would not find what is written now")
+var ErrFolderGone = errors.New("it is no longer the file that this daemon has open, so new writes would be gone at the next start")
 
 // checkFolderEvery is how often a daemon checks its directory.
 const checkFolderEvery = 3 * time.Second

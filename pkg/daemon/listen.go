@@ -42,7 +42,7 @@ func listen(address string) (net.Listener, error) {
 func inheritedListener(fd string) (net.Listener, error) {
 	n, err := strconv.ParseUint(fd, 10, 16)
 	if err != nil || n < 3 {
-		return nil, Usage(errors.New("expected the number of an open socket, from 3 on"))
+		return nil, Usage(errors.New("expected the number of an open socket, 3 or higher"))
 	}
 	file := os.NewFile(uintptr(n), "socket")
 	defer file.Close() // the listener has its own descriptor

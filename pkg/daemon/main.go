@@ -98,7 +98,7 @@ func runWithin(ctx context.Context, timeout time.Duration, f func() error) error
 	case err := <-done:
 		return err
 	case <-time.After(timeout):
-		return fmt.Errorf("did not end within %v: does a disk hang?", timeout)
+		return fmt.Errorf("did not exit within %v: is a disk hung?", timeout)
 	}
 }
 

@@ -49,5 +49,5 @@ func (c *Common) KeepMonmap(file *world.Cluster, m *wire.Monmap) error {
 		return err
 	}
 	kept := world.ClusterOf(file.FSID, m)
-	return durable.WriteFile(filepath.Join(c.Data, MonmapName), append([]byte("# The monitors as this daemon knew them last.\n"), kept.Encode()...), c.fileMode())
+	return durable.WriteFile(filepath.Join(c.Data, MonmapName), append([]byte("# The monitors as last known to this daemon.\n"), kept.Encode()...), c.fileMode())
 }

@@ -84,7 +84,7 @@ func valuesOf(f *pflag.Flag, n ast.Node) ([]string, error) {
 	var values []string
 	for _, item := range items {
 		if _, ok := item.(ast.ScalarNode); !ok || item.Type() == ast.NullType {
-			return nil, yamlfile.Errorf(item, "%s: expected a text or a number, not a %s", f.Name, strings.ToLower(item.Type().String()))
+			return nil, yamlfile.Errorf(item, "%s: expected a string or a number, not a %s", f.Name, strings.ToLower(item.Type().String()))
 		}
 		values = append(values, world.ScalarText(item))
 	}

@@ -65,7 +65,7 @@ func (c *Common) StopWhenDispensable(ctx context.Context, cluster *world.Cluster
 			}
 			return why
 		}, func(why string) {
-			log.Info("received a signal to end; continuing because the cluster needs this daemon", "why", why, "most", c.StopWait)
+			log.Info("received a stop signal; continuing because the cluster needs this daemon", "why", why, "most", c.StopWait)
 		})
 	})
 }
@@ -89,7 +89,7 @@ func (c *Common) reasonToStay(ctx context.Context, cluster *world.Cluster, quest
 		Bad []status.PGRisk `json:"bad"`
 	}
 	if err := json.Unmarshal(answer.JSON, &reply); err != nil {
-		return "", fmt.Errorf("%s: unexpected answer %.60q", question, answer.JSON)
+		return "", fmt.Errorf("%s: unexpected reply %.60q", question, answer.JSON)
 	}
 	switch {
 	case reply.OK:

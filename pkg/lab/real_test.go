@@ -154,7 +154,7 @@ func TestRealCluster(t *testing.T) {
 			t.Fatal(err)
 		}
 		twin := find(t, l, "osd.2").Twin
-		for said := ""; !strings.Contains(said, "serves from the original of this folder"); {
+		for said := ""; !strings.Contains(said, "serving from the original of this directory"); {
 			if twin.hasExited() || Sleep(t.Context(), pollInterval) != nil {
 				t.Fatalf("the twin did not notice that its folder is a copy: %s", twin.logTail())
 			}

@@ -75,7 +75,7 @@ func (c *Checker) begin(ctx context.Context, trusted []Trust) (*wire.TicketReply
 		}
 		page, err := url.Parse(cmp.Or(d.VerificationURIComplete, d.VerificationURI))
 		if err != nil || checkAddress(page) != nil || d.DeviceCode == "" || d.UserCode == "" {
-			errs = append(errs, fmt.Errorf("issuer %s: its answer to the request for a login on another device is incomplete", t.Issuer))
+			errs = append(errs, fmt.Errorf("issuer %s: its response to the device login request is incomplete", t.Issuer))
 			continue
 		}
 		login := deviceLogin{from: t, code: d.DeviceCode, interval: pollTime}
@@ -93,7 +93,7 @@ func (c *Checker) begin(ctx context.Context, trusted []Trust) (*wire.TicketReply
 func (c *Checker) poll(ctx context.Context, text string, trusted []Trust) ([]wire.Claim, *wire.TicketReply, error) {
 	d, err := parseDevice(text)
 	if err != nil || !slices.Contains(trusted, d.from) {
-		return nil, nil, errors.New("this login was not begun here, or its issuer is not trusted any more: begin again")
+		return nil, nil, errors.New("this login was not started here, or its issuer is no longer trusted: start again")
 	}
 	token, err := d.exchange(ctx)
 	if err != nil {
@@ -140,7 +140,7 @@ func (d deviceLogin) next(err error) (*wire.TicketReply, error) {
 	case code == "access_denied":
 		return nil, errors.New("the login was declined on the other device")
 	case code == "expired_token":
-		return nil, errors.New("nobody agreed on the other device in time: begin again")
+		return nil, errors.New("the login was not approved on the other device in time: start again")
 	case d.failures < maxFailures && (code == "temporarily_unavailable" || errors.As(err, new(*IssuerError))):
 		d.failures++
 	default:
@@ -169,7 +169,7 @@ func configOf(ctx context.Context, t Trust) (*oauth2.Config, error) {
 		}
 	}
 	if config.Endpoint.DeviceAuthURL == "" {
-		return nil, fmt.Errorf("issuer %s: it offers no login on another device; send a token", t.Issuer)
+		return nil, fmt.Errorf("issuer %s: it does not support device logins; send a token", t.Issuer)
 	}
 	return config, nil
 }
@@ -178,7 +178,7 @@ func configOf(ctx context.Context, t Trust) (*oauth2.Config, error) {
 func refused(t Trust, err error) error {
 	var answer *oauth2.RetrieveError
 	if errors.As(err, &answer) {
-		return fmt.Errorf("issuer %s refused the login of client id %.80q: %.40q, %.200q", t.Issuer, t.Audience, answer.ErrorCode, answer.ErrorDescription)
+		return fmt.Errorf("issuer %s rejected the login for client id %.80q: %.40q, %.200q", t.Issuer, t.Audience, answer.ErrorCode, answer.ErrorDescription)
 	}
 	return fmt.Errorf("issuer %s: %w", t.Issuer, clip(err))
 }

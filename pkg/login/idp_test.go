@@ -70,7 +70,7 @@ func TestProvider(t *testing.T) {
 	})
 	t.Run("no login on another device", func(t *testing.T) {
 		_, _, err := c.Ask(t.Context(), &wire.TicketAsk{Begin: true}, []Trust{aws})
-		if err == nil || !strings.Contains(err.Error(), "offers no login on another device") {
+		if err == nil || !strings.Contains(err.Error(), "does not support device logins") {
 			t.Error(err)
 		}
 	})

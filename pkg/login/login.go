@@ -110,7 +110,7 @@ func (c *Checker) check(ctx context.Context, token string, trusted []Trust) ([]w
 	case errors.As(set.err, &issuer):
 		return nil, issuer
 	case errors.As(err, &ended):
-		return nil, fmt.Errorf("token: it ended at %s: get a new one", ended.Expiry.UTC().Format(time.RFC3339))
+		return nil, fmt.Errorf("token: it expired at %s: get a new one", ended.Expiry.UTC().Format(time.RFC3339))
 	case err != nil:
 		return nil, fmt.Errorf("token: %w", clip(err))
 	}
@@ -147,14 +147,14 @@ func read(token string) (claims, error) {
 	}
 	parts := strings.Split(token, ".")
 	if len(parts) != 3 {
-		return nil, errors.New("expected an ID token, which has three parts with dots between them")
+		return nil, errors.New("expected an ID token, which has three dot-separated parts")
 	}
 	var header struct {
 		Type string `json:"typ"`
 	}
 	text, err := base64.RawURLEncoding.DecodeString(parts[0])
 	if err != nil || json.Unmarshal(text, &header) != nil {
-		return nil, errors.New("its first part is not base64 of JSON")
+		return nil, errors.New("its first part is not base64-encoded JSON")
 	}
 	if header.Type != "" && !strings.EqualFold(header.Type, "JWT") {
 		return nil, fmt.Errorf("expected an ID token, not one of type %.40q", header.Type)
@@ -194,9 +194,9 @@ func (c *Checker) validate(all claims, from Trust) error {
 	case all.one("sub") == "":
 		return errors.New("it names no subject (sub)")
 	case len(party) > 0 && (len(party) != 1 || party[0] != from.Audience && !c.anyParty):
-		return fmt.Errorf("it was issued to another program, %.200q", strings.Join(party, ", "))
+		return fmt.Errorf("it was issued to another client, %.200q", strings.Join(party, ", "))
 	case !ok || !ok2:
-		return errors.New("it does not say when it was issued (iat) and when it ends (exp)")
+		return errors.New("it does not say when it was issued (iat) and when it expires (exp)")
 	case time.Unix(issued, 0).After(c.now().Add(maxAhead)):
 		return fmt.Errorf("it was issued in the future, at %s: compare the clocks of the monitor and the issuer", time.Unix(issued, 0).UTC().Format(time.RFC3339))
 	case end-issued > int64(maxValid/time.Second):

@@ -20,7 +20,7 @@ type busyError struct {
 }
 
 func (e *busyError) Error() string {
-	return fmt.Sprintf("it answered \"%d %s\"; try again in %v", e.code, http.StatusText(e.code), e.wait)
+	return fmt.Sprintf("it responded with \"%d %s\"; try again in %v", e.code, http.StatusText(e.code), e.wait)
 }
 
 // busyErrorOf returns the error for a response with a transient status, and nil for any other.

@@ -31,7 +31,7 @@ type IssuerError struct {
 
 // Error returns the address and the cause.
 func (e *IssuerError) Error() string {
-	return fmt.Sprintf("cannot ask the issuer at %s: %v", e.URL, e.Err)
+	return fmt.Sprintf("cannot query the issuer at %s: %v", e.URL, e.Err)
 }
 
 // Unwrap returns the cause.
@@ -143,14 +143,14 @@ func (t *transport) ask(ctx context.Context, req *http.Request) (*http.Response,
 		return nil, nil, busy
 	}
 	if resp.StatusCode != http.StatusOK && (req.Method == http.MethodGet || resp.StatusCode/100 != 4) { // a 4xx body explains why a POST was rejected
-		return nil, nil, fmt.Errorf("it answered %.60q", resp.Status)
+		return nil, nil, fmt.Errorf("it responded with %.60q", resp.Status)
 	}
 	body, err := io.ReadAll(io.LimitReader(resp.Body, answerSize+1))
 	switch {
 	case err != nil:
 		return nil, nil, cmp.Or(context.Cause(ctx), err)
 	case len(body) > answerSize:
-		return nil, nil, fmt.Errorf("its answer has more than %d MiB", answerSize>>20)
+		return nil, nil, fmt.Errorf("its response is larger than %d MiB", answerSize>>20)
 	case !json.Valid(body):
 		return nil, nil, fmt.Errorf("expected JSON, not %.60q", resp.Header.Get("Content-Type"))
 	}
@@ -163,7 +163,7 @@ func checkAddress(u *url.URL) error {
 	ip := net.ParseIP(u.Hostname())
 	local := u.Hostname() == "localhost" || ip != nil && ip.IsLoopback()
 	if u.Host == "" || u.Scheme != "https" && !(u.Scheme == "http" && local) {
-		return errors.New("expected an address that begins with https://")
+		return errors.New("expected a URL that starts with https://")
 	}
 	return nil
 }

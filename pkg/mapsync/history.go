@@ -112,7 +112,7 @@ func (h *History) MapAt(e osdmap.Epoch) (*osdmap.Map, bool) {
 func (h *History) From(e osdmap.Epoch) (*History, error) {
 	m, ok := h.MapAt(e)
 	if !ok {
-		return nil, fmt.Errorf("no map of epoch %d: there are %d to %d", e, h.base.Epoch(), h.Epoch())
+		return nil, fmt.Errorf("no map for epoch %d: epochs %d to %d are available", e, h.base.Epoch(), h.Epoch())
 	}
 	short := NewHistory(h.atlas, m)
 	err := h.Each(e+1, func(m *osdmap.Map) bool {

@@ -134,4 +134,4 @@ func (m *Messenger) removeInbound(s *Session) {
 	close(s.finished)
 }
 
-var errLateHello = errors.New("the hello came too late")
+var errLateHello = errors.New("the hello arrived too late")

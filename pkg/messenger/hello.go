@@ -53,7 +53,7 @@ func (s *Session) checkWelcome(a hello, to Peer) (terms, error) {
 	var refusal wire.Error
 	switch {
 	case a.Type != wire.TypeHello || a.Flags&wire.Reply == 0 || a.Request != 1 || a.Counter != 1 || a.Mode != wire.None:
-		return terms{}, fmt.Errorf("expected an answer to the hello, received %v", a.Type)
+		return terms{}, fmt.Errorf("expected a reply to the hello, received %v", a.Type)
 	case a.Flags&wire.Failed != 0:
 		if err := wire.ParseBody(a.body, &refusal, false); err != nil {
 			return terms{}, err
@@ -62,7 +62,7 @@ func (s *Session) checkWelcome(a hello, to Peer) (terms, error) {
 	case a.Kind == 0 || a.Kind != a.Entity.Kind() || a.GID == 0:
 		return terms{}, wire.Malformed.Errorf("invalid sender of the welcome: entity %v, kind %v, gid %v", a.Entity, a.Kind, a.GID)
 	case !to.Entity.IsZero() && a.Entity != to.Entity, to.GID != 0 && a.GID != to.GID:
-		return terms{}, wire.WrongPeer.Errorf("%v/%v answered at an address of %v", a.Entity, a.GID, to)
+		return terms{}, wire.WrongPeer.Errorf("%v/%v replied at an address of %v", a.Entity, a.GID, to)
 	}
 	if err := wire.ParseBody(a.body, &w, false); err != nil {
 		return terms{}, err

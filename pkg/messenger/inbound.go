@@ -37,7 +37,7 @@ func (in *inbound) put(s *Session, p Peer, who *wire.Who) (old *Session, err err
 		s.key.proof = who.Key
 		in.proven[unproven]++
 	} else if in.proven[unproven] > 0 {
-		return nil, wire.Denied.Errorf("%v has proven its key before, and must do so again", p)
+		return nil, wire.Denied.Errorf("%v has authenticated before, and must do so again", p)
 	}
 	if old = in.by[s.key]; old == nil {
 		old = in.by[unproven]

@@ -167,7 +167,7 @@ func (m *Message) Reply(r *Message) error {
 	r.Flags = r.Flags&wire.Failed | wire.Reply
 	err := m.session.send(r, nil)
 	if err == ErrTooLarge && r.Flags&wire.Failed == 0 {
-		refusal := wire.TooLarge.Errorf("the answer has %d bytes", r.size())
+		refusal := wire.TooLarge.Errorf("the reply has %d bytes", r.size())
 		m.session.send(&Message{Header: wire.Header{Type: m.Type, Request: m.Request, Flags: wire.Reply | wire.Failed}, Body: errorBody(refusal)}, nil)
 	}
 	return err

@@ -35,7 +35,7 @@ type Party struct {
 }
 
 // ErrUnproven is the error for a session whose peer is required to authenticate and has not.
-var ErrUnproven = errors.New("it has not proven that it belongs to this cluster")
+var ErrUnproven = errors.New("it has not authenticated as a member of this cluster")
 
 // validate returns an error if the party's key is missing or does not match the messenger's gid.
 func (p *Party) validate(e wire.Entity, gid wire.GID) error {
@@ -45,7 +45,7 @@ func (p *Party) validate(e wire.Entity, gid wire.GID) error {
 	case p.Key.IsZero():
 		return errors.New("auth: the key is missing")
 	case e.Kind() == wire.Client && gid != auth.GID(p.Key.Public(), p.Salt):
-		return errors.New("auth: the gid does not follow from the key and the salt")
+		return errors.New("auth: the gid is not derived from the key and the salt")
 	}
 	return nil
 }

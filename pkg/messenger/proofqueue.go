@@ -51,7 +51,7 @@ func (q *proofQueue) leave(turn chan struct{}) error {
 		return nil
 	}
 	q.waiting = slices.Delete(q.waiting, at, at+1)
-	return wire.Busy.Errorf("too many peers prove their keys at once: dial again")
+	return wire.Busy.Errorf("too many peers are authenticating at once: dial again")
 }
 
 // end lets the newest waiting goroutine proceed, if there is one.

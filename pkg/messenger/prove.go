@@ -79,7 +79,7 @@ func (s *Session) checkAnswer(greeted auth.Handshake, a hello, to Peer, t *terms
 		t.who, err = party.check(a.Entity, channel.Peer, proof.Ticket)
 	}
 	if err == nil && t.who.Claims.Entity == "" && party.insistsOn(to.Entity) {
-		err = errors.New("it has shown no ticket")
+		err = errors.New("it presented no ticket")
 	}
 	if err != nil {
 		return fmt.Errorf("%v at %s: %w: %w", to, s.conn.Remote(), ErrUnproven, err)
@@ -161,10 +161,10 @@ func (s *Session) readGreeting(a hello, t *terms) (auth.Handshake, error) {
 	party := s.m.cfg.Auth
 	met, key, proof, err := auth.Meet(party.Key, a.message, a.bulk)
 	if err != nil {
-		return met, wire.Malformed.Errorf("the proof of %v's key: %v", a.Entity, err)
+		return met, wire.Malformed.Errorf("authenticate %v: %v", a.Entity, err)
 	}
 	if a.Kind == wire.Client && auth.GID(key, proof.Salt) != a.GID {
-		return met, wire.NoAccess.Errorf("the gid of %v does not follow from its key", a.Entity)
+		return met, wire.NoAccess.Errorf("the gid of %v is not derived from its key", a.Entity)
 	}
 	if t.who, err = party.check(a.Entity, key, proof.Ticket); err != nil {
 		return met, wire.NoAccess.Errorf("%v: %v", a.Entity, err)
@@ -235,7 +235,7 @@ func (m *Messenger) checkDemand(p Peer, c wire.Class, who *wire.Who) error {
 	case m.cfg.Auth.Starting != nil && m.cfg.Auth.Starting():
 		return wire.Busy.Errorf("%v is starting, and does not know yet whether %v needs a key", m.cfg.Entity, p.Entity)
 	case who != nil:
-		return wire.NoAccess.Errorf("%v has shown a key, but no ticket for it", p.Entity)
+		return wire.NoAccess.Errorf("%v presented a key, but no ticket for it", p.Entity)
 	}
 	return wire.WantsKey(p.Entity)
 }
@@ -259,7 +259,7 @@ func (s *Session) recheck() {
 	if s.link == nil {
 		err := s.m.checkDemand(s.peer, s.class, s.who)
 		if err == nil && s.who != nil && s.channel == nil && s.m.demands(s.peer, s.class) {
-			err = wire.Replaced.Errorf("by one that is sealed, as soon as %v dials again", s.peer)
+			err = wire.Replaced.Errorf("by an encrypted session, as soon as %v dials again", s.peer)
 		}
 		if err != nil {
 			s.endWithReason(err)

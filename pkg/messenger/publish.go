@@ -214,7 +214,7 @@ func (s *subscriber) read() error {
 	}
 	if !fr.command {
 		if len(b) == 0 || b[0] > 1 {
-			return errors.New("expected a subscription or its end")
+			return errors.New("expected a subscribe or unsubscribe message")
 		}
 		return s.subscribe(b[1:], b[0] == 1)
 	}

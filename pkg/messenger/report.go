@@ -111,7 +111,7 @@ func (r *reporter) run() {
 		if time.Since(began) > r.m.limits.RedialMax {
 			pause.reset()
 		}
-		r.m.logger.Debug("connection for reports ended", "peer", r.to, "err", err)
+		r.m.logger.Debug("report connection closed", "peer", r.to, "err", err)
 		if !pause.wait(r.ctx.Done(), nil) {
 			r.mu.Lock()
 			r.ended = true
@@ -166,7 +166,7 @@ func (r *reporter) listen(c Conn) error {
 			return err
 		}
 		if !fr.command {
-			return errors.New("unexpected message from a receiver of reports")
+			return errors.New("unexpected message from a report receiver")
 		}
 		answer, err := commandReply(b)
 		if err != nil {

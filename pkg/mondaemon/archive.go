@@ -72,7 +72,7 @@ func (a *archive) run(done <-chan struct{}) {
 		a.wakeUp()
 		if err.Error() != a.warning {
 			a.warning = err.Error()
-			a.log.Warn("cannot archive the cluster log; the newest lines wait in memory", "err", err)
+			a.log.Warn("cannot archive the cluster log; keeping the newest lines in memory", "err", err)
 		}
 	}
 }

@@ -22,18 +22,18 @@ func clusterCommand() *cobra.Command {
 	var keys bool
 	cmd := &cobra.Command{
 		Use:   "new-cluster NAME=HOST[:PORT]...",
-		Short: "Write the cluster file of a new cluster, and its keys",
-		Long: `Write the cluster file of a new cluster: its fsid, and for each monitor its addresses and its store.
+		Short: "Write the cluster file and keys for a new cluster",
+		Long: `Write the cluster file for a new cluster: its fsid, and each monitor's addresses and store.
 
-Each monitor listens on three consecutive ports. PORT is the first of them; default 7100.
+Each monitor listens on three consecutive ports, starting at PORT (default 7100).
 
-With --keys, three keyring files lie beside the cluster file zeph.yaml:
+With --keys, three keyring files are written next to the cluster file zeph.yaml:
 
-  zeph.mon.keyring                   for the hosts of monitors alone: who has it controls the cluster
-  zeph.client.admin.keyring          for administrators; programs that find it use it
-  zeph.client.bootstrap-osd.keyring  for the hosts of OSDs, which get keys of their own with it
+  zeph.mon.keyring                   only for monitor hosts: anyone who has it controls the cluster
+  zeph.client.admin.keyring          for administrators; clients use it if they find it
+  zeph.client.bootstrap-osd.keyring  for OSD hosts, which use it to register their own keys
 
-Clients without a key are served, too. With --auth cephx, they are not, and neither are daemons.`,
+Clients without a key are still served. With --auth cephx, all clients and daemons must authenticate.`,
 		Example: "  zeph-mon new-cluster --auth cephx --cluster zeph.yaml a=10.0.0.1 b=10.0.0.2 c=10.0.0.3",
 		Args:    cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -57,17 +57,17 @@ Clients without a key are served, too. With --auth cephx, they are not, and neit
 			case made:
 				fmt.Fprintf(cmd.OutOrStdout(), "cluster %v, monitors %s, in %s\n", c.FSID, strings.Join(args, " "), k.Cluster)
 			default:
-				fmt.Fprintf(cmd.OutOrStdout(), "%s exists already and was not changed\n", k.Cluster)
+				fmt.Fprintf(cmd.OutOrStdout(), "%s already exists and was not changed\n", k.Cluster)
 			}
 			return nil
 		},
 	}
 	f := cmd.Flags()
 	f.StringVar(&k.Cluster, "cluster", "zeph.yaml", "the `file` to write")
-	f.BoolVar(&k.Keep, "keep", false, "do not fail if files exist; they are not changed, and missing ones are added")
-	f.BoolVar(&keys, "keys", false, "also draw the keys of the cluster")
-	f.StringVar(&k.auth, "auth", lax, "cephx: daemons and clients must have keys; implies --keys. none: they may")
-	f.StringVar(&k.Dir, "keyring", "", "`folder` for the keyrings of monitors and administrators; default: that of the cluster file")
+	f.BoolVar(&k.Keep, "keep", false, "keep existing files instead of failing, and add the missing ones")
+	f.BoolVar(&keys, "keys", false, "also generate the cluster's keys")
+	f.StringVar(&k.auth, "auth", lax, "cephx: daemons and clients must authenticate (implies --keys); none: keys are optional")
+	f.StringVar(&k.Dir, "keyring", "", "`directory` for the monitor and administrator keyrings; default: the cluster file's directory")
 	return cmd
 }
 

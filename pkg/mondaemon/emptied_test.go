@@ -135,7 +135,7 @@ func TestEmptiedMonitor(t *testing.T) {
 	t.Parallel()
 	m := newTrio(t)
 	m.start("b", "a")
-	m.until("a", "waits for the other monitors", "mon.c")
+	m.until("a", "waiting for the other monitors", "mon.c")
 	m.never("a b", leads)
 	m.start("c")
 	m.until("a b c", leads)

@@ -70,7 +70,7 @@ func parseIdentity(text string) (id identity, err error) {
 		return id, errors.New("it does not belong to a monitor")
 	}
 	if f, ok := strings.CutPrefix(lines[1], "format "); !ok || f != format && f != formatFeatures {
-		return id, fmt.Errorf("%.40q: this program knows format 1 and format 2", lines[1])
+		return id, fmt.Errorf("%.40q: this release supports format 1 and format 2", lines[1])
 	}
 	for _, line := range lines[2:] {
 		key, value, _ := strings.Cut(line, " ")
@@ -109,7 +109,7 @@ func readIdentity(dir string) (identity, error) {
 	file := filepath.Join(dir, identityName)
 	text, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
-		return identity{}, fmt.Errorf("folder %s: it has no data of a monitor: zeph-mon mkfs creates it", dir)
+		return identity{}, fmt.Errorf("directory %s: it contains no monitor data: zeph-mon mkfs creates it", dir)
 	}
 	if err != nil {
 		return identity{}, err
@@ -130,11 +130,11 @@ func (id identity) write(dir string) error {
 func (id identity) check(dir, name string, fsid, store osdmap.UUID) error {
 	switch {
 	case id.fsid != fsid:
-		return fmt.Errorf("folder %s: it belongs to cluster %v, not %v", dir, id.fsid, fsid)
+		return fmt.Errorf("directory %s: it belongs to cluster %v, not %v", dir, id.fsid, fsid)
 	case id.name != name:
-		return fmt.Errorf("folder %s: it belongs to mon.%s, not mon.%s", dir, id.name, name)
+		return fmt.Errorf("directory %s: it belongs to mon.%s, not mon.%s", dir, id.name, name)
 	case !store.IsZero() && id.store != store && id.replaces != store:
-		return fmt.Errorf("folder %s: its store is %v, but the cluster file has %v for mon.%s", dir, id.store, store, name)
+		return fmt.Errorf("directory %s: its store is %v, but the cluster file has %v for mon.%s", dir, id.store, store, name)
 	}
 	return nil
 }

@@ -41,7 +41,7 @@ func (k *keyFlags) write(stdout io.Writer) error {
 	}
 	made, err := k.Write()
 	if errors.Is(err, fs.ErrExist) {
-		return fmt.Errorf("%w: it may belong to a running cluster; --keep leaves it as it is, and adds the files that are missing", err)
+		return fmt.Errorf("%w: it may belong to a running cluster; --keep leaves it alone and adds the missing files", err)
 	}
 	if err == nil && made > 0 {
 		files := k.Files()
@@ -57,15 +57,15 @@ func keysCommand() *cobra.Command {
 	k := keyFlags{auth: lax}
 	cmd := &cobra.Command{
 		Use:   "new-keys --out DIR",
-		Short: "Draw keys for a cluster that has none",
-		Long: `Draw keys for a cluster that has none, and write them into a folder.
+		Short: "Generate keys for a cluster that has none",
+		Long: `Generate keys for a cluster that has none, and write them to a directory.
 
-Copy the monitors' keyring beside the cluster file of each monitor, and restart the monitors one by one. Then copy
-that of client.bootstrap-osd beside the cluster file of each OSD, and restart the OSDs.`,
+Copy the monitors' keyring next to each monitor's cluster file, and restart the monitors one at a time. Then copy
+the client.bootstrap-osd keyring next to each OSD's cluster file, and restart the OSDs.`,
 		Args: daemon.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if k.Dir == "" {
-				return daemon.Usage(errors.New("--out: expected a folder"))
+				return daemon.Usage(errors.New("--out: expected a directory"))
 			}
 			if err := durable.MkdirAll(k.Dir, 0o700); err != nil {
 				return err
@@ -75,8 +75,8 @@ that of client.bootstrap-osd beside the cluster file of each OSD, and restart th
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&k.Dir, "out", "", "the `folder` to write to")
-	f.StringVar(&k.Cluster, "cluster", "zeph.yaml", "the cluster `file`, whose name the names of the keyring files begin with")
-	f.BoolVar(&k.Keep, "keep", false, "do not fail if files exist; they are not changed, and missing ones are added")
+	f.StringVar(&k.Dir, "out", "", "the `directory` to write to")
+	f.StringVar(&k.Cluster, "cluster", "zeph.yaml", "the cluster `file`, whose name is the prefix of the keyring file names")
+	f.BoolVar(&k.Keep, "keep", false, "keep existing files instead of failing, and add the missing ones")
 	return cmd
 }

@@ -16,7 +16,7 @@ const loginTime = 8 * time.Second
 
 // checkLogin verifies a login with the token's issuer and returns the result as an event.
 func checkLogin(ctx context.Context, c *login.Checker, e mon.CheckLogin) core.Event {
-	ctx, cancel := context.WithTimeoutCause(ctx, loginTime, errors.New("the issuer takes too long; try again"))
+	ctx, cancel := context.WithTimeoutCause(ctx, loginTime, errors.New("the issuer took too long; try again"))
 	defer cancel()
 	var trusted []login.Trust
 	for _, t := range e.Trusted {

@@ -21,7 +21,7 @@ func Main() int { return daemon.Main(Command()) }
 func Command() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "zeph-mon",
-		Short: "A monitor of Zeph",
+		Short: "Zeph's monitor daemon",
 		RunE:  daemon.OneOf,
 	}
 	root.AddCommand(clusterCommand(), keysCommand(), mkfsCommand(), runCommand(), recoverCommand(), daemon.CheckCommand("control"))

@@ -22,13 +22,13 @@ func mkfsCommand() *cobra.Command {
 	join := false
 	cmd := &cobra.Command{
 		Use:   "mkfs",
-		Short: "Create the data folder of a monitor",
-		Long: `Create the data folder of a monitor.
+		Short: "Create a monitor's data directory",
+		Long: `Create a monitor's data directory.
 
-The cluster file must name the store of each monitor, because all monitors of a new cluster vote. If a
-monitor finds out that its cluster exists already, it joins as a new member. So to replace a folder that was
-lost, use the unchanged cluster file. With --join, the folder is for a monitor that is added to an existing
-cluster. The monitor gets a store of its own, and zeph mon add then makes it a member.`,
+The cluster file must name every monitor's store, because all monitors of a new cluster vote. A monitor that finds
+that its cluster already exists joins it as a new member, so to replace a lost directory, use the unchanged cluster
+file. With --join, the directory is for a monitor that will be added to an existing cluster. That monitor gets a
+new store, and zeph mon add then makes it a member.`,
 		Args: daemon.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := s.validate(); err != nil {
@@ -42,7 +42,7 @@ cluster. The monitor gets a store of its own, and zeph mon add then makes it a m
 		},
 	}
 	s.flags(cmd.Flags())
-	cmd.Flags().BoolVar(&join, "join", false, "create the folder of a monitor that joins an existing cluster")
+	cmd.Flags().BoolVar(&join, "join", false, "create the directory for a monitor that joins an existing cluster")
 	return cmd
 }
 
@@ -57,7 +57,7 @@ func (s *settings) mkfs(join bool, make makeFunc) (identity, error) {
 	id := identity{fsid: cluster.FSID, name: s.name, store: m.Store}
 	if join {
 		if !m.Store.IsZero() {
-			return id, fmt.Errorf("cluster file %s: mon.%s: its store %v belongs to another folder, and the votes in that folder would be lost: remove the store from the line, and mkfs --join chooses a new one", s.Cluster, s.name, m.Store)
+			return id, fmt.Errorf("cluster file %s: mon.%s: its store %v belongs to another directory, and the votes in that directory would be lost: remove the store from the line, and mkfs --join chooses a new one", s.Cluster, s.name, m.Store)
 		}
 		id.store = world.NewUUID()
 	}
@@ -71,7 +71,7 @@ func (s *settings) mkfs(join bool, make makeFunc) (identity, error) {
 		return id, err
 	}
 	if old, err := readIdentity(s.Data); err == nil {
-		return id, fmt.Errorf("folder %s: it has the data of a monitor already: mon.%s, cluster %v", s.Data, old.name, old.fsid)
+		return id, fmt.Errorf("directory %s: it already contains a monitor's data: mon.%s, cluster %v", s.Data, old.name, old.fsid)
 	} else if _, there := os.Stat(filepath.Join(s.Data, identityName)); !errors.Is(there, fs.ErrNotExist) {
 		return id, err
 	}

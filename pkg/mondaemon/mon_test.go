@@ -108,7 +108,7 @@ func TestLifeOfAMonitor(t *testing.T) {
 	if out, code := zephMon(t, with("mkfs")...); code != 0 || !strings.Contains(out, "mon.a: store "+store) {
 		t.Fatalf("mkfs: exit code %d: %s", code, out)
 	}
-	if out, code := zephMon(t, with("mkfs")...); code != 1 || !strings.Contains(out, "it has the data of a monitor already") {
+	if out, code := zephMon(t, with("mkfs")...); code != 1 || !strings.Contains(out, "it already contains a monitor's data") {
 		t.Errorf("mkfs again: exit code %d: %s", code, out)
 	}
 
@@ -124,12 +124,12 @@ func TestLifeOfAMonitor(t *testing.T) {
 		args []string
 		want string
 	}{
-		{"twice, at other addresses", with("run", "--listen", "control=tcp://127.0.0.1:0", "--listen", "bulk=tcp://127.0.0.1:0", "--listen", "hints=tcp://127.0.0.1:0"), "another process uses this folder"},
+		{"twice, at other addresses", with("run", "--listen", "control=tcp://127.0.0.1:0", "--listen", "bulk=tcp://127.0.0.1:0", "--listen", "hints=tcp://127.0.0.1:0"), "another process is using this directory"},
 		{"another cluster", []string{"run", "--name", "a", "--data", data, "--cluster", clusterFile(t, dir, "7f1c0a52-3a0c-4cc8-b1f0-6f4f2c1f8a11", store)}, "it belongs to cluster " + fsid},
 		{"another store", []string{"run", "--name", "a", "--data", data, "--cluster", clusterFile(t, dir, fsid, "0b000000-0000-4000-8000-000000000001")}, "its store is " + store},
 		{"a monitor that is not in the file", []string{"run", "--name", "b", "--data", data, "--cluster", file}, "mon.b is missing"},
 		{"a new folder for an old store", []string{"mkfs", "--join", "--name", "a", "--data", data + "2", "--cluster", file}, "mkfs --join chooses a new one"},
-		{"recover a running one", with("recover", "--yes"), "another process uses this folder"},
+		{"recover a running one", with("recover", "--yes"), "another process is using this directory"},
 	} {
 		if out, code := zephMon(t, c.args...); code != 1 || !strings.Contains(out, c.want) {
 			t.Errorf("%s: exit code %d, %q is not in: %s", c.name, code, c.want, out)
@@ -171,7 +171,7 @@ func TestFolderGone(t *testing.T) {
 	if err := os.RemoveAll(data); err != nil {
 		t.Fatal(err)
 	}
-	if err := p.cmd.Wait(); p.cmd.ProcessState.ExitCode() != 1 || !strings.Contains(p.logged(), "the next start would not find") {
+	if err := p.cmd.Wait(); p.cmd.ProcessState.ExitCode() != 1 || !strings.Contains(p.logged(), "would be gone at the next start") {
 		t.Errorf("%v: %s", err, p.logged())
 	}
 }
@@ -201,7 +201,7 @@ func TestUnknownFormat(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "monitor"), []byte(text), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if out, code := zephMon(t, "run", "--name", "a", "--data", dir, "--cluster", file); code != 1 || !strings.Contains(out, "this program knows format 1") {
+	if out, code := zephMon(t, "run", "--name", "a", "--data", dir, "--cluster", file); code != 1 || !strings.Contains(out, "this release supports format 1") {
 		t.Errorf("exit code %d: %s", code, out)
 	}
 }

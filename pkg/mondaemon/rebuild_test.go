@@ -155,7 +155,7 @@ func TestAllMonitorsLost(t *testing.T) {
 	l.write("later", "after")
 
 	l.must(l.Stop(t.Context(), "mon.a"))
-	if out, code := zephMon(t, "recover", "--name", "a", "--data", l.folder("mon.a"), "--cluster", l.ClusterFile(), "--yes"); code != 1 || !strings.Contains(out, "mon.b still runs") {
+	if out, code := zephMon(t, "recover", "--name", "a", "--data", l.folder("mon.a"), "--cluster", l.ClusterFile(), "--yes"); code != 1 || !strings.Contains(out, "mon.b is still running") {
 		t.Errorf("recovered beside others: exit code %d: %s", code, out)
 	}
 	l.must(l.Stop(t.Context(), "mon.b"))
@@ -287,7 +287,7 @@ func (l *lostMons) excluded(names ...string) {
 		}
 		for i, cmd := range all {
 			var exit *exec.ExitError
-			if err := cmd.Wait(); !errors.As(err, &exit) || !strings.Contains(cmd.Stderr.(*bytes.Buffer).String(), "must not run from it any more") {
+			if err := cmd.Wait(); !errors.As(err, &exit) || !strings.Contains(cmd.Stderr.(*bytes.Buffer).String(), "must no longer run from it") {
 				l.t.Errorf("mon.%s: %v: %s", names[i], err, cmd.Stderr)
 			}
 		}

@@ -30,24 +30,25 @@ func recoverCommand() *cobra.Command {
 	r := new(recovery)
 	cmd := &cobra.Command{
 		Use:   "recover [--backup FILE] [--from-osds OSD...]",
-		Short: "Make a monitor the only one when most or all monitors are lost for good",
-		Long: `Make a monitor the only one when so many monitors are lost for good that the rest cannot agree on anything.
+		Short: "Continue with a single monitor after most or all monitors are permanently lost",
+		Long: `Continue with a single monitor after so many monitors are permanently lost that there can be no quorum.
 
-Stop every monitor first: recover refuses to run while another one answers. Choose one folder, that of the
-monitor which was up to date last. What only the others had agreed on is lost. Recover the folder, start the
-monitor, remove the others with zeph mon rm, and add new monitors: zeph-mon mkfs --join, zeph mon add. Never
-start one of the others from its old folder: together they would form a second cluster.
+Stop every monitor first: recover does not run while another monitor is responding. Choose one directory, from the
+monitor that was most recently up to date. Anything that only the other monitors had committed is lost. Recover
+the directory, start the monitor, remove the others with zeph mon rm, and add new monitors with
+zeph-mon mkfs --join and zeph mon add. Never start any of the others from its old directory, because together they
+would form a second cluster.
 
-With --from-osds the maps, pools, rules and settings come from OSDs. Use it when all monitors are lost, or
-when their folders come from an old backup. It creates the monitor's folder if there is none. Name as many
-folders of OSDs as possible, or files that zeph-osd export-maps wrote on other hosts. The OSDs may run.
+With --from-osds, the maps, pools, rules and settings come from the OSDs. Use it when all monitors are lost, or
+when their directories come from an old backup. It creates the monitor's directory if necessary. List as many OSD
+directories as possible, or files that zeph-osd export-maps wrote on other hosts. The OSDs can keep running.
 
-With --backup the keys of clients, the cluster log, the maps and the settings come from a file of zeph mon backup.
-It creates the monitor's folder, which must not exist. If the maps have changed since the backup, the OSDs have
-newer ones: also use --from-osds, which takes the maps from them. Otherwise health reports MON_OLD_STATE, and the
-folder has to be recovered again with --from-osds.
+With --backup, the client keys, cluster log, maps and settings come from a file written by zeph mon backup. It
+creates the monitor's directory, which must not exist yet. If the maps have changed since the backup, add
+--from-osds to take the newer maps from the OSDs. Otherwise health reports MON_OLD_STATE, and the directory has to
+be recovered again with --from-osds.
 
-Without --yes the command only reports what it would do.`,
+Without --yes, the command only reports what it would do.`,
 		Example: `  zeph-mon recover --name a --data /var/lib/zeph/mon.a --cluster zeph.yaml --yes
   zeph-mon recover --from-osds --name a --data /var/lib/zeph/mon.a --cluster zeph.yaml /var/lib/zeph/osd.* host2/*.maps`,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -59,8 +60,8 @@ Without --yes the command only reports what it would do.`,
 	}
 	r.flags(cmd.Flags())
 	cmd.Flags().BoolVar(&r.fromOSDs, "from-osds", false, "take the maps and settings from the named OSDs")
-	cmd.Flags().StringVar(&r.backup, "backup", "", "take keys, cluster log, maps and settings from a `file` of zeph mon backup")
-	cmd.Flags().BoolVar(&r.yes, "yes", false, "recover, instead of only reporting")
+	cmd.Flags().StringVar(&r.backup, "backup", "", "take keys, cluster log, maps and settings from a `file` written by zeph mon backup")
+	cmd.Flags().BoolVar(&r.yes, "yes", false, "perform the recovery instead of only reporting it")
 	cmd.Flags().StringVarP(&r.output, "output", "o", "text", "`format` of the report: text, json")
 	return cmd
 }
@@ -78,7 +79,7 @@ func (r *recovery) check(args []string) error {
 	errs := []error{r.validate()}
 	switch {
 	case r.fromOSDs && len(args) == 0:
-		errs = append(errs, errors.New("--from-osds: expected folders of OSDs, or files of zeph-osd export-maps"))
+		errs = append(errs, errors.New("--from-osds: expected OSD directories, or files from zeph-osd export-maps"))
 	case !r.fromOSDs && len(args) > 0:
 		errs = append(errs, fmt.Errorf("unexpected argument %q: OSDs are read only with --from-osds", args[0]))
 	}
@@ -136,7 +137,7 @@ func (r *recovery) run(ctx context.Context, out io.Writer, args []string) error 
 		return next, err
 	})
 	if errors.Is(err, consensus.ErrDamaged) && r.fromOSDs {
-		return fmt.Errorf("%w; move the folder away: recover then creates a new one, and only the cluster log is lost", err)
+		return fmt.Errorf("%w; move the directory away: recover then creates a new one, and only the cluster log is lost", err)
 	}
 	if err != nil {
 		return err
@@ -161,7 +162,7 @@ func (r *recovery) othersStopped(ctx context.Context, cluster *world.Cluster) er
 		asking.Go(func() {
 			who, _, err := r.AskAt(ctx, m.Control, wire.TypePing, &wire.Ping{}, &wire.Pong{})
 			if err == nil {
-				errs[i] = fmt.Errorf("recover mon.%s: %v still runs at %s: stop all other monitors first, or there would be two clusters", r.name, who, m.Control)
+				errs[i] = fmt.Errorf("recover mon.%s: %v is still running at %s: stop all other monitors first, or there would be two clusters", r.name, who, m.Control)
 			}
 		})
 	}
@@ -173,7 +174,7 @@ func (r *recovery) othersStopped(ctx context.Context, cluster *world.Cluster) er
 // state.
 func (r *recovery) readBackup(cluster *world.Cluster) (*mon.State, error) {
 	if _, err := os.Stat(filepath.Join(r.Data, identityName)); err == nil {
-		return nil, fmt.Errorf("folder %s exists, and may have a newer state than the backup: recover it without --backup, or move it away", r.Data)
+		return nil, fmt.Errorf("directory %s exists, and may have a newer state than the backup: recover it without --backup, or move it away", r.Data)
 	}
 	text, err := os.ReadFile(r.backup)
 	if err != nil {

@@ -84,7 +84,7 @@ func (r *report) writeOSDs(b *strings.Builder) {
 	}
 	fmt.Fprintf(b, "newest map: epoch %d, with pools %s\n", r.Found, strings.Join(r.Pools, ", "))
 	if r.Settings == nil {
-		b.WriteString("settings: these OSDs do not store them, because their release is too old; all settings have their defaults again, unless the monitor's folder has them\n")
+		b.WriteString("settings: not stored by these OSDs, whose release is too old; all settings revert to their defaults unless the monitor's directory has them\n")
 	} else {
 		fmt.Fprintf(b, "settings: %d\n", *r.Settings)
 	}
@@ -93,6 +93,6 @@ func (r *report) writeOSDs(b *strings.Builder) {
 		for _, id := range r.Missing {
 			names = append(names, id.String())
 		}
-		fmt.Fprintf(b, "not read: %s. If one of them has newer maps, it cannot join again with its data: add it to the command if you can\n", strings.Join(names, ", "))
+		fmt.Fprintf(b, "not read: %s. If one of them has newer maps, it cannot rejoin with its data: add it to the command if you can\n", strings.Join(names, ", "))
 	}
 }

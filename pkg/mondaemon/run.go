@@ -27,7 +27,7 @@ func runCommand() *cobra.Command {
 	s, first := new(settings), false
 	cmd := &cobra.Command{
 		Use:   "run",
-		Short: "Run the monitor whose data is in the folder",
+		Short: "Run the monitor from its data directory",
 		Args:  daemon.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := s.validate(); err != nil {
@@ -45,7 +45,7 @@ func runCommand() *cobra.Command {
 		},
 	}
 	s.flags(cmd.Flags())
-	cmd.Flags().BoolVar(&first, "mkfs", false, "create the folder first if it does not exist: for a new cluster, or to replace a lost folder")
+	cmd.Flags().BoolVar(&first, "mkfs", false, "create the directory first if it does not exist: for a new cluster, or to replace a lost directory")
 	return cmd
 }
 
@@ -67,7 +67,7 @@ func (s *settings) run(ctx context.Context, stdout, stderr io.Writer) error {
 		if err2 != nil {
 			return errors.Join(err, err2)
 		}
-		s.Logger(stderr).Warn("the cluster exists already, but this folder is new: the monitor joins as a new member", "mon", s.name, "old", id.replaces.String(), "new", id.store.String(), "why", err)
+		s.Logger(stderr).Warn("the cluster already exists, but this directory is new: joining as a new member", "mon", s.name, "old", id.replaces.String(), "new", id.store.String(), "why", err)
 	}
 }
 

@@ -40,7 +40,7 @@ func (s *settings) validate() error {
 // monitors.
 func checkName(name string) error {
 	if _, err := wire.ParseEntity("mon." + name); err != nil || strings.ContainsAny(name, "/\n") {
-		return fmt.Errorf("%q: expected a short name without spaces and slashes, such as a", name)
+		return fmt.Errorf("%q: expected a short name without spaces or slashes, such as a", name)
 	}
 	return nil
 }

@@ -138,7 +138,7 @@ func (o *Objecter) unreachedText(to core.Dest) string {
 	for _, a := range to.Addrs {
 		if a.Name == dataOfOSDs {
 			lost := (o.now.Mono - p.lostSince) / time.Second
-			return fmt.Sprintf("; nothing has reached it at %s for %d s: look at the network and firewalls between it and this machine", strings.TrimPrefix(a.Addr, "tcp://"), lost)
+			return fmt.Sprintf("; nothing has reached it at %s for %d s: check the network and firewalls between it and this machine", strings.TrimPrefix(a.Addr, "tcp://"), lost)
 		}
 	}
 	return ""

@@ -133,7 +133,7 @@ func (o *Objecter) mapsAnswered(c *call, ev core.Answered) {
 	ms.call = 0
 	reply, ok := ev.Body.(*wire.GetMapsReply)
 	if ev.Err == nil && !ok {
-		ev.Err = fmt.Errorf("it answers with %T", ev.Body)
+		ev.Err = fmt.Errorf("unexpected reply of type %T", ev.Body)
 	}
 	had, err := o.epoch(), ev.Err
 	if err == nil {
@@ -240,7 +240,7 @@ func (o *Objecter) takePart(reply *wire.GetMapsReply, bulk []byte) error {
 		return fmt.Errorf("osdmap e%d: %w", reply.Epoch, err)
 	}
 	if fsid := o.cfg.FSID; !fsid.IsZero() && m.FSID() != fsid {
-		return fmt.Errorf("osdmap is of cluster %v, not %v", m.FSID(), fsid)
+		return fmt.Errorf("the osdmap belongs to cluster %v, not %v", m.FSID(), fsid)
 	}
 	if m.Epoch() <= o.epoch() {
 		return nil
@@ -261,7 +261,7 @@ func (o *Objecter) takeChanges(changes [][]byte) {
 			err = o.install(step.Map)
 		}
 		if err != nil {
-			o.emit(core.Log{Level: core.Warn, Message: "change of the osdmap dropped", Args: []any{"epoch", o.epoch(), "err", err}})
+			o.emit(core.Log{Level: core.Warn, Message: "osdmap change dropped", Args: []any{"epoch", o.epoch(), "err", err}})
 			return
 		}
 	}

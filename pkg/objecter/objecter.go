@@ -151,7 +151,7 @@ func (o *Objecter) received(ev core.Received) {
 		o.learnEpoch(body.Newest)
 	default:
 		if ev.Request != 0 {
-			o.emit(core.Fail{To: ev.Request, Epoch: o.epoch(), Err: wire.NoHandler.Errorf("a client answers no requests")})
+			o.emit(core.Fail{To: ev.Request, Epoch: o.epoch(), Err: wire.NoHandler.Errorf("a client does not serve requests")})
 		}
 	}
 }

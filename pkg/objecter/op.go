@@ -163,7 +163,7 @@ func (op *op) check() error {
 		return nil
 	}
 	if op.obj.Name == "" {
-		return wire.Malformed.Errorf("an object's name is empty")
+		return wire.Malformed.Errorf("the object name is empty")
 	}
 	return nil
 }
@@ -233,7 +233,7 @@ func (o *Objecter) giveUp(op *op, reason error) {
 		o.finish(op, Done{Err: fmt.Errorf("%w: %w; %w", ErrUnknown, reason, detail)})
 		return
 	case op.loggedOut && len(op.calledPeers) == 0 && reason == ErrTimeout:
-		o.finish(op, Done{Err: wire.NoAccess.Errorf("no new ticket came in time, and %v answered: %v", op.lastErrorBy, op.lastError)})
+		o.finish(op, Done{Err: wire.NoAccess.Errorf("no new ticket arrived in time, and %v replied: %v", op.lastErrorBy, op.lastError)})
 		return
 	}
 	o.finish(op, Done{Err: fmt.Errorf("%w: %w", reason, detail)})
@@ -245,9 +245,9 @@ func (o *Objecter) describe(op *op) string {
 	case op.why != "":
 		return "waits: " + op.why
 	case op.queued:
-		return "waits in the queue: too many operations are under way"
+		return "queued: too many operations are in flight"
 	case op.sends > 0 && len(op.calledPeers) == 0 && op.lastError != nil:
-		return fmt.Sprintf("%v answered: %v", op.lastErrorBy, op.lastError)
+		return fmt.Sprintf("%v replied: %v", op.lastErrorBy, op.lastError)
 	case op.sends > 0 && op.kind.forMons():
 		return fmt.Sprintf("no answer from %v", op.sentTo.Entity)
 	case op.sends > 0:

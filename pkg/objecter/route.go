@@ -7,6 +7,7 @@ import (
 	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/placement"
+	"zeph/pkg/units"
 	"zeph/pkg/wire"
 )
 
@@ -79,7 +80,8 @@ func (o *Objecter) route(op *op) route {
 		return route{waitsFor: why, code: code}
 	}
 	if op.pg.Seed >= pool.PGNum {
-		return route{err: wire.Denied.Errorf("pool '%s' has only %d PGs, so %v does not exist", pool.Name, pool.PGNum, op.pg)}
+		return route{err: wire.Denied.Errorf("pool '%s' has only %s, so %v does not exist",
+			pool.Name, units.CountText(int(pool.PGNum), "PG"), op.pg)}
 	}
 	at := o.maps.mapping(pool, op.pg)
 	if at.ActingPrimary == osdmap.NoOSD || !m.IsUp(at.ActingPrimary) {
@@ -156,7 +158,7 @@ func blockedBy(op *op, m *osdmap.Map, pool *osdmap.Pool) (string, wire.Code) {
 	case m.Has(osdmap.FlagFull):
 		return "the cluster is full", wire.Full
 	case pool.Flags&osdmap.PoolFullQuota != 0:
-		return fmt.Sprintf("pool '%s' is full by its quota", pool.Name), wire.Full
+		return fmt.Sprintf("pool '%s' has reached its quota", pool.Name), wire.Full
 	case pool.Flags&osdmap.PoolFull != 0:
 		return fmt.Sprintf("pool '%s' is full", pool.Name), wire.Full
 	}

@@ -73,7 +73,7 @@ func (g *gate) checkSender(m *core.Received) *wire.Error {
 	case isOSD && m.Who.HasTicket() && g.present(id, m.From.GID):
 		return nil // its sessions may outlive its ticket; if its key is revoked, the monitors mark it down
 	case k.awaited:
-		return wire.Busy.Errorf("%v has just started, and waits for a monitor to tell which keys are valid", g.cfg.ID)
+		return wire.Busy.Errorf("%v has just started and is waiting for a monitor to tell it which keys are valid", g.cfg.ID)
 	case !m.Who.HasTicket():
 		return wire.WantsKey(m.From.Entity)
 	}

@@ -146,7 +146,7 @@ func (l *lifecycle) boot() {
 func (l *lifecycle) notBooted(err error) {
 	l.bootAgain = l.now.Mono + 500*time.Millisecond
 	if refusal(err) {
-		l.exit(fmt.Errorf("osd.%d, store %v: the monitors refuse to mark it up: %w", int32(l.cfg.ID), l.super.Store, err))
+		l.exit(fmt.Errorf("osd.%d, store %v: the monitors rejected its request to be marked up: %w", int32(l.cfg.ID), l.super.Store, err))
 		return
 	}
 	if e := (*wire.Error)(nil); errors.As(err, &e) && e.Text != l.bootWhy {
@@ -189,7 +189,7 @@ func (l *lifecycle) noteOwnState(m *osdmap.Map) transition {
 		return markedDown // this incarnation was up in an earlier osdmap, and a gid is never reused
 	case !is && l.phase == up:
 		l.cfg.Rare.Sometimes("osd is marked down while it runs")
-		l.log(core.Warn, "marked down in the osdmap, though it runs", "epoch", m.Epoch(), "up", known && o.Up)
+		l.log(core.Warn, "marked down in the osdmap while still running", "epoch", m.Epoch(), "up", known && o.Up)
 		return markedDown
 	}
 	return unchanged

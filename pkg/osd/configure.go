@@ -43,7 +43,7 @@ func (s *clusterSettings) keep(r *wire.BeaconReply) {
 	s.kept = row
 	t := new(store.Txn)
 	putBytes(t, settingsKey, row)
-	s.submit(t, func() { s.log(core.Debug, "settings of the cluster stored", "version", r.All.Version) })
+	s.submit(t, func() { s.log(core.Debug, "cluster settings stored", "version", r.All.Version) })
 }
 
 // Shown is the reply to "config show". It lists the settings in effect.

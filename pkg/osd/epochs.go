@@ -40,7 +40,7 @@ func (c *Core) enter(before, t *placement.Table) {
 		// An interval may have ended during the missed epochs. A PG's other members have those maps, so they may be in
 		// a newer interval than the local PG and would never grant it a lease. A new incarnation of this OSD starts a
 		// new interval for all members.
-		c.log(core.Warn, "missed osdmaps while it was up: joins again", "epoch", t.Map().Epoch(), "had", had)
+		c.log(core.Warn, "missed osdmaps while up; rejoining", "epoch", t.Map().Epoch(), "had", had)
 		c.fall()
 	}
 }

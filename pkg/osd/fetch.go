@@ -170,7 +170,7 @@ func (f *fetcher) answered(a core.Answered, ours osdmap.UnixMilli) {
 		f.follower.BeginWhole(first)
 	case !mapsync.SameHistory(r.Made, ours):
 		if a.From.Entity.Kind() != wire.Mon { // reportOutdated logs it for monitors
-			f.log(core.Warn, "changes do not follow our map: not taken", "peer", a.From.Entity, "epoch", tip)
+			f.log(core.Warn, "ignoring osdmap changes that do not follow the local map", "peer", a.From.Entity, "epoch", tip)
 		}
 	default:
 		f.maps.take(r.Changes, a.From)
@@ -190,7 +190,7 @@ func (f *fetcher) answered(a core.Answered, ours osdmap.UnixMilli) {
 func (f *fetcher) failed(a core.Answered) {
 	if e := (*wire.Error)(nil); errors.As(a.Err, &e) && (e.Keys || e.Code == wire.NoAccess) && !f.refused {
 		f.refused = true
-		f.log(core.Warn, "refused, because this OSD has no valid key: see zeph-osd run --help", "peer", a.From.Entity, "err", e)
+		f.log(core.Warn, "rejected because this OSD has no valid key: see zeph-osd run --help", "peer", a.From.Entity, "err", e)
 	}
 	f.takeNewest = f.follower.FetchesWhole() && refusal(a.Err)
 	f.follower.EndWhole()
@@ -212,7 +212,7 @@ func (f *fetcher) addPart(r *wire.GetMapsReply, part []byte) {
 		return
 	}
 	if m.FSID() != f.super.FSID {
-		f.exit(wire.WrongCluster.Errorf("osd.%d belongs to cluster %v, the monitors' is %v", int32(f.cfg.ID), f.super.FSID, m.FSID()))
+		f.exit(wire.WrongCluster.Errorf("osd.%d belongs to cluster %v, but the monitors belong to %v", int32(f.cfg.ID), f.super.FSID, m.FSID()))
 		return
 	}
 	if m.Epoch() > f.maps.newest().Epoch() {

@@ -59,7 +59,7 @@ func (l *lifecycle) reportWait(why string) {
 	}
 	if f.why == "" {
 		l.cfg.Rare.Sometimes("osd waits before it boots again")
-		l.log(core.Warn, "waits before it boots again", "why", why, "epoch", l.epoch())
+		l.log(core.Warn, "waiting before booting again", "why", why, "epoch", l.epoch())
 		f.why = why
 	}
 	if f.sent == 0 || l.now.Mono-f.sent >= waitsEvery {
@@ -75,7 +75,7 @@ func (l *lifecycle) whyWait() string {
 	}
 	since := l.now.Mono - l.falls.last()
 	if left := l.falls.delay() - since; left > 0 {
-		return fmt.Sprintf("it was marked down %d times in %d minutes; boots again in %d s", len(l.falls.at), fallWindow/time.Minute, (left+time.Second-1)/time.Second)
+		return fmt.Sprintf("it was marked down %d times in %d minutes; booting again in %d s", len(l.falls.at), fallWindow/time.Minute, (left+time.Second-1)/time.Second)
 	}
 	if since >= l.falls.maxWait() {
 		return ""

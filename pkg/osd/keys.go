@@ -46,7 +46,7 @@ func (k *keys) check(who *core.Who) *wire.Error {
 	case t.Version == 0: // issued with the cluster key
 		return nil
 	case t.Until != 0 && t.Until <= k.time:
-		return wire.LogInAgain.Errorf("the ticket of %s has ended", t.Entity)
+		return wire.LogInAgain.Errorf("the ticket of %s has expired", t.Entity)
 	case t.Version < k.changed[t.Entity].version:
 		return wire.LogInAgain.Errorf("the key or the caps of %s have changed", t.Entity)
 	}

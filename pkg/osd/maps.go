@@ -98,7 +98,7 @@ func (ms *maps) badChange(who core.Peer, err error) {
 	case errors.Is(err, mapsync.ErrUnreadable):
 		ms.log(core.Warn, "bad map", "peer", who.Entity, "err", err)
 	default:
-		ms.log(core.Error, "a change of the osdmap does not apply", "peer", who.Entity, "err", err)
+		ms.log(core.Error, "an osdmap change does not apply", "peer", who.Entity, "err", err)
 		if who.Entity.Kind() == wire.Mon {
 			ms.exit(fmt.Errorf("osd.%d: the change from %v does not apply to osdmap %d: %w", int32(ms.cfg.ID), who.Entity, ms.newest().Epoch(), err))
 		}
@@ -113,7 +113,7 @@ func (ms *maps) jump(m *osdmap.Map, encoded []byte) {
 		return
 	}
 	if ms.newest().Epoch() > 0 {
-		ms.log(core.Warn, "skips deleted osdmaps", "epoch", ms.newest().Epoch(), "next", m.Epoch())
+		ms.log(core.Warn, "skipping trimmed osdmaps", "epoch", ms.newest().Epoch(), "next", m.Epoch())
 	}
 	t := new(store.Txn)
 	putBytes(t, wholeKey(m.Epoch()), encoded)

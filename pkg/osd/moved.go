@@ -81,7 +81,7 @@ func (w *moved) endEarlierRun() {
 	default:
 		if w.isNews(run, false) {
 			w.restart(run, false, w.now.Mono)
-			w.log(core.Info, "the folder was moved: waits until the leases of its last run have ended", "epoch", w.epoch(), "lease", w.lease)
+			w.log(core.Info, "the directory was moved; waiting for the previous incarnation's leases to expire", "epoch", w.epoch(), "lease", w.lease)
 		}
 		w.informOthers(&o)
 	}
@@ -116,16 +116,16 @@ func (w *moved) waitUntilDown(o *osdmap.OSD) {
 	}
 	if run := wire.GID(o.GID); w.isNews(run, true) {
 		w.restart(run, true, w.now.Mono)
-		w.log(core.Warn, "another daemon serves from the original of this folder, or served from it when it was moved: stop one of them", "up", at, "epoch", w.epoch())
+		w.log(core.Warn, "another daemon is serving from the original of this directory, or was when it was moved: stop one of them", "up", at, "epoch", w.epoch())
 	}
 	if w.now.Mono-w.since >= elsewhereFor {
-		w.exit(fmt.Errorf("osd.%d %w (%s): this folder is a copy, or was moved while that daemon ran; if it does not run any more: zeph osd down %d",
+		w.exit(fmt.Errorf("osd.%d %w (%s): this directory is a copy, or was moved while that daemon was running; if it has stopped, run: zeph osd down %d",
 			int32(w.cfg.ID), ErrElsewhere, at, int32(w.cfg.ID)))
 		return
 	}
 	if w.asked == 0 || w.now.Mono-w.asked >= waitsEvery {
 		w.asked = max(w.now.Mono, 1)
-		w.mons.ask(wire.TypeBoot, &wire.Boot{OSD: w.cfg.ID, Store: w.super.Store, Waits: "its folder was moved"}, time.Second, func(core.Answered) {})
+		w.mons.ask(wire.TypeBoot, &wire.Boot{OSD: w.cfg.ID, Store: w.super.Store, Waits: "its directory was moved"}, time.Second, func(core.Answered) {})
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
+	"zeph/pkg/units"
 	"zeph/pkg/wire"
 )
 
@@ -57,7 +58,8 @@ func (o *ops) has(r core.Request) bool {
 // limits.
 func (o *ops) checkLimits(bytes uint64) *wire.Error {
 	if o.clients >= o.set.ClientOps || o.clients > 0 && o.bytes+bytes > o.set.ClientBytes {
-		return wire.Busy.Errorf("osd.%d has %d operations of %d bytes in progress", int32(o.cfg.ID), o.clients, o.bytes)
+		return wire.Busy.Errorf("osd.%d has %s with %s in progress", int32(o.cfg.ID),
+			units.CountText(int(o.clients), "operation"), units.CountText(int(o.bytes), "byte"))
 	}
 	return nil
 }

@@ -62,9 +62,9 @@ func (f *fetcher) noteOutdated(mon core.Peer, newest osdmap.Epoch) {
 	if o.since == 0 {
 		o.since = max(f.now.Mono, 1)
 	}
-	o.why = fmt.Sprintf("their newest map is of epoch %d, and this osd has one of epoch %d", newest, has)
+	o.why = fmt.Sprintf("their newest map is epoch %d, but this OSD has epoch %d", newest, has)
 	if o.other = newest >= has; o.other {
-		o.why = fmt.Sprintf("their map of epoch %d differs from that of this osd", has)
+		o.why = fmt.Sprintf("their map of epoch %d differs from this OSD's", has)
 	}
 	if f.phase != up || f.now.Mono-o.since > outdatedAfter {
 		f.mons.failed(core.Dest{Peer: mon})
@@ -79,7 +79,7 @@ func (f *fetcher) reportOutdated() {
 	}
 	if !o.logged {
 		o.logged = true
-		f.log(core.Error, "the monitors have an old state: waits until they are recovered (zeph-mon recover --from-osds)", "why", o.why, "epoch", f.epoch())
+		f.log(core.Error, "the monitors have an old state: waiting until they are recovered (zeph-mon recover --from-osds)", "why", o.why, "epoch", f.epoch())
 	}
 	if f.phase != up && (o.sent == 0 || f.now.Mono-o.sent >= waitsEvery) {
 		o.sent = max(f.now.Mono, 1)

@@ -60,13 +60,13 @@ func (t *portTester) answer(m core.Received, b *wire.Reach) {
 	case m.Request == 0:
 		return
 	case !ok || t.phase != up:
-		t.fail(m.Request, wire.NoHandler.Errorf("%v tries ports only for OSDs, and only while it is up itself", t.cfg.ID))
+		t.fail(m.Request, wire.NoHandler.Errorf("%v probes ports only for OSDs, and only while it is up itself", t.cfg.ID))
 		return
 	case t.cur.Map().IsUp(id): // connections would go to the incarnation that is up, not to the sender
 		t.fail(m.Request, wire.Busy.Errorf("%v is up in osdmap %d", id, t.epoch()))
 		return
 	case t.reaching >= maxReaches:
-		t.fail(m.Request, wire.Busy.Errorf("the ports of %d other OSDs are being tried", t.reaching))
+		t.fail(m.Request, wire.Busy.Errorf("the ports of %d other OSDs are being probed", t.reaching))
 		return
 	}
 	t.reaching++
@@ -107,9 +107,9 @@ func (h *heartbeats) whyUnreached() string {
 	all := len(h.peers)
 	switch heard := all - len(silent); {
 	case heard*neededShare < all:
-		return fmt.Sprintf("only %d of %d OSDs that are up answer its pings (not %s)", heard, all, names(silent))
+		return fmt.Sprintf("it gets ping replies from only %d of the %d OSDs that are up (not from %s)", heard, all, names(silent))
 	case (heard-len(unreached))*neededShare < all:
-		return fmt.Sprintf("data gets through between it and only %d of %d OSDs that are up (not %s): check its firewall, and the MTU on the way", heard-len(unreached), all, names(unreached))
+		return fmt.Sprintf("data gets through between it and only %d of %d OSDs that are up (not %s): check its firewall and the path MTU", heard-len(unreached), all, names(unreached))
 	}
 	return ""
 }

@@ -19,13 +19,13 @@ func (h *heartbeats) judge(p *peer) {
 	switch {
 	case now.reason == 0 && p.reported != 0:
 		if p.fault.reason != 0 {
-			h.log(core.Info, "peer is well again", "peer", p.id, "epoch", h.epoch())
+			h.log(core.Info, "peer has recovered", "peer", p.id, "epoch", h.epoch())
 		}
 		p.reported, p.fault = 0, fault{}
 		h.failure(p, true)
 	case now.reason != 0 && (isNew || h.now.Mono-p.reported >= time.Second):
 		if isNew {
-			h.log(core.Warn, "peer is unwell", "peer", p.id, "reason", now, "for", h.now.Mono-now.since, "epoch", h.epoch())
+			h.log(core.Warn, "peer is unhealthy", "peer", p.id, "reason", now, "for", h.now.Mono-now.since, "epoch", h.epoch())
 		}
 		p.reported, p.fault = max(h.now.Mono, 1), now
 		h.failure(p, false)

@@ -38,7 +38,7 @@ func readAtStart(r store.Reader) *loaded {
 	}
 	l.kept, _ = readAll(r, settingsKey) // rewritten later if missing or corrupt
 	if l.pgs, l.err = readPGs(r); l.err != nil {
-		l.err = fmt.Errorf("the store is damaged, so the OSD does not serve: %w; to give the store up: zeph osd lost, then mkfs a new one", l.err)
+		l.err = fmt.Errorf("cannot start because the store is corrupt: %w; to abandon the store, run zeph osd lost and create a new one with mkfs", l.err)
 	}
 	return l
 }
@@ -81,7 +81,7 @@ func (c *Core) loaded(l *loaded) {
 		c.exit(fmt.Errorf("osd.%d: %w", int32(c.cfg.ID), err))
 		return
 	}
-	c.log(core.Info, "osd starts", "epoch", c.epoch(), "pgs", len(l.pgs))
+	c.log(core.Info, "osd starting", "epoch", c.epoch(), "pgs", len(l.pgs))
 	c.life.join()
 }
 
@@ -115,10 +115,10 @@ func (c *Core) begin(l *loaded) error {
 		case s.image.Err == nil:
 			c.open(s.image)
 		case known:
-			c.log(core.Error, "damaged pg: it will be replaced from its other copies", "pg", s.image.PG, "epoch", c.epoch(), "err", s.image.Err)
+			c.log(core.Error, "corrupt pg: it will be rebuilt from its other replicas", "pg", s.image.PG, "epoch", c.epoch(), "err", s.image.Err)
 			damaged = append(damaged, c.splitCorrupt(s.image.Span)...)
 		default:
-			c.log(core.Error, "damaged pg of a deleted pool: its data stay in the store", "pg", s.image.PG, "epoch", c.epoch(), "err", s.image.Err)
+			c.log(core.Error, "corrupt pg in a deleted pool: its data remains in the store", "pg", s.image.PG, "epoch", c.epoch(), "err", s.image.Err)
 		}
 	}
 	for _, t := range c.maps.since(0) {

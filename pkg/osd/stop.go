@@ -26,7 +26,7 @@ func (c *Core) stop() {
 	}
 	was := c.phase
 	c.phase = stopping
-	c.log(core.Info, "osd stops", "epoch", c.epoch())
+	c.log(core.Info, "osd stopping", "epoch", c.epoch())
 	c.ops.endAll()
 	c.waiting.dropAll()
 	c.life.leave(was)
@@ -56,7 +56,7 @@ func (l *lifecycle) goodbye() {
 
 // endUnconfirmed makes the OSD exit when its Goodbye has gone unanswered for too long.
 func (l *lifecycle) endUnconfirmed() {
-	l.log(core.Warn, "no monitor has confirmed the goodbye", "epoch", l.epoch())
+	l.log(core.Warn, "no monitor has confirmed the shutdown", "epoch", l.epoch())
 	l.exit(nil)
 }
 

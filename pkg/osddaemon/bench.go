@@ -15,12 +15,12 @@ func benchCommand() *cobra.Command {
 	f, seconds := new(folder), 0.0
 	cmd := &cobra.Command{
 		Use:   "bench",
-		Short: "Measure a disk, and the store of an OSD on it",
-		Long: `Measure a disk, and the store of an OSD on it.
+		Short: "Benchmark a disk and an OSD store on it",
+		Long: `Benchmark a disk and an OSD store on it.
 
-The command first writes 4 KiB to the raw disk, again and again, and waits for a sync each time. The ratio of each
-other row compares the store with that rate, which is measured again before each row. The command works in a new
-folder zeph-bench-…, which it removes at the end. It needs 2 GiB of free space, and no cluster.`,
+The command first measures synced 4 KiB writes to the raw disk. The ratio in every other row compares the store
+with that rate, which is measured again before each row. The command works in a new directory, zeph-bench-…, and
+removes it at the end. It needs 2 GiB of free space and no cluster.`,
 		Example: "  zeph-osd bench --data /var/lib/zeph --seconds 60",
 		Args:    daemon.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -38,14 +38,14 @@ folder zeph-bench-…, which it removes at the end. It needs 2 GiB of free space
 			result, err := runBench(cmd.Context(), f.Data, wholePlan(seconds), func(row, rows int) { line.show("row %d of %d", row, rows) })
 			line.end()
 			if err != nil {
-				return fmt.Errorf("bench in folder %s: %w", f.Data, interrupted(err))
+				return fmt.Errorf("benchmark in directory %s: %w", f.Data, interrupted(err))
 			}
 			return print(cmd.OutOrStdout(), f.output, result, func(w io.Writer) { showBench(w, result) })
 		},
 	}
 	f.flags(cmd.Flags())
-	cmd.Flags().Lookup("data").Usage = "a `folder` on the disk to measure; default: the current one"
-	cmd.Flags().Float64Var(&seconds, "seconds", 30, "duration of all measurements together in `SECONDS`")
+	cmd.Flags().Lookup("data").Usage = "a `directory` on the disk to measure; default: the current one"
+	cmd.Flags().Float64Var(&seconds, "seconds", 30, "total duration of the benchmark in `SECONDS`")
 	return cmd
 }
 

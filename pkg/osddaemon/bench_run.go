@@ -78,7 +78,7 @@ func runBench(ctx context.Context, dir string, plan benchPlan, progress func(row
 		return nil, err
 	}
 	if free < benchFree {
-		return nil, fmt.Errorf("it needs %s of free space, but there are only %s: free some, or select another disk with --data", units.SizeText(benchFree), units.SizeText(free))
+		return nil, fmt.Errorf("it needs %s of free space, but only %s is available: free some, or select another disk with --data", units.SizeText(benchFree), units.SizeText(free))
 	}
 	b := &bench{ctx: ctx, result: benchResult{Folder: dir}}
 	if b.dir, err = os.MkdirTemp(dir, "zeph-bench-"); err != nil {

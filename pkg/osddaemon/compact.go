@@ -17,12 +17,12 @@ func compactCommand() *cobra.Command {
 	f := new(folder)
 	cmd := &cobra.Command{
 		Use:   "compact",
-		Short: "Give the unused space of the store back to the file system",
-		Long: `Give the unused space of a stopped OSD's store back to the file system.
+		Short: "Return the store's unused space to the file system",
+		Long: `Return the unused space in a stopped OSD's store to the file system.
 
-The command starts the store for a moment, which converts a folder of the first release, as the OSD would do. Then
-it copies kv.db without its free pages, and shortens the other files. It needs space for the copy, and refuses to
-begin without it. It may be interrupted at any moment, and repeated.`,
+The command opens the store briefly, which converts a directory from release 0.1 just as the OSD would. It then
+copies kv.db without its free pages and truncates the other files. It needs enough space for the copy, and does
+not start without it. It is safe to interrupt at any time and to run again.`,
 		Example: "  zeph-osd store compact --data /var/lib/zeph/osd.3",
 		Args:    daemon.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -43,7 +43,7 @@ begin without it. It may be interrupted at any moment, and repeated.`,
 			})
 			line.end()
 			if errors.Is(err, context.Canceled) {
-				return fmt.Errorf("folder %s: interrupted: the store is whole, and the command can be repeated", f.Data)
+				return fmt.Errorf("directory %s: interrupted: the store is intact, and the command can be run again", f.Data)
 			}
 			if err != nil {
 				return withStopAdvice(err)
@@ -53,9 +53,10 @@ begin without it. It may be interrupted at any moment, and repeated.`,
 				if c.After < c.Before {
 					freed = units.SizeText(c.Before - c.After)
 				}
-				fmt.Fprintf(w, "freed %s: the folder took %s, and takes %s now\n", freed, units.SizeText(c.Before), units.SizeText(c.After))
+				fmt.Fprintf(w, "freed %s: the directory went from %s to %s\n", freed, units.SizeText(c.Before), units.SizeText(c.After))
 				if c.Old > 0 {
-					fmt.Fprintf(w, "%d objects are still in kv.db, because the disk is full: free some space, and run the command again\n", c.Old)
+					fmt.Fprintf(w, "kv.db still holds %s because the disk is full: free some space and run the command again\n",
+						units.CountText(int(c.Old), "object"))
 				}
 			})
 		},

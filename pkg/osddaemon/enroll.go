@@ -29,7 +29,7 @@ func (s *settings) enroll(ctx context.Context, cluster *world.Cluster, log *slog
 		return err
 	}
 	if _, err := cluster.Keys.Find(auth.BootstrapName); errors.As(err, new(*world.NoKeyError)) {
-		log.Info("this OSD has no key and cannot register one: a cluster that demands keys will refuse it", "why", err)
+		log.Info("this OSD has no key and cannot register one: a cluster that requires authentication will reject it", "why", err)
 		return nil
 	} else if err != nil {
 		return err
@@ -50,7 +50,7 @@ func (s *settings) enroll(ctx context.Context, cluster *world.Cluster, log *slog
 		case err == nil && giveUp.IsZero():
 			giveUp = time.Now().Add(enrollWait)
 		case err == nil && time.Now().After(giveUp):
-			log.Info("the OSD starts without a key, because the cluster has no keys yet; the next start tries again")
+			log.Info("starting without a key because the cluster has no keys yet; the next start tries again")
 			return nil
 		case err == nil:
 		case errors.Is(err, wire.NoAccess), errors.Is(err, wire.Denied):

@@ -14,12 +14,12 @@ func exportCommand() *cobra.Command {
 	c := new(daemon.Common)
 	cmd := &cobra.Command{
 		Use:   "export-maps [FILE]",
-		Short: "Write the maps and settings that the OSD stores, to recover lost monitors",
-		Long: `Write the maps and settings that the OSD stores to a file, or to stdout.
+		Short: "Export the OSD's maps and settings, to recover lost monitors",
+		Long: `Export the maps and settings that the OSD stores to a file or to stdout.
 
-From such files, zeph-mon recover --from-osds recovers the monitors when all of them are lost, or have an old
-state. Run this command on each host, and copy the files to the host of the new monitor. The OSD may run in
-the meantime. The file contains no objects.`,
+zeph-mon recover --from-osds uses these files to rebuild the monitors when all of them are lost or have an old
+state. Run this command on each host, and copy the files to the new monitor's host. The OSD can keep running. The
+file contains no objects.`,
 		Example: "  zeph-osd export-maps --data /var/lib/zeph/osd.3 osd.3.maps",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -47,7 +47,7 @@ func TestFolderGone(t *testing.T) {
 			if err := tt.change(data); err != nil {
 				t.Fatal(err)
 			}
-			if err := cmd.Wait(); cmd.ProcessState.ExitCode() != 1 || !strings.Contains(log.String(), "the next start would not find") {
+			if err := cmd.Wait(); cmd.ProcessState.ExitCode() != 1 || !strings.Contains(log.String(), "would be gone at the next start") {
 				t.Errorf("%v: %s", err, &log)
 			}
 			var left []string

@@ -9,6 +9,7 @@ import (
 	"zeph/pkg/daemon"
 	"zeph/pkg/store"
 	"zeph/pkg/store/disk"
+	"zeph/pkg/units"
 )
 
 // fsckResult is the JSON form of an fsck result.
@@ -40,11 +41,11 @@ func fsckCommand() *cobra.Command {
 	f, deep := new(folder), false
 	cmd := &cobra.Command{
 		Use:   "fsck",
-		Short: "Check the store, and list what is damaged or does not match",
-		Long: `Check the store of a stopped OSD, and list what is damaged or does not match.
+		Short: "Check the store for corruption and inconsistencies",
+		Long: `Check a stopped OSD's store for corruption and inconsistencies.
 
-The command changes nothing. The exit code is 1 if it finds something. To repair objects, start the OSD, and run
-zeph pg repair for their PGs: it copies them from other OSDs.`,
+The command changes nothing. The exit code is 1 if it finds a problem. To repair objects, start the OSD and run
+zeph pg repair on their PGs, which restores them from other OSDs.`,
 		Example: "  zeph-osd store fsck --deep --data /var/lib/zeph/osd.3",
 		Args:    daemon.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -56,10 +57,10 @@ zeph pg repair for their PGs: it copies them from other OSDs.`,
 				}
 				line := newProgress(cmd.ErrOrStderr())
 				err := dir.Fsck(cmd.Context(), depth, func(one store.Finding) { result.Findings = append(result.Findings, newFinding(one)) },
-					func(done, all uint64) { line.show("checked %d of %d objects", done, all) })
+					func(done, all uint64) { line.show("objects checked: %d of %d", done, all) })
 				line.end()
 				if err != nil {
-					return fmt.Errorf("folder %s: the check is not complete: %w", f.Data, interrupted(err))
+					return fmt.Errorf("directory %s: the check did not finish: %w", f.Data, interrupted(err))
 				}
 				err = print(cmd.OutOrStdout(), f.output, &result, func(w io.Writer) {
 					for _, one := range result.Findings {
@@ -70,7 +71,7 @@ zeph pg repair for their PGs: it copies them from other OSDs.`,
 					}
 				})
 				if n := len(result.Findings); n > 0 && err == nil {
-					return fmt.Errorf("folder %s: fsck found %s", f.Data, problems(n))
+					return fmt.Errorf("directory %s: fsck found %s", f.Data, units.CountText(n, "problem"))
 				}
 				return err
 			})

@@ -20,11 +20,11 @@ func inspectCommand() *cobra.Command {
 	f := new(folder)
 	cmd := &cobra.Command{
 		Use:   "inspect [POOL-ID/OBJECT]",
-		Short: "Show what the folder contains, or the record of an object",
-		Long: `Show what the folder of a stopped OSD contains, or the record of an object.
+		Short: "Show the contents of the data directory, or an object's record",
+		Long: `Show the contents of a stopped OSD's data directory, or an object's record.
 
-The command changes nothing, and shows as much of a damaged folder as it can read. The exit code is 1 if
-something prevents a start of the OSD.`,
+The command changes nothing, and shows as much of a corrupt directory as it can read. The exit code is 1 if a
+problem would keep the OSD from starting.`,
 		Example: `  zeph-osd store inspect --data /var/lib/zeph/osd.3
   zeph-osd store inspect --data /var/lib/zeph/osd.3 1/cat.jpg`,
 		Args: func(cmd *cobra.Command, args []string) error { return daemon.Usage(cobra.MaximumNArgs(1)(cmd, args)) },
@@ -41,7 +41,7 @@ something prevents a start of the OSD.`,
 					return err
 				}
 				if n := len(in.Problems); n > 0 {
-					return fmt.Errorf("folder %s: found %s: zeph-osd store fsck checks the rest", f.Data, problems(n))
+					return fmt.Errorf("directory %s: found %s: zeph-osd store fsck checks the rest", f.Data, units.CountText(n, "problem"))
 				}
 				return nil
 			})
@@ -54,15 +54,16 @@ something prevents a start of the OSD.`,
 func showInspection(w io.Writer, in *disk.Inspection) {
 	fmt.Fprintf(w, "%v of cluster %s\nstore %s, format %d, in %s\n", in.OSD, in.FSID, in.Store, in.Format, in.Folder)
 	if in.Moved {
-		fmt.Fprintln(w, "the folder is a copy or was moved: the OSD will wait until no other process can serve this store")
+		fmt.Fprintln(w, "the directory is a copy or was moved: the OSD will wait until no other process can serve this store")
 	}
 	if in.Pending > 0 {
-		fmt.Fprintf(w, "the OSD did not stop in order: its next start applies %d batches from the journal\n", in.Pending)
+		fmt.Fprintf(w, "the OSD did not stop cleanly; journal batches to replay at its next start: %d\n", in.Pending)
 	} else if in.Unclean {
-		fmt.Fprintln(w, "the OSD did not stop in order")
+		fmt.Fprintln(w, "the OSD did not stop cleanly")
 	}
 	if in.Old > 0 {
-		fmt.Fprintf(w, "%d objects are in the form of format 1: the OSD moves them after its next start\n", in.Old)
+		fmt.Fprintf(w, "%s still in format 1, which the OSD converts after its next start\n",
+			units.CountText(int(in.Old), "object"))
 	}
 	for _, p := range in.Problems {
 		fmt.Fprintf(w, "problem: %s\n", p)
@@ -74,12 +75,13 @@ func showInspection(w io.Writer, in *disk.Inspection) {
 			fmt.Fprintf(w, "%s\t%s\t  %s\n", units.SizeText(file.Bytes), units.SizeText(file.Disk), file.Name)
 		}
 	})
-	fmt.Fprintf(w, "\n%d PGs; %d objects of the OSD's own, such as osdmaps\n", len(in.PGs), in.Own)
+	fmt.Fprintf(w, "\n%s; %s, such as osdmaps\n",
+		units.CountText(len(in.PGs), "PG"), units.CountText(int(in.Own), "internal object"))
 	if len(in.PGs) == 0 {
 		return
 	}
 	columns(w, func(w io.Writer) {
-		fmt.Fprintln(w, "PG\tOBJECTS\tBYTES\tOMAP ROWS\tLOG\tNEWEST\t")
+		fmt.Fprintln(w, "PG\tOBJECTS\tBYTES\tOMAP KEYS\tLOG\tNEWEST\t")
 		for _, p := range in.PGs {
 			fmt.Fprintf(w, "%s\t%d\t%s\t%d\t%d\t%s\t", p.PG, p.Objects, units.SizeText(p.Bytes), p.OmapRows, p.LogEntries, p.Head)
 			if p.Damaged {
@@ -104,7 +106,7 @@ func (f *folder) inspectObject(cmd *cobra.Command, arg string) error {
 			return err
 		}
 		if len(records) == 0 {
-			return fmt.Errorf("folder %s: no object %s in pool %d: zeph pg map shows which OSDs should have it", f.Data, client.QuoteName(name), pool)
+			return fmt.Errorf("directory %s: no object %s in pool %d: zeph pg map shows which OSDs should have it", f.Data, client.QuoteName(name), pool)
 		}
 		return print(cmd.OutOrStdout(), f.output, records, func(w io.Writer) {
 			for i := range records {
@@ -123,17 +125,17 @@ func showObject(w io.Writer, o *disk.ObjectRecord) {
 	if o.Modified > 0 {
 		fmt.Fprintf(w, " of %s", time.UnixMilli(int64(o.Modified)).UTC().Format("2006-01-02 15:04:05 UTC"))
 	}
-	fmt.Fprintf(w, "\n  %d bytes, %d omap rows\n", o.Bytes, o.OmapRows)
+	fmt.Fprintf(w, "\n  %s, %s\n", units.CountText(int(o.Bytes), "byte"), units.CountText(int(o.OmapRows), "omap key"))
 	if o.Damage != "" {
-		fmt.Fprintf(w, "  damaged: %s\n", o.Damage)
+		fmt.Fprintf(w, "  corrupt: %s\n", o.Damage)
 	}
 	for _, a := range o.Attrs {
-		fmt.Fprintf(w, "  attribute %q: %d bytes, %.60q\n", a.Name, len(a.Value), a.Value)
+		fmt.Fprintf(w, "  attribute %q: %s, %.60q\n", a.Name, units.CountText(len(a.Value), "byte"), a.Value)
 	}
 	if o.Old {
-		fmt.Fprintln(w, "  its data is in kv.db, as format 1 has it")
+		fmt.Fprintln(w, "  its data is in kv.db (format 1)")
 	}
 	for _, r := range o.Blocks {
-		fmt.Fprintf(w, "  bytes %d to %d are at %d in the file block\n", r.Off, min(r.Off+r.Bytes, o.Bytes), r.At)
+		fmt.Fprintf(w, "  bytes %d to %d are at %d in the block file\n", r.Off, min(r.Off+r.Bytes, o.Bytes), r.At)
 	}
 }

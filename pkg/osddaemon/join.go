@@ -66,7 +66,7 @@ func (s *settings) chooseID(ctx context.Context, stderr io.Writer) error {
 	}
 	var given status.OSDNew
 	if err := json.Unmarshal(answer.JSON, &given); err != nil || given.ID < 0 || given.ID >= osdmap.MaxOSDs {
-		return fmt.Errorf("ask the monitors for an id: unexpected answer %.60q", answer.JSON)
+		return fmt.Errorf("ask the monitors for an id: unexpected reply %.60q", answer.JSON)
 	}
 	s.id = int32(given.ID)
 	return nil

@@ -22,7 +22,7 @@ func Main() int { return daemon.Main(Command()) }
 func Command() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "zeph-osd",
-		Short: "An object storage daemon of Zeph",
+		Short: "Zeph's object storage daemon (OSD)",
 		RunE:  daemon.OneOf,
 	}
 	root.AddCommand(mkfsCommand(), runCommand(), exportCommand(), storeCommand(), benchCommand(), daemon.CheckCommand("public.control"))

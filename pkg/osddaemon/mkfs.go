@@ -18,7 +18,7 @@ func mkfsCommand() *cobra.Command {
 	s := new(settings)
 	cmd := &cobra.Command{
 		Use:   "mkfs",
-		Short: "Create an empty store in the data folder",
+		Short: "Create an empty store in the data directory",
 		Args:  daemon.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := s.complete(); err != nil {
@@ -64,7 +64,7 @@ func (s *settings) mkfs() (disk.Identity, error) {
 	}
 	began, err := begin(st, id)
 	if err == nil && !began && !made {
-		err = fmt.Errorf("folder %s: %w: it belongs to %v", s.Data, disk.ErrExists, id.OSD)
+		err = fmt.Errorf("directory %s: %w: it belongs to %v", s.Data, disk.ErrExists, id.OSD)
 	}
 	return id, errors.Join(err, st.Close())
 }

@@ -104,7 +104,7 @@ func TestCopiedFolder(t *testing.T) {
 			}
 		}
 	}
-	says("serves from the original of this folder")
+	says("serving from the original of this directory")
 	if strings.Contains(log.String(), "ready") {
 		t.Fatalf("the second daemon serves: %s", log)
 	}

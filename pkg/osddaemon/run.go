@@ -26,12 +26,13 @@ func runCommand() *cobra.Command {
 	s := new(settings)
 	cmd := &cobra.Command{
 		Use:   "run",
-		Short: "Run the OSD whose store is in the data folder",
-		Long: `Run the OSD whose store is in the data folder.
+		Short: "Run the OSD whose store is in the data directory",
+		Long: `Run the OSD whose store is in the data directory.
 
-The OSD proves who it is with the key in its folder (keyring). At its first start it draws that key, and registers it
-with the key of client.bootstrap-osd, whose keyring must lie beside the cluster file: zeph.client.bootstrap-osd.keyring
-beside zeph.yaml. Clusters that demand no keys need neither.`,
+The OSD authenticates with the key in the file "keyring" in its directory. At its first start it generates that key
+and registers it using the key of client.bootstrap-osd, whose keyring must be next to the cluster file (for
+zeph.yaml, that is zeph.client.bootstrap-osd.keyring). Neither key is needed if the cluster does not require
+authentication.`,
 		Args: daemon.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			for _, v := range daemon.Settings(cmd.Flags()) {
@@ -45,7 +46,7 @@ beside zeph.yaml. Clusters that demand no keys need neither.`,
 	}
 	s.flags(cmd.Flags())
 	cmd.Flags().BoolVar(&s.make, "mkfs", false, "create the store first if there is none")
-	cmd.Flags().BoolVar(&s.adopts, "adopt", false, "if there is no store, take over an unused one from a neighbouring folder")
+	cmd.Flags().BoolVar(&s.adopts, "adopt", false, "if there is no store, take over an unused one from a sibling directory")
 	return cmd
 }
 
@@ -99,7 +100,7 @@ func (s *settings) serve(ctx context.Context, cluster *world.Cluster, log *slog.
 		return err
 	}
 	if n := st.Stats().Damaged; n > 0 {
-		log.Warn("the store's index was damaged and has been repaired: check the disk", "count", n)
+		log.Warn("the store's index was corrupt and has been repaired: check the disk", "count", n)
 	}
 	software := daemon.Software("zeph-osd")
 	w, err := world.New(world.Config{
@@ -109,7 +110,7 @@ func (s *settings) serve(ctx context.Context, cluster *world.Cluster, log *slog.
 		Monitors: mons, Hear: []wire.Type{wire.TypeMapHint},
 		Monmap: func(m *wire.Monmap) {
 			if err := s.KeepMonmap(cluster, m); err != nil {
-				log.Warn("cannot store the monmap: the next start uses the old addresses of the monitors", "err", err)
+				log.Warn("cannot store the monmap: the next start uses the old monitor addresses", "err", err)
 			}
 		},
 		Store: st, Memory: messageMemory(daemon.Memory()), Logger: log, Software: software, Goodbye: 4 * time.Second, WallSkew: s.WallSkew,
@@ -119,7 +120,7 @@ func (s *settings) serve(ctx context.Context, cluster *world.Cluster, log *slog.
 				err = st.Settle()
 			}
 			if err != nil {
-				log.Warn("cannot record the folder's location: the next start will treat it as moved again", "err", err)
+				log.Warn("cannot record the directory's location: the next start will treat it as moved again", "err", err)
 			}
 			ready()
 		},

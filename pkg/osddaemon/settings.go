@@ -45,7 +45,7 @@ type settings struct {
 
 func (s *settings) flags(f *pflag.FlagSet) {
 	s.Common.Flags(f)
-	f.Int32Var(&s.id, "id", -1, "`number` of the OSD; default: that of the store in the folder, or a new one from the monitors")
+	f.Int32Var(&s.id, "id", -1, "the OSD's `id`; default: the id in the existing store, or a new one from the monitors")
 	f.Lookup("id").DefValue = "0" // otherwise pflag would add "(default -1)" to the help text
 	f.StringVar(&s.publicAddr, "public-addr", defaultAddr, "`host` at which clients and monitors reach the OSD")
 	f.StringVar(&s.clusterAddr, "cluster-addr", "", "`host` at which other OSDs reach it; default: --public-addr")
@@ -53,8 +53,8 @@ func (s *settings) flags(f *pflag.FlagSet) {
 	f.StringVar(&s.clusterNet, "cluster-network", "", "set --cluster-addr to this machine's address in the `network`")
 	f.StringVar(&s.location, "crush-location", "", "`position` of a new OSD in the hierarchy, such as \"host=h1 rack=r1\"; default: host=(name of this machine)")
 	f.Lookup("crush-location").Annotations = map[string][]string{daemon.Words: {}}
-	f.StringVar(&s.weight, "weight", "", "CRUSH `weight` of a new OSD; default: 1 for each TiB of capacity")
-	f.StringVar(&s.capacity, "capacity", "", "`bytes` that the store may use, such as 100G; default: the free space in the folder's file system")
+	f.StringVar(&s.weight, "weight", "", "CRUSH `weight` of a new OSD; default: 1 per TiB of capacity")
+	f.StringVar(&s.capacity, "capacity", "", "`bytes` that the store may use, such as 100G; default: the free space in the directory's file system")
 	f.StringVar(&s.class, "class", "", "device `class` of a new OSD, such as ssd")
 }
 

@@ -27,7 +27,7 @@ func statsCommand() *cobra.Command {
 					return err
 				}
 				if n := len(dir.Problems()); n > 0 {
-					return fmt.Errorf("folder %s: found %s, so numbers may be missing: zeph-osd store inspect lists them", f.Data, problems(n))
+					return fmt.Errorf("directory %s: found %s, so numbers may be missing: zeph-osd store inspect lists them", f.Data, units.CountText(n, "problem"))
 				}
 				return nil
 			})
@@ -39,8 +39,8 @@ func statsCommand() *cobra.Command {
 
 // bucketNames describes the buckets of the index; see docs/reference/store-format.md.
 var bucketNames = map[string]string{
-	"S": "the store itself", "O": "objects", "B": "places of further blocks", "M": "omap rows of objects", "G": "PGs",
-	"L": "log entries of PGs", "R": "rows of PGs", "D": "format 1: data", "C": "format 1: hashes of data",
+	"S": "the store itself", "O": "objects", "B": "locations of additional blocks", "M": "omap entries", "G": "PGs",
+	"L": "PG log entries", "R": "PG metadata entries", "D": "format 1: data", "C": "format 1: data checksums",
 }
 
 func showUsage(w io.Writer, u *disk.Usage) {
@@ -49,14 +49,14 @@ func showUsage(w io.Writer, u *disk.Usage) {
 		for _, file := range []struct {
 			name string
 			disk.SpaceUse
-		}{{"block: data of objects", u.Block}, {"kv.db: the index", u.Index}, {"journal: changes that kv.db lacks", u.Journal}} {
+		}{{"block: object data", u.Block}, {"kv.db: the index", u.Index}, {"journal: changes not yet in kv.db", u.Journal}} {
 			fmt.Fprintf(w, "%s\t%s\t%s\t%.1f\t  %s\n", units.SizeText(file.Bytes), units.SizeText(file.Disk), units.SizeText(file.Used),
 				100*float64(file.Used)/float64(max(file.Bytes, 1)), file.name)
 		}
 	})
 	fmt.Fprintln(w)
 	columns(w, func(w io.Writer) {
-		fmt.Fprintln(w, "ROWS\tKEYS\tVALUES\t  BUCKET")
+		fmt.Fprintln(w, "ENTRIES\tKEYS\tVALUES\t  BUCKET")
 		for _, b := range u.Buckets {
 			fmt.Fprintf(w, "%d\t%s\t%s\t  %s: %s\n", b.Rows, units.SizeText(b.Keys), units.SizeText(b.Values), b.Bucket, bucketNames[b.Bucket])
 		}

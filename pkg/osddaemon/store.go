@@ -21,7 +21,7 @@ import (
 func storeCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "store",
-		Short: "Look at the store of a stopped OSD, check it, and free its unused space",
+		Short: "Inspect, check or compact a stopped OSD's store",
 		Args:  cobra.ArbitraryArgs, // so that unknown commands reach OneOf
 		RunE:  daemon.OneOf,
 	}
@@ -41,7 +41,7 @@ func (f *folder) flags(flags *pflag.FlagSet) {
 }
 
 func outputFlag(flags *pflag.FlagSet, to *string) {
-	flags.StringVarP(to, "output", "o", "text", "`form` of the result: text, json")
+	flags.StringVarP(to, "output", "o", "text", "output `format`: text, json")
 }
 
 func checkOutput(output string) error {
@@ -97,7 +97,7 @@ func untilInterrupted(ctx context.Context, do func() error) error {
 // withStopAdvice adds the next step to the error for a directory that is in use.
 func withStopAdvice(err error) error {
 	if errors.Is(err, disk.ErrInUse) {
-		return fmt.Errorf("%w: stop the OSD first; while it runs, zeph osd stats shows its numbers", err)
+		return fmt.Errorf("%w: stop the OSD first; while it is running, zeph osd stats shows its statistics", err)
 	}
 	return err
 }
@@ -123,13 +123,6 @@ func columns(w io.Writer, write func(w io.Writer)) {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
 	write(t)
 	_ = t.Flush() // the underlying writer retains the error
-}
-
-func problems(n int) string {
-	if n == 1 {
-		return "1 problem"
-	}
-	return fmt.Sprint(n, " problems")
 }
 
 // interrupted replaces a cancellation with the error "interrupted", because the context's own error does not say what

@@ -52,11 +52,11 @@ func TestStoreCommands(t *testing.T) {
 		return out
 	}
 	expect("inspect", 0, "osd.3 of cluster "+fsid, "format 2", "1.0", "kv.db")
-	expect("inspect 1/cat.jpg", 0, "pg 1.0", "100000 bytes", `"colour"`, `"red"`, "in the file block")
+	expect("inspect 1/cat.jpg", 0, "pg 1.0", "100000 bytes", `"colour"`, `"red"`, "in the block file")
 	expect("inspect 1/dog.jpg", 1, data, "no object dog.jpg in pool 1")
 	expect("inspect cat.jpg", 2, "expected POOL-ID/OBJECT")
 	expect("inspect 1/a 1/b", 2)
-	expect("stats", 0, "block: data of objects", "O: objects")
+	expect("stats", 0, "block: object data", "O: objects")
 	expect("stats -o yaml", 2, "expected text or json")
 	expect("fsck", 0, "found no problems")
 	expect("compact", 0, "freed ")

@@ -131,7 +131,7 @@ func (p *peering) awaitActivation() {
 		p.reviewActing()
 	}
 	if len(p.blocked) > 0 {
-		p.why = "waiting for other OSDs to activate their copies"
+		p.why = "waiting for other OSDs to activate their replicas"
 		return
 	}
 	p.why = ""

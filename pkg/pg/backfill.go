@@ -265,7 +265,7 @@ func (f *backfill) compareBatch(b *batch) {
 		}
 		if it.Damaged || v.IsZero() {
 			f.counts.damaged++
-			f.logWarn("pg cannot backfill a damaged object", "object", it.Key.String())
+			f.logWarn("pg cannot backfill a corrupt object", "object", it.Key.String())
 			f.recovery.repairOwn(it.Key)
 			f.abandonBatch(b)
 			return

@@ -45,7 +45,7 @@ func (pg *PG) Explain() status.Query {
 		s.Why = append(s.Why, q.Why)
 	}
 	if pg.pri != nil && pg.pri.group.mayHaveLostObjects() {
-		s.Why = append(s.Why, fmt.Sprintf("the store of %v has lost objects: \"not found\", new objects and listings wait until all copies have been compared", pg.cfg.OSD))
+		s.Why = append(s.Why, fmt.Sprintf("the store of %v has lost objects: \"not found\" replies, new objects and listings wait until all replicas have been compared", pg.cfg.OSD))
 	}
 	if pg.pri != nil && pg.pri.peering.state() == sPeered {
 		s.Why = append(s.Why, fmt.Sprintf("copies available: %d; min_size is %d, so clients are not served until there are more", len(pg.iv.Acting), pg.iv.MinSize))

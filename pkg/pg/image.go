@@ -49,7 +49,7 @@ func (img *Image) read(r store.Reader) error {
 		return err
 	}
 	if has, want := uint64(len(img.Log)), state.Stats.LogEntries; has != want {
-		return fmt.Errorf("log: it has %d entries, and should have %d", has, want)
+		return fmt.Errorf("log: entry count is %d, expected %d", has, want)
 	}
 	err = eachRow(r, img.PG, missingPrefix, func(value []byte) error {
 		var m wire.PGMissing
@@ -103,7 +103,7 @@ func eachRow(r store.Reader, id osdmap.PGID, prefix string, visit func(value []b
 		}
 		for _, row := range rows {
 			if err := visit(row.Value); err != nil {
-				return fmt.Errorf("row %q: %w", row.Key, err)
+				return fmt.Errorf("key %q: %w", row.Key, err)
 			}
 			from = store.AfterRow(row.Key)
 		}

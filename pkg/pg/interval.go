@@ -87,7 +87,7 @@ func (pg *PG) newMap(v View) {
 	}
 	pg.own.info.Interval = next
 	if pg.cause == "" || !slices.Equal(oldUp, next.Up) { // a pg_temp change alone moves no data
-		pg.cause = fmt.Sprintf("epoch %d: up %v, before that %v", next.First, next.Up, oldUp)
+		pg.cause = fmt.Sprintf("epoch %d: up %v, previously %v", next.First, next.Up, oldUp)
 	}
 	var t store.Txn
 	pg.cancelRemoval(&t)

@@ -121,7 +121,7 @@ func (li *lister) expire() {
 	li.lists = slices.DeleteFunc(li.lists, func(l *listing) bool {
 		late := (!l.reading || l.page != nil) && li.now.After(l.expires)
 		if late {
-			li.fail(l.request, wire.Expired.Errorf("the list waited %s", li.listsWaitFor().Text))
+			li.fail(l.request, wire.Expired.Errorf("the listing waited %s", li.listsWaitFor().Text))
 		}
 		return late
 	})

@@ -116,7 +116,7 @@ func (c *localCopy) merge(t *store.Txn, auth *pglog) bool {
 	c.removeResults(divergent)
 	if len(divergent) > 0 {
 		c.sometimes("pg undoes divergent entries")
-		c.logInfo("pg undoes divergent entries", "entries", len(divergent), "after", at.String())
+		c.logInfo("pg rolls back divergent entries", "entries", len(divergent), "after", at.String())
 		t.RewindLog(c.cfg.PG, store.Version(at))
 	}
 	c.log.entries = c.log.entries[:c.log.after(at)]

@@ -53,9 +53,9 @@ func (g *group) checkAgainstLog(k store.Key, v wire.PGVersion) error {
 	reason := ""
 	switch e := g.own.lastLogged(k); {
 	case e != nil && versionAfter(e) != v:
-		reason = fmt.Sprintf("its version is %v, and the log has %v", v, versionAfter(e))
+		reason = fmt.Sprintf("its version is %v, but the log has %v", v, versionAfter(e))
 	case e == nil && v.IsZero() && g.mayHaveLostObjects():
-		reason = "this copy has lost objects, and this may be one of them"
+		reason = "this replica has lost objects, and this may be one of them"
 	default:
 		return nil
 	}

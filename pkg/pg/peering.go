@@ -134,7 +134,7 @@ func (p *peering) chooseAuthority() {
 		}
 	}
 	if waiting := p.requestInfos(); len(waiting) > 0 {
-		p.blocked, p.why = waiting, "waiting for other OSDs to describe their copies"
+		p.blocked, p.why = waiting, "waiting for other OSDs to report on their replicas"
 		if p.phase != waitActing {
 			p.setPhase(getInfo)
 		}
@@ -147,7 +147,7 @@ func (p *peering) chooseAuthority() {
 	p.assumeLeasesOfLost(need)
 	auth, ok := p.authoritative()
 	if !ok {
-		p.blocked, p.why = nil, "no copy is both complete and new enough"
+		p.blocked, p.why = nil, "no replica is both complete and recent enough"
 		p.sometimes("pg is incomplete")
 		p.setPhase(incomplete)
 		return
@@ -156,7 +156,7 @@ func (p *peering) chooseAuthority() {
 	p.auth = authority{osd: auth.osd, info: *auth.info, requested: never}
 	want := p.chooseActing(auth)
 	if !p.isActingSet(want) {
-		p.wantActing, p.why = want, fmt.Sprintf("waiting for the monitors to put %v in charge", want)
+		p.wantActing, p.why = want, fmt.Sprintf("waiting for the monitors to change the acting set to %v", want)
 		if p.phase != waitActing {
 			p.wantSent = never
 		}
@@ -191,11 +191,11 @@ func (p *peering) becomeDown(iv *wire.PGInterval) {
 		p.why += fmt.Sprintf("%s may have lost the newest ones in an unclean stop: a second OSD that served then must return, "+
 			"or all others be marked lost", namesOf(p.unconfirmed))
 	} else {
-		p.why += "no OSD that served then can answer"
+		p.why += "no OSD that served then is reachable"
 	}
 	for _, id := range p.blocked {
 		if p.group.isDamagedAt(id) {
-			p.why += fmt.Sprintf("; the copy on %v is damaged: to give it up, use zeph osd lost and create a new store", id)
+			p.why += fmt.Sprintf("; the replica on %v is corrupt: to abandon it, run zeph osd lost and create a new store", id)
 		}
 	}
 	p.setPhase(down)

@@ -95,9 +95,9 @@ func (p *peering) waitsFor() (Waits, bool) {
 	case p.phase != active:
 		return Waits{Text: fmt.Sprintf("for pg %v to peer", p.cfg.PG)}, true
 	case p.iv.isBelowMinSize():
-		return Waits{Text: fmt.Sprintf("for more copies of pg %v: it has %d, and min_size is %d", p.cfg.PG, len(p.iv.Acting), p.iv.MinSize)}, true
+		return Waits{Text: fmt.Sprintf("for more replicas of pg %v: it has %d, and min_size is %d", p.cfg.PG, len(p.iv.Acting), p.iv.MinSize)}, true
 	case p.bounds.olderLeases() > 0:
-		return Waits{Text: fmt.Sprintf("for the lease of an earlier primary of pg %v to run out", p.cfg.PG)}, true
+		return Waits{Text: fmt.Sprintf("for the lease of an earlier primary of pg %v to expire", p.cfg.PG)}, true
 	}
 	return Waits{}, false
 }

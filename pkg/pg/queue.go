@@ -103,7 +103,7 @@ func (qu *queue) handleList(r core.Received, l *wire.List) {
 // check validates an operation and returns the key of its object.
 func (qu *queue) check(t *wire.Target, steps []wire.Step, in wire.Uses, bulk int) (store.Key, *wire.Error) {
 	if t.Object == "" || len(t.Object) > store.MaxName || len(t.Namespace) > store.MaxNamespace {
-		return store.Key{}, wire.Denied.Errorf("the name has %d bytes and the namespace %d: the limits are %d and %d", len(t.Object), len(t.Namespace), store.MaxName, store.MaxNamespace)
+		return store.Key{}, wire.Denied.Errorf("name or namespace too long: %d and %d bytes, the limits are %d and %d", len(t.Object), len(t.Namespace), store.MaxName, store.MaxNamespace)
 	}
 	k, ok := qu.own.keyFor(t)
 	if !ok {
@@ -156,7 +156,7 @@ func (qu *queue) run(o *object) {
 func (qu *queue) start(o *object, op *operation) bool {
 	switch {
 	case qu.recovery.isDamagedEverywhere(o.key) && (qu.iv.Size > 1 || qu.own.missing.has(o.key)): // see 8.6
-		qu.endOp(op, nil, nil, wire.Damaged.Errorf("object %v: all copies are damaged", o.key))
+		qu.endOp(op, nil, nil, wire.Damaged.Errorf("object %v: all replicas are corrupt", o.key))
 		return true
 	case qu.own.missing.has(o.key):
 		qu.recovery.demand(o.key)

@@ -75,7 +75,7 @@ func (qu *queue) handleReadError(k store.Key, err error) bool {
 		return false
 	}
 	qu.counts.damaged++
-	qu.logWarn("pg found a damaged object", "object", k.String(), "err", err)
+	qu.logWarn("pg found a corrupt object", "object", k.String(), "err", err)
 	if damage.Part == store.PartObject {
 		qu.group.markUnsure(nil)
 	}

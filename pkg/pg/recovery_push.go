@@ -76,7 +76,7 @@ func (rec *recovery) cannotPush(tr *transfer, got *partRead) {
 		rec.pushNotBefore[tr.key] = rec.now.Mono + rec.settings.Repeat
 	}
 	if got.absent {
-		rec.logWarn("pg cannot push an object: it has another version", "object", tr.key.String(), "need", tr.need.String())
+		rec.logWarn("pg cannot push an object: the stored version is different", "object", tr.key.String(), "need", tr.need.String())
 	} else {
 		rec.counts.damaged++
 	}

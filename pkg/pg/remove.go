@@ -48,7 +48,7 @@ func (pg *PG) handleRemove() {
 		return
 	}
 	pg.sometimes("pg stray is removed")
-	pg.logInfo("pg copy is removed", "by", pg.iv.Primary)
+	pg.logInfo("removing stray pg replica", "by", pg.iv.Primary)
 	pg.startRemoval()
 }
 

@@ -132,7 +132,7 @@ func (s *scrubber) tick() {
 		if s.urgent || s.reservations.mayStart() {
 			s.requested, s.keys.first, s.found, s.repaired = false, true, nil, 0
 			s.keys.from, _ = s.own.span().Bounds()
-			s.logInfo("pg scrub begins", "deep", s.deep, "repair", s.repair)
+			s.logInfo("pg scrub started", "deep", s.deep, "repair", s.repair)
 			s.chooseChunk()
 		}
 	case scrubDraining:
@@ -311,7 +311,7 @@ func (s *scrubber) finish() {
 	}
 	s.own.putInfo(&t)
 	s.submit(&t, nil)
-	s.logInfo("pg scrub ends", "deep", s.deep, "inconsistent", len(s.found), "copies_repaired", s.repaired)
+	s.logInfo("pg scrub finished", "deep", s.deep, "inconsistent", len(s.found), "copies_repaired", s.repaired)
 	s.scheduleNext()
 	s.end()
 }

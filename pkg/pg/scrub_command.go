@@ -7,6 +7,7 @@ import (
 	"zeph/pkg/core"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
+	"zeph/pkg/units"
 	"zeph/pkg/wire"
 )
 
@@ -29,13 +30,14 @@ func (s *scrubber) handleCommand(to core.Request, c *wire.Command) {
 		return
 	}
 	s.request(scrubKind{deep: c.Name != "pg scrub", repair: c.Name == "pg repair"})
-	s.answerJSON(to, fmt.Sprintf("pg %v: %s begins", s.cfg.PG, strings.TrimPrefix(c.Name, "pg ")), struct{}{})
+	s.answerJSON(to, fmt.Sprintf("pg %v: %s started", s.cfg.PG, strings.TrimPrefix(c.Name, "pg ")), struct{}{})
 }
 
 // listInconsistent replies with the inconsistent objects that the last scrub found.
 func (s *scrubber) listInconsistent(to core.Request) {
 	if s.learnSchedule().repeatDeep {
-		s.fail(to, wire.Denied.Errorf("pg %v: an earlier primary found %d inconsistent objects; the next deep scrub will find their names", s.cfg.PG, s.own.info.Inconsistent))
+		s.fail(to, wire.Denied.Errorf("pg %v: an earlier primary found %s; the next deep scrub will list them by name",
+			s.cfg.PG, units.CountText(int(s.own.info.Inconsistent), "inconsistent object")))
 		return
 	}
 	answer := status.Inconsistent{PG: s.cfg.PG.String(), ScrubMS: osdmap.UnixMilli(s.own.info.Scrubbed), Objects: []status.InconsistentOne{}}

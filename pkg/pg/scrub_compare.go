@@ -64,9 +64,9 @@ func (s *scrubber) compareCopies(k store.Key) {
 	}
 	switch {
 	case len(right) == 0 && !makeWholeTogether(s.copies, k, want) && (!deleted || s.iv.Size > 1): // see 8.6
-		in.Why, in.lost = "no copy is right", true
+		in.Why, in.lost = "no replica is intact", true
 	case !equalObjects(right):
-		in.Why = "copies of the same version differ, and all checksums are correct"
+		in.Why = "replicas of the same version differ, although all checksums are correct"
 	case s.repair:
 		in.Repaired = true
 		for _, w := range in.Wrong {

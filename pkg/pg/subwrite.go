@@ -49,7 +49,7 @@ func (sw *subWriter) handleSubWrite(r core.Received, w *wire.SubWrite) {
 	if !sw.activated {
 		size := len(r.Bulk) + 512
 		if sw.earlyBytes+size > maxEarlyBytes {
-			sw.fail(r.Request, wire.Busy.Errorf("pg %v: this copy is not activated yet", sw.cfg.PG))
+			sw.fail(r.Request, wire.Busy.Errorf("pg %v: this replica is not activated yet", sw.cfg.PG))
 			return
 		}
 		sw.sometimes("pg gets a write before its activation")

@@ -8,6 +8,7 @@ import (
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
 	"zeph/pkg/store"
+	"zeph/pkg/units"
 	"zeph/pkg/wire"
 )
 
@@ -108,9 +109,9 @@ func (rec *recovery) applyToUnfound(to core.Request, what string, keys []store.K
 		delete(rec.unfound, k)
 		names = append(names, k.String())
 	}
-	text := fmt.Sprintf("pg %v: %d objects %s", rec.cfg.PG, len(names), what)
+	text := fmt.Sprintf("pg %v: %s %s", rec.cfg.PG, units.CountText(len(names), "object"), what)
 	if left := len(rec.unfound); left > 0 {
-		text += fmt.Sprintf("; %d have no older version here", left)
+		text += fmt.Sprintf("; %d left without an older version here", left)
 	}
 	rec.answerJSON(to, text, names)
 	rec.clients.runAll()

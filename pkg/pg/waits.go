@@ -39,7 +39,7 @@ func (sw *subWriter) waitsFor(r core.Request) Waits {
 	if slices.Contains(sw.unanswered, r) {
 		return ownDisk
 	}
-	return Waits{Text: fmt.Sprintf("for the primary of pg %v to activate this copy", sw.cfg.PG)}
+	return Waits{Text: fmt.Sprintf("for the primary of pg %v to activate this replica", sw.cfg.PG)}
 }
 
 // waitsFor returns what a request to the primary waits for.
@@ -61,7 +61,7 @@ func (li *lister) waitsFor(r core.Request) Waits {
 		switch {
 		case l.request != r:
 		case l.page != nil:
-			return Waits{Text: "for copies of writes that it may show"}
+			return Waits{Text: "for the replication of writes that it may reflect"}
 		case l.reading:
 			return ownDisk
 		default:
@@ -113,9 +113,9 @@ func (ws *writer) startWaitsFor(k store.Key) Waits {
 	case ws.isHeldBack(k):
 		return Waits{Text: "for backfill of the object"}
 	case ws.laggingBytes > maxLaggingBytes:
-		return Waits{Text: "for OSDs that are being filled, and are slower"}
+		return Waits{Text: "for slow backfill targets to catch up"}
 	case ws.throttled:
-		return Waits{Text: "for space on the disks of its copies"}
+		return Waits{Text: "for space on the disks of its replicas"}
 	}
 	return Waits{Text: fmt.Sprintf("for pg %v", ws.cfg.PG)}
 }
@@ -128,7 +128,7 @@ func (li *lister) listsWaitFor() Waits {
 	if li.own.missing.len() > 0 || li.queue.recovery.isRepairingAny() || li.group.mayHaveLostObjects() {
 		return Waits{Text: fmt.Sprintf("for the recovery of objects in pg %v", li.cfg.PG)}
 	}
-	return Waits{Text: fmt.Sprintf("for writes in pg %v that it may show", li.cfg.PG)}
+	return Waits{Text: fmt.Sprintf("for writes in pg %v that it may reflect", li.cfg.PG)}
 }
 
 // servingWaitsFor returns what keeps the PG from serving clients, or false if it is serving. Reads also need a lease.

@@ -73,7 +73,7 @@ func ask(ctx context.Context, common daemon.Common) (*wire.Kept, error) {
 			return part, err
 		}()
 		if err != nil {
-			return nil, fmt.Errorf("the OSD's daemon is running, but did not send the maps: %w; stop the daemon, and try again", err)
+			return nil, fmt.Errorf("the OSD's daemon is running, but did not send the maps: %w; stop the daemon and try again", err)
 		}
 		all = append(all, part...)
 		if uint64(len(all)) >= reply.Size {

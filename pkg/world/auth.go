@@ -133,7 +133,7 @@ func (w *World) checkLogCaller(m *messenger.Message) error {
 		return nil
 	}
 	if who, _ := m.Session().Tag.(*core.Who); m.Entity.Kind() != wire.Mon || !who.HasTicket() {
-		return wire.NoAccess.Errorf("%v is not proven to be a monitor of this cluster", m.Entity)
+		return wire.NoAccess.Errorf("%v has not authenticated as a monitor of this cluster", m.Entity)
 	}
 	return nil
 }

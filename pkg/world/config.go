@@ -83,10 +83,10 @@ func (c *Config) Validate() error {
 		}
 	}
 	if c.Readers < 0 || c.Goodbye < 0 {
-		wrong("%d readers and %v for a goodbye: expected no negative numbers", c.Readers, c.Goodbye)
+		wrong("Readers %d, Goodbye %v: must not be negative", c.Readers, c.Goodbye)
 	}
 	if c.Memory < 0 {
-		wrong("%d bytes of memory: expected no negative number", c.Memory)
+		wrong("Memory %d: must not be negative", c.Memory)
 	}
 	if len(c.Hear) > 0 && len(c.Monitors) == 0 {
 		wrong("there are hints to subscribe to, but no monitors")

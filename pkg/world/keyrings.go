@@ -125,7 +125,7 @@ func (k *Keyrings) ClusterKeys(name string) ([]auth.ClusterPublic, error) {
 			if e, ok := ring.Entry(entity); ok && len(e.Cluster) > 0 {
 				return e.Cluster, nil
 			}
-			first = cmp.Or(first, fmt.Errorf("%s: it has no section [%s] with a line cluster = …", file, entity))
+			first = cmp.Or(first, fmt.Errorf("%s: it has no section [%s] with a \"cluster = …\" line", file, entity))
 		}
 	}
 	return nil, fmt.Errorf("the public key of the cluster is not known: select the keyring file that zeph auth get %s prints (%w)", name, first)

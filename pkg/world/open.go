@@ -18,7 +18,7 @@ func (w *World) warnIfOpen() {
 	for _, name := range slices.Sorted(maps.Keys(w.listeners.byName)) {
 		if at := w.listeners.byName[name].listener.Endpoint(); isBeyondLoopback(at) {
 			w.open.Do(func() {
-				w.cfg.Logger.Warn("the cluster demands no keys: whoever reaches this daemon can read and change everything; trust the network, or see docs/operate/secure.md", "endpoint", at)
+				w.cfg.Logger.Warn("the cluster does not require authentication: anyone who can reach this daemon can read and change everything; use a trusted network, or see docs/operate/secure.md", "endpoint", at)
 			})
 			return
 		}

@@ -57,7 +57,7 @@ func TestWarnIfOpen(t *testing.T) {
 		}
 		w.warnIfOpen()
 		w.warnIfOpen()
-		if got := strings.Count(log.String(), "demands no keys"); got != c.want {
+		if got := strings.Count(log.String(), "does not require authentication"); got != c.want {
 			t.Errorf("%s: %d warnings, want %d: %s", c.name, got, c.want, &log)
 		}
 		w.Close()

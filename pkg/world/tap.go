@@ -32,7 +32,7 @@ func tapFilter(args []wire.Setting) (from uint64, f *messenger.TapFilter, err er
 			for name := range strings.SplitSeq(a.Value, ",") {
 				t, ok := wire.ParseType(name)
 				if !ok {
-					return 0, nil, wire.NotFound.Errorf("type %q: no message has it", name)
+					return 0, nil, wire.NotFound.Errorf("type %q: no such message type", name)
 				}
 				f.Types = append(f.Types, t)
 			}

@@ -172,7 +172,7 @@ func (w *World) stopCore(ctx context.Context) {
 	defer timer.Stop()
 	select {
 	case <-timer.C:
-		w.cfg.Logger.Warn("the core did not stop in time; ending without a goodbye to the monitors", "after", w.cfg.Goodbye)
+		w.cfg.Logger.Warn("the core did not stop in time; exiting without notifying the monitors", "after", w.cfg.Goodbye)
 		w.fail(nil)
 	case <-w.killed:
 	}

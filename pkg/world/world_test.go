@@ -546,7 +546,7 @@ func TestConfigListsAllErrors(t *testing.T) {
 	if err == nil {
 		t.Fatal("accepted")
 	}
-	for _, want := range []string{"entity", "transport", `"public.data"`, "-1 readers", "no monitors"} {
+	for _, want := range []string{"entity", "transport", `"public.data"`, "Readers -1", "no monitors"} {
 		if !strings.Contains(err.Error(), want) {
 			t.Errorf("%q does not contain %q", err, want)
 		}

@@ -108,7 +108,7 @@ func (j *Judge) leading(m int, l core.Leading) {
 		return
 	}
 	if other, ok := j.leaders[l.Term]; ok && other != m {
-		j.failf("members %d and %d both lead in term %d", other, m, l.Term)
+		j.failf("members %d and %d are both leader in term %d", other, m, l.Term)
 	}
 	j.leaders[l.Term] = m
 }
@@ -123,18 +123,18 @@ func (j *Judge) applied(m int, a core.Applied) {
 	case a.From > a.To+1:
 		j.failf("member %d: applied %d to %d", m, a.From, a.To)
 	case !mem.hasState && a.From != a.To+1:
-		j.failf("member %d: begins with %d to %d, not with a state", m, a.From, a.To)
+		j.failf("member %d: starts with %d to %d, not with a state", m, a.From, a.To)
 	case mem.hasState && a.From != mem.to+1 && a.From != a.To+1:
 		j.failf("member %d: applied %d to %d after %d", m, a.From, a.To, mem.to)
 	case mem.hasState && a.To < mem.to:
 		j.failf("member %d: went back from %d to %d", m, mem.to, a.To)
 	}
 	if s.Index > a.To {
-		j.failf("member %d: the state of %d holds command %d", m, a.To, s.Index)
+		j.failf("member %d: the state at %d holds command %d", m, a.To, s.Index)
 	}
 	j.learn(m, s)
 	if next := int(s.Count); next < len(j.order) && j.order[next].index <= a.To {
-		j.failf("member %d: the state of %d lacks command %d", m, a.To, j.order[next].index)
+		j.failf("member %d: the state at %d is missing command %d", m, a.To, j.order[next].index)
 	}
 	*mem = member{hasState: true, to: a.To, count: s.Count, term: mem.term}
 }
@@ -161,7 +161,7 @@ func (j *Judge) extend(m int, s *State) {
 		j.failf("member %d: command %d at index %d is also at index %d", m, s.ID, s.Index, j.order[at].index)
 	}
 	if j.refused[s.ID] {
-		j.failf("member %d: command %d was refused, and is at index %d", m, s.ID, s.Index)
+		j.failf("member %d: command %d was rejected, but is at index %d", m, s.ID, s.Index)
 	}
 	if n := len(j.order); n > 0 && s.Index <= j.order[n-1].index {
 		j.failf("member %d: index %d after %d", m, s.Index, j.order[n-1].index)
@@ -181,7 +181,7 @@ func (j *Judge) extend(m int, s *State) {
 func (j *Judge) proposed(m int, p core.Proposed) {
 	a := j.requests[p.Token]
 	if a == nil || a.member != m {
-		j.failf("member %d: %v ended, which is not under way there", m, p.Token)
+		j.failf("member %d: %v completed, but was not in flight there", m, p.Token)
 		return
 	}
 	delete(j.requests, p.Token)
@@ -199,7 +199,7 @@ func (j *Judge) proposed(m int, p core.Proposed) {
 		j.committed(m, a, p)
 	case p.Outcome == core.Refused:
 		if at, ok := j.position[a.id]; ok {
-			j.failf("member %d: command %d refused, which is at index %d", m, a.id, j.order[at].index)
+			j.failf("member %d: command %d was rejected, but is at index %d", m, a.id, j.order[at].index)
 		}
 		j.refused[a.id] = true
 	}

@@ -92,7 +92,7 @@ func (p *Play) until(limit time.Duration, what string, condition func() bool) {
 			return
 		}
 		if at >= limit {
-			p.Fatalf("after %v it is still not true that %s", limit, what)
+			p.Fatalf("timed out after %v waiting until %s", limit, what)
 			return
 		}
 		p.wait(p.step)

@@ -53,7 +53,7 @@ func oneOrder(p *Play) {
 		p.wait(200 * time.Millisecond)
 	}
 	if p.j.Commands() < 90 {
-		p.Errorf("%d of 100 commands agreed on without a fault", p.j.Commands())
+		p.Errorf("%d of 100 commands committed without a fault", p.j.Commands())
 	}
 }
 

@@ -84,6 +84,6 @@ func (b Backend) play(t *testing.T, s *script.Script, c clock) {
 	if err != nil {
 		t.Error(err)
 	} else if !ok {
-		t.Skipf("the world lacks one of the features %v", s.Needs)
+		t.Skipf("the world is missing one of the features %v", s.Needs)
 	}
 }

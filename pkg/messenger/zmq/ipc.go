@@ -100,13 +100,13 @@ func removeStale(path string) error {
 	nc, err := net.DialTimeout("unix", path, answerTimeout)
 	switch {
 	case err == nil:
-		return errors.Join(fmt.Errorf("%w: another process listens there", syscall.EADDRINUSE), nc.Close())
+		return errors.Join(fmt.Errorf("%w: another process is listening there", syscall.EADDRINUSE), nc.Close())
 	case errors.Is(err, fs.ErrNotExist):
 		return nil
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return os.Remove(path)
 	}
-	return fmt.Errorf("%w: cannot tell whether a process listens there: %w", syscall.EADDRINUSE, withoutAddress(err))
+	return fmt.Errorf("%w: cannot tell whether a process is listening there: %w", syscall.EADDRINUSE, withoutAddress(err))
 }
 
 // remove removes the socket file, unless another file has taken its place.

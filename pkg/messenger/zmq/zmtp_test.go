@@ -133,9 +133,9 @@ var badGreetings = map[string]struct {
 	sent []byte
 	want string
 }{
-	"HTTP":                {[]byte("GET / HTTP/1.1\r\n"), `not ZMTP: begins with "GET / HTTP"`},
+	"HTTP":                {[]byte("GET / HTTP/1.1\r\n"), `not ZMTP: starts with "GET / HTTP"`},
 	"TLS":                 {[]byte("\x16\x03\x01\x02\x00\x01\x00"), "not ZMTP"},
-	"one wrong byte":      {[]byte{0xFE}, `not ZMTP: begins with "\xfe"`},
+	"one wrong byte":      {[]byte{0xFE}, `not ZMTP: starts with "\xfe"`},
 	"ZMTP 1":              {[]byte{1, 0}, "not ZMTP"},
 	"unsigned":            {greetingWith(9, 0x7E), "not ZMTP"},
 	"ZMTP 2.0":            {greetingWith(10, 1)[:12], "older than 3.0 (version byte 1)"},
