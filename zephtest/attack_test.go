@@ -18,7 +18,7 @@ import (
 	"zeph/zephtest"
 )
 
-// strict is a running cluster that demands keys, with two pools.
+// strict is a running cluster that requires authentication, with two pools.
 type strict struct {
 	*zephtest.Cluster
 	t *testing.T
@@ -40,7 +40,7 @@ func (s strict) entity(t *testing.T, name, mon, osd string) *client.Client {
 	return cl
 }
 
-// bare returns a messenger that has the key and a ticket of a new client, and no core that keeps to the rules.
+// bare returns a messenger that has the key and a ticket of a new client, and no core that follows the rules.
 func (s strict) bare(t *testing.T, name string) *messenger.Messenger {
 	t.Helper()
 	key, salt, entity := auth.NewKey(), []byte{1}, "client."+name
@@ -104,7 +104,7 @@ func allowed(t *testing.T, what string, err error) {
 	}
 }
 
-// TestAttacksOnCluster tries what clients with keys may not do, on a running cluster.
+// TestAttacksOnCluster tries forbidden operations as authenticated clients on a running cluster.
 func TestAttacksOnCluster(t *testing.T) {
 	t.Parallel()
 	s := strict{zephtest.Start(t, 1, 3, zephtest.Auth()), t}

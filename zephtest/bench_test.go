@@ -14,8 +14,8 @@ import (
 	"zeph/zephtest"
 )
 
-// BenchmarkOperation writes and reads objects in a cluster with three OSDs on the disk, which keep three copies. Allocations
-// are those of the client, the OSDs and the monitor together. docs/internals/performance.md has the figures:
+// BenchmarkOperation writes and reads objects in a cluster with three OSDs on disk and three replicas. Allocations
+// cover the client, the OSDs and the monitor together. docs/internals/performance.md has the figures:
 //
 //	go test -run - -bench Operation ./zephtest
 func BenchmarkOperation(b *testing.B) {
@@ -31,11 +31,11 @@ func BenchmarkOperation(b *testing.B) {
 // BenchmarkStages measures where the time of an operation goes, in the same cluster. The stages end when
 //
 //	request    the primary's store gets the write, or the read
-//	replicate  the last copy's store gets the write
+//	replicate  the last replica's store gets the write
 //	store      the last store has made it durable, or the data is read
-//	answer     the client has the result
+//	reply     the client has the result
 //
-// The stores cannot be watched for free, so only BenchmarkOperation counts allocations.
+// Watching the stores is not free, so only BenchmarkOperation counts allocations.
 func BenchmarkStages(b *testing.B) {
 	t := new(timelines)
 	c := zephtest.Start(b, 1, 3, zephtest.Disk(), zephtest.Fast(), zephtest.Watch(func(s store.Store) store.Store { return &watched{s, t} }))
@@ -48,7 +48,8 @@ func BenchmarkStages(b *testing.B) {
 	}
 }
 
-// user writes and reads objects of one size. Each of its threads waits for the answer before it sends its next operation.
+// user writes and reads objects of one size. Each of its threads waits for the reply before it sends its next
+// operation.
 type user struct {
 	pool      client.Pool
 	data      []byte
@@ -70,7 +71,7 @@ func (u *user) read(b *testing.B, name string) error {
 	return err
 }
 
-// run repeats an operation on a few objects, which it writes before.
+// run repeats an operation on a few objects, which it writes first.
 func (u *user) run(b *testing.B, operation func(b *testing.B, name string) error) {
 	const objects = 16 // for each thread
 	name := func(thread, n int) string { return fmt.Sprintf("%d-%d-%d", len(u.data), thread, n%objects) }
@@ -105,7 +106,7 @@ func (u *user) run(b *testing.B, operation func(b *testing.B, name string) error
 	}
 }
 
-// timelines has a timeline for each operation under way, by the name of its object.
+// timelines has a timeline for each operation in flight, by the name of its object.
 type timelines struct{ lines sync.Map }
 
 // timeline has the moments at which an operation reached a stage.
@@ -133,7 +134,7 @@ const (
 	finished
 )
 
-// reached notes that a store reads or writes an object, or has finished that.
+// reached records that a store reads or writes an object, or has finished that.
 func (t *timelines) reached(k store.Key, s stage) {
 	found, ok := t.lines.Load(k.Name)
 	if !ok {

@@ -10,7 +10,7 @@ import (
 
 func init() { buffers.Poison.Store(true) }
 
-// Fast makes the cluster as fast as daemons are: it leaves out what only finds mistakes. Only benchmarks may use it, because
+// Fast makes the cluster as fast as real daemons by turning off the debug checks. Only benchmarks may use it, because
 // it changes the whole process.
 func Fast() Option {
 	return func(o *options) {
@@ -24,7 +24,7 @@ func Watch(watch func(store.Store) store.Store) Option {
 	return func(o *options) { o.watch = watch }
 }
 
-// Open returns the requests that daemons have received and not ended yet.
+// Open returns the requests that daemons have received and not yet completed.
 func (c *Cluster) Open() []string {
 	var all []string
 	for _, d := range c.daemons {
@@ -37,7 +37,7 @@ func (c *Cluster) Open() []string {
 	return all
 }
 
-// Dir returns the folder of an OSD's store.
+// Dir returns the directory of an OSD's store.
 func (c *Cluster) Dir(osd string) string { return filepath.Join(c.dir, osd) }
 
 // Held returns the largest number of bytes that an OSD holds in its memory budget.

@@ -48,7 +48,7 @@ func TestStrictCluster(t *testing.T) {
 	}
 }
 
-// An OSD without others never dials, so it gets its ticket when the first client wants to see it.
+// An OSD without peers never dials, so it gets its ticket when the first client wants to see it.
 func TestStrictClusterOfOneOSD(t *testing.T) {
 	t.Parallel()
 	c := zephtest.Start(t, 1, 1, zephtest.Auth())
@@ -61,14 +61,14 @@ func TestClientWithoutKey(t *testing.T) {
 	t.Parallel()
 	c := zephtest.Start(t, 1, 3)
 	c.Pool("app")
-	c.Kill("osd.0") // its next run has to find out, too, whom it may serve
+	c.Kill("osd.0") // its next incarnation has to find out, too, whom it may serve
 	c.Restart("osd.0")
 	cl, err := connect(t, c, func(cfg *client.Config) { cfg.Name = "bob" })
 	if err != nil {
 		t.Fatal(err)
 	}
 	roundTrip(t, cl, "object")
-	for name, args := range map[string]client.Args{ // attack 19: nobody without a key reads or changes keys
+	for name, args := range map[string]client.Args{ // attack 19: no unauthenticated client may read or change keys
 		"auth get": {"name": "client.admin"}, "auth rm": {"name": "client.admin", "yes": "true"},
 		"config set": {"who": "global", "name": "auth_cluster_required", "value": "cephx", "force": "true"},
 	} {
@@ -93,7 +93,7 @@ func roundTrip(t *testing.T, cl *client.Client, name string) {
 	}
 }
 
-// TestSwitchUnderLoad makes a cluster demand keys, and then no keys again, while clients write and read.
+// TestSwitchUnderLoad turns required authentication on and off again while clients write and read.
 func TestSwitchUnderLoad(t *testing.T) {
 	t.Parallel()
 	c := zephtest.Start(t, 3, 3)

@@ -15,8 +15,8 @@ import (
 	"zeph/zephtest"
 )
 
-// TestDamagedKey flips one bit in the key of an object's record, in the store of the primary. The object must keep its old data
-// and accept new writes, and all copies must be repaired.
+// TestDamagedKey flips one bit in the key of an object's record, in the store of the primary. The object must keep its
+// old data and accept new writes, and all replicas must be repaired.
 func TestDamagedKey(t *testing.T) {
 	for _, test := range []struct {
 		name string
@@ -76,16 +76,16 @@ func TestDamagedKey(t *testing.T) {
 	}
 }
 
-// clean waits until all OSDs are up, and all PGs are active and clean. It does not wait for HEALTH_OK, because the warning
-// about damage on the disk stays.
+// clean waits until all OSDs are up, and all PGs are active and clean. It does not wait for HEALTH_OK, because the
+// warning about disk corruption remains.
 func clean(c *zephtest.Cluster) {
 	c.Wait("clean", func(st *status.Status) bool {
 		return st.OSDs.Up == 3 && len(st.PGs.States) == 1 && st.PGs.States[0].State == "active+clean"
 	})
 }
 
-// flipKey flips a bit in the key of an object's record, everywhere in a store's file, even in pages that are not used any more.
-// Other places may contain the same name, but only the key of a record is followed by the number 2.
+// flipKey flips a bit in the key of an object's record, everywhere in a store's file, even in pages that are not used
+// any more. Other places may contain the same name, but only the key of a record is followed by the number 2.
 func flipKey(t *testing.T, file, name string, at int) {
 	t.Helper()
 	data, err := os.ReadFile(file)
@@ -110,7 +110,7 @@ func flipKey(t *testing.T, file, name string, at int) {
 	}
 }
 
-// checkStore fails the test if a store contains damaged records.
+// checkStore fails the test if a store contains corrupt records.
 func checkStore(t *testing.T, dir string) {
 	t.Helper()
 	s, err := disk.Open(dir, disk.Config{})

@@ -23,7 +23,7 @@ var (
 	onDisk = flag.Bool("soak.disk", false, "run TestSoak with stores on disk")
 )
 
-// TestSoak kills daemons, cuts them off and restores them, while clients write and read. After a write was acknowledged, all
+// TestSoak kills, partitions and restores daemons while clients write and read. After a write was acknowledged, all
 // clients must read this write or a later one.
 func TestSoak(t *testing.T) {
 	testenv.Long(t, "injects faults for a long time")
@@ -66,7 +66,7 @@ func poolOf(t *testing.T, c *zephtest.Cluster) client.Pool {
 	return p
 }
 
-// trouble ends daemons, cleanly or not, or cuts them off, and restores them, until ctx ends.
+// trouble stops, kills or partitions daemons and restores them, until ctx is done.
 func trouble(t *testing.T, ctx context.Context, c *zephtest.Cluster) {
 	for ctx.Err() == nil {
 		var victims []string
@@ -136,7 +136,8 @@ func (o *object) read(t *testing.T, ctx context.Context, pool client.Pool) {
 	}
 }
 
-// check reads the object. Its content must be that of a single write, not older than the last one that was acknowledged before.
+// check reads the object. Its content must come from a single write that is no older than the last one acknowledged
+// before the read.
 func (o *object) check(t *testing.T, pool client.Pool) {
 	acked := o.acked.Load()
 	data, _, err := pool.Get(t.Context(), o.name)

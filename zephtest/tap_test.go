@@ -12,7 +12,8 @@ import (
 	"zeph/zephtest"
 )
 
-// Each daemon shows its messages, also a monitor that does not lead. A write appears with its object and result, without its content.
+// Each daemon shows its messages, including a monitor that is not the leader. A write appears with its object and
+// result, without its content.
 func TestTap(t *testing.T) {
 	t.Parallel()
 	c := zephtest.Start(t, 3, 3)

@@ -45,7 +45,7 @@ func (s *slowable) Submit(t *store.Txn, done func(error)) error {
 	return s.Store.Submit(t, func(err error) { s.outcomes <- func() { done(err) } })
 }
 
-// One disk is slow, and the trace of a write names it. It does not touch the object.
+// One disk is slow, and the trace of a write names it. The trace does not touch the object.
 func TestTraceNamesTheSlowDisk(t *testing.T) {
 	t.Parallel()
 	var disks []*slowable

@@ -51,7 +51,8 @@ func get(t *testing.T, pool client.Pool, n int) {
 	}
 }
 
-// ended waits until the daemons have finished every request. A request that never ends would keep its sender's credit for ever.
+// ended waits until the daemons have finished every request. A request that never completes would keep its sender's
+// credit forever.
 func ended(t *testing.T, c *zephtest.Cluster) {
 	t.Helper()
 	open := c.Open()
@@ -77,8 +78,8 @@ func TestMonitorsGoOnWithoutTheLeader(t *testing.T) {
 	get(t, pool, 10)
 }
 
-// TestCutOff cuts an OSD off from the others, but not from clients. The OSD is marked down, and all clients must read the
-// writes that follow, even with an old map. Then the OSD returns as another run.
+// TestCutOff partitions an OSD from the other daemons but not from clients. The OSD is marked down, and all clients
+// must see later writes even with an old map. The OSD then returns as a new incarnation.
 func TestCutOff(t *testing.T) {
 	for name, fault := range map[string]zephtest.Fault{"silence": zephtest.Silence, "refusal": zephtest.Refusal} {
 		t.Run(name, func(t *testing.T) {
@@ -113,7 +114,7 @@ func TestGoodbye(t *testing.T) {
 	get(t, pool, 5)
 }
 
-// TestFewOSDs checks that clusters with fewer OSDs than usual copies start, and store objects.
+// TestFewOSDs checks that clusters with fewer OSDs than the default pool size start and store objects.
 func TestFewOSDs(t *testing.T) {
 	for osds := 1; osds <= 2; osds++ {
 		t.Run(fmt.Sprint(osds), func(t *testing.T) {

@@ -19,8 +19,8 @@ import (
 // maxSize is the most that a browser may have to load, in bytes after compression.
 const maxSize = 4 << 20
 
-// TestWasm compares the simulator as WebAssembly with the native one: the same clicks must give the same answers, and so the same
-// trace.
+// TestWasm compares the simulator as WebAssembly with the native one: the same clicks must give the same results, and
+// so the same trace.
 func TestWasm(t *testing.T) {
 	t.Parallel()
 	testenv.Program(t, "node", "nodejs")

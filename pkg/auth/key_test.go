@@ -28,7 +28,7 @@ func TestKeysKeepTheirText(t *testing.T) {
 	}
 }
 
-// A typing error in either half of a key is found.
+// A typo in either half of a key is detected.
 func TestMistypedKeys(t *testing.T) {
 	t.Parallel()
 	key, signer := NewKey().Text(), NewClusterKey().Text()
@@ -55,7 +55,7 @@ func mistype(text string, at int) string {
 	return text[:at] + other + text[at+1:]
 }
 
-// Keys get into logs with the structs that contain them. No verb of fmt may show the secret half.
+// Keys end up in logs as part of the structs that contain them, so no fmt verb may print the private key.
 func TestKeysDoNotPrintSecrets(t *testing.T) {
 	t.Parallel()
 	key, signer := NewKey(), NewClusterKey()

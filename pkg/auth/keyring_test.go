@@ -22,7 +22,7 @@ func TestKeyringKeepsContent(t *testing.T) {
 	}
 }
 
-// A keyring means the same in each form in which people and programs save it.
+// A keyring means the same thing however people or tools have saved it.
 func TestKeyringAsSaved(t *testing.T) {
 	t.Parallel()
 	ring := FirstKeys(nil)

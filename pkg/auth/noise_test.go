@@ -14,7 +14,7 @@ import (
 
 var hello, welcome = []byte("header and body of the hello"), []byte("header and body of the welcome")
 
-// shake does a whole handshake. change changes the messages on their way.
+// shake runs a complete handshake. change modifies the messages in transit.
 func shake(a, b Key, change func(hello, welcome, first, second []byte) (h, w, f, s []byte)) (dialler, answerer *Channel, err error) {
 	greeted, first, err := Greet(a, hello, &wire.HelloProof{Salt: []byte("salt"), Ticket: []byte("a")})
 	if err != nil {
@@ -76,7 +76,7 @@ func checkDirection(t *testing.T, out, in *Sealer) {
 	}
 }
 
-// The keys of later frames follow from the first one as Noise says.
+// The keys of later frames are derived from the first key as Noise specifies.
 func TestRekey(t *testing.T) {
 	t.Parallel()
 	key := [32]byte{1, 2, 3}
@@ -101,7 +101,8 @@ func TestLaterBulkIsSealedOnce(t *testing.T) {
 	later.Seal(nil, []byte("another bulk"))
 }
 
-// FuzzHandshake changes one of the messages, or the hello or welcome that they protect. Then the sides must not agree on keys.
+// FuzzHandshake changes one of the messages, or the hello or welcome that they protect. Then the sides must not agree
+// on keys.
 func FuzzHandshake(f *testing.F) {
 	a, b := NewKey(), NewKey()
 	for what := range byte(4) {

@@ -66,7 +66,7 @@ func TestAllowsMon(t *testing.T) {
 	}
 }
 
-// The forms that people know from Ceph, and what String makes of them.
+// The forms that people know from Ceph, and how String renders them.
 func TestForms(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {

@@ -13,7 +13,7 @@ import (
 	"zeph/zephtest"
 )
 
-// atOnce lets 100 callers, in several programs, call do at the same time. It reports errors that are not allowed.
+// atOnce runs do concurrently from 100 callers in several clients, and reports any error that is not allowed.
 func atOnce(t *testing.T, pools []client.Pool, do func(p client.Pool, i int) error, allowed ...error) {
 	t.Helper()
 	const callers = 100
@@ -46,10 +46,10 @@ func atOnce(t *testing.T, pools []client.Pool, do func(p client.Pool, i int) err
 	}
 }
 
-// smallPiece is the size of pieces in these tests.
+// smallPiece is the chunk size in these tests.
 const smallPiece = 4096
 
-// connectPrograms connects n clients to a cluster, and returns their pools. piece is the size of pieces.
+// connectPrograms connects n clients to a cluster and returns their pools. piece is the chunk size.
 func connectPrograms(t *testing.T, c *zephtest.Cluster, n, piece int) []client.Pool {
 	var pools []client.Pool
 	for range n {
@@ -64,7 +64,7 @@ func connectPrograms(t *testing.T, c *zephtest.Cluster, n, piece int) []client.P
 	return pools
 }
 
-// TestConcurrentCallsSucceed checks that calls without conditions do not fail because others work on the same object.
+// TestConcurrentCallsSucceed checks that unconditional calls do not fail because of other calls on the same object.
 func TestConcurrentCallsSucceed(t *testing.T) {
 	t.Parallel()
 	c := zephtest.Start(t, 1, 3)
@@ -127,7 +127,7 @@ func TestConcurrentCallsSucceed(t *testing.T) {
 	})
 	t.Run("put", func(t *testing.T) {
 		usual := connectPrograms(t, c, 2, client.PieceSize)
-		// Put sends the first object at once, the second after reading the record, and the third in pieces.
+		// Put sends the first object immediately, the second after reading the record, and the third in chunks.
 		for _, size := range []int{100, 70_000, 3 * smallPiece} {
 			name, pools := fmt.Sprint("put", size), pools
 			if size == 70_000 {
@@ -184,8 +184,8 @@ func TestConcurrentCallsSucceed(t *testing.T) {
 	})
 }
 
-// TestAppendersDoNotStarveOthers checks that an object can be removed, and read completely, while others append to it without a
-// pause.
+// TestAppendersDoNotStarveOthers checks that an object can be removed or read in full while others append to it
+// continuously.
 func TestAppendersDoNotStarveOthers(t *testing.T) {
 	t.Parallel()
 	c := zephtest.Start(t, 1, 3)
@@ -246,7 +246,7 @@ func eachLineOnce(t *testing.T, p client.Pool, name string) {
 	}
 }
 
-// noLeftovers fails the test if finished puts have left notes or pieces behind.
+// noLeftovers fails the test if finished puts have left notes or chunks behind.
 func noLeftovers(t *testing.T, p client.Pool) {
 	t.Helper()
 	res, err := p.GC(t.Context(), client.GCOptions{DryRun: true})

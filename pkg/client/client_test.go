@@ -32,7 +32,7 @@ func (f *fake) connect(change ...func(*Config)) *Client {
 	return c
 }
 
-// piece is the size of pieces in these tests.
+// piece is the chunk size in these tests.
 const piece = 4096
 
 // demo starts a fake cluster, connects a client, and returns its pool demo.
@@ -75,7 +75,8 @@ func wantError(t *testing.T, err, want error) {
 	}
 }
 
-// TestPutAndGet puts objects of all sizes over each other: in one piece, exactly one piece, and in several pieces.
+// TestPutAndGet overwrites objects of all sizes with each other: smaller than a chunk, exactly one chunk, and several
+// chunks.
 func TestPutAndGet(t *testing.T) {
 	t.Parallel()
 	f, p := demo(t)
@@ -223,7 +224,7 @@ func TestState(t *testing.T) {
 	wantError(t, err, ErrStriped)
 }
 
-// TestStripedRefuses checks that an object in pieces refuses writes into its bytes with ErrStriped, and accepts attributes.
+// TestStripedRefuses checks that a striped object rejects partial writes with ErrStriped but accepts attributes.
 func TestStripedRefuses(t *testing.T) {
 	t.Parallel()
 	_, p := demo(t)
@@ -239,7 +240,7 @@ func TestStripedRefuses(t *testing.T) {
 	mustGet(t, p, "big", data)
 }
 
-// TestForeignObjects works on objects without a kind, which programs without this library create.
+// TestForeignObjects works on objects without a kind, which clients without this library create.
 func TestForeignObjects(t *testing.T) {
 	t.Parallel()
 	_, p := demo(t)
@@ -320,7 +321,7 @@ func TestCommands(t *testing.T) {
 	wantError(t, err, ErrNoPool)
 }
 
-// TestUnknown checks that a write without an answer returns ErrUnknown, and a read without one ErrTimeout.
+// TestUnknown checks that an unanswered write returns ErrUnknown, and an unanswered read returns ErrTimeout.
 func TestUnknown(t *testing.T) {
 	t.Parallel()
 	f, p := demo(t)
@@ -342,7 +343,7 @@ func TestUnknown(t *testing.T) {
 	}
 }
 
-// TestClosed checks that only a write that was under way when the client was closed returns ErrUnknown.
+// TestClosed checks that only a write that was in flight when the client was closed returns ErrUnknown.
 func TestClosed(t *testing.T) {
 	t.Parallel()
 	f, p := demo(t)
@@ -374,8 +375,8 @@ func TestClosed(t *testing.T) {
 	}
 }
 
-// TestReplacedWhileRead replaces an object in pieces while it is read. The read starts again if the writer can discard what it
-// got. Otherwise it fails.
+// TestReplacedWhileRead replaces a striped object during a read. The read starts over if the writer can discard its
+// data, and fails otherwise.
 func TestReplacedWhileRead(t *testing.T) {
 	t.Parallel()
 	f, p := demo(t, func(c *Config) { c.Parallel = 1 })
@@ -406,7 +407,7 @@ type restartableWriter struct {
 
 func (m *restartableWriter) Write(b []byte) (int, error) { m.do(); return m.buffer.Write(b) }
 
-// TestDamage checks that damaged bytes cause ErrDamaged.
+// TestDamage checks that corrupt data causes ErrDamaged.
 func TestDamage(t *testing.T) {
 	t.Parallel()
 	f, p := demo(t)
@@ -433,8 +434,8 @@ func TestDamage(t *testing.T) {
 	wantError(t, err, ErrDamaged)
 }
 
-// TestManyAtOnce puts and removes a large object many times at once. The result must be one of the puts, complete, with no
-// other pieces.
+// TestManyAtOnce puts and removes a large object many times concurrently. The result must be one of the puts, complete,
+// with no leftover chunks.
 func TestManyAtOnce(t *testing.T) {
 	t.Parallel()
 	f, p := demo(t)
@@ -471,7 +472,7 @@ func TestManyAtOnce(t *testing.T) {
 	}
 }
 
-// TestRealSizes uses the real size of pieces, with which an object in one piece may need several requests.
+// TestRealSizes uses the real chunk size, at which an unstriped object may need several requests.
 func TestRealSizes(t *testing.T) {
 	t.Parallel()
 	_, p := demo(t)

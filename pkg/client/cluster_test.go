@@ -13,8 +13,8 @@ import (
 	"zeph/zephtest"
 )
 
-// TestEachAppendOnce appends lines while OSDs are killed and restarted. Each acknowledged line must be in the object once.
-// Lines with an unknown outcome may be there once, or not at all (protocol 9).
+// TestEachAppendOnce appends lines while OSDs are killed and restarted. Each acknowledged line must be in the object
+// once. Lines with an unknown outcome may be there once, or not at all (protocol 9).
 func TestEachAppendOnce(t *testing.T) {
 	t.Parallel()
 	c := zephtest.Start(t, 1, 3)
@@ -71,8 +71,8 @@ func TestEachAppendOnce(t *testing.T) {
 	}
 }
 
-// TestLargePutsAreAtomic replaces a large object again and again, while an OSD is killed and restarted. Readers must always get
-// one of the two contents, complete.
+// TestLargePutsAreAtomic replaces a large object repeatedly while an OSD is killed and restarted. Readers must always
+// get one of the two contents, complete.
 func TestLargePutsAreAtomic(t *testing.T) {
 	t.Parallel()
 	c := zephtest.Start(t, 1, 3)

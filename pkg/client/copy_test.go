@@ -29,7 +29,7 @@ func setOmap(t *testing.T, p Pool, name string, rows map[string]string) {
 	wantError(t, err, nil)
 }
 
-// TestCopyOmap checks that a copy has the complete omap of the source, and no rows of the object that it replaces.
+// TestCopyOmap checks that a copy has the complete omap of the source, and no entries from the object that it replaces.
 func TestCopyOmap(t *testing.T) {
 	t.Parallel()
 	_, p := demo(t)
@@ -98,7 +98,7 @@ func TestCopyDuringChanges(t *testing.T) {
 	<-ended
 }
 
-// TestCopyGivesUp checks that a copy ends when its time is over, although the source changes before each request.
+// TestCopyGivesUp checks that a copy times out if the source changes before each request.
 func TestCopyGivesUp(t *testing.T) {
 	t.Parallel()
 	f, p := demo(t, func(c *Config) { c.Timeout = time.Second })

@@ -89,7 +89,7 @@ func TestCorruptRecordWithoutReplica(t *testing.T) {
 		t.Errorf("removed twice: %v", err)
 	}
 
-	corrupt(0x07, map[string]int{"intact": -3}) // too many bits to find the name
+	corrupt(0x07, map[string]int{"intact": -3}) // too many bits to recover the name
 	expect("key-put large value-put", "intacs")
 	if _, err := c.Client().PGCommand(ctx, osdmap.PGID{Pool: 1}, "pg repair", nil); err != nil {
 		t.Fatal(err)

@@ -50,7 +50,7 @@ func Example() {
 	// true
 }
 
-// Connect to the cluster that the command line uses, such as the one that "zeph lab up" has started.
+// Connect to the cluster that the command line uses, such as the one that "zeph lab up" started.
 func ExampleOpen() {
 	defer runningCluster()()
 	ctx := context.Background()
@@ -72,8 +72,8 @@ func ExampleOpen() {
 	// Output: 12 <nil>
 }
 
-// Several programs increase a counter. Each one replaces it only if it has not changed since it was read. After ErrUnknown, a
-// program must check whether its write has happened.
+// Several clients increment a counter. Each one replaces it only if it has not changed since it was read. After
+// ErrUnknown, a client must check whether its write took effect.
 func ExamplePool_Put_ifVersion() {
 	pool, done := exampleCluster()
 	defer done()
@@ -93,7 +93,7 @@ func ExamplePool_Put_ifVersion() {
 			fmt.Sscan(string(data), &n)
 			_, err = pool.Put(ctx, "counter", strings.NewReader(fmt.Sprint(n+1)), opt)
 			if errors.Is(err, client.ErrMismatch) || errors.Is(err, client.ErrExists) {
-				continue // another program was faster
+				continue // another client was faster
 			}
 			return err
 		}
@@ -108,7 +108,7 @@ func ExamplePool_Put_ifVersion() {
 	// Output: 3
 }
 
-// Carry out several steps on one object: all of them, or none.
+// Execute several steps on one object atomically.
 func ExamplePool_Apply() {
 	pool, done := exampleCluster()
 	defer done()
@@ -133,7 +133,7 @@ func ExamplePool_Apply() {
 	// Dear reader, goodbye.
 }
 
-// List the objects of a pool. They come in the order of their hashes.
+// List the objects in a pool. They are returned in hash order.
 func ExamplePool_List() {
 	pool, done := exampleCluster()
 	defer done()
@@ -156,7 +156,7 @@ func ExamplePool_List() {
 	// Output: [fruit/apple fruit/pear]
 }
 
-// runningCluster starts a cluster, and selects its cluster file by $ZEPH_CLUSTER.
+// runningCluster starts a cluster and selects its cluster file through $ZEPH_CLUSTER.
 func runningCluster() func() {
 	t := &exampleTest{}
 	c := zephtest.Start(t, 1, 3)

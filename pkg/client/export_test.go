@@ -10,10 +10,11 @@ import (
 
 func init() { buffers.Poison.Store(true) }
 
-// SetPiece sets the size of pieces, so that a test can use striped objects that are small.
+// SetPiece sets the chunk size, so that tests can use small striped objects.
 func (c *Client) SetPiece(size int) { c.piece = size }
 
-// ForgetKind removes the attribute with an object's kind, as in objects of programs that do not know the library's attributes.
+// ForgetKind removes an object's kind attribute, to mimic an object written by a client that does not know the
+// library's attributes.
 func (p Pool) ForgetKind(ctx context.Context, name string) error {
 	_, _, err := p.write(ctx, name, withName(wire.StepRemoveXattr, attrKind, nil))
 	return err

@@ -19,8 +19,8 @@ import (
 	"zeph/pkg/world"
 )
 
-// fake is a cluster without faults, so that the tests only check the client. It has one monitor with a single map, and OSDs
-// that share one store in memory.
+// fake is a cluster without faults, so that the tests only check the client. It has one monitor with a single map, and
+// OSDs that share one store in memory.
 type fake struct {
 	t         *testing.T
 	transport messenger.Transport
@@ -34,9 +34,9 @@ type fake struct {
 
 	// before is called for each write and read. If it returns false, the request is lost.
 	before func(name string, body any) bool
-	after  func(name string, body any) bool // the same for answers to writes
+	after  func(name string, body any) bool // the same for replies to writes
 
-	unknown []wire.StepOp // steps that the OSDs refuse, as if their release were older
+	unknown []wire.StepOp // steps that the OSDs reject, as if their release were older
 }
 
 type fakeKey struct {
@@ -73,7 +73,7 @@ func newFake(t *testing.T) *fake {
 	return f
 }
 
-// handler is a core without state, which only answers requests.
+// handler is a stateless core that only replies to requests.
 type handler func(core.Received) core.Effect
 
 func (f handler) Step(_ core.Time, ev core.Event) []core.Effect {
@@ -154,7 +154,7 @@ func (f *fake) mon(ev core.Received) core.Effect {
 			return slices.IndexFunc(kept, func(m *osdmap.Map) bool { return m.Epoch() == e })
 		}
 		if i := at(body.After); !body.Whole {
-			if i >= 0 && i+1 < len(kept) { // each answer has one change
+			if i >= 0 && i+1 < len(kept) { // each reply has one change
 				b, err := osdmap.Diff(kept[i], kept[i+1]).Encode()
 				if err != nil {
 					panic(err)
@@ -180,7 +180,7 @@ func (f *fake) mon(ev core.Received) core.Effect {
 	return core.Fail{To: ev.Request, Err: wire.NoHandler.Errorf("")}
 }
 
-// command answers only the command "echo". The JSON comes in several parts.
+// command only handles the "echo" command. Its JSON is sent in several parts.
 func (f *fake) command(ev core.Received, c *wire.Command) core.Effect {
 	if c.Name != "echo" {
 		return core.Fail{To: ev.Request, Err: wire.Denied.Errorf("no such command")}
@@ -293,7 +293,7 @@ func (f *fake) write(w *wire.Write, bulk []byte) *wire.WriteReply {
 	return reply
 }
 
-// writeStep carries out one step of a write.
+// writeStep executes one step of a write.
 func writeStep(o *fakeObject, s wire.Step, data []byte) (*fakeObject, wire.Code) {
 	if code := compare(o, s, data); code != 0 {
 		return o, code
@@ -402,7 +402,7 @@ func (f *fake) read(r *wire.Read, bulk []byte) (*wire.ReadReply, []byte) {
 	return reply, out
 }
 
-// readStep carries out one step of a read.
+// readStep executes one step of a read.
 func readStep(o *fakeObject, s wire.Step, with []byte) ([]byte, wire.Code) {
 	if code := compare(o, s, with); code != 0 {
 		return nil, code

@@ -8,7 +8,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// TestMapsOfThePast fetches old maps from a monitor that keeps those from epoch 4 on.
+// TestMapsOfThePast fetches old maps from a monitor that keeps epochs 4 and later.
 func TestMapsOfThePast(t *testing.T) {
 	t.Parallel()
 	f := newFake(t)

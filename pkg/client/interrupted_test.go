@@ -13,7 +13,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// TestPutGivesUp checks that a put whose pieces cannot be stored leaves the old object, and nothing else.
+// TestPutGivesUp checks that a put whose chunks cannot be stored leaves the old object, and nothing else.
 func TestPutGivesUp(t *testing.T) {
 	t.Parallel()
 	f, p := demo(t)
@@ -58,8 +58,8 @@ var errFailing = errors.New("the disk is gone")
 
 func (failing) Read([]byte) (int, error) { return 0, errFailing }
 
-// TestSwitchWithoutAnswer loses the request that switches the manifest, and then only its answer. The client must find out
-// whether the switch has happened.
+// TestSwitchWithoutAnswer drops first the request that switches the manifest, and then only its reply. The client must
+// find out whether the switch happened.
 func TestSwitchWithoutAnswer(t *testing.T) {
 	t.Parallel()
 	f, p := demo(t)
@@ -95,8 +95,8 @@ func TestSwitchWithoutAnswer(t *testing.T) {
 	mustGet(t, p, "a", data)
 }
 
-// TestSweep checks that GC removes the note and the pieces of an interrupted put. If the put was only slow, it fails, and the
-// object stays as it was.
+// TestSweep checks that GC removes the note and the chunks of an interrupted put. If the put was only slow, it fails,
+// and the object stays as it was.
 func TestSweep(t *testing.T) {
 	t.Parallel()
 	f, p := demo(t)
@@ -134,7 +134,7 @@ func TestSweep(t *testing.T) {
 	if res, err = p.GC(t.Context(), GCOptions{}); err != nil || res != (GCResult{}) {
 		t.Errorf("another gc: %+v, %v", res, err)
 	}
-	// A void record with a note, but without pieces.
+	// A void record with a note, but without chunks.
 	_, _, err = p.write(t.Context(), "void", all(setXattr(attrKind, []byte(kindVoid)), setXattr(attrNote+strings.Repeat("0", 32), nil)))
 	wantError(t, err, nil)
 	if res, err = p.GC(t.Context(), GCOptions{Prefix: "a"}); err != nil || res != (GCResult{}) {
@@ -145,8 +145,8 @@ func TestSweep(t *testing.T) {
 	}
 }
 
-// TestSweepKeepsNeighbours checks that GC keeps the pieces of objects in namespaces that end in a slash: they are in the same place as
-// those of the namespace without it.
+// TestSweepKeepsNeighbours checks that GC keeps the chunks of objects in namespaces that end in a slash, which are
+// stored in the same place as the chunks of the namespace without it.
 func TestSweepKeepsNeighbours(t *testing.T) {
 	t.Parallel()
 	_, p := demo(t)
@@ -167,7 +167,7 @@ func TestSweepKeepsNeighbours(t *testing.T) {
 	}
 }
 
-// TestRemoveDuringPut removes an object while a large put of it is under way. The put must succeed afterwards.
+// TestRemoveDuringPut removes an object while a large put to it is in progress. The put must succeed afterwards.
 func TestRemoveDuringPut(t *testing.T) {
 	t.Parallel()
 	f, p := demo(t)

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestListAllNamespaces checks that a listing of all namespaces has each object with its namespace, and no pieces.
+// TestListAllNamespaces checks that a listing of all namespaces has each object with its namespace, and no chunks.
 func TestListAllNamespaces(t *testing.T) {
 	t.Parallel()
 	_, p := demo(t)

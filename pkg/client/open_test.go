@@ -93,7 +93,7 @@ func pretendLab(t *testing.T, f *fake) {
 	}
 }
 
-// TestOpenWithoutKey checks that Open refuses a keyring that lacks the client's key.
+// TestOpenWithoutKey checks that Open rejects a keyring without the client's key.
 func TestOpenWithoutKey(t *testing.T) {
 	f := newFake(t)
 	ring := filepath.Join(t.TempDir(), "keyring")
@@ -117,7 +117,8 @@ func TestOpenCanceled(t *testing.T) {
 	}
 }
 
-// TestKeyFile checks that a key file replaces the key, takes the cluster's public key from a keyring, and is never skipped.
+// TestKeyFile checks that a key file replaces the key, takes the cluster's public key from a keyring, and is never
+// skipped.
 func TestKeyFile(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

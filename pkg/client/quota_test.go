@@ -13,8 +13,9 @@ import (
 	"zeph/zephtest"
 )
 
-// TestQuota checks writes beyond a quota. With RefuseQuota they fail at once, with the pool's use in the error. Otherwise they
-// wait for space, as in the first release. Objects can be removed from a full pool, even if a large put has left a note.
+// TestQuota checks writes beyond a quota. With RefuseQuota they fail immediately, with the pool's usage in the error.
+// Otherwise they wait for space, as in release 0.1. Objects can be removed from a full pool even if a large put has
+// left a note.
 func TestQuota(t *testing.T) {
 	t.Parallel()
 	c := zephtest.Start(t, 1, 3)

@@ -13,8 +13,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// busy changes an object's bytes, attributes and omap before each request to it, as another program could. So every request
-// that depends on the object's version fails. The changes stop after the given number.
+// busy changes an object's data, attributes and omap before each request to it, as another client might, so every
+// request that depends on the object's version fails. The changes stop after the given number.
 func (f *fake) busy(name string, times int) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -42,7 +42,7 @@ func (f *fake) busy(name string, times int) {
 	}
 }
 
-// TestCallsSucceedDespiteConflicts checks that calls without conditions succeed although the object changes before each of
+// TestCallsSucceedDespiteConflicts checks that unconditional calls succeed although the object changes before each of
 // their requests.
 func TestCallsSucceedDespiteConflicts(t *testing.T) {
 	t.Parallel()
@@ -51,7 +51,7 @@ func TestCallsSucceedDespiteConflicts(t *testing.T) {
 	kinds := map[string]func(name string){
 		"absent": func(string) {},
 		"plain":  func(name string) { put(t, p, name, []byte("abc")) },
-		"long": func(name string) { // in one piece, but too large to be read together with the record
+		"long": func(name string) { // unstriped, but too large to be read along with the record
 			_, err := p.Append(ctx, name, bytesOf(3, 3*piece))
 			wantError(t, err, nil)
 		},
@@ -108,8 +108,8 @@ type onlyWriter struct{}
 
 func (onlyWriter) Write(b []byte) (int, error) { return len(b), nil }
 
-// TestRemoveKeepsNotes removes an object while a large put is under way. Only the put's note may be left, and the put must
-// succeed.
+// TestRemoveKeepsNotes removes an object while a large put is in progress. Only the put's note may be left, and the put
+// must succeed.
 func TestRemoveKeepsNotes(t *testing.T) {
 	t.Parallel()
 	f, p := demo(t)
@@ -132,8 +132,8 @@ func TestRemoveKeepsNotes(t *testing.T) {
 	mustGet(t, p, "a", data)
 }
 
-// TestConflictsOnOlderOSDs uses OSDs of an older release, without the step "count xattrs". Then a call succeeds as soon as
-// there is a moment without changes.
+// TestConflictsOnOlderOSDs uses OSDs from an older release, without the "count xattrs" step. A call then succeeds as
+// soon as there is a pause in the changes.
 func TestConflictsOnOlderOSDs(t *testing.T) {
 	t.Parallel()
 	f, p := demo(t)

@@ -29,8 +29,8 @@ func TestAddAfterEarlyRecovery(t *testing.T) {
 	})
 }
 
-// TestNeverAgreedBehindSnapshot checks that a member gets rid of entries that were never agreed on.
-// The log of the new leader begins after a snapshot, which ends in the middle of these entries.
+// TestNeverAgreedBehindSnapshot checks that a member discards uncommitted entries when the new leader's log starts
+// after a snapshot that ends in the middle of them.
 func TestNeverAgreedBehindSnapshot(t *testing.T) {
 	bubble(t, 3, nil, func(t *testing.T, a *observer) {
 		old := a.leader()

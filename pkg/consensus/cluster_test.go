@@ -25,9 +25,9 @@ type cluster struct {
 	members []*testMember
 	edit    func(*Config) // changes each Config before Open
 	late    bool          // some messages take seconds
-	resend  atomic.Int32  // how many of the next messages lose a packet, which TCP sends again after 200 ms or more
+	resend  atomic.Int32  // how many of the next messages lose a packet, which TCP retransmits after 200 ms or more
 
-	under sync.WaitGroup // messages under way
+	under sync.WaitGroup // messages in flight
 	over  context.Context
 	calls atomic.Int64 // number of calls by all members
 
@@ -35,19 +35,19 @@ type cluster struct {
 	nodes map[string]*testMember // by member id
 }
 
-// testMember is one member, over all runs of its process.
+// testMember is one member, across restarts of its process.
 type testMember struct {
 	c    *cluster
 	name string
 	dir  string
 
 	mu     sync.Mutex
-	node   *Node // nil: its process does not run
+	node   *Node // nil while its process is not running
 	events []core.Event
 	run    int // number of the present process
 	cut    bool
-	paused chan struct{} // closed when the process continues; nil: it is not paused
-	hung   chan struct{} // closed when the disk works again; nil: it works
+	paused chan struct{} // closed when the process resumes; nil if it is not paused
+	hung   chan struct{} // closed when the disk recovers; nil if it is healthy
 
 	stop  context.CancelFunc
 	ended chan error
@@ -249,7 +249,7 @@ func (m *testMember) call(ctx context.Context, to core.Member, class wire.Class,
 	return nil, nil, ctx.Err()
 }
 
-// carry delivers a call, even if the caller no longer waits for the answer.
+// carry delivers a call even if the caller is no longer waiting for the reply.
 func (m *testMember) carry(ctx context.Context, other *testMember, call *wire.LogCall, bulk []byte) served {
 	late, cancel := context.WithTimeout(m.c.over, time.Minute) // the message may wait in a buffer on the way
 	defer cancel()
@@ -346,7 +346,7 @@ func (c *cluster) Snapshot(m int) {
 	c.members[m].mu.Lock()
 	n := c.members[m].node
 	c.members[m].mu.Unlock()
-	c.under.Go(func() { _ = n.Snapshot() }) // there may be nothing new, or the process may have ended
+	c.under.Go(func() { _ = n.Snapshot() }) // there may be nothing new, or the process may have exited
 }
 
 var _ logtest.Cluster = (*cluster)(nil)

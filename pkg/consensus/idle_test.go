@@ -7,7 +7,8 @@ import (
 	"zeph/pkg/core"
 )
 
-// TestIdle checks that an idle leader sends little more than heartbeats, and that the followers still learn soon what is new.
+// TestIdle checks that an idle leader sends little more than heartbeats, and that the followers still learn of new
+// entries promptly.
 func TestIdle(t *testing.T) {
 	bubble(t, 3, nil, func(t *testing.T, a *observer) {
 		l := a.leader()
@@ -38,7 +39,7 @@ func TestIdle(t *testing.T) {
 	})
 }
 
-// TestLostPackets checks that a lost packet on the way to each follower costs no leader its office, and starts no election.
+// TestLostPackets checks that one lost packet to each follower neither deposes the leader nor starts an election.
 func TestLostPackets(t *testing.T) {
 	bubble(t, 3, nil, func(t *testing.T, a *observer) {
 		l := a.leader()
@@ -54,7 +55,8 @@ func TestLostPackets(t *testing.T) {
 	})
 }
 
-// TestIdleRestart checks that a follower learns soon after its restart which entries are committed, although there are no new ones.
+// TestIdleRestart checks that a follower promptly learns which entries are committed after a restart, even if there are
+// no new ones.
 func TestIdleRestart(t *testing.T) {
 	bubble(t, 3, nil, func(t *testing.T, a *observer) {
 		l := a.leader()

@@ -47,8 +47,7 @@ func write(dir string) error {
 	}
 }
 
-// TestKilledWriter checks that a store has everything that it reported as written after its process
-// was killed, and nothing else.
+// TestKilledWriter checks that after its process is killed, a store has exactly what it reported as written.
 func TestKilledWriter(t *testing.T) {
 	testenv.Long(t, "starts processes")
 	dir := makeTest(t)

@@ -15,7 +15,7 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// makeTest creates a log store. openTest opens it, and fails the test if that is not possible.
+// makeTest creates a log store. openTest opens it, and fails the test on error.
 func makeTest(t testing.TB) (dir string) {
 	t.Helper()
 	dir = t.TempDir()
@@ -80,8 +80,7 @@ func sameEntries(s raft.LogStore, first, last uint64) error {
 	return nil
 }
 
-// TestLogStore checks what raft requires of a log store, before and after the store is opened
-// again.
+// TestLogStore checks what raft requires of a log store, before and after the store is reopened.
 func TestLogStore(t *testing.T) {
 	for _, tt := range []struct {
 		name        string
@@ -167,8 +166,8 @@ func TestStableStore(t *testing.T) {
 	}
 }
 
-// TestLogStoreRefuses checks that a folder of another member is refused, and an empty or missing
-// file. A new log would have lost the member's vote.
+// TestLogStoreRefuses checks that another member's directory is rejected, and so is an empty or missing file. Starting
+// a new log would lose the member's vote.
 func TestLogStoreRefuses(t *testing.T) {
 	dir := makeTest(t)
 	if _, err := openLog(dir, "a/2", false, nil); !errors.Is(err, ErrForeign) {
@@ -185,8 +184,8 @@ func TestLogStoreRefuses(t *testing.T) {
 	}
 }
 
-// TestFailedWriteNeverReturns checks that raft gets no result of a failed write. With an error, it
-// would panic, or assume that nothing was written.
+// TestFailedWriteNeverReturns checks that raft never sees the result of a failed write. With an error, it would panic,
+// or assume that nothing was written.
 func TestFailedWriteNeverReturns(t *testing.T) {
 	failed := make(chan error, 1)
 	s, err := openLog(makeTest(t), "a/1", false, func(err error) { failed <- err })
@@ -213,8 +212,8 @@ func TestFailedWriteNeverReturns(t *testing.T) {
 	}
 }
 
-// TestDamagedLog damages each byte, or cuts off the end. The log store must report the damage, or
-// contain what it contained after its last write.
+// TestDamagedLog corrupts each byte in turn, or truncates the file. The log store must either report the corruption or
+// contain exactly what it had after its last write.
 func TestDamagedLog(t *testing.T) {
 	dir := makeTest(t)
 	s := openTest(t, dir)
@@ -257,7 +256,7 @@ func TestDamagedLog(t *testing.T) {
 	}
 }
 
-// damage opens a damaged file.
+// damage opens a corrupt file.
 func damage(t *testing.T, file []byte, what string) string {
 	t.Helper()
 	dir, err := os.MkdirTemp(t.TempDir(), "")
@@ -287,8 +286,8 @@ func damage(t *testing.T, file []byte, what string) string {
 	return "whole"
 }
 
-// TestUnreadable removes the pages of an open log, like a disk that cannot read them. Reads and
-// writes must report that, and must not end the process.
+// TestUnreadable removes the pages of an open log, like a disk that cannot read them. Reads and writes must report
+// that, and must not crash the process.
 func TestUnreadable(t *testing.T) {
 	for name, use := range map[string]func(*logStore){
 		"read":  func(s *logStore) { _ = s.GetLog(1, new(raft.Log)) },
@@ -312,11 +311,11 @@ func TestUnreadable(t *testing.T) {
 	}
 }
 
-// TestNoSpace checks that a full disk does not count as damage, and that the error says what to do.
+// TestNoSpace checks that a full disk does not count as corruption, and that the error says what to do.
 func TestNoSpace(t *testing.T) {
 	for _, err := range []error{
 		&os.PathError{Op: "write", Path: "x", Err: syscall.ENOSPC},
-		errors.New("file resize error: truncate x: no space left on device"), // an error of bbolt that wraps nothing
+		errors.New("file resize error: truncate x: no space left on device"), // a bbolt error that wraps nothing
 		fmt.Errorf("sync: %w", syscall.EDQUOT),
 	} {
 		got := asDamage(err)

@@ -173,9 +173,9 @@ func TestMembers(t *testing.T) {
 	})
 }
 
-// TestAddsOnlyAnsweringMembers checks that a monitor becomes a member only if it answers at its
-// address with the right id. A refused attempt leaves nothing behind. A member that was added and
-// then stops answering can be removed at once.
+// TestAddsOnlyAnsweringMembers checks that a monitor only becomes a member if it replies at its address with the right
+// id. A rejected attempt leaves nothing behind, and a member that stops responding after being added can be removed
+// immediately.
 func TestAddsOnlyAnsweringMembers(t *testing.T) {
 	bubble(t, 1, nil, func(t *testing.T, a *observer) {
 		l := a.leader()
@@ -229,8 +229,7 @@ func TestLastVoterStays(t *testing.T) {
 	})
 }
 
-// TestTransfer checks transfers to a member that runs, and to one that does not, which would block
-// everything.
+// TestTransfer checks transfers to a member that is running, and to one that is not, which would block everything.
 func TestTransfer(t *testing.T) {
 	bubble(t, 3, nil, func(t *testing.T, a *observer) {
 		l := a.leader()
@@ -281,8 +280,8 @@ func TestRestartKnowsMembers(t *testing.T) {
 	})
 }
 
-// TestHungDiskEndsTheProcess checks that Run ends after ExitAfter, and that another member leads
-// long before.
+// TestHungDiskEndsTheProcess checks that Run returns after ExitAfter, and that another member becomes leader long
+// before that.
 func TestHungDiskEndsTheProcess(t *testing.T) {
 	bubble(t, 3, nil, func(t *testing.T, a *observer) {
 		l := a.leader()
@@ -309,7 +308,7 @@ func TestHungDiskEndsTheProcess(t *testing.T) {
 		if took := time.Since(began); !errors.Is(err, ErrDisk) || took < 5*time.Second || took > 6*time.Second {
 			t.Errorf("after %v: %v", took, err)
 		}
-		mem.heal() // raft can end only when the disk works; a real process would just exit
+		mem.heal() // raft can only stop once the disk works; a real process would just exit
 		n := mem.node
 		mem.node = nil
 		_ = n.raft.Shutdown().Error()
@@ -366,7 +365,7 @@ func TestRecover(t *testing.T) {
 	})
 }
 
-// TestRefusedAfterTheEnd checks that requests to a stopped Node end, too.
+// TestRefusedAfterTheEnd checks that requests to a stopped Node still complete.
 func TestRefusedAfterTheEnd(t *testing.T) {
 	bubble(t, 1, nil, func(t *testing.T, a *observer) {
 		a.commit(a.leader())
@@ -382,7 +381,7 @@ func TestRefusedAfterTheEnd(t *testing.T) {
 	})
 }
 
-// TestOpenTwice checks that only one process can use a folder.
+// TestOpenTwice checks that only one process can use a directory.
 func TestOpenTwice(t *testing.T) {
 	dir := t.TempDir()
 	if err := Make(dir, "a", "1", nil); err != nil {

@@ -11,8 +11,7 @@ import (
 	"zeph/pkg/core"
 )
 
-// newLogCluster creates folders with MakeUnverified, so their members ask before they vote. It
-// starts none of them.
+// newLogCluster creates directories with MakeUnverified, so their members ask before they vote. It starts none of them.
 func newLogCluster(t *testing.T, names ...string) *observer {
 	c := newCluster(t, 0, nil)
 	for _, name := range names {
@@ -25,8 +24,7 @@ func newLogCluster(t *testing.T, names ...string) *observer {
 	return observe(t, c)
 }
 
-// empty replaces a member's folder by a new one with the same id, as mkfs does with an unchanged
-// cluster file.
+// empty replaces a member's directory with a new one that has the same id, as mkfs does with an unchanged cluster file.
 func (m *testMember) empty() { m.remake(unverifiedFolder{folder: newFolderID()}) }
 
 func (m *testMember) remake(b unverifiedFolder) {
@@ -53,7 +51,7 @@ func (a *observer) noLeader(during time.Duration) {
 	}
 }
 
-// wantEmptied waits until a member ends with ErrEmptied.
+// wantEmptied waits until a member exits with ErrEmptied.
 func (a *observer) wantEmptied(m int) {
 	a.t.Helper()
 	mem := a.c.members[m]
@@ -85,8 +83,8 @@ func (a *observer) crash(members ...int) {
 	}
 }
 
-// TestNewLog starts the members of a new log in any order, and some late. The log must begin soon
-// after the last one has started.
+// TestNewLog starts the members of a new log in any order, and some late. The log must start soon after the last one
+// has started.
 func TestNewLog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newLogCluster(t, "a", "b", "c")
@@ -94,7 +92,7 @@ func TestNewLog(t *testing.T) {
 		a.noLeader(time.Minute)
 		a.restart(0)
 		a.noLeader(time.Minute)
-		a.crash(2) // a restart does not create a new folder
+		a.crash(2) // a restart does not create a new directory
 		a.restart(2)
 		a.noLeader(10 * time.Second)
 		began := time.Now()
@@ -107,8 +105,8 @@ func TestNewLog(t *testing.T) {
 	})
 }
 
-// TestNewLogWithoutOne checks that a member is a founder even if it answered only once and was then
-// away for long.
+// TestNewLogWithoutOne checks that a member is a founder even if it replied only once and was then down for a long
+// time.
 func TestNewLogWithoutOne(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newLogCluster(t, "a", "b", "c")
@@ -121,7 +119,7 @@ func TestNewLogWithoutOne(t *testing.T) {
 			}
 			return true
 		})
-		// The member gets back the folder that it had before the others answered.
+		// Restore the directory that the member had before the others replied.
 		b := a.c.members[1]
 		o, err := b.node.origin()
 		if err != nil {
@@ -144,8 +142,8 @@ func TestNewLogWithoutOne(t *testing.T) {
 	})
 }
 
-// TestOneEmptied checks a cluster in which one member is behind, one has lost its folder, and the
-// third has what they lack. With its old id, the emptied member would elect the one that is behind.
+// TestOneEmptied checks a cluster in which one member is behind, one has lost its directory, and only the third is up
+// to date. With its old id, the emptied member would elect the one that is behind.
 func TestOneEmptied(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newLogCluster(t, "a", "b", "c")
@@ -165,7 +163,7 @@ func TestOneEmptied(t *testing.T) {
 		a.until("c has all commands", func() bool { return a.state[2] != nil && a.state[2].Count == 6 })
 		a.commit(a.leader())
 
-		// The monitor returns as another member.
+		// The monitor returns as a different member.
 		b := a.c.members[1]
 		for range 2 { // the second call does nothing
 			if err := Renew(b.dir, "b", "b", "b2"); err != nil {
@@ -226,7 +224,7 @@ func TestTwoEmptied(t *testing.T) {
 	})
 }
 
-// TestAllEmptied checks that a new log begins if nothing is left of the old one.
+// TestAllEmptied checks that a new log starts if nothing is left of the old one.
 func TestAllEmptied(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newLogCluster(t, "a", "b", "c")
@@ -243,9 +241,8 @@ func TestAllEmptied(t *testing.T) {
 	})
 }
 
-// TestVouched checks folders that an operator made. Two of three members make a new log, and the
-// third joins it later. A folder that was lost and made again by hand does not vote with its old
-// id.
+// TestVouched checks directories created by an operator. Two of three members start a new log, and the third joins
+// later. A directory that was lost and recreated by hand does not vote with its old id.
 func TestVouched(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newLogCluster(t, "a", "b", "c")
@@ -258,7 +255,7 @@ func TestVouched(t *testing.T) {
 		for range 3 {
 			a.commit(a.leader())
 		}
-		a.c.Restart(2) // no member has recorded its folder id, so it joins as another member
+		a.c.Restart(2) // no member has recorded its directory id, so it joins as another member
 		a.wantEmptied(2)
 
 		a.crash(0, 1)

@@ -44,8 +44,8 @@ func stateSnapshot(t *testing.T, s *snapshots, term, index uint64) {
 	}
 }
 
-// TestPrepare checks the states that a crash may leave in a folder, and how prepare corrects them
-// before raft starts.
+// TestPrepare checks the states that a crash may leave in a directory, and how prepare corrects them before raft
+// starts.
 func TestPrepare(t *testing.T) {
 	for _, tt := range []struct {
 		name        string

@@ -50,7 +50,7 @@ func TestSnapshots(t *testing.T) {
 	makeSnapshot(t, s, 2, 900, nil)
 	makeSnapshot(t, s, 3, 1000, state[:10])
 	makeSnapshot(t, s, 3, 1100, state)
-	given, err := s.Create(1, 1200, 4, testMembers(), 1, nil) // never closed, as if the process had ended
+	given, err := s.Create(1, 1200, 4, testMembers(), 1, nil) // never closed, as if the process had crashed
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -74,7 +74,7 @@ func TestSnapshots(t *testing.T) {
 	}
 }
 
-// TestDamagedSnapshot damages each byte, or cuts off the end. The snapshot must be refused.
+// TestDamagedSnapshot corrupts each byte in turn, or truncates the file. The snapshot must be rejected.
 func TestDamagedSnapshot(t *testing.T) {
 	dir := t.TempDir()
 	s := testSnapshots(t, dir)

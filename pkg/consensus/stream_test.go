@@ -63,7 +63,7 @@ func TestLargeSnapshot(t *testing.T) {
 	})
 }
 
-// testTransport returns a transport without raft: the test answers its requests.
+// testTransport returns a transport without raft: the test replies to its requests.
 func testTransport(t *testing.T) *transport {
 	tr := newTransport("b/2", "y", nil, t.TempDir(), timeouts{install: 5 * time.Second})
 	tr.hung = func() bool { return false }
@@ -72,7 +72,7 @@ func testTransport(t *testing.T) *transport {
 	return tr
 }
 
-// TestParts checks that parts of a snapshot are refused unless they arrive in order.
+// TestParts checks that parts of a snapshot are rejected unless they arrive in order.
 func TestParts(t *testing.T) {
 	tr := testTransport(t)
 	mon, _ := wire.ParseEntity("mon.a")
@@ -96,14 +96,14 @@ func TestParts(t *testing.T) {
 			t.Errorf("%v", err)
 		}
 	}
-	refused(part(1, 40, state[40:], true)) // no snapshot is under way
+	refused(part(1, 40, state[40:], true)) // no snapshot is in flight
 	ok(part(1, 0, state[:40], false))
 	refused(part(1, 39, state[39:], true))
 	refused(part(2, 40, state[40:], true))
 	refused(part(1, 40, state[40:], false)) // it is the last part, but not marked as such
 	refused(part(1, 40, state[40:50], true))
 	refused(part(1, 40, append(bytes.Clone(state[40:]), 1), true))
-	ok(part(3, 0, state[:10], false)) // another snapshot begins
+	ok(part(3, 0, state[:10], false)) // another snapshot starts
 	refused(part(1, 40, state[40:], true))
 	ok(part(3, 10, state[10:40], false))
 
@@ -125,8 +125,7 @@ func TestParts(t *testing.T) {
 	}
 }
 
-// TestLateSnapshot checks that a snapshot older than the state does not reach raft, which would go
-// back to it.
+// TestLateSnapshot checks that a snapshot older than the state does not reach raft, which would roll back to it.
 func TestLateSnapshot(t *testing.T) {
 	tr := testTransport(t)
 	mon, _ := wire.ParseEntity("mon.a")
@@ -142,8 +141,8 @@ func TestLateSnapshot(t *testing.T) {
 	}
 }
 
-// TestServeRefuses checks that a request under the id of another member is refused, and every
-// request while the disk hangs.
+// TestServeRefuses checks that a request under another member's id is rejected, as is every request while the disk
+// hangs.
 func TestServeRefuses(t *testing.T) {
 	tr := testTransport(t)
 	kind, b := encodeWhole(requests()["vote"])

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// TestPauseIsNoHang checks a process that is stopped for ten seconds during a write. The write must
-// not count as one of ten seconds. Nothing reads the clock in the meantime, as in a paused machine.
+// TestPauseIsNoHang checks a process that is suspended for ten seconds during a write. The write must not count as
+// taking ten seconds. Nothing reads the clock in the meantime, as in a paused machine.
 func TestPauseIsNoHang(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWriteTimer()

@@ -17,7 +17,7 @@ import (
 	_ "zeph/internal/testenv"
 )
 
-// program returns a program with the common settings and one number.
+// program returns a command with the common settings and one numeric flag.
 func program(c *Common, n *int, run func() error) *cobra.Command {
 	root := &cobra.Command{Use: "zeph-toy", RunE: OneOf}
 	cmd := &cobra.Command{Use: "run", Args: NoArgs, RunE: func(*cobra.Command, []string) error { return run() }}
@@ -68,13 +68,12 @@ func TestWhereSettingsComeFrom(t *testing.T) {
 	}
 }
 
-// TestNumbersAndTexts checks for each source that numbers are decimal, and that texts stay as
-// written.
+// TestNumbersAndTexts checks for each source that numbers are decimal, and that strings stay as written.
 func TestNumbersAndTexts(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "toy.yaml")
 	for _, tt := range []struct {
 		number, text string
-		want         int // 0: refused
+		want         int // 0 means rejected
 	}{
 		{"8", "a", 8}, {"010", "007", 10}, {"08", "0x10", 8}, {"0x10", "a", 0}, {"0b11", "a", 0}, {"1e3", "a", 0}, {"007", "1e3", 7}, {"3", "true", 3}, {"3", "1_000", 3},
 	} {
@@ -133,7 +132,7 @@ func TestWhatIsWrongWithACommandLine(t *testing.T) {
 	}
 }
 
-// TestEndTimeout checks that the program ends even if its function does not return.
+// TestEndTimeout checks that the command exits even if its function does not return.
 func TestEndTimeout(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()

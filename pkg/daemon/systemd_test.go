@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// TestReportStart checks that systemd receives one message, in the form of sd_notify(3).
+// TestReportStart checks that systemd receives one message, in the format of sd_notify(3).
 func TestReportStart(t *testing.T) {
 	socket := filepath.Join(t.TempDir(), "s")
 	systemd, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: socket, Net: "unixgram"})

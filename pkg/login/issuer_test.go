@@ -32,10 +32,10 @@ type fakeIssuer struct {
 	rsa   *rsa.PrivateKey
 	ec    *ecdsa.PrivateKey
 	asked atomic.Int64
-	serve atomic.Pointer[http.HandlerFunc] // replaces all answers, if it is set
+	serve atomic.Pointer[http.HandlerFunc] // if set, replaces all responses
 }
 
-// ownKey and otherKey return keys that are made once, because that takes long.
+// ownKey and otherKey return keys that are generated only once, because that is slow.
 var ownKey, otherKey = sync.OnceValue(newRSA), sync.OnceValue(newRSA)
 
 func newRSA() *rsa.PrivateKey {
@@ -115,7 +115,7 @@ func (f *fakeIssuer) sign(alg, header, payload string) string {
 			panic(err)
 		}
 		signature = append(r.FillBytes(make([]byte, 32)), s.FillBytes(make([]byte, 32))...)
-	case "HS256": // the secret is the public key, which everybody knows
+	case "HS256": // the secret is the public key, which anyone knows
 		der, err := x509.MarshalPKIXPublicKey(f.rsa.Public())
 		if err != nil {
 			panic(err)
@@ -154,7 +154,7 @@ func checkToken(t *testing.T, c *Checker, f *fakeIssuer, token string) (claims, 
 	return all, err
 }
 
-// laterClock is the system's clock, which a test sets forward.
+// laterClock is the system's clock, which a test can advance.
 type laterClock struct{ ahead atomic.Int64 }
 
 func (c *laterClock) now() time.Time { return time.Now().Add(time.Duration(c.ahead.Load())) }

@@ -177,7 +177,7 @@ func TestAttack32_ManyBadTokens(t *testing.T) {
 	}
 }
 
-// slow answers after some time.
+// slow responds after a delay.
 type slow time.Duration
 
 func (s slow) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -189,10 +189,11 @@ func (s slow) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 }
 
-// TestAttack32_SlowIssuer checks that a request to an issuer ends after five seconds, and that eight at most run at once.
+// TestAttack32_SlowIssuer checks that a request to an issuer times out after five seconds, and that at most eight run
+// concurrently.
 func TestAttack32_SlowIssuer(t *testing.T) {
 	t.Parallel()
-	const address = "https://issuer.test/" // nothing is sent: slow answers itself
+	const address = "https://issuer.test/" // nothing is sent: slow responds by itself
 	synctest.Test(t, func(t *testing.T) {
 		began := time.Now()
 		silent := &http.Client{Transport: newTransport(slow(time.Hour), time.Now, answerTime)}
@@ -237,8 +238,8 @@ func TestAddressesOfIssuers(t *testing.T) {
 	}
 }
 
-// FuzzClaims checks that the parser of claims accepts what encoding/json accepts, except for claims that occur twice, and that it finds
-// the same values.
+// FuzzClaims checks that the claims parser accepts what encoding/json accepts, except for duplicate claims, and that it
+// finds the same values.
 func FuzzClaims(f *testing.F) {
 	f.Add([]byte(`{"sub":"alice","groups":["a",1,true,null,["b"],{"c":"d"}],"exp":1.5e9}`))
 	f.Add([]byte(`{"sub":"a","SUB":"b"}`))

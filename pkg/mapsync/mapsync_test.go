@@ -28,7 +28,7 @@ func steps(t *testing.T, fsid byte, n int) []Step {
 	return all
 }
 
-// historyOf returns a history that begins with the map of the first step.
+// historyOf returns a history that starts with the map of the first step.
 func historyOf(all []Step) *History {
 	h := NewHistory(new(placement.Atlas), all[0].Map)
 	for _, s := range all[1:] {
@@ -176,7 +176,7 @@ func TestAnswerWithChanges(t *testing.T) {
 	}
 }
 
-// A message has at most MaxBytes of changes, but a single larger change is sent.
+// A message has at most MaxBytes of changes, unless a single change is larger.
 func TestChangesFitIntoMessage(t *testing.T) {
 	t.Parallel()
 	all := steps(t, 1, 5)

@@ -15,11 +15,12 @@ import (
 	"zeph/pkg/wire"
 )
 
-// first is the number of the client's first message after hello and confirm, and of the OSD's first one after the welcome.
+// first is the number of the client's first message after hello and confirm, and of the OSD's first one after the
+// welcome.
 var first = [2]int{up: 2, down: 1}
 
-// tamper changes the first request or answer of a new session. The client must lose the session, and not get an answer unless
-// the OSD has served the request. It returns how many requests that has served.
+// tamper modifies the first request or reply of a new session. The client must lose the session, and must not get a
+// reply unless the OSD served the request. It returns how many requests the OSD served.
 func (v *victims) tamper(w way, change func([]byte) [][]byte) (served int64) {
 	v.t.Helper()
 	v.relay.attack(func(to way, n int, m []byte) [][]byte {
@@ -171,7 +172,7 @@ func TestAttack08_RemovedFrame(t *testing.T) {
 	}
 }
 
-// A genuine refusal in answer to a request that was carried out would make the client believe that it was not.
+// A genuine rejection, redirected to a request that was executed, would make the client believe that it was not.
 func TestAttack09_ChangedRequestID(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -195,7 +196,7 @@ func TestAttack09_ChangedRequestID(t *testing.T) {
 	})
 }
 
-// Writes that the connection takes in small pieces go on from the same encrypted bytes.
+// Writes that the connection accepts in small pieces resume from the same encrypted bytes.
 func TestAttack10_BlockedWrites(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -280,7 +281,7 @@ func TestAttack11_LyingHeader(t *testing.T) {
 	}
 }
 
-// Both sides replace a key after 65,536 messages, at the same one.
+// Both sides rekey at the same point, after 65,536 messages.
 func TestSealedSessionOfManyMessages(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

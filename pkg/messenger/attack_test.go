@@ -17,7 +17,8 @@ import (
 
 // The tests in this file and in attack_seal_test.go are named after the attacks that they try.
 
-// victims are a client and an OSD that prove themselves to each other, and seal all they send. The attacker is between them.
+// victims are a client and an OSD that authenticate each other and seal all their traffic. The attacker is between
+// them.
 type victims struct {
 	t             *testing.T
 	prover        *prover
@@ -81,7 +82,7 @@ func (v *victims) call(bulk []byte) error {
 	return nil
 }
 
-// secret is in the body of each request, and must not be seen on the way.
+// secret is in the body of each request, and must not be visible on the wire.
 const secret = "a secret text"
 
 // flip returns a function that inverts one bit of a byte in the given message of a connection.
@@ -158,7 +159,7 @@ func TestAttack02_ChangedHandshake(t *testing.T) {
 	})
 }
 
-// With such a key of the peer, everybody could compute the session's keys.
+// With such a peer key, anyone could compute the session's keys.
 func TestAttack02_LowOrderPoints(t *testing.T) {
 	t.Parallel()
 	one := make([]byte, 32)
@@ -266,7 +267,7 @@ func TestAttack03_ProofRemoved(t *testing.T) {
 	}
 }
 
-// A false daemon receives nothing but the hello.
+// An impostor daemon receives nothing but the hello.
 func TestAttack04_FalseDaemon(t *testing.T) {
 	t.Parallel()
 	for name, party := range map[string]func(*prover) *messenger.Party{
@@ -313,7 +314,7 @@ func TestAttack05_ForeignGID(t *testing.T) {
 	})
 }
 
-// A peer that has proven another key, or nothing, cannot end the session of one that has.
+// A peer that authenticated with another key, or not at all, cannot close an authenticated peer's session.
 func TestAttack05_SameNameWithoutKey(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -338,7 +339,8 @@ func TestAttack05_SameNameWithoutKey(t *testing.T) {
 	})
 }
 
-// At monitors, which know the keys, a daemon needs no ticket. Another key under its name and gid cannot end its session.
+// At monitors, which know the keys, a daemon needs no ticket. Another key under its name and gid cannot close its
+// session.
 func TestAttack05_SameNameWithAnotherKey(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

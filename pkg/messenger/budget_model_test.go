@@ -10,8 +10,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Readers take and return random amounts, and some give up. The budget never exceeds its limit, except for
-// one message that is longer than the limit. No reader waits for ever, and in the end nothing is held.
+// Readers take and return random amounts, and some give up. The budget never exceeds its limit, except for one message
+// that is longer than the limit. No reader waits forever, and in the end nothing is held.
 func TestBudgetNeverOverNeverStuck(t *testing.T) {
 	for seed := range uint64(30) {
 		synctest.Test(t, func(t *testing.T) {
@@ -41,7 +41,7 @@ func TestBudgetNeverOverNeverStuck(t *testing.T) {
 					}
 				})
 			}
-			all.Wait() // if all goroutines wait for ever, the bubble ends the test
+			all.Wait() // if all goroutines wait forever, the bubble ends the test
 			over.Range(func(reader, used any) bool {
 				t.Errorf("seed %d: reader %v got memory when %v of %d bytes were in use", seed, reader, used, b.limit)
 				return false
@@ -53,7 +53,7 @@ func TestBudgetNeverOverNeverStuck(t *testing.T) {
 	}
 }
 
-// Waiting readers are served in the order in which they came, even if later ones need fewer bytes.
+// Waiting readers are served in arrival order, even if later ones need fewer bytes.
 func TestBudgetIsFair(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newBudget(100)

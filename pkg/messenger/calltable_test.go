@@ -38,7 +38,7 @@ func TestCallTable(t *testing.T) {
 	})
 }
 
-// One call that never ends does not make the ring grow.
+// One call that never completes does not make the ring grow.
 func TestCallTableIsBounded(t *testing.T) {
 	var table callTable
 	done := func(*Message, error) {}

@@ -10,7 +10,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Tests of what clients do so that thousands of them can use the same monitors.
+// Tests of the behavior that lets thousands of clients share the same monitors.
 
 // monitor starts a messenger that listens at two fixed endpoints.
 func monitor(t *testing.T, n messenger.Transport, name string) *messenger.Messenger {
@@ -71,8 +71,8 @@ func TestLazyLink(t *testing.T) {
 	})
 }
 
-// A subscription to several publishers is connected to one at a time. It turns to another one when the
-// connection ends or is silent.
+// A subscription to several publishers is connected to one at a time. It switches to another one when the connection
+// ends or is silent.
 func TestSubscribeToAny(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := inproc.New()

@@ -11,8 +11,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// A cluster and its copy have the same FSID. Their daemons refuse each other, and a client stays with the
-// cluster that it reached first.
+// A cluster and its copy have the same FSID. Their daemons reject each other, and a client stays with the cluster that
+// it reached first.
 func TestCopiedCluster(t *testing.T) {
 	network := inproc.New()
 	fsid, copied := osdmap.UUID{1}, osdmap.UUID{2}

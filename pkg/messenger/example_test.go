@@ -10,7 +10,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// A daemon answers requests, and a client sends one.
+// A daemon replies to requests, and a client sends one.
 func Example() {
 	ctx := context.Background()
 	transport, err := backend.Named("inproc", zmq.Settings{}) // or "zmq", with endpoints such as tcp://127.0.0.1:0

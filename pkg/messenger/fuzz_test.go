@@ -80,7 +80,7 @@ const (
 	fuzzReceive = 256 * kib
 )
 
-// fuzzMessenger returns a messenger that answers all requests. No peer can connect to it.
+// fuzzMessenger returns a messenger that replies to all requests. No peer can connect to it.
 func fuzzMessenger(f *testing.F) *Messenger {
 	var l Limits
 	for c := range wire.NumClasses {
@@ -108,8 +108,8 @@ var roles = []func(*testing.T, *Messenger, *scriptedConn){
 	sessionReads, linkReads, strangerReads, diallerReads, publisherReads, pullerReads, subscriptionReads,
 }
 
-// FuzzFrames sends arbitrary bytes after the handshake. Nothing may panic or wait for ever, and at the end no
-// memory is held. The messenger stays within its limits, and does not answer with much more than it received.
+// FuzzFrames sends arbitrary bytes after the handshake. Nothing may panic or wait forever, and at the end no memory is
+// held. The messenger stays within its limits, and does not answer with much more than it received.
 func FuzzFrames(f *testing.F) {
 	m := fuzzMessenger(f)
 	for role := range roles {

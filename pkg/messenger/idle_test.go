@@ -49,8 +49,8 @@ func TestWatchdogRests(t *testing.T) {
 	})
 }
 
-// After the answer to a rare call, no timer is left that would wake an idle process. Between frequent calls the timer stays,
-// because stopping it each time would cost more.
+// After the reply to an infrequent call, no timer remains to wake an idle process. Between frequent calls the timer
+// keeps running, because stopping it every time would cost more.
 func TestRareCallLeavesNoTimer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m, err := New(Config{Entity: fuzzSelf.Entity, GID: fuzzSelf.GID, Transport: noTransport{}})

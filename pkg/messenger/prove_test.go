@@ -14,7 +14,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// prover makes messengers of one cluster that prove themselves.
+// prover makes messengers of one cluster that authenticate.
 type prover struct {
 	signer  auth.ClusterKey
 	network messenger.Transport
@@ -37,7 +37,8 @@ func (p *prover) giveTicket(a *messenger.Party, c *wire.Claims) {
 	a.Ticket = func(context.Context, wire.Entity) ([]byte, error) { return ticket, nil }
 }
 
-// start starts a messenger. Without a party it proves nothing. The events of its sessions go to the channel that it returns.
+// start starts a messenger. Without a party it is unauthenticated. The events of its sessions go to the channel that it
+// returns.
 func (p *prover) start(t *testing.T, name string, a *messenger.Party) (*messenger.Messenger, chan messenger.PeerEvent) {
 	t.Helper()
 	events := make(chan messenger.PeerEvent, 100)
@@ -78,7 +79,7 @@ func all(wire.Kind, wire.Class) bool { return true }
 
 func insist(wire.Entity) bool { return true }
 
-// Both sides learn what the other one has proven, and refuse each other if that is too little.
+// Each side learns how the other has authenticated, and rejects it if that is not enough.
 func TestProof(t *testing.T) {
 	const client, osd, mon = "client.app", "osd.3", "mon.a"
 	keyed, ticketed := func(p *prover, name string) *messenger.Party { return p.party(name, false) },
@@ -99,7 +100,7 @@ func TestProof(t *testing.T) {
 		name             string
 		dialler, to      string
 		proves, answerer func(*prover, string) *messenger.Party
-		strict           bool // both sides want proofs
+		strict           bool // both sides require authentication
 		want             error
 	}{
 		{"nobody proves anything", client, mon, none, none, false, nil},
@@ -151,7 +152,7 @@ func TestProof(t *testing.T) {
 	}
 }
 
-// checkWho checks what a session knows about its peer. Nothing is proven unless both sides have a key.
+// checkWho checks what a session knows about its peer. Nothing is authenticated unless both sides have a key.
 func checkWho(t *testing.T, s *messenger.Session, mine, peers *messenger.Party, name string) {
 	t.Helper()
 	who := s.Who()
@@ -169,7 +170,7 @@ func checkWho(t *testing.T, s *messenger.Session, mine, peers *messenger.Party, 
 	}
 }
 
-// When keys become demanded, the sessions of peers that have proven nothing end.
+// When authentication becomes required, the sessions of unauthenticated peers are closed.
 func TestRecheck(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newProver()

@@ -19,7 +19,7 @@ type rawPeer struct {
 	sender  wire.Header // the fields that all its headers should have
 	channel *auth.Channel
 	counter uint64
-	refusal *wire.Error // of its hello; nil: it has a session
+	refusal *wire.Error // the rejection of its hello; nil if it has a session
 }
 
 // newRawPeer opens a session with the OSD. change changes the header of the hello.
@@ -99,7 +99,7 @@ func (raw *rawPeer) message(t wire.Type) wire.Header {
 	return h
 }
 
-// send seals and sends a message, with the number that its counter gives it.
+// send seals and sends a message, with the nonce that its counter gives it.
 func (raw *rawPeer) send(h wire.Header, body, bulk []byte) {
 	h.Body, h.Payload = uint32(len(body)), uint32(len(body)+len(bulk))
 	header := h.Append(nil)

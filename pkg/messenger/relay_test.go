@@ -9,14 +9,14 @@ import (
 	"zeph/pkg/messenger"
 )
 
-// relay is a transport for the side that dials. An attacker is on the way of its connections: it sees each message, and can
-// change, remove, repeat and add messages.
+// relay is a transport for the dialing side with an attacker in the middle, who sees every message and can modify,
+// drop, replay and inject messages.
 type relay struct {
 	messenger.Transport
 
 	mu     sync.Mutex
-	change func(way, int, []byte) [][]byte // receives the number of the message on its way, from 0; nil: pass all on
-	atOnce int                             // most bytes that a write takes; 0: all
+	change func(way, int, []byte) [][]byte // gets each message with its index, from 0; if nil, all pass
+	atOnce int                             // maximum bytes per write; 0 means all
 	seen   [2][][]byte                     // messages as they were sent, of all connections
 	inline int                             // see longestInline
 }
@@ -67,14 +67,14 @@ type relayedConn struct {
 	messenger.Conn
 	relay *relay
 	ways  [2]struct {
-		incomplete []byte // the beginning of a frame
+		incomplete []byte // the start of a frame
 		changed    []byte // not passed on yet
 		count      int
 	}
 	refuses bool // the next write that does not wait takes nothing
 }
 
-// pass adds bytes, and returns what the attacker makes of the messages that are complete.
+// pass adds bytes, and returns the attacker's version of the messages that are complete.
 func (c *relayedConn) pass(w way, b []byte) []byte {
 	s, r := &c.ways[w], c.relay
 	s.incomplete = append(s.incomplete, b...)

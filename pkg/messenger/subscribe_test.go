@@ -6,7 +6,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// TestHintOfOtherType checks that a publisher can send only what was subscribed to. Nothing proves who it is.
+// TestHintOfOtherType checks that a publisher can send only what was subscribed to. It is not authenticated.
 func TestHintOfOtherType(t *testing.T) {
 	var got []wire.Type
 	handler := func(m *Message) { got = append(got, m.Type); m.Release() }

@@ -8,8 +8,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// TestTap checks that a tap keeps messages only while a client reads it, counts those that the client has missed, and adds to an
-// answer what its request was about.
+// TestTap checks that a tap keeps messages only while a client reads it, counts those that the client has missed, and
+// annotates a reply with what its request was about.
 func TestTap(t *testing.T) {
 	tap := &Tap{}
 	at := time.Now()

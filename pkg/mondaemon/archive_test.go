@@ -14,7 +14,7 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// chain returns n records that begin in the last second of a month.
+// chain returns n records that start in the last second of a month.
 func chain(n int) []mon.Record {
 	var all []mon.Record
 	var head []byte
@@ -55,8 +55,8 @@ func checkArchive(t *testing.T, dir string, want []mon.Record) {
 	}
 }
 
-// TestArchive checks that each record is written once, although a start brings the old ones again, and that a line that a crash
-// has cut is replaced.
+// TestArchive checks that each record is written once even though a restart delivers the old ones again, and that a
+// line torn by a crash is replaced.
 func TestArchive(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "audit")
@@ -90,7 +90,7 @@ func TestArchive(t *testing.T) {
 func TestArchiveWaitsForTheDisk(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "audit")
-	if err := os.WriteFile(dir, nil, 0o600); err != nil { // a file in place of the folder
+	if err := os.WriteFile(dir, nil, 0o600); err != nil { // a file in place of the directory
 		t.Fatal(err)
 	}
 	a := newArchive(dir, slog.New(slog.DiscardHandler))
@@ -105,6 +105,6 @@ func TestArchiveWaitsForTheDisk(t *testing.T) {
 	a.add(records[4:])
 	done := make(chan struct{})
 	close(done)
-	a.run(done) // the end of the monitor writes the rest
+	a.run(done) // shutdown flushes the rest
 	checkArchive(t, dir, records)
 }

@@ -85,7 +85,7 @@ func TestClusterFileStays(t *testing.T) {
 	}
 }
 
-// runMon runs a command of the program, and returns its output.
+// runMon runs a zeph-mon command and returns its output.
 func runMon(args ...string) (string, error) {
 	cmd := Command()
 	var out strings.Builder

@@ -13,8 +13,8 @@ import (
 	"time"
 )
 
-// trio is three monitors that start as in docker-compose.yml: with --mkfs, and with a cluster file
-// that never changes.
+// trio is a group of three monitors that start as in docker-compose.yml, with --mkfs and a cluster file that never
+// changes.
 type trio struct {
 	t    *testing.T
 	dir  string
@@ -129,8 +129,8 @@ const (
 	joined = `msg="joined the cluster"`
 )
 
-// TestEmptiedMonitor checks that a new cluster waits for all its monitors. Then one monitor loses
-// its folder. It must return as a new member, and start again with the same cluster file.
+// TestEmptiedMonitor checks that a new cluster waits for all its monitors. Then one monitor loses its directory. It
+// must return as a new member, and start again with the same cluster file.
 func TestEmptiedMonitor(t *testing.T) {
 	t.Parallel()
 	m := newTrio(t)
@@ -163,8 +163,8 @@ func TestEmptiedMonitor(t *testing.T) {
 	m.until("c", "as a new member", joined)
 }
 
-// TestTwoEmptiedMonitors checks that two monitors without their folders do not form a cluster. They
-// must name the command that helps, and join the cluster that it recovers.
+// TestTwoEmptiedMonitors checks that two monitors without their directories do not form a cluster. They must name the
+// command that helps, and join the cluster that it recovers.
 func TestTwoEmptiedMonitors(t *testing.T) {
 	t.Parallel()
 	m := newTrio(t)

@@ -10,7 +10,8 @@ import (
 	"zeph/pkg/world"
 )
 
-// TestMonitorTakesItsKeyring checks that a start copies the keyring beside the cluster file into the data folder, and only then.
+// TestMonitorTakesItsKeyring checks that a start copies the keyring beside the cluster file into the data directory,
+// and only then.
 func TestMonitorTakesItsKeyring(t *testing.T) {
 	t.Setenv(world.KeyringVariable, "")
 	dir := t.TempDir()

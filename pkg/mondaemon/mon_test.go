@@ -33,7 +33,7 @@ func TestMain(m *testing.M) {
 	}())
 }
 
-// zephMon runs the program until it ends.
+// zephMon runs the binary until it exits.
 func zephMon(t *testing.T, args ...string) (out string, code int) {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), built, args...)
@@ -60,7 +60,7 @@ func clusterFile(t *testing.T, dir, fsid, store string) string {
 
 const store = "0a000000-0000-4000-8000-000000000001"
 
-// shortDir returns a folder with a short path, as needed for sockets.
+// shortDir returns a directory with a short path, as needed for sockets.
 func shortDir(t *testing.T) string {
 	t.Helper()
 	dir, err := os.MkdirTemp("", "zm")
@@ -71,7 +71,7 @@ func shortDir(t *testing.T) string {
 	return dir
 }
 
-// running starts the program, and waits until it prints that it is ready.
+// running starts the binary and waits until it prints that it is ready.
 func running(t *testing.T, args ...string) (cmd *exec.Cmd, stderr *bytes.Buffer) {
 	t.Helper()
 	cmd, stderr = exec.Command(built, args...), new(bytes.Buffer)
@@ -153,7 +153,7 @@ func TestLifeOfAMonitor(t *testing.T) {
 	}
 }
 
-// TestFolderGone checks that a monitor ends when its folder is removed.
+// TestFolderGone checks that a monitor exits when its directory is removed.
 func TestFolderGone(t *testing.T) {
 	dir := shortDir(t)
 	data, file := filepath.Join(dir, "mon.a"), clusterFile(t, dir, fsid, store)

@@ -107,7 +107,7 @@ func (l *lostMons) mons(do func(context.Context, string) error) {
 	}
 }
 
-// recover creates mon.a again from the maps of OSDs.
+// recover rebuilds mon.a from the OSDs' maps.
 func (l *lostMons) recover(sources ...string) (r report) {
 	l.t.Helper()
 	args := append([]string{"recover", "--from-osds", "--name", "a", "--data", l.folder("mon.a"), "--cluster", l.ClusterFile(), "-o", "json"}, sources...)
@@ -128,10 +128,9 @@ func (l *lostMons) copy(from, to string) {
 	l.must(os.CopyFS(to, os.DirFS(from)))
 }
 
-// TestAllMonitorsLost first restores the monitors' folders from a backup. The monitors must notice
-// that OSDs have newer maps, and change nothing. Then one monitor is recovered from running OSDs.
-// Everything must be there, and the other monitors must never serve again. In the end all monitors
-// are lost, and one is recovered from stopped OSDs.
+// TestAllMonitorsLost first restores the monitors' directories from a backup. The monitors must notice that OSDs have
+// newer maps, and change nothing. Then one monitor is recovered from running OSDs. Everything must be there, and the
+// other monitors must never serve again. In the end all monitors are lost, and one is recovered from stopped OSDs.
 func TestAllMonitorsLost(t *testing.T) {
 	testenv.Long(t, "starts processes")
 	t.Parallel()
@@ -196,8 +195,8 @@ func TestAllMonitorsLost(t *testing.T) {
 	l.write("demo", "again")
 }
 
-// restoreBackup loses the only monitor, and restores it from a backup. A change after the backup is missing then, which the monitor
-// must notice. With the maps of OSDs everything is there, also what only monitors know.
+// restoreBackup loses the only monitor and restores it from a backup. A change made after the backup is then missing,
+// which the monitor must notice. Adding the OSDs' maps restores everything, including what only monitors know.
 func (l *lostMons) restoreBackup(file string) {
 	l.t.Helper()
 	l.command("auth get-or-create", client.Args{"name": "client.app", "key": auth.NewKey().Text(), "mon": "allow r"})
@@ -269,8 +268,8 @@ func (l *lostMons) wait(code string) {
 	}
 }
 
-// excluded checks that the other monitors end when they start from their old folders. Together they
-// would have a majority of the lost members.
+// excluded checks that the other monitors exit when started from their old directories. Together they would be a
+// majority of the old membership.
 func (l *lostMons) excluded(names ...string) {
 	l.t.Helper()
 	run := func(name string) *exec.Cmd {
@@ -278,7 +277,7 @@ func (l *lostMons) excluded(names ...string) {
 		cmd.Env, cmd.Stderr = []string{}, new(bytes.Buffer)
 		return cmd
 	}
-	for range 2 { // the second time, a file in their folders stops them
+	for range 2 { // the second time, a file in their directories stops them
 		var all []*exec.Cmd
 		for _, name := range names {
 			cmd := run(name)

@@ -5,9 +5,9 @@ import (
 	"testing"
 )
 
-// These tests carry out attacks, as far as a client can show that they fail. Their numbers are those of all packages together.
+// These tests run the attacks that a client can show to fail. Attacks are numbered across all packages.
 
-// all carries out commands of a script, and returns what the client does.
+// all executes script commands and returns what the client does.
 func (p *play) all(lines ...string) string {
 	p.trace.Reset()
 	for _, line := range lines {
@@ -28,8 +28,8 @@ func TestAttack12_HintWithFalseEpoch(t *testing.T) {
 	}
 }
 
-// A client whose caps became wider or narrower, or whose key was replaced, gets a new ticket. Its caller notices only what the new
-// caps forbid.
+// A client whose caps became wider or narrower, or whose key was replaced, gets a new ticket. Its caller notices only
+// what the new caps forbid.
 func TestAttack24_NewTicketDuringWrites(t *testing.T) {
 	t.Parallel()
 	p := newPlay(t)

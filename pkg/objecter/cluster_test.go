@@ -49,7 +49,7 @@ func boots(c *osdmap.Change) {
 	}
 }
 
-// boot returns the boot of an OSD's n-th run.
+// boot returns the boot record of an OSD's n-th incarnation.
 func boot(id osdmap.OSDID, run uint64) *osdmap.Boot {
 	return &osdmap.Boot{GID: 100*run + uint64(id), Store: osdmap.UUID{0x57, 15: byte(id)},
 		Addrs: []osdmap.Addr{{Name: "public.data", Addr: fmt.Sprintf("inproc://osd.%d.%d", id, run)}}}

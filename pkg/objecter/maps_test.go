@@ -8,8 +8,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// TestMonitorsGetMoreTime checks that another monitor is asked soon if one does not answer, but gets more time. If all monitors
-// are overloaded, each further request makes it worse.
+// TestMonitorsGetMoreTime checks that if one monitor does not reply, the next is asked soon but given more time. If all
+// monitors are overloaded, more requests only make it worse.
 func TestMonitorsGetMoreTime(t *testing.T) {
 	var mons []core.Dest
 	for _, name := range []string{"mon.a", "mon.b", "mon.c"} {
@@ -38,8 +38,8 @@ func TestMonitorsGetMoreTime(t *testing.T) {
 	}
 }
 
-// TestNewMonmapDuringCommand replaces the list of monitors while a command has no answer. The next send goes to a monitor of the
-// new list.
+// TestNewMonmapDuringCommand replaces the list of monitors while a command is in flight. The next attempt goes to a
+// monitor in the new list.
 func TestNewMonmapDuringCommand(t *testing.T) {
 	list := &wire.Monmap{Version: 2, Mons: []wire.MonInfo{{Name: "b", Control: "tcp://10.0.0.2:1"}, {Name: "c", Control: "tcp://10.0.0.3:1"}}}
 	a, err := wire.ParseEntity("mon.a")

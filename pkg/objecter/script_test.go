@@ -16,11 +16,11 @@ import (
 	"zeph/pkg/wire"
 )
 
-// TestScripts plays the scripts in testdata. Package script describes their notation. The output of a command shows what the
-// client does because of it.
+// TestScripts plays the scripts in testdata. Package script describes their notation. The output of a command shows
+// what the client does in response.
 //
-// The cluster has the monitors a, b and c, the OSDs osd.0 to osd.3 on one host each, and pool 1, 'demo', with 3 copies and 4
-// PGs. The command change changes its map. The commands maps, hint and push let the client know.
+// The cluster has the monitors a, b and c, the OSDs osd.0 to osd.3 on one host each, and pool 1, 'demo', with 3
+// replicas and 4 PGs. The "change" command changes its map, and "maps", "hint" and "push" tell the client.
 //
 //	at TIME                                    set the clock, and let timers fire
 //	change down|up N · flag|noflag NAME · pool|nopool NAME · temp PG OSD… · nothing
@@ -34,7 +34,7 @@ import (
 //	ok N TEXT… [makes E]                       let a command succeed, and make epoch E with its result
 //	refused N CODE V                           let a step of call N fail
 //	fails N CODE [epoch E]                     answer call N with an error
-//	lost N reset|timeout|down|full             end call N without an answer
+//	lost N reset|timeout|down|full             end call N without a reply
 //	reach OSD well|late|lost                   answer pings to an OSD (the default), answer them late as a busy machine would, or lose them
 func TestScripts(t *testing.T) {
 	t.Parallel()
@@ -60,8 +60,8 @@ type play struct {
 	calls map[uint64]core.Call
 	trace strings.Builder
 
-	answers bool // calls for maps are answered at once
-	asked   int  // number of these calls, since the command monitors
+	answers bool // map requests get an immediate reply
+	asked   int  // number of such requests since the "monitors" command
 
 	reach  map[string]string // whether pings to an OSD are answered; see the command reach
 	events []due
@@ -183,7 +183,7 @@ func (p *play) answerMaps(n uint64, as osdmap.Epoch) {
 	p.step(p.mapsFor(n, as))
 }
 
-// mapsFor returns the answer to a call for maps.
+// mapsFor returns the reply to a call for maps.
 func (p *play) mapsFor(n uint64, as osdmap.Epoch) core.Answered {
 	c, ok := p.calls[n]
 	ask, isMaps := c.Body.(*wire.GetMaps)

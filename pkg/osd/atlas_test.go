@@ -11,11 +11,12 @@ import (
 
 var testFSID = osdmap.UUID{0xfe, 15: 1}
 
-// atlas has the osdmaps that the monitors of a test have made. newAtlas makes the first one with a CRUSH map and OSDs, which are in and down.
+// atlas holds the osdmaps that a test's monitors have created. newAtlas creates the first one, with a CRUSH map and
+// OSDs that are in and down.
 type atlas struct {
 	t       testing.TB
 	maps    []*osdmap.Map // by epoch
-	changes [][]byte      // by epoch that they lead to
+	changes [][]byte      // indexed by the epoch that they produce
 	oldest  osdmap.Epoch  // changes to earlier epochs count as deleted
 }
 
@@ -73,7 +74,7 @@ func (a *atlas) change(edit func(*osdmap.Change)) {
 	a.maps, a.changes = append(a.maps, next), append(a.changes, b)
 }
 
-// answer returns the answer to a request for osdmaps, from a monitor or OSD that has the osdmaps up to an epoch.
+// answer returns the reply to an osdmap request from a monitor or OSD that has the maps up to an epoch.
 func (a *atlas) answer(ask *wire.GetMaps, upTo osdmap.Epoch) (*wire.GetMapsReply, []byte) {
 	r := &wire.GetMapsReply{Oldest: a.oldest, Newest: upTo}
 	if !ask.Whole {
@@ -96,7 +97,7 @@ func (a *atlas) answer(ask *wire.GetMaps, upTo osdmap.Epoch) (*wire.GetMapsReply
 
 func storeOf(id osdmap.OSDID) osdmap.UUID { return osdmap.UUID{0x57, 15: byte(id)} }
 
-// up marks an OSD up and in, with the gid of its run.
+// up marks an OSD up and in, with the gid of its incarnation.
 func (a *atlas) up(id osdmap.OSDID, gid wire.GID) {
 	one := crush.One
 	a.change(func(c *osdmap.Change) {

@@ -11,9 +11,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// These tests carry out attacks, as far as an OSD can show that they fail. Their numbers are those of all packages together.
+// These tests run the attacks that an OSD can show to fail. Attacks are numbered across all packages.
 
-// newGuarded returns osd.0 in a cluster that demands keys and has the pools 1, "app", and 2, "other".
+// newGuarded returns osd.0 in a cluster that requires authentication and has the pools 1, "app", and 2, "other".
 func newGuarded(t *testing.T) *play {
 	p := newPlay(t)
 	for _, line := range []string{"mkfs 0", "change up 1; up 2; up 3; up 4; up 5", "key", "start", "change me; pool 1 app; pool 2 other", "ok 1",
@@ -30,10 +30,10 @@ func (p *play) sends(line string) string {
 	return p.trace.String()
 }
 
-// wrongPrimary is the answer to requests that have passed all checks of keys and caps, because osd.0 does not lead their PG.
+// wrongPrimary is the reply to requests that pass all key and cap checks, because osd.0 is not their PG's primary.
 const wrongPrimary = "wrong primary"
 
-// expect fails the test unless the OSD answers a message with a text.
+// expect fails the test unless the OSD replies to a message with the given text.
 func (p *play) expect(line, want string) {
 	p.t.Helper()
 	if got := p.sends(line); !strings.Contains(got, want) {
@@ -179,7 +179,7 @@ func TestAttack25_OldTicket(t *testing.T) {
 	p.do(strings.Fields("ticket client.gone 5 73 allow *"))
 	p.do(strings.Fields("ticket osd.9 5 73 allow *"))
 	p.expect("client.gone 7 9 read", wrongPrimary)
-	p.do(strings.Fields("auth time=79")) // 13 hours later; the monitors do not remember the removal any more
+	p.do(strings.Fields("auth time=79")) // 13 hours later; the monitors no longer remember the removal
 	p.do(strings.Fields("at 4s"))
 	p.expect("client.gone 7 9 read", "log in again")
 	p.expect("osd.9 109 9 getmaps", "log in again")
@@ -189,13 +189,13 @@ func TestAttack28_MonitorsAwayForLong(t *testing.T) {
 	t.Parallel()
 	p := newGuarded(t)
 	p.do(strings.Fields("ticket client.bob 5 73 allow rw pool=app"))
-	p.beacons = nil // they wait for ever
+	p.beacons = nil // they wait forever
 	p.now += 13 * time.Hour
 	p.expect("client.bob 7 9 read", wrongPrimary)
 }
 
-// A client claims an epoch that does not exist, so its messages wait. They do not keep out those of other OSDs, which must wait for a
-// real one.
+// A client claims an epoch that does not exist, so its messages wait. They must not crowd out messages from other OSDs
+// that are waiting for a real epoch.
 func TestClientsCannotFillTheQueueOfWaitingMessages(t *testing.T) {
 	t.Parallel()
 	p := newGuarded(t)

@@ -9,8 +9,8 @@ import (
 	"zeph/pkg/store"
 )
 
-// On each OSD in turn, the records or logs of two PGs are damaged while it is down. Its other PGs start as usual. The damaged ones are backfilled
-// from the other copies, and no acknowledged write is lost.
+// On each OSD in turn, the records or logs of two PGs are corrupted while it is down. Its other PGs start as usual. The
+// corrupt ones are backfilled from the other replicas, and no acknowledged write is lost.
 func TestDamagedPGsAreReplaced(t *testing.T) {
 	t.Parallel()
 	m := newMini(t, 4)
@@ -47,7 +47,7 @@ func TestDamagedPGsAreReplaced(t *testing.T) {
 	m.check(len(m.osds) + 1)
 }
 
-// isReplaced reports whether the statistics of some PG say that its copy on an OSD is being replaced.
+// isReplaced reports whether the statistics of some PG say that its replica on an OSD is being replaced.
 func (m *mini) isReplaced(id osdmap.OSDID) bool {
 	for _, o := range m.osds {
 		for _, s := range o.core.pgs.order {
@@ -59,8 +59,8 @@ func (m *mini) isReplaced(id osdmap.OSDID) bool {
 	return false
 }
 
-// damage damages a PG in the store of an OSD, in a different way in each round: its record, an entry of its log, or the key of an entry. It reports
-// whether there was something to damage.
+// damage corrupts a PG in an OSD's store, in a different way each round: its record, a log entry, or an entry's key. It
+// reports whether there was anything to corrupt.
 func (m *mini) damage(o *miniOSD, id osdmap.PGID, round int) bool {
 	log, _, err := o.store.LogAfter(id, store.Version{}, 0)
 	switch {

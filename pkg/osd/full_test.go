@@ -14,8 +14,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Clients write many objects at a time until the stores are full. The OSDs refuse writes before a store has no space left, because a failed
-// transaction would end the OSD, and the OSDs of all other copies as well. Objects can still be read. After some are removed, writes succeed again.
+// Clients write many objects concurrently until the stores are full. The OSDs reject writes before a store runs out of
+// space, because a failed transaction would crash the OSD and the OSDs of all other replicas too. Objects can still be
+// read, and writes succeed again once some are removed.
 func TestFullStores(t *testing.T) {
 	t.Parallel()
 	for _, size := range []uint64{2 << 20, 27 << 20} {
@@ -75,14 +76,14 @@ func testFullStores(t *testing.T, m *mini, size uint64) {
 	}
 }
 
-// A backfill target is too full, and gets space later. No leases and no writes are exchanged with it, so no such message could inform its primaries.
-// They learn of the space all the same, and accept writes again.
+// A backfill target is too full and later regains space. It exchanges no leases or writes that could carry the news,
+// but its primaries still learn of the space and accept writes again.
 func TestFullTargetHasSpaceAgain(t *testing.T) {
 	t.Parallel()
 	m := newMini(t, 4)
 	m.pgs = 1
 	m.begin()
-	m.set.PG = pg.Settings{MinLog: 1, DegradedLog: 1} // short logs, so that a new copy needs backfill
+	m.set.PG = pg.Settings{MinLog: 1, DegradedLog: 1} // short logs, so that a new replica needs backfill
 	for _, o := range m.osds {
 		m.kill(o)
 		m.start(o)

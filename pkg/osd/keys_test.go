@@ -45,7 +45,7 @@ func TestKeysOfRecoveredMonitors(t *testing.T) {
 	}
 }
 
-// What a beacon reports is counted once, and reported again if the beacon gets no answer.
+// A beacon's usage is counted once, and reported again if the beacon gets no reply.
 func TestUsageSurvivesLostBeacons(t *testing.T) {
 	t.Parallel()
 	var u usage

@@ -17,25 +17,26 @@ import (
 	"zeph/pkg/wire"
 )
 
-// mini is a small cluster in virtual time. It has cores of OSDs, stores in memory, links that keep messages in order, and one monitor that marks an
-// OSD down after two reports. Package sim models a cluster much better, but it needs the core of a monitor.
+// mini is a small cluster in virtual time, with OSD cores, in-memory stores, links that preserve order, and one monitor
+// that marks an OSD down after two reports. Package sim models a cluster much better, but needs the monitor's core.
 type mini struct {
-	t      *testing.T
-	atlas  *atlas // the osdmaps of the monitor
-	now    time.Duration
-	queue  events
-	seq    uint64 // number of the last event
-	osds   []*miniOSD
-	reqs   core.Request                                            // last request
-	asked  map[core.Request]func(body any, bulk []byte, err error) // what to do with the answers to requests
-	ids    uint64                                                  // last id of a message, which a client reuses when it sends a request again
-	failed map[osdmap.OSDID]map[osdmap.OSDID]bool                  // by target: OSDs that report it
+	t     *testing.T
+	atlas *atlas // the osdmaps of the monitor
+	now   time.Duration
+	queue events
+	seq   uint64 // number of the last event
+	osds  []*miniOSD
+	reqs  core.Request                                            // last request
+	asked map[core.Request]func(body any, bulk []byte, err error) // callbacks for the replies to requests
+	// Last message id, which a client reuses when it resends a request.
+	ids    uint64
+	failed map[osdmap.OSDID]map[osdmap.OSDID]bool // the OSDs that report each target
 	stats  map[osdmap.PGID]wire.PGStat
 	logs   strings.Builder
 	set    Settings                               // for OSDs that start from now on
 	pgs    uint32                                 // number of PGs in the pool
-	table  *placement.Table                       // cache of the method primary
-	loses  func(from *miniOSD, e *core.Send) bool // selects messages that never arrive; nil: none
+	table  *placement.Table                       // cache for the primary method
+	loses  func(from *miniOSD, e *core.Send) bool // selects the messages that are lost; may be nil
 }
 
 type miniOSD struct {
@@ -44,7 +45,7 @@ type miniOSD struct {
 	store *mem.Store
 	gid   wire.GID
 	life  int   // number of starts and kills
-	exit  error // error with which it has ended
+	exit  error // the error that it exited with
 	ended bool
 }
 
@@ -142,7 +143,7 @@ func (m *mini) step(o *miniOSD, ev core.Event) {
 	}
 }
 
-// post passes an event to the current run of an OSD after miniHop.
+// post passes an event to the current incarnation of an OSD after miniHop.
 func (m *mini) post(o *miniOSD, ev core.Event) {
 	life := o.life
 	m.after(miniHop, func() {
@@ -194,7 +195,7 @@ func (m *mini) effect(o *miniOSD, e core.Effect) {
 		m.post(o, e)
 	case core.Rename:
 		o.gid = e.GID
-	case core.Ready, core.Recycle, core.Demand: // the OSDs of the test share the memory of a message, and have no keys
+	case core.Ready, core.Recycle, core.Demand: // the OSDs in this test share message buffers and have no keys
 	case core.Exit:
 		o.ended, o.exit = true, e.Err
 	case core.Log:
@@ -378,7 +379,7 @@ func (m *mini) failure(b *wire.Failure, current func(osdmap.OSDID, wire.GID) boo
 	}
 }
 
-// run lets time pass until is returns true. The test fails if that takes longer than atMost.
+// run lets time pass until the condition holds. The test fails if that takes longer than atMost.
 func (m *mini) run(what string, atMost time.Duration, is func() bool) {
 	m.t.Helper()
 	until := m.now + atMost
@@ -438,7 +439,7 @@ func (m *mini) primary(id osdmap.PGID) *miniOSD {
 	return m.osds[at.ActingPrimary]
 }
 
-// ask writes or reads an object as a client does: it repeats the operation until it succeeds.
+// ask writes or reads an object like a client, retrying until it succeeds.
 func (m *mini) ask(name string, write []byte) []byte {
 	m.t.Helper()
 	pool, _ := m.atlas.newest().Pool(1)
@@ -497,7 +498,7 @@ func TestMiniCluster(t *testing.T) {
 	m.write(1)
 	m.check(1)
 
-	// The primary of o0 is killed. The PG continues with two copies, and is clean again after the OSD has come back.
+	// The primary of o0 is killed. The PG continues with two replicas, and is clean again after the OSD has come back.
 	pool, _ := m.atlas.newest().Pool(1)
 	away := m.primary(placement.Object{Name: "o0"}.PG(&pool))
 	m.kill(away)
@@ -510,7 +511,7 @@ func TestMiniCluster(t *testing.T) {
 	m.run("clean again", time.Minute, m.clean)
 	m.check(2)
 
-	// Another OSD is stopped in order, and comes back.
+	// Another OSD is shut down gracefully and comes back.
 	other := m.osds[(away.id+1)%4]
 	m.step(other, core.Stop{})
 	m.run("goodbye", 5*time.Second, func() bool { return other.ended })
@@ -524,8 +525,9 @@ func TestMiniCluster(t *testing.T) {
 	m.check(3)
 }
 
-// An OSD is away for so long that the osdmaps after its newest one are deleted everywhere (protocol 3.4). Meanwhile its data moved to other OSDs, and
-// clients changed it. The OSD comes back with its old copies, and all of them are brought up to date.
+// An OSD is down for so long that the osdmaps after its newest one are trimmed everywhere (protocol 3.4). Meanwhile its
+// data moves to other OSDs and clients change it. The OSD comes back with stale replicas, and all of them are brought
+// up to date.
 func TestMiniClusterForgetsMaps(t *testing.T) {
 	t.Parallel()
 	m := newMini(t, 4)
@@ -588,7 +590,7 @@ func text(i, round int) []byte { return []byte(fmt.Sprintf("object %d, round %d"
 
 const miniObjects = 20
 
-// write replaces the content of all objects. Each round has another content.
+// write replaces the content of all objects. The content differs in each round.
 func (m *mini) write(round int) {
 	m.t.Helper()
 	for i := range miniObjects {

@@ -14,19 +14,19 @@ import (
 	"zeph/pkg/wire"
 )
 
-// timer is a timer of the OSD, or an answer that comes later.
+// timer is a timer of the OSD, or a delayed reply.
 type timer struct {
 	at  time.Duration
 	key any // a key of core.SetTimer, or a core.Answered
 }
 
-// play runs osd.0 for a script, and takes the part of its store, the monitors and the other OSDs.
+// play runs osd.0 for a script, and plays the roles of its store, the monitors and the other OSDs.
 type play struct {
 	t     *testing.T
 	trace strings.Builder // lines that show what the OSD does
 
 	core   *Core
-	starts uint64 // number of runs so far
+	starts uint64 // number of incarnations so far
 	gid    wire.GID
 	moved  bool // the OSD starts from a moved store
 	pgs    bool // show what PGs log
@@ -37,22 +37,22 @@ type play struct {
 
 	store    *mem.Store
 	diskHeld bool          // nothing becomes durable
-	submits  []core.Submit // transactions that wait for that
+	submits  []core.Submit // transactions waiting to become durable
 
 	atlas   *atlas            // the osdmaps of the monitors
 	mons    string            // argument of the command "monitors"
-	asked   map[int]core.Call // requests of the OSD that wait, by number
+	asked   map[int]core.Call // the OSD's pending requests, by number
 	numbers int               // last of these numbers
-	beacons *wire.BeaconReply // answer to beacons; nil: they wait like other requests
+	beacons *wire.BeaconReply // reply to beacons; if nil, they wait like other requests
 	beacon  string            // the last beacon, as shown
 
-	pings  map[osdmap.OSDID]string // argument of the command "osd"; empty: pings are answered
+	pings  map[osdmap.OSDID]string // argument of the command "osd"; if empty, pings get replies
 	paths  map[string]string       // the same by OSD and class, such as "osd.1 data"
 	misses map[osdmap.OSDID]bool   // OSDs that cannot reach the ports of osd.0
 
 	hasKey  bool                 // the OSD has a key
 	tickets map[string]*core.Who // by sender
-	auth    wire.AuthNews        // in answers to beacons
+	auth    wire.AuthNews        // in replies to beacons
 
 	reqs core.Request            // last request that the OSD has received
 	who  map[core.Request]string // these requests, as shown
@@ -64,7 +64,7 @@ func newPlay(t *testing.T) *play {
 	return p
 }
 
-// begin starts a run of the OSD.
+// begin starts an incarnation of the OSD.
 func (p *play) begin(seed uint64) {
 	var mons []core.Dest
 	for _, name := range []string{"mon.a", "mon.b", "mon.c"} {
@@ -164,7 +164,7 @@ func (p *play) commit() {
 	p.store.Commit(len(submits))
 }
 
-// reply describes an answer of the OSD.
+// reply describes a reply from the OSD.
 func reply(body any, bulk []byte) string {
 	switch b := body.(type) {
 	case *wire.GetMapsReply:

@@ -19,7 +19,7 @@ func (p *play) ticket(w []string) {
 	p.tickets[w[0]] = whoWith(p.t, wire.Claims{Entity: w[0], Version: uint64(p.number(w[1])), Until: uint32(p.number(w[2])), OSD: strings.Join(w[3:], " ")})
 }
 
-// whoWith returns a sender that has shown a ticket.
+// whoWith returns a sender that has presented a ticket.
 func whoWith(t interface{ Fatal(...any) }, claims wire.Claims) *core.Who {
 	c, err := caps.Parse(caps.OSD, claims.OSD)
 	if err != nil {
@@ -28,7 +28,7 @@ func whoWith(t interface{ Fatal(...any) }, claims wire.Claims) *core.Who {
 	return &core.Who{Who: wire.Who{Key: wire.PublicKey{1}, Claims: claims}, OSD: c}
 }
 
-// setAuth sets the news about keys in answers to beacons.
+// setAuth sets the authentication updates in beacon replies.
 func (p *play) setAuth(w []string) {
 	p.auth.Changed = nil
 	for _, arg := range w {

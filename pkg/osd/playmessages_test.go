@@ -78,7 +78,7 @@ func (p *play) message(w []string) {
 	p.step(m)
 }
 
-// from passes the OSD a message of another OSD, from the run that the newest osdmap has.
+// from passes the OSD a message from another OSD's current incarnation.
 func (p *play) from(id osdmap.OSDID, typ wire.Type, body any) {
 	o, _ := p.atlas.newest().OSD(id)
 	p.step(core.Received{From: core.Peer{Entity: Entity(id), GID: wire.GID(o.GID)}, Session: uint64(id), Type: typ, Body: body})

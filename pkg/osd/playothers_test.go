@@ -8,7 +8,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// call answers a request of the OSD, or keeps it until a command ends it.
+// call replies to one of the OSD's requests, or holds it until a command completes it.
 func (p *play) call(e core.Call) {
 	answer := func(body any, bulk []byte) {
 		p.put(core.Answered{Token: e.Token, From: e.To.Peer, Epoch: p.atlas.newest().Epoch(), Body: body, Bulk: bulk})
@@ -115,7 +115,7 @@ func unheard(list []wire.Unheard) []string {
 	return words
 }
 
-// refuse ends a call to an OSD that does not answer, or refuses connections.
+// refuse fails a call to an OSD that is silent or refuses connections.
 func (p *play) refuse(e core.Call, id osdmap.OSDID) {
 	if p.pings[id] == "refuses" {
 		p.put(core.Unreachable{To: e.To.Peer, Class: e.Class, Refused: true})
@@ -125,19 +125,20 @@ func (p *play) refuse(e core.Call, id osdmap.OSDID) {
 	p.after(e, core.ErrTimeout)
 }
 
-// after ends a call with an error when its timeout has passed.
+// after fails a call once its timeout has passed.
 func (p *play) after(e core.Call, err error) {
 	p.timers = append(p.timers, timer{p.now + e.Timeout, core.Answered{Token: e.Token, From: e.To.Peer, Err: err}})
 }
 
-// wait keeps a request until a command ends it.
+// wait holds a request until a command completes it.
 func (p *play) wait(e core.Call, what string) {
 	p.numbers++
 	p.asked[p.numbers] = e
 	p.show("request %d to %v: %s", p.numbers, e.To.Entity, what)
 }
 
-// outdate changes an answer to a request for osdmaps, if the command "monitors" has given the monitors an old or different state.
+// outdate alters the reply to an osdmap request if the "monitors" command has given the monitors a stale or diverged
+// state.
 func (p *play) outdate(r *wire.GetMapsReply) {
 	switch p.mons {
 	case "", "well":

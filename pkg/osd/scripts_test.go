@@ -12,46 +12,57 @@ import (
 	"zeph/pkg/wire"
 )
 
-// TestScripts plays the scripts in testdata. Package script describes their notation. The output of a command shows what the OSD does then.
+// TestScripts plays the scripts in testdata. Package script describes their notation. The output of a command shows
+// what the OSD does in response.
 //
-// The OSD is osd.0. The cluster has six OSDs, two on each host, and the monitors a, b and c. The test takes the part of all others. It answers
-// requests for osdmaps and pings at once. Other requests get a number, and wait until a command ends them. What PGs do is not shown, except new
-// intervals after the command "pgs".
+// The OSD is osd.0. The cluster has six OSDs, two per host, and the monitors a, b and c. The test plays all of the
+// others. It replies to osdmap requests and pings immediately; other requests get a number and wait until a command
+// completes them. PG activity is not shown, except for new intervals after the "pgs" command.
 //
 //	mkfs N                                    prepare the store for osd.N
-//	start · restart · crash                   start osd.0 as a new run; the three are the same
-//	moved                                     the same, but the store is in another folder now: moved or copied
-//	stop                                      end osd.0 in order
+//	start · restart · crash                   start osd.0 as a new incarnation; the three are the same
+//	moved                                     the same, but the store is in another directory now: moved or copied
+//	stop                                      shut osd.0 down gracefully
 //	at TIME                                   let the clock run until TIME; timers fire
 //	sleep TIME                                suspend the machine of osd.0 for TIME
 //	change EDIT; EDIT; …                      make a new osdmap for each EDIT:
-//	     up N · down N · bye N                osd.N comes up as a new run · goes down · goes down after a goodbye
-//	     me                                   the current run of osd.0 comes up
+//	     up N · down N · bye N                osd.N comes up as a new incarnation · goes down · goes down gracefully
+//	     me                                   the current incarnation of osd.0 comes up
 //	     pool ID NAME · nopool ID · nothing   make a pool · remove it · change nothing
 //	oldest EPOCH                              delete the changes to earlier epochs from the monitors
-//	monitors EPOCH|other|well                 the monitors have osdmaps up to EPOCH only · have another map of each epoch · have all maps
-//	hint · push FROM [TO [client]]           a monitor mentions the newest epoch · osd.1, or a client, sends the changes to these epochs
-//	ok N [EPOCH] · fails N CODE · lost N      end request N: done, with an epoch to fetch · with an error · without an answer
+//	monitors EPOCH|other|well                 the monitors have osdmaps up to EPOCH only ·
+//	                                          have another map of each epoch · have all maps
+//	hint · push FROM [TO [client]]           a monitor mentions the newest epoch ·
+//	                                          osd.1, or a client, sends the changes to these epochs
+//	ok N [EPOCH] · fails N CODE · lost N      complete request N: done, with an epoch to fetch · with an error ·
+//	                                          without a reply
 //	beacons [term=T] [oldest=E] [patience=N:TIME] [NAME=VALUE]
-//	                                          answer beacons at once from now on, with these fields and settings; show only beacons that differ
-//	osd N silent|refuses|stuck|narrow|well    osd.N does not answer pings · refuses connections · has a disk that hangs · gets only small packets
-//	osd N CLASS lost|unread|busy|old|well     pings by CLASS are lost · wait because osd.N does not read · wait behind data · are refused by an old release
-//	osd N reaches|misses                      osd.N reaches the ports of osd.0 when it is asked to try them · does not reach that of class data
-//	refused N CLASS TIMES                     osd.N refuses that many connections by CLASS
-//	from NAME GID EPOCH write|read|list|leases|subwrite|getmaps|stats|query|repair [pg=P] [bulk=N] [timeout=T] [id=N] [resend] [oneway] [asked]
+//	                                          reply to beacons immediately from now on, with these fields and settings; show only beacons that differ
+//	osd N silent|refuses|stuck|narrow|well    osd.N ignores pings · refuses connections · has a hung disk ·
+//	                                          gets only small packets
+//	osd N CLASS lost|unread|busy|old|well     pings by CLASS are lost · wait because osd.N does not read ·
+//	                                          wait behind data · are rejected by an old release
+//	osd N reaches|misses                      osd.N reaches the ports of osd.0 when it is asked to probe them ·
+//	                                          does not reach the data port
+//	refused N CLASS TIMES                     osd.N refuses that many connections on CLASS
+//	from NAME GID EPOCH write|read|list|leases|subwrite|getmaps|stats|query|repair [pg=P]
+//	     [bulk=N] [timeout=T] [id=N] [resend] [oneway] [asked]
 //	     [object=NAME] [ns=NAME] [all] [compare]
-//	                                          osd.0 receives a message; oneway: it is no request; asked: a one-way type is sent as a request;
+//	                                          osd.0 receives a message; oneway: it is not a request;
+//	                                          asked: a one-way type is sent as a request;
 //	                                          all: list all namespaces; compare: the write has a condition
 //	key                                       osd.0 has a key from its next start on
-//	ticket NAME VERSION UNTIL [CAPS]          the messages of NAME come with this ticket from now on; VERSION none: without one
+//	ticket NAME VERSION UNTIL [CAPS]          the messages of NAME come with this ticket from now on;
+//	                                          VERSION none: without one
 //	auth [version=V] [time=T] [daemons] [clients] [NAME:V]
-//	                                          answers to beacons have this news about keys from now on; NAME:V: tickets of NAME before version V are invalid
+//	                                          beacon replies carry these updates from now on;
+//	                                          NAME:V: tickets of NAME before version V are invalid
 //	reset NAME GID                            the session of these messages ends
-//	rot PG                                    damage the record of a PG in the store
+//	rot PG                                    corrupt the record of a PG in the store
 //	pgs                                       show new intervals of PGs from now on
-//	disk holds · disk goes on                 make nothing durable · make all that waits durable
+//	disk holds · disk goes on                 make nothing durable · make all pending transactions durable
 //
-// A script that starts with the command "cluster" runs several OSDs instead, see clusterPlay.
+// A script that starts with the command "cluster" runs several OSDs instead; see clusterPlay.
 func TestScripts(t *testing.T) {
 	t.Parallel()
 	script.Play(t, func(t *testing.T) script.Machine {
@@ -72,7 +83,7 @@ func TestScripts(t *testing.T) {
 	})
 }
 
-// do carries out a command.
+// do executes a command.
 func (p *play) do(w []string) {
 	switch w[0] {
 	case "monitors":
@@ -201,7 +212,7 @@ func (p *play) edit(w []string) {
 	}
 }
 
-// setBeacons changes the answer to beacons.
+// setBeacons changes the reply to beacons.
 func (p *play) setBeacons(w []string) {
 	r := &wire.BeaconReply{Term: 1}
 	if p.beacons != nil {
@@ -225,7 +236,7 @@ func (p *play) setBeacons(w []string) {
 	p.beacons = r
 }
 
-// end ends a waiting request with an answer or an error.
+// end completes a pending request with a reply or an error.
 func (p *play) end(number string, body any, err error) {
 	e, ok := p.asked[p.number(number)]
 	if !ok {

@@ -7,7 +7,7 @@ import (
 	"zeph/pkg/core"
 )
 
-// Osd stats counts the data that clients read and write, and the durations of their operations.
+// "osd stats" counts the data that clients read and write, and the latencies of their operations.
 func TestServed(t *testing.T) {
 	t.Parallel()
 	m := newMini(t, 3)
@@ -48,7 +48,7 @@ func TestDurations(t *testing.T) {
 	}
 }
 
-// BenchmarkServed measures what the statistics add to each operation of a client.
+// BenchmarkServed measures what the statistics add to each client operation.
 func BenchmarkServed(b *testing.B) {
 	var s served
 	one, answer := op{client: true, bytes: 4096}, core.Reply{}

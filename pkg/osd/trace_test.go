@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Each OSD tells how long a traced request waited for it, and how long its disk took.
+// Each OSD reports how long a traced request waited for it, and how long its disk took.
 func TestTracedWrite(t *testing.T) {
 	t.Parallel()
 	m := newMini(t, 3)

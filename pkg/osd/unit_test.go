@@ -46,7 +46,7 @@ func TestDrift(t *testing.T) {
 	for _, tt := range []struct {
 		ppm  int64
 		rtt  time.Duration
-		want int32 // within 300
+		want int32 // tolerance: 300
 	}{
 		{0, time.Millisecond, 0},
 		{500, time.Millisecond, 0},           // too small to be reported
@@ -93,8 +93,8 @@ func TestMkfs(t *testing.T) {
 	}
 }
 
-// An OSD whose disk hangs requests no leases, so that its last one ends at about the time at which the osdmap has it down. It still acknowledges the
-// leases of others.
+// An OSD whose disk hangs requests no leases, so that its last one expires at about the time it is marked down. It
+// still acknowledges other OSDs' leases.
 func TestNoLeaseWhileTheDiskHangs(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {

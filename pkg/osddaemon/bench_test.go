@@ -9,8 +9,7 @@ import (
 	"time"
 )
 
-// TestBench measures a few small writes, and checks that nothing is left in the folder, also after an
-// interrupt.
+// TestBench measures a few small writes, and checks that nothing is left in the directory, even after an interrupt.
 func TestBench(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

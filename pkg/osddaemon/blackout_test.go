@@ -15,7 +15,7 @@ import (
 	"zeph/pkg/lab"
 )
 
-// TestBlackout kills all OSDs, and takes the newest writes from osd.0 without leaving a trace in its store. osd.2 was
+// TestBlackout kills all OSDs, and removes the newest writes from osd.0 without leaving a trace in its store. osd.2 was
 // already down, so only osd.1 has them, and it returns last. Until then the PGs must wait, and health must say why.
 func TestBlackout(t *testing.T) {
 	testenv.Long(t, "starts processes")

@@ -26,8 +26,8 @@ func bootstrapped(t *testing.T) (*settings, *world.Cluster) {
 	return s, &world.Cluster{Keys: world.Keyrings{Ring: auth.FirstKeys(nil)}}
 }
 
-// TestAttack29_EnrollAfterCrash ends the OSD at each step between drawing and registering its key. The next start must continue
-// with the same key, because the monitors may know it already and accept no other.
+// TestAttack29_EnrollAfterCrash crashes the OSD at each step between generating and registering its key. The next start
+// must continue with the same key, because the monitors may already know it and would accept no other.
 func TestAttack29_EnrollAfterCrash(t *testing.T) {
 	t.Parallel()
 	s, cluster := bootstrapped(t)
@@ -70,7 +70,7 @@ func TestAttack29_EnrollAfterCrash(t *testing.T) {
 	}
 }
 
-// TestEnrollAnswers checks what an OSD does about each answer of the monitors.
+// TestEnrollAnswers checks what an OSD does with each reply from the monitors.
 func TestEnrollAnswers(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -10,14 +10,14 @@ import (
 	"time"
 )
 
-// TestFolderGone checks that an OSD ends when its folder is removed, and writes nothing to another
-// folder at the same path.
+// TestFolderGone checks that an OSD exits when its directory is removed, and writes nothing to another directory at the
+// same path.
 func TestFolderGone(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name   string
-		change func(data string) error // what happens to the folder while the OSD runs
-		left   string                  // files at the path of the folder after the OSD has ended
+		change func(data string) error // what happens to the directory while the OSD runs
+		left   string                  // files at the directory's path after the OSD has exited
 	}{
 		{"removed", os.RemoveAll, ""},
 		{"renamed, and another one made", func(data string) error { return errors.Join(os.Rename(data, data+".away"), os.Mkdir(data, 0o755)) }, ""},

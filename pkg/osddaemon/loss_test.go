@@ -15,7 +15,8 @@ import (
 	"zeph/pkg/store/disk"
 )
 
-// storeWithLostTail returns a copy of a store's directory, as if it had been killed and its last batch had a flipped bit.
+// storeWithLostTail returns a copy of a store's directory, as if it had been killed and its last batch had a flipped
+// bit.
 func storeWithLostTail(t *testing.T, data string) string {
 	t.Helper()
 	killed := t.TempDir()

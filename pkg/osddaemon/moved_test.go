@@ -35,9 +35,8 @@ func (s *output) String() string {
 	return s.text.String()
 }
 
-// TestCopiedFolder starts a second daemon from a copy of a folder that is in use. It must wait.
-// When the first daemon is killed, the second one takes over the OSD, and the first one is refused
-// from then on.
+// TestCopiedFolder starts a second daemon from a copy of a directory that is in use. It must wait. When the first
+// daemon is killed, the second one takes over the OSD, and the first one is rejected from then on.
 func TestCopiedFolder(t *testing.T) {
 	testenv.Long(t, "starts processes")
 	t.Parallel()

@@ -33,7 +33,7 @@ func TestMain(m *testing.M) {
 	}())
 }
 
-// zephOSD runs the program until it ends.
+// zephOSD runs the binary until it exits.
 func zephOSD(t *testing.T, args ...string) (out string, code int) {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), built, args...)
@@ -128,8 +128,8 @@ func TestMkfsGoesOn(t *testing.T) {
 	}
 }
 
-// TestSIGTERM checks that an OSD that finds no monitor waits, and ends on SIGTERM. It does the same
-// after an interrupted mkfs.
+// TestSIGTERM checks that an OSD that finds no monitor waits, and exits on SIGTERM. It does the same after an
+// interrupted mkfs.
 func TestSIGTERM(t *testing.T) {
 	t.Parallel()
 	t.Run("made", func(t *testing.T) {

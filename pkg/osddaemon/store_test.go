@@ -14,7 +14,7 @@ import (
 	"zeph/pkg/store/disk"
 )
 
-// stoppedStore creates a store with an object, and returns its folder.
+// stoppedStore creates a store with an object, and returns its directory.
 func stoppedStore(t *testing.T) string {
 	t.Helper()
 	data := filepath.Join(t.TempDir(), "osd.3")

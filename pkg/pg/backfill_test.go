@@ -6,8 +6,8 @@ import (
 	"zeph/pkg/store"
 )
 
-// TestBatchLeavesOtherPushes checks that a new batch drops the objects of the batch before, but not those that recovery is
-// pushing: these would not be sent again.
+// TestBatchLeavesOtherPushes checks that a new batch drops the previous batch's objects but not the ones that recovery
+// is pushing, which would never be resent.
 func TestBatchLeavesOtherPushes(t *testing.T) {
 	recovered, backfilled := store.Key{Name: "recovered"}, store.Key{Name: "backfilled"}
 	r := &recoveryReplica{batch: 1, incoming: map[store.Key]*incoming{recovered: {nextPart: 1}, backfilled: {batch: 1, nextPart: 1}}}
@@ -21,8 +21,8 @@ func TestBatchLeavesOtherPushes(t *testing.T) {
 	}
 }
 
-// TestBatchGivenUpDoesNotCount checks that a transfer of an abandoned batch does not count for the next one. The store may
-// still be read for it when the batch is abandoned.
+// TestBatchGivenUpDoesNotCount checks that a transfer of an abandoned batch does not count toward the next one. Its
+// store read may still be in flight when the batch is abandoned.
 func TestBatchGivenUpDoesNotCount(t *testing.T) {
 	late := &transfer{batch: 1}
 	for _, test := range []struct {
@@ -43,7 +43,7 @@ func TestBatchGivenUpDoesNotCount(t *testing.T) {
 	}
 }
 
-// TestBatchLength checks that long objects make a batch shorter, because writes to its objects wait.
+// TestBatchLength checks that large objects shorten a batch, because a batch blocks writes to its objects.
 func TestBatchLength(t *testing.T) {
 	for _, test := range []struct {
 		sizes []uint64

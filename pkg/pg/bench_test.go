@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// BenchmarkWrite measures one write on all three copies of a PG. That includes their stores in memory and the network of these
-// tests.
+// BenchmarkWrite measures one write on all three replicas of a PG, including their in-memory stores and the test
+// network.
 func BenchmarkWrite(b *testing.B) {
 	w := &world{t: &testing.T{}}
 	w.begin([]string{"3"})

@@ -22,7 +22,7 @@ type testClient struct {
 	ops  map[uint64]*clientOp
 }
 
-// clientOp is a request. It keeps its id when it is sent again.
+// clientOp is a request. It keeps its id when it is resent.
 type clientOp struct {
 	c     *testClient
 	id    uint64
@@ -81,7 +81,7 @@ func (w *world) clientCommand(name string, args []string) bool {
 	return true
 }
 
-// fill sets the request that a command stands for. It reports false for an unknown command.
+// fill builds the request for a command. It returns false for an unknown command.
 func (op *clientOp) fill(name string, args []string) bool {
 	target := wire.Target{PG: wire.PG(thePG)}
 	if len(args) > 0 {
@@ -215,7 +215,7 @@ func clientEntity(name string) wire.Entity {
 
 func (op *clientOp) String() string { return fmt.Sprintf("%s.%d %s", op.c.name, op.id, op.what) }
 
-// printTimes prints where the time of a traced request went.
+// printTimes prints a traced request's latency breakdown.
 func (w *world) printTimes(t *wire.Times) {
 	if t == nil {
 		return

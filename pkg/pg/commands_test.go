@@ -16,7 +16,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// do carries out a line of a script, and returns the output.
+// do executes one line of a script and returns the output.
 func (w *world) do(line string) []string {
 	w.out, w.steps = nil, 0
 	f := fields(line)
@@ -193,7 +193,7 @@ func (w *world) diskCommand(o *testOSD, args []string) {
 	}
 }
 
-// lostWrite replaces an object by an older version, as if the disk had lost a write.
+// lostWrite replaces an object with an older version, as if the disk had lost a write.
 func (w *world) lostWrite(o *testOSD, name, version, text string) {
 	var v store.Version
 	if _, err := fmt.Sscanf(version, "%d'%d", &v.Epoch, &v.Seq); err != nil {
@@ -207,7 +207,7 @@ func (w *world) lostWrite(o *testOSD, name, version, text string) {
 	}
 }
 
-// mapCommand makes one epoch.
+// mapCommand creates one epoch.
 func (w *world) mapCommand(line string) {
 	m := w.newest()
 	c := m.Next(0)
@@ -309,7 +309,7 @@ func btoi(b bool) int {
 	return 0
 }
 
-// rot damages a part of an object: by default the first block of its data.
+// rot corrupts part of an object, by default its first data block.
 func (w *world) rot(o *testOSD, k store.Key, what []string) {
 	found := false
 	switch {

@@ -8,8 +8,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// TestKeyRange checks that a range locks the same objects that a store lists for it. Otherwise scrub and backfill would compare an
-// object while it is written.
+// TestKeyRange checks that a range locks the same objects that a store lists for it. Otherwise scrub and backfill would
+// compare an object while it is being written.
 func TestKeyRange(t *testing.T) {
 	key := func(name string) store.Key { return store.Key{Pool: thePG.Pool, Hash: 7, Name: name} }
 	at := func(name string) wire.Cursor { return cursorAt(key(name)) }
@@ -41,7 +41,7 @@ func TestKeyRange(t *testing.T) {
 	}
 }
 
-// TestKeyRangeStaysInPG checks that a wrong cursor of a peer does not make a copy list the objects of other PGs.
+// TestKeyRangeStaysInPG checks that a bad cursor from a peer does not make a replica list other PGs' objects.
 func TestKeyRangeStaysInPG(t *testing.T) {
 	span := store.SpanOf(osdmap.PGID{Pool: 1, Seed: 2}, 4)
 	first, after := span.Bounds()

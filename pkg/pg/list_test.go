@@ -9,7 +9,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// A page never shows objects of other PGs, wherever a client lets it begin: this OSD may have old copies of them.
+// A page never shows objects from other PGs, wherever the client starts it, even though this OSD may have stale
+// replicas of them.
 func TestListingStaysInItsPG(t *testing.T) {
 	t.Parallel()
 	st, pool := mem.New(mem.Config{}), &osdmap.Pool{ID: 1, PGNum: 2}

@@ -13,8 +13,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// network carries messages between the OSDs of a script. They stay in order for each pair of runs and class, until a session is
-// reset.
+// network carries messages between a script's OSDs. They stay in order for each pair of incarnations and class until a
+// session is reset.
 type network struct {
 	w      *world
 	queue  []*message
@@ -25,7 +25,7 @@ type network struct {
 	reqs   uint64
 }
 
-// message is a one-way message, a request or an answer, on its way to an OSD or client.
+// message is a one-way message, request or reply in transit to an OSD or client.
 type message struct {
 	from, to osdmap.OSDID
 	fromGID  wire.GID
@@ -36,19 +36,19 @@ type message struct {
 	body     any
 	bulk     []byte
 	err      *wire.Error
-	call     *core.Call // of a request: the call that waits for the answer
-	answers  *message   // of an answer: the request
+	call     *core.Call // for a request, the call that is waiting for the reply
+	answers  *message   // for a reply, its request
 	deadline time.Duration
-	client   *clientOp // set for a request of a client
+	client   *clientOp // set for a client request
 	over     bool
 }
 
 // rule holds, drops or refuses messages.
 type rule struct {
-	from, to osdmap.OSDID // -1: any
-	typ      string       // empty: any
+	from, to osdmap.OSDID // -1 matches any OSD
+	typ      string       // empty matches any type
 	drop     bool
-	refuse   bool // calls end with an error at once
+	refuse   bool // calls fail immediately
 }
 
 func (r *rule) hits(m *message) bool {
@@ -196,7 +196,7 @@ func (n *network) arrive(m *message) {
 	o.queue = append(o.queue, r)
 }
 
-// answered ends a call.
+// answered completes a call.
 func (n *network) answered(call *message, body any, failed *wire.Error, err error) {
 	if call.over {
 		return

@@ -7,7 +7,7 @@ import (
 	"zeph/pkg/core"
 )
 
-// TestRecoveryRests checks that recovery rests after a long object, and only while clients are active.
+// TestRecoveryRests checks that recovery pauses after a large object, and only while clients are active.
 func TestRecoveryRests(t *testing.T) {
 	const ms = time.Millisecond
 	for _, test := range []struct {

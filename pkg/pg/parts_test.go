@@ -31,11 +31,12 @@ var parts = [][]string{
 // innerParts are fields that are parts themselves, and that the primary passes events to.
 var innerParts = []string{"queue.writer", "recovery.backfill"}
 
-// TestPartsKeepTheirState checks that no code outside a part reads or changes its fields, and that no part holds the PG or a role.
+// TestPartsKeepTheirState checks that no code outside a part reads or changes its fields, and that no part holds a
+// reference to the PG or a role.
 func TestPartsKeepTheirState(t *testing.T) {
 	fset, files, pkg, info := checkTypes(t)
-	partOf := map[string]int{}          // by the name of a type, from 1
-	owners := map[types.Object]string{} // the name of the type that has a field
+	partOf := map[string]int{}          // keyed by type name; numbered from 1
+	owners := map[types.Object]string{} // name of the type that declares each field
 	for i, names := range parts {
 		for _, name := range names {
 			partOf[name] = i + 1
@@ -76,7 +77,8 @@ func TestPartsKeepTheirState(t *testing.T) {
 	}
 }
 
-// checkTypes parses this package without its tests, and resolves its own names. Imports stay unknown, which is much faster.
+// checkTypes parses this package without its tests, and resolves its own names. Imports stay unknown, which is much
+// faster.
 func checkTypes(t *testing.T) (*token.FileSet, []*ast.File, *types.Package, *types.Info) {
 	names, err := filepath.Glob("*.go")
 	if err != nil {

@@ -12,9 +12,9 @@ import (
 
 var random = flag.Int("random", 30, "how many random scripts are played")
 
-// TestRandom plays random scripts: clients append numbered words while OSDs crash, are cut off, have slow disks or damaged
-// objects, and the PG moves and is scrubbed. At the end all faults are healed. Then each acknowledged word must exist exactly
-// once, and all copies must be equal.
+// TestRandom plays random scripts in which clients append numbered words while OSDs crash, are partitioned, or suffer
+// slow disks and corrupt objects, and the PG moves and is scrubbed. After all faults are healed, each acknowledged word
+// must exist exactly once and all replicas must be equal.
 func TestRandom(t *testing.T) {
 	for seed := range *random {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -32,10 +32,10 @@ type chaos struct {
 	rand    *core.Rand
 	lines   []string
 	words   int
-	open    map[string]string // commands without a final answer, by word
+	open    map[string]string // commands without a final reply, by word
 	acked   map[string]bool
 	objects []string
-	rotten  bool // a copy may still be damaged
+	rotten  bool // a replica may still be corrupt
 }
 
 func newChaos(t *testing.T, seed uint64) *chaos {
@@ -48,7 +48,7 @@ func newChaos(t *testing.T, seed uint64) *chaos {
 	return c
 }
 
-// do carries out a line, and notes the answers to clients.
+// do executes a line and records the replies to clients.
 func (c *chaos) do(format string, args ...any) {
 	line := fmt.Sprintf(format, args...)
 	c.lines = append(c.lines, line)
@@ -121,7 +121,7 @@ func (c *chaos) run(steps int) {
 	}
 }
 
-// isolate cuts the primary off, lets it order a write that no other OSD gets, and marks it down.
+// isolate partitions the primary, lets it order a write that no other OSD gets, and marks it down.
 func (c *chaos) isolate() {
 	p := c.w.primary()
 	if p == nil || p.pg == nil {
@@ -138,7 +138,7 @@ func (c *chaos) isolate() {
 	c.do("heal")
 }
 
-// slow holds one type of messages back for a while.
+// slow delays one type of message for a while.
 func (c *chaos) slow() {
 	types := []string{"pg push", "pg cursor", "pg cursor ack", "pg pushed", "pg activate", "pg activated", "sub-write", "sub-write reply", "pg notify"}
 	typ := types[c.rand.IntN(len(types))]
@@ -174,7 +174,7 @@ func (c *chaos) append() {
 	c.do("%s", c.open[word])
 }
 
-// resend sends a word again that has no answer yet.
+// resend resends a word that has had no reply.
 func (c *chaos) resend() {
 	var words []string
 	for w := range c.open {
@@ -195,7 +195,7 @@ func (c *chaos) three() string {
 	return fmt.Sprintf("%d,%d,%d", ids[0], ids[1], ids[2])
 }
 
-// down marks an OSD down. It may have crashed, or only be cut off from the monitors.
+// down marks an OSD down. It may have crashed, or only be partitioned from the monitors.
 func (c *chaos) down() {
 	o := c.osd()
 	up := 0
@@ -219,7 +219,7 @@ func (c *chaos) up() {
 	}
 }
 
-// scrub damages one copy of an object, if the PG is clean, and starts a repair.
+// scrub corrupts one replica of an object if the PG is clean, and starts a repair.
 func (c *chaos) scrub() {
 	p := c.w.primary()
 	if p == nil || p.pg == nil || p.pg.State() != "active+clean" {
@@ -235,7 +235,7 @@ func (c *chaos) scrub() {
 	c.do("wait 1s")
 	c.do("until clean 10s")
 	if v, err := o.store.Verify(c.w.key(name)); err != nil || len(v.Damage) > 0 {
-		c.rotten = true // a cut has kept the scrub from ending
+		c.rotten = true // a partition kept the scrub from finishing
 	}
 }
 

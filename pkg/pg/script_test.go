@@ -8,10 +8,10 @@ import (
 
 // TestScripts plays the scripts in testdata. Package script describes their notation.
 //
-// A script controls the copies of one PG (1.0), one on each OSD, with stores in memory, a network and a monitor. After each
-// command all messages are delivered and all transactions become durable, except those that are held, cut or stopped. This is
-// repeated until nothing happens any more. Time passes only during "wait" and "until". The output consists of answers to
-// clients, warnings, and the state of each copy whose state has changed.
+// A script controls the replicas of one PG (1.0), one per OSD, with in-memory stores, a network and a monitor. After
+// each command, all messages are delivered and all transactions become durable, except those that are held, partitioned
+// or stopped, until the system is quiescent. Time only passes during "wait" and "until". The output consists of replies
+// to clients, warnings, and the new state of each replica whose state has changed.
 //
 //	cluster N [size=3] [min=2] [raw=0,1,2] [log=1000] [lease=800ms] [batch=32] [push=BYTES] [scrub=24h] [deep=168h]
 //	                     starts a new cluster: N OSDs, all up, with the PG on those of raw. log is the number of log
@@ -19,8 +19,8 @@ import (
 //
 // The map (each line makes one epoch; a comma and a space separate several changes):
 //
-//	map down 0           marks osd.0 down; "map goodbye 0": also notes that it has stopped
-//	map up 0             marks osd.0 up with its present run; starts it first if it is not running
+//	map down 0           marks osd.0 down; "map goodbye 0": also records a graceful shutdown
+//	map up 0             marks osd.0 up with its current incarnation; starts it first if it is not running
 //	map raw 1,2,3        sets the OSDs that CRUSH chooses; up has those of them that are up
 //	map temp 1,2         sets pg_temp; "map temp none" removes it
 //	map upthru 0         sets up_thru of osd.0 to the newest epoch before this one
@@ -33,20 +33,20 @@ import (
 //
 // Machines and disks:
 //
-//	crash 0 [keep=N]     ends the process; of the transactions that are not durable, the first N are kept
-//	stop 0               ends the process, and closes the store cleanly
-//	start 0              starts a new run, which the map does not show as up yet
+//	crash 0 [keep=N]     kills the process; of the transactions that are not durable, the first N are kept
+//	stop 0               stops the process and closes the store cleanly
+//	start 0              starts a new incarnation, which the map does not show as up yet
 //	disk 0 hold          transactions do not become durable until "disk 0 go", or "disk 0 step [N]"
 //	disk 0 mark          remembers what is durable; "disk 0 revert" loses everything since (the OSD must not be running)
-//	disk 0 wipe          replaces the store by an empty one with a new uuid (the OSD must not be running)
+//	disk 0 wipe          replaces the store with an empty one with a new uuid (the OSD must not be running)
 //	scrubs 0 hold|go     osd.0 grants no reservations for scrubs, or grants them again
 //	disk 0 full|empty    osd.0 reports a full disk, or free space again
 //	disk 0 lost OBJ E'S TEXT  restores an older version of an object, as if the disk had lost an acknowledged write
-//	rot 0 NAME [N|row KEY|record]  damages a block of an object's data on osd.0 (the first, or number N), a row of its
+//	rot 0 NAME [N|row KEY|record]  corrupts a block of an object's data on osd.0 (the first, or number N), a key in its
 //	                     omap, or its record
-//	rot 0 NAME key       changes a bit in the key of the object's record, which now seems to be that of another object, and
+//	rot 0 NAME key       flips a bit in the key of the object's record, so that it seems to be another object's and
 //	                     does not match its checksum
-//	rot 0 pg             damages the record of the PG, which the next run finds
+//	rot 0 pg             corrupts the PG's record, which the next incarnation finds
 //	clock 0 +10000       makes osd.0's clock faster, by parts per million
 //	suspend 0 12s        stops its monotonic clock for a while, as in a paused virtual machine
 //	pause 0              makes the OSD process no events; "resume 0" ends that
@@ -57,16 +57,17 @@ import (
 //	drop 0>1 [TYPE]      drops messages; "heal" ends all drops and cuts, and their calls end with an error; after a release,
 //	                     calls still wait
 //	cut 0-1              drops all messages
-//	refuse 0-1           drops all messages, and calls end with an error at once
-//	reset 0-1            ends the sessions: messages under way are lost, and calls end with an error
+//	refuse 0-1           drops all messages, and calls fail immediately
+//	reset 0-1            resets the sessions: messages in flight are lost, and calls fail
 //	send again           delivers every message again that was sent since "record" (pushes, leases and peering, but no
 //	                     sub-writes, because these are calls)
 //	verbose on|off       prints messages
 //
-// Clients (operations go to the primary, with the newest epoch, unless options say otherwise; c1.7 is request 7 of client c1):
+// Clients (operations go to the primary, with the newest epoch, unless options say otherwise; c1.7 is request 7 of
+// client c1):
 //
 //	write c1 OBJ TEXT [to=0] [epoch=E] [id=N] [resend] [timeout=T] [floor=E'S] [steps=…] [trace]
-//	                     trace shows where the time went, on each OSD: since the request arrived there
+//	                     trace shows the latency breakdown on each OSD, from when the request arrived there
 //	append, remove, create, cas c1 OBJ OLD NEW    (cas compares the xattr "v" and sets it, and writes NEW)
 //	fill c1 OBJ BYTES    writes an object of that size
 //	probe c1 OBJ TEXT    writes an object and removes it, in one request
@@ -78,7 +79,7 @@ import (
 //
 //	wait 300ms           lets time pass in steps of 50ms, with a tick in each
 //	until clean [10s]    waits until the PG is active+clean; also "until active", or any other state of the primary
-//	compare              compares all acting copies, byte by byte
+//	compare              compares all acting replicas byte for byte
 //	show 0 log|info|missing|objects|why|waits|leases|past|dups|reservations|scrub|scrubs
 //	ask COMMAND          sends a command to the primary: "ask pg unfound delete"
 func TestScripts(t *testing.T) {

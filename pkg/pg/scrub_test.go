@@ -8,8 +8,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// scrubbed returns a cluster with a PG that was just scrubbed, and one of its copies. order is a late order to that copy, which
-// says that an object of the last chunk is wrong.
+// scrubbed returns a cluster with a freshly scrubbed PG, and one of its replicas. order is a delayed repair order to
+// that replica for an object in the last chunk.
 func scrubbed(t *testing.T) (w *world, copy *PG, order core.Received) {
 	w = &world{t: t}
 	for _, line := range []string{"cluster 3", "write c1 a 1", "ask pg scrub", "wait 2s"} {
@@ -23,7 +23,7 @@ func scrubbed(t *testing.T) (w *world, copy *PG, order core.Received) {
 	return w, copy, order
 }
 
-// TestScrubNotesNoWrites checks that a copy does not record writes after a scrub.
+// TestScrubNotesNoWrites checks that a replica does not record writes after a scrub.
 func TestScrubNotesNoWrites(t *testing.T) {
 	w, copy, order := scrubbed(t)
 	copy.Step(w.time(w.osds[1]), order)
@@ -36,8 +36,8 @@ func TestScrubNotesNoWrites(t *testing.T) {
 	}
 }
 
-// TestOrderOfRepairComesLate checks that an order is void after a write to its chunk. Otherwise the object would be missing
-// without the primary knowing it, and its next write could not be applied.
+// TestOrderOfRepairComesLate checks that a repair order is ignored after a write to its chunk. Otherwise the object
+// would be missing without the primary's knowledge, and its next write could not be applied.
 func TestOrderOfRepairComesLate(t *testing.T) {
 	for _, test := range []struct {
 		name    string
@@ -66,15 +66,15 @@ func TestOrderOfRepairComesTwice(t *testing.T) {
 	copy.Step(w.time(w.osds[1]), order)
 	copy.own.removeMissing(k, copy.own.lastLogged(k).Version) // as a push does
 	ask := core.Received{From: order.From, Body: &wire.PGScrub{PGHead: order.Body.(*wire.PGRepair).PGHead, Chunk: copy.rep.scrub.chunk, End: true}}
-	copy.Step(w.time(w.osds[1]), ask) // a repeated request for the chunk must not make the copy forget the order
+	copy.Step(w.time(w.osds[1]), ask) // a repeated request for the chunk must not make the replica forget the order
 	copy.Step(w.time(w.osds[1]), order)
 	if n := copy.own.missing.len(); n != 0 {
 		t.Errorf("%d objects are missing", n)
 	}
 }
 
-// TestScrubCutOffWhileItReads checks that the last read of an interrupted scrub does not continue the next one, which has
-// another range. A scheduled scrub is interrupted by a flag, or by an operator's request.
+// TestScrubCutOffWhileItReads checks that the last read of an interrupted scrub does not continue the next one, which
+// has another range. A scheduled scrub can be interrupted by a flag or by an operator's request.
 func TestScrubCutOffWhileItReads(t *testing.T) {
 	w, _, _ := scrubbed(t)
 	lead := w.osds[0].pg

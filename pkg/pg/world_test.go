@@ -28,7 +28,7 @@ type world struct {
 	maps  []*osdmap.Map // by epoch
 	raws  map[osdmap.Epoch][]osdmap.OSDID
 	raw   []osdmap.OSDID
-	first osdmap.Epoch // first epoch of the present interval, as the monitor sees it
+	first osdmap.Epoch // first epoch of the current interval, as the monitor sees it
 
 	noUpThru, noTemp bool
 	asks             []askOf // requests to the monitor
@@ -55,14 +55,14 @@ type testOSD struct {
 	hold              bool         // its disk makes nothing durable
 	noMaps            bool         // it gets no maps
 	epoch             osdmap.Epoch // newest map that it got
-	printed           string       // state that was last printed
+	printed           string       // last state printed
 	queue             []any        // events
 	reqs              map[core.Request]*message
 	rate              int64
-	missed            time.Duration // time for which its monotonic clock stood still
+	missed            time.Duration // how long its monotonic clock was stopped
 	full              bool
 	ownReservation    bool    // reservation for recovery that the PG has as primary
-	remoteReservation bool    // reservation for recovery that it has as another copy
+	remoteReservation bool    // reservation for recovery that it has as a replica
 	scrubs            [2]bool // the same two reservations for scrubs
 	noScrub           bool    // it grants no reservations for scrubs
 	wantScrub         []ReservationGranted
@@ -178,7 +178,7 @@ func (w *world) commit(c *osdmap.Change) {
 	}
 }
 
-// view returns the mapping of the PG in an epoch. The script determines raw, and the map the rest.
+// view returns the PG's mapping in an epoch. The script determines the raw mapping, and the map determines the rest.
 func (w *world) view(e osdmap.Epoch) View {
 	m := w.maps[e]
 	v := View{Map: m, Mapping: placement.Mapping{Raw: w.raws[e], UpPrimary: osdmap.NoOSD, ActingPrimary: osdmap.NoOSD}}
@@ -239,7 +239,7 @@ func (w *world) config(o *testOSD) Config {
 	return Config{PG: thePG, OSD: o.id, GID: o.gid, Store: o.uuid, UncleanStops: o.uncleanStops, Settings: w.set}
 }
 
-// start starts a new run of an OSD: it reads the store, and then passes the maps after that.
+// start starts a new incarnation of an OSD, which reads the store and then receives the later maps.
 func (w *world) start(o *testOSD) {
 	w.gids++
 	last := o.epoch
@@ -260,7 +260,7 @@ func (w *world) start(o *testOSD) {
 	}
 }
 
-// startDamaged starts a run with a PG that cannot be read. last is the newest map that the OSD has.
+// startDamaged starts an incarnation with an unreadable PG. last is the newest map that the OSD has.
 func (w *world) startDamaged(o *testOSD, last osdmap.Epoch) {
 	pool, _ := w.view(last).Map.Pool(1)
 	var views []View
@@ -287,7 +287,7 @@ func (w *world) time(o *testOSD) core.Time {
 	return core.Time{Mono: w.now - o.missed + (w.now-time.Hour)*time.Duration(o.rate)/1_000_000, Wall: osdmap.UnixMilli(w.now / time.Millisecond)}
 }
 
-// settle processes events until nothing happens any more. No time passes.
+// settle processes events until the system is quiescent. No time passes.
 func (w *world) settle() {
 	for again := true; again; {
 		again = false
@@ -381,7 +381,7 @@ func (w *world) carryOut(o *testOSD, effects []core.Effect) {
 			o.setReservation(e.Remote, e.Scrub, false)
 			o.wantScrub = slices.DeleteFunc(o.wantScrub, func(s ReservationGranted) bool { return s == ReservationGranted{e.Remote, e.Scrub} })
 		case core.Recycle:
-			for i := range e.Bulk { // a later use shows
+			for i := range e.Bulk { // so that any later use is noticed
 				e.Bulk[i] = '!'
 			}
 		case core.SetTimer, core.Measure, Changed:
@@ -408,7 +408,7 @@ type askOf struct {
 	ask any
 }
 
-// monitor carries out requests of primaries, as the leading monitor does.
+// monitor executes the primaries' requests, as the leading monitor would.
 func (w *world) monitor() bool {
 	asks := w.asks
 	w.asks = nil
@@ -459,7 +459,7 @@ func (w *world) wait(d time.Duration) {
 	}
 }
 
-// states prints the state of each copy that has a new one.
+// states prints the state of each replica whose state has changed.
 func (w *world) states() {
 	for _, o := range w.osds {
 		s := "without a pg"
@@ -501,7 +501,7 @@ func (w *world) ids(s string) []osdmap.OSDID {
 
 func (w *world) osd(s string) *testOSD { return w.osds[w.ids(s)[0]] }
 
-// compare compares the acting copies.
+// compare compares the acting replicas.
 func (w *world) compare() {
 	var first string
 	acting := w.view(w.newest().Epoch()).Mapping.Acting

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// An alarm rings at its time or earlier, whether it is set to a later or an earlier time than before.
+// An alarm fires no later than its time, whether it is moved later or earlier.
 func TestAlarm(t *testing.T) {
 	for _, cheap := range []bool{false, true} {
 		rings := make(chan struct{}, 100)

@@ -79,7 +79,7 @@ func TestSenderIsProven(t *testing.T) {
 	})
 }
 
-// Monitors find out by pings whether all of them have the cluster key.
+// Monitors use pings to find out whether all of them have the cluster key.
 func TestPongShowsClusterKey(t *testing.T) {
 	both(t, func(s *stage) {
 		c := s.authority()
@@ -96,7 +96,7 @@ func TestPongShowsClusterKey(t *testing.T) {
 	})
 }
 
-// An OSD that does not accept a ticket any more gets a newer one, by another session.
+// An OSD that no longer accepts a ticket gets a newer one over a new session.
 func TestTicketIsRenewed(t *testing.T) {
 	both(t, func(s *stage) {
 		c := s.authority()
@@ -131,7 +131,8 @@ func TestTicketIsRenewed(t *testing.T) {
 	})
 }
 
-// TestAttack34_LoginEnds uses the ticket of a login. When it has ended, requests are refused, until the login's file has a newer one.
+// TestAttack34_LoginEnds uses a login's ticket. Once it expires, requests are rejected until the login's file has a
+// newer one.
 func TestAttack34_LoginEnds(t *testing.T) {
 	both(t, func(s *stage) {
 		c := s.authority()
@@ -161,7 +162,7 @@ func TestAttack34_LoginEnds(t *testing.T) {
 			s.t.Fatalf("after the login has ended: %v", err)
 		}
 		until.Store(2)
-		for n := uint64(2); ; n++ { // the session that showed the old ticket may still be ending
+		for n := uint64(2); ; n++ { // the session that presented the old ticket may still be closing
 			err := try(n)
 			if err == nil {
 				return
@@ -173,7 +174,7 @@ func TestAttack34_LoginEnds(t *testing.T) {
 	})
 }
 
-// An operation ends with the reason for which the monitors give no ticket.
+// An operation fails with the monitors' reason for denying a ticket.
 func TestNoTicket(t *testing.T) {
 	both(t, func(s *stage) {
 		c := s.authority()
@@ -187,7 +188,7 @@ func TestNoTicket(t *testing.T) {
 	})
 }
 
-// When daemons must have keys, sessions without one end, and no new ones begin.
+// Once daemons must authenticate, unauthenticated sessions are closed and no new ones are accepted.
 func TestDemand(t *testing.T) {
 	both(t, func(s *stage) {
 		c := s.authority()

@@ -8,8 +8,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// BenchmarkCall measures the cost of worlds and messengers: calls from one core to another, 64 at a
-// time, with 4 KiB in the request and nothing in the answer.
+// BenchmarkCall measures the cost of worlds and messengers: calls from one core to another, 64 at a time, with 4 KiB in
+// the request and nothing in the reply.
 func BenchmarkCall(b *testing.B) {
 	network := inproc.New()
 	start := func(name string, listen map[string]string, c core.Core) *World {

@@ -5,11 +5,11 @@ import (
 	"time"
 )
 
-// TestBootTime checks that suspended time counts at once, whatever happens to the wall clock, and that few readings need a
-// system call. The result of a slow one is not used again.
+// TestBootTime checks that suspended time counts immediately, whatever happens to the wall clock, and that few readings
+// need a system call. The result of a slow one is not reused.
 func TestBootTime(t *testing.T) {
 	wall, mono, suspended, asked := 1000*time.Hour, time.Duration(0), time.Duration(0), 0
-	const before = 5 * time.Hour // the machine ran for so long before the process started
+	const before = 5 * time.Hour // the machine's uptime when the process started
 	slow := time.Duration(0)     // how long a system call takes
 	b := bootTime{
 		ask:  func() (time.Duration, bool) { asked++; mono += slow; return before + mono + suspended, true },

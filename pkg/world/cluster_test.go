@@ -31,7 +31,7 @@ mons:
 	}
 }
 
-// A monitor's name stays text, whatever YAML makes of it, with and without quotes in the file.
+// A monitor's name stays a string, quoted or not, whatever type YAML would give it.
 func TestMonitorNames(t *testing.T) {
 	t.Parallel()
 	const fsid = "fsid: 6f1c0a52-3a0c-4cc8-b1f0-6f4f2c1f8a11\n"

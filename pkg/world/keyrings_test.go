@@ -80,8 +80,8 @@ func TestFindKey(t *testing.T) {
 	}
 }
 
-// TestFindLogin checks that the keyring of a login is found where the client's own has no key, and that a login finds the public key of
-// the cluster.
+// TestFindLogin checks that the keyring of a login is found where the client's own has no key, and that a login finds
+// the public key of the cluster.
 func TestFindLogin(t *testing.T) {
 	dir := t.TempDir()
 	file := filepath.Join(dir, "zeph.yaml")

@@ -6,7 +6,7 @@ import (
 	"zeph/pkg/core"
 )
 
-// TestOnlyUser checks that memory is used again only after the one answer that contains it.
+// TestOnlyUser checks that a buffer is only reused after the single reply that contains it.
 func TestOnlyUser(t *testing.T) {
 	memory := make([]byte, 100)
 	reply, other := core.Reply{Bulk: memory[:50]}, core.Reply{Bulk: make([]byte, 10)}

@@ -11,7 +11,8 @@ import (
 	"zeph/pkg/auth"
 )
 
-// TestNewKeys interrupts the writing of keyring files after each file, and checks that the next run completes the same keys.
+// TestNewKeys interrupts the writing of keyring files after each file, and checks that the next run completes the same
+// keys.
 func TestNewKeys(t *testing.T) {
 	t.Parallel()
 	for missing := range KeyNames {
@@ -47,7 +48,7 @@ func TestNewKeys(t *testing.T) {
 	}
 }
 
-// TestFolderOfKeys checks that the secrets of monitors and administrators can lie apart from what hosts of OSDs have.
+// TestFolderOfKeys checks that the secrets of monitors and administrators can be kept apart from what OSD hosts have.
 func TestFolderOfKeys(t *testing.T) {
 	t.Parallel()
 	all, secret := t.TempDir(), t.TempDir()

@@ -24,7 +24,7 @@ func TestIsBeyondLoopback(t *testing.T) {
 	}
 }
 
-// TestWarnIfOpen checks when a daemon warns. Its listener is a pretended one, so that no port is open beyond this machine.
+// TestWarnIfOpen checks when a daemon warns. Its listener is fake, so that no port is open beyond this machine.
 func TestWarnIfOpen(t *testing.T) {
 	t.Parallel()
 	strict := core.Demand{Mons: true, OSDs: true, Clients: true}

@@ -15,7 +15,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// failingStore is a store whose next Submits return errors that the test chooses.
+// failingStore is a store whose next Submit calls return errors that the test chooses.
 type failingStore struct {
 	*mem.Store
 	errs []error // of the next Submits; nil: succeed
@@ -47,7 +47,7 @@ func touch(n uint64) core.Submit {
 	return core.Submit{Token: core.Token{N: n}, Txn: txn}
 }
 
-// Transactions that meet a busy store are submitted again, in order.
+// Transactions that find the store busy are resubmitted in order.
 func TestBusyStoreKeepsTheOrder(t *testing.T) {
 	st := &failingStore{Store: mem.New(mem.Config{}), errs: []error{nil, store.ErrBusy, store.ErrBusy, store.ErrBusy}}
 	withStore(t, st, func(a *actor) {
@@ -65,7 +65,7 @@ func TestBusyStoreKeepsTheOrder(t *testing.T) {
 	})
 }
 
-// The result of a transaction that the store refuses arrives in the order of the transactions.
+// The result of a transaction that the store rejects is delivered in submission order.
 func TestRefusalsKeepTheOrder(t *testing.T) {
 	inner := mem.New(mem.Config{Stepped: true})
 	st := &failingStore{Store: inner, errs: []error{nil, store.ErrFull, store.ErrBusy, nil, nil}}
@@ -75,7 +75,7 @@ func TestRefusalsKeepTheOrder(t *testing.T) {
 		a := s.actor("osd.1", func(ev core.Event) []core.Effect { return nil }, func(c *Config) { c.Store = st })
 		a.does(touch(0), touch(1), touch(2))
 		synctest.Wait()
-		time.Sleep(time.Second) // the transaction that met a busy store is submitted again
+		time.Sleep(time.Second) // the transaction that found the store busy is resubmitted
 		synctest.Wait()
 		if len(a.events) != 0 {
 			t.Fatalf("%+v before anything is durable", <-a.events)
@@ -96,7 +96,7 @@ func TestRefusalsKeepTheOrder(t *testing.T) {
 	})
 }
 
-// A failed store ends the world.
+// A failed store stops the world.
 func TestFailedStoreEndsTheWorld(t *testing.T) {
 	st := &failingStore{Store: mem.New(mem.Config{}), errs: []error{store.ErrDead}}
 	withStore(t, st, func(a *actor) {
@@ -139,7 +139,7 @@ func TestReadsAndStatistics(t *testing.T) {
 	})
 }
 
-// stalledStore is a store whose present write has taken this long.
+// stalledStore is a store whose current write has taken this long.
 type stalledStore struct {
 	*mem.Store
 	since time.Duration
@@ -147,7 +147,7 @@ type stalledStore struct {
 
 func (s stalledStore) Stats() store.Stats { return store.Stats{Stalled: s.since} }
 
-// The answer to a ping shows that the disk hangs.
+// The reply to a ping shows that the disk is hung.
 func TestPongShowsStalledDisk(t *testing.T) {
 	st := stalledStore{mem.New(mem.Config{}), 3 * time.Second}
 	withStore(t, st, func(a *actor) {

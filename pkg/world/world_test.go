@@ -108,7 +108,7 @@ func (a *actor) step(more func(core.Event) []core.Effect) coreFunc {
 	}
 }
 
-// kill ends the actor, if it still runs, and waits for its end.
+// kill stops the actor if it is still running, and waits for it.
 func (a *actor) kill() {
 	a.Kill()
 	a.cancel()
@@ -130,7 +130,7 @@ func next[T core.Event](a *actor) T {
 	return want
 }
 
-// dest returns the destination for messages to a run of the actor.
+// dest returns the destination for messages to an incarnation of the actor.
 func (a *actor) dest(gid wire.GID) core.Dest {
 	return core.Dest{Peer: core.Peer{Entity: a.cfg.Entity, GID: gid}, Addrs: a.Addrs()}
 }
@@ -193,8 +193,7 @@ func TestMessagesKeepTheirOrder(t *testing.T) {
 	})
 }
 
-// When a server is killed, each of its open calls ends once, with ErrReset. After them the session
-// ends.
+// When a server is killed, each of its open calls fails exactly once with ErrReset, and then the session ends.
 func TestCallsEndOnceWithTheirSession(t *testing.T) {
 	both(t, func(s *stage) {
 		server := s.actor("osd.1", nil)
@@ -225,8 +224,8 @@ func TestCallsEndOnceWithTheirSession(t *testing.T) {
 	})
 }
 
-// Calls without an answer: two that are never sent, one that times out, one with an id in use, one
-// to another run.
+// Calls that get no reply: two that are never sent, one that times out, one with an id that is in use, and one to
+// another incarnation.
 func TestHowCallsEndWithoutAnAnswer(t *testing.T) {
 	both(t, func(s *stage) {
 		server := s.actor("osd.1", nil)
@@ -284,7 +283,7 @@ func TestErrorsAreAnswers(t *testing.T) {
 	})
 }
 
-// A request that a Drop ends gets no answer, and is no longer counted.
+// A dropped request gets no reply and is no longer counted.
 func TestDroppedRequestsAreForgotten(t *testing.T) {
 	both(t, func(s *stage) {
 		server := s.actor("osd.1", func(ev core.Event) []core.Effect {
@@ -333,8 +332,8 @@ func TestSendsGoBackToClients(t *testing.T) {
 	})
 }
 
-// A message for one run and a message for any run use the same link. Two links to one peer would
-// keep ending each other's sessions.
+// Messages for a specific incarnation and for any incarnation use the same link. Two links to one peer would keep
+// replacing each other's sessions.
 func TestOneLinkForOneRunAndAnyRun(t *testing.T) {
 	both(t, func(s *stage) {
 		server := s.actor("osd.1", answering)
@@ -356,8 +355,7 @@ func TestOneLinkForOneRunAndAnyRun(t *testing.T) {
 	})
 }
 
-// A link that is not used is closed. A link to a run that has ended is closed together with those
-// of all classes.
+// An unused link is closed. When an incarnation has exited, its links of all classes are closed.
 func TestLinksAreClosed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		start := time.Now()
@@ -391,8 +389,8 @@ func TestLinksAreClosed(t *testing.T) {
 	})
 }
 
-// When a daemon starts another run of itself, its addresses stay the same, and the sessions of the
-// old run end.
+// When a daemon starts a new incarnation in place, its addresses stay the same and the old incarnation's sessions are
+// closed.
 func TestRename(t *testing.T) {
 	both(t, func(s *stage) {
 		server := s.actor("osd.1", answering)
@@ -425,7 +423,7 @@ func TestRename(t *testing.T) {
 				}
 			}
 		}
-		server.does(echo(other.dest(0), 4)) // the other OSD sees the new run
+		server.does(echo(other.dest(0), 4)) // the other OSD sees the new incarnation
 		for {
 			if r, ok := (<-other.events).(core.Received); ok && r.Body.(*wire.Echo).Text == "4" {
 				if r.From.GID != 4711 {
@@ -471,7 +469,7 @@ func TestTimers(t *testing.T) {
 	})
 }
 
-// The world answers pings while the core hangs, and the answers show that it hangs.
+// The world replies to pings while the core is hung, and the replies show that it is.
 func TestPingsDoNotWaitForTheCore(t *testing.T) {
 	both(t, func(s *stage) {
 		hang := make(chan struct{})
@@ -517,8 +515,7 @@ func TestHintsArrive(t *testing.T) {
 	})
 }
 
-// After the context has ended, a core has time to send a goodbye. If it takes too long, the world
-// ends it.
+// Once the context is done, a core has time to shut down gracefully. If it takes too long, the world stops it.
 func TestGoodbye(t *testing.T) {
 	both(t, func(s *stage) {
 		polite := s.actor("osd.1", func(ev core.Event) []core.Effect {

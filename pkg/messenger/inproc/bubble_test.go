@@ -8,7 +8,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// A process can use messengers inside and outside of synctest bubbles in turns: nothing that was made in a
+// A process can use messengers inside and outside of synctest bubbles in turn, because nothing that was made in a
 // bubble is reused outside of it, or the other way round.
 func TestCallsInAndOutOfBubbles(t *testing.T) {
 	call := func(t *testing.T) {

@@ -21,7 +21,7 @@ func TestContractInBubbles(t *testing.T) {
 	messengertest.RunBubbles(t, backend)
 }
 
-// The contract holds for messengers that prove their keys, too, and for those that seal all they send.
+// The contract holds for messengers that authenticate, and for those that seal all their traffic.
 func TestContractWithKeys(t *testing.T) {
 	b := backend
 	for name, keys := range map[string]messengertest.Keys{"plain": messengertest.PlainKeys, "sealed": messengertest.SealedKeys} {

@@ -32,7 +32,7 @@ func pair(t *testing.T, l messenger.Limits, handler func(*messenger.Message)) *m
 	return client.Link(messenger.Peer{Entity: osd, GID: 1, Addrs: daemon.Addrs()}, wire.Data)
 }
 
-// outcome is the way in which a call ended, and the time until then.
+// outcome is how a call ended and how long it took.
 type outcome struct {
 	err   error
 	after time.Duration
@@ -52,15 +52,14 @@ func ask(l *messenger.Link, bulk int, patience time.Duration) chan outcome {
 	return ended
 }
 
-// A call goes on after its timeout while the peer reports that it still works on it, but no longer than its
-// Patience.
+// A call continues past its timeout while the peer reports that it is still working on it, up to its Patience.
 func TestCallsWaitWhileThePeerWorks(t *testing.T) {
 	for _, c := range []struct {
 		name     string
 		assures  bool
 		patience time.Duration
 		takes    time.Duration
-		late     time.Duration // 0: it is answered
+		late     time.Duration // 0 means that it gets a reply
 	}{
 		{"assured", true, time.Minute, 20 * time.Second, 0},
 		{"not assured", false, time.Minute, 20 * time.Second, 5 * time.Second},

@@ -79,7 +79,7 @@ func open(fd int) bool {
 	return syscall.Fstat(fd, &st) == nil
 }
 
-// A descriptor that is not a listening socket is refused, and stays open.
+// A descriptor that is not a listening socket is rejected, and stays open.
 func TestOtherDescriptors(t *testing.T) {
 	l := listen(t, Settings{}, "tcp://127.0.0.1:0", messenger.Router)
 	connected, err := net.Dial("tcp", strings.TrimPrefix(l.Endpoint(), "tcp://"))

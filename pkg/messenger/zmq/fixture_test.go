@@ -15,7 +15,7 @@ import (
 	"zeph/pkg/messenger"
 )
 
-// patience is the longest time that a test waits.
+// patience is the timeout of every wait in a test.
 const patience = 20 * time.Second
 
 func soon() time.Time { return time.Now().Add(patience) }

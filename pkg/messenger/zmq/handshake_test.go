@@ -34,7 +34,7 @@ func write(t testing.TB, nc net.Conn, sent ...[]byte) {
 	}
 }
 
-// wantRefused checks that the handshake fails with the given words, and before its deadline.
+// wantRefused checks that the handshake fails with the given text before its deadline.
 func wantRefused(t *testing.T, router messenger.Conn, want string) {
 	t.Helper()
 	err := router.Handshake(soon())
@@ -50,7 +50,7 @@ func wantRefused(t *testing.T, router messenger.Conn, want string) {
 	}
 }
 
-// Invalid greetings are refused at once, although the peer keeps the connection open.
+// Invalid greetings are rejected immediately, although the peer keeps the connection open.
 func TestBadGreetings(t *testing.T) {
 	for name, tt := range badGreetings {
 		t.Run(name, func(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// credit returns the frame of a Credit: the client has dealt with done bytes since the session began.
+// credit returns the frame of a Credit: the client has consumed done bytes since the session started.
 func (raw *rawClient) credit(done uint64) []byte {
 	return wholeFrame(raw.oneWay(wire.TypeCredit), wire.AppendBody(nil, &wire.Credit{Done: done}), nil)
 }
@@ -96,7 +96,7 @@ func TestHostileOverCredit(t *testing.T) {
 	s.waitForFreeMemory()
 }
 
-// Answers count against the window like requests.
+// Replies count against the window like requests.
 func TestHostileOverCreditByAnswers(t *testing.T) {
 	s := startTarget(t, windowLimits(64<<10))
 	raw := s.dialRaw("data").openSession()
@@ -115,7 +115,7 @@ func TestHostileOverCreditByAnswers(t *testing.T) {
 	s.waitForFreeMemory()
 }
 
-// Answers without a request are dropped and counted.
+// Replies without a request are dropped and counted.
 func TestHostileAnswers(t *testing.T) {
 	const n = 10_000
 	s := startTarget(t, messenger.Limits{})

@@ -47,7 +47,7 @@ func TestHostileSilentCrowd(t *testing.T) {
 	}
 }
 
-// Connections that do only the handshake are closed when their time is over and others wait.
+// Connections that do only the handshake are closed once they time out and others are waiting.
 func TestHostileIdleCrowd(t *testing.T) {
 	const n, most = 300, 64
 	s := startTarget(t, messenger.Limits{Hello: 100 * time.Millisecond, Strangers: most})
@@ -100,7 +100,7 @@ func TestCrowd(t *testing.T) {
 	}
 }
 
-// Sessions may be idle for any time.
+// Sessions may be idle indefinitely.
 func TestHostileIdleSessions(t *testing.T) {
 	const n = 300
 	s := startTarget(t, messenger.Limits{Stall: 200 * time.Millisecond})

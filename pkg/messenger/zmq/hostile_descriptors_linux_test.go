@@ -20,8 +20,8 @@ const fewDescriptorsVar = "ZEPH_TEST_FEW_DESCRIPTORS"
 // spareDescriptors is the number of descriptors that the daemon can open in addition.
 const spareDescriptors = 30
 
-// Sessions use all descriptors of a daemon. The daemon goes on to serve them, and accepts new connections
-// when there are descriptors again. It is a process of its own, because the limit applies to a process.
+// Sessions use all descriptors of a daemon. The daemon keeps serving them, and accepts new connections when there are
+// descriptors again. It runs in its own process, because the limit applies to a process.
 func TestHostileDescriptors(t *testing.T) {
 	if os.Getenv(fewDescriptorsVar) != "" {
 		fewDescriptors(t)
@@ -90,7 +90,7 @@ func openManySessions(t *testing.T, endpoint string, stop <-chan struct{}) (crow
 	return crowd
 }
 
-// waitForLine reads lines until one begins with the given text, and returns the rest of that line.
+// waitForLine reads lines until one starts with the given text, and returns the rest of that line.
 func waitForLine(t *testing.T, out *bufio.Scanner, begin string) string {
 	t.Helper()
 	var sent []string

@@ -8,8 +8,7 @@ import (
 
 // Handshakes for the tests that attack a whole messenger from another package.
 
-// BadHandshakes returns handshakes that a ROUTER refuses: invalid greetings, and valid greetings with an
-// invalid READY.
+// BadHandshakes returns handshakes that a ROUTER rejects: invalid greetings, and valid greetings with an invalid READY.
 func BadHandshakes() map[string][]byte {
 	all := make(map[string][]byte)
 	for name, bad := range badGreetings {

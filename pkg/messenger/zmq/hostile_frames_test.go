@@ -27,7 +27,7 @@ func TestHostileFrameLengths(t *testing.T) {
 	for name, tt := range map[string]struct {
 		frame func(raw *rawClient) []byte
 		code  wire.Code
-		legal bool // the answer has the request's id
+		legal bool // the reply has the request's id
 	}{
 		"0":               {func(*rawClient) []byte { return zmtpFrame(0, nil) }, wire.Malformed, false},
 		"0, long":         {func(*rawClient) []byte { return zmtpLength(0, 0) }, wire.Malformed, false},
@@ -106,7 +106,7 @@ func TestHostileFrames(t *testing.T) {
 	s.waitForFreeMemory()
 }
 
-// more sets the flag which means that another frame follows.
+// more sets the flag that says that another frame follows.
 func more(frame []byte) []byte {
 	frame[0] |= zmtpMore
 	return frame
@@ -115,7 +115,7 @@ func more(frame []byte) []byte {
 // promised is the number of bytes of bulk that the incomplete messages announce.
 const promised = 1 << 20
 
-// halves returns the beginnings of a message, cut off in different parts.
+// halves returns prefixes of a message, truncated in different parts.
 func halves(raw *rawClient) map[string][]byte {
 	whole := halfFrame(raw.next(wire.TypeEcho), promised, promised/2)
 	cuts := map[string][]byte{"half its bulk": whole}
@@ -167,7 +167,7 @@ func TestHostileHalfAFrameThenSilence(t *testing.T) {
 	s.waitForFreeMemory()
 }
 
-// A peer may send any number of PINGs if it reads the answers.
+// A peer may send any number of PINGs if it reads the replies.
 func TestHostilePings(t *testing.T) {
 	const rounds, each = 100, 1000
 	s := startTarget(t, messenger.Limits{})
@@ -190,7 +190,7 @@ func TestHostilePings(t *testing.T) {
 	s.waitForRawSessionsToEnd()
 }
 
-// A peer that does not read the answers to its PINGs is disconnected.
+// A peer that does not read the replies to its PINGs is disconnected.
 func TestHostilePingsWithoutReading(t *testing.T) {
 	t.Parallel()
 	s := startTarget(t, messenger.Limits{Stall: 300 * time.Millisecond})

@@ -35,7 +35,7 @@ func stages(raw *rawClient) map[string][]byte {
 	}
 }
 
-// A connection that sends no complete hello is closed after a time. A session may be silent for ever.
+// A connection that sends no complete hello is closed after a timeout. A session may be silent forever.
 func TestHostileSilence(t *testing.T) {
 	t.Parallel()
 	s := startTarget(t, messenger.Limits{Hello: 200 * time.Millisecond, Stall: 300 * time.Millisecond})
@@ -141,7 +141,7 @@ func TestHostileHandshakes(t *testing.T) {
 	wantRefused(t, s, len(bad))
 }
 
-// wantRefused waits until n connections were refused and none is waiting.
+// wantRefused waits until n connections were rejected and none is waiting.
 func wantRefused(t *testing.T, s *target, n int) {
 	t.Helper()
 	waitFor(t, "all are closed", func() bool { return s.m.Stats().Strangers == 0 })

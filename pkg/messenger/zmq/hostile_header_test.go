@@ -13,7 +13,7 @@ type badMessage struct {
 	header        func(*wire.Header)
 	raw           func([]byte) // changes the encoded header, including the lengths
 	want          wire.Code
-	sessionGoesOn bool // only the message is refused
+	sessionGoesOn bool // only the message is rejected
 }
 
 // Offsets of the header fields that are not in wire.Header, or that wholeFrame sets.
@@ -63,8 +63,8 @@ var badMessages = map[string]badMessage{
 	"an unknown field":        {header: func(h *wire.Header) { h.Flags = wire.MustUnderstand }, want: wire.UnknownField, sessionGoesOn: true},
 }
 
-// The error names what is wrong with a message. If the header does not fit the session, the session ends. If
-// only the request is invalid, it goes on.
+// The error names what is wrong with a message. If the header does not fit the session, the session ends. If only the
+// request is invalid, the session continues.
 func TestHostileHeaders(t *testing.T) {
 	s := startTarget(t, messenger.Limits{})
 	s.whileServing(func() {
@@ -102,7 +102,7 @@ func TestHostileHeaders(t *testing.T) {
 // unknownKey is a body with a key that no message type has.
 var unknownKey = []byte{0xA1, 0x18, 0xFF, 0x01}
 
-// An invalid one-way message gets no answer, unless it ends the session.
+// An invalid one-way message gets no reply, unless it ends the session.
 func TestHostileHeadersOneWay(t *testing.T) {
 	s := startTarget(t, messenger.Limits{})
 	for name, f := range badMessages {
@@ -119,7 +119,7 @@ func TestHostileHeadersOneWay(t *testing.T) {
 			}
 			_ = raw.write(frame)
 			if f.sessionGoesOn {
-				raw.wantEcho() // this is the first answer
+				raw.wantEcho() // this is the first reply
 				raw.close()
 				return
 			}

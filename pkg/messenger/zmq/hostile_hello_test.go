@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// badHellos are refused with the given code.
+// badHellos are rejected with the given code.
 var badHellos = map[string]struct {
 	change func(*wire.Header, *wire.Hello)
 	want   wire.Code
@@ -63,8 +63,8 @@ func TestHostileHellos(t *testing.T) {
 	s.wantNoRawSession()
 }
 
-// wantHelloError checks that the hello is refused, in a frame that is no longer than a hello may be, and that
-// the connection ends.
+// wantHelloError checks that the hello is rejected, in a frame that is no longer than a hello may be, and that the
+// connection ends.
 func (raw *rawClient) wantHelloError(want wire.Code, request uint64) {
 	raw.t.Helper()
 	a := raw.wantError(want, request)

@@ -13,8 +13,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// honestClient is a client that follows the protocol. It requests echoes, and checks every byte of the
-// answers.
+// honestClient is a client that follows the protocol. It requests echoes, and checks every byte of the replies.
 type honestClient struct {
 	m      *messenger.Messenger
 	link   *messenger.Link
@@ -65,7 +64,7 @@ func (c *honestClient) work(stop <-chan struct{}) error {
 		select {
 		case <-stop:
 			ended = true
-		case <-time.After(time.Millisecond): // leaves processor time for the attack
+		case <-time.After(time.Millisecond): // leaves CPU time for the attack
 		}
 	}
 	if n := c.resets.Load(); n != 0 {

@@ -7,7 +7,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// wantAnswers checks that the next answers have the given texts, in any order.
+// wantAnswers checks that the next replies have the given texts, in any order.
 func (raw *rawClient) wantAnswers(texts ...string) {
 	raw.t.Helper()
 	want := make(map[string]bool)
@@ -24,7 +24,7 @@ func (raw *rawClient) wantAnswers(texts ...string) {
 	}
 }
 
-// Two connections may have the same identity in READY. Each gets its own answers.
+// Two connections may have the same identity in READY. Each gets its own replies.
 func TestHostileSameIdentity(t *testing.T) {
 	s := startTarget(t, messenger.Limits{})
 	var twins [2]*rawClient
@@ -36,14 +36,14 @@ func TestHostileSameIdentity(t *testing.T) {
 	s.whileServing(func() { wantOwnAnswers(s, twins[0], twins[1]) })
 }
 
-// Two runs of one entity get their own answers.
+// Two incarnations of one entity get their own replies.
 func TestHostileSameEntity(t *testing.T) {
 	s := startTarget(t, messenger.Limits{})
 	a, b := s.dialRaw("data").openSession(), s.dialRaw("data").openSession()
 	s.whileServing(func() { wantOwnAnswers(s, a, b) })
 }
 
-// A peer with the honest client's name and another gid gets its own answers.
+// A peer with the honest client's name and another gid gets its own replies.
 func TestHostileSameName(t *testing.T) {
 	s := startTarget(t, messenger.Limits{})
 	a, b := s.dialRaw("data"), s.dialRaw("data").openSession()
@@ -52,7 +52,7 @@ func TestHostileSameName(t *testing.T) {
 	s.whileServing(func() { wantOwnAnswers(s, a, b) })
 }
 
-// wantOwnAnswers lets both clients send requests at the same time, with the same ids and with late answers.
+// wantOwnAnswers lets both clients send requests at the same time, with the same ids and with late replies.
 func wantOwnAnswers(s *target, a, b *rawClient) {
 	s.t.Helper()
 	for range 20 {
@@ -70,7 +70,7 @@ func wantOwnAnswers(s *target, a, b *rawClient) {
 	b.wantEcho()
 }
 
-// A new session of the same run and class replaces the earlier one, and gets none of its answers.
+// A new session of the same incarnation and class replaces the earlier one, and gets none of its replies.
 func TestReplacedSession(t *testing.T) {
 	s := startTarget(t, messenger.Limits{})
 	s.whileServing(func() {
@@ -83,7 +83,7 @@ func TestReplacedSession(t *testing.T) {
 			first.wantError(wire.Replaced, 0)
 			first.wantClosed()
 			s.answerHeld()
-			second.wantEcho() // this is the first answer that it gets
+			second.wantEcho() // this is the first reply that it gets
 			second.close()
 		}
 	})
@@ -127,7 +127,7 @@ func TestHostileManyReplaced(t *testing.T) {
 	}
 }
 
-// A run can have a session of each class.
+// An incarnation can have a session of each class.
 func TestHostileSameRunOtherClass(t *testing.T) {
 	s := startTarget(t, messenger.Limits{})
 	data, control := s.dialRaw("data").openSession(), s.dialRaw("control")

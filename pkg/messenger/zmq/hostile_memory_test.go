@@ -25,8 +25,8 @@ func memoryLimits(stall time.Duration) messenger.Limits {
 // unpoisoned switches off the overwriting of released memory, which would take most of the test's time.
 func unpoisoned(cfg *messenger.Config) { cfg.Poison = false }
 
-// Many peers send the beginning of a long message, and so use all the memory of the class. The honest client
-// still gets some, and the others are disconnected.
+// Many peers send the start of a long message, and so use all the memory of the class. The honest client still gets
+// some, and the others are disconnected.
 func TestHostileHalfMessages(t *testing.T) {
 	const n = 200
 	s := startTarget(t, memoryLimits(time.Second), unpoisoned)
@@ -81,7 +81,7 @@ func TestHostileSlowMessages(t *testing.T) {
 	})
 }
 
-// writeSlowly writes b again and again, with pauses.
+// writeSlowly writes b repeatedly, with pauses.
 func (raw *rawClient) writeSlowly(b []byte, stop <-chan struct{}) {
 	for raw.write(b) == nil {
 		select {
@@ -92,8 +92,7 @@ func (raw *rawClient) writeSlowly(b []byte, stop <-chan struct{}) {
 	}
 }
 
-// Credits, and answers without a request, do not count like requests. Even so, they must not take more
-// memory.
+// Credits, and replies without a request, do not count like requests. Even so, they must not take more memory.
 func TestHostileHalfAnswersAndCredits(t *testing.T) {
 	const n = 24
 	for name, change := range map[string]func(*wire.Header){

@@ -87,9 +87,8 @@ func (raw *rawClient) write(b ...[]byte) error {
 	return err
 }
 
-// writeUntilStopped writes b again and again on another goroutine, until stop is called. It may not notice
-// that the daemon has closed the connection: the client does not read, so the kernel goes on waiting for
-// space.
+// writeUntilStopped writes b repeatedly on another goroutine, until stop is called. It may not notice that the daemon
+// has closed the connection: the client does not read, so the kernel keeps waiting for space.
 func (raw *rawClient) writeUntilStopped(b []byte) (stop func()) {
 	done := make(chan struct{})
 	go func() {
@@ -174,7 +173,7 @@ func (raw *rawClient) openSession() *rawClient {
 	return raw.readWelcome()
 }
 
-// readWelcome reads the answer to the hello.
+// readWelcome reads the reply to the hello.
 func (raw *rawClient) readWelcome() *rawClient {
 	raw.t.Helper()
 	a, err := raw.readMessage()
@@ -212,7 +211,7 @@ func frameAs(h wire.Header, body, bulk []byte) []byte {
 	return zmtpFrame(0, append(append(h.Append(nil), body...), bulk...))
 }
 
-// halfFrame returns the beginning of a frame. Its header announces promised bytes of bulk, and sent bytes
+// halfFrame returns the beginning of a frame. Its header announces promised bytes of bulk data, but only sent bytes
 // follow.
 func halfFrame(h wire.Header, promised, sent int) []byte {
 	h.Payload, h.Body = uint32(promised), 0
@@ -271,7 +270,7 @@ func (a receivedMessage) text() string {
 	return e.Text
 }
 
-// code returns the code of an error; 0: the message is not an error.
+// code returns the code of an error, or 0 if the message is not an error.
 func (a receivedMessage) code() wire.Code {
 	var e wire.Error
 	if a.Flags != wire.Reply|wire.Failed || wire.ParseBody(a.body, &e, false) != nil {
@@ -303,7 +302,7 @@ func (raw *rawClient) readMessage() (a receivedMessage, err error) {
 	}
 }
 
-// wantError checks that the next message is an error with the given code, in answer to the given request.
+// wantError checks that the next message is an error with the given code, in reply to the given request.
 func (raw *rawClient) wantError(code wire.Code, request uint64) receivedMessage {
 	raw.t.Helper()
 	a, err := raw.readMessage()

@@ -143,7 +143,7 @@ func TestHostileReportFrames(t *testing.T) {
 	s.whileServing(s.waitForRawSessionsToEnd)
 }
 
-// A peer with a session may send PINGs to the endpoint for reports, but must read the answers.
+// A peer with a session may send PINGs to the endpoint for reports, but must read the replies.
 func TestHostileReporterPings(t *testing.T) {
 	t.Parallel()
 	s := startTarget(t, messenger.Limits{Stall: 300 * time.Millisecond})

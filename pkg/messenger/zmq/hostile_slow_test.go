@@ -27,13 +27,13 @@ func heap() int64 {
 	return int64(m.HeapAlloc)
 }
 
-// ask returns a request for an answer with size bytes of bulk.
+// ask returns a request for a reply with size bytes of bulk.
 func (raw *rawClient) ask(size int) []byte {
 	body := wire.AppendBody(nil, &wire.Echo{Reply: uint32(size) + 1})
 	return wholeFrame(raw.next(wire.TypeEcho), body, nil)
 }
 
-// requestWithoutReading sends requests, and reads no answers, until the connection ends.
+// requestWithoutReading sends requests, and reads no replies, until the connection ends.
 func (raw *rawClient) requestWithoutReading(size int) {
 	go func() {
 		for raw.write(raw.ask(size)) == nil {
@@ -103,7 +103,7 @@ func TestHostileNeverReadsIsCut(t *testing.T) {
 	s.waitForFreeMemory()
 }
 
-// A peer that sends requests without reading is disconnected when the queue for its answers is full.
+// A peer that sends requests without reading is disconnected when the queue for its replies is full.
 func TestHostileRequestsWithoutReading(t *testing.T) {
 	const n = 12
 	limits := smallLimits(10 * maxWait)
@@ -154,8 +154,8 @@ func TestHostileReadsByteByByte(t *testing.T) {
 	s.waitForFreeMemory()
 }
 
-// Peers that grant no credit keep their answers waiting. They are disconnected only when these answers fill
-// the queue of the class.
+// Peers that grant no credit keep their replies waiting. They are disconnected only when these replies fill the queue
+// of the class.
 func TestHostileNoCreditForAnswers(t *testing.T) {
 	const n = 12
 	limits := smallLimits(2 * time.Second)
@@ -179,8 +179,8 @@ func TestHostileNoCreditForAnswers(t *testing.T) {
 	s.wantWithinLimits(n, limits.Class[wire.Data])
 }
 
-// Peers that grant no credit keep answers waiting, and these refer to the memory of the requests. So received
-// bytes are held, too.
+// Peers that grant no credit keep replies waiting, and these refer to the memory of the requests. So received bytes are
+// held, too.
 func TestHostileNoCreditForEchoes(t *testing.T) {
 	const n = 12
 	limits := smallLimits(10 * maxWait)

@@ -32,7 +32,7 @@ const (
 
 var clusterID = [16]byte{4: 'z', 15: 1}
 
-// maxWait is the longest time that a test waits.
+// maxWait is the timeout of every wait in a test.
 const maxWait = 30 * time.Second
 
 // holdText is the text of an echo that is not answered until answerHeld is called.
@@ -76,7 +76,7 @@ func entityNamed(t testing.TB, name string) wire.Entity {
 	return e
 }
 
-// handle answers echoes with the same bulk, or with the requested number of zeros.
+// handle replies to echoes with the same bulk, or with the requested number of zeros.
 func (s *target) handle(m *messenger.Message) {
 	var ask wire.Echo
 	switch err := m.Parse(&ask); {
@@ -121,7 +121,7 @@ func (s *target) heldRequests() int {
 	return len(s.held)
 }
 
-// answerHeld answers the requests that were held.
+// answerHeld replies to the requests that were held.
 func (s *target) answerHeld() {
 	s.mu.Lock()
 	held := s.held
@@ -147,7 +147,7 @@ func (s *target) whileServing(attack func()) {
 	}
 }
 
-// sessions returns the open sessions with peers whose name begins with name.
+// sessions returns the open sessions with peers whose name starts with name.
 func (s *target) sessions(name string) (all []messenger.LinkStats) {
 	for _, l := range s.m.Stats().Links {
 		if l.Open && strings.HasPrefix(l.Peer, name) {

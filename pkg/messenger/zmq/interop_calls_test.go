@@ -83,7 +83,7 @@ const (
 	each   = 500_000
 )
 
-// A foreign DEALER must wait for our credit, and our answers for its credit.
+// A foreign DEALER must wait for our credit, and our replies for its credit.
 func TestCreditForForeigners(t *testing.T) {
 	eachImplementation(t, func(t *testing.T, start starter) {
 		daemon := startZeph(t, "mon.a", 7, map[string]string{"control": "tcp://127.0.0.1:0"})
@@ -96,7 +96,7 @@ func TestCreditForForeigners(t *testing.T) {
 	})
 }
 
-// Our calls wait for the credit of a foreign ROUTER, and its answers for ours.
+// Our calls wait for the credit of a foreign ROUTER, and its replies for ours.
 func TestCreditOfForeigners(t *testing.T) {
 	eachImplementation(t, func(t *testing.T, start starter) {
 		daemon := start(t, "bind", "mon.a", 7, settings{"control": "tcp://127.0.0.1:0"})

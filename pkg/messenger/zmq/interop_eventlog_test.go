@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// eventually is the longest time that a test waits.
+// eventually is the timeout of every wait in a test.
 const eventually = 20 * time.Second
 
 // eventLog is what happened at one side, in order and with a line for each event.
@@ -34,8 +34,8 @@ func (l *eventLog) add(format string, args ...any) {
 	l.changed = make(chan struct{})
 }
 
-// waitFor waits for a line that begins with the given text, and returns the rest of the line. It skips the
-// lines before it.
+// waitFor waits for a line that starts with the given text, and returns the rest of the line. It skips the lines before
+// it.
 func (l *eventLog) waitFor(t testing.TB, begin string) string {
 	t.Helper()
 	deadline := time.NewTimer(eventually)
@@ -77,7 +77,7 @@ func until(t testing.TB, what string, holds func() bool) {
 	}
 }
 
-// repeatUntil calls do until there is a line that begins with the given text.
+// repeatUntil calls do until there is a line that starts with the given text.
 func (l *eventLog) repeatUntil(t testing.TB, begin string, do func()) {
 	t.Helper()
 	tick := time.NewTicker(10 * time.Millisecond)
@@ -90,7 +90,7 @@ func (l *eventLog) repeatUntil(t testing.TB, begin string, do func()) {
 	}
 }
 
-// all returns the lines that begin with the given text.
+// all returns the lines that start with the given text.
 func (l *eventLog) all(begin string) (found []string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -102,7 +102,7 @@ func (l *eventLog) all(begin string) (found []string) {
 	return found
 }
 
-// wantNone checks that no line begins with the given text.
+// wantNone checks that no line starts with the given text.
 func (l *eventLog) wantNone(t testing.TB, begin string) {
 	t.Helper()
 	if found := l.all(begin); found != nil {

@@ -19,7 +19,7 @@ import (
 type foreignPeer struct {
 	*eventLog
 	command func(line string) error
-	kill    func() // ends the peer as if its process was killed
+	kill    func() // stops the peer as if its process had been killed
 }
 
 func (f *foreignPeer) do(t testing.TB, format string, args ...any) {
@@ -99,7 +99,7 @@ func startLibzmq(t testing.TB, role, name string, gid int, s settings) *foreignP
 	return f
 }
 
-// finish waits until the process has ended.
+// finish waits until the process has exited.
 func (f *foreignPeer) finish(in io.Closer, ended <-chan struct{}) {
 	_ = in.Close()
 	<-ended

@@ -75,8 +75,8 @@ func TestHeartbeatsOfListener(t *testing.T) {
 	})
 }
 
-// retry runs a test again if libzmq has closed a connection. On a busy machine our answers can take longer
-// than three of its PINGs. If we sent no answers, every attempt would fail.
+// retry runs a test again if libzmq has closed a connection. On a busy machine our replies can take longer than three
+// of its PINGs. If we sent no replies, every attempt would fail.
 func retry(t *testing.T, test func(t testing.TB) *foreignPeer) {
 	const tries = 5
 	for range tries {

@@ -8,7 +8,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// wantInOrder waits for n lines that begin with the given text and end with the numbers from 0 on.
+// wantInOrder waits for n lines that start with the given text and end with the numbers from 0 on.
 func (l *eventLog) wantInOrder(t testing.TB, begin string, n int) {
 	t.Helper()
 	for i := range n {

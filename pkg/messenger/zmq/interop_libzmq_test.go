@@ -49,7 +49,7 @@ func TestLibzmq(t *testing.T) {
 	}
 }
 
-// ZMTP allows REQ to talk to ROUTER, but our ROUTER refuses it.
+// ZMTP allows REQ to talk to ROUTER, but our ROUTER rejects it.
 func TestLibzmqREQIsRefused(t *testing.T) {
 	l := listen(t, Settings{}, "tcp://127.0.0.1:0", messenger.Router)
 	peer := startPeer(t, pythonWithZMQ(t), "REQ", "connect", l.Endpoint())
@@ -107,7 +107,7 @@ func (p *peer) line(t *testing.T) string {
 	return p.out.Text()
 }
 
-// finish checks what the peer has received, and waits until it has ended.
+// finish checks what the peer has received, and waits until it has exited.
 func (p *peer) finish(t *testing.T, want string) {
 	t.Helper()
 	if want != "" {

@@ -27,8 +27,8 @@ func eachRestart(t *testing.T, test func(t *testing.T, at map[string]string, sta
 	}
 }
 
-// Our daemon ends, and another one starts at the same endpoints. A foreign client sees its connections end,
-// connects again, and opens a new session. libzmq connects again by itself.
+// Our daemon exits, and another one starts at the same endpoints. A foreign client sees its connections end, connects
+// again, and opens a new session. libzmq connects again by itself.
 func TestOurDaemonRestarts(t *testing.T) {
 	eachRestart(t, func(t *testing.T, at map[string]string, start starter) {
 		daemon := startZeph(t, "mon.a", 7, at)
@@ -60,7 +60,7 @@ func TestForeignDaemonRestarts(t *testing.T) {
 		names := []string{"control", "data", "hints", "reports"}
 		daemon := start(t, "bind", "mon.a", 7, at)
 		addrs := daemon.bound(t, names...)
-		to := messenger.Peer{Entity: named(t, "mon.a"), Addrs: addrs} // accept any run
+		to := messenger.Peer{Entity: named(t, "mon.a"), Addrs: addrs} // accept any incarnation
 		client := startZeph(t, "osd.3", 9, nil)
 		link := client.Link(to, wire.Data)
 		defer client.Subscribe(to, wire.TypeNote).Close()

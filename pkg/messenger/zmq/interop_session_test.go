@@ -15,7 +15,7 @@ type wireSession struct {
 
 	id                   wire.SessionID
 	counter, lastCounter uint64
-	sent, done           uint64 // bytes sent, and how many of them the peer has dealt with
+	sent, done           uint64 // bytes sent, and how many of them the peer has consumed
 	window               uint64 // of the peer, in bytes
 	ownWindow            uint64 // of this side, in bytes
 	received, reported   uint64
@@ -46,7 +46,7 @@ func (s *wireSession) hello(c wire.Class) []byte {
 	return s.encode(wireMessage{wire.Header{Type: wire.TypeHello, Request: 1}, wire.AppendBody(nil, &body), nil})
 }
 
-// welcomed handles the answer to the hello.
+// welcomed handles the reply to the hello.
 func (s *wireSession) welcomed(frame []byte) error {
 	h, body, _, err := open(frame)
 	if err != nil {
@@ -66,7 +66,7 @@ func (s *wireSession) welcomed(frame []byte) error {
 	return nil
 }
 
-// welcome handles a hello and returns the answer.
+// welcome handles a hello and returns the reply.
 func (s *wireSession) welcome(frame []byte, c wire.Class) ([]byte, error) {
 	h, body, _, err := open(frame)
 	if err != nil {

@@ -73,7 +73,7 @@ func (p *zephPeer) handle(m *messenger.Message) {
 	p.add("%s %v %s", what, m.Entity, n.Text)
 }
 
-// call requests an echo with size bytes of bulk, and checks the answer.
+// call requests an echo with size bytes of bulk, and checks the reply.
 func (p *zephPeer) call(l *messenger.Link, size int) error {
 	ctx, cancel := context.WithTimeout(context.Background(), eventually)
 	defer cancel()

@@ -16,7 +16,7 @@ import (
 
 const errInUse = syscall.EADDRINUSE
 
-// leaveSocket leaves a socket file behind, as a process does that is killed.
+// leaveSocket leaves a socket file behind, as a killed process would.
 func leaveSocket(t *testing.T, path string) {
 	t.Helper()
 	sock, err := net.ListenUnix("unix", &net.UnixAddr{Name: path, Net: "unix"})

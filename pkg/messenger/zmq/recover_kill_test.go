@@ -63,8 +63,8 @@ func TestKilled(t *testing.T) {
 	}
 }
 
-// The server is killed, but its listening socket stays open, because another process has it, too. Dialling
-// still succeeds, but the handshake must wait for the next run of the server.
+// The server is killed, but its listening socket stays open, because another process has it, too. Dialling still
+// succeeds, but the handshake must wait for the next incarnation of the server.
 func TestKilledButNotItsSocket(t *testing.T) {
 	if serving(t) {
 		return

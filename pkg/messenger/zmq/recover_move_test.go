@@ -10,8 +10,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Another run of the server starts at the same address. The link to the old run never opens again, and its
-// messages do not reach the new run. A link to the new run works.
+// Another incarnation of the server starts at the same address. The link to the old incarnation never opens again, and
+// its messages do not reach the new incarnation. A link to the new incarnation works.
 func TestAddressOfANewRun(t *testing.T) {
 	if serving(t) {
 		return
@@ -44,7 +44,7 @@ func TestAddressOfANewRun(t *testing.T) {
 				t.Fatal(err)
 			}
 			s.waitFor(t, "note client.x new")
-			client.waitFor(t, "unreachable data osd.1 7: wrong peer") // the link goes on trying
+			client.waitFor(t, "unreachable data osd.1 7: wrong peer") // the link keeps trying
 
 			s.wantNone(t, "note client.x old")
 			if up := s.all("up"); len(up) != 1 {

@@ -118,7 +118,7 @@ func launch(t *testing.T, gid int, endpoint string, sockets []*os.File) *server 
 	return s
 }
 
-// kill kills the process. For others, this looks like a power failure.
+// kill kills the process. To its peers, this looks like a power failure.
 func (s *server) kill() {
 	_ = s.process.Kill()
 	<-s.ended

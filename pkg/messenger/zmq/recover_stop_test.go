@@ -14,8 +14,8 @@ import (
 
 var errSilent = errors.New("no answer to heartbeats")
 
-// A stopped server looks like one that hangs. Its connections stay open, so calls end only at their deadline.
-// If the server continues soon enough, the session goes on.
+// A stopped server looks like one that hangs. Its connections stay open, so calls end only at their deadline. If the
+// server resumes soon enough, the session survives.
 func TestStopped(t *testing.T) {
 	if serving(t) {
 		return
@@ -38,9 +38,9 @@ func TestStopped(t *testing.T) {
 	}
 }
 
-// The client resets the session with a stopped server, as a missed heartbeat would make it do. Open calls end
-// with the reset. The link dials again, and gets a session when the server continues. Answers to calls of the
-// old session are lost.
+// The client resets the session with a stopped server, as a missed heartbeat would make it do. Open calls end with the
+// reset. The link dials again, and gets a session when the server continues. Replies to calls of the old session are
+// lost.
 func TestStoppedAndReset(t *testing.T) {
 	if serving(t) {
 		return
