@@ -32,12 +32,13 @@ import (
 //	oldest EPOCH                              delete the changes to earlier epochs from the monitors
 //	monitors EPOCH|other|well                 the monitors have osdmaps up to EPOCH only ·
 //	                                          have another map of each epoch · have all maps
-//	hint · push FROM [TO [client]]           a monitor mentions the newest epoch ·
+//	hint · push FROM [TO [client]]            a monitor mentions the newest epoch ·
 //	                                          osd.1, or a client, sends the changes to these epochs
 //	ok N [EPOCH] · fails N CODE · lost N      complete request N: done, with an epoch to fetch · with an error ·
 //	                                          without a reply
 //	beacons [term=T] [oldest=E] [patience=N:TIME] [NAME=VALUE]
-//	                                          reply to beacons immediately from now on, with these fields and settings; show only beacons that differ
+//	                                          reply to beacons immediately from now on, with these fields and settings;
+//	                                          show only beacons that differ
 //	osd N silent|refuses|stuck|narrow|well    osd.N ignores pings · refuses connections · has a hung disk ·
 //	                                          gets only small packets
 //	osd N CLASS lost|unread|busy|old|well     pings by CLASS are lost · wait because osd.N does not read ·
