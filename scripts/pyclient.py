@@ -1,13 +1,13 @@
 #!/usr/bin/env python3
-"""A client of Zeph in Python, on libzmq, written from docs/reference/wire.md.
+"""A Zeph client in Python on top of libzmq, written from docs/reference/wire.md.
 
 usage: pyclient.py [--cluster FILE] map                     print the epoch of the osdmap, and its size
        pyclient.py [--cluster FILE] where POOL/OBJECT       print the placement, which a monitor computes
        pyclient.py [--cluster FILE] put POOL/OBJECT [FILE]  store a file, or standard input
        pyclient.py [--cluster FILE] get POOL/OBJECT [FILE]  read to a file, or standard output
 
-It keeps no map and computes no placement: it asks a monitor where an object is. It stores an object as one
-message of at most 16 MiB. The client library in Go splits larger objects into pieces, with a manifest.
+It keeps no map and computes no placement: it asks a monitor where an object is. It stores an object as one message of
+at most 16 MiB. The Go client library splits larger objects into chunks with a manifest.
 """
 import argparse
 import json
@@ -24,8 +24,8 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 from zephsession import Refused, Session  # noqa: E402
 from zephwire import FAILED, REPLY  # noqa: E402
 
-WRITE, READ, GET_MAPS, COMMAND = 6, 7, 21, 31         # types of messages
-MAY_READ, MAY_WRITE, ADMIN = 1, 2, 8                  # authority that a request needs
+WRITE, READ, GET_MAPS, COMMAND = 6, 7, 21, 31         # message types
+MAY_READ, MAY_WRITE, ADMIN = 1, 2, 8                  # permissions that a request needs
 WRITE_FULL, IS_VERSION, READ_RANGE = 3, 15, 17        # steps
 BUSY, CLOSING, NOT_FOUND, MISMATCH = 14, 15, 19, 21   # errors
 WRONG_PRIMARY, INTERRUPTED, NO_QUORUM, OVERTAKEN = 22, 23, 27, 28
@@ -38,7 +38,7 @@ FEATURES = 1 << 1 | 1 << 2
 
 
 class Gone(Exception):
-    """No answer was received. The request may have been carried out or not."""
+    """No reply was received. The request may or may not have been executed."""
 
 
 class Link:
@@ -54,14 +54,14 @@ class Link:
         self.session.welcomed(self._receive(deadline))
 
     def call(self, type, body, bulk, request, need, expect, epoch, deadline):
-        """Sends a request and waits for its answer: body and bulk."""
+        """Sends a request and waits for the reply's body and bulk."""
         self.session.post(type, body, bulk, request, expect=expect, need=need, epoch=epoch)
         while True:
             for frame in self.session.outgoing():
                 self._send(frame, deadline)
             message = self.session.take(self._receive(deadline))
             if message is None or not message[0].flags & REPLY or message[0].request != request:
-                continue  # credit, a map that this client does not keep, or a late answer
+                continue  # credit, a map that this client does not keep, or a late reply
             header, body, bulk = message
             if header.flags & FAILED:
                 raise Refused(body)
@@ -87,7 +87,7 @@ def _left(deadline):
 
 
 class Client:
-    """One run of a client. It has a new gid, and uses each request id for one request only."""
+    """One incarnation of a client. It has a new gid, and uses each request id for one request only."""
 
     def __init__(self, cluster, name="client.py", patience=30):
         with open(cluster, encoding="utf-8") as f:
@@ -115,7 +115,7 @@ class Client:
         return self.requests
 
     def _until_done(self, attempt):
-        """Repeats an attempt after errors that allow it, for up to `patience` seconds."""
+        """Retries an attempt after retryable errors, for up to `patience` seconds."""
         end, resend = time.monotonic() + self.patience, False
         while True:
             try:
@@ -127,7 +127,7 @@ class Client:
             time.sleep(0.1)
 
     def _ask_monitor(self, *args):
-        """Asks the monitors in turn. The one that answered last is the first."""
+        """Asks the monitors in turn. The one that replied last is tried first."""
 
         def attempt(_):
             for _ in self.monitors:
@@ -150,7 +150,7 @@ class Client:
                 return epoch, encoded
 
     def command(self, name, **args):
-        """Sends a command to the monitors. Returns the decoded JSON answer, or None."""
+        """Sends a command to the monitors. Returns the decoded JSON reply, or None."""
         body = {1: name, 2: [{1: k, 2: v} for k, v in args.items()]}
         _, answer = self._ask_monitor(COMMAND, body, b"", self._request(), ADMIN, 1 << 19, 0)
         return json.loads(bytes(answer)) if answer else None
@@ -190,7 +190,7 @@ class Client:
                 return self._get(pool, name)
             except Refused as e:
                 if e.code != MISMATCH:
-                    raise  # otherwise it was replaced during the read: begin again
+                    raise  # otherwise it was replaced during the read: start over
 
     def _get(self, pool, name):
         data, size, version = b"", None, None

@@ -7,7 +7,7 @@
         pool.put("hello", b"Hello, Zeph!")
         print(pool.get("hello"))
 
-zeph.errors describes the errors. zeph.rados has the names of Ceph's module for programs that were written for it.
+zeph.errors describes the errors. zeph.rados mirrors Ceph's rados module, for programs that were written for it.
 """
 from zeph._version import __version__
 from zeph._wire import Version

@@ -1,6 +1,6 @@
-"""xxhash64, the checksum of objects: xxh64() returns an object with update(data) and hexdigest(), as those of hashlib.
+"""xxhash64, the object checksum. xxh64() returns an object with update(data) and hexdigest(), as in hashlib.
 
-It comes from the module xxhash or from the library libxxhash, whichever there is. Without them, the code in this file takes
+It uses the xxhash module or the libxxhash library, whichever is available. The pure-Python fallback in this file takes
 about a second for 30 MB.
 """
 from __future__ import annotations
@@ -14,7 +14,7 @@ from zeph._wire import Bytes
 
 
 class Hash(Protocol):
-    """A checksum of all bytes that update() has got."""
+    """A running checksum of the bytes passed to update()."""
 
     def update(self, data: Bytes, /) -> None: ...
 
@@ -22,7 +22,7 @@ class Hash(Protocol):
 
 
 def checksum(data: Bytes) -> str:
-    """Returns the checksum of data, 16 hexadecimal digits."""
+    """Returns the checksum of data, as 16 hexadecimal digits."""
     h = xxh64()
     h.update(data)
     return h.hexdigest()
@@ -47,7 +47,7 @@ class PythonHash:
     def __init__(self) -> None:
         self._lanes = ((_P1 + _P2) & _MASK, _P2, 0, -_P1 & _MASK)
         self._size = 0
-        self._rest = b""  # fewer than 32 bytes, which are not yet in the lanes
+        self._rest = b""  # fewer than 32 bytes not yet mixed into the lanes
 
     def update(self, data: Bytes, /) -> None:
         self._size += len(data)
@@ -108,7 +108,7 @@ def _from_library() -> Callable[[], Hash]:
 
 
 def _find() -> Callable[[], Hash]:
-    """Returns the fastest xxhash64 that this machine has."""
+    """Returns the fastest xxhash64 available on this machine."""
     try:
         import xxhash
         return xxhash.xxh64  # type: ignore[no-any-return]

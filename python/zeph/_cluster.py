@@ -17,7 +17,7 @@ from zeph import _lab, errors
 from zeph._files import read_text
 from zeph._yaml import Map, parse
 
-INSTALLED = "/etc/zeph/zeph.yaml"   # the cluster file of the daemons that systemd runs
+INSTALLED = "/etc/zeph/zeph.yaml"   # the cluster file of daemons run by systemd
 
 
 @dataclasses.dataclass
@@ -26,10 +26,10 @@ class ClusterFile:
 
     path: str
     fsid: bytes
-    monitors: dict[str, str]    # endpoints of class control, by entity, such as mon.a
+    monitors: dict[str, str]    # control endpoints by entity, such as mon.a
 
     def advice(self) -> str:
-        """Returns what to do if no monitor answers."""
+        """Returns advice for when no monitor responds."""
         folder = os.path.dirname(os.path.abspath(self.path))
         if os.path.exists(os.path.join(folder, "lab.json")):
             return f"if the lab has ended, start it again: zeph lab up --dir {shlex.quote(folder)}"
@@ -37,7 +37,7 @@ class ClusterFile:
 
 
 def find(path: Optional[str] = None) -> ClusterFile:
-    """Returns the cluster file at a path; None: the one that the command line uses."""
+    """Returns the cluster file at path, or the one that the command line uses if path is None."""
     path = path or os.environ.get("ZEPH_CLUSTER") or _default()
     try:
         return _read(path)
@@ -84,7 +84,7 @@ def _read(path: str) -> ClusterFile:
 
 
 def _check_keys(where: str, content: Map, known: tuple[str, ...]) -> None:
-    """Rejects unknown keys, because one may be misspelled, or a monitor at the wrong indentation."""
+    """Rejects unknown keys, which may be typos or wrongly indented monitors."""
     for key in content:
         if key not in known:
             raise ValueError(f"{where}unknown key {key!r}: expected {', '.join(known)}")

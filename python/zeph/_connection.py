@@ -1,6 +1,6 @@
-"""A connection to a cluster: it sends steps on objects to the right OSDs, and commands to the monitors.
+"""A connection to a cluster, which sends object operations to the right OSDs and commands to the monitors.
 
-Requests are repeated until they succeed, fail, or run out of time. A write is carried out at most once.
+Requests are retried until they succeed, fail or time out. A write is executed at most once.
 """
 from __future__ import annotations
 
@@ -25,21 +25,22 @@ from zeph._session import Answer, Call, Sender
 from zeph._tickets import Tickets
 from zeph._wire import Body, Op, Type, Version
 
-MARGIN = 0.25                       # seconds that an OSD gives up earlier than the client, so that its answer arrives in time
+# Seconds by which an OSD gives up before the client, so that its reply arrives in time.
+MARGIN = 0.25
 LONGEST_TIMEOUT = 24 * 86400.0      # seconds; a request has 32 bits for its timeout in milliseconds
-MAY_READ, MAY_WRITE = 1, 2          # authority that a request needs
+MAY_READ, MAY_WRITE = 1, 2          # permissions that a request needs
 TAKES_DATA = {Op.WRITE, Op.WRITE_FULL, Op.APPEND, Op.SET_XATTR, Op.SET_OMAP, Op.IS_XATTR}
 
 
 @dataclasses.dataclass
 class Step:
-    """One operation on an object. The steps of a request are carried out in order, either all or none."""
+    """One operation on an object. The steps of a request are executed in order and atomically."""
 
     op: int                             # see Op
-    name: str = ""                      # of an attribute, or a key of the omap
+    name: str = ""                      # attribute name or omap key
     offset: int = 0
-    length: int = 0                     # in bytes; follows from the data if there are any
-    version: Optional[Version] = None   # that the object must have
+    length: int = 0                     # in bytes; derived from data if there is any
+    version: Optional[Version] = None   # the version that the object must have
     data: bytes = b""
 
     def body(self) -> Body:
@@ -54,12 +55,12 @@ class Step:
 
 @dataclasses.dataclass
 class Reply:
-    """The answer to a request for one object."""
+    """The reply to a request for one object."""
 
     version: Version
-    size: int                                   # of the object; 0 after a write
+    size: int                                   # the object's size; 0 after a write
     modified: Optional[datetime.datetime]       # None after a write
-    parts: list[bytes]                          # what each step has read
+    parts: list[bytes]                          # the data read by each step
 
 
 @dataclasses.dataclass
@@ -74,7 +75,7 @@ class Listed:
 
 
 class Position(NamedTuple):
-    """Where a listing continues. The order of two objects never changes, so a program may keep it for any time."""
+    """Where a listing resumes. The relative order of objects never changes, so a position stays valid indefinitely."""
 
     hash: int = 0       # objects are in the order of their bit-reversed hashes, and then of their names
     name: str = ""
@@ -82,18 +83,18 @@ class Position(NamedTuple):
 
 @dataclasses.dataclass
 class Page:
-    """Some objects of a namespace, and where the next page begins."""
+    """One page of a namespace's objects, and where the next page starts."""
 
     objects: list[Listed]
-    next: Optional[Position]    # None: there are no more objects
+    next: Optional[Position]    # None if there are no more objects
 
 
 class Connection:
-    """A connection to a cluster, which threads may share."""
+    """A thread-safe connection to a cluster."""
 
     def __init__(self, cluster: Optional[str] = None, name: Optional[str] = None, keyring: Optional[str] = None, timeout: float = 30.0,
                  key: Optional[str] = None) -> None:
-        """zeph.connect describes the arguments. key is the output of `zeph auth get-key`, and overrides the one in the keyring."""
+        """See zeph.connect for the arguments. key, the output of `zeph auth get-key`, overrides the keyring."""
         if not timeout > 0:
             raise ValueError(f"timeout {timeout}: expected a positive number of seconds")
         file = _cluster.find(cluster)
@@ -104,7 +105,7 @@ class Connection:
             raise errors.Failed(no_key)
         sender = _sender(self.name, file.fsid, entry)
         tickets = Tickets(sender, functools.partial(keyrings.find, self.name) if entry and entry.ticket else None)
-        self.no_key = no_key                    # where a key was looked for; empty: the connection has one
+        self.no_key = no_key                    # the places searched for a key; empty if one was found
         self.osd_timeout = self.mon_timeout = timeout
         self._client = Client(Network(sender), tickets, no_key)
         self._finalizer = weakref.finalize(self, self._client.network.close)
@@ -112,13 +113,13 @@ class Connection:
         self._places = Places(self._monitors)
         tickets.ask = self._monitors.ticket
         self._lock = threading.Lock()           # guards _newest
-        self._newest: dict[PG, Version] = {}    # newest version that was seen of each PG
+        self._newest: dict[PG, Version] = {}    # newest version seen for each PG
 
     def __reduce__(self) -> NoReturn:
         raise TypeError("a connection cannot be sent to another process: call zeph.connect there")
 
     def close(self) -> None:
-        """Ends the connection. Requests of other threads end with errors.Closed."""
+        """Closes the connection. Other threads' requests fail with errors.Closed."""
         self._finalizer()
 
     def pool(self, name: str) -> int:
@@ -130,7 +131,7 @@ class Connection:
         return self.command_to(None, name, args, self.mon_timeout)
 
     def command_to(self, monitor: Optional[str], name: str, args: dict[str, str], timeout: float) -> CommandAnswer:
-        """Sends a command to one monitor, such as mon.a; None: to any."""
+        """Sends a command to one monitor, such as mon.a, or to any if monitor is None."""
         return self._monitors.command(name, args, _deadline(timeout), only=monitor)
 
     def forget_map(self) -> None:
@@ -138,7 +139,7 @@ class Connection:
         self._places.forget_all()
 
     def read(self, pool: int, namespace: str, name: str, steps: Sequence[Step], *, expect: int = 0) -> Reply:
-        """Carries out reads and conditions on an object. expect is the most bytes that the steps read; 0: as the steps say."""
+        """Executes reads and conditions on an object. expect bounds the bytes read; 0 derives it from the steps."""
         length = expect or sum(s.length for s in steps if s.op == Op.READ)
         body, bulk = self._on_object(Type.READ, pool, namespace, name, steps, length)
         parts, at = [], 0
@@ -149,12 +150,12 @@ class Connection:
         return Reply(_version(body.get(1)), body.get(2) or 0, _time(body.get(3)), parts)
 
     def write(self, pool: int, namespace: str, name: str, steps: Sequence[Step]) -> Reply:
-        """Carries out changes and conditions on an object, at most once."""
+        """Executes writes and conditions on an object, at most once."""
         body, _ = self._on_object(Type.WRITE, pool, namespace, name, steps, 0)
         return Reply(_version(body.get(1)), 0, None, [])
 
     def _on_object(self, type: Type, pool: int, namespace: str, name: str, steps: Sequence[Step], expect: int) -> tuple[Body, Any]:
-        """Sends steps to the primary of an object's PG. Returns body and bulk of the answer."""
+        """Sends steps to the primary of an object's PG. Returns the reply's body and bulk."""
         body: Body = {4: name, 6: [s.body() for s in steps]}
         if namespace:
             body[2] = namespace
@@ -188,7 +189,7 @@ class Connection:
             raise request.outcome(e) from e
 
     def _has_moved(self, hash: int, place: Place, request: Request) -> bool:
-        """Reports whether a PG has another primary than the one that has not answered yet."""
+        """Reports whether a PG's primary has changed since the pending request was sent."""
         request.waits(f"{place.primary.entity} has not answered yet")
         return self._places.has_moved(hash, place)
 
@@ -205,15 +206,15 @@ class Connection:
         body[6 if type == Type.LIST else 5] = max(1, int(1000 * (left - min(left / 8, MARGIN))))
 
     def _see(self, pg: PG, version: Version) -> None:
-        """Notes a version of a PG, if it is the newest so far."""
+        """Records a version of a PG, if it is the newest so far."""
         with self._lock:
             self._newest[pg] = max(version, self._newest.get(pg, version))
 
     def list(self, pool: int, namespace: str, after: Optional[Position] = None, limit: int = 0) -> Page:
-        """Returns a page of the objects in a namespace. after is the field next of the page before, or the result of position_after.
+        """Returns a page of a namespace's objects. after is the previous page's next, or comes from position_after.
 
-        limit is the most objects of the page; 0: as many as fit into a message. A page may be empty although there are more objects.
-        An object in pieces has size 0 here, because that is the size of its record.
+        limit is the maximum number of objects; 0 means as many as fit in a message. A page may be empty even though
+        more objects follow. A striped object has size 0 here, because that is the size of its record.
         """
         hash, name = after or Position()
         body: Body = {2: namespace, 5: limit, 7: True}  # 7: this client understands Listed.corrupt
@@ -229,7 +230,7 @@ class Connection:
         return Page(objects, None if end is None else Position(end))
 
     def position_after(self, namespace: str, name: str) -> Position:
-        """Returns the position behind an object, whether it still exists or not."""
+        """Returns the position just after an object, whether it still exists or not."""
         return Position(object_hash(namespace, name), name + "\0")
 
 
@@ -238,7 +239,7 @@ def _deadline(timeout: float) -> float:
 
 
 def _check_results(results: Optional[list[Body]], steps: Sequence[Step]) -> None:
-    """Raises the error of the step that has failed, if there is one."""
+    """Raises the error of the step that failed, if there is one."""
     for i, result in enumerate(results or []):
         if result.get(1):
             raise errors.of_code(result[1], str(steps[i]), i)
@@ -257,7 +258,7 @@ def _time(milliseconds: Optional[int]) -> datetime.datetime:
 
 
 def _sender(entity: str, fsid: bytes, entry: Optional[Entry]) -> Sender:
-    """Returns what daemons learn about a new connection. With a key, its gid follows from the key."""
+    """Returns the identity that a new connection presents to daemons. With a key, the gid is derived from it."""
     if entry is None:
         return Sender(entity, secrets.randbits(63) | 1, fsid)
     try:

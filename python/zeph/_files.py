@@ -9,7 +9,7 @@ LONGEST = 1 << 20   # bytes
 def read_text(path: str) -> str:
     """Returns the text of a file in UTF-8 or UTF-16, with "\\n" at the end of each line.
 
-    Raises OSError if the file cannot be read, and ValueError if it is not such a text.
+    Raises OSError if the file cannot be read, and ValueError if it is not such a text file.
     """
     with open(path, "rb") as f:
         data = f.read(LONGEST + 1)

@@ -1,4 +1,4 @@
-"""Reads objects, and compares them with their checksums."""
+"""Reads objects and verifies their checksums."""
 from __future__ import annotations
 
 import io
@@ -15,20 +15,20 @@ from zeph._retry import Retries
 from zeph._wire import Op
 from zeph.errors import Changed, Damaged, Mismatch, NotFound
 
-_FIRST = 128 << 10                   # bytes that are read together with an object's record; most objects are not larger
-_ANSWER = (16 << 20) - (64 << 10)    # the most bytes that one request reads, apart from the attributes
+_FIRST = 128 << 10                   # bytes read along with an object's record; enough for most objects
+_ANSWER = (16 << 20) - (64 << 10)    # maximum bytes read by one request, not counting attributes
 
 T = TypeVar("T")
 
 
 class _Replaced(Exception):
-    """The object was replaced while it was read."""
+    """The object was replaced while it was being read."""
 
 
 def get(records: Records, name: str, file: BinaryIO | None = None) -> tuple[bytes, Record]:
-    """Reads a whole object. Writes it to a file if there is one, and otherwise returns it.
+    """Reads a whole object into file, or returns its bytes if there is no file.
 
-    If the object is replaced meanwhile, the read starts again, as long as nothing was written to the file.
+    If the object is replaced during the read, the read restarts, provided that nothing has been written to the file.
     """
     if file is not None and (not hasattr(file, "write") or isinstance(file, io.TextIOBase) or hasattr(file, "writable") and not file.writable()):
         raise TypeError('the file must be open for writing in binary mode: open(path, "wb")')
@@ -62,17 +62,17 @@ def get(records: Records, name: str, file: BinaryIO | None = None) -> tuple[byte
 
 
 def _write(file: BinaryIO, data: bytes | memoryview) -> None:
-    """Writes all of data, also to a file without a buffer."""
+    """Writes all of data, even to an unbuffered file."""
     rest = memoryview(data)
     while rest:
         n = file.write(rest)
-        if n is None and isinstance(file, io.RawIOBase):  # it has taken nothing; other objects return None when they have taken all
+        if n is None and isinstance(file, io.RawIOBase):  # nothing was written; other file types return None after writing everything
             raise BlockingIOError("the file cannot take data now: it must not be in non-blocking mode")
         rest = rest[len(rest) if n is None else n:]
 
 
 def _parts(records: Records, name: str, record: Record, first: bytes, length: int) -> Iterator[bytes]:
-    """Returns the content of an object, part by part. first is what was read with the record, which was length bytes at most."""
+    """Yields an object's content in parts. first holds the bytes, at most length, that were read with the record."""
     if record.manifest:
         manifest = record.manifest
         yield from _in_order(manifest.pieces(), lambda i: _piece(records, name, manifest, i))
@@ -91,7 +91,7 @@ def _parts(records: Records, name: str, record: Record, first: bytes, length: in
 
 
 def _piece(records: Records, name: str, manifest: Manifest, i: int) -> bytes:
-    """Reads a piece, and compares it with its checksum."""
+    """Reads a chunk and verifies its checksum."""
     try:
         reply = records.pieces().read(piece_name(manifest.generation, i, name), Step(Op.GET_XATTR, name=SUM),
                                       steps.read_range(0, manifest.piece_size))
@@ -104,7 +104,7 @@ def _piece(records: Records, name: str, manifest: Manifest, i: int) -> bytes:
 
 
 def _missing(records: Records, name: str, manifest: Manifest, i: int) -> Exception:
-    """Returns the error for a piece that does not exist. Either the object was replaced, or the piece was lost."""
+    """Returns the error for a missing chunk: either the object was replaced, or the chunk was lost."""
     record, _ = records.look(name)
     if record.manifest and record.manifest.generation == manifest.generation:
         return Damaged(f"piece {i} of {manifest.pieces()} is missing")
@@ -130,7 +130,7 @@ def _in_order(n: int, fetch: Callable[[int], T]) -> Iterator[T]:
 
 
 def read(records: Records, name: str, offset: int, length: int | None) -> tuple[bytes, Record]:
-    """Reads a range of an object, and returns its record too. At the end of the object it returns fewer bytes."""
+    """Reads a range of an object and also returns its record. The result is short at the end of the object."""
     most, retries = PIECE, Retries(records.timeout)
     while True:
         try:

@@ -1,4 +1,4 @@
-"""Finds the key of a client in keyring files, and checks tickets.
+"""Finds a client's key in keyring files, and verifies tickets.
 
     [client.app]
         key = mG0x…
@@ -29,19 +29,19 @@ from zeph._wire import Body, body_of, dumps
 SIGNATURE = 64      # bytes at the end of a ticket
 PURPOSE = b"zeph ticket"
 NAME = re.compile(r"(?:(?:client|osd|mon)\.[!-~]+|mon\.)\Z")
-# Lines of a keyring that only monitors, people or Ceph use.
+# Keyring lines that are meant for monitors, people or Ceph.
 _OF_OTHERS = ("caps mon", "caps osd", "caps mds", "caps mgr", "auid", "auth cluster required", "auth service required")
 
 
 class Key:
-    """The secret of an entity, and the cluster's public keys, which prove the daemons."""
+    """An entity's secret, and the cluster's public keys, which authenticate the daemons."""
 
     def __init__(self, private: X25519PrivateKey, cluster: list[bytes]) -> None:
         self.private, self.public, self.cluster = private, public_bytes(private), cluster
-        self.salt = secrets.token_bytes(8)      # a connection has its own
+        self.salt = secrets.token_bytes(8)      # unique to each connection
 
     def gid(self) -> int:
-        """Returns the gid that follows from key and salt."""
+        """Returns the gid derived from the key and the salt."""
         return int.from_bytes(hashlib.sha256(self.public + self.salt).digest()[:8], "little") | 1
 
     def open_ticket(self, ticket: bytes) -> Body:
@@ -63,11 +63,11 @@ class Entry:
     name: str
     key: str = ""           # as in the file
     cluster: str = ""
-    ticket: bytes = b""     # of a login
+    ticket: bytes = b""     # the ticket from a login
     file: str = dataclasses.field(default="", compare=False)
 
     def parse_key(self) -> Key:
-        """Returns the key. Most typing errors are found, because both halves must match."""
+        """Returns the key. Most typos are detected, because both halves must match."""
         both = _decode(self.key, 64, f"[{self.name}]: key")
         private = X25519PrivateKey.from_private_bytes(both[:32])
         if public_bytes(private) != both[32:]:
@@ -86,7 +86,7 @@ def _decode(text: str, size: int, what: str) -> bytes:
 
 
 def parse(text: str) -> dict[str, Entry]:
-    """Returns the sections of a keyring file, by name. Errors do not show lines, because these may have secrets."""
+    """Returns the sections of a keyring file, by name. Errors never quote a line, since it may hold a secret."""
     entries: dict[str, Entry] = {}
     entry = None
     seen: dict[tuple[str, str], str] = {}
@@ -139,10 +139,11 @@ def _sign_own(name: str, cluster_key: bytes) -> Entry:
 
 
 class Keyrings:
-    """The files that may have the key of a client."""
+    """The files that may hold a client's key."""
 
     def __init__(self, path: Optional[str], cluster: str, fsid: bytes) -> None:
-        self.path = path or os.environ.get("ZEPH_KEYRING") or ""  # a file or a folder; empty: look beside the cluster file, and for logins
+        # A file or directory; if empty, look next to the cluster file and among logins.
+        self.path = path or os.environ.get("ZEPH_KEYRING") or ""
         self._cluster, self._fsid = cluster, fsid
         self._own: Optional[Entry] = None       # see _with_cluster_key
 
@@ -163,12 +164,13 @@ class Keyrings:
         return [beside, *self._login(name)]
 
     def _login(self, name: str) -> list[str]:
-        """Returns the file that a login writes, if the user has a folder for such files."""
+        """Returns the file that a login writes, if the user has a directory for such files."""
         folder, f = os.environ.get("XDG_RUNTIME_DIR"), self._fsid.hex()
         return [os.path.join(folder, "zeph", f"{f[:8]}-{f[8:12]}-{f[12:16]}-{f[16:20]}-{f[20:]}.{name}.keyring")] if folder else []
 
     def _with_cluster_key(self, name: str) -> Optional[Entry]:
-        """Returns a key that permits everything, if the keyring of a monitor is selected. That helps when the one of client.admin is lost."""
+        """Returns an all-powerful key if a monitor's keyring is selected, which helps when client.admin's key is
+        lost."""
         if self._own is None and os.path.isfile(self.path):
             try:
                 monitors = read(self.path).get("mon.")
@@ -182,7 +184,7 @@ class Keyrings:
         return self._own
 
     def find(self, name: str) -> tuple[Optional[Entry], str]:
-        """Returns the section with the key of an entity. If there is none, returns where it was looked for."""
+        """Returns the section with an entity's key or, if there is none, the places that were searched."""
         if own := self._with_cluster_key(name):
             return own, ""
         tried, files = [], self._files(name)
@@ -213,7 +215,7 @@ class Keyrings:
                             f"at {', '.join(self._files(name))} (select the keyring that this prints: zeph auth get {name})")
 
     def _others(self) -> str:
-        """Returns the end of an error that names the clients whose keys are beside the cluster file."""
+        """Returns an error suffix that names the clients whose keys are next to the cluster file."""
         begin = os.path.splitext(self._cluster)[0] + ".client."
         found = [] if self.path else sorted(glob.glob(glob.escape(begin) + "*.keyring"))
         names = [file[len(begin):-len(".keyring")] for file in found]

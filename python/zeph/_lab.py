@@ -1,4 +1,4 @@
-"""Finds the user's labs (zeph lab up) that run on this machine, as pkg/lab/running does."""
+"""Finds the user's labs (zeph lab up) that are running on this machine, as pkg/lab/running does."""
 from __future__ import annotations
 
 import contextlib
@@ -7,7 +7,7 @@ import os
 
 
 def running() -> list[str]:
-    """Returns the folders of the labs that have a running daemon."""
+    """Returns the directories of the labs that have a running daemon."""
     folders = set()
     for registry in _registries():
         try:
@@ -22,7 +22,7 @@ def running() -> list[str]:
 
 
 def _registries() -> list[str]:
-    """Returns the folders in which labs are registered: one for each login session, and one that outlives it."""
+    """Returns the directories in which labs are registered: one per login session, and one that outlives it."""
     session = os.environ.get("XDG_RUNTIME_DIR") or (f"/run/user/{os.getuid()}" if hasattr(os, "getuid") else "")
     state = os.environ.get("XDG_STATE_HOME") or os.path.join(os.path.expanduser("~"), ".local", "state")
     return [os.path.join(folder, "zeph", "labs") for folder in (session, state) if folder]
@@ -35,14 +35,14 @@ def _has_daemon(folder: str) -> bool:
         at = os.stat(folder)
         home = lab.get("home") or {}
         if home.get("inode") and (home["device"], home["inode"]) != (at.st_dev, at.st_ino):
-            return False    # a copy of the folder: the processes belong to the original lab
+            return False    # a copied directory: the processes belong to the original lab
         return any(_began(d.get("pid") or 0) == d["began"] for d in lab.get("daemons") or [] if d.get("began"))
     except (OSError, ValueError, KeyError, AttributeError):
         return False
 
 
 def _began(pid: int) -> str:
-    """Returns what distinguishes a process from another one that got the same pid; empty: it has ended."""
+    """Returns a token that tells a process from a later one with the same pid, or "" if it has exited."""
     try:
         with open(f"/proc/{pid}/stat", encoding="utf-8", errors="replace") as f:
             fields = f.read().rpartition(")")[2].split()

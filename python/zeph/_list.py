@@ -9,9 +9,9 @@ from zeph._connection import Listed
 from zeph._record import PLAIN, Record, Records
 from zeph.errors import Damaged
 
-_PAGE = 1000        # the most objects that an OSD returns at a time
+_PAGE = 1000        # maximum objects that an OSD returns at a time
 _PARALLEL = 16      # number of records that are read at a time
-_NAMED = 10         # the most corrupt objects that the text of an error names
+_NAMED = 10         # maximum corrupt objects named in an error message
 
 
 def objects(records: Records, prefix: str, after: str, limit: int) -> Iterator[tuple[str, Record]]:
@@ -39,7 +39,7 @@ def _objects(records: Records, prefix: str, after: str, page_size: int, team: Th
             return listed.name, None
         if listed.size:
             return listed.name, Record(True, PLAIN, version=listed.version, size=listed.size, modified=listed.modified)
-        # An empty record may be that of an object in pieces, or void: its attributes tell.
+        # An empty record may belong to a striped object or be void; its attributes tell which.
         try:
             return listed.name, records.look(listed.name)[0]
         except Damaged:  # older OSDs do not mark corrupt records

@@ -1,4 +1,4 @@
-"""Sends commands and questions to the monitors."""
+"""Sends commands and queries to the monitors."""
 from __future__ import annotations
 
 import dataclasses
@@ -13,15 +13,15 @@ from zeph._request import Client, Request
 from zeph._session import Answer, Call
 from zeph._wire import Body, Class, Type
 
-SILENCE = 2.5           # seconds before another monitor is asked
-LEARN_EVERY = 60.0      # seconds between questions for new monitors
-JSON_PART = 1 << 19     # bytes of a command's answer that are expected at a time
-ADMIN = 8               # authority that a command needs
+SILENCE = 2.5           # seconds before trying another monitor
+LEARN_EVERY = 60.0      # seconds between checks for new monitors
+JSON_PART = 1 << 19     # bytes of a command's reply expected at a time
+ADMIN = 8               # permission that a command needs
 
 
 @dataclasses.dataclass
 class CommandAnswer:
-    """The answer to a command."""
+    """The reply to a command."""
 
     text: str           # for people
     raw: bytes          # JSON for programs; may be empty
@@ -38,14 +38,16 @@ class Monitors:
         self._client, self._advice = client, advice
         self._lock = threading.Lock()       # guards the fields below
         self._learn_at = time.monotonic() + LEARN_EVERY
-        self._peers = [Peer(endpoint, Class.CONTROL, mon) for mon, endpoint in endpoints.items()]   # the one that answered last is the first
+        # The one that replied last comes first.
+        self._peers = [Peer(endpoint, Class.CONTROL, mon) for mon, endpoint in endpoints.items()]
 
     def query(self, name: str, args: dict[str, str], deadline: float) -> Any:
-        """Sends a command that changes nothing. Returns the decoded JSON."""
+        """Sends a read-only command. Returns the decoded JSON."""
         return self.command(name, args, deadline, changes=False).json()
 
     def command(self, name: str, args: dict[str, str], deadline: float, changes: bool = True, only: str | None = None) -> CommandAnswer:
-        """Sends a command, to any monitor or only to one. A long answer comes in parts, for which the command is repeated."""
+        """Sends a command to any monitor, or to a given one. A long reply is fetched in parts by repeating the
+        command."""
         to = self._named(only) if only else None
         text, raw = None, b""
         while True:
@@ -69,16 +71,17 @@ class Monitors:
         raise errors.NotFound(f"there is no monitor {entity} (to list them: zeph mon ls)")
 
     def ticket(self, deadline: float) -> Body:
-        """Requests a ticket for the key of this client. Returns the body of the answer, which is empty if the cluster has no keys."""
+        """Requests a ticket for this client's key. Returns the reply's body, which is empty if the cluster has no
+        keys."""
         return self._ask(Type.TICKET, {}, deadline, False).body
 
     def _ask(self, type: Type, body: Body, deadline: float, changes: bool, to: Peer | None = None) -> Answer:
-        """Sends a request to the monitors in turn, or only to one, until one answers."""
+        """Sends a request to the monitors in turn, or to a given one, until it gets a reply."""
         request = Request(0, changes, deadline, self._advice)
         try:
             while True:
                 if not request.open:
-                    request.id = next(self._client.ids)     # a monitor repeats its answer to an id
+                    request.id = next(self._client.ids)     # a monitor would replay its reply to a known id
                 with self._lock:
                     monitor = to or self._peers[0]
                 call = Call(type, body, request=request.id, expect=JSON_PART, need=ADMIN if type == Type.COMMAND else 0)
@@ -95,7 +98,7 @@ class Monitors:
         return answer
 
     def _learn(self) -> None:
-        """Adds monitors that the cluster file does not have, from time to time, and after one has not answered."""
+        """Discovers monitors that are not in the cluster file, periodically and after one has failed to respond."""
         with self._lock:
             if time.monotonic() < self._learn_at:
                 return

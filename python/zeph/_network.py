@@ -1,6 +1,6 @@
-"""Sends the requests of all threads, over one session for each daemon and class.
+"""Sends the requests of all threads, over one session per daemon and class.
 
-ZeroMQ's sockets belong to one thread. So a thread of the Network has them, and those that call it wait for their answers.
+A ZeroMQ socket belongs to one thread, so the Network's own thread holds all sockets and callers wait for their replies.
 """
 from __future__ import annotations
 
@@ -19,10 +19,11 @@ from zeph._noise import Unsealed
 from zeph._session import Answer, Call, Lost, Refused, Sender, Session
 from zeph._wire import Class, Malformed
 
-HELLO_TIMEOUT = 10.0    # seconds that a daemon has to answer the hello; with thousands of clients, new connections wait
-SILENCE = 5.0           # seconds without a sign that a daemon works on a request, after which the request counts as lost
-LOOK_AFTER = 1.5        # seconds without an answer, after which it is checked whether another daemon has become responsible
-DEAD_AFTER = 15         # seconds after which a connection ends if the other machine does not answer
+# Seconds for a daemon to reply to the hello; with thousands of clients, new connections queue up.
+HELLO_TIMEOUT = 10.0
+SILENCE = 5.0           # seconds without a sign of progress after which a request counts as lost
+LOOK_AFTER = 1.5        # seconds without a reply before checking whether another daemon has taken over
+DEAD_AFTER = 15         # seconds after which a connection to an unresponsive host is closed
 GONE = zmq.EVENT_DISCONNECTED | zmq.EVENT_CLOSED | zmq.EVENT_HANDSHAKE_FAILED_NO_DETAIL | zmq.EVENT_HANDSHAKE_FAILED_PROTOCOL
 
 
@@ -70,7 +71,7 @@ class _Link:
             self.socket.send(frame, zmq.NOBLOCK, copy=len(frame) < 1 << 16)
 
     def close(self, error: Exception) -> None:
-        """Ends the connection, and its requests with the error."""
+        """Closes the connection and fails its requests with the error."""
         self.socket.disable_monitor()
         self.monitor.close()
         self.socket.close()
@@ -85,7 +86,7 @@ class Network:
         self._process = os.getpid()
         self._context: zmq.Context[Any] = zmq.Context()
         self._links: dict[Peer, _Link] = {}
-        self._jobs: collections.deque[Callable[[], None]] = collections.deque()     # for the thread
+        self._jobs: collections.deque[Callable[[], None]] = collections.deque()     # queued for the network thread
         self._wake, self._woken = socket.socketpair()
         self._wake.setblocking(False)
         self._closed = False
@@ -97,7 +98,7 @@ class Network:
         return to in self._links
 
     def drop(self, to: Peer, session: Optional[Session]) -> None:
-        """Ends a session with a daemon, unless there is a newer one already."""
+        """Closes a session with a daemon, unless it has already been replaced."""
         def drop() -> None:
             link = self._links.get(to)
             if link and link.session is session:
@@ -105,12 +106,12 @@ class Network:
         self._do(drop)
 
     def call(self, to: Peer, call: Call, until: float, silence: float, ticket: Optional[bytes], moved: Optional[Callable[[], bool]] = None) -> Answer:
-        """Sends a request and waits for its answer, at most until a time of time.monotonic().
+        """Sends a request and waits for the reply, until a deadline on the time.monotonic() clock.
 
-        It also gives up after a time without a sign that the daemon works on the request, or when moved returns True, which is called
-        every LOOK_AFTER seconds. The ticket is shown to the daemon if a session has to be opened; None: the request needs one that exists.
-        Raises Refused if the answer is an error, and Lost if there is none. call.sent tells whether the daemon may have received the
-        request.
+        It also gives up when the daemon has shown no progress for a while, or when moved, which is called every
+        LOOK_AFTER seconds, returns True. The ticket is presented if a session has to be opened; if it is None, the
+        request needs an existing session. Raises Refused if the reply is an error, and Lost if there is no reply.
+        call.sent tells whether the daemon may have received the request.
         """
         self._do(lambda: self._post(to, call, ticket))
         try:
@@ -119,7 +120,7 @@ class Network:
                 if time.monotonic() >= min(until, call.sign + silence) or moved and moved():
                     break
                 look = time.monotonic() + LOOK_AFTER
-        finally:    # also after an interrupt from the keyboard
+        finally:    # also on KeyboardInterrupt
             if not call.ended.is_set():
                 self._do(lambda: self._cancel(to, call))
         call.ended.wait()
@@ -132,7 +133,7 @@ class Network:
         """Passes a job to the thread."""
         if os.getpid() != self._process:
             raise errors.Closed("the connection belongs to the parent process: connect again after a fork")
-        self._jobs.append(job)  # before the check, because the thread carries out all jobs after it has seen the flag
+        self._jobs.append(job)  # before the check, because the thread runs all queued jobs after it sees the flag
         if self._closed:
             raise errors.Closed("the connection is closed")
         self._wake_up()
@@ -141,7 +142,7 @@ class Network:
         try:
             self._wake.send(b"\0")
         except OSError:
-            pass  # the thread has ended, or has many of them to read already
+            pass  # the thread has exited, or already has plenty of wakeups pending
 
     def _post(self, to: Peer, call: Call, ticket: Optional[bytes]) -> None:
         if self._closed:
@@ -170,7 +171,7 @@ class Network:
             call.end(error=Lost(f"{to} does not answer"))
 
     def _use(self, link: _Link, *steps: Callable[[], None]) -> None:
-        """Carries out steps on a link, and drops the link if one fails."""
+        """Runs steps on a link, and drops the link if one fails."""
         try:
             for step in steps:
                 step()
@@ -202,7 +203,7 @@ class Network:
             self._woken.close()
 
     def _serve(self, links: list[_Link]) -> None:
-        """Waits for jobs, frames and the ends of connections, and handles them, until there are other links."""
+        """Handles jobs, frames and disconnects until the set of links changes."""
         poller = zmq.Poller()
         poller.register(self._woken, zmq.POLLIN)
         for link in links:
@@ -221,7 +222,7 @@ class Network:
                     self._drop(link, Lost(f"the connection to {link.to} has ended" if link.session.open else f"cannot connect to {link.to}"))
 
     def close(self) -> None:
-        """Ends all connections. Requests in progress end with errors.Closed."""
+        """Closes all connections. Requests in flight fail with errors.Closed."""
         if os.getpid() != self._process:
             return
         self._closed = True

@@ -1,6 +1,6 @@
 """Authenticates sessions and seals their messages. See "Authentication" in docs/reference/wire.md.
 
-The handshake is Noise_IX_25519_AESGCM_SHA256 (noiseprotocol.org). This is the side that dials:
+The handshake is Noise_IX_25519_AESGCM_SHA256 (noiseprotocol.org). This is the initiator's side:
 
     h = Handshake(key, prologue)
     send(h.greet(payload))              # -> e, s
@@ -21,12 +21,12 @@ from zeph._wire import TAG, Bytes
 
 NAME = b"Noise_IX_25519_AESGCM_SHA256"
 GREETING = 32 + 32              # bytes of message 1 without its payload: two public keys
-REKEY_EVERY = 1 << 16           # frames, after which both sides replace the key
+REKEY_EVERY = 1 << 16           # frames after which both sides rekey
 LAST_NUMBER = (1 << 64) - 1
 
 
 class Unsealed(ValueError):
-    """The bytes were changed on their way, or belong to another place."""
+    """The bytes were modified in transit, or belong elsewhere in the stream."""
 
 
 def public_bytes(key: X25519PrivateKey) -> bytes:
@@ -46,13 +46,13 @@ def _open(cipher: AESGCM, number: int, sealed: Bytes, header: Bytes) -> bytes:
 
 
 class Sealer:
-    """Encrypts the frames of one direction of a session, or decrypts them. Their numbers follow from the counter."""
+    """Encrypts or decrypts the frames of one direction of a session. Nonces are derived from the counter."""
 
     def __init__(self, key: bytes) -> None:
         self._cipher, self._rekeys = AESGCM(key), 0
 
     def _turn_to(self, counter: int) -> None:
-        """Replaces the key as often as frames up to this counter need it."""
+        """Rekeys as many times as needed to reach this counter."""
         while self._rekeys < counter // REKEY_EVERY:
             self._cipher = AESGCM(self._cipher.encrypt(_nonce(LAST_NUMBER), bytes(32), b"")[:32])
             self._rekeys += 1
@@ -73,7 +73,7 @@ class Sealer:
 
 @dataclasses.dataclass
 class Channel:
-    """What a handshake results in."""
+    """The result of a handshake."""
 
     peer: bytes     # public key of the daemon
     out: Sealer
@@ -81,7 +81,7 @@ class Channel:
 
 
 class Handshake:
-    """The handshake of the side that dials."""
+    """The initiator's side of the handshake."""
 
     def __init__(self, key: X25519PrivateKey, prologue: bytes) -> None:
         self._static, self._ephemeral = key, X25519PrivateKey.generate()
@@ -128,7 +128,7 @@ class Handshake:
         return opened
 
     def _derive(self, secret: bytes) -> tuple[bytes, bytes]:
-        """Returns two keys that follow from the chain and a secret: Noise's HKDF."""
+        """Derives two keys from the chaining key and a secret, using Noise's HKDF."""
         temporary = hmac.digest(self._chain, secret, "sha256")
         first = hmac.digest(temporary, b"\1", "sha256")
         return first, hmac.digest(temporary, first + b"\2", "sha256")

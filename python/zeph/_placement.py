@@ -8,12 +8,12 @@ GOLDEN = 0x9E3779B9
 
 
 def pg_of(namespace: str, name: str, pg_num: int) -> int:
-    """Returns the number of the PG that has the object, in a pool with pg_num of them."""
+    """Returns the number of the PG that holds the object, in a pool with pg_num PGs."""
     return stable_mod(object_hash(namespace, name), pg_num)
 
 
 def object_hash(namespace: str, name: str) -> int:
-    """Returns 32 bits that the PGs of a pool divide among them."""
+    """Returns the 32-bit hash that determines an object's PG."""
     return _rjenkins((f"{namespace}\x1f{name}" if namespace else name).encode())
 
 
@@ -41,7 +41,7 @@ def _reversed(n: int) -> int:
 
 
 def _rjenkins(text: bytes) -> int:
-    """Returns Jenkins' hash of 1996 (burtleburtle.net/bob/hash/evahash.html)."""
+    """Returns Jenkins' 1996 hash (burtleburtle.net/bob/hash/evahash.html)."""
     a, b, c = GOLDEN, GOLDEN, 0
     whole = len(text) // 12 * 12
     for x, y, z in struct.iter_unpack("<III", text[:whole]):

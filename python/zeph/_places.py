@@ -1,4 +1,4 @@
-"""Knows the pools, where their PGs are served, and whether the cluster is paused. The monitors answer these questions."""
+"""Caches what the monitors report about pools, where their PGs are served, and whether the cluster is paused."""
 from __future__ import annotations
 
 import dataclasses
@@ -15,8 +15,8 @@ from zeph._placement import pg_of, stable_mod
 from zeph._request import Request
 from zeph._wire import Class
 
-PG = tuple[int, int]    # id of the pool, and number within it
-FLAGS_FOR = 5.0         # seconds without an answer of an OSD, after which the flags of the cluster may have changed
+PG = tuple[int, int]    # pool id, and PG number within the pool
+FLAGS_FOR = 5.0         # seconds without an OSD reply after which the cluster flags may be stale
 
 
 class Pool:
@@ -24,11 +24,11 @@ class Pool:
 
     def __init__(self, id: int, name: str, pg_num: int) -> None:
         self.id, self.name, self.pg_num = id, name, pg_num
-        self._names: dict[int, str] = {}    # a name that belongs to each PG
+        self._names: dict[int, str] = {}    # an object name that maps to each PG
         self._tried = 0
 
     def name_in(self, pg: int) -> str:
-        """Returns a name that belongs to a PG. The monitors' command for the place of a PG takes names."""
+        """Returns an object name that maps to a PG, because the monitors' placement command takes names."""
         while pg not in self._names:
             self._tried += 1
             self._names.setdefault(pg_of("", str(self._tried), self.pg_num), str(self._tried))
@@ -41,7 +41,7 @@ class Place:
 
     pg: PG
     pg_num: int     # of its pool, in the same osdmap
-    epoch: int      # of the osdmap that says so
+    epoch: int      # epoch of the osdmap that this comes from
     primary: Peer
 
 
@@ -53,13 +53,13 @@ class Places:
         self._lock = threading.Lock()       # guards the fields below
         self._pools: dict[int, Pool] = {}
         self._places: dict[PG, Place] = {}
-        self._flags: list[str] = []         # of the cluster, such as pausewr
-        self._flags_at = -1                 # the newest epoch that was seen before the monitors sent the flags
-        self._epoch = 0                     # the newest epoch that an OSD had
+        self._flags: list[str] = []         # cluster flags, such as pausewr
+        self._flags_at = -1                 # the newest epoch seen before the monitors sent the flags
+        self._epoch = 0                     # the newest epoch reported by an OSD
         self._heard = 0.0                   # when it was seen
 
     def pool_named(self, name: str, deadline: float) -> Pool:
-        """Returns the pool that has a name now."""
+        """Returns the pool that currently has a name."""
         pools = {pool.name: pool for pool in self._learn_pools(deadline).values()}
         if name in pools:
             return pools[name]
@@ -124,13 +124,13 @@ class Places:
         return Place((pool.id, pg), pool.pg_num, at["epoch"], Peer(endpoint, Class.DATA, f"osd.{at['primary']}"))
 
     def forget(self, place: Place) -> None:
-        """Removes the place of a PG, unless there is a newer one."""
+        """Forgets where a PG is served, unless there is newer information."""
         with self._lock:
             if self._places.get(place.pg) is place:
                 del self._places[place.pg]
 
     def forget_all(self) -> None:
-        """Removes the places of all PGs, and the flags."""
+        """Forgets the locations of all PGs, and the flags."""
         with self._lock:
             self._places, self._flags_at = {}, -1
 
@@ -143,12 +143,12 @@ class Places:
         return now is not None and now.primary != place.primary
 
     def note(self, epoch: int) -> None:
-        """Notes the epoch of an OSD that has answered. If it is new, the flags of the cluster may have changed."""
+        """Records the epoch in an OSD's reply. If it is new, the cluster flags may have changed."""
         with self._lock:
             self._epoch, self._heard = max(epoch, self._epoch), time.monotonic()
 
     def wait_while_paused(self, request: Request) -> None:
-        """Waits while an operator has paused the cluster, for reads or for writes. OSDs do not check that."""
+        """Waits while an operator has paused reads or writes. OSDs do not enforce the pause."""
         flag = "pausewr" if request.changes else "pauserd"
         while self._current_flags(request.deadline).count(flag):
             request.last = f"the cluster is paused (flag {flag})"

@@ -1,4 +1,4 @@
-"""Stores objects: small ones in one piece, others in several with a manifest. docs/reference/striping.md describes the format."""
+"""Stores objects: small ones whole, large ones as chunks with a manifest. See docs/reference/striping.md."""
 from __future__ import annotations
 
 import logging
@@ -17,7 +17,7 @@ from zeph._retry import Retries, is_conflict
 from zeph._wire import Bytes, Op, Version
 from zeph.errors import Damaged, Error, Exists, Mismatch, NotFound, TryAgain, Unknown
 
-PARALLEL = 4        # number of pieces that are sent or read at a time
+PARALLEL = 4        # number of chunks sent or read concurrently
 _BLIND = 64 << 10   # largest object that is sent without reading the record first, which saves a round trip
 
 Data = Union[Bytes, BinaryIO]
@@ -25,7 +25,7 @@ Data = Union[Bytes, BinaryIO]
 
 @dataclass(frozen=True)
 class Conditions:
-    """What has to be true of an object before it is replaced."""
+    """The preconditions for replacing an object."""
 
     if_absent: bool = False
     if_exists: bool = False
@@ -33,7 +33,8 @@ class Conditions:
     xattrs: dict[str, bytes] = field(default_factory=dict)  # attributes to set in the same step
 
     def look(self, records: Records, name: str) -> Record:
-        """Reads the record of the object. Conditions cannot be checked against a corrupt one, so only a put without any replaces it."""
+        """Reads the object's record. Conditions cannot be checked against a corrupt one, so only an unconditional put
+        replaces it."""
         try:
             return records.look(name)[0]
         except Damaged:
@@ -62,10 +63,10 @@ class Conditions:
         return [steps.set_xattr(name, value) for name, value in self.xattrs.items()]
 
     def overtaken(self, before: Record | None, now: Record) -> bool:
-        """Reports whether another large put has switched the manifest since the object was read before.
+        """Reports whether another large put has switched the manifest since the object was last read.
 
-        Then this put can end. It counts as done just before the other one, which replaced its bytes. This does not apply to puts
-        with conditions or attributes, because their order matters.
+        If so, this put can stop: it counts as having completed just before the other one, which replaced its data. This
+        does not apply to puts with conditions or attributes, because their order matters.
         """
         if self != Conditions() or before is None or now.manifest is None:
             return False
@@ -83,7 +84,7 @@ class Stored:
 
 
 def chunks(data: Data) -> Iterator[memoryview]:
-    """Returns the data in pieces. All but the last one are full. There is at least one, which may be empty."""
+    """Splits data into chunks. All but the last are full. There is always at least one, which may be empty."""
     if not isinstance(data, (bytes, bytearray, memoryview)) and hasattr(data, "read"):
         yield from _read_chunks(data)
         return
@@ -122,10 +123,10 @@ def put(records: Records, name: str, data: Data, conditions: Conditions) -> Stor
 
 
 def _put_plain(records: Records, name: str, data: memoryview, conditions: Conditions) -> Stored:
-    """Stores an object in one piece.
+    """Stores an object without striping.
 
-    It sends small objects at once, first as new objects, then as replacements of plain ones. It reads the object's record only if
-    both are refused.
+    A small object is sent right away, first as a new object and then as a replacement for a plain one. The object's
+    record is read only if both attempts are rejected.
     """
     total = checksum(data)
     content = [steps.with_data(Op.WRITE_FULL, data), steps.set_xattr(SUM, total.encode()), *conditions.set_xattrs()]
@@ -173,9 +174,10 @@ def _put_plain(records: Records, name: str, data: memoryview, conditions: Condit
 
 
 class _StripedPut:
-    """A large put that is under way.
+    """A large put in progress.
 
-    It adds a note to the object's record, stores the pieces, and then switches the manifest, if the note is still there.
+    It adds a note to the object's record, stores the chunks, and then switches the manifest, if the note is still
+    there.
     """
 
     def __init__(self, records: Records, name: str, conditions: Conditions) -> None:
@@ -184,7 +186,7 @@ class _StripedPut:
         self._note = NOTE + self._generation
         self._began = datetime.now(timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ").encode()
         self._noted = Version()  # version of the object after the note was added
-        self._sent = 0           # number of pieces that may have been stored
+        self._sent = 0           # number of chunks that may have been stored
 
     def run(self, parts: Iterator[memoryview]) -> Stored:
         try:
@@ -218,7 +220,7 @@ class _StripedPut:
                 retries.after(error)
 
     def _store(self, parts: Iterator[memoryview]) -> Manifest:
-        """Stores the pieces, a few at a time."""
+        """Stores the chunks, a few at a time."""
         whole, size = xxh64(), 0
         with ThreadPoolExecutor(PARALLEL) as team:
             running: set[Future[None]] = set()
@@ -240,7 +242,7 @@ class _StripedPut:
                                      steps.set_xattr(SUM, checksum(data).encode()))
 
     def _switch(self, manifest: Manifest) -> Stored:
-        """Switches the manifest to the new pieces."""
+        """Switches the manifest to the new chunks."""
         def done(version: Version) -> Stored:
             return Stored(manifest.size, version, manifest.sum, striped=True)
 
@@ -268,18 +270,18 @@ class _StripedPut:
             return done(version)
 
     def _check(self, record: Record) -> None:
-        """Raises an error if the conditions are not met any more, or the note is gone."""
+        """Raises an error if the conditions no longer hold, or the note is gone."""
         conditions = self._conditions
-        if conditions.if_version is not None:  # the note was a write after the expected version
+        if conditions.if_version is not None:  # adding the note advanced the version past the expected one
             conditions = Conditions(if_version=self._noted)
         conditions.check(record)
         if self._note not in record.notes:
             raise TryAgain("the put was removed by a garbage collection, because it took so long")
 
     def _resolve(self, unknown: Unknown) -> Version:
-        """Finds out whether the manifest was switched, after the request for it got no answer.
+        """Determines whether the manifest was switched, after that request got no reply.
 
-        If it was not, the note is removed. Then the request fails if an OSD still receives it.
+        If it was not, the note is removed, so that the request fails if an OSD receives it late.
         """
         retries = Retries(self._records.timeout)
         while True:
@@ -302,13 +304,13 @@ class _StripedPut:
                 raise TryAgain("the last step of the put got no answer, and was canceled") from unknown
 
     def _abandon(self) -> None:
-        """Removes the note and the pieces of a put that failed. If an OSD does not answer, the rest stays until `zeph gc`."""
+        """Removes a failed put's note and chunks. Whatever an unresponsive OSD holds is left for `zeph gc`."""
         retries = Retries(min(self._records.timeout, 5))
         try:
             while True:
                 record, _ = self._records.look(self._name)
                 if record.manifest and record.manifest.generation == self._generation:
-                    return  # the switch has happened, so the pieces are the object's content
+                    return  # the switch has happened, so the chunks are the object's content
                 try:
                     if self._note in record.notes:
                         remove_note(self._records, self._name, record, self._note, retries)
@@ -322,14 +324,15 @@ class _StripedPut:
 
 
 def remove_note(records: Records, name: str, record: Record, note: str, retries: Retries) -> None:
-    """Removes a note from an object's record. If that was the last note of a void record, it removes the record, too."""
+    """Removes a note from an object's record, and the record too if it is void and this was its last note."""
     todo = [Step(Op.REMOVE_XATTR, name=note)]
     if record.kind == VOID:
-        # Removing the last note removes the record, too. So the write must fail if another put has added a note meanwhile.
+        # Removing the last note removes the record, too, so the write must fail if another put has added a note
+        # meanwhile.
         guard = [record.unchanged()]
         if len(record.notes) == 1:
             todo = [Step(Op.REMOVE)]
-    elif record.kind == STRIPED:  # the manifest may have changed: the note is removed all the same
+    elif record.kind == STRIPED:  # the manifest may have changed; remove the note regardless
         guard = [steps.is_xattr(KIND, STRIPED)]
     else:
         guard = record.same_layout(retries.may_count)
@@ -337,9 +340,9 @@ def remove_note(records: Records, name: str, record: Record, note: str, retries:
 
 
 def remove_pieces(records: Records, name: str, manifest: Manifest) -> None:
-    """Removes the pieces that a manifest names, if no object uses them.
+    """Removes the chunks that a manifest names, if no object uses them.
 
-    If an OSD does not answer, its pieces stay until `zeph gc`.
+    If an OSD does not respond, its chunks are left for `zeph gc`.
     """
     pieces = records.pieces()
 
@@ -364,7 +367,8 @@ def _log_leftovers(name: str, error: Error) -> None:
 
 
 def _remove_corrupt(records: Records, name: str) -> bool:
-    """Removes an object whose record is corrupt beyond repair, and leaves its chunks to `zeph gc`. False: another client was faster."""
+    """Removes an object whose record is corrupt beyond repair, leaving its chunks for `zeph gc`. Returns False if
+    another client got there first."""
     try:
         records.write(name, steps.is_version(Version()), Step(Op.REMOVE))  # only a corrupt object has the zero version
     except Error as error:
@@ -375,7 +379,7 @@ def _remove_corrupt(records: Records, name: str) -> bool:
 
 
 def remove(records: Records, name: str) -> None:
-    """Removes an object, but keeps the notes of puts that are under way, so that these can finish."""
+    """Removes an object, but keeps the notes of puts in progress, so that they can finish."""
     retries = Retries(records.timeout)
     while True:
         try:

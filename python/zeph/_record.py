@@ -11,29 +11,29 @@ from zeph._connection import Connection, Reply, Step
 from zeph._wire import Op, Version, loads
 from zeph.errors import Failed, NoPool, NotFound
 
-PIECE = 4 << 20                  # bytes in each piece of a large object
-PIECES = ".zeph.pieces"          # the namespace of pieces; those of another namespace follow after a slash
-OWN = "zeph."                    # the names of the library's attributes begin with it
+PIECE = 4 << 20                  # bytes in each chunk ("piece") of a large object
+PIECES = ".zeph.pieces"          # namespace for chunks; a non-default namespace is appended after a slash
+OWN = "zeph."                    # prefix of the library's own attributes
 KIND, SUM, MANIFEST, NOTE = "zeph.kind", "zeph.xxh64", "zeph.manifest", "zeph.put."
 PLAIN, STRIPED, VOID = b"plain", b"striped", b"void"
 
 
 @dataclass(frozen=True)
 class Manifest:
-    """Names the pieces of a large object."""
+    """Names the chunks of a large object."""
 
-    generation: str  # part of the pieces' names: 32 hexadecimal digits
-    size: int        # of the object, in bytes
+    generation: str  # part of the chunks' names: 32 hexadecimal digits
+    size: int        # object size in bytes
     piece_size: int
     sum: str         # checksum of the object
     raw: bytes = b""  # the attribute from which the manifest was parsed
 
     def pieces(self) -> int:
-        """Returns the number of pieces."""
+        """Returns the number of chunks."""
         return -(-self.size // self.piece_size)
 
     def length(self, i: int) -> int:
-        """Returns the size of a piece in bytes."""
+        """Returns the size of a chunk in bytes."""
         return min(self.piece_size, self.size - i * self.piece_size)
 
     def encode(self) -> bytes:
@@ -56,17 +56,17 @@ def parse_manifest(raw: bytes) -> Manifest:
 
 @dataclass
 class Record:
-    """What the record says about an object: everything but the bytes."""
+    """What the record says about an object: everything except its data."""
 
     stored: bool = False         # the record exists; it may be void
     kind: bytes = VOID
-    has_kind: bool = False       # other programs may omit the attribute
+    has_kind: bool = False       # other clients may omit the attribute
     version: Version = field(default_factory=Version)
-    size: int = 0                # of the object, in bytes
+    size: int = 0                # object size in bytes
     modified: datetime | None = None
-    manifest: Manifest | None = None  # None: the object is in one piece
-    sum: str = ""                # checksum; empty: unknown
-    notes: dict[str, bytes] = field(default_factory=dict)  # puts that are under way
+    manifest: Manifest | None = None  # None if the object is not striped
+    sum: str = ""                # checksum; empty if unknown
+    notes: dict[str, bytes] = field(default_factory=dict)  # puts in progress
     xattrs: dict[str, bytes] = field(default_factory=dict)  # the attributes that users have set
 
     @property
@@ -81,8 +81,8 @@ class Record:
     def same_layout(self, may_count: bool) -> list[Step]:
         """Returns the condition that the object has the same kind and manifest.
 
-        Other programs may then change the bytes of a plain object, and attributes, omap and notes of any object, without a
-        conflict.
+        Other clients can then change a plain object's data, and any object's attributes, omap and notes, without
+        causing a conflict.
         """
         if not self.stored:
             return [Step(Op.ABSENT)]
@@ -94,7 +94,7 @@ class Record:
 
 
 def parse_pairs(encoded: bytes) -> tuple[dict[str, bytes], bool]:
-    """Parses the result of a step that lists. Returns names with values, and whether more follow."""
+    """Parses the result of a listing step. Returns name-value pairs, and whether more follow."""
     body = loads(bytes(encoded))
     return {pair[1]: pair.get(2, b"") for pair in body.get(1, [])}, body.get(2, False)
 
@@ -106,7 +106,7 @@ class Records:
         self.connection, self.pool, self.namespace, self.timeout = connection, pool, namespace, timeout
 
     def pieces(self) -> Records:
-        """Returns the namespace of the pieces."""
+        """Returns the namespace of the chunks."""
         namespace = f"{PIECES}/{self.namespace}" if self.namespace else PIECES
         return Records(self.connection, self.pool, namespace, self.timeout)
 
@@ -119,7 +119,7 @@ class Records:
         return self.connection.write(self.pool, self.namespace, name, todo).version
 
     def look(self, name: str, *more: Step) -> tuple[Record, list[bytes]]:
-        """Reads an object's record, and in the same request carries out further steps. Returns their results, too."""
+        """Reads an object's record and executes further steps in the same request. Also returns their results."""
         try:
             reply = self.read(name, Step(Op.LIST_XATTRS), *more)
         except NoPool:
@@ -155,5 +155,5 @@ class Records:
 
 
 def piece_name(generation: str, i: int, name: str) -> str:
-    """Returns the name of a piece."""
+    """Returns the name of a chunk."""
     return f"{generation}.{i:08x}.{name}"

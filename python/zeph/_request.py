@@ -1,4 +1,4 @@
-"""Repeats a request until it has an answer, and finds out whether it may have been carried out."""
+"""Retries a request until it gets a reply, and tracks whether it may have been executed."""
 from __future__ import annotations
 
 import itertools
@@ -13,19 +13,20 @@ from zeph._session import Answer, Call, Lost, Refused
 from zeph._tickets import Tickets
 from zeph._wire import Code
 
-LEAST_PAUSE, MOST_PAUSE = 0.02, 0.5     # seconds before a request is repeated
-TELL_AFTER = 5.0                        # seconds after which the log says that a request waits, and until it says so again
-HARMLESS = {Code.NOT_FOUND, Code.EXISTS, Code.MISMATCH, Code.NO_POOL}   # an OSD looks for the result of earlier sends before these answers
+LEAST_PAUSE, MOST_PAUSE = 0.02, 0.5     # seconds before a retry
+TELL_AFTER = 5.0                        # seconds before a waiting request is logged, and between such log lines
+# Before returning these, an OSD checks for the result of an earlier send.
+HARMLESS = {Code.NOT_FOUND, Code.EXISTS, Code.MISMATCH, Code.NO_POOL}
 
 
 class Request:
-    """A request that is repeated until it has an answer. Each send has the same id, so that it is carried out at most once."""
+    """A request that is resent until it gets a reply, always with the same id so that it is executed at most once."""
 
-    _tell_at = 0.0      # when the log may say again that a request waits
+    _tell_at = 0.0      # earliest time to log another waiting request
 
     def __init__(self, id: int, changes: bool, deadline: float, advice: str = "to see what is wrong: zeph status") -> None:
         self.id, self.changes, self.deadline = id, changes, deadline
-        self._advice = advice               # what to do if there is no answer
+        self._advice = advice               # advice for when there is no reply
         self._began = time.monotonic()
         self.open = 0                       # sends that may still have an effect
         self.runs: set[int] = set()         # gids of the daemons that may have received them
@@ -33,7 +34,7 @@ class Request:
         self._tries = 0
 
     def pause(self) -> None:
-        """Waits before the next send, each time for longer. Raises TryAgain when the time is over."""
+        """Backs off before the next send. Raises TryAgain when the time is up."""
         pause = min(LEAST_PAUSE * 2 ** min(self._tries, 10), MOST_PAUSE)
         self._tries += 1
         time.sleep(max(0.0, min(pause, self.deadline - time.monotonic())))
@@ -42,7 +43,7 @@ class Request:
         self.waits(self.last)
 
     def waits(self, why: str) -> None:
-        """Logs that the request waits, if it has done so for long. Without it, a program seems to hang."""
+        """Logs that the request has been waiting for a long time, so that the program does not seem to hang."""
         now = time.monotonic()
         if now >= max(self._began + TELL_AFTER, Request._tell_at):
             Request._tell_at = now + TELL_AFTER
@@ -52,12 +53,12 @@ class Request:
         return errors.TryAgain(f"no answer in time: {self.last} ({self._advice})")
 
     def lost(self, call: Call, why: Lost) -> None:
-        """Notes that a send got no answer."""
+        """Records that a send got no reply."""
         self.last = str(why)
         self._note(call, call.sent)
 
     def refused(self, call: Call, to: Peer, why: Refused) -> None:
-        """Notes that a send was refused. Raises an error unless the next one may succeed."""
+        """Records that a send was rejected. Raises an error unless a retry may succeed."""
         self.last = f"{to.entity} answered: {why}"
         error = why.error()
         self._note(call, call.sent and isinstance(error, errors.Unknown))
@@ -78,18 +79,18 @@ class Request:
             self.runs.add(call.session.gid)
 
     def outcome(self, error: errors.Error) -> errors.Error:
-        """Returns the error for the caller, who must know whether the request may have been carried out."""
+        """Returns the error for the caller, who must know whether the request may have been executed."""
         if not self.changes or not self.open or isinstance(error, errors.Unknown) or error.code in HARMLESS:
             return error
         return errors.Unknown(f"the request may have been carried out: {error}")
 
 
 class Client:
-    """Sends the requests of a connection, and shows its tickets."""
+    """Sends a connection's requests and presents its tickets."""
 
     def __init__(self, network: Network, tickets: Tickets, no_key: str) -> None:
         self.network, self._tickets = network, tickets
-        self._no_key = no_key       # where a key was looked for, if there is none
+        self._no_key = no_key       # the places searched for a key, if none was found
         self.ids = itertools.count(1)
 
     def send(self, to: Peer, call: Call, request: Request, silence: float, moved: Optional[Callable[[], bool]] = None) -> Optional[Answer]:

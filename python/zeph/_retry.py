@@ -1,4 +1,4 @@
-"""Repeats calls that conflict with those of other programs."""
+"""Retries calls that conflict with other clients."""
 from __future__ import annotations
 
 import random
@@ -7,19 +7,19 @@ import time
 from zeph.errors import Changed, Error, Exists, Failed, Mismatch, NoPool, NotFound, TryAgain
 
 _LONGEST_PAUSE = 0.25
-_MIN_TRIES = 20        # a call has at least this number of attempts, even if its time is over
-_UNKNOWN_STEP = 18     # the code of an OSD that does not support a step
+_MIN_TRIES = 20        # minimum attempts per call, even if its time is up
+_UNKNOWN_STEP = 18     # error code for a step that the OSD does not support
 
 
 def is_conflict(error: Error) -> bool:
-    """Reports whether a write was refused because the object was not in the expected state."""
+    """Reports whether a write was rejected because the object was not in the expected state."""
     return isinstance(error, (Exists, NotFound, Mismatch)) and not isinstance(error, NoPool)
 
 
 class Retries:
-    """Decides whether a call may try again, after another program changed an object between the call's read and its write.
+    """Decides whether a call may retry after another client changed an object between the call's read and write.
 
-    Other programs may write all the time, so attempts are limited by time, not by number.
+    Other clients may write continuously, so attempts are limited by time rather than by count.
     """
 
     def __init__(self, timeout: float) -> None:
@@ -29,12 +29,12 @@ class Retries:
     def may_count(self) -> bool:
         """Reports whether conditions may use the step "count xattrs".
 
-        The first attempt does not use it, because OSDs of the first release refuse it.
+        The first attempt does not use it, because OSDs of release 0.1 reject it.
         """
         return self._conflicts > 0 and self._may_count
 
     def after(self, error: Error) -> None:
-        """Pauses if a write failed because of a conflict. Otherwise, or when the time is over, it raises the error."""
+        """Backs off if a write failed with a conflict. Raises the error otherwise, or when the time is up."""
         if self.may_count and isinstance(error, Failed) and error.code == _UNKNOWN_STEP:
             self._may_count = False
         elif not is_conflict(error):
@@ -43,9 +43,10 @@ class Retries:
             self.pause(TryAgain)
 
     def pause(self, kind: type[TryAgain] = Changed) -> None:
-        """Waits after a conflict. When the call's time is over, it raises an error of a class.
+        """Backs off after a conflict. When the call's time is up, it raises an error of class kind.
 
-        The pause is random, with an upper limit that doubles each time. So callers that conflicted are unlikely to conflict again.
+        The pause is random, with an upper limit that doubles each time, so callers that conflicted are unlikely to
+        conflict again.
         """
         self._since = self._since or time.monotonic()
         self._conflicts += 1

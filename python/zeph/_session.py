@@ -1,4 +1,4 @@
-"""The dialling end of a session, as docs/reference/wire.md describes it in the section "Sessions".
+"""The client side of a session, as described under "Sessions" in docs/reference/wire.md.
 
 It opens no socket. Frames are passed as bytes:
 
@@ -7,7 +7,7 @@ It opens no socket. Frames are passed as bytes:
     s.welcomed(receive())
     s.post(Call(Type.PING, {1: 0}, request=1))
     for frame in s.outgoing(): send(frame)
-    s.take(receive())                        # ends the call that the frame answers
+    s.take(receive())                        # completes the call that the frame replies to
 """
 from __future__ import annotations
 
@@ -25,10 +25,10 @@ from zeph._noise import GREETING, Channel, Handshake, Unsealed
 from zeph._wire import HEADER, LONGEST_FRAME, Body, Bytes, Class, Flag, Header, Malformed, Mode, Type, body_of, dumps, parse
 
 WINDOW = 64 << 20       # bytes that the daemon may have in flight; more than the longest frame
-ALLOWANCE = 128 + 4096  # bytes that an answer may have besides the expected bulk
+ALLOWANCE = 128 + 4096  # bytes that a reply may have in addition to the expected bulk
 SOFTWARE = "zeph-python"
 FEATURES = 1 << 1 | 1 << 2      # pg_split and pg_upmap_primaries: see osdmap.Features
-SEALED = 1              # bit of the features in a welcome: all later messages are sealed
+SEALED = 1              # feature bit in a welcome: all later messages are sealed
 
 
 @dataclasses.dataclass
@@ -37,18 +37,18 @@ class Sender:
 
     entity: str         # such as client.app
     gid: int
-    fsid: bytes = b""   # of the cluster; empty: unknown
+    fsid: bytes = b""   # the cluster's fsid; empty if unknown
     key: Optional[Key] = None
-    osds_prove: bool = False    # OSDs must prove their keys, as the monitors said with the last ticket
+    osds_prove: bool = False    # OSDs must authenticate, according to the monitors' last ticket reply
 
     def insists(self, peer: str) -> bool:
-        """Reports whether a daemon must prove its key. Otherwise anybody on the way could answer in its place."""
+        """Reports whether a daemon must authenticate. If it need not, anyone on the path could impersonate it."""
         return self.key is not None and (self.osds_prove or peer.startswith("mon."))
 
 
 @dataclasses.dataclass
 class Answer:
-    """The answer to a request."""
+    """The reply to a request."""
 
     header: Header
     body: Body
@@ -56,7 +56,7 @@ class Answer:
 
 
 class Refused(Exception):
-    """The daemon has answered with an error."""
+    """The daemon replied with an error."""
 
     def __init__(self, body: Body) -> None:
         self.code: int = body.get(1) or 0
@@ -70,19 +70,19 @@ class Refused(Exception):
 
 
 class Lost(Exception):
-    """A request got no answer, or its session has ended."""
+    """A request got no reply, or its session was closed."""
 
 
 class Call:
-    """A request, and its answer or error after it has ended."""
+    """A request and, once it has completed, its reply or error."""
 
     def __init__(self, type: Type, body: Body, bulk: Bytes = b"", *, request: int, expect: int = 0, need: int = 0, epoch: int = 0) -> None:
         self.type, self.body, self.bulk, self.request = type, dumps(body), bulk, request
         self.expect, self.need, self.epoch = expect, need, epoch
-        self.cost = ALLOWANCE + expect      # bytes that the answer may have
+        self.cost = ALLOWANCE + expect      # maximum size of the reply
         self.session: Optional[Session] = None
         self.sent = False                   # the daemon may have received the request
-        self.sign = time.monotonic()        # when the daemon last showed that it works on the request
+        self.sign = time.monotonic()        # when the daemon last showed progress on the request
         self.ended = threading.Event()
         self.answer: Optional[Answer] = None
         self.error: Optional[Exception] = None
@@ -101,19 +101,19 @@ class Session:
         self.caps = hashlib.sha256(ticket).digest()[:16] if ticket else bytes(16)
         self.handshake: Optional[Handshake] = None
         self.channel: Optional[Channel] = None      # only if the session is sealed
-        self.confirm = b""                          # the frame that proves this side's key, until it was sent
+        self.confirm = b""                          # the frame that authenticates this side, until it is sent
         self.id, self.gid = bytes(16), 0            # set by the welcome
         self.counter = self.last_received = 0
-        self.longest = self.window = self.replies = 0   # limits of the daemon: its longest frame, its window, its queue of answers
+        self.longest = self.window = self.replies = 0   # the daemon's limits: longest frame, window and reply queue
         self.sent = self.done = 0                   # bytes sent; of these, bytes that the daemon has credited
         self.received = self.credited = 0           # bytes received; of these, bytes that were credited
-        self.expected = 0                           # bytes of answers that the open calls expect
-        self.calls: dict[int, Call] = {}            # those that were sent, by request id
+        self.expected = 0                           # reply bytes that the calls in flight expect
+        self.calls: dict[int, Call] = {}            # calls in flight, by request id
         self.queue: collections.deque[Call] = collections.deque()
 
     @property
     def open(self) -> bool:
-        """Whether the daemon has answered the hello."""
+        """Whether the daemon has replied to the hello."""
         return self.window > 0
 
     def hello(self) -> bytes:
@@ -130,7 +130,7 @@ class Session:
         return message + self.handshake.greet(proof)
 
     def welcomed(self, frame: Bytes) -> None:
-        """Handles the answer to the hello. After that the session is open."""
+        """Handles the reply to the hello, which opens the session."""
         h = parse(frame)
         end = HEADER.size + h.body
         body = body_of(frame[HEADER.size:end])
@@ -145,7 +145,7 @@ class Session:
         self.longest, self.window, self.replies = body.get(4) or 0, body[5], body.get(6) or 0
 
     def _check_proof(self, welcome: Bytes, proof: Bytes, sealed: bool) -> None:
-        """Checks what the daemon has proven. Raises Lost if that is not enough."""
+        """Verifies the daemon's credentials. Raises Lost if they are insufficient."""
         key = self.sender.key
         if key is None or self.handshake is None or not len(proof):
             if self.sender.insists(self.to):
@@ -174,7 +174,7 @@ class Session:
         self.queue.append(call)
 
     def cancel(self, call: Call) -> None:
-        """Forgets a request. Its answer will be ignored."""
+        """Forgets a request. Its reply will be ignored."""
         if self.calls.get(call.request) is call:
             self._close(call.request)
         elif call in self.queue:
@@ -218,7 +218,7 @@ class Session:
         return (not in_flight or in_flight + size <= self.window) and (not self.expected or self.expected + cost <= self.replies)
 
     def take(self, frame: Bytes) -> None:
-        """Handles a frame of the open session. It ends the call that the frame answers."""
+        """Handles a frame of the open session. It completes the call that the frame replies to."""
         h = parse(frame)
         mode = Mode.SEALED if self.channel else Mode.NONE
         late = h.counter != self.last_received + 1 if self.channel else h.counter <= self.last_received
@@ -237,7 +237,7 @@ class Session:
         self.received += HEADER.size + h.payload
         call = self._close(h.request) if h.flags & Flag.REPLY else None
         if call is None:
-            return  # a late answer, or a one-way message, such as a change of the osdmap
+            return  # a late reply, or a one-way message such as an osdmap update
         if h.flags & Flag.FAILED:
             call.end(error=Refused(body))
         else:
@@ -268,7 +268,7 @@ class Session:
         return header.encode(len(body), bulk), body
 
     def end(self, error: Exception) -> None:
-        """Ends all requests with an error."""
+        """Fails all requests with an error."""
         for call in (*self.calls.values(), *self.queue):
             call.end(error=error)
         self.calls.clear()

@@ -1,4 +1,4 @@
-"""Makes the steps of requests, which an OSD carries out in order: all of them, or none. docs/reference/wire.md lists them."""
+"""Builds the steps of a request, which an OSD executes in order and atomically. See docs/reference/wire.md."""
 from __future__ import annotations
 
 import os
@@ -8,7 +8,7 @@ from zeph._wire import Bytes, Op, Version
 
 
 def view(data: Bytes, expected: str = "bytes") -> memoryview:
-    """Returns the bytes of data, which may also be those of an array. Raises TypeError if it has none."""
+    """Returns a byte view of data, which may also be an array. Raises TypeError if it is not bytes-like."""
     try:
         return memoryview(data).cast("B")
     except TypeError:
@@ -39,7 +39,7 @@ def set_xattr(name: str, value: Bytes) -> Step:
 
 
 def count_xattrs(prefix: str, n: int) -> Step:
-    """Returns a condition on the number of attributes whose names begin with a prefix."""
+    """Returns a condition on the number of attributes whose names start with a prefix."""
     return Step(Op.COUNT_XATTRS, name=prefix, length=n)
 
 

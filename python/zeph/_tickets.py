@@ -1,4 +1,4 @@
-"""Keeps the ticket that proves to OSDs which entity this client is."""
+"""Keeps the ticket that authenticates this client to OSDs."""
 from __future__ import annotations
 
 import threading
@@ -11,9 +11,10 @@ from zeph._keyring import Entry
 from zeph._session import Sender
 from zeph._wire import Body
 
-TICK = 600.0            # seconds that one unit of ticket time stands for
-ASK_AGAIN = 10.0        # seconds before a ticket is requested again, after there was none or no monitor answered
-PATIENCE = 2.0          # seconds for a new ticket while there is an old one, whose receivers decide whether it has ended
+TICK = 600.0            # seconds per unit of ticket time
+ASK_AGAIN = 10.0        # seconds before requesting a ticket again, after getting none or no reply
+# Seconds to wait for a new ticket if there is an old one; daemons decide whether that has expired.
+PATIENCE = 2.0
 
 
 class Tickets:
@@ -21,13 +22,14 @@ class Tickets:
 
     def __init__(self, sender: Sender, login: Optional[Callable[[], tuple[Optional[Entry], str]]]) -> None:
         self._sender, self._login = sender, login
-        self.ask: Callable[[float], Body]   # requests a ticket from the monitors, until a time; set before the first use
+        self.ask: Callable[[float], Body]   # requests a ticket from the monitors, with a deadline; set before first use
         self._lock = threading.Lock()       # guards the fields below
         self._ticket = b""
         self._got = self._renew_at = 0.0
 
     def show(self, to: str, deadline: float) -> bytes:
-        """Returns the ticket for a new session with a daemon; empty: none. Monitors know the keys, so they need only that of a login."""
+        """Returns the ticket, possibly empty, for a new session with a daemon. Monitors know the keys, so they need
+        only a login ticket."""
         if self._sender.key is None:
             return b""
         if self._login:
@@ -64,7 +66,7 @@ class Tickets:
         self._renew_at = self._got + max(1.0, (until - (reply.get(2) or 0)) * TICK / 2)
 
     def expire(self, began: float) -> None:
-        """Replaces the ticket before its next use, if an OSD did not accept it for a request that began at this time."""
+        """Renews the ticket before its next use, after an OSD rejected it for a request that started at this time."""
         with self._lock:
             if self._got < began:
                 self._renew_at = 0.0

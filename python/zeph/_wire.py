@@ -1,4 +1,4 @@
-"""Encodes and decodes messages: a header of 128 bytes, a body in CBOR, and bulk. docs/reference/wire.md has the format.
+"""Encodes and decodes messages: a 128-byte header, a CBOR body, and bulk data. See docs/reference/wire.md.
 
     frame = b"".join(pack(Header(type=Type.PING, entity="client.app", gid=7), dumps({1: 0})))
     header, body, bulk = unpack(frame)
@@ -17,8 +17,8 @@ MAGIC, FORMAT = b"ZEPH", 1
 HEADER = struct.Struct("<4sBBHIBBH16sQQQQ32sIIQ16s")  # magic, format, and the fields of Header
 KINDS = {"mon": 1, "osd": 2, "client": 3}             # by the part of an entity's name before the dot
 TAG = 16                                              # bytes that encryption adds to a body, and to bulk
-LONGEST_NAME = 32                                     # of an entity, in bytes
-LONGEST_FRAME = (16 << 20) + (64 << 10)               # of class data, in bytes
+LONGEST_NAME = 32                                     # longest entity name, in bytes
+LONGEST_FRAME = (16 << 20) + (64 << 10)               # on the data class, in bytes
 
 
 class Mode(enum.IntEnum):
@@ -57,14 +57,14 @@ class Op(enum.IntEnum):
 
 
 class Code(enum.IntEnum):
-    """Some errors of messages. docs/reference/wire.md has a table of all."""
+    """The error codes that this client handles. docs/reference/wire.md lists all of them."""
 
     BUSY, INTERNAL, NOT_FOUND, EXISTS, MISMATCH, WRONG_PRIMARY, INTERRUPTED = 14, 16, 19, 20, 21, 22, 23
     FORGOTTEN, NO_POOL, EXPIRED, NO_ACCESS, LOG_IN_AGAIN = 24, 25, 30, 35, 36
 
 
 class Version(NamedTuple):
-    """The version of an object: the number of its last write, which rises within its placement group."""
+    """The version of an object: the number of its last write, which increases within its placement group."""
 
     epoch: int = 0
     number: int = 0
@@ -79,24 +79,24 @@ class Malformed(ValueError):
 
 @dataclasses.dataclass
 class Header:
-    """The header of a message, in the order of its bytes. pack sets payload, kind and body."""
+    """The header of a message, with its fields in wire order. pack sets payload, kind and body."""
 
     mode: int = Mode.NONE
     type: int = 0
     payload: int = 0            # bytes of body and bulk, without tags
-    need: int = 0               # authority that the request needs: 1 read, 2 write, 8 admin
-    kind: int = 0               # of the sender
+    need: int = 0               # permissions that the request needs: 1 read, 2 write, 8 admin
+    kind: int = 0               # the sender's entity kind
     flags: int = 0
     session: bytes = bytes(16)
     counter: int = 0
-    request: int = 0            # 0: one-way message
+    request: int = 0            # 0 for a one-way message
     clock: int = 0              # milliseconds since 1970
-    gid: int = 0                # of this run of the sender
+    gid: int = 0                # identifies this incarnation of the sender
     entity: str = ""            # the sender's name
     epoch: int = 0
     body: int = 0               # bytes of CBOR
     trace: int = 0
-    caps: bytes = bytes(16)     # beginning of the SHA-256 of the sender's ticket
+    caps: bytes = bytes(16)     # prefix of the SHA-256 of the sender's ticket
 
     def encode(self, body: int, bulk: int) -> bytes:
         """Returns the bytes of the header, for a body and bulk of these lengths."""
@@ -106,7 +106,7 @@ class Header:
 
 
 def parse(frame: Bytes) -> Header:
-    """Returns the header of a frame, after it has checked the lengths."""
+    """Parses the header of a frame and validates its lengths."""
     if len(frame) < HEADER.size:
         raise Malformed(f"frame of {len(frame)} bytes, expected at least {HEADER.size}")
     magic, version, *fields = HEADER.unpack_from(frame)
@@ -138,7 +138,7 @@ def dumps(value: Any) -> bytes:
 
 
 def _head(major: int, n: int) -> bytes:
-    """Returns the beginning of an item: its major type and a number, in as few bytes as possible."""
+    """Returns the head of an item: its major type and a number, in as few bytes as possible."""
     if n < 24:
         return bytes((major << 5 | n,))
     size = 0 if n < 1 << 8 else 1 if n < 1 << 16 else 2 if n < 1 << 32 else 3
@@ -154,7 +154,7 @@ def body_of(data: Bytes) -> Body:
 
 
 def loads(data: Bytes) -> Any:
-    """Returns the decoded value. The data must have exactly one."""
+    """Decodes data, which must contain exactly one value."""
     data = bytes(data)
     try:
         value, end = _item(data, 0, 8)

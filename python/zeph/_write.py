@@ -1,4 +1,4 @@
-"""Carries out several steps on one object: all of them, or none."""
+"""Executes several steps on one object atomically."""
 from __future__ import annotations
 
 from zeph import _steps as steps
@@ -8,7 +8,7 @@ from zeph._retry import Retries, is_conflict
 from zeph._wire import Bytes, Op, Version
 from zeph.errors import BadName, Error, NotFound, Striped
 
-_CONDITIONS = (Op.EXISTS, Op.IS_VERSION, Op.IS_XATTR)                  # those that an object which is missing cannot meet
+_CONDITIONS = (Op.EXISTS, Op.IS_VERSION, Op.IS_XATTR)                  # conditions that a missing object cannot meet
 _CREATES_NOTHING = (Op.REMOVE_XATTR, Op.REMOVE_OMAP, Op.CLEAR_OMAP, Op.ZERO, Op.TRUNCATE)
 _ON_BYTES = (Op.WRITE, Op.APPEND, Op.TRUNCATE, Op.ZERO)
 
@@ -54,7 +54,7 @@ class Write:
         return self._add(Step(Op.CREATE))
 
     def write(self, data: Bytes, offset: int = 0) -> Write:
-        """Writes data at an offset. If the object ends before it, the space between is filled with zeros."""
+        """Writes data at an offset. Any gap after the end of the object is filled with zeros."""
         return self._add(steps.with_data(Op.WRITE, data, offset=offset))
 
     def append(self, data: Bytes) -> Write:
@@ -62,7 +62,7 @@ class Write:
         return self._add(steps.with_data(Op.APPEND, data))
 
     def truncate(self, size: int) -> Write:
-        """Sets the size of the object. It cuts the object, or fills it up with zeros."""
+        """Sets the size of the object, truncating it or padding it with zeros."""
         return self._add(Step(Op.TRUNCATE, offset=size))
 
     def zero(self, offset: int, length: int) -> Write:
@@ -78,19 +78,19 @@ class Write:
         return self._add(Step(Op.REMOVE_XATTR, name=check_xattr(name)))
 
     def set_omap(self, key: str, value: bytes) -> Write:
-        """Sets a key of the omap."""
+        """Sets an omap key."""
         return self._add(steps.with_data(Op.SET_OMAP, value, key))
 
     def remove_omap(self, key: str) -> Write:
-        """Removes a key of the omap."""
+        """Removes an omap key."""
         return self._add(Step(Op.REMOVE_OMAP, name=key))
 
     def clear_omap(self) -> Write:
-        """Removes all keys of the omap."""
+        """Removes all omap keys."""
         return self._add(Step(Op.CLEAR_OMAP))
 
     def _forget_sum(self) -> list[Step]:
-        """Returns a step that marks the checksum of a plain object as unknown, if this Write changes the object's bytes."""
+        """Returns a step that invalidates a plain object's checksum, if this Write changes its data."""
         return [steps.set_xattr(SUM, b"")] if any(step.op in _ON_BYTES for step in self._steps) else []
 
     def _for_record(self, record: Record, retries: Retries) -> tuple[int, list[Step]]:
@@ -120,17 +120,17 @@ class Write:
 
 
 def check_xattr(name: str) -> str:
-    """Returns the name of an attribute, or raises an error if users cannot have it."""
+    """Returns the name of an attribute, or raises an error if it is not allowed for users."""
     if not name or name.startswith(OWN):
         raise BadName(f"attribute '{name}': names that begin with {OWN} are reserved, and an empty one is not possible")
     return name
 
 
 def apply(records: Records, name: str, write: Write) -> Version:
-    """Carries out the steps of a Write.
+    """Executes the steps of a Write.
 
-    Most objects are plain, so it first sends the steps with the condition that this one is. It reads the object's record only if
-    the condition is not met. So it usually needs one round trip.
+    Most objects are plain, so the steps are first sent on the condition that this one is, and the object's record is
+    read only if that fails. A call therefore usually takes one round trip.
     """
     guards, todo = 1, [steps.is_xattr(KIND, PLAIN), *write._forget_sum(), *write._steps]
     retries, looked = Retries(records.timeout), False

@@ -1,4 +1,4 @@
-"""Parses the part of YAML that cluster files use: maps of text, in lines or in braces."""
+"""Parses the subset of YAML that cluster files use: maps of strings, in block or flow style."""
 from __future__ import annotations
 
 import json
@@ -43,7 +43,7 @@ def _indent(line: str) -> int:
 
 
 def _block(lines: list[tuple[int, str]]) -> Map:
-    """Takes the lines of a map from the front, and returns it."""
+    """Consumes the leading lines of a block map, and returns the map."""
     content: Map = {}
     indent = _indent(lines[0][1]) if lines else 0
     while lines and _indent(lines[0][1]) == indent:
@@ -67,7 +67,7 @@ def _block(lines: list[tuple[int, str]]) -> Map:
 
 
 def _flow(lines: list[tuple[int, str]]) -> Map:
-    """Takes the lines of a map in braces from the front, and returns it."""
+    """Consumes the leading lines of a flow map, and returns the map."""
     text, first = "", lines[0][0]
     while lines:
         text += " " + lines.pop(0)[1]
@@ -81,7 +81,7 @@ def _flow(lines: list[tuple[int, str]]) -> Map:
 
 
 def _braces(text: str, at: int, number: int) -> tuple[Map, int]:
-    """Returns a map whose first character after the brace is at an offset, and the offset after the map."""
+    """Parses a flow map that starts at the offset after its brace. Returns the map and the offset after it."""
     content: Map = {}
     while True:
         at += len(text[at:]) - len(text[at:].lstrip(" ,"))
@@ -103,7 +103,7 @@ def _braces(text: str, at: int, number: int) -> tuple[Map, int]:
 
 
 def _scalar(text: str) -> str:
-    """Returns the value of a text with or without quotes."""
+    """Returns the value of a quoted or unquoted scalar."""
     if text[:1] in ("'", '"') and not re.fullmatch(QUOTED, text):
         raise ValueError(f"{text[:60]}: expected a closing quote at the end of the value")
     if text[:1] == "'":

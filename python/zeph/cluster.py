@@ -7,20 +7,21 @@ from typing import Any, Mapping, Sequence, Union
 from zeph._connection import Connection
 from zeph.pool import Pool
 
-Argument = Union[str, int, float, Sequence[Union[str, int]]]    # of a command
+Argument = Union[str, int, float, Sequence[Union[str, int]]]    # a command argument
 
 
 def connect(cluster: str | None = None, *, name: str | None = None, keyring: str | None = None, timeout: float = 30.0) -> Cluster:
     """Connects to a cluster, by default to the one that the command line uses.
 
-    cluster: path of the cluster file. Default: $ZEPH_CLUSTER, then ./zeph.yaml, then the running lab, then /etc/zeph/zeph.yaml
+    cluster: path of the cluster file. Default: $ZEPH_CLUSTER, then ./zeph.yaml, then the running lab, then
+             /etc/zeph/zeph.yaml
     name:    whose key to use, such as "bob" or "client.bob". Default: the only client in the keyring, or admin
-    keyring: path of a keyring, or of a folder with keyrings. Default: $ZEPH_KEYRING, then beside the cluster file
-    timeout: limit for each request in seconds. OSDs that fail and return within it are not noticed
+    keyring: path of a keyring, or of a directory of keyrings. Default: $ZEPH_KEYRING, then next to the cluster file
+    timeout: limit for each request in seconds. An OSD failure that is resolved within it goes unnoticed
     """
     connected = Cluster(Connection(cluster, name, keyring, timeout), timeout)
     try:
-        connected.pools()  # raises an error now if no monitor answers, or the key does not count
+        connected.pools()  # fail now if no monitor responds or the key is rejected
     except BaseException:
         connected.close()
         raise
@@ -28,7 +29,7 @@ def connect(cluster: str | None = None, *, name: str | None = None, keyring: str
 
 
 class Cluster:
-    """A connection to a cluster. Threads may share it. It ends with close(), or with the block of a with statement."""
+    """A thread-safe connection to a cluster. Close it with close(), or use it in a with statement."""
 
     def __init__(self, connection: Connection, timeout: float) -> None:
         self._connection, self._timeout = connection, timeout
@@ -40,7 +41,7 @@ class Cluster:
         self.close()
 
     def close(self) -> None:
-        """Ends the connection. Calls in progress fail."""
+        """Closes the connection. Calls in progress fail."""
         self._connection.close()
 
     def pool(self, name: str) -> Pool:
@@ -54,8 +55,8 @@ class Cluster:
     def command(self, command: str, /, **args: Argument) -> Any:
         """Sends a command to the monitors, such as command("osd out", id=3) for `zeph osd out 3`.
 
-        Returns the decoded JSON of the answer, as `zeph COMMAND --json` prints it. If there is none, it returns the text. A command
-        that changes something is carried out at most once.
+        Returns the decoded JSON reply, as `zeph COMMAND --json` prints it, or the text if there is no JSON. A command
+        that changes something is executed at most once.
         """
         return self._command(None, command, args, self._connection.mon_timeout)
 

@@ -1,24 +1,24 @@
-"""The errors of Zeph, by what a program has to do about them.
+"""Zeph's errors, classified by what the caller should do about them.
 
     try:
         pool.append("log", line)
-    except zeph.Unknown:    # the write may have happened: look, before you repeat it
+    except zeph.Unknown:    # the write may have happened: check before you retry
         ...
     except zeph.TryAgain:   # nothing happened, and the same call may succeed later
         ...
     except zeph.Failed:     # nothing happened, and the same call would fail again
         ...
 
-Calls repeat a request by themselves when an OSD fails or returns. So TryAgain means that the time limit is over.
+Calls retry automatically when an OSD fails or comes back, so TryAgain means that the timeout has expired.
 """
 from __future__ import annotations
 
 
 class Error(Exception):
-    """Any error of Zeph. Its class is Failed, TryAgain or Unknown, or one derived from them."""
+    """Base class of Zeph's errors. Every error is also a Failed, a TryAgain or an Unknown."""
 
-    code: int = 0  #: the number of the error in messages (docs/reference/wire.md); 0: the error comes from this library
-    step: int = -1  #: the index of the step that failed, if an object's state did not permit it; -1: no step did
+    code: int = 0  #: the wire error code (docs/reference/wire.md); 0 if the error comes from this library
+    step: int = -1  #: index of the step that failed because of the object's state; -1 if none did
 
 
 class Failed(Error):
@@ -34,7 +34,7 @@ class Unknown(Error):
 
 
 class NotFound(Failed):
-    """There is no such object, attribute, key of the omap, or pool."""
+    """There is no such object, attribute, omap key, or pool."""
 
 
 class NoPool(NotFound):
@@ -54,7 +54,7 @@ class Full(Failed):
 
 
 class TooLarge(Failed):
-    """An object in one piece, or a request, would be larger than is permitted."""
+    """An unstriped object or a request would exceed the size limit."""
 
 
 class Denied(Failed):
@@ -62,25 +62,25 @@ class Denied(Failed):
 
 
 class NoAccess(Failed):
-    """The key of this program does not permit the request, or the cluster demands a key."""
+    """The client's key does not permit the request, or the cluster requires authentication."""
 
 
 class Damaged(Failed):
-    """The object's bytes are damaged, or a part of them is missing."""
+    """The object's data is corrupt, or part of it is missing."""
 
-    names: tuple[str, ...] = ()  #: after a listing: the objects that it left out, because their records are corrupt
+    names: tuple[str, ...] = ()  #: after a listing: the objects skipped because their records are corrupt
 
 
 class Striped(Failed):
-    """The operation needs an object in one piece, and this one is in several."""
+    """The operation does not work on a striped object."""
 
 
 class Changed(TryAgain):
-    """Other programs changed the object while it was read."""
+    """Another client changed the object while it was being read."""
 
 
 class BadName(Failed, ValueError):
-    """The name of an object, namespace or attribute cannot be used."""
+    """The name of an object, namespace or attribute is invalid."""
 
 
 class Closed(Failed):
@@ -100,7 +100,7 @@ _RESULTS = {7: "it would be too large", 19: "not found", 20: "the object exists"
 
 
 def of_code(code: int, text: str, step: int = -1) -> Error:
-    """Returns the error for a code of a message. If it is that of a step, the text is the step."""
+    """Returns the error for a wire error code. If a step failed, text describes that step."""
     if step >= 0:
         text = f"{_RESULTS.get(code, f'error {code}')} ({text})"
     error = _CLASSES.get(code, Unknown)(text)

@@ -14,7 +14,7 @@ from zeph._wire import Bytes, Op, Version
 from zeph._write import Write, apply, check_xattr
 from zeph.errors import BadName, Error, NoPool, NotFound
 
-_MAX_NAME = 1024 - 42       # bytes; the names of pieces are 42 bytes longer
+_MAX_NAME = 1024 - 42       # bytes; the names of chunks are 42 bytes longer
 _MAX_NAMESPACE = 255 - len(PIECES)
 
 
@@ -24,16 +24,17 @@ class Info:
 
     name: str
     size: int                   #: in bytes
-    version: Version            #: of the last write; it only grows, even if the object is removed and created again
+    #: Version of the last write; it only increases, even if the object is removed and recreated.
+    version: Version
     modified: datetime | None   #: None after a put
-    striped: bool = False       #: the object is stored in several pieces
-    sum: str = ""               #: xxhash64 of all bytes in hexadecimal; empty: unknown
+    striped: bool = False       #: the object is stored in several chunks
+    sum: str = ""               #: hexadecimal xxhash64 of the data; empty if unknown
 
 
 class Pool:
-    """The objects of a pool, or of one of its namespaces. Threads may share it.
+    """The objects of a pool, or of one of its namespaces. Thread-safe.
 
-    An error's class says what has happened: see zeph.errors. Each call takes at most the time limit of the connection.
+    An error's class says what happened; see zeph.errors. Each call is limited by the connection's timeout.
     """
 
     def __init__(self, connection: Connection, pool_id: int, name: str, namespace: str, timeout: float) -> None:
@@ -45,7 +46,7 @@ class Pool:
         return f"<zeph.Pool {self.name}{self.namespace and '/' + self.namespace}>"
 
     def in_namespace(self, namespace: str) -> Pool:
-        """Returns a namespace of the pool. The same name in two namespaces means two objects. The default one is ""."""
+        """Returns a namespace of the pool; the default one is "". Each namespace has its own set of object names."""
         if len(_encoded(namespace)) > _MAX_NAMESPACE or namespace.startswith(".zeph"):
             raise BadName(f"namespace '{namespace}': it is too long, or begins with .zeph")
         return Pool(self._connection, self.id, self.name, namespace, self._timeout)
@@ -56,8 +57,8 @@ class Pool:
             xattrs: Mapping[str, bytes] | None = None) -> Info:
         """Stores bytes, or the rest of an open binary file, as an object.
 
-        If the object exists, its bytes are replaced, and its attributes and omap stay. Readers get either the old bytes or the new
-        ones, at any size, even if this program crashes. Only a few pieces of a file are in memory at a time.
+        If the object exists, its data is replaced and its attributes and omap are kept. Readers see either the old data
+        or the new, at any size and even if this program crashes. Only a few chunks of a file are in memory at a time.
 
         A put without conditions or attributes may be replaced by a concurrent large put before anyone can read it. It then returns
         a version that no cas accepts, which may be zero.
@@ -73,33 +74,34 @@ class Pool:
         return Info(name, done.size, done.version, None, done.striped, done.sum)
 
     def cas(self, name: str, version: Version | None, data: Data) -> Info:
-        """Compares and sets: replaces an object only if it still has a version. None: only if there is no such object.
+        """Compare-and-set: replaces an object only if it still has this version, or is absent if version is None.
 
-        Raises Mismatch, Exists or NotFound if another program was faster. After Unknown, look whether the write has happened.
+        Raises Mismatch, Exists or NotFound if another client got there first. After Unknown, check whether the write
+        happened.
         """
         return self.put(name, data, if_absent=version is None, if_version=version)
 
     def get(self, name: str) -> bytes:
-        """Reads an object, and compares it with its checksum."""
+        """Reads an object and verifies its checksum."""
         return self.get_with_info(name)[0]
 
     def get_with_info(self, name: str) -> tuple[bytes, Info]:
-        """Reads an object, and describes it as it was when it was read. Its version is for cas."""
+        """Reads an object along with its Info as of that read. The version can be passed to cas."""
         with self._doing("get", name):
             data, record = _get.get(self._records, name)
         return data, _info(name, record)
 
     def get_to(self, name: str, file: BinaryIO) -> Info:
-        """Writes an object to an open binary file. Only a few pieces are in memory at a time.
+        """Writes an object to an open binary file. Only a few chunks are in memory at a time.
 
-        Raises Changed if a large object is replaced meanwhile.
+        Raises Changed if a large object is replaced during the read.
         """
         with self._doing("get", name):
             _, record = _get.get(self._records, name, file)
         return _info(name, record)
 
     def read(self, name: str, offset: int = 0, length: int | None = None) -> bytes:
-        """Reads a range of an object. At the end of the object it returns fewer bytes. None: to the end."""
+        """Reads a range of an object, to the end if length is None. The result is short at the end of the object."""
         return self._read(name, offset, length)[0] if length != 0 or offset < 0 else b""
 
     def _read(self, name: str, offset: int, length: int | None) -> tuple[bytes, Record]:
@@ -130,22 +132,23 @@ class Pool:
             _put.remove(self._records, name)
 
     def list(self, prefix: str = "", *, after: str = "", limit: int = 0) -> Iterator[Info]:
-        """Returns the objects whose names begin with a prefix, in the order of their hashes.
+        """Returns the objects whose names start with a prefix, in hash order.
 
-        It reads them page by page, so it may or may not include objects that are created or removed meanwhile. It returns every other
-        object once. The order of two objects never changes, so a program can continue later, after the last object that it has seen.
-        The sum is set only for objects in pieces and for empty ones.
+        Objects are read page by page, so those created or removed during the listing may or may not appear; every other
+        object appears exactly once. The relative order of objects never changes, so a program can resume later from the
+        last object that it saw. The sum is set only for striped and empty objects.
 
-        If records are corrupt, it returns the other objects and then raises Damaged, whose attribute names has the corrupt ones.
+        If records are corrupt, it returns the other objects and then raises Damaged, whose names attribute lists the
+        corrupt ones.
 
         after: only objects that follow the one with this name, even if that one was removed
-        limit: the most objects to return; 0: all
+        limit: maximum number of objects to return; 0 means all
         """
         with self._doing("list", after or "*"):
             for name, record in _list.objects(self._records, prefix, after, limit):
                 yield _info(name, record)
 
-    # Objects in one piece, of at most 128 MiB. Others raise Striped.
+    # Unstriped objects of at most 128 MiB. Others raise Striped.
 
     def append(self, name: str, data: Bytes) -> Version:
         """Writes data at the end of an object. Creates the object if there is none."""
@@ -156,11 +159,11 @@ class Pool:
         return self.apply(name, Write().write(data, offset))
 
     def truncate(self, name: str, size: int) -> Version:
-        """Sets the size of an object: cuts it, or fills it up with zeros."""
+        """Sets the size of an object, truncating it or padding it with zeros."""
         return self.apply(name, Write().exists().truncate(size))
 
     def apply(self, name: str, write: Write) -> Version:
-        """Carries out the steps of a Write, in order: all of them, or none."""
+        """Executes the steps of a Write in order and atomically."""
         with self._doing("write", name):
             return apply(self._records, name, write)
 
@@ -187,12 +190,12 @@ class Pool:
         """Removes an attribute."""
         self.apply(name, Write().remove_xattr(key))
 
-    # The omap: any number of rows that belong to an object, in the order of their keys.
+    # The omap: any number of key-value pairs that belong to an object, sorted by key.
 
     def omap(self, name: str, after: str = "") -> Iterator[tuple[str, bytes]]:
-        """Returns the keys and values of an object's omap, beginning after a key: dict(pool.omap("index")).
+        """Returns the keys and values of an object's omap, starting after a key: dict(pool.omap("index")).
 
-        It reads them page by page, so it may or may not include rows that change meanwhile.
+        They are read page by page, so entries that change during the iteration may or may not appear.
         """
         more = True
         while more:
@@ -208,14 +211,14 @@ class Pool:
             return bytes(self._records.read(name, Step(Op.GET_OMAP, name=key)).parts[0])
 
     def set_omap(self, name: str, rows: Mapping[str, bytes]) -> None:
-        """Sets keys in one atomic step. Creates the object if there is none."""
+        """Sets keys atomically. Creates the object if there is none."""
         write = Write()
         for key, value in rows.items():
             write.set_omap(key, value)
         self.apply(name, write)
 
     def remove_omap(self, name: str, *keys: str) -> None:
-        """Removes keys in one atomic step."""
+        """Removes keys atomically."""
         write = Write()
         for key in keys:
             write.remove_omap(key)

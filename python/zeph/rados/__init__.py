@@ -1,4 +1,4 @@
-"""Names and behaviour of Ceph's module rados, for programs that were written for it.
+"""The API and behavior of Ceph's rados module, for programs that were written for it.
 
     import zeph.rados as rados
 
@@ -7,8 +7,8 @@
             ioctx.write_full("hello", b"Hello, Zeph!")
             print(ioctx.read("hello"))
 
-Files of Ceph are not needed: the cluster is found as the command line does. docs/use/python.md lists the differences from Ceph. New
-programs should use zeph.connect().
+Ceph's config files are not needed, because the cluster is found the same way as on the command line. docs/use/python.md
+lists the differences from Ceph. New programs should use zeph.connect().
 """
 from zeph.rados._cluster import Rados, Version
 from zeph.rados._completion import Completion

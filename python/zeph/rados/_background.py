@@ -47,7 +47,7 @@ class _Workers:
                     thread.start()
                     self._threads.add(thread)
                 except RuntimeError:
-                    if not self._threads:  # otherwise one of those will run the job
+                    if not self._threads:  # otherwise one of them will run the job
                         raise
             self._jobs.append(job)
 
@@ -70,7 +70,7 @@ class _Operation:
     completion: Completion
     work: Callable[[], Result]
     failed: tuple[Any, ...]
-    deadline: float | None  # on the monotonic clock; None: it may wait in the queue indefinitely
+    deadline: float | None  # on the monotonic clock; None if it may wait in the queue indefinitely
 
     def execute(self) -> Result:
         if self.deadline is not None and time.monotonic() >= self.deadline:
@@ -82,7 +82,7 @@ class Background:
     """The operations of a connection that have not completed."""
 
     def __init__(self) -> None:
-        self.timeout: float | None = None   # seconds that an operation may wait for its turn; None: no limit
+        self.timeout: float | None = None   # seconds that an operation may wait for its turn; None for no limit
         self._workers, self._callbacks = _Workers(_THREADS), _Workers(1)
         self._lock = threading.Condition()  # guards the fields below; notified when an operation completes
         self._queues: dict[Key, collections.deque[_Operation]] = {}     # the first of each is being executed

@@ -1,4 +1,4 @@
-"""Rados: a connection to a cluster, with the names of Ceph's module."""
+"""Rados: a connection to a cluster, with the API of Ceph's module."""
 from __future__ import annotations
 
 import copy
@@ -38,7 +38,7 @@ class Rados:
 
     rados_id, name: whose key to use: "bob", or "client.bob". Default: as the command line
     clustername:    NAME selects /etc/ceph/NAME.conf or ~/.ceph/NAME.conf, unless conffile names a file
-    conffile:       a cluster file of Zeph, or a ceph.conf that describes the cluster which the command line uses
+    conffile:       a Zeph cluster file, or a ceph.conf for the cluster that the command line uses
     conf:           options. docs/use/python.md lists them; any other is rejected
     """
 
@@ -69,7 +69,7 @@ class Rados:
         self.shutdown()
 
     def connect(self, timeout: float = 0) -> None:
-        """Connects to the cluster. The timeout limits each request that no option limits; 0: 30 seconds."""
+        """Connects to the cluster. The timeout applies to requests that no option limits; 0 means 30 seconds."""
         self.require_state("configuring")
         if timeout and not timeout > 0:
             raise invalid(f"timeout {timeout}: expected a positive number of seconds")
@@ -95,7 +95,7 @@ class Rados:
         connection.mon_timeout = self._config.timeout("rados_mon_op_timeout") or self._timeout
 
     def shutdown(self) -> None:
-        """Closes the connection, after the operations in the background have completed."""
+        """Closes the connection, after all asynchronous operations have completed."""
         self._background.flush()
         if self._cluster:
             self._cluster.close()
@@ -131,7 +131,7 @@ class Rados:
             self._set_timeouts()
 
     def conf_read_file(self, path: str | None = None) -> None:
-        """Reads a file, like conffile. None: the default one."""
+        """Reads a file, like conffile. None selects the default file."""
         with self._configuring() as config:
             config.read_file(path)
         self.conffile = path
@@ -165,7 +165,7 @@ class Rados:
             return str(self._connected().command("status")["fsid"])
 
     def get_cluster_stats(self) -> dict[str, int]:
-        """Returns the space of the cluster in KiB, and the number of objects."""
+        """Returns the cluster's space usage in KiB, and the number of objects."""
         with translated():
             use = self._connected().command("df")
         return {"kb": use["size_bytes"] // 1024, "kb_used": use["used_bytes"] // 1024, "kb_avail": use["avail_bytes"] // 1024,
@@ -177,12 +177,12 @@ class Rados:
         return 0
 
     def mon_command(self, cmd: str, inbuf: bytes = b"", timeout: float = 0, target: str | None = None) -> tuple[int, bytes, str]:
-        """Sends a command to the monitors: JSON with its name in "prefix". Returns a number, JSON, and text for people.
+        """Sends the monitors a JSON command, named by its "prefix". Returns a status, JSON output and a message.
 
-        The number is 0, or the negative number of an error. Commands, arguments and answers are those of Zeph.
+        The status is 0 or a negative errno. Commands, arguments and replies are Zeph's.
 
-        timeout: in seconds; 0: rados_mon_op_timeout
-        target:  the name of the monitor to ask; None: any
+        timeout: in seconds; 0 uses rados_mon_op_timeout
+        target:  the name of the monitor to ask; None for any
         """
         cluster = self._connected()
         try:
@@ -251,12 +251,12 @@ class Rados:
             self._connected().command("pool rm", name=pool_name, name2=pool_name, yes="true")
 
     def open_ioctx(self, ioctx_name: str) -> Ioctx:
-        """Returns the objects of a pool."""
+        """Returns an I/O context for a pool."""
         with translated():
             return Ioctx(self._connected(), self._connected().pool(ioctx_name), self._locks, self._background)
 
     def open_ioctx2(self, pool_id: int) -> Ioctx:
-        """Returns the objects of the pool with an id."""
+        """Returns an I/O context for the pool with an id."""
         name = self.pool_reverse_lookup(pool_id)
         if name is None:
             raise ObjectNotFound(f"there is no pool with id {pool_id}", errno.ENOENT)

@@ -51,25 +51,25 @@ class Completion:
         self._called.set()
 
     def is_complete(self) -> bool:
-        """Reports whether the operation has ended."""
+        """Reports whether the operation has completed."""
         return self._done.is_set()
 
     def wait_for_complete(self) -> None:
-        """Waits until the operation has ended."""
+        """Waits until the operation has completed."""
         self._done.wait()
 
     def wait_for_complete_and_cb(self) -> None:
-        """Waits until the operation has ended, and the program's functions have returned."""
+        """Waits until the operation has completed and its callbacks have returned."""
         self._called.wait()
 
-    # A write ends when it is on all disks. So it is complete and safe at the same time.
+    # A write completes only when it is on all disks, so it is complete and safe at the same time.
     is_safe, wait_for_safe, wait_for_safe_and_cb = is_complete, wait_for_complete, wait_for_complete_and_cb
 
     def get_return_value(self) -> int:
-        """Returns the number of bytes that were read, 0 for a write, or the negative number of an error."""
+        """Returns the number of bytes read, 0 for a write, or a negative errno."""
         return self._value
 
 
 def _report(error: BaseException) -> None:
-    """Reports an exception that no caller can catch, like one that ends a thread: by default with a traceback on stderr."""
+    """Reports an exception that no caller can catch the way threading does: by default, as a traceback on stderr."""
     threading.excepthook(threading.ExceptHookArgs((type(error), error, error.__traceback__, threading.current_thread())))

@@ -1,4 +1,4 @@
-"""Finds the cluster, the client and its key from what a program for Ceph provides: files, environment, arguments and options."""
+"""Finds the cluster, client and key from a Ceph program's files, environment, arguments and options."""
 from __future__ import annotations
 
 import dataclasses
@@ -36,12 +36,12 @@ class Target:
 
 
 class Config:
-    """The configuration of a Rados. As in Ceph, conf_set overrides arguments, then come the environment and files."""
+    """The configuration of a Rados. As in Ceph, precedence is conf_set, arguments, environment, then files."""
 
     def __init__(self, name: str | None, cluster_name: str | None) -> None:
         self._given_name, self._given_cluster = _client(name) if name else None, cluster_name
         self._name, self._cluster_name = self._given_name, cluster_name or "ceph"
-        self._conffile = ""                 # the cluster file that the program has named; empty: none
+        self._conffile = ""                 # the cluster file that the program named, if any
         self._default_conffile = ""         # the file that the environment names
         self._searches = False              # the program asked for Ceph's default files
         self._confs: dict[str, _options.Sections] = {}  # each ceph.conf that the program has named, by path
@@ -59,7 +59,7 @@ class Config:
             self.read_file(conffile)
 
     def read_file(self, path: str | None) -> None:
-        """Reads a cluster file or a ceph.conf. None: the default one."""
+        """Reads a cluster file or a ceph.conf. None selects the default file."""
         path = os.fspath(path or "")
         if not path or _is_absent_default(path):
             self._searches = True
@@ -124,7 +124,7 @@ class Config:
         return path, self._name, [values.get(option) for option in _options.IDENTITY]
 
     def _files(self) -> tuple[str, dict[str, _options.Sections]]:
-        """Returns the path of the cluster file (empty: the one of the command line), and each ceph.conf that applies."""
+        """Returns the cluster file's path (empty for the command line's default) and each ceph.conf that applies."""
         path = "" if self._conffile or self._confs else self._default_file()
         sections = _read(path) if path else None
         return ("", {path: sections}) if sections else (self._conffile or path, self._confs)
@@ -158,7 +158,7 @@ class Config:
         return {option: re.sub(r"\$\{\w+\}|\$[a-z]+", expand, value) for option, value in values.items()}
 
     def target(self) -> Target:
-        """Returns what to connect to. Raises an error if the configuration describes another cluster than the one that was found."""
+        """Returns what to connect to. Raises an error if the configuration describes a different cluster."""
         path, confs = self._files()
         values = self._values(confs)
         fsid, hosts = values.get("fsid"), values.get("mon_host")
@@ -177,7 +177,8 @@ class Config:
         return Target(file.path, self._name, self._keyring(values.get("keyring", "")), key and key.strip(), set(methods) == {"cephx"})
 
     def _keyring(self, value: str) -> str | None:
-        """Returns the first keyring of a list that exists. None: Zeph's default, because only Ceph's default paths are listed."""
+        """Returns the first listed keyring that exists, or None for Zeph's default if only Ceph's defaults are
+        listed."""
         paths = [value] if os.path.lexists(value) else _options.items(value)
         cluster, name = self._cluster_name, self._name or "client.admin"
         defaults = {f"{CEPH}/{file}" for file in (f"{cluster}.{name}.keyring", f"{cluster}.keyring", "keyring", "keyring.bin")}

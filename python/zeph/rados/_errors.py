@@ -1,4 +1,4 @@
-"""The exceptions of Ceph's module rados. Some have the names of built-in ones, as there."""
+"""The exceptions of Ceph's rados module. As in Ceph, some shadow built-in names."""
 from __future__ import annotations
 
 import errno as _errno
@@ -9,7 +9,7 @@ from zeph import errors
 
 
 class Error(Exception):
-    """Any error of this module."""
+    """Base class of this module's errors."""
 
     def __init__(self, message: str, errno: int | None = None) -> None:
         super().__init__(message)
@@ -24,7 +24,7 @@ class Error(Exception):
 
 
 class InvalidArgumentError(Error):
-    """An argument cannot be used."""
+    """An argument is invalid."""
 
 
 class RadosStateError(Error):
@@ -40,15 +40,15 @@ class ObjectStateError(Error):
 
 
 class LogicError(Error):
-    """An answer was not as expected."""
+    """A reply was not as expected."""
 
 
 class InProgress(Error):
-    """The operation has not ended."""
+    """The operation has not completed."""
 
 
 class IsConnected(Error):
-    """The cluster is connected already."""
+    """The cluster is already connected."""
 
 
 class OSError(Error):
@@ -84,7 +84,7 @@ class ObjectBusy(OSError):
 
 
 class IOError(OSError):
-    """The object is damaged."""
+    """The object is corrupt."""
 
 
 class NoSpace(OSError):
@@ -92,10 +92,10 @@ class NoSpace(OSError):
 
 
 class TimedOut(OSError):
-    """The time limit is over. A write may have happened."""
+    """The timeout expired. A write may have happened."""
 
 
-# For the first class that an error has: the exception and its number.
+# Maps Zeph's error classes to an exception and errno. The first matching class applies.
 _TRANSLATED: list[tuple[type[errors.Error], type[Error], int]] = [
     (errors.NotFound, ObjectNotFound, _errno.ENOENT),
     (errors.Exists, ObjectExists, _errno.EEXIST),
@@ -113,7 +113,7 @@ _TRANSLATED: list[tuple[type[errors.Error], type[Error], int]] = [
 
 
 def translate(error: errors.Error) -> Error:
-    """Returns the exception of this module for an error of Zeph."""
+    """Translates a Zeph error to this module's exception."""
     for kind, translated, number in _TRANSLATED:
         if isinstance(error, kind):
             return translated(str(error), number)
@@ -122,7 +122,7 @@ def translate(error: errors.Error) -> Error:
 
 @contextmanager
 def translated() -> Iterator[None]:
-    """Raises the exceptions of this module instead of those of Zeph."""
+    """Translates Zeph's errors to this module's exceptions."""
     try:
         yield
     except errors.Error as error:
@@ -135,12 +135,12 @@ def unsupported(what: str) -> OSError:
 
 
 def invalid(what: str) -> InvalidArgumentError:
-    """Returns the error for an argument that cannot be used."""
+    """Returns the error for an invalid argument."""
     return InvalidArgumentError(what, _errno.EINVAL)
 
 
 def refusal(kind: str, name: str, missing: Mapping[str, str]) -> Callable[..., NoReturn]:
-    """Returns a function that raises an error, for one that Ceph has and Zeph cannot offer. missing says what Zeph lacks for it."""
+    """Returns a stub that raises an error, for a Ceph function that Zeph cannot offer. missing gives the reason."""
     if name not in missing:
         raise AttributeError(f"'{kind}' object has no attribute '{name}'")
 

@@ -1,4 +1,4 @@
-"""Ioctx: the objects of a pool, with the names of Ceph's module."""
+"""Ioctx: the objects of a pool, with the API of Ceph's module."""
 from __future__ import annotations
 
 import errno
@@ -35,7 +35,7 @@ class Ioctx:
         self.close()
 
     def close(self) -> None:
-        """Ends the use of the pool, after all operations in the background."""
+        """Closes the I/O context, after all asynchronous operations have completed."""
         self._background.flush(self)
         self.state = "closed"
 
@@ -147,7 +147,7 @@ class Ioctx:
                 yield Object(self, info.name, nspace=pool.namespace)
 
     def get_stats(self) -> dict[str, int]:
-        """Returns the use of the pool."""
+        """Returns the pool's usage statistics."""
         pool = self._open()
         with translated():
             use = next((use for use in self._cluster.command("df")["pools"] if use["id"] == pool.id), None)
@@ -206,7 +206,7 @@ class Ioctx:
         read_op.release()
 
     def set_omap(self, write_op: WriteOp, keys: Sequence[str], values: Sequence[bytes | str]) -> None:
-        """Adds the setting of keys in the omap."""
+        """Adds a step that sets omap keys."""
         if len(keys) != len(values):
             raise OSError(f"there are {len(keys)} keys and {len(values)} values", errno.EINVAL)
         write = Write()
@@ -215,14 +215,14 @@ class Ioctx:
         write_op._add(write if write else write.create(), Missing.CREATE)
 
     def remove_omap_keys(self, write_op: WriteOp, keys: Sequence[str]) -> None:
-        """Adds the removal of keys from the omap."""
+        """Adds a step that removes omap keys."""
         write = Write()
         for key in keys:
             write.remove_omap(key)
         write_op._add(write if write else write.exists(), Missing.FAIL)
 
     def clear_omap(self, write_op: WriteOp) -> None:
-        """Adds the removal of all keys from the omap."""
+        """Adds a step that removes all omap keys."""
         write_op._add(Write().clear_omap(), Missing.FAIL)
 
     def _submit(self, write_op: WriteOp, oid: str, mtime: int, flags: int) -> Callable[[Pool], Version | None]:
@@ -233,11 +233,11 @@ class Ioctx:
         return write_op._submit(self._open(), oid)
 
     def operate_write_op(self, write_op: WriteOp, oid: str, mtime: int = 0, flags: int = 0) -> None:
-        """Executes all writes, or none."""
+        """Executes the writes atomically."""
         self._execute(oid, self._submit(write_op, oid, mtime, flags))
 
     def get_omap_vals(self, read_op: ReadOp, start_after: str, filter_prefix: str, max_return: int) -> tuple[Rows, int]:
-        """Adds a read of at most max_return keys and values after a key; negative: all."""
+        """Adds a read of at most max_return keys and values after a key; a negative limit means all."""
         after, prefix = start_after or "", filter_prefix or ""
         check_text(start_after=after, filter_prefix=prefix)
         return read_op.add(lambda pool, name: omap_page(pool, name, after, prefix, max_return))
@@ -249,7 +249,7 @@ class Ioctx:
         return read_op.add(lambda pool, name: ((key, None) for key, _ in omap_page(pool, name, after, "", max_return)))
 
     def get_omap_vals_by_keys(self, read_op: ReadOp, keys: Sequence[str]) -> tuple[Rows, int]:
-        """Adds a read of the values of some keys, in the order of the keys. Those that do not exist are left out."""
+        """Adds a read of the given keys' values, in key order. Missing keys are omitted."""
         wanted = sorted(set(keys))
         for key in wanted:
             check_text(key=key)
@@ -263,15 +263,16 @@ class Ioctx:
     # Locks
 
     def lock_exclusive(self, key: str, name: str, cookie: str, desc: str = "", duration: int | None = None, flags: int = 0) -> None:
-        """Takes a lock that no other program has. Raises ObjectBusy if one does. It ends after a duration in seconds."""
+        """Takes an exclusive lock, which expires after duration seconds. Raises ObjectBusy if another client holds
+        it."""
         self._execute(key, lambda pool: self._locks.take(pool, key, name, cookie, None, desc, duration, flags))
 
     def lock_shared(self, key: str, name: str, cookie: str, tag: str, desc: str = "", duration: int | None = None, flags: int = 0) -> None:
-        """Takes a lock that programs with the same tag may share."""
+        """Takes a lock that clients with the same tag may share."""
         self._execute(key, lambda pool: self._locks.take(pool, key, name, cookie, tag, desc, duration, flags))
 
     def unlock(self, key: str, name: str, cookie: str) -> None:
-        """Gives a lock back."""
+        """Releases a lock."""
         self._execute(key, lambda pool: self._locks.release(pool, key, name, cookie))
 
     # The pool's application, such as rbd
@@ -290,7 +291,8 @@ class Ioctx:
             [pool] = self._cluster.command("pool get", name=self.name)["pools"]
         return [pool["application"]] if pool.get("application") else []
 
-    # Operations in the background. The call checks and fixes the arguments, the namespace and the order on the object.
+    # Asynchronous operations. The arguments, the namespace and the order on the object are fixed at the time of the
+    # call.
 
     def _start(self, name: str, work: Callable[[Pool], Result], completion: Completion, failed: tuple[None, ...] = ()) -> Completion:
         check_text(object_name=name)
@@ -396,13 +398,13 @@ class Object:
         self.offset = position
 
     def read(self, length: int = 1024 * 1024) -> bytes:
-        """Reads from the position on."""
+        """Reads from the current position."""
         data = self._here().read(self.key, length, self.offset)
         self.offset += len(data)
         return data
 
     def write(self, string_to_write: bytes) -> int:
-        """Writes at the position."""
+        """Writes at the current position."""
         result = self._here().write(self.key, string_to_write, self.offset)
         self.offset += len(string_to_write)
         return result

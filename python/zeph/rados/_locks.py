@@ -1,7 +1,7 @@
-"""Locks of objects, which programs take to agree who may change something.
+"""Advisory object locks, which clients use to agree on who may change something.
 
-A lock NAME is the attribute lock.NAME of its object, as JSON. Each change compares the object's version, so two programs cannot take a
-lock at the same time. A lock does not keep others from writing the object, as in Ceph.
+A lock NAME is stored as JSON in the object's attribute lock.NAME. Each change is conditional on the object's version,
+so two clients cannot take a lock at the same time. As in Ceph, a lock does not prevent others from writing the object.
 """
 from __future__ import annotations
 
@@ -20,14 +20,14 @@ LOCK_FLAG_MUST_RENEW = 2    # the caller must still hold it
 
 
 class Locks:
-    """The locks that one program takes. It is known by its connection."""
+    """The locks of one client, which is identified by its connection."""
 
     def __init__(self) -> None:
         self._program = secrets.token_hex(8)
 
     def take(self, pool: Pool, key: str, name: str, cookie: str, tag: str | None, description: str, duration: float | None,
              flags: int) -> Version:
-        """Takes a lock, or raises ObjectBusy. tag None: an exclusive one. Otherwise programs with the same tag share it."""
+        """Takes a lock or raises ObjectBusy. It is exclusive if tag is None, and otherwise shared by equal tags."""
         if flags not in (0, LOCK_FLAG_RENEW, LOCK_FLAG_MUST_RENEW):
             raise invalid(f"lock {name} of {key}: flags {flags}: expected 0, 1 (may renew) or 2 (must renew)")
         if not name or duration is not None and not duration >= 0:
@@ -50,7 +50,7 @@ class Locks:
         return self._change(pool, key, name, add)
 
     def release(self, pool: Pool, key: str, name: str, cookie: str) -> Version:
-        """Gives a lock back."""
+        """Releases a lock."""
         me = f"{self._program}.{cookie}"
 
         def remove(lock: dict[str, Any]) -> None:
@@ -62,7 +62,7 @@ class Locks:
 
     @staticmethod
     def _change(pool: Pool, key: str, name: str, change: Callable[[dict[str, Any]], None]) -> Version:
-        """Changes a lock. Repeats that when another program has changed the object meanwhile."""
+        """Updates a lock, retrying if another client changes the object concurrently."""
         attribute, retries = f"lock.{name}", Retries(pool._timeout)
         while True:
             try:

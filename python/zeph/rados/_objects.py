@@ -1,4 +1,4 @@
-"""Partial writes to objects of any size, for both the synchronous calls and those in the background."""
+"""Partial writes to objects of any size, for both synchronous and asynchronous calls."""
 from __future__ import annotations
 
 import time
@@ -7,7 +7,7 @@ from typing import Callable
 from zeph import Error, Info, NoPool, NotFound, Pool, Striped, Version
 from zeph._retry import Retries
 
-_LONGEST = 16_000_000   # bytes of an object in one request
+_LONGEST = 16_000_000   # maximum object bytes in one request
 
 
 def write(pool: Pool, name: str, data: bytes, offset: int) -> Version:

@@ -1,4 +1,4 @@
-"""Lists of operations on one object: of writes, and of reads of its omap."""
+"""Compound operations on one object: writes, and omap reads."""
 from __future__ import annotations
 
 import dataclasses
@@ -21,13 +21,13 @@ _COUNTER_BITS = 40
 
 
 def number_of(version: Version) -> int:
-    """Returns a version as one number, as Ceph has it."""
+    """Returns a version as a single number, as in Ceph."""
     epoch, counter = version
     return epoch << _COUNTER_BITS | counter
 
 
 class _Operation:
-    """What both kinds have: a program may create and release them, or use them in a with statement.
+    """Base of both operation types. A program may create and release one, or use it in a with statement.
 
     As in librados, executing an operation consumes its steps: a step that is added afterwards starts a new list.
     """
@@ -40,7 +40,7 @@ class _Operation:
         return self
 
     def release(self) -> None:
-        """Ends the list of steps."""
+        """Releases the list of steps."""
         self._consumed = True
 
     def set_flags(self, flags: int = 0) -> None:
@@ -66,13 +66,13 @@ class Missing(enum.Enum):
 class _Step:
     """One call on a WriteOp."""
 
-    write: Write            # empty: the removal of the object
+    write: Write            # empty for the removal of the object
     missing: Missing
     exclusive: bool = False
 
 
 class WriteOp(_Operation):
-    """Changes of one object, of which all or none are executed."""
+    """Changes to one object that are executed atomically."""
 
     def __init__(self, *_: object) -> None:
         super().__init__()
@@ -120,7 +120,7 @@ class WriteOp(_Operation):
         elif ops == [Op.REMOVE_XATTR]:  # setting the attribute first makes its removal succeed
             name = last.write._steps[0].name
             self._add(Write().set_xattr(name, b"").remove_xattr(name), Missing.SKIP)
-        elif ops in ([Op.EXISTS], [Op.IS_VERSION]):  # a condition that may fail is none
+        elif ops in ([Op.EXISTS], [Op.IS_VERSION]):  # a condition that is allowed to fail is a no-op
             self._add(Write().exists(), Missing.SKIP)
         else:
             self._add(last.write, Missing.SKIP if last.missing is Missing.FAIL else last.missing)
@@ -224,14 +224,14 @@ def _execute(pool: Pool, name: str, steps: list[_Step]) -> Version | None:
 
 
 class Rows:
-    """The rows of an omap, which exist after operate_read_op. Ceph calls this an OmapIterator."""
+    """Omap entries, available after operate_read_op. Ceph calls this an OmapIterator."""
 
     def __init__(self, read: Callable[[Pool, str], Iterable[tuple[str, bytes | None]]]) -> None:
         self._read = read
         self._rows: Iterator[tuple[str, bytes | None]] = iter(())
 
     def fill(self, pool: Pool, name: str) -> None:
-        """Reads the rows."""
+        """Reads the entries."""
         self._rows = iter(list(self._read(pool, name)))
 
     def __iter__(self) -> Rows:
@@ -283,7 +283,7 @@ def omap_page(pool: Pool, name: str, after: str, prefix: str, most: int) -> Iter
 
 
 def omap_values(pool: Pool, name: str, keys: Iterable[str]) -> Iterator[tuple[str, bytes]]:
-    """Returns the entries of those keys that exist."""
+    """Returns the entries of the given keys that exist."""
     for key in keys:
         try:
             yield key, pool.get_omap(name, key)

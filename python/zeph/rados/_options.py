@@ -1,4 +1,4 @@
-"""The options of librados: which ones Zeph honors, which ones cannot change a result, and how ceph.conf writes them."""
+"""The options of librados: which ones Zeph honors, which cannot affect a result, and their ceph.conf syntax."""
 from __future__ import annotations
 
 import errno
@@ -10,7 +10,7 @@ TIMEOUTS = ("rados_osd_op_timeout", "rados_mon_op_timeout", "client_mount_timeou
 IDENTITY = ("keyring", "key", "keyfile", "fsid", "mon_host", "auth_client_required", "auth_supported")
 HONORED = IDENTITY + TIMEOUTS
 
-# Options for the logs and the tuning of librados, and for libraries on top of it.
+# Options for librados logging and tuning, and for libraries on top of it.
 _WITHOUT_EFFECT = re.compile(r"(debug|log|err_to|ms_tcp|objecter_inflight|rbd|rgw)_\w+|admin_socket|crash_dir|run_dir")
 # A ceph.conf is shared with daemons and CephFS clients, whose options librados does not use either.
 _OF_OTHERS = re.compile(r"(osd|mon|mds|mgr|bluestore|bluefs|filestore|journal|fuse|client)_\w+|(public|cluster)_(network|addr)"
@@ -36,7 +36,7 @@ def is_known(option: str) -> bool:
 
 
 def check(option: str, value: str, file: str = "") -> None:
-    """Rejects an option that would be ignored, and a value that is invalid. file is where it is from, if from a ceph.conf."""
+    """Rejects an invalid value, or an option that would be ignored. file names the ceph.conf that it came from."""
     if not is_known(option) and not (file and _OF_OTHERS.fullmatch(option)):
         raise ObjectNotFound(f"{file and file + ': '}option {option} is unknown, or Zeph does not support it (it has {', '.join(HONORED)})",
                              errno.ENOENT)
