@@ -66,7 +66,7 @@ def _write(file: BinaryIO, data: bytes | memoryview) -> None:
     rest = memoryview(data)
     while rest:
         n = file.write(rest)
-        if n is None and isinstance(file, io.RawIOBase):  # nothing was written; other file types return None after writing everything
+        if n is None and isinstance(file, io.RawIOBase):  # wrote nothing; from other objects, None means all
             raise BlockingIOError("the file cannot take data now: it must not be in non-blocking mode")
         rest = rest[len(rest) if n is None else n:]
 
