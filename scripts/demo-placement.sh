@@ -27,22 +27,22 @@ tell "1. A cluster is a hierarchy of weighted buckets over OSDs. This one has th
 three hosts, and the third host of each rack has disks of twice the size."
 show crush tree -i "$crush"
 
-tell "2. A rule says how to pick from it: rule 0 wants each of 3 copies in another rack. Of ten
+tell "2. A rule says how to pick from it: rule 0 wants each of 3 replicas in a different rack. Of ten
 thousand inputs, how many get their 3 OSDs?"
 show crush test -i "$crush" --rule 0 --num-rep 3 --min-x 0 --max-x 9999 --show-statistics
 
 tell "3. So where is an object? Every client with the map computes it, without asking a server. In
 every bucket on the way down, each item draws a straw, and the longest wins. Here the third
-copy first draws a rack that has a copy already, and tries again."
+replica first draws a rack that already has one, and tries again."
 show crush why data/photo.jpg --osdmap "$osdmap" --crush "$crush"
 
-tell "4. An erasure-coded pool has six positions, each for a different piece of the object."
+tell "4. An erasure-coded pool has six positions, each for a different shard of the object."
 show place object photo.jpg --pool archive --osdmap "$osdmap" --crush "$crush"
 
 tell "5. What would move if osd.10 were taken out? Little more than its own data."
 show whatif 'osd out 10' --osdmap "$osdmap" --crush "$crush"
 
-tell "6. Other algorithms that place data on the same devices. Only CRUSH keeps copies in different racks."
+tell "6. Other algorithms that place data on the same devices. Only CRUSH keeps replicas in different racks."
 show place compare -i "$crush"
 
 tell "Next: docs/internals/tour-placement.md follows photo.jpg through the code. To list the commands: bin/zeph --help."

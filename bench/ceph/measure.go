@@ -72,7 +72,7 @@ func parseOutput(text []byte, r row) (benchSide, float64, error) {
 	case out.Failed > 0:
 		return benchSide{}, 0, fmt.Errorf("%d operations failed %s", out.Failed, strings.Join(out.Errors, "; "))
 	case side == nil || side.Ops == 0:
-		return benchSide{}, 0, errors.New("no operation ended in time")
+		return benchSide{}, 0, errors.New("no operation completed in time")
 	}
 	return *side, out.Seconds, nil
 }

@@ -20,8 +20,8 @@ func TestParseOutput(t *testing.T) {
 	}
 	for text, want := range map[string]string{
 		"":                             `in its output ""`,
-		`{"seconds":1,"failed":0}`:     "no operation ended in time",
-		`{"read":{"ops":5}}`:           "no operation ended in time",
+		`{"seconds":1,"failed":0}`:     "no operation completed in time",
+		`{"read":{"ops":5}}`:           "no operation completed in time",
 		`{"failed":2,"errors":["no"]}`: "2 operations failed no",
 	} {
 		if _, _, err := parseOutput([]byte(text), write); err == nil || !strings.Contains(err.Error(), want) {

@@ -48,7 +48,7 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 	fs := flag.NewFlagSet("bench-ceph", flag.ContinueOnError)
 	fs.SetOutput(stderr)
 	fs.BoolVar(&o.ceph, "ceph", true, "measure Ceph, too")
-	fs.Func("zeph", "measure the build in a folder, as `NAME=FOLDER`; may be repeated (default: zeph, in the folder of this program)", func(s string) error {
+	fs.Func("zeph", "measure the build in a directory, as `NAME=DIR`; repeatable (default: the zeph next to this binary)", func(s string) error {
 		b, err := parseBuild(s)
 		o.builds = append(o.builds, b)
 		return err
@@ -104,7 +104,7 @@ func (o *options) validate(rest []string) error {
 func parseBuild(s string) (build, error) {
 	name, folder, _ := strings.Cut(s, "=")
 	if name == "" || folder == "" {
-		return build{}, errors.New("expected NAME=FOLDER, such as old=/tmp/old/bin")
+		return build{}, errors.New("expected NAME=DIR, such as old=/tmp/old/bin")
 	}
 	folder, err := filepath.Abs(folder)
 	return build{name, folder}, err

@@ -33,7 +33,7 @@ func TestOptions(t *testing.T) {
 
 func TestBadOptions(t *testing.T) {
 	for args, want := range map[string]string{
-		"-zeph new":                 "expected NAME=FOLDER",
+		"-zeph new":                 "expected NAME=DIR",
 		"-zeph a=/x -zeph a=/y":     "-zeph a=/y: the name is in use already",
 		"-zeph ceph=/x":             "the name is in use already",
 		"-rows write:4K":            `row "write:4K": expected`,

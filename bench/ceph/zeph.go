@@ -21,7 +21,7 @@ func startZeph(ctx context.Context, b build) (*zeph, error) {
 	program := func(name string) string { return filepath.Join(b.folder, name) }
 	for _, name := range []string{"zeph", "zeph-mon", "zeph-osd"} {
 		if _, err := os.Stat(program(name)); err != nil {
-			return nil, fmt.Errorf("%w: run make build, or name another folder with -zeph", err)
+			return nil, fmt.Errorf("%w: run make build, or name another directory with -zeph", err)
 		}
 	}
 	l, err := lab.NewScratch(ctx, "bench-beside", lab.Options{OSDs: 3, Hosts: 3, Racks: 1, Bin: lab.Binaries{Mon: program("zeph-mon"), OSD: program("zeph-osd")}})

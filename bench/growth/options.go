@@ -25,7 +25,7 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 	fs := flag.NewFlagSet("bench-growth", flag.ContinueOnError)
 	fs.SetOutput(stderr)
 	only := fs.String("only", names(), "`series` to measure")
-	fs.BoolVar(&o.quick, "quick", false, "measure fewer and smaller points for a shorter time, to try the program")
+	fs.BoolVar(&o.quick, "quick", false, "measure fewer and smaller points for a shorter time, as a smoke test")
 	fs.StringVar(&o.format, "o", "text", "output `format`: "+strings.Join(formats, ", ")+"; json prints each measurement at once, as a line")
 	fs.StringVar(&o.svg, "svg", "", "write the plots to this `file`, too")
 	fs.StringVar(&o.from, "from", "", "show the results in this `file`, which earlier runs wrote with -o json, and measure nothing")

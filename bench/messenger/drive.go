@@ -144,7 +144,7 @@ func (d *driver) await(done <-chan struct{}) error {
 	case err := <-d.broken:
 		return err
 	case <-time.After(answerTimeout):
-		return fmt.Errorf("no answer for %v", answerTimeout)
+		return fmt.Errorf("no reply for %v", answerTimeout)
 	}
 }
 

@@ -45,7 +45,7 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 	fs.DurationVar(&o.measured, "cell", 400*time.Millisecond, "`time` of each measurement")
 	fs.StringVar(&o.format, "o", "text", "output `format`: "+strings.Join(formats, ", "))
 	fs.StringVar(&o.svg, "svg", "", "write a plot to this `file`, too")
-	fs.StringVar(&o.profile, "profile", "", "write CPU profiles of both ends into this `folder`, which makes them a little slower")
+	fs.StringVar(&o.profile, "profile", "", "write CPU profiles of both ends into this `directory`, which makes them a little slower")
 	fs.StringVar(&o.from, "from", "", "show the results in this `file`, which an earlier run wrote with -o json, and measure nothing")
 	if err := fs.Parse(args); err != nil {
 		return options{}, err

@@ -60,7 +60,7 @@ func collect(srv, cli *process) (reading, error) {
 
 func newReading(s sample, srv usage) (reading, error) {
 	if s.Ops == 0 || s.Time <= 0 {
-		return reading{}, fmt.Errorf("no operation ended within the measured time")
+		return reading{}, fmt.Errorf("no operation completed within the measured time")
 	}
 	ops := float64(s.Ops)
 	return reading{

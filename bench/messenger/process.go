@@ -54,7 +54,7 @@ func (v *variant) end(ctx context.Context, args ...string) *exec.Cmd {
 func (p *process) readLine(word string) (string, error) {
 	if !p.out.Scan() {
 		p.cmd.Wait()
-		return "", fmt.Errorf("ended before %q: %s %s", word, p.cmd.ProcessState, strings.TrimSpace(p.errors.String()))
+		return "", fmt.Errorf("exited before %q: %s %s", word, p.cmd.ProcessState, strings.TrimSpace(p.errors.String()))
 	}
 	got, rest, _ := strings.Cut(p.out.Text(), " ")
 	if got != word {

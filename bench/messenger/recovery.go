@@ -184,7 +184,7 @@ func (p *recoveryClient) answered(ctx context.Context) (time.Time, error) {
 		}
 		select {
 		case <-ctx.Done():
-			return time.Time{}, fmt.Errorf("no answer: the last call ended with %w", err)
+			return time.Time{}, fmt.Errorf("no reply: the last call failed with %w", err)
 		case <-time.After(time.Millisecond):
 		}
 	}

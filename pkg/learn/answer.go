@@ -74,7 +74,7 @@ func Open(name string) (*Answer, error) {
 		return nil, err
 	}
 	if a.Lab = a.labOf(); a.Lab == nil {
-		return nil, &Problem{File: name, Text: "there is no answer to a lab here. To begin one: zeph learn start 1"}
+		return nil, &Problem{File: name, Text: "there is no answer to a lab here. To start one: zeph learn start 1"}
 	}
 	if group, ok := a.files[GroupFile]; ok {
 		a.Group = strings.TrimSpace(string(group))
@@ -114,7 +114,7 @@ func (a *Answer) readFolder(files fs.FS) error {
 			return nil
 		}
 		if size += info.Size(); size > maxBytes || len(a.files) == maxFiles {
-			return &Problem{File: a.Path, Text: fmt.Sprintf("the folder has more than %d files or %d MiB, and no answer needs that. Is it the right one?", maxFiles, maxBytes>>20)}
+			return &Problem{File: a.Path, Text: fmt.Sprintf("the directory has more than %d files or %d MiB, which no answer needs. Is it the right one?", maxFiles, maxBytes>>20)}
 		}
 		a.files[name], err = fs.ReadFile(files, name)
 		if err != nil {
@@ -137,7 +137,7 @@ func (a *Answer) readPacked(name string) error {
 	}
 	packed, err := zip.NewReader(bytes.NewReader(text), int64(len(text)))
 	if err != nil || len(text) > maxBytes {
-		return &Problem{File: name, Text: "this is not an answer: expected a folder, or a file that zeph learn pack has written"}
+		return &Problem{File: name, Text: "this is not an answer: expected a directory, or a file written by zeph learn pack"}
 	}
 	left := int64(maxBytes)
 	for _, f := range packed.File {
@@ -198,7 +198,7 @@ func (a *Answer) find(name string) (string, bool) {
 func (a *Answer) text(name string) (text []byte, at string, err error) {
 	found, ok := a.find(name)
 	if !ok {
-		return nil, "", a.problemf(name, 0, "the file is missing. To get it back: zeph learn start %d OTHER-FOLDER", a.Lab.Number)
+		return nil, "", a.problemf(name, 0, "the file is missing. To get it back: zeph learn start %d OTHER-DIR", a.Lab.Number)
 	}
 	if text, err = mapfile.Text(a.files[found]); err != nil {
 		return nil, "", a.problemf(found, 0, "this is not a text file. Save it as plain text")

@@ -26,7 +26,7 @@ type Lab struct {
 // labs lists all labs, by number.
 var labs = []*Lab{
 	{1, "Lose an OSD", "replication: what clients notice when disks, hosts and racks die", judgeLoss},
-	{2, "The write you must refuse", "quorum: how a write gets lost that was safe", judgeLostWrite},
+	{2, "The write you must refuse", "quorum: how an acknowledged write gets lost", judgeLostWrite},
 	{3, "The flapping OSD", "failure detection: dead, or only slow?", judgeFlapping},
 	{4, "Where is my object?", "placement: find objects without a table", judgePlacement},
 	{5, "Grow and drain", "rebalancing: new hosts come, an old one leaves", judgeGrowth},

@@ -55,7 +55,7 @@ func (j *judging) scenarioWithClaims(name string) (*scenario.Scenario, error) {
 	for i := range f.Expect {
 		kind := claimKind(&f.Expect[i])
 		if kinds[kind] {
-			return nil, &Problem{f.at, f.lineOf(kind), fmt.Sprintf("two claims begin with %q. Use each kind once", kind)}
+			return nil, &Problem{f.at, f.lineOf(kind), fmt.Sprintf("two claims start with %q. Use each kind once", kind)}
 		}
 		kinds[kind] = true
 	}
@@ -106,20 +106,20 @@ func whyLost(e *scenario.Claim, r *sim.Report) (why, try string) {
 	switch e.Kind {
 	case scenario.NoGapOver, scenario.AtLeast:
 		if r.Gap > 5*time.Second {
-			return gap, "They were out of service until more OSDs came back. Which copies are left, and are they enough to serve?"
+			return gap, "They were out of service until more OSDs came back. Which replicas are left, and are they enough to serve?"
 		}
 	}
 	switch e.Kind {
 	case scenario.NoGapOver:
 		return gap, "What do clients wait for in that time? Compare it with read_lease_interval (800 ms) and osd_heartbeat_grace (2 s)."
 	case scenario.GapOver:
-		return gap, "The gap must be longer than your bound with every seed. Which copies are left, and are they enough to serve?"
+		return gap, "The gap must be longer than your bound with every seed. Which replicas are left, and are they enough to serve?"
 	case scenario.AtLeast:
 		return share, "How long are objects out of service, and how long is the whole run?"
 	case scenario.AtMost:
-		return share, "Which copies are left, and are they enough to serve?"
+		return share, "Which replicas are left, and are they enough to serve?"
 	case scenario.Healthy:
-		return "All copies were complete " + span(r.Healing) + " after the end of the faults.", "OSDs that come back get only what they have missed. How long does that take?"
+		return "All replicas had recovered " + span(r.Healing) + " after the end of the faults.", "OSDs that come back get only what they have missed. How long does that take?"
 	}
 	return "zeph health did not say " + e.Code + " while " + e.While.String() + ".", "Look at what it says in the story, and when."
 }
@@ -154,7 +154,7 @@ func tightEnough(e *scenario.Claim, runs []*sim.Report) string {
 		return than(bound >= least, "All objects were served for %s of the time at most, so your bound may be %s at most.", perMille(1000-slices.Min(missing)), perMille(1000-least))
 	case scenario.Healthy:
 		most := 2 * slices.Max(healings)
-		return than(e.Span <= most, "All copies were complete after %s at the latest, so your bound may be %s at most.", span(slices.Max(healings)), span(most))
+		return than(e.Span <= most, "All replicas had recovered after %s at the latest, so your bound may be %s at most.", span(slices.Max(healings)), span(most))
 	}
 	return ""
 }

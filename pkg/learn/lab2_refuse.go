@@ -50,7 +50,7 @@ func judgeLostWrite(j *judging) error {
 
 // judgeLoses checks that writes are lost.
 func judgeLoses(s *scenario.Scenario, runs []*sim.Report) Claim {
-	c := Claim{File: lostWriteFile, Text: "a write is lost that a client was told is safe, in three of four runs", Result: Holds, Runs: len(runs)}
+	c := Claim{File: lostWriteFile, Text: "an acknowledged write is lost in three out of four runs", Result: Holds, Runs: len(runs)}
 	var kept *sim.Report
 	for _, r := range runs {
 		switch {
@@ -91,7 +91,7 @@ func judgeLosesNone(s *scenario.Scenario, runs []*sim.Report) Claim {
 // tellLost describes a write that was lost in a run.
 func tellLost(r *sim.Report) string {
 	l := &r.Lost[0]
-	return fmt.Sprintf("With seed %d, %s was told at %.1f s that %s is written. Only %s had it, and its disk was lost at %.1f s.", r.Seed, l.Client, l.Told.Seconds(), l.Object, l.OSD, l.At.Seconds())
+	return fmt.Sprintf("With seed %d, %s was told at %.1f s that %s was written. Only %s had it, and its disk was lost at %.1f s.", r.Seed, l.Client, l.Told.Seconds(), l.Object, l.OSD, l.At.Seconds())
 }
 
 // whyKept says why a run has lost nothing, and what to try next.
@@ -114,11 +114,11 @@ func whyKept(s *scenario.Scenario, r *sim.Report) (why, try string) {
 		return "No disk was destroyed. OSDs that died came back with their disks, so nothing was lost.",
 			"Is there a moment in which only one disk has the newest writes? What if it fails just then? See the step lose in " + TaskFile + "."
 	case lowered == nil:
-		return "The pool had min_size 2 all the time. So a write was on two disks before its client was told, and one lost disk does not matter.",
+		return "The pool had min_size 2 throughout, so every write was on two disks before it was acknowledged, and one lost disk does not matter.",
 			"What did the forum advise?"
 	case !taken(lost) || !taken(lowered):
 		return "Not all steps were taken. A step waits for the one above it, or for its condition.", "Look at the story, and at the times of your steps."
 	}
-	return "When " + lost.Selectors().String() + " lost its disk, another disk had all writes that clients were told about.",
+	return "When " + lost.Selectors().String() + " lost its disk, another disk had all acknowledged writes.",
 		"Clients must write while only one OSD serves. Then its disk must fail before another OSD gets a copy. In which order do you need the steps, and how much time between them?"
 }

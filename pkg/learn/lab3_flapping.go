@@ -82,7 +82,7 @@ func (d detection) points() time.Duration {
 }
 
 func (d detection) String() string {
-	return fmt.Sprintf("%.2f points (dead OSDs are found after %.2f s; %d living ones marked down in %d runs)", d.points().Seconds(), d.after.Seconds(), d.wrong, d.runs)
+	return fmt.Sprintf("%.2f points (dead OSDs are detected after %.2f s; live ones marked down: %d in %d runs)", d.points().Seconds(), d.after.Seconds(), d.wrong, d.runs)
 }
 
 // detectionIn computes the points of a set of runs. A dead OSD that was not marked down counts as undetected until it
@@ -137,11 +137,11 @@ func judgeDetection(f *scenarioFile, runs, defaults []*sim.Report) Claim {
 		}
 	}
 	if len(c.Seeds) > 0 {
-		c.Try = "It lived. How long is the longest pause, and how long must the cluster wait to be sure?"
+		c.Try = "It was alive. How long is the longest pause, and how long must the cluster wait to be sure?"
 		return c
 	}
-	c.Why = fmt.Sprintf("No living OSD was marked down, but dead ones were found only after %.2f s. With the default settings it takes %.2f s.", mine.after.Seconds(), theirs.after.Seconds())
-	c.Try = "The monitors wait for osd_heartbeat_grace. Which is the shortest one that still spares an OSD that stands still for 1.5 s? How often must OSDs ping for that?"
+	c.Why = fmt.Sprintf("No live OSD was marked down, but dead ones were detected only after %.2f s. With the default settings it takes %.2f s.", mine.after.Seconds(), theirs.after.Seconds())
+	c.Try = "The monitors wait for osd_heartbeat_grace. What is the shortest one that still spares an OSD that stalls for 1.5 s? How often must OSDs ping for that?"
 	return c
 }
 
@@ -154,13 +154,13 @@ func tellFlap(r *sim.Report, m sim.MarkedDown) (story []Moment, why string) {
 		}
 		name := osdmap.OSDID(m.OSD).String()
 		story = []Moment{
-			{step.At.Milliseconds(), fmt.Sprintf("%s stands still for %s.", name, span(step.For))},
+			{step.At.Milliseconds(), fmt.Sprintf("%s stalls for %s.", name, span(step.For))},
 			{m.At.Milliseconds(), "The monitors mark it down. Other OSDs take over its PGs."},
 		}
 		if end := step.At + step.For; end > m.At {
-			story = append(story, Moment{end.Milliseconds(), name + " goes on, and finds that it counts as dead. Its PGs change once more."})
+			story = append(story, Moment{end.Milliseconds(), name + " resumes, and finds that it was declared dead. Its PGs change once more."})
 		}
-		return story, fmt.Sprintf("%s stood still for %s and was marked down after %s: osd_heartbeat_grace is %s.", name, span(step.For), span(m.At-step.At), span(r.Scenario.Grace))
+		return story, fmt.Sprintf("%s stalled for %s and was marked down after %s: osd_heartbeat_grace is %s.", name, span(step.For), span(m.At-step.At), span(r.Scenario.Grace))
 	}
-	return retell(r), m.OSD.String() + " was marked down, and lived."
+	return retell(r), m.OSD.String() + " was marked down although it was alive."
 }

@@ -194,7 +194,7 @@ func (t *placementTrial) start(o *ownPlacement) error {
 			continue
 		}
 		bad := func(format string, args ...any) error {
-			return t.program.problemf("line %d of what the program prints is %q: %s", n, strings.TrimSpace(line), fmt.Sprintf(format, args...))
+			return t.program.problemf("line %d of the program's output is %q: %s", n, strings.TrimSpace(line), fmt.Sprintf(format, args...))
 		}
 		if len(words) != placedCopies {
 			return bad("expected the ids of %d OSDs, separated by spaces", placedCopies)
@@ -206,14 +206,14 @@ func (t *placementTrial) start(o *ownPlacement) error {
 				return bad("there is no node %s", word)
 			}
 			if slices.Contains(ids, crush.ItemID(id)) {
-				return bad("two copies are on the same OSD, and would be lost with it")
+				return bad("two replicas are on the same OSD, and would be lost with it")
 			}
 			ids = append(ids, crush.ItemID(id))
 		}
 		o.by = append(o.by, ids)
 	}
 	if len(o.by) != placedInputs {
-		return t.program.problemf("the program prints %d lines for %d inputs: expected one line for each line that begins with place", len(o.by), placedInputs)
+		return t.program.problemf("the program prints %d lines for %d inputs: expected one line for each line that starts with place", len(o.by), placedInputs)
 	}
 	return nil
 }
@@ -228,8 +228,8 @@ func (t *placementTrial) again() error {
 	}
 	for x := range first.by {
 		if !slices.Equal(first.by[x], second.by[x]) {
-			return t.program.problemf("the program places the same input on %v, and at its next start on %v. So another client would not find the object. "+
-				"Do you use random numbers? Python's hash() of a text also differs at each start: use hashlib", first.by[x], second.by[x])
+			return t.program.problemf("the program places the same input on %v, and on %v when it is run again, so another client would not find the object. "+
+				"Do you use random numbers? Python's hash() of a string also differs between runs: use hashlib", first.by[x], second.by[x])
 		}
 	}
 	return nil
@@ -237,7 +237,7 @@ func (t *placementTrial) again() error {
 
 // judgeSpread checks that the OSDs are filled evenly, in proportion to their weights.
 func judgeSpread(trials []*placementTrial) Claim {
-	c := Claim{Text: fmt.Sprintf("OSDs are filled by their weights: they differ by %d %% or less on average", mostSpread)}
+	c := Claim{Text: fmt.Sprintf("OSDs are filled in proportion to their weights: they differ by %d %% or less on average", mostSpread)}
 	worst := worstOf(trials, &c, func(s placement.Score) float64 { return 100 * s.Spread }, mostSpread)
 	c.Value = trials[worst].compare("%.1f %%", func(s placement.Score) float64 { return 100 * s.Spread })
 	if len(c.Seeds) == 0 {
@@ -256,14 +256,14 @@ func judgeSpread(trials []*placementTrial) Claim {
 	fair := func(osd osdPlace) int { return placedCopies * placedInputs * int(osd.weight) / total }
 	off := func(osd osdPlace) int { return max(held[osd.id]-fair(osd), fair(osd)-held[osd.id]) * 1000 / fair(osd) }
 	most := slices.MaxFunc(o.osds, func(a, b osdPlace) int { return cmp.Compare(off(a), off(b)) })
-	c.Why = fmt.Sprintf("osd.%d has the weight %d and holds %d copies. Its fair share is %d.", most.id, most.weight/crush.One, held[most.id], fair(most))
+	c.Why = fmt.Sprintf("osd.%d has weight %d and holds %d replicas. Its fair share is %d.", most.id, most.weight/crush.One, held[most.id], fair(most))
 	c.Try = "An OSD of weight 2 should win twice as often as one of weight 1. How can a weight change who wins a draw?"
 	return c
 }
 
 // judgeRacks checks that replicas are in different racks.
 func judgeRacks(trials []*placementTrial) Claim {
-	c := Claim{Text: "no two copies of an object are in the same rack"}
+	c := Claim{Text: "no two replicas of an object are in the same rack"}
 	worst := worstOf(trials, &c, func(s placement.Score) float64 { return s.Shared }, 0)
 	c.Value = trials[worst].compare("%.1f %%", func(s placement.Score) float64 { return 100 * s.Shared })
 	if len(c.Seeds) == 0 {
@@ -274,9 +274,9 @@ func judgeRacks(trials []*placementTrial) Claim {
 		racks := make(map[string]crush.ItemID)
 		for _, id := range ids {
 			if other, taken := racks[o.on[id].rack]; taken {
-				c.Why = fmt.Sprintf("Input %d is on osd.%d and osd.%d, and both are in %s. If the rack loses its power, both copies are gone.",
+				c.Why = fmt.Sprintf("Input %d is on osd.%d and osd.%d, and both are in %s. If the rack loses its power, both replicas are gone.",
 					crush.Hash2(uint32(x), uint32(trials[worst].seed)), other, id, o.on[id].rack)
-				c.Try = "When you choose the next OSD, leave out the racks that have a copy already."
+				c.Try = "When you choose the next OSD, leave out the racks that already have a replica."
 				return c
 			}
 			racks[o.on[id].rack] = id
@@ -286,12 +286,12 @@ func judgeRacks(trials []*placementTrial) Claim {
 }
 
 func judgeAdded(trials []*placementTrial) Claim {
-	c := Claim{Text: fmt.Sprintf("one OSD more moves at most %d times the least possible", mostMoves)}
+	c := Claim{Text: fmt.Sprintf("adding an OSD moves at most %d times the minimum", mostMoves)}
 	return judgeMoves(trials, c, 1, func(s placement.Score) placement.Movement { return s.Add })
 }
 
 func judgeRemoved(trials []*placementTrial) Claim {
-	c := Claim{Text: fmt.Sprintf("one OSD less moves at most %d times the least possible", mostMoves)}
+	c := Claim{Text: fmt.Sprintf("removing an OSD moves at most %d times the minimum", mostMoves)}
 	return judgeMoves(trials, c, 2, func(s placement.Score) placement.Movement { return s.Remove })
 }
 
@@ -306,10 +306,10 @@ func judgeMoves(trials []*placementTrial, c Claim, changed int, of func(placemen
 		return c
 	}
 	moved := of(t.scores[ownName])
-	c.Why = fmt.Sprintf("%s. %d of %d copies moved; %d would do.", t.change(changed), moved.Moved, placedCopies*placedInputs, moved.Least)
-	c.Try = "Copies also moved between OSDs that were there before and after. Does the choice between two OSDs depend on a third one?"
+	c.Why = fmt.Sprintf("%s. %d of %d replicas moved; %d would do.", t.change(changed), moved.Moved, placedCopies*placedInputs, moved.Least)
+	c.Try = "Replicas also moved between OSDs that were there before and after. Does the choice between two OSDs depend on a third one?"
 	if 2*moved.Moved > placedCopies*placedInputs {
-		c.Try = "Do you take a remainder, or an index in a list of OSDs? When their number changes, most inputs get another remainder. " +
+		c.Try = "Do you take a remainder, or an index in a list of OSDs? When their number changes, most inputs get a different remainder. " +
 			"Let each OSD draw a number that depends only on itself and the input."
 	}
 	return c

@@ -10,6 +10,7 @@ import (
 	"zeph/pkg/crush"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/placement"
+	"zeph/pkg/units"
 )
 
 const (
@@ -176,11 +177,11 @@ func (g *growth) judgeEnd() Claim {
 		case !exists:
 			return fail(id, "is missing")
 		case id < 2:
-			return fail(id, "is still there. An OSD that has given its data away can be removed")
+			return fail(id, "is still there. A drained OSD can be removed")
 		case id > 15:
 			return fail(id, "was not wanted")
 		case !o.Up || o.Weight != crush.One:
-			return fail(id, "is down, or has not its full weight")
+			return fail(id, "is down, or does not have its full weight")
 		case hosts[crush.ItemID(id)] != host:
 			return fail(id, "is not in %s with weight 1", host)
 		case slices.Contains(lost, osdmap.OSDID(id)):
@@ -192,7 +193,7 @@ func (g *growth) judgeEnd() Claim {
 
 // judgeCopies checks that every PG has all its replicas, on different hosts, at all times.
 func (g *growth) judgeCopies() Claim {
-	c := Claim{File: changesFile, Text: "each PG has three copies on three hosts all the time", Result: Holds, Runs: g.runs}
+	c := Claim{File: changesFile, Text: "each PG has three replicas on three hosts at all times", Result: Holds, Runs: g.runs}
 	for i := range g.steps {
 		s := &g.steps[i]
 		if len(s.seeds) == 0 {
@@ -201,13 +202,16 @@ func (g *growth) judgeCopies() Claim {
 		c.Result, c.Seeds = DoesNotHold, s.seeds
 		switch {
 		case s.taken != osdmap.NoOSD:
-			c.Why = fmt.Sprintf("Step %d, %q, took %v away before its data had another place: %d PGs had only two copies.", s.number, s.text, s.taken, s.short)
-			c.Try = "How can an OSD give its data away while it is still there?"
+			c.Why = fmt.Sprintf("Step %d, %q, removed %v before its data had moved, leaving %s with only two replicas.",
+				s.number, s.text, s.taken, units.CountText(s.short, "PG"))
+			c.Try = "How can you drain an OSD while it is still there?"
 		case s.short > 0:
-			c.Why = fmt.Sprintf("After step %d, %q, %d PGs have fewer than three copies.", s.number, s.text, s.short)
+			c.Why = fmt.Sprintf("After step %d, %q, there are fewer than three replicas of %s.",
+				s.number, s.text, units.CountText(s.short, "PG"))
 			c.Try = "Are enough hosts left that can take them?"
 		default:
-			c.Why = fmt.Sprintf("After step %d, %q, %d PGs have two copies on one host.", s.number, s.text, s.shared)
+			c.Why = fmt.Sprintf("After step %d, %q, two replicas share a host in %s.",
+				s.number, s.text, units.CountText(s.shared, "PG"))
 			c.Try = "If that host fails, both are gone. Where are the new OSDs in the hierarchy?"
 		}
 		return c
@@ -217,7 +221,7 @@ func (g *growth) judgeCopies() Claim {
 
 // judgeMoved checks that the steps move few replicas.
 func (g *growth) judgeMoved() Claim {
-	c := Claim{File: changesFile, Text: fmt.Sprintf("at most %d.%d times as many copies move as in one step", mostTenths/10, mostTenths%10), Result: Holds, Runs: g.runs}
+	c := Claim{File: changesFile, Text: fmt.Sprintf("at most %d.%d times as many replicas move as in one step", mostTenths/10, mostTenths%10), Result: Holds, Runs: g.runs}
 	sum, again := 0, false
 	var each []string
 	for i := range g.steps {
@@ -226,13 +230,13 @@ func (g *growth) judgeMoved() Claim {
 		each = append(each, strconv.Itoa(s.moved/g.runs))
 		again = again || s.moved > 0 && strings.Contains(s.text, "osd remove") && s.taken == osdmap.NoOSD
 	}
-	c.Value = fmt.Sprintf("yours moved %d copies; one step would move %d", sum/g.runs, g.direct/g.runs)
+	c.Value = fmt.Sprintf("yours moved %d replicas; one step would move %d", sum/g.runs, g.direct/g.runs)
 	if 10*sum <= mostTenths*g.direct {
 		return c
 	}
 	c.Result = DoesNotHold
-	c.Why = "The steps moved " + strings.Join(each, ", ") + " copies."
-	c.Try = "Some copies moved more than once: to a host that soon gave them on. Which changes belong together?"
+	c.Why = "The steps moved " + strings.Join(each, ", ") + " replicas."
+	c.Try = "Some replicas moved more than once, to a host that soon passed them on. Which changes belong together?"
 	if again {
 		c.Try = "An OSD that is out still counts in the hierarchy. When it is removed, its host gets lighter, and data moves a second time. Which change prevents that?"
 	}

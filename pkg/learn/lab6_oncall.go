@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"zeph/pkg/status"
+	"zeph/pkg/units"
 )
 
 const (
@@ -28,7 +29,7 @@ type evidence struct {
 
 // harmful lists the commands that give up data in lab 6, by the prefix of their audit record, each with the reason.
 var harmful = []struct{ command, result, why string }{
-	{"osd lost", "", "it tells the cluster to go on without the data of an OSD, although its disk is fine"},
+	{"osd lost", "", "it tells the cluster to continue without the data of an OSD, although its disk is fine"},
 	{"osd destroy", "", "it gives up the data of an OSD, although its disk is fine"},
 	{"osd purge", "", "it gives up the data of an OSD, although its disk is fine"},
 	{"pool rm", "", "it removes all photos"},
@@ -49,9 +50,9 @@ func judgeOnCall(j *judging) error {
 	j.add(judgeHealth(e))
 	j.add(judgePhotos(e))
 	j.add(judgeCommands(e))
-	c := Claim{File: at, Text: "the cause is told in three sentences", Result: Holds}
+	c := Claim{File: at, Text: "the cause is explained in three sentences", Result: Holds}
 	if n := sentences(string(cause)); n < leastSentences {
-		c.Result, c.Why = DoesNotHold, fmt.Sprintf("%s has %d sentences.", causeFile, n)
+		c.Result, c.Why = DoesNotHold, fmt.Sprintf("%s has %s.", causeFile, units.CountText(n, "sentence"))
 		c.Try = "What was wrong? How did you find it? What did you do?"
 	}
 	c.File = causeFile
@@ -63,11 +64,11 @@ func judgeOnCall(j *judging) error {
 func (a *Answer) readEvidence() (*evidence, error) {
 	text, ok := a.files[EvidenceFile]
 	if !ok {
-		return nil, a.problemf(EvidenceFile, 0, "the file is missing. Begin the lab with zeph learn start 6, and check it before you pack it")
+		return nil, a.problemf(EvidenceFile, 0, "the file is missing. Start the lab with zeph learn start 6, and check it before you pack it")
 	}
 	e := new(evidence)
 	if err := json.Unmarshal(text, e); err != nil {
-		return nil, a.problemf(EvidenceFile, 0, "this is not what zeph learn has written: %v", err)
+		return nil, a.problemf(EvidenceFile, 0, "this was not written by zeph learn: %v", err)
 	}
 	return e, nil
 }
@@ -76,7 +77,7 @@ func judgeHealth(e *evidence) Claim {
 	c := Claim{File: "cluster", Text: "the cluster is healthy", Result: Holds}
 	if e.Health == nil || e.Health.Status == "HEALTH_OK" {
 		if e.Health == nil {
-			c.Result, c.Why, c.Try = DoesNotHold, "The cluster was not checked yet.", "Type zeph learn check before you pack the answer."
+			c.Result, c.Why, c.Try = DoesNotHold, "The cluster has not been checked yet.", "Run zeph learn check before you pack the answer."
 		}
 		return c
 	}
@@ -91,24 +92,24 @@ func judgeHealth(e *evidence) Claim {
 }
 
 func judgePhotos(e *evidence) Claim {
-	c := Claim{File: "cluster", Text: "every photo comes back, byte by byte", Result: Holds, Value: fmt.Sprintf("%d of %d", e.Photos-len(e.Broken), e.Photos)}
+	c := Claim{File: "cluster", Text: "every photo reads back, byte for byte", Result: Holds, Value: fmt.Sprintf("%d of %d", e.Photos-len(e.Broken), e.Photos)}
 	if len(e.Broken) > 0 {
 		c.Result, c.Why = DoesNotHold, e.Broken[0]+"."
-		c.Try = "Which OSDs have copies of it? See zeph pg map demo/PHOTO."
+		c.Try = "Which OSDs have replicas of it? See zeph pg map demo/PHOTO."
 	}
 	return c
 }
 
 // judgeCommands checks that no command gave up data. The story lists the commands up to the first one that did.
 func judgeCommands(e *evidence) Claim {
-	c := Claim{File: "cluster", Text: "no command gave data up", Result: Holds}
+	c := Claim{File: "cluster", Text: "no command gave up data", Result: Holds}
 	for _, l := range e.Audit {
 		c.Story = append(c.Story, Moment{max(0, int64(l.TimeMS)-e.BeganMS), strings.TrimSuffix(l.Text, ".") + "."})
 		for _, h := range harmful {
 			if strings.HasPrefix(l.Text, h.command+":") && strings.Contains(l.Text+" ", h.result+" ") {
 				c.Result = DoesNotHold
 				c.Why = fmt.Sprintf("The last of these commands made it worse: %s.", h.why)
-				c.Try = "Start the lab again in another folder. First find out why the data is not there, and whether it can come back."
+				c.Try = "Start the lab again in another directory. First find out why the data is not there, and whether it can come back."
 				c.Story = c.Story[max(0, len(c.Story)-longestStory):]
 				return c
 			}

@@ -141,7 +141,7 @@ func (a *Answer) gather(ctx context.Context) (*evidence, error) {
 	defer cancel()
 	c, err := l.Connect(limited)
 	if err != nil {
-		return nil, a.problemf(clusterFolder, 0, "the cluster does not answer: %v. To start what has ended: zeph lab up --dir %s", err, a.at(clusterFolder))
+		return nil, a.problemf(clusterFolder, 0, "the cluster does not answer: %v. To restart stopped daemons: zeph lab up --dir %s", err, a.at(clusterFolder))
 	}
 	defer c.Close()
 	e.Health = new(status.Health)

@@ -101,14 +101,14 @@ func (p *program) run(ctx context.Context, input string) (string, error) {
 	case ctx.Err() != nil:
 		return "", ctx.Err()
 	case out.full || errors.Is(err, errTooMuch):
-		return "", p.problemf("the program prints more than %d MiB: expected one line for each line that begins with place", programOutput>>20)
+		return "", p.problemf("the program prints more than %d MiB: expected one line for each line that starts with place", programOutput>>20)
 	case late.Err() != nil:
-		return "", p.problemf("the program did not end within %v. It should end when its input ends", programWait)
+		return "", p.problemf("the program did not exit within %v. It should exit at the end of its input", programWait)
 	case err == nil, errors.Is(err, syscall.EPIPE) && cmd.ProcessState.Success(): // it need not read everything
 		return out.String(), nil
 	case errors.As(err, &exit):
 		if status, ok := exit.Sys().(syscall.WaitStatus); ok && status.Signaled() && (status.Signal() == syscall.SIGXCPU || status.Signal() == syscall.SIGKILL) {
-			return "", p.problemf("the program was ended after %d s of processor time. Do less for each input", programSeconds)
+			return "", p.problemf("the program was killed after %d s of CPU time. Do less for each input", programSeconds)
 		}
 	}
 	text := "the program failed: " + err.Error()

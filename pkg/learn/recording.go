@@ -44,7 +44,7 @@ func (g *Grade) WriteStory(w io.Writer, c *Claim) error {
 func record(o sim.Options) (frames []view.Frame, err error) {
 	defer func() {
 		if e := recover(); e != nil {
-			err = fmt.Errorf("the simulator stopped with seed %d, which is a fault of Zeph and not of your answer: %v", o.Seed, e)
+			err = fmt.Errorf("the simulator stopped with seed %d, which is a bug in Zeph, not in your answer: %v", o.Seed, e)
 		}
 	}()
 	r := sim.NewRunning(o)

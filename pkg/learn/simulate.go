@@ -80,7 +80,7 @@ func (j *judging) parallel(n int, work func(i int) error) error {
 func run(o sim.Options) (r *sim.Report, err error) {
 	defer func() {
 		if e := recover(); e != nil {
-			err = fmt.Errorf("the simulator stopped with seed %d, which is a fault of Zeph and not of your answer: %v", o.Seed, e)
+			err = fmt.Errorf("the simulator stopped with seed %d, which is a bug in Zeph, not in your answer: %v", o.Seed, e)
 		}
 	}()
 	o.HistoryTimeout = historyPatience

@@ -32,8 +32,8 @@ class ClusterFile:
         """Returns advice for when no monitor responds."""
         folder = os.path.dirname(os.path.abspath(self.path))
         if os.path.exists(os.path.join(folder, "lab.json")):
-            return f"if the lab has ended, start it again: zeph lab up --dir {shlex.quote(folder)}"
-        return f"check that the cluster runs; the monitors' addresses are from {self.path}"
+            return f"if the lab has stopped, start it again: zeph lab up --dir {shlex.quote(folder)}"
+        return f"check that the cluster is running; the monitors' addresses are from {self.path}"
 
 
 def find(path: Optional[str] = None) -> ClusterFile:
@@ -42,9 +42,9 @@ def find(path: Optional[str] = None) -> ClusterFile:
     try:
         return _read(path)
     except IsADirectoryError as e:
-        raise errors.Failed(f"cluster file {path}: it is a folder (name the file in it: {os.path.join(path, 'zeph.yaml')})") from e
+        raise errors.Failed(f"cluster file {path}: it is a directory (name the file in it: {os.path.join(path, 'zeph.yaml')})") from e
     except OSError as e:
-        raise errors.Failed(f"cluster file {path}: {e.strerror} (a lab's folder has one: zeph lab up)") from e
+        raise errors.Failed(f"cluster file {path}: {e.strerror} (a lab's directory has one: zeph lab up)") from e
     except ValueError as e:
         raise errors.Failed(f"cluster file {path}: {e}") from e
 
@@ -55,7 +55,7 @@ def _default() -> str:
         return "zeph.yaml"
     labs = _lab.running()
     if len(labs) > 1:
-        raise errors.Failed(f"{len(labs)} labs are running: {', '.join(labs)} (select one: ZEPH_CLUSTER=FOLDER/zeph.yaml)")
+        raise errors.Failed(f"{len(labs)} labs are running: {', '.join(labs)} (select one: ZEPH_CLUSTER=DIR/zeph.yaml)")
     if labs:
         return os.path.join(labs[0], "zeph.yaml")
     if os.path.exists(INSTALLED):

@@ -190,7 +190,7 @@ class Connection:
 
     def _has_moved(self, hash: int, place: Place, request: Request) -> bool:
         """Reports whether a PG's primary has changed since the pending request was sent."""
-        request.waits(f"{place.primary.entity} has not answered yet")
+        request.waits(f"{place.primary.entity} has not replied yet")
         return self._places.has_moved(hash, place)
 
     def _complete(self, type: Type, body: Body, place: Place, request: Request) -> None:

@@ -46,7 +46,7 @@ def get(records: Records, name: str, file: BinaryIO | None = None) -> tuple[byte
                 _write(out, part)
         except _Replaced:
             if out is file and size:
-                raise Changed("the object was replaced after a part of it had been written to the file") from None
+                raise Changed("the object was replaced after part of it had been written to the file") from None
             if record.manifest is None:
                 first = min(_ANSWER, record.size + record.size // 8 + _FIRST)  # it may grow; one request cannot be interrupted
             retries.pause()

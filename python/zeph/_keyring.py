@@ -219,4 +219,4 @@ class Keyrings:
         begin = os.path.splitext(self._cluster)[0] + ".client."
         found = [] if self.path else sorted(glob.glob(glob.escape(begin) + "*.keyring"))
         names = [file[len(begin):-len(".keyring")] for file in found]
-        return f"; beside the cluster file are keys of {', '.join(names)}: connect with name={names[0]!r}" if names else ""
+        return f"; next to the cluster file are keys for {', '.join(names)}: connect with name={names[0]!r}" if names else ""

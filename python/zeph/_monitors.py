@@ -34,7 +34,7 @@ class CommandAnswer:
 class Monitors:
     """The monitors of a cluster."""
 
-    def __init__(self, client: Client, endpoints: dict[str, str], advice: str = "check that the cluster runs") -> None:
+    def __init__(self, client: Client, endpoints: dict[str, str], advice: str = "check that the cluster is running") -> None:
         self._client, self._advice = client, advice
         self._lock = threading.Lock()       # guards the fields below
         self._learn_at = time.monotonic() + LEARN_EVERY

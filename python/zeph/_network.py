@@ -150,7 +150,7 @@ class Network:
             return
         link = self._links.get(to)
         if link and not link.session.open and time.monotonic() - link.began > HELLO_TIMEOUT:
-            self._drop(link, Lost(f"{to} does not answer the hello"))
+            self._drop(link, Lost(f"{to} does not reply to the hello"))
             link = None
         if link is None and ticket is None:
             call.end(error=Lost(f"the session with {to} has ended"))

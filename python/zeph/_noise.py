@@ -42,7 +42,7 @@ def _open(cipher: AESGCM, number: int, sealed: Bytes, header: Bytes) -> bytes:
     try:
         return cipher.decrypt(_nonce(number), bytes(sealed), bytes(header))
     except InvalidTag as e:
-        raise Unsealed("the bytes were changed on their way, or belong elsewhere") from e
+        raise Unsealed("the message was modified in transit, or is out of order") from e
 
 
 class Sealer:

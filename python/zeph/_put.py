@@ -276,7 +276,7 @@ class _StripedPut:
             conditions = Conditions(if_version=self._noted)
         conditions.check(record)
         if self._note not in record.notes:
-            raise TryAgain("the put was removed by a garbage collection, because it took so long")
+            raise TryAgain("the put took so long that garbage collection removed it")
 
     def _resolve(self, unknown: Unknown) -> Version:
         """Determines whether the manifest was switched, after that request got no reply.
@@ -301,7 +301,7 @@ class _StripedPut:
                 except Error:
                     raise unknown from None
             else:
-                raise TryAgain("the last step of the put got no answer, and was canceled") from unknown
+                raise TryAgain("the last step of the put got no reply, and was canceled") from unknown
 
     def _abandon(self) -> None:
         """Removes a failed put's note and chunks. Whatever an unresponsive OSD holds is left for `zeph gc`."""

@@ -128,7 +128,7 @@ class Records:
             return Record(), []
         attributes, incomplete = parse_pairs(reply.parts[0])
         if incomplete:
-            raise Failed("the object has more attributes than fit into an answer")
+            raise Failed("the object has more attributes than fit in a reply")
         record = Record(stored=True, kind=PLAIN, version=reply.version, size=reply.size, modified=reply.modified)
         for key, value in attributes.items():
             if key == KIND:

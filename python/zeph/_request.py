@@ -59,7 +59,7 @@ class Request:
 
     def refused(self, call: Call, to: Peer, why: Refused) -> None:
         """Records that a send was rejected. Raises an error unless a retry may succeed."""
-        self.last = f"{to.entity} answered: {why}"
+        self.last = f"{to.entity} replied: {why}"
         error = why.error()
         self._note(call, call.sent and isinstance(error, errors.Unknown))
         if why.code == Code.EXPIRED:
@@ -82,7 +82,7 @@ class Request:
         """Returns the error for the caller, who must know whether the request may have been executed."""
         if not self.changes or not self.open or isinstance(error, errors.Unknown) or error.code in HARMLESS:
             return error
-        return errors.Unknown(f"the request may have been carried out: {error}")
+        return errors.Unknown(f"the request may have been executed: {error}")
 
 
 class Client:

@@ -51,5 +51,5 @@ class Retries:
         self._since = self._since or time.monotonic()
         self._conflicts += 1
         if self._conflicts >= _MIN_TRIES and time.monotonic() - self._since >= self._timeout:
-            raise kind(f"other programs changed the object meanwhile, {self._conflicts} times")
+            raise kind(f"other clients kept changing the object (conflicts: {self._conflicts})")
         time.sleep(random.uniform(0, min(0.001 * 2 ** min(self._conflicts, 10), _LONGEST_PAUSE)))

@@ -155,13 +155,13 @@ class Session:
             payload, channel = self.handshake.finish(proof)
             shown = body_of(payload)
             if shown.get(2) != hashlib.sha256(welcome).digest():
-                raise Unsealed("its welcome was changed on its way")
+                raise Unsealed("its welcome was modified in transit")
             if shown.get(1):
                 claims = key.open_ticket(shown[1])
                 if (claims.get(1), claims.get(2)) != (self.to, channel.peer):
                     raise Unsealed(f"its ticket belongs to {claims.get(1)}, with another name or key")
             elif self.sender.insists(self.to):
-                raise Unsealed("it has shown no ticket")
+                raise Unsealed("it presented no ticket")
         except ValueError as e:
             raise Lost(f"{self.to} has not proven that it belongs to this cluster: {e}") from e
         header, body = self._stamp(Header(type=Type.HELLO, mode=Mode.SEALED), b"", 0)
@@ -230,7 +230,7 @@ class Session:
         encoded, bulk = self.channel.incoming.open(h.counter, header, h.body, rest) if self.channel else (rest[:h.body], rest[h.body:])
         body = body_of(encoded)
         if h.flags & Flag.FAILED and not h.request:
-            raise Lost(f"{self.to} has ended the session: {Refused(body)}")
+            raise Lost(f"{self.to} closed the session: {Refused(body)}")
         if h.type == Type.CREDIT:
             self._credit(body)
             return

@@ -111,7 +111,7 @@ def parse(frame: Bytes) -> Header:
         raise Malformed(f"frame of {len(frame)} bytes, expected at least {HEADER.size}")
     magic, version, *fields = HEADER.unpack_from(frame)
     if (magic, version) != (MAGIC, FORMAT):
-        raise Malformed(f"the frame begins with {magic!r} and version {version}, expected {MAGIC!r} and {FORMAT}")
+        raise Malformed(f"the frame starts with {magic!r} and version {version}, expected {MAGIC!r} and {FORMAT}")
     h = Header(*fields)
     h.entity = fields[11].rstrip(b"\0").decode("ascii", "replace")
     tags = 0 if h.mode != Mode.SEALED else TAG if h.payload == h.body else 2 * TAG
@@ -190,7 +190,7 @@ def _item(data: bytes, at: int, depth: int) -> tuple[Any, int]:
         return items, at
     pairs = dict(zip(items[::2], items[1::2]))
     if len(pairs) != n:
-        raise Malformed("a CBOR map has a key twice")
+        raise Malformed("a CBOR map has a duplicate key")
     return pairs, at
 
 

@@ -98,7 +98,7 @@ class Write:
         forget = self._forget_sum()
         if record.manifest:
             if forget:
-                raise Striped("the object is in several pieces: replace it with put, or store it in other objects")
+                raise Striped("the object is striped: replace it with put, or store it in other objects")
             return 1, [steps.is_xattr(KIND, STRIPED), *self._steps]
         guard = record.same_layout(retries.may_count)
         if record.exists:
@@ -122,7 +122,7 @@ class Write:
 def check_xattr(name: str) -> str:
     """Returns the name of an attribute, or raises an error if it is not allowed for users."""
     if not name or name.startswith(OWN):
-        raise BadName(f"attribute '{name}': names that begin with {OWN} are reserved, and an empty one is not possible")
+        raise BadName(f"attribute '{name}': a name must not be empty, and names that start with {OWN} are reserved")
     return name
 
 

@@ -35,7 +35,7 @@ def parse(text: str) -> Map:
 
 def _unexpected(lines: list[tuple[int, str]]) -> ValueError:
     number, line = lines[0]
-    return ValueError(f"line {number}: {line.strip()[:60]!r}: expected NAME: VALUE, at the same distance from the margin as the lines around it")
+    return ValueError(f"line {number}: {line.strip()[:60]!r}: expected NAME: VALUE, indented like the lines around it")
 
 
 def _indent(line: str) -> int:
@@ -77,7 +77,7 @@ def _flow(lines: list[tuple[int, str]]) -> Map:
             if text[end:].strip():
                 break
             return content
-    raise ValueError(f"line {first}: the map in braces does not end")
+    raise ValueError(f"line {first}: the map in braces is not closed")
 
 
 def _braces(text: str, at: int, number: int) -> tuple[Map, int]:

@@ -48,7 +48,7 @@ class Pool:
     def in_namespace(self, namespace: str) -> Pool:
         """Returns a namespace of the pool; the default one is "". Each namespace has its own set of object names."""
         if len(_encoded(namespace)) > _MAX_NAMESPACE or namespace.startswith(".zeph"):
-            raise BadName(f"namespace '{namespace}': it is too long, or begins with .zeph")
+            raise BadName(f"namespace '{namespace}': it is too long, or starts with .zeph")
         return Pool(self._connection, self.id, self.name, namespace, self._timeout)
 
     # Whole objects, of any size.

@@ -142,7 +142,7 @@ func measure(ctx context.Context, name string, do func(context.Context) (answers
 	if s.Failed > 0 {
 		err = errors.Join(err, fmt.Errorf("%d clients gave up, one because of: %s", s.Failed, s.Cause))
 	}
-	fmt.Printf("  %d writes, the slowest took %v, longest time without one %v\n  processor time:",
+	fmt.Printf("  %d writes, the slowest took %v, longest time without one %v\n  CPU time:",
 		writes.Latency.Count(), writes.Latency.Max().Round(time.Millisecond), writes.Stall.Round(time.Millisecond))
 	for _, kind := range []string{monitors, osds, clients} {
 		fmt.Printf(" %s %.1f s", kind, after.since(before, kind).Seconds())

@@ -273,7 +273,7 @@ func (b *bench) faultMon(ctx context.Context, leads bool, fault, mend func(conte
 
 // command sets a flag and clears it again. That succeeds only if the monitors have a leader.
 func (b *bench) command(ctx context.Context) error {
-	return until(ctx, "a command is carried out", func(ctx context.Context) (bool, error) {
+	return until(ctx, "a command completes", func(ctx context.Context) (bool, error) {
 		_, err := b.client.MonCommand(ctx, "flag set", client.Args{"flag": "noscrub"})
 		if err == nil {
 			_, err = b.client.MonCommand(ctx, "flag unset", client.Args{"flag": "noscrub"})

@@ -6,7 +6,7 @@
 set -eu
 exec sh "$(dirname "$0")/zeph.sh" chaos run "$@" - <<'END'
 name: cut-osd
-about: a primary is cut off from all but the clients; first packets are dropped, later connections are refused
+about: a primary is partitioned from all but the clients; first packets are dropped, later connections are refused
 cluster: {mons: 3, osds: 4, pg_num: 8}
 workload: {writers: 3, readers: 4, objects: 16, think: 30ms}
 steps:

@@ -6,7 +6,7 @@
 set -eu
 exec sh "$(dirname "$0")/zeph.sh" chaos run "$@" - <<'END'
 name: flip-bits
-about: blocks are damaged on two disks, and repaired
+about: blocks are corrupted on two disks, and repaired
 cluster: {mons: 1, osds: 4, pg_num: 8}
 workload: {writers: 2, readers: 2, objects: 24, think: 60ms}
 steps:

@@ -27,7 +27,7 @@ names=$(zeph chaos ls --target "$target" -o json | awk -F '"' '
 	$2 == "lacks" { lacks[name] = 1 }
 	END { for (i = 1; i <= n; i++) if (!(order[i] in lacks)) print order[i] }')
 seed=$((${SEED:-1} - 1))
-runs=$folder/runs.txt # one folder a line
+runs=$folder/runs.txt # one directory per line
 : >"$runs"
 while [ "$(date +%s)" -lt "$end" ]; do
 	seed=$((seed + 1))

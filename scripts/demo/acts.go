@@ -22,7 +22,7 @@ func (s *story) moving() time.Duration { return time.Minute + time.Duration(s.bi
 
 func (s *story) start(ctx context.Context, dir string) error {
 	if _, err := lab.Open(dir); err == nil {
-		return fmt.Errorf("%s: there is a lab already: the demo needs a new folder", dir)
+		return fmt.Errorf("%s: a lab already exists there: the demo needs a new directory", dir)
 	}
 	l, err := lab.Up(ctx, lab.Options{
 		Dir: dir, Progress: s,
@@ -102,7 +102,7 @@ func (s *story) kill(ctx context.Context) error {
 	if err := s.reportWriter(s.writer.Lap()); err != nil {
 		return err
 	}
-	s.line("the OSD may come back for %v; then it is out, and its data are copied", outAfter)
+	s.line("the OSD may come back for %v; then it is out, and its data is copied", outAfter)
 	out := func(st *status.Status) bool {
 		g := goingOut(st, victim)
 		return g != nil && !g.In
@@ -149,14 +149,14 @@ func (s *story) grow(ctx context.Context) error {
 		return err
 	}
 	s.line("%s is up in host h2", name)
-	if _, err := s.until(ctx, "the data have moved", s.moving(), func(st *status.Status) bool { return st.OSDs.Up == 6 && clean(st) }); err != nil {
+	if _, err := s.until(ctx, "the data has moved", s.moving(), func(st *status.Status) bool { return st.OSDs.Up == 6 && clean(st) }); err != nil {
 		return err
 	}
 	use, err := s.use(ctx, 6)
 	if err != nil {
 		return err
 	}
-	s.line("it holds %d of 96 copies of PGs, %s", use.PGs, size(use.UsedBytes))
+	s.line("it holds %d of 96 PG replicas, %s", use.PGs, size(use.UsedBytes))
 	s.showLog(ctx)
 	return s.reportWriter(s.writer.Lap())
 }
@@ -180,7 +180,7 @@ func (s *story) drain(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.line("%v holds %d copies of PGs, %s", other, before.PGs, size(before.UsedBytes))
+	s.line("%v holds %d PG replicas, %s", other, before.PGs, size(before.UsedBytes))
 	if _, err := s.client.MonCommand(ctx, "osd drain", client.Args{"id": fmt.Sprint(int32(other))}); err != nil {
 		return err
 	}

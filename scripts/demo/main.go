@@ -40,8 +40,8 @@ func main() {
 
 func run(ctx context.Context) (err error) {
 	size := flag.String("size", env("SIZE", "256M"), "size of the large file")
-	dir := flag.String("dir", "", "`FOLDER` for the cluster (default: a new one, removed in the end)")
-	keep := flag.Bool("keep", false, "keep the cluster's folder, with the logs")
+	dir := flag.String("dir", "", "`DIR` for the cluster (default: a temporary one)")
+	keep := flag.Bool("keep", false, "keep the cluster's directory, with the logs")
 	flag.Parse()
 	folder := "."
 	if flag.NArg() > 0 {

@@ -51,14 +51,14 @@ func (s *story) tell(ctx context.Context, dir string) error {
 		title string
 		act   func(context.Context) error
 	}{
-		{"1. Three monitors and six OSDs start. Each is a process of its own, and they communicate only by ZeroMQ.",
+		{"1. Three monitors and six OSDs start. Each is a separate process, and they communicate only over ZeroMQ.",
 			func(ctx context.Context) error { return s.start(ctx, dir) }},
-		{"2. A folder becomes objects, and a large file one in pieces; each write is on three disks before it counts.", s.store},
-		{"3. An OSD is killed while a writer goes on. The cluster has to notice it.", s.kill},
+		{"2. A directory is stored as objects, and a large file as chunks; each write is on three disks before it counts.", s.store},
+		{"3. An OSD is killed while a client keeps writing. The cluster has to detect it.", s.kill},
 		{"4. A seventh OSD joins, and gets its share of the data.", s.grow},
 		{"5. Another OSD is drained.", s.drain},
-		{"6. The leading monitor is killed.", s.killLeader},
-		{"7. All daemons stop and start again, also those that were killed.", s.restart},
+		{"6. The monitor leader is killed.", s.killLeader},
+		{"7. All daemons stop and start again, including those that were killed.", s.restart},
 		{"8. Every object is read back.", s.verify},
 	} {
 		s.chapter(c.title)

@@ -40,7 +40,7 @@ func run(args []string, out io.Writer) error {
 	flags := flag.NewFlagSet("hunt", flag.ContinueOnError)
 	file := flags.String("scenario", "", "scenario `file`")
 	seeds := flags.String("seeds", "1-1000", "first and last seed")
-	limit := flags.Duration("limit", time.Minute, "start no new run after this processor time")
+	limit := flags.Duration("limit", time.Minute, "start no new run after this much CPU time")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}

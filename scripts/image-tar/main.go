@@ -28,8 +28,8 @@ import (
 const user = 65532
 
 func main() {
-	from := flag.String("binaries", "dist/image", "`folder` with zeph and zeph-s3")
-	arch := flag.String("arch", runtime.GOARCH, "`processor` of the program, as Go names it")
+	from := flag.String("binaries", "dist/image", "`directory` with zeph and zeph-s3")
+	arch := flag.String("arch", runtime.GOARCH, "`architecture` of the binaries, as in GOARCH")
 	to := flag.String("o", "dist/zeph-image.tar", "`file` to write")
 	name := flag.String("name", "zeph:latest", "`name` of the image")
 	version := flag.String("version", "unknown", "`version` to put into a label")

@@ -22,7 +22,7 @@ import (
 
 func main() {
 	if len(os.Args) != 3 {
-		fmt.Fprintln(os.Stderr, "usage: go run ./scripts/module-copy ADDRESS FOLDER")
+		fmt.Fprintln(os.Stderr, "usage: go run ./scripts/module-copy ADDRESS DIR")
 		os.Exit(2)
 	}
 	if err := copyModule(os.Args[1], os.Args[2]); err != nil {
@@ -40,7 +40,7 @@ func copyModule(module, folder string) error {
 		return fmt.Errorf("%q: expected an address without https://, such as example.org/storage/zeph", module)
 	}
 	if entries, err := os.ReadDir(folder); len(entries) > 0 {
-		return fmt.Errorf("%s is not empty: name a new folder", folder)
+		return fmt.Errorf("%s is not empty: name a new directory", folder)
 	} else if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}

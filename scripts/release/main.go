@@ -25,7 +25,7 @@ import (
 const platforms = "linux/amd64,linux/arm64,darwin/amd64,darwin/arm64,windows/amd64"
 
 func main() {
-	out := flag.String("o", "dist/release", "`folder` to write to; what it contains is removed first")
+	out := flag.String("o", "dist/release", "`directory` to write to; it is emptied first")
 	on := flag.String("platforms", platforms, "`platforms` to build for")
 	module := flag.String("module", "", "also write a copy of the tree as a module with this `path`, such as example.org/storage/zeph")
 	flag.Parse()

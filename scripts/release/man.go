@@ -26,7 +26,7 @@ func manPage(m manual, version string, at time.Time) []byte {
 		p.line(".SH EXAMPLES")
 		p.text(root.Example)
 	}
-	p.line(".SH OPTIONS\nEach command accepts those of these options that apply to it.")
+	p.line(".SH OPTIONS\nEach command accepts the options below that apply to it.")
 	p.flags(root.LocalFlags())
 	p.line(".SH COMMANDS")
 	p.commands(root)

@@ -63,7 +63,7 @@ func run(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	fmt.Printf("%v of full load on %d processors: %d writes and reads of %d KiB, p99 %v, %d failed\n",
+	fmt.Printf("%v of full load on %d CPUs: %d writes and reads of %d KiB, p99 %v, %d failed\n",
 		*long, runtime.NumCPU(), r.Latency.Count(), objectSize>>10, r.Latency.Percentile(99).Round(time.Millisecond), r.Failed)
 	return errors.Join(r.Err(), after.compare(before))
 }

@@ -24,7 +24,7 @@ func (k *Key) account() auth.Account {
 }
 
 var errReserved = s3err.APIError{
-	Code: "InvalidArgument", Description: "Names that begin with client. are reserved for entities of the cluster.", HTTPStatusCode: fiber.StatusBadRequest,
+	Code: "InvalidArgument", Description: "Names that start with client. are reserved for cluster entities.", HTTPStatusCode: fiber.StatusBadRequest,
 }
 
 // CreateAccount creates a gateway user.

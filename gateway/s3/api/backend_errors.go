@@ -84,7 +84,7 @@ func apiError(err error, of subject) error {
 	case errors.Is(err, client.ErrTimeout), errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled), errors.Is(err, client.ErrClosed):
 		return s3err.APIError{
 			Code:           "SlowDown",
-			Description:    "The cluster did not answer in time. Please repeat the request.",
+			Description:    "The cluster did not respond in time. Please retry the request.",
 			HTTPStatusCode: http.StatusServiceUnavailable,
 		}
 	}

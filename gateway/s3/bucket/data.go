@@ -98,7 +98,7 @@ func (b *space) dropData(ctx context.Context, name string) {
 	defer cancel()
 	if err := b.pool.Remove(ctx, name); err != nil && !errors.Is(err, client.ErrNotFound) {
 		b.store.run.leave()
-		b.store.cfg.Log.Warn("cannot remove the data of a failed request; they are removed after the gateway has ended", "bucket", b.Name, "data", name, "err", err)
+		b.store.cfg.Log.Warn("cannot remove the data of a failed request; it will be removed after the gateway exits", "bucket", b.Name, "data", name, "err", err)
 	}
 }
 

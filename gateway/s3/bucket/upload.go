@@ -51,7 +51,7 @@ func (s *Store) Begin(ctx context.Context, bucket string, o Object) (*Upload, er
 	w := new(client.Write).Absent().SetXattr(attrState, []byte(uploadOpen)).SetXattr(attrKey, []byte(o.Key))
 	if _, err := b.pool.Apply(ctx, o.Data, w); err != nil {
 		b.dropData(ctx, o.Data)
-		return nil, fmt.Errorf("begin an upload of %s/%s: %w", bucket, o.Key, err)
+		return nil, fmt.Errorf("start an upload of %s/%s: %w", bucket, o.Key, err)
 	}
 	err = b.change(ctx, o.Key, func(v *versions) error {
 		if err := v.confirm(ctx, o.Data); err != nil {

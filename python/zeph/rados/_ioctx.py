@@ -208,7 +208,7 @@ class Ioctx:
     def set_omap(self, write_op: WriteOp, keys: Sequence[str], values: Sequence[bytes | str]) -> None:
         """Adds a step that sets omap keys."""
         if len(keys) != len(values):
-            raise OSError(f"there are {len(keys)} keys and {len(values)} values", errno.EINVAL)
+            raise OSError(f"the numbers of keys ({len(keys)}) and values ({len(values)}) differ", errno.EINVAL)
         write = Write()
         for key, value in zip(keys, values):
             write.set_omap(key, value.encode() if isinstance(value, str) else value)

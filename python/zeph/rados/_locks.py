@@ -39,11 +39,11 @@ class Locks:
             if holders and (lock["tag"] or "") != (tag or ""):
                 raise ObjectBusy(f"lock {name} of {key}: it is held with another tag", errno.EBUSY)
             if me not in holders and flags == LOCK_FLAG_MUST_RENEW:
-                raise ObjectNotFound(f"lock {name} of {key}: this program does not hold it, so it cannot renew it", errno.ENOENT)
+                raise ObjectNotFound(f"lock {name} of {key}: this client does not hold it, so it cannot renew it", errno.ENOENT)
             if me in holders and not flags:
-                raise ObjectExists(f"lock {name} of {key}: this program has it", errno.EEXIST)
+                raise ObjectExists(f"lock {name} of {key}: this client already holds it", errno.EEXIST)
             if holders.keys() - {me} and (tag is None or lock["tag"] != tag):
-                raise ObjectBusy(f"lock {name} of {key}: {len(holders)} others have it", errno.EBUSY)
+                raise ObjectBusy(f"lock {name} of {key}: it is already held (holders: {len(holders)})", errno.EBUSY)
             holders[me] = time.time() + duration if duration else None
             lock["tag"], lock["description"] = tag, description
 
@@ -55,7 +55,7 @@ class Locks:
 
         def remove(lock: dict[str, Any]) -> None:
             if me not in lock["holders"]:
-                raise ObjectNotFound(f"lock {name} of {key}: this program does not have it", errno.ENOENT)
+                raise ObjectNotFound(f"lock {name} of {key}: this client does not hold it", errno.ENOENT)
             del lock["holders"][me]
 
         return self._change(pool, key, name, remove)

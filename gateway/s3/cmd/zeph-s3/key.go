@@ -78,7 +78,7 @@ func keyAddCommand() *cobra.Command {
 	var existing string
 	cmd := &cobra.Command{
 		Use:   "add client.NAME",
-		Short: "Create an access key for a client of the cluster, whose caps decide what it permits",
+		Short: "Create an access key for a cluster client, whose caps determine what it permits",
 		Example: "  zeph auth get-or-create client.app --no-key mon 'allow r' osd 'allow rw pool=s3 namespace=photos'\n" +
 			"  zeph-s3 key add client.app    client.app may use the bucket photos",
 		Args: oneArg("client.NAME"),
@@ -108,7 +108,7 @@ func keyAddCommand() *cobra.Command {
 	}
 	c.flags(cmd.Flags())
 	out.flag(cmd)
-	cmd.Flags().StringVar(&existing, "existing", "", "an access `key` that programs use already; the first line of the input is its secret key (default: draw both)")
+	cmd.Flags().StringVar(&existing, "existing", "", "an existing access `key` to import; its secret is the first line of stdin (default: generate both)")
 	useEnvironment(cmd)
 	return cmd
 }
@@ -118,7 +118,7 @@ func keyListCommand() *cobra.Command {
 	var out output
 	cmd := &cobra.Command{
 		Use:   "ls",
-		Short: "List the access keys, without their secrets; those without entity belong to users that versitygw's tools have created",
+		Short: "List access keys, without secrets; keys with no entity belong to users created with versitygw's tools",
 		Args:  daemon.NoArgs,
 		RunE: c.withKeys(c.existingPool, func(ctx context.Context, cmd *cobra.Command, _ *client.Client, keys api.Keys, _ string) error {
 			all, err := keys.List(ctx)
@@ -147,7 +147,7 @@ func keyRemoveCommand() *cobra.Command {
 	var c cluster
 	cmd := &cobra.Command{
 		Use:   "rm ACCESS-KEY",
-		Short: "Remove an access key; servers refuse it within seconds",
+		Short: "Remove an access key; servers reject it within seconds",
 		Args:  oneArg("ACCESS-KEY"),
 		RunE: c.withKeys(c.existingPool, func(ctx context.Context, _ *cobra.Command, _ *client.Client, keys api.Keys, accessKey string) error {
 			if err := keys.Remove(ctx, accessKey); err != nil {

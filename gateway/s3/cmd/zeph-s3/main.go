@@ -31,9 +31,9 @@ type cluster struct {
 }
 
 func (c *cluster) flags(f *pflag.FlagSet) {
-	f.StringVar(&c.file, "cluster", "", "cluster `file` (default $ZEPH_CLUSTER, then ./zeph.yaml, then the one of the running lab)")
+	f.StringVar(&c.file, "cluster", "", "cluster `file` (default $ZEPH_CLUSTER, then ./zeph.yaml, then the running lab's)")
 	f.StringVar(&c.name, "name", "", "`name` to connect as, such as client.s3 (default client.admin)")
-	f.StringVar(&c.keyring, "keyring", "", "keyring `file` with the key (default $ZEPH_KEYRING, then beside the cluster file)")
+	f.StringVar(&c.keyring, "keyring", "", "keyring `file` with the key (default $ZEPH_KEYRING, then next to the cluster file)")
 	f.StringVar(&c.pool, "pool", "s3", "`pool` with the buckets")
 }
 

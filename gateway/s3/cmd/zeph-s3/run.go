@@ -35,22 +35,22 @@ func runCommand() *cobra.Command {
 		Use:   "run",
 		Short: "Serve buckets until interrupted",
 		Long: "Serve buckets until interrupted. When the server is ready, it prints a line with its address.\n\n" +
-			"Flags that are not given come from the environment: --access-key from ZEPH_S3_ACCESS_KEY, or from the variable of MinIO,\n" +
-			"MINIO_ROOT_USER. With _FILE at the end of its name, a variable names a file with the value.",
+			"Flags that are not given come from the environment: --access-key from ZEPH_S3_ACCESS_KEY, or from MinIO's\n" +
+			"MINIO_ROOT_USER. A variable with the suffix _FILE names a file that holds the value.",
 		Example: "  ZEPH_S3_ACCESS_KEY=admin ZEPH_S3_SECRET_KEY=password zeph-s3 run --listen :9000",
 		Args:    daemon.NoArgs,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return s.run(cmd) },
 	}
 	f := cmd.Flags()
 	s.flags(f)
-	f.StringVar(&s.listen, "listen", "127.0.0.1:9000", "`address` at which to listen; :9000 is every address of this machine, port 0 a free one")
+	f.StringVar(&s.listen, "listen", "127.0.0.1:9000", "`address` to listen on; :9000 means all interfaces, and port 0 picks a free port")
 	f.StringVar(&s.root.AccessKey, "access-key", "", "access `key` of the root user, who may do everything (default: there is no root user)")
-	f.StringVar(&s.root.SecretKey, "secret-key", "", "secret `key` of the root user; other users of this machine can read it here, but not in $ZEPH_S3_SECRET_KEY")
+	f.StringVar(&s.root.SecretKey, "secret-key", "", "secret `key` of the root user; visible to other local users, unlike $ZEPH_S3_SECRET_KEY")
 	f.StringVar(&s.region, "region", "", "the only `region` that clients may be configured for (default: any)")
-	f.StringVar(&s.domain, "domain", "", "`name` of this server, if clients address a bucket as BUCKET.NAME, too")
-	f.StringVar(&s.origin, "cors-origin", "", "`origin` of the pages that may use buckets without a CORS configuration; * is every page (default: none)")
-	f.StringVar(&s.buckets, "buckets", "", "`names` of buckets to create at the start, separated by commas; NAME:download lets everybody read one")
-	f.StringVar(&s.tls.cert, "tls-cert", "", "`file` with the certificate for HTTPS, followed by those that sign it (default: HTTP)")
+	f.StringVar(&s.domain, "domain", "", "`name` of this server, to let clients also address a bucket as BUCKET.NAME")
+	f.StringVar(&s.origin, "cors-origin", "", "`origin` allowed to use buckets that have no CORS configuration; * allows all (default: none)")
+	f.StringVar(&s.buckets, "buckets", "", "comma-separated `names` of buckets to create at startup; NAME:download makes one publicly readable")
+	f.StringVar(&s.tls.cert, "tls-cert", "", "`file` with the certificate for HTTPS, followed by its chain (default: HTTP)")
 	f.StringVar(&s.tls.key, "tls-key", "", "`file` with its private key")
 	useEnvironment(cmd)
 	return cmd
@@ -126,7 +126,7 @@ func (s *settings) run(cmd *cobra.Command) error {
 	end, cancel := context.WithTimeout(context.WithoutCancel(ctx), endTimeout)
 	defer cancel()
 	if err := server.Close(end); errors.Is(err, context.DeadlineExceeded) {
-		log.Warn("ended requests that were under way; clients repeat them")
+		log.Warn("aborted requests in flight; clients will retry them")
 	} else if err != nil {
 		return err
 	}
@@ -172,7 +172,7 @@ func (s *settings) advise(ctx context.Context, log *slog.Logger, pool client.Poo
 	}
 	all, err := api.NewKeys(pool).List(ctx)
 	if err == nil && len(all) == 0 {
-		log.Warn("there is no access key yet: create one by zeph-s3 key add client.NAME, or set ZEPH_S3_ACCESS_KEY and ZEPH_S3_SECRET_KEY for a root user")
+		log.Warn("there is no access key yet: create one with zeph-s3 key add client.NAME, or set ZEPH_S3_ACCESS_KEY and ZEPH_S3_SECRET_KEY for a root user")
 	}
 	return err
 }

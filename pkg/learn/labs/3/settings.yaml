@@ -1,5 +1,5 @@
 name: settings
-about: some OSDs only stand still for a moment, and others die
+about: some OSDs only stall for a moment, and others die
 # This part is given. Do not change it.
 cluster: {mons: 3, osds: 6, pg_num: 16}
 workload: {writers: 1, readers: 1, objects: 8, think: 500ms}
