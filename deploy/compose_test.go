@@ -1,5 +1,5 @@
-// Package deploy tests the deployment files: docker-compose.yml and the Dockerfile in the top folder, and stack.yml for
-// a Swarm. One test starts the whole composed cluster.
+// Package deploy tests the deployment files: docker-compose.yml and the Dockerfile in the top directory, and stack.yml
+// for a Swarm. One test starts the whole composed cluster.
 package deploy
 
 import (
@@ -25,7 +25,7 @@ import (
 const root = ".."
 
 // TestCompose runs docker-compose.yml as on a new machine. The cluster becomes healthy, accepts OSDs that ask for their
-// id, and keeps its data when all containers are replaced. The tests of pkg/chaos check faults of containers.
+// id, and keeps its data when all containers are replaced. The tests of pkg/chaos check container faults.
 func TestCompose(t *testing.T) {
 	testenv.Long(t, "starts containers")
 	needsDocker(t)
@@ -77,7 +77,7 @@ func TestExtra(t *testing.T) {
 	}
 }
 
-// maxImage is the limit for an image, in bytes. Its programs have 28 MB and, for S3, 19 MB.
+// maxImage is the size limit for an image, in bytes. The zeph binary is 28 MB, and zeph-s3 is 19 MB.
 const maxImage = 52e6
 
 // TestProfiles checks that only profiles start more than the cluster, and that Prometheus finds zeph serve.
@@ -160,7 +160,7 @@ func TestImage(t *testing.T) {
 	testS3(t, tarred)
 }
 
-// testRun checks that the image alone gives a healthy cluster, whose page can be reached from outside of the container.
+// testRun checks that the image alone gives a healthy cluster, whose web UI is reachable from outside the container.
 func testRun(t *testing.T, image string) {
 	id := strings.TrimSpace(string(run(t, root, nil, "docker", "run", "-d", "-p", "127.0.0.1::9283", image)))
 	t.Cleanup(func() { exec.Command("docker", "rm", "-f", "-v", id).Run() })
@@ -173,7 +173,7 @@ func testRun(t *testing.T, image string) {
 	}
 	address, _, _ := strings.Cut(string(run(t, root, nil, "docker", "port", id, "9283/tcp")), "\n")
 	answer, err := http.Get("http://" + address)
-	for err != nil && ctx.Err() == nil { // the page starts last
+	for err != nil && ctx.Err() == nil { // the web UI starts last
 		answer, err = http.Get("http://" + address)
 	}
 	if err != nil {
@@ -185,8 +185,8 @@ func testRun(t *testing.T, image string) {
 	}
 }
 
-// testS3 checks that the image alone is an S3 server, which can be reached from outside of the container, and takes its keys from the
-// variables of MinIO.
+// testS3 checks that the image alone is an S3 server that is reachable from outside the container and takes its keys
+// from MinIO's environment variables.
 func testS3(t *testing.T, image string) {
 	id := strings.TrimSpace(string(run(t, root, nil, "docker", "run", "-d", "-p", "127.0.0.1::9000", "-e", "MINIO_ROOT_USER=app", "-e", "MINIO_ROOT_PASSWORD=long-secret",
 		"-e", "MINIO_DEFAULT_BUCKETS=open:download", image, "s3")))
@@ -197,7 +197,7 @@ func testS3(t *testing.T, image string) {
 	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()
 	for {
-		answer, err := http.Get("http://" + address + "/open") // a listing, which this bucket permits to all
+		answer, err := http.Get("http://" + address + "/open") // this bucket allows anonymous listings
 		if err == nil {
 			answer.Body.Close()
 			if answer.StatusCode == http.StatusOK {
@@ -330,7 +330,7 @@ func run(t *testing.T, dir string, in []byte, program string, args ...string) []
 	return out
 }
 
-// binaries builds the programs for the image.
+// binaries builds the binaries for the image.
 func binaries(t *testing.T) { run(t, root, nil, "make", "--silent", "image-binaries") }
 
 func name(what string) string { return fmt.Sprintf("zeph-test:%s-%d", what, os.Getpid()) }
@@ -345,8 +345,8 @@ func needsDocker(t *testing.T) {
 	}
 }
 
-// TestAttack35_KeysInContainers checks that no container of an OSD or of Prometheus can read the cluster key or that of
-// client.admin, with which it could do everything.
+// TestAttack35_KeysInContainers checks that no OSD or Prometheus container can read the cluster key or client.admin's
+// key, either of which would give it full access.
 func TestAttack35_KeysInContainers(t *testing.T) {
 	var files [2]struct {
 		Services map[string]struct {

@@ -30,7 +30,7 @@ func TestParseOutput(t *testing.T) {
 	}
 }
 
-// Processor times before the measurement, such as those of creating the objects to read, do not count.
+// CPU time used before the measurement, such as for creating the objects to read, does not count.
 func TestLast(t *testing.T) {
 	begun := time.Now()
 	w := &watched{}

@@ -29,7 +29,7 @@ func example() *report {
 	}
 }
 
-// The output for a report is the same as in testdata.
+// A report's output matches the golden files in testdata.
 func TestShow(t *testing.T) {
 	for _, format := range []string{"text", "markdown"} {
 		var got bytes.Buffer

@@ -8,7 +8,7 @@ import (
 	_ "zeph/internal/testenv"
 )
 
-// TestMain lets the test binary run as an end of a measurement, as the program itself does.
+// TestMain lets the test binary act as one end of a measurement, as the real binary does.
 func TestMain(m *testing.M) {
 	if len(os.Args) > 1 && os.Args[1] == childArg {
 		if err := child(os.Args[2:], os.Stdin, os.Stdout); err != nil {
@@ -17,6 +17,6 @@ func TestMain(m *testing.M) {
 		}
 		os.Exit(0)
 	}
-	os.Setenv("GORACE", "atexit_sleep_ms=0") // the race detector would delay the end of each process
+	os.Setenv("GORACE", "atexit_sleep_ms=0") // the race detector would delay each process's exit
 	os.Exit(m.Run())
 }

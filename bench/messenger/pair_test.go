@@ -30,7 +30,7 @@ func TestVariants(t *testing.T) {
 	}
 }
 
-// An interrupt ends a measurement at once, and leaves no process behind.
+// An interrupt stops a measurement at once and leaves no process behind.
 func TestInterrupted(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	srv, err := start(ctx, raw, append([]string{"server"}, load{}.args()...)...)

@@ -14,7 +14,7 @@ import (
 	"zeph/bench/internal/golden"
 )
 
-// example returns a report in which some aims are met, some are not, and some were not measured.
+// example returns a report in which some targets are met, some are not, and some were not measured.
 func example() *report {
 	cell := func(variant, kind string, size, window int, ops, p50, allocs float64) result {
 		return result{Variant: variant, Kind: kind, Size: size, Window: window, Ops: ops, P50: p50, P99: 3 * p50,
@@ -61,7 +61,7 @@ func TestAims(t *testing.T) {
 	}
 }
 
-// The output for a report is the same as in testdata.
+// A report's output matches the golden files in testdata.
 func TestShow(t *testing.T) {
 	for _, format := range []string{"text", "markdown"} {
 		var got bytes.Buffer

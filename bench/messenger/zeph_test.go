@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// These tests check that the measurements that only Zeph has return plausible figures.
+// These tests check that the Zeph-only measurements return plausible figures.
 
 func TestInproc(t *testing.T) {
 	o := options{rounds: 1, warmUp: time.Millisecond, measured: 20 * time.Millisecond}

@@ -16,16 +16,16 @@ import (
 // module is the prefix of the import paths of our own packages.
 const module = "zeph/"
 
-// row is the row of a package in the table: what the package may import.
+// row is a package's row in the table, which says what it may import.
 type row struct {
 	kind      string
-	ours      []string // our packages that it may import: those that the row names, and those that these may import
+	ours      []string // our packages that it may import: the ones that the row names, and transitively their imports
 	libraries []string
 }
 
 func (r row) pure() bool { return r.kind != "io" }
 
-// rows has the rows of the table by package.
+// rows holds the table's rows by package.
 type rows map[string]row
 
 func readTable(t *testing.T) rows {
@@ -56,8 +56,8 @@ func names(column string) []string {
 	return strings.Split(column, ",")
 }
 
-// closure returns packages, with all that they may import themselves. The table must have them above the row of the
-// package named of.
+// closure returns the given packages and everything that they may import. They must be listed above the row of the
+// package named by of.
 func (rs rows) closure(t *testing.T, of string, packages []string) []string {
 	t.Helper()
 	all := make(map[string]bool)
@@ -77,7 +77,7 @@ func (rs rows) closure(t *testing.T, of string, packages []string) []string {
 	return slices.Sorted(maps.Keys(all))
 }
 
-// of returns the row of a package. That may be the row of all packages in a folder, such as scripts/*.
+// of returns a package's row, which may be a wildcard row for a whole directory, such as scripts/*.
 func (rs rows) of(name string) (row, bool) {
 	r, ok := rs[name]
 	if !ok {
@@ -113,7 +113,7 @@ func (rs rows) check(name string, files parsed) []string {
 	return problems
 }
 
-// refuses returns the reason why a package of this row may not import another one, or "" if it may.
+// refuses returns why a package with this row may not import another one, or "" if it may.
 func (r row) refuses(imported string) string {
 	if ours, ok := strings.CutPrefix(imported, module); ok {
 		if !slices.Contains(r.ours, ours) {
@@ -138,7 +138,7 @@ func (r row) refuses(imported string) string {
 	return ""
 }
 
-// within reports whether a package is top, or is in a folder below top.
+// within reports whether a package is top or below it.
 func within(pkg, top string) bool { return pkg == top || strings.HasPrefix(pkg, top+"/") }
 
 // durations are the names in package time that stand for a duration. All other names need a clock or a calendar.
@@ -162,8 +162,8 @@ func startsGoroutines(file *ast.File) bool {
 	})
 }
 
-// hasFloats reports whether a file uses floating point. It looks for types and constants, since no other code can use
-// it without one of them.
+// hasFloats reports whether a file uses floating point. It looks for types and constants, since code cannot use
+// floating point without one or the other.
 func hasFloats(file *ast.File) bool {
 	return has(file, func(n ast.Node) bool {
 		switch n := n.(type) {
@@ -189,7 +189,7 @@ func has(file *ast.File, wanted func(ast.Node) bool) bool {
 func TestCheck(t *testing.T) {
 	tests := []struct {
 		file, source string
-		want         string // a part of the expected problem; empty: the file is allowed
+		want         string // a substring of the expected problem; empty if the file is allowed
 	}{
 		{"pkg/placement/a.go", `import "zeph/pkg/osdmap"`, ""},
 		{"pkg/placement/a.go", `import "zeph/pkg/crush"`, ""}, // placement may import it because osdmap may

@@ -6,14 +6,14 @@ import (
 	"testing"
 )
 
-// writers are the packages that write files which a daemon reads at a later start. After a power failure these files
-// must be complete, so the packages write them by pkg/durable.
+// writers are the packages that write files which a daemon reads at a later start. These files must be complete after a
+// power failure, so the packages write them through pkg/durable.
 var writers = []string{"pkg/lab", "pkg/lab/running", "pkg/daemon", "pkg/world", "pkg/store/disk", "pkg/consensus", "pkg/mondaemon", "pkg/osddaemon"}
 
-// notDurable are the functions of package os that create or rename a file or folder, and do not sync it.
+// notDurable are the functions of package os that create or rename a file or directory without syncing it.
 var notDurable = []string{"WriteFile", "Rename", "Link", "Symlink", "Mkdir", "MkdirAll"}
 
-// syncsItself has the files that may call these functions nevertheless, with the reason.
+// syncsItself lists the files that may call these functions anyway, with the reason.
 var syncsItself = map[string]string{
 	"pkg/lab/network.go":         "writes to /proc",
 	"pkg/consensus/make.go":      "syncs the folder itself, except in tests",
@@ -21,7 +21,7 @@ var syncsItself = map[string]string{
 	"pkg/consensus/snapshots.go": "syncs the folder itself, except in tests",
 }
 
-// TestWritersUseDurable checks that the packages of writers call none of the functions of notDurable.
+// TestWritersUseDurable checks that no package in writers calls a function in notDurable.
 func TestWritersUseDurable(t *testing.T) {
 	packages := ourPackages(t)
 	for _, name := range writers {

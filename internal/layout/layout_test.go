@@ -21,14 +21,14 @@ import (
 
 const root = "../.."
 
-// parsed has the files of one package without its tests, by their path from the root of the tree.
+// parsed holds one package's non-test files, keyed by their path from the root of the tree.
 type parsed map[string]*ast.File
 
-// gateway is a module of its own that users get. The table has its packages, too.
+// gateway is a separate module that ships to users, so the table covers its packages too.
 const gateway = "gateway/s3"
 
-// ourPackages parses all packages of the tree, with the files for other operating systems. It leaves out directories
-// with a go.mod, since they are modules of their own, but not the gateway.
+// ourPackages parses all packages of the tree, including the files for other operating systems. It leaves out
+// directories with a go.mod, since they are separate modules, except for the gateway.
 func ourPackages(t *testing.T) map[string]parsed {
 	t.Helper()
 	packages := make(map[string]parsed)

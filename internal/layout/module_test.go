@@ -21,8 +21,8 @@ func (f moduleFile) Path() string                 { return string(f) }
 func (f moduleFile) Lstat() (os.FileInfo, error)  { return os.Lstat(filepath.Join(root, string(f))) }
 func (f moduleFile) Open() (io.ReadCloser, error) { return os.Open(filepath.Join(root, string(f))) }
 
-// TestGoAcceptsModule checks that other modules can import this one. The go command refuses a module with a file whose name or size
-// breaks its rules.
+// TestGoAcceptsModule checks that other modules can import this one. The go command rejects a module with a file whose
+// name or size breaks its rules.
 func TestGoAcceptsModule(t *testing.T) {
 	git := exec.Command("git", "ls-files", "-z", "--cached", "--others", "--exclude-standard", "--deduplicate")
 	git.Dir = root
@@ -36,7 +36,7 @@ func TestGoAcceptsModule(t *testing.T) {
 		if _, err := f.Lstat(); os.IsNotExist(err) {
 			continue // removed, but not yet in git
 		}
-		if path.Base(name) != "go.mod" || name == "go.mod" { // without the other go.mod files, it checks their folders, too
+		if path.Base(name) != "go.mod" || name == "go.mod" { // without the other go.mod files, it checks their directories, too
 			files = append(files, f)
 		}
 	}
@@ -52,7 +52,8 @@ func TestGoAcceptsModule(t *testing.T) {
 	}
 }
 
-// TestOtherModule checks that another module can use this one as docs/use/go.md describes, from a folder and from a repository.
+// TestOtherModule checks that another module can use this one as docs/use/go.md describes, from a directory and from a
+// repository.
 func TestOtherModule(t *testing.T) {
 	t.Parallel()
 	testenv.Long(t, "compiles Zeph as a dependency")

@@ -131,7 +131,7 @@ scripts/image-tar    io    -                                                 x50
 scripts/release      io    cli,mondaemon,osddaemon                           cobra,pflag
 `
 
-// libraries has the import path of each library, by its name in the table.
+// libraries maps each library's name in the table to its import path.
 var libraries = map[string]string{
 	"aws":        "github.com/aws/aws-sdk-go-v2/service/s3", // the structures of requests, which versitygw uses
 	"bbolt":      "go.etcd.io/bbolt",
@@ -158,9 +158,9 @@ var libraries = map[string]string{
 	"zmq4":       "github.com/go-zeromq/zmq4",
 }
 
-// impure are the standard packages that a pure package must not import, with those in folders below them. Through
-// these, its results could depend on something else than its input: files, the network, the clock, other goroutines or
-// random numbers.
+// impure lists the standard packages, including their subpackages, that a pure package must not import. They would let
+// its results depend on something other than its input: files, the network, the clock, other goroutines or random
+// numbers.
 var impure = []string{
 	"hash/maphash", "log", "math/rand", "net", "os", "runtime", "sync", "syscall", "time", "unsafe",
 }
@@ -168,7 +168,7 @@ var impure = []string{
 // farOff are packages that a pure package must not depend on, not even through a library.
 var farOff = []string{"net", libraries["bbolt"], libraries["raft"], libraries["zmq4"]}
 
-// floats has the files of pure packages that may use floating point, with the reason. Elsewhere it could make results
+// floats lists the files of pure packages that may use floating point, with the reason. Elsewhere it could make results
 // differ between machines: a compiler may fuse a multiplication and an addition, which then round once instead of
 // twice.
 var floats = map[string]string{

@@ -13,7 +13,7 @@ import (
 	"zeph/internal/testenv"
 )
 
-// TestAnswers judges the answers in testdata. README.md explains the files.
+// TestAnswers checks the answers in testdata. README.md explains the files.
 func TestAnswers(t *testing.T) {
 	t.Parallel()
 	testenv.Long(t, "grades every answer in the simulator")
@@ -31,7 +31,7 @@ func TestAnswers(t *testing.T) {
 
 var fileMark = regexp.MustCompile(`(?m)^(--|\+\+) (\S+) (?:--|\+\+)\n`)
 
-// testAnswer writes an answer into a folder, judges it, and compares the result with what the file demands.
+// testAnswer writes an answer to a directory, grades it, and compares the result with the file's expectations.
 func testAnswer(t *testing.T, path string) {
 	raw, err := os.ReadFile(path)
 	if err != nil {
@@ -106,7 +106,7 @@ func testAnswer(t *testing.T, path string) {
 	demand(t, formatted(grade), says)
 }
 
-// demand checks that a text has all of some phrases.
+// demand checks that a text contains all the given phrases.
 func demand(t *testing.T, text string, phrases []string) {
 	t.Helper()
 	for _, phrase := range phrases {

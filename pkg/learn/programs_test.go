@@ -24,7 +24,7 @@ func TestMain(m *testing.M) {
 	if err != nil {
 		panic(err)
 	}
-	os.Setenv("XDG_RUNTIME_DIR", dir) // labs of the tests are not listed among those of the user
+	os.Setenv("XDG_RUNTIME_DIR", dir) // keep the tests' labs out of the user's list
 	os.Setenv("XDG_STATE_HOME", dir)
 	code := m.Run()
 	os.RemoveAll(dir)

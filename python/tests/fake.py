@@ -24,7 +24,7 @@ class Object:
 
 
 class FakeConnection:
-    """Carries out steps as an OSD does.
+    """Executes steps as an OSD does.
 
     before_read, before_write and after_write are called with each request, and may raise an error or change objects.
     """
@@ -73,7 +73,7 @@ def _check(condition: bool, code: int, i: int) -> None:
 
 
 def _compare(o: Object | None, s: Step, i: int) -> bool:
-    """Carries out a step that compares. Returns False if it is another one."""
+    """Executes a comparison step. Returns False for any other kind of step."""
     if s.op == Op.ABSENT:
         _check(o is None, EXISTS, i)
         return True

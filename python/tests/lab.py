@@ -1,4 +1,4 @@
-"""A cluster of processes on this machine for the tests of a run. It starts at its first use, and ends with the run.
+"""A local cluster shared by a test run. It starts on first use and stops when the run ends.
 
     cluster = lab.start()
     cluster.zeph("put", "demo/hello", "-", data=b"Hello!")
@@ -18,7 +18,7 @@ ROOT = pathlib.Path(__file__).parents[2]
 
 
 class Lab:
-    """A cluster with four OSDs on three hosts. Its pool demo has three copies."""
+    """A cluster with four OSDs on three hosts. Its pool demo has three replicas."""
 
     def __init__(self, program: str, *flags: str) -> None:
         self.program, self.folder = program, tempfile.mkdtemp(prefix="zeph-python-")
@@ -31,7 +31,7 @@ class Lab:
         self.zeph("lab", *args, "--dir", os.path.dirname(self.file))
 
     def zeph(self, *args: str, data: bytes = b"") -> bytes:
-        """Runs the command line with an input. Returns its output, or raises an error with what it says."""
+        """Runs the command line with an input. Returns its output, or raises an error with its message."""
         done = subprocess.run([self.program, *args], input=data, capture_output=True, env={**os.environ, "ZEPH_CLUSTER": self.file},
                               timeout=60, check=False)
         if done.returncode:

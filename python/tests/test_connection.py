@@ -84,7 +84,7 @@ class TestConnection(ConnectionCase):
         c.write(pool, "", "paused", [Step(Op.CREATE)])
         cluster.zeph("flag", "set", "pausewr")
         self.addCleanup(cluster.zeph, "flag", "unset", "pausewr")
-        c.read(pool, "", "paused", [Step(Op.STAT)])     # its answer has the new epoch
+        c.read(pool, "", "paused", [Step(Op.STAT)])     # its reply has the new epoch
         with self.assertRaises(errors.TryAgain) as caught:
             c.write(pool, "", "paused", [Step(Op.REMOVE)])
         self.assertIn("pausewr", str(caught.exception))

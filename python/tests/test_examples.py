@@ -65,7 +65,7 @@ class Examples(unittest.TestCase):
                     pool.cas("counter", version, str(n + 1).encode())
                     return
                 except (zeph.Mismatch, zeph.Exists, zeph.NotFound):
-                    pass  # another program was faster
+                    pass  # another client got there first
 
         programs = [threading.Thread(target=count) for _ in range(3)]
         for program in programs:

@@ -1,4 +1,4 @@
-"""Objects that Python stores are read by the command line, whose library is in Go, and the other way round."""
+"""The command line, which uses the Go library, reads objects that Python stores, and vice versa."""
 import random
 import unittest
 

@@ -1,4 +1,4 @@
-"""Keyrings, tickets and sealed frames, as the programs in Go write them."""
+"""Keyrings, tickets and sealed frames, as the Go code writes them."""
 import os
 import tempfile
 import unittest

@@ -1,4 +1,4 @@
-"""Which monitors are asked. The cluster file has one that was removed, and lacks another."""
+"""Which monitors are asked. The cluster file lists one that was removed, and is missing another."""
 import json
 import unittest
 from typing import Any, Optional

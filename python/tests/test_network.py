@@ -1,4 +1,4 @@
-"""Requests to a daemon that accepts them and never answers."""
+"""Requests to a daemon that accepts them and never replies."""
 import os
 import tempfile
 import threading
@@ -29,7 +29,7 @@ class TestNetwork(unittest.TestCase):
         self.client = Client(self.network, Tickets(sender, None), "")
 
     def serve(self) -> None:
-        """Answers a hello, and waits for a request."""
+        """Replies to a hello and waits for a request."""
         context = zmq.Context()
         self.addCleanup(context.destroy)
         daemon = context.socket(zmq.ROUTER)

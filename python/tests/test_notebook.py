@@ -33,7 +33,7 @@ class Notebook(unittest.TestCase):
             if update:
                 os.mkdir(os.path.dirname(cluster))
                 end.callback(subprocess.run, [program, "lab", "down", "--dir", os.path.dirname(cluster)], capture_output=True, check=False)
-            else:  # the cluster of the other tests serves, too: it is neither started nor ended here
+            else:  # reuse the other tests' cluster, which is neither started nor stopped here
                 cluster = lab.start().file
                 cells = [cell for cell in cells if not re.search("lab (up|down)", "".join(cell["source"]))]
             end.enter_context(mock.patch.dict(os.environ, ZEPH_CLUSTER=cluster, PATH=folder + os.pathsep + os.environ["PATH"]))
@@ -50,7 +50,7 @@ class Notebook(unittest.TestCase):
 
 
 def run(source: str, names: dict[str, Any]) -> str:
-    """Runs a cell as Jupyter does: a line after ! is a command, and the value of the last line is printed. Returns the output."""
+    """Runs a cell as Jupyter does and returns its output: ! starts a command, and the last value is printed."""
     code = ast.parse(re.sub(r"^!(.*)$", r"_shell(f'''\1''')", source, flags=re.M))
     last = code.body[-1]
     if isinstance(last, ast.Expr):

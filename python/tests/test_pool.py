@@ -136,7 +136,7 @@ class Objects(unittest.TestCase):
             self.pool.get("b")
 
     def on_second_read(self, do: Callable[[], object]) -> None:
-        """Calls a function once, when a read has begun and its next request is sent."""
+        """Calls a function once, when a read has started and its next request is sent."""
         reads = []
 
         def watch(name: str, _: Sequence[Step]) -> None:

@@ -1,4 +1,4 @@
-"""Programs for Ceph's module rados, as its documentation and courses have them. Only the import differs."""
+"""Programs for Ceph's rados module, in the style of its documentation and courses. Only the import differs."""
 import errno
 import json
 import threading

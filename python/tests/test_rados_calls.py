@@ -35,7 +35,7 @@ class Case(unittest.TestCase):
         return {f"{namespace}/{name}".lstrip("/"): found.data for (namespace, name), found in self.osds.objects.items()}
 
     def hold(self) -> threading.Event:
-        """Holds the requests of the background until the result is set."""
+        """Holds back asynchronous requests until the returned event is set."""
         gate, caller = threading.Event(), threading.current_thread()
         self.addCleanup(gate.set)
         self.osds.before_read = self.osds.before_write = lambda *_: threading.current_thread() is caller or gate.wait()

@@ -9,11 +9,11 @@ from zeph._request import Request
 from zeph._session import Call, Lost, Refused, Sender, Session
 from zeph._wire import Class, Code, Type
 
-Event = Union[Code, str]    # the code of an answer, or "unsent" or "lost"
+Event = Union[Code, str]    # the code of a reply, or "unsent" or "lost"
 
 
 def outcome(changes: bool, *events: Event, runs: tuple[int, ...] = (1,)) -> Optional[type[errors.Error]]:
-    """Returns the class of the error after these results of one send after the other; None: the request is sent again."""
+    """Returns the error class after this sequence of send results, or None if the request is sent again."""
     request = Request(1, changes, 0)
     try:
         for i, event in enumerate(events):
@@ -39,7 +39,8 @@ class TestRequest(unittest.TestCase):
                 (errors.Unknown, "lost", Code.NO_ACCESS),
                 (errors.Unknown, "lost", Code.FORGOTTEN),
                 (errors.Unknown, Code.INTERNAL),
-                (errors.TryAgain, "lost", Code.EXPIRED),            # the same run would have answered the first send before
+                # The same incarnation would already have replied to the first send.
+                (errors.TryAgain, "lost", Code.EXPIRED),
         ):
             with self.subTest(events):
                 self.assertEqual(outcome(True, *events), want)  # type: ignore[arg-type]

@@ -1,4 +1,4 @@
-"""One end of a session, without a network: what it sends while the daemon's buffers are full, and which answers it accepts."""
+"""One end of a session, without a network: what it sends under backpressure, and which replies it accepts."""
 import unittest
 
 from zeph import errors
@@ -67,6 +67,6 @@ class TestSession(unittest.TestCase):
         self.sent()
         self.session.take(self.frame(Header(type=Type.WRITE, flags=Flag.REPLY | Flag.FAILED, request=1, epoch=4), {1: 22, 2: "osd.1"}))
         self.assertIsInstance(call.error, Refused)
-        self.session.take(self.frame(Header(type=Type.WRITE, flags=Flag.REPLY, request=1), {}))     # a late answer
+        self.session.take(self.frame(Header(type=Type.WRITE, flags=Flag.REPLY, request=1), {}))     # a late reply
         self.assertRaises(Lost, self.session.take, self.frame(Header(type=Type.HELLO, flags=Flag.REPLY | Flag.FAILED), {1: 17}))
         self.assertRaises(Malformed, self.session.take, self.frame(Header(type=Type.PING), {}, counter=2))

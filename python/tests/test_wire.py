@@ -1,4 +1,4 @@
-"""Messages and placement groups: the bytes and numbers of the programs in Go."""
+"""Messages and placement groups, compared with the bytes and numbers that the Go code produces."""
 import unittest
 
 from zeph._placement import object_hash, pg_of

@@ -14,7 +14,7 @@ func TestSlice(t *testing.T) {
 	testenv.Needs(t, err)
 	all := corners()
 	for i := 0; i < len(all); i += 17 {
-		id := trialID{all[i], i % 3} // of three trials, each reads the map in another way
+		id := trialID{all[i], i % 3} // the trials rotate through three ways of reading the map
 		t.Run(id.String(), func(t *testing.T) {
 			t.Parallel()
 			s := sweep{seed: 1, draws: 20_000, tools: tools, save: t.ArtifactDir(), progress: io.Discard}

@@ -61,7 +61,7 @@ func TestRootCertificates(t *testing.T) {
 	}
 }
 
-// TestComplete checks that both tar files have their end, 1024 zero bytes: tar refuses them without it.
+// TestComplete checks that both tar files end with the 1024-byte trailer, without which tar rejects them.
 func TestComplete(t *testing.T) {
 	layer := testLayer(t)
 	image, err := archive("zeph", layer, []byte("{}"))

@@ -28,7 +28,7 @@ func example(t *testing.T) (*release, *program) {
 	return r, &program{os: "linux", arch: "arm64", text: []byte("program"), s3: []byte("gateway")}
 }
 
-// TestSameBytes checks that neither the order of the files nor the moment changes an archive.
+// TestSameBytes checks that neither the order of the files nor the time changes an archive.
 func TestSameBytes(t *testing.T) {
 	t.Parallel()
 	files := []file{{name: "b/c", mode: 0o644, text: []byte("1")}, {name: "a", link: "b/c"}, {name: "b/a", mode: 0o755, text: []byte("2")}}

@@ -23,7 +23,7 @@ import (
 	"zeph/pkg/lab"
 )
 
-// TestCluster lets Prometheus watch a lab, in which first an OSD and then the monitor dies.
+// TestCluster has Prometheus scrape a lab in which first an OSD and then the monitor dies.
 func TestCluster(t *testing.T) {
 	testenv.Program(t, "promtool", "prometheus")
 	testenv.Program(t, "prometheus", "prometheus")
@@ -87,7 +87,7 @@ func TestCluster(t *testing.T) {
 	})
 }
 
-// startLab starts a small lab with programs of this tree, and returns it with the path of zeph.
+// startLab starts a small lab with this tree's binaries, and returns it with the path of zeph.
 func startLab(t *testing.T) (*lab.Lab, string) {
 	bin := t.TempDir()
 	run(t, nil, "go", "-C", root, "build", "-buildvcs=false", "-o", bin, "./cmd/client", "./cmd/mon", "./cmd/osd")
@@ -133,7 +133,7 @@ func store(t *testing.T, l *lab.Lab) {
 	}
 }
 
-// commands returns the commands that alerts tell to type.
+// commands returns the commands that alerts recommend.
 func commands(t *testing.T) []string {
 	text, err := os.ReadFile(rules)
 	if err != nil {
@@ -149,7 +149,7 @@ func commands(t *testing.T) []string {
 	return list
 }
 
-// startPrometheus starts a Prometheus that watches a page.
+// startPrometheus starts a Prometheus that scrapes zeph serve.
 func startPrometheus(t *testing.T, page string) server {
 	p := server{start(t, regexp.MustCompile(`msg="Listening on" address=([0-9.:]+)`), "prometheus",
 		"--config.file", prometheusConfig(t, page), "--storage.tsdb.path", t.TempDir(), "--web.listen-address", "127.0.0.1:0")}
@@ -214,7 +214,7 @@ func start(t *testing.T, address *regexp.Regexp, program string, args ...string)
 	return ""
 }
 
-// get returns the status and the text of an answer.
+// get returns the status and the body of a response.
 func get(t *testing.T, address string) (int, string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
@@ -235,7 +235,7 @@ func get(t *testing.T, address string) (int, string) {
 	return resp.StatusCode, string(text)
 }
 
-// await asks until a condition is met.
+// await polls until a condition is met.
 func await(t *testing.T, what string, is func() bool) {
 	t.Helper()
 	end := time.Now().Add(40 * time.Second)

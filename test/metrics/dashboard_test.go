@@ -61,7 +61,8 @@ func readDashboard(t *testing.T) map[string][]string {
 	return queries
 }
 
-// TestDashboard checks that Grafana knows all fields of the dashboard, and that PGs have the colours of the page.
+// TestDashboard checks that Grafana knows all fields of the dashboard, and that PGs have the same colors as in the web
+// UI.
 func TestDashboard(t *testing.T) {
 	readDashboard(t)
 	text, err := os.ReadFile(dashboardFile)
@@ -74,7 +75,8 @@ func TestDashboard(t *testing.T) {
 	}
 	names := map[string]string{"inactive": "not active"}
 	for _, state := range []string{"clean", "degraded", "recovering", "inactive", "unknown", "inconsistent"} {
-		colour := regexp.MustCompile(`--` + state + `: *(#[0-9a-f]{6})`).FindSubmatch(style) // the first one is that of the dark theme
+		// The first one belongs to the dark theme.
+		colour := regexp.MustCompile(`--` + state + `: *(#[0-9a-f]{6})`).FindSubmatch(style)
 		if colour == nil {
 			t.Fatalf("the page has no colour %s", state)
 		}
@@ -94,8 +96,8 @@ var (
 	suffix     = regexp.MustCompile(`_(bucket|sum|count)$`)
 )
 
-// checkShown checks that the dashboard shows every metric in an answer of /metrics, and that docs/operate/monitor.md explains it,
-// and no others.
+// checkShown checks that the dashboard shows every metric in a /metrics response, and that docs/operate/monitor.md
+// explains it, and no others.
 func checkShown(t *testing.T, answer string, queries map[string][]string) {
 	t.Helper()
 	shown := metricName.FindAllString(strings.Join(slices.Concat(slices.Collect(maps.Values(queries))...), " "), -1)

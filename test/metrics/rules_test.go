@@ -11,7 +11,7 @@ import (
 
 const rules = root + "/deploy/prometheus/rules.yml"
 
-// TestRules checks the alert rules, and lets an OSD and a monitor die in made-up series.
+// TestRules checks the alert rules, and simulates OSD and monitor failures in synthetic series.
 func TestRules(t *testing.T) {
 	testenv.Program(t, "promtool", "prometheus")
 	run(t, nil, "promtool", "check", "rules", rules)

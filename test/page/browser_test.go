@@ -1,4 +1,5 @@
-// Package page tests the page in a browser. It has a module of its own, so that go.mod of Zeph needs no browser.
+// Package page tests the web UI in a browser. It is a separate module, so that Zeph's go.mod does not depend on a
+// browser driver.
 package page
 
 import (
@@ -43,7 +44,7 @@ type tab struct {
 	ctx    context.Context
 	mu     sync.Mutex
 	asked  []string // addresses that the page requested
-	errors []string // that scripts threw
+	errors []string // errors that scripts threw
 }
 
 // newTab returns an empty page of the given size. It skips the test if there is no browser, except in CI.
@@ -151,7 +152,7 @@ func (p *tab) press(keys string) {
 	p.do(chromedp.KeyEvent(keys))
 }
 
-// picture keeps a picture of the page: go test -artifacts.
+// picture saves a screenshot for go test -artifacts.
 func (p *tab) picture(name string) {
 	p.t.Helper()
 	png, err := chromedp.Run(p.ctx, chromedp.CaptureScreenshot())

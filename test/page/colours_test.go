@@ -11,7 +11,8 @@ import (
 	"zeph/pkg/page"
 )
 
-// sights are how people see colours: matrices for linear RGB, by Machado, Oliveira and Fernandes (2009), for a whole deficiency.
+// sights simulate complete color vision deficiencies, as matrices for linear RGB from Machado, Oliveira and Fernandes
+// (2009).
 var sights = map[string][9]float64{
 	"normal":       {1, 0, 0, 0, 1, 0, 0, 0, 1},
 	"protanopia":   {0.152286, 1.052583, -0.204868, 0.114503, 0.786281, 0.099216, -0.003882, -0.048116, 1.051998},
@@ -96,7 +97,7 @@ func parse(hex string) colour {
 	return c
 }
 
-// seen returns the colour as somebody with that sight sees it.
+// seen returns the colour as someone with that color vision sees it.
 func (c colour) seen(m [9]float64) colour {
 	var s colour
 	for i := range s {
@@ -113,7 +114,7 @@ func contrast(a, b colour) float64 {
 	return (max(x, y) + 0.05) / (min(x, y) + 0.05)
 }
 
-// lab returns CIELAB for the white of D65.
+// lab returns CIELAB for the D65 white point.
 func (c colour) lab() [3]float64 {
 	f := func(t float64) float64 {
 		if t > 216.0/24389 {

@@ -13,13 +13,14 @@ import (
 	"zeph/pkg/view"
 )
 
-// model is a cluster whose frames a test makes: OSDs in hosts of ten and racks of ten hosts, with three copies of each PG.
+// model is a cluster for which a test generates frames: ten OSDs per host, ten hosts per rack, and three replicas of
+// each PG.
 type model struct {
 	osds, pgs int
 	down      []osdmap.OSDID
 }
 
-// frame returns what the page shows of the cluster.
+// frame returns what the web UI shows of the cluster.
 func (m model) frame(timeMS int64) view.Frame {
 	s := &status.Status{Epoch: 12, Known: true, Health: status.Health{Status: status.OK, Checks: []status.Check{}}, Mons: status.Mons{Total: 3, Quorum: []string{"a", "b", "c"}, Leader: "a", Missing: []string{}},
 		OSDs: status.OSDCounts{Total: m.osds, Up: m.osds - len(m.down), In: m.osds, Down: []status.Going{}}, Moving: []status.Moving{}}

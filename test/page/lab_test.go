@@ -14,12 +14,12 @@ import (
 // lab is a cluster of processes on this machine.
 type lab struct {
 	t    *testing.T
-	bin  string // folder with the programs
+	bin  string // directory with the binaries
 	dir  string
-	page string // its address
+	page string // address of the web UI
 }
 
-// startLab builds the programs, and starts a lab with settings such as mon/mon_osd_down_out_interval=1m.
+// startLab builds the binaries, and starts a lab with settings such as mon/mon_osd_down_out_interval=1m.
 func startLab(t *testing.T, settings ...string) *lab {
 	t.Helper()
 	l := &lab{t: t, bin: t.TempDir(), dir: filepath.Join(t.TempDir(), "lab")}
@@ -53,10 +53,10 @@ func (l *lab) zeph(args ...string) string {
 
 var address = regexp.MustCompile(`http://\S+`)
 
-// TestFiveSeconds kills an OSD of a real lab with a click. Within five seconds somebody who looks at the page knows what is wrong. The
-// same cluster without its lab's folder has no buttons, and refuses to break anything.
+// TestFiveSeconds kills an OSD of a real lab with a click. Within five seconds the web UI must show what is wrong.
+// Served without its lab directory, the same cluster has no buttons and rejects fault injection.
 func TestFiveSeconds(t *testing.T) {
-	p := newTab(t, 1440, 900) // it skips without a browser, before the programs are built
+	p := newTab(t, 1440, 900) // skip for lack of a browser before building the binaries
 	l := startLab(t)
 	p.open(l.page)
 	p.wait(`document.querySelector('h1').innerText === 'All is well'`)

@@ -12,7 +12,7 @@ import (
 	"zeph/pkg/page"
 )
 
-// TestNames has axe-core look for what people who use a screen reader, a keyboard or large letters would miss.
+// TestNames has axe-core look for accessibility problems for users of a screen reader, a keyboard or large text.
 func TestNames(t *testing.T) {
 	axe, err := os.ReadFile("node_modules/axe-core/axe.min.js")
 	if err != nil {

@@ -13,7 +13,8 @@ import (
 	"zeph/pkg/play"
 )
 
-// TestOffline simulates in the browser. The page requests nothing from elsewhere, and goes on after its server has ended.
+// TestOffline simulates in the browser. The web UI makes no external requests, and keeps working after its server has
+// stopped.
 func TestOffline(t *testing.T) {
 	p := newTab(t, 1440, 900)
 	program := filepath.Join(t.TempDir(), "play.wasm")

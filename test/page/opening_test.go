@@ -15,8 +15,9 @@ import (
 	"zeph/pkg/view"
 )
 
-// TestOpeningShowsThePastAsThePast opens the page of a server that asked the cluster a minute ago, when an OSD was down. Until the
-// cluster answers, the page does not call that the present. Then the time strip is hatched where nothing is known.
+// TestOpeningShowsThePastAsThePast opens the web UI of a server that last polled the cluster a minute ago, when an OSD
+// was down. Until the cluster responds, the UI must not present that state as current. Afterwards the timeline is
+// hatched where nothing is known.
 func TestOpeningShowsThePastAsThePast(t *testing.T) {
 	answered := make(chan struct{})
 	mux := http.NewServeMux()
@@ -59,7 +60,7 @@ func TestOpeningShowsThePastAsThePast(t *testing.T) {
 	close(answered)
 	p.wait(`document.querySelector('.now').innerText === 'live' && document.querySelector('h1').innerText === 'All is well'`)
 	p.picture("gap")
-	// Of a column of the strip's band, the share that is painted: all where the state is known.
+	// The painted fraction of one column of the timeline, which is 1 where the state is known.
 	const painted = `(() => {
 		const canvas = document.querySelector('#strip canvas'), ratio = devicePixelRatio
 		const { data } = canvas.getContext('2d').getImageData(canvas.width * %v, 22 * ratio, 1, 26 * ratio)

@@ -14,7 +14,7 @@ import (
 
 var picture = flag.String("picture", "", "write the README's picture to this file")
 
-// TestPicture makes the README's picture: a lab with a load, some seconds after one of its OSDs was killed.
+// TestPicture generates the README's picture: a lab under load, some seconds after one of its OSDs was killed.
 func TestPicture(t *testing.T) {
 	if *picture == "" {
 		t.Skip("make picture runs this")
@@ -31,7 +31,8 @@ func TestPicture(t *testing.T) {
 	}()
 	p.open(l.page + "#theme=dark")
 	p.wait(`/^[1-9]/.test(document.querySelector('.answers div:nth-child(2) p').innerText)`) // operations a second
-	time.Sleep(10 * time.Second)                                                             // the time strip shows what was before
+	// Let the timeline show some history.
+	time.Sleep(10 * time.Second)
 	p.click("[data-osd='3'] .name")
 	p.wait(`document.querySelector('.faults button')?.innerText === 'Kill'`)
 	p.click(".faults button")

@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/page"
 )
 
-// TestManyOSDs opens large clusters, and logs how long a new frame takes until the browser has drawn it.
+// TestManyOSDs opens large clusters, and logs how long the browser takes to draw a new frame.
 func TestManyOSDs(t *testing.T) {
 	for _, m := range []model{{osds: 40, pgs: 256}, {osds: 200, pgs: 4096}, {osds: 1000, pgs: 32768}} {
 		t.Run(fmt.Sprint(m.osds), func(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"zeph/pkg/sim"
 )
 
-// judged lets the page judge its run, and returns the hash that it shows.
+// judged has the web UI check its run, and returns the hash that it shows.
 func judged(p *tab) string {
 	p.t.Helper()
 	eval[any](p, `[...document.querySelectorAll('header button')].find(b => b.innerText === 'judge').click()`)
@@ -18,7 +18,8 @@ func judged(p *tab) string {
 	return p.text("dialog pre")
 }
 
-// TestCopiedScenarioHasTheHashOfThePage breaks a simulated cluster with clicks, also one in the past. The copied file gives the same run.
+// TestCopiedScenarioHasTheHashOfThePage breaks a simulated cluster with clicks, including one in the past. The copied
+// file gives the same run.
 func TestCopiedScenarioHasTheHashOfThePage(t *testing.T) {
 	server := httptest.NewServer(play.NewServer())
 	defer server.Close()

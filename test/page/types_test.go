@@ -18,7 +18,7 @@ import (
 
 var update = flag.Bool("update", false, "write types.d.ts")
 
-// TestTypes compares types.d.ts, by which the page's scripts are checked, with the types of Go.
+// TestTypes compares types.d.ts, against which the web UI's scripts are checked, with the Go types.
 func TestTypes(t *testing.T) {
 	w := typeWriter{known: map[reflect.Type]string{
 		reflect.TypeFor[status.Decimal]():     "number",

@@ -18,20 +18,20 @@ import (
 	"zeph/pkg/status"
 )
 
-// cluster is a cluster of processes whose daemons can be of different releases.
+// cluster is a cluster of processes whose daemons can be from different releases.
 type cluster struct {
 	*lab.Lab
 	t   *testing.T
-	bin string // a folder with links to the programs that the next start uses
+	bin string // a directory of links to the binaries that the next start uses
 }
 
-// startReleased starts a cluster as users of a release did, with its zeph lab up. It ends with the test.
+// startReleased starts a cluster as users of a release did, with its zeph lab up. It is stopped when the test finishes.
 func startReleased(t *testing.T, p programs, flags ...string) *cluster {
 	t.Helper()
 	c := &cluster{t: t, bin: t.TempDir()}
 	c.use(p)
 	zeph, dir := filepath.Join(c.bin, "zeph"), filepath.Join(t.TempDir(), "lab")
-	must(t, os.Link(p.zeph(), zeph)) // it takes the daemons' programs from its own folder
+	must(t, os.Link(p.zeph(), zeph)) // it takes the daemon binaries from its own directory
 	must(t, command(".", zeph, append([]string{"lab", "up", "--dir", dir, "--pg-num", "8"}, flags...)...))
 	var err error
 	c.Lab, err = lab.Open(dir)
@@ -40,7 +40,7 @@ func startReleased(t *testing.T, p programs, flags ...string) *cluster {
 	return c
 }
 
-// startPresent starts a cluster of this release. It ends with the test.
+// startPresent starts a cluster of this release. It is stopped when the test finishes.
 func startPresent(t *testing.T, opts lab.Options) *cluster {
 	t.Helper()
 	c := &cluster{t: t, bin: t.TempDir()}
@@ -54,7 +54,7 @@ func startPresent(t *testing.T, opts lab.Options) *cluster {
 	return c
 }
 
-// endWithTest ends the cluster when the test does. If the test has failed, it prints the daemons' logs.
+// endWithTest stops the cluster when the test finishes. If the test has failed, it prints the daemons' logs.
 func (c *cluster) endWithTest() {
 	c.t.Cleanup(func() {
 		if c.t.Failed() {
@@ -66,7 +66,7 @@ func (c *cluster) endWithTest() {
 	})
 }
 
-// use selects the programs of the daemons that start from now on.
+// use selects the binaries of the daemons that start from now on.
 func (c *cluster) use(p programs) {
 	c.t.Helper()
 	for _, name := range []string{"zeph-mon", "zeph-osd"} {
@@ -78,7 +78,7 @@ func (c *cluster) use(p programs) {
 	}
 }
 
-// replace stops a daemon, starts it from the programs of a release, and waits until the cluster is healthy.
+// replace stops a daemon, starts it from the binaries of a release, and waits until the cluster is healthy.
 func (c *cluster) replace(name string, p programs) {
 	c.t.Helper()
 	began := time.Now()
@@ -172,7 +172,7 @@ func (c *cluster) printLogs() {
 	}
 }
 
-// load runs the program in testdata/notes, in a namespace of its own. The function that it returns ends the program, and
+// load runs the program in testdata/notes, in a namespace of its own. The returned function stops the program and
 // checks that no operation failed.
 func (c *cluster) load(program, namespace string) (end func()) {
 	c.t.Helper()
@@ -209,7 +209,8 @@ func (c *cluster) run(program string, args ...string) []byte {
 	return run(c.t, c.command(program, args...))
 }
 
-// zeph runs the command line of a release, and returns what it prints on stdout. Its exit code may be 1, which is an answer.
+// zeph runs the command line of a release, and returns what it prints on stdout. Its exit code may be 1, which is a
+// valid result.
 func (c *cluster) zeph(p programs, args ...string) []byte {
 	c.t.Helper()
 	cmd := c.command(p.zeph(), args...)

@@ -20,12 +20,12 @@ type service struct {
 	Environment map[string]any
 	Volumes     []string
 	Scale       *int
-	root        string // the folder that its program gets as /
+	root        string // the directory that its process sees as /
 }
 
-// TestAttack38_ComposeFile runs the services of 0.1's docker-compose.yml with the programs of this tree. It needs no container
-// engine: mounts give each service its volumes, and all share a network namespace, from which nothing leads out. The tests of
-// folder deploy start containers.
+// TestAttack38_ComposeFile runs the services of 0.1's docker-compose.yml with the binaries of this tree. It needs no
+// container engine: mounts give each service its volumes, and all share a network namespace, with no route out. The
+// tests in deploy/ start containers.
 func TestAttack38_ComposeFile(t *testing.T) {
 	begin(t)
 	namespaces := []string{"unshare", "--net", "--mount", "--pid", "--fork", "--kill-child"}
@@ -75,7 +75,7 @@ func TestAttack38_ComposeFile(t *testing.T) {
 // variable is a variable of a compose file, with its default.
 var variable = regexp.MustCompile(`\$\{\w+:-([^}]*)\}`)
 
-// mounts returns the commands that give a service its folders: volumes, which it shares with others, and those of the system.
+// mounts returns the commands that give a service its directories: the shared volumes and the system directories.
 func (s *service) mounts(t *testing.T, dir, hosts string) []string {
 	from := map[string]string{"programs": string(current.programs(t))}
 	for _, system := range []string{"usr", "lib", "lib64"} {
@@ -98,8 +98,8 @@ func (s *service) mounts(t *testing.T, dir, hosts string) []string {
 	return commands
 }
 
-// run returns the command that runs a program in the service's folders, with its environment and that of the image. The
-// default is the service's own program.
+// run returns the command that runs a program in the service's directories, with its own and the image's environment.
+// The default is the service's own program.
 func (s *service) run(command ...string) string {
 	if command == nil {
 		command = s.Command

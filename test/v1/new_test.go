@@ -44,13 +44,13 @@ func (c *cluster) join(p programs, name string) {
 // hasZMQ reports whether Python has the binding for libzmq.
 func hasZMQ() bool { return exec.Command(python, "-c", "import zmq").Run() == nil }
 
-// pyclient returns a command of the client in Python of release 0.1.
+// pyclient returns a command that runs the Python client of release 0.1.
 func (c *cluster) pyclient(args ...string) *exec.Cmd {
 	script := filepath.Join(v01.source(c.t), "scripts", "pyclient.py")
 	return exec.Command(python, append([]string{"-B", script, "--cluster", c.ClusterFile()}, args...)...)
 }
 
-// python runs the client in Python of release 0.1, if libzmq's binding is here.
+// python runs the Python client of release 0.1, if the libzmq binding is installed.
 func (c *cluster) python() {
 	c.t.Helper()
 	run := func(stdin []byte, args ...string) []byte {

@@ -12,14 +12,14 @@ import (
 	"zeph/pkg/client"
 )
 
-// object is an object as it should be.
+// object is the expected state of an object.
 type object struct {
 	data   []byte
 	xattrs map[string][]byte
 	omap   map[string][]byte
 }
 
-// objects are those of a pool, by name.
+// objects are a pool's expected objects, by name.
 type objects map[string]object
 
 // fill stores objects of all sizes, and removes some.
@@ -59,7 +59,7 @@ func (o objects) put(t *testing.T, pool client.Pool, name string, size int) {
 	o[name] = now
 }
 
-// check compares all objects of a pool with what they should be.
+// check compares all objects of a pool with their expected state.
 func (o objects) check(t *testing.T, pool client.Pool) {
 	t.Helper()
 	var names []string

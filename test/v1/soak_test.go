@@ -13,8 +13,8 @@ import (
 
 var soak = flag.Duration("soak", 0, "duration of TestSoakUpdate")
 
-// TestSoakUpdate replaces daemons in random order by those of release 0.1 and of this tree, while two programs work with
-// the cluster. An OSD gets an empty disk when it goes back, because release 0.1 cannot read the store.
+// TestSoakUpdate replaces daemons in random order with those of release 0.1 and of this tree, while two programs work
+// with the cluster. An OSD gets an empty disk when it is downgraded, because release 0.1 cannot read the store.
 func TestSoakUpdate(t *testing.T) {
 	if *soak == 0 {
 		t.Skip("takes minutes: make soak-update")
@@ -41,7 +41,7 @@ func TestSoakUpdate(t *testing.T) {
 	c.withPool(func(pool client.Pool) { stored.check(t, pool) })
 }
 
-// replaceDisk starts an OSD from the programs of a release, with an empty disk, and waits until it has all data again.
+// replaceDisk starts an OSD from the binaries of a release, with an empty disk, and waits until it has all data again.
 func (c *cluster) replaceDisk(name string, p programs) {
 	c.t.Helper()
 	must(c.t, c.Stop(c.t.Context(), name))

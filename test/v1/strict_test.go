@@ -10,9 +10,9 @@ import (
 	"zeph/pkg/lab"
 )
 
-// TestAttack38_StrictCluster starts a cluster that demands keys. It refuses the programs of release 0.1, and they print the
-// reason. An OSD of that release does not, so the monitors log it. A program that is built again works, because its key lies beside
-// the cluster file.
+// TestAttack38_StrictCluster starts a cluster that requires authentication. It rejects the programs of release 0.1,
+// which print the reason. A 0.1 OSD does not print it, so the monitors log it instead. A program that is rebuilt works,
+// because its key is next to the cluster file.
 func TestAttack38_StrictCluster(t *testing.T) {
 	begin(t)
 	old := v01.programs(t)
@@ -35,7 +35,7 @@ func TestAttack38_StrictCluster(t *testing.T) {
 	end()
 }
 
-// waitForLog waits until one of the daemons whose names begin with a prefix has logged a text.
+// waitForLog waits until one of the daemons whose names start with a prefix has logged a text.
 func (c *cluster) waitForLog(prefix, text string) {
 	c.t.Helper()
 	daemons, err := c.List()

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// switchToKeys gives keys to a cluster that was made without, demands them of daemons and clients, and takes both back. The
-// cluster works meanwhile.
+// switchToKeys adds keys to a cluster that was created without them, requires authentication of daemons and clients,
+// and then lifts both requirements. The cluster keeps working throughout.
 func (c *cluster) switchToKeys(p programs, notes string) {
 	c.t.Helper()
 	endWithout := c.load(notes, "without a key")
@@ -25,7 +25,7 @@ func (c *cluster) switchToKeys(p programs, notes string) {
 		}
 	}
 	set("", "auth_cluster_required", "cephx")
-	set("add --force", "auth_service_required", "cephx") // it would lock out a program that is at work
+	set("add --force", "auth_service_required", "cephx") // it would lock out a program that is running
 	endWithout()
 	set("", "auth_service_required", "cephx", "--force")
 	c.refuse(exec.Command(v01.programs(c.t).zeph(), "--cluster", c.ClusterFile(), "--timeout", "1s", "status"))

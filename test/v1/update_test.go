@@ -15,9 +15,9 @@ import (
 )
 
 // TestAttack39_DaemonsReplacedOneByOne fills a cluster of release 0.1, and replaces its daemons one by one while two
-// programs work with it, one of each release. None of their operations may fail. The last OSD is replaced while the cluster is
-// down, and killed several times while its store moves the data to the present format. A script works meanwhile, and commands
-// print the same JSON afterwards. In the end the cluster gets keys, as docs/operate/secure.md describes.
+// programs work with it, one of each release. None of their operations may fail. The last OSD is replaced while the
+// cluster is down, and killed several times while its store migrates to the current format. A script works meanwhile,
+// and commands print the same JSON afterwards. Finally the cluster gets keys, as docs/operate/secure.md describes.
 func TestAttack39_DaemonsReplacedOneByOne(t *testing.T) {
 	begin(t)
 	old, now := v01.programs(t), current.programs(t)
@@ -31,7 +31,7 @@ func TestAttack39_DaemonsReplacedOneByOne(t *testing.T) {
 	for _, name := range []string{"mon.a", "osd.0", "mon.b", "mon.c", "osd.2"} {
 		c.replace(name, now)
 	}
-	c.replace("mon.b", old) // monitors can go back
+	c.replace("mon.b", old) // monitors can be downgraded
 	c.script(old)
 	c.replace("mon.b", now)
 	endOld()
@@ -69,7 +69,7 @@ func (c *cluster) osd(p programs, name string, flags ...string) (cmd *exec.Cmd, 
 	return cmd, folder, out
 }
 
-// refuseFolder checks that an OSD of release 0.1 does not start from a folder that was converted.
+// refuseFolder checks that a 0.1 OSD does not start from a data directory that was converted.
 func (c *cluster) refuseFolder(old programs, name string) {
 	c.t.Helper()
 	must(c.t, c.Stop(c.t.Context(), name))
@@ -80,8 +80,8 @@ func (c *cluster) refuseFolder(old programs, name string) {
 	must(c.t, c.Start(c.t.Context(), name))
 }
 
-// killWhileMoving starts an OSD without monitors, and kills it when its store has begun to move old data to the file block,
-// or to a further part of it. The file grows by 16 MiB at a time, and the data is larger.
+// killWhileMoving starts an OSD without monitors, and kills it when its store has started to move old data to the block
+// file, or to a further part of it. The file grows by 16 MiB at a time, and the data is larger.
 func (c *cluster) killWhileMoving(name string) {
 	c.t.Helper()
 	for _, least := range []int64{1, 17 << 20, 33 << 20} {

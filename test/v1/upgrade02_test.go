@@ -26,7 +26,7 @@ func TestRollingUpgrade02(t *testing.T) {
 	for _, name := range []string{"mon.a", "osd.0", "mon.b"} {
 		c.replace(name, now)
 	}
-	for _, name := range []string{"mon.a", "osd.0"} { // both kinds of daemon can go back
+	for _, name := range []string{"mon.a", "osd.0"} { // both kinds of daemon can be downgraded
 		c.replace(name, old)
 	}
 	c.replace("osd.1", now)

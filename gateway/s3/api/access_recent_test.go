@@ -11,7 +11,7 @@ import (
 // source is a value that can be read, like the caps at the monitors.
 type source struct {
 	value int
-	delay time.Duration // of each read
+	delay time.Duration // delay of each read
 	err   error
 	reads int
 }
@@ -67,7 +67,7 @@ func TestRecent(t *testing.T) {
 	})
 }
 
-// A read that began before the wanted moment does not count.
+// A read that started before the requested time does not count.
 func TestRecentDuringRead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &source{value: 1, delay: patience / 2}

@@ -200,7 +200,7 @@ func TestAccess(t *testing.T) {
 	})
 }
 
-// eventually waits until f returns true: servers read caps, keys and policies again after some time.
+// eventually waits until f returns true: servers reload caps, keys and policies only periodically.
 func eventually(t *testing.T, what string, f func() bool) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
@@ -216,7 +216,7 @@ func eventually(t *testing.T, what string, f func() bool) {
 	}
 }
 
-// createUser sends versitygw's request to create a user of the gateway, and returns the status of the answer.
+// createUser sends versitygw's admin request to create a gateway user, and returns the response status.
 func createUser(t *testing.T, s *s3test.Server, u auth.Account) int {
 	t.Helper()
 	body, err := xml.Marshal(u)

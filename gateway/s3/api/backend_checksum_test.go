@@ -12,7 +12,8 @@ import (
 	"github.com/versity/versitygw/s3response"
 )
 
-// TestChecksumFields checks that all requests and answers have a field for each algorithm, under the name that this package uses.
+// TestChecksumFields checks that all requests and responses have a field for each algorithm, under the name that this
+// package uses.
 func TestChecksumFields(t *testing.T) {
 	for _, v := range []any{
 		s3response.PutObjectInput{}, s3response.PutObjectOutput{}, s3response.Part{}, s3response.CopyObjectResult{}, s3response.CopyPartResult{},
@@ -47,7 +48,7 @@ func TestDefaultChecksum(t *testing.T) {
 	}
 }
 
-// TestCombinedChecksum compares the checksum that is made of the parts with that of the whole.
+// TestCombinedChecksum compares the checksum combined from the parts with the checksum of the whole.
 func TestCombinedChecksum(t *testing.T) {
 	sum := func(algorithm string, parts ...string) string {
 		b, err := newBody(strings.NewReader(strings.Join(parts, "")), &struct{}{}, algorithm)

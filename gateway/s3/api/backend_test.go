@@ -192,7 +192,7 @@ func testChangedSinceListing(c *requester) {
 	}
 }
 
-// testLifecycleOfVersions checks that a pass adds delete markers, and removes older versions and markers without any.
+// testLifecycleOfVersions checks that a pass adds delete markers, and removes noncurrent versions and orphaned markers.
 func testLifecycleOfVersions(c *requester) {
 	c.check(c.b.PutBucketVersioning(c.Context(), c.bucket, types.BucketVersioningStatusEnabled))
 	for _, body := range []string{"1", "2", "3"} {

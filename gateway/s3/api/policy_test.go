@@ -9,7 +9,7 @@ import (
 
 const denyGet = `"Effect":"Deny","Principal":"*","Action":"s3:GetObject"`
 
-// statements has a part of the error for each statement, or "" if it is enforced entirely.
+// statements maps each statement to a substring of its error, or to "" if it is enforced entirely.
 var statements = map[string]string{
 	denyGet + `,"Resource":"ARN/*","Sid":"a"`:                                            "",
 	denyGet + `,"Resource":["ARN*","ARN/a"]`:                                             "",

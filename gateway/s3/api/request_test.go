@@ -28,7 +28,7 @@ const (
 	testDomain = "s3.test"
 	testSecret = "secret-of-everyone"
 
-	// The callers. alice is a user of the gateway, so only policies and ACLs give her access.
+	// The callers. alice is a gateway user, so only policies and ACLs give her access.
 	root, alice, nobody = "root", "alice", ""
 )
 
@@ -254,7 +254,8 @@ func testDefaultInputs(w *wire) {
 		w.want("200", "PUT /other?x-id=PutObject", "new", h)
 		w.want("200", "POST /other?uploads", "", h)
 	}
-	// s3cmd repeats the headers of the source in a copy, and the AWS Common Runtime those of a put in each request.
+	// s3cmd repeats the headers of the source in a copy, and the AWS Common Runtime repeats a put's headers in each
+	// request.
 	const algorithm = "x-amz-sdk-checksum-algorithm: CRC32"
 	w.want("200", "PUT /other", "", w.source("k"), "x-amz-metadata-directive: REPLACE", "x-amz-tagging-count: 1")
 	w.want("200", "POST /other?uploads", "", "x-amz-metadata-directive: COPY", "x-amz-tagging-count: 1")

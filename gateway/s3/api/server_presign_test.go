@@ -15,7 +15,7 @@ import (
 	"zeph/gateway/s3/s3test"
 )
 
-// boto3 presigns with version 2 of the signatures, unless it is configured otherwise.
+// boto3 presigns with Signature Version 2 by default.
 func TestOldPresigned(t *testing.T) {
 	s := s3test.Start(t, s3test.OSDs(1))
 	connect := func(secret string) *minio.Client {

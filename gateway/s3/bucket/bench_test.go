@@ -19,7 +19,7 @@ import (
 
 var objects = flag.Int("objects", 10_000, "number of objects that BenchmarkList lists")
 
-// benchPool returns a pool of the cluster that $ZEPH_CLUSTER selects, and otherwise of one in this process.
+// benchPool returns a pool of the cluster that $ZEPH_CLUSTER selects, or else of an in-process cluster.
 func benchPool(b *testing.B) client.Pool {
 	if os.Getenv("ZEPH_CLUSTER") == "" {
 		return zephtest.Start(b, 1, 3).Pool("s3")
@@ -39,12 +39,12 @@ func benchPool(b *testing.B) client.Pool {
 // benchParts is the number of parts in which the bucket is filled.
 const benchParts = 20
 
-// benchKey returns the key of an object: there are 100 folders, and 100 in each of them.
+// benchKey returns the key of an object: there are 100 directories, each with 100 subdirectories.
 func benchKey(i int) string {
 	return fmt.Sprintf("album-%02d/day-%02d/IMG_%06d.jpg", i%100, i/100%100, i)
 }
 
-// fill adds rows of objects to the index of a bucket, without data.
+// fill adds object entries to the index of a bucket, without data.
 func (b *space) fill(t testing.TB, from, to int) {
 	var team errgroup.Group
 	team.SetLimit(5000)
@@ -68,8 +68,8 @@ func (b *space) fill(t testing.TB, from, to int) {
 	}
 }
 
-// BenchmarkList lists a bucket of many objects: a page of 1000 keys from anywhere, the 100 folders, and all pages. The bucket
-// stays, so that a cluster needs to be filled only once.
+// BenchmarkList lists a bucket of many objects: a page of 1000 keys from anywhere, the 100 directories, and all pages.
+// The bucket stays, so that a cluster needs to be filled only once.
 func BenchmarkList(b *testing.B) {
 	s, err := Open(b.Context(), Config{Pool: benchPool(b)})
 	if err != nil {

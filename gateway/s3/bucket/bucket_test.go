@@ -69,7 +69,7 @@ func read(t *testing.T, s *Store, o Object, offset, length int64) []byte {
 	return data
 }
 
-// want fails the test if the error is another one.
+// want fails the test unless the error is the expected one.
 func want(t *testing.T, what string, got, want error) {
 	t.Helper()
 	if !errors.Is(got, want) {
@@ -77,7 +77,7 @@ func want(t *testing.T, what string, got, want error) {
 	}
 }
 
-// testObjects stores, replaces, changes and removes objects in a bucket without versions.
+// testObjects stores, replaces, changes and removes objects in an unversioned bucket.
 func testObjects(t *testing.T, s *Store) {
 	ctx := t.Context()
 	_, err := s.Head(ctx, "b", "a", "")
@@ -161,7 +161,7 @@ func testVersions(t *testing.T, s *Store) {
 		if err := s.Change(ctx, "b", func(b *Bucket) error { b.Versioning = state; return nil }); err != nil {
 			t.Fatal(err)
 		}
-		for { // the settings may be outdated by a second
+		for { // the settings may be up to a second stale
 			if b, err := s.Bucket(ctx, "b"); err != nil || b.Versioning == state {
 				return
 			}

@@ -82,7 +82,8 @@ func testCatalogue(t *testing.T, a *Store) {
 	want(t, "put into a removed bucket", err, ErrNoBucket)
 }
 
-// testInterruptedRemoval begins to remove a bucket, ends after each of the steps, and lets another gateway complete the removal.
+// testInterruptedRemoval starts removing a bucket, stops after each step in turn, and lets another gateway complete the
+// removal.
 func testInterruptedRemoval(t *testing.T, s *Store) {
 	ctx := t.Context()
 	for steps := 1; steps <= 4; steps++ {

@@ -20,8 +20,9 @@ import (
 
 var soak = flag.Duration("soak", time.Second, "duration of TestChaos")
 
-// TestChaos crashes gateways and kills OSDs, while objects are stored, uploaded in parts and removed. In the end each object must be as
-// the last answer said, or as a later request without an answer wanted it. The cluster must have the data of the objects, and no others.
+// TestChaos crashes gateways and kills OSDs while objects are put, uploaded in parts and removed. Afterwards each
+// object must reflect the last acknowledged request, or a later one that got no response. The cluster must hold those
+// objects' data and nothing else.
 func TestChaos(t *testing.T) {
 	t.Parallel()
 	cluster := zephtest.Start(t, 1, 3)
@@ -111,7 +112,7 @@ func (u *chaosUser) run(ctx context.Context, cluster *zephtest.Cluster) error {
 	return nil
 }
 
-// change gives an object a content, by one of the ways that S3 has.
+// change sets an object's content in one of the ways that S3 offers.
 func change(s *Store, key, text string) error {
 	ctx := context.Background()
 	if text == ErrNoKey.Error() {

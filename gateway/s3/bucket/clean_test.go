@@ -13,16 +13,16 @@ import (
 	"zeph/zephtest"
 )
 
-// quick are the times of runs in tests.
+// quick is the heartbeat timing for tests.
 var quick = times{beat: 50 * time.Millisecond, dead: 500 * time.Millisecond}
 
-// openQuick opens the buckets of a pool. Replaced data stay for a moment only.
+// openQuick opens the buckets of a pool. Replaced data is kept only briefly.
 func openQuick(t *testing.T, pool client.Pool) *Store {
 	t.Helper()
 	return openFor(t, pool, time.Millisecond)
 }
 
-// openFor opens the buckets of a pool. Replaced data stay for a time.
+// openFor opens the buckets of a pool. Replaced data is kept for the given time.
 func openFor(t *testing.T, pool client.Pool, grace time.Duration) *Store {
 	t.Helper()
 	s, err := open(t.Context(), Config{Pool: pool, Shards: 2, Grace: grace, Log: slog.New(slog.NewTextHandler(t.Output(), nil))}, quick)
@@ -36,7 +36,7 @@ func openFor(t *testing.T, pool client.Pool, grace time.Duration) *Store {
 // testPart is the smallest size of a part in tests.
 const testPart = 100 << 10
 
-// stored returns the objects of the cluster in the namespace of the bucket "b", without the index.
+// stored returns the Zeph objects in the namespace of bucket "b", except for the index.
 func stored(t *testing.T, pool client.Pool) (names []string) {
 	t.Helper()
 	pool, err := pool.Namespace("b")
@@ -55,7 +55,7 @@ func stored(t *testing.T, pool client.Pool) (names []string) {
 	return names
 }
 
-// needed returns the objects of the cluster that the rows of the bucket "b" name.
+// needed returns the Zeph objects that the index of bucket "b" references.
 func needed(t *testing.T, s *Store) (names []string) {
 	t.Helper()
 	b, err := s.space(t.Context(), "b")
@@ -93,7 +93,7 @@ func needed(t *testing.T, s *Store) (names []string) {
 	return slices.Compact(names)
 }
 
-// partData returns the data that belong to an upload.
+// partData returns the data that belongs to an upload.
 func (b *space) partData(t *testing.T, upload *Object) (names []string) {
 	t.Helper()
 	for row, err := range b.pool.Omap(t.Context(), upload.Data, "") {
@@ -121,7 +121,7 @@ func wait(t *testing.T, what string, met func() bool) {
 	}
 }
 
-// waitClean waits until the cluster stores exactly what the rows name, and there is no garbage.
+// waitClean waits until the cluster stores exactly what the index references, and there is no garbage.
 func waitClean(t *testing.T, s *Store) {
 	t.Helper()
 	var has, wants []string
@@ -136,7 +136,7 @@ func waitClean(t *testing.T, s *Store) {
 	})
 }
 
-// upload stores an object by an upload with one part.
+// upload stores an object as a multipart upload with one part.
 func upload(t *testing.T, s *Store, key, body string) Object {
 	t.Helper()
 	ctx := t.Context()
@@ -161,7 +161,7 @@ func upload(t *testing.T, s *Store, key, body string) Object {
 	return o
 }
 
-// testGarbage checks that data go when no row needs them any more, and that others stay.
+// testGarbage checks that unreferenced data is removed, and that other data is kept.
 func testGarbage(t *testing.T, s *Store) {
 	pool, ctx := s.cfg.Pool, t.Context()
 	put(t, s, "a", "one")
@@ -181,7 +181,7 @@ func testGarbage(t *testing.T, s *Store) {
 		t.Errorf("the objects have %q", got)
 	}
 
-	// The data stay while they are read.
+	// Data is kept while it is being read.
 	o := put(t, s, "a", "slowly")
 	r, err := s.Read(ctx, "b", o, 0, o.Size)
 	want(t, "read", err, nil)
@@ -197,7 +197,7 @@ func testGarbage(t *testing.T, s *Store) {
 	_, err = s.Delete(ctx, "b", "c", "", Conditions{})
 	want(t, "delete", err, nil)
 
-	// A removed bucket leaves nothing, even if data wait for their removal.
+	// A removed bucket leaves nothing behind, even if garbage is pending.
 	slow := openFor(t, pool, time.Hour)
 	want(t, "remove a bucket with objects", slow.Remove(ctx, "b"), ErrNotEmpty)
 	for _, key := range []string{"a", "b"} {
@@ -212,7 +212,7 @@ func testGarbage(t *testing.T, s *Store) {
 	}
 	want(t, "close", slow.Close(), nil)
 
-	// What waits at the end of a gateway is removed by another one.
+	// Garbage that is pending when a gateway exits is removed by another one.
 	slow = openFor(t, pool, time.Second)
 	want(t, "create", slow.Create(ctx, Bucket{Name: "b"}), nil)
 	put(t, slow, "a", "one")
@@ -220,7 +220,7 @@ func testGarbage(t *testing.T, s *Store) {
 	want(t, "close", slow.Close(), nil)
 	waitClean(t, s)
 
-	// In the end no run is left in the list.
+	// Finally, no run remains registered.
 	want(t, "close", s.Close(), nil)
 	want(t, "set another format", pool.SetXattr(ctx, runsObject, attrFormat, []byte("2")), nil)
 	if _, err := Open(ctx, Config{Pool: pool}); err == nil || !strings.Contains(err.Error(), "newer release") {
@@ -239,7 +239,8 @@ func testGarbage(t *testing.T, s *Store) {
 	})
 }
 
-// testFull removes objects from a pool that has reached its quota. Their data must go at once, and puts must fail at once.
+// testFull removes objects from a pool that has reached its quota. Their data must be removed at once, and puts must
+// fail at once.
 func testFull(t *testing.T, cluster *zephtest.Cluster) {
 	pool := cluster.Pool("full")
 	s := openFor(t, pool, time.Hour)

@@ -16,15 +16,16 @@ import (
 	"zeph/zephtest"
 )
 
-// TestCrashes ends a gateway at each message that it sends, in the middle of puts, uploads and removals. Afterwards each object must
-// be as the last answer said, or as the next one would have said. Another gateway removes what no row names.
+// TestCrashes crashes a gateway at each message that it sends, in the middle of puts, uploads and removals. Afterwards
+// each object must reflect either the last acknowledged step or the next one. Another gateway removes the unreferenced
+// data.
 func TestCrashes(t *testing.T) {
 	t.Parallel()
 	cluster := zephtest.Start(t, 1, 1)
 	s := openQuick(t, cluster.Pool("s3"))
 	defer s.Close()
 	want(t, "create", s.Create(t.Context(), Bucket{Name: "b"}), nil)
-	last := map[string]int{} // by key: the last step that was answered
+	last := map[string]int{} // by key: the last step that was acknowledged
 	for at := 1; ; at++ {
 		key := fmt.Sprint("key", at)
 		last[key] = crashAt(t, cluster, at, key)
@@ -84,7 +85,8 @@ func contentAfter(steps int) string {
 	return crashSteps[min(steps, len(crashSteps))-1].content
 }
 
-// crashAt runs the steps with a gateway that crashes when it sends a message. It returns how many steps were answered.
+// crashAt runs the steps with a gateway that crashes when it sends a message. It returns how many steps were
+// acknowledged.
 func crashAt(t *testing.T, cluster *zephtest.Cluster, at int, key string) (answered int) {
 	t.Helper()
 	cut := &cutter{Transport: cluster.Transport(), left: -1}
@@ -117,7 +119,7 @@ func crashAt(t *testing.T, cluster *zephtest.Cluster, at int, key string) (answe
 	return answered
 }
 
-// cutter is a transport that fails for ever after a number of writes.
+// cutter is a transport that fails permanently after a number of writes.
 type cutter struct {
 	messenger.Transport
 	mu    sync.Mutex
@@ -170,8 +172,8 @@ func (c *cutConn) Writev(bufs [][]byte, wait bool) (int, error) {
 	return c.Conn.Writev(bufs, wait)
 }
 
-// TestSweptTooEarly stops a gateway between the data of an object and the row that names them, for so long that another gateway
-// takes it for dead and removes the data. The put must fail then.
+// TestSweptTooEarly pauses a gateway between writing an object's data and its index entry, for so long that another
+// gateway declares it dead and removes the data. The put must then fail.
 func TestSweptTooEarly(t *testing.T) {
 	t.Parallel()
 	pool := zephtest.Start(t, 1, 1).Pool("s3")
@@ -183,7 +185,7 @@ func TestSweptTooEarly(t *testing.T) {
 	defer s.Close()
 	_, err = slow.Put(t.Context(), "b", Object{Key: "a"}, strings.NewReader("x"), Conditions{}, func(*Object) error {
 		waitClean(t, s)
-		return slow.run.beat(t.Context()) // it is alive again, but its data are gone
+		return slow.run.beat(t.Context()) // it is alive again, but its data is gone
 	})
 	if err == nil {
 		t.Errorf("a put whose data were removed has succeeded, and the object has %q", get(t, s, "a", ""))
@@ -234,7 +236,7 @@ func TestUploadWhileOSDDies(t *testing.T) {
 	}
 }
 
-// TestUploadAfterCrash continues an upload with another gateway, after that has cleaned up behind the first one.
+// TestUploadAfterCrash resumes an upload on a second gateway, once that gateway has cleaned up after the first.
 func TestUploadAfterCrash(t *testing.T) {
 	t.Parallel()
 	pool := zephtest.Start(t, 1, 1).Pool("s3")

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// testList reads listings page by page, with pages of each size. All sizes must give the same.
+// testList reads listings page by page, with every page size. All sizes must give the same result.
 func testList(t *testing.T, s *Store) {
 	ctx := t.Context()
 	setVersioning(t, s, Enabled)
@@ -100,7 +100,7 @@ func allPages(t *testing.T, s *Store, what string, opt ListOptions, limit int) s
 	}
 }
 
-// testListNull continues a listing of versions behind the null version, which is older than another one.
+// testListNull continues a listing of versions after the null version, which is older than another one.
 func testListNull(t *testing.T, s *Store) {
 	put(t, s, "a", "null")
 	setVersioning(t, s, Enabled)

@@ -16,10 +16,10 @@ import (
 	"github.com/versity/versitygw/auth"
 )
 
-// adminName is the name of the program that the tests of versitygw call to create users. This program answers to it.
+// adminName is the command that versitygw's tests run to create users. The test binary stands in for it.
 const adminName = "versitygw"
 
-// runAdmin carries out a command such as
+// runAdmin executes a command such as
 //
 //	admin -a KEY -s SECRET -er URL create-user -a KEY -s SECRET -r ROLE
 //
@@ -60,7 +60,7 @@ func runAdmin(args []string) int {
 	return 0
 }
 
-// send sends a signed request to the server, and returns the answer.
+// send sends a signed request to the server, and returns the response.
 func send(by auth.Account, to string, body []byte) (string, error) {
 	request, err := http.NewRequest(http.MethodPatch, to, bytes.NewReader(body))
 	if err != nil {
@@ -80,7 +80,7 @@ func send(by auth.Account, to string, body []byte) (string, error) {
 	return string(text), err
 }
 
-// parseError returns the error that an answer describes.
+// parseError returns the error that a response describes.
 func parseError(text []byte) error {
 	var e struct{ Code, Message string }
 	if err := xml.Unmarshal(text, &e); err != nil {

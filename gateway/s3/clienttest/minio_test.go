@@ -17,7 +17,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/tags"
 )
 
-// TestMinio does with minio-go what programs do that were written for MinIO.
+// TestMinio uses minio-go the way applications written for MinIO do.
 func TestMinio(t *testing.T) {
 	s := start(t)
 	ctx := t.Context()
@@ -69,7 +69,7 @@ func testLarge(t *testing.T, c *minio.Client, bucket string) {
 		t.Error("the film has changed")
 	}
 	var o minio.GetObjectOptions
-	check(t, o.SetRange(5<<20-10, 5<<20+10)) // on both sides of the border between two parts
+	check(t, o.SetRange(5<<20-10, 5<<20+10)) // spans the boundary between two parts
 	if !bytes.Equal(read(t, c, bucket, "film", o), data[5<<20-10:5<<20+11]) {
 		t.Error("the range between two parts has other bytes")
 	}
@@ -112,7 +112,7 @@ func testConditions(t *testing.T, c *minio.Client, bucket string) {
 	check(t, c.RemoveObject(t.Context(), bucket, "counter", minio.RemoveObjectOptions{}))
 }
 
-// testListing lists objects by folders, and removes many at once.
+// testListing lists objects by directory, and removes many at once.
 func testListing(t *testing.T, c *minio.Client, bucket string) {
 	ctx := t.Context()
 	names := []string{"a b+c", "a/1", "a/2", "a/2/x", "ä&ö<%2F>"}
@@ -150,7 +150,7 @@ func equal(t *testing.T, got, want []string) {
 	}
 }
 
-// testVersions removes an object of a bucket with versions, and reads it after that.
+// testVersions removes an object from a versioned bucket, and then reads it.
 func testVersions(t *testing.T, c *minio.Client, bucket string) {
 	ctx := t.Context()
 	check(t, c.EnableVersioning(ctx, bucket))
@@ -173,7 +173,7 @@ func testVersions(t *testing.T, c *minio.Client, bucket string) {
 	}
 }
 
-// testSettings uses URLs for others, tags and lifecycles.
+// testSettings uses presigned URLs, tags and lifecycles.
 func testSettings(t *testing.T, c *minio.Client, bucket string) {
 	ctx := t.Context()
 	upload, err := c.PresignedPutObject(ctx, bucket, "from a browser", time.Minute)

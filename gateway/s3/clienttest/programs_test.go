@@ -13,7 +13,7 @@ import (
 // python is Debian's, because the AWS command line, s3cmd and boto3 are installed for it.
 const python = "/usr/bin/python3"
 
-// TestPrograms runs the programs that Debian has.
+// TestPrograms runs the S3 clients that Debian packages.
 func TestPrograms(t *testing.T) {
 	testenv.Long(t, "needs other S3 clients")
 	s := start(t)
@@ -35,7 +35,8 @@ func TestPrograms(t *testing.T) {
 	}
 }
 
-// program returns a command that runs a program of testdata. It has a new folder, and an environment with the server alone.
+// program returns a command that runs a script from testdata in a new directory, with an environment that describes
+// only the server.
 func program(t *testing.T, s server, name string, args ...string) *exec.Cmd {
 	testdata, err := filepath.Abs("testdata")
 	if err != nil {

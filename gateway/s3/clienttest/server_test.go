@@ -15,7 +15,7 @@ var serverURL = flag.String("server", "", "test the S3 server at this URL, with 
 // server is an S3 server that is tested.
 type server struct{ url, accessKey, secretKey, region string }
 
-// start returns the server of the flag, or starts one.
+// start returns the server named by the flag, or starts one.
 func start(t testing.TB, opts ...s3test.Option) server {
 	if *serverURL != "" {
 		return server{*serverURL, os.Getenv("AWS_ACCESS_KEY_ID"), os.Getenv("AWS_SECRET_ACCESS_KEY"), cmp.Or(os.Getenv("AWS_REGION"), "us-east-1")}

@@ -16,8 +16,8 @@ import (
 	"zeph/internal/testenv"
 )
 
-// flow is the environment variable that makes this program run the tests of versitygw. They print their results, and may end the
-// process.
+// flow is the environment variable that makes the test binary run versitygw's tests. They print their results, and may
+// exit the process.
 const flow = "CLIENTTEST_FLOW"
 
 func TestMain(m *testing.M) {
@@ -52,8 +52,9 @@ var groups = []func(*integration.TestState){
 	integration.TestGatewayIAM, integration.TestServer,
 }
 
-// runFlow runs the tests of versitygw in a few flows, because some of them wait for seconds. The command runs either one at a time, or a
-// hundred, which are too many for a busy machine, as a request has 10 s.
+// runFlow runs versitygw's tests in a few parallel flows, because some of them wait for seconds. Its own command runs
+// either one or a hundred at a time, and a hundred is too many for a busy machine, since a request times out after
+// 10 s.
 func runFlow() {
 	state := integration.NewTestState(context.Background(), integration.NewS3Conf(
 		integration.WithEndpoint(os.Getenv("URL")), integration.WithRegion(os.Getenv("AWS_DEFAULT_REGION")),
@@ -73,7 +74,7 @@ func runFlow() {
 	state.Wait()
 }
 
-// different lists the tests of versitygw that expect something else than the gateway does, each with the reason.
+// different lists the versitygw tests whose expectations differ from the gateway's behavior, each with the reason.
 //
 //go:embed testdata/versitygw.txt
 var different string

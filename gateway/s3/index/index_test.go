@@ -190,7 +190,8 @@ func (c *counting) Apply(ctx context.Context, name string, w *client.Write) (cli
 	return c.pool.Apply(ctx, name, w)
 }
 
-// testMany queues changes while a read is under way. They must go to the cluster in a few writes, although many are large.
+// testMany queues changes while a read is in flight. They must go to the cluster in a few writes, although many are
+// large.
 func testMany(t *testing.T, pool client.Pool) {
 	x := create(t, pool, 1)
 	h := &held{x.pool, make(chan struct{})}
@@ -250,7 +251,7 @@ func (h *held) State(ctx context.Context, name string, ranges ...client.OmapRang
 	return h.pool.State(ctx, name, ranges...)
 }
 
-// testLeave checks that a change ends with its context, and that its function is not called afterwards.
+// testLeave checks that a change returns when its context is done, and that its function is not called afterwards.
 func testLeave(t *testing.T, pool client.Pool) {
 	x := create(t, pool, 1)
 	h := &held{x.pool, make(chan struct{})}
@@ -273,7 +274,7 @@ func testLeave(t *testing.T, pool client.Pool) {
 	}
 }
 
-// faulty is a pool whose writes often end without an answer.
+// faulty is a pool whose writes often get no reply.
 type faulty struct {
 	pool
 	late *sync.WaitGroup // writes that happen after their callers have an error
@@ -297,8 +298,8 @@ func (f *faulty) Apply(ctx context.Context, name string, w *client.Write) (clien
 	return f.pool.Apply(ctx, name, w)
 }
 
-// testFaults counts with several gateways while writes end without an answer. Each change that succeeds must have happened once,
-// and the others must not have happened.
+// testFaults increments a counter from several gateways while writes get no reply. Each change that succeeds must have
+// been applied exactly once, and the others not at all.
 func testFaults(t *testing.T, pool client.Pool) {
 	create(t, pool, 2)
 	var all, late sync.WaitGroup
@@ -351,7 +352,7 @@ func remove(t *testing.T, x *Index, unless ...byte) error {
 	return x.Remove(t.Context(), name)
 }
 
-// testRemove checks that an index with rows stays, and that a removed one refuses changes.
+// testRemove checks that an index with rows stays, and that a removed one rejects changes.
 func testRemove(t *testing.T, pool client.Pool) {
 	x := create(t, pool, 3)
 	ctx := t.Context()
@@ -402,7 +403,7 @@ func testRemove(t *testing.T, pool client.Pool) {
 	mustChange(t, x, "a", set("v")) // the late removal of the last index must not remove the new one
 }
 
-// testRace adds a row and removes the index at the same time, by several gateways. Exactly one of both must succeed.
+// testRace adds a row and removes the index concurrently from different gateways. Exactly one of the two must succeed.
 func testRace(t *testing.T, pool client.Pool) {
 	outcomes := map[string]int{}
 	for i := range 40 {
@@ -411,7 +412,7 @@ func testRace(t *testing.T, pool client.Pool) {
 		var added error
 		var removed [2]error
 		all.Go(func() {
-			time.Sleep(time.Duration(i) * 20 * time.Microsecond) // the removal is further each time
+			time.Sleep(time.Duration(i) * 20 * time.Microsecond) // let the removal get further each time
 			added = New(pool, 3).Change(t.Context(), fmt.Sprint(i), set("v"))
 		})
 		for g := range removed {
@@ -433,7 +434,7 @@ func testRace(t *testing.T, pool client.Pool) {
 	t.Log(outcomes)
 }
 
-// crowded is a pool that refuses the next write, as if the shard had too many rows.
+// crowded is a pool that rejects the next write, as if the shard had too many rows.
 type crowded struct {
 	pool
 	refuse bool

@@ -7,7 +7,7 @@ import (
 	"zeph/zephtest"
 )
 
-// TestWrite runs the program's operations against a cluster in this process, while daemons end and start.
+// TestWrite runs the program's operations against a cluster in this process, while daemons stop and start.
 func TestWrite(t *testing.T) {
 	c := zephtest.Start(t, 3, 3, zephtest.Disk(), zephtest.Hosts(3))
 	pool := c.Pool("notes")
