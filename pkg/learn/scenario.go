@@ -52,11 +52,19 @@ func without(s scenario.Scenario, mine func(*scenario.Scenario)) []byte {
 	return text
 }
 
-// changedLine returns the number of the first line that differs from the given file.
+// changedLine returns the number of the first line that differs from the given file. It ignores comments and the
+// description, which may be worded differently in an answer that was started with another release.
 func changedLine(text, given []byte) int {
+	content := func(line string) string {
+		if strings.HasPrefix(line, "about:") {
+			return ""
+		}
+		line, _, _ = strings.Cut(line, "#")
+		return strings.TrimSpace(line)
+	}
 	was := strings.Split(string(given), "\n")
 	for i, line := range strings.Split(string(text), "\n") {
-		if i >= len(was) || strings.TrimSpace(line) != strings.TrimSpace(was[i]) {
+		if i >= len(was) || content(line) != content(was[i]) {
 			return i + 1
 		}
 	}

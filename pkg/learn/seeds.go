@@ -23,7 +23,7 @@ func Seeds() []uint64 {
 }
 
 // HiddenSeeds returns the public seeds and those derived from a teacher's secret. Each lab and each group of students
-// has its own. Nobody can compute them without the secret.
+// has its own. They cannot be computed without the secret.
 func HiddenSeeds(secret []byte, lab int, group string) []uint64 {
 	seeds := Seeds()
 	for i := range hiddenSeeds {
