@@ -36,7 +36,7 @@ func TestGoAcceptsModule(t *testing.T) {
 		if _, err := f.Lstat(); os.IsNotExist(err) {
 			continue // removed, but not yet in git
 		}
-		if path.Base(name) != "go.mod" || name == "go.mod" { // without the other go.mod files, it checks their directories, too
+		if path.Base(name) != "go.mod" || name == "go.mod" { // omit other go.mod files, to check their directories too
 			files = append(files, f)
 		}
 	}

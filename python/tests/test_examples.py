@@ -1,4 +1,4 @@
-"""The examples of docs/use/python.md, which are those of the library in Go. They run while an OSD is killed."""
+"""The examples of docs/use/python.md, which mirror the Go library's. They run while an OSD is killed."""
 from __future__ import annotations
 
 import io

@@ -24,7 +24,7 @@ def stable_mod(x: int, n: int) -> int:
 
 
 def next_span(pg: int, pg_num: int) -> int | None:
-    """Returns the first hash after those of a PG, in the order of listings, or None if the PG is the last one.
+    """Returns the first hash after a PG's range, in listing order, or None if the PG is the last one.
 
     Listings sort hashes by their reversed bits, so each PG covers one range, and a split only divides that range.
     """

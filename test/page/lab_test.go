@@ -56,7 +56,7 @@ var address = regexp.MustCompile(`http://\S+`)
 // TestFiveSeconds kills an OSD of a real lab with a click. Within five seconds the web UI must show what is wrong.
 // Served without its lab directory, the same cluster has no buttons and rejects fault injection.
 func TestFiveSeconds(t *testing.T) {
-	p := newTab(t, 1440, 900) // skip for lack of a browser before building the binaries
+	p := newTab(t, 1440, 900) // first, so that it skips without a browser before building anything
 	l := startLab(t)
 	p.open(l.page)
 	p.wait(`document.querySelector('h1').innerText === 'All is well'`)

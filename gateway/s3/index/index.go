@@ -70,7 +70,7 @@ func New(pool client.Pool, shards int) *Index {
 	return x
 }
 
-// Row is a row of an index. Kind separates rows that serve different purposes: a scan returns those of one kind.
+// Row is a row of an index. Kind separates rows that serve different purposes: a scan returns only one kind.
 type Row struct {
 	Kind  byte   // an ASCII character
 	Key   string // the S3 object's key

@@ -1,15 +1,15 @@
 #!/bin/sh
-# A script as users of release 0.1 have it. It needs zeph in PATH, a cluster in ZEPH_CLUSTER, an empty folder to work in,
-# and the name of a new pool.
+# A typical script from a user of release 0.1. It needs zeph in PATH, a cluster in ZEPH_CLUSTER, an empty working
+# directory, and the name of a new pool.
 set -eu
 pool=$1
 
 fail() { echo "$*" >&2; exit 1; }
 
-# same LEFT RIGHT: ends the script if the two differ.
+# same LEFT RIGHT: exits if the two differ.
 same() { [ "$1" = "$2" ] || fail "got \"$1\", expected \"$2\""; }
 
-# exits CODE COMMAND: ends the script if the command exits with another code.
+# exits CODE COMMAND: exits if the command exits with another code.
 exits() {
 	want=$1 code=0
 	shift
@@ -48,7 +48,7 @@ zeph rm "$pool/a" "$pool/b"
 exits 1 zeph get "$pool/a" -
 exits 2 zeph get
 
-# Folders, and a part of the pool.
+# Directories and prefixes.
 mkdir -p folder/sub
 head -c 6000000 /dev/urandom >folder/sub/large
 echo small >folder/small

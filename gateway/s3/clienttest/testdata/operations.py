@@ -20,7 +20,7 @@ results = {}  # by operation: "yes", a code, or what was wrong
 
 
 def call(operation, want=lambda answer: True, **args):
-    """Calls an operation, records the result, and returns the answer. want reports whether the answer is right."""
+    """Calls an operation, records the result, and returns the response, which want validates."""
     args = {"Bucket": BUCKET, **args} if operation != "ListBuckets" else args
     try:
         answer = getattr(s3, xform_name(operation))(**args)
