@@ -63,7 +63,7 @@ type pg struct {
 	raw    []osdmap.OSDID // CRUSH's choice
 	start  []osdmap.OSDID // the mapping before the plan, including OSDs that are down
 	osds   []osdmap.OSDID // the same after the moves so far; replaced, never edited
-	acting []osdmap.OSDID // where its data is
+	acting []osdmap.OSDID // where its data is, including OSDs that are down
 	pinned bool           // upmap items cannot move it
 }
 
@@ -118,11 +118,11 @@ func (c *cluster) addPool(p *pool) {
 		}
 	}
 	for seed, m := range c.in.Table.Pool(p.ID) {
-		g := pg{id: osdmap.PGID{Pool: p.ID, Seed: uint32(seed)}, pool: p, raw: m.Raw, acting: m.Acting}
+		g := pg{id: osdmap.PGID{Pool: p.ID, Seed: uint32(seed)}, pool: p, raw: m.Raw}
 		g.start = c.in.Table.Mapper().Upmapped(g.id, m.Raw)
-		g.osds = g.start
-		if slices.Equal(m.Up, m.Acting) {
-			g.acting = g.start // an OSD that is down still has its data
+		g.osds, g.acting = g.start, g.start
+		if temp, ok := c.osdmap.PGTemp(g.id); ok {
+			g.acting = temp
 		}
 		if c.in.Bytes != nil {
 			g.bytes = c.in.Bytes(g.id)

@@ -16,11 +16,11 @@ func Hold(in Input, opt Options) *Plan {
 	opt.MaxBytes = 0
 	pl := newPlanner(in, opt)
 	pl.repair()
-	pl.setShares(pl.opt.Tolerance)
+	pl.setShares(opt.tolerance())
 	pl.plan.Before = pl.report()
 	for _, pool := range pl.pools {
 		for i := range pool.pgs {
-			if p := &pool.pgs[i]; !pool.skipped && !pl.stopped() && len(pl.returns(p, p.osds)) > 0 {
+			if p := &pool.pgs[i]; !pool.skipped && !pl.plan.cutShort() && len(pl.returns(p, p.osds)) > 0 {
 				pl.hold(p)
 			}
 		}

@@ -4,14 +4,51 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+
+	"zeph/pkg/crush"
 )
 
 // Optimize plans moves until no OSD is above its limit, no move helps any more, or the options stop it. Each move takes
 // one replica from the fullest OSD that can still be relieved.
+//
+// The greedy search can narrowly miss its goal where PGs are few and large. Planning is cheap there, so Optimize then
+// repeats the search with other tie-breaks, and returns the best plan.
 func Optimize(in Input, opt Options) *Plan {
-	s := &search{planner: newPlanner(in, opt)}
+	best := optimize(in, opt, 0)
+	replicas := 0
+	for _, o := range best.Before.OSDs {
+		replicas += o.PGs
+	}
+	for variant := 1; variant <= maxVariants && variant*replicas <= variantBudget && best.nearMiss(opt); variant++ {
+		plan := optimize(in, opt, uint32(variant))
+		if !plan.cutShort() && cmp.Or(cmp.Compare(plan.miss(opt), best.miss(opt)), cmp.Compare(plan.waste(), best.waste())) < 0 {
+			best = plan
+		}
+	}
+	return best
+}
+
+// miss returns how far the fullest OSD stays above the tolerance.
+func (p *Plan) miss(opt Options) (most Deviation) {
+	for _, g := range p.After.Groups {
+		most = max(most, g.Fullest.Deviation-Deviation(opt.tolerance()))
+	}
+	return most
+}
+
+func (p *Plan) waste() uint64 { return p.Bytes - p.Least }
+
+// nearMiss reports whether a complete plan stays just above the tolerance, or reaches it with over a tenth more data
+// than necessary.
+func (p *Plan) nearMiss(opt Options) bool {
+	miss := p.miss(opt)
+	return len(p.Moves) > 0 && !p.cutShort() && miss <= Deviation(opt.tolerance()) && (miss > 0 || p.waste() > p.Least/10)
+}
+
+func optimize(in Input, opt Options, variant uint32) *Plan {
+	s := &search{planner: newPlanner(in, opt), variant: variant}
 	s.repair()
-	s.setShares(s.opt.Tolerance)
+	s.setShares(opt.tolerance())
 	s.plan.Before = s.report()
 	for i := range s.osds {
 		if o := &s.osds[i]; o.group != nil {
@@ -19,11 +56,12 @@ func Optimize(in Input, opt Options) *Plan {
 			s.allowance += o.excess() / allowanceDivisor
 		}
 	}
+	s.allowance *= uint64(1 - variant%2) // every other variant puts bytes before the spread of pools
 	slices.SortFunc(s.byFill, compareFill)
-	for !s.stopped() && s.pass() {
+	for !s.plan.cutShort() && s.pass() {
 	}
 	for _, o := range slices.Backward(s.byFill) {
-		if o.excess() > 0 && !s.stopped() {
+		if o.excess() > 0 && !s.plan.cutShort() {
 			s.block(o.id.String(), "stays at %v: %s", o.deviation(), s.obstacle(o))
 		}
 	}
@@ -36,6 +74,10 @@ func Optimize(in Input, opt Options) *Plan {
 }
 
 const (
+	// maxVariants limits the repeated searches, and variantBudget the replicas that they cover together.
+	maxVariants   = 32
+	variantBudget = 16384
+
 	// maxSurplus is how far from its share an OSD's number of PGs of one pool should be at most. Balancing by bytes
 	// alone can strip an OSD of a small pool, and that pool's requests then concentrate on the other OSDs.
 	maxSurplus = 2 * pgUnit
@@ -54,6 +96,7 @@ const (
 // search is the state of Optimize.
 type search struct {
 	*planner
+	variant   uint32 // selects the tie-breaks; see rank
 	byFill    []*osd // the OSDs with weight, emptiest first
 	allowance uint64 // bytes that may still be wasted to keep pools spread
 }
@@ -108,6 +151,7 @@ type candidate struct {
 	waste  uint64 // the part of the PG's load that does not reduce the total excess; up to twice the load
 	yield  int64  // excess removed for each byte moved, in fixed point; see perfect
 	saves  int    // 1 if the source has not received the data yet or the target still has it, 2 if both
+	rank   uint64 // breaks the remaining ties
 	undoes bool   // the target is CRUSH's choice
 }
 
@@ -119,7 +163,7 @@ func (c *candidate) betterThan(other *candidate) bool {
 		cmp.Compare(c.yield, other.yield),
 		cmp.Compare(c.saves, other.saves),
 		cmp.Compare(count(c.undoes), count(other.undoes)),
-		cmp.Compare(c.pg.load(), other.pg.load()),
+		cmp.Compare(c.rank, other.rank),
 	) > 0
 }
 
@@ -130,11 +174,24 @@ func count(b bool) int {
 	return 0
 }
 
-func newCandidate(p *pg, from, to *osd) candidate {
+// rank orders moves that are equally good. The first search prefers larger PGs, which need fewer upmaps. Later ones
+// blur the sizes, and the last ones ignore them.
+func (s *search) rank(p *pg) uint64 {
+	if s.variant <= 1 {
+		return p.load()
+	}
+	noise := uint64(crush.Hash2(uint32(p.id.Pool)<<24^p.id.Seed, s.variant))
+	if s.variant <= maxVariants/2 {
+		return p.load() + mulDiv(p.load(), noise, 1<<32)
+	}
+	return noise
+}
+
+func (s *search) newCandidate(p *pg, from, to *osd) candidate {
 	load, at, overhead := p.load(), p.position(from), from.share/overheadDivisor
 	relief, added := min(load, from.excess()), above(to.load+load, to.limit)-to.excess()
 	c := candidate{
-		pg: p, to: to, waste: load - relief + added, yield: perfect,
+		pg: p, to: to, waste: load - relief + added, yield: perfect, rank: s.rank(p),
 		saves:  count(!p.holds(p.acting, at, from.id)) + count(p.holds(p.acting, at, to.id)),
 		undoes: p.holds(p.raw, at, to.id),
 	}
@@ -154,7 +211,7 @@ func (s *search) bestMove(from *osd) candidate {
 			if to == nil || !s.improves(p, from, to) {
 				return false
 			}
-			c := newCandidate(p, from, to)
+			c := s.newCandidate(p, from, to)
 			fromOK := p.pool.surplus[from.id]-pgUnit >= -maxSurplus
 			spreads := fromOK && p.pool.surplus[to.id]+pgUnit <= maxSurplus
 			enough := to.load+p.load() <= to.limit && (spreads || !fromOK)

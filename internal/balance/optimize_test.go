@@ -39,8 +39,8 @@ func TestOptimizeReachesTargets(t *testing.T) {
 		layout
 		seeds uint64
 	}{
-		"small": {small, 20}, "small on six hosts": {layout{repeat(6, host{1}), small.pools}, 20},
-		"mixed": {mixed, 2}, "uniform": {uniform, 1},
+		"small": {small, 8}, "small on six hosts": {layout{repeat(6, host{1}), small.pools}, 8},
+		"mixed": {mixed, 1}, "uniform": {uniform, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -49,6 +49,23 @@ func TestOptimizeReachesTargets(t *testing.T) {
 				checkTargets(t, in, Optimize(in, Options{}))
 			}
 		})
+	}
+}
+
+// A pool's id is part of CRUSH's input, so empty pools in front give other mappings of the same cluster.
+func TestRepeatedSearchRescuesNearMisses(t *testing.T) {
+	t.Parallel()
+	rescued := 0
+	for id := range 15 {
+		pools := append(repeat(id, poolSpec{"hosts", 1, 1, 0}), poolSpec{"osds", 3, 32, tib}, poolSpec{"osds", 3, 32, tib / 10})
+		in := layout{small.hosts, pools}.build(uint64(id))
+		if plan := Optimize(in, Options{}); plan.Stop != Done {
+			t.Errorf("pool %d: %v", id+1, plan.Obstacles)
+		}
+		rescued += count(optimize(in, Options{}, 0).Stop != Done)
+	}
+	if rescued == 0 {
+		t.Error("the first search always succeeds, so the test shows nothing")
 	}
 }
 

@@ -1,6 +1,7 @@
 package balance
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -24,6 +25,8 @@ type Options struct {
 	Primaries bool            // also balance the primaries, which needs clients that know pg_upmap_primaries
 	ForCeph   bool            // plan only upmaps that Ceph's monitors keep; their check is stricter for some rules
 }
+
+func (o Options) tolerance() osdmap.Ratio { return cmp.Or(o.Tolerance, DefaultTolerance) }
 
 // Plan is a list of changes to the upmaps of a map.
 type Plan struct {
@@ -106,6 +109,9 @@ const (
 	ByteLimit Stop = "byte_limit" // the next move would exceed Options.MaxBytes
 )
 
+// cutShort reports whether the plan has hit a limit of its options.
+func (p *Plan) cutShort() bool { return p.Stop == MoveLimit || p.Stop == ByteLimit }
+
 // Obstacle is an OSD that stays above its limit, a PG that Hold cannot keep in place, or a pool with uneven primaries.
 type Obstacle struct {
 	Subject string `json:"subject"` // such as "osd.5" or "pg 3.1a"
@@ -120,16 +126,10 @@ type planner struct {
 }
 
 func newPlanner(in Input, opt Options) *planner {
-	if opt.Tolerance == 0 {
-		opt.Tolerance = DefaultTolerance
-	}
 	pl := &planner{cluster: newCluster(in, opt), opt: opt, plan: &Plan{Stop: Done}}
 	pl.plan.BackfillBefore = pl.backfill()
 	return pl
 }
-
-// stopped reports whether the plan has hit a limit.
-func (pl *planner) stopped() bool { return pl.plan.Stop == MoveLimit || pl.plan.Stop == ByteLimit }
 
 // add appends a move that gives a PG a mapping, and returns it. If a limit forbids the move, add stops the plan and
 // returns nil.
@@ -140,7 +140,7 @@ func (pl *planner) add(m Move, mapping []osdmap.OSDID) *Move {
 	was, is := p.missing(p.start), next.missing(p.start)
 	bytes := pl.plan.Bytes + is*p.bytes - was*p.bytes
 	switch {
-	case pl.stopped():
+	case pl.plan.cutShort():
 		return nil
 	case pl.opt.MaxMoves > 0 && len(pl.plan.Moves) == pl.opt.MaxMoves:
 		pl.plan.Stop = MoveLimit
@@ -168,7 +168,7 @@ func (pl *planner) block(subject, format string, args ...any) {
 }
 
 func (pl *planner) finish() *Plan {
-	if pl.stopped() {
+	if pl.plan.cutShort() {
 		pl.plan.Obstacles = nil
 	} else if len(pl.plan.Obstacles) > 0 {
 		pl.plan.Stop = Blocked

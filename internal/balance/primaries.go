@@ -12,7 +12,7 @@ import (
 // balancePrimaries brings every OSD within one primary of its share, in each replicated pool. This moves no data.
 func (pl *planner) balancePrimaries() {
 	for _, p := range pl.pools {
-		if !p.CanShift() || p.skipped || pl.stopped() {
+		if !p.CanShift() || p.skipped || pl.plan.cutShort() {
 			continue
 		}
 		e := pl.newElection(p)
@@ -64,9 +64,12 @@ func (c *cluster) newElection(p *pool) *election {
 		s.holder, e.led[s.was] = s.was, append(e.led[s.was], s)
 		for _, id := range g.osds {
 			// A rule with several takes reserves the primary role for the first, which often has the faster devices.
-			if id == s.was || c.primaryOf(g, id) == id && p.rule.allows(withPrimary(g.osds, id)) {
+			if c.primaryOf(g, id) == id && p.rule.allows(withPrimary(g.osds, id)) {
 				s.eligible = append(s.eligible, id)
 			}
+		}
+		if !slices.Contains(s.eligible, s.was) {
+			s.eligible = []osdmap.OSDID{s.was} // an operator's choice, or a mapping that breaks the rule
 		}
 		for _, id := range s.eligible {
 			e.share[id] += primaryUnit / int64(len(s.eligible))

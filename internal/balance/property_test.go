@@ -13,6 +13,9 @@ import (
 	"zeph/pkg/placement"
 )
 
+// firstSeed starts a range with clusters in which OSDs are down during backfill.
+const firstSeed = 100
+
 var seeds = flag.Uint64("seeds", 30, "number of random clusters")
 
 // randomCluster returns a cluster in a poor state: OSDs that are down, out, reweighted or drained, a weight set,
@@ -70,6 +73,7 @@ func randomCluster(seed uint64) Input {
 func TestRandomClusters(t *testing.T) {
 	t.Parallel()
 	for seed := range *seeds {
+		seed += firstSeed
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			in := randomCluster(seed)
 			opt := Options{ForCeph: seed%2 == 0, Primaries: seed%3 == 0}

@@ -120,7 +120,8 @@ func legalItems(m *osdmap.Map, r *rule, base []osdmap.OSDID, items []osdmap.Upma
 func (pl *planner) repair() {
 	for _, f := range review(pl.in.Table, pl.opt.ForCeph) {
 		p := pl.pg(f.PG)
-		if p.pool.skipped || f.Kind == SetPrimary || slices.Equal(f.mapping, p.start) && !p.pinned {
+		_, whole := pl.osdmap.Upmap(f.PG) // removing it can activate items that it has masked
+		if p.pool.skipped || f.Kind == SetPrimary || slices.Equal(f.mapping, p.start) && !whole {
 			continue
 		}
 		f.Reason = "removes an invalid upmap: " + f.Reason

@@ -93,6 +93,17 @@ func TestReviewOtherTables(t *testing.T) {
 	}
 }
 
+func TestPlanRemovesItemsThatAnIgnoredUpmapMasks(t *testing.T) {
+	t.Parallel()
+	in, pg, raw, free := onePG("hosts")
+	in = in.edit(func(c *osdmap.Change) {
+		c.Upmap[pg], c.UpmapItems[pg] = []osdmap.OSDID{free[0], raw[1], raw[2]}, items(raw[0], raw[1]^1)
+	}).imagine(fmt.Sprint("osd out ", free[0]))
+	if left := Review(in.apply(Optimize(in, Options{}).Moves).Table); len(left) > 0 {
+		t.Errorf("the plan leaves %+v", left)
+	}
+}
+
 func TestHoldShards(t *testing.T) {
 	t.Parallel()
 	base, pg, raw, free := onePG("ec")
