@@ -73,6 +73,10 @@ func changeOf(t *testing.T, m *osdmap.Map, w []string) func(*osdmap.Change) {
 		case "nopool":
 			p, _ := m.PoolNamed(w[1])
 			c.RemovedPools = []osdmap.PoolID{p.ID}
+		case "split":
+			p, _ := m.Pool(1)
+			p.PGNum = uint32(number(t, w[1]))
+			c.Pools, c.Require = []osdmap.Pool{p}, osdmap.FeatureSplit
 		case "temp":
 			var osds []osdmap.OSDID
 			for _, o := range w[2:] {

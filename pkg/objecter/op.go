@@ -41,8 +41,10 @@ type op struct {
 
 	id          uint64
 	floor       wire.PGVersion
-	interval    pgInterval // the PG's interval at the last attempt
-	lastCall    uint64     // call number of the last attempt
+	floorPG     osdmap.PGID  // the PG for which floor was chosen
+	floorEpoch  osdmap.Epoch // the client's epoch at that time
+	interval    pgInterval   // the PG's interval at the last attempt
+	lastCall    uint64       // call number of the last attempt
 	sentTo      core.Dest
 	mon         int         // index of the monitor for a command's next attempt; -1 if not chosen yet
 	leaderThen  string      // the leader when mon was chosen

@@ -23,7 +23,7 @@ import (
 // replicas and 4 PGs. The "change" command changes its map, and "maps", "hint" and "push" tell the client.
 //
 //	at TIME                                    set the clock, and let timers fire
-//	change down|up N · flag|noflag NAME · pool|nopool NAME · temp PG OSD… · nothing
+//	change down|up N · flag|noflag NAME · pool|nopool NAME · temp PG OSD… · split PG_NUM · nothing
 //	hint [MON [E]]                             publish the newest epoch, or E, with MON as the leader; default mon.b
 //	push [FROM]                                let an OSD send the changes after FROM, or only the newest
 //	maps N [as of E]                           answer call N, for maps, with the maps up to E

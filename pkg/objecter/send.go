@@ -104,7 +104,10 @@ func (o *Objecter) send(op *op, r route) {
 	}
 	resend := op.openSends > 0
 	if op.kind == write && !resend {
-		op.floor = o.newFloor(op.pg)
+		op.floor, op.floorPG, op.floorEpoch = o.newFloor(op.pg), op.pg, o.epoch()
+	}
+	if op.pg != op.floorPG && op.floor.Epoch > op.floorEpoch {
+		op.floor = wire.PGVersion{Epoch: op.floorEpoch} // the parent may have assigned it after the split (protocol 21.6)
 	}
 	switch {
 	case !resend:

@@ -7,7 +7,7 @@ from zeph import errors
 from zeph._network import Peer
 from zeph._request import Request
 from zeph._session import Call, Lost, Refused, Sender, Session
-from zeph._wire import Class, Code, Type
+from zeph._wire import Class, Code, Type, Version
 
 Event = Union[Code, str]    # the code of a reply, or "unsent" or "lost"
 
@@ -49,6 +49,12 @@ class TestRequest(unittest.TestCase):
     def test_reads_are_never_unknown(self) -> None:
         for want, *events in ((errors.NoAccess, "lost", Code.NO_ACCESS), (errors.TryAgain, Code.INTERNAL), (errors.TryAgain, "lost", Code.EXPIRED)):
             self.assertEqual(outcome(False, *events), want)  # type: ignore[arg-type]
+
+    def test_a_child_does_not_get_a_floor_from_after_the_split(self) -> None:
+        for newest, in_child in ((Version(2, 500), Version(2, 500)), (Version(3, 500), Version(2))):
+            request = Request(1, True, 0)
+            request.choose_floor((1, 0), 2, newest)
+            self.assertEqual((request.floor_in((1, 0)), request.floor_in((1, 4))), (newest, in_child))
 
     def test_the_log_says_that_a_request_waits(self) -> None:
         with mock.patch("zeph._request.TELL_AFTER", 0), mock.patch.object(Request, "_tell_at", 0), self.assertLogs("zeph") as log:

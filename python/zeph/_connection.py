@@ -200,7 +200,8 @@ class Connection:
             if not request.open:    # this counts as the first send
                 request.runs.clear()
                 with self._lock:
-                    body[7] = _version_body(max(self._newest.get(place.pg, Version()), Version(place.epoch)))
+                    request.choose_floor(place.pg, place.epoch, self._newest.get(place.pg, Version()))
+            body[7] = _version_body(request.floor_in(place.pg))
             body[8] = request.open > 0
         left = request.deadline - time.monotonic()
         body[6 if type == Type.LIST else 5] = max(1, int(1000 * (left - min(left / 8, MARGIN))))

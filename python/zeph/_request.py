@@ -11,7 +11,7 @@ from zeph import errors
 from zeph._network import Network, Peer
 from zeph._session import Answer, Call, Lost, Refused
 from zeph._tickets import Tickets
-from zeph._wire import Code
+from zeph._wire import Code, Version
 
 LEAST_PAUSE, MOST_PAUSE = 0.02, 0.5     # seconds before a retry
 TELL_AFTER = 5.0                        # seconds before a waiting request is logged, and between such log lines
@@ -32,6 +32,17 @@ class Request:
         self.runs: set[int] = set()         # gids of the daemons that may have received them
         self.last = "it was not sent"       # what happened to the last send
         self._tries = 0
+        self._floor, self._floor_pg, self._floor_epoch = Version(), (0, 0), 0
+
+    def choose_floor(self, pg: tuple[int, int], epoch: int, newest: Version) -> None:
+        """Fixes the floor of a write at its first send, from the osdmap's epoch and the newest version seen in the PG."""
+        self._floor, self._floor_pg, self._floor_epoch = max(newest, Version(epoch)), pg, epoch
+
+    def floor_in(self, pg: tuple[int, int]) -> Version:
+        """Returns the floor for a send to a PG. A child does not share the versions that its parent assigned after the split."""
+        if pg != self._floor_pg and self._floor.epoch > self._floor_epoch:
+            return Version(self._floor_epoch)
+        return self._floor
 
     def pause(self) -> None:
         """Backs off before the next send. Raises TryAgain when the time is up."""

@@ -58,7 +58,7 @@ func (m *mutant) scriptFile() string {
 // hazards returns the hazards of the table.
 func hazards() []string {
 	var all []string
-	for n := 1; n <= 53; n++ {
+	for n := 1; n <= 54; n++ {
 		all = append(all, fmt.Sprintf("H%d", n))
 	}
 	return all
