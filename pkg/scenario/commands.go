@@ -42,7 +42,11 @@ func (s *Step) Commands(l *Layout, osds []string) (do, undo []Command) {
 		flag := []string{"flag", s.Flag}
 		return []Command{{Name: "flag set", Args: flag}}, []Command{{Name: "flag unset", Args: flag}}
 	case "pool":
-		return []Command{SetPool(cmp.Or(s.Pool, l.FirstPool), s.Size, s.Min, s.Lease)}, nil
+		set := SetPool(cmp.Or(s.Pool, l.FirstPool), s.Size, s.Min, s.Lease)
+		if s.PGs > 0 {
+			set.Args = append(set.Args, "pg_num", strconv.Itoa(s.PGs))
+		}
+		return []Command{set}, nil
 	case "scrub":
 		if s.Deep {
 			return toPGs("pg deep-scrub"), nil

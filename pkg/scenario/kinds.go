@@ -14,8 +14,8 @@ type Kind struct {
 	Label string
 	Doc   string
 	Where []string // targets that can inject it
-	// OnlyOnRequest kinds are never chosen by a seed. They violate an assumption that the cluster relies on, in order
-	// to test that the checkers notice.
+	// OnlyOnRequest kinds are never chosen by a seed. They either violate an assumption that the cluster relies on, in
+	// order to test that the checkers notice, or are newer than the recorded seeds, whose runs must not change.
 	OnlyOnRequest bool
 
 	// Deprecated: use OnlyOnRequest.
@@ -71,6 +71,7 @@ var Kinds = []Kind{
 	{Name: "replace", Where: notInContainers, Doc: "an OSD loses its disk, and comes back with an empty one"},
 	{Name: "replay", Where: []string{Sim, Lab}, Doc: "messages of a daemon or client arrive a second time, soon or late"},
 	{Name: "reset", Where: everywhere, Doc: "connections end"},
+	{Name: "resize", Where: onlySim, OnlyOnRequest: true, Doc: "operators raise the pg_num of a pool, so its PGs split; an OSD may crash during the split; never picked by a seed"},
 	{Name: "rot", Where: onlySim, Doc: "a block of one copy of an object is damaged"},
 	{Name: "rotate", Label: "crash-successors", Where: onlySim, Doc: "a primary is cut off; the next members activate and then crash, so that a newcomer leads"},
 	{Name: "scrub", Where: everywhere, Doc: "operators scrub and repair placement groups"},

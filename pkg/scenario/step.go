@@ -53,6 +53,8 @@ type Step struct {
 	Size int `json:"size,omitempty" yaml:"size"`
 	// For pool: the number of replicas that must be available to serve clients.
 	Min int `json:"min_size,omitempty" yaml:"min_size"`
+	// For pool: a higher number of PGs. They split in steps, and pgp_num follows.
+	PGs int `json:"pg_num,omitempty" yaml:"pg_num"`
 	// For pool: the lease duration.
 	Lease time.Duration `json:"read_lease_interval,omitempty" yaml:"read_lease_interval"`
 	// For flag: the name of the flag, such as noout.
@@ -152,6 +154,7 @@ func (s *Step) String() string {
 	add(" ", s.Pool)
 	add(" size ", strconv.Itoa(s.Size))
 	add(" min_size ", strconv.Itoa(s.Min))
+	add(" pg_num ", strconv.Itoa(s.PGs))
 	add(" read_lease_interval ", s.Lease.String())
 	add(" for ", s.For.String())
 	if s.Until != nil {

@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -172,7 +173,7 @@ func (s *Scenario) checkKeys(c *checker, path string, step *Step, verb *Verb) {
 	}{
 		{"on", len(step.Selectors()) > 0}, {"from", step.From != nil}, {"way", step.Way != ""}, {"by", step.By != 0}, {"to", step.To != ""},
 		{"count", step.Count != 0}, {"power", step.Power}, {"pool", step.Pool != ""}, {"size", step.Size != 0}, {"min_size", step.Min != 0}, {"read_lease_interval", step.Lease != 0},
-		{"flag", step.Flag != ""}, {"deep", step.Deep}, {"random", step.Random != ""}, {"that", step.That != nil},
+		{"pg_num", step.PGs != 0}, {"flag", step.Flag != ""}, {"deep", step.Deep}, {"random", step.Random != ""}, {"that", step.That != nil},
 	} {
 		needs := slices.Contains(verb.Needs, k.name)
 		c.want(k.given || !needs, path+".do", "%s: %s is missing", verb.Name, k.name)
@@ -222,8 +223,20 @@ func (s *Scenario) checkPG(c *checker, path, id string) {
 	n, _ := strconv.Atoi(pool)
 	pg, _ := strconv.ParseUint(seed, 16, 32)
 	pools := s.AllPools()
-	ok := n >= 1 && n <= len(pools) && pg < uint64(pools[n-1].PGs)
-	c.exists(ok, path, "pg %s: there are %d pools, numbered from 1; pool 1 has the placement groups 1.0 to 1.%x", id, len(pools), pools[0].PGs-1)
+	ok := n >= 1 && n <= len(pools) && pg < uint64(s.mostPGs(n-1, nil))
+	c.exists(ok, path, "pg %s: there are %d pools, numbered from 1; pool 1 has the placement groups 1.0 to 1.%x", id, len(pools), s.mostPGs(0, nil)-1)
+}
+
+// mostPGs returns the pg_num of the nth pool after the steps before the given one, or after all steps if that is nil.
+func (s *Scenario) mostPGs(n int, before *Step) int {
+	pools := s.AllPools()
+	most := pools[n].PGs
+	for i := 0; i < len(s.Steps) && &s.Steps[i] != before; i++ {
+		if cmp.Or(s.Steps[i].Pool, pools[0].Name) == pools[n].Name {
+			most = max(most, s.Steps[i].PGs)
+		}
+	}
+	return most
 }
 
 // checkValues checks the values of a step's keys.
@@ -257,7 +270,11 @@ func (s *Scenario) checkValues(c *checker, path string, step *Step) {
 		if step.Pool != "" && !slices.Contains(names, step.Pool) && !c.anyCluster {
 			c.want(false, path+".pool", "%v", unknownWord("pool", step.Pool, names))
 		}
-		c.want(step.Size+step.Min > 0 || step.Lease > 0, path+".do", "pool: expected size, min_size or read_lease_interval")
+		c.want(step.Size+step.Min > 0 || step.PGs != 0 || step.Lease > 0, path+".do", "pool: expected size, min_size, pg_num or read_lease_interval")
+		if i := slices.Index(names, cmp.Or(step.Pool, names[0])); i >= 0 && step.PGs != 0 {
+			least := s.mostPGs(i, step)
+			c.want(step.PGs >= least || c.anyCluster && step.PGs > 0, path+".pg_num", "pg_num %d: expected at least %d, because PGs cannot be merged", step.PGs, least)
+		}
 		c.want(step.Lease == 0 || validLease(step.Lease), path+".read_lease_interval", "%s", leaseProblem(step.Lease))
 	}
 }

@@ -220,14 +220,14 @@ func (c *Cluster) hasOthers(of []osdmap.OSDID, id int) bool {
 // OSD's disk.
 func (c *Cluster) pgHistory(id int, pgid osdmap.PGID) *wire.PGInfo {
 	if core := c.osdCore(osdmap.OSDID(id)); core != nil {
-		if p := core.PG(pgid); p != nil {
+		if p := replicaOf(core, pgid); p != nil {
 			return p.History()
 		}
 		return nil
 	}
-	state, err := c.osds[id].Store().PG(pgid)
+	state := storedReplicaOf(c.osds[id].Store(), pgid)
 	var info wire.PGInfo
-	if err != nil || wire.ParseBody(state.Info, &info, false) != nil {
+	if len(state.Info) == 0 || wire.ParseBody(state.Info, &info, false) != nil {
 		return nil
 	}
 	return &info

@@ -52,6 +52,7 @@ type Cluster struct {
 	osds           []*Node
 	clients        []*client
 	operator       *client
+	lister         *lister // nil until a pg_num is raised
 	tenants        []*tenant
 	capsDelay      time.Duration // how long OSDs may keep honoring old caps after a change
 	rand           *core.Rand
@@ -86,7 +87,6 @@ type Cluster struct {
 	names          []string       // names of the objects that clients use
 	nameIndex      map[string]int // index of each name in names
 	keyByObject    map[string]store.Key
-	pgByObject     map[string]osdmap.PGID
 	acked          map[string]ackedWrite    // by object, the newest acknowledged write
 	lastRemove     map[string]time.Duration // by object, when the last remove started
 	unknownRemoves map[string]time.Duration // by object, when the last remove with an unknown outcome started
@@ -96,6 +96,7 @@ type Cluster struct {
 	observed       observations
 	copies         copies
 	commands       commands
+	splits         splits
 	reached        map[string]int // how often the cores were in each rare state
 }
 
@@ -182,7 +183,7 @@ func drawUUID(r *core.Rand) osdmap.UUID {
 func newCluster(cfg settings, trace io.Writer) *Cluster {
 	cfg.World.Seed, cfg.World.Trace = cfg.worldSeed(), trace
 	c := &Cluster{w: New(cfg.World), cfg: cfg, atlas: new(placement.Atlas), rand: core.RandFor(cfg.Seed, "cluster"), mayDestroy: true, lost: -1, capsDelay: capsDelayFaulty,
-		names: objectNames(cfg.Workload.Objects), keyByObject: make(map[string]store.Key), pgByObject: make(map[string]osdmap.PGID), acked: make(map[string]ackedWrite), lastRemove: make(map[string]time.Duration), unknownRemoves: make(map[string]time.Duration), declaredLost: make(map[*Node]time.Duration)}
+		names: objectNames(cfg.Workload.Objects), keyByObject: make(map[string]store.Key), acked: make(map[string]ackedWrite), lastRemove: make(map[string]time.Duration), unknownRemoves: make(map[string]time.Duration), declaredLost: make(map[*Node]time.Duration)}
 	c.nameIndex = make(map[string]int, len(c.names))
 	for i, name := range c.names {
 		c.nameIndex[name] = i

@@ -27,6 +27,7 @@
 //	link_faults.go, queue_full.go    network faults
 //	overlap.go                       overlapping faults on one link or node, which end independently
 //	cluster.go, pools.go             the cluster; pg_state.go reports the state of its placement groups
+//	spans.go                         PGs that splits create, and replicas that have not split yet
 //	client.go, op.go, commands.go    client operations and operator commands
 //	keys.go, tenants.go              authentication; clients with restricted caps
 //	strike.go, faults.go, faults_*   random faults: when they are injected and what each kind does

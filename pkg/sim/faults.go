@@ -87,6 +87,7 @@ var strikeFuncs = map[string]func(*striker){
 	"replace":  (*striker).replace,
 	"replay":   (*striker).replay,
 	"reset":    (*striker).reset,
+	"resize":   (*striker).resize,
 	"rot":      (*striker).rot,
 	"rotate":   (*striker).crashSuccessors,
 	"scrub":    (*striker).scrub,

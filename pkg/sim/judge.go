@@ -74,8 +74,7 @@ func (c *Cluster) judgePrimaries() (active int) {
 		}
 		now, current, up := o.Time(), core.Epoch() == newest, core.IsUp()
 		core.EachLed(func(id osdmap.PGID, p *pg.PG) {
-			pgIndex := c.pgIndex(id)
-			if pgIndex < 0 {
+			if c.pgIndex(id) < 0 {
 				return
 			}
 			if current && p.Epoch() == newest && p.IsActive() && p.Ready(now) {
@@ -84,10 +83,13 @@ func (c *Cluster) judgePrimaries() (active int) {
 			if !up || !p.Serves(now) {
 				return
 			}
-			if seen.servers[pgIndex] != "" {
-				conflicts = append(conflicts, conflict{id, fmt.Sprintf("pg %v: %v", id, []string{seen.servers[pgIndex], o.name})})
+			for _, id := range c.pgsIn(p.Span()) { // a parent that has not split yet overlaps its children
+				server := &seen.servers[c.pgIndex(id)]
+				if *server != "" {
+					conflicts = append(conflicts, conflict{id, fmt.Sprintf("pg %v: %v", id, []string{*server, o.name})})
+				}
+				*server = o.name
 			}
-			seen.servers[pgIndex] = o.name
 		})
 	}
 	for _, o := range c.osds {
@@ -111,7 +113,11 @@ func (c *Cluster) judgeSinglePrimary(object string) {
 			if o == nil {
 				continue
 			}
-			if core, _ := o.Core().(*osd.Core); core == nil || !core.Serves(id, o.Time()) {
+			core, _ := o.Core().(*osd.Core)
+			if core == nil || !core.IsUp() {
+				continue
+			}
+			if p := replicaOf(core, id); p == nil || !p.Serves(o.Time()) {
 				continue
 			}
 			if server != "" {

@@ -64,10 +64,16 @@ type copyRecord struct {
 func (c *Cluster) judgeCopies() {
 	k := &c.copies
 	if k.maps == nil {
-		k.maps, k.judged = make(map[osdmap.Epoch]*osdmap.Map), make([]judged, c.pgCount())
+		k.maps = make(map[osdmap.Epoch]*osdmap.Map)
 	}
 	for len(k.records) < len(c.osds) { // some OSDs may have joined
-		k.records, k.seen = append(k.records, make([]copyRecord, c.pgCount())), append(k.seen, seenOSD{})
+		k.records, k.seen = append(k.records, make([]copyRecord, len(k.judged))), append(k.seen, seenOSD{})
+	}
+	if added := c.pgCount() - len(k.judged); added > 0 { // PGs may have split
+		k.judged = append(k.judged, make([]judged, added)...)
+		for id := range k.records {
+			k.records[id] = append(k.records[id], make([]copyRecord, added)...)
+		}
 	}
 	all := c.w.now >= k.nextFullLook
 	if all {
@@ -103,10 +109,14 @@ func (c *Cluster) judgeCopies() {
 			if acked == nil {
 				acked = c.ackedByPG()
 			}
-			if !news && len(acked[pgid]) == 0 && last.acked.IsZero() && last.store == c.stores[id] {
+			var writes []write
+			for _, part := range c.pgsIn(p.Span()) {
+				writes = append(writes, acked[part]...)
+			}
+			if !news && len(writes) == 0 && last.acked.IsZero() && last.store == c.stores[id] {
 				return // it has nothing to lose
 			}
-			c.judgeCopy(id, pgIndex, pgid, p, acked[pgid], all)
+			c.judgeCopy(id, pgIndex, pgid, p, writes, all)
 		}
 		if some {
 			core.EachSince(was.eventsGiven, look)

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"zeph/pkg/osdmap"
-	"zeph/pkg/placement"
 )
 
 // isActive and isClean test a PG state string, such as active+clean.
@@ -106,16 +105,11 @@ func (c *Cluster) actingNodes(id osdmap.PGID) []*Node {
 	return acting
 }
 
-// pgOf returns an object's placement group, which does not change for the lifetime of the pool.
+// pgOf returns an object's placement group in the newest map.
 func (c *Cluster) pgOf(object string) osdmap.PGID {
-	in := c.poolOf(object).id
-	id, known := c.pgByObject[object]
-	if !known || id.Pool != in {
-		pool, _ := c.state().Map().Pool(in)
-		id = placement.Object{Name: object}.PG(&pool)
-		c.pgByObject[object] = id
-	}
-	return id
+	key := c.keyOf(object)
+	pool, _ := c.state().Map().Pool(key.Pool)
+	return pool.PGOf(key.Hash)
 }
 
 // describePG describes the placement group of an object, its primary, and its state.

@@ -13,7 +13,8 @@ import (
 // createdPool is a pool of the scenario, with the id that the cluster assigned to it.
 type createdPool struct {
 	scenario.Pool
-	id osdmap.PoolID
+	id           osdmap.PoolID
+	requestedPGs int // highest pg_num that a fault or step has requested; PGs stays the initial one
 }
 
 // poolOf returns the pool of an object. The number in an object's name decides which pool it is in.
@@ -28,14 +29,14 @@ func (c *Cluster) poolOf(object string) *createdPool {
 
 // pgCount returns the number of placement groups of all pools.
 func (c *Cluster) pgCount() int {
-	n := 0
+	n := len(c.children())
 	for i := range c.pools {
 		n += c.pools[i].PGs
 	}
 	return n
 }
 
-// pgAt returns the nth placement group across all pools, counting from 0.
+// pgAt returns the nth placement group across all pools, counting from 0. Children of splits come last.
 func (c *Cluster) pgAt(n int) osdmap.PGID {
 	for i := range c.pools {
 		p := &c.pools[i]
@@ -44,18 +45,22 @@ func (c *Cluster) pgAt(n int) osdmap.PGID {
 		}
 		n -= p.PGs
 	}
-	panic("sim: pgAt: there are fewer placement groups")
+	return c.children()[n]
 }
 
-// pgIndex returns the n for which pgAt returns id, or -1 if the pool of id is not in the scenario.
+// pgIndex returns the n for which pgAt returns id, or -1 if there is none.
 func (c *Cluster) pgIndex(id osdmap.PGID) int {
 	at := 0
 	for i := range c.pools {
-		if p := &c.pools[i]; p.id == id.Pool {
+		p := &c.pools[i]
+		if p.id == id.Pool && int(id.Seed) < p.PGs {
 			return at + int(id.Seed)
-		} else {
-			at += p.PGs
 		}
+		at += p.PGs
+	}
+	c.children()
+	if n, ok := c.splits.index[id]; ok {
+		return at + n
 	}
 	return -1
 }

@@ -185,6 +185,10 @@ func (c *Cluster) endAndJudge(st *striker) {
 		c.violation("not clean after the faults (I7)", fmt.Sprintf("within %d s: %s", c.cfg.Heal, c.uncleanPGs()))
 	}
 	c.healing = c.w.now - ended
+	c.awaitTargets()
+	if c.lister != nil {
+		c.lister.stopped = true
+	}
 	c.runUntil(12*time.Second, func() bool {
 		for _, cl := range c.clients {
 			if len(cl.open) > 0 {

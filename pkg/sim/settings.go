@@ -107,19 +107,25 @@ func drawSettings(o Options) settings {
 // hasSpareHosts reports whether another OSD can take the place of a lost one.
 func (s *settings) hasSpareHosts() bool { return s.Hosts > s.Size || s.OSDs >= 2*s.Hosts }
 
+// seededKinds are the kinds that consume a seed's random numbers. Kinds that were added later are left out, because
+// every recorded seed would otherwise give a different run.
+var seededKinds = slices.DeleteFunc(slices.Clone(scenario.Kinds), func(k scenario.Kind) bool {
+	return slices.Contains([]string{"resize"}, k.Name)
+})
+
 // drawFaults picks fault kinds and their rates, or only the rates if want is not nil.
 func (s *settings) drawFaults(r *core.Rand, want []string) {
 	// The mean time between two faults of any kind.
 	every := pick(r, 300*time.Millisecond, 700*time.Millisecond, 1500*time.Millisecond, 3*time.Second)
 	if want == nil {
 		share := pick(r, 100_000, 250_000, 500_000)
-		for _, k := range scenario.Kinds {
+		for _, k := range seededKinds {
 			if r.Chance(share) && !k.OnlyOnRequest {
 				want = append(want, k.Name)
 			}
 		}
 		for len(want) == 0 {
-			if k := pick(r, scenario.Kinds...); !k.OnlyOnRequest {
+			if k := pick(r, seededKinds...); !k.OnlyOnRequest {
 				want = []string{k.Name}
 			}
 		}

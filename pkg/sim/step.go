@@ -209,10 +209,11 @@ func (st *striker) rotOn(o *Node) {
 		c.narrate("sim", "nothing rots on "+o.name+": other copies may be damaged or missing")
 		return
 	}
-	first := st.rand.IntN(c.cfg.PGs)
-	for i := range c.cfg.PGs {
-		id := osdmap.PGID{Pool: c.pool, Seed: uint32((first + i) % c.cfg.PGs)}
-		if acting := c.actingNodes(id); len(acting) > 2 && slices.Contains(acting, o) && st.rotIn(o, id, acting) {
+	pool, _ := c.state().Map().Pool(c.pool)
+	first := uint32(st.rand.IntN(int(pool.PGNum)))
+	for i := range pool.PGNum {
+		id := osdmap.PGID{Pool: c.pool, Seed: (first + i) % pool.PGNum}
+		if acting := c.actingNodes(id); len(acting) > 2 && slices.Contains(acting, o) && st.rotIn(o, store.SpanOf(id, pool.PGNum), acting) {
 			return
 		}
 	}
@@ -220,8 +221,8 @@ func (st *striker) rotOn(o *Node) {
 }
 
 // rotIn corrupts an object in one placement group, and reports whether it found a suitable one.
-func (st *striker) rotIn(o *Node, id osdmap.PGID, acting []*Node) bool {
-	from, to := store.SpanOf(id, uint32(st.c.cfg.PGs)).Bounds()
+func (st *striker) rotIn(o *Node, span store.Span, acting []*Node) bool {
+	from, to := span.Bounds()
 	items, _, err := o.Store().List(from, to, 0)
 	if err != nil {
 		return false
@@ -275,6 +276,10 @@ func (c *Cluster) recordPoolChange(s *scenario.Step) {
 	}
 	if s.Size > 0 {
 		p.Size = s.Size
+	}
+	if s.PGs > 0 {
+		p.requestedPGs = max(p.requestedPGs, s.PGs)
+		c.startLister()
 	}
 	if s.Min > 0 {
 		p.MinSize = min(p.MinSize, s.Min) // from now on the checkers require no more than this

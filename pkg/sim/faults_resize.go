@@ -1,0 +1,80 @@
+package sim
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"zeph/pkg/core"
+	"zeph/pkg/osd"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/scenario"
+)
+
+// maxGrowth limits a pool to this multiple of its initial pg_num, which is five doublings, and maxResizedPGs keeps runs
+// of larger pools cheap.
+const (
+	maxGrowth     = 32
+	maxResizedPGs = 32
+)
+
+// resize raises the pg_num of a pool, by up to four times and not always to a power of two. Sometimes an OSD crashes
+// right after it has submitted its split.
+func (st *striker) resize() {
+	c := st.c
+	p := &c.pools[st.rand.IntN(len(c.pools))]
+	had := cmp.Or(p.requestedPGs, p.PGs)
+	p.requestedPGs = min(had+1+st.rand.IntN(pick(st.rand, had, had, 3*had)), p.PGs*maxGrowth, max(maxResizedPGs, 2*p.PGs))
+	if p.requestedPGs <= had {
+		p.requestedPGs = had
+		return
+	}
+	c.startLister()
+	step := scenario.Step{Do: "pool", Pool: p.Name, PGs: p.requestedPGs}
+	do, _ := step.Commands(new(scenario.Layout), nil)
+	c.operator.command(nil, do[0].Name, do[0].Args...)
+	if st.chance(30) {
+		st.crashAtSplit(st.drawOSD(), p.id)
+	}
+}
+
+// crashAtSplit crashes an OSD as soon as it has applied the next split of a pool, before that is durable.
+func (st *striker) crashAtSplit(o *Node, id osdmap.PoolID) {
+	before, _ := st.c.state().Map().Pool(id)
+	o.onEvent = func(core.Event) {
+		running, _ := o.Core().(*osd.Core)
+		if running == nil || running.Map() == nil {
+			return
+		}
+		if pool, _ := running.Map().Pool(id); pool.PGNum > before.PGNum {
+			o.onEvent = nil
+			st.recording(func() {
+				lo, hi := st.drawDowntime()
+				st.kill(o, lo, hi)
+			})
+		}
+	}
+}
+
+// awaitTargets checks that every pool reaches its pg_num and pgp_num after the faults (I7).
+func (c *Cluster) awaitTargets() {
+	resizing := func() (osdmap.Pool, bool) {
+		for p := range c.state().Map().Pools() {
+			if p.Resizing() {
+				return p, true
+			}
+		}
+		return osdmap.Pool{}, false
+	}
+	if _, some := resizing(); !some {
+		return
+	}
+	isDone := func() bool { _, some := resizing(); return !some && c.allClean() }
+	if !c.runUntil(time.Duration(c.cfg.Heal)*time.Second, isDone) {
+		text := c.uncleanPGs()
+		if p, some := resizing(); some {
+			text = fmt.Sprintf("pool %s has pg_num %d of %d and pgp_num %d of %d; %s", p.Name, p.PGNum, p.TargetPGNum(), p.PGPNum, p.TargetPGPNum(), text)
+		}
+		c.violation("the target is not reached (I7)", text)
+	}
+}

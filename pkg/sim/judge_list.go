@@ -1,0 +1,90 @@
+package sim
+
+import (
+	"fmt"
+	"time"
+
+	"zeph/pkg/core"
+	"zeph/pkg/objecter"
+	"zeph/pkg/wire"
+)
+
+// lister is a client that lists the pools again and again, in pages so small that PGs split between them. It exists only
+// in runs that raise a pg_num.
+type lister struct {
+	*client
+	rand *core.Rand
+}
+
+// listing is one pass over a pool.
+type listing struct {
+	pool     *createdPool
+	began    time.Duration
+	existing []string       // objects that certainly existed when it began
+	times    map[string]int // how often each object has been returned
+}
+
+// startLister adds the lister, unless it exists.
+func (c *Cluster) startLister() {
+	if c.lister == nil {
+		c.lister = &lister{c.addClient("lister", false), core.RandFor(c.cfg.Seed, "lister")}
+		c.lister.n.Start()
+		c.lister.beginListing()
+	}
+}
+
+func (l *lister) beginListing() {
+	c := l.c
+	pass := &listing{pool: &c.pools[l.rand.IntN(len(c.pools))], began: c.w.now, times: map[string]int{}}
+	for _, name := range c.names {
+		if w, known := c.acked[name]; known && !w.removed && !c.mayHaveBeenRemoved(name) && c.poolOf(name) == pass.pool {
+			pass.existing = append(pass.existing, name)
+		}
+	}
+	l.requestPage(pass, wire.Cursor{})
+}
+
+// requestPage requests a page after a pause, and continues the listing with the result. It retries a page that fails.
+func (l *lister) requestPage(pass *listing, from wire.Cursor) {
+	l.c.w.After(drawDuration(l.rand, 0, 200*time.Millisecond), func() {
+		if l.stopped {
+			return
+		}
+		l.submit(func(t core.Token) core.Event {
+			return objecter.ListPool{Token: t, Pool: objecter.Pool{Name: pass.pool.Name}, From: from, Max: uint32(1 + l.rand.IntN(3))}
+		}, func(d objecter.Done) {
+			page, ok := d.Body.(*wire.ListReply)
+			if !ok || d.Err != nil {
+				l.requestPage(pass, from)
+				return
+			}
+			for _, o := range page.Objects {
+				pass.times[o.Name]++
+			}
+			if page.More {
+				l.requestPage(pass, page.Next)
+				return
+			}
+			l.c.judgeListing(pass)
+			l.beginListing()
+		})
+	})
+}
+
+// judgeListing checks that a listing has returned no object twice, and every object that existed throughout (I1).
+func (c *Cluster) judgeListing(pass *listing) {
+	wrong := func(name string) {
+		text := fmt.Sprintf("%s appears %d times in the listing that began at %v", name, pass.times[name], pass.began)
+		c.violation("a listing is wrong (I1)", text, c.objectSubject(name))
+	}
+	for _, name := range c.names {
+		if pass.times[name] > 1 {
+			wrong(name)
+		}
+	}
+	for _, name := range pass.existing {
+		if pass.times[name] == 0 && c.lastRemove[name] < pass.began {
+			wrong(name)
+		}
+	}
+}

@@ -1,0 +1,114 @@
+package sim
+
+import (
+	"fmt"
+	"math/bits"
+	"slices"
+
+	"zeph/pkg/mon"
+	"zeph/pkg/osd"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/pg"
+	"zeph/pkg/placement"
+	"zeph/pkg/store"
+)
+
+// Checkers name PGs as the newest map does. An OSD that has not seen a split yet still holds their ancestor, so this file
+// translates between the two.
+
+// splits records the PGs that splits have created.
+type splits struct {
+	nextState int                 // index of the first state of the monitors that has not been examined
+	last      *osdmap.Map         // the map of the state before it
+	children  []osdmap.PGID       // in order of creation, so that the index of a PG never changes
+	index     map[osdmap.PGID]int // position in children; never iterated
+}
+
+// children returns the PGs that splits have added to the scenario's pools.
+func (c *Cluster) children() []osdmap.PGID {
+	s := &c.splits
+	for s.nextState < len(c.log.states) {
+		before, m := s.last, c.log.states[s.nextState].(*mon.State).Map()
+		s.nextState, s.last = s.nextState+1, m
+		if before != nil && before != m {
+			c.noteSplits(before, m)
+		}
+	}
+	return s.children
+}
+
+// noteSplits records the PGs that a map adds to existing pools, and checks that they start on their parents' OSDs.
+func (c *Cluster) noteSplits(before, m *osdmap.Map) {
+	s := &c.splits
+	for pool := range m.Pools() {
+		was, known := before.Pool(pool.ID)
+		for seed := was.PGNum; known && seed < pool.PGNum; seed++ {
+			child := osdmap.PGID{Pool: pool.ID, Seed: seed}
+			if s.index == nil {
+				s.index = make(map[osdmap.PGID]int)
+			}
+			s.index[child], s.children = len(s.children), append(s.children, child)
+			c.judgeChild(m, &pool, was.PGOf(seed), child)
+		}
+	}
+}
+
+// judgeChild checks that a PG has the same OSDs as its parent in the map that creates it.
+func (c *Cluster) judgeChild(m *osdmap.Map, pool *osdmap.Pool, parent, child osdmap.PGID) {
+	mapper, err := c.atlas.Mapper(m)
+	if err != nil {
+		panic("sim: " + err.Error())
+	}
+	var scratch placement.Scratch
+	if a, b := mapper.Map(&scratch, pool, parent), mapper.Map(&scratch, pool, child); !slices.Equal(a.Up, b.Up) || !slices.Equal(a.Acting, b.Acting) {
+		c.violation("a split moved data", fmt.Sprintf("in e%d, pg %v has up %v and acting %v, but its parent %v has %v and %v",
+			m.Epoch(), child, b.Up, b.Acting, parent, a.Up, a.Acting), subject{pg: child})
+	}
+}
+
+// pgsIn returns the PGs of the newest map that make up the span of a replica.
+func (c *Cluster) pgsIn(span store.Span) []osdmap.PGID {
+	ids := []osdmap.PGID{span.PG}
+	for _, id := range c.children() {
+		if id != span.PG && span.Has(store.Key{Pool: id.Pool, Hash: id.Seed}) {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}
+
+// holderOf returns the PG under which an OSD keeps the objects of a PG: the PG itself, or an ancestor that has not split
+// yet. spanOf returns the span of the OSD's replica of a PG, if it has one.
+func holderOf(id osdmap.PGID, spanOf func(osdmap.PGID) (store.Span, bool)) (osdmap.PGID, bool) {
+	for at := id; ; at.Seed &^= 1 << (bits.Len32(at.Seed) - 1) {
+		if span, ok := spanOf(at); ok || at.Seed == 0 {
+			return at, ok && span.Has(store.Key{Pool: id.Pool, Hash: id.Seed})
+		}
+	}
+}
+
+// replicaOf returns the replica in which a running OSD keeps the objects of a PG, or nil.
+func replicaOf(core *osd.Core, id osdmap.PGID) *pg.PG {
+	holder, ok := holderOf(id, func(at osdmap.PGID) (store.Span, bool) {
+		if p := core.PG(at); p != nil {
+			return p.Span(), true
+		}
+		return store.Span{}, false
+	})
+	if !ok {
+		return nil
+	}
+	return core.PG(holder)
+}
+
+// storedReplicaOf is like replicaOf, for the store of an OSD. If there is no readable replica, the result has no info.
+func storedReplicaOf(s store.Reader, id osdmap.PGID) (state store.PGState) {
+	_, ok := holderOf(id, func(at osdmap.PGID) (store.Span, bool) {
+		state, _ = s.PG(at)
+		return state.Span, state.Span.PG == at
+	})
+	if !ok {
+		return store.PGState{}
+	}
+	return state
+}
