@@ -44,7 +44,7 @@ func register(p Plan) (*registration, error) {
 	}
 	if err := os.Mkdir(p.Folder, 0o755); err != nil {
 		if errors.Is(err, os.ErrExist) {
-			return nil, fmt.Errorf("%s exists already: a run needs a new folder", p.Folder)
+			return nil, fmt.Errorf("%s already exists: a run needs a new directory", p.Folder)
 		}
 		return nil, err
 	}

@@ -19,6 +19,7 @@ import (
 	"zeph/pkg/client"
 	"zeph/pkg/lab"
 	"zeph/pkg/scenario"
+	"zeph/pkg/units"
 )
 
 // Plan describes a run.
@@ -170,12 +171,13 @@ func (r *run) endEarly(ctx context.Context, err error) {
 
 // execute performs the run, from creating the cluster to comparing all replicas.
 func (r *run) execute(ctx context.Context) error {
-	r.plan.Progress("%s: %d monitors, %d OSDs, target %s, seed %d", r.scenario.Name, r.scenario.Mons, r.scenario.OSDs, r.plan.Target, r.plan.Seed)
-	r.phase = "the cluster was made"
+	r.plan.Progress("%s: %s, %s, target %s, seed %d", r.scenario.Name, units.CountText(r.scenario.Mons, "monitor"),
+		units.CountText(r.scenario.OSDs, "OSD"), r.plan.Target, r.plan.Seed)
+	r.phase = "the cluster was being created"
 	if err := r.target.Up(ctx, r.scenario); err != nil {
 		return r.asInterrupted(ctx, err)
 	}
-	r.created, r.phase = true, "clients connected"
+	r.created, r.phase = true, "clients were connecting"
 	if t, ok := r.target.(targets.Containers); ok {
 		var err error
 		if r.facts.Image, err = t.Image(ctx); err != nil {
@@ -209,10 +211,10 @@ func (r *run) execute(ctx context.Context) error {
 		phase string
 		do    func(context.Context) error
 	}{
-		{"steps were taken and faults injected", r.strike},
-		{"faults were undone and the cluster healed", r.heal},
-		{"every object was read once more", r.readBack},
-		{"copies were compared", r.deepScrub},
+		{"steps and faults were being applied", r.strike},
+		{"faults were being undone and the cluster was healing", r.heal},
+		{"objects were being read back", r.readBack},
+		{"replicas were being compared", r.deepScrub},
 	} {
 		r.phase = part.phase
 		err := part.do(ctx)

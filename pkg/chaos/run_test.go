@@ -71,7 +71,7 @@ func expectUnfinished(t *testing.T, v *verdict.Verdict, text string) {
 
 // A run on a cluster that hangs fails. It has a report, and can be judged again.
 func TestHangingClusterFails(t *testing.T) {
-	for at, want := range map[string]string{"up": "while the cluster was made", "connect": "while clients connected"} {
+	for at, want := range map[string]string{"up": "while the cluster was being created", "connect": "while clients were connecting"} {
 		folder := filepath.Join(t.TempDir(), "run")
 		report, err := runOn(t, stuckTarget{at: at}, folder)
 		if err != nil {

@@ -13,6 +13,7 @@ import (
 	"zeph/pkg/osdmap"
 	"zeph/pkg/scenario"
 	"zeph/pkg/status"
+	"zeph/pkg/units"
 )
 
 // scrubTime limits the deep scrubs of all PGs.
@@ -61,7 +62,7 @@ func (r *run) deepScrub(ctx context.Context) error {
 			}
 		}
 		if err := lab.Sleep(ctx, 200*time.Millisecond); err != nil {
-			r.journal.Fail("deep scrub: %v: %d PGs are not finished", err, len(left))
+			r.journal.Fail("deep scrub: %v: %s not finished", err, units.CountText(len(left), "PG"))
 			return nil
 		}
 	}
@@ -80,7 +81,7 @@ func (r *run) recordInconsistent(ctx context.Context, id osdmap.PGID, pg *status
 		err = json.Unmarshal(answer.JSON, &found)
 	}
 	if err != nil || len(found.Objects) == 0 {
-		r.facts.Inconsistent = append(r.facts.Inconsistent, fmt.Sprintf("pg %v: %d objects", id, pg.Damaged))
+		r.facts.Inconsistent = append(r.facts.Inconsistent, fmt.Sprintf("pg %v: %s", id, units.CountText(int(pg.Damaged), "object")))
 	}
 	for _, o := range found.Objects {
 		text := fmt.Sprintf("pg %v: %s", id, o.Name)

@@ -149,9 +149,9 @@ func TestChaosRefuses(t *testing.T) {
 		{[]string{"chaos", "run"}, cmdline.ExitUsage, "SCENARIO is missing"},
 		{[]string{"chaos", "run", "no-such"}, cmdline.ExitFailed, `scenario "no-such"`},
 		{[]string{"chaos", "run", "kill-two-of-three", "--target", "moon"}, cmdline.ExitUsage, `--target "moon": expected one of: compose, lab, netns`},
-		{[]string{"chaos", "run", nameless}, cmdline.ExitUsage, "scenario stands-still: target lab cannot do: hang"},
-		{[]string{"chaos", "verify"}, cmdline.ExitUsage, "FOLDER is missing"},
-		{[]string{"chaos", "verify", t.TempDir()}, cmdline.ExitFailed, "not the folder of a run"},
+		{[]string{"chaos", "run", nameless}, cmdline.ExitUsage, "scenario stands-still: target lab does not support: hang"},
+		{[]string{"chaos", "verify"}, cmdline.ExitUsage, "DIR is missing"},
+		{[]string{"chaos", "verify", t.TempDir()}, cmdline.ExitFailed, "not a run's directory"},
 		{[]string{"chaos", "ls", "--target", "moon"}, cmdline.ExitUsage, "expected one of"},
 	} {
 		_, stderr, code := zeph(c.args...)

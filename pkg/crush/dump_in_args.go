@@ -21,7 +21,7 @@ func readSets(n node) []ChooseArgs {
 		sets = append(sets, set)
 	}
 	if rounded > 0 {
-		n.r.warn("%s: %d weights were rounded, because they do not fit into 16.16 fixed point", n.path, rounded)
+		n.r.warn("%s: weights rounded to fit 16.16 fixed point: %d", n.path, rounded)
 	}
 	return sets
 }

@@ -71,7 +71,7 @@ func (r *dumpReader) checkShadows(m *Map) {
 		}
 	}
 	if len(odd) > 0 {
-		r.warn("%d shadow buckets (%s, …) do not match the devices and their classes; they are kept unchanged",
+		r.warn("shadow buckets that do not match the devices and their classes: %d (%s, …); they are kept unchanged",
 			len(odd), odd[0])
 	}
 }

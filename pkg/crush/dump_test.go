@@ -94,8 +94,8 @@ func TestParseDumpEdits(t *testing.T) {
 		{`"type_name": "host", "weight": 65536`, `"type_name": "host", "weight": 5`, `warning `}, // only the weights of items count
 		{`"msr_descents": 100`, `"msr_descents": 7`, `warning dump.tunables.msr_descents: has no effect here`},
 		{`"straw_calc_version": 1,`, ``, `warning `}, // Firefly does not have it
-		{`[[0.5]]`, `[[0.3]]`, `warning dump.choose_args: 1 weights were rounded, because they do not fit into 16.16 fixed point`},
-		{`"class": "hdd"`, `"class": "ssd"`, `warning 1 shadow buckets (h~hdd, …) do not match the devices`},
+		{`[[0.5]]`, `[[0.3]]`, `warning dump.choose_args: weights rounded to fit 16.16 fixed point: 1`},
+		{`"class": "hdd"`, `"class": "ssd"`, `warning shadow buckets that do not match the devices and their classes: 1 (h~hdd, …)`},
 		{`"alg": "straw2"`, `"alg": "list"`, `warning choose_args -1: dropped, because bucket "h" is list and not straw2`},
 	} {
 		edited := strings.Replace(smallDump, c.old, c.new, 1)

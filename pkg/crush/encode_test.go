@@ -83,7 +83,7 @@ func TestRead(t *testing.T) {
 		"\x08\x07\x00\x00":       "osdmaptool FILE --dump json",
 		"\x08\x00\x07\x08":       "unknown binary file",
 		"ZCRU\x09":               "decode crush map: version 9, expected 1",
-		" \n{":                   "line 2:2: invalid JSON: the text ends before the object does",
+		" \n{":                   "line 2:2: invalid JSON: unexpected end of text inside an object",
 		"# text\nhost":           `line 2:5: expected the name of a bucket`,
 		"type 1 host host h {} ": "expected \"alg\"",
 	} {

@@ -85,7 +85,7 @@ func (p *textParser) weightSet(b *Bucket) [][]Weight {
 		}
 		p.expect("]")
 		if len(weights) != len(b.Items) {
-			p.failAt(at, "bucket %q has %d items, but here are %d weights", b.Name, len(b.Items), len(weights))
+			p.failAt(at, "bucket %q has size %d, but the number of weights is %d", b.Name, len(b.Items), len(weights))
 		}
 		set = append(set, weights)
 	}
@@ -102,7 +102,7 @@ func (p *textParser) argIDs(b *Bucket) []ItemID {
 	}
 	p.expect("]")
 	if len(ids) != len(b.Items) {
-		p.failAt(at, "bucket %q has %d items, but here are %d ids", b.Name, len(b.Items), len(ids))
+		p.failAt(at, "bucket %q has size %d, but the number of ids is %d", b.Name, len(b.Items), len(ids))
 	}
 	return ids
 }

@@ -181,7 +181,7 @@ func (p *textParser) layOutItems(d *bucketDecl) ([]Item, error) {
 	taken := make(map[int]bool)
 	for _, it := range d.items {
 		if it.pos >= len(d.items) {
-			return nil, it.at.errorf("item %q: position %d, but bucket %q has only %d items", it.name, it.pos, d.name, len(d.items))
+			return nil, it.at.errorf("item %q: position %d, but bucket %q has size %d", it.name, it.pos, d.name, len(d.items))
 		}
 		if it.pos >= 0 && taken[it.pos] {
 			return nil, it.at.errorf("item %q: position %d of bucket %q is already used", it.name, it.pos, d.name)

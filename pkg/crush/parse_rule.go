@@ -20,7 +20,7 @@ func (p *textParser) rules() {
 	at := p.tok.at
 	if p.tok.text != "rule" {
 		if len(p.classes) > 0 && p.err == nil {
-			p.warn(at, "device classes have no shadow trees, because there is no rule")
+			p.warn(at, "device classes have no shadow trees because there is no rule")
 		}
 		return
 	}

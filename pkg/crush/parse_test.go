@@ -86,7 +86,7 @@ var badTexts = []struct {
 	{name: "sum", text: "host h { alg straw2 } root r { alg straw2 item h weight 65535 item h weight 1 }", want: `the weights of bucket "r" add up to more than 65535`},
 	{name: "uniform", text: "host h { alg uniform item osd.0 weight 1 item osd.1 weight 2 }", want: `number 2 has 2.000 and the first 1.000`},
 	{name: "pos twice", text: "host h { alg straw2 item osd.0 pos 0 item osd.1 pos 0 }", want: `6:43: item "osd.1": position 0 of bucket "h" is already used`},
-	{name: "pos beyond", text: "host h { alg straw2 item osd.0 pos 1 }", want: `position 1, but bucket "h" has only 1 items`},
+	{name: "pos beyond", text: "host h { alg straw2 item osd.0 pos 1 }", want: `position 1, but bucket "h" has size 1`},
 	{name: "pos before weight", text: "host h { alg straw2 item osd.0 pos 0 weight 2 }", want: `expected "}", got "weight"`},
 	{name: "device id", text: "device 1048576 big", want: `6:8: expected a device id from 0 to 1048575, got "1048576"`, ours: true},
 	{name: "device name", text: "device 7 osd.1", want: `6:10: device "osd.1" is declared twice`},
@@ -105,8 +105,8 @@ var badTexts = []struct {
 	{name: "take device", text: rule("step take osd.0 class hdd"), want: `a device has no shadow`},
 	{name: "args bucket", text: rule("") + "choose_args 0 { { bucket_id -9 } }", want: `choose_args 0: bucket -9 does not exist`},
 	{name: "args twice", text: rule("") + "choose_args 0 { } choose_args 0 { }", want: `choose_args 0: appears twice`},
-	{name: "args ids", text: rule("") + "choose_args 0 { { bucket_id -1 ids [ 1 2 ] } }", want: `bucket "h" has 1 items, but here are 2 ids`},
-	{name: "args weights", text: rule("") + "choose_args 0 { { bucket_id -1 weight_set [ [ ] ] } }", want: `bucket "h" has 1 items, but here are 0 weights`},
+	{name: "args ids", text: rule("") + "choose_args 0 { { bucket_id -1 ids [ 1 2 ] } }", want: `bucket "h" has size 1, but the number of ids is 2`},
+	{name: "args weights", text: rule("") + "choose_args 0 { { bucket_id -1 weight_set [ [ ] ] } }", want: `bucket "h" has size 1, but the number of weights is 0`},
 	{name: "args order", text: rule("") + "choose_args 0 { { bucket_id -1 ids [ 1 ] weight_set [ [ 1 ] ] } }", want: `expected "}", got "weight_set"`},
 	{name: "args negative", text: rule("") + "choose_args 0 { { bucket_id -1 weight_set [ [ -1 ] ] } }", want: `weight -1: must be 0 or more`, ours: true},
 	{name: "after args", text: rule("") + "choose_args 0 { } rule y { id 1 type erasure step emit }", want: `expected a bucket, a rule, choose_args or the end (in this order), got "rule"`},
@@ -142,7 +142,7 @@ func TestParseTextWarnings(t *testing.T) {
 	for text, want := range map[string]string{
 		"device 0 other type 1 node":                    `line 1:10: device 0: the name "other" replaces "osd.0"`,
 		"type 1 node":                                   `type 1: the name "node" replaces "host"`,
-		"host h { id -1 alg straw2 }":                   `device classes have no shadow trees, because there is no rule`,
+		"host h { id -1 alg straw2 }":                   `device classes have no shadow trees because there is no rule`,
 		"host h { alg uniform item osd.0 }":             `shadow`,
 		rule("") + "choose_args 0 { { bucket_id -1 } }": `choose_args 0: the entry for bucket -1 has neither weights nor ids`,
 	} {

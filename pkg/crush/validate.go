@@ -280,13 +280,13 @@ func (v *validator) args(set *ChooseArgs) {
 		case i > 0 && set.Args[i-1].Bucket <= a.Bucket:
 			v.fail("weight set %d: bucket %d appears twice or out of order", set.ID, a.Bucket)
 		case len(a.IDs) != 0 && len(a.IDs) != len(b.Items):
-			v.fail("weight set %d: bucket %q has %d items and %d ids", set.ID, b.Name, len(b.Items), len(a.IDs))
+			v.fail("weight set %d: bucket %q has size %d, but the number of ids is %d", set.ID, b.Name, len(b.Items), len(a.IDs))
 		case len(a.Weights) > maxSetPositions:
 			v.fail("weight set %d: bucket %q has %d positions, at most %d are allowed", set.ID, b.Name, len(a.Weights), maxSetPositions)
 		}
 		for _, ws := range a.Weights {
 			if len(ws) != len(b.Items) {
-				v.fail("weight set %d: bucket %q has %d items and %d weights", set.ID, b.Name, len(b.Items), len(ws))
+				v.fail("weight set %d: bucket %q has size %d, but the number of weights is %d", set.ID, b.Name, len(b.Items), len(ws))
 			}
 		}
 	}

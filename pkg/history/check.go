@@ -171,9 +171,9 @@ func reason(ops []Operation, bad *Operation) string {
 	case !written:
 		return "a value was read that was never written"
 	case newest != nil && newest.Kind == Append && !strings.Contains(bad.Value, newest.Value):
-		return fmt.Sprintf("%s had been acknowledged at %v and is not in what was read", newest.Value, newest.End)
+		return fmt.Sprintf("%s had been acknowledged at %v and is missing from what was read", newest.Value, newest.End)
 	case newest != nil && newest.Value != bad.Value:
 		return fmt.Sprintf("an old value was read: %s had been acknowledged at %v", short(newest.Value), newest.End)
 	}
-	return "what was read fits no order of the operations"
+	return "no order of the operations explains what was read"
 }

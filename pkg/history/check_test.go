@@ -54,7 +54,7 @@ func TestCheck(t *testing.T) {
 		{"but not be undone", "1 - a write v\n2 3 b read v\n4 5 b read missing", "no such object"},
 		{"a value that was never written", "1 2 a write v\n3 4 b read z", "never written"},
 		{"appended twice", "1 2 a append p;\n3 4 b read p;p;", "2 times"},
-		{"an append lost", "1 2 a append p;\n3 4 a append q;\n5 6 b read p;", "not in what was read"},
+		{"an append lost", "1 2 a append p;\n3 4 a append q;\n5 6 b read p;", "missing from what was read"},
 		{"appends in any order", "1 9 a append p;\n1 9 b append q;\n10 11 c read q;p;", ""},
 		{"a swap", "1 2 a write v\n3 4 b swap v w\n5 6 c read w", ""},
 		{"two swaps of one value", "1 2 a write v\n3 9 b swap v w\n3 9 c swap v u", "swap ended"},

@@ -32,7 +32,7 @@ func Find(text []byte, keys ...string) (v Value, found bool, err error) {
 		}
 		match, ok := object.with(keys)
 		if ok && found && !bytes.Equal(match.raw(), v.raw()) {
-			return Value{}, false, match.Errorf("a second map begins here: keep one of them in the file")
+			return Value{}, false, match.Errorf("a second map starts here: keep only one in the file")
 		}
 		if ok {
 			v, found = match, true
@@ -87,7 +87,7 @@ func scan(text []byte, start int) (end int, problem string) {
 	for {
 		i = skipSpace(text, i)
 		if i == len(text) {
-			return i, "the text ends before the object does"
+			return i, "unexpected end of text inside an object"
 		}
 		c := text[i]
 		switch {
@@ -105,7 +105,7 @@ func scan(text []byte, start int) (end int, problem string) {
 			next := i
 			if c == '"' {
 				if next = skipString(text, i); next < 0 {
-					return i, "the string does not end on its line"
+					return i, "unterminated string"
 				}
 				next = skipSpace(text, next)
 			}

@@ -79,13 +79,13 @@ func TestFindNamesThePlace(t *testing.T) {
 	for text, want := range map[string]string{
 		"no JSON, but {braces} and {}":               "no JSON object",
 		"{\"a\": 1,\n \"b\" 2}":                      "line 2:2: invalid JSON: expected a key",
-		"{\"a\": 1,\n \"b\": 2":                      "line 2:8: invalid JSON: the text ends before the object does",
+		"{\"a\": 1,\n \"b\": 2":                      "line 2:8: invalid JSON: unexpected end of text inside an object",
 		"{\"a\": 1\n \"b\": 2}":                      "line 2:2: invalid JSON: expected a comma",
 		"{\"a\": 1.2.3}":                             "line 1:7: invalid JSON: expected a value",
 		"{\"a\": \"x\n\"}":                           "line 1:7: invalid JSON: expected a value",
 		"{\"a\": [1}":                                "line 1:9: invalid JSON: expected a comma or the end",
 		"{\"a\": 1, \"b\": {\"x\": [1, 2, 3]} 4}":    "line 1:32: invalid JSON: expected a comma or the end",
-		"{\"a\": 1, \"b\": 1}\n{\"a\": 1, \"b\": 2}": "line 2:1: a second map begins here",
+		"{\"a\": 1, \"b\": 1}\n{\"a\": 1, \"b\": 2}": "line 2:1: a second map starts here",
 	} {
 		if _, _, err := Find([]byte(text), "a", "b"); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %s", text, err, want)

@@ -44,10 +44,10 @@ func refuseBinary(src []byte) error {
 	for _, known := range []struct{ start, what string }{
 		{"\x00\x00\x01\x00", "compiled Ceph map: decompile it first with crushtool -d"},
 		{"\xff\xfe\x00\x00", "text in UTF-32: save it as UTF-8"},
-		{"\x1f\x8b", "compressed by gzip: unpack it first with gunzip"},
-		{"BZh", "compressed by bzip2: unpack it first with bunzip2"},
-		{"\xfd7zXZ\x00", "compressed by xz: unpack it first with unxz"},
-		{"\x28\xb5\x2f\xfd", "compressed by zstd: unpack it first with unzstd"},
+		{"\x1f\x8b", "compressed with gzip: unpack it first with gunzip"},
+		{"BZh", "compressed with bzip2: unpack it first with bunzip2"},
+		{"\xfd7zXZ\x00", "compressed with xz: unpack it first with unxz"},
+		{"\x28\xb5\x2f\xfd", "compressed with zstd: unpack it first with unzstd"},
 		{"PK\x03\x04", "zip archive: unpack it first with unzip"},
 	} {
 		if bytes.HasPrefix(src, []byte(known.start)) {
@@ -58,7 +58,7 @@ func refuseBinary(src []byte) error {
 	// which has been 7 since Ceph 0.78.
 	if len(src) > 1 && src[1] == 7 && src[0] >= 7 && src[0] < ' ' {
 		return errors.New("binary osdmap: osdmaptool FILE --dump json prints it, " +
-			"osdmaptool FILE --export-crush MAP takes out its CRUSH map")
+			"osdmaptool FILE --export-crush MAP extracts its CRUSH map")
 	}
 	return nil
 }

@@ -106,7 +106,7 @@ func (c *OSDChange) check(old *OSD, epoch Epoch) error {
 		return ErrUnknownOSD
 	}
 	if old != nil && c.Create {
-		return invalid("create: the osd exists already")
+		return invalid("create: the osd already exists")
 	}
 	if old == nil {
 		old = newOSD()
@@ -158,11 +158,11 @@ func (c *OSDChange) checkUp(old *OSD) error {
 	case c.Down:
 		return invalid("both up and down in one change")
 	case old.Up:
-		return invalid("up: the osd is up already, since epoch %d; an earlier change must mark it down", old.UpFrom)
+		return invalid("up: the osd is already up, since epoch %d; an earlier change must mark it down", old.UpFrom)
 	case up.GID == 0 || up.Store.IsZero():
-		return invalid("up: the gid of the run or the uuid of the store is missing")
+		return invalid("up: the incarnation's gid or the store's uuid is missing")
 	case up.GID == old.GID:
-		return invalid("up: gid %x was used by its last run", up.GID)
+		return invalid("up: gid %x was used by its previous incarnation", up.GID)
 	case !old.Store.IsZero() && up.Store != old.Store && old.LostAt <= old.UpFrom:
 		return invalid("up: store %v, but the map has %v, which was not marked lost", up.Store, old.Store)
 	}

@@ -42,7 +42,7 @@ func applyEdits[V any](m *Map, c *Change, t pgTable[V], edits map[PGID]V, empty 
 		case p == nil:
 			return nil, fmt.Errorf("%v: %w %d", pg, ErrUnknownPool, pg.Pool)
 		case pg.Seed >= p.PGNum:
-			return nil, fmt.Errorf("%v: pool %d %q has %d pgs: %w", pg, p.ID, p.Name, p.PGNum, ErrUnknownPG)
+			return nil, fmt.Errorf("%v: pool %d %q has pg_num %d: %w", pg, p.ID, p.Name, p.PGNum, ErrUnknownPG)
 		case removed:
 			continue
 		}

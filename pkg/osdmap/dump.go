@@ -117,7 +117,7 @@ var releases = []string{
 // whose clients understand the map, so this check does not need to know about individual fields.
 func (r *dumpReader) checkCompatible(o *dumpObject) {
 	if release := o.tryText("min_compat_client"); !slices.Contains(releases, release) {
-		r.warn("min_compat_client: clients older than %s compute other mappings from this map, and so may Zeph", release)
+		r.warn("min_compat_client: clients older than %s compute different mappings from this map, and so may Zeph", release)
 	}
 }
 

@@ -163,7 +163,7 @@ func TestParseDumpAcceptsVariants(t *testing.T) {
 		{name: "every cluster", edits: []string{`"last_change": "1"`, `"options": {"pg_num_min": 1}, "application_metadata": {"cephfs": {"data": "fs"}, "rbd": {}}`,
 			`"pools"`, `"blocklist": {"10.0.0.1:0/1": "2025-01-01T00:00:00.000000+0000"}, "pools"`}},
 		{name: "Ceph 20", edits: []string{`"last_change": "1"`, `"nonprimary_shards": "{}"`, `"pools"`, `"min_compat_client": "tentacle", "pools"`}},
-		{name: "a newer release", edits: []string{`"pools"`, `"min_compat_client": "zebra", "pools"`}, warning: "min_compat_client: clients older than zebra compute other mappings"},
+		{name: "a newer release", edits: []string{`"pools"`, `"min_compat_client": "zebra", "pools"`}, warning: "min_compat_client: clients older than zebra compute different mappings"},
 		{name: "no epoch, no max_osd, nulls", edits: []string{`"epoch": 9,`, ``, `"max_osd": 2`, `"created": null`, `"flags": "sortbitwise"`, `"flags": null`}},
 	} {
 		old := good

@@ -24,12 +24,12 @@ func (m *Map) CheckCrush(next *crush.Map) error {
 		}
 	}
 	if len(lost) > 0 {
-		return fmt.Errorf("the new crush map lacks %s, which may have data: drain first (zeph osd drain %s)",
+		return fmt.Errorf("the new crush map is missing %s, which may have data: drain first (zeph osd drain %s)",
 			strings.Join(lost, ", "), strings.ReplaceAll(strings.Join(lost, " "), "osd.", ""))
 	}
 	for _, p := range m.pools {
 		if _, ok := next.Rule(p.Rule); !ok {
-			return fmt.Errorf("the new crush map lacks rule %d (%s), which pool %s uses: choose another rule for it first (zeph pool set %s rule RULE)",
+			return fmt.Errorf("the new crush map is missing rule %d (%s), which pool %s uses: choose a different rule for it first (zeph pool set %s rule RULE)",
 				p.Rule, m.ruleName(p.Rule), p.Name, p.Name)
 		}
 	}

@@ -91,7 +91,7 @@ func checkAddrs(addrs []Addr) error {
 			return fmt.Errorf("address %q appears twice or out of order", a.Name)
 		}
 		if !isWord(a.Name) || !isWord(a.Addr) || a.Addr[0] == ':' {
-			return fmt.Errorf("address %q of %q: expected a name and a host:port without blanks", a.Name, a.Addr)
+			return fmt.Errorf("address %q of %q: expected a name and a host:port without spaces", a.Name, a.Addr)
 		}
 	}
 	return nil

@@ -194,7 +194,7 @@ func (w *words) pools() {
 		thing := "pool " + now.Name
 		old := w.before.pool(now.ID)
 		if old == nil {
-			w.happened(thing, "existence", "", "exists", fmt.Sprintf("created with size %d and %d PGs", now.Size, now.PGNum))
+			w.happened(thing, "existence", "", "exists", fmt.Sprintf("created with size %d and pg_num %d", now.Size, now.PGNum))
 			continue
 		}
 		w.value(thing, "name", old.Name, now.Name)
@@ -229,12 +229,20 @@ func (m *Map) ruleName(id crush.RuleID) string {
 func (q Quota) text() string {
 	var limits []string
 	if q.MaxBytes > 0 {
-		limits = append(limits, fmt.Sprintf("%d bytes", q.MaxBytes))
+		limits = append(limits, counted(q.MaxBytes, "byte"))
 	}
 	if q.MaxObjects > 0 {
-		limits = append(limits, fmt.Sprintf("%d objects", q.MaxObjects))
+		limits = append(limits, counted(q.MaxObjects, "object"))
 	}
 	return strings.Join(limits, " and ")
+}
+
+// counted formats n with noun, which is plural unless n is 1.
+func counted(n uint64, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
 }
 
 // flags adds the flags that were set and cleared, each given as a comma-separated list.

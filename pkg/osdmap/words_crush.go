@@ -30,10 +30,10 @@ func (w *words) crushMap() {
 	}
 	w.rules(old, now)
 	if old.Tunables != now.Tunables {
-		w.happened(thing, "tunables", old.Tunables.Profile(), now.Tunables.Profile(), "got other tunables")
+		w.happened(thing, "tunables", old.Tunables.Profile(), now.Tunables.Profile(), "changed its tunables")
 	}
 	if !reflect.DeepEqual(old.ChooseArgs, now.ChooseArgs) {
-		w.happened(thing, "weight sets", "", "", "got other weight sets")
+		w.happened(thing, "weight sets", "", "", "changed its weight sets")
 	}
 	if len(w.all) == found {
 		w.happened(thing, "details", "", "", "changed in details, such as ids or the order of items")

@@ -46,7 +46,7 @@ func TestCompare(t *testing.T) {
 			c.Pools = []Pool{p, testPool(3, "new")}
 			c.RemovedPools = []PoolID{2}
 		}, "pool ec removed; pool photos: name rbd → photos; pool photos: size 3 → 2; pool photos: quota none → 10 bytes; " +
-			"pool photos: flag noscrub set; pool new created with size 3 and 32 PGs"},
+			"pool photos: flag noscrub set; pool new created with size 3 and pg_num 32"},
 		{"flags", func(c *Change) { c.SetFlags, c.Ratios = FlagNoOut|FlagNoIn, &Ratios{800_000, 900_000, 950_000} },
 			"flag noin, flag noout set; cluster: nearfull ratio 0.85 → 0.8"},
 		{"one pg_temp", func(c *Change) { c.PGTemp[PGID{1, 31}] = []OSDID{1, 2} }, "pg 1.1f: pg_temp none → osd.1,osd.2"},
@@ -72,7 +72,7 @@ func TestCompare(t *testing.T) {
 			m.Tunables.TotalTries = 19
 			m.Devices[0].Class = "ssd"
 			return m, nil
-		}), "osd.0: device class none → ssd; rule erasure changed; rule flat created; crush map got other tunables"},
+		}), "osd.0: device class none → ssd; rule erasure changed; rule flat created; crush map changed its tunables"},
 		{"order", editCrush(func(m *crush.Map) (*crush.Map, error) {
 			m = m.Clone()
 			slices.Reverse(m.Buckets[0].Items)

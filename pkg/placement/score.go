@@ -48,14 +48,14 @@ type Trial struct {
 // It calls stopped before each algorithm, and returns its error if there is one.
 func (t Trial) Run(stopped func() error) ([]Score, error) {
 	if t.Copies < 1 || t.Inputs < 1 {
-		return nil, fmt.Errorf("%d copies of %d inputs: expected at least 1 of both", t.Copies, t.Inputs)
+		return nil, fmt.Errorf("copies %d, inputs %d: expected at least 1 of each", t.Copies, t.Inputs)
 	}
 	now, err := t.candidates(t.Map)
 	if err != nil {
 		return nil, err
 	}
 	if len(now.nodes) < 2 {
-		return nil, fmt.Errorf("rule %d can choose only %d devices: expected at least 2", t.Rule, len(now.nodes))
+		return nil, fmt.Errorf("rule %d can choose too few devices (%d): expected at least 2", t.Rule, len(now.nodes))
 	}
 	more, err := t.Map.AddDevice(
 		crush.Device{ID: crush.ItemID(t.Map.MaxDevices()), Name: "one-more", Class: t.class(now.nodes[0].ID)},

@@ -116,7 +116,7 @@ func (b *Breaker) LoseOSD(ctx context.Context) bool {
 		return false
 	}
 	b.lost = victims[0]
-	b.journal.Log("%s is killed for good", b.lost)
+	b.journal.Log("%s is killed permanently", b.lost)
 	b.injector.inject(ctx, []targets.Fault{{Verb: "kill", Daemon: b.lost}})
 	if err := b.operator.command(ctx, "osd out", client.Args{"id": b.lost[len("osd."):], "force": "true", "yes": "true"}); err != nil {
 		b.journal.Fail("%v", err)
@@ -149,7 +149,7 @@ func (b *Breaker) PurgeLost(ctx context.Context) {
 			return
 		}
 		if err != nil {
-			b.journal.Fail("%s is purged, but a trace is left or the cluster is not healthy: in the osdmap: %v, in the CRUSH map: %v; %s", name, there, placed, s.Summary())
+			b.journal.Fail("%s is purged, but traces of it remain or the cluster is not healthy: in the osdmap: %v, in the CRUSH map: %v; %s", name, there, placed, s.Summary())
 			return
 		}
 	}

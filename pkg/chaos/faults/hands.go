@@ -64,7 +64,7 @@ func (h *Hands) FaultVerbs() (can []string, cannot map[string]string) {
 
 func (h *Hands) can(verb string) error {
 	if h.target == nil {
-		return errors.New("this cluster is no lab")
+		return errors.New("this cluster is not a lab")
 	}
 	return h.target.Can(verb)
 }
@@ -89,7 +89,7 @@ func (h *Hands) Take(ctx context.Context, step *scenario.Step, c *client.Client,
 		return nil, fmt.Errorf("%s: %w", step.Do, err)
 	}
 	if step.Selectors().Has(scenario.Clients) {
-		return nil, fmt.Errorf("%s: the clients of a lab are programs of their own: expected daemons", step.Do)
+		return nil, fmt.Errorf("%s: a lab does not control its clients: expected daemons", step.Do)
 	}
 	l, err := awaitVictims(ctx, step, func() (*scenario.Layout, error) {
 		daemons, err := h.target.Daemons(ctx)

@@ -10,6 +10,7 @@ import (
 	"zeph/pkg/chaos/targets"
 	"zeph/pkg/chaos/watch"
 	"zeph/pkg/lab"
+	"zeph/pkg/units"
 )
 
 // strikeCut drops all packets between an OSD and others, in both directions or one. Now and then its link flaps
@@ -62,7 +63,8 @@ func (st *striker) strikeFlappingLink(ctx context.Context, r *rand.Rand, f targe
 	}
 	stop()
 	n := <-turns
-	st.journal.Log("the link of %s was cut %d times in %v, and %d maps marked it down or up", name, cuts, (st.clients.Now() - began).Round(time.Second), n)
+	st.journal.Log("the link of %s was cut %s in %v, and %s marked it down or up", name, units.CountText(cuts, "time"),
+		(st.clients.Now() - began).Round(time.Second), units.CountText(n, "map"))
 	if n > maxUpDownChanges {
 		st.journal.Fail("%d maps within a minute marked an OSD with a flapping link down or up: expected at most %d", n, maxUpDownChanges)
 	}

@@ -103,7 +103,7 @@ func (st *striker) checkMemory() {
 		return
 	}
 	name, most := t.Memory()
-	st.journal.Log("most memory used so far: %s, %s", name, mib(most))
+	st.journal.Log("peak memory use so far: %s, %s", name, mib(most))
 	if most > maxMemory {
 		st.journal.Fail("%s has used %s of memory: expected at most %s", name, mib(most), mib(maxMemory))
 	}

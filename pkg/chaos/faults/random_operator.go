@@ -155,9 +155,9 @@ func (st *striker) strikePurge(ctx context.Context, r *rand.Rand) {
 	ask := func() {
 		switch err := st.operator.command(ctx, command, client.Args{"id": id, "yes": "true"}); {
 		case err == nil:
-			st.journal.Fail("%s %s was carried out, but PGs need that OSD", command, id)
+			st.journal.Fail("%s %s succeeded, but PGs need that OSD", command, id)
 		case errors.Is(err, client.ErrDenied):
-			st.journal.Log("refused, as expected: %v", err)
+			st.journal.Log("rejected, as expected: %v", err)
 		}
 	}
 	ask()

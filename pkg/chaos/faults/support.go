@@ -24,7 +24,7 @@ func CheckSupport(name string, t targets.Target, s *scenario.Scenario) (left []s
 		}
 		if step.Power {
 			if err := t.Can("cut"); err != nil {
-				return nil, fmt.Errorf("scenario %s: %s with power: true needs cuts, or the system would refuse connections to the killed process: %w", s.Name, step.Do, err)
+				return nil, fmt.Errorf("scenario %s: %s with power: true requires partitions, or the kernel would refuse connections to the killed process: %w", s.Name, step.Do, err)
 			}
 		}
 	}

@@ -29,7 +29,7 @@ const (
 func Read(folder string) (*Record, error) {
 	text, err := os.ReadFile(filepath.Join(folder, ScenarioFile))
 	if err != nil {
-		return nil, fmt.Errorf("not the folder of a run: %w", err)
+		return nil, fmt.Errorf("not a run's directory: %w", err)
 	}
 	r := &Record{}
 	if r.Scenario, err = scenario.Parse(filepath.Join(folder, ScenarioFile), text); err != nil {

@@ -29,7 +29,7 @@ func TestBadFolders(t *testing.T) {
 		t.Fatal(err)
 	}
 	for folder, want := range map[string]string{
-		t.TempDir(): "not the folder of a run",
+		t.TempDir(): "not a run's directory",
 		unfinished:  "did not finish",
 		spoilt(HistoryFile, `{"client":"a","object":"reg.0","kind":"wrote","outcome":"done"}`):                           `history.jsonl:1: kind "wrote"`,
 		spoilt(FaultsFile, "{\"at_ns\":1,\"what\":\"say\"}\n{"):                                                          "faults.jsonl: after line 1",

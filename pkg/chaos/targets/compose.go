@@ -21,6 +21,7 @@ import (
 	"zeph/pkg/lab"
 	"zeph/pkg/scenario"
 	"zeph/pkg/status"
+	"zeph/pkg/units"
 )
 
 // composeTarget is a cluster of containers. It is derived from docker-compose.yml, with as many monitors and OSDs as
@@ -116,7 +117,7 @@ func (t *composeTarget) writeFile(name string, value any) error {
 
 func (t *composeTarget) Can(verb string) error {
 	if _, err := t.docker(context.Background(), "info", "--format", "{{.ServerVersion}}"); err != nil {
-		return fmt.Errorf("no container engine answers (apt-get install docker.io docker-compose): %w", err)
+		return fmt.Errorf("no container engine responds (apt-get install docker.io docker-compose): %w", err)
 	}
 	if !Supports(scenario.Compose, verb) {
 		return ErrCannot
@@ -133,7 +134,7 @@ func (t *composeTarget) Can(verb string) error {
 		return lab.CanHang()
 	case "rot":
 		if os.Getuid() != 0 {
-			return errors.New("volumes of containers belong to root: run this as root")
+			return errors.New("container volumes belong to root: run this as root")
 		}
 	}
 	return nil
@@ -217,7 +218,7 @@ func findComposeDir() (string, error) {
 			return dir, nil
 		}
 		if dir == filepath.Dir(dir) {
-			return "", errors.New("docker-compose.yml is neither in this folder nor above it: run this inside a clone of Zeph")
+			return "", errors.New("docker-compose.yml is neither in this directory nor above it: run this inside a clone of Zeph")
 		}
 	}
 }
@@ -297,7 +298,7 @@ func awaitUp(ctx context.Context, c *client.Client, osds int) error {
 			return nil
 		}
 		if stop := lab.Sleep(ctx, pollInterval); stop != nil {
-			return fmt.Errorf("wait for %d OSDs to be up: %w", osds, errors.Join(stop, err))
+			return fmt.Errorf("wait for %s to be up: %w", units.CountText(osds, "OSD"), errors.Join(stop, err))
 		}
 	}
 }

@@ -46,7 +46,7 @@ func (t *composeTarget) route(beside, addr string) (from, to string, err error) 
 		return "", "", err
 	}
 	if c.State.Pid == 0 {
-		return "", "", fmt.Errorf("%s: no network to dial from: the container does not run", c.Name)
+		return "", "", fmt.Errorf("%s: no network to dial from: the container is not running", c.Name)
 	}
 	host, port, err := net.SplitHostPort(addr)
 	if err != nil {
@@ -58,7 +58,7 @@ func (t *composeTarget) route(beside, addr string) (from, to string, err error) 
 			return "", "", err
 		}
 		if host = peer.address("public"); host == "" {
-			return "", "", fmt.Errorf("%s: the container does not run", peer.Name)
+			return "", "", fmt.Errorf("%s: the container is not running", peer.Name)
 		}
 	}
 	return fmt.Sprintf("/proc/%d/ns/net", c.State.Pid), net.JoinHostPort(host, port), nil

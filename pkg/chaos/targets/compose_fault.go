@@ -169,7 +169,7 @@ func (t *composeTarget) awaitAnswer(ctx context.Context, c container) error {
 			return nil
 		}
 		if lab.Sleep(ctx, pollInterval) != nil {
-			return fmt.Errorf("%s does not answer: %w", c.daemon, err)
+			return fmt.Errorf("%s does not respond: %w", c.daemon, err)
 		}
 	}
 }
@@ -177,7 +177,7 @@ func (t *composeTarget) awaitAnswer(ctx context.Context, c container) error {
 // holdDisk makes a container's disk hang or slow. It names the files as the container's process sees them.
 func (t *composeTarget) holdDisk(ctx context.Context, c container, f Fault) error {
 	if slices.ContainsFunc(t.current().Held, func(h heldDisk) bool { return h.Daemon == f.Daemon && h.Hold.Holds() }) {
-		return fmt.Errorf("%s: its disk hangs or is slow already", f.Daemon)
+		return fmt.Errorf("%s: its disk is already hung or slow", f.Daemon)
 	}
 	files, err := lab.DatabaseFiles(c.dataDir())
 	if err != nil {

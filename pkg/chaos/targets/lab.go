@@ -166,7 +166,7 @@ func (t *labTarget) crashAt(ctx context.Context, l *lab.Lab, f Fault) error {
 			return failure
 		}
 		if d.State == lab.Dead { // err may say that the OSD was not ready before: that is expected
-			return Notice(fmt.Sprintf("%s crashed when a placement group of it was %s", f.Daemon, f.Text))
+			return Notice(fmt.Sprintf("%s crashed when one of its PGs was %s", f.Daemon, f.Text))
 		}
 		if err := lab.Sleep(ctx, 10*time.Millisecond); err != nil {
 			return err
@@ -175,7 +175,7 @@ func (t *labTarget) crashAt(ctx context.Context, l *lab.Lab, f Fault) error {
 	if err := errors.Join(err, l.Kill(ctx, f.Daemon)); err != nil {
 		return err
 	}
-	return Notice(fmt.Sprintf("%s was killed: no placement group of it was %s within a second", f.Daemon, f.Text))
+	return Notice(fmt.Sprintf("%s was killed: none of its PGs was %s within a second", f.Daemon, f.Text))
 }
 
 func (t *labTarget) Undo(ctx context.Context, f Fault) error {

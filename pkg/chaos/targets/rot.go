@@ -14,7 +14,7 @@ import (
 // disk, the OSD gets no error when that happens. Most occurrences are in pages that the database no longer uses.
 func flipBits(folder, text string) error {
 	if text == "" {
-		return errors.New("rot: no object to damage is on this OSD")
+		return errors.New("rot: this OSD has no object to corrupt")
 	}
 	places := 0
 	err := filepath.WalkDir(folder, func(path string, e fs.DirEntry, err error) error {
@@ -25,7 +25,7 @@ func flipBits(folder, text string) error {
 		return err
 	})
 	if err == nil && places == 0 {
-		err = fmt.Errorf("rot: %q is in no database below %s", text, folder)
+		err = fmt.Errorf("rot: %q is in no database under %s", text, folder)
 	}
 	return err
 }

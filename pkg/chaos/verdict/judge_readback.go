@@ -8,6 +8,7 @@ import (
 
 	"zeph/pkg/chaos/record"
 	"zeph/pkg/chaos/workload"
+	"zeph/pkg/units"
 )
 
 // checkReadBack compares the last read of each object with the acknowledged changes. It finds the same faults as
@@ -50,7 +51,8 @@ func (v *Verdict) checkObject(object string, ops []*record.Op, healed time.Durat
 		}
 	}
 	if len(clients) < minReaders {
-		v.addProblem("read back", "%s: %d clients read it after the cluster had healed, expected at least %d", object, len(clients), minReaders)
+		v.addProblem("read back", "%s: %s read it after the cluster had healed, expected at least %d",
+			object, units.CountText(len(clients), "client"), minReaders)
 	}
 	switch {
 	case last == nil:

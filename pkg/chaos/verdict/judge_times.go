@@ -335,8 +335,8 @@ func (v *Verdict) checkClaims(r *run) {
 	for i := range r.Scenario.Expect {
 		c := &r.Scenario.Expect[i]
 		clients, active := scenario.Percent(v.Availability*100_00+0.5), scenario.Percent(v.Active*100_00+0.5)
-		shares := fmt.Sprintf("%v by the states of PGs; %v by the waits of clients", active, clients)
-		gaps := fmt.Sprintf("%s by the states of PGs; %s by the waits of clients", seconds(v.InactiveGap), seconds(v.ClientGap))
+		shares := fmt.Sprintf("%v according to PG states; %v according to client waits", active, clients)
+		gaps := fmt.Sprintf("%s according to PG states; %s according to client waits", seconds(v.InactiveGap), seconds(v.ClientGap))
 		o := scenario.Outcome{Healing: time.Duration(v.Heal), Active: active, Gap: v.InactiveGap}
 		actual := shares
 		switch c.Kind {
@@ -349,7 +349,7 @@ func (v *Verdict) checkClaims(r *run) {
 		}
 		ok := c.Holds(o)
 		if ok && c.Kind == scenario.NoGapOver && r.Facts.SampleGap > c.Span {
-			v.Void = append(v.Void, fmt.Sprintf("%v: up to %s passed between two polls of the states of PGs, which is too long to judge this", c, seconds(r.Facts.SampleGap)))
+			v.Void = append(v.Void, fmt.Sprintf("%v: up to %s passed between two polls of PG states, which is too long to check this", c, seconds(r.Facts.SampleGap)))
 		}
 		if !ok {
 			v.addProblem(judgeExpected, "%v: %s", c, actual)

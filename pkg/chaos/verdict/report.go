@@ -11,6 +11,7 @@ import (
 
 	"zeph/pkg/chaos/record"
 	"zeph/pkg/scenario"
+	"zeph/pkg/units"
 )
 
 // Report is report.json.
@@ -44,13 +45,14 @@ func (r *Report) Text() string {
 		line("left out: %s", what)
 	}
 	line("")
-	line("operations    %d in %.1f s, %.0f a second; %d writes acknowledged, %d unknown, %d failed without a change; %d objects",
-		v.Operations, f.FaultsEnd.Seconds(), v.Rate, v.Acked, v.Unknown, v.Unchanged, v.Objects)
+	line("operations    %d in %.1f s, %.0f per second; %s acknowledged, %d unknown, %d failed without a change; %s",
+		v.Operations, f.FaultsEnd.Seconds(), v.Rate, units.CountText(v.Acked, "write"), v.Unknown, v.Unchanged,
+		units.CountText(v.Objects, "object"))
 	line("available     all PGs active %.2f %% of the time, longest gap %s; clients served %.2f %% of the time, longest gap %s",
 		100*v.Active, seconds(v.InactiveGap), 100*v.Availability, seconds(v.ClientGap))
 	line("healed        %s after all faults were undone", seconds(v.Heal))
 	line("moved         %s between OSDs, of which %s was necessary", mib(f.Moved), mib(f.LeastMoved))
-	line("copies        %d PGs compared, %d objects differ", f.Scrubbed, len(f.Inconsistent))
+	line("copies        %s compared, %d inconsistent", units.CountText(f.Scrubbed, "PG"), len(f.Inconsistent))
 	line("false downs   %d", len(v.Downs))
 	if len(v.Faults) > 0 {
 		line("")

@@ -158,12 +158,12 @@ func (v *Verdict) countOperations(r *run) {
 		v.Rate = float64(v.Operations) / r.Facts.FaultsEnd.Seconds()
 	}
 	if v.Rate < workload.MinRate {
-		v.Void = append(v.Void, fmt.Sprintf("only %.0f operations a second were answered: a run with fewer than %d does not count", v.Rate, workload.MinRate))
+		v.Void = append(v.Void, fmt.Sprintf("only %.0f operations per second completed: a run with fewer than %d does not count", v.Rate, workload.MinRate))
 	}
 	// These two kinds leave no mark in the faults file.
 	breaks := func(f scenario.Fault) bool { return scenario.KindName(f.Kind) != "ask" && f.Kind != "scrub" }
 	if slices.ContainsFunc(r.Scenario.Faults, breaks) && !r.hadFault() {
-		v.Void = append(v.Void, "no random fault was injected: the scenario is too short for their intervals, or no daemon could be struck")
+		v.Void = append(v.Void, "no random fault was injected: the scenario is too short for their intervals, or no daemon was eligible")
 	}
 }
 
@@ -188,7 +188,7 @@ func (v *Verdict) checkLinearizable(r *run) {
 		v.addProblem("linearizable", "%v", &found.Violations[i])
 	}
 	for _, object := range found.Undecided {
-		v.Void = append(v.Void, fmt.Sprintf("object %s: its history could not be judged within %v", object, linearizeTimeout))
+		v.Void = append(v.Void, fmt.Sprintf("object %s: its history could not be checked within %v", object, linearizeTimeout))
 	}
 }
 

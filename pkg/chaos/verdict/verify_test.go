@@ -368,7 +368,7 @@ func TestTimeoutIsNoAnswer(t *testing.T) {
 	}
 }
 
-// Claims about availability use the states of PGs, not the waits of clients. If the states were polled too long to judge this, the
+// Claims about availability use the states of PGs, not the waits of clients. If the states were polled too long to check this, the
 // run does not count.
 func TestClaimsUsePGStates(t *testing.T) {
 	t.Parallel()
@@ -380,11 +380,11 @@ func TestClaimsUsePGStates(t *testing.T) {
 		result string
 	}{
 		{"no gap over 3s", 2 * s, s, ""},
-		{"no gap over 3s", 5 * s, s, "5.00 s by the states of PGs; 4.00 s by the waits of clients"},
-		{"no gap over 3s", 0, 4 * s, "too long to judge this"},
+		{"no gap over 3s", 5 * s, s, "5.00 s according to PG states; 4.00 s according to client waits"},
+		{"no gap over 3s", 0, 4 * s, "too long to check this"},
 		{"a gap over 3s", 2 * s, s, "2.00 s by"},
 		{"a gap over 3s", 5 * s, s, ""},
-		{"available at least 70 %", 5 * s, s, "50 % by the states of PGs; 60 % by the waits of clients"},
+		{"available at least 70 %", 5 * s, s, "50 % according to PG states; 60 % according to client waits"},
 		{"available at least 70 %", 2 * s, s, ""},
 		{"available at most 70 %", 2 * s, s, "80 % by"},
 	} {
@@ -411,7 +411,7 @@ func TestClaimsUsePGStates(t *testing.T) {
 func TestReportNamesImage(t *testing.T) {
 	for _, c := range []struct{ revision, source, doubt string }{
 		{"abc", "abc, modified", ""},
-		{"abc", "def", "built from abc, but this program from def"},
+		{"abc", "def", "built from abc, but this binary from def"},
 		{"unknown", "def", "has no label"},
 		{"", "def", "has no label"},
 	} {
