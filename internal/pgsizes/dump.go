@@ -24,7 +24,7 @@ func parsePGDump(text []byte) (map[osdmap.PGID]uint64, error) {
 	fields, _ := dump.Object()
 	stats, _ := fields[list].List()
 	if !found || len(stats) == 0 {
-		return nil, errors.New("no sizes of PGs: expected the output of \"zeph pg dump -o json\" or \"ceph pg dump -f json\"")
+		return nil, errors.New("no PG sizes: expected the output of \"zeph pg dump -o json\" or \"ceph pg dump -f json\"")
 	}
 	bytes := make(map[osdmap.PGID]uint64, len(stats))
 	for _, s := range stats {

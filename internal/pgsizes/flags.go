@@ -40,7 +40,7 @@ type Flags struct {
 
 // Add adds the flags to a command.
 func (f *Flags) Add(cmd *cobra.Command) {
-	cmd.Flags().StringArrayVar(&f.pools, "bytes", nil, "amount of data in a pool, before replication, as `POOL=SIZE`, such as rbd=10T; it is assumed to be spread evenly over the PGs")
+	cmd.Flags().StringArrayVar(&f.pools, "bytes", nil, "amount of data in a pool before replication, as `POOL=SIZE`, such as rbd=10T; assumed to be spread evenly over the PGs")
 	cmd.Flags().StringVar(&f.pgDump, "pg-dump", "", "`FILE` with the size of each PG: the output of \"zeph pg dump -o json\" or \"ceph pg dump -f json\"")
 	cmd.Flags().StringArrayVar(&f.shards, "data-shards", nil, "number of data shards of an erasure-coded pool, as `POOL=K`")
 }

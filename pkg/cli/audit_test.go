@@ -87,10 +87,10 @@ func TestAttack36_ChangedAuditFiles(t *testing.T) {
 		}, "edited.jsonl:5: record 5 was changed"},
 		{"removed", func(l []string) []string { return append(l[:4], l[5:]...) }, "records 5 to 5 are missing"},
 		{"removed at the end", func(l []string) []string { return l[:8] }, "record 9 is missing"},
-		{"added", func(l []string) []string { return append(l[:5:5], append([]string{l[2]}, l[5:]...)...) }, "edited.jsonl:6: record 3 stands after record 5"},
-		{"swapped", func(l []string) []string { l[3], l[4] = l[4], l[3]; return l }, "edited.jsonl:5: record 4 stands after record 5"},
+		{"added", func(l []string) []string { return append(l[:5:5], append([]string{l[2]}, l[5:]...)...) }, "edited.jsonl:6: record 3 comes after record 5"},
+		{"swapped", func(l []string) []string { l[3], l[4] = l[4], l[3]; return l }, "edited.jsonl:5: record 4 comes after record 5"},
 		{"cut off", func(l []string) []string { l[8] = l[8][:70]; return l }, "edited.jsonl:9: not a record"},
-		{"all hashes made anew", func([]string) []string { return chain(9, 5) }, "record 9 has another hash than the noted one"},
+		{"all hashes made anew", func([]string) []string { return chain(9, 5) }, "the hash of record 9 differs from the one given with --head"},
 	} {
 		stdout, _, code := zeph("audit", "verify", "--offline", "--head", head, edit(c.change))
 		if code != cmdline.ExitFailed || !strings.Contains(stdout, c.want) {

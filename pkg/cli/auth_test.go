@@ -24,7 +24,7 @@ func TestKeyringFile(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "app.keyring")
 	for _, command := range []string{"auth get-or-create client.app --out ", "auth rotate client.app --out "} {
 		stdout, stderr, code := zeph(strings.Fields(command + file)...)
-		if code != cmdline.ExitDone || stdout != "" || stderr != "keyring of client.app in "+file+"\n" {
+		if code != cmdline.ExitDone || stdout != "" || stderr != "wrote the keyring of client.app to "+file+"\n" {
 			t.Errorf("%s: exit code %d, stdout %q, stderr %q", command, code, stdout, stderr)
 		}
 		info, err := os.Stat(file)

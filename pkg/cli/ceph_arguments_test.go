@@ -44,7 +44,7 @@ func TestCephArgumentsAreNotDropped(t *testing.T) {
 		{"ceph osd setcrushmap 7 -i map.txt", 2, "no version to compare", ""},
 		{"ceph osd purge-new 3 --yes-i-really-mean-it", 2, "never booted", ""},
 		{"ceph osd crush unlink moved", 2, "without a parent", ""},
-		{"ceph auth export", 2, "one by one", ""},
+		{"ceph auth export", 2, "individually", ""},
 		{"ceph osd pool create app 8 4", 2, "pgp_num must equal pg_num", ""},
 		{"ceph osd pool create app 8 8 --autoscale-mode on", 0, "--autoscale-mode has no effect", ""},
 		{"ceph status --setuser ceph", 2, "--setuser", ""},

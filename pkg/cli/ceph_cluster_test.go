@@ -39,7 +39,7 @@ func TestCephOnCluster(t *testing.T) {
 		if command == "versions" && !strings.Contains(said, "zephtest        3  osd.0, osd.1, osd.2\n") {
 			t.Errorf("zeph versions: %s", said)
 		}
-		for _, word := range []string{"no such command", "unexpected answer", "argument \"", "panic"} {
+		for _, word := range []string{"no such command", "unexpected reply", "argument \"", "panic"} {
 			if strings.Contains(said, word) {
 				t.Errorf("zeph %s: %s", command, said)
 			}
@@ -56,7 +56,7 @@ func TestRados(t *testing.T) {
 	cl := c.Client()
 	const file = "testdata/maps/small.txt"
 	for _, step := range []struct{ command, want string }{
-		{"-p demo put x " + file, "here this is: zeph put demo/x " + file + "\n"},
+		{"-p demo put x " + file, "equivalent command: zeph put demo/x " + file + "\n"},
 		{"rados put 'a b/c' " + file + " -p demo", "demo/a b/c  "},
 		{"rados -p demo put -- -dash " + file, "demo/-dash  "},
 		{"rados -pdemo put dir/ " + file, "ends in a slash"},
@@ -91,7 +91,7 @@ func TestRados(t *testing.T) {
 		{"rados lspools", "demo\nother\n"},
 		{"rados df", "other"},
 		{"rados df -f json", `"pools":[`},
-		{"bench 1 write -p demo -t 2 -b 4096", "here this is: zeph bench write demo --seconds 1 --threads 2 --size 4096\n"},
+		{"bench 1 write -p demo -t 2 -b 4096", "equivalent command: zeph bench write demo --seconds 1 --threads 2 --size 4096\n"},
 		{"rados -p demo mksnap s", "there are no snapshots"},
 		{"rados -p demo -s snap ls", "there are no snapshots"},
 	} {

@@ -94,7 +94,7 @@ func TestNoBinaryOnTerminal(t *testing.T) {
 	if code := run(t.Context(), []string{"crush", "compile", "testdata/maps/sets.txt"}, terminal, &stderr); code != cmdline.ExitFailed {
 		t.Errorf("exit code %d, want %d", code, cmdline.ExitFailed)
 	}
-	const want = "zeph: stdout: a terminal cannot show a binary map\n  use --out FILE, or --to text\n"
+	const want = "zeph: stdout: not writing a binary map to a terminal\n  use --out FILE, or --to text\n"
 	if stderr.String() != want {
 		t.Errorf("stderr %q, want %q", stderr.String(), want)
 	}

@@ -94,7 +94,7 @@ func TestObjectsThatExcludeEachOther(t *testing.T) {
 	dir := t.TempDir()
 	to := filepath.Join(dir, "to")
 	makeFiles(t, to, "z/file") // the object "z" needs a file where a folder is
-	s.partlyFails("", []string{"../out cannot be", "/abs cannot be", "a: its file would be where a/b needs a folder", "d//e: it would have the same file as d/e",
+	s.partlyFails("", []string{"../out cannot be", "/abs cannot be", "a: its file would conflict with a directory that a/b needs", "d//e: it maps to the same file as d/e",
 		"file name too long", "z: is a directory", "read 3 objects"}, "get", "-r", "demo/", to, "--parallel", "1")
 	var got []string
 	filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
@@ -109,7 +109,7 @@ func TestObjectsThatExcludeEachOther(t *testing.T) {
 	}
 	s.fails(cmdline.ExitUsage, "several objects cannot be written to stdout", "get", "-r", "demo/a", "-")
 	s.ok([]byte("up"), "put", "demo/x/..", "-")
-	s.fails(cmdline.ExitFailed, "its name cannot be the name of a file", "get", "demo/x/..", to)
+	s.fails(cmdline.ExitFailed, "its name is not a valid file name", "get", "demo/x/..", to)
 }
 
 // TestNamesGivenBack checks that every command accepts the names that ls prints.
@@ -179,8 +179,8 @@ func TestRemovePrefix(t *testing.T) {
 		s.ok(nil, "put", "demo/"+name, "-")
 	}
 	s.partlyFails("", []string{"6 objects with the prefix \"photos\" would be removed from pool demo: photos-of-the-wedding/1, photos.tar, photos/1, photos/2, photos/3 and 1 more",
-		"add --yes; for the folder only, use demo/photos/"}, "rm", "-r", "demo/photos")
-	s.fails(cmdline.ExitFailed, "pool demo has no object whose name begins", "rm", "-r", "demo/none")
+		"add --yes; for the directory only, use demo/photos/"}, "rm", "-r", "demo/photos")
+	s.fails(cmdline.ExitFailed, "pool demo has no object whose name starts", "rm", "-r", "demo/none")
 	s.ok(nil, "rm", "-r", "demo/photos/", "--yes")
 	if got := s.ok(nil, "ls", "demo"); got != "photos-of-the-wedding/1\nphotos.tar\n" {
 		t.Errorf("left: %s", got)

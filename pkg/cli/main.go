@@ -49,7 +49,7 @@ func await(ctx context.Context, a *app.App, done <-chan int) int {
 	long, err := interruptGrace, ctx.Err()
 	switch {
 	case a.BreaksCluster.Load():
-		long, err = faultsGrace, cmdline.WithAdvice(fmt.Errorf("interrupted, and not all faults were undone within %v", faultsGrace), "to undo the rest: zeph chaos clean")
+		long, err = faultsGrace, cmdline.WithAdvice(fmt.Errorf("interrupted before all faults were undone (waited %v)", faultsGrace), "to undo the rest: zeph chaos clean")
 	case a.CleansUp.Load():
 		long = cleanupGrace
 	}

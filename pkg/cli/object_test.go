@@ -118,8 +118,13 @@ func TestObjectCommands(t *testing.T) {
 
 	s.fails(cmdline.ExitFailed, "no such pool: 'nix'\n  list the pools", "put", "nix/a", small)
 	s.fails(cmdline.ExitFailed, "get demo/none: not found", "cat", "demo/none")
+<<<<<<< HEAD
 	s.fails(cmdline.ExitFailed, "object is striped", "append", "demo/big", small)
 	s.fails(cmdline.ExitUsage, "the name of an object is missing", "stat", "demo")
+=======
+	s.fails(cmdline.ExitFailed, "object is in pieces", "append", "demo/big", small)
+	s.fails(cmdline.ExitUsage, "the object name is missing", "stat", "demo")
+>>>>>>> e56c810e (cli, lab, sim, scenario: reword help texts and messages)
 	s.fails(cmdline.ExitUsage, "FILE is missing", "put", "demo/a")
 	s.fails(cmdline.ExitFailed, "no such file", "put", "demo/a", filepath.Join(dir, "none"))
 }
@@ -171,9 +176,9 @@ func TestFolders(t *testing.T) {
 	}
 	s.fails(cmdline.ExitFailed, "would be removed from pool demo", "rm", "-r", "demo/x")
 	s.ok(nil, "rm", "-r", "demo/x", "--yes")
-	s.fails(cmdline.ExitFailed, "whose name begins with", "get", "-r", "demo/x", to)
+	s.fails(cmdline.ExitFailed, "whose name starts with", "get", "-r", "demo/x", to)
 	s.ok([]byte("evil"), "put", "demo/x/../../up", "-")
-	s.fails(cmdline.ExitFailed, "cannot be a file below a folder", "get", "-r", "demo/x/", to)
+	s.fails(cmdline.ExitFailed, "cannot be written as a file under a directory", "get", "-r", "demo/x/", to)
 }
 
 func TestBench(t *testing.T) {

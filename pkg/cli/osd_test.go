@@ -32,7 +32,7 @@ func TestOSDThatIsDownIsNotAsked(t *testing.T) {
 		var out strings.Builder
 		a := &app.App{Stdout: &out, Stderr: &out, Connect: func(context.Context, *app.App) (app.Commander, error) { return withOSDDown{}, nil }}
 		code := runApp(t.Context(), a, append(strings.Fields(question), "1"))
-		if code != cmdline.ExitFailed || !strings.Contains(out.String(), "osd.1 is down, so it cannot answer") {
+		if code != cmdline.ExitFailed || !strings.Contains(out.String(), "osd.1 is down, so it cannot reply") {
 			t.Errorf("zeph %s 1: exit code %d: %s", question, code, out.String())
 		}
 	}

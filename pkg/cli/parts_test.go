@@ -40,10 +40,10 @@ func TestPartsOfObjects(t *testing.T) {
 		t.Errorf("get --offset of an object in pieces: %q", got)
 	}
 	s.fails(cmdline.ExitFailed, "can only be replaced as a whole: zeph get demo/big FILE", "truncate", "demo/big", "1")
-	s.fails(cmdline.ExitFailed, "has at most 128 MiB", "truncate", "demo/a", "1G")
+	s.fails(cmdline.ExitFailed, "can hold at most 128 MiB", "truncate", "demo/a", "1G")
 	s.fails(cmdline.ExitFailed, "not found", "truncate", "demo/none", "1")
 	s.fails(cmdline.ExitUsage, "--offset", "put", "demo/a", os.DevNull, "--offset", "far")
-	s.fails(cmdline.ExitUsage, "exclude each other", "put", "demo/a", os.DevNull, "--offset", "1", "--if-absent")
+	s.fails(cmdline.ExitUsage, "are mutually exclusive", "put", "demo/a", os.DevNull, "--offset", "1", "--if-absent")
 	s.fails(cmdline.ExitUsage, "FILE is missing", "get", "demo/a", "--offset", "1")
 
 	checkListing(t, s)
@@ -93,7 +93,7 @@ func checkListing(t *testing.T, s *shell) {
 	if !slices.Equal(got, stay) {
 		t.Errorf("listed %q\nwant %q", got, stay)
 	}
-	s.fails(cmdline.ExitUsage, "this is not a token", "ls", "demo", "--after", "a/b")
+	s.fails(cmdline.ExitUsage, "not a valid token", "ls", "demo", "--after", "a/b")
 	s.fails(cmdline.ExitUsage, "at least 1", "ls", "demo", "--limit", "0")
 	if _, stderr, _ := s.run(nil, "ls", "demo/d1/", "--limit", "2"); !strings.Contains(stderr, "there are more: --after ") {
 		t.Errorf("ls --limit: %q", stderr)

@@ -42,7 +42,7 @@ func TestChangeDoesNotWaitForItsSummary(t *testing.T) {
 			}}
 		began := time.Now()
 		code := runApp(t.Context(), a, []string{"osd", "out", "3", "--timeout", "1s"})
-		if said := stderr.String(); code != cmdline.ExitDone || time.Since(began) > whatif.PreviewTime || !strings.Contains(said, "command: osd out, ids=3") || !strings.Contains(said, "what moves is not known") {
+		if said := stderr.String(); code != cmdline.ExitDone || time.Since(began) > whatif.PreviewTime || !strings.Contains(said, "command: osd out, ids=3") || !strings.Contains(said, "cannot tell what will move") {
 			t.Errorf("exit code %d after %v: %s", code, time.Since(began), said)
 		}
 	})

@@ -34,12 +34,12 @@ func TestServeRefuses(t *testing.T) {
 		code  int
 		want  string
 	}{
-		{"--listen " + busy.Addr().String(), cmdline.ExitFailed, "another program uses this port\n  to use a free one: --listen 127.0.0.1:0\n"},
+		{"--listen " + busy.Addr().String(), cmdline.ExitFailed, "another program uses this port\n  to use a free port: --listen 127.0.0.1:0\n"},
 		{"--listen 9283", cmdline.ExitUsage, "expected HOST:PORT"},
 		{"--listen fd://1", cmdline.ExitUsage, "expected the number of an open socket"},
 		{"--listen 127.0.0.1:0 --act all", cmdline.ExitUsage, "expected one of: none, operator, faults"},
-		{"--listen 127.0.0.1:0 --act faults", cmdline.ExitUsage, "this cluster is no lab"},
-		{"--listen 0.0.0.0:0 --act operator", cmdline.ExitUsage, "there is no login\n  listen at 127.0.0.1"},
+		{"--listen 127.0.0.1:0 --act faults", cmdline.ExitUsage, "this cluster is not a lab"},
+		{"--listen 0.0.0.0:0 --act operator", cmdline.ExitUsage, "has no login\n  listen on 127.0.0.1"},
 	} {
 		var stderr strings.Builder
 		code := run(t.Context(), append([]string{"--cluster", file, "serve"}, strings.Fields(c.flags)...), io.Discard, &stderr)

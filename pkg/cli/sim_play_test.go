@@ -31,7 +31,7 @@ func TestSimPlay(t *testing.T) {
 		w.Close()
 	}()
 	line, _ := bufio.NewReader(r).ReadString('\n')
-	address, _, _ := strings.Cut(strings.TrimPrefix(line, "the page: "), " ")
+	address, _, _ := strings.Cut(strings.TrimPrefix(line, "web UI: "), " ")
 	if !strings.HasSuffix(address, "/#lesson=mine") {
 		t.Errorf("it printed %q", line)
 	}
@@ -56,7 +56,7 @@ func TestSimPlayErrors(t *testing.T) {
 		want string
 	}{
 		{"rack-los", "did you mean rack-loss?"},
-		{"--listen 0.0.0.0:0", "expected an address of this machine alone"},
+		{"--listen 0.0.0.0:0", "expected a loopback address"},
 		{"--listen nowhere", "expected HOST:PORT"},
 	} {
 		var out, errs bytes.Buffer

@@ -80,8 +80,8 @@ func TestSimRefuses(t *testing.T) {
 		"sim run --seed 1 --mons 2":       "2 monitors: expected an odd number",
 		"sim run --seed 1 --end well":     `end "well": expected one of`,
 		"sim run --seed 1 --osds -3":      "--osds -3: expected a positive number",
-		"sim run --seed 1 --detail":       "needs --trace",
-		"sim run --seed 1 --pg 1.0":       "need --diagram",
+		"sim run --seed 1 --detail":       "requires --trace",
+		"sim run --seed 1 --pg 1.0":       "require --diagram",
 		"sim search --seeds 9-1":          "expected the first and the last seed",
 		"sim search --seeds 9-":           "expected a duration",
 	} {
@@ -127,14 +127,14 @@ func TestSimFailureHelps(t *testing.T) {
 	if code != cmdline.ExitFailed {
 		t.Fatalf("exit code %d: %s", code, stdout)
 	}
-	for _, want := range []string{"last events before it", "VIOLATION ", "not as expected: available at most 1 %: every PG was active for ", "\nsource      ",
-		"to repeat it: zeph sim run --seed 3 --scenario " + file + " --mons 3\n"} {
+	for _, want := range []string{"last events before the violation", "VIOLATION ", "not as expected: available at most 1 %: every PG was active for ", "\nsource      ",
+		"to reproduce it: zeph sim run --seed 3 --scenario " + file + " --mons 3\n"} {
 		if !strings.Contains(stdout, want) {
 			t.Errorf("%q is not in\n%s", want, stdout)
 		}
 	}
 	stdout, stderr, code := zeph("sim", "search", "--seeds", "3-3", "--scenario", file)
-	if code != cmdline.ExitFailed || !strings.Contains(stderr, "seed 3: not as expected: ") || !strings.HasPrefix(stdout, "1 runs, 1 bad: ") {
+	if code != cmdline.ExitFailed || !strings.Contains(stderr, "seed 3: not as expected: ") || !strings.HasPrefix(stdout, "1 run, 1 bad: ") {
 		t.Errorf("exit code %d: %s%s", code, stdout, stderr)
 	}
 }

@@ -37,7 +37,7 @@ func findBinary(name string) (string, error) {
 	}
 	path, err := exec.LookPath(name)
 	if err != nil {
-		return "", fmt.Errorf("%s is neither next to this program nor in PATH: to build it, run make build", name)
+		return "", fmt.Errorf("%s is neither next to this binary nor in PATH: to build it, run make build", name)
 	}
 	return filepath.Abs(path)
 }

@@ -60,7 +60,7 @@ func (l *Lab) withRunning(ctx context.Context, name string, do func(*Daemon) err
 			return err
 		}
 		if d.hasExited() {
-			return fmt.Errorf("%s does not run: it is %s", name, d.currentState())
+			return fmt.Errorf("%s is not running: it is %s", name, d.currentState())
 		}
 		return do(d)
 	})
@@ -78,7 +78,7 @@ func (l *Lab) Start(ctx context.Context, name string) error {
 			return err
 		}
 		if !d.hasExited() {
-			return fmt.Errorf("%s runs already: it is %s, pid %d", name, d.currentState(), d.Pid)
+			return fmt.Errorf("%s is already running: it is %s, pid %d", name, d.currentState(), d.Pid)
 		}
 		if by := s.removed()[name]; by != "" {
 			return &NotMemberError{name, by}
@@ -114,7 +114,7 @@ func (l *Lab) AddOSD(ctx context.Context, id int, at string) (string, error) {
 			id = s.freeID()
 		}
 		if _, err := s.find(osdName(id)); err == nil {
-			return fmt.Errorf("%s exists already", osdName(id))
+			return fmt.Errorf("%s already exists", osdName(id))
 		}
 		if at == "" {
 			at = s.emptiestLocation()

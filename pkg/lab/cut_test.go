@@ -154,7 +154,7 @@ func TestCut(t *testing.T) {
 		"osd.7: no such daemon in this lab":       l.Cut(ctx, Cut{Daemon: "osd.7"}),
 		"osd.0: cannot be cut off from itself":    l.Cut(ctx, Cut{Daemon: "osd.0", From: []string{"osd.0"}}),
 		"mon.x: no such daemon in this lab":       l.Cut(ctx, Cut{Daemon: "osd.0", From: []string{"mon.x"}}),
-		"osd.1: its disk does not hang":           l.Unhang(ctx, "osd.1"),
+		"osd.1: its disk is not hung":             l.Unhang(ctx, "osd.1"),
 		"osd.7: no such daemon in this lab again": l.Unhang(ctx, "osd.7"),
 	} {
 		if err == nil || err.Error() != strings.TrimSuffix(want, " again") {
@@ -231,7 +231,7 @@ func TestHang(t *testing.T) {
 		t.Fatal(err)
 	}
 	seen(Running, "disk hangs")
-	if err := l.Hang(ctx, "osd.0"); err == nil || err.Error() != "osd.0: its disk hangs already" {
+	if err := l.Hang(ctx, "osd.0"); err == nil || err.Error() != "osd.0: its disk is already hung" {
 		t.Error(err)
 	}
 	holder := find(t, l, "osd.0").Strace

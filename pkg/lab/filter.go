@@ -15,20 +15,20 @@ import (
 )
 
 // ErrNoCuts means that the lab was created without support for partitions.
-var ErrNoCuts = errors.New("daemons of this lab cannot be cut off: that needs a lab made by zeph lab up --cuts")
+var ErrNoCuts = errors.New("this lab does not support partitions: create one with zeph lab up --cuts")
 
 // CanCut returns nil if this machine can partition daemons that listen on host, and otherwise the reason why not.
 func CanCut(host string) error {
 	if os.Getuid() != 0 {
-		return errors.New("cutting daemons off needs root")
+		return errors.New("partitions require root")
 	}
 	for _, tool := range []string{"iptables", "iptables-restore"} {
 		if _, err := exec.LookPath(tool); err != nil {
-			return fmt.Errorf("cutting daemons off needs %s: apt-get install iptables", tool)
+			return fmt.Errorf("partitions require %s: apt-get install iptables", tool)
 		}
 	}
 	if ip := net.ParseIP(host); ip != nil && ip.To4() == nil {
-		return fmt.Errorf("cutting daemons off needs an IPv4 address, not %s", host)
+		return fmt.Errorf("partitions require an IPv4 address, not %s", host)
 	}
 	return nil
 }

@@ -19,7 +19,7 @@ import (
 // CanHang returns nil if this machine can make disks hang, and otherwise the reason why not.
 func CanHang() error {
 	if _, err := exec.LookPath("strace"); err != nil {
-		return errors.New("hanging disks need strace: apt-get install strace")
+		return errors.New("disk faults require strace: apt-get install strace")
 	}
 	return nil
 }
@@ -35,7 +35,7 @@ func (l *Lab) Hang(ctx context.Context, name string) error {
 	}
 	return l.withRunning(ctx, name, func(d *Daemon) error {
 		if d.isDiskHeld() {
-			return fmt.Errorf("%s: its disk hangs already", name)
+			return fmt.Errorf("%s: its disk is already hung", name)
 		}
 		d.Slow = false
 		return d.holdDisk(func(files []string, messages string) (Hold, error) { return HangFiles(ctx, d.Pid, files, messages) })
@@ -49,7 +49,7 @@ func (l *Lab) Slow(ctx context.Context, name string, by time.Duration) error {
 	}
 	return l.withRunning(ctx, name, func(d *Daemon) error {
 		if d.isDiskHeld() {
-			return fmt.Errorf("%s: its disk hangs or is slow already", name)
+			return fmt.Errorf("%s: its disk is already hung or slow", name)
 		}
 		d.Slow = true
 		return d.holdDisk(func(files []string, messages string) (Hold, error) { return SlowFiles(ctx, d.Pid, files, messages, by) })
@@ -67,7 +67,7 @@ func (l *Lab) FailCommit(ctx context.Context, name string) error {
 	callsFile := func() string { return filepath.Join(failing.Folder, "strace.calls") }
 	err := l.withRunning(ctx, name, func(d *Daemon) error {
 		if d.isDiskHeld() {
-			return fmt.Errorf("%s: its disk hangs or is slow already", name)
+			return fmt.Errorf("%s: its disk is already hung or slow", name)
 		}
 		failing = *d
 		err := d.holdDisk(func(files []string, messages string) (Hold, error) {
@@ -87,7 +87,7 @@ func (l *Lab) FailCommit(ctx context.Context, name string) error {
 		return err
 	}
 	if !failing.awaitExit(context.WithoutCancel(ctx), exitTimeout) {
-		return fmt.Errorf("%s continues after a failed commit of its disk: expected it to exit", name)
+		return fmt.Errorf("%s kept running after a failed disk commit: expected it to exit", name)
 	}
 	return nil
 }
@@ -97,7 +97,7 @@ func (l *Lab) FailCommit(ctx context.Context, name string) error {
 func (l *Lab) Unhang(ctx context.Context, name string) error {
 	return l.withRunning(ctx, name, func(d *Daemon) error {
 		if !d.isDiskHeld() {
-			return fmt.Errorf("%s: its disk does not hang", name)
+			return fmt.Errorf("%s: its disk is not hung", name)
 		}
 		return d.releaseDisk(ctx)
 	})

@@ -64,7 +64,7 @@ func (k *keeper) check(ctx context.Context) error {
 	case slices.ContainsFunc(s.Daemons, func(d *Daemon) bool { return d.State == Stopped }): // Down, not Kill
 		return ErrNotRunning
 	case k.gaveUp:
-		return fmt.Errorf("%s: no daemon runs any more", k.l.dir)
+		return fmt.Errorf("%s: no daemon is running any more", k.l.dir)
 	}
 	return nil
 }
@@ -83,7 +83,7 @@ func (k *keeper) restart(s *state, d *Daemon) {
 	d.setExited(Dead)
 	if len(ends) == maxEnds {
 		k.gaveUp = true
-		k.report(fmt.Sprintf("%s has ended by itself %d times within %v, and stays down: %s", d.Name, maxEnds+1, endsWindow, d.logTail()))
+		k.report(fmt.Sprintf("%s exited unexpectedly %d times within %v and will not be restarted: %s", d.Name, maxEnds+1, endsWindow, d.logTail()))
 		return
 	}
 	start := func() error { return k.l.launch(s, d) }
@@ -94,8 +94,8 @@ func (k *keeper) restart(s *state, d *Daemon) {
 		start = func() error { return k.l.startS3(s, d.Addresses[0].hostPort()) }
 	}
 	if err := start(); err != nil {
-		k.report(fmt.Sprintf("%s has ended by itself, and cannot start again: %v", d.Name, err))
+		k.report(fmt.Sprintf("%s exited unexpectedly and cannot be restarted: %v", d.Name, err))
 		return
 	}
-	k.report(fmt.Sprintf("%s has ended by itself, and was started again; its log: %s", d.Name, d.Log()))
+	k.report(fmt.Sprintf("%s exited unexpectedly and was restarted; its log: %s", d.Name, d.Log()))
 }

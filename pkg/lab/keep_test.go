@@ -26,9 +26,9 @@ func TestKeep(t *testing.T) {
 		if err := syscall.Kill(find(t, l, "osd.1").Pid, syscall.SIGKILL); err != nil {
 			t.Fatal(err)
 		}
-		want := "osd.1 has ended by itself, and was started again"
+		want := "osd.1 exited unexpectedly and was restarted"
 		if i == maxEnds {
-			want = "osd.1 has ended by itself 4 times within 10m0s, and stays down"
+			want = "osd.1 exited unexpectedly 4 times within 10m0s and will not be restarted"
 		}
 		if line := <-lines; !strings.HasPrefix(line, want) {
 			t.Fatalf("%s, want %s", line, want)

@@ -108,7 +108,7 @@ func (l *Lab) Remove() error {
 	}
 	for _, d := range list {
 		if d.State == Running || d.State == Paused {
-			return fmt.Errorf("%s: %s still runs", l.dir, d.Name)
+			return fmt.Errorf("%s: %s is still running", l.dir, d.Name)
 		}
 	}
 	entries, err := os.ReadDir(l.dir)

@@ -108,7 +108,7 @@ func TestUpAndDown(t *testing.T) {
 	if running, err := RunningLab(); err != nil || running.Dir() != l.Dir() {
 		t.Errorf("running lab: %v %v", running, err)
 	}
-	if _, err := Up(t.Context(), opts); err == nil || !strings.Contains(err.Error(), "a lab runs here already") {
+	if _, err := Up(t.Context(), opts); err == nil || !strings.Contains(err.Error(), "a lab is already running here") {
 		t.Errorf("up a second time: %v", err)
 	}
 	if err := l.Remove(); err == nil {
@@ -181,7 +181,7 @@ func TestFaults(t *testing.T) {
 		"osd.7: no such daemon in this lab": func() error { return l.Kill(ctx, "osd.7") },
 		"osd.0 is not paused":               func() error { return l.Resume(ctx, "osd.0") },
 		"osd.0 runs already":                func() error { return l.Start(ctx, "osd.0") },
-		"osd.1 exists already":              func() error { _, err := l.AddOSD(ctx, 1, ""); return err },
+		"osd.1 already exists":              func() error { _, err := l.AddOSD(ctx, 1, ""); return err },
 	} {
 		if err := do(); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %s", err, want)
@@ -311,7 +311,7 @@ func TestUpFails(t *testing.T) {
 		opts := f.options(t, filepath.Join(t.TempDir(), "lab"))
 		opts.Mons, opts.OSDs = 1, 1
 		_, err := Up(ctx, opts)
-		for _, want := range []string{"HEALTH_WARN: 1 osd down", "the data stays in " + opts.Dir} { // the pool may have objects
+		for _, want := range []string{"HEALTH_WARN: 1 osd down", "the data is kept in " + opts.Dir} { // the pool may have objects
 			if err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("%v, want %s", err, want)
 			}
@@ -351,7 +351,7 @@ func TestUpAfterCutShort(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Up(t.Context(), opts); err == nil || !strings.Contains(err.Error(), "a lab runs here already") {
+	if _, err := Up(t.Context(), opts); err == nil || !strings.Contains(err.Error(), "a lab is already running here") {
 		t.Errorf("%v", err)
 	}
 	if err := l.Down(t.Context()); err != nil {
@@ -408,7 +408,7 @@ func TestOptions(t *testing.T) {
 		{Options{Dir: "d", Mons: -1, OSDs: 3, Hosts: 4}, "4 hosts for 3 OSDs"},
 		{Options{Dir: "d", Racks: 4}, "4 racks for 3 hosts"},
 		{Options{Dir: "d", Pool: Pool{Size: 5}}, "5 copies on 3 hosts"},
-		{Options{}, "no folder"},
+		{Options{}, "no directory"},
 	} {
 		if err := tt.opts.setDefaults(); err == nil || !strings.Contains(err.Error(), tt.want) {
 			t.Errorf("%+v: %v, want %s", tt.opts, err, tt.want)
@@ -461,7 +461,7 @@ func TestRemovedMonitors(t *testing.T) {
 	if err := l.Kill(ctx, "mon.c"); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Up(ctx, opts); err == nil || !strings.HasSuffix(err.Error(), "; mon.c does not run: to start it: zeph lab mon start c") {
+	if _, err := Up(ctx, opts); err == nil || !strings.HasSuffix(err.Error(), "; mon.c is not running; to start it: zeph lab mon start c") {
 		t.Errorf("up, with only mon.c to start: %v", err)
 	}
 	if err := l.Down(ctx); err != nil {

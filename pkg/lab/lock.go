@@ -27,7 +27,7 @@ func (l *Lab) lock(ctx context.Context) (unlock func(), err error) {
 		}
 		if err := Sleep(ctx, pollInterval); err != nil {
 			f.Close()
-			return nil, fmt.Errorf("%s: another program holds the lab's lock: %w", l.dir, err)
+			return nil, fmt.Errorf("%s: another process holds the lab's lock: %w", l.dir, err)
 		}
 	}
 }

@@ -40,10 +40,10 @@ const (
 // CanNetns returns nil if this machine can give a lab its own network, and otherwise the reason why not.
 func CanNetns() error {
 	if os.Getuid() != 0 {
-		return errors.New("a lab with its own network needs root")
+		return errors.New("a lab with its own network requires root")
 	}
 	if _, err := exec.LookPath("ip"); err != nil {
-		return errors.New("a lab with its own network needs ip: apt-get install iproute2")
+		return errors.New("a lab with its own network requires ip: apt-get install iproute2")
 	}
 	return CanCut("")
 }

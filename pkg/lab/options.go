@@ -97,14 +97,14 @@ func (o *Options) validate() error {
 			errs = append(errs, fmt.Errorf(format, args...))
 		}
 	}
-	wrong(o.Dir == "", "lab: no folder is given")
+	wrong(o.Dir == "", "lab: no directory is given")
 	wrong(o.Mons < 1, "%d monitors: expected at least 1", o.Mons)
 	wrong(o.Mons%2 == 0, "%d monitors: expected an odd number, because %d tolerate no more failures than %d", o.Mons, o.Mons, o.Mons-1)
 	wrong(o.OSDs < 1, "%d OSDs: expected at least 1", o.OSDs)
-	wrong(o.Hosts < 1 || o.Hosts > o.OSDs, "%d hosts for %d OSDs: expected 1 to %d", o.Hosts, o.OSDs, o.OSDs)
-	wrong(o.Racks < 1 || o.Racks > o.Hosts, "%d racks for %d hosts: expected 1 to %d", o.Racks, o.Hosts, o.Hosts)
-	wrong(!o.NoPool && (o.Pool.Size < 1 || o.Pool.Size > o.Hosts), "%d copies on %d hosts: each copy needs its own host, expected 1 to %d", o.Pool.Size, o.Hosts, o.Hosts)
-	wrong(o.Netns && o.Cuts, "cuts by group id and by network namespace are both requested: expected one of them")
+	wrong(o.Hosts < 1 || o.Hosts > o.OSDs, "hosts %d, OSDs %d: expected 1 to %d hosts", o.Hosts, o.OSDs, o.OSDs)
+	wrong(o.Racks < 1 || o.Racks > o.Hosts, "racks %d, hosts %d: expected 1 to %d racks", o.Racks, o.Hosts, o.Hosts)
+	wrong(!o.NoPool && (o.Pool.Size < 1 || o.Pool.Size > o.Hosts), "size %d, hosts %d: each replica needs its own host, expected a size of 1 to %d", o.Pool.Size, o.Hosts, o.Hosts)
+	wrong(o.Netns && o.Cuts, "both Cuts and Netns are requested: expected only one of them")
 	return errors.Join(errs...)
 }
 

@@ -85,7 +85,7 @@ func (q *Queue) open(namespace string) (*Queue, error) {
 		err = inNamespace(namespace, open)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("open a queue of the packet filter: %w", err)
+		return nil, fmt.Errorf("open a netfilter queue: %w", err)
 	}
 	go q.receive()
 	go q.release()
@@ -138,7 +138,7 @@ func configure(fd int, text []byte) error {
 	}
 	all, err := syscall.ParseNetlinkMessage(answer[:n])
 	if err != nil || len(all) != 1 || all[0].Header.Type != syscall.NLMSG_ERROR || len(all[0].Data) < 4 {
-		return fmt.Errorf("unexpected answer from the system: %w", err)
+		return fmt.Errorf("unexpected reply from the kernel: %w", err)
 	}
 	if code := int32(binary.NativeEndian.Uint32(all[0].Data)); code != 0 {
 		return syscall.Errno(-code)

@@ -16,7 +16,7 @@ func (l *Lab) Replace(ctx context.Context, name string) error {
 			return err
 		}
 		if d.Kind != OSD || !d.hasExited() {
-			return fmt.Errorf("%s is %s: only the disk of an OSD that does not run can be replaced", name, d.currentState())
+			return fmt.Errorf("%s is %s: only the disk of a stopped OSD can be replaced", name, d.currentState())
 		}
 		entries, err := os.ReadDir(d.Folder)
 		if err != nil {

@@ -78,7 +78,7 @@ func FindS3() (string, error) {
 	}
 	path, err := exec.LookPath(s3Program)
 	if err != nil {
-		return "", fmt.Errorf("%s, the program that serves S3, is neither next to this program nor in PATH: releases have it, and make s3 builds it from the source", s3Program)
+		return "", fmt.Errorf("%s, the S3 gateway, is neither next to this binary nor in PATH: releases include it, and make s3 builds it from source", s3Program)
 	}
 	return path, nil
 }
@@ -121,10 +121,10 @@ func (d *s3Server) awaitS3(ctx context.Context) error {
 			return nil
 		}
 		if d.hasExited() {
-			return fmt.Errorf("%s exited before it served: %s", s3Program, d.logTail())
+			return fmt.Errorf("%s exited before it was ready: %s", s3Program, d.logTail())
 		}
 		if err := Sleep(ctx, pollInterval); err != nil {
-			return fmt.Errorf("%s does not serve: %w: %s", s3Program, context.Cause(ctx), d.logTail())
+			return fmt.Errorf("%s is not ready: %w: %s", s3Program, context.Cause(ctx), d.logTail())
 		}
 	}
 }
@@ -160,7 +160,7 @@ func (u *startup) printS3(ctx context.Context) error {
 	u.print("%-11s %s", "s3", s3)
 	u.print("%-11s %s", "", s3.Command)
 	if first && u.opts.S3At == "" && !strings.HasSuffix(s3.Endpoint, ":"+s3Port) {
-		u.print("%-11s not at port %s, which another program uses", "", s3Port)
+		u.print("%-11s not on port %s, which is in use", "", s3Port)
 	}
 	return nil
 }

@@ -52,7 +52,7 @@ func readS3Keys(folder string) (keys s3Keys, err error) {
 		}
 	}
 	if keys.AccessKey == "" || keys.SecretKey == "" {
-		return keys, fmt.Errorf("%s has no keys: remove the file, and the next start draws new ones", s3KeysFile(folder))
+		return keys, fmt.Errorf("%s has no keys: remove the file, and the next start generates new ones", s3KeysFile(folder))
 	}
 	return keys, nil
 }

@@ -65,7 +65,7 @@ func (d *Daemon) endTwin() error {
 		return err
 	}
 	if bytes.Contains(out, []byte("ready")) {
-		return fmt.Errorf("%s: a second daemon has served from a copy of its folder: %s", d.Name, lastLines(log))
+		return fmt.Errorf("%s: a second daemon has served from a copy of its directory: %s", d.Name, lastLines(log))
 	}
 	return nil
 }

@@ -100,7 +100,7 @@ func (u *startup) prepare() error {
 	switch {
 	case err == nil:
 		if alive := s.running(); len(alive) > 0 {
-			return fmt.Errorf("%s: a lab runs here already: %s has pid %d%s", u.l.dir, alive[0].Name, alive[0].Pid, s.adviseToStart())
+			return fmt.Errorf("%s: a lab is already running here: %s has pid %d%s", u.l.dir, alive[0].Name, alive[0].Pid, s.adviseToStart())
 		}
 		u.s = s
 		if !s.Complete && s.Setup == nil { // older releases did not record Setup
@@ -122,7 +122,7 @@ func (s *state) adviseToStart() string {
 	removed := s.removed()
 	for _, d := range s.Daemons {
 		if d.hasExited() && !d.isFolderMissing() && removed[d.Name] == "" {
-			return fmt.Sprintf("; %s does not run: to start it: zeph lab %s start %s", d.Name, d.Kind, d.ID())
+			return fmt.Sprintf("; %s is not running; to start it: zeph lab %s start %s", d.Name, d.Kind, d.ID())
 		}
 	}
 	return ""
@@ -143,7 +143,7 @@ func (l *Lab) checkEmpty() error {
 	}
 	for _, e := range entries {
 		if !slices.Contains(ignored, e.Name()) {
-			return fmt.Errorf("%s contains %s, but no lab: expected an empty folder", l.dir, e.Name())
+			return fmt.Errorf("%s contains %s, but no lab: expected an empty directory", l.dir, e.Name())
 		}
 	}
 	return nil
@@ -314,7 +314,7 @@ func (u *startup) cleanUp() error {
 			err = errors.Join(err, u.l.save(u.s), running.Unregister(u.l.dir))
 		}
 		if u.s != nil && !u.s.Complete {
-			err = errors.Join(err, fmt.Errorf("the data stays in %s, and the next start continues with it", u.l.dir))
+			err = errors.Join(err, fmt.Errorf("the data is kept in %s, and the next start will resume with it", u.l.dir))
 		}
 		return err
 	}

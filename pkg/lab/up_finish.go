@@ -10,6 +10,7 @@ import (
 
 	"zeph/pkg/client"
 	"zeph/pkg/status"
+	"zeph/pkg/units"
 )
 
 // finish configures the newly started cluster, creates the first pool and waits until the cluster is healthy, printing
@@ -211,7 +212,7 @@ func (u *startup) makePool(ctx context.Context, conn commander, p *Pool) error {
 		return fmt.Errorf("pool %s: %w", p.Name, err)
 	}
 	u.newPGs += p.PGs
-	u.print("%-11s size %d, min_size %d, %d PGs, rule %s", "pool "+p.Name, p.Size, p.MinSize, p.PGs, rule)
+	u.print("%-11s size %d, min_size %d, %s, rule %s", "pool "+p.Name, p.Size, p.MinSize, units.CountText(p.PGs, "PG"), rule)
 	return nil
 }
 
@@ -279,7 +280,7 @@ func waitStatus(ctx context.Context, conn commander, wanted func(*status.Status)
 // timeoutError returns an error that explains why the wait ended and includes the last status.
 func timeoutError(ended error, last *status.Status, err error) error {
 	if last == nil && err != nil {
-		return fmt.Errorf("%w; the last answer: %w", ended, err)
+		return fmt.Errorf("%w; last error: %w", ended, err)
 	}
 	if last == nil {
 		return ended

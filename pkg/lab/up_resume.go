@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"zeph/pkg/status"
+	"zeph/pkg/units"
 )
 
 const (
@@ -53,7 +54,7 @@ func (u *startup) resume(ctx context.Context, conn commander) error {
 	u.warned = !u.isHealthy(st.Health)
 	u.printHealth(st.Health)
 	if inactive := st.PGs.Total - activePGs(st); u.warned && inactive > 0 {
-		u.print("%d of %d PGs do not serve; to see why: zeph health detail", inactive, st.PGs.Total)
+		u.print("%d of %s inactive; to see why: zeph health detail", inactive, units.CountText(st.PGs.Total, "PG"))
 	}
 	limited, cancel = u.withTimeout(ctx) // the first timeout may have expired
 	defer cancel()

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strconv"
 	"time"
+
+	"zeph/pkg/units"
 )
 
 // Step is a scripted event. Steps are taken in the order in which the file lists them.
@@ -88,7 +90,7 @@ func (s *Step) StartText() string {
 	case s.At > 0:
 		return "at " + s.At.String()
 	}
-	return s.After.String() + " after the step above"
+	return s.After.String() + " after the previous step"
 }
 
 // Patience returns how long to wait for When.
@@ -142,7 +144,7 @@ func (s *Step) String() string {
 		add(" ", s.Random)
 	}
 	if s.Count > 0 {
-		text += " " + strconv.Itoa(s.Count) + " osds"
+		text += " " + units.CountText(s.Count, "osd")
 	}
 	add(" ", s.Selectors().String())
 	add(" from ", s.From.String())

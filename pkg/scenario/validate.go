@@ -11,6 +11,7 @@ import (
 
 	"zeph/pkg/osdmap"
 	"zeph/pkg/status"
+	"zeph/pkg/units"
 )
 
 // problem is an error in one part of a scenario.
@@ -67,7 +68,7 @@ func (c *checker) want(ok bool, path, format string, args ...any) {
 // problems returns everything that is wrong with the scenario.
 func (s *Scenario) problems() []problem {
 	c := &checker{}
-	c.want(s.Name == "" || strings.Trim(s.Name, "abcdefghijklmnopqrstuvwxyz0123456789-") == "" || strings.HasPrefix(s.Name, "seed "), "name", "name %q: expected lower-case letters, digits and dashes", s.Name)
+	c.want(s.Name == "" || strings.Trim(s.Name, "abcdefghijklmnopqrstuvwxyz0123456789-") == "" || strings.HasPrefix(s.Name, "seed "), "name", "name %q: expected lowercase letters, digits and dashes", s.Name)
 	c.want(s.Mons >= 1 && s.Mons%2 == 1 && s.Mons <= 9, "cluster.mons", "%d monitors: expected an odd number up to 9", s.Mons)
 	c.want(s.OSDs >= 1, "cluster.osds", "%d osds: expected at least one", s.OSDs)
 	c.want(s.Hosts >= 1 && s.Hosts <= s.OSDs, "cluster.hosts", "%d hosts: expected 1 to %d, the number of osds", s.Hosts, s.OSDs)
@@ -79,7 +80,7 @@ func (s *Scenario) problems() []problem {
 	c.want(s.Pace == 0 || s.Pace > 0 && s.Swarm, "pace", "pace %v: expected a duration above zero, and swarm: true", s.Pace)
 	w := &s.Workload
 	c.want(w.Writers+w.Readers > 0, "workload", "no writers and no readers: expected at least one client")
-	c.want(w.Objects > 0 && w.Lanes > 0, "workload", "%d objects, %d lanes: expected at least one", w.Objects, w.Lanes)
+	c.want(w.Objects > 0 && w.Lanes > 0, "workload", "objects %d, lanes %d: expected at least one of each", w.Objects, w.Lanes)
 	c.want(w.Swap+w.Remove <= 100_00, "workload.cas", "cas %v and remove %v: together more than 100 %%", w.Swap, w.Remove)
 	c.want(slices.Contains(Ends, s.End), "end", "end %q: expected one of %v", s.End, Ends)
 	for i, f := range s.Faults {
@@ -136,7 +137,7 @@ func (s *Scenario) checkSteps(c *checker) {
 		path := fmt.Sprintf("steps[%d]", i)
 		if step.At > 0 {
 			c.want(step.At >= at, path+".at", "at %v: a previous step is at %v, and steps are taken in their order", step.At, at)
-			c.want(s.Seconds == 0 || step.At < time.Duration(s.Seconds)*time.Second, path+".at", "at %v: the faults end after %d seconds", step.At, s.Seconds)
+			c.want(s.Seconds == 0 || step.At < time.Duration(s.Seconds)*time.Second, path+".at", "at %v: the faults end after %d s", step.At, s.Seconds)
 			at = step.At
 		}
 		ways := 0
@@ -146,7 +147,7 @@ func (s *Scenario) checkSteps(c *checker) {
 			}
 		}
 		c.want(ways <= 1, path, "at, after and when: expected only one of them")
-		c.want(step.Within == 0 || step.When != nil, path+".within", "within: it needs the key when")
+		c.want(step.Within == 0 || step.When != nil, path+".within", "within: requires the key when")
 		verb := VerbNamed(step.Do)
 		if verb == nil {
 			c.want(false, path+".do", "%v", unknownWord("verb", step.Do, VerbNames()))
@@ -195,13 +196,15 @@ func (s *Scenario) checkSelectors(c *checker, path string, verb *Verb, ts Select
 		c.want(slices.Contains(may, t.Kind), path, "%s: this verb cannot act on %s", verb.Name, t)
 		switch t.Kind {
 		case OneOSD:
-			c.exists(t.N < s.OSDs+s.addedOSDs(), path, "%s: there are %d osds, from osd.0 on", t, s.OSDs+s.addedOSDs())
+			c.exists(t.N < s.OSDs+s.addedOSDs(), path, "%s: the cluster has %s, numbered from osd.0", t, units.CountText(s.OSDs+s.addedOSDs(), "osd"))
 		case OneMon:
-			c.exists(len(t.Name) == 1 && int(t.Name[0]-'a') < s.Mons, path, "%s: there are %d monitors, from mon.a on", t, s.Mons)
+			c.exists(len(t.Name) == 1 && int(t.Name[0]-'a') < s.Mons, path, "%s: the cluster has %s, named from mon.a", t,
+				units.CountText(s.Mons, "monitor"))
 		case Host:
-			c.exists(t.N < s.Hosts || verb.Name == "add", path, "%s: there are %d hosts, from h0 on", t, s.Hosts)
+			c.exists(t.N < s.Hosts || verb.Name == "add", path, "%s: the cluster has %s, numbered from h0", t,
+				units.CountText(s.Hosts, "host"))
 		case Rack:
-			c.exists(t.N < s.Racks, path, "%s: there are %d racks", t, s.Racks)
+			c.exists(t.N < s.Racks, path, "%s: the cluster has %s", t, units.CountText(s.Racks, "rack"))
 		case Primary, Replicas, Members, PG:
 			s.checkPG(c, path, t.Name)
 		}
@@ -223,6 +226,7 @@ func (s *Scenario) checkPG(c *checker, path, id string) {
 	n, _ := strconv.Atoi(pool)
 	pg, _ := strconv.ParseUint(seed, 16, 32)
 	pools := s.AllPools()
+<<<<<<< HEAD
 	ok := n >= 1 && n <= len(pools) && pg < uint64(s.mostPGs(n-1, nil))
 	c.exists(ok, path, "pg %s: there are %d pools, numbered from 1; pool 1 has the placement groups 1.0 to 1.%x", id, len(pools), s.mostPGs(0, nil)-1)
 }
@@ -237,6 +241,11 @@ func (s *Scenario) mostPGs(n int, before *Step) int {
 		}
 	}
 	return most
+=======
+	ok := n >= 1 && n <= len(pools) && pg < uint64(pools[n-1].PGs)
+	c.exists(ok, path, "pg %s: the cluster has %s, numbered from 1; pool 1 has the placement groups 1.0 to 1.%x",
+		id, units.CountText(len(pools), "pool"), pools[0].PGs-1)
+>>>>>>> e56c810e (cli, lab, sim, scenario: reword help texts and messages)
 }
 
 // checkValues checks the values of a step's keys.
@@ -289,7 +298,8 @@ func (s *Scenario) checkCondition(c *checker, path string, cond *Condition) {
 	case "pg":
 		s.checkPG(c, path, cond.PG)
 	case "osd":
-		c.want(cond.OSD < s.OSDs+s.addedOSDs(), path, "osd.%d: there are %d osds, from osd.0 on", cond.OSD, s.OSDs+s.addedOSDs())
+		c.want(cond.OSD < s.OSDs+s.addedOSDs(), path, "osd.%d: the cluster has %s, numbered from osd.0", cond.OSD,
+			units.CountText(s.OSDs+s.addedOSDs(), "osd"))
 	}
 }
 

@@ -94,7 +94,7 @@ func (c *Cluster) judgeDamagedCopies() {
 	for _, r := range c.damaged {
 		w, known := c.acked[r.key.Name]
 		if known && !w.removed && !c.existsElsewhere(slices.Index(c.osds, r.n), r.key, w.version, notOlder) {
-			c.exceedBudget(fmt.Sprintf("only %s has %s at %v, but that copy is damaged", r.n.name, r.key.Name, w.version))
+			c.exceedBudget(fmt.Sprintf("only %s has %s at %v, but that replica is corrupt", r.n.name, r.key.Name, w.version))
 		}
 	}
 }

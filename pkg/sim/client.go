@@ -310,7 +310,7 @@ func (cl *client) parseValue(op *history.Operation, d objecter.Done) string {
 		}
 	}
 	if !isRepeated(data, attr) {
-		cl.c.violation("torn object", fmt.Sprintf("%s read %s: %d bytes that begin with %.40q do not belong to the attribute %q, version %v",
+		cl.c.violation("torn object", fmt.Sprintf("%s read %s: %d bytes starting with %.40q do not match the attribute %q, version %v",
 			cl.n.name, op.Object, len(data), data, attr, reply.Version), cl.c.objectSubject(op.Object))
 	}
 	return attr

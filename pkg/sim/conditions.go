@@ -68,14 +68,14 @@ func (c *Cluster) judgeExpectations() {
 	for i := range c.cfg.Expect {
 		e := &c.cfg.Expect[i]
 		o := scenario.Outcome{Healing: c.healing, Active: share, Gap: w.gap}
-		was := "every PG was active for " + share.String() + " of the time of the faults"
+		was := "every PG was active for " + share.String() + " of the fault phase"
 		switch e.Kind {
 		case scenario.Healthy:
 			was = "every PG was clean " + c.healing.Round(time.Millisecond).String() + " after the faults"
 		case scenario.NoGapOver, scenario.GapOver:
 			was = "the longest gap was " + w.gap.Round(time.Millisecond).String()
 		case scenario.HealthSays:
-			o.Warned, was = c.story.health.claimMet[i], "health did not have that code then"
+			o.Warned, was = c.story.health.claimMet[i], "health did not report that code at that time"
 		}
 		if !e.Holds(o) {
 			c.violation("not as expected", e.String()+": "+was)

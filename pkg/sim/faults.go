@@ -156,7 +156,7 @@ func (st *striker) crash() {
 // stop sends SIGTERM to a daemon, which exits and is restarted. It is killed if it has not exited after five seconds.
 func (st *striker) stop() {
 	o := st.drawOSD()
-	st.c.w.notify(o.name, "is asked to end", "")
+	st.c.w.notify(o.name, "is asked to exit", "")
 	o.Put(core.Stop{})
 	starts := o.starts
 	st.after(5*time.Second, 5*time.Second, func() {

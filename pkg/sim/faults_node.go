@@ -176,7 +176,7 @@ func (st *striker) damagePG(o *Node, id osdmap.PGID) string {
 	default:
 		if rows, _, err := s.Rows(id, "", "", 0); err == nil && len(rows) > 0 {
 			if row := rows[st.rand.IntN(len(rows))].Key; s.DamagePGRow(id, row) {
-				return "its row " + row
+				return "its entry " + row
 			}
 		}
 	}

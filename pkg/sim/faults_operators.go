@@ -163,7 +163,7 @@ func (st *striker) recreate() {
 
 // load adds a burst of concurrent client operations.
 func (st *striker) load() {
-	st.c.w.notify("clients", "want more", "")
+	st.c.w.notify("clients", "raise the load", "")
 	for _, cl := range st.c.clients {
 		cl.beginExtraOperations(st)
 	}

@@ -77,7 +77,7 @@ func (c *Cluster) endTwin(id int) {
 	o.disk = t.disk
 	o.disk.n, o.disk.home = o, t
 	clear(c.copies.records[id])
-	c.w.Note(o.name, "disk", "is that of its twin")
+	c.w.Note(o.name, "disk", "is now its twin's")
 	c.restart(o)
 }
 

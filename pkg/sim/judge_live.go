@@ -29,7 +29,7 @@ func (c *Cluster) judgeAnswerTimes() {
 	for _, cl := range c.clients {
 		for token := uint64(1); token <= cl.next; token++ {
 			if r := cl.open[token]; r != nil && r.done == nil {
-				c.violation("an operation is stuck (I7)", fmt.Sprintf("%s %s of %s has no answer %v after the last fault; %s",
+				c.violation("an operation is stuck (I7)", fmt.Sprintf("%s %s of %s has no reply %v after the last fault; %s",
 					cl.n.name, r.op.Kind, r.op.Object, c.w.now-max(began, r.op.Begin), c.describePG(r.op.Object)), c.objectSubject(r.op.Object))
 				return
 			}

@@ -36,7 +36,7 @@ func (c *Cluster) judgeCommands() {
 		askers, k.nextAnswer = s.Answered(k.nextAnswer)
 		for _, a := range askers {
 			if first, before := k.done[a]; before && a.GID != 0 {
-				c.violation("a command is carried out twice (I5)", fmt.Sprintf("request %d of run %v, by versions %d and %d", a.Request, a.GID, first, s.Version()))
+				c.violation("a command is carried out twice (I5)", fmt.Sprintf("request %d of incarnation %v, by versions %d and %d", a.Request, a.GID, first, s.Version()))
 			}
 			k.done[a] = s.Version()
 		}
@@ -51,7 +51,7 @@ func (cl *client) judgeAnswer(name string, before osdmap.Epoch, d *objecter.Done
 		return
 	}
 	if k := &cl.c.commands; reply.Epoch < before {
-		cl.c.violation("a monitor answers from the past (H34)", fmt.Sprintf("%s: the answer to %s has e%d, but an earlier answer had e%d", cl.n.name, name, reply.Epoch, before))
+		cl.c.violation("a monitor answers from the past (H34)", fmt.Sprintf("%s: the reply to %s has e%d, but an earlier reply had e%d", cl.n.name, name, reply.Epoch, before))
 	} else {
 		k.newestEpoch = max(k.newestEpoch, reply.Epoch)
 	}

@@ -314,7 +314,7 @@ func (c *Cluster) judgeMap(id int, m *osdmap.Map) {
 	a, err1 := m.Encode()
 	b, err2 := other.Encode()
 	if err1 != nil || err2 != nil || string(a) != string(b) {
-		c.violation("two maps of one epoch (I6)", fmt.Sprintf("the map e%[2]d of %[1]s differs from that of another OSD", c.osds[id].name, m.Epoch()), subject{})
+		c.violation("two maps of one epoch (I6)", fmt.Sprintf("the map e%[2]d of %[1]s differs from another OSD's", c.osds[id].name, m.Epoch()), subject{})
 	}
 }
 

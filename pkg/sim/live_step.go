@@ -51,7 +51,7 @@ func (l *Live) checkStep(s scenario.Step) error {
 	case l.report != nil:
 		return errors.New("the run has ended: start it again to take more steps")
 	case l.Now() >= LongestLive-time.Second:
-		return fmt.Errorf("the run has lasted %v, which is the most: start it again to take more steps", LongestLive)
+		return fmt.Errorf("the run has reached the limit of %v: start it again to take more steps", LongestLive)
 	}
 	alone := l.first
 	alone.Expect = nil

@@ -206,7 +206,7 @@ func (st *striker) fill(s *scenario.Step, nodes []*Node) (undo func()) {
 func (st *striker) rotOn(o *Node) {
 	c := st.c
 	if !c.mayDestroy || !c.allIntact() {
-		c.narrate("sim", "nothing rots on "+o.name+": other copies may be damaged or missing")
+		c.narrate("sim", "nothing rots on "+o.name+": other replicas may be corrupt or missing")
 		return
 	}
 	pool, _ := c.state().Map().Pool(c.pool)
@@ -217,7 +217,7 @@ func (st *striker) rotOn(o *Node) {
 			return
 		}
 	}
-	c.narrate("sim", "nothing rots on "+o.name+": it has no object with enough intact copies")
+	c.narrate("sim", "nothing rots on "+o.name+": it has no object with enough intact replicas")
 }
 
 // rotIn corrupts an object in one placement group, and reports whether it found a suitable one.

@@ -33,7 +33,7 @@ func (s *Strike) id() string { return scenario.KindName(s.Kind) + "/" + strconv.
 func ParseStrike(text string) (Strike, error) {
 	kind, number, at, err := parseEvent(text)
 	if err == nil && scenario.KindNamed(kind) == nil {
-		err = fmt.Errorf("strike %q: no kind of fault is named %q", text, kind)
+		err = fmt.Errorf("strike %q: unknown fault kind %q", text, kind)
 	}
 	return Strike{Kind: kind, Number: number, At: at}, err
 }

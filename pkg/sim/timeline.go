@@ -32,7 +32,7 @@ func (c *Cluster) startSteps(st *striker) {
 func (t *timeline) judgeUntaken() {
 	if t != nil && t.taken < len(t.c.cfg.Steps) {
 		s := &t.c.cfg.Steps[t.taken]
-		t.c.violation("a step is not taken", fmt.Sprintf("%s, which begins %s: the run ended after %d s", s, s.StartText(), t.c.cfg.Seconds))
+		t.c.violation("a step is not taken", fmt.Sprintf("%s, which is due %s: the run ended after %d s", s, s.StartText(), t.c.cfg.Seconds))
 	}
 }
 

@@ -183,14 +183,14 @@ func (d *Diagram) bars() []bar {
 		way := "no way to " + e.Text
 		switch e.Event {
 		case "crash", "power cut", "exit":
-			end(e.Node, e.T, "stands still", "down")
+			end(e.Node, e.T, "stalled", "down")
 			begin(e, "down")
 		case "start":
 			end(e.Node, e.T, "down")
 		case "pause", "hang":
-			begin(e, "stands still")
+			begin(e, "stalled")
 		case "resume":
-			end(e.Node, e.T, "stands still")
+			end(e.Node, e.T, "stalled")
 		case "cut", "refuse":
 			begin(e, way)
 		case "heal":

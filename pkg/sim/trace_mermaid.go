@@ -29,7 +29,7 @@ func (d *Diagram) Mermaid() []byte {
 		}
 	}
 	if d.omitted > 0 {
-		fmt.Fprintf(&b, "  %%%% %d more events are left out: take a narrower window\n", d.omitted)
+		fmt.Fprintf(&b, "  %%%% %d more events omitted: choose a narrower window\n", d.omitted)
 	}
 	return []byte(b.String())
 }

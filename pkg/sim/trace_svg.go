@@ -64,7 +64,7 @@ func (d *Diagram) SVG() []byte {
 		p.event(i, e)
 	}
 	if d.omitted > 0 {
-		p.text(8, height-6, "n", fmt.Sprintf("%d more events are left out: take a narrower window", d.omitted))
+		p.text(8, height-6, "n", fmt.Sprintf("%d more events omitted: choose a narrower window", d.omitted))
 	}
 	p.WriteString("</svg>\n")
 	return []byte(p.String())
@@ -153,7 +153,7 @@ func (p *picture) bar(b bar, bottom int) {
 	}
 	what, class, x := strings.Fields(b.what), "down", p.x(lane)-9
 	switch last := what[len(what)-1]; {
-	case last == "still":
+	case last == "stalled":
 		class = "still"
 	case last == "hangs":
 		class, x = "hangs", x+11

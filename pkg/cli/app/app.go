@@ -36,10 +36,10 @@ type App struct {
 // AddFlags adds the global flags to the root command and resets them to their defaults.
 func (a *App) AddFlags(root *cobra.Command) {
 	root.PersistentFlags().VarP(&a.Output, "output", "o", "output `FORMAT`: "+strings.Join(render.FormatNames, ", "))
-	root.PersistentFlags().StringVar(&a.Cluster, "cluster", "", "cluster `FILE` (default $ZEPH_CLUSTER, then ./zeph.yaml, then the one of the running lab, then /etc/zeph/zeph.yaml)")
+	root.PersistentFlags().StringVar(&a.Cluster, "cluster", "", "cluster `FILE` (default $ZEPH_CLUSTER, then ./zeph.yaml, then the running lab's, then /etc/zeph/zeph.yaml)")
 	root.PersistentFlags().StringVar(&a.Name, "name", "", "`NAME` to connect as, such as client.bob (default client.admin)")
-	root.PersistentFlags().StringVar(&a.keyring, "keyring", "", "keyring `FILE` with the key, or a folder with such files (default $ZEPH_KEYRING, then beside the cluster file)")
-	root.PersistentFlags().DurationVar(&a.Timeout, "timeout", 30*time.Second, "limit for each request to a cluster")
+	root.PersistentFlags().StringVar(&a.keyring, "keyring", "", "keyring `FILE`, or a directory of keyrings (default $ZEPH_KEYRING, then next to the cluster file)")
+	root.PersistentFlags().DurationVar(&a.Timeout, "timeout", 30*time.Second, "timeout for each request to the cluster")
 	root.PersistentFlags().BoolVar(&a.waitQuota, "wait-quota", false, "if a pool has reached its quota, wait up to --timeout for space instead of failing")
 }
 

@@ -85,7 +85,7 @@ func NewAnswer[T any](raw []byte, show func(w *bufio.Writer, value *T), value *T
 // UnmarshalAnswer parses a JSON reply into value.
 func UnmarshalAnswer(raw []byte, value any) error {
 	if err := json.Unmarshal(raw, value); err != nil {
-		return fmt.Errorf("unexpected answer; the cluster may have another version: %w", err)
+		return fmt.Errorf("unexpected reply; the cluster may be running a different version: %w", err)
 	}
 	return nil
 }

@@ -19,7 +19,7 @@ func ListenHTTP(cmd *cobra.Command, address string) (net.Listener, error) {
 	case daemon.IsUsage(err):
 		return nil, cmdline.Usagef(cmd, "%w", err)
 	case errors.Is(err, daemon.ErrPortInUse):
-		return nil, cmdline.WithAdvice(err, "to use a free one: --listen 127.0.0.1:0")
+		return nil, cmdline.WithAdvice(err, "to use a free port: --listen 127.0.0.1:0")
 	}
 	return at, err
 }
@@ -30,5 +30,5 @@ type Serving struct {
 }
 
 func (s *Serving) WriteText(w *bufio.Writer) {
-	fmt.Fprintf(w, "the page: %s   stop: Ctrl-C\n", s.Address)
+	fmt.Fprintf(w, "web UI: %s   stop: Ctrl-C\n", s.Address)
 }

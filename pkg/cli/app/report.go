@@ -50,13 +50,13 @@ func (a *App) Report(err error) int {
 func (a *App) adviseOnKeys(err error) error {
 	switch {
 	case client.WantsKey(err) && a.ClientName() == auth.AdminName:
-		return cmdline.WithAdvice(err, "select its keyring: --keyring FILE; if the key is lost, print it on the host of a monitor: zeph --keyring DATA/keyring auth get %s", auth.AdminName)
+		return cmdline.WithAdvice(err, "select its keyring: --keyring FILE; if the key is lost, print it on a monitor's host: zeph --keyring DATA/keyring auth get %s", auth.AdminName)
 	case client.WantsKey(err):
-		return cmdline.WithAdvice(err, "select a keyring: --keyring FILE; an administrator prints one: zeph auth get-or-create %s mon 'allow r' osd 'allow rw pool=POOL'", a.ClientName())
+		return cmdline.WithAdvice(err, "select a keyring: --keyring FILE; an administrator can create one: zeph auth get-or-create %s mon 'allow r' osd 'allow rw pool=POOL'", a.ClientName())
 	case cmdline.Advice(err) != "":
 		return err
 	}
-	return cmdline.WithAdvice(err, "to see what you may do: zeph whoami; an administrator can change it: zeph auth caps")
+	return cmdline.WithAdvice(err, "to see your caps: zeph whoami; an administrator can change them: zeph auth caps")
 }
 
 // ClientName returns the name that this client uses.

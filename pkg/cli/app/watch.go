@@ -15,7 +15,7 @@ import (
 
 // AddWatch adds the --watch flag to a read-only command.
 func AddWatch(cmd *cobra.Command) *cobra.Command {
-	cmd.Flags().Duration("watch", 0, "repeat the command until interrupted, every second or at another `INTERVAL`, as in --watch=5s")
+	cmd.Flags().Duration("watch", 0, "repeat until interrupted, every second or at the given `INTERVAL`, as in --watch=5s")
 	cmd.Flags().Lookup("watch").NoOptDefVal = "1s"
 	return cmd
 }

@@ -19,9 +19,9 @@ import (
 )
 
 func auditCommand(a *app.App) *cobra.Command {
-	return cmdline.Group("audit", "Show who changed what, and check that the records are genuine",
+	return cmdline.Group("audit", "Show who changed what, and verify the audit trail",
 		auditListCommand(a),
-		cmdline.Verb("head", "Print the number and the hash of the newest record, to be noted elsewhere", cmdline.ExactArgs(), func(cmd *cobra.Command, _ []string) error {
+		cmdline.Verb("head", "Print the newest record's number and hash, for safekeeping elsewhere", cmdline.ExactArgs(), func(cmd *cobra.Command, _ []string) error {
 			return a.PrintFromCluster(cmd, auditHead)
 		}),
 		auditVerifyCommand(a),
@@ -34,7 +34,7 @@ const auditLines = "2000"
 func auditListCommand(a *app.App) *cobra.Command {
 	var who string
 	var last int
-	cmd := cmdline.Verb("ls", "List changes, logins, refusals, keys that were read, and the use of pools", cmdline.ExactArgs(), func(cmd *cobra.Command, _ []string) error {
+	cmd := cmdline.Verb("ls", "List changes, logins, denials, key reads and pool access", cmdline.ExactArgs(), func(cmd *cobra.Command, _ []string) error {
 		if last < 1 {
 			return cmdline.Usagef(cmd, "--last %d: expected at least 1", last)
 		}
@@ -57,8 +57,8 @@ func auditListCommand(a *app.App) *cobra.Command {
 			return &found, nil
 		})
 	})
-	cmd.Flags().StringVar(&who, "who", "", "only what `NAME` did, and what was done to it; a client such as client.app, or a part of a person's login")
-	cmd.Flags().IntVar(&last, "last", 50, "`number` of records, from the end")
+	cmd.Flags().StringVar(&who, "who", "", "show only records by or about `NAME`: a client such as client.app, or part of a user's login")
+	cmd.Flags().IntVar(&last, "last", 50, "`number` of most recent records to show")
 	return app.AddWatch(cmd)
 }
 
@@ -115,21 +115,21 @@ func auditHead(ctx context.Context, c app.Commander) (render.Result, error) {
 	if n := len(lines.Lines); n > 0 && lines.Lines[n-1].Head != "" {
 		return &newestHead{lines.Lines[n-1].Seq, lines.Lines[n-1].Head}, nil
 	}
-	return nil, cmdline.WithAdvice(errors.New("the records have no hashes, because the cluster has no keys"), "to draw keys: zeph-mon new-keys")
+	return nil, cmdline.WithAdvice(errors.New("the records have no hashes, because the cluster has no keys"), "to generate keys: zeph-mon new-keys")
 }
 
 func auditVerifyCommand(a *app.App) *cobra.Command {
 	var heads []string
 	var offline bool
-	cmd := cmdline.Verb("verify FILE...", "Check that no record in files of monitors was changed, added or removed", cmdline.AtLeastOneArg("FILE"), func(cmd *cobra.Command, args []string) error {
+	cmd := cmdline.Verb("verify FILE...", "Check the monitors' audit files for changed, added or removed records", cmdline.AtLeastOneArg("FILE"), func(cmd *cobra.Command, args []string) error {
 		var noted []notedHead
 		for _, h := range heads {
 			seq, hash, ok := strings.Cut(h, ":")
 			n, err := strconv.ParseUint(seq, 10, 63)
 			if _, notHex := hex.DecodeString(hash); !ok || err != nil || notHex != nil || len(hash) != 64 {
-				return cmdline.Usagef(cmd, "--head %q: expected what zeph audit head printed, such as 812:3f…", h)
+				return cmdline.Usagef(cmd, "--head %q: expected the output of zeph audit head, such as 812:3f…", h)
 			}
-			noted = append(noted, notedHead{n, strings.ToLower(hash), "the noted one"})
+			noted = append(noted, notedHead{n, strings.ToLower(hash), "the one given with --head"})
 		}
 		trail, err := readTrail(args, noted)
 		if err != nil {
@@ -153,15 +153,17 @@ func auditVerifyCommand(a *app.App) *cobra.Command {
 		}
 		return nil
 	})
-	cmd.Long = `Check that no record in files of monitors was changed, added or removed.
+	cmd.Long = `Check the monitors' audit files for changed, added or removed records.
 
-FILE is one of the files audit/YYYY-MM.jsonl in the folder of a monitor. Give those of several months and monitors
-together: what one lacks because its monitor was away is taken from the others. Each record has a hash over all
-records before it. The newest is compared with that of the cluster.
+Each FILE is an audit/YYYY-MM.jsonl file from a monitor's data directory. Pass the files of several
+months and monitors together: records that one monitor missed while it was down are taken from the
+others. Each record's hash covers all earlier records, and the newest hash is compared with the
+cluster's.
 
-The command fails if a file is empty, or if records are missing at the start of a month, in between, or at the end.
-With --offline, only --head can show that whole records were removed from the end.`
-	cmd.Flags().StringArrayVar(&heads, "head", nil, "`SEQ:HASH` that zeph audit head printed earlier; may be repeated")
-	cmd.Flags().BoolVar(&offline, "offline", false, "do not ask the cluster for the hash of the newest record")
+The command fails if a file is empty, or if records are missing at the start of a month, in the
+middle, or at the end. With --offline, only --head can reveal that whole records were removed from
+the end.`
+	cmd.Flags().StringArrayVar(&heads, "head", nil, "`SEQ:HASH` from an earlier zeph audit head; may be repeated")
+	cmd.Flags().BoolVar(&offline, "offline", false, "do not fetch the newest record's hash from the cluster")
 	return cmd
 }

@@ -62,10 +62,10 @@ func compareWithCluster(ctx context.Context, a *app.App, c app.Commander, t *tra
 		t.problem("record %d: the cluster never had it", newest.Seq)
 		return t, nil
 	case lines[i].Seq == newest.Seq:
-		t.noted = append(t.noted, notedHead{newest.Seq, lines[i].Head, "that of the cluster"})
+		t.noted = append(t.noted, notedHead{newest.Seq, lines[i].Head, "the cluster's"})
 		i++
 	default:
-		a.Warn("the cluster no longer has record %d: add newer files, or compare with a noted hash: --head",
+		a.Warn("the cluster no longer has record %d: add newer files, or compare with a saved hash: --head",
 			newest.Seq)
 	}
 	if due.Seq > newest.Seq && i < len(lines) {

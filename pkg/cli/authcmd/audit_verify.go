@@ -82,11 +82,11 @@ func (v *trailVerdict) WriteText(w *bufio.Writer) {
 		fmt.Fprintf(w, "records %d to %d are unchanged   head %d:%s\n",
 			max(v.First, v.Unverified+1), v.Last, v.Last, v.Head)
 		if v.Unverified != 0 {
-			fmt.Fprintf(w, "record %d was NOT verified: add the file of the previous month, or --head for record %d\n",
+			fmt.Fprintf(w, "record %d was NOT verified: add the previous month's file, or --head for record %d\n",
 				v.Unverified, v.Unverified-1)
 		}
 		if v.Compared == 0 {
-			fmt.Fprintln(w, "this was not compared with the cluster or a noted head: whoever replaced all files could have made new hashes")
+			fmt.Fprintln(w, "not compared with the cluster or a saved head: anyone who replaced all files could have recomputed the hashes")
 		}
 	}
 }
@@ -136,7 +136,7 @@ func (t *trail) read(path string) error {
 			t.problem("%s: %v", r.at(), err)
 			continue
 		case r.Seq <= before:
-			t.problem("%s: record %d stands after record %d", r.at(), r.Seq, before)
+			t.problem("%s: record %d comes after record %d", r.at(), r.Seq, before)
 		}
 		before = r.Seq
 		t.records[r.Seq] = append(t.records[r.Seq], r)
@@ -144,7 +144,7 @@ func (t *trail) read(path string) error {
 	if n == 0 {
 		t.problem("%s: the file is empty", path)
 	} else if !terminated {
-		t.problem("%s:%d: the file is truncated: its last line has no end", path, n)
+		t.problem("%s:%d: the file is truncated: its last line is incomplete", path, n)
 	}
 	return lines.Err()
 }
@@ -167,8 +167,8 @@ func (t *trail) anchor(v *trailVerdict) (head []byte, ok bool) {
 	if i := slices.IndexFunc(t.noted, func(n notedHead) bool { return n.seq+1 == v.First }); i >= 0 {
 		hash = t.noted[i].hash
 	} else if hash != "" && monthOf(at) == monthOf(r.Time) {
-		t.problem("%s: the records of this month before record %d are missing; "+
-			"if its monitor joined later, add the file of another one", r.at(), v.First)
+		t.problem("%s: this month's records before record %d are missing; "+
+			"if its monitor joined later, add another monitor's file", r.at(), v.First)
 	}
 	startsChain := v.First <= 1 || slices.ContainsFunc(copies, func(r filedRecord) bool { return r.Follows(nil) })
 	if hash != "" || t.before != nil || startsChain {
@@ -181,7 +181,7 @@ func (t *trail) anchor(v *trailVerdict) (head []byte, ok bool) {
 		hash, _ = next[0].previous()
 	}
 	if len(next) == 0 || hash != "" {
-		t.problem("%s: record %d was changed, or can only be verified with the file of the previous month",
+		t.problem("%s: record %d was changed, or can only be verified with the previous month's file",
 			r.at(), v.First)
 	}
 	v.Unverified = v.First
@@ -210,7 +210,7 @@ func (t *trail) verify() *trailVerdict {
 		}
 		for _, r := range t.records[seq] {
 			if !r.Follows(head) && (known || string(r.Line()) != string(genuine.Line())) {
-				t.problem("%s: record %d was changed, or the one before it", r.at(), seq)
+				t.problem("%s: record %d was changed, or the one before it was", r.at(), seq)
 			}
 		}
 		head, known = genuine.Head, true
@@ -218,7 +218,7 @@ func (t *trail) verify() *trailVerdict {
 			if n.seq == seq {
 				v.Compared++
 				if n.hash != hex.EncodeToString(head) {
-					t.problem("%s: record %d has another hash than %s: this record or older ones were replaced",
+					t.problem("%s: the hash of record %d differs from %s: this record or older ones were replaced",
 						genuine.at(), seq, n.from)
 				}
 			}
@@ -226,7 +226,7 @@ func (t *trail) verify() *trailVerdict {
 	}
 	for _, n := range t.noted {
 		if _, ok := t.records[n.seq]; !ok && n.seq+1 != v.First {
-			t.problem("record %d is missing, whose hash was to be compared", n.seq)
+			t.problem("record %d is missing, so its hash cannot be compared", n.seq)
 		}
 	}
 	v.Head, v.Problems = hex.EncodeToString(head), append([]string{}, t.problems...)

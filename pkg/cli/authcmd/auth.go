@@ -24,9 +24,9 @@ import (
 )
 
 func authCommand(a *app.App) *cobra.Command {
-	ls := app.AddWatch(cmdline.Verb("ls", "List who may use the cluster, and what each may do; no keys", cmdline.ExactArgs(), app.RunQuery(a, "auth ls", nil, showAuthList)))
+	ls := app.AddWatch(cmdline.Verb("ls", "List all clients and daemons with their caps, but without their keys", cmdline.ExactArgs(), app.RunQuery(a, "auth ls", nil, showAuthList)))
 	ls.Aliases = []string{"list"}
-	return cmdline.Group("auth", "Say who may use the cluster, and what each may do",
+	return cmdline.Group("auth", "Manage keys and caps",
 		ls,
 		authGetCommand(a),
 		authKeyCommand(a),
@@ -41,14 +41,14 @@ func authCommand(a *app.App) *cobra.Command {
 
 // capsHelp explains caps to users.
 const capsHelp = `
-Caps are those of Ceph:
+Caps use Ceph's syntax:
 
-  mon 'allow r'                           see the state of the cluster; every client needs this
+  mon 'allow r'                           read the cluster's state; every client needs this
   mon 'allow rw'                          also change it
   mon 'allow *'                           also manage keys
-  osd 'allow rw pool=app'                 read and write the objects of a pool
-  osd 'allow rw pool=app namespace=prod'  only those of a namespace; prod* stands for all that begin with prod
-  osd 'allow r pool=app object_prefix=x'  only those whose names begin with x`
+  osd 'allow rw pool=app'                 read and write the objects in a pool
+  osd 'allow rw pool=app namespace=prod'  only in one namespace; prod* matches a prefix
+  osd 'allow r pool=app object_prefix=x'  only objects whose names start with x`
 
 func authGetCommand(a *app.App) *cobra.Command {
 	var out string
@@ -84,7 +84,7 @@ func printKey(a *app.App, cmd *cobra.Command, name string, args app.Arguments) e
 func authCreateCommand(a *app.App) *cobra.Command {
 	var out string
 	var noKey, keyOnly bool
-	cmd := entityCommand(a, "get-or-create NAME [mon CAPS] [osd CAPS]", "Create a client, and print its keyring; if it exists, print that", cmdline.AtLeastOneArg("NAME"), func(cmd *cobra.Command, args []string) error {
+	cmd := entityCommand(a, "get-or-create NAME [mon CAPS] [osd CAPS]", "Create a client unless it exists, and print its keyring", cmdline.AtLeastOneArg("NAME"), func(cmd *cobra.Command, args []string) error {
 		asked, err := capsArguments(a, cmd, args)
 		if err != nil {
 			return err
@@ -101,7 +101,7 @@ func authCreateCommand(a *app.App) *cobra.Command {
 	})
 	cmd.Long = cmd.Short + ".\n" + capsHelp
 	cmd.Example = "  zeph auth get-or-create client.app mon 'allow r' osd 'allow rw pool=app' --out app.keyring"
-	cmd.Flags().BoolVar(&noKey, "no-key", false, "create no key, because persons and services will log in as NAME: see zeph auth trust")
+	cmd.Flags().BoolVar(&noKey, "no-key", false, "create no key, because users and services will log in as NAME (see zeph auth trust)")
 	cmd.Flags().BoolVar(&keyOnly, "key-only", false, "print only the key, not the keyring")
 	addOut(cmd, &out)
 	cmd.MarkFlagsMutuallyExclusive("key-only", "no-key")
@@ -110,13 +110,13 @@ func authCreateCommand(a *app.App) *cobra.Command {
 }
 
 func authCapsCommand(a *app.App) *cobra.Command {
-	cmd := entityCommand(a, "caps NAME [mon CAPS] [osd CAPS]", "Replace all caps of a client; what is not given is removed", cmdline.AtLeastOneArg("NAME"), func(cmd *cobra.Command, args []string) error {
+	cmd := entityCommand(a, "caps NAME [mon CAPS] [osd CAPS]", "Replace a client's caps; any that are not given are removed", cmdline.AtLeastOneArg("NAME"), func(cmd *cobra.Command, args []string) error {
 		asked, err := capsArguments(a, cmd, args)
 		if err != nil {
 			return err
 		}
 		if len(asked) == 1 {
-			return cmdline.WithAdvice(cmdline.Usagef(cmd, "the caps are missing"), "to withdraw all: zeph auth caps %s mon ''", args[0])
+			return cmdline.WithAdvice(cmdline.Usagef(cmd, "the caps are missing"), "to revoke all caps: zeph auth caps %s mon ''", args[0])
 		}
 		return a.RunChange(cmd, "auth caps", asked)
 	})
@@ -127,7 +127,7 @@ func authCapsCommand(a *app.App) *cobra.Command {
 
 func authRotateCommand(a *app.App) *cobra.Command {
 	var out string
-	cmd := entityCommand(a, "rotate NAME", "Give a client a new key, and print its keyring; the old key is refused at once", cmdline.ExactArgs("NAME"), func(cmd *cobra.Command, args []string) error {
+	cmd := entityCommand(a, "rotate NAME", "Give a client a new key and print its keyring; the old key stops working immediately", cmdline.ExactArgs("NAME"), func(cmd *cobra.Command, args []string) error {
 		return printKeyring(a, cmd, "auth rotate", app.Arguments{"name": args[0], "key": auth.NewKey().Text()}, out)
 	})
 	return addOut(cmd, &out)
@@ -135,8 +135,8 @@ func authRotateCommand(a *app.App) *cobra.Command {
 
 func authRemoveCommand(a *app.App) *cobra.Command {
 	var yes bool
-	cmd := entityCommand(a, "rm NAME --yes", "Remove a client or daemon, so that its key is refused", cmdline.ExactArgs("NAME"), func(cmd *cobra.Command, args []string) error {
-		if err := cmdline.RequireYes(cmd, yes, "%s would be refused from now on, and its key would be lost", args[0]); err != nil {
+	cmd := entityCommand(a, "rm NAME --yes", "Remove a client or daemon, revoking its key", cmdline.ExactArgs("NAME"), func(cmd *cobra.Command, args []string) error {
+		if err := cmdline.RequireYes(cmd, yes, "%s would lose access, and its key would be deleted", args[0]); err != nil {
 			return err
 		}
 		return a.RunChange(cmd, "auth rm", app.Arguments{"name": args[0], "yes": "true"})
@@ -146,7 +146,7 @@ func authRemoveCommand(a *app.App) *cobra.Command {
 }
 
 func authTrustCommand(a *app.App) *cobra.Command {
-	cmd := entityCommand(a, "trust NAME iss=URL aud=ID CLAIM=VALUE...", "Let persons and services of an identity provider log in as NAME", cmdline.AtLeastOneArg("NAME"), func(cmd *cobra.Command, args []string) error {
+	cmd := entityCommand(a, "trust NAME iss=URL aud=ID CLAIM=VALUE...", "Let users and services of an identity provider log in as NAME", cmdline.AtLeastOneArg("NAME"), func(cmd *cobra.Command, args []string) error {
 		asked := app.Arguments{"name": args[0]}
 		var claims []string
 		for _, word := range args[1:] {
@@ -155,7 +155,7 @@ func authTrustCommand(a *app.App) *cobra.Command {
 			case !ok || name == "" || value == "" || strings.Contains(word, "\n"):
 				return cmdline.Usagef(cmd, "%q: expected CLAIM=VALUE, such as groups=writers", word)
 			case name == "iss" && !strings.HasPrefix(value, "https://") && !strings.HasPrefix(value, "http://"):
-				return cmdline.Usagef(cmd, "%q: expected the issuer's URL as its tokens have it, with https://", word)
+				return cmdline.Usagef(cmd, "%q: expected the issuer's URL as it appears in its tokens, including https://", word)
 			case name == "ttl" && asked["ttl"] != "":
 				return cmdline.Usagef(cmd, "ttl is given twice")
 			case name == "ttl":
@@ -169,20 +169,22 @@ func authTrustCommand(a *app.App) *cobra.Command {
 		}
 		return a.RunChange(cmd, "auth trust", asked.With("claims", strings.Join(claims, "\n")))
 	})
-	cmd.Long = `Let persons and services of an identity provider log in as NAME.
+	cmd.Long = `Let users and services of an identity provider log in as NAME.
 
-A token of the provider must have all these claims: iss, aud, and at least one that selects persons or services.
-Where the claim is a list, VALUE must be in it. A login lasts 8 hours, or as long as ttl=2h says. Several rules may
-exist for a NAME, and one of them must fit. Repeating a rule replaces its ttl.
+A token must carry all of the given claims: iss, aud, and at least one that selects users or
+services. If a claim is a list, it must contain VALUE. A login lasts 8 hours unless the rule sets a
+ttl, such as ttl=2h. A NAME can have several rules, of which one must match. Repeating a rule
+replaces its ttl.
 
-A rule on email does not admit a token whose email_verified is false; add email_verified=true to reject tokens without
-that claim, too. A token whose azp differs from its audience needs a rule with azp=VALUE.`
+A rule on email rejects tokens whose email_verified is false; add email_verified=true to also reject
+tokens without that claim. A token whose azp differs from its audience requires a rule with
+azp=VALUE.`
 	cmd.Example = "  zeph auth trust client.app iss=https://example.okta.com/oauth2/default aud=0oa1 groups=app-writers ttl=2h"
 	return cmd
 }
 
 func authUntrustCommand(a *app.App) *cobra.Command {
-	return entityCommand(a, "untrust NAME [ISSUER]", "Remove the rules of zeph auth trust, and end all logins as NAME", cmdline.ArgRange(1, "NAME", "ISSUER"), func(cmd *cobra.Command, args []string) error {
+	return entityCommand(a, "untrust NAME [ISSUER]", "Remove the rules added by zeph auth trust, and revoke all logins as NAME", cmdline.ArgRange(1, "NAME", "ISSUER"), func(cmd *cobra.Command, args []string) error {
 		return a.RunChange(cmd, "auth untrust", app.Arguments{"name": args[0], "iss": strings.TrimPrefix(cmdline.Optional(args, 1), "iss=")})
 	})
 }
@@ -200,7 +202,7 @@ func entityCommand(a *app.App, use, short string, check cobra.PositionalArgs, ru
 }
 
 func addOut(cmd *cobra.Command, out *string) *cobra.Command {
-	cmd.Flags().StringVar(out, "out", "-", "`FILE` for the keyring, which only its owner may read")
+	cmd.Flags().StringVar(out, "out", "-", "write the keyring to `FILE`, readable only by its owner")
 	return cmd
 }
 
@@ -210,9 +212,9 @@ func capsArguments(a *app.App, cmd *cobra.Command, args []string) (app.Arguments
 	for pairs := args[1:]; len(pairs) > 0; pairs = pairs[2:] {
 		service := pairs[0]
 		if service == "mgr" || service == "mds" {
-			a.Warn("the caps for %s have no meaning here, and are ignored", service)
+			a.Warn("caps for %s have no meaning in Zeph and are ignored", service)
 		} else if service != "mon" && service != "osd" {
-			return nil, cmdline.Usagef(cmd, "%q: expected mon or osd, and then caps such as 'allow r'", service)
+			return nil, cmdline.Usagef(cmd, "%q: expected mon or osd, followed by caps such as 'allow r'", service)
 		}
 		if len(pairs) == 1 {
 			return nil, cmdline.Usagef(cmd, "the caps for %s are missing, such as 'allow r'", service)
@@ -221,7 +223,7 @@ func capsArguments(a *app.App, cmd *cobra.Command, args []string) (app.Arguments
 			continue
 		}
 		if _, twice := asked[service]; twice {
-			return nil, cmdline.Usagef(cmd, "caps for %s are given twice: separate grants by a comma", service)
+			return nil, cmdline.Usagef(cmd, "caps for %s are given twice: separate grants with commas", service)
 		}
 		c, err := caps.Parse(caps.Service(service), pairs[1])
 		if err != nil {
@@ -241,7 +243,7 @@ func noKeyOf(e *status.AuthEntity) error {
 	if e.HasKey {
 		return fmt.Errorf("the monitors do not know the key of %s: only its owner has it", render.Plain(e.Entity))
 	}
-	return fmt.Errorf("%s has no key: persons and services log in as it", render.Plain(e.Entity))
+	return fmt.Errorf("%s has no key: users and services log in as it", render.Plain(e.Entity))
 }
 
 // printKeyring sends a command that returns an entity and writes its keyring to a file, or to stdout for "-".
@@ -264,7 +266,7 @@ func printKeyring(a *app.App, cmd *cobra.Command, name string, args app.Argument
 			}
 			return err
 		}
-		fmt.Fprintf(a.Stderr, "keyring of %s in %s\n", render.Plain(e.Entity), out)
+		fmt.Fprintf(a.Stderr, "wrote the keyring of %s to %s\n", render.Plain(e.Entity), out)
 		return nil
 	})
 }
@@ -283,7 +285,7 @@ func keyringOf(e *status.AuthEntity) ([]byte, error) {
 	if e.Key != "" {
 		k, err := auth.ParseKey(e.Key)
 		if err != nil {
-			return nil, fmt.Errorf("unexpected answer: %w", err)
+			return nil, fmt.Errorf("unexpected reply: %w", err)
 		}
 		entry.Key = k
 	} else if e.HasKey {
@@ -292,7 +294,7 @@ func keyringOf(e *status.AuthEntity) ([]byte, error) {
 	for _, text := range strings.Fields(e.Cluster) {
 		p, err := auth.ParseClusterPublic(text)
 		if err != nil {
-			return nil, fmt.Errorf("unexpected answer: %w", err)
+			return nil, fmt.Errorf("unexpected reply: %w", err)
 		}
 		entry.Cluster = append(entry.Cluster, p)
 	}

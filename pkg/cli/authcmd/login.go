@@ -36,7 +36,7 @@ func (r loginResult) WriteText(w *bufio.Writer) {
 
 func loginCommand(a *app.App) *cobra.Command {
 	var token, out string
-	cmd := cmdline.Verb("login NAME", "Log in as a client, through Okta, AWS or another identity provider", cmdline.ExactArgs("NAME"), func(cmd *cobra.Command, args []string) error {
+	cmd := cmdline.Verb("login NAME", "Log in through Okta, AWS or another identity provider", cmdline.ExactArgs("NAME"), func(cmd *cobra.Command, args []string) error {
 		name, err := clientNamed(cmd, args[0])
 		if err != nil {
 			return err
@@ -85,19 +85,20 @@ func loginCommand(a *app.App) *cobra.Command {
 		}
 		return a.Print(loginResult{name, claims.Login, out})
 	})
-	cmd.Long = `Log in as a client, through Okta, AWS or another identity provider: see zeph auth trust.
+	cmd.Long = `Log in as a client through Okta, AWS or another identity provider (see zeph auth trust).
 
-Without --token, a person confirms the login on a page of the provider. The login lasts for some hours. All commands with
---name NAME use it, and so do programs that connect as NAME. To stay logged in, a service repeats this command.`
+Without --token, you confirm the login on the provider's website. A login lasts several hours and is
+used by every command run with --name NAME, as well as by programs that connect as NAME. A service
+stays logged in by repeating this command.`
 	cmd.Example = "  zeph login client.app\n" +
 		"  aws sts get-web-identity-token --audience zeph --signing-algorithm ES384 --query WebIdentityToken --output text | zeph login client.backup --token -"
-	cmd.Flags().StringVar(&token, "token", "", "`FILE` with an OIDC token, which services get from their provider; - for stdin")
-	cmd.Flags().StringVar(&out, "out", "", "`FILE` for the keyring, which only its owner may read (default in $XDG_RUNTIME_DIR/zeph)")
+	cmd.Flags().StringVar(&token, "token", "", "`FILE` containing an OIDC token from the provider, for services; - for stdin")
+	cmd.Flags().StringVar(&out, "out", "", "write the keyring to `FILE`, readable only by its owner (default in $XDG_RUNTIME_DIR/zeph)")
 	return cmd
 }
 
 func logoutCommand(a *app.App) *cobra.Command {
-	return cmdline.Verb("logout NAME", "Remove the keyring of a login", cmdline.ExactArgs("NAME"), func(cmd *cobra.Command, args []string) error {
+	return cmdline.Verb("logout NAME", "Remove a login's keyring", cmdline.ExactArgs("NAME"), func(cmd *cobra.Command, args []string) error {
 		name, err := clientNamed(cmd, args[0])
 		if err != nil {
 			return err
@@ -112,7 +113,7 @@ func logoutCommand(a *app.App) *cobra.Command {
 		}
 		err = os.Remove(file)
 		if errors.Is(err, fs.ErrNotExist) {
-			return fmt.Errorf("nobody is logged in as %s: there is no file %s", name, file)
+			return fmt.Errorf("not logged in as %s: there is no file %s", name, file)
 		}
 		return err
 	})
@@ -131,7 +132,7 @@ func clientNamed(cmd *cobra.Command, name string) (string, error) {
 func loginFile(cluster *world.Cluster, name string) (string, error) {
 	file := world.LoginKeyring(cluster.FSID, name)
 	if file == "" {
-		return "", cmdline.WithAdvice(errors.New("there is no folder for the keyring: $XDG_RUNTIME_DIR is not set"), "name a file, and use it with --keyring or $ZEPH_KEYRING: zeph login %s --out FILE", name)
+		return "", cmdline.WithAdvice(errors.New("there is no directory for the keyring: $XDG_RUNTIME_DIR is not set"), "name a file, and use it with --keyring or $ZEPH_KEYRING: zeph login %s --out FILE", name)
 	}
 	return file, nil
 }
@@ -153,9 +154,9 @@ func readToken(a *app.App, path string) (string, error) {
 	case err != nil:
 		return "", localfile.Error(path, localfile.Cause(err))
 	case token == "":
-		return "", localfile.Error(path, errors.New("it has no token"))
+		return "", localfile.Error(path, errors.New("it contains no token"))
 	case len(text) > most:
-		return "", localfile.Error(path, fmt.Errorf("a token has no more than %d KiB", most>>10))
+		return "", localfile.Error(path, fmt.Errorf("a token cannot be larger than %d KiB", most>>10))
 	default:
 		return token, nil
 	}

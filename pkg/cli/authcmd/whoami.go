@@ -16,14 +16,14 @@ import (
 )
 
 func whoamiCommand(a *app.App) *cobra.Command {
-	return cmdline.Verb("whoami", "Show who this client is for the cluster, how it has proven that, and what it may do", cmdline.ExactArgs(), app.RunQuery(a, "auth whoami", nil, showIdentity))
+	return cmdline.Verb("whoami", "Show this client's identity, authentication method and caps", cmdline.ExactArgs(), app.RunQuery(a, "auth whoami", nil, showIdentity))
 }
 
 // proofText describes the values of status.Identity.Proof, the authentication method.
 var proofText = map[string]string{
 	"key":         "its key",
 	"login":       "a login",
-	"cluster key": "the keyring of a monitor",
+	"cluster key": "a monitor's keyring",
 	"none":        "none; other clients without a key may use the same name",
 }
 
@@ -45,9 +45,9 @@ func showIdentity(w *bufio.Writer, id *status.Identity) {
 		line("until", render.Moment(osdmap.UnixMilli(id.Until)))
 	}
 	demanded := map[string]string{
-		"none":    "not demanded",
-		"daemons": "demanded of daemons, but not of clients",
-		"all":     "demanded of daemons and clients",
+		"none":    "not required",
+		"daemons": "required for daemons, but not for clients",
+		"all":     "required for daemons and clients",
 	}[id.Auth]
 	if demanded != "" {
 		line("keys", demanded)

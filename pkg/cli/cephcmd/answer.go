@@ -75,7 +75,7 @@ func cephJSON(value any, pretty bool) (string, error) {
 func alwaysJSON(answer any) string {
 	text, err := cephJSON(answer, true)
 	if err != nil {
-		panic("cli: answer of Ceph: " + err.Error()) // it holds only numbers, strings, lists and objects
+		panic("cli: Ceph output: " + err.Error()) // it holds only numbers, strings, lists and objects
 	}
 	return text
 }
@@ -230,7 +230,7 @@ func healthObject(h *status.Health, detail bool) object {
 	state := h.Status
 	if state == status.Unknown {
 		state = status.Warn
-		add("OSD_NO_REPORT", status.Warn, fmt.Sprintf("%d OSDs have not reported to the new leader yet", len(h.Waiting)), len(h.Waiting), nil)
+		add("OSD_NO_REPORT", status.Warn, "the new leader is waiting for reports from "+render.Plural(len(h.Waiting), "OSD"), len(h.Waiting), nil)
 	}
 	return object{"status": state, "checks": checks, "mutes": mutes}
 }

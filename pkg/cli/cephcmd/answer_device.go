@@ -93,7 +93,7 @@ var cephDaemonVersion = &cephAnswer{plain: alwaysJSON, json: func(ctx context.Co
 		return nil, err
 	}
 	if !o.Up {
-		return nil, cmdline.WithAdvice(fmt.Errorf("%v is down", o.ID), "versions of the daemons that run: zeph versions")
+		return nil, cmdline.WithAdvice(fmt.Errorf("%v is down", o.ID), "to see the versions of running daemons: zeph versions")
 	}
 	return object{"version": versionOfOSD(o), "release": "reef", "release_type": "stable"}, nil
 }}

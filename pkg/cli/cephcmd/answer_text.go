@@ -21,7 +21,7 @@ func reread[T any](answer any) T {
 		err = json.Unmarshal(text, &value)
 	}
 	if err != nil {
-		panic("cli: answer of Ceph: " + err.Error()) // this package built the value
+		panic("cli: Ceph output: " + err.Error()) // this package built the value
 	}
 	return value
 }

@@ -30,18 +30,18 @@ type translation struct {
 
 // cephRefused gives the reason for each flag that Zeph rejects, by the argument that the flag sets.
 var cephRefused = map[string]string{
-	"MONITOR":     "the addresses of the monitors are in the cluster file: --cluster FILE",
-	"SOCKET":      "daemons have no admin sockets; to see what an OSD does: zeph osd stats OSD",
+	"MONITOR":     "the monitors' addresses come from the cluster file: --cluster FILE",
+	"SOCKET":      "daemons have no admin sockets; to see an OSD's activity: zeph osd stats OSD",
 	"IN":          "this command reads no file",
 	"SNAP":        "there are no snapshots",
 	"ALL":         "a command works on one namespace: --namespace NAME",
-	"STRIPER":     "objects of any size are stored in pieces without it: zeph put",
+	"STRIPER":     "large objects are striped automatically: zeph put",
 	"NAMESPACE":   "this command has no namespace",
 	"TARGET_POOL": "this command has no second pool",
 	"KEEP":        "this command leaves no objects",
 	"SIZE":        "this command has no size",
 	"OFFSET":      "this command has no offset",
-	"OBJECT_SIZE": "each operation is on a whole object, so -b and -O must be equal",
+	"OBJECT_SIZE": "each operation covers a whole object, so -b and -O must be equal",
 	"USER":        "--setuser and --setgroup are not supported: run the command as that user",
 }
 
@@ -97,7 +97,7 @@ func (tr *translator) translate(l *cephLine, c *cephCommand, given map[string][]
 		return nil, refuse("unknown flag: %s", l.odd)
 	}
 	if to := cmp.Or(strings.Join(given["TARGET"], ""), strings.Join(given["OBJECT"], "")); strings.HasSuffix(to, "/") && slices.Contains([]string{"put", "cp"}, words[0]) {
-		return nil, refuse("the name of the object ends in a slash, and would get the name of the file behind it")
+		return nil, refuse("the object name ends in a slash, so the file's name would be appended to it")
 	}
 	if c != nil && cephHarm[c.ceph] != "" && l.given["YES"] == nil && l.given["DRY-RUN"] == nil {
 		return nil, cmdline.WithAdvice(fmt.Errorf("%s: refused: %s", strings.Join(l.words, " "), cephHarm[c.ceph]), "to confirm, add --yes")

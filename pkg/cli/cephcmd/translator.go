@@ -41,14 +41,15 @@ func (tr *translator) Commands() []*cobra.Command {
 }
 
 func (tr *translator) cephCommand() *cobra.Command {
-	return tr.foreignCommand("ceph", "Run a command line of ceph, and answer as ceph does: zeph ceph osd tree -f json", cephCommands,
-		"Run a command line of Ceph's program ceph. With -f json, the answers that scripts read have Ceph's keys. A link called ceph\n"+
-			"to this program does the same. Without the word ceph these lines are understood, too, and the answers have the form of Zeph.")
+	return tr.foreignCommand("ceph", "Run a ceph command line, such as: zeph ceph osd tree -f json", cephCommands,
+		`Run a ceph command line. With -f json, the output that scripts parse uses Ceph's keys. Invoking zeph
+through a link named ceph has the same effect. These commands also work without the word ceph, in
+which case the output is in Zeph's format.`)
 }
 
 func (tr *translator) radosCommand() *cobra.Command {
-	return tr.foreignCommand("rados", "Run a command line of rados: zeph rados -p demo put cat.jpg FILE", radosCommands,
-		"Run a command line of Ceph's program rados. A link called rados to this program does the same.")
+	return tr.foreignCommand("rados", "Run a rados command line, such as: zeph rados -p demo put cat.jpg FILE", radosCommands,
+		"Run a rados command line. Invoking this program through a link named rados has the same effect.")
 }
 
 // foreignCommand returns a command that runs another tool's command lines. Its help lists the translations.
@@ -148,7 +149,7 @@ func (tr *translator) runCeph(ctx context.Context, args []string, rados bool) er
 	}
 	if dropped := quotedLine(t.dropped); dropped != "" && t.format != "" { // a script would trust the unfiltered output
 		err := fmt.Errorf("%s: the output cannot be limited to %s", strings.Join(l.words, " "), dropped)
-		return cmdline.WithAdvice(cmdline.Usage(err), "for all of it: zeph %s", quotedLine(t.args))
+		return cmdline.WithAdvice(cmdline.Usage(err), "for the full output: zeph %s", quotedLine(t.args))
 	} else if dropped != "" {
 		t.warnings = append(t.warnings, "the output is not limited to "+dropped)
 	}
@@ -229,7 +230,7 @@ func (tr *translator) Understand(ctx context.Context, args []string, refused err
 // runHere prints the equivalent zeph command and then runs it.
 func (tr *translator) runHere(ctx context.Context, t *translation) error {
 	if accepts(tr.zeph.Root(), t.args) {
-		fmt.Fprintf(tr.app.Stderr, "zeph: here this is: zeph %s\n", quotedLine(t.args))
+		fmt.Fprintf(tr.app.Stderr, "zeph: equivalent command: zeph %s\n", quotedLine(t.args))
 	}
 	return tr.runTranslation(ctx, t, nil)
 }

@@ -12,13 +12,13 @@ import (
 )
 
 func configCommand(a *app.App) *cobra.Command {
-	return cmdline.Group("config", "Show and change settings while the cluster runs",
-		app.AddWatch(cmdline.Verb("ls", "List all settings with their values and meaning", cmdline.ExactArgs(), app.RunQuery(a, "config ls", nil, showConfig))),
-		cmdline.Verb("get WHO [NAME]", "Show the settings that a daemon uses, such as osd.3, or only the setting NAME", cmdline.ArgRange(1, "WHO", "NAME"), app.RunQuery(a, "config get", func(args []string) (app.Arguments, error) {
+	return cmdline.Group("config", "Show and change settings at runtime",
+		app.AddWatch(cmdline.Verb("ls", "List all settings with their values and descriptions", cmdline.ExactArgs(), app.RunQuery(a, "config ls", nil, showConfig))),
+		cmdline.Verb("get WHO [NAME]", "Show the settings for a daemon such as osd.3, or only the setting NAME", cmdline.ArgRange(1, "WHO", "NAME"), app.RunQuery(a, "config get", func(args []string) (app.Arguments, error) {
 			return app.Arguments{"who": args[0], "name": cmdline.Optional(args, 1)}, nil
 		}, showConfig)),
 		configSetCommand(a),
-		cmdline.Verb("rm WHO NAME", "Remove a setting, so that the default applies again", cmdline.ExactArgs("WHO", "NAME"), func(cmd *cobra.Command, args []string) error {
+		cmdline.Verb("rm WHO NAME", "Remove a setting, restoring its default", cmdline.ExactArgs("WHO", "NAME"), func(cmd *cobra.Command, args []string) error {
 			return a.RunChange(cmd, "config rm", app.Arguments{"who": args[0], "name": args[1]})
 		}),
 	)
@@ -26,11 +26,11 @@ func configCommand(a *app.App) *cobra.Command {
 
 func configSetCommand(a *app.App) *cobra.Command {
 	var force bool
-	cmd := cmdline.Verb("set WHO NAME VALUE", "Change a setting for all daemons (global), for one kind (osd) or for one daemon (osd.3)", cmdline.ExactArgs("WHO", "NAME", "VALUE"),
+	cmd := cmdline.Verb("set WHO NAME VALUE", "Change a setting for all daemons (global), one daemon type (osd) or one daemon (osd.3)", cmdline.ExactArgs("WHO", "NAME", "VALUE"),
 		func(cmd *cobra.Command, args []string) error {
 			return a.RunChange(cmd, "config set", app.Arguments{"who": args[0], "name": args[1], "value": args[2], "force": app.BoolArg(force)})
 		})
-	cmd.Flags().BoolVar(&force, "force", false, "demand keys even if that locks out daemons or clients that are at work")
+	cmd.Flags().BoolVar(&force, "force", false, "require authentication even if that locks out active daemons or clients")
 	return cmd
 }
 

@@ -13,7 +13,7 @@ import (
 )
 
 func dfCommand(a *app.App) *cobra.Command {
-	return app.AddWatch(cmdline.Verb("df", "Show used and free space, and the use of each pool", cmdline.ExactArgs(), app.RunQuery(a, "df", nil, showDF)))
+	return app.AddWatch(cmdline.Verb("df", "Show used and free space, in total and per pool", cmdline.ExactArgs(), app.RunQuery(a, "df", nil, showDF)))
 }
 
 func showDF(w *bufio.Writer, d *status.DF) {
@@ -35,11 +35,11 @@ func showDF(w *bufio.Writer, d *status.DF) {
 func quotaText(bytes, objects uint64) string {
 	switch {
 	case bytes > 0 && objects > 0:
-		return render.Size(bytes) + ", " + render.Count(objects) + " objects"
+		return render.Size(bytes) + ", " + render.CountOf(objects, "object", "objects")
 	case bytes > 0:
 		return render.Size(bytes)
 	case objects > 0:
-		return render.Count(objects) + " objects"
+		return render.CountOf(objects, "object", "objects")
 	}
 	return "-"
 }

@@ -30,12 +30,12 @@ func flagCommand(a *app.App) *cobra.Command {
 		cmd.ValidArgs = flagWords()
 		return cmd
 	}
-	return cmdline.Group("flag", "Set and unset flags of the whole cluster, such as noout",
+	return cmdline.Group("flag", "Set and unset cluster flags, such as noout",
 		app.AddWatch(cmdline.Verb("ls", "List the flags that are set", cmdline.ExactArgs(), app.RunQuery(a, "flag ls", nil, func(w *bufio.Writer, f *status.Flags) {
 			fmt.Fprintln(w, render.List(f.Flags))
 		}))),
-		one("set", "Set a flag of the whole cluster"),
-		one("unset", "Unset a flag of the whole cluster"),
+		one("set", "Set a cluster flag"),
+		one("unset", "Unset a cluster flag"),
 	)
 }
 

@@ -18,17 +18,17 @@ func healthCommand(a *app.App) *cobra.Command {
 	show := func(use, short string, detail bool) *cobra.Command {
 		var check bool
 		cmd := cmdline.Verb(use, short, cmdline.RefuseUnknownVerb, func(cmd *cobra.Command, _ []string) error { return health(a, cmd, detail, check) })
-		cmd.Flags().BoolVar(&check, "check", false, "exit with 0 for HEALTH_OK, 2 for HEALTH_ERR, 1 for anything between")
+		cmd.Flags().BoolVar(&check, "check", false, "exit with 0 for HEALTH_OK, 2 for HEALTH_ERR, and 1 otherwise")
 		return app.AddWatch(cmd)
 	}
-	cmd := show("health", "Show what is wrong with the cluster, and what to do about it", false)
-	cmd.AddCommand(show("detail", "Show what each problem means, and what to do next", true), healthMuteCommand(a), healthUnmuteCommand(a))
+	cmd := show("health", "Show the cluster's health problems and what to do about them", false)
+	cmd.AddCommand(show("detail", "Explain each problem and the next steps", true), healthMuteCommand(a), healthUnmuteCommand(a))
 	return cmd
 }
 
 func healthMuteCommand(a *app.App) *cobra.Command {
 	var sticky bool
-	cmd := cmdline.Verb("mute CODE [DURATION]", "Leave a problem out of the cluster's health, for a time such as 1h", cmdline.ArgRange(1, "CODE", "DURATION"), func(cmd *cobra.Command, args []string) error {
+	cmd := cmdline.Verb("mute CODE [DURATION]", "Mute a health check, optionally for a duration such as 1h", cmdline.ArgRange(1, "CODE", "DURATION"), func(cmd *cobra.Command, args []string) error {
 		if len(args) == 2 {
 			if _, err := units.ParseDuration(args[1]); err != nil {
 				return cmdline.Usagef(cmd, "DURATION %w", err)
@@ -36,15 +36,16 @@ func healthMuteCommand(a *app.App) *cobra.Command {
 		}
 		return a.RunChange(cmd, "health mute", app.Arguments{"code": args[0], "duration": cmdline.Optional(args, 1), "sticky": app.BoolArg(sticky)})
 	})
-	cmd.Long = "Leave a problem out of the cluster's health, such as OSD_DOWN during a repair. It is still listed, as muted. The mute ends when\n" +
-		"its time is over, when the problem gets worse (more OSDs are down), and when the problem has been over for 10 seconds."
-	cmd.Flags().BoolVar(&sticky, "sticky", false, "keep it muted when it gets worse or is over")
+	cmd.Long = `Exclude a check from the cluster's health status, such as OSD_DOWN during a repair. It is still
+listed, marked as muted. The mute ends when its duration expires, when the problem gets worse (for
+example, more OSDs go down), or when the problem has been resolved for 10 seconds.`
+	cmd.Flags().BoolVar(&sticky, "sticky", false, "keep it muted even if it gets worse or is resolved")
 	cmd.ValidArgs = status.Codes
 	return cmd
 }
 
 func healthUnmuteCommand(a *app.App) *cobra.Command {
-	cmd := cmdline.Verb("unmute CODE", "Let a muted problem count again", cmdline.ExactArgs("CODE"), func(cmd *cobra.Command, args []string) error {
+	cmd := cmdline.Verb("unmute CODE", "Unmute a health check", cmdline.ExactArgs("CODE"), func(cmd *cobra.Command, args []string) error {
 		return a.RunChange(cmd, "health unmute", app.Arguments{"code": args[0]})
 	})
 	cmd.ValidArgsFunction = app.CompleteFrom(a, "health", func(h *status.Health) []string {

@@ -17,13 +17,14 @@ import (
 )
 
 func heartbeatCommand(a *app.App) *cobra.Command {
-	matrix := app.AddWatch(cmdline.Verb("matrix", "Show which daemons reach each other, and how quickly", cmdline.ExactArgs(), app.RunQuery(a, "heartbeat matrix", nil, showHeartbeats)))
-	matrix.Long = `Show which daemons reach each other, and how quickly.
+	matrix := app.AddWatch(cmdline.Verb("matrix", "Show which daemons can reach each other, and the round-trip times", cmdline.ExactArgs(), app.RunQuery(a, "heartbeat matrix", nil, showHeartbeats)))
+	matrix.Long = `Show which daemons can reach each other, and the round-trip times.
 
-Each OSD pings the OSDs with which it shares PGs, and a few others. Monitors ping each other. The daemon of a row pings
-those of the columns. A cell has the round trip time, or the reason why there is no answer. If the last answer is older
-than two seconds, its age follows. A dot means that the pair does not ping.`
-	return cmdline.Group("heartbeat", "Show which daemons reach each other", matrix)
+Each OSD pings the OSDs with which it shares PGs, plus a few others, and monitors ping each other.
+The daemon in each row pings the daemons in the columns. A cell shows the round-trip time or the
+reason why there is no reply, followed by the age of the last reply if that is over two seconds. A
+dot means that the two do not ping each other.`
+	return cmdline.Group("heartbeat", "Show which daemons can reach each other", matrix)
 }
 
 // mostColumns is the largest number of OSDs whose matrix fits on a terminal. Larger clusters get one line per OSD.

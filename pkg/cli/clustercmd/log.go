@@ -22,7 +22,7 @@ func logCommand(a *app.App) *cobra.Command {
 	var last uint
 	var follow bool
 	var only logFilter
-	cmd := cmdline.Verb("log", "Print the cluster log: what happened, when, and what caused it", cmdline.ExactArgs(), func(cmd *cobra.Command, _ []string) error {
+	cmd := cmdline.Verb("log", "Print the cluster log: what happened, when and why", cmdline.ExactArgs(), func(cmd *cobra.Command, _ []string) error {
 		if err := only.check(); err != nil {
 			return cmdline.Usagef(cmd, "%w", err)
 		}
@@ -42,10 +42,10 @@ func logCommand(a *app.App) *cobra.Command {
 		}
 		return app.RunQuery(a, "log", func([]string) (app.Arguments, error) { return app.Arguments{"last": fmt.Sprint(last)}, nil }, showLog)(cmd, nil)
 	})
-	cmd.Flags().UintVar(&last, "last", 20, "`number` of lines, from the end")
-	cmd.Flags().BoolVarP(&follow, "follow", "f", false, "continue with new lines until interrupted")
-	cmd.Flags().StringVar(&only.level, "level", "", "only lines of at least this `LEVEL`: info, warn, error")
-	cmd.Flags().StringVar(&only.channel, "channel", "", "only lines of this `CHANNEL`: cluster, audit")
+	cmd.Flags().UintVar(&last, "last", 20, "`number` of most recent lines to show")
+	cmd.Flags().BoolVarP(&follow, "follow", "f", false, "keep printing new lines until interrupted")
+	cmd.Flags().StringVar(&only.level, "level", "", "show only lines at or above this `LEVEL`: info, warn, error")
+	cmd.Flags().StringVar(&only.channel, "channel", "", "show only lines from this `CHANNEL`: cluster, audit")
 	return cmd
 }
 

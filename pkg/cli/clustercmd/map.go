@@ -8,7 +8,7 @@ import (
 )
 
 func mapCommand(a *app.App) *cobra.Command {
-	return cmdline.Group("map", "Show the history of the osdmap: who changed what, and when",
+	return cmdline.Group("map", "Show the osdmap's history: who changed what, and when",
 		mapLogCommand(a),
 		mapDiffCommand(a),
 	)

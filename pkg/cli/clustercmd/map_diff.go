@@ -16,7 +16,7 @@ import (
 )
 
 func mapDiffCommand(a *app.App) *cobra.Command {
-	cmd := cmdline.Verb("diff EPOCH [EPOCH]", "Say what differs between the osdmaps of two epochs, or between one and the newest", cmdline.ArgRange(1, "EPOCH", "EPOCH"), func(cmd *cobra.Command, args []string) error {
+	cmd := cmdline.Verb("diff EPOCH [EPOCH]", "Compare the osdmaps of two epochs, or one epoch with the newest", cmdline.ArgRange(1, "EPOCH", "EPOCH"), func(cmd *cobra.Command, args []string) error {
 		var epochs [2]osdmap.Epoch // 0 means the newest
 		for i, arg := range args {
 			var err error
@@ -68,7 +68,7 @@ func (d *mapDiff) WriteText(w *bufio.Writer) {
 		fmt.Fprintln(w, render.OneLine(line))
 	}
 	if len(d.Changes) == 0 {
-		fmt.Fprintf(w, "nothing differs between the epochs %d and %d\n", d.From, d.To)
+		fmt.Fprintf(w, "no differences between epochs %d and %d\n", d.From, d.To)
 		return
 	}
 	m := d.Moves
@@ -76,12 +76,12 @@ func (d *mapDiff) WriteText(w *bufio.Writer) {
 		return // the maps have no pool in common
 	}
 	if m.Remapped == 0 {
-		fmt.Fprintf(w, "PGs: all %d keep their OSDs\n", m.PGs)
+		fmt.Fprintf(w, "PGs: 0 of %d remapped\n", m.PGs)
 		return
 	}
-	fmt.Fprintf(w, "PGs: %d of %d have other OSDs, %d copies move", m.Remapped, m.PGs, m.Copies)
+	fmt.Fprintf(w, "PGs: %d of %d remapped, %s moved", m.Remapped, m.PGs, render.CountOf(uint64(m.Copies), "copy", "copies"))
 	if m.Short.Before+m.Short.After > 0 {
-		fmt.Fprintf(w, "; %d lack OSDs (before: %d)", m.Short.After, m.Short.Before)
+		fmt.Fprintf(w, "; %d short of OSDs (before: %d)", m.Short.After, m.Short.Before)
 	}
 	w.WriteString("\n")
 }

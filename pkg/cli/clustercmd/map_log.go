@@ -19,15 +19,15 @@ import (
 
 func mapLogCommand(a *app.App) *cobra.Command {
 	var last uint32
-	cmd := cmdline.Verb("log", "List the newest epochs of the osdmap: when each began, who caused it, and what changed", cmdline.ExactArgs(), func(cmd *cobra.Command, _ []string) error {
+	cmd := cmdline.Verb("log", "List the most recent osdmap epochs with their time, author and changes", cmdline.ExactArgs(), func(cmd *cobra.Command, _ []string) error {
 		return a.PrintFromCluster(cmd, func(ctx context.Context, c app.Commander) (render.Result, error) {
 			return readMapLog(ctx, c, osdmap.Epoch(last))
 		})
 	})
-	cmd.Long = cmd.Short + ".\n\nWHAT is from the cluster log. Epochs without a line there have no cause of their own, such as a changed pg_temp;\n" +
-		"then WHAT is the difference from the epoch before."
+	cmd.Long = cmd.Short + ".\n\nWHAT comes from the cluster log. For an epoch without a log entry, such as a pg_temp change,\n" +
+		"it shows the difference from the previous epoch."
 	cmd.Example = "  zeph map log --last 100\n  zeph map diff 41 42\n  zeph osd dump 41"
-	cmd.Flags().Uint32Var(&last, "last", 20, "`number` of epochs, from the end")
+	cmd.Flags().Uint32Var(&last, "last", 20, "`number` of most recent epochs to show")
 	return app.AddWatch(cmd)
 }
 
@@ -111,7 +111,7 @@ func (l *mapLog) addLines(ctx context.Context, c app.Commander) error {
 
 func (l *mapLog) WriteText(w *bufio.Writer) {
 	if l.Oldest > 0 {
-		fmt.Fprintf(w, "the monitors no longer have what changed before epoch %d\n", l.Oldest)
+		fmt.Fprintf(w, "the monitors have trimmed the changes before epoch %d\n", l.Oldest)
 	}
 	t := render.Columns("EPOCH", "TIME<", "WHO<", "WHAT<")
 	for _, e := range l.Epochs {

@@ -23,21 +23,22 @@ func monCommand(a *app.App) *cobra.Command {
 		}
 		return a.RunChange(cmd, "mon add", app.Arguments{"name": args[0], "control": args[1], "bulk": add.bulk, "hints": add.hints, "store": add.store})
 	})
-	join.Long = "Add a monitor, whose data folder zeph-mon mkfs --join has made. CONTROL is its address for control messages, such as\ntcp://10.0.0.4:7100."
-	join.Flags().StringVar(&add.store, "store", "", "`UUID` of its store, which zeph-mon mkfs prints")
+	join.Long = `Add a monitor whose data directory was created with zeph-mon mkfs --join. CONTROL is its address for
+control messages, such as tcp://10.0.0.4:7100.`
+	join.Flags().StringVar(&add.store, "store", "", "`UUID` of its store, as printed by zeph-mon mkfs")
 	join.Flags().StringVar(&add.bulk, "bulk", "", "its `ADDRESS` for large messages, such as snapshots")
 	join.Flags().StringVar(&add.hints, "hints", "", "its `ADDRESS` for hints, which announce new osdmaps")
 	remove := cmdline.AddYes(cmdline.Verb("rm MON --yes", "Remove a monitor", cmdline.ExactArgs("MON"), func(cmd *cobra.Command, args []string) error {
-		if err := cmdline.RequireYes(cmd, yes, "mon.%s would be removed for good, and the others would need a majority without it", cmdline.MonID(args[0])); err != nil {
+		if err := cmdline.RequireYes(cmd, yes, "mon.%s would be removed permanently, and the others would have to form a majority without it", cmdline.MonID(args[0])); err != nil {
 			return err
 		}
 		return a.RunChange(cmd, "mon rm", app.Arguments{"name": cmdline.MonID(args[0]), "yes": "true", "force": app.BoolArg(force)})
 	}), &yes)
-	remove.Flags().BoolVar(&force, "force", false, "remove it even if too few of the others respond, or if OSDs do not know their addresses yet")
-	transfer := cmdline.Verb("transfer [MON]", "Hand the leadership over to MON, or to any other monitor", cmdline.ArgRange(0, "MON"), func(cmd *cobra.Command, args []string) error {
+	remove.Flags().BoolVar(&force, "force", false, "remove it even if too few other monitors respond, or if OSDs do not know their addresses yet")
+	transfer := cmdline.Verb("transfer [MON]", "Transfer leadership to MON, or to any other monitor", cmdline.ArgRange(0, "MON"), func(cmd *cobra.Command, args []string) error {
 		return a.RunChange(cmd, "mon transfer", app.Arguments{"name": cmdline.MonID(cmdline.Optional(args, 0))})
 	})
-	ok := cmdline.Verb("ok-to-stop MON", "Check whether the other monitors keep a majority if a monitor stops", cmdline.ExactArgs("MON"), func(cmd *cobra.Command, args []string) error {
+	ok := cmdline.Verb("ok-to-stop MON", "Check whether the other monitors would keep a quorum if a monitor stopped", cmdline.ExactArgs("MON"), func(cmd *cobra.Command, args []string) error {
 		answer := &status.MonOkToStop{}
 		return yesOrNo(a, cmd, "mon ok-to-stop", app.Arguments{"name": cmdline.MonID(args[0])}, answer, func(w *bufio.Writer) bool {
 			if answer.OK {

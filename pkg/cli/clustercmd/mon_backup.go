@@ -18,7 +18,7 @@ import (
 )
 
 func monBackupCommand(a *app.App) *cobra.Command {
-	cmd := cmdline.Verb("backup FILE|-", "Write what the monitors know, with all keys, into a file that can restore them", cmdline.ExactArgs("FILE"), func(cmd *cobra.Command, args []string) error {
+	cmd := cmdline.Verb("backup FILE|-", "Back up the monitors' state, including all keys, to a file", cmdline.ExactArgs("FILE"), func(cmd *cobra.Command, args []string) error {
 		return a.WithCluster(cmd, func(ctx context.Context, c app.Commander) error {
 			raw, _, err := c.MonCommand(ctx, "mon backup", nil)
 			if errors.Is(err, wire.NoAccess) {
@@ -40,13 +40,16 @@ func monBackupCommand(a *app.App) *cobra.Command {
 			}
 			return a.PrintSummary(app.Summary{
 				JSON: map[string]any{"file": args[0], "fsid": b.FSID, "epoch": b.Epoch, "time": render.Stamp(time.UnixMilli(int64(b.TimeMS))), "bytes": len(raw) + 1},
-				Line: fmt.Sprintf("%s  %s, maps up to epoch %d; it contains keys, so only its owner may read it", client.QuoteName(args[0]), render.Size(uint64(len(raw)+1)), b.Epoch),
+				Line: fmt.Sprintf("%s  %s, maps up to epoch %d; it contains keys, so it is readable only by its owner", client.QuoteName(args[0]), render.Size(uint64(len(raw)+1)), b.Epoch),
 			})
 		})
 	})
-	cmd.Long = "Write a consistent copy of what the monitors have agreed on into a file: maps, pools, settings, clients with their keys and\n" +
-		"caps, and the cluster log. If all monitors are lost, zeph-mon recover --backup FILE restores one of them. The file contains\n" +
-		"keys, so it gets the mode 0600, and only clients with the mon caps \"allow *\" can make one. Objects are not in it.\n" +
-		"Also keep the cluster file, and zeph.mon.keyring, which has the key of the monitors themselves."
+	cmd.Long = `Write a consistent snapshot of the monitors' state to a file: maps, pools, settings, clients with
+their keys and caps, and the cluster log. Objects are not included. If all monitors are lost,
+"zeph-mon recover --backup FILE" restores one of them.
+
+The file contains keys, so it is created with mode 0600, and only clients with the mon caps
+"allow *" can take a backup. Also keep the cluster file and zeph.mon.keyring, which holds the
+monitors' own key.`
 	return cmd
 }

@@ -15,7 +15,7 @@ import (
 )
 
 func osdCommand(a *app.App) *cobra.Command {
-	return cmdline.Group("osd", "Show, change and remove OSDs",
+	return cmdline.Group("osd", "Inspect, change and remove OSDs",
 		osdTreeCommand(a),
 		osdDFCommand(a),
 		app.AddWatch(cmdline.Verb("ls", "List the OSDs", cmdline.ExactArgs(), app.RunQuery(a, "osd ls", nil, showOSDList))),
@@ -23,19 +23,19 @@ func osdCommand(a *app.App) *cobra.Command {
 		osdOpsCommand(a),
 		osdConfigCommand(a),
 		osdDumpCommand(a),
-		osdMoveCommand(a, "out", "Mark OSDs out: their data moves to others"),
-		osdMoveCommand(a, "in", "Mark OSDs in, so that they get data again"),
-		osdChangeCommand(a, "down", "Mark OSDs down; an OSD that runs comes up again by itself"),
+		osdMoveCommand(a, "out", "Mark OSDs out, moving their data to other OSDs"),
+		osdMoveCommand(a, "in", "Mark OSDs in, so that they receive data again"),
+		osdChangeCommand(a, "down", "Mark OSDs down; a running OSD comes back up automatically"),
 		osdReweightCommand(a),
 		osdAffinityCommand(a),
-		osdMoveCommand(a, "drain", "Move all data off OSDs: their CRUSH weight becomes 0"),
+		osdMoveCommand(a, "drain", "Move all data off OSDs by setting their CRUSH weight to 0"),
 		osdNewCommand(a),
-		osdHarmfulCommand(a, "purge", "Remove OSDs from the cluster for good", "this would remove %s for good, with id, and with all data that no other OSD has"),
-		osdHarmfulCommand(a, "destroy", "Declare the data of OSDs destroyed, and keep their ids for new stores", "the data of %s would be lost for good"),
-		osdHarmfulCommand(a, "lost", "Declare the data of OSDs lost, so that PGs continue without it",
-			"PGs would continue without the data of %s, and acknowledged writes that no other OSD has would be lost for good"),
-		osdCheckCommand(a, "ok-to-stop", "Check whether all PGs keep serving if OSDs stop", showOkToStop),
-		osdCheckCommand(a, "safe-to-destroy", "Check whether the data of OSDs is no longer needed", showSafeToDestroy),
+		osdHarmfulCommand(a, "purge", "Remove OSDs from the cluster permanently", "this would permanently remove %s, along with any data that no other OSD has"),
+		osdHarmfulCommand(a, "destroy", "Mark OSDs as destroyed, keeping their ids for new stores", "the data of %s would be lost permanently"),
+		osdHarmfulCommand(a, "lost", "Declare the data on OSDs lost, so that PGs continue without it",
+			"PGs would continue without the data of %s, and acknowledged writes that no other OSD has would be lost permanently"),
+		osdCheckCommand(a, "ok-to-stop", "Check whether all PGs would keep serving if OSDs stopped", showOkToStop),
+		osdCheckCommand(a, "safe-to-destroy", "Check whether the data on OSDs is no longer needed", showSafeToDestroy),
 	)
 }
 
@@ -85,17 +85,17 @@ func osdHarmfulCommand(a *app.App, name, short, harm string) *cobra.Command {
 	})
 	cmd.ValidArgsFunction = a.CompleteOSDs
 	if name != "lost" {
-		cmd.Flags().BoolVar(&force, "force", false, "do it even if their data is still needed, or if that is unknown")
+		cmd.Flags().BoolVar(&force, "force", false, "proceed even if their data is still needed, or if that is unknown")
 	}
 	return cmdline.AddYes(cmd, &yes)
 }
 
 func osdReweightCommand(a *app.App) *cobra.Command {
-	return osdFactorCommand(a, "reweight", "WEIGHT", "Give an OSD only a part of its share of the data: 0 is out, 1 is in", whatif.WordsEdit)
+	return osdFactorCommand(a, "reweight", "WEIGHT", "Reduce an OSD's share of the data, from 1 (in) to 0 (out)", whatif.WordsEdit)
 }
 
 func osdAffinityCommand(a *app.App) *cobra.Command {
-	return osdFactorCommand(a, "primary-affinity", "AFFINITY", "Make an OSD the primary of fewer PGs: 1 is normal; with 0, it is a primary only if no other OSD can be", nil)
+	return osdFactorCommand(a, "primary-affinity", "AFFINITY", "Make an OSD the primary for fewer PGs, from 1 (normal) to 0 (only as a last resort)", nil)
 }
 
 // osdFactorCommand returns a command that sets one of an OSD's factors, from 0 to 1. edit describes the resulting data
@@ -124,7 +124,7 @@ func osdFactorCommand(a *app.App, name, what, short string, edit func(words ...s
 
 func osdNewCommand(a *app.App) *cobra.Command {
 	var store string
-	cmd := cmdline.Verb("new [OSD]", "Reserve an id for a future OSD, and print it", cmdline.ArgRange(0, "OSD"), func(cmd *cobra.Command, args []string) error {
+	cmd := cmdline.Verb("new [OSD]", "Reserve an id for a new OSD and print it", cmdline.ArgRange(0, "OSD"), func(cmd *cobra.Command, args []string) error {
 		asked := app.Arguments{"store": store}
 		if len(args) == 1 {
 			id, err := cmdline.OSDNumber(args[0])
@@ -138,7 +138,7 @@ func osdNewCommand(a *app.App) *cobra.Command {
 		}
 		return app.RunQuery(a, "osd new", func([]string) (app.Arguments, error) { return asked, nil }, showOSDNew)(cmd, nil)
 	})
-	cmd.Flags().StringVar(&store, "store", "", "if an OSD has booted with the store of this `UUID`, print its id instead")
+	cmd.Flags().StringVar(&store, "store", "", "if an OSD has already booted with this store `UUID`, print its id instead")
 	return cmd
 }
 
@@ -162,7 +162,7 @@ func questionOSD(ctx context.Context, c app.Commander, id osdmap.OSDID, question
 		return nil, err
 	}
 	if m.Exists(id) && !m.IsUp(id) {
-		return nil, cmdline.WithAdvice(fmt.Errorf("%s: %v is down, so it cannot answer", question, id), "find out why: zeph health detail")
+		return nil, cmdline.WithAdvice(fmt.Errorf("%s: %v is down, so it cannot reply", question, id), "find out why: zeph health detail")
 	}
 	return c.OSDCommand(ctx, id, question)
 }

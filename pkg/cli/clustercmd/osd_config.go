@@ -22,7 +22,7 @@ import (
 // osdConfigCommand returns the command that asks an OSD for its effective settings and compares them with the monitors'
 // values.
 func osdConfigCommand(a *app.App) *cobra.Command {
-	show := cmdline.Verb("show OSD", "Show the settings that a running OSD uses, and where each value comes from", cmdline.ExactArgs("OSD"), func(cmd *cobra.Command, args []string) error {
+	show := cmdline.Verb("show OSD", "Show a running OSD's effective settings and where each value comes from", cmdline.ExactArgs("OSD"), func(cmd *cobra.Command, args []string) error {
 		id, err := cmdline.OSDNumber(args[0])
 		if err != nil {
 			return cmdline.Usagef(cmd, "%w", err)
@@ -47,10 +47,12 @@ func osdConfigCommand(a *app.App) *cobra.Command {
 			return newOSDConfig(osdmap.OSDID(n), &shown, &wanted), nil
 		})
 	})
-	show.Long = show.Short + ".\n\n" +
-		"The first part has the settings that the monitors can change while the OSD runs (zeph config set). SET FOR shows for whom the\n" +
-		"value was set. If the OSD uses another value than the monitors have for it, MONITORS shows theirs: it gets them within\n" +
-		"some seconds. The second part has the settings with which the process was started. To change those, restart it."
+	show.Long = show.Short + `.
+
+The first part lists the settings that can be changed at runtime with zeph config set. SET FOR shows
+the scope at which each value was set. If the OSD's value differs from the monitors', MONITORS shows
+theirs, which the OSD picks up within a few seconds. The second part lists the settings that the
+process was started with; changing those requires a restart.`
 	show.ValidArgsFunction = a.CompleteOSDs
 	return cmdline.Group("config", "Show the settings of a running OSD", app.AddWatch(show))
 }

@@ -17,7 +17,7 @@ import (
 
 func osdDumpCommand(a *app.App) *cobra.Command {
 	var form string
-	cmd := cmdline.Verb("dump [EPOCH]", "Print the osdmap, or that of an earlier epoch", cmdline.ArgRange(0, "EPOCH"), func(cmd *cobra.Command, args []string) error {
+	cmd := cmdline.Verb("dump [EPOCH]", "Print the current osdmap, or an earlier epoch", cmdline.ArgRange(0, "EPOCH"), func(cmd *cobra.Command, args []string) error {
 		var epoch osdmap.Epoch
 		if len(args) > 0 {
 			var err error
@@ -41,13 +41,13 @@ func osdDumpCommand(a *app.App) *cobra.Command {
 		case "ceph":
 			return cephDump(a, cmd, epoch)
 		}
-		return cmdline.WithAdvice(cmdline.Usagef(cmd, "--format %s: expected ceph", form), "the other forms: -o json, -o yaml")
+		return cmdline.WithAdvice(cmdline.Usagef(cmd, "--format %s: expected ceph", form), "other formats: -o json, -o yaml")
 	})
 	cmd.Long = cmd.Short + `.
 
-With --format ceph it has the form of "ceph osd dump -f json", for scripts that were made for Ceph.`
+With --format ceph, the output matches "ceph osd dump -f json", for scripts written for Ceph.`
 	cmd.Example = "  zeph osd dump 41\n  zeph osd dump --format ceph > osdmap.json"
-	cmd.Flags().StringVar(&form, "format", "", "`FORM`: ceph: the JSON that Ceph prints")
+	cmd.Flags().StringVar(&form, "format", "", "output `FORMAT`; ceph prints Ceph's JSON")
 	return cmd
 }
 

@@ -18,7 +18,7 @@ import (
 
 // osdOpsCommand returns the command that lists an OSD's in-flight requests.
 func osdOpsCommand(a *app.App) *cobra.Command {
-	cmd := cmdline.Verb("ops OSD", "List the operations that an OSD is carrying out, and what each waits for", cmdline.ExactArgs("OSD"), func(cmd *cobra.Command, args []string) error {
+	cmd := cmdline.Verb("ops OSD", "List an OSD's in-flight operations and what each is waiting for", cmdline.ExactArgs("OSD"), func(cmd *cobra.Command, args []string) error {
 		id, err := cmdline.OSDNumber(args[0])
 		if err != nil {
 			return cmdline.Usagef(cmd, "%w", err)
@@ -32,10 +32,10 @@ func osdOpsCommand(a *app.App) *cobra.Command {
 			return app.NewAnswer(raw, showOSDOps, new(osd.InProgress))
 		})
 	})
-	cmd.Long = `List the operations that an OSD is carrying out, the oldest first, and what each waits for.
+	cmd.Long = `List an OSD's in-flight operations, oldest first, and what each is waiting for.
 
-A sub-write is a copy of a write, which the primary of the PG has sent. So if operations on one OSD wait for another one,
-the list of that one shows what it does with them.`
+A sub-write is a write that a PG's primary has forwarded to a replica. If operations on one OSD are
+waiting for another, list that OSD's operations to see what it is doing with them.`
 	cmd.ValidArgsFunction = a.CompleteOSDs
 	return app.AddWatch(cmd)
 }
@@ -57,6 +57,6 @@ func showOSDOps(w *bufio.Writer, p *osd.InProgress) {
 	}
 	t.Write(w)
 	if more := p.All - len(p.Requests); more > 0 {
-		fmt.Fprintf(w, "… and %s newer ones\n", render.Count(uint64(more)))
+		fmt.Fprintf(w, "… and %s newer\n", render.Count(uint64(more)))
 	}
 }

@@ -19,7 +19,7 @@ import (
 
 // osdStatsCommand returns the command that fetches statistics directly from an OSD rather than from the monitors.
 func osdStatsCommand(a *app.App) *cobra.Command {
-	cmd := cmdline.Verb("stats OSD", "Show what an OSD does: operations and how long they take, queue of its store, time of its syncs", cmdline.ExactArgs("OSD"), func(cmd *cobra.Command, args []string) error {
+	cmd := cmdline.Verb("stats OSD", "Show an OSD's statistics: operations, latencies, store queue and sync times", cmdline.ExactArgs("OSD"), func(cmd *cobra.Command, args []string) error {
 		id, err := cmdline.OSDNumber(args[0])
 		if err != nil {
 			return cmdline.Usagef(cmd, "%w", err)
@@ -39,26 +39,29 @@ func osdStatsCommand(a *app.App) *cobra.Command {
 
 func showOSDStats(w *bufio.Writer, n *osd.Numbers) {
 	fmt.Fprintf(w, "%v  %s   epoch %d   pgs %d, primary of %d\n", n.OSD, render.Plain(n.Phase), n.Epoch, n.PGs, n.Leads)
-	fmt.Fprintf(w, "ops    %s in progress (%s), %d slow; since the start %s done, %s refused\n",
+	fmt.Fprintf(w, "ops    %s in progress (%s), %d slow; since the start %s done, %s rejected\n",
 		render.Count(n.Ops), render.Size(n.Bytes), n.Slow, render.Count(n.Done), render.Count(n.Refused))
 	if n.Served != nil { // older releases do not send these statistics
 		showServed(w, n.Served)
 	}
-	fmt.Fprintf(w, "disk   %s of %s used, %d reads found damage\n", render.Size(n.Used), render.Size(n.Size), n.Damaged)
+	fmt.Fprintf(w, "disk   %s of %s used, %s found corruption\n", render.Size(n.Used), render.Size(n.Size),
+		render.Plural(int(n.Damaged), "read"))
 	showPeers(w, n.Peers)
 	s := n.Store
 	if s.Batches == 0 { // older releases do not send these statistics
 		return
 	}
 	ms := func(us uint64) string { return fmt.Sprintf("%.1f ms", float64(us)/1000) }
-	fmt.Fprintf(w, "store  %d transactions queued (%s); since the start %s in %s batches, %.1f in each\n",
-		s.Queued, render.Size(s.QueuedBytes), render.Count(n.Txns), render.Count(s.Batches), float64(n.Txns)/float64(s.Batches))
+	fmt.Fprintf(w, "store  %s queued (%s); since the start %s in %s, %.1f in each\n",
+		render.Plural(s.Queued, "transaction"), render.Size(s.QueuedBytes), render.Count(n.Txns),
+		render.CountOf(s.Batches, "batch", "batches"), float64(n.Txns)/float64(s.Batches))
 	fmt.Fprintf(w, "sync   %s on average, %s at most\n", ms(s.SyncMeanUS), ms(s.SyncLongestUS))
 	running := "none is running"
 	if s.Checkpointing {
 		running = "one is running"
 	}
-	fmt.Fprintf(w, "index  %d checkpoints, %s; %s in the journal\n", s.Checkpoints, running, render.Size(s.JournalBytes))
+	fmt.Fprintf(w, "index  %s, %s; %s in the journal\n", render.Plural(int(s.Checkpoints), "checkpoint"), running,
+		render.Size(s.JournalBytes))
 }
 
 // showPeers prints the OSD's heartbeat peers that are unhealthy or whose clocks drift.
@@ -75,10 +78,10 @@ func showPeers(w *bufio.Writer, peers []osd.PeerState) {
 			wrong = append(wrong, fmt.Sprintf("%v: %s", p.OSD, render.OneLine(p.Unwell)))
 		}
 		if p.Drift != 0 {
-			wrong = append(wrong, fmt.Sprintf("the clock of %v runs %.2f %% %s", p.OSD, math.Abs(float64(p.Drift))/1e4, map[bool]string{true: "faster", false: "slower"}[p.Drift > 0]))
+			wrong = append(wrong, fmt.Sprintf("%v's clock runs %.2f %% %s", p.OSD, math.Abs(float64(p.Drift))/1e4, map[bool]string{true: "faster", false: "slower"}[p.Drift > 0]))
 		}
 	}
-	fmt.Fprintf(w, "peers  %d of %d OSDs answer its pings\n", well, len(peers))
+	fmt.Fprintf(w, "peers  %d of %s responding to its pings\n", well, render.Plural(len(peers), "OSD"))
 	for _, text := range wrong {
 		fmt.Fprintf(w, "       %s\n", text)
 	}

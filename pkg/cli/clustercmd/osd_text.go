@@ -126,9 +126,11 @@ func showOkToStop(a *app.App, cmd *cobra.Command, args app.Arguments) error {
 		case answer.Unknown != "":
 			fmt.Fprintf(w, "unknown: %s\n", render.OneLine(answer.Unknown))
 		case answer.OK:
-			fmt.Fprintf(w, "yes: %s may stop; %d of %d PGs would continue with fewer copies\n", osdsText(answer.OSDs), answer.Degraded, answer.PGs)
+			fmt.Fprintf(w, "yes: %s may stop; %d of %s would continue with fewer copies\n",
+				osdsText(answer.OSDs), answer.Degraded, render.Plural(answer.PGs, "PG"))
 		default:
-			fmt.Fprintf(w, "no: %d of %d PGs would stop serving without %s\n", len(answer.Bad), answer.PGs, osdsText(answer.OSDs))
+			fmt.Fprintf(w, "no: %d of %s would stop serving without %s\n",
+				len(answer.Bad), render.Plural(answer.PGs, "PG"), osdsText(answer.OSDs))
 		}
 		printRisks(w, answer.Bad)
 		return answer.OK
@@ -144,7 +146,7 @@ func showSafeToDestroy(a *app.App, cmd *cobra.Command, args app.Arguments) error
 		case answer.Safe:
 			fmt.Fprintf(w, "yes: nothing depends on the data of %s\n", osdsText(answer.OSDs))
 		default:
-			fmt.Fprintf(w, "no: %d PGs may need the data of %s\n", len(answer.Bad), osdsText(answer.OSDs))
+			fmt.Fprintf(w, "no: %s may need the data of %s\n", render.Plural(len(answer.Bad), "PG"), osdsText(answer.OSDs))
 		}
 		printRisks(w, answer.Bad)
 		return answer.Safe

@@ -21,7 +21,7 @@ var osdStates = []string{"up", "down", "in", "out", "destroyed"}
 func osdTreeCommand(a *app.App) *cobra.Command {
 	var states []string
 	var from string
-	cmd := cmdline.Verb("tree", "Show the hierarchy with the state of its OSDs", cmdline.ExactArgs(), func(cmd *cobra.Command, _ []string) error {
+	cmd := cmdline.Verb("tree", "Show the CRUSH hierarchy with the state of each OSD", cmdline.ExactArgs(), func(cmd *cobra.Command, _ []string) error {
 		return a.PrintFromCluster(cmd, func(ctx context.Context, c app.Commander) (render.Result, error) {
 			if len(states) == 0 && from == "" {
 				raw, _, err := c.MonCommand(ctx, "osd tree", nil)
@@ -38,7 +38,7 @@ func osdTreeCommand(a *app.App) *cobra.Command {
 		})
 	})
 	cmd.Flags().StringSliceVar(&states, "state", nil, "show only OSDs in all of these `STATES`: up, down, in, out, destroyed")
-	cmd.Flags().StringVar(&from, "from", "", "show only this `BUCKET` and what is below it")
+	cmd.Flags().StringVar(&from, "from", "", "show only this `BUCKET` and its descendants")
 	return app.AddWatch(cmd)
 }
 

@@ -19,15 +19,15 @@ import (
 )
 
 func pgCommand(a *app.App) *cobra.Command {
-	return cmdline.Group("pg", "Show, scrub and repair placement groups",
+	return cmdline.Group("pg", "Inspect, scrub and repair placement groups",
 		pgListCommand(a),
-		app.AddWatch(cmdline.Verb("dump", "List all PGs with all their statistics", cmdline.ExactArgs(), app.RunQuery(a, "pg dump", nil, showPGDump))),
+		app.AddWatch(cmdline.Verb("dump", "List all PGs with full statistics", cmdline.ExactArgs(), app.RunQuery(a, "pg dump", nil, showPGDump))),
 		pgMapCommand(a),
-		app.AddWatch(primaryCommand(a, "query", "Show the state of a PG, and why it is not healthy", parseAnswer(showQuery))),
-		primaryCommand(a, "scrub", "Compare the copies of a PG: versions, sizes, attributes", nil),
-		primaryCommand(a, "deep-scrub", "Compare the copies of a PG, and read every byte from the disks", nil),
-		primaryCommand(a, "repair", "Deep-scrub a PG, and replace damaged copies by valid ones", nil),
-		primaryCommand(a, "list-inconsistent", "List the objects whose copies differed in the last scrub", parseAnswer(showInconsistent)),
+		app.AddWatch(primaryCommand(a, "query", "Show a PG's state and, if it is unhealthy, why", parseAnswer(showQuery))),
+		primaryCommand(a, "scrub", "Compare the metadata of a PG's replicas: versions, sizes and attributes", nil),
+		primaryCommand(a, "deep-scrub", "Compare a PG's replicas, reading every byte from disk", nil),
+		primaryCommand(a, "repair", "Deep-scrub a PG and replace corrupt replicas with valid ones", nil),
+		primaryCommand(a, "list-inconsistent", "List the objects whose replicas differed in the last scrub", parseAnswer(showInconsistent)),
 		pgUnfoundCommand(a),
 	)
 }
@@ -53,7 +53,7 @@ func expandStates(list string) (string, error) {
 		if group := pgStateGroups[state]; group != "" {
 			states[i] = group
 		} else if slices.ContainsFunc(strings.Split(state, "+"), func(word string) bool { return !strings.Contains(pgStates, word) }) {
-			return "", fmt.Errorf("state %q: expected one such as active, degraded, down, inactive or unclean", state)
+			return "", fmt.Errorf("state %q: expected a PG state such as active, degraded, down, inactive or unclean", state)
 		}
 	}
 	return strings.Join(states, ","), nil
@@ -84,10 +84,10 @@ func pgListCommand(a *app.App) *cobra.Command {
 			return filteredAnswer(l, showPGs)
 		})
 	})
-	cmd.Flags().StringVar(&primary, "primary", "", "only PGs whose primary is this `OSD`")
-	cmd.Flags().StringVar(&pool, "pool", "", "only PGs of this `POOL`")
-	cmd.Flags().StringVar(&osd, "osd", "", "only PGs that this `OSD` has or should have")
-	cmd.Flags().StringVar(&state, "state", "", "only PGs with one of these `STATES`, such as peering,down")
+	cmd.Flags().StringVar(&primary, "primary", "", "show only PGs whose primary is this `OSD`")
+	cmd.Flags().StringVar(&pool, "pool", "", "show only PGs in this `POOL`")
+	cmd.Flags().StringVar(&osd, "osd", "", "show only PGs that this `OSD` holds or should hold")
+	cmd.Flags().StringVar(&state, "state", "", "show only PGs in one of these `STATES`, such as peering,down")
 	cmd.MarkFlagsMutuallyExclusive("osd", "primary")
 	_ = cmd.RegisterFlagCompletionFunc("pool", a.CompletePools)
 	_ = cmd.RegisterFlagCompletionFunc("osd", a.CompleteOSDs)
@@ -96,7 +96,7 @@ func pgListCommand(a *app.App) *cobra.Command {
 
 func pgMapCommand(a *app.App) *cobra.Command {
 	var namespace string
-	cmd := cmdline.Verb("map POOL/OBJECT", "Show where an object is, or would be", cmdline.ExactArgs("POOL/OBJECT"), func(cmd *cobra.Command, args []string) error {
+	cmd := cmdline.Verb("map POOL/OBJECT", "Show where an object is or would be stored", cmdline.ExactArgs("POOL/OBJECT"), func(cmd *cobra.Command, args []string) error {
 		pool, object, ok := strings.Cut(args[0], "/")
 		if !ok || pool == "" || object == "" {
 			return cmdline.Usagef(cmd, "%q: expected POOL/OBJECT, such as demo/a.bin", args[0])
@@ -157,13 +157,13 @@ func pgUnfoundCommand(a *app.App) *cobra.Command {
 		})
 		return cmdline.AddYes(cmd, &yes)
 	}
-	list := primaryCommand(a, "list", "List the unfound objects of a PG, which no reachable OSD has", parseAnswer(showUnfound))
+	list := primaryCommand(a, "list", "List a PG's unfound objects, which no reachable OSD has", parseAnswer(showUnfound))
 	list.RunE = func(cmd *cobra.Command, args []string) error {
 		return runPGCommand(a, cmd, "pg unfound list", args[0], nil, parseAnswer(showUnfound))
 	}
-	return cmdline.Group("unfound", "List objects that no reachable OSD has, and give them up",
+	return cmdline.Group("unfound", "List, revert or delete objects that no reachable OSD has",
 		list,
-		runOn("revert", "Return the unfound objects of a PG to the newest version that is left; newer writes are lost", "the unfound objects of pg %s would return to an older version, and newer acknowledged writes would be lost for good"),
-		runOn("delete", "Delete the unfound objects of a PG", "the unfound objects of pg %s would be lost for good"),
+		runOn("revert", "Revert a PG's unfound objects to the newest surviving version; newer writes are lost", "the unfound objects of pg %s would revert to an older version, and newer acknowledged writes would be lost permanently"),
+		runOn("delete", "Delete a PG's unfound objects", "the unfound objects of pg %s would be lost permanently"),
 	)
 }

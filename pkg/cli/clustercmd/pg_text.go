@@ -96,15 +96,15 @@ func showUnfound(w *bufio.Writer, u *status.Unfound) {
 	if u.More {
 		w.WriteString("… and more\n")
 	}
-	fmt.Fprintf(w, "OSDs that were asked: %s\n", osdsText(u.Asked))
+	fmt.Fprintf(w, "OSDs queried: %s\n", osdsText(u.Asked))
 	if len(u.ToAsk) > 0 {
-		fmt.Fprintf(w, "not asked, because they are down: %s\n", osdsText(u.ToAsk))
+		fmt.Fprintf(w, "not queried, because they are down: %s\n", osdsText(u.ToAsk))
 	}
 }
 
 func showInconsistent(w *bufio.Writer, inc *status.Inconsistent) {
 	if len(inc.Objects) == 0 {
-		fmt.Fprintf(w, "pg %s: the scrub of %s found no errors\n", render.Plain(inc.PG), render.Moment(inc.ScrubMS))
+		fmt.Fprintf(w, "pg %s: the scrub at %s found no errors\n", render.Plain(inc.PG), render.Moment(inc.ScrubMS))
 		return
 	}
 	t := render.Columns("OBJECT<", "VERSION<", "COPY<", "ERRORS<", "BYTES<")
@@ -127,5 +127,6 @@ func showInconsistent(w *bufio.Writer, inc *status.Inconsistent) {
 			fixable++
 		}
 	}
-	fmt.Fprintf(w, "%d of %d objects can be repaired from a valid copy: zeph pg repair %s\n", fixable, len(inc.Objects), render.Plain(inc.PG))
+	fmt.Fprintf(w, "%d of %s can be repaired from a valid copy: zeph pg repair %s\n",
+		fixable, render.Plural(len(inc.Objects), "object"), render.Plain(inc.PG))
 }

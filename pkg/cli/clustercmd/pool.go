@@ -37,8 +37,8 @@ func poolCreateCommand(a *app.App) *cobra.Command {
 			"name": given[0], "size": args.size, "min_size": args.minSize, "pg_num": args.pgNum, "rule": args.rule,
 		})
 	})
-	cmd.Flags().StringVar(&args.size, "size", "", "`number` of copies of each object (default 3)")
-	cmd.Flags().StringVar(&args.minSize, "min-size", "", "`number` of copies that a PG needs to serve clients (default size - size/2)")
+	cmd.Flags().StringVar(&args.size, "size", "", "`number` of replicas of each object (default 3)")
+	cmd.Flags().StringVar(&args.minSize, "min-size", "", "`number` of replicas that a PG needs to serve clients (default size - size/2)")
 	cmd.Flags().StringVar(&args.pgNum, "pg-num", "", "`number` of placement groups (default 32)")
 	cmd.Flags().StringVar(&args.rule, "rule", "", "name of the CRUSH `RULE` that places the objects (default replicated_rule)")
 	return cmd
@@ -47,7 +47,7 @@ func poolCreateCommand(a *app.App) *cobra.Command {
 // poolRemoveCommand requires the pool's name twice, which is hard to type by accident.
 func poolRemoveCommand(a *app.App) *cobra.Command {
 	var yes bool
-	cmd := cmdline.Verb("rm POOL POOL --yes", "Remove a pool and all its objects; type its name twice", cmdline.ArgRange(1, "POOL", "POOL"), func(cmd *cobra.Command, args []string) error {
+	cmd := cmdline.Verb("rm POOL POOL --yes", "Remove a pool and all of its objects; type its name twice", cmdline.ArgRange(1, "POOL", "POOL"), func(cmd *cobra.Command, args []string) error {
 		if len(args) == 1 || args[0] != args[1] {
 			return cmdline.WithAdvice(fmt.Errorf("pool rm: refused: pool %s and all its objects would be removed", render.Plain(args[0])),
 				"to confirm, type its name twice and add --yes: zeph pool rm %s %s --yes", args[0], args[0])
@@ -73,17 +73,17 @@ func poolSetCommand(a *app.App) *cobra.Command {
 			e.Staged = args[1] == "pg_num" || args[1] == "pgp_num"
 			return whatif.RunChange(a, cmd, "pool set", app.Arguments{"name": args[0], "key": args[1], "value": args[2], "yes": app.BoolArg(yes)}, e)
 		})
-	cmd.Long = `Change a property of a pool. NAME is one of these:
+	cmd.Long = `Change a property of a pool. NAME is one of:
 
-  size                 number of copies of each object
-  min_size             number of copies that a PG needs to serve clients
+  size                 number of replicas of each object
+  min_size             number of replicas that a PG needs to serve clients
   pg_num               number of PGs; it can only rise. The PGs split in steps, which zeph status shows
   pgp_num              number of PGs that CRUSH places separately; it follows pg_num unless you set it
   rule                 name of the CRUSH rule that places the objects
-  application          what the pool is used for, in any words
-  read_lease_interval  how long a primary may serve without a new permission of the other OSDs, such as 800ms
+  application          free-form label for what the pool is used for
+  read_lease_interval  how long a primary may serve without renewing its lease, such as 800ms
   nodelete, nosizechange, nopgchange, noscrub, nodeep-scrub
-                       flags, which are true or false
+                       flags; true or false
 
 The first change of pg_num or pgp_num opts the cluster into the feature pg_split, which excludes clients and daemons of
 releases 0.1 and 0.2: see zeph features.`
@@ -103,7 +103,7 @@ func poolGetCommand(a *app.App) *cobra.Command {
 
 func poolQuotaCommand(a *app.App) *cobra.Command {
 	var bytes, objects string
-	cmd := cmdline.Verb("quota POOL", "Limit the size of a pool; 0 removes a limit", cmdline.ExactArgs("POOL"), func(cmd *cobra.Command, args []string) error {
+	cmd := cmdline.Verb("quota POOL", "Set a pool's quota; 0 removes a limit", cmdline.ExactArgs("POOL"), func(cmd *cobra.Command, args []string) error {
 		quota := app.Arguments{"name": args[0], "objects": objects}
 		if bytes == "" && objects == "" {
 			return cmdline.WithAdvice(cmdline.Usagef(cmd, "a quota is missing"), "use --bytes, --objects or both")
@@ -117,21 +117,23 @@ func poolQuotaCommand(a *app.App) *cobra.Command {
 		}
 		return a.RunChange(cmd, "pool quota", quota)
 	})
-	cmd.Flags().StringVar(&bytes, "bytes", "", "largest total `SIZE` of all objects, such as 10G")
-	cmd.Flags().StringVar(&objects, "objects", "", "largest `number` of objects")
+	cmd.Flags().StringVar(&bytes, "bytes", "", "maximum total `SIZE` of all objects, such as 10G")
+	cmd.Flags().StringVar(&objects, "objects", "", "maximum `number` of objects")
 	cmd.ValidArgsFunction = a.CompletePools
 	return cmd
 }
 
 func poolRenameCommand(a *app.App) *cobra.Command {
 	var yes bool
-	cmd := cmdline.Verb("rename POOL NEW", "Give a pool another name", cmdline.ExactArgs("POOL", "NEW"), func(cmd *cobra.Command, args []string) error {
+	cmd := cmdline.Verb("rename POOL NEW", "Rename a pool", cmdline.ExactArgs("POOL", "NEW"), func(cmd *cobra.Command, args []string) error {
 		return a.RunChange(cmd, "pool rename", app.Arguments{"name": args[0], "to": args[1], "yes": app.BoolArg(yes)})
 	})
-	cmd.Long = "Give a pool another name. Programs that use the pool continue, because they know it by its id.\n" +
-		"Caps name pools, and do not follow. If clients would be locked out, the command is refused, and prints what to do first."
+	cmd.Long = `Rename a pool. Programs that are using it are not interrupted, because they refer to it by id.
+
+Caps refer to pools by name and are not updated. If the rename would lock clients out, the command
+fails and explains what to do first.`
 	cmd.ValidArgsFunction = a.CompletePools
-	cmd.Flags().BoolVar(&yes, "yes", false, "rename the pool even if clients can no longer use it")
+	cmd.Flags().BoolVar(&yes, "yes", false, "rename the pool even if that locks clients out")
 	return cmd
 }
 

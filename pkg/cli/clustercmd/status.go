@@ -87,12 +87,8 @@ func healthText(h *status.Health) string {
 			muted = append(muted, render.Plain(c.Code))
 		}
 	}
-	switch n := len(h.Checks) - len(muted); n {
-	case 0:
-	case 1:
-		notes = append(notes, "1 check")
-	default:
-		notes = append(notes, fmt.Sprintf("%d checks", n))
+	if n := len(h.Checks) - len(muted); n > 0 {
+		notes = append(notes, render.Plural(n, "check"))
 	}
 	if len(muted) > 0 {
 		notes = append(notes, "muted: "+strings.Join(muted, ", "))
@@ -143,7 +139,7 @@ func osdsCount(o *status.OSDCounts) string {
 		switch {
 		case !d.In:
 		case d.Waits != "":
-			going = append(going, fmt.Sprintf("%v runs and waits: %s", d.OSD, render.OneLine(d.Waits)))
+			going = append(going, fmt.Sprintf("%v is running but waiting: %s", d.OSD, render.OneLine(d.Waits)))
 		case d.OutSeconds >= 0:
 			going = append(going, fmt.Sprintf("%v goes out in %s", d.OSD, units.SecondsText(d.OutSeconds)))
 		case d.Held != "":
@@ -166,7 +162,8 @@ func statesText(states []status.StateCount) string {
 
 // movingText describes data movement: its cause, the amount left, the rate and the remaining time.
 func movingText(m *status.Moving) string {
-	text := fmt.Sprintf("%s: %s left of %s in %d PGs, %s/s", render.OneLine(m.Cause), render.Size(m.LeftBytes), render.Size(m.LeftBytes+m.DoneBytes), m.PGs, render.Size(m.Rate))
+	text := fmt.Sprintf("%s: %s left of %s in %s, %s/s", render.OneLine(m.Cause), render.Size(m.LeftBytes), render.Size(m.LeftBytes+m.DoneBytes),
+		render.Plural(m.PGs, "PG"), render.Size(m.Rate))
 	if m.ETASeconds >= 0 {
 		return text + ", done in " + units.SecondsText(m.ETASeconds)
 	}
@@ -175,7 +172,7 @@ func movingText(m *status.Moving) string {
 
 // newLeaderNote lists the OSDs that have not yet reported to a newly elected leader.
 func newLeaderNote(w *bufio.Writer, waiting []osdmap.OSDID) {
-	fmt.Fprintf(w, "  the leader is new, and waits for reports from: %s\n", osdsText(waiting))
+	fmt.Fprintf(w, "  the leader is new and is waiting for reports from: %s\n", osdsText(waiting))
 }
 
 func osdsText(ids []osdmap.OSDID) string {

@@ -24,7 +24,7 @@ import (
 
 func tapCommand(a *app.App) *cobra.Command {
 	f := &tapFlags{}
-	cmd := cmdline.Verb("tap DAEMON", "Print the messages that a daemon sends and receives, until interrupted", cmdline.ExactArgs("DAEMON"), func(cmd *cobra.Command, args []string) error {
+	cmd := cmdline.Verb("tap DAEMON", "Print the messages that a daemon sends and receives, as they happen", cmdline.ExactArgs("DAEMON"), func(cmd *cobra.Command, args []string) error {
 		t, err := f.parse(cmd, args[0])
 		if err != nil {
 			return err
@@ -42,15 +42,16 @@ func tapCommand(a *app.App) *cobra.Command {
 		}
 		return t.run(cmd.Context())
 	})
-	cmd.Long = "Print the messages that a daemon sends and receives, until interrupted: one line each, with time, peer, type, PG, object and size;\n" +
-		"for answers also the result, and the time since the request. The content of objects is not shown."
+	cmd.Long = `Print the messages that a daemon sends and receives, until interrupted. Each line shows the time,
+peer, type, PG, object and size; replies also show the result and the time since the request. Object
+contents are never shown.`
 	cmd.Example = "  zeph tap osd.3                            all messages of an OSD\n" +
 		"  zeph tap osd.3 --type write,sub-write     only these types\n" +
-		"  zeph tap osd.3 --object demo/cat.jpg      only those about an object\n" +
-		"  zeph tap mon.a --type command -o json     one JSON object for each message"
+		"  zeph tap osd.3 --object demo/cat.jpg      only messages about one object\n" +
+		"  zeph tap mon.a --type command -o json     one JSON object per message"
 	cmd.Flags().StringSliceVar(&f.types, "type", nil, "show only messages of this `TYPE`, such as write; may be repeated")
 	cmd.Flags().StringVar(&f.pg, "pg", "", "show only messages about this `PG`, such as 1.3")
-	cmd.Flags().StringVar(&f.object, "object", "", "show only messages about this object: `POOL/NAME`, or its name in any pool")
+	cmd.Flags().StringVar(&f.object, "object", "", "show only messages about this object: `POOL/NAME`, or just NAME for any pool")
 	// Fails only for an unknown flag.
 	_ = cmd.RegisterFlagCompletionFunc("type", cobra.FixedCompletions(tapTypes(), cobra.ShellCompDirectiveNoFileComp))
 	cmd.ValidArgsFunction = func(cmd *cobra.Command, args []string, begin string) ([]string, cobra.ShellCompDirective) {
@@ -92,7 +93,7 @@ func (f *tapFlags) parse(cmd *cobra.Command, daemon string) (*tap, error) {
 		if _, ok := wire.ParseType(name); ok {
 			continue
 		}
-		err := cmdline.Usagef(cmd, "--type %q: there is no such type of messages", name)
+		err := cmdline.Usagef(cmd, "--type %q: unknown message type", name)
 		if near := cmdline.Nearest(name, tapTypes()); near != "" {
 			return nil, cmdline.WithAdvice(err, "did you mean: --type %s", near)
 		}
@@ -209,7 +210,7 @@ func (t *tap) read(ctx context.Context) (*tapped, error) {
 		answer, err = t.cluster.MonCommand(ctx, messenger.TapCommand, t.asked)
 	}
 	if errors.Is(err, wire.Denied) && !errors.Is(err, wire.NoAccess) && strings.Contains(err.Error(), "command") {
-		err = cmdline.WithAdvice(err, "%s, or the monitor that was asked, runs an older release: update it", t.daemon)
+		err = cmdline.WithAdvice(err, "%s, or the monitor that was asked, is running an older release: upgrade it", t.daemon)
 	}
 	if err != nil {
 		return nil, err
@@ -220,7 +221,8 @@ func (t *tap) read(ctx context.Context) (*tapped, error) {
 	}
 	t.asked["from"] = fmt.Sprint(some.Next)
 	if some.Lost > 0 {
-		t.a.Warn("%d messages are missing here: %s sent and received them faster than they were read", some.Lost, t.daemon)
+		t.a.Warn("%s dropped: %s sent and received messages faster than they could be read",
+			render.Plural(int(some.Lost), "message"), t.daemon)
 		if len(some.Messages) > 0 {
 			some.Messages[0].Lost = some.Lost
 		}

@@ -29,7 +29,7 @@ type RunningVersions struct {
 }
 
 func versionsCommand(a *app.App) *cobra.Command {
-	return app.AddWatch(cmdline.Verb("versions", "Show which versions the daemons have, as during an update", cmdline.ExactArgs(), func(cmd *cobra.Command, _ []string) error {
+	return app.AddWatch(cmdline.Verb("versions", "Show which version each daemon is running, for example during an upgrade", cmdline.ExactArgs(), func(cmd *cobra.Command, _ []string) error {
 		return a.PrintFromCluster(cmd, func(ctx context.Context, c app.Commander) (render.Result, error) { return AskVersions(ctx, c) })
 	}))
 }
@@ -74,7 +74,7 @@ func AskVersions(ctx context.Context, c app.Commander) (*RunningVersions, error)
 func (all *RunningVersions) WriteText(w *bufio.Writer) {
 	t := render.Columns("VERSION<", "RUNNING", "DAEMONS<")
 	for _, v := range all.Versions {
-		t.Row(render.Plain(cmp.Or(v.Software, "not reported: an old release")), fmt.Sprint(len(v.Daemons)), render.Plain(someNames(v.Daemons)))
+		t.Row(render.Plain(cmp.Or(v.Software, "unknown (old release)")), fmt.Sprint(len(v.Daemons)), render.Plain(someNames(v.Daemons)))
 	}
 	t.Write(w)
 }

@@ -85,7 +85,7 @@ func MonID(name string) string { return strings.TrimPrefix(name, "mon.") }
 func ParseEpoch(s string) (osdmap.Epoch, error) {
 	n, err := strconv.ParseUint(strings.TrimPrefix(s, "e"), 10, 32)
 	if err != nil || n == 0 {
-		return 0, fmt.Errorf("EPOCH %q: expected the number of a map, such as 41", s)
+		return 0, fmt.Errorf("EPOCH %q: expected a map epoch, such as 41", s)
 	}
 	return osdmap.Epoch(n), nil
 }

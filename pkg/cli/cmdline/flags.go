@@ -21,7 +21,7 @@ func Require(cmd *cobra.Command, flags ...string) error {
 
 // AddYes adds the --yes flag to a destructive command.
 func AddYes(cmd *cobra.Command, yes *bool) *cobra.Command {
-	cmd.Flags().BoolVar(yes, "yes", false, "confirm that the command may destroy something")
+	cmd.Flags().BoolVar(yes, "yes", false, "confirm that the command may destroy data")
 	return cmd
 }
 

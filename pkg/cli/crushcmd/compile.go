@@ -21,8 +21,8 @@ var mapForms = []string{"text", "json", "cbor"}
 func crushCompileCommand(a *app.App) *cobra.Command {
 	cmd := convertCommand(a, "cbor")
 	cmd.Use = "compile MAP"
-	cmd.Short = "Convert a CRUSH map to Zeph's binary form, or to another form"
-	cmd.Long = "Read a CRUSH map in any form (- is stdin), check it, and write it in the form of --to."
+	cmd.Short = "Convert a CRUSH map to Zeph's binary format, or another format"
+	cmd.Long = "Read a CRUSH map in any format (- is stdin), validate it, and write it in the format given by --to."
 	cmd.Example = "  zeph crush compile map.txt --out map.zcrush\n" +
 		"  ceph osd crush dump | zeph crush compile - --out map.zcrush"
 	return cmd
@@ -31,9 +31,9 @@ func crushCompileCommand(a *app.App) *cobra.Command {
 func crushDecompileCommand(a *app.App) *cobra.Command {
 	cmd := convertCommand(a, "text")
 	cmd.Use = "decompile MAP"
-	cmd.Short = "Convert a CRUSH map to text, or to another form"
-	cmd.Long = "Read a CRUSH map in any form (- is stdin), check it, and write it in the form of --to.\n" +
-		"A warning names what the text form cannot express. JSON and the binary form contain everything."
+	cmd.Short = "Convert a CRUSH map to text, or another format"
+	cmd.Long = `Read a CRUSH map in any format (- is stdin), validate it, and write it in the format given by --to.
+Anything that the text format cannot express produces a warning; JSON and binary are lossless.`
 	cmd.Example = "  zeph crush decompile map.zcrush > map.txt\n" +
 		"  zeph crush decompile map.txt --to json"
 	return cmd
@@ -54,7 +54,7 @@ func convertCommand(a *app.App, form string) *cobra.Command {
 			return convert(a, args[0], form, out)
 		},
 	}
-	cmd.Flags().StringVar(&form, "to", form, "`FORM` to write: "+strings.Join(mapForms, ", "))
+	cmd.Flags().StringVar(&form, "to", form, "`FORMAT` to write: "+strings.Join(mapForms, ", "))
 	cmd.Flags().StringVar(&out, "out", "-", "`FILE` to write; - is stdout")
 	return cmd
 }
@@ -62,7 +62,7 @@ func convertCommand(a *app.App, form string) *cobra.Command {
 // checkMapForm checks the value of --to.
 func checkMapForm(cmd *cobra.Command, form string) error {
 	if !slices.Contains(mapForms, form) {
-		return cmdline.WithAdvice(cmdline.Usagef(cmd, "--to %s: unknown form", form), "expected one of: %s", strings.Join(mapForms, ", "))
+		return cmdline.WithAdvice(cmdline.Usagef(cmd, "--to %s: unknown format", form), "expected one of: %s", strings.Join(mapForms, ", "))
 	}
 	return nil
 }
@@ -82,7 +82,7 @@ func convert(a *app.App, in, form, out string) error {
 // writeMap writes a map to a file, or to stdout for "-".
 func writeMap(a *app.App, out, form string, src []byte) error {
 	if form == "cbor" && out == "-" && render.IsTerminal(a.Stdout) {
-		return cmdline.WithAdvice(errors.New("stdout: a terminal cannot show a binary map"), "use --out FILE, or --to text")
+		return cmdline.WithAdvice(errors.New("stdout: not writing a binary map to a terminal"), "use --out FILE, or --to text")
 	}
 	return a.WriteFile(out, src)
 }

@@ -14,7 +14,7 @@ import (
 
 func crushCommand(a *app.App) *cobra.Command {
 	setClass, removeClass := crushClassCommands(a)
-	return cmdline.Group("crush", "Show, try, convert and change CRUSH maps",
+	return cmdline.Group("crush", "Inspect, test, convert and change CRUSH maps",
 		crushTreeCommand(a),
 		crushCompileCommand(a),
 		crushDecompileCommand(a),
@@ -53,5 +53,5 @@ func findRule(m *crush.Map, rule string) (*crush.Rule, error) {
 	if len(all) == 0 {
 		return nil, cmdline.WithAdvice(err, "the map has no rules")
 	}
-	return nil, cmdline.WithAdvice(err, "rules of the map: %s", strings.Join(all, ", "))
+	return nil, cmdline.WithAdvice(err, "rules in the map: %s", strings.Join(all, ", "))
 }

@@ -20,7 +20,7 @@ import (
 
 func crushDumpCommand(a *app.App) *cobra.Command {
 	form, out := "json", "-"
-	cmd := cmdline.Verb("dump [EPOCH]", "Print the cluster's map in Ceph's JSON, or as text to edit", cmdline.ArgRange(0, "EPOCH"), func(cmd *cobra.Command, args []string) error {
+	cmd := cmdline.Verb("dump [EPOCH]", "Print the cluster's CRUSH map as Ceph's JSON, or as editable text", cmdline.ArgRange(0, "EPOCH"), func(cmd *cobra.Command, args []string) error {
 		if err := checkMapForm(cmd, form); err != nil {
 			return err
 		}
@@ -56,10 +56,13 @@ func crushDumpCommand(a *app.App) *cobra.Command {
 			return writeMap(a, out, form, src)
 		})
 	})
-	cmd.Long = cmd.Short + ".\n\nThe text is what crushtool -c reads. To change the map by hand, edit it, and install it with crush set.\n" +
-		"With EPOCH, it is the map of an earlier epoch of the osdmap, to return to it: zeph map log lists them."
+	cmd.Long = cmd.Short + `.
+
+The text format is the one that "crushtool -c" reads. To change the map by hand, edit the text and
+install it with "zeph crush set". With EPOCH, print the CRUSH map of an earlier osdmap epoch, for
+example to roll back to it; "zeph map log" lists the epochs.`
 	cmd.Example = "  zeph crush dump --to text --out map.txt\n  zeph crush set map.txt\n  zeph crush dump 41 --to text --out old.txt"
-	cmd.Flags().StringVar(&form, "to", form, "`FORM` to print: "+strings.Join(mapForms, ", "))
+	cmd.Flags().StringVar(&form, "to", form, "`FORMAT` to print: "+strings.Join(mapForms, ", "))
 	cmd.Flags().StringVar(&out, "out", out, "`FILE` to write; - is stdout")
 	return cmd
 }

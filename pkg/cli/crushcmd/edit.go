@@ -26,7 +26,7 @@ func itemCommand(a *app.App, cmd *cobra.Command) *cobra.Command {
 
 func crushAddCommand(a *app.App) *cobra.Command {
 	class := ""
-	cmd := itemCommand(a, cmdline.Verb("add ITEM WEIGHT TYPE=NAME...", "Add an OSD or a bucket to the cluster's map, or move it: crush add osd.3 1.0 host=h1 rack=r1",
+	cmd := itemCommand(a, cmdline.Verb("add ITEM WEIGHT TYPE=NAME...", "Add or move an OSD or a bucket, as in: crush add osd.3 1.0 host=h1 rack=r1",
 		cmdline.AtLeastOneArg("ITEM"), func(cmd *cobra.Command, args []string) error {
 			where, err := weightAndLocation(cmd, args)
 			if err != nil {
@@ -35,7 +35,7 @@ func crushAddCommand(a *app.App) *cobra.Command {
 			edit := whatif.WordsEdit(append([]string{"crush", "add"}, args...)...)
 			if class != "" {
 				if !strings.HasPrefix(args[0], "osd.") {
-					return cmdline.Usagef(cmd, "--class: %q is not an OSD, such as osd.3, and only OSDs have a class", args[0])
+					return cmdline.Usagef(cmd, "--class: %q is not an OSD such as osd.3, and only OSDs have a class", args[0])
 				}
 				edit = thenClass(edit, class, args[0])
 			}
@@ -63,7 +63,7 @@ func weightAndLocation(cmd *cobra.Command, args []string) (app.Arguments, error)
 // crushCreateOrMoveCommand chooses between "crush add" and "crush move" itself, so it works with monitors of any
 // release.
 func crushCreateOrMoveCommand(a *app.App) *cobra.Command {
-	return itemCommand(a, cmdline.Verb("create-or-move OSD WEIGHT TYPE=NAME...", "Add an OSD to the cluster's map with a weight; if it is there, move it and keep its weight",
+	return itemCommand(a, cmdline.Verb("create-or-move OSD WEIGHT TYPE=NAME...", "Add an OSD with the given weight or, if it exists, move it and keep its weight",
 		cmdline.AtLeastOneArg("OSD"), func(cmd *cobra.Command, args []string) error {
 			number, err := cmdline.OSDNumber(args[0])
 			if err != nil {
@@ -95,7 +95,7 @@ func crushCreateOrMoveCommand(a *app.App) *cobra.Command {
 }
 
 func crushMoveCommand(a *app.App) *cobra.Command {
-	return itemCommand(a, cmdline.Verb("move ITEM TYPE=NAME...", "Move an OSD or a bucket within the cluster's map", cmdline.AtLeastOneArg("ITEM"), func(cmd *cobra.Command, args []string) error {
+	return itemCommand(a, cmdline.Verb("move ITEM TYPE=NAME...", "Move an OSD or a bucket in the hierarchy", cmdline.AtLeastOneArg("ITEM"), func(cmd *cobra.Command, args []string) error {
 		if len(args) < 2 {
 			return cmdline.Usagef(cmd, "TYPE=NAME is missing")
 		}
@@ -108,7 +108,7 @@ func crushMoveCommand(a *app.App) *cobra.Command {
 }
 
 func crushWeightCommand(a *app.App) *cobra.Command {
-	return itemCommand(a, cmdline.Verb("weight OSD WEIGHT", "Change the weight of an OSD in the cluster's map (usually its size in TiB)", cmdline.ExactArgs("OSD", "WEIGHT"),
+	return itemCommand(a, cmdline.Verb("weight OSD WEIGHT", "Change an OSD's CRUSH weight (usually its size in TiB)", cmdline.ExactArgs("OSD", "WEIGHT"),
 		func(cmd *cobra.Command, args []string) error {
 			if err := crushWeight(args[1]); err != nil {
 				return cmdline.Usagef(cmd, "%w", err)
@@ -118,20 +118,20 @@ func crushWeightCommand(a *app.App) *cobra.Command {
 }
 
 func crushRemoveCommand(a *app.App) *cobra.Command {
-	return itemCommand(a, cmdline.Verb("rm ITEM", "Remove an OSD or an empty bucket from the cluster's map", cmdline.ExactArgs("ITEM"), func(cmd *cobra.Command, args []string) error {
+	return itemCommand(a, cmdline.Verb("rm ITEM", "Remove an OSD or an empty bucket from the hierarchy", cmdline.ExactArgs("ITEM"), func(cmd *cobra.Command, args []string) error {
 		return whatif.RunChange(a, cmd, "crush rm", app.Arguments{"name": args[0]}, whatif.WordsEdit("crush", "rm", args[0]))
 	}))
 }
 
 func crushRuleCommand(a *app.App) *cobra.Command {
 	var args struct{ root, kind, class string }
-	create := cmdline.Verb("create-replicated RULE", "Create a rule that puts each copy into a different bucket of a type", cmdline.ExactArgs("RULE"), func(cmd *cobra.Command, given []string) error {
+	create := cmdline.Verb("create-replicated RULE", "Create a rule that places each replica in a different failure domain", cmdline.ExactArgs("RULE"), func(cmd *cobra.Command, given []string) error {
 		return a.RunChange(cmd, "crush rule create-replicated", app.Arguments{"name": given[0], "root": args.root, "type": args.kind, "class": args.class})
 	})
 	create.Flags().StringVar(&args.root, "root", "default", "`NAME` of the bucket that contains the OSDs")
-	create.Flags().StringVar(&args.kind, "type", "host", "`TYPE` of the buckets, each of which gets at most one copy")
+	create.Flags().StringVar(&args.kind, "type", "host", "bucket `TYPE` of the failure domain; each bucket gets at most one replica")
 	create.Flags().StringVar(&args.class, "class", "", "use only OSDs of this device `CLASS`")
-	return cmdline.Group("rule", "Create, list and remove rules of the cluster's map",
+	return cmdline.Group("rule", "Create, list and remove CRUSH rules",
 		app.AddWatch(cmdline.Verb("ls", "List the rules", cmdline.ExactArgs(), app.RunQuery(a, "crush rule ls", nil, showRules))),
 		create,
 		cmdline.Verb("rm RULE", "Remove a rule that no pool uses", cmdline.ExactArgs("RULE"), func(cmd *cobra.Command, given []string) error {

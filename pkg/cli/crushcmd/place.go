@@ -31,7 +31,7 @@ func placePGsCommand(a *app.App) *cobra.Command {
 	var pool string
 	cmd := &cobra.Command{
 		Use:   "pgs",
-		Short: "Print the mapping of every placement group, as osdmaptool --test-map-pgs-dump-all does",
+		Short: "Print every placement group's mapping, like osdmaptool --test-map-pgs-dump-all",
 		Args:  cmdline.ExactArgs(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			m, err := mapinput.ReadMaps(a, cmd, &maps)
@@ -49,7 +49,7 @@ func placePGsCommand(a *app.App) *cobra.Command {
 		},
 	}
 	maps.Add(cmd)
-	cmd.Flags().StringVar(&pool, "pool", "", "only this `POOL`, by name or id")
+	cmd.Flags().StringVar(&pool, "pool", "", "show only this `POOL`, by name or id")
 	_ = cmd.RegisterFlagCompletionFunc("pool", mapinput.CompletePoolsOf(a, &maps))
 	return cmd
 }
@@ -138,7 +138,7 @@ func placeObjectCommand(a *app.App) *cobra.Command {
 	var pool, namespace, key string
 	cmd := &cobra.Command{
 		Use:   "object --pool POOL NAME...",
-		Short: "Print the mapping of objects, as \"ceph osd map\" does",
+		Short: "Print the mappings of objects, like \"ceph osd map\"",
 		Args:  cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, names []string) error {
 			if err := cmdline.Require(cmd, "pool"); err != nil {
@@ -166,8 +166,8 @@ func placeObjectCommand(a *app.App) *cobra.Command {
 }
 
 func addObjectFlags(cmd *cobra.Command, namespace, key *string) {
-	cmd.Flags().StringVar(namespace, "namespace", "", "`NAMESPACE` of the pool")
-	cmd.Flags().StringVar(key, "key", "", "use this `KEY` for the placement, instead of the object's name")
+	cmd.Flags().StringVar(namespace, "namespace", "", "`NAMESPACE` within the pool")
+	cmd.Flags().StringVar(key, "key", "", "place by this locator `KEY` instead of the object's name")
 }
 
 func placeObjects(a *app.App, m *osdmap.Map, pool *osdmap.Pool, names []string, namespace, key string) error {

@@ -21,7 +21,7 @@ func placeCompareCommand(a *app.App) *cobra.Command {
 	trial := placement.Trial{Copies: 3, Inputs: 20_000}
 	cmd := &cobra.Command{
 		Use:   "compare [-i MAP]",
-		Short: "Compare CRUSH with rendezvous hashing, jump hash, a hash ring and modulo, on the same devices",
+		Short: "Compare CRUSH with rendezvous, jump, ring and modulo hashing on the same devices",
 		Args:  cmdline.ExactArgs(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if trial.Copies < 1 || trial.Copies > 100 || trial.Inputs < 1 || trial.Inputs > 10_000_000 {
@@ -50,7 +50,7 @@ func placeCompareCommand(a *app.App) *cobra.Command {
 	}
 	mapinput.AddInputFlag(cmd, &path)
 	cmd.Flags().StringVar(&rule, "rule", "", "name or id of the `RULE` for CRUSH (default the first)")
-	cmd.Flags().IntVar(&trial.Copies, "num-rep", trial.Copies, "number of `COPIES` of each input")
+	cmd.Flags().IntVar(&trial.Copies, "num-rep", trial.Copies, "number of `REPLICAS` of each input")
 	cmd.Flags().Uint32Var(&trial.Inputs, "inputs", trial.Inputs, "`number` of inputs to place")
 	cmd.Flags().StringSliceVar(&trial.Only, "algos", nil, "compare only these `ALGORITHMS`, separated by commas")
 	return cmd
@@ -72,7 +72,8 @@ type comparisonResult struct {
 }
 
 func (r comparisonResult) WriteText(w *bufio.Writer) {
-	fmt.Fprintf(w, "%d inputs, %d copies each; CRUSH uses rule %s, the others have no failure domains\n\n", r.Inputs, r.Copies, r.Rule)
+	fmt.Fprintf(w, "%s, %s each; CRUSH uses rule %s, the others have no failure domains\n\n",
+		render.Plural(int(r.Inputs), "input"), render.CountOf(uint64(r.Copies), "copy", "copies"), r.Rule)
 	var t render.Table
 	t.Column("ALGORITHM", true)
 	for _, head := range []string{"SPREAD", "FULLEST", "DOMAIN SHARED", "ADD MOVES", "LEAST", "REMOVE MOVES", "LEAST"} {
@@ -93,5 +94,5 @@ func (r comparisonResult) WriteText(w *bufio.Writer) {
 		}
 	}
 	w.WriteString("\nspread: standard deviation of the devices' load, relative to their fair share; fullest: highest load, relative to the fair share\n")
-	w.WriteString("add: a device is added next to the first one; remove: the middle device is removed; both in copies that move, next to the least possible number\n")
+	w.WriteString("add: a device is added next to the first one; remove: the middle device is removed; both count the copies that move, followed by the minimum possible\n")
 }

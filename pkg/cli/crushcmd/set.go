@@ -23,7 +23,7 @@ const maxNewCrush = 700 << 10
 
 func crushSetCommand(a *app.App) *cobra.Command {
 	var yes bool
-	cmd := cmdline.Verb("set FILE --yes", "Replace the cluster's map by one in a file, and show before what moves", cmdline.ExactArgs("FILE"), func(cmd *cobra.Command, args []string) error {
+	cmd := cmdline.Verb("set FILE --yes", "Replace the cluster's CRUSH map with one from a file, after showing what will move", cmdline.ExactArgs("FILE"), func(cmd *cobra.Command, args []string) error {
 		n, err := readNewCrush(a, args[0])
 		if err != nil {
 			return err
@@ -36,8 +36,9 @@ func crushSetCommand(a *app.App) *cobra.Command {
 	})
 	cmd.Long = cmd.Short + `.
 
-FILE has any form of CRUSH map: text, JSON or binary; - is stdin. The command is refused if the cluster would lose an OSD with
-data or the rule of a pool, and if the cluster's map has changed since crush dump wrote the file.`
+FILE is a CRUSH map in text, JSON or binary format; - is stdin. The new map is rejected if it drops
+an OSD that holds data or a rule that a pool uses, or if the cluster's map has changed since
+"zeph crush dump" wrote the file.`
 	cmd.Example = "  zeph crush dump --to text --out map.txt\n  zeph crush set map.txt          show what would move\n  zeph crush set map.txt --yes"
 	return cmdline.AddYes(whatif.AddDryRun(cmd), &yes)
 }
@@ -67,7 +68,7 @@ func readNewCrush(a *app.App, path string) (*newCrush, error) {
 		return nil, localfile.Error(path, err)
 	}
 	if len(n.encoded) > maxNewCrush {
-		return nil, localfile.Error(path, fmt.Errorf("the map has %s in binary form, and a command at most %s", render.Size(uint64(len(n.encoded))), render.Size(maxNewCrush)))
+		return nil, localfile.Error(path, fmt.Errorf("the map is %s in binary format, but a command can carry at most %s", render.Size(uint64(len(n.encoded))), render.Size(maxNewCrush)))
 	}
 	return n, nil
 }
@@ -87,11 +88,11 @@ func setCrush(ctx context.Context, a *app.App, cmd *cobra.Command, c app.Command
 	}
 	now := m.Crush().Fingerprint()
 	if now == n.m.Fingerprint() {
-		return a.PrintDone(nil, "the cluster has this crush map already")
+		return a.PrintDone(nil, "the cluster already has this crush map")
 	}
 	if n.base != "" && n.base != now {
-		err := fmt.Errorf("the cluster's map has changed since epoch %d, from which the file was made", n.epoch)
-		return cmdline.WithAdvice(localfile.Error(n.path, err), "see what changed: zeph map diff %d; then edit the new map: zeph crush dump --to text; to return to the map in the file, remove its line \"made from\"", n.epoch)
+		err := fmt.Errorf("the cluster's map has changed since epoch %d, when the file was dumped", n.epoch)
+		return cmdline.WithAdvice(localfile.Error(n.path, err), "see what changed: zeph map diff %d; then edit the new map: zeph crush dump --to text; to roll back to the map in the file, remove its \"made from\" line", n.epoch)
 	}
 	if err := m.CheckCrush(n.m); err != nil {
 		return localfile.Error(n.path, err)
@@ -112,7 +113,7 @@ func setCrush(ctx context.Context, a *app.App, cmd *cobra.Command, c app.Command
 		if errors.Is(ctx.Err(), context.Canceled) {
 			return err
 		}
-		a.Warn("what moves is not known: %v", err)
+		a.Warn("cannot tell what will move: %v", err)
 	}
 	if err := cmdline.RequireYes(cmd, yes, "the cluster's crush map would be replaced"); err != nil {
 		return err

@@ -20,10 +20,12 @@ func crushTreeCommand(a *app.App) *cobra.Command {
 	var shadows bool
 	cmd := &cobra.Command{
 		Use:   "tree [-i MAP]",
-		Short: "Show the hierarchy, and each item's share of its root",
-		Long: "Show the hierarchy of the cluster's CRUSH map, or of a map in a file, as \"ceph osd tree\" does.\n" +
-			"SHARE is the part of the data below its root that an item should have, by the weights. It is exact for\n" +
-			"pools with one copy. For each weight set, a column shows the weights that it has for the first copy.",
+		Short: "Show the hierarchy with each item's share of its root",
+		Long: `Show the hierarchy of the cluster's CRUSH map, or of a map in a file, like "ceph osd tree".
+
+SHARE is the portion of its root's data that an item should hold according to the weights. It is
+exact for pools with one replica. Each weight set gets a column with its weights for the first
+replica.`,
 		Args: cmdline.ExactArgs(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			m, err := mapinput.ReadInput(a, cmd, path)
@@ -104,7 +106,7 @@ func (t *tree) roots(shadows bool) []crush.ItemID {
 // addSubtree adds an item and its descendants. at is the item's position in its parent.
 func (t *tree) addSubtree(id crush.ItemID, parent *crush.Bucket, at, depth int, share float64) error {
 	if len(t.Nodes) == maxTreeNodes {
-		return fmt.Errorf("the tree has more than %d items: some are held by many buckets", maxTreeNodes)
+		return fmt.Errorf("the tree has more than %d items: some belong to many buckets", maxTreeNodes)
 	}
 	n := t.node(id)
 	n.Depth, n.Share = depth, share

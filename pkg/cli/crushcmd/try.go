@@ -34,12 +34,13 @@ func crushTryCommand(a *app.App) *cobra.Command {
 	f := new(tryFlags)
 	cmd := &cobra.Command{
 		Use:   "test [-i MAP]",
-		Short: "Map a range of inputs by the rules of a CRUSH map, as crushtool --test does",
-		Long: "Map a range of inputs by the rules of the cluster's CRUSH map, or of a map in a file, and show the mappings,\n" +
-			"or how evenly they are spread.\n" +
-			"Flags and output are those of \"crushtool --test\". The OSDs of a mapping are in order. A hole is shown\n" +
-			"as 2147483647, or as null in JSON. As in crushtool, the expected number of mappings of an OSD depends\n" +
-			"only on its reweight. For shares by CRUSH weight: zeph crush tree",
+		Short: "Map a range of inputs with a CRUSH map's rules, like crushtool --test",
+		Long: `Map a range of inputs with the rules of the cluster's CRUSH map, or of a map in a file, and show the
+mappings or how evenly they are distributed.
+
+Flags and output match "crushtool --test". The OSDs of a mapping are listed in order, and an empty
+slot is shown as 2147483647, or as null in JSON. As in crushtool, an OSD's expected number of
+mappings depends only on its reweight; for shares by CRUSH weight, use "zeph crush tree".`,
 		Example: "  zeph crush test -i map.txt --rule 0 --num-rep 3 --show-statistics\n" +
 			"  zeph crush test -i map.txt --num-rep 3 --weight 3 0 --weight 17 0.5 --show-utilization",
 		Args: cobra.ArbitraryArgs, // see deviceWeights
@@ -47,17 +48,17 @@ func crushTryCommand(a *app.App) *cobra.Command {
 	}
 	mapinput.AddInputFlag(cmd, &f.input)
 	flags := cmd.Flags()
-	flags.StringVar(&f.rule, "rule", "", "name or id of the only `RULE` to try (default all)")
-	flags.IntVar(&f.minRule, "min-rule", 0, "lowest `ID` of the rules to try")
-	flags.IntVar(&f.maxRule, "max-rule", 0, "highest `ID` of the rules to try")
-	flags.IntVar(&f.numRep, "num-rep", 0, "number of `COPIES` (default each number that the rule is for)")
-	flags.IntVar(&f.minRep, "min-rep", 0, "lowest number of `COPIES`")
-	flags.IntVar(&f.maxRep, "max-rep", 0, "highest number of `COPIES`")
-	flags.Int64Var(&f.x, "x", 0, "the only `INPUT` to map")
+	flags.StringVar(&f.rule, "rule", "", "test only this `RULE`, by name or id (default all)")
+	flags.IntVar(&f.minRule, "min-rule", 0, "lowest rule `ID` to test")
+	flags.IntVar(&f.maxRule, "max-rule", 0, "highest rule `ID` to test")
+	flags.IntVar(&f.numRep, "num-rep", 0, "number of `REPLICAS` (default every count that the rule allows)")
+	flags.IntVar(&f.minRep, "min-rep", 0, "lowest number of `REPLICAS`")
+	flags.IntVar(&f.maxRep, "max-rep", 0, "highest number of `REPLICAS`")
+	flags.Int64Var(&f.x, "x", 0, "map only this `INPUT`")
 	flags.Int64Var(&f.minX, "min-x", 0, "first `INPUT` to map")
 	flags.Int64Var(&f.maxX, "max-x", 1023, "last `INPUT` to map")
-	flags.Int64Var(&f.pool, "pool-id", -1, "combine each input with the `ID` of a pool; -1: no pool")
-	flags.Int64Var(&f.weightSet, "weight-set", 0, "`ID` of the weight set to use; without it the default set")
+	flags.Int64Var(&f.pool, "pool-id", -1, "hash each input with this pool `ID`; -1 for none")
+	flags.Int64Var(&f.weightSet, "weight-set", 0, "`ID` of the weight set to use instead of the default one")
 	flags.StringArrayVarP(&f.weights, "weight", "w", nil, "reweight of an `OSD`, from 0 (out) to 1 (in): --weight OSD W; may be repeated")
 	f.show.addFlags(cmd)
 	cmd.MarkFlagsMutuallyExclusive("rule", "min-rule")
@@ -86,8 +87,8 @@ func (s *tryShow) addFlags(cmd *cobra.Command) {
 		{"show-mappings", &s.mappings, "show each mapping"},
 		{"show-bad-mappings", &s.badMappings, "show the mappings with too few OSDs"},
 		{"show-statistics", &s.statistics, "show the number of mappings of each size"},
-		{"show-utilization", &s.utilization, "show the stored and expected number of mappings of each OSD (the default)"},
-		{"show-utilization-all", &s.utilizationAll, "the same, including OSDs without a mapping"},
+		{"show-utilization", &s.utilization, "show each OSD's actual and expected number of mappings (the default)"},
+		{"show-utilization-all", &s.utilizationAll, "like --show-utilization, but include OSDs without mappings"},
 	} {
 		cmd.Flags().BoolVar(f.on, f.name, false, f.usage)
 	}
@@ -121,7 +122,7 @@ func try(a *app.App, cmd *cobra.Command, f *tryFlags, args []string) error {
 			"for the cluster's mappings add --weight-set %d", f.pool, f.pool)
 	}
 	if plan.totalWeight() == 0 {
-		a.Warn("all OSDs have weight 0: there is nothing to try")
+		a.Warn("all OSDs have weight 0: there is nothing to test")
 	}
 	return runTry(cmd.Context(), a, m, plan)
 }

@@ -24,7 +24,7 @@ func crushWhyCommand(a *app.App) *cobra.Command {
 	var namespace, key string
 	cmd := &cobra.Command{
 		Use:   "why POOL/OBJECT",
-		Short: "Explain the placement of an object: hash, placement group, every draw and its winner",
+		Short: "Explain an object's placement: its hash, its placement group, and every CRUSH draw",
 		Args:  cmdline.ExactArgs("POOL/OBJECT"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			poolName, object, ok := strings.Cut(args[0], "/")
@@ -146,7 +146,8 @@ func strawLength(s crush.Straw2Draw) *float64 {
 }
 
 func (r *whyResult) WriteText(w *bufio.Writer) {
-	fmt.Fprintf(w, "object  %s → hash 0x%08x → pg %s (%d PGs) → seed 0x%08x\n", render.Object(r.Namespace, r.Object), r.Hash, r.PG, r.PGNum, r.Seed)
+	fmt.Fprintf(w, "object  %s → hash 0x%08x → pg %s (%s) → seed 0x%08x\n", render.Object(r.Namespace, r.Object), r.Hash, r.PG,
+		render.Plural(int(r.PGNum), "PG"), r.Seed)
 	fmt.Fprintf(w, "rule    %s   (the straw nearest to 0 wins: ln(u)/weight)\n", r.Rule)
 	for _, s := range r.Steps {
 		fmt.Fprintf(w, "\n%s\n", s.Step)
@@ -182,7 +183,7 @@ func (s whyStep) WriteText(w *bufio.Writer) {
 
 func moreText(w *bufio.Writer, hidden int) {
 	if hidden > 0 {
-		fmt.Fprintf(w, "  … and %d more failed attempts (-o json has all)\n", hidden)
+		fmt.Fprintf(w, "  … and %s (-o json has all)\n", render.Plural(hidden, "more failed attempt"))
 	}
 }
 

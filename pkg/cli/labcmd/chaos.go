@@ -26,15 +26,15 @@ import (
 // exitVoid is the exit code for an inconclusive run, in which too little happened.
 const exitVoid = 5
 
-const targetUsage = "`TARGET` to run on: lab (processes), netns (processes, each with its own network) or compose (containers)"
+const targetUsage = "`TARGET` to run on: lab (processes), netns (processes in network namespaces) or compose (containers)"
 
 func chaosCommand(a *app.App) *cobra.Command {
-	return cmdline.Group("chaos", "Inject faults into clusters of real processes, and check the clients' answers",
+	return cmdline.Group("chaos", "Inject faults into a cluster of real processes and check the results",
 		chaosRunCommand(a),
 		chaosVerifyCommand(a),
 		chaosListCommand(a),
 		chaosTableCommand(a),
-		cmdline.Verb("clean", "Remove the clusters that killed runs left behind", cmdline.ExactArgs(), func(cmd *cobra.Command, _ []string) error {
+		cmdline.Verb("clean", "Remove clusters left behind by killed runs", cmdline.ExactArgs(), func(cmd *cobra.Command, _ []string) error {
 			a.CleansUp.Store(true)
 			folders, err := chaos.Clean(cmd.Context())
 			if err != nil {
@@ -49,16 +49,19 @@ func chaosRunCommand(a *app.App) *cobra.Command {
 	p := chaos.Plan{Version: app.ThisBuild().Version, Source: app.Source()}
 	cmd := &cobra.Command{
 		Use:   "run SCENARIO",
-		Short: "Run a scenario on a new cluster, and check the answers",
-		Long: `Run a scenario on a new cluster, and check the answers.
+		Short: "Run a scenario on a new cluster and check the results",
+		Long: `Run a scenario on a new cluster and check the results.
 
-The command starts a cluster. Clients use it and record all answers, while the scenario's steps and random faults
-happen. Then all faults are undone, the cluster heals, and every object is read once more. At the end, checks look for
-wrong answers and unmet expectations. The records stay in a folder: zeph chaos verify FOLDER checks them again.
+The command starts a cluster, and clients record every result while the scenario's steps and random
+faults are applied. Then all faults are undone, the cluster heals, and every object is read back.
+Finally, checkers look for incorrect results and unmet expectations. The records are kept in a
+directory, which "zeph chaos verify DIR" can check again.
 
-The exit code is 0 if the run passes, 1 if something is wrong or this machine lacks a tool that the scenario needs, 2 if
-the scenario is invalid or the target cannot run it, and 5 if the run proves nothing, because there were fewer than 50
-answers a second, or no fault.`,
+Exit codes:
+  0  the run passed
+  1  a check failed, or a tool that the scenario needs is missing
+  2  the scenario is invalid, or the target does not support it
+  5  the run is inconclusive: fewer than 50 operations per second, or no fault`,
 		Args:              cmdline.ExactArgs("SCENARIO"),
 		ValidArgsFunction: simcmd.CompleteScenarios,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -74,7 +77,7 @@ answers a second, or no fault.`,
 				return cmdline.Usage(err)
 			}
 			if steps, _ := chaos.Unsupported(p.Target, s); len(steps) > 0 {
-				return cmdline.Usagef(cmd, "scenario %s: target %s cannot do: %s", s.Name, p.Target, strings.Join(steps, ", "))
+				return cmdline.Usagef(cmd, "scenario %s: target %s does not support: %s", s.Name, p.Target, strings.Join(steps, ", "))
 			}
 			if !cmd.Flags().Changed("seed") {
 				p.Seed = uint64(time.Now().UnixNano()) % 1_000_000
@@ -89,9 +92,9 @@ answers a second, or no fault.`,
 	}
 	f := cmd.Flags()
 	f.StringVar(&p.Target, "target", scenario.Lab, targetUsage)
-	f.Uint64Var(&p.Seed, "seed", 0, "`number` from which the clients' operations and the random faults are drawn (default a new one for each run)")
-	f.StringVar(&p.Folder, "dir", "", "new `FOLDER` for the records of the run (default one in the user's state folder)")
-	f.BoolVar(&p.Keep, "keep", false, "also keep the cluster's data in the folder")
+	f.Uint64Var(&p.Seed, "seed", 0, "`number` that determines the clients' operations and the random faults (default a new one for each run)")
+	f.StringVar(&p.Folder, "dir", "", "new `DIR` for the run's records (default one under the user's state directory)")
+	f.BoolVar(&p.Keep, "keep", false, "also keep the cluster's data in that directory")
 	_ = cmd.RegisterFlagCompletionFunc("target", cobra.FixedCompletions(chaos.Targets(), cobra.ShellCompDirectiveNoFileComp))
 	return cmd
 }
@@ -128,15 +131,15 @@ func chaosRun(ctx context.Context, a *app.App, p chaos.Plan) error {
 func afterRun(err error, folder string) error {
 	switch {
 	case errors.Is(err, chaos.ErrClusterLeft):
-		return cmdline.WithAdvice(err, "to remove it: zeph chaos clean; the records of the run are in %s", folder)
+		return cmdline.WithAdvice(err, "to remove it: zeph chaos clean; the run's records are in %s", folder)
 	case errors.Is(err, chaos.ErrInterrupted):
-		return cmdline.WithAdvice(err, "all faults were undone, and the cluster was removed; the records of the run are in %s", folder)
+		return cmdline.WithAdvice(err, "all faults were undone and the cluster was removed; the run's records are in %s", folder)
 	}
 	return err
 }
 
 func chaosVerifyCommand(a *app.App) *cobra.Command {
-	cmd := cmdline.Verb("verify FOLDER", "Check a run again, from the records in its folder", cmdline.ExactArgs("FOLDER"), func(_ *cobra.Command, args []string) error {
+	cmd := cmdline.Verb("verify DIR", "Check a run again from the records in its directory", cmdline.ExactArgs("DIR"), func(_ *cobra.Command, args []string) error {
 		report, err := chaos.Verify(args[0])
 		if err != nil {
 			return err
@@ -236,12 +239,12 @@ func (l runnable) WriteText(w *bufio.Writer) {
 	}
 	t.Write(w)
 	if len(lacking) > 0 {
-		fmt.Fprintf(w, "\n%s cannot do: %s\n", l.Target, strings.Join(lacking, ", "))
+		fmt.Fprintf(w, "\n%s does not support: %s\n", l.Target, strings.Join(lacking, ", "))
 	}
 }
 
 func chaosTableCommand(a *app.App) *cobra.Command {
-	cmd := cmdline.Verb("table [FOLDER …]", "Summarize runs, with a line for each scenario", cobra.ArbitraryArgs, func(_ *cobra.Command, folders []string) error {
+	cmd := cmdline.Verb("table [DIR...]", "Summarize runs, one line per scenario", cobra.ArbitraryArgs, func(_ *cobra.Command, folders []string) error {
 		named := len(folders) > 0
 		if !named {
 			dir, err := chaos.DefaultDir()
@@ -257,7 +260,7 @@ func chaosTableCommand(a *app.App) *cobra.Command {
 			report, err := chaos.ReadReport(folder)
 			switch none := errors.Is(err, os.ErrNotExist) || err == nil && report.Verdict == nil; {
 			case none && named:
-				a.Warn("%s: the run has no verdict, and counts as failed", folder)
+				a.Warn("%s: the run has no verdict and counts as failed", folder)
 				reports = append(reports, chaos.MissingReport(folder))
 			case none: // the run may still be in progress
 				a.Warn("%s: skipped: no finished run", folder)
@@ -269,18 +272,18 @@ func chaosTableCommand(a *app.App) *cobra.Command {
 		}
 		return a.Print(chaosTable(chaos.Table(reports)))
 	})
-	cmd.Long = `Summarize runs, with a line for each scenario.
+	cmd.Long = `Summarize runs, one line per scenario.
 
   LATE    runs that failed only because something took too long
-  VOID    runs that prove nothing: there were too few answers, or no fault
-  DETECT  from a fault until the OSD is marked down, or another monitor leads; median over all faults
-  SERVE   from a fault until the last operation that it delayed is answered; median over all faults
-  HEAL    from the end of the faults until all data has all its copies; median over all runs
-  MOVED   data that recovery and backfill copied
-  LEAST   the part of it that was necessary
+  VOID    inconclusive runs, with too few operations or no fault
+  DETECT  median time from a fault until the OSD is marked down or a new monitor leads
+  SERVE   median time from a fault until the last operation that it delayed completes
+  HEAL    median time from the end of the faults until all data is fully replicated
+  MOVED   data copied by recovery and backfill
+  LEAST   the minimum that had to be copied
 
-A FOLDER without a verdict counts as a failed run. Without an argument, the table has all finished runs in the user's
-state folder.`
+A DIR without a verdict counts as a failed run. Without arguments, the table covers all finished
+runs in the user's state directory.`
 	return cmd
 }
 
@@ -309,6 +312,6 @@ func (c cleaned) WriteText(w *bufio.Writer) {
 		fmt.Fprintln(w, "nothing was left behind")
 	}
 	for _, folder := range c {
-		fmt.Fprintf(w, "removed the cluster of %s; the records and logs of the run stay\n", folder)
+		fmt.Fprintf(w, "removed the cluster of %s; the run's records and logs are kept\n", folder)
 	}
 }

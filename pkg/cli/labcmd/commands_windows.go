@@ -17,6 +17,6 @@ func Commands(*app.App) []*cobra.Command {
 // missing returns a hidden command that only explains why it is unavailable.
 func missing(name string) *cobra.Command {
 	return &cobra.Command{Use: name, Hidden: true, DisableFlagParsing: true, RunE: func(*cobra.Command, []string) error {
-		return cmdline.WithAdvice(errors.New("zeph "+name+" needs daemons, which do not run on Windows"), "use it on Linux, on macOS or in WSL; here, select a cluster with --cluster FILE")
+		return cmdline.WithAdvice(errors.New("zeph "+name+" needs daemons, which do not run on Windows"), "use it on Linux, on macOS or in WSL; on Windows, select a cluster with --cluster FILE")
 	}}
 }

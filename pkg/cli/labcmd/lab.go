@@ -26,15 +26,15 @@ import (
 
 func labCommand(a *app.App) *cobra.Command {
 	l := &labFlags{app: a}
-	cmd := cmdline.Group("lab", "Run a cluster of processes on this machine",
+	cmd := cmdline.Group("lab", "Run a local cluster on this machine",
 		labUpCommand(a, l),
 		labDownCommand(a, l),
-		app.AddWatch(cmdline.Verb("ls", "List the daemons: name, kind, pid, addresses, folder, state", cmdline.ExactArgs(), func(cmd *cobra.Command, _ []string) error {
+		app.AddWatch(cmdline.Verb("ls", "List the daemons with their state, pid, addresses and directory", cmdline.ExactArgs(), func(cmd *cobra.Command, _ []string) error {
 			return a.PrintWatched(cmd, func(context.Context) (render.Result, error) { return l.list() })
 		})),
 		labOSDCommand(a, l),
 		labMonCommand(a, l),
-		cmdline.Verb("mend", "Undo all cuts, hanging disks and pauses", cmdline.ExactArgs(), func(cmd *cobra.Command, _ []string) error {
+		cmdline.Verb("mend", "Undo all partitions, disk faults and pauses", cmdline.ExactArgs(), func(cmd *cobra.Command, _ []string) error {
 			l, err := l.open()
 			if err != nil {
 				return err
@@ -42,10 +42,10 @@ func labCommand(a *app.App) *cobra.Command {
 			if err := l.Mend(cmd.Context()); err != nil {
 				return err
 			}
-			return a.PrintDone(nil, "all cuts, hanging disks and pauses are undone; to start an OSD that has ended: zeph lab osd start")
+			return a.PrintDone(nil, "all partitions, disk faults and pauses are undone; to start a stopped OSD: zeph lab osd start")
 		}),
 	)
-	cmd.PersistentFlags().StringVar(&l.dir, "dir", "", "`FOLDER` of the lab, with all its data (default that of the cluster file, or of the running lab; up has its own default)")
+	cmd.PersistentFlags().StringVar(&l.dir, "dir", "", "the lab's data `DIR` (default the cluster file's directory, or the running lab's; up has its own default)")
 	return cmd
 }
 
@@ -80,7 +80,7 @@ func (f *labFlags) open() (*lab.Lab, error) {
 		return nil, cmdline.WithAdvice(err, "to start one: zeph lab up")
 	}
 	if err != nil {
-		return nil, cmdline.WithAdvice(err, "select one: --dir FOLDER")
+		return nil, cmdline.WithAdvice(err, "select one: --dir DIR")
 	}
 	return l, nil
 }
@@ -133,7 +133,7 @@ func labUpCommand(a *app.App, l *labFlags) *cobra.Command {
 	var settings []string
 	var auth string
 	var noPage, remove bool
-	cmd := cmdline.Verb("up", "Start a new cluster, or one that is down, and leave it running", cmdline.ExactArgs(), func(cmd *cobra.Command, _ []string) error {
+	cmd := cmdline.Verb("up", "Create or restart a cluster and leave it running", cmdline.ExactArgs(), func(cmd *cobra.Command, _ []string) error {
 		if opts.Foreground && os.Getpid() == 1 {
 			return runAsInit(a)
 		}
@@ -154,7 +154,7 @@ func labUpCommand(a *app.App, l *labFlags) *cobra.Command {
 			return err
 		}
 		if remove && !opts.Foreground {
-			return cmdline.WithAdvice(cmdline.Usagef(cmd, "--rm is only for --foreground"), "to remove the data of a lab: zeph lab down --rm")
+			return cmdline.WithAdvice(cmdline.Usagef(cmd, "--rm requires --foreground"), "to remove a lab's data: zeph lab down --rm")
 		}
 		for _, name := range []string{"mons", "osds", "hosts", "racks", "size", "pg-num"} {
 			if n, _ := cmd.Flags().GetInt(name); n < 1 && cmd.Flags().Changed(name) {
@@ -185,28 +185,30 @@ func labUpCommand(a *app.App, l *labFlags) *cobra.Command {
 		}
 		return upLab(cmd.Context(), a, opts)
 	})
-	cmd.Long = "Start a cluster of processes on this machine, and leave it running. If the folder of --dir has a cluster already, that one\n" +
-		"starts again, with its data. Without --dir, the folder is that of $ZEPH_CLUSTER if it has a lab or is empty, or else in the user's state folder:\n" +
-		"~/.local/state/zeph/lab."
+	cmd.Long = `Start a cluster of processes on this machine and leave it running. If the directory already holds a
+cluster, that cluster is restarted with its data.
+
+Without --dir, the lab uses the directory of $ZEPH_CLUSTER if that holds a lab or is empty, and
+otherwise ~/.local/state/zeph/lab.`
 	f := cmd.Flags()
 	f.IntVar(&opts.Mons, "mons", 3, "`number` of monitors; must be odd")
 	f.IntVar(&opts.OSDs, "osds", 6, "`number` of OSDs")
-	f.IntVar(&opts.Hosts, "hosts", 0, "`number` of hosts that the OSDs pretend to be on (default 3, or the number of OSDs if that is lower)")
-	f.IntVar(&opts.Racks, "racks", 0, "`number` of racks that the hosts pretend to be in (default 2, or the number of hosts if that is lower)")
-	f.StringVar(&opts.Addr, "addr", "127.0.0.1", "`ADDRESS` at which the daemons listen")
+	f.IntVar(&opts.Hosts, "hosts", 0, "`number` of simulated hosts (default 3, or the number of OSDs if that is lower)")
+	f.IntVar(&opts.Racks, "racks", 0, "`number` of simulated racks (default 2, or the number of hosts if that is lower)")
+	f.StringVar(&opts.Addr, "addr", "127.0.0.1", "`ADDRESS` that the daemons listen on")
 	f.StringVar(&opts.Pool.Name, "pool", "demo", "`NAME` of the first pool")
-	f.IntVar(&opts.Pool.Size, "size", 0, "`number` of copies of each object in the first pool (default 3, or the number of hosts if that is lower)")
-	f.IntVar(&opts.Pool.PGs, "pg-num", 32, "`number` of placement groups of the first pool")
+	f.IntVar(&opts.Pool.Size, "size", 0, "`number` of replicas in the first pool (default 3, or the number of hosts if that is lower)")
+	f.IntVar(&opts.Pool.PGs, "pg-num", 32, "`number` of placement groups in the first pool")
 	f.BoolVar(&opts.NoPool, "no-pool", false, "do not create a pool")
-	f.StringVar(&auth, "auth", "none", "cephx: serve only clients and daemons with keys. none: serve others, too")
-	f.BoolVar(&opts.Cuts, "cuts", false, "prepare for cuts (zeph lab osd cut); needs root and iptables")
-	f.BoolVar(&noPage, flagNoPage, false, "do not start the process that shows the cluster to browsers (zeph serve)")
-	f.StringVar(&opts.PageAt, flagPageListen, "", "`ADDRESS` at which that process listens, such as 0.0.0.0:9283; if others can reach it, the page only shows (default a port of 127.0.0.1)")
-	f.BoolVar(&opts.S3, flagS3, false, "also start zeph-s3, which serves programs that speak S3, and print its address and keys")
-	f.StringVar(&opts.S3At, flagS3Listen, "", "`ADDRESS` at which that server listens, such as 0.0.0.0:9000 (default 127.0.0.1:9000, or another port if that is in use)")
-	f.BoolVar(&opts.Foreground, flagForeground, false, "stay until interrupted: print the cluster log, start daemons again that end by themselves, then end the cluster")
-	f.BoolVar(&remove, flagRemove, false, "with --foreground: remove the data at the end")
-	f.StringArrayVar(&settings, "set", nil, "`WHO/NAME=VALUE` of a setting to change, such as mon/mon_osd_down_out_interval=8s; may be repeated")
+	f.StringVar(&auth, "auth", "none", "authentication `MODE`: cephx requires keys from clients and daemons; none does not")
+	f.BoolVar(&opts.Cuts, "cuts", false, "allow network partitions (zeph lab osd cut); requires root and iptables")
+	f.BoolVar(&noPage, flagNoPage, false, "do not start the web UI (zeph serve)")
+	f.StringVar(&opts.PageAt, flagPageListen, "", "`ADDRESS` of the web UI, such as 0.0.0.0:9283; it is read-only if other machines can reach it (default a port on 127.0.0.1)")
+	f.BoolVar(&opts.S3, flagS3, false, "also start the S3 gateway (zeph-s3) and print its address and keys")
+	f.StringVar(&opts.S3At, flagS3Listen, "", "`ADDRESS` of the S3 gateway, such as 0.0.0.0:9000 (default 127.0.0.1:9000, or another port if that is in use)")
+	f.BoolVar(&opts.Foreground, flagForeground, false, "print the cluster log and restart crashed daemons until interrupted, then stop the cluster")
+	f.BoolVar(&remove, flagRemove, false, "with --foreground, remove the data on exit")
+	f.StringArrayVar(&settings, "set", nil, "change a setting, given as `WHO/NAME=VALUE`, such as mon/mon_osd_down_out_interval=8s; may be repeated")
 	return cmd
 }
 
@@ -229,7 +231,7 @@ func refuseFlagsOfNewLab(cmd *cobra.Command, dir string) error {
 	var err error
 	cmd.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
 		if f.Changed && err == nil && !slices.Contains([]string{flagNoPage, flagPageListen, flagS3, flagS3Listen, flagForeground, flagRemove}, f.Name) {
-			err = cmdline.WithAdvice(cmdline.Usagef(cmd, "--%s applies only to a new lab, and %s has one already", f.Name, dir), "remove that one first: zeph lab down --rm --dir %s", dir)
+			err = cmdline.WithAdvice(cmdline.Usagef(cmd, "--%s applies only to a new lab, and %s already has one", f.Name, dir), "remove that one first: zeph lab down --rm --dir %s", dir)
 		}
 	})
 	return err
@@ -247,7 +249,7 @@ func labSetting(s string) (lab.Setting, error) {
 
 func labDownCommand(a *app.App, f *labFlags) *cobra.Command {
 	var remove bool
-	cmd := cmdline.Verb("down", "End all daemons of a cluster, and keep its data", cmdline.ExactArgs(), func(cmd *cobra.Command, _ []string) error {
+	cmd := cmdline.Verb("down", "Stop all daemons and keep the data", cmdline.ExactArgs(), func(cmd *cobra.Command, _ []string) error {
 		l, err := f.open()
 		if err != nil {
 			return err
@@ -275,7 +277,7 @@ func stillThere(l *lab.Lab) string {
 
 func labOSDCommand(a *app.App, f *labFlags) *cobra.Command {
 	var at string
-	add := cmdline.Verb("add [OSD]", "Create another OSD, and start it", cmdline.ArgRange(0, "OSD"), func(cmd *cobra.Command, args []string) error {
+	add := cmdline.Verb("add [OSD]", "Create and start another OSD", cmdline.ArgRange(0, "OSD"), func(cmd *cobra.Command, args []string) error {
 		id := -1
 		if len(args) == 1 {
 			number, err := cmdline.OSDNumber(args[0])
@@ -300,10 +302,10 @@ func labOSDCommand(a *app.App, f *labFlags) *cobra.Command {
 		return "osd." + id, err
 	}
 	cmd := cmdline.Group("osd", "Add, start and stop OSDs, and inject faults", add,
-		labDaemonCommand(a, f, "kill OSD", "End an OSD with SIGKILL, as a crash would", "was killed", osd, (*lab.Lab).Kill),
-		labDaemonCommand(a, f, "stop OSD", "End an OSD with SIGTERM: it reports to the cluster that it stops", "has stopped", osd, (*lab.Lab).Stop),
-		labDaemonCommand(a, f, "start OSD", "Start an OSD that has ended, with its data", "is up", osd, (*lab.Lab).Start),
-		labDaemonCommand(a, f, "pause OSD", "Pause an OSD with SIGSTOP: it keeps its connections, but does not answer", "is paused", osd, (*lab.Lab).Pause),
+		labDaemonCommand(a, f, "kill OSD", "Kill an OSD with SIGKILL, simulating a crash", "was killed", osd, (*lab.Lab).Kill),
+		labDaemonCommand(a, f, "stop OSD", "Stop an OSD gracefully with SIGTERM", "has stopped", osd, (*lab.Lab).Stop),
+		labDaemonCommand(a, f, "start OSD", "Start a stopped OSD with its existing data", "is up", osd, (*lab.Lab).Start),
+		labDaemonCommand(a, f, "pause OSD", "Pause an OSD with SIGSTOP; its connections stay open, but it does not respond", "is paused", osd, (*lab.Lab).Pause),
 		labDaemonCommand(a, f, "resume OSD", "Resume a paused OSD", "is resumed", osd, (*lab.Lab).Resume),
 	)
 	cmd.AddCommand(labFaultCommands(a, f, "OSD", osd)...)
@@ -313,10 +315,10 @@ func labOSDCommand(a *app.App, f *labFlags) *cobra.Command {
 func labMonCommand(a *app.App, f *labFlags) *cobra.Command {
 	mon := func(s string) (string, error) { return "mon." + cmdline.MonID(s), nil }
 	cmd := cmdline.Group("mon", "Start and stop monitors, and inject faults",
-		labDaemonCommand(a, f, "kill MON", "End a monitor with SIGKILL, as a crash would", "was killed", mon, (*lab.Lab).Kill),
-		labDaemonCommand(a, f, "stop MON", "End a monitor with SIGTERM, in an orderly way", "has stopped", mon, (*lab.Lab).Stop),
-		labDaemonCommand(a, f, "start MON", "Start a monitor that has ended, with its data", "is ready", mon, (*lab.Lab).Start),
-		labDaemonCommand(a, f, "pause MON", "Pause a monitor with SIGSTOP: it keeps its connections, but does not answer", "is paused", mon, (*lab.Lab).Pause),
+		labDaemonCommand(a, f, "kill MON", "Kill a monitor with SIGKILL, simulating a crash", "was killed", mon, (*lab.Lab).Kill),
+		labDaemonCommand(a, f, "stop MON", "Stop a monitor gracefully with SIGTERM", "has stopped", mon, (*lab.Lab).Stop),
+		labDaemonCommand(a, f, "start MON", "Start a stopped monitor with its existing data", "is ready", mon, (*lab.Lab).Start),
+		labDaemonCommand(a, f, "pause MON", "Pause a monitor with SIGSTOP; its connections stay open, but it does not respond", "is paused", mon, (*lab.Lab).Pause),
 		labDaemonCommand(a, f, "resume MON", "Resume a paused monitor", "is resumed", mon, (*lab.Lab).Resume),
 	)
 	cmd.AddCommand(labFaultCommands(a, f, "MON", mon)...)
@@ -339,7 +341,7 @@ func labDaemonCommand(a *app.App, f *labFlags, use, short, done string, name fun
 			}
 			if err := do(l, cmd.Context(), daemon); err != nil {
 				if not := (*lab.NotMemberError)(nil); errors.As(err, &not) {
-					err = cmdline.WithAdvice(err, "to make a new monitor: move the old folder away, remove its store from zeph.yaml, then use zeph-mon mkfs --join and zeph mon add")
+					err = cmdline.WithAdvice(err, "to create a new monitor: move the old directory away, remove its store from zeph.yaml, then use zeph-mon mkfs --join and zeph mon add")
 				}
 				return err
 			}
@@ -415,7 +417,7 @@ func (l *labList) WriteText(w *bufio.Writer) {
 	if l.S3 != nil {
 		fmt.Fprintf(w, "s3 %s\n   %s\n", l.S3, l.S3.Command)
 	}
-	t := render.Columns("NAME<", "STATE<", "PID", "LOCATION<", "ADDRESSES<", "FOLDER<")
+	t := render.Columns("NAME<", "STATE<", "PID", "LOCATION<", "ADDRESSES<", "DIRECTORY<")
 	for _, d := range l.Daemons {
 		pid := "-"
 		if d.Pid != 0 {

@@ -21,10 +21,10 @@ func labFaultCommands(a *app.App, f *labFlags, what string, name func(string) (s
 	daemon := daemonText(what)
 	return []*cobra.Command{
 		labCut(a, f, what, name),
-		labDaemonCommand(a, f, "rejoin "+what, "Connect "+daemon+" to the network again, after a cut", "is no longer cut off", name, (*lab.Lab).Rejoin),
-		labDaemonCommand(a, f, "hang "+what, "Make the disk of "+daemon+" hang: writes do not finish; needs strace", "has a hanging disk", name, (*lab.Lab).Hang),
+		labDaemonCommand(a, f, "rejoin "+what, "Connect "+daemon+" to the network again after a cut", "is no longer cut off", name, (*lab.Lab).Rejoin),
+		labDaemonCommand(a, f, "hang "+what, "Make the disk of "+daemon+" hang, so that writes never complete; requires strace", "has a hung disk", name, (*lab.Lab).Hang),
 		labSlow(a, f, what, name),
-		labDaemonCommand(a, f, "unhang "+what, "Let the hanging or slow disk of "+daemon+" work as before", "has a working disk again", name, (*lab.Lab).Unhang),
+		labDaemonCommand(a, f, "unhang "+what, "Restore the hung or slow disk of "+daemon+" to normal", "has a working disk again", name, (*lab.Lab).Unhang),
 	}
 }
 
@@ -38,21 +38,21 @@ func daemonText(what string) string {
 
 func labSlow(a *app.App, f *labFlags, what string, name func(string) (string, error)) *cobra.Command {
 	var by time.Duration
-	cmd := labDaemonCommand(a, f, "slow "+what, "Make each commit to the disk of "+daemonText(what)+" take longer, until unhang; needs strace", "has a slow disk", name,
+	cmd := labDaemonCommand(a, f, "slow "+what, "Make each commit to the disk of "+daemonText(what)+" take longer, until unhang; requires strace", "has a slow disk", name,
 		func(l *lab.Lab, ctx context.Context, daemon string) error { return l.Slow(ctx, daemon, by) })
-	cmd.Flags().DurationVar(&by, "by", 300*time.Millisecond, "how much longer")
+	cmd.Flags().DurationVar(&by, "by", 300*time.Millisecond, "latency to add to each commit")
 	return cmd
 }
 
 func labCut(a *app.App, f *labFlags, what string, name func(string) (string, error)) *cobra.Command {
 	var cut lab.Cut
 	var way string
-	cmd := labDaemonCommand(a, f, "cut "+what, "Cut "+daemonText(what)+" off from the network; needs a lab that was started with --cuts", "is cut off", name, func(l *lab.Lab, ctx context.Context, daemon string) error {
+	cmd := labDaemonCommand(a, f, "cut "+what, "Cut "+daemonText(what)+" off from the network; requires a lab started with --cuts", "is cut off", name, func(l *lab.Lab, ctx context.Context, daemon string) error {
 		c := cut
 		c.Daemon = daemon
 		err := l.Cut(ctx, c)
 		if errors.Is(err, lab.ErrNoCuts) {
-			err = cmdline.WithAdvice(err, "start another lab: zeph lab up --cuts --dir FOLDER")
+			err = cmdline.WithAdvice(err, "start another lab: zeph lab up --cuts --dir DIR")
 		}
 		return err
 	})
@@ -68,10 +68,10 @@ func labCut(a *app.App, f *labFlags, what string, name func(string) (string, err
 		}
 		return nil
 	}
-	cmd.Flags().StringSliceVar(&cut.From, "from", nil, "cut it off only from these `DAEMONS`, such as osd.1,mon.a (default all daemons and clients)")
-	cmd.Flags().StringVar(&way, "way", "", "`DIRECTION` to cut: out for what it sends, in for what it receives (default both)")
-	cmd.Flags().BoolVar(&cut.Large, "large", false, "drop only packets of more than 1,000 bytes, as a link with a wrong MTU does")
+	cmd.Flags().StringSliceVar(&cut.From, "from", nil, "partition it only from these `DAEMONS`, such as osd.1,mon.a (default all daemons and clients)")
+	cmd.Flags().StringVar(&way, "way", "", "`DIRECTION` to block: out for what it sends, in for what it receives (default both)")
+	cmd.Flags().BoolVar(&cut.Large, "large", false, "drop only packets over 1,000 bytes, like an MTU mismatch")
 	cmd.Flags().StringVar(&cut.Port, "port", "", "drop only packets to its port `NAME`, such as cluster.data")
-	cmd.Flags().BoolVar(&cut.Refuse, "refuse", false, "reset and refuse connections, instead of dropping packets")
+	cmd.Flags().BoolVar(&cut.Refuse, "refuse", false, "reset and refuse connections instead of dropping packets")
 	return cmd
 }

@@ -26,7 +26,7 @@ func checkPageFlags(cmd *cobra.Command, listen string, noPage bool) error {
 		return nil
 	}
 	if noPage {
-		return cmdline.Usagef(cmd, "--%s and --%s contradict each other", flagPageListen, flagNoPage)
+		return cmdline.Usagef(cmd, "--%s and --%s are mutually exclusive", flagPageListen, flagNoPage)
 	}
 	return checkAddress(cmd, flagPageListen, listen, "0.0.0.0:9283")
 }
@@ -76,7 +76,7 @@ func upUntilSignal(ctx context.Context, a *app.App, opts lab.Options, remove boo
 	go func() {
 		defer close(logged)
 		if err := clustercmd.PrintNewLog(logging, a); err != nil {
-			a.Warn("the cluster log is not printed any more: %v", err)
+			a.Warn("stopped printing the cluster log: %v", err)
 		}
 	}()
 	err = l.Keep(ctx, func(line string) { fmt.Fprintln(a.Stderr, "zeph: "+line) })

@@ -27,15 +27,15 @@ import (
 )
 
 func learnCommand(a *app.App) *cobra.Command {
-	cmd := cmdline.Group("learn", "Learn how a storage cluster works, in labs with a judge",
+	cmd := cmdline.Group("learn", "Learn how a storage cluster works, with automatically graded labs",
 		learnStartCommand(a),
 		learnCheckCommand(a),
 		learnPackCommand(a),
 	)
-	cmd.Long = cmd.Short + ".\n\nWithout a command, list the labs, and what is done in the folders here."
-	cmd.Example = "  zeph learn start 1    write the task of lab 1 into the folder lab1\n" +
-		"  zeph learn check      judge the answer in this folder\n" +
-		"  zeph learn pack       pack it into one file, to hand it in"
+	cmd.Long = cmd.Short + ".\n\nWithout a command, list the labs and your progress in the current directory."
+	cmd.Example = "  zeph learn start 1    set up lab 1 in the directory lab1\n" +
+		"  zeph learn check      grade the answer in this directory\n" +
+		"  zeph learn pack       pack it into one file for submission"
 	cmd.RunE = func(*cobra.Command, []string) error {
 		list, err := listLabs()
 		if err != nil {
@@ -49,7 +49,7 @@ func learnCommand(a *app.App) *cobra.Command {
 func learnStartCommand(a *app.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "start N [DIR]",
-		Short: "Write the task of a lab and the files for the answer into a folder (default labN)",
+		Short: "Write a lab's task and starter files to a directory (default labN)",
 		Args:  argsUpTo(1, "N", "DIR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			n, err := strconv.Atoi(args[0])
@@ -76,7 +76,7 @@ func startLab(ctx context.Context, a *app.App, lab *learn.Lab, dir string) error
 	}
 	for _, name := range lab.Files() {
 		if _, err := os.Lstat(filepath.Join(dir, name)); !errors.Is(err, fs.ErrNotExist) {
-			return cmdline.WithAdvice(fmt.Errorf("%s exists already", filepath.Join(dir, name)), "to begin anew, name another folder: zeph learn start %d OTHER", lab.Number)
+			return cmdline.WithAdvice(fmt.Errorf("%s already exists", filepath.Join(dir, name)), "to start over, choose another directory: zeph learn start %d OTHER", lab.Number)
 		}
 	}
 	a.CleansUp.Store(true)
@@ -88,7 +88,7 @@ func startLab(ctx context.Context, a *app.App, lab *learn.Lab, dir string) error
 			return localfile.Error(filepath.Join(dir, name), localfile.Cause(err))
 		}
 	}
-	fmt.Fprintf(a.Stdout, "Lab %d: %s\n\nRead %s, write your answer into the files beside it, and then type:\n\n    cd %s\n    zeph learn check\n",
+	fmt.Fprintf(a.Stdout, "Lab %d: %s\n\nRead %s, write your answer in the files next to it, and then run:\n\n    cd %s\n    zeph learn check\n",
 		lab.Number, lab.Title, filepath.Join(dir, learn.TaskFile), render.Quoted(dir))
 	return nil
 }
@@ -97,13 +97,14 @@ func learnCheckCommand(a *app.App) *cobra.Command {
 	var secret, group string
 	cmd := &cobra.Command{
 		Use:   "check [DIR|FILE]",
-		Short: "Judge an answer: a folder, or a packed file",
-		Long: `Judge an answer: a folder, or a packed file. It is tried with 20 seeds, each of which gives a run another chance.
+		Short: "Grade an answer, given as a directory or a packed file",
+		Long: `Grade an answer, given as a directory or a packed file. The answer is run with 20 different seeds,
+and gets the same result on every machine.
 
-Teachers add 30 seeds that nobody can guess: --secret names a file with a long random text. The seeds follow from it, the
-lab, and the name of the group. The same answer gets the same result on every machine.
+Teachers can add 30 unguessable seeds with --secret, which names a file that contains a long random
+string. The seeds are derived from that string, the lab and the group's name.
 
-The exit code is 0 if every claim holds, 1 if one does not, and 2 if the answer is not valid.`,
+The exit code is 0 if every claim holds, 1 if any does not, and 2 if the answer is invalid.`,
 		Args: argsUpTo(0, "DIR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			answer, err := learn.Open(folderArg(args))
@@ -120,14 +121,14 @@ The exit code is 0 if every claim holds, 1 if one does not, and 2 if the answer 
 					return cmdline.Usagef(cmd, "--secret %s: %w", secret, localfile.Cause(err))
 				}
 				if text = bytes.TrimSpace(text); len(text) < 16 {
-					return cmdline.Usagef(cmd, "--secret %s: expected a text of at least 16 characters, so that nobody can guess it", secret)
+					return cmdline.Usagef(cmd, "--secret %s: expected at least 16 characters, so that it cannot be guessed", secret)
 				}
 				o.Seeds = learn.HiddenSeeds(text, answer.Lab.Number, answer.Group)
 			}
 			return checkAnswer(cmd.Context(), a, answer, o)
 		},
 	}
-	cmd.Flags().StringVar(&secret, "secret", "", "`FILE` with a text that only the teacher knows, for 30 further seeds")
+	cmd.Flags().StringVar(&secret, "secret", "", "`FILE` containing the teacher's secret, which adds 30 hidden seeds")
 	cmd.Flags().StringVar(&group, "group", "", "`NAME` of the group, for --secret (default the one in the packed file)")
 	return cmd
 }
@@ -147,7 +148,7 @@ func checkAnswer(ctx context.Context, a *app.App, answer *learn.Answer, o learn.
 	saved := false
 	if info, err := os.Stat(answer.Path); err == nil && info.IsDir() {
 		if err := grade.Save(answer.Path); err != nil {
-			a.Warn("the result is not saved: %v", err)
+			a.Warn("the result was not saved: %v", err)
 		} else {
 			saved = true
 		}
@@ -165,7 +166,7 @@ func learnPackCommand(a *app.App) *cobra.Command {
 	var group, out string
 	cmd := &cobra.Command{
 		Use:   "pack --group NAME [DIR]",
-		Short: "Pack an answer into one file, to hand it in",
+		Short: "Pack an answer into one file for submission",
 		Args:  argsUpTo(0, "DIR"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := cmdline.Require(cmd, "group"); err != nil {
@@ -238,7 +239,7 @@ func (b *runsBar) set(done, total int) {
 	case b.bar != nil:
 		b.bar.SetTotal(int64(total)).SetCurrent(int64(done))
 	case render.IsTerminal(out):
-		b.bar = pb.ProgressBarTemplate(`judging {{bar . "[" "=" ">" " " "]"}} {{counters . }} runs {{rtime . "%s left" "%s" ""}}`).
+		b.bar = pb.ProgressBarTemplate(`grading {{bar . "[" "=" ">" " " "]"}} {{counters . }} runs {{rtime . "%s left" "%s" ""}}`).
 			New(total).SetWriter(out).SetMaxWidth(100).Set(pb.Terminal, true).Set(pb.CleanOnFinish, true).SetCurrent(int64(done)).Start()
 	}
 }

@@ -32,19 +32,19 @@ func listLabs() (courseList, error) {
 }
 
 func (l courseList) WriteText(w *bufio.Writer) {
-	t := render.Columns("LAB<", "TITLE<", "ABOUT<", "STATE<", "FOLDER<")
+	t := render.Columns("LAB<", "TITLE<", "ABOUT<", "STATE<", "DIRECTORY<")
 	next := ""
 	for _, one := range l {
 		switch {
 		case next != "":
 		case one.State == learn.New:
-			next = fmt.Sprintf("to begin: zeph learn start %d", one.Number)
+			next = fmt.Sprintf("to start: zeph learn start %d", one.Number)
 		case one.State != learn.Passed:
-			next = "to go on: zeph learn check " + render.Quoted(one.Path)
+			next = "to continue: zeph learn check " + render.Quoted(one.Path)
 		}
 		t.Row(fmt.Sprint(one.Number), one.Title, one.About, string(one.State), one.Path)
 	}
-	t.Drop("FOLDER", "")
+	t.Drop("DIRECTORY", "")
 	t.Write(w)
 	if next != "" {
 		fmt.Fprintf(w, "\n%s\n", next)
@@ -79,7 +79,7 @@ func (g gradeResult) WriteText(w *bufio.Writer) {
 			continue
 		}
 		if len(c.Seeds) > 0 && c.Runs > 1 {
-			fmt.Fprintf(w, "      It does not hold in %d of %d runs, such as that with seed %d.\n", len(c.Seeds), c.Runs, c.Seeds[0])
+			fmt.Fprintf(w, "      It fails in %d of %d runs, for example with seed %d.\n", len(c.Seeds), c.Runs, c.Seeds[0])
 		}
 		if len(c.Seeds) == 0 || c.Seeds[0] != told { // otherwise this run was already shown above
 			for _, m := range c.Story {
@@ -103,5 +103,5 @@ func (g gradeResult) WriteText(w *bufio.Writer) {
 		fmt.Fprintf(w, "Passed: every claim holds. To hand it in: zeph learn pack --group NAME\n")
 		return
 	}
-	fmt.Fprintf(w, "Not passed yet: %d of %d claims count.\n", count, len(g.Claims))
+	fmt.Fprintf(w, "Not passed yet: %d of %d claims hold.\n", count, len(g.Claims))
 }

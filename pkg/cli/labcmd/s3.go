@@ -28,15 +28,17 @@ func checkS3Flags(cmd *cobra.Command, opts *lab.Options) error {
 func s3Command(a *app.App) *cobra.Command {
 	l := &labFlags{app: a}
 	cmd := labUpCommand(a, l)
-	cmd.Use, cmd.Short = "s3", "Run an S3 server for development, on a cluster of this machine, until interrupted"
-	cmd.Long = "Start a cluster of processes on this machine, and an S3 server in front of it. Ctrl-C ends both, and their data stays. This is\n" +
-		"zeph lab up --s3 --foreground --no-pool. Root user and first buckets come from ZEPH_S3_ACCESS_KEY, ZEPH_S3_SECRET_KEY and\n" +
-		"ZEPH_S3_BUCKETS, or from MINIO_ROOT_USER, MINIO_ROOT_PASSWORD and MINIO_DEFAULT_BUCKETS."
+	cmd.Use, cmd.Short = "s3", "Run a development S3 server on a local cluster"
+	cmd.Long = `Start a local cluster with an S3 gateway in front of it. Ctrl-C stops both and keeps their data.
+This is the same as "zeph lab up --s3 --foreground --no-pool".
+
+The root user and the initial buckets come from ZEPH_S3_ACCESS_KEY, ZEPH_S3_SECRET_KEY and
+ZEPH_S3_BUCKETS, or from MINIO_ROOT_USER, MINIO_ROOT_PASSWORD and MINIO_DEFAULT_BUCKETS.`
 	for _, name := range []string{flagS3, flagForeground, "no-pool"} {
 		f := cmd.Flags().Lookup(name)
 		_ = f.Value.Set("true") // fails only for a non-boolean value
 		f.DefValue = "true"
 	}
-	cmd.PersistentFlags().StringVar(&l.dir, "dir", "", "`FOLDER` of the cluster, with all its data (default as for zeph lab up)")
+	cmd.PersistentFlags().StringVar(&l.dir, "dir", "", "the cluster's data `DIR` (default as for zeph lab up)")
 	return cmd
 }

@@ -24,7 +24,7 @@ import (
 
 func serveCommand(a *app.App) *cobra.Command {
 	var listen, act string
-	cmd := cmdline.Verb("serve", "Show the cluster to browsers and to Prometheus, until interrupted", cmdline.ExactArgs(), func(cmd *cobra.Command, _ []string) error {
+	cmd := cmdline.Verb("serve", "Serve the web UI and Prometheus metrics", cmdline.ExactArgs(), func(cmd *cobra.Command, _ []string) error {
 		cluster, path, err := a.ReadCluster()
 		if err == nil {
 			path, err = filepath.Abs(path)
@@ -58,8 +58,8 @@ func serveCommand(a *app.App) *cobra.Command {
 		}
 		return server.Run(ctx, at)
 	})
-	cmd.Flags().StringVar(&listen, "listen", "127.0.0.1:9283", "`ADDRESS` at which to listen; port 0: a free one")
-	cmd.Flags().StringVar(&act, "act", "", "what pages may change: none; operator: such as to mark OSDs out; faults: the same, and to break a lab (default faults for a lab, none for others)")
+	cmd.Flags().StringVar(&listen, "listen", "127.0.0.1:9283", "`ADDRESS` to listen on; port 0 picks a free port")
+	cmd.Flags().StringVar(&act, "act", "", "`ACTIONS` that the web UI allows: none, operator (such as marking OSDs out) or faults (also inject faults into a lab) (default faults for a lab, otherwise none)")
 	// Fails only for an unknown flag.
 	_ = cmd.RegisterFlagCompletionFunc("act", cobra.FixedCompletions(serve.Acts(), cobra.ShellCompDirectiveNoFileComp))
 	return cmd
@@ -91,10 +91,10 @@ func whatToAct(cmd *cobra.Command, act string, at net.Addr, l *lab.Lab) (serve.A
 	case err != nil:
 		return known, cmdline.Usagef(cmd, "--act %w", err)
 	case known == serve.Faults && l == nil:
-		return known, cmdline.Usagef(cmd, "--act faults: this cluster is no lab: its cluster file is not in the folder of one")
+		return known, cmdline.Usagef(cmd, "--act faults: this cluster is not a lab: its cluster file is not in a lab's directory")
 	case known != serve.None && !page.IsLocal(at):
-		return known, cmdline.WithAdvice(cmdline.Usagef(cmd, "--act %s with --listen %v: others could reach the page, and there is no login", act, at),
-			"listen at 127.0.0.1, and use an SSH tunnel from elsewhere: ssh -L 9283:127.0.0.1:9283 HOST")
+		return known, cmdline.WithAdvice(cmdline.Usagef(cmd, "--act %s with --listen %v: other machines could reach the web UI, which has no login", act, at),
+			"listen on 127.0.0.1 and use an SSH tunnel from elsewhere: ssh -L 9283:127.0.0.1:9283 HOST")
 	}
 	return known, nil
 }

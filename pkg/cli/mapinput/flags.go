@@ -41,14 +41,14 @@ func warnIfUnrelated(a *app.App, m *osdmap.Map) {
 		}
 	}
 	if 4*missing > in {
-		a.Warn("%d of %d OSDs that are in are not in the CRUSH map: are both files of the same cluster?", missing, in)
+		a.Warn("%d of %d OSDs marked in are missing from the CRUSH map: are both files from the same cluster?", missing, in)
 	}
 }
 
 // Add adds the flags to a command.
 func (f *Flags) Add(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&f.osdmap, "osdmap", "", "osdmap `FILE`: the output of \"zeph osd dump -o json\", \"ceph osd dump -f json\" or \"ceph report\"; - is stdin (default the map of the cluster)")
-	cmd.Flags().StringVar(&f.crush, "crush", "", "CRUSH map `FILE`: text, JSON such as that of \"zeph crush dump\", or binary; - is stdin; not needed with the output of \"ceph report\"")
+	cmd.Flags().StringVar(&f.osdmap, "osdmap", "", "osdmap `FILE`: the output of \"zeph osd dump -o json\", \"ceph osd dump -f json\" or \"ceph report\"; - is stdin (default the cluster's map)")
+	cmd.Flags().StringVar(&f.crush, "crush", "", "CRUSH map `FILE`: text, JSON (as from \"zeph crush dump\") or binary; - is stdin; not needed with the output of \"ceph report\"")
 	cmd.Flags().BoolVar(&f.markUpIn, "mark-up-in", false, "assume that all OSDs are up and in")
 }
 
@@ -128,7 +128,7 @@ func clusterMap(a *app.App, cmd *cobra.Command) (m *osdmap.Map, err error) {
 func WithMapSource(a *app.App, cmd *cobra.Command, work func(context.Context, app.Commander) error) error {
 	err := a.WithCluster(cmd, work)
 	if errors.Is(err, running.ErrNone) {
-		err = cmdline.WithAdvice(err, "to start a lab: zeph lab up; to use maps in files: %s --help", cmd.CommandPath())
+		err = cmdline.WithAdvice(err, "to start a lab: zeph lab up; to use map files: %s --help", cmd.CommandPath())
 	}
 	return err
 }
@@ -166,12 +166,12 @@ func FindPool(m *osdmap.Map, pool string) (osdmap.Pool, error) {
 	if near := cmdline.Nearest(pool, names); near != "" {
 		return osdmap.Pool{}, cmdline.WithAdvice(err, "did you mean: %s", near)
 	}
-	return osdmap.Pool{}, cmdline.WithAdvice(err, "pools of the osdmap: %q", names)
+	return osdmap.Pool{}, cmdline.WithAdvice(err, "pools in the osdmap: %q", names)
 }
 
 // AddInputFlag adds --input to a command that reads one CRUSH map.
 func AddInputFlag(cmd *cobra.Command, path *string) {
-	cmd.Flags().StringVarP(path, "input", "i", "", "CRUSH map `FILE`: text, JSON or binary; - is stdin (default the map of the cluster)")
+	cmd.Flags().StringVarP(path, "input", "i", "", "CRUSH map `FILE`: text, JSON or binary; - is stdin (default the cluster's map)")
 }
 
 // CompletePoolsOf completes the cluster's pool names, unless the flags select map files.

@@ -17,7 +17,7 @@ import (
 )
 
 func benchCommand(a *app.App) *cobra.Command {
-	return cmdline.Group("bench", "Measure the speed of a pool",
+	return cmdline.Group("bench", "Benchmark a pool",
 		benchVerb(a, "write", "Write objects, then overwrite them", 0),
 		benchVerb(a, "read", "Write objects, then read them in random order", 100),
 		benchVerb(a, "mixed", "Read and write objects at the same time", 70),
@@ -54,14 +54,14 @@ func benchVerb(a *app.App, use, short string, reads int) *cobra.Command {
 			return a.Print(b.result(use))
 		})
 	})
-	cmd.Long = short + ".\nEach thread waits for the answer before it sends its next operation. The objects are removed at the end."
+	cmd.Long = short + ".\nEach thread has one operation in flight at a time. The objects are removed at the end."
 	cmd.Flags().StringVar(&f.size, "size", "4K", "`SIZE` of each object, such as 4K or 4M")
-	cmd.Flags().IntVar(&f.threads, "threads", 16, "`number` of operations at a time")
+	cmd.Flags().IntVar(&f.threads, "threads", 16, "`number` of concurrent operations")
 	cmd.Flags().Float64Var(&f.seconds, "seconds", 10, "duration of the measurement in `SECONDS`")
-	cmd.Flags().IntVar(&f.objects, "objects", 0, "`number` of objects (default as many as fit in 64 MiB, at most 1024, at least one for each thread)")
+	cmd.Flags().IntVar(&f.objects, "objects", 0, "`number` of objects (default as many as fit in 64 MiB, at most 1024, at least one per thread)")
 	cmd.Flags().BoolVar(&f.keep, "keep", false, "do not remove the objects")
 	if use == "mixed" {
-		cmd.Flags().IntVar(&f.reads, "reads", reads, "`percentage` of operations that read")
+		cmd.Flags().IntVar(&f.reads, "reads", reads, "`percentage` of operations that are reads")
 	}
 	return cmd
 }
@@ -106,7 +106,8 @@ func side(h *stats.Histogram, size int, seconds float64) *benchSide {
 }
 
 func (r *benchResult) WriteText(w *bufio.Writer) {
-	fmt.Fprintf(w, "%s %s: %s, %d at a time, %d objects, %.1f s\n", r.What, render.Plain(r.Pool), render.Size(uint64(r.Size)), r.Threads, r.Objects, r.Seconds)
+	fmt.Fprintf(w, "%s %s: %s, %d at a time, %s, %.1f s\n", r.What, render.Plain(r.Pool), render.Size(uint64(r.Size)), r.Threads,
+		objectsText(r.Objects), r.Seconds)
 	t := render.Columns("<", "OP/S", "BYTES/S", "OPS", "MEAN", "P50", "P90", "P99", "P99.9", "MAX")
 	for _, s := range []struct {
 		name string

@@ -23,7 +23,7 @@ func cpCommand(a *app.App) *cobra.Command {
 	var recursive bool
 	var parallel int
 	var toNamespace string
-	cmd := objectCommand(a, "cp POOL/NAME POOL/NAME", "Copy an object with its attributes and omap, or with -r a prefix or a whole pool",
+	cmd := objectCommand(a, "cp POOL/NAME POOL/NAME", "Copy an object, a prefix or a whole pool",
 		cmdline.ExactArgs("POOL/NAME", "POOL/NAME"), func(cmd *cobra.Command, o *objects, args []string) error {
 			dest := *o
 			if cmd.Flags().Changed(flagToNamespace) {
@@ -37,18 +37,19 @@ func cpCommand(a *app.App) *cobra.Command {
 			}
 			return o.copyOne(cmd, &dest, parseTarget(args[0]), parseTarget(args[1]))
 		})
-	cmd.Long = `Copy an object with its data, attributes and omap. An existing object is replaced, but keeps attributes that the
-source does not have. The data passes through this command.
+	cmd.Long = `Copy an object with its data, attributes and omap. An existing object is replaced, but keeps any
+attributes that the source does not have. The data passes through this command.
 
-With -r, copy all objects whose names begin with NAME, and replace that prefix by the destination's. A whole pool is
-copied with all its namespaces, unless a flag selects one. Each copy has one version of its source, but the whole is
-not a snapshot. After a failure or Ctrl-C, the finished copies stay and unfinished ones are removed.`
+With -r, copy all objects whose names start with NAME, replacing that prefix with the destination's.
+A whole pool is copied with all of its namespaces unless a flag selects one. Each object is copied
+from a single version, but the copy as a whole is not a snapshot. After a failure or Ctrl-C,
+finished copies are kept and unfinished ones are removed.`
 	cmd.Example = "  zeph cp demo/cat.jpg backup               to backup/cat.jpg\n" +
 		"  zeph cp -r demo backup                    the whole pool\n" +
 		"  zeph cp -r demo/photos/ backup/2024/      photos/cat.jpg becomes 2024/cat.jpg"
-	cmd.Flags().BoolVarP(&recursive, "recursive", "r", false, "copy all objects whose names begin with NAME")
-	cmd.Flags().IntVar(&parallel, "parallel", 8, "`number` of objects at a time")
-	cmd.Flags().StringVar(&toNamespace, flagToNamespace, "", "copy into the namespace `NAME` (default that of the source)")
+	cmd.Flags().BoolVarP(&recursive, "recursive", "r", false, "copy all objects whose names start with NAME")
+	cmd.Flags().IntVar(&parallel, "parallel", 8, "`number` of objects to transfer concurrently")
+	cmd.Flags().StringVar(&toNamespace, flagToNamespace, "", "copy into the namespace `NAME` (default the source's)")
 	return cmd
 }
 
@@ -162,7 +163,7 @@ func (o *objects) copyAll(cmd *cobra.Command, dest *objects, from, to target, pa
 	to.name = prefixAt(from, to)
 	return o.withPools(cmd, dest, from, to, func(ctx context.Context, src, dst client.Pool) error {
 		if src == dst && strings.HasPrefix(to.name, from.name) {
-			err := fmt.Errorf("cp: cannot copy %s into itself: the names of the copies would begin with %q, too", from.shown(), from.name)
+			err := fmt.Errorf("cp: cannot copy %s into itself: the names of the copies would also start with %q", from.shown(), from.name)
 			return cmdline.WithAdvice(err, "choose another pool, prefix or --%s; a prefix that ends in a slash selects only that directory", flagToNamespace)
 		}
 		t := &treeCopy{o: o, from: from, to: to, src: src, dst: dst, fails: &failures{a: o.a, bar: startProgress(o.a, from.shown(), -1)}}

@@ -21,7 +21,7 @@ const maxFolders = 100_000
 
 func duCommand(a *app.App) *cobra.Command {
 	var depth int
-	cmd := objectCommand(a, "du [POOL[/PREFIX]]", "Count objects and their bytes, by pool and by folder", cmdline.ArgRange(0, "POOL"), func(cmd *cobra.Command, o *objects, args []string) error {
+	cmd := objectCommand(a, "du [POOL[/PREFIX]]", "Count objects and bytes by pool and directory", cmdline.ArgRange(0, "POOL"), func(cmd *cobra.Command, o *objects, args []string) error {
 		if depth < 0 {
 			return cmdline.Usagef(cmd, "--depth %d: expected a number of at least 0", depth)
 		}
@@ -50,10 +50,12 @@ func duCommand(a *app.App) *cobra.Command {
 			return a.Print(all)
 		})
 	})
-	cmd.Long = "Count objects and their bytes, by pool and by folder: all objects whose names have the same beginning up to a slash. Without\n" +
-		"POOL, count those of each pool. A folder includes those below it. The command reads the list of all objects, which\n" +
-		"takes some seconds for a million; zeph df has totals at once, in which an object in pieces counts several times."
-	cmd.Flags().IntVarP(&depth, "depth", "d", 1, "levels of folders to show below POOL/PREFIX; 0: only the total")
+	cmd.Long = `Count objects and bytes by pool and directory, where a directory is a name prefix that ends in a
+slash and includes its subdirectories. Without POOL, print the totals of every pool.
+
+The command lists every object, which takes a few seconds per million. "zeph df" reports totals
+instantly, but counts each chunk of a large object separately.`
+	cmd.Flags().IntVarP(&depth, "depth", "d", 1, "levels of directories to show below POOL/PREFIX; 0 shows only the total")
 	return cmd
 }
 
@@ -102,7 +104,7 @@ func (o *objects) count(ctx context.Context, c *client.Client, t target, depth i
 	}
 	bar.end()
 	if f.depth < depth {
-		o.a.Warn("%s has more than %d folders: only %d levels are shown", t.shown(), f.most, f.depth)
+		o.a.Warn("%s has more than %d directories: showing only %s", t.shown(), f.most, render.Plural(f.depth, "level"))
 	}
 	for _, prefix := range slices.Sorted(maps.Keys(f.used)) {
 		one := f.used[prefix]

@@ -39,7 +39,7 @@ func filesFor(objects []client.Info, prefix string) (files []file, refused []ref
 	taken := files[:0]
 	for _, f := range files {
 		if n := len(taken); n > 0 && taken[n-1].path == f.path {
-			refuse(f.name, "it would have the same file as %s: get it separately", client.QuoteName(taken[n-1].name))
+			refuse(f.name, "it maps to the same file as %s: get it separately", client.QuoteName(taken[n-1].name))
 			continue
 		}
 		taken = append(taken, f)
@@ -49,7 +49,7 @@ func filesFor(objects []client.Info, prefix string) (files []file, refused []ref
 	}
 	files = slices.DeleteFunc(taken, func(f file) bool {
 		if below[f.path] != "" {
-			refuse(f.name, "its file would be where %s needs a folder: get it separately", client.QuoteName(below[f.path]))
+			refuse(f.name, "its file would conflict with a directory that %s needs: get it separately", client.QuoteName(below[f.path]))
 		}
 		return below[f.path] != ""
 	})
@@ -70,7 +70,7 @@ func fileFor(name, prefix string) (string, error) {
 	}
 	local := filepath.FromSlash(rel)
 	if !filepath.IsLocal(local) || strings.HasSuffix(rel, "/") || strings.Contains(rel, "\x00") || filepath.Clean(local) == "." {
-		return "", fmt.Errorf("object %s cannot be a file below a folder", client.QuoteName(name))
+		return "", fmt.Errorf("object %s cannot be written as a file under a directory", client.QuoteName(name))
 	}
 	return filepath.Clean(local), nil
 }
@@ -79,7 +79,7 @@ func fileFor(name, prefix string) (string, error) {
 func fileName(t target) (string, error) {
 	name := path.Base(t.name)
 	if name == "/" || name == "." || name == ".." || strings.Contains(name, "\x00") {
-		return "", cmdline.WithAdvice(fmt.Errorf("get: object %s: its name cannot be the name of a file", t.shown()), "choose the file's name: zeph get POOL/NAME FILE")
+		return "", cmdline.WithAdvice(fmt.Errorf("get: object %s: its name is not a valid file name", t.shown()), "choose the file's name: zeph get POOL/NAME FILE")
 	}
 	return name, nil
 }

@@ -34,7 +34,8 @@ type folderResult struct {
 
 func (r *folderResult) summary(verb string) app.Summary {
 	took := time.Duration(r.Seconds * float64(time.Second))
-	line := fmt.Sprintf("%s %s objects, %s in %s, %s", verb, render.Count(uint64(r.Objects)), render.Size(r.Bytes), render.Took(took), render.Rate(r.Bytes, took))
+	line := fmt.Sprintf("%s %s, %s in %s, %s", verb, render.CountOf(uint64(r.Objects), "object", "objects"),
+		render.Size(r.Bytes), render.Took(took), render.Rate(r.Bytes, took))
 	if r.Failed > 0 {
 		line += fmt.Sprintf("   failed: %s", render.Count(uint64(r.Failed)))
 	}
@@ -95,7 +96,7 @@ func walk(root, prefix string, fails *failures) (files []file, skipped []string,
 			return nil
 		}
 		if !utf8.ValidString(rel) {
-			return fails.add(fmt.Errorf("%s: names of objects must be UTF-8: rename the file", client.QuoteName(path)))
+			return fails.add(fmt.Errorf("%s: object names must be UTF-8: rename the file", client.QuoteName(path)))
 		}
 		info, err := d.Info()
 		if errors.Is(err, fs.ErrNotExist) {
@@ -161,7 +162,7 @@ func (o *objects) getFolder(cmd *cobra.Command, t target, folder string, paralle
 		return cmdline.Usagef(cmd, "a pool is missing")
 	}
 	if folder == "-" {
-		return cmdline.WithAdvice(cmdline.Usagef(cmd, "-r: several objects cannot be written to stdout"), "write them to a folder: zeph get -r %s FOLDER; or one after the other: zeph cat", t.shown())
+		return cmdline.WithAdvice(cmdline.Usagef(cmd, "-r: several objects cannot be written to stdout"), "write them to a directory: zeph get -r %s DIR; or concatenate them: zeph cat", t.shown())
 	}
 	return o.with(cmd, t.pool, func(ctx context.Context, p client.Pool) error {
 		var found []client.Info
@@ -204,5 +205,5 @@ func (o *objects) getFolder(cmd *cobra.Command, t target, folder string, paralle
 
 // noMatchError returns the error for a prefix that matches no object.
 func noMatchError(verb string, t target) error {
-	return cmdline.WithAdvice(fmt.Errorf("%s: pool %s has no object whose name begins with %q", verb, t.pool, t.name), "list the objects: zeph ls %s", t.pool)
+	return cmdline.WithAdvice(fmt.Errorf("%s: pool %s has no object whose name starts with %q", verb, t.pool, t.name), "list the objects: zeph ls %s", t.pool)
 }

@@ -19,14 +19,14 @@ func getCommand(a *app.App) *cobra.Command {
 	var recursive bool
 	var parallel int
 	var part byteRange
-	cmd := objectCommand(a, "get POOL/NAME [FILE|-]", "Read an object into a file, or with -r all objects of a prefix into a folder", cmdline.ArgRange(1, "POOL/NAME", "FILE"),
+	cmd := objectCommand(a, "get POOL/NAME [FILE|-]", "Download an object, or with -r all objects with a prefix", cmdline.ArgRange(1, "POOL/NAME", "FILE"),
 		func(cmd *cobra.Command, o *objects, args []string) error {
 			if recursive && part.isGiven() {
-				return cmdline.Usagef(cmd, "-r reads whole objects, without --offset and --length")
+				return cmdline.Usagef(cmd, "-r reads whole objects and cannot be combined with --offset or --length")
 			}
 			if recursive {
 				if len(args) < 2 {
-					return cmdline.Usagef(cmd, "FOLDER is missing")
+					return cmdline.Usagef(cmd, "DIR is missing")
 				}
 				return o.getFolder(cmd, parseTarget(args[0]), args[1], parallel)
 			}
@@ -36,7 +36,7 @@ func getCommand(a *app.App) *cobra.Command {
 			}
 			if part.isGiven() {
 				if len(args) < 2 {
-					return cmdline.WithAdvice(cmdline.Usagef(cmd, "FILE is missing"), "a part of an object needs a name of its own, or - for stdout")
+					return cmdline.WithAdvice(cmdline.Usagef(cmd, "FILE is missing"), "a byte range needs an explicit file name, or - for stdout")
 				}
 				return o.getPart(cmd, t, args[1], part)
 			}
@@ -53,20 +53,24 @@ func getCommand(a *app.App) *cobra.Command {
 			}
 			return o.getFile(cmd, t, to)
 		})
-	cmd.Long = "Read an object into a file. The file appears only after the object's checksum was verified. Output to stdout (-)\n" +
-		"begins at once, and a wrong checksum is an error at the end.\n" +
-		"With -r, read all objects whose names begin with NAME into files below FOLDER. The rest of the object's name is the\n" +
-		"file's name. If objects exclude each other as files, such as a and a/b, an error names the one that is left out.\n" +
-		"An existing file is replaced and keeps its mode. If it is a symbolic link, the link stays, and its target is replaced."
-	cmd.Flags().StringVar(&part.offset, "offset", "", "read from this `byte` on, such as 100 or 4K")
+	cmd.Long = `Download an object to a file. The file appears only after the object's checksum has been verified.
+Output to stdout (-) starts immediately, so a checksum mismatch is reported at the end.
+
+With -r, download all objects whose names start with NAME into the directory given as the second
+argument, using the rest of each name as its path. If two objects conflict as files, such as a and
+a/b, an error names the one that is skipped.
+
+An existing file is replaced and keeps its mode. For a symbolic link, the target is replaced and the
+link remains.`
+	cmd.Flags().StringVar(&part.offset, "offset", "", "start reading at this `byte` offset, such as 100 or 4K")
 	cmd.Flags().StringVar(&part.length, "length", "", "read at most this many `bytes`, such as 100 or 4K")
-	cmd.Flags().BoolVarP(&recursive, "recursive", "r", false, "read all objects whose names begin with NAME")
-	cmd.Flags().IntVar(&parallel, "parallel", 8, "`number` of objects at a time")
+	cmd.Flags().BoolVarP(&recursive, "recursive", "r", false, "read all objects whose names start with NAME")
+	cmd.Flags().IntVar(&parallel, "parallel", 8, "`number` of objects to transfer concurrently")
 	return cmd
 }
 
 func catCommand(a *app.App) *cobra.Command {
-	return objectCommand(a, "cat POOL/NAME...", "Write objects to stdout, one after the other", cmdline.AtLeastOneArg("POOL/NAME"),
+	return objectCommand(a, "cat POOL/NAME...", "Write objects to stdout", cmdline.AtLeastOneArg("POOL/NAME"),
 		func(cmd *cobra.Command, o *objects, args []string) error {
 			targets, err := objectTargets(cmd, args)
 			if err != nil {

@@ -41,7 +41,7 @@ func openInput(ctx context.Context, a *app.App, path string) (*input, error) {
 	}
 	info, err := f.Stat()
 	if err == nil && info.IsDir() {
-		err = errors.New("is a folder")
+		err = errors.New("is a directory")
 	}
 	if err != nil {
 		f.Close()

@@ -33,7 +33,7 @@ func lsCommand(a *app.App) *cobra.Command {
 		if after != "" {
 			last, err := base64.RawURLEncoding.DecodeString(after)
 			if err != nil || len(last) == 0 {
-				return cmdline.WithAdvice(cmdline.Usagef(cmd, "--after %q: this is not a token", after), "the token is \"next\" in the JSON output of the previous zeph ls --limit")
+				return cmdline.WithAdvice(cmdline.Usagef(cmd, "--after %q: not a valid token", after), "the token is \"next\" in the JSON output of the previous zeph ls --limit")
 			}
 			opt.After = string(last)
 		}
@@ -69,14 +69,16 @@ func lsCommand(a *app.App) *cobra.Command {
 			return reportCorrupt(a, t.pool, list.Corrupt)
 		})
 	})
-	cmd.Long = "List objects, sorted by name. Names that contain line breaks, tabs or other unprintable characters are shown in the\n" +
-		"form $'a\\nb'. All commands accept names in this form.\n" +
-		"With --limit, a program can list a large pool in parts. They are in an order of the cluster's, not sorted by name. If there\n" +
-		"are more objects, the output has a token (\"next\" in JSON), with which --after continues, at any later time. Every object\n" +
-		"that exists all the time is listed once, whatever happens to other objects and to the cluster."
-	cmd.Flags().BoolVarP(&long, "long", "l", false, "also show size, version and time of change")
-	cmd.Flags().IntVar(&limit, "limit", 0, "list at most this `number` of objects, and print a token to continue with")
-	cmd.Flags().StringVar(&after, "after", "", "continue a listing from its `TOKEN`")
+	cmd.Long = `List objects, sorted by name. Names that contain newlines, tabs or other unprintable characters are
+shown as $'a\nb', a form that all commands accept.
+
+With --limit, a large pool can be listed in pages, which are in the cluster's internal order rather
+than sorted by name. If there are more objects, the output includes a token ("next" in JSON) that
+--after accepts at any later time. Every object that exists throughout the listing appears exactly
+once, whatever happens to other objects or to the cluster.`
+	cmd.Flags().BoolVarP(&long, "long", "l", false, "also show size, version and modification time")
+	cmd.Flags().IntVar(&limit, "limit", 0, "list at most this `number` of objects, and print a continuation token")
+	cmd.Flags().StringVar(&after, "after", "", "continue a listing from this `TOKEN`")
 	return cmd
 }
 
@@ -99,7 +101,7 @@ func reportCorrupt(a *app.App, pool string, names []string) error {
 	for _, name := range names {
 		a.Warn("%s: its record is corrupt", target{pool, name}.shown())
 	}
-	return cmdline.WithAdvice(fmt.Errorf("left out %s that cannot be read or repaired", objectsText(len(names))),
+	return cmdline.WithAdvice(fmt.Errorf("skipped %s that cannot be read or repaired", objectsText(len(names))),
 		"restore with zeph put, or remove with zeph rm; if the name itself is garbled, zeph pg repair removes the record")
 }
 

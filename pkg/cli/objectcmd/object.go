@@ -21,7 +21,7 @@ import (
 )
 
 func statCommand(a *app.App) *cobra.Command {
-	return objectCommand(a, "stat POOL/NAME...", "Show size, version, checksum and placement of objects", cmdline.AtLeastOneArg("POOL/NAME"),
+	return objectCommand(a, "stat POOL/NAME...", "Show the size, version, checksum and placement of objects", cmdline.AtLeastOneArg("POOL/NAME"),
 		func(cmd *cobra.Command, o *objects, args []string) error {
 			targets, err := objectTargets(cmd, args)
 			if err != nil {
@@ -78,9 +78,9 @@ func (all objectInfos) WriteText(w *bufio.Writer) {
 		if n > 0 {
 			w.WriteByte('\n')
 		}
-		form := "in one piece"
+		form := "not striped"
 		if i.Striped {
-			form = "in pieces"
+			form = "striped"
 		}
 		for _, line := range [][2]string{
 			{"object", i.shown}, {"size", fmt.Sprintf("%d (%s), %s", i.Size, render.Size(i.Size), form)}, {"version", i.Version},
@@ -95,7 +95,7 @@ func (all objectInfos) WriteText(w *bufio.Writer) {
 
 func rmCommand(a *app.App) *cobra.Command {
 	var recursive, yes bool
-	cmd := objectCommand(a, "rm POOL/NAME...", "Remove objects, or with -r all whose names begin with NAME", cmdline.AtLeastOneArg("POOL/NAME"),
+	cmd := objectCommand(a, "rm POOL/NAME...", "Remove objects, or with -r all objects with a prefix", cmdline.AtLeastOneArg("POOL/NAME"),
 		func(cmd *cobra.Command, o *objects, args []string) error {
 			if recursive {
 				if len(args) > 1 {
@@ -111,9 +111,9 @@ func rmCommand(a *app.App) *cobra.Command {
 				return o.each(ctx, c, targets, func(p client.Pool, t target) error { return p.Remove(ctx, t.name) })
 			})
 		})
-	cmd.Long = "Remove objects. With -r, remove all objects whose names begin with NAME. So demo/photos also removes photos.tar, but\n" +
-		"demo/photos/ removes only the folder."
-	cmd.Flags().BoolVarP(&recursive, "recursive", "r", false, "remove all objects whose names begin with NAME")
+	cmd.Long = `Remove objects. With -r, remove all objects whose names start with NAME. Note that demo/photos also
+matches photos.tar, whereas demo/photos/ matches only the directory.`
+	cmd.Flags().BoolVarP(&recursive, "recursive", "r", false, "remove all objects whose names start with NAME")
 	return cmdline.AddYes(cmd, &yes)
 }
 
@@ -133,7 +133,7 @@ func (o *objects) removeAll(cmd *cobra.Command, t target, yes bool) error {
 		if err := cmdline.RequireYes(cmd, yes, "%s with the prefix %q would be removed from pool %s: %s", objectsText(len(names)), t.name,
 			t.pool, someOf(names, t.name)); err != nil {
 			if alone := t.name + "/"; slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(name, alone) }) {
-				err = cmdline.WithAdvice(err, "to confirm, add --yes; for the folder only, use %s", target{t.pool, alone}.shown())
+				err = cmdline.WithAdvice(err, "to confirm, add --yes; for the directory only, use %s", target{t.pool, alone}.shown())
 			}
 			return err
 		}
@@ -158,12 +158,7 @@ func (o *objects) removeAll(cmd *cobra.Command, t target, yes bool) error {
 }
 
 // objectsText formats a number of objects.
-func objectsText(n int) string {
-	if n == 1 {
-		return "1 object"
-	}
-	return fmt.Sprintf("%d objects", n)
-}
+func objectsText(n int) string { return render.Plural(n, "object") }
 
 // someOf returns a sample of the names that start with prefix. Objects outside the directory of that name come first,
 // because the user may not expect them to match.
@@ -190,7 +185,7 @@ func someOf(names []string, prefix string) string {
 const maxAppend = 16 << 20
 
 func appendCommand(a *app.App) *cobra.Command {
-	return objectCommand(a, "append POOL/NAME FILE|-", "Append a file, or the data from stdin (-), to an object in one atomic step", cmdline.ExactArgs("POOL/NAME", "FILE"),
+	return objectCommand(a, "append POOL/NAME FILE|-", "Atomically append a file or stdin to an object", cmdline.ExactArgs("POOL/NAME", "FILE"),
 		func(cmd *cobra.Command, o *objects, args []string) error {
 			t, err := objectTarget(cmd, args[0])
 			if err != nil {
@@ -216,7 +211,7 @@ func appendCommand(a *app.App) *cobra.Command {
 func casCommand(a *app.App) *cobra.Command {
 	var version string
 	var absent bool
-	cmd := objectCommand(a, "cas POOL/NAME FILE|- --version V", "Replace an object only if it still has version V (compare and swap)",
+	cmd := objectCommand(a, "cas POOL/NAME FILE|- --version V", "Replace an object only if its version still matches (compare and swap)",
 		cmdline.ExactArgs("POOL/NAME", "FILE"), func(cmd *cobra.Command, o *objects, args []string) error {
 			t, err := objectTarget(cmd, args[0])
 			if err != nil {
@@ -225,7 +220,7 @@ func casCommand(a *app.App) *cobra.Command {
 			opt := client.PutOptions{IfAbsent: absent}
 			switch v, err := parseVersion(version); {
 			case absent == (version != ""):
-				return cmdline.Usagef(cmd, "expected --version V, with a version that zeph stat printed, or --absent")
+				return cmdline.Usagef(cmd, "expected --version V, with a version from zeph stat, or --absent")
 			case err != nil:
 				return cmdline.Usagef(cmd, "--version: %w", err)
 			case !absent:
@@ -237,10 +232,11 @@ func casCommand(a *app.App) *cobra.Command {
 			}
 			return err
 		})
-	cmd.Long = "Replace an object by a file, or by the data from stdin (-), only if it still has version V. So programs that change the same\n" +
-		"object do not overwrite each other's changes. With --absent instead of --version, create the object if it does not exist."
+	cmd.Long = `Replace an object with a file, or with stdin (-), only if it still has version V, so that concurrent
+writers do not overwrite each other's changes. With --absent instead of --version, create the object
+only if it does not exist.`
 	cmd.Flags().StringVar(&version, "version", "", "the expected version `V`, as printed by zeph stat")
-	cmd.Flags().BoolVar(&absent, "absent", false, "expect that the object does not exist, and create it")
+	cmd.Flags().BoolVar(&absent, "absent", false, "create the object only if it does not exist")
 	return cmd
 }
 
@@ -256,7 +252,7 @@ func parseVersion(s string) (v wire.PGVersion, err error) {
 
 func gcCommand(a *app.App) *cobra.Command {
 	var opt client.GCOptions
-	cmd := objectCommand(a, "gc POOL", "Remove what interrupted puts of large objects left behind", cmdline.ExactArgs("POOL"),
+	cmd := objectCommand(a, "gc POOL", "Remove the leftovers of interrupted uploads", cmdline.ExactArgs("POOL"),
 		func(cmd *cobra.Command, o *objects, args []string) error {
 			return o.with(cmd, args[0], func(ctx context.Context, p client.Pool) error {
 				res, err := p.GC(ctx, opt)
@@ -267,16 +263,19 @@ func gcCommand(a *app.App) *cobra.Command {
 				if opt.DryRun {
 					verb = "would remove"
 				}
-				return a.PrintSummary(app.Summary{JSON: res, Line: fmt.Sprintf("%s %d pieces (%s) of %d puts, and %d notes of puts; skipped %d puts that may be under way",
-					verb, res.Pieces, render.Size(res.Bytes), res.Generations, res.Notes, res.Young)})
+				return a.PrintSummary(app.Summary{JSON: res, Line: fmt.Sprintf("%s %s (%s) of %s, and %s; skipped %s that may be in progress",
+					verb, render.Plural(res.Pieces, "chunk"), render.Size(res.Bytes), render.Plural(res.Generations, "put"),
+					render.Plural(res.Notes, "note"), render.Plural(res.Young, "put"))})
 			})
 		})
-	cmd.Long = "Remove what interrupted puts of large objects left behind.\n\n" +
-		"A put stores a large object in pieces, which become the object in its last step. An interrupted put leaves pieces that\n" +
-		"belong to no object. gc removes them, in all namespaces of the pool. If such a put is in fact still under way, it fails\n" +
-		"with an error, and the object stays as it was."
+	cmd.Long = `Remove the leftovers of interrupted uploads.
+
+A put stores a large object in chunks, which become the object only in its last step, so an
+interrupted put leaves chunks that belong to no object. gc removes them from all namespaces of the
+pool. If such a put is in fact still in progress, it fails with an error and the object is left
+unchanged.`
 	_ = cmd.Flags().MarkHidden("namespace") // gc covers all namespaces; fails only for an unknown flag
-	cmd.Flags().DurationVar(&opt.Older, "older", time.Hour, "skip puts that stored something within this `duration`, as they may be under way")
+	cmd.Flags().DurationVar(&opt.Older, "older", time.Hour, "skip puts that were active within this `duration`, since they may still be in progress")
 	cmd.Flags().BoolVar(&opt.DryRun, "dry-run", false, "only print what would be removed")
 	return cmd
 }

@@ -43,7 +43,7 @@ func putCommand(a *app.App) *cobra.Command {
 		parallel            int
 		offset              string
 	}
-	cmd := objectCommand(a, "put POOL/NAME FILE|FOLDER|-", "Store a file, the data from stdin (-), or a whole folder", cmdline.ExactArgs("POOL/NAME", "FILE"),
+	cmd := objectCommand(a, "put POOL/NAME FILE|DIR|-", "Upload a file, a directory or stdin", cmdline.ExactArgs("POOL/NAME", "FILE"),
 		func(cmd *cobra.Command, o *objects, args []string) error {
 			put := client.PutOptions{IfAbsent: opt.ifAbsent}
 			var err error
@@ -53,7 +53,7 @@ func putCommand(a *app.App) *cobra.Command {
 			if opt.offset != "" {
 				for _, other := range []string{"if-absent", "xattr", "recursive"} {
 					if cmd.Flags().Changed(other) {
-						return cmdline.Usagef(cmd, "--offset and --%s exclude each other", other)
+						return cmdline.Usagef(cmd, "--offset and --%s are mutually exclusive", other)
 					}
 				}
 				t, err := objectTarget(cmd, args[0])
@@ -72,7 +72,7 @@ func putCommand(a *app.App) *cobra.Command {
 				}
 			}
 			if opt.recursive {
-				return cmdline.Usagef(cmd, "-r: %s is not a folder", args[1])
+				return cmdline.Usagef(cmd, "-r: %s is not a directory", args[1])
 			}
 			t := parseTarget(args[0])
 			if t.wantsName() && hasNoName(args[1]) {
@@ -83,16 +83,19 @@ func putCommand(a *app.App) *cobra.Command {
 			}
 			return o.putFile(cmd, t, args[1], put)
 		})
-	cmd.Long = "Store a file as an object, or each file below a folder as the object POOL/NAME/path. An existing object is replaced\n" +
-		"in one atomic step, whatever its size, after all data has arrived. If the target is only a pool, or ends in a slash,\n" +
-		"the object gets the file's name. If a file changes while it is read, there is a warning.\n" +
-		"With --offset, the file's bytes, at most 16 MiB, replace those of the object from there on, and the others stay. Space\n" +
-		"before them is filled with zeros. The object must be in one piece, which means that it was stored with at most 4 MiB."
-	cmd.Flags().BoolVar(&opt.ifAbsent, "if-absent", false, "only if the object does not exist")
+	cmd.Long = `Store a file or stdin (-) as an object, or each file under a directory as the object POOL/NAME/path.
+An existing object of any size is replaced atomically once all data has arrived. If the target is
+just a pool or ends in a slash, the object is named after the file. A file that changes while it is
+being read produces a warning.
+
+With --offset, the file's contents (at most 16 MiB) overwrite the object from that offset on, and
+any gap before it is filled with zeros. The object must not be striped, which means that it was
+stored with at most 4 MiB.`
+	cmd.Flags().BoolVar(&opt.ifAbsent, "if-absent", false, "store the object only if it does not exist")
 	cmd.Flags().StringArrayVar(&opt.xattrs, "xattr", nil, "attribute to set, as `NAME=VALUE`; may be repeated")
-	cmd.Flags().StringVar(&opt.offset, "offset", "", "write into the object from this `byte` on, such as 100 or 4K, instead of replacing it")
-	cmd.Flags().BoolVarP(&opt.recursive, "recursive", "r", false, "store a folder (implied when FILE is one)")
-	cmd.Flags().IntVar(&opt.parallel, "parallel", 8, "`number` of files of a folder at a time")
+	cmd.Flags().StringVar(&opt.offset, "offset", "", "write into the object at this `byte` offset, such as 100 or 4K, instead of replacing it")
+	cmd.Flags().BoolVarP(&opt.recursive, "recursive", "r", false, "store a directory (implied when FILE is one)")
+	cmd.Flags().IntVar(&opt.parallel, "parallel", 8, "`number` of files to upload concurrently")
 	return cmd
 }
 

@@ -82,7 +82,7 @@ func (o *objects) putAt(cmd *cobra.Command, t target, path, offset string) error
 }
 
 func truncateCommand(a *app.App) *cobra.Command {
-	cmd := objectCommand(a, "truncate POOL/NAME SIZE", "Cut an object to a size, or fill it up with zeros", cmdline.ExactArgs("POOL/NAME", "SIZE"),
+	cmd := objectCommand(a, "truncate POOL/NAME SIZE", "Truncate an object, or extend it with zeros", cmdline.ExactArgs("POOL/NAME", "SIZE"),
 		func(cmd *cobra.Command, o *objects, args []string) error {
 			t, err := objectTarget(cmd, args[0])
 			if err != nil {
@@ -103,8 +103,8 @@ func truncateCommand(a *app.App) *cobra.Command {
 				})
 			})
 		})
-	cmd.Long = "Cut an object to a size, such as 100 or 4K, or fill it up with zeros. The object must exist, and be in one piece, which\n" +
-		"means that it was stored with at most 4 MiB."
+	cmd.Long = `Truncate an object to a size such as 100 or 4K, or extend it with zeros. The object must exist and
+must not be striped, which means that it was stored with at most 4 MiB.`
 	return cmd
 }
 
@@ -112,10 +112,10 @@ func truncateCommand(a *app.App) *cobra.Command {
 // large.
 func adviseOnParts(err error, t target) error {
 	if errors.Is(err, client.ErrStriped) {
-		return cmdline.WithAdvice(err, "it is larger than 4 MiB, and can only be replaced as a whole: zeph get %s FILE, change the file, zeph put %s FILE", t.shown(), t.shown())
+		return cmdline.WithAdvice(err, "it is larger than 4 MiB and can only be replaced as a whole: zeph get %s FILE, change the file, zeph put %s FILE", t.shown(), t.shown())
 	}
 	if errors.Is(err, client.ErrTooLarge) {
-		return cmdline.WithAdvice(err, "an object in one piece has at most 128 MiB; to store a larger one as a whole: zeph put %s FILE", t.shown())
+		return cmdline.WithAdvice(err, "an object that is not striped can hold at most 128 MiB; to store a larger one as a whole: zeph put %s FILE", t.shown())
 	}
 	return err
 }

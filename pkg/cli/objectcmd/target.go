@@ -33,7 +33,7 @@ func objectTarget(cmd *cobra.Command, s string) (target, error) { return parseTa
 // named returns the target, or an error if it does not name an object.
 func (t target) named(cmd *cobra.Command) (target, error) {
 	if t.pool == "" || t.name == "" {
-		return t, cmdline.WithAdvice(cmdline.Usagef(cmd, "%q: the name of an object is missing", strings.TrimSuffix(t.String(), "/")), "expected POOL/NAME, such as demo/cat.jpg")
+		return t, cmdline.WithAdvice(cmdline.Usagef(cmd, "%q: the object name is missing", strings.TrimSuffix(t.String(), "/")), "expected POOL/NAME, such as demo/cat.jpg")
 	}
 	return t, nil
 }
@@ -60,7 +60,7 @@ type objects struct {
 func objectCommand(a *app.App, use, short string, args cobra.PositionalArgs, run func(*cobra.Command, *objects, []string) error) *cobra.Command {
 	o := &objects{a: a}
 	cmd := cmdline.Verb(use, short, args, func(cmd *cobra.Command, args []string) error { return run(cmd, o, args) })
-	cmd.Flags().StringVarP(&o.namespace, "namespace", "n", "", "use the namespace `NAME` of the pool, instead of the default one")
+	cmd.Flags().StringVarP(&o.namespace, "namespace", "n", "", "use the namespace `NAME` instead of the pool's default namespace")
 	cmd.ValidArgsFunction = a.CompletePools
 	if strings.Contains(use, "FILE") {
 		cmd.ValidArgsFunction = a.CompleteObject
@@ -107,10 +107,10 @@ func withLibraryAdvice(err error) error {
 		is   error
 		next string
 	}{
-		{client.ErrUnknown, "check whether it was done, and repeat it if it was not"},
+		{client.ErrUnknown, "check whether the operation took effect, and repeat it if it did not"},
 		{client.ErrNoPool, "list the pools: zeph pool ls; create one: zeph pool create NAME"},
 		{client.ErrStriped, "objects larger than 4 MiB can only be replaced as a whole: zeph put"},
-		{client.ErrSwept, "zeph gc has removed it like an interrupted put: put it again"},
+		{client.ErrSwept, "zeph gc removed it as an interrupted put: put it again"},
 		{client.ErrChanged, "read it into a file, so that the read can start again: zeph get POOL/NAME FILE"},
 		{client.ErrDamaged, "find out what is wrong: zeph health detail; zeph pg ls"},
 		{client.ErrFull, "remove objects, raise the quota (zeph pool quota POOL --bytes SIZE) or add OSDs; to wait for space add --wait-quota"},

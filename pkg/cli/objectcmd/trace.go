@@ -19,7 +19,7 @@ import (
 func traceCommand(a *app.App) *cobra.Command {
 	opt := trace.Options{}
 	size := "4K"
-	cmd := objectCommand(a, "trace POOL/NAME", "Show where the time of one write or read goes, and which part is the slowest", cmdline.ExactArgs("POOL/NAME"),
+	cmd := objectCommand(a, "trace POOL/NAME", "Break down the latency of one write or read", cmdline.ExactArgs("POOL/NAME"),
 		func(cmd *cobra.Command, o *objects, args []string) error {
 			t, err := objectTarget(cmd, args[0])
 			if err != nil {
@@ -41,20 +41,26 @@ func traceCommand(a *app.App) *cobra.Command {
 				return a.Print((*traceResult)(got))
 			})
 		})
-	cmd.Long = "Write to the running cluster, and draw the way of the write: from the client to the primary OSD, to the copies, to their\n" +
-		"disks, and back. Below the drawing, the command names the slowest part of what the client waited for.\n\n" +
-		"The object itself is never changed, and need not exist. The command writes under another name, NAME.zeph-trace.X, which\n" +
-		"belongs to the same PG, and so to the same OSDs and disks. This write creates an object and removes it in one step: it goes\n" +
-		"through all logs and disks like any other, but leaves nothing, and no reader sees it. It needs permission to write.\n" +
-		"With --read, the command reads the beginning of the object instead.\n\n" +
-		"An object larger than 4 MiB is stored in pieces, which belong to different PGs. The command traces the way to the object's\n" +
-		"record, or with --piece the way to one piece.\n\n" +
-		"Each process measures by its own clock, so the clocks of the machines need not agree. The time on the way between two\n" +
-		"processes is what the sender waited less what the receiver reports. It includes connections that were full."
-	cmd.Flags().BoolVar(&opt.Read, "read", false, "read the object, instead of writing to its PG")
-	cmd.Flags().StringVar(&size, "size", size, "number of bytes to write or read, up to 4M; 0: as few as possible")
-	cmd.Flags().IntVar(&opt.Tries, "count", 3, "trace `N` operations one after the other, and draw the one with the median time")
-	cmd.Flags().Uint64Var(&opt.Piece, "piece", 0, "of an object in pieces, trace the way to piece `N`, counted from 1")
+	cmd.Long = `Trace a write on the running cluster and draw its path: from the client to the primary OSD, to the
+replicas, to their disks, and back. Below the drawing, the command names the slowest step that the
+client waited for.
+
+The object itself is never changed and need not exist. The command writes to NAME.zeph-trace.X, a
+name that maps to the same PG and therefore to the same OSDs and disks. That write creates and
+removes an object in one step, so it passes through every log and disk like any other but leaves
+nothing behind and is invisible to readers. It requires write permission. With --read, the command
+reads the start of the object instead.
+
+An object larger than 4 MiB is striped into chunks that belong to different PGs. The command traces
+the path to the object's record or, with --piece, to one chunk.
+
+Each process measures with its own clock, so the machines' clocks need not agree. The time on the
+wire is what the sender waited minus what the receiver reports, which includes time spent in full
+send queues.`
+	cmd.Flags().BoolVar(&opt.Read, "read", false, "read the object instead of writing to its PG")
+	cmd.Flags().StringVar(&size, "size", size, "number of bytes to write or read, up to 4M; 0 means as few as possible")
+	cmd.Flags().IntVar(&opt.Tries, "count", 3, "trace `N` operations in sequence and draw the one with the median latency")
+	cmd.Flags().Uint64Var(&opt.Piece, "piece", 0, "for a striped object, trace chunk `N`, counted from 1")
 	return cmd
 }
 
@@ -62,7 +68,7 @@ type traceResult trace.Trace
 
 func (r *traceResult) WriteText(w *bufio.Writer) {
 	t := (*trace.Trace)(r)
-	fmt.Fprintf(w, "%s in pg %s, that of %s: %s", t.Op, t.PG, r.objectText(), trace.Duration(t.TotalUS))
+	fmt.Fprintf(w, "%s in pg %s, which holds %s: %s", t.Op, t.PG, r.objectText(), trace.Duration(t.TotalUS))
 	if n := len(t.TriesUS); n > 1 {
 		fmt.Fprintf(w, ", the median of %d tries", n)
 	}
@@ -77,11 +83,11 @@ func (r *traceResult) WriteText(w *bufio.Writer) {
 	}
 	osds.Write(w)
 	for _, osd := range t.Silent {
-		fmt.Fprintf(w, "\n%v runs an older release, which measures nothing.", osd)
+		fmt.Fprintf(w, "\n%v runs an older release, which reports no timings.", osd)
 	}
 	w.WriteString("\nSlowest: " + t.Text + "\n")
 	if len(t.TriesUS) > 1 && slices.Max(t.TriesUS) >= 2*t.TotalUS+10_000 {
-		w.WriteString("In the longest try: " + t.Worst + "\n")
+		w.WriteString("In the slowest try: " + t.Worst + "\n")
 	}
 }
 
@@ -90,9 +96,9 @@ func (r *traceResult) objectText() string {
 	name := client.QuoteName(r.Object)
 	switch {
 	case r.Piece > 0:
-		return fmt.Sprintf("piece %d of %d of %s", r.Piece, r.Pieces, name)
+		return fmt.Sprintf("chunk %d of %d of %s", r.Piece, r.Pieces, name)
 	case r.Pieces > 0:
-		return fmt.Sprintf("the record of %s (its bytes are in %d pieces: see --piece)", name, r.Pieces)
+		return fmt.Sprintf("the record of %s (its data is in %s: see --piece)", name, render.Plural(int(r.Pieces), "chunk"))
 	}
 	return name
 }

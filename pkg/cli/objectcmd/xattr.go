@@ -51,8 +51,8 @@ func oneObjectCommand(a *app.App, use, short string, args cobra.PositionalArgs, 
 }
 
 func xattrCommand(a *app.App) *cobra.Command {
-	return cmdline.Group("xattr", "Show and change attributes of objects",
-		oneObjectCommand(a, "ls POOL/NAME", "List the attributes of an object", cmdline.ExactArgs("POOL/NAME"), func(ctx context.Context, p client.Pool, name string, _ []string) error {
+	return cmdline.Group("xattr", "Show and change an object's extended attributes",
+		oneObjectCommand(a, "ls POOL/NAME", "List an object's attributes", cmdline.ExactArgs("POOL/NAME"), func(ctx context.Context, p client.Pool, name string, _ []string) error {
 			attrs, err := p.Xattrs(ctx, name)
 			if err != nil {
 				return err
@@ -63,7 +63,7 @@ func xattrCommand(a *app.App) *cobra.Command {
 			}
 			return a.Print(all)
 		}),
-		oneObjectCommand(a, "get POOL/NAME ATTR", "Write the value of an object's attribute to stdout", cmdline.ExactArgs("POOL/NAME", "ATTR"),
+		oneObjectCommand(a, "get POOL/NAME ATTR", "Write an attribute's value to stdout", cmdline.ExactArgs("POOL/NAME", "ATTR"),
 			func(ctx context.Context, p client.Pool, name string, args []string) error {
 				v, err := p.GetXattr(ctx, name, client.UnquoteName(args[0]))
 				if err != nil {
@@ -71,7 +71,7 @@ func xattrCommand(a *app.App) *cobra.Command {
 				}
 				return raw(a, v)
 			}),
-		oneObjectCommand(a, "set POOL/NAME ATTR VALUE|-", "Set an attribute of an object; the value - is stdin", cmdline.ExactArgs("POOL/NAME", "ATTR", "VALUE"),
+		oneObjectCommand(a, "set POOL/NAME ATTR VALUE|-", "Set an attribute; a VALUE of - reads stdin", cmdline.ExactArgs("POOL/NAME", "ATTR", "VALUE"),
 			func(ctx context.Context, p client.Pool, name string, args []string) error {
 				v, err := value(a, args[1])
 				if err != nil {
@@ -79,7 +79,7 @@ func xattrCommand(a *app.App) *cobra.Command {
 				}
 				return p.SetXattr(ctx, name, client.UnquoteName(args[0]), v)
 			}),
-		oneObjectCommand(a, "rm POOL/NAME ATTR", "Remove an attribute of an object", cmdline.ExactArgs("POOL/NAME", "ATTR"),
+		oneObjectCommand(a, "rm POOL/NAME ATTR", "Remove an attribute", cmdline.ExactArgs("POOL/NAME", "ATTR"),
 			func(ctx context.Context, p client.Pool, name string, args []string) error {
 				return p.RemoveXattr(ctx, name, client.UnquoteName(args[0]))
 			}),
@@ -96,8 +96,8 @@ func raw(a *app.App, v []byte) error {
 }
 
 func omapCommand(a *app.App) *cobra.Command {
-	return cmdline.Group("omap", "Show and change the omap of objects, a sorted list of keys with values",
-		oneObjectCommand(a, "ls POOL/NAME", "List the keys and values of an object's omap", cmdline.ExactArgs("POOL/NAME"), func(ctx context.Context, p client.Pool, name string, _ []string) error {
+	return cmdline.Group("omap", "Show and change an object's omap, a sorted key-value map",
+		oneObjectCommand(a, "ls POOL/NAME", "List the keys and values in an object's omap", cmdline.ExactArgs("POOL/NAME"), func(ctx context.Context, p client.Pool, name string, _ []string) error {
 			all := pairs{}
 			for row, err := range p.Omap(ctx, name, "") {
 				if err != nil {
@@ -107,7 +107,7 @@ func omapCommand(a *app.App) *cobra.Command {
 			}
 			return a.Print(all)
 		}),
-		oneObjectCommand(a, "get POOL/NAME KEY", "Write the value of a key of an object's omap to stdout", cmdline.ExactArgs("POOL/NAME", "KEY"),
+		oneObjectCommand(a, "get POOL/NAME KEY", "Write the value of an omap key to stdout", cmdline.ExactArgs("POOL/NAME", "KEY"),
 			func(ctx context.Context, p client.Pool, name string, args []string) error {
 				v, err := p.GetOmap(ctx, name, client.UnquoteName(args[0]))
 				if err != nil {
@@ -115,7 +115,7 @@ func omapCommand(a *app.App) *cobra.Command {
 				}
 				return raw(a, v)
 			}),
-		oneObjectCommand(a, "set POOL/NAME KEY VALUE|-", "Set a key of an object's omap; the value - is stdin", cmdline.ExactArgs("POOL/NAME", "KEY", "VALUE"),
+		oneObjectCommand(a, "set POOL/NAME KEY VALUE|-", "Set an omap key; a VALUE of - reads stdin", cmdline.ExactArgs("POOL/NAME", "KEY", "VALUE"),
 			func(ctx context.Context, p client.Pool, name string, args []string) error {
 				v, err := value(a, args[1])
 				if err != nil {
@@ -123,14 +123,14 @@ func omapCommand(a *app.App) *cobra.Command {
 				}
 				return p.SetOmap(ctx, name, map[string][]byte{client.UnquoteName(args[0]): v})
 			}),
-		oneObjectCommand(a, "rm POOL/NAME KEY...", "Remove keys of an object's omap", cmdline.AtLeastOneArg("POOL/NAME"),
+		oneObjectCommand(a, "rm POOL/NAME KEY...", "Remove keys from an object's omap", cmdline.AtLeastOneArg("POOL/NAME"),
 			func(ctx context.Context, p client.Pool, name string, args []string) error {
 				for i, key := range args {
 					args[i] = client.UnquoteName(key)
 				}
 				return p.RemoveOmap(ctx, name, args...)
 			}),
-		oneObjectCommand(a, "clear POOL/NAME", "Remove all keys of an object's omap", cmdline.ExactArgs("POOL/NAME"),
+		oneObjectCommand(a, "clear POOL/NAME", "Remove all keys from an object's omap", cmdline.ExactArgs("POOL/NAME"),
 			func(ctx context.Context, p client.Pool, name string, _ []string) error {
 				_, err := p.Apply(ctx, name, new(client.Write).ClearOmap())
 				return err

@@ -14,12 +14,7 @@ import (
 func Size(n uint64) string { return units.SizeText(n) }
 
 // Plural formats a number with its noun: 1 PG, 2 PGs.
-func Plural(n int, what string) string {
-	if n == 1 {
-		return "1 " + what
-	}
-	return fmt.Sprintf("%d %ss", n, what)
-}
+func Plural(n int, what string) string { return units.CountText(n, what) }
 
 // FirstOf joins the first few strings and counts the rest.
 func FirstOf(show int, texts []string) string {
@@ -44,6 +39,14 @@ func Count(n uint64) string {
 		s = s[:i] + "," + s[i:]
 	}
 	return s
+}
+
+// CountOf formats a number with thousands separators and the matching form of its noun: 1 batch, 1,024 batches.
+func CountOf(n uint64, one, many string) string {
+	if n == 1 {
+		return "1 " + one
+	}
+	return Count(n) + " " + many
 }
 
 // Moment formats a time in the local zone; 0 means never.

@@ -21,11 +21,11 @@ type simPlan struct {
 }
 
 func (p *simPlan) add(flags *pflag.FlagSet) {
-	flags.Uint64Var(&p.luck, "luck", 0, "`number` that changes the random behaviour of links, disks, clocks and daemons, but not which faults and operations there are")
+	flags.Uint64Var(&p.luck, "luck", 0, "`number` that varies the random behavior of links, disks, clocks and daemons, but not the faults and operations")
 	flags.IntVar(&p.objects, "objects", 0, "`number` of objects that clients use")
-	flags.StringVar(&p.steps, "steps", "", "`NUMBERS` of the scenario's steps to take, such as 1,3, or none (default all)")
+	flags.StringVar(&p.steps, "steps", "", "`NUMBERS` of the scenario steps to take, such as 1,3, or none (default all)")
 	flags.StringVar(&p.strikes, "strikes", "", "`LIST` of faults with their times, such as crash/3@2.5s,cut/1@4s, or none (default random)")
-	flags.StringVar(&p.ops, "ops", "", "`LIST` of the clients' operations with their times, such as w0/17@3.2s, or none (default one after the other)")
+	flags.StringVar(&p.ops, "ops", "", "`LIST` of client operations with their times, such as w0/17@3.2s, or none (default random)")
 }
 
 // apply sets the run's options.

@@ -20,11 +20,12 @@ func simPlayCommand(a *app.App) *cobra.Command {
 	var listen string
 	cmd := &cobra.Command{
 		Use:   "play [FILE|NAME]",
-		Short: "Show the simulator in a browser, and break a cluster with clicks, until interrupted",
-		Long: `Show the simulator in a browser, and break a cluster with clicks, until interrupted.
+		Short: "Open the simulator in a browser and inject faults interactively",
+		Long: `Open the simulator in a browser and inject faults interactively, until interrupted.
 
-All scenarios that come with Zeph are lessons there. FILE or NAME selects the one that is shown first. Each page that is opened
-has a cluster of its own. "Copy as scenario" gives a file with all clicks, for "zeph sim run".`,
+Every built-in scenario is available as a lesson, and FILE or NAME selects the one to show first.
+Each browser tab gets its own cluster. "Copy as scenario" exports your actions as a file for
+"zeph sim run".`,
 		Args:              cobra.MaximumNArgs(1),
 		ValidArgsFunction: CompleteScenarios,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -39,7 +40,7 @@ has a cluster of its own. "Copy as scenario" gives a file with all clicks, for "
 			return simPlay(a, cmd, listen, first)
 		},
 	}
-	cmd.Flags().StringVar(&listen, "listen", "127.0.0.1:0", "`ADDRESS` of this machine at which to listen; port 0: a free one")
+	cmd.Flags().StringVar(&listen, "listen", "127.0.0.1:0", "loopback `ADDRESS` to listen on; port 0 picks a free port")
 	return cmd
 }
 
@@ -60,7 +61,7 @@ func simPlay(a *app.App, cmd *cobra.Command, listen string, first *scenario.Less
 	}
 	defer at.Close()
 	if !page.IsLocal(at.Addr()) {
-		return cmdline.Usagef(cmd, "--listen %s: expected an address of this machine alone, such as 127.0.0.1:9284, because everybody who reaches the page can use its processors", listen)
+		return cmdline.Usagef(cmd, "--listen %s: expected a loopback address such as 127.0.0.1:9284, because anyone who can reach the web UI can use this machine's CPUs", listen)
 	}
 	address := "http://" + at.Addr().String()
 	var lessons []scenario.Lesson

@@ -28,7 +28,7 @@ func (r simResult) WriteText(w *bufio.Writer) {
 		fmt.Fprintf(w, "undecided   checking the history of %s would take too long\n", o)
 	}
 	if r.BeyondBudget != "" {
-		fmt.Fprintf(w, "budget      more was destroyed than a cluster can survive: %s; answers after that are not checked\n", r.BeyondBudget)
+		fmt.Fprintf(w, "budget      more was destroyed than a cluster can survive: %s; later results are not checked\n", r.BeyondBudget)
 	}
 	for i := range s.Expect {
 		if !r.failed(s.Expect[i].String()) {
@@ -56,7 +56,7 @@ func (r *simResult) counts(w *bufio.Writer) {
 		fmt.Fprintf(w, "faults      %d, of the kinds %s\n", r.Faults, strings.Join(kinds, " "))
 	}
 	c := r.Counts
-	fmt.Fprintf(w, "operations  %d done, %d refused by the object's state, %d unknown, %d failed\n", c.Done, c.Refused, c.Unknown, c.Failed)
+	fmt.Fprintf(w, "operations  %d done, %d rejected by the object's state, %d unknown, %d failed\n", c.Done, c.Refused, c.Unknown, c.Failed)
 	fmt.Fprintf(w, "available   all PGs for %d.%d %% of the time; longest gap %v; clean %v after the faults\n",
 		r.Available/10, r.Available%10, r.Gap.Round(time.Millisecond), r.Healing.Round(time.Millisecond))
 	for _, s := range r.Shares {
@@ -94,7 +94,7 @@ func (r *simResult) story(w *bufio.Writer) {
 
 // failure prints the details needed to debug a failure.
 func (r *simResult) failure(w *bufio.Writer) {
-	fmt.Fprintf(w, "last events before it (all of them: --trace FILE)\n")
+	fmt.Fprintf(w, "last events before the violation (for all events: --trace FILE)\n")
 	for _, line := range r.Last {
 		fmt.Fprintf(w, "  %s\n", line)
 	}
@@ -114,5 +114,5 @@ func (r *simResult) failure(w *bufio.Writer) {
 		fmt.Fprintf(w, "PANIC       %s\n", r.Panic)
 	}
 	fmt.Fprintf(w, "source      %s\n", r.Source)
-	fmt.Fprintf(w, "verdict     violated; to repeat it: %s\n", r.Replay)
+	fmt.Fprintf(w, "verdict     violated; to reproduce it: %s\n", r.Replay)
 }

@@ -40,7 +40,7 @@ func ScenarioText(a *app.App, name string) (string, []byte, error) {
 		return "", nil, fmt.Errorf("scenario %s: %w", name, localfile.Cause(err))
 	}
 	if text, err = scenario.Text(name); err != nil {
-		return "", nil, cmdline.WithAdvice(err, "to list the names: zeph sim scenarios; for your own file use its path")
+		return "", nil, cmdline.WithAdvice(err, "to list the names: zeph sim scenarios; for your own file, give its path")
 	}
 	return name + ".yaml", text, nil
 }
@@ -59,8 +59,8 @@ func CompleteScenarios(_ *cobra.Command, _ []string, begin string) ([]string, co
 func simScenariosCommand(a *app.App) *cobra.Command {
 	return &cobra.Command{
 		Use:   "scenarios [NAME]",
-		Short: "List the scenarios that come with Zeph, or print one",
-		Long: `List the scenarios that come with Zeph, or print one. Its comments explain what to look at, and why it happens.
+		Short: "List the built-in scenarios, or print one",
+		Long: `List the built-in scenarios, or print one. Its comments explain what to watch for and why.
 
 To write your own, start with a copy:  zeph sim scenarios flapping-osd > mine.yaml
 Then run it:                           zeph sim run --seed 1 --scenario mine.yaml`,

@@ -29,7 +29,7 @@ func simSearchCommand(a *app.App) *cobra.Command {
 	var during time.Duration
 	cmd := &cobra.Command{
 		Use:   "search --seeds A-B",
-		Short: "Simulate many clusters, and print the runs with violations",
+		Short: "Run many seeds and report the runs with violations",
 		Args:  cmdline.ExactArgs(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := cmdline.Require(cmd, "seeds"); err != nil {
@@ -50,10 +50,10 @@ func simSearchCommand(a *app.App) *cobra.Command {
 		},
 	}
 	f.add(cmd)
-	cmd.Long += "\n\nIf you interrupt the search, it reports the runs that have ended. The exit code is 1 if a run has violations."
-	cmd.Flags().StringVar(&seeds, "seeds", "", "first and last `SEED`, such as 1-1000; without a last one, such as 1-, the search continues for the duration of --for")
+	cmd.Long += "\n\nAn interrupted search reports the runs that have finished. The exit code is 1 if any run has violations."
+	cmd.Flags().StringVar(&seeds, "seeds", "", "range of `SEEDS`, such as 1-1000; an open range such as 1- runs for the duration of --for")
 	cmd.Flags().DurationVar(&during, "for", 0, "start no new runs after this `duration`, such as 2h (default no limit)")
-	cmd.Flags().IntVarP(&jobs, "jobs", "j", runtime.GOMAXPROCS(0), "`number` of runs at a time")
+	cmd.Flags().IntVarP(&jobs, "jobs", "j", runtime.GOMAXPROCS(0), "`number` of concurrent runs")
 	return cmd
 }
 
@@ -104,7 +104,7 @@ func simSearch(ctx context.Context, a *app.App, f *simFlags, o sim.Options, last
 				out.add(r)
 				if !r.OK {
 					show("")
-					a.Warn("seed %d: %s; to repeat it: %s", seed, r.complaint(), r.Replay)
+					a.Warn("seed %d: %s; to reproduce it: %s", seed, r.complaint(), r.Replay)
 				}
 				show(out.progress())
 				mu.Unlock()
@@ -148,11 +148,12 @@ func rerunWithStory(o sim.Options, first simResult) simResult {
 // progress returns the progress of the search, with an estimate of the remaining time.
 func (s *searchResult) progress() string {
 	if s.during > 0 {
-		return fmt.Sprintf("%d runs, %d bad, %.1f virtual hours; %s left", s.Runs, len(s.Bad), s.Virtual.Hours(), render.Took(max(0, s.during-time.Since(s.began))))
+		return fmt.Sprintf("%s, %d bad, %.1f virtual hours; %s left", render.Plural(s.Runs, "run"),
+			len(s.Bad), s.Virtual.Hours(), render.Took(max(0, s.during-time.Since(s.began))))
 	}
 	all := s.Last - s.First + 1
 	took := time.Since(s.began)
-	text := fmt.Sprintf("%d of %d runs, %d bad", s.Runs, all, len(s.Bad))
+	text := fmt.Sprintf("%d of %s, %d bad", s.Runs, render.CountOf(all, "run", "runs"), len(s.Bad))
 	if s.Runs > 0 && uint64(s.Runs) < all {
 		text += fmt.Sprintf("; %s left", render.Took(time.Duration(float64(took)/float64(s.Runs)*float64(all-uint64(s.Runs)))))
 	}
@@ -228,16 +229,18 @@ func (s *searchResult) WriteText(w *bufio.Writer) {
 	} else if uint64(s.Runs) < all {
 		fmt.Fprintf(w, "interrupted after %d of %d: ", s.Runs, all)
 	}
-	fmt.Fprintf(w, "%d runs, %d bad: %d operations under %d faults in %v of virtual time, %d times real time\n",
-		s.Runs, len(s.Bad), s.Done, s.Faults, s.Virtual.Round(time.Second), speed)
+	fmt.Fprintf(w, "%s, %d bad: %s under %s in %v of virtual time, %d times real time\n",
+		render.Plural(s.Runs, "run"), len(s.Bad), render.Plural(s.Done, "operation"), render.Plural(s.Faults, "fault"),
+		s.Virtual.Round(time.Second), speed)
 	for _, b := range s.Bad {
 		fmt.Fprintf(w, "  seed %d: %s\n    %s\n", b.Seed, b.What, b.Replay)
 	}
 	if s.Open > 0 {
-		fmt.Fprintf(w, "  undecided: checking the histories of %d objects would take too long\n", s.Open)
+		fmt.Fprintf(w, "  undecided: checking the history of %s would take too long\n", render.Plural(s.Open, "object"))
 	}
 	if s.Beyond > 0 {
-		fmt.Fprintf(w, "  beyond the budget: in %d runs more was destroyed than a cluster can survive; answers after that are not checked\n", s.Beyond)
+		fmt.Fprintf(w, "  beyond the budget: in %s more was destroyed than a cluster can survive; later results are not checked\n",
+			render.Plural(s.Beyond, "run"))
 	}
 	for _, state := range s.Missed {
 		fmt.Fprintf(w, "  never reached: %s\n", state)

@@ -24,7 +24,7 @@ func simShrinkCommand(a *app.App) *cobra.Command {
 	var jobs int
 	cmd := &cobra.Command{
 		Use:   "shrink --seed N",
-		Short: "Reduce a run with a violation to a smaller one with the same violation",
+		Short: "Minimize a failing run while preserving its violation",
 		Args:  cmdline.ExactArgs(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := cmdline.Require(cmd, "seed"); err != nil {
@@ -39,7 +39,7 @@ func simShrinkCommand(a *app.App) *cobra.Command {
 	}
 	f.add(cmd)
 	cmd.Flags().Uint64Var(&seed, "seed", 0, "`number` that determines all random choices")
-	cmd.Flags().IntVarP(&jobs, "jobs", "j", runtime.GOMAXPROCS(0), "`number` of runs at a time; the result does not depend on it")
+	cmd.Flags().IntVarP(&jobs, "jobs", "j", runtime.GOMAXPROCS(0), "`number` of concurrent runs; does not affect the result")
 	return cmd
 }
 
@@ -48,7 +48,7 @@ func simShrink(ctx context.Context, a *app.App, o sim.Options, f *simFlags, jobs
 	began := time.Now()
 	show := statusLine(a)
 	s, err := sim.Shrink(o, jobs, tryAll, func(s *sim.Shrinking) bool {
-		show(fmt.Sprintf("%s: %d steps, %d strikes, %d operations, %d pgs, %d osds after %d runs", s.Step, len(s.Best.Steps), len(s.Best.Strikes), len(s.Best.Ops),
+		show(fmt.Sprintf("%s: steps %d, strikes %d, operations %d, PGs %d, OSDs %d, runs %d", s.Step, len(s.Best.Steps), len(s.Best.Strikes), len(s.Best.Ops),
 			s.Best.PGs, s.Best.OSDs, s.Runs))
 		return ctx.Err() == nil
 	})
@@ -116,7 +116,8 @@ type shrinkResult struct {
 }
 
 func (r *shrinkResult) WriteText(w *bufio.Writer) {
-	fmt.Fprintf(w, "events left %d, monitors %d, OSDs %d, PGs %d; %d runs in %s\n", r.Events, r.Mons, r.OSDs, r.PGs, r.Runs, render.Took(r.Wall))
+	fmt.Fprintf(w, "events left %d, monitors %d, OSDs %d, PGs %d; %s in %s\n",
+		r.Events, r.Mons, r.OSDs, r.PGs, render.Plural(r.Runs, "run"), render.Took(r.Wall))
 	for _, s := range r.Steps {
 		fmt.Fprintf(w, "  step %s\n", s)
 	}
@@ -130,5 +131,5 @@ func (r *shrinkResult) WriteText(w *bufio.Writer) {
 		fmt.Fprintf(w, "  %s\n", op)
 	}
 	fmt.Fprintf(w, "VIOLATION   %s: %s\n", r.What, r.Text)
-	fmt.Fprintf(w, "repeat it   %s\n", r.Replay)
+	fmt.Fprintf(w, "reproduce   %s\n", r.Replay)
 }

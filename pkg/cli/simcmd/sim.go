@@ -29,7 +29,7 @@ type simFlags struct {
 
 // Command returns "zeph sim".
 func Command(a *app.App) *cobra.Command {
-	return cmdline.Group("sim", "Simulate whole clusters in virtual time, with faults, and check the clients' answers",
+	return cmdline.Group("sim", "Simulate whole clusters with faults, deterministically and in virtual time",
 		simRunCommand(a),
 		simPlayCommand(a),
 		simSearchCommand(a),
@@ -47,14 +47,14 @@ func (f *simFlags) add(cmd *cobra.Command) {
 			fmt.Fprintf(&kinds, " (alias: %s)", k.Name)
 		}
 	}
-	cmd.Long = cmd.Short + ".\n\nThe same seed and flags give the same run on every machine.\nWithout a scenario, the seed determines all values that are not set by flags.\n\nFaults:" + kinds.String()
-	cmd.Flags().StringVar(&f.scenario, "scenario", "", "`FILE|NAME` of a scenario; to list the names: zeph sim scenarios")
+	cmd.Long = cmd.Short + ".\n\nThe same seed and flags give the same run on every machine.\nWithout a scenario, the seed determines every value that is not set by a flag.\n\nFaults:" + kinds.String()
+	cmd.Flags().StringVar(&f.scenario, "scenario", "", "scenario to run, as a `FILE|NAME`; zeph sim scenarios lists the names")
 	cmd.Flags().IntVar(&f.mons, "mons", 0, "`number` of monitors")
 	cmd.Flags().IntVar(&f.osds, "osds", 0, "`number` of OSDs, each on its own host")
 	cmd.Flags().IntVar(&f.pgs, "pgs", 0, "`number` of placement groups")
-	cmd.Flags().IntVar(&f.seconds, "seconds", 0, "`number` of virtual seconds with faults")
+	cmd.Flags().IntVar(&f.seconds, "seconds", 0, "`number` of virtual seconds during which faults are injected")
 	cmd.Flags().StringSliceVar(&f.faults, "faults", nil, "`KINDS` of random faults, separated by commas, or none")
-	cmd.Flags().StringVar(&f.end, "end", "", "the `STATE` at the end: healed, lost (one OSD is lost for good) or few (few OSDs are left for a while)")
+	cmd.Flags().StringVar(&f.end, "end", "", "final `STATE`: healed, lost (one OSD is lost permanently) or few (too few OSDs are left for a while)")
 	f.plan.add(cmd.Flags())
 	words := func(of []string) func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 		return func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
@@ -135,7 +135,7 @@ func simRunCommand(a *app.App) *cobra.Command {
 	var story bool
 	cmd := &cobra.Command{
 		Use:   "run --seed N",
-		Short: "Simulate one cluster, and check the clients' answers",
+		Short: "Simulate one cluster and check the results",
 		Args:  cmdline.ExactArgs(),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := cmdline.Require(cmd, "seed"); err != nil {
@@ -157,7 +157,7 @@ func simRunCommand(a *app.App) *cobra.Command {
 	f.add(cmd)
 	cmd.Flags().Uint64Var(&seed, "seed", 0, "`number` that determines all random choices")
 	trace.add(cmd)
-	cmd.Flags().StringVar(&page.file, "page", "", "write the run as a page to `FILE.html`, which a browser opens without a server")
+	cmd.Flags().StringVar(&page.file, "page", "", "write the run to `FILE.html`, a self-contained web page")
 	cmd.Flags().BoolVar(&story, "story", false, "print what happened, line by line (default for scenarios)")
 	return cmd
 }

@@ -26,11 +26,11 @@ type simTrace struct {
 }
 
 func (t *simTrace) add(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&t.file, "trace", "", "`FILE` for the events, each as a line of JSON")
-	cmd.Flags().BoolVar(&t.detail, "detail", false, "add the content of messages to the lines of --trace")
-	cmd.Flags().StringVar(&t.diagram, "diagram", "", "`FILE`.svg or .mmd (Mermaid) for a sequence diagram; select its content by --pg, --object, --from and --to")
-	cmd.Flags().StringVar(&t.pg, "pg", "", "show the messages of this `PG`, such as 1.0")
-	cmd.Flags().StringVar(&t.object, "object", "", "show the messages and operations of this `OBJECT`, such as reg.0")
+	cmd.Flags().StringVar(&t.file, "trace", "", "write all events to `FILE` as JSON lines")
+	cmd.Flags().BoolVar(&t.detail, "detail", false, "include message contents in --trace")
+	cmd.Flags().StringVar(&t.diagram, "diagram", "", "write a sequence diagram to `FILE`.svg or .mmd (Mermaid); filter it with --pg, --object, --from and --to")
+	cmd.Flags().StringVar(&t.pg, "pg", "", "limit the diagram to this `PG`, such as 1.0")
+	cmd.Flags().StringVar(&t.object, "object", "", "limit the diagram to this `OBJECT`, such as reg.0")
 	cmd.Flags().DurationVar(&t.from, "from", 0, "start of the diagram, in virtual time")
 	cmd.Flags().DurationVar(&t.to, "to", 0, "end of the diagram, in virtual time (default the end of the run)")
 }
@@ -38,11 +38,11 @@ func (t *simTrace) add(cmd *cobra.Command) {
 // check returns an error if the flags are inconsistent.
 func (t *simTrace) check() error {
 	if t.detail && t.file == "" {
-		return errors.New("--detail needs --trace")
+		return errors.New("--detail requires --trace")
 	}
 	if t.diagram == "" {
 		if t.pg != "" || t.object != "" || t.from != 0 || t.to != 0 {
-			return errors.New("--pg, --object, --from and --to need --diagram")
+			return errors.New("--pg, --object, --from and --to require --diagram")
 		}
 		return nil
 	}
@@ -55,7 +55,7 @@ func (t *simTrace) check() error {
 		}
 	}
 	if t.pg == "" && t.object == "" && t.to <= t.from {
-		return errors.New("--diagram needs --pg, --object, or --from and --to: a whole run is too long for a diagram")
+		return errors.New("--diagram requires --pg, --object, or --from and --to: a whole run is too long for a diagram")
 	}
 	return nil
 }

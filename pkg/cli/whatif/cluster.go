@@ -121,14 +121,14 @@ func (r *recovery) describe() string {
 	case len(r.HeldBy) > 0:
 		return fmt.Sprintf("no data moves while this is set: %s", strings.Join(r.HeldBy, ", "))
 	case r.Rate == 0:
-		return "time unknown: the leader of the monitors has not measured a recovery yet"
+		return "time unknown: the leading monitor has not measured a recovery yet"
 	}
 	text := fmt.Sprintf("about %s at %s/s, the average of earlier recoveries", roughTime(r.ETASeconds), render.Size(r.Rate))
 	if r.Now {
-		text = fmt.Sprintf("about %s at the present %s/s", roughTime(r.ETASeconds), render.Size(r.Rate))
+		text = fmt.Sprintf("about %s at the current %s/s", roughTime(r.ETASeconds), render.Size(r.Rate))
 	}
 	if r.LeftBytes > 0 {
-		text += fmt.Sprintf(", including %s that move already", render.Size(r.LeftBytes))
+		text += fmt.Sprintf(", including %s already in flight", render.Size(r.LeftBytes))
 	}
 	return text
 }

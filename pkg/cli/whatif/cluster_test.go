@@ -30,9 +30,9 @@ func TestRecoveryEstimate(t *testing.T) {
 	t.Parallel()
 	m := osdmap.New(osdmap.UUID{1}, 0)
 	for status, want := range map[string]string{
-		`{}`:                                     "time unknown: the leader of the monitors has not measured a recovery yet",
+		`{}`:                                     "time unknown: the leading monitor has not measured a recovery yet",
 		`{"recovery_bytes_per_second": 1048576}`: "about 100 s at 1.0 MiB/s, the average of earlier recoveries",
-		`{"recovery_bytes_per_second": 1024, "moving": [{"left_bytes": 104857600, "bytes_per_second": 1048576, "eta_seconds": 100}]}`: "about 3 min at the present 1.0 MiB/s, including 100 MiB that move already",
+		`{"recovery_bytes_per_second": 1024, "moving": [{"left_bytes": 104857600, "bytes_per_second": 1048576, "eta_seconds": 100}]}`: "about 3 min at the current 1.0 MiB/s, including 100 MiB already in flight",
 	} {
 		r, err := newRecovery(t.Context(), oneAnswer{command: "status", answer: status}, m, 100<<20)
 		if err != nil || r.describe() != want {

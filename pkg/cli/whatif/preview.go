@@ -50,7 +50,7 @@ func NoMove(words ...string) Edit {
 
 // AddDryRun adds the --dry-run flag to a command that calls RunChange.
 func AddDryRun(cmd *cobra.Command) *cobra.Command {
-	cmd.Flags().Bool("dry-run", false, "only show what would move; change nothing")
+	cmd.Flags().Bool("dry-run", false, "show what would move, without changing anything")
 	return cmd
 }
 
@@ -78,7 +78,7 @@ func RunChange(a *app.App, cmd *cobra.Command, name string, args app.Arguments, 
 			return err
 		}
 		if unknown != nil {
-			a.Warn("what moves is not known: %v", unknown)
+			a.Warn("cannot tell what will move: %v", unknown)
 		}
 		return a.PrintDone(raw, text)
 	})
@@ -156,7 +156,7 @@ func Preview(ctx context.Context, a *app.App, c app.Commander, edit Edit) error 
 	case <-ctx.Done():
 	}
 	if ctx.Err() != nil {
-		return errors.New("the cluster took too long to answer")
+		return errors.New("the cluster took too long to respond")
 	}
 	if o.err != nil {
 		return o.err
@@ -174,7 +174,7 @@ func (s moveSummary) WriteText(w *bufio.Writer) {
 	if s.Copies == 0 {
 		w.WriteString("no data moves")
 	} else {
-		fmt.Fprintf(w, "%d of %d PGs change, %s move", s.Remapped, s.PGs, render.Size(s.Bytes))
+		fmt.Fprintf(w, "%d of %s remapped, %s to move", s.Remapped, render.Plural(s.PGs, "PG"), render.Size(s.Bytes))
 	}
 	if removed := s.removed(); removed > 0 {
 		fmt.Fprintf(w, ", %s of copies are removed", render.Size(removed))
@@ -187,11 +187,11 @@ func (s moveSummary) WriteText(w *bufio.Writer) {
 		w.WriteString(incompleteText)
 	}
 	if s.Short.After > s.Short.Before {
-		fmt.Fprintf(w, "WARNING: CRUSH would find too few OSDs for all copies of %s (before: %d); OSDs keep the copies that they have, while they run\n",
+		fmt.Fprintf(w, "WARNING: CRUSH would find too few OSDs for all copies of %s (before: %d); OSDs keep their existing copies as long as they run\n",
 			render.Plural(s.Short.After, "PG"), s.Short.Before)
 	}
 	if s.Shared.After > s.Shared.Before {
-		fmt.Fprintf(w, "WARNING: %s would have more copies in a failure domain than their rule allows (before: %d)\n", render.Plural(s.Shared.After, "PG"), s.Shared.Before)
+		fmt.Fprintf(w, "WARNING: %s would have more copies in a failure domain than the rule allows (before: %d)\n", render.Plural(s.Shared.After, "PG"), s.Shared.Before)
 	}
 	s.risks(w)
 }

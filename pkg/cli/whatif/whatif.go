@@ -28,13 +28,13 @@ func Command(a *app.App, translate func(words []string) []string) *cobra.Command
 	var data pgsizes.Flags
 	cmd := &cobra.Command{
 		Use:   "whatif 'CHANGE; ...'",
-		Short: "Show what would move if the cluster changed; the cluster itself stays as it is",
-		Long: "Compute what would move if the cluster changed. The cluster itself stays as it is. With --osdmap and --crush, the command\n" +
-			"uses maps in files, and needs no cluster.\n\n" +
+		Short: "Preview the data movement that a change would cause",
+		Long: "Compute what data would move if the cluster changed, without changing it. With --osdmap and\n" +
+			"--crush, the command reads the maps from files and needs no cluster.\n\n" +
 			"Changes, separated by semicolons:\n  " + strings.ReplaceAll(placement.EditHelp(), "\n", "\n  "),
 		Example: "  zeph whatif 'osd out 3'\n" +
 			"  zeph whatif 'crush move h1 rack=r2; osd drain 4 5'\n" +
-			"  zeph whatif ceph osd crush reweight osd.3 0       the words of ceph are understood, too",
+			"  zeph whatif ceph osd crush reweight osd.3 0       ceph syntax also works",
 		Args: cmdline.AtLeastOneArg("'CHANGE; ...'"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			plan := planOf(args, translate)
@@ -130,7 +130,7 @@ type result struct {
 const incompleteText = "some OSDs have not reported to the leader yet, so more bytes may move\n"
 
 func (r *result) WriteText(w *bufio.Writer) {
-	fmt.Fprintf(w, "epoch %d, imagined: %s (nothing is changed)\n", r.Epoch, render.OneLine(r.Plan))
+	fmt.Fprintf(w, "epoch %d, what if: %s (nothing is changed)\n", r.Epoch, render.OneLine(r.Plan))
 	fmt.Fprintf(w, "PGs remapped %d of %d   copies moved %d (least possible %d)", r.Remapped, r.PGs, r.Copies, r.Least)
 	if r.BytesKnown {
 		fmt.Fprintf(w, "   bytes %s (least %s)", render.Size(r.Bytes), render.Size(r.LeastBytes))
@@ -151,14 +151,14 @@ func (r *result) WriteText(w *bufio.Writer) {
 		fmt.Fprintf(w, "the size of these pools is unknown and counts as 0: %s (see --bytes, --pg-dump, --data-shards)\n", render.Plain(strings.Join(r.BytesUnknown, ", ")))
 	}
 	r.risks(w)
-	w.WriteString(verdict(r.Short, "PGs with fewer copies than their pool's size", "every PG has as many copies as its pool's size"))
-	w.WriteString(verdict(r.Shared, "PGs with more copies in a failure domain than their rule allows", "every PG keeps its rule's failure domains"))
+	w.WriteString(verdict(r.Short, "with fewer copies than the pool's size", "every PG has as many copies as its pool's size"))
+	w.WriteString(verdict(r.Shared, "with more copies in a failure domain than the rule allows", "every PG keeps its rule's failure domains"))
 }
 
 // risks prints warnings about what the change would break.
 func (r *result) risks(w *bufio.Writer) {
 	if r.Idle.After > r.Idle.Before {
-		fmt.Fprintf(w, "WARNING: %s would have fewer OSDs than min_size, and serve clients only while their present OSDs run\n", render.Plural(r.Idle.After, "PG"))
+		fmt.Fprintf(w, "WARNING: %s would have fewer OSDs than min_size, and would serve clients only while their current OSDs run\n", render.Plural(r.Idle.After, "PG"))
 	}
 	if r.recovery != nil && len(r.TooFull) > 0 {
 		var full []string
@@ -170,7 +170,7 @@ func (r *result) risks(w *bufio.Writer) {
 	// An OSD with zero weight is being drained or was removed from the CRUSH map.
 	lost := slices.DeleteFunc(slices.Clone(r.Unreached), func(id osdmap.OSDID) bool { return !hasWeight(r.imagined.Crush(), id) })
 	if len(lost) > 0 {
-		fmt.Fprintf(w, "WARNING: no rule can choose %v: it is not below a bucket that a rule takes, or has no weight, or another device class\n", lost)
+		fmt.Fprintf(w, "WARNING: no rule can choose %v: it is not below a bucket that a rule takes, has zero weight, or has a different device class\n", lost)
 	}
 }
 
@@ -207,7 +207,7 @@ func (r *result) flows(w *bufio.Writer) {
 	}
 	t.Write(w)
 	if rest := len(r.Flows) - show; rest > 0 {
-		fmt.Fprintf(w, "… and %d more pairs (-o json has all)\n", rest)
+		fmt.Fprintf(w, "… and %s (-o json has all)\n", render.Plural(rest, "more pair"))
 	}
 }
 
@@ -224,7 +224,7 @@ func verdict(n placement.Count, bad, good string) string {
 		return good + "\n"
 	}
 	if n.After == 0 {
-		return fmt.Sprintf("%s (before: not so for %d PGs)\n", good, n.Before)
+		return fmt.Sprintf("%s (before: not true of %s)\n", good, render.Plural(n.Before, "PG"))
 	}
-	return fmt.Sprintf("WARNING: %d %s (before: %d)\n", n.After, bad, n.Before)
+	return fmt.Sprintf("WARNING: %s %s (before: %d)\n", render.Plural(n.After, "PG"), bad, n.Before)
 }

@@ -49,7 +49,7 @@ func StateDir() (string, error) {
 	if err != nil { // $HOME is not set
 		u, err := user.Current()
 		if err != nil || u.HomeDir == "" {
-			return "", fmt.Errorf("user %d has no home folder: set HOME or XDG_STATE_HOME", os.Getuid())
+			return "", fmt.Errorf("user %d has no home directory: set HOME or XDG_STATE_HOME", os.Getuid())
 		}
 		home = u.HomeDir
 	}
@@ -61,7 +61,7 @@ func FolderHash(dir string) string { return fmt.Sprintf("%x", sha256.Sum256([]by
 
 // Register adds a lab to every writable registry. It returns an error if there is none.
 func Register(dir string) error {
-	err := errors.New("this user has neither a home folder nor a login session")
+	err := errors.New("this user has neither a home directory nor a login session")
 	registered := false
 	for _, reg := range Registries() {
 		if err = addToRegistry(reg, dir); err == nil {
