@@ -3,8 +3,8 @@
 // Results go to stdout and messages to stderr. The exit code is 0 on success, 1 on failure and 2 for a usage error;
 // docs/use/cli.md lists the others.
 //
-// This package assembles the command tree (root.go) and handles startup, interrupts and exit (main.go). The commands
-// themselves are in its subpackages:
+// This package assembles the command tree (root.go, help.go) and handles startup, interrupts and exit (main.go). The
+// commands themselves are in its subpackages:
 //
 //	clustercmd  status, health, df, osd, pool, pg, mon, config, log, …   cluster administration
 //	objectcmd   put, get, ls, rm, xattr, omap, bench, …                  object operations

@@ -17,7 +17,7 @@ import (
 func TestHelpAndCompletion(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ args, want string }{
-		{"", "Available Commands:"},
+		{"", "Objects:"},
 		{"help crush test", "zeph crush test [-i MAP]"},
 		{"crush tree --help", "--show-shadow"},
 		{"version", "zeph "},
@@ -98,7 +98,7 @@ func TestInterruptedChaos(t *testing.T) {
 		a.BreaksCluster.Store(true)
 		began := time.Now()
 		code := await(ctx, a, make(chan int)) // it never ends
-		if code != cmdline.ExitFailed || time.Since(began) < time.Minute || !strings.Contains(stderr.String(), "not all faults were undone") || !strings.Contains(stderr.String(), "zeph chaos clean") {
+		if code != cmdline.ExitFailed || time.Since(began) < time.Minute || !strings.Contains(stderr.String(), "interrupted before all faults were undone") || !strings.Contains(stderr.String(), "zeph chaos clean") {
 			t.Errorf("exit code %d after %v: %s", code, time.Since(began), stderr.String())
 		}
 	})

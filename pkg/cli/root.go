@@ -69,7 +69,7 @@ func (w *helpWriter) Write(p []byte) (int, error) {
 // Root returns a new root command containing all commands, plus those in more.
 func (p *program) Root(more ...*cobra.Command) *cobra.Command {
 	a := p.app
-	root := cmdline.Group("zeph", "A small Ceph over ZeroMQ, to run and to experiment with",
+	root := cmdline.Group("zeph", "A Ceph-style object store on ZeroMQ, built to run and to experiment with",
 		whatif.Command(a, cephcmd.ZephWords),
 		balancecmd.Command(a),
 		versionCommand(a),
@@ -89,13 +89,13 @@ func (p *program) Root(more ...*cobra.Command) *cobra.Command {
 		}
 		return cmd.Help()
 	}
-	root.Flags().BoolVarP(&glance, "status", "s", false, "the same as zeph status")
+	root.Flags().BoolVarP(&glance, "status", "s", false, "same as zeph status")
 	app.AddWatch(root)
 	root.Example = "  zeph lab up                      start a cluster on this machine\n" +
-		"  zeph put demo/cat.jpg cat.jpg    store a file as the object cat.jpg of the pool demo\n" +
+		"  zeph put demo/cat.jpg cat.jpg    store a file as the object cat.jpg in the pool demo\n" +
 		"  zeph status                      show a summary of the cluster\n" +
-		"  zeph lab down                    end the cluster, and keep its data\n" +
-		"  zeph ceph --help                 show what the commands of ceph are called; they are understood, too"
+		"  zeph lab down                    stop the cluster and keep its data\n" +
+		"  zeph ceph --help                 list the ceph commands that zeph also accepts"
 	root.Version = app.ThisBuild().Version
 	root.SetVersionTemplate("zeph {{.Version}}\n")
 	root.SilenceErrors = true
@@ -111,6 +111,7 @@ func (p *program) Root(more ...*cobra.Command) *cobra.Command {
 		cmdline.AsGroup(completion)
 	}
 	cmdline.ReadDecimals(root)
+	setUsage(root)
 	p.trackStart(root)
 	return root
 }

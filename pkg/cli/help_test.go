@@ -1,0 +1,37 @@
+package cli
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// TestEveryCommandHasGroup checks that zeph --help lists every command exactly once, in the order of commandGroups.
+func TestEveryCommandHasGroup(t *testing.T) {
+	t.Parallel()
+	var grouped []string
+	for _, group := range commandGroups {
+		grouped = append(grouped, strings.Fields(group.commands)...)
+	}
+	root := Command()
+	root.InitDefaultHelpCmd()
+	for _, cmd := range root.Commands() {
+		if !slices.Contains(grouped, cmd.Name()) {
+			t.Errorf("zeph %s is missing from commandGroups in help.go", cmd.Name())
+		}
+	}
+	if len(grouped) > len(root.Commands()) {
+		t.Errorf("commandGroups lists a command twice, or one that does not exist: %v", grouped)
+	}
+
+	help, _, _ := zeph("--help")
+	_, list, _ := strings.Cut(help, "\nObjects:\n")
+	var listed []string
+	for _, m := range regexp.MustCompile(`(?m)^  ([a-z]\S*) +[A-Z]`).FindAllStringSubmatch(list, -1) {
+		listed = append(listed, m[1])
+	}
+	if !slices.Equal(listed, grouped) {
+		t.Errorf("zeph --help lists\n%v, expected\n%v", listed, grouped)
+	}
+}
