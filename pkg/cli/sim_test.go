@@ -103,8 +103,8 @@ func scenarioOf(t *testing.T, more string) string {
 	return file
 }
 
-// TestSimScenario checks that the report has what was done to the cluster and what the cluster did, and that the run can be
-// repeated.
+// TestSimScenario checks that the report lists the injected faults and the cluster's reactions, and that the run is
+// reproducible.
 func TestSimScenario(t *testing.T) {
 	t.Parallel()
 	file := scenarioOf(t, "expect: [healthy within 10s]\n")
@@ -119,7 +119,7 @@ func TestSimScenario(t *testing.T) {
 	}
 }
 
-// TestSimFailureHelps checks that a violation is printed with everything that is needed to repeat the run.
+// TestSimFailureHelps checks that a violation is printed with everything needed to reproduce the run.
 func TestSimFailureHelps(t *testing.T) {
 	t.Parallel()
 	file := scenarioOf(t, "expect: [no gap over 0s, available at most 1 %]\n")
@@ -142,7 +142,7 @@ func TestSimFailureHelps(t *testing.T) {
 func TestSimScenarios(t *testing.T) {
 	t.Parallel()
 	for args, want := range map[string]string{
-		"sim scenarios":                             "kill-two-of-three     two of three copies are lost for a while",
+		"sim scenarios":                             "kill-two-of-three     two of three replicas are down for a while",
 		"sim scenarios flapping-osd":                "# What to look at\n",
 		"sim scenarios flapping-osd -o json":        `"name": "flapping-osd"`,
 		"sim scenarios -o json":                     `"name": "bit-rot-hunt"`,

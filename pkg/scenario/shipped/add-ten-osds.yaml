@@ -1,5 +1,5 @@
 name: add-ten-osds
-about: a cluster of four OSDs gets ten more; data moves to them, and clients hardly notice
+about: ten OSDs join a cluster of four; data moves to them, and clients hardly notice
 # CRUSH computes where data lives. A new OSD changes the result for its share of the objects, and for few others.
 #
 # What to look at

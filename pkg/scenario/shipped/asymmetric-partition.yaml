@@ -1,5 +1,5 @@
 name: asymmetric-partition
-about: messages from one OSD are lost, but it receives all others; it is reported, and may not serve meanwhile
+about: one OSD can receive messages but not send them; its peers report it, and it must stop serving
 # A one-way partition is the hardest kind to detect. osd.0 receives its peers' pings, but they do not receive its
 # replies.
 #

@@ -1,5 +1,5 @@
 name: bit-rot-hunt
-about: blocks are damaged without notice; deep scrub finds them, and repair restores them from an intact copy
+about: blocks are silently corrupted; deep scrub finds them, and repair restores them from an intact replica
 # Disks sometimes return wrong data without an error. Each block has a checksum, which every read verifies.
 #
 # What to look at

@@ -1,5 +1,5 @@
 name: flapping-osd
-about: an OSD crashes and restarts again and again; each time placement groups peer twice, and noout keeps the data in place
+about: an OSD crashes and restarts repeatedly; PGs peer twice each time, and noout keeps the data in place
 # An OSD that restarts over and over is worse than one that is gone: each time it goes down, and each time it comes up,
 # all of its placement groups start a new interval and peer again.
 #

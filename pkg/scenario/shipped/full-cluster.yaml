@@ -1,5 +1,5 @@
 name: full-cluster
-about: a disk fills up; writes are refused and reads continue, until there is free space again
+about: a disk fills up; writes are rejected and reads continue until there is free space again
 # On a completely full disk, an OSD could neither delete objects nor write the logs that recovery needs. A cluster
 # therefore stops earlier: at nearfull (85 %) it warns, at backfillfull (90 %) no more data moves to the disk, and at
 # full (95 %) clients may not write to any pool that has data there.

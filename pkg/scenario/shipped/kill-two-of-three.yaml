@@ -1,5 +1,5 @@
 name: kill-two-of-three
-about: two of three copies are lost for a while; placement groups stop rather than serve from a single copy
+about: two of three replicas are down for a while; placement groups stop rather than serve from a single replica
 # Each object has three replicas (size 3), and a placement group serves only while two of them are available (min_size
 # 2). All three OSDs of this cluster hold every placement group, so when two OSDs crash, each group has one replica
 # left.

@@ -1,5 +1,5 @@
 name: paused-leader
-about: the leading monitor is paused for ten seconds; another one takes over, and the old one must not answer from memory
+about: the leading monitor is paused for ten seconds; another one takes over, and the old one must not reply with stale state
 # A process that is stopped (SIGSTOP) or swapped out, or whose virtual machine is moved, does not notice that time has passed.
 #
 # What to look at

@@ -1,5 +1,5 @@
 name: rack-loss
-about: a rack loses power; the pool that spreads its copies over racks continues, the one that spreads them over hosts may not
+about: a rack loses power; the pool that spreads replicas over racks keeps serving, one that spreads them over hosts may not
 # There are six hosts in three racks. In the pool "safe", no two replicas of an object are in the same rack
 # (failure_domain: rack). In the pool "sorry", they are only on different hosts, and CRUSH may put two or all of them
 # into one rack.

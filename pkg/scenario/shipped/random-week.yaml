@@ -1,5 +1,5 @@
 name: random-week
-about: random faults strike a small cluster, others with every seed
+about: random faults strike a small cluster, different ones for each seed
 # This scenario has fault kinds and rates instead of steps. Each seed picks different times and daemons. Use it to
 # search for bugs: zeph sim search --seeds 1-100 --scenario random-week
 #

@@ -1,5 +1,5 @@
 name: rolling-restart
-about: all OSDs are restarted one after the other, as for an update; each says goodbye, and the next one waits
+about: all OSDs are restarted one at a time, as for an upgrade; each shuts down cleanly, and the next one waits
 # This is how to upgrade a cluster without interrupting clients: one OSD at a time, and the next one only after all
 # placement groups are clean again.
 #

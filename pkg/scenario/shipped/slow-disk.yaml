@@ -1,5 +1,5 @@
 name: slow-disk
-about: one disk needs 300 ms more for every commit; its OSD is not down, and all writes wait for it until health names it
+about: one disk takes 300 ms longer for every commit; its OSD is not down, and all writes wait for it until health reports it
 # Replication waits for the slowest member: a write is acknowledged when the whole acting set has it on disk.
 #
 # What to look at

@@ -1,5 +1,5 @@
 name: stale-reader
-about: a primary is cut off together with clients that have the old map; it must not answer them with outdated values
+about: a primary is partitioned together with clients that have the old map; it must not serve them stale values
 # The reader and the primary both have the old map, and can reach each other. Meanwhile the other OSDs have a newer map
 # and a new primary, and accept writes. If the old primary still served reads, the reader would get a value that has
 # been overwritten.
