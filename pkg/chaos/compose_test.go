@@ -17,8 +17,8 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// TestCompose injects all faults into containers while clients work. In the end, another process undoes what is still
-// active.
+// TestCompose injects every fault into containers under client load. Afterwards, another process undoes the faults that
+// are still active.
 func TestCompose(t *testing.T) {
 	testenv.Long(t, "starts containers")
 	needsCompose(t)
@@ -112,7 +112,7 @@ func needsCompose(t *testing.T) {
 	testenv.Needs(t, err)
 }
 
-// buildImage builds an image with the current programs, unless ZEPH_VERSION names one to test.
+// buildImage builds an image with the current binaries, unless ZEPH_VERSION names one to test.
 func buildImage(t *testing.T) {
 	t.Helper()
 	if os.Getenv("ZEPH_VERSION") != "" {

@@ -11,9 +11,9 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// TestNetns cuts off primaries, by dropping and by refusing packets, while some clients are in their networks: these
-// clients must not get outdated answers. Meanwhile OSDs move in the CRUSH hierarchy, join and leave, links are too
-// narrow, a monitor is broken, and there are ten times the clients. In the end an OSD is lost for good and purged.
+// TestNetns partitions primaries, by dropping and by rejecting packets, while some clients share their networks; those
+// clients must not get stale replies. Meanwhile OSDs move in the CRUSH hierarchy, join and leave, links are throttled,
+// a monitor fails, and the number of clients rises tenfold. Finally an OSD is permanently lost and purged.
 func TestNetns(t *testing.T) {
 	testenv.Needs(t, lab.CanNetns())
 	daemonsInPath(t)
@@ -35,7 +35,7 @@ end: lost
 `)
 }
 
-// daemonsInPath builds the daemons and adds their folder to PATH, where the lab finds them.
+// daemonsInPath builds the daemons and adds their directory to PATH, where the lab finds them.
 func daemonsInPath(t *testing.T) {
 	t.Helper()
 	dir := t.TempDir()

@@ -20,7 +20,7 @@ import (
 type stuckTarget struct {
 	targets.Target
 	at        string
-	interrupt context.CancelFunc // called when the target is stuck; nil: nothing happens
+	interrupt context.CancelFunc // called when the target is stuck; nil: no action
 	left      error              // what Down returns
 }
 
@@ -46,7 +46,7 @@ func (s stuckTarget) Connect(ctx context.Context, _ targets.ClientOptions) (*cli
 // runOn runs a scenario on a fake target, in virtual time.
 func runOn(t *testing.T, target stuckTarget, folder string) (report *Report, err error) {
 	t.Helper()
-	t.Setenv("XDG_RUNTIME_DIR", t.TempDir()) // the test gets registries of its own
+	t.Setenv("XDG_RUNTIME_DIR", t.TempDir()) // give the test its own registries
 	t.Setenv("XDG_STATE_HOME", t.TempDir())
 	t.Cleanup(func() { openTarget = targets.Open })
 	openTarget = func(string, targets.Options) (targets.Target, error) { return target, nil }
@@ -61,7 +61,7 @@ func runOn(t *testing.T, target stuckTarget, folder string) (report *Report, err
 	return report, err
 }
 
-// expectUnfinished fails the test unless the run failed, and the judge of steps gives a reason that contains text.
+// expectUnfinished fails the test unless the run failed and the step checker's reason contains text.
 func expectUnfinished(t *testing.T, v *verdict.Verdict, text string) {
 	t.Helper()
 	if v.Result != verdict.Fail || !slices.ContainsFunc(v.Problems, func(p verdict.Problem) bool { return p.Judge == "steps" && strings.Contains(p.Text, text) }) {
@@ -69,7 +69,7 @@ func expectUnfinished(t *testing.T, v *verdict.Verdict, text string) {
 	}
 }
 
-// A run on a cluster that hangs fails. It has a report, and can be judged again.
+// A run on a hung cluster fails, but it has a report and can be checked again.
 func TestHangingClusterFails(t *testing.T) {
 	for at, want := range map[string]string{"up": "while the cluster was being created", "connect": "while clients were connecting"} {
 		folder := filepath.Join(t.TempDir(), "run")
@@ -99,11 +99,11 @@ func TestInterrupted(t *testing.T) {
 	}
 }
 
-// runScenario runs a scenario, which has to pass. If the run does not count, it is repeated once. If the machine is too
-// slow for the second run, too, the test is skipped with the reason.
+// runScenario runs a scenario that must pass. An inconclusive run is retried once. If the machine is too slow for the
+// second run too, the test is skipped with the reason.
 func runScenario(t *testing.T, target, text string) {
 	t.Helper()
-	t.Setenv("XDG_RUNTIME_DIR", t.TempDir()) // the test gets registries of its own
+	t.Setenv("XDG_RUNTIME_DIR", t.TempDir()) // give the test its own registries
 	t.Setenv("XDG_STATE_HOME", t.TempDir())
 	var v *verdict.Verdict
 	for range 2 {

@@ -24,13 +24,13 @@ import (
 // advised matches a command in a text: from "zeph" to the next punctuation mark.
 var advised = regexp.MustCompile(`\bzeph ([a-z][^:;,?()"\n]*)`)
 
-// advice is a command that a text of the product names.
+// advice is a command that a user-facing text mentions.
 type advice struct {
 	file, text string
 	words      []string // the words after "zeph": the command, and perhaps the rest of the sentence
 }
 
-// allAdvice returns all commands in the string literals of the source. So the tests check new texts, too.
+// allAdvice returns all commands in the source's string literals, so new texts are checked automatically.
 func allAdvice(t *testing.T) []advice {
 	t.Helper()
 	var all []advice
@@ -73,7 +73,7 @@ func allAdvice(t *testing.T) []advice {
 	return all
 }
 
-// namesCommand reports whether words begin with a command. The command's arguments may be missing.
+// namesCommand reports whether words start with a command. The command's arguments may be missing.
 func namesCommand(words []string) bool {
 	for n := len(words); n > 0; n-- {
 		root := Command()
@@ -88,7 +88,7 @@ func namesCommand(words []string) bool {
 	return false
 }
 
-// TestAdviceParses checks that users can type each command that a health check, an error or a help text names.
+// TestAdviceParses checks that every command mentioned in a health check, an error or a help text parses.
 func TestAdviceParses(t *testing.T) {
 	t.Parallel()
 	for _, a := range allAdvice(t) {
@@ -98,8 +98,8 @@ func TestAdviceParses(t *testing.T) {
 	}
 }
 
-// TestAdviceIsAnswered sends the advised commands to a cluster, with values for their placeholders. The cluster may refuse a
-// command because of its state, but it must know the command and its arguments.
+// TestAdviceIsAnswered sends the advised commands to a cluster, with values for their placeholders. The cluster may
+// reject a command because of its state, but it must recognize the command and its arguments.
 func TestAdviceIsAnswered(t *testing.T) {
 	t.Parallel()
 	c := zephtest.Start(t, 1, 3)
@@ -125,7 +125,7 @@ func TestAdviceIsAnswered(t *testing.T) {
 		}
 		done = append(done, words)
 		code, said := cmdline.ExitUsage, ""
-		// The rest of the sentence may follow the command, so shorter and shorter parts are tried. A flag belongs to the command.
+		// The rest of the sentence may follow the command, so try ever shorter prefixes. A flag is part of the command.
 		for n := len(words); n > 0 && code == cmdline.ExitUsage; n-- {
 			code, said = runOn(t, c, words[:n])
 			if strings.HasPrefix(words[n-1], "-") {
@@ -151,7 +151,7 @@ func runOn(t *testing.T, c *zephtest.Cluster, words []string) (code int, said st
 	return runWith(t, c, c.Client(), words)
 }
 
-// runWith is like runOn, and sends commands to daemons by an existing client.
+// runWith is like runOn, but sends commands to daemons through an existing client.
 func runWith(t *testing.T, c *zephtest.Cluster, cl *client.Client, words []string) (code int, said string) {
 	var out bytes.Buffer
 	a := &app.App{Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Timeout: time.Minute,

@@ -25,8 +25,7 @@ import (
 	"zeph/pkg/status"
 )
 
-// chain returns lines of an audit file as release 0.2 writes them. Only text of the numbered record differs from the
-// others.
+// chain returns the lines of an audit file as release 0.2 writes them. Only the text of record number changed differs.
 func chain(n, changed int) []string {
 	var lines []string
 	var head []byte
@@ -44,7 +43,8 @@ func chain(n, changed int) []string {
 	return lines
 }
 
-// TestAttack36_ChangedAuditFiles changes the files of monitors in all ways, and checks that verify names the record.
+// TestAttack36_ChangedAuditFiles tampers with monitors' audit files in various ways and checks that verify identifies
+// the record.
 func TestAttack36_ChangedAuditFiles(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -97,7 +97,7 @@ func TestAttack36_ChangedAuditFiles(t *testing.T) {
 			t.Errorf("%s: exit code %d, no %q in %s", c.name, code, c.want, stdout)
 		}
 	}
-	// Of two monitors, one has changed files.
+	// One of two monitors has tampered files.
 	stdout, _, code := zeph("audit", "verify", "--offline", write("good.jsonl", good...), edit(func(l []string) []string {
 		l[4] = strings.Replace(l[4], "created", "removed", 1)
 		return l

@@ -17,8 +17,8 @@ import (
 	"zeph/zephtest"
 )
 
-// TestKeyringFile checks that --out writes a keyring that programs can use, and that only its owner can read it, whatever the
-// mode of the file that was there.
+// TestKeyringFile checks that --out writes a usable keyring that only its owner can read, regardless of the mode of the
+// file it replaces.
 func TestKeyringFile(t *testing.T) {
 	t.Chdir("testdata")
 	file := filepath.Join(t.TempDir(), "app.keyring")
@@ -41,7 +41,8 @@ func TestKeyringFile(t *testing.T) {
 	}
 }
 
-// TestRotatedKeyIsNotLost checks that a new key is printed if its file cannot be written: the old key is refused already.
+// TestRotatedKeyIsNotLost checks that a new key is printed if its file cannot be written, because the old key is
+// already invalid.
 func TestRotatedKeyIsNotLost(t *testing.T) {
 	t.Chdir("testdata")
 	stdout, stderr, code := zeph("auth", "rotate", "client.app", "--out", "/none/app.keyring")
@@ -50,8 +51,8 @@ func TestRotatedKeyIsNotLost(t *testing.T) {
 	}
 }
 
-// TestAttack13_Refusals checks that a client cannot do more than its caps permit, that the exit code is 3, and that the message names
-// the missing cap.
+// TestAttack13_Refusals checks that a client cannot do more than its caps permit, that the exit code is 3, and that the
+// message names the missing cap.
 func TestAttack13_Refusals(t *testing.T) {
 	t.Parallel()
 	c := zephtest.Start(t, 1, 3, zephtest.Auth())

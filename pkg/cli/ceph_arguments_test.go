@@ -13,7 +13,8 @@ import (
 	"zeph/zephtest"
 )
 
-// TestCephArgumentsAreNotDropped runs lines of ceph and rados whose arguments must be applied, rejected or warned of.
+// TestCephArgumentsAreNotDropped runs ceph and rados command lines whose arguments must be applied, rejected or warned
+// about.
 func TestCephArgumentsAreNotDropped(t *testing.T) {
 	t.Parallel()
 	c := zephtest.Start(t, 1, 3)
@@ -67,11 +68,11 @@ func TestCephArgumentsAreNotDropped(t *testing.T) {
 	}
 }
 
-// TestCephEnvironment checks which cluster, client and keyring a line selects.
+// TestCephEnvironment checks which cluster, client and keyring a command line selects.
 func TestCephEnvironment(t *testing.T) {
 	t.Setenv("CEPH_CONF", "conf")
 	t.Setenv("CEPH_KEYRING", "ring")
-	for _, tt := range [][3]string{ // CEPH_ARGS, the line, what is selected
+	for _, tt := range [][3]string{ // CEPH_ARGS, command line, expected selection
 		{"", "ceph status", "conf client.admin ring"},
 		{"--id app -k other", "ceph osd out 3", "conf client.app other"},
 		{"--name client.app -c args", "ceph status --id me", "args client.me ring"},

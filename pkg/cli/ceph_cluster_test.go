@@ -11,8 +11,8 @@ import (
 	"zeph/zephtest"
 )
 
-// TestCephOnCluster sends the lines of testdata/ceph.txt to a cluster. It may refuse them because of its state, but it must know all
-// that the recorded cluster knows.
+// TestCephOnCluster runs the command lines of testdata/ceph.txt on a cluster. The cluster may reject them because of
+// its state, but it must recognize every command that the recorded cluster does.
 func TestCephOnCluster(t *testing.T) {
 	t.Parallel()
 	text, err := os.ReadFile("testdata/ceph.txt")
@@ -47,7 +47,7 @@ func TestCephOnCluster(t *testing.T) {
 	}
 }
 
-// TestRados works on objects as users of rados do.
+// TestRados operates on objects the way rados users do.
 func TestRados(t *testing.T) {
 	t.Parallel()
 	c := zephtest.Start(t, 1, 3)

@@ -30,7 +30,7 @@ steps:
 seconds: 4
 `
 
-// longKill is a scenario that would take long, unless it is interrupted.
+// longKill is a scenario that runs for a long time unless it is interrupted.
 const longKill = `
 name: long-kill
 cluster: {mons: 1, osds: 1, size: 1, min_size: 1, pg_num: 1}
@@ -39,8 +39,8 @@ steps:
 seconds: 100
 `
 
-// TestRealChaos kills an OSD while clients are recorded, checks the run, and checks it again from its folder. It interrupts
-// another run, and kills a third one. Of those, only the folders may be left.
+// TestRealChaos kills an OSD while client operations are recorded, checks the run, and checks it again from its
+// directory. It then interrupts a second run and kills a third; these must leave only their directories behind.
 func TestRealChaos(t *testing.T) {
 	testenv.Long(t, "starts processes")
 	t.Parallel()
@@ -66,11 +66,11 @@ func TestRealChaos(t *testing.T) {
 	if out := x.run(cmdline.ExitDone, "chaos", "table", "one"); !strings.Contains(out, "short-kill     1     1     0") {
 		t.Error(out)
 	}
-	x.run(cmdline.ExitFailed, "chaos", "run", "short.yaml", "--dir", "one") // the folder exists
+	x.run(cmdline.ExitFailed, "chaos", "run", "short.yaml", "--dir", "one") // the directory exists
 
 	x.write("long.yaml", longKill)
 	daemons := x.interruptRun("two", syscall.SIGINT)
-	for _, d := range daemons { // the program ended its daemons before it exited
+	for _, d := range daemons { // the process stopped its daemons before it exited
 		x.waitGone(d)
 	}
 	if out := x.run(cmdline.ExitDone, "chaos", "clean"); !strings.Contains(out, "nothing was left") {
@@ -97,8 +97,8 @@ func (x *terminal) write(name, text string) {
 	}
 }
 
-// interruptRun starts a long run, and ends the program by a signal after an OSD was killed. It returns the daemons that the
-// program had started.
+// interruptRun starts a long run and signals the process after an OSD has been killed. It returns the daemons that the
+// process had started.
 func (x *terminal) interruptRun(folder string, how syscall.Signal) []lab.Daemon {
 	x.t.Helper()
 	cmd := x.command("chaos", "run", "long.yaml", "--seed", "2", "--dir", folder)
@@ -216,7 +216,8 @@ func TestChaosList(t *testing.T) {
 	}
 }
 
-// silentRuns runs hours.sh with a program that fails without output. The table and the exit code must show the failures.
+// silentRuns runs hours.sh with a program that fails without output. The table and the exit code must show the
+// failures.
 func (x *terminal) silentRuns(t *testing.T) {
 	x.write("silent", "#!/bin/sh\n[ \"$1 $2\" = 'chaos run' ] && exit 1\nexec '"+filepath.Join(x.dir, "zeph")+"' \"$@\"\n")
 	if err := os.Chmod(filepath.Join(x.dir, "silent"), 0o755); err != nil {

@@ -20,8 +20,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// recorded is a cluster that answers from files in testdata/cluster. For a command without a file, which changes something, the
-// answer repeats the command and its arguments.
+// recorded is a cluster that replies from files in testdata/cluster. A mutating command has no file; its reply echoes
+// the command and its arguments.
 type recorded struct{}
 
 func fakeCluster(_ context.Context, a *app.App) (app.Commander, error) {

@@ -16,7 +16,7 @@ import (
 	"zeph/zephtest"
 )
 
-// setMany sets omap entries or attributes, more than one write can.
+// setMany sets more omap entries or attributes than fit in one write.
 func setMany(t *testing.T, p client.Pool, name string, n int, set func(*client.Write, string, []byte) *client.Write) {
 	t.Helper()
 	for first := 0; first < n; first += 1000 {
@@ -30,7 +30,7 @@ func setMany(t *testing.T, p client.Pool, name string, n int, set func(*client.W
 	}
 }
 
-// contentOf returns everything that a pool has, by namespace/name.
+// contentOf returns the contents of a pool, keyed by namespace/name.
 func contentOf(t *testing.T, pool client.Pool) map[string]string {
 	t.Helper()
 	all := make(map[string]string)
@@ -104,7 +104,7 @@ func TestCopyPrefix(t *testing.T) {
 	}
 }
 
-// TestCopyInterrupted interrupts a copy as soon as it exists. It must then have its whole omap, or be gone.
+// TestCopyInterrupted interrupts a copy as soon as the destination exists. It must then have its whole omap or be gone.
 func TestCopyInterrupted(t *testing.T) {
 	t.Parallel()
 	c := zephtest.Start(t, 1, 3)

@@ -36,7 +36,7 @@ func TestConvertThereAndBack(t *testing.T) {
 	}
 }
 
-// TestConvertReplacesTheFile checks that a replaced file keeps its mode, and that a symbolic link to it stays.
+// TestConvertReplacesTheFile checks that a replaced file keeps its mode and that a symlink to it is preserved.
 func TestConvertReplacesTheFile(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "map")

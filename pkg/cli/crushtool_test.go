@@ -16,7 +16,7 @@ import (
 
 // The tests in this file compare the output with that of the real crushtool, byte for byte.
 
-// cephMap is a CRUSH map as text, and as the file that crushtool compiled.
+// cephMap is a CRUSH map as text and as the file that crushtool compiled.
 type cephMap struct{ name, text, compiled string }
 
 // cephMaps compiles all maps of the crush package, and some from testdata.
@@ -96,8 +96,8 @@ func (m cephMap) forms(t *testing.T) []string {
 
 var warning = regexp.MustCompile(`(?m)^zeph: warning: .*\n`)
 
-// TestTreeAsCrushtool checks that "zeph crush tree --show-shadow" prints the same tree as crushtool, except for the column of
-// shares.
+// TestTreeAsCrushtool checks that "zeph crush tree --show-shadow" prints the same tree as crushtool, except for the
+// share column.
 func TestTreeAsCrushtool(t *testing.T) {
 	t.Parallel()
 	share := regexp.MustCompile(`(?m)  (SHARE   |[ 0-9]{3}\.[0-9]{2} %)(  )`)

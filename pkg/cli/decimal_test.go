@@ -4,7 +4,7 @@ import (
 	"testing"
 )
 
-// TestDecimalFlags checks that the flags of zeph are read by cmdline.ReadDecimals.
+// TestDecimalFlags checks that zeph's flags are parsed by cmdline.ReadDecimals.
 func TestDecimalFlags(t *testing.T) {
 	t.Parallel()
 	cmd := Command()

@@ -13,7 +13,7 @@ import (
 	"zeph/zephtest"
 )
 
-// TestNearestVerb checks that a typing error in a command that looks does not lead to one that changes something.
+// TestNearestVerb checks that a typo in a read-only command does not lead to a suggestion of a mutating one.
 func TestNearestVerb(t *testing.T) {
 	t.Parallel()
 	root := Command()
@@ -34,8 +34,8 @@ func TestNearestVerb(t *testing.T) {
 	}
 }
 
-// TestLookingChangesNothing runs all commands that only look on a cluster. The monitors log each change, and the object stays as it
-// is.
+// TestLookingChangesNothing runs all read-only commands on a cluster. The monitors, which log every change, must log
+// none, and the object must be unchanged.
 func TestLookingChangesNothing(t *testing.T) {
 	t.Parallel()
 	c := zephtest.Start(t, 1, 3)

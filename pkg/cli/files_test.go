@@ -25,8 +25,8 @@ func makeFiles(t *testing.T, dir string, names ...string) {
 	}
 }
 
-// partlyFails runs a command that is expected to fail for a part of its arguments. It checks the output, that each line on
-// stderr contains one of the words, and exit code 1.
+// partlyFails runs a command that is expected to fail for some of its arguments. It checks stdout, that each line on
+// stderr contains one of words, and that the exit code is 1.
 func (s *shell) partlyFails(stdout string, words []string, args ...string) {
 	s.t.Helper()
 	out, stderr, code := s.run(nil, args...)
@@ -83,8 +83,8 @@ func TestRestIsDone(t *testing.T) {
 	}
 }
 
-// TestObjectsThatExcludeEachOther checks that "get -r" names objects that cannot be stored as files beside others, and reads
-// all others.
+// TestObjectsThatExcludeEachOther checks that "get -r" reports objects whose files would conflict with others, and
+// reads the rest.
 func TestObjectsThatExcludeEachOther(t *testing.T) {
 	t.Parallel()
 	s := newShell(t)
@@ -93,7 +93,7 @@ func TestObjectsThatExcludeEachOther(t *testing.T) {
 	}
 	dir := t.TempDir()
 	to := filepath.Join(dir, "to")
-	makeFiles(t, to, "z/file") // the object "z" needs a file where a folder is
+	makeFiles(t, to, "z/file") // the object "z" conflicts with a directory
 	s.partlyFails("", []string{"../out cannot be", "/abs cannot be", "a: its file would conflict with a directory that a/b needs", "d//e: it maps to the same file as d/e",
 		"file name too long", "z: is a directory", "read 3 objects"}, "get", "-r", "demo/", to, "--parallel", "1")
 	var got []string
@@ -171,7 +171,7 @@ func TestPutAsksForName(t *testing.T) {
 	}
 }
 
-// TestRemovePrefix checks that a refused "rm -r" names the objects that it would remove.
+// TestRemovePrefix checks that a rejected "rm -r" lists the objects that it would remove.
 func TestRemovePrefix(t *testing.T) {
 	t.Parallel()
 	s := newShell(t)
@@ -187,7 +187,7 @@ func TestRemovePrefix(t *testing.T) {
 	}
 }
 
-// TestPutLinkedFolder stores a folder by a symbolic link to it.
+// TestPutLinkedFolder stores a directory through a symlink to it.
 func TestPutLinkedFolder(t *testing.T) {
 	t.Parallel()
 	s := newShell(t)

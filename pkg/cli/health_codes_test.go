@@ -17,7 +17,7 @@ import (
 	"zeph/pkg/status"
 )
 
-// healthScript brings a health check about. testdata/health.yaml explains the fields.
+// healthScript triggers a health check. testdata/health.yaml explains the fields.
 type healthScript struct {
 	About   string         `yaml:"about"`
 	Cluster map[string]any `yaml:"cluster"`
@@ -28,7 +28,7 @@ type healthScript struct {
 	Says    string         `yaml:"says"`
 }
 
-// healthScripts returns the scripts by code. Each code has one.
+// healthScripts returns the scripts keyed by health code. Each code has one.
 func healthScripts(t *testing.T) map[string]healthScript {
 	t.Helper()
 	text, err := os.ReadFile("testdata/health.yaml")
@@ -79,7 +79,7 @@ func (s *healthScript) start(t *testing.T) simulated {
 	return c
 }
 
-// health returns the answer to zeph health.
+// health returns the result of zeph health.
 func (c simulated) health(t *testing.T) *status.Health {
 	h := new(status.Health)
 	if raw, _, err := c.MonCommand(t.Context(), "health", nil); err != nil {
@@ -90,7 +90,8 @@ func (c simulated) health(t *testing.T) *status.Health {
 	return h
 }
 
-// documentedLooks returns the command that docs/operate/troubleshoot.md names first for each code. The page has all codes, in order.
+// documentedLooks returns the first command that docs/operate/troubleshoot.md gives for each code. That page lists all
+// codes in order.
 func documentedLooks(t *testing.T) map[string]string {
 	t.Helper()
 	page, err := os.ReadFile("../../docs/operate/troubleshoot.md")
@@ -109,7 +110,7 @@ func documentedLooks(t *testing.T) map[string]string {
 	return looks
 }
 
-// TestHealthCodes brings each health check about. It runs the first advice of all checks that are raised as it is printed,
+// TestHealthCodes triggers each health check. It then runs the first advice of every raised check, exactly as printed,
 // against the cluster in that state.
 func TestHealthCodes(t *testing.T) {
 	t.Parallel()
@@ -157,7 +158,7 @@ func withPlaceholders(next []string) string {
 	return lastOSD.ReplaceAllString(lastPG.ReplaceAllString(next[0], " PG"), " OSD")
 }
 
-// checkAdvice runs the first advice of a check. It must succeed, and print something.
+// checkAdvice runs the first advice of a check. It must succeed and print something.
 func (c simulated) checkAdvice(t *testing.T, one *status.Check) {
 	if one.Why == "" || len(one.Next) == 0 {
 		t.Errorf("%s: it does not say what it means, or what to do", one.Code)

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// testForeground checks that a lab in the foreground prints the cluster log, and that SIGTERM ends it and removes its data.
+// testForeground checks that a foreground lab prints the cluster log, and that SIGTERM stops it and removes its data.
 func testForeground(t *testing.T, x *terminal) {
 	folder := filepath.Join(x.dir, "cluster")
 	if err := os.Mkdir(folder, 0o755); err != nil {

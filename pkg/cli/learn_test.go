@@ -10,7 +10,7 @@ import (
 	"zeph/pkg/learn"
 )
 
-// TestLearn solves a lab as a student does: with a mistake at first. Then a teacher grades the packed answer.
+// TestLearn solves a lab like a student, making a mistake first. A teacher then grades the packed answer.
 func TestLearn(t *testing.T) {
 	t.Chdir(t.TempDir())
 	run := func(want int, args ...string) string {

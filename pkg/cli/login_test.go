@@ -16,13 +16,14 @@ import (
 	"zeph/pkg/status"
 )
 
-// TestLogin logs in through a real provider, as a person and as a service, to a running monitor with keys.
+// TestLogin logs in through a real provider, as a person and as a service, to a running monitor with authentication
+// enabled.
 func TestLogin(t *testing.T) {
 	testenv.Long(t, "starts processes")
 	t.Parallel()
 	provider := idp.Start(t)
 	x := newTerminal(t)
-	sockets, err := os.MkdirTemp("", "zl") // their paths must be short
+	sockets, err := os.MkdirTemp("", "zl") // socket paths must be short
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -48,7 +49,7 @@ func TestLogin(t *testing.T) {
 	t.Cleanup(func() {
 		mon.Process.Kill()
 		mon.Wait()
-		if strings.Contains(log.String(), "eyJ") { // the beginning of each token
+		if strings.Contains(log.String(), "eyJ") { // the prefix of every token
 			t.Error("the log of the monitor has a token")
 		}
 	})
@@ -75,7 +76,8 @@ func TestLogin(t *testing.T) {
 	}
 	keyring := filepath.Join(x.dir, "app.keyring")
 	x.run(cmdline.ExitDone, "--cluster", file, "auth", "get-or-create", "client.app", "--no-key", "mon", "allow *", "--out", keyring)
-	zeph(cmdline.ExitDenied, "login client.app --token %s", save(provider.OktaToken("alice"))) // no auth trust was given yet
+	// Auth trust has not been run yet.
+	zeph(cmdline.ExitDenied, "login client.app --token %s", save(provider.OktaToken("alice")))
 	zeph(cmdline.ExitDone, "auth trust client.app iss=%s aud=%s groups=app-writers", provider.Okta.URL, provider.Okta.Audience)
 	zeph(cmdline.ExitDone, "auth trust client.app iss=%s aud=%s sub=arn:aws:iam::123456789012:role/backup", provider.AWS.URL, provider.AWS.Audience)
 

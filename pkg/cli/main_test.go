@@ -33,7 +33,7 @@ func TestHelpAndCompletion(t *testing.T) {
 	}
 }
 
-// TestReaderLeaves checks that there is no error message when the program that reads the output ends early.
+// TestReaderLeaves checks that there is no error message when the process reading the output exits early.
 func TestReaderLeaves(t *testing.T) {
 	t.Parallel()
 	pipeReader, pipe := io.Pipe()
@@ -87,7 +87,8 @@ func TestNearest(t *testing.T) {
 	}
 }
 
-// TestInterruptedChaos checks that a chaos run that does not end gets time to undo its faults, and that the message says what is left.
+// TestInterruptedChaos checks that a chaos run that does not finish gets time to undo its faults, and that the message
+// says what is left.
 func TestInterruptedChaos(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -97,7 +98,7 @@ func TestInterruptedChaos(t *testing.T) {
 		a := &app.App{Stderr: &stderr}
 		a.BreaksCluster.Store(true)
 		began := time.Now()
-		code := await(ctx, a, make(chan int)) // it never ends
+		code := await(ctx, a, make(chan int)) // it never finishes
 		if code != cmdline.ExitFailed || time.Since(began) < time.Minute || !strings.Contains(stderr.String(), "interrupted before all faults were undone") || !strings.Contains(stderr.String(), "zeph chaos clean") {
 			t.Errorf("exit code %d after %v: %s", code, time.Since(began), stderr.String())
 		}

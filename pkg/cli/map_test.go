@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// TestCephDumpAsFile gives the file options a map in the form of Ceph. The mappings must be those of the cluster.
+// TestCephDumpAsFile passes a map in Ceph's format to the file flags. The mappings must match the cluster's.
 func TestCephDumpAsFile(t *testing.T) {
 	t.Chdir("testdata")
 	file := filepath.Join(t.TempDir(), "osdmap.json")
@@ -27,7 +27,7 @@ func TestCephDumpAsFile(t *testing.T) {
 	}
 }
 
-// TestDumpedMapIsTheSame dumps the CRUSH map in each form, and installs it. The cluster must recognise it.
+// TestDumpedMapIsTheSame dumps the CRUSH map in each format and installs it. The cluster must recognize it.
 func TestDumpedMapIsTheSame(t *testing.T) {
 	t.Chdir("testdata")
 	for _, form := range []string{"text", "json", "cbor"} {

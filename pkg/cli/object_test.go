@@ -17,7 +17,7 @@ import (
 	"zeph/zephtest"
 )
 
-// shell runs commands in this process, on a cluster of its own.
+// shell runs commands in this process, on its own cluster.
 type shell struct {
 	t *testing.T
 	c *zephtest.Cluster
@@ -29,7 +29,7 @@ func newShell(t *testing.T) *shell {
 	return &shell{t, c}
 }
 
-// run runs a command, and returns its output and exit code.
+// run runs a command and returns its output and exit code.
 func (s *shell) run(stdin []byte, args ...string) (stdout, stderr string, code int) {
 	var out, talk bytes.Buffer
 	a := &app.App{Stdin: bytes.NewReader(stdin), Stdout: &out, Stderr: render.PlainWriter{Writer: &talk}, Open: func(context.Context, *app.App) (*client.Client, error) { return s.c.Client(), nil }}
@@ -37,7 +37,7 @@ func (s *shell) run(stdin []byte, args ...string) (stdout, stderr string, code i
 	return out.String(), talk.String(), code
 }
 
-// ok runs a command that must succeed, and returns its output.
+// ok runs a command that must succeed and returns its output.
 func (s *shell) ok(stdin []byte, args ...string) string {
 	s.t.Helper()
 	stdout, stderr, code := s.run(stdin, args...)
@@ -47,7 +47,7 @@ func (s *shell) ok(stdin []byte, args ...string) string {
 	return stdout
 }
 
-// fails runs a command that must fail, with the given exit code and words on stderr.
+// fails runs a command that must fail with the given exit code and words on stderr.
 func (s *shell) fails(code int, words string, args ...string) {
 	s.t.Helper()
 	stdout, stderr, got := s.run(nil, args...)

@@ -49,7 +49,7 @@ func TestPartsOfObjects(t *testing.T) {
 	checkListing(t, s)
 }
 
-// checkListing lists a pool in parts, while objects are added and removed.
+// checkListing lists a pool page by page while objects are added and removed.
 func checkListing(t *testing.T, s *shell) {
 	stay := []string{"a", "big"}
 	for i := range 30 {
@@ -82,7 +82,7 @@ func checkListing(t *testing.T, s *shell) {
 			break
 		}
 		s.ok(nil, "put", fmt.Sprint("demo/new", i), os.DevNull)
-		if last := got[len(got)-1]; i == 1 { // remove the object at which the next part continues
+		if last := got[len(got)-1]; i == 1 { // remove the object at which the next page starts
 			s.ok(nil, "rm", "demo/"+last)
 			stay = slices.DeleteFunc(stay, func(name string) bool { return name == last })
 			got = got[:len(got)-1]

@@ -16,8 +16,8 @@ import (
 	"zeph/pkg/cli/cmdline"
 )
 
-// testPowerFailure runs each command that creates files under strace. When the program has reported success, the disk must have
-// all files and folders that the next start needs.
+// testPowerFailure runs each command that creates files under strace. Once the command has reported success, all files
+// and directories needed for the next start must be durable.
 func testPowerFailure(t *testing.T, x *terminal) {
 	testenv.Program(t, "strace", "strace")
 	dir := t.TempDir()
@@ -33,7 +33,7 @@ func testPowerFailure(t *testing.T, x *terminal) {
 	}
 }
 
-// lostAfter runs a program, and returns what a power failure would destroy at the moment when the program has ended.
+// lostAfter runs a program and returns what a power failure right after its exit would destroy.
 func (x *terminal) lostAfter(dir string, words []string) []string {
 	x.t.Helper()
 	traces := x.t.TempDir()
@@ -51,14 +51,14 @@ func (x *terminal) lostAfter(dir string, words []string) []string {
 	if err := cmd.Start(); err != nil {
 		x.t.Fatal(err)
 	}
-	if words[1] == "lab" { // strace ends when the last daemon has ended
+	if words[1] == "lab" { // strace exits when the last daemon has exited
 		for text := ""; !strings.Contains(text, "ready in"); time.Sleep(10 * time.Millisecond) {
 			b, err := os.ReadFile(out.Name())
 			if text = string(b); err != nil || strings.Contains(text, "zeph: ") {
 				x.t.Fatalf("%v: %s", err, text)
 			}
 		}
-		x.run(cmdline.ExitDone, "lab", "down", "--dir", words[len(words)-1]) // lab down waits for the end of lab up
+		x.run(cmdline.ExitDone, "lab", "down", "--dir", words[len(words)-1]) // lab down waits for lab up to finish
 	}
 	if err := cmd.Wait(); err != nil {
 		text, _ := os.ReadFile(out.Name())
@@ -67,7 +67,7 @@ func (x *terminal) lostAfter(dir string, words []string) []string {
 	return lost(x.t, traces, dir)
 }
 
-// call is a system call of a trace.
+// call is a system call in a trace.
 type call struct {
 	at    string // seconds since 1970, as strace prints them
 	name  string
@@ -80,7 +80,7 @@ var (
 	callPath = regexp.MustCompile(`<([^>]*)>(?:, "([^"]*)")?`)
 )
 
-// readTrace returns the calls of all threads in order of time, and the time when the first thread ended.
+// readTrace returns the calls of all threads in chronological order, and the time when the first thread exited.
 func readTrace(t *testing.T, dir string) (calls []call, end string) {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join(dir, "thread.*"))
@@ -117,20 +117,21 @@ func readTrace(t *testing.T, dir string) (calls []call, end string) {
 	return calls, end
 }
 
-// entry is a file or folder, and what of it is on disk.
+// entry is a file or directory and how much of it is durable.
 type entry struct {
 	folder bool
-	named  bool // the folder that contains it was synced after it got its name
-	whole  bool // its bytes were synced
+	named  bool // its parent directory was synced after it got its name
+	whole  bool // its contents were synced
 }
 
-// lost returns what a power failure at the end of a trace would destroy below a folder. If the replacement of a file is under
-// way at that moment, the sync of its folder may still follow, but no other call in that folder may come first.
+// lost returns what a power failure at the end of a trace would destroy under a directory. If a file is being replaced
+// at that moment, the sync of its directory may still follow, provided no other call in that directory comes first.
 func lost(t *testing.T, traces, below string) []string {
 	t.Helper()
 	calls, end := readTrace(t, traces)
 	disk := map[string]*entry{below: {folder: true, named: true, whole: true}}
-	over := make(map[string]bool) // folders with another call after the end of the trace: their syncs no longer count
+	// Directories with another call after the end of the trace: their syncs no longer count.
+	over := make(map[string]bool)
 	var faults []string
 	for _, c := range calls {
 		path := c.paths[len(c.paths)-1]

@@ -13,7 +13,7 @@ import (
 	"zeph/pkg/cli/whatif"
 )
 
-// canned is the recorded cluster with other answers to some commands. A command with an empty answer is never answered.
+// canned is the recorded cluster with different replies to some commands. A command whose reply is empty never returns.
 type canned struct {
 	recorded
 	answers map[string]string
@@ -31,7 +31,8 @@ func (c canned) MonCommand(ctx context.Context, name string, args map[string]str
 	return c.recorded.MonCommand(ctx, name, args)
 }
 
-// TestChangeDoesNotWaitForItsSummary checks that a change is made, although the cluster does not answer what the summary needs.
+// TestChangeDoesNotWaitForItsSummary checks that a change is made even if the cluster does not reply to the queries for
+// its summary.
 func TestChangeDoesNotWaitForItsSummary(t *testing.T) {
 	t.Chdir("testdata")
 	synctest.Test(t, func(t *testing.T) {

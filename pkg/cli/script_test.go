@@ -12,8 +12,8 @@ import (
 	"zeph/pkg/cli/render"
 )
 
-// TestScripts plays the scripts in testdata, in that folder. Package script describes their notation. A command is a command line
-// of zeph. It may have single quotes, and end with "< FILE".
+// TestScripts runs the scripts in testdata, with that as the working directory. Package script describes their syntax.
+// A command is a zeph command line; it may contain single quotes and end with "< FILE".
 func TestScripts(t *testing.T) {
 	script.Play(t, func(t *testing.T) script.Machine {
 		t.Chdir("testdata")
@@ -40,7 +40,7 @@ func runLine(t *testing.T, command string) script.Result {
 	return script.Result{Output: trimLines(stdout), Errors: trimLines(stderr), Code: code}
 }
 
-// trimLines removes the spaces at the end of each line.
+// trimLines removes trailing spaces from each line.
 func trimLines(text string) string {
 	var s strings.Builder
 	for line := range strings.Lines(text) {

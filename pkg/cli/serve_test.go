@@ -15,7 +15,7 @@ import (
 	"zeph/pkg/view"
 )
 
-// TestServeRefuses checks that zeph serve names the next step if it cannot listen, and permits faults only on a lab.
+// TestServeRefuses checks that zeph serve suggests a next step if it cannot listen, and permits faults only on a lab.
 func TestServeRefuses(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -49,8 +49,8 @@ func TestServeRefuses(t *testing.T) {
 	}
 }
 
-// testPage uses the page of the running lab: it kills an OSD, and starts it again. The returned function checks that the page has
-// ended.
+// testPage uses the web UI of the running lab to kill and restart an OSD. The returned function checks that the UI
+// server has stopped.
 func testPage(x *terminal) (ended func()) {
 	x.t.Helper()
 	var ls struct{ Page string }

@@ -14,7 +14,7 @@ import (
 	"zeph/pkg/cli/cmdline"
 )
 
-// TestSimPlay serves the page with an own scenario, until the command is interrupted.
+// TestSimPlay serves the web UI with a custom scenario until the command is interrupted.
 func TestSimPlay(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "mine.yaml")
@@ -66,7 +66,7 @@ func TestSimPlayErrors(t *testing.T) {
 	}
 }
 
-// TestSimPage writes a run that fails as a page.
+// TestSimPage writes a failing run as an HTML page.
 func TestSimPage(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

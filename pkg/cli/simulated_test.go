@@ -18,7 +18,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// simulated is a simulated cluster that answers commands.
+// simulated is a simulated cluster that executes commands.
 type simulated struct{ *sim.Live }
 
 // run runs a command line on the cluster. It returns the exit code and all output.
@@ -35,7 +35,7 @@ func (c simulated) run(t *testing.T, line string) (code int, said string) {
 	return code, out.String()
 }
 
-// command sends a command, and returns all parts of the answer.
+// command sends a command and returns all parts of the reply.
 func (c simulated) command(args map[string]string, event func(core.Token, []wire.Setting) core.Event) ([]byte, string, error) {
 	var raw []byte
 	for {

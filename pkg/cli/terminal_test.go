@@ -20,7 +20,7 @@ import (
 	"zeph/pkg/status"
 )
 
-// terminal runs commands as a user does, with newly built programs. Its labs are registered in a folder of its own.
+// terminal runs commands as a user would, with freshly built binaries. Its labs are registered in a separate directory.
 type terminal struct {
 	t   *testing.T
 	dir string
@@ -49,7 +49,7 @@ func TestReleaseVersion(t *testing.T) {
 	}
 }
 
-// state returns the folder for the registry of labs, and for labs without --dir.
+// state returns the directory for the lab registry and for labs without --dir.
 func (x *terminal) state() string { return filepath.Join(x.dir, "state") }
 
 func (x *terminal) command(words ...string) *exec.Cmd {
@@ -79,8 +79,8 @@ func (x *terminal) run(want int, words ...string) string {
 	return string(out)
 }
 
-// TestRealLab runs the commands of the README on real processes. An object must survive the death of an OSD, and no process may
-// be left at the end.
+// TestRealLab runs the README's commands on real processes. An object must survive an OSD crash, and no process may be
+// left behind.
 func TestRealLab(t *testing.T) {
 	t.Parallel()
 	x := newTerminal(t)
@@ -142,7 +142,7 @@ func TestRealLab(t *testing.T) {
 	t.Run("power failure", func(t *testing.T) { testPowerFailure(t, &terminal{t, x.dir}) })
 }
 
-// waitGone waits until a process that has ended disappears. Its parent is now init, which may need a moment to reap it.
+// waitGone waits until an exited process disappears. Its parent is now init, which may need a moment to reap it.
 func (x *terminal) waitGone(d lab.Daemon) {
 	for end := time.Now().Add(10 * time.Second); !errors.Is(syscall.Kill(d.Pid, 0), syscall.ESRCH); {
 		if time.Now().After(end) {

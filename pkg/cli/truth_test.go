@@ -14,8 +14,8 @@ import (
 	"zeph/zephtest"
 )
 
-// TestWhatifIsTrue changes a cluster with data in every way that moves it. When all PGs are clean again, each is exactly where
-// whatif said before the change.
+// TestWhatifIsTrue makes every kind of change that moves data. Once the cluster is clean again, each PG must be exactly
+// where whatif predicted.
 func TestWhatifIsTrue(t *testing.T) {
 	t.Parallel()
 	c := zephtest.Start(t, 1, 5)
@@ -30,7 +30,7 @@ func TestWhatifIsTrue(t *testing.T) {
 		"osd out 3",
 		"osd in 3",
 		"osd reweight 2 0.5",
-		"osd in 2", // it is in, so it keeps its weight
+		"osd in 2", // it is already in, so it keeps its weight
 		"osd drain 4",
 		"crush weight osd.4 2.0",
 		"crush add osd.1 1.5 host=new root=default",
@@ -62,7 +62,7 @@ func newestMap(t *testing.T, c *zephtest.Cluster) *osdmap.Map {
 	return m
 }
 
-// checkPlaces checks that every PG is served by the OSDs that a map gives it.
+// checkPlaces checks that every PG is served by the OSDs that a map assigns to it.
 func checkPlaces(t *testing.T, c *zephtest.Cluster, change string, imagined *osdmap.Map) {
 	t.Helper()
 	table, err := placement.NewTable(imagined)

@@ -12,13 +12,13 @@ import (
 	"zeph/pkg/cli/cmdline"
 )
 
-// moving is a cluster that changes: each command gets another answer.
+// moving is a changing cluster: each command gets a different reply.
 type moving struct {
 	recorded
 	asked int // number of commands so far
 	until int // number of commands after which stop is called
 	stop  context.CancelFunc
-	after []string // the arguments "after" of commands for the log
+	after []string // the "after" arguments of log commands
 }
 
 func (m *moving) MonCommand(_ context.Context, name string, args map[string]string) ([]byte, string, error) {
@@ -44,7 +44,7 @@ func watch(t *testing.T, until int, command string) (m *moving, stdout, stderr s
 	return m, out.String(), talk.String(), code
 }
 
-// TestWatch checks that a watch continues after an error, and that an interrupt ends it without one.
+// TestWatch checks that a watch continues after an error, and that an interrupt stops it cleanly.
 func TestWatch(t *testing.T) {
 	t.Parallel()
 	_, stdout, stderr, code := watch(t, 4, "flag ls --watch=100ms")

@@ -55,7 +55,7 @@ func TestRebuildShadows(t *testing.T) {
 			}
 		}
 	}
-	// The set has weights for host a, but not for b, so b's usual weights are used. It has two positions for r, but
+	// The set has weights for host a, but not for b, so b's regular weights are used. It has two positions for r, but
 	// only one for a, which is used for both.
 	want := map[string][][]Weight{
 		"a~hdd":  {{3 * One / 2, 5 * One / 2}},
@@ -75,7 +75,7 @@ func TestRebuildShadows(t *testing.T) {
 	}
 }
 
-// TestManyClasses checks the limit on classes: a text of 60 kB must not make a million shadow buckets.
+// TestManyClasses checks the limit on classes: a 60 kB text must not create a million shadow buckets.
 func TestManyClasses(t *testing.T) {
 	t.Parallel()
 	m := &Map{Tunables: DefaultTunables(), Types: []Type{{1, "host"}}}

@@ -7,8 +7,8 @@ import (
 )
 
 // TestMappingsEqualCrushtool compares mappings with crushtool for cases that the reference vectors lack: all bucket
-// algorithms, single changed tunables, weight sets, rules that set tunables, empty buckets, buckets without weight, and
-// devices beside buckets.
+// algorithms, individually changed tunables, weight sets, rules that set tunables, empty buckets, zero-weight buckets,
+// and devices that are siblings of buckets.
 func TestMappingsEqualCrushtool(t *testing.T) {
 	t.Parallel()
 	tool := crushtool(t)
@@ -130,7 +130,7 @@ func weightSet(m *Map, positions int, ids bool) ChooseArgs {
 	return set
 }
 
-// compareToCrushtool compares mappings of all rules, with some devices out or partly out.
+// compareToCrushtool compares the mappings of all rules, with some devices out or partly out.
 func compareToCrushtool(t *testing.T, tool string, m *Map) {
 	t.Helper()
 	dir := t.TempDir()

@@ -10,14 +10,13 @@ import (
 	"zeph/internal/testenv"
 )
 
-// crushtool returns the path of Ceph's compiler for CRUSH maps. If it is not installed, the test is skipped, or fails
-// in CI.
+// crushtool returns the path of Ceph's CRUSH map compiler. If it is not installed, the test is skipped, or fails in CI.
 func crushtool(t *testing.T) string {
 	t.Helper()
 	return testenv.Program(t, "crushtool", "ceph-base")
 }
 
-// compileAndDump compiles a text with crushtool and returns the dump of the result. If crushtool refuses the text, ok
+// compileAndDump compiles a text with crushtool and returns the dump of the result. If crushtool rejects the text, ok
 // is false and complaint is its output.
 func compileAndDump(t tester, tool, dir string, text []byte) (dump []byte, complaint string, ok bool) {
 	t.Helper()
@@ -72,7 +71,7 @@ func TestCrushtoolGenerated(t *testing.T) {
 }
 
 // TestCrushtoolRebuild changes the class of a host's devices, and compares the shadow trees that Zeph and crushtool
-// make.
+// build.
 func TestCrushtoolRebuild(t *testing.T) {
 	t.Parallel()
 	tool, dir := crushtool(t), t.TempDir()
@@ -110,8 +109,8 @@ func TestCrushtoolRebuild(t *testing.T) {
 	}
 }
 
-// withWeightSets adds a weight set with one position for every bucket, as Ceph's balancer does. For other weight sets
-// Ceph's shadows differ: it reads beyond the end of an array for a bucket without an entry, and adds up only the last
+// withWeightSets adds a one-position weight set for every bucket, as Ceph's balancer does. For other weight sets,
+// Ceph's shadow trees differ: it reads past the end of an array for a bucket without an entry, and sums only the last
 // of several positions.
 func withWeightSets(m *Map) *Map {
 	m = m.Clone()
@@ -145,7 +144,7 @@ func checkSameLayout(t tester, a, b []byte) {
 	}
 }
 
-// noDigits removes numbers from a line. A weight that is only a comment counts like one that is not.
+// noDigits removes numbers from a line. A commented-out weight is treated like any other.
 func noDigits(line string) string {
 	s := strings.Map(func(r rune) rune {
 		if r >= '0' && r <= '9' || r == '.' {

@@ -91,7 +91,8 @@ func TestParseDumpEdits(t *testing.T) {
 		{`"devices": [`, `"devicez": [], "devices": [`, `warning dump.devicez: unknown key, ignored wherever it appears`},
 		{`"pos": 0`, `"pos": 0, "mood": 1`, `warning dump.buckets[0].items[0].mood: unknown key`},
 		{`"rules": [`, `"rules": [{"rule_id": 1, "ruleset": 0, "type": 1, "steps": []}, `, `warning rules: several have the same ruleset`},
-		{`"type_name": "host", "weight": 65536`, `"type_name": "host", "weight": 5`, `warning `}, // only the weights of items count
+		// Only item weights matter.
+		{`"type_name": "host", "weight": 65536`, `"type_name": "host", "weight": 5`, `warning `},
 		{`"msr_descents": 100`, `"msr_descents": 7`, `warning dump.tunables.msr_descents: has no effect here`},
 		{`"straw_calc_version": 1,`, ``, `warning `}, // Firefly does not have it
 		{`[[0.5]]`, `[[0.3]]`, `warning dump.choose_args: weights rounded to fit 16.16 fixed point: 1`},

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// withSet returns a map with a weight set that has ids and two positions: the usual weights, and twice these. For host
-// r0h0 it has only the first position.
+// withSet returns a map with a weight set that has ids and two positions: the regular weights, and those doubled. For
+// host r0h0 it has only the first position.
 func withSet() *Map {
 	m := cluster(2, 2, 2)
 	set := ChooseArgs{ID: 5}
@@ -75,8 +75,8 @@ func TestEditsUpdateWeightSets(t *testing.T) {
 	}
 }
 
-// TestUnusualEdits checks a device in two buckets, a location from the top down, names that are used by something else,
-// and the weight set of a removed bucket.
+// TestUnusualEdits checks a device in two buckets, a location given top-down, names that are already taken, and the
+// weight set of a removed bucket.
 func TestUnusualEdits(t *testing.T) {
 	t.Parallel()
 	m := cluster(2, 2, 2)

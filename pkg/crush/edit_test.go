@@ -68,7 +68,7 @@ func TestEditsEqualCeph(t *testing.T) {
 }
 
 // checkSameMappings compares the mappings of two maps. It does not compare the maps, because Ceph and Zeph may choose
-// different ids for new shadows that no rule uses.
+// different ids for new shadow buckets that no rule uses.
 func checkSameMappings(t *testing.T, a, b *Map) {
 	t.Helper()
 	for _, r := range a.Rules {
@@ -82,7 +82,7 @@ func checkSameMappings(t *testing.T, a, b *Map) {
 	}
 }
 
-// TestAddedDeviceMovesSameAsCeph adds a device, and checks that as many copies move as in crushtool's mappings of the
+// TestAddedDeviceMovesSameAsCeph adds a device, and checks that as many replicas move as in crushtool's mappings of the
 // two maps.
 func TestAddedDeviceMovesSameAsCeph(t *testing.T) {
 	t.Parallel()
@@ -180,7 +180,7 @@ func TestEditsDoNotModifyTheMap(t *testing.T) {
 	}
 }
 
-// TestMoveThereAndBack moves a host to another rack and back, and checks that all weights are as before.
+// TestMoveThereAndBack moves a host to another rack and back, and checks that all weights are restored.
 func TestMoveThereAndBack(t *testing.T) {
 	t.Parallel()
 	m := cluster(3, 2, 2)

@@ -18,7 +18,7 @@ func seeds(f *testing.F, form func([]byte) ([]byte, error), patterns ...string) 
 
 func unchanged(src []byte) ([]byte, error) { return src, nil }
 
-// FuzzParseText checks that a text which can be read is printed as a text with the same meaning.
+// FuzzParseText checks that any text that parses is printed as an equivalent text.
 func FuzzParseText(f *testing.F) {
 	seeds(f, unchanged, "vectors/*.txt", "text/*.txt")
 	f.Add([]byte("A title\n$ crushtool -d map\n" + plainText + "$ exit"))
@@ -37,7 +37,7 @@ func FuzzParseText(f *testing.F) {
 	})
 }
 
-// FuzzParseDump checks that a dump which can be read is printed as a dump with the same meaning.
+// FuzzParseDump checks that any dump that parses is printed as an equivalent dump.
 func FuzzParseDump(f *testing.F) {
 	seeds(f, unchanged, "vectors/*.json", "text/*.json")
 	f.Add([]byte("talk {" + smallDump + ", \"crushmap\": " + smallDump + "} talk"))
@@ -62,7 +62,7 @@ func (m *Map) hugeDump() bool {
 	return m.MaxDevices() > 1000 || len(m.Devices) > 0 && m.Devices[len(m.Devices)-1].ID > 1000
 }
 
-// FuzzUnmarshal checks that each map which can be decoded has only one encoding.
+// FuzzUnmarshal checks that every map that decodes has exactly one encoding.
 func FuzzUnmarshal(f *testing.F) {
 	seeds(f, func(src []byte) ([]byte, error) {
 		m, _, err := ParseText(src)

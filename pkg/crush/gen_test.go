@@ -7,8 +7,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// genMap generates valid maps that the text form can contain completely: everything has a name, a float32 can hold the
-// weights, and the shadows match the classes.
+// genMap generates valid maps that the text format can represent exactly: everything has a name, a float32 can hold the
+// weights, and the shadow trees match the classes.
 func genMap() *rapid.Generator[*Map] { return rapid.Custom(drawMap) }
 
 func drawMap(t *rapid.T) *Map {
@@ -83,7 +83,7 @@ func (g *mapGen) level(name string, typ TypeID, most int, from []ItemID) {
 	for i := range g.upTo(name+"s", most) {
 		g.nextID -= 1 + ItemID(g.upTo("skip", 3))/3
 		b := Bucket{ID: g.nextID, Name: fmt.Sprintf("%s%d", name, i), Type: typ, Alg: Alg(2 + g.upTo("alg", 3))}
-		if len(g.classes) == 1 && g.bool("uniform") { // Ceph cannot make shadows of uniform buckets
+		if len(g.classes) == 1 && g.bool("uniform") { // Ceph cannot build shadows of uniform buckets
 			b.Alg = Uniform
 		}
 		for _, id := range from {
@@ -108,7 +108,7 @@ func (g *mapGen) weight(id ItemID) Weight {
 			}
 		}
 	}
-	const most = 100 * One // limit of crushtool 16 for a device
+	const most = 100 * One // crushtool 16's limit for a device
 	return Weight(g.upTo("weight", int(most)))
 }
 

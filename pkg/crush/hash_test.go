@@ -6,7 +6,7 @@ import (
 )
 
 // TestHashBlocksEqualOneByOne checks that items hashed together have the same hashes as items hashed one by one, for
-// every length of a block. (Other tests compare whole mappings with Ceph.)
+// every block length. (Other tests compare whole mappings with Ceph.)
 func TestHashBlocksEqualOneByOne(t *testing.T) {
 	t.Parallel()
 	rng := rand.New(rand.NewPCG(1, 2))
@@ -41,7 +41,7 @@ func BenchmarkHash(b *testing.B) {
 	}
 }
 
-// BenchmarkMap measures mappings of three replicas by chooseleaf over hosts. It must not allocate memory.
+// BenchmarkMap measures mapping three replicas with chooseleaf over hosts. It must not allocate.
 func BenchmarkMap(b *testing.B) {
 	for _, c := range []struct {
 		name string

@@ -12,7 +12,7 @@ root default { alg straw2 item osd.0 weight 1.0 }
 rule r { id 0 type replicated step take default step emit }
 `
 
-// TestReadSkipsOtherText reads maps that were copied from terminals, mails and web pages, with other text around them.
+// TestReadSkipsOtherText reads maps that were pasted from terminals, mails and web pages, with other text around them.
 func TestReadSkipsOtherText(t *testing.T) {
 	t.Parallel()
 	want := parseText(t, []byte(plainText))
@@ -33,8 +33,8 @@ func TestReadSkipsOtherText(t *testing.T) {
 	}
 }
 
-// TestReadReportsTypos checks that a declaration with a typo is not skipped as other text, because the map would have
-// another meaning.
+// TestReadReportsTypos checks that a declaration with a typo is not skipped as other text, which would change the map's
+// meaning.
 func TestReadReportsTypos(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{

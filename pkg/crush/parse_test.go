@@ -29,7 +29,7 @@ func TestParseText(t *testing.T) {
 	}
 }
 
-// TestCrushtoolText checks that the dumps which TestParseText uses are those of crushtool.
+// TestCrushtoolText checks that the dumps that TestParseText uses match crushtool's.
 func TestCrushtoolText(t *testing.T) {
 	t.Parallel()
 	tool, dir := crushtool(t), t.TempDir()
@@ -54,7 +54,7 @@ func rule(steps string) string {
 	return "host h { alg straw2 item osd.0 }\nrule x { id 0 type replicated min_size 1 max_size 10\n" + steps + " step emit }"
 }
 
-// badTexts must be refused with an error that contains want. If ours is set, crushtool accepts the text.
+// badTexts must be rejected with an error that contains want. If ours is set, crushtool accepts the text.
 var badTexts = []struct {
 	name, text, want string
 	ours             bool
@@ -153,7 +153,7 @@ func TestParseTextWarnings(t *testing.T) {
 	}
 }
 
-// TestParseTextExtensions reads forms that newer releases of Ceph print, and forms that only Zeph has.
+// TestParseTextExtensions parses syntax that newer Ceph releases print, and Zeph's own extensions.
 func TestParseTextExtensions(t *testing.T) {
 	t.Parallel()
 	text := head + `host h { alg straw2 hash xxhash64 item osd.0 }

@@ -42,7 +42,7 @@ func cluster(racks, hosts, disks int) *Map {
 	return m
 }
 
-// mapAll returns the mappings of x from 0 to n−1 by one rule.
+// mapAll returns the mappings of x from 0 to n−1 under one rule.
 func mapAll(t testing.TB, m *Map, rule RuleID, count int, n uint32, weights []Weight) [][]ItemID {
 	t.Helper()
 	mp := newMapper(t, m)
@@ -54,7 +54,7 @@ func mapAll(t testing.TB, m *Map, rule RuleID, count int, n uint32, weights []We
 	return all
 }
 
-// moved returns the number of copies that are on another device than before. Their positions do not matter.
+// moved returns the number of replicas that are on a different device than before. Their positions do not matter.
 func moved(before, after [][]ItemID) int {
 	n := 0
 	for x := range before {
@@ -67,8 +67,8 @@ func moved(before, after [][]ItemID) int {
 	return n
 }
 
-// TestAddingADeviceMovesLittle checks an upper limit: the new device's share of the copies, times the levels of the
-// hierarchy. The weight grows at each level, so data moves at each of them.
+// TestAddingADeviceMovesLittle checks an upper bound: the new device's share of the replicas, times the depth of the
+// hierarchy. The weight grows at each level, so data moves at each level.
 func TestAddingADeviceMovesLittle(t *testing.T) {
 	t.Parallel()
 	before := cluster(4, 4, 4)
@@ -79,7 +79,7 @@ func TestAddingADeviceMovesLittle(t *testing.T) {
 	checkMoves(t, before, after, One)
 }
 
-// TestRemovingADeviceMovesLittle checks the same limit for a removed device.
+// TestRemovingADeviceMovesLittle checks the same bound for a removed device.
 func TestRemovingADeviceMovesLittle(t *testing.T) {
 	t.Parallel()
 	before := cluster(4, 4, 4)
@@ -106,8 +106,8 @@ func checkMoves(t *testing.T, before, after *Map, changed Weight) {
 	}
 }
 
-// TestSpreadIsRandom distributes copies over 1,000 equal devices, 100 on each. The standard deviation must be about the
-// square root of the mean. That is the result of independent draws, and also that of Ceph.
+// TestSpreadIsRandom distributes replicas over 1,000 equal devices, 100 on each. The standard deviation must be about
+// the square root of the mean. That is what independent draws give, and what Ceph gives.
 func TestSpreadIsRandom(t *testing.T) {
 	t.Parallel()
 	const devices, copies, inputs = 1000, 3, 33_333
@@ -135,8 +135,9 @@ func TestSpreadIsRandom(t *testing.T) {
 	}
 }
 
-// TestWeightsAreRespected checks that devices get copies in proportion to their weights, within five standard
-// deviations. It places one copy for each input: several copies must be on different devices, which changes the shares.
+// TestWeightsAreRespected checks that devices get replicas in proportion to their weights, within five standard
+// deviations. It places one replica for each input: several replicas must be on different devices, which changes the
+// shares.
 func TestWeightsAreRespected(t *testing.T) {
 	t.Parallel()
 	const inputs = 100_000
@@ -161,7 +162,7 @@ func TestWeightsAreRespected(t *testing.T) {
 	}
 }
 
-// TestReweightKeepsItsShare checks that a device with reweight w keeps a share w of its copies, and gets no new ones.
+// TestReweightKeepsItsShare checks that a device with reweight w keeps a share w of its replicas, and gets no new ones.
 func TestReweightKeepsItsShare(t *testing.T) {
 	t.Parallel()
 	m := cluster(2, 4, 4)
@@ -211,7 +212,7 @@ func TestIndepKeepsPositions(t *testing.T) {
 	}
 }
 
-// TestFirstnShiftsLaterItems marks a device out, and checks its replicated mappings. The other devices stay in the same
+// TestFirstnShiftsLaterItems marks a device out and checks its replicated mappings. The other devices stay in the same
 // order, those after it move up, and a new one is added.
 func TestFirstnShiftsLaterItems(t *testing.T) {
 	t.Parallel()
@@ -245,8 +246,8 @@ func TestFirstnShiftsLaterItems(t *testing.T) {
 	}
 }
 
-// TestReplicasNeverShareADomain checks mappings with more copies than failure domains, and with many devices out. They
-// are short (firstn) or have holes (indep), but never have two copies in one domain.
+// TestReplicasNeverShareADomain checks mappings with more replicas than failure domains, and with many devices out.
+// They are short (firstn) or have holes (indep), but never have two replicas in one domain.
 func TestReplicasNeverShareADomain(t *testing.T) {
 	t.Parallel()
 	m := cluster(3, 3, 2)

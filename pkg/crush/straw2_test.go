@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// TestNegLogIsPinned hashes the tables and every logarithm. These values were verified one by one against crushtool
+// TestNegLogIsPinned hashes the tables and every logarithm. Each value was verified against crushtool
 // (docs/decisions/0002-crush-numbers.md), and changing any of them would move data.
 func TestNegLogIsPinned(t *testing.T) {
 	t.Parallel()
@@ -22,8 +22,8 @@ func TestNegLogIsPinned(t *testing.T) {
 	}
 }
 
-// TestNegLogIsCloseToTheLogarithm compares the fixed-point logarithm with the real one. It must fall as u grows, except
-// for the last u, because Ceph's table ends 2^32 below 2^48.
+// TestNegLogIsCloseToTheLogarithm compares the fixed-point logarithm with the real one. It must decrease as u grows,
+// except for the last u, because Ceph's table ends 2^32 below 2^48.
 func TestNegLogIsCloseToTheLogarithm(t *testing.T) {
 	t.Parallel()
 	const unit = 1 << 44

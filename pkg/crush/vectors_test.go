@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// tester has the methods of *testing.T that helpers need. Checks of package rapid have them, too.
+// tester has the methods of *testing.T that helpers need. *rapid.T has them too.
 type tester interface {
 	Helper()
 	Errorf(format string, args ...any)
@@ -19,7 +19,8 @@ type tester interface {
 	Fatal(args ...any)
 }
 
-// vectorMaps returns the files in testdata that match a pattern, by name. They are maps as Ceph's tools print them.
+// vectorMaps returns the files in testdata that match a pattern, keyed by name. They are maps as Ceph's tools print
+// them.
 func vectorMaps(t tester, pattern string) map[string][]byte {
 	t.Helper()
 	paths, err := filepath.Glob(filepath.Join("testdata", pattern))
@@ -49,7 +50,7 @@ func parseText(t tester, src []byte) *Map {
 	return m
 }
 
-// checkEqual checks that two maps are equal, and reports the differences.
+// checkEqual checks that two maps are equal and reports the differences.
 func checkEqual(t tester, got, want *Map) {
 	t.Helper()
 	if reflect.DeepEqual(got, want) {

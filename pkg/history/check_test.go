@@ -77,7 +77,7 @@ func TestCheck(t *testing.T) {
 	}
 }
 
-// possibleHistory returns a long history that is possible. Clients take turns, and know the values.
+// possibleHistory returns a long linearizable history. Clients take turns and know the current values.
 func possibleHistory(n int) []Operation {
 	var ops []Operation
 	value := make(map[string]string)

@@ -42,7 +42,7 @@ func TestWithoutTraces(t *testing.T) {
 	}
 }
 
-// randomHistory returns a short history, which may be possible or not.
+// randomHistory returns a short history, which may or may not be linearizable.
 func randomHistory(r *rand.Rand) []Operation {
 	kinds := []Kind{Write, Append, Append, Read, Read}
 	if r.IntN(4) == 0 {
@@ -60,7 +60,7 @@ func randomHistory(r *rand.Rand) []Operation {
 		}
 		ops = append(ops, op)
 	}
-	for i := range ops { // each read and compare gets the value of some operation, the values of two joined, or none
+	for i := range ops { // each read and compare gets the value of one operation, of two concatenated, or none
 		if op := &ops[i]; op.Kind == Read || op.Kind == Swap {
 			v := ops[r.IntN(len(ops))].Value
 			if r.IntN(3) == 0 {

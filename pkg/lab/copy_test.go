@@ -11,7 +11,7 @@ import (
 	"zeph/pkg/world"
 )
 
-// A copied lab is a separate lab: neither sees, ends or replaces the daemons of the other.
+// A copied lab is a separate lab: neither sees, stops or replaces the other's daemons.
 func TestCopy(t *testing.T) {
 	f := &fakeMons{}
 	opts := f.options(t, filepath.Join(t.TempDir(), "first"))
@@ -45,7 +45,7 @@ func TestCopy(t *testing.T) {
 	if want := []string{"osd down ids=0 yes=true"}; !slices.Equal(f.commands, want) { // the copied osdmap has the original lab's OSD up
 		t.Errorf("asked %q, want %q", f.commands, want)
 	}
-	if want := "stop: zeph lab down --dir " + dir; !strings.Contains(talk.String(), want) { // two run
+	if want := "stop: zeph lab down --dir " + dir; !strings.Contains(talk.String(), want) { // two are running
 		t.Errorf("no %q in\n%s", want, talk.String())
 	}
 	ports := make(map[string]string)
@@ -99,7 +99,7 @@ func sameProcess(a, b Daemon) bool {
 	return a.State == b.State && a.Pid == b.Pid && a.Folder == b.Folder
 }
 
-// A lab stays the same when its folder is renamed.
+// A lab keeps its identity when its directory is renamed.
 func TestRenamedFolder(t *testing.T) {
 	f := &fakeMons{}
 	opts := f.options(t, filepath.Join(t.TempDir(), "old"))
@@ -119,7 +119,7 @@ func TestRenamedFolder(t *testing.T) {
 	}
 }
 
-// If a port was taken while the lab was down, the daemon gets another one, and the cluster file names it.
+// If a port was taken while the lab was down, the daemon gets a new one, and the cluster file is updated.
 func TestPortTaken(t *testing.T) {
 	f := &fakeMons{}
 	opts := f.options(t, t.TempDir())
@@ -148,7 +148,7 @@ func TestPortTaken(t *testing.T) {
 	}
 }
 
-// The system gives ports from this range only to programs that name them.
+// The kernel assigns ports in this range only to programs that ask for them explicitly.
 func TestStablePorts(t *testing.T) {
 	low, high := stablePorts()
 	if high <= low {
@@ -167,7 +167,7 @@ func TestStablePorts(t *testing.T) {
 	}
 }
 
-// A lab starts without the daemons whose folders are missing.
+// A lab starts without the daemons whose directories are missing.
 func TestMissingFolder(t *testing.T) {
 	f := &fakeMons{}
 	opts := f.options(t, t.TempDir())

@@ -73,14 +73,14 @@ func TestRules(t *testing.T) {
 	}
 }
 
-// dial connects to a daemon, and returns the outcome in a word.
+// dial connects to a daemon and returns the outcome as one word.
 func dial(t *testing.T, d Daemon, want string) string {
 	t.Helper()
 	return outcome(net.DialTimeout("tcp", strings.TrimPrefix(d.Addresses[0].Addr, "tcp://"), patience(want)))
 }
 
-// patience returns how long to wait for a connection. If the test does not expect silence, it waits long enough for a
-// busy machine.
+// patience returns how long to wait for a connection. Unless the test expects a timeout, this is long enough for a busy
+// machine.
 func patience(want string) time.Duration {
 	if want == "silence" {
 		return 300 * time.Millisecond
@@ -88,7 +88,7 @@ func patience(want string) time.Duration {
 	return time.Minute
 }
 
-// outcome describes the result of a dial in a word.
+// outcome describes the result of a dial as one word.
 func outcome(c net.Conn, err error) string {
 	var slow net.Error
 	switch {
@@ -127,7 +127,7 @@ func TestCut(t *testing.T) {
 	must(l.Cut(ctx, Cut{Daemon: "osd.0"}))
 	seen("silence", "cut off")
 	must(l.Kill(ctx, "osd.0"))
-	must(l.Start(ctx, "osd.0")) // gets other ports
+	must(l.Start(ctx, "osd.0")) // gets new ports
 	seen("silence", "cut off")
 	must(l.Rejoin(ctx, "osd.0"))
 	seen("open")
@@ -142,7 +142,7 @@ func TestCut(t *testing.T) {
 	must(l.Cut(ctx, Cut{Daemon: "osd.0", Refuse: true}))
 	must(l.Cut(ctx, Cut{Daemon: "osd.0", Refuse: true}))
 	must(l.Heal(ctx, Cut{Daemon: "osd.0", Refuse: true})) // one of two
-	must(l.Heal(ctx, Cut{Daemon: "osd.0"}))               // there is no such cut
+	must(l.Heal(ctx, Cut{Daemon: "osd.0"}))               // there is no such partition
 	seen("refused", "cut off from osd.1", "cut off, refused")
 	must(l.Heal(ctx, Cut{Daemon: "osd.0", Refuse: true}))
 	seen("open", "cut off from osd.1")
@@ -167,7 +167,7 @@ func TestCut(t *testing.T) {
 	}
 }
 
-// A new lab removes the rules of a lab whose daemons ended without Down.
+// A new lab removes the rules of a lab whose daemons exited without Down.
 func TestStaleRules(t *testing.T) {
 	testenv.Needs(t, CanCut("127.0.0.1"))
 	gone := &Lab{dir: t.TempDir() + "/a folder"}
@@ -257,7 +257,7 @@ func TestHang(t *testing.T) {
 	}
 }
 
-// A process may not exit before its disk is released. Until then, no other process can use its files.
+// A process may be unable to exit until its disk is released. Until then, no other process can use its files.
 func TestExitWhileDiskHangs(t *testing.T) {
 	testenv.Needs(t, CanHang())
 	f := &fakeMons{}

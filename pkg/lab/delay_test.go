@@ -11,8 +11,8 @@ import (
 	"zeph/internal/testenv"
 )
 
-// Delayed packets arrive later, complete and in order. When the delay is healed or its process ends, packets pass at
-// once.
+// Delayed packets arrive later, complete and in order. When the delay is healed or its process exits, packets pass
+// immediately.
 func TestDelay(t *testing.T) {
 	testenv.Needs(t, CanDelay())
 	f := &fakeMons{}
@@ -28,7 +28,7 @@ func TestDelay(t *testing.T) {
 	if d := find(t, l, "osd.0"); !slices.Equal(d.Faults, []string{"delayed (out)"}) {
 		t.Errorf("%q", d.Faults)
 	}
-	began := time.Now() // the daemon answers a new connection with a packet
+	began := time.Now() // the daemon sends a packet on each new connection
 	if got := dial(t, find(t, l, "osd.0"), "open"); got != "open" {
 		t.Error(got)
 	}
@@ -47,7 +47,7 @@ func TestDelay(t *testing.T) {
 	}
 }
 
-// TestQueue sends a stream through a queue that is closed meanwhile.
+// TestQueue sends a stream through a queue that is closed midway.
 func TestQueue(t *testing.T) {
 	testenv.Needs(t, CanDelay())
 	listener, err := net.Listen("tcp4", "127.0.0.1:0")
@@ -97,7 +97,7 @@ func TestQueue(t *testing.T) {
 		if _, err := c.Write(part); err != nil {
 			t.Fatal(err)
 		}
-		if q != nil { // like a process that ends without removing the rule
+		if q != nil { // like a process that exits without removing the rule
 			if err := q.Close(); err != nil {
 				t.Error(err)
 			}
@@ -110,7 +110,7 @@ func TestQueue(t *testing.T) {
 	}
 }
 
-// leadTo sends the packets for a listener through a queue.
+// leadTo routes the packets for a listener through a queue.
 func leadTo(t *testing.T, to net.Listener, q *Queue) {
 	t.Helper()
 	filter := Filter{Hook: "OUTPUT", Owner: "zeph test " + t.TempDir()}
@@ -123,7 +123,7 @@ func leadTo(t *testing.T, to net.Listener, q *Queue) {
 	t.Cleanup(func() { filter.Remove() })
 }
 
-// A throttled link takes its time. After Close, packets pass at once.
+// A throttled link is slow. After Close, packets pass immediately.
 func TestThrottle(t *testing.T) {
 	testenv.Needs(t, CanDelay())
 	listener, err := net.Listen("tcp4", "127.0.0.1:0")
@@ -153,7 +153,7 @@ func TestThrottle(t *testing.T) {
 	if _, err := io.CopyN(io.Discard, end, first); err != nil {
 		t.Fatal(err)
 	}
-	if took := time.Since(began); took < time.Second/8 { // half of the expected time, as some of the bytes were in a packet already on its way
+	if took := time.Since(began); took < time.Second/8 { // half the expected time: some bytes were in flight
 		t.Errorf("%d bytes arrived in %v, expected %d a second", first, took, rate)
 	}
 	if err := q.Close(); err != nil {

@@ -18,7 +18,7 @@ import (
 	"time"
 )
 
-// TestMain also acts as the daemons: the lab starts this test program with their flags.
+// TestMain also acts as the daemons: the lab starts this test binary with their flags.
 func TestMain(m *testing.M) {
 	if filepath.Base(os.Args[0]) == s3Program {
 		os.Exit(fakeS3())
@@ -37,15 +37,15 @@ func TestMain(m *testing.M) {
 	if err != nil {
 		panic(err)
 	}
-	os.Setenv("XDG_RUNTIME_DIR", dir) // the tests get registries of their own
+	os.Setenv("XDG_RUNTIME_DIR", dir) // give the tests their own registries
 	os.Setenv("XDG_STATE_HOME", dir)
-	os.Setenv("GORACE", "atexit_sleep_ms=0") // by default, a program with the race detector takes a second to exit
+	os.Setenv("GORACE", "atexit_sleep_ms=0") // by default, a binary built with -race takes a second to exit
 	code := m.Run()
 	os.RemoveAll(dir)
 	os.Exit(code)
 }
 
-// fakeInit is an init process, or its child: that one waits for SIGTERM.
+// fakeInit acts as an init process or as its child, which waits for SIGTERM.
 func fakeInit() int {
 	if os.Getenv("ZEPH_TEST_CHILD") == "" {
 		os.Setenv("ZEPH_TEST_CHILD", "yes")
@@ -62,7 +62,7 @@ func fakeInit() int {
 	return 7
 }
 
-// fakeDaemon accepts a daemon's flags, and does nothing but listen.
+// fakeDaemon accepts a daemon's flags and does nothing but listen.
 func fakeDaemon(verb string, args []string) error {
 	flags := make(map[string]string)
 	var listen []string
@@ -79,7 +79,7 @@ func fakeDaemon(verb string, args []string) error {
 	made := filepath.Join(flags["--data"], map[bool]string{true: "super", false: "monitor"}[flags["--id"] != ""])
 	if verb == "mkfs" {
 		err := os.WriteFile(filepath.Join(flags["--data"], "kv.db"), nil, 0o644)
-		for n, _ := strconv.Atoi(flags["--together"]); err == nil; time.Sleep(time.Millisecond) { // wait until n folders are being made
+		for n, _ := strconv.Atoi(flags["--together"]); err == nil; time.Sleep(time.Millisecond) { // wait until n directories are being created
 			if begun, _ := filepath.Glob(filepath.Join(flags["--data"], "..", "osd.*", "kv.db")); len(begun) >= n {
 				break
 			}
@@ -107,7 +107,7 @@ func fakeDaemon(verb string, args []string) error {
 		fmt.Printf("ready %s\n", name)
 	}
 	for sig := range term {
-		if sig == syscall.SIGUSR1 { // it writes, and continues meanwhile
+		if sig == syscall.SIGUSR1 { // write in the background and keep running
 			go commit(filepath.Join(flags["--data"], "kv.db"))
 			continue
 		}
@@ -118,7 +118,7 @@ func fakeDaemon(verb string, args []string) error {
 	return nil
 }
 
-// commit syncs a file to the disk.
+// commit syncs a file to disk.
 func commit(path string) {
 	if f, err := os.OpenFile(path, os.O_RDWR, 0); err == nil {
 		_ = f.Sync()
@@ -126,14 +126,14 @@ func commit(path string) {
 	}
 }
 
-// fakeMons answers commands like monitors.
+// fakeMons replies to commands as monitors would.
 type fakeMons struct {
 	mu        sync.Mutex
 	commands  []string
 	unhealthy bool
 	check     string // code of the health warning if unwell; default OSD_DOWN
-	osds      string // answer to osd ls
-	status    string // answer to status, instead of the usual ones
+	osds      string // reply to osd ls
+	status    string // reply to status, overriding the default
 	onStatus  func()
 }
 

@@ -14,8 +14,8 @@ import (
 	"zeph/pkg/client"
 )
 
-// TestSharedDiskFills fills the disk of all daemons to its last byte. They must survive a write that does not fit,
-// restart, serve reads and deletes, and accept writes again when there is space.
+// TestSharedDiskFills completely fills the disk that all daemons share. They must survive a write that does not fit,
+// restart, serve reads and deletes, and accept writes again once there is space.
 func TestSharedDiskFills(t *testing.T) {
 	testenv.Long(t, "starts processes")
 	smalldisk.Run(t, "200m", func(t *testing.T, dir string) {

@@ -10,7 +10,8 @@ import (
 	"testing"
 )
 
-// TestKeep checks that Keep starts a daemon again that has ended by itself, but not too often, and none that a method has ended.
+// TestKeep checks that Keep restarts a daemon that exited unexpectedly, up to a limit, but not one that was stopped
+// through a Lab method.
 func TestKeep(t *testing.T) {
 	f := &fakeMons{}
 	opts := f.options(t, filepath.Join(t.TempDir(), "lab"))

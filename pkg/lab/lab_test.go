@@ -16,7 +16,7 @@ import (
 	"zeph/pkg/world"
 )
 
-// up starts a lab of fake daemons, and takes it down at the end of the test.
+// up starts a lab of fake daemons and takes it down at the end of the test.
 func up(t *testing.T, f *fakeMons, opts Options) *Lab {
 	t.Helper()
 	l, err := Up(t.Context(), opts)
@@ -130,7 +130,7 @@ func TestUpAndDown(t *testing.T) {
 		t.Errorf("running lab: %v", err)
 	}
 
-	// Start the lab again, with the same data and the same addresses of the monitors.
+	// Restart the lab with the same data and the same monitor addresses.
 	l = up(t, f, Options{Dir: l.Dir(), Bin: opts.Bin, connect: opts.connect})
 	if again := list(t, l); !slices.Equal(again[0].Addresses, ds[0].Addresses) || again[8].State != Running {
 		t.Errorf("again: %+v", again)
@@ -163,7 +163,7 @@ func TestFaults(t *testing.T) {
 		{"osd.0", l.Start, Running},
 		{"mon.a", l.Kill, Dead},
 		{"mon.a", l.Start, Running},
-		{"osd.1", l.Pause, Paused}, // Down also ends paused daemons
+		{"osd.1", l.Pause, Paused}, // Down also stops paused daemons
 	} {
 		before := find(t, l, step.name)
 		if err := step.do(ctx, step.name); err != nil {
@@ -196,7 +196,8 @@ func TestFaults(t *testing.T) {
 	}
 }
 
-// TestAddTogether adds OSDs in parallel. Their folders must be made at the same time, so that the OSDs also come up together.
+// TestAddTogether adds OSDs in parallel. Their directories must be created concurrently so that the OSDs also come up
+// together.
 func TestAddTogether(t *testing.T) {
 	f := &fakeMons{}
 	opts := f.options(t, t.TempDir())
@@ -221,7 +222,7 @@ func TestAddTogether(t *testing.T) {
 	}
 }
 
-// TestInterruptedAdd starts a lab again after a program was killed while it added an OSD.
+// TestInterruptedAdd restarts a lab after a process was killed while adding an OSD.
 func TestInterruptedAdd(t *testing.T) {
 	f := &fakeMons{}
 	opts := f.options(t, t.TempDir())
@@ -241,7 +242,7 @@ func TestInterruptedAdd(t *testing.T) {
 	}
 }
 
-// The lab sends no signal to a process that got a daemon's old pid.
+// The lab does not signal a process that has reused a daemon's pid.
 func TestReusedPid(t *testing.T) {
 	f := &fakeMons{}
 	opts := f.options(t, t.TempDir())
@@ -304,7 +305,7 @@ func TestUpFails(t *testing.T) {
 		ctx, cancel := context.WithCancelCause(t.Context())
 		f := &fakeMons{unhealthy: true}
 		f.onStatus = func() {
-			if len(f.commands) == 2 { // rule and pool are made: only health is missing
+			if len(f.commands) == 2 { // rule and pool exist; only health is missing
 				cancel(context.DeadlineExceeded)
 			}
 		}
@@ -333,8 +334,8 @@ func TestUpFails(t *testing.T) {
 	})
 }
 
-// An interrupted Up is completed by the next one. The daemons' data stays, since lab.json does not tell whether a write
-// was acknowledged.
+// An interrupted Up is completed by the next one. The daemons' data is kept, since lab.json does not record whether a
+// write was acknowledged.
 func TestUpAfterCutShort(t *testing.T) {
 	f := &fakeMons{}
 	opts := f.options(t, t.TempDir())
@@ -380,7 +381,7 @@ func TestUpAfterCutShort(t *testing.T) {
 	}
 }
 
-// nothingLeft checks that the folder does not exist, and that no process has it in its arguments.
+// nothingLeft checks that the directory does not exist, and that no process has it in its arguments.
 func nothingLeft(t *testing.T, dir string) {
 	t.Helper()
 	if _, err := os.Stat(dir); !errors.Is(err, os.ErrNotExist) {
@@ -422,7 +423,7 @@ func TestOptions(t *testing.T) {
 	}
 }
 
-// If a monitor was recovered without others, these must not start from their old folders.
+// If a monitor was recovered without the others, they must not start from their old directories.
 func TestRemovedMonitors(t *testing.T) {
 	f := &fakeMons{}
 	opts := f.options(t, t.TempDir())
@@ -440,7 +441,7 @@ func TestRemovedMonitors(t *testing.T) {
 		}
 	}
 	write(filepath.Join(a.Folder, "removed"), "b/"+b.Store+"\nc/"+c.Store+"\n")
-	write(filepath.Join(c.Folder, "monitor"), "zeph-mon\nname c\nstore 5\n") // the store was made again
+	write(filepath.Join(c.Folder, "monitor"), "zeph-mon\nname c\nstore 5\n") // the store was recreated
 	f.unhealthy, f.check = true, "MON_DOWN"
 	var talk strings.Builder
 	l = up(t, f, Options{Dir: l.Dir(), Bin: opts.Bin, connect: opts.connect, Progress: &talk})

@@ -40,7 +40,7 @@ func TestRouterRules(t *testing.T) {
 	}
 }
 
-// Each daemon is a node of its own, which cuts can distinguish. In the end, nothing of the network is left.
+// Each daemon is a separate node that partitions can distinguish. Afterwards, nothing of the network is left.
 func TestNetns(t *testing.T) {
 	testenv.Needs(t, CanNetns())
 	f := &fakeMons{}
@@ -68,7 +68,7 @@ func TestNetns(t *testing.T) {
 	seen("mon.a", "silence")
 	seen("osd.0", "open")
 	must(l.Kill(ctx, "osd.0"))
-	must(l.Start(ctx, "osd.0")) // gets other ports
+	must(l.Start(ctx, "osd.0")) // gets new ports
 	seen("osd.1", "silence")
 	must(l.Rejoin(ctx, "osd.0"))
 	seen("osd.1", "open")
@@ -91,14 +91,14 @@ func TestNetns(t *testing.T) {
 	}
 }
 
-// A new lab removes the network of a lab whose daemons ended without Down.
+// A new lab removes the network of a lab whose daemons exited without Down.
 func TestStaleNetwork(t *testing.T) {
 	testenv.Needs(t, CanNetns())
 	gone := &Lab{dir: t.TempDir() + "/a folder"}
 	if err := os.Mkdir(gone.dir, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	unlock, err := gone.lock(t.Context()) // otherwise other labs would remove it as stale at once
+	unlock, err := gone.lock(t.Context()) // otherwise other labs would remove it as stale immediately
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -118,7 +118,7 @@ func TestStaleNetwork(t *testing.T) {
 	}
 }
 
-// dialAs connects from a node to a daemon, and returns the outcome in a word.
+// dialAs connects from a node to a daemon and returns the outcome as one word.
 func dialAs(l *Lab, from string, d Daemon, want string) string {
 	ctx, cancel := context.WithTimeout(context.Background(), patience(want))
 	defer cancel()

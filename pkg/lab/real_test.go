@@ -24,7 +24,7 @@ import (
 
 const root = "../.."
 
-// daemons builds the daemons' programs.
+// daemons builds the daemon binaries.
 func daemons(t *testing.T) Binaries {
 	t.Helper()
 	dir := t.TempDir()
@@ -45,7 +45,7 @@ func (w progressLog) Write(p []byte) (int, error) {
 }
 
 // TestRealCluster runs the real daemons. Data survives a killed OSD, the lab knows every socket, a client in another
-// language works, and nothing is left in the end.
+// language works, and nothing is left behind.
 func TestRealCluster(t *testing.T) {
 	testenv.Long(t, "starts processes")
 	opts := Options{Dir: filepath.Join(t.TempDir(), "lab"), OSDs: 4, Hosts: 4, Cuts: CanRepeat() == nil, Bin: daemons(t), Progress: progressLog{t}}
@@ -224,7 +224,8 @@ func printLogs(t *testing.T, l *Lab) {
 }
 
 // testSockets compares the daemons' TCP sockets with the addresses that the lab lists. Each socket must listen on one
-// of the daemon's addresses, or be connected from or to a listed one. So all traffic is that of the messenger.
+// of the daemon's addresses, or be connected from or to a listed one. This shows that all traffic goes through the
+// messenger.
 func testSockets(t *testing.T, l *Lab) {
 	testenv.Program(t, "ss", "iproute2")
 	out, err := exec.Command("ss", "-Htuanp").Output()
@@ -271,8 +272,8 @@ func testSockets(t *testing.T, l *Lab) {
 	}
 }
 
-// testPython runs the client that was written from docs/reference/wire.md alone, and reads its objects with our own client. No
-// zeph is in the Python client's PATH.
+// testPython runs the client that was written from docs/reference/wire.md alone, and reads its objects with our own
+// client. There is no zeph in the Python client's PATH.
 func testPython(t *testing.T, l *Lab) {
 	python := testenv.Python(t, "zmq", "python3-zmq")
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)

@@ -18,8 +18,7 @@ func setAll(t *testing.T, env map[string]string) {
 	}
 }
 
-// A lab that was started in a login session is found without the session's environment variables, and the other way
-// round.
+// A lab that was started in a login session is found without the session's environment variables, and vice versa.
 func TestFoundFromCron(t *testing.T) {
 	home := t.TempDir()
 	session := map[string]string{"HOME": home, "XDG_STATE_HOME": "", "XDG_RUNTIME_DIR": t.TempDir()}
@@ -33,7 +32,7 @@ func TestFoundFromCron(t *testing.T) {
 		setAll(t, envs[1])
 		labs, err := RunningLabs()
 		found := 0
-		for _, other := range labs { // labs of the user who runs the test
+		for _, other := range labs { // labs of the user running the test
 			if other.Dir() == l.Dir() {
 				found++
 			}
@@ -67,7 +66,7 @@ func TestWithoutHome(t *testing.T) {
 	}
 }
 
-// A lab also runs if no registry can be written.
+// A lab runs even if no registry is writable.
 func TestWithoutRegistry(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "file")
 	if err := os.WriteFile(file, nil, 0o644); err != nil {

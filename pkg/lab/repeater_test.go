@@ -22,7 +22,7 @@ func TestRepeat(t *testing.T) {
 	}{
 		{0, greets + readies + short + large, greets + readies + short + large, false},
 		{1_000_000, greets + readies + short + large, greets + readies + short + short + large + large, false},
-		{1_000_000, greets + short + "\x01\x02ab\x00", greets + short + short, false}, // it ends in the middle
+		{1_000_000, greets + short + "\x01\x02ab\x00", greets + short + short, false}, // truncated mid-message
 		{0, greets + short + "GET / HTTP/1.1", greets + short, true},
 	} {
 		r := &Repeater{share: tt.share}

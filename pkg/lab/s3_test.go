@@ -11,7 +11,8 @@ import (
 	"testing"
 )
 
-// fakeS3 prints the environment that zeph-s3 would use, and waits for SIGTERM. Without a secret key it fails, as zeph-s3 does.
+// fakeS3 prints the environment that zeph-s3 would use, and waits for SIGTERM. Without a secret key it fails, as
+// zeph-s3 does.
 func fakeS3() int {
 	if os.Getenv("ZEPH_S3_SECRET_KEY")+os.Getenv("MINIO_ROOT_PASSWORD") == "" {
 		fmt.Fprintln(os.Stderr, "root user: a secret key has 8 to 128 characters")
@@ -66,7 +67,7 @@ func TestS3(t *testing.T) {
 		t.Errorf("file with the keys: %v, %v", info.Mode(), err)
 	}
 
-	// A lab that had a server gets it again, with the same address and keys. The first bucket may be gone by then.
+	// A lab that had an S3 server restarts it with the same address and keys. The first bucket may be gone by then.
 	if err := l.Down(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -87,7 +88,7 @@ func checkS3Output(t *testing.T, l *Lab, want string) {
 	}
 }
 
-// TestS3WithGivenKeys checks that no output has a secret that the user chose.
+// TestS3WithGivenKeys checks that no output contains a user-supplied secret.
 func TestS3WithGivenKeys(t *testing.T) {
 	opts, talk := s3Lab(t)
 	t.Setenv("MINIO_ROOT_USER", "app")
@@ -99,14 +100,14 @@ func TestS3WithGivenKeys(t *testing.T) {
 	checkS3Output(t, l, "access key \n") // zeph-s3 reads MINIO_ROOT_USER itself
 }
 
-// TestS3Fails checks that Up fails, and leaves no process, if the S3 server that the caller wants does not start.
+// TestS3Fails checks that Up fails and leaves no process behind if the requested S3 server does not start.
 func TestS3Fails(t *testing.T) {
 	opts, _ := s3Lab(t)
 	t.Setenv("MINIO_ROOT_USER", "app")
 	if l, err := Up(t.Context(), opts); err == nil || !strings.Contains(err.Error(), "a secret key has 8 to 128 characters") {
 		t.Fatalf("%v, %v", l, err)
 	}
-	l, err := Open(opts.Dir) // the pool was there already, so the data stays
+	l, err := Open(opts.Dir) // the pool already existed, so the data is kept
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -25,7 +25,7 @@ func TestScratch(t *testing.T) {
 		}
 	}
 	killed, kept := start(), start()
-	killed.owner.Close() // as the system does when a process ends
+	killed.owner.Close() // as the kernel does when a process exits
 	if err := kept.End(true); err != nil {
 		t.Fatal(err)
 	}

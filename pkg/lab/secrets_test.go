@@ -15,8 +15,8 @@ import (
 	"zeph/pkg/world"
 )
 
-// TestAttack35_SecretsInFiles searches the files of a cluster for keys. Only keyrings and the monitors' data may have them, and only
-// their owner may read these. An OSD has no key but its own.
+// TestAttack35_SecretsInFiles searches a cluster's files for keys. Only keyrings and monitor data may contain them, and
+// only their owner may read those files. An OSD has no key but its own.
 func TestAttack35_SecretsInFiles(t *testing.T) {
 	testenv.Long(t, "starts processes")
 	debug := []string{"--log-level", "debug"}
@@ -63,7 +63,7 @@ func TestAttack35_SecretsInFiles(t *testing.T) {
 	}
 }
 
-// useKeys creates, reads and replaces keys, and returns the secret halves of all keys of the cluster, by their owners.
+// useKeys creates, reads and replaces keys, and returns the secret halves of all keys of the cluster, keyed by owner.
 func useKeys(t *testing.T, l *Lab) map[string]string {
 	t.Helper()
 	c, err := l.Connect(t.Context())
@@ -76,7 +76,7 @@ func useKeys(t *testing.T, l *Lab) map[string]string {
 		{"": "auth get-or-create", "name": "client.app", "key": first, "mon": "allow r"},
 		{"": "auth get", "name": "client.app"},
 		{"": "auth rotate", "name": "client.app", "key": second},
-		{"": "auth get", "name": "client.app", "key": second}, // an unknown argument: the error must not repeat its value
+		{"": "auth get", "name": "client.app", "key": second}, // an unknown argument: the error must not echo its value
 		{"": "status"},
 	} {
 		name := command[""]

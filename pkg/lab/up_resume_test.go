@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// TestResumeWithProblems starts labs again that are not healthy. Their daemons must keep running.
+// TestResumeWithProblems restarts unhealthy labs. Their daemons must keep running.
 func TestResumeWithProblems(t *testing.T) {
 	for _, tt := range []struct {
 		name, flag, health, code, pgs string

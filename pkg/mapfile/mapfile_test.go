@@ -194,7 +194,7 @@ func FuzzFind(f *testing.F) {
 	})
 }
 
-// hasTwice reports whether an object in the value has a key twice. JSON readers treat that differently.
+// hasTwice reports whether an object in the value has a duplicate key, which JSON parsers handle in different ways.
 func hasTwice(v Value) bool {
 	fields, _ := v.Object()
 	n := 0
@@ -212,8 +212,8 @@ func hasTwice(v Value) bool {
 	return n > len(fields)
 }
 
-// TestFindEnds checks that a megabyte with many starts of objects is read only once. Reading each of them to its end
-// would take hours.
+// TestFindEnds checks that a megabyte with many opening braces is scanned only once. Parsing from each of them would
+// take hours.
 func TestFindEnds(t *testing.T) {
 	t.Parallel()
 	for _, part := range []string{`{"`, `{"a":`, `{"a" `, `{`, `{ "a": 1 `, `{"a\`, `{"\`, `{"a":[`, `{"a":1}`, "{\"\n"} {

@@ -208,7 +208,8 @@ func TestEpochsOfOSD(t *testing.T) {
 	check(OSD{OldWeight: crush.One, UpFrom: 2, UpThru: 2, DownAt: 4})
 	step(OSDChange{Lost: true}) // 6
 	check(OSD{OldWeight: crush.One, UpFrom: 2, UpThru: 2, DownAt: 4, LostAt: 6})
-	step(OSDChange{Up: testBoot(77, 1), Weight: weight(crush.One)}) // 7: another store is allowed, because the old one is lost
+	// 7: a different store is allowed, because the old one is lost.
+	step(OSDChange{Up: testBoot(77, 1), Weight: weight(crush.One)})
 	check(OSD{Up: true, Weight: crush.One, UpFrom: 7, UpThru: 2, DownAt: 4, LostAt: 6})
 	step(OSDChange{Down: true, Goodbye: true}) // 8
 	check(OSD{Goodbye: true, Weight: crush.One, UpFrom: 7, UpThru: 2, DownAt: 8, LostAt: 6})

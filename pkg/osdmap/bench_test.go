@@ -2,7 +2,7 @@ package osdmap
 
 import "testing"
 
-// TestTenThousandOSDsStaySmall limits the size of an encoded map with ten thousand OSDs. Each of them receives the map,
+// TestTenThousandOSDsStaySmall bounds the size of an encoded map with ten thousand OSDs. Each of them receives the map
 // and a Change in every epoch.
 func TestTenThousandOSDsStaySmall(t *testing.T) {
 	t.Parallel()

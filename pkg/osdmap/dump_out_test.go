@@ -10,8 +10,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestDumpHasTheFormOfCeph reads maps that osdmaptool of Ceph 16 has printed, and writes them. Everything must be the same,
-// except what a Map does not have.
+// TestDumpHasTheFormOfCeph reads maps printed by Ceph 16's osdmaptool and writes them back. The output must be
+// identical, except for what a Map cannot represent.
 func TestDumpHasTheFormOfCeph(t *testing.T) {
 	t.Parallel()
 	differs := []string{
@@ -78,8 +78,8 @@ func compareJSON(t *testing.T, name, path string, want, got any, differs []strin
 	}
 }
 
-// checkDump checks that a map is the same after it was written in Ceph's form and read again, except for what Ceph's form
-// does not have. So all mappings are the same, too.
+// checkDump checks that a map survives a round trip through Ceph's format, except for what that format cannot
+// represent. All mappings are therefore preserved too.
 func checkDump(t *rapid.T, m *Map) {
 	read, warnings, err := ParseDump(m.Dump(), m.crush)
 	if err != nil || len(warnings) > 0 {
@@ -104,8 +104,8 @@ func checkDump(t *rapid.T, m *Map) {
 	}
 }
 
-// TestDumpHasAddresses writes an OSD that is up. Its addresses and the nonce of its run must be where Ceph's scripts look
-// for them.
+// TestDumpHasAddresses writes an OSD that is up. Its addresses and the nonce of its incarnation must be where Ceph's
+// scripts look for them.
 func TestDumpHasAddresses(t *testing.T) {
 	t.Parallel()
 	m := next(t, testMap(t, 1, 2), func(c *Change) { c.OSDs[1] = OSDChange{Down: true, AutoOut: true} })

@@ -37,7 +37,7 @@ func readTestdata(t testing.TB, name string) []byte {
 	return b
 }
 
-// TestParseDumpReadsSimpleMap reads a map of osdmaptool --createsimple. It has a max_osd and a pool, but no OSDs.
+// TestParseDumpReadsSimpleMap reads a map from osdmaptool --createsimple. It has a max_osd and a pool, but no OSDs.
 func TestParseDumpReadsSimpleMap(t *testing.T) {
 	t.Parallel()
 	m, warnings, err := ParseDump(readTestdata(t, "osdmap-simple.json.gz"), nil)
@@ -60,7 +60,7 @@ func TestParseDumpReadsSimpleMap(t *testing.T) {
 	}
 }
 
-// TestParseDumpReadsUpmaps reads a map that was made by osdmaptool with --upmap, --mark-up-in and --mark-out.
+// TestParseDumpReadsUpmaps reads a map created by osdmaptool with --upmap, --mark-up-in and --mark-out.
 func TestParseDumpReadsUpmaps(t *testing.T) {
 	t.Parallel()
 	m, warnings, err := ParseDump(readTestdata(t, "osdmap-upmap.json.gz"), testCrush(4, 4))
@@ -84,8 +84,8 @@ func TestParseDumpReadsUpmaps(t *testing.T) {
 	}
 }
 
-// TestParseDumpReadsRealCluster reads a map of a real cluster, which has features that Zeph lacks and states that Zeph
-// does not allow. Everything that affects placement must be read or named in a warning.
+// TestParseDumpReadsRealCluster reads a map from a real cluster, which has features that Zeph lacks and states that
+// Zeph does not allow. Everything that affects placement must be read or mentioned in a warning.
 func TestParseDumpReadsRealCluster(t *testing.T) {
 	t.Parallel()
 	m, warnings, err := ParseDump(readTestdata(t, "dump-cluster.json"), testCrush(3, 2))
@@ -188,8 +188,8 @@ func TestParseDumpAcceptsVariants(t *testing.T) {
 	}
 }
 
-// TestParseDumpPutsShardsInOrder reads a pool in which Ceph 20 keeps some shards from being primary. In pg_temp these
-// shards are listed last.
+// TestParseDumpPutsShardsInOrder reads a pool in which Ceph 20 prevents some shards from being primary. In pg_temp
+// these shards are listed last.
 func TestParseDumpPutsShardsInOrder(t *testing.T) {
 	t.Parallel()
 	dump := `{"max_osd": 5, "pools": [{"pool": 1, "pool_name": "ec", "type": 3, "size": 4, "pg_num": 2, "pg_placement_num": 2,
@@ -316,7 +316,7 @@ func FuzzParseDumpNeverPanics(f *testing.F) {
 	})
 }
 
-// TestParseDumpReadsZeph reads the JSON of "zeph osd dump", which has other keys, and -1 for an empty position.
+// TestParseDumpReadsZeph reads the JSON of "zeph osd dump", which has different keys and uses -1 for an empty position.
 func TestParseDumpReadsZeph(t *testing.T) {
 	t.Parallel()
 	const good = `{"epoch": 41, "fsid": "7f3ac2d1-0000-4000-8000-000000000001", "created_ms": 5, "modified_ms": 7, "flags": ["noout"],

@@ -79,7 +79,7 @@ func TestChangeReadsBackAsWritten(t *testing.T) {
 	}
 }
 
-// TestEncodingIsStable checks the bytes of a map and a change. Encodings are stored for years, so these bytes must keep
+// TestEncodingIsStable pins the bytes of a map and a change. Encodings are stored for years, so these bytes must keep
 // their meaning.
 func TestEncodingIsStable(t *testing.T) {
 	t.Parallel()
@@ -159,7 +159,7 @@ func TestDecodeRefusesOtherEncodings(t *testing.T) {
 }
 
 // TestDecodeRefusesInvalidMaps decodes maps that are encoded correctly but are not valid. Only a faulty or malicious
-// sender makes them.
+// sender produces them.
 func TestDecodeRefusesInvalidMaps(t *testing.T) {
 	t.Parallel()
 	for name, breakIt := range map[string]func(*Map){
@@ -193,8 +193,8 @@ func TestDecodeRefusesInvalidMaps(t *testing.T) {
 	}
 }
 
-// TestDecodeRefusesInconsistentFields decodes maps whose packed fields contradict each other. Encode cannot make them,
-// not even from an invalid Map.
+// TestDecodeRefusesInconsistentFields decodes maps whose packed fields contradict each other. Encode cannot produce
+// them, not even from an invalid Map.
 func TestDecodeRefusesInconsistentFields(t *testing.T) {
 	t.Parallel()
 	names := []string{"", "a b"}

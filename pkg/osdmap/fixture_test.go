@@ -43,7 +43,7 @@ func testPool(id PoolID, name string) Pool {
 	}
 }
 
-// testBoot returns the boot of an OSD with its own store. The gid is different for each run.
+// testBoot returns the boot of an OSD with its own store. The gid differs for each incarnation.
 func testBoot(id OSDID, run uint64) *Boot {
 	boot := &Boot{GID: run<<32 | uint64(id) + 1, Store: UUID{0x57, 12: byte(id >> 24), byte(id >> 16), byte(id >> 8), byte(id)}}
 	for i, class := range []string{"control", "data", "bulk", "heartbeat"} {
@@ -55,7 +55,7 @@ func testBoot(id OSDID, run uint64) *Boot {
 	return boot
 }
 
-// next returns the map after a Change that edit completes.
+// next returns the map after a Change that edit fills in.
 func next(t testing.TB, m *Map, edit func(*Change)) *Map {
 	t.Helper()
 	c := m.Next(m.Modified() + 1000)
@@ -90,7 +90,7 @@ func testMap(t testing.TB, hosts, perHost int) *Map {
 
 func weight(w crush.Weight) *crush.Weight { return &w }
 
-// encoded returns the encoding of a map, to compare its whole content.
+// encoded returns the encoding of a map, for comparing whole maps.
 func encoded(t testing.TB, m *Map) string {
 	t.Helper()
 	b, err := m.Encode()

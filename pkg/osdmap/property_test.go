@@ -25,10 +25,10 @@ type model struct {
 	items    map[PGID][]UpmapItem
 	pgTemp   map[PGID][]OSDID
 	primary  map[PGID]OSDID
-	runs     uint64 // number of runs, to make unique gids
+	runs     uint64 // number of boots, used for unique gids
 }
 
-// full makes a Map directly from the model, without any Change.
+// full builds a Map directly from the model, without any Change.
 func (s *model) full() *Map {
 	m := New(testFSID, 1_000_000)
 	m.epoch, m.modified, m.flags, m.ratios, m.maxOSD, m.poolMax = s.epoch, s.modified, s.flags, s.ratios, s.maxOSD, s.poolMax
@@ -75,7 +75,7 @@ func (s *model) putPool(c *Change, p Pool) {
 	s.pools[p.ID], s.poolMax = p, max(s.poolMax, p.ID)
 }
 
-// edit makes one random, allowed edit to both the Change and the model.
+// edit makes one random, valid edit to both the Change and the model.
 func (s *model) edit(t *rapid.T, c *Change) {
 	pools := slices.Sorted(maps.Keys(s.pools))
 	osds := slices.Sorted(maps.Keys(s.osds))
@@ -213,8 +213,8 @@ func (s *model) editPG(t *rapid.T, c *Change, pg PGID, osds []OSDID) {
 	}
 }
 
-// TestChangesOneByOneEqualFullMap applies random Changes one by one. After each of them, the map must equal the one
-// that is made directly from the final state. Changes and maps are encoded and decoded on the way.
+// TestChangesOneByOneEqualFullMap applies random Changes in sequence. After each of them, the map must equal one built
+// directly from the final state. Changes and maps are encoded and decoded along the way.
 func TestChangesOneByOneEqualFullMap(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {

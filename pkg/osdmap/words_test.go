@@ -8,7 +8,7 @@ import (
 	"zeph/pkg/crush"
 )
 
-// TestCompare checks the words for all kinds of changes, each made from the same map.
+// TestCompare checks the description of each kind of change, all applied to the same map.
 func TestCompare(t *testing.T) {
 	t.Parallel()
 	start := testMap(t, 2, 2)
@@ -89,7 +89,7 @@ func TestCompare(t *testing.T) {
 	}
 }
 
-// TestCompareOverManyEpochs checks that a restart shows, and that long lists are cut.
+// TestCompareOverManyEpochs checks that a restart is reported and that long lists are truncated.
 func TestCompareOverManyEpochs(t *testing.T) {
 	t.Parallel()
 	start := testMap(t, 10, 2)

@@ -30,7 +30,7 @@ func TestAlgorithmsPlaceDistinctNodes(t *testing.T) {
 	}
 }
 
-// TestTrialShowsDifferences checks what the comparison is meant to show. Only CRUSH separates failure domains, modulo
+// TestTrialShowsDifferences checks what the comparison is meant to show: only CRUSH separates failure domains, modulo
 // moves nearly everything, and rendezvous moves the least.
 func TestTrialShowsDifferences(t *testing.T) {
 	t.Parallel()

@@ -6,7 +6,7 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// TestInterval: which changes of a pool or a mapping begin a new interval.
+// TestInterval checks which changes to a pool or a mapping start a new interval.
 func TestInterval(t *testing.T) {
 	t.Parallel()
 	type osds = []osdmap.OSDID

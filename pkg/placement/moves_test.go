@@ -32,8 +32,8 @@ func TestPairs(t *testing.T) {
 	}
 }
 
-// withUp returns the table of m, but with other up sets in one pool: the given ones for its first PGs, and {1, 4, 7}
-// for the rest.
+// withUp returns the table of m, but with different up sets in one pool: the given ones for its first PGs, and {1, 4,
+// 7} for the rest.
 func withUp(t *testing.T, m *osdmap.Map, pool osdmap.PoolID, ups ...[]osdmap.OSDID) *Table {
 	t.Helper()
 	table, err := NewTable(m)
@@ -108,7 +108,7 @@ func TestCompareTables(t *testing.T) {
 }
 
 // TestMovesOfSplitAndMergedPGs checks the sizes of what moves. A PG that splits in two moves half its bytes with each
-// piece. PGs that merge move as a whole.
+// child. PGs that merge move as a whole.
 func TestMovesOfSplitAndMergedPGs(t *testing.T) {
 	t.Parallel()
 	sixteen, err := Imagine(small(t), "pool set rep pg_num 16")
@@ -207,8 +207,8 @@ func TestImagineAppliesEdits(t *testing.T) {
 	}
 }
 
-// TestAllUpIn checks that missing OSDs are created, that all are up and in, and that only devices without a CRUSH
-// weight get a new one.
+// TestAllUpIn checks that missing OSDs are created, that all OSDs end up marked up and in, and that only devices
+// without a CRUSH weight get a new one.
 func TestAllUpIn(t *testing.T) {
 	t.Parallel()
 	m, err := Imagine(small(t), "osd out 4; crush weight osd.5 0; crush weight osd.6 0.5; osd reweight 7 0.5")
@@ -241,14 +241,14 @@ func TestTickets(t *testing.T) {
 	}
 }
 
-// TestScoreOfFourInputs compares a score with one that was computed by hand.
+// TestScoreOfFourInputs compares a score with one computed by hand.
 func TestScoreOfFourInputs(t *testing.T) {
 	t.Parallel()
 	nodes := []Node{{0, crush.One, -2}, {1, crush.One, -2}, {2, 2 * crush.One, -3}}
 	var s Score
 	trial := Trial{Copies: 2, Inputs: 4}
 	placed := [][]crush.ItemID{{0, 1}, {0, 2}, {0, 2}, {2, 0}}
-	trial.measure(&s, nodes, placed) // fair shares: 2, 2 and 4 copies; actual: 4, 1 and 3
+	trial.measure(&s, nodes, placed) // fair shares: 2, 2 and 4 replicas; actual: 4, 1 and 3
 	want := Score{Spread: math.Sqrt((1 + 0.25 + 0.0625) / 3), Most: 2, Shared: 0.25}
 	if math.Abs(s.Spread-want.Spread) > 1e-9 || s.Most != want.Most || s.Shared != want.Shared {
 		t.Errorf("%+v, want %+v", s, want)
@@ -277,8 +277,8 @@ func TestNodes(t *testing.T) {
 	}
 }
 
-// TestSplitWithoutMoves checks that nothing moves if a new PG is on the OSDs of the one that it splits from. PG 24
-// splits from PG 8 (24 mod 16), and merges into it.
+// TestSplitWithoutMoves checks that nothing moves if a new PG is on the OSDs of its parent. PG 24 splits from PG 8 (24
+// mod 16), and merges into it.
 func TestSplitWithoutMoves(t *testing.T) {
 	t.Parallel()
 	small := small(t)

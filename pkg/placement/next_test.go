@@ -65,8 +65,8 @@ func small(t testing.TB) *osdmap.Map {
 	return m
 }
 
-// TestNextEqualsNewTable checks after random changes that Next, which computes only what can differ, gives the same
-// result as NewTable.
+// TestNextEqualsNewTable checks after random changes that Next, which computes only what may have changed, gives the
+// same result as NewTable.
 func TestNextEqualsNewTable(t *testing.T) {
 	t.Parallel()
 	start := small(t)
@@ -104,7 +104,7 @@ func TestNextEqualsNewTable(t *testing.T) {
 	})
 }
 
-// drawEdit adds a random edit that can affect placement to a Change.
+// drawEdit adds a random edit that can affect placement to c.
 func drawEdit(t *rapid.T, m *osdmap.Map, c *osdmap.Change) {
 	osd := osdmap.OSDID(rapid.IntRange(0, 17).Draw(t, "osd"))
 	other := osdmap.OSDID(rapid.IntRange(0, 17).Draw(t, "other"))
@@ -242,7 +242,7 @@ func TestNextSharesUnchangedPools(t *testing.T) {
 	}
 }
 
-// TestNextAfterTwoOut marks all pairs of 12 OSDs out, one after the other. Rule "two" chooses more OSDs than fit into a
+// TestNextAfterTwoOut marks all pairs of 12 OSDs out, one at a time. Rule "two" chooses more OSDs than fit into a
 // mapping, so the rejection of an OSD that is in no mapping can matter.
 func TestNextAfterTwoOut(t *testing.T) {
 	t.Parallel()

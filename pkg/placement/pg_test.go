@@ -33,7 +33,7 @@ func readFile(t testing.TB, name string) []byte {
 	return src
 }
 
-// simple returns a map of 10 OSDs that Ceph's osdmaptool 16.2.15 made, with all of them marked up and in.
+// simple returns a map of 10 OSDs created by Ceph's osdmaptool 16.2.15, with all of them marked up and in.
 func simple(t testing.TB) *osdmap.Map {
 	t.Helper()
 	c, _, err := crush.ParseText(readFile(t, "osdmap-simple.crush.txt"))

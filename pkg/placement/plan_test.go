@@ -7,7 +7,7 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// movesOf returns what moves from a map to the one after a plan, if every PG has 1000 bytes.
+// movesOf returns what moves when a plan is applied to a map, assuming that every PG has 1000 bytes.
 func movesOf(t *testing.T, m *osdmap.Map, plan string) *Moves {
 	t.Helper()
 	before, err := NewTable(m)
@@ -25,8 +25,8 @@ func movesOf(t *testing.T, m *osdmap.Map, plan string) *Moves {
 	return CompareTables(before, after, func(osdmap.PGID) uint64 { return 1000 })
 }
 
-// TestImaginedMovesAddUp checks for several plans that the flows add up to the totals, and that at least the least
-// possible number of copies moves.
+// TestImaginedMovesAddUp checks for several plans that the flows add up to the totals, and that the number of replicas
+// moved is not below the theoretical minimum.
 func TestImaginedMovesAddUp(t *testing.T) {
 	t.Parallel()
 	for _, plan := range []string{
@@ -60,7 +60,7 @@ func TestImaginedMovesAddUp(t *testing.T) {
 	}
 }
 
-// TestOutMovesWhatTheOSDHeld checks that an OSD that goes out moves its own copies and few others.
+// TestOutMovesWhatTheOSDHeld checks that marking an OSD out moves its own replicas and few others.
 func TestOutMovesWhatTheOSDHeld(t *testing.T) {
 	t.Parallel()
 	m := movesOf(t, small(t), "osd out 3")
@@ -73,7 +73,7 @@ func TestOutMovesWhatTheOSDHeld(t *testing.T) {
 }
 
 // TestMovesCountBrokenRules checks two counts. Without one of three racks, PGs with five shards have too few OSDs.
-// After an upmap, two copies of a PG are on one host.
+// After an upmap, two replicas of a PG are on one host.
 func TestMovesCountBrokenRules(t *testing.T) {
 	t.Parallel()
 	m := small(t)
@@ -142,7 +142,7 @@ func TestImagineRefusesInvalidPlans(t *testing.T) {
 	}
 }
 
-// TestAllUpInKeepsStores checks that an OSD that comes up again keeps its store.
+// TestAllUpInKeepsStores checks that an OSD that comes back up keeps its store.
 func TestAllUpInKeepsStores(t *testing.T) {
 	t.Parallel()
 	m, err := Imagine(small(t), "osd down 3; osd out 4")

@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// changed returns the map after a Change that fill completes.
+// changed returns the map after a Change that fill populates.
 func changed(t testing.TB, m *osdmap.Map, fill func(*osdmap.Change)) *osdmap.Map {
 	t.Helper()
 	next, err := applyChange(m, fill)
@@ -157,7 +157,7 @@ func TestPrimaryAffinityThreshold(t *testing.T) {
 	}
 }
 
-// TestRawUsesPoolWeightSet checks that a weight set, which here keeps all copies in one rack, affects only its own
+// TestRawUsesPoolWeightSet checks that a weight set, which here keeps all replicas in one rack, affects only its own
 // pool.
 func TestRawUsesPoolWeightSet(t *testing.T) {
 	t.Parallel()

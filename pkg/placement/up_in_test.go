@@ -8,7 +8,7 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// TestInUp: OSDs that went down get their PGs back, those that are out do not.
+// TestInUp checks that down OSDs get their PGs back and out OSDs do not.
 func TestInUp(t *testing.T) {
 	t.Parallel()
 	healthy, err := Imagine(small(t), "osd out 7")

@@ -33,7 +33,7 @@ func TestCommands(t *testing.T) {
 	}
 }
 
-// Exactly the verbs that are ByCommand have commands, and those with an Undo have commands that undo them.
+// Exactly the verbs marked ByCommand have commands, and those with an Undo have undo commands.
 func TestVerbsHaveTheirCommands(t *testing.T) {
 	t.Parallel()
 	for _, v := range Verbs {

@@ -29,7 +29,7 @@ func TestConditionHolds(t *testing.T) {
 		want  bool
 	}{
 		{"pg 1.0 clean", degraded, true},
-		{"pg 1.1 wait", degraded, false}, // only whole words count
+		{"pg 1.1 wait", degraded, false}, // only whole words match
 		{"all pgs active", degraded, true},
 		{"all pgs not clean", degraded, true},
 		{"all pgs active", fixedState{}, false}, // no state is known yet

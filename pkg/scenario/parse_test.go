@@ -74,7 +74,7 @@ func TestParse(t *testing.T) {
 	}
 }
 
-// TestProblems checks that all mistakes are reported at once, with positions and suggestions.
+// TestProblems checks that all errors are reported at once, with positions and suggestions.
 func TestProblems(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct{ text, want string }{
@@ -143,7 +143,7 @@ func TestCaret(t *testing.T) {
 	}
 }
 
-// FuzzParse checks that Parse refuses anything invalid, and never panics.
+// FuzzParse checks that Parse rejects invalid input and never panics.
 func FuzzParse(f *testing.F) {
 	f.Add(whole)
 	f.Add("a: [&x {b: *x}]\n? c\n: !!t |\n  d")

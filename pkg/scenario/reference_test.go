@@ -20,7 +20,7 @@ const (
 	end   = "<!-- end of keys -->\n"
 )
 
-// TestReference checks that the page has the same descriptions of keys as the structs.
+// TestReference checks that the reference page matches the key descriptions in the structs.
 func TestReference(t *testing.T) {
 	t.Parallel()
 	text, err := os.ReadFile(page)
@@ -90,7 +90,7 @@ func reference(t *testing.T) string {
 	return b.String()
 }
 
-// targetsText returns the cell of a table for some targets.
+// targetsText returns the table cell for a list of targets.
 func targetsText(where []string) string {
 	if len(where) == len(everywhere) {
 		return "all"
@@ -109,7 +109,7 @@ func indented(doc string) string {
 	return b.String()
 }
 
-// sources returns the structs of this package, and the comments of its types.
+// sources returns the structs of this package and the doc comments of its types.
 func sources(t *testing.T) (map[string]*ast.StructType, map[string]string) {
 	t.Helper()
 	structs, docs := make(map[string]*ast.StructType), make(map[string]string)

@@ -30,7 +30,7 @@ func TestValidate(t *testing.T) {
 	}
 }
 
-// TestPick checks that all objects are used equally by default, and that a tenth of them gets the share of Hot.
+// TestPick checks that all objects are used equally by default, and that with Hot a tenth of them gets that share.
 func TestPick(t *testing.T) {
 	t.Parallel()
 	for hot, want := range map[Percent]int{0: 10, 80_00: 82, 100_00: 100} {

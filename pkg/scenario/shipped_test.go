@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// TestShipped checks that each shipped scenario is valid, has the name of its file, and explains what it shows.
+// TestShipped checks that each shipped scenario is valid, is named after its file, and explains what it shows.
 func TestShipped(t *testing.T) {
 	t.Parallel()
 	names := Shipped()

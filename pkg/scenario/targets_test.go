@@ -18,7 +18,7 @@ func TestUnsupported(t *testing.T) {
 	}
 }
 
-// The proxy that repeats messages works only on loopback.
+// The proxy that duplicates messages works only on loopback.
 func TestReplayNeedsLab(t *testing.T) {
 	s := &Scenario{Faults: []Fault{{Kind: "replay"}}}
 	for target, want := range map[string]int{Sim: 0, Lab: 0, Netns: 1, Compose: 1} {

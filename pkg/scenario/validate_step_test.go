@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestValidateStep: a step without a scenario may name everything, but must have the keys of its verb.
+// TestValidateStep checks that a step without a scenario may refer to anything, but must have its verb's keys.
 func TestValidateStep(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{

@@ -21,7 +21,7 @@ func TestParseDuration(t *testing.T) {
 	}
 }
 
-// TestParseSelector checks that hosts and racks may have names, such as h1 and r1, and that OSDs only have numbers.
+// TestParseSelector checks that hosts and racks may have names, such as h1 and r1, and that OSDs have only numbers.
 func TestParseSelector(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{"host h1": "host h1", "host 1": "host h1", "rack r2": "rack r2", "osd.3": "osd.3"} {

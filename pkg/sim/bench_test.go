@@ -27,8 +27,8 @@ var speeds = []struct {
 		Workload: scenario.Workload{Writers: 4, Readers: 4, Lanes: 1, Objects: 64, Think: 100 * time.Second}}},
 }
 
-// BenchmarkWorld runs clusters without faults. It reports the virtual seconds for each second of wall time, and for
-// each second of processor time.
+// BenchmarkWorld runs clusters without faults. It reports virtual seconds per second of wall time and per second of CPU
+// time.
 func BenchmarkWorld(b *testing.B) {
 	for _, speed := range speeds {
 		b.Run(speed.name, func(b *testing.B) {
@@ -70,7 +70,7 @@ func calmScenario(s scenario.Scenario) settings {
 	return settings{Scenario: s, Seed: 1}
 }
 
-// cpuTime returns the processor time of this process, or 0 where there is no /proc.
+// cpuTime returns the CPU time of this process, or 0 where there is no /proc.
 func cpuTime() time.Duration {
 	stat, err := os.ReadFile("/proc/self/stat")
 	if err != nil {

@@ -26,14 +26,14 @@ func TestWasm(t *testing.T) {
 	sameHashes(t, []string{"-ldflags=-s -w", "-exec=" + node}, "GOOS=js", "GOARCH=wasm")
 }
 
-// TestRace checks that a run has the same hash with the race detector, on one processor.
+// TestRace checks that a run has the same hash with the race detector, on one CPU.
 func TestRace(t *testing.T) {
 	t.Parallel()
 	testenv.Program(t, "gcc", "gcc")
 	sameHashes(t, []string{"-race"}, "GOMAXPROCS=1", "CGO_ENABLED=1")
 }
 
-// sameHashes runs TestHashes in another build, and compares the hashes with those of this build.
+// sameHashes runs TestHashes in another build and compares the hashes with those of this build.
 func sameHashes(t *testing.T, flags []string, env ...string) {
 	t.Helper()
 	args := append([]string{"test", "-count=1", "-vet=off", "-run=^TestHashes$", "-v"}, flags...)

@@ -26,8 +26,7 @@ func TestHashes(t *testing.T) {
 	}
 }
 
-// TestManyHashes prints the hashes of short runs under faults. A change that only renames things, or words
-// something differently, keeps them.
+// TestManyHashes prints the hashes of short runs under faults. Renaming or rewording does not change them.
 func TestManyHashes(t *testing.T) {
 	if *manyHashes == 0 {
 		t.Skip("compares two builds: make sim-hashes")

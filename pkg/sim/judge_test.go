@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// TestJudgeNoticesRates runs clocks that differ by more than the protocol allows for. Sooner or later two primaries
-// then serve at once, which the judge must notice. If no seed shows that, the judge or the fault does not work.
+// TestJudgeNoticesRates runs clocks that drift more than the protocol allows. Sooner or later two primaries then serve
+// at once, which the checker must notice. If no seed shows that, the checker or the fault does not work.
 func TestJudgeNoticesRates(t *testing.T) {
 	t.Parallel()
 	for seed := uint64(1); seed <= 200; seed++ {
@@ -25,7 +25,8 @@ func TestJudgeNoticesRates(t *testing.T) {
 
 var reached = flag.Int("reached", 0, "run the seeds from 1 to this one, and fail if they do not reach every rare state (make sim-reached)")
 
-// asked lists rare states that need special settings or faults, which are drawn seldom or never. So the test sets them.
+// asked lists rare states that need special settings or faults that seeds rarely or never pick, so the test sets them
+// explicitly.
 var asked = []struct {
 	state  string
 	faults []string
@@ -68,8 +69,8 @@ func TestReached(t *testing.T) {
 	}
 }
 
-// TestBeyondTheBudget makes all disks lose acknowledged writes, which no cluster can notice. The cluster must go
-// on, and must not invent data.
+// TestBeyondTheBudget makes all disks lose acknowledged writes, which no cluster can detect. The cluster must keep
+// running and must not invent data.
 func TestBeyondTheBudget(t *testing.T) {
 	t.Parallel()
 	for seed := uint64(1); seed <= 5; seed++ {

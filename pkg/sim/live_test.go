@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// shippedScenario returns a scenario that comes with Zeph.
+// shippedScenario returns a scenario that ships with Zeph.
 func shippedScenario(t *testing.T, name string) *scenario.Scenario {
 	t.Helper()
 	text, err := scenario.Text(name)
@@ -23,8 +23,8 @@ func shippedScenario(t *testing.T, name string) *scenario.Scenario {
 	return s
 }
 
-// TestLiveChangesNothing runs a scenario to its end while a page looks at it. The trace must be that of a run that nobody
-// looks at.
+// TestLiveChangesNothing runs a scenario to completion while the web UI observes it. The trace must equal that of an
+// unobserved run.
 func TestLiveChangesNothing(t *testing.T) {
 	t.Parallel()
 	l := NewLive(Options{Seed: 1, Scenario: shippedScenario(t, "kill-two-of-three")})
@@ -41,14 +41,15 @@ func TestLiveChangesNothing(t *testing.T) {
 	}
 }
 
-// clicks are steps that somebody may take on a page, in any order.
+// clicks are steps that a user may trigger in the web UI, in any order.
 var clicks = []scenario.Step{
 	{Do: "kill", OSD: []string{"1"}}, {Do: "start", OSD: []string{"1"}}, {Do: "pause", OSD: []string{"0"}}, {Do: "resume", OSD: []string{"0"}},
 	{Do: "cut", OSD: []string{"2"}}, {Do: "heal"}, {Do: "flag", Flag: "noout"}, {Do: "slow", OSD: []string{"0"}, By: 100 * time.Millisecond},
 	{Do: "kill", Mon: []string{"a"}}, {Do: "pool", Size: 2}, {Do: "rot", OSD: []string{"1"}}, {Do: "add", Count: 1}, {Do: "strike", Random: "crash"},
 }
 
-// TestLiveIsRepeatable clicks into each shipped scenario at random times. The steps that result are a scenario with the same trace.
+// TestLiveIsRepeatable injects clicks into each shipped scenario at random times. The resulting steps form a scenario
+// with the same trace.
 func TestLiveIsRepeatable(t *testing.T) {
 	t.Parallel()
 	testenv.Long(t, "simulates every shipped scenario")

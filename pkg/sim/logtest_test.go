@@ -10,7 +10,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// logWorld runs the modelled log for the tests that the real log also passes.
+// logWorld runs the modeled log in the tests that the real log also passes.
 type logWorld struct {
 	w        *World
 	log      *Log
@@ -21,7 +21,7 @@ type logWorld struct {
 // effectRequest makes a recordingCore return an effect.
 type effectRequest struct{ effect core.Effect }
 
-// recordingCore records all events, and returns the effects that it is asked for.
+// recordingCore records all events and returns the effects that it is asked for.
 type recordingCore struct{ received *[]core.Event }
 
 func (c recordingCore) Step(_ core.Time, ev core.Event) []core.Effect {
@@ -83,8 +83,8 @@ func (l *logWorld) Heal(m int) {
 	n.Resume()
 }
 
-// TestLogKeepsTheContract checks that the modelled log keeps the promises of the real one, with and without
-// misbehaviour.
+// TestLogKeepsTheContract checks that the modeled log gives the same guarantees as the real one, with and without
+// injected misbehavior.
 func TestLogKeepsTheContract(t *testing.T) {
 	for name, cfg := range map[string]LogConfig{
 		"well behaved": {},

@@ -7,7 +7,8 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// TestLostWrites destroys the only disk that has acknowledged writes. The report must name them. With min_size 2 there are none.
+// TestLostWrites destroys the only disk that has acknowledged writes. The report must list them. With min_size 2 there
+// are none.
 func TestLostWrites(t *testing.T) {
 	t.Parallel()
 	for _, least := range []int{1, 2} {
@@ -33,7 +34,7 @@ func TestLostWrites(t *testing.T) {
 	}
 }
 
-// TestMarkedDown pauses an OSD and kills another one. The report must tell which one was dead.
+// TestMarkedDown pauses an OSD and kills another. The report must say which one was dead.
 func TestMarkedDown(t *testing.T) {
 	t.Parallel()
 	s := &scenario.Scenario{Seconds: 14, Steps: []scenario.Step{

@@ -9,7 +9,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// TestFaultsEndOnTheirOwn overlaps every two faults of a link or node, also two of one kind, and ends them in both orders.
+// TestFaultsEndOnTheirOwn overlaps every pair of link or node faults, including two of the same kind, and ends them in
+// both orders.
 func TestFaultsEndOnTheirOwn(t *testing.T) {
 	t.Parallel()
 	link := func(a, b *Node) linkFaults { return a.w.linkFaults[a.index][b.index] }
@@ -54,7 +55,7 @@ func TestFaultsEndOnTheirOwn(t *testing.T) {
 	}
 }
 
-// TestEndAfterResume checks that the end of a pause which was already resumed does not end a later one.
+// TestEndAfterResume checks that the end of a pause that was already resumed does not cut a later pause short.
 func TestEndAfterResume(t *testing.T) {
 	t.Parallel()
 	w := New(Config{NoTrace: true})

@@ -6,7 +6,7 @@ import (
 	"zeph/pkg/view"
 )
 
-// TestRecord records a run. That must not change its trace, and the frames must suffice to draw each moment.
+// TestRecord checks that recording a run does not change its trace, and that the frames suffice to render every moment.
 func TestRecord(t *testing.T) {
 	t.Parallel()
 	o := Options{Seed: 1, Scenario: shippedScenario(t, "kill-two-of-three")}
@@ -23,7 +23,7 @@ func TestRecord(t *testing.T) {
 	if first.Partial || first.Tree == nil || first.Home == nil || len(first.PGs.PGs) != 8 {
 		t.Errorf("the first frame is not whole: %+v", first)
 	}
-	states := make(map[string]string) // by PG, as the page keeps them
+	states := make(map[string]string) // by PG, as the web UI stores them
 	line := uint64(0)
 	dead := false
 	for _, f := range frames {

@@ -20,7 +20,7 @@ var (
 	scaleProf  = flag.String("scale-prof", "", "write a processor profile of each part of the test to files with this prefix")
 )
 
-// TestRackLost takes a rack of a large cluster away for good. Every PG must have all its copies again on the other
+// TestRackLost permanently removes a rack from a large cluster. Every PG must recover all its replicas on the other
 // racks.
 func TestRackLost(t *testing.T) {
 	if *scaleOSDs == 0 {
@@ -93,7 +93,7 @@ func TestRackLost(t *testing.T) {
 	t.Logf("all: %.1f s virtual, %.1f s; %+v, peak %s", c.w.now.Seconds(), time.Since(began).Seconds(), c.counts, peak())
 }
 
-// peak returns the highest memory use of this process, or "unknown" where there is no /proc.
+// peak returns the peak memory use of this process, or "unknown" where there is no /proc.
 func peak() string {
 	status, err := os.ReadFile("/proc/self/status")
 	if err != nil {

@@ -9,8 +9,8 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// TestTutorial runs the scenario that docs/experiment/simulator.md develops, assembled from its parts. It must fail when a
-// second host also misses the OSD, as the page says.
+// TestTutorial runs the scenario that docs/experiment/simulator.md develops, assembled from its parts. It must fail
+// when a second host also loses contact with the OSD, as the page says.
 func TestTutorial(t *testing.T) {
 	t.Parallel()
 	page, err := os.ReadFile("../../docs/experiment/simulator.md")

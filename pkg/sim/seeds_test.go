@@ -15,30 +15,30 @@ import (
 
 var seeds = flag.String("seeds", "", "first and last seed to run instead, such as 1-1000 (make sim SEEDS=1-1000)")
 
-// regressions are runs that once showed a bug, each with a description. They are never removed. After a change of
-// what is drawn by seed they are other runs, and still useful ones.
+// regressions are runs that once exposed a bug, each with a description. They are never removed: when a change alters
+// what a seed generates, they become different runs, but remain useful.
 var regressions = []struct {
 	was string
 	o   Options
 }{
-	{"a log merge that reached further back trimmed entries twice, which left two rows for one result", Options{Seed: 28, PGs: 2, Faults: []string{"isolate", "mon"}}},
+	{"a log merge that reached further back trimmed entries twice, which left two entries for one result", Options{Seed: 28, PGs: 2, Faults: []string{"isolate", "mon"}}},
 	{"a message that had waited for a map was handled after a later map had removed the pool", Options{Seed: 1, PGs: 1, Faults: []string{"recreate"}}},
-	{"judge: a log may lose a write that was acknowledged while its OSD was down, and that never reached its own stuck disk", spelledOut(Options{Seed: 67, Luck: 9, Mons: 1, OSDs: 3, PGs: 1, Seconds: 5, End: scenario.Healed, Objects: 4, Faults: strings.Fields("all choke double flap hles load relay rotate scrub")},
+	{"checker: a log may lose a write that was acknowledged while its OSD was down, and that never reached its own stuck disk", spelledOut(Options{Seed: 67, Luck: 9, Mons: 1, OSDs: 3, PGs: 1, Seconds: 5, End: scenario.Healed, Objects: 4, Faults: strings.Fields("all choke double flap hles load relay rotate scrub")},
 		"disk/1@0s,out/1@2.83s,flap/1@3.05s", "r0/47@120ms,r1/45@160ms,r0/46@160ms,w3/44@160ms,w3/45@170ms,r0/48@210ms")},
 	{"a removal that continued in a new interval removed the PG twice", Options{Seed: 18, Faults: []string{"replace", "crash", "out"}}},
-	{"a second daemon, which ran from a copy of the folder, took over the OSD while the first one had a lease", Options{Seed: 8, Seconds: 20, Scenario: narrow("twins")}},
-	{"judge: an old interval became active at the same moment as the next one, which had already acknowledged a write", Options{Seed: 30000706, Scenario: soaked("one-pg", "acklag choke churn full load mon mute refuse replay reset rot stop transfer turn")}},
-	{"an OSD that was up and missed a map was in another interval than its peers, and never granted a lease again", Options{Seed: 36000375, Scenario: soaked("one-pg", "ask decay disk recreate")}},
-	{"simulated operators declared an OSD's old disk lost while a boot with it was in transit. The boot brought the disk back, and they ignored that the monitors then refused the new one", Options{Seed: 34000360, Scenario: soaked("one-pg", "acklag all ask bereave choke client cut disk double flap full isolate load out pair pause purge recreate refuse relay replace scrub straggle")}},
-	{"judge: a damaged copy was the last one left, since a write that was then undone had overwritten the others", Options{Seed: 2000519, Scenario: soaked("one-pg", "acklag away decay isolate mon pair purge recreate replace rot scrub stop turn twin")}},
-	{"judge: an OSD that had been away for long missed an object that had been removed meanwhile, and that no other OSD needs to have", Options{Seed: 201000088, Seconds: 55, Scenario: soaked("loaded", "purge relay")}},
-	{"judge: an OSD that was cut off undid a write of an older interval, which a later interval had found in its log and acknowledged", Options{Seed: 316001057, Seconds: 340,
+	{"a duplicate daemon running from a copy of the directory took over the OSD while the first one had a lease", Options{Seed: 8, Seconds: 20, Scenario: narrow("twins")}},
+	{"checker: an old interval became active at the same moment as the next one, which had already acknowledged a write", Options{Seed: 30000706, Scenario: soaked("one-pg", "acklag choke churn full load mon mute refuse replay reset rot stop transfer turn")}},
+	{"an OSD that was up and missed a map was in a different interval than its peers, and never granted a lease again", Options{Seed: 36000375, Scenario: soaked("one-pg", "ask decay disk recreate")}},
+	{"simulated operators declared an OSD's old disk lost while a boot with it was in flight. The boot brought the disk back, and they ignored that the monitors then rejected the new one", Options{Seed: 34000360, Scenario: soaked("one-pg", "acklag all ask bereave choke client cut disk double flap full isolate load out pair pause purge recreate refuse relay replace scrub straggle")}},
+	{"checker: a corrupt replica was the last one left, since a write that was then undone had overwritten the others", Options{Seed: 2000519, Scenario: soaked("one-pg", "acklag away decay isolate mon pair purge recreate replace rot scrub stop turn twin")}},
+	{"checker: an OSD that had been away for long missed an object that had been removed meanwhile, and that no other OSD needs to have", Options{Seed: 201000088, Seconds: 55, Scenario: soaked("loaded", "purge relay")}},
+	{"checker: an OSD that was partitioned rolled back a write of an older interval, which a later interval had found in its log and acknowledged", Options{Seed: 316001057, Seconds: 340,
 		Scenario: soaked("one-pg", "all churn crash late pair")}},
-	{"judge: an OSD that had said goodbye, and still ran, was assumed to serve under its old lease", Options{Seed: 409000072, Seconds: 17, Scenario: soaked("loaded",
+	{"checker: an OSD that had announced its shutdown but was still running was assumed to serve under its old lease", Options{Seed: 409000072, Seconds: 17, Scenario: soaked("loaded",
 		"all ask bereave churn decay disk double flap grow hang hles late link mute omap out pair recreate refuse rot scrub stop swizzle turn twin")}},
 }
 
-// soaked returns a scenario of make soak, with the kinds of faults that were drawn when it showed a bug.
+// soaked returns a scenario from make soak, with the fault kinds that were picked when it exposed a bug.
 func soaked(name, kinds string) *scenario.Scenario {
 	s := read("../../scripts/soak-sim/" + name + ".yaml")
 	for _, kind := range strings.Fields(kinds) {
@@ -48,7 +48,7 @@ func soaked(name, kinds string) *scenario.Scenario {
 	return s
 }
 
-// narrow returns one of the scenarios that show planted bugs.
+// narrow returns one of the scenarios that expose planted bugs.
 func narrow(name string) *scenario.Scenario { return read("testdata/mutants/" + name + ".yaml") }
 
 // read reads a scenario from a file.
@@ -86,7 +86,7 @@ func spelledOut(o Options, strikes, ops string) Options {
 
 func isComma(r rune) bool { return r == ',' }
 
-// replayCommand returns the command that repeats a run.
+// replayCommand returns the command that reproduces a run.
 func replayCommand(o *Options) string {
 	text := fmt.Sprintf("zeph sim run --seed %d", o.Seed)
 	for _, n := range []struct {
@@ -130,7 +130,7 @@ func listed[T any](all []T, name func(T) string) string {
 	return strings.Join(names, ",")
 }
 
-// TestSeeds simulates clusters under faults. Every violation is a bug, either of the cores or of this package.
+// TestSeeds simulates clusters under faults. Every violation is a bug, either in the cores or in this package.
 func TestSeeds(t *testing.T) {
 	first, last := uint64(1), uint64(testenv.Size(6, 18))
 	if *seeds != "" {
@@ -170,7 +170,7 @@ func simulate(t *testing.T, o Options) {
 	})
 }
 
-// TestSameSeedSameRun checks that a run can be repeated exactly.
+// TestSameSeedSameRun checks that a run is exactly reproducible.
 func TestSameSeedSameRun(t *testing.T) {
 	t.Parallel()
 	for _, seed := range []uint64{3, 10, 11} {
@@ -197,7 +197,7 @@ func TestEncodingChangesNothing(t *testing.T) {
 	}
 }
 
-// TestDrawnScenariosMakeSense checks that all drawn scenarios are valid.
+// TestDrawnScenariosMakeSense checks that all generated scenarios are valid.
 func TestDrawnScenariosMakeSense(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(500) {

@@ -7,11 +7,11 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// TestSeedsDrawOnlyFairFaults checks that no seed draws a fault that breaks an assumption of the protocol. The judges would then
-// report a violation although the cores are right.
+// TestSeedsDrawOnlyFairFaults checks that no seed picks a fault that breaks an assumption of the protocol. The checkers
+// would then report a violation although the cores are correct.
 func TestSeedsDrawOnlyFairFaults(t *testing.T) {
 	t.Parallel()
-	for seed := range uint64(100_000) { // one seed in hundreds draws no kind at first
+	for seed := range uint64(100_000) { // one seed in hundreds picks no kind at first
 		var s settings
 		s.drawFaults(core.RandFor(seed, "faults"), nil)
 		if len(s.Faults) == 0 {

@@ -10,7 +10,7 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// inventedRun returns the report of an invented run. The run fails if it has a certain step, a certain strike and two
+// inventedRun returns the report of a fake run. The run fails if it has a certain step, a certain strike and two
 // certain operations, and enough operations or an odd Luck.
 func inventedRun(o Options) *Report {
 	r := &Report{Scenario: scenario.Scenario{Mons: 3, OSDs: 5, PGs: 8, Seconds: 20, End: scenario.Lost}, Began: 4 * time.Second}
@@ -75,7 +75,7 @@ func TestShrink(t *testing.T) {
 	}
 }
 
-// TestShrinkEnds checks that the caller can stop the search, and gets the smallest run so far.
+// TestShrinkEnds checks that the caller can stop the search and get the smallest run so far.
 func TestShrinkEnds(t *testing.T) {
 	t.Parallel()
 	try := func(all []Options) []*Report { return []*Report{inventedRun(all[0])} }

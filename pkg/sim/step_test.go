@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// TestAnyOSDIsDrawnOnce checks that a step on `any osd` acts on one OSD, and that the story names that one.
+// TestAnyOSDIsDrawnOnce checks that a step on `any osd` acts on one OSD, and that the timeline names that one.
 func TestAnyOSDIsDrawnOnce(t *testing.T) {
 	t.Parallel()
 	osd := regexp.MustCompile(`osd\.\d+`)
@@ -30,8 +30,8 @@ func TestAnyOSDIsDrawnOnce(t *testing.T) {
 	}
 }
 
-// TestCatalogue checks that the simulator has a function for exactly those faults and verbs that pkg/scenario lists for
-// it. Operators' commands need none.
+// TestCatalogue checks that the simulator has a function for exactly the faults and verbs that pkg/scenario lists for
+// it. Operator commands need none.
 func TestCatalogue(t *testing.T) {
 	t.Parallel()
 	var kinds, verbs []string

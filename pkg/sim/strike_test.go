@@ -9,8 +9,7 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// TestSpelledOut checks that a run stays the same when the strikes and operations of its report are given as
-// options.
+// TestSpelledOut checks that a run stays the same when the strikes and operations of its report are passed as options.
 func TestSpelledOut(t *testing.T) {
 	t.Parallel()
 	asked := Options{Seed: 17, Seconds: 6, Faults: []string{"crash", "client", "isolate", "cut"}}
@@ -36,7 +35,7 @@ func TestSpelledOut(t *testing.T) {
 	}
 }
 
-// TestStrikesStandAlone checks that a strike does the same without those before it.
+// TestStrikesStandAlone checks that a strike behaves the same without the preceding ones.
 func TestStrikesStandAlone(t *testing.T) {
 	t.Parallel()
 	did := func(strikes ...Strike) []string {
@@ -72,7 +71,7 @@ func TestEventNames(t *testing.T) {
 	}
 }
 
-// TestEveryFaultStrikes checks that each kind of fault does something.
+// TestEveryFaultStrikes checks that each fault kind has an effect.
 func TestEveryFaultStrikes(t *testing.T) {
 	t.Parallel()
 	testenv.Long(t, "simulates every kind of fault")

@@ -6,7 +6,8 @@ import (
 	"zeph/pkg/history"
 )
 
-// TestTenants checks that clients with few permissions get what these permit, and nothing else. The judges do most of that.
+// TestTenants checks that clients with limited caps can do what the caps permit and nothing else. The checkers do most
+// of the work.
 func TestTenants(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(4) {

@@ -38,7 +38,7 @@ func TestTraceLines(t *testing.T) {
 	}
 }
 
-// TestDiagram checks that both formats show the messages of an object and a fault, and nothing of other objects.
+// TestDiagram checks that both formats show the messages of an object and a fault, and nothing about other objects.
 func TestDiagram(t *testing.T) {
 	t.Parallel()
 	d := &Diagram{Title: "a <title>", Object: "reg.0"}

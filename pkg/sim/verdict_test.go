@@ -15,8 +15,9 @@ import (
 	"zeph/pkg/view"
 )
 
-// beliefLag returns how long the monitors may believe something that the judges know to be wrong. An OSD that is silent is marked down
-// after a grace of 2 s, and then primaries report. OSDs report single operations that wait only after osd_op_complaint_time.
+// beliefLag returns how long the monitors may believe something that the checkers know to be false. A silent OSD is
+// marked down after a 2 s grace period, after which the primaries report. OSDs report individual blocked operations
+// only after osd_op_complaint_time.
 func beliefLag(what string) time.Duration {
 	if what == "served" {
 		return 36 * time.Second
@@ -24,8 +25,9 @@ func beliefLag(what string) time.Duration {
 	return 6 * time.Second
 }
 
-// TestVerdict compares what the page says with what the judges know, in every shipped scenario. The verdict of a frame must be right
-// at each moment. That of zeph status, which knows only what the monitors know, must be right soon.
+// TestVerdict compares what the web UI says with what the checkers know, in every shipped scenario. A frame's verdict
+// must be correct at all times. The verdict of zeph status, which knows only what the monitors know, must become
+// correct soon.
 func TestVerdict(t *testing.T) {
 	t.Parallel()
 	testenv.Long(t, "simulates every shipped scenario")
@@ -37,7 +39,7 @@ func TestVerdict(t *testing.T) {
 			if err := l.Begin(); err != nil {
 				t.Fatal(err)
 			}
-			since := make(map[string]time.Duration) // by what zeph status says wrongly: since when
+			since := make(map[string]time.Duration) // for each wrong statement of zeph status, when it first appeared
 			for at := time.Duration(0); at <= time.Duration(s.Seconds)*time.Second && !t.Failed(); at += frameEvery {
 				l.Advance(at)
 				f := l.Frame(1<<60, "")
@@ -65,10 +67,10 @@ func TestVerdict(t *testing.T) {
 	}
 }
 
-// longestUntold is how long an operation may wait until the page must not say "Served".
+// longestUntold is how long an operation may wait before the web UI must stop saying "Served".
 const longestUntold = 1500 * time.Millisecond
 
-// wrongIn returns everything in a verdict that the judges know to be wrong.
+// wrongIn returns everything in a verdict that the checkers know to be wrong.
 func (c *Cluster) wrongIn(v *view.Verdict) (wrong []string) {
 	for _, cl := range c.clients {
 		for _, r := range cl.open {
@@ -96,7 +98,7 @@ func (c *Cluster) wrongIn(v *view.Verdict) (wrong []string) {
 	}
 	for _, object := range c.names {
 		acked, ok := c.acked[object]
-		if !ok || acked.removed || c.lastRemove[object] >= acked.begun { // perhaps it does not exist
+		if !ok || acked.removed || c.lastRemove[object] >= acked.begun { // it may not exist
 			continue
 		}
 		copies := 0

@@ -21,7 +21,7 @@ type talker struct {
 	sent     uint64
 	open     map[uint64]bool
 	outcomes map[string]int
-	seen     map[uint64]uint64 // by session: number of the newest note
+	seen     map[uint64]uint64 // by session: sequence number of the latest note
 	reset    map[uint64]bool
 }
 
@@ -150,7 +150,7 @@ func TestLinks(t *testing.T) {
 	}
 }
 
-// counter proposes numbers while it leads, and records which were committed.
+// counter proposes numbers while it is the leader and records which were committed.
 type counter struct {
 	next    uint64
 	leads   bool

@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// Each target has an action for exactly those kinds of random faults that pkg/scenario lists for it.
+// Each target has an action for exactly the random fault kinds that pkg/scenario lists for it.
 func TestKindsMatchCatalogue(t *testing.T) {
 	t.Parallel()
 	for name := range randomKinds {
@@ -27,7 +27,7 @@ func TestKindsMatchCatalogue(t *testing.T) {
 	}
 }
 
-// Each target has an action for exactly those verbs that pkg/scenario lists for it. Operators' commands need none.
+// Each target has an action for exactly the verbs that pkg/scenario lists for it. Operator commands need none.
 func TestVerbsMatchCatalogue(t *testing.T) {
 	t.Parallel()
 	for name := range stepFuncs {

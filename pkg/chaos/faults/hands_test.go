@@ -9,7 +9,7 @@ import (
 	"zeph/zephtest"
 )
 
-// A step is undone long after the request that took it has ended.
+// A step can be undone long after the request that triggered it has finished.
 func TestHandsUndoLater(t *testing.T) {
 	t.Parallel()
 	c := zephtest.Start(t, 1, 4)

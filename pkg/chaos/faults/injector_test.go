@@ -29,7 +29,7 @@ func (s slowToUndo) Undo(context.Context, targets.Fault) error {
 
 func (s slowToUndo) Mend(context.Context) error { return nil }
 
-// Random faults choose no daemon that has an active fault, from before its injection until its undo has finished.
+// Random faults skip a daemon with an active fault, from just before its injection until its undo has finished.
 func TestPickHealthy(t *testing.T) {
 	path := filepath.Join(t.TempDir(), record.FaultsFile)
 	file, err := record.CreateLines(path)
@@ -53,7 +53,7 @@ func TestPickHealthy(t *testing.T) {
 		t.Error("an error of Undo is lost")
 	}
 	well("osd.0", "osd.1")
-	in.inject(t.Context(), []targets.Fault{{Verb: "kill", Daemon: "osd.0"}}) // still active when the time for faults is over
+	in.inject(t.Context(), []targets.Fault{{Verb: "kill", Daemon: "osd.0"}}) // still active when the fault phase ends
 	if err := in.undoAll(t.Context()); err != nil {
 		t.Error(err)
 	}

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// Changes are restored in their order, also after an error. Only the first change with a key is restored.
+// Changes are restored in order, even after an error. Only the first change for each key is restored.
 func TestRestoreAll(t *testing.T) {
 	t.Parallel()
 	var o operator

@@ -33,7 +33,7 @@ func (s recordingTarget) Do(context.Context, targets.Fault) error {
 
 func (s recordingTarget) Undo(context.Context, targets.Fault) error { return nil }
 
-// flapping observes a cluster in which osd.0 goes down or comes up at an interval.
+// flapping observes a cluster in which osd.0 goes down or comes up periodically.
 type flapping struct {
 	Observer
 	now   func() time.Duration
@@ -44,7 +44,7 @@ func (f flapping) LastSample() record.Sample {
 	return record.Sample{Up: []int{1, 2, 0}[:3-f.now()/f.every%2]}
 }
 
-// inVirtualTime calls strike with a striker of three healthy OSDs. It returns the times of the faults, and the striker.
+// inVirtualTime calls strike with a striker for three healthy OSDs. It returns the fault times and the striker.
 func inVirtualTime(t *testing.T, strike func(context.Context, *striker)) (done []time.Duration, st *striker) {
 	t.Helper()
 	file, err := record.CreateLines(filepath.Join(t.TempDir(), record.FaultsFile))
@@ -76,7 +76,7 @@ func TestStrikeDouble(t *testing.T) {
 	}
 }
 
-// The changes of an OSD's state in the maps are counted while its link flaps. Too many of them fail the run.
+// An OSD's state changes in the osdmap are counted while its link flaps. Too many fail the run.
 func TestFlappingLink(t *testing.T) {
 	for every, wrong := range map[time.Duration]bool{time.Hour: false, 100 * time.Millisecond: true} {
 		cuts, st := inVirtualTime(t, func(ctx context.Context, st *striker) {

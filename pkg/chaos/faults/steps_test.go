@@ -14,7 +14,7 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// fakeDaemons is a target whose daemons all run, and that does nothing.
+// fakeDaemons is a no-op target whose daemons are all running.
 type fakeDaemons struct {
 	targets.Target
 	names []string
@@ -34,7 +34,7 @@ func layoutOf(leader string, names ...string) *scenario.Layout {
 	return newLayout(daemons, nil, nil, leader, nil)
 }
 
-// A cut, refusal or delay names the right daemons on each side.
+// A partition, refusal or delay names the right daemons on each side.
 func TestCutSides(t *testing.T) {
 	l := layoutOf("", "mon.a", "osd.0", "osd.1", "osd.2")
 	for step, want := range map[string]string{
@@ -86,7 +86,7 @@ func TestVictimsAreWaitedFor(t *testing.T) {
 	}
 }
 
-// A step waits while the target cannot list its daemons. Otherwise a cut would find no daemon on its other side.
+// A step waits while the target cannot list its daemons. Otherwise a partition would find no daemon on its other side.
 func TestListOfDaemonsIsWaitedFor(t *testing.T) {
 	t.Parallel()
 	for _, lasts := range []time.Duration{time.Second, time.Hour} {
@@ -105,7 +105,7 @@ func TestListOfDaemonsIsWaitedFor(t *testing.T) {
 	}
 }
 
-// A daemon that is on both sides of a cut stays connected.
+// A daemon that is on both sides of a partition stays connected.
 func TestDaemonOnBothSides(t *testing.T) {
 	one := scenario.Selectors{{Kind: scenario.OneOSD}}
 	if all, err := linkFaultsOf(&scenario.Step{Do: "cut", On: one, From: one}, layoutOf("", "mon.a", "osd.0"), []string{"osd.0"}); len(all) > 0 || err == nil {

@@ -10,8 +10,7 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// Real OSDs have no setting for the length of their logs. A scenario that sets it runs without the setting, and the
-// report says so.
+// Real OSDs have no setting for the PG log length. A scenario that sets it runs without it, and the report says so.
 func TestShortLogsAreLeftOut(t *testing.T) {
 	for text, want := range map[string]string{"settings: {osd_min_pg_log_entries: 2}": "[osd_min_pg_log_entries]", "settings: {}": "[]"} {
 		s, err := scenario.Parse("f", []byte(text))
@@ -24,7 +23,7 @@ func TestShortLogsAreLeftOut(t *testing.T) {
 	}
 }
 
-// A kill with `power: true` needs a packet filter. Without one, the system would refuse connections to the killed
+// A kill with `power: true` needs a packet filter. Without one, the kernel would refuse connections to the killed
 // process.
 func TestPowerNeedsCuts(t *testing.T) {
 	s, err := scenario.Parse("f", []byte("name: dark\nsteps: [{do: kill, osd: 1, power: true}]"))
@@ -39,7 +38,7 @@ func TestPowerNeedsCuts(t *testing.T) {
 	}
 }
 
-// A scenario whose random faults all are unsupported is refused, and the error says what is missing.
+// A scenario whose random faults are all unsupported is rejected with an error that says what is missing.
 func TestUnsupportedFaultsAreRefused(t *testing.T) {
 	disks := limitedTarget{lacks: map[string]error{"stick": errors.New("apt-get install strace")}}
 	for text, want := range map[string]string{
@@ -60,7 +59,7 @@ func TestUnsupportedFaultsAreRefused(t *testing.T) {
 	}
 }
 
-// limitedTarget is a target on a machine that cannot carry out some verbs.
+// limitedTarget is a target on a machine that does not support some verbs.
 type limitedTarget struct {
 	targets.Target
 	lacks map[string]error

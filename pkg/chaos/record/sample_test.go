@@ -6,7 +6,7 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// The health is ok only if a leader has the reports of all OSDs, and finds no fault in them.
+// Health is ok only if a leader has reports from all OSDs and finds no problem in them.
 func TestHealthIsOK(t *testing.T) {
 	ok := scenario.Condition{Of: "health", Is: "ok"}
 	for _, test := range []struct {

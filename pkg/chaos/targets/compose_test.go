@@ -68,7 +68,7 @@ func TestBuildComposeFile(t *testing.T) {
 	}
 }
 
-// Resizing the disk of one OSD does not change the others', and it can get their size again.
+// Resizing one OSD's disk does not affect the others, and the disk can be restored to the common size.
 func TestResize(t *testing.T) {
 	env := map[string]any{"ZEPH_CAPACITY": "${ZEPH_CAPACITY:-4G}", "ZEPH_ID": 1}
 	f := composeFile{Services: map[string]service{"osd-0": {"environment": env}, "osd-1": {"environment": env}, "osd-extra": {"environment": env}}}

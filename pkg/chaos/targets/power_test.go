@@ -17,8 +17,8 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// A machine without power refuses no connections, unlike the system of a killed process. When the power returns, the
-// daemon is connected again.
+// A powered-off machine drops connection attempts, whereas the host of a killed process refuses them. When power
+// returns, the daemon is reachable again.
 func TestPower(t *testing.T) {
 	testenv.Needs(t, lab.CanCut("127.0.0.1"))
 	dir := t.TempDir() // the lab finds the daemons in PATH
@@ -26,7 +26,7 @@ func TestPower(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Setenv("PATH", dir+string(filepath.ListSeparator)+os.Getenv("PATH"))
-	t.Setenv("XDG_RUNTIME_DIR", t.TempDir()) // the test gets registries of its own
+	t.Setenv("XDG_RUNTIME_DIR", t.TempDir()) // give the test its own registries
 	t.Setenv("XDG_STATE_HOME", t.TempDir())
 	s, err := scenario.Parse("f", []byte("cluster: {mons: 1, osds: 1, size: 1, min_size: 1, pg_num: 1}"))
 	if err != nil {

@@ -12,8 +12,8 @@ import (
 	"zeph/pkg/chaos/workload"
 )
 
-// TestNoEditPasses falsifies the history of an honest run, at random places. Each edit hides or shows damage, and the
-// judges must refuse it.
+// TestNoEditPasses tampers with the history of a correct run at random places. Each edit hides or fakes data loss, and
+// the checkers must reject it.
 func TestNoEditPasses(t *testing.T) {
 	t.Parallel()
 	honest, err := record.Read(recorded)
@@ -24,7 +24,7 @@ func TestNoEditPasses(t *testing.T) {
 	objects := workload.ObjectNames(honest.Scenario)
 	isRead := func(o *record.Op) bool { return o.Kind == "read" && o.Outcome == "done" }
 
-	// Each edit returns nil if it does not apply to the operation or object that was drawn.
+	// Each edit returns nil if it does not apply to the operation or object that was picked.
 	edits := map[string]func(ops []record.Op, at *record.Op, object string) []record.Op{
 		"reads after the healing dropped": func(ops []record.Op, _ *record.Op, object string) []record.Op {
 			return slices.DeleteFunc(ops, func(o record.Op) bool { return o.Object == object && o.Kind == "read" && o.Begin >= healed })
@@ -37,7 +37,7 @@ func TestNoEditPasses(t *testing.T) {
 				}
 			}
 			if !slices.ContainsFunc(ops, func(o record.Op) bool { return o.Object == object && o.Kind != "read" && o.Begin > healed }) {
-				return nil // two clients read the object after its last change, so that one read less hides nothing
+				return nil // two clients read the object after its last change, so dropping one read hides nothing
 			}
 			return slices.Delete(ops, last, last+1)
 		},
@@ -49,7 +49,7 @@ func TestNoEditPasses(t *testing.T) {
 				return nil
 			}
 			var old, newer *record.Op
-			for i := range ops { // sorted by their begin
+			for i := range ops { // sorted by start time
 				switch o := &ops[i]; {
 				case o.Object != at.Object || o.Kind == "read" || o.Outcome != "done" || o.End >= at.Begin:
 				case old == nil && o.Kind == "write":

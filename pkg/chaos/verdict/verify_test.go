@@ -16,10 +16,10 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// recorded is the folder of a run on a lab in which an OSD was killed.
+// recorded is the directory of a run on a lab in which an OSD was killed.
 const recorded = "../testdata/kill-one"
 
-// judgeEdited judges a copy of the recorded run whose history was changed by edit.
+// judgeEdited checks a copy of the recorded run whose history was changed by edit.
 func judgeEdited(t *testing.T, edit func([]record.Op) []record.Op) *Verdict {
 	t.Helper()
 	folder := t.TempDir()
@@ -48,7 +48,7 @@ func judgeEdited(t *testing.T, edit func([]record.Op) []record.Op) *Verdict {
 	return report.Verdict
 }
 
-// expectProblem fails the test unless a judge reports a problem that contains text.
+// expectProblem fails the test unless a checker reports a problem that contains text.
 func expectProblem(t *testing.T, v *Verdict, judge, text string) {
 	t.Helper()
 	if v.Result != Fail || !slices.ContainsFunc(v.Problems, func(p Problem) bool { return p.Judge == judge && strings.Contains(p.Text, text) }) {
@@ -107,7 +107,7 @@ func TestEditedHistoriesFail(t *testing.T) {
 		t.Parallel()
 		expectProblem(t, judgeEdited(t, func(ops []record.Op) []record.Op {
 			last := lastRead(t, ops)
-			// An earlier read, of a value from before the write of the last value began.
+			// An earlier read, of a value from before the write of the last value started.
 			write := findOp(t, ops, func(o *record.Op) bool { return o.Object == last.Object && o.Kind != "read" && o.Value == last.Value })
 			first := findOp(t, ops, func(o *record.Op) bool {
 				return o.Object == last.Object && o.Kind == "read" && o.Outcome == "done" && o.End < write.Begin && o.Value != last.Value
@@ -179,7 +179,7 @@ func TestEditedHistoriesFail(t *testing.T) {
 	})
 }
 
-// A run with too few operations does not count, whatever else it shows.
+// A run with too few operations is inconclusive, whatever else it shows.
 func TestTooFewOperationsDoNotCount(t *testing.T) {
 	t.Parallel()
 	rec, err := record.Read(recorded)
@@ -192,7 +192,7 @@ func TestTooFewOperationsDoNotCount(t *testing.T) {
 	}
 }
 
-// Operations that are refused do not count as answered, however fast they are.
+// Rejected operations do not count as served, however fast they are.
 func TestRefusalsDoNotCount(t *testing.T) {
 	t.Parallel()
 	r := &run{Scenario: &scenario.Scenario{}, Facts: record.Facts{FaultsEnd: time.Second}}
@@ -212,7 +212,7 @@ func TestRefusalsDoNotCount(t *testing.T) {
 	}
 }
 
-// A run does not count if its scenario has random faults and none was injected.
+// A run is inconclusive if its scenario has random faults and none was injected.
 func TestNoFaultsDoNotCount(t *testing.T) {
 	t.Parallel()
 	end := record.Mark{What: "say", Ended: true}
@@ -234,7 +234,7 @@ func TestNoFaultsDoNotCount(t *testing.T) {
 	}
 }
 
-// Problems that only the facts or samples show fail the run, too.
+// Problems that show only in the facts or samples also fail the run.
 func TestFactsFailRun(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
@@ -301,7 +301,7 @@ func TestTable(t *testing.T) {
 	}
 }
 
-// A change in the map counts for the last fault of the victim before it, not for an earlier one.
+// A map change is attributed to the victim's most recent fault, not to an earlier one.
 func TestDetectionCountsForLastFault(t *testing.T) {
 	t.Parallel()
 	s := time.Second
@@ -319,7 +319,7 @@ func TestDetectionCountsForLastFault(t *testing.T) {
 	}
 }
 
-// Waits of clients that are cut off together with a daemon do not count as waits for the cluster.
+// Clients that are partitioned together with a daemon do not count as waiting for the cluster.
 func TestCutOffClientsDoNotCount(t *testing.T) {
 	t.Parallel()
 	s := time.Second
@@ -327,7 +327,8 @@ func TestCutOffClientsDoNotCount(t *testing.T) {
 		Facts: record.Facts{FaultsEnd: 20 * s, Beside: map[string]string{"r0": "osd.1"}},
 		Marks: []record.Mark{{What: "do", N: 1, At: 4 * s, Fault: &targets.Fault{Verb: "cut", Daemon: "osd.1"}}, {What: "undo", N: 1, At: 12 * s}},
 		Ops: []record.Op{
-			{Client: "r0.1.0", Begin: 5 * s, End: 13 * s}, {Client: "r0.1.1", Begin: 14 * s, End: 16 * s}, // after the cut
+			// After the partition.
+			{Client: "r0.1.0", Begin: 5 * s, End: 13 * s}, {Client: "r0.1.1", Begin: 14 * s, End: 16 * s},
 			{Client: "w0.1.0", Begin: 4*s + s/2, End: 7*s + s/2}, {Client: "w0.1.0", Begin: 10 * s, End: 10*s + delayThreshold}, // slow without a fault
 		},
 	}
@@ -338,7 +339,7 @@ func TestCutOffClientsDoNotCount(t *testing.T) {
 	}
 }
 
-// An operation that times out was not served. When that happened depends only on the client.
+// An operation that times out was not served. The time of the timeout depends only on the client.
 func TestTimeoutIsNoAnswer(t *testing.T) {
 	t.Parallel()
 	s := time.Second
@@ -368,8 +369,8 @@ func TestTimeoutIsNoAnswer(t *testing.T) {
 	}
 }
 
-// Claims about availability use the states of PGs, not the waits of clients. If the states were polled too long to check this, the
-// run does not count.
+// Availability claims use PG states, not client waits. If the states were polled too rarely to check a claim, the run
+// is inconclusive.
 func TestClaimsUsePGStates(t *testing.T) {
 	t.Parallel()
 	s := time.Second
@@ -407,7 +408,7 @@ func TestClaimsUsePGStates(t *testing.T) {
 	}
 }
 
-// The report names the containers' image, and warns if it was built from other sources than this program.
+// The report names the containers' image, and warns if it was built from different sources than this binary.
 func TestReportNamesImage(t *testing.T) {
 	for _, c := range []struct{ revision, source, doubt string }{
 		{"abc", "abc, modified", ""},

@@ -12,7 +12,7 @@ import (
 	"zeph/pkg/status"
 )
 
-// The test follows one PG: osd.2 is away while an object is written, then osd.3 replaces osd.1 for good.
+// The test follows one PG: osd.2 is away while an object is written, then osd.3 permanently replaces osd.1.
 func TestMovedBytes(t *testing.T) {
 	var m movedBytes
 	second := 0
@@ -31,7 +31,7 @@ func TestMovedBytes(t *testing.T) {
 	next := []osdmap.OSDID{0, 2, 3}
 	look("active+remapped+backfilling", 300, 1, next, all) // the primary is osd.1 now
 	look("active+remapped+backfilling", 900, 1, next, all)
-	look("active+clean", 10, 0, next, next) // the primary is osd.0 again, in a new process
+	look("active+clean", 10, 0, next, next) // the primary is osd.0 again, as a new incarnation
 	if m.copied != 30+900+10 || !slices.Equal(m.absences, []absence{{"1.0", 2 * time.Second, 4 * time.Second}, {"1.0", -1, 7 * time.Second}}) {
 		t.Errorf("%+v", m)
 	}

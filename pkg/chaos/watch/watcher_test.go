@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// A condition ignores samples from before it was asked for. Right after a kill, the last sample still has all PGs
+// A condition ignores samples taken before it was evaluated. Right after a kill, the last sample still shows all PGs
 // clean.
 func TestOldSamplesDoNotCount(t *testing.T) {
 	t.Parallel()

@@ -10,7 +10,7 @@ func TestBodySize(t *testing.T) {
 	}
 }
 
-// A large value has a MiB, and a reader checks it up to its last byte.
+// A large value is 1 MiB long, and a reader verifies every byte.
 func TestLargeValue(t *testing.T) {
 	const value = largePrefix + "w0.1.0.1;"
 	data := ValueBody(value)

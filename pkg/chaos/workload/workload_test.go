@@ -36,7 +36,7 @@ func exampleMap(t *testing.T) *osdmap.Map {
 }
 
 // A reader in an OSD's network must not start an operation that needs another OSD. The operation would block until the
-// cut is over, and the reader could not notice that the OSD still serves old values.
+// partition heals, and the reader could not notice that the OSD still serves stale values.
 func TestReadersBesideAnOSDReadOnlyFromIt(t *testing.T) {
 	t.Parallel()
 	m := exampleMap(t)

@@ -7,7 +7,8 @@ import (
 	"zeph/pkg/cli/cephcmd"
 )
 
-// TestCephCommandsAreFound needs all commands of Zeph. It is outside of package cephcmd, because package cli imports that.
+// TestCephCommandsAreFound needs the whole command tree. It is outside package cephcmd because package cli imports
+// cephcmd.
 func TestCephCommandsAreFound(t *testing.T) {
 	t.Parallel()
 	cephcmd.CheckTables(t, cli.Command)

@@ -11,7 +11,7 @@ import (
 	"zeph/internal/script"
 )
 
-// sample returns words that fit a pattern of cephCommand, with one word for each argument. Parts that may be missing are there only
+// sample returns words that match a cephCommand pattern, with one word per argument. Optional parts are included only
 // if full is set.
 func sample(pattern string, full bool) []string {
 	values := map[string]string{
@@ -36,8 +36,8 @@ func sample(pattern string, full bool) []string {
 	return words
 }
 
-// CheckTables checks that each row of the tables is used for the lines that it describes, and that the command of Zeph in it exists
-// and accepts the arguments. The function root returns the commands of Zeph.
+// CheckTables checks that each table entry matches the command lines it describes, and that its zeph command exists and
+// accepts the arguments. root returns zeph's command tree.
 func CheckTables(t *testing.T, root func() *cobra.Command) {
 	for name, table := range map[string][]cephCommand{"ceph": cephCommands, "rados": radosCommands} {
 		for i := range table {
@@ -61,7 +61,7 @@ func CheckTables(t *testing.T, root func() *cobra.Command) {
 	}
 }
 
-// TestCephPage checks that docs/use/coming-from-ceph.md has the tables of commands.
+// TestCephPage checks that docs/use/coming-from-ceph.md contains the command tables.
 func TestCephPage(t *testing.T) {
 	t.Parallel()
 	const path, mark = "../../../docs/use/coming-from-ceph.md", "-update -->\n"

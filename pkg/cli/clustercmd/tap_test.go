@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/messenger"
 )
 
-// TestTapText checks the form for people. Names from the network must not control the terminal.
+// TestTapText checks the human-readable output. Names from the network must not be able to control the terminal.
 func TestTapText(t *testing.T) {
 	line := tappedLine{WireLine: messenger.WireLine{
 		Dir: "sent", Peer: "client.admin/12ab", Type: "write", PG: "1.3", Namespace: "prod", Object: "cat\x1b[2J", Body: 40, Bulk: 0, Result: "ok", Took: 7449,

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestErrors checks that the kind and the advice of an error survive wrapping, and that the newest advice counts.
+// TestErrors checks that the kind and the advice of an error survive wrapping, and that the latest advice wins.
 func TestErrors(t *testing.T) {
 	t.Parallel()
 	tree := Verb("tree", "", nil, nil)

@@ -13,7 +13,7 @@ import (
 
 // TestLabOfTheClusterFile checks that lab commands use the lab of the cluster file that other commands would use.
 func TestLabOfTheClusterFile(t *testing.T) {
-	t.Setenv("XDG_RUNTIME_DIR", t.TempDir()) // no lab runs
+	t.Setenv("XDG_RUNTIME_DIR", t.TempDir()) // no lab is running
 	t.Setenv("XDG_STATE_HOME", t.TempDir())
 	t.Setenv("ZEPH_CLUSTER", "")
 	folder := func(files ...string) string {

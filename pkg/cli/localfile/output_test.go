@@ -12,7 +12,7 @@ import (
 	_ "zeph/internal/testenv"
 )
 
-// save writes a file in the same way as commands do.
+// save writes a file the way commands do.
 func save(t *testing.T, path, text string) {
 	t.Helper()
 	if err := Write(path, []byte(text)); err != nil {
@@ -31,8 +31,8 @@ func wantFile(t *testing.T, path, text string, mode os.FileMode) {
 	}
 }
 
-// TestFileModes checks that a new file gets its mode from the umask, and that a replaced one keeps its mode. The umask belongs
-// to the process, so this test is not parallel.
+// TestFileModes checks that a new file gets its mode from the umask, and that a replaced one keeps its mode. The umask
+// belongs to the process, so this test is not parallel.
 func TestFileModes(t *testing.T) {
 	defer syscall.Umask(syscall.Umask(0o077))
 	path := filepath.Join(t.TempDir(), "f")
@@ -47,7 +47,7 @@ func TestFileModes(t *testing.T) {
 	}
 }
 
-// TestWriteThroughLinks checks that symbolic links stay, and that their targets are written, even if they do not exist yet.
+// TestWriteThroughLinks checks that symlinks are preserved and their targets written, even if these do not exist yet.
 func TestWriteThroughLinks(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -61,7 +61,7 @@ func TestWriteThroughLinks(t *testing.T) {
 		{"dangling", "a/new", "a/new"},
 		{"b/absolute", filepath.Join(dir, "a/abs"), "a/abs"},
 		{"short", "a/deep", ""},
-		{"b/long", "../short/../up", "a/up"}, // the folder above a/deep, not the one above the link
+		{"b/long", "../short/../up", "a/up"}, // the parent of a/deep, not of the link
 		{"chain", "dangling", "a/new"},
 	} {
 		link := filepath.Join(dir, c.link)
@@ -93,11 +93,11 @@ func TestWriteThroughLinks(t *testing.T) {
 	}
 }
 
-// TestDiscard checks that discard keeps the old file, and leaves no other file.
+// TestDiscard checks that discard keeps the old file and leaves no other file.
 func TestDiscard(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	path := filepath.Join(dir, strings.Repeat("n", 255)) // as long as a name can be
+	path := filepath.Join(dir, strings.Repeat("n", 255)) // the maximum name length
 	save(t, path, "old")
 	f, err := Create(path)
 	if err != nil {

@@ -7,7 +7,7 @@ import (
 	_ "zeph/internal/testenv"
 )
 
-// TestManyFolders checks that du needs little memory, however many folders there are.
+// TestManyFolders checks that du needs little memory, however many directories there are.
 func TestManyFolders(t *testing.T) {
 	t.Parallel()
 	f := folders{base: 2, depth: 3, most: 10, used: map[string]*folderUse{}}

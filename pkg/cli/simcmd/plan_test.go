@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/sim"
 )
 
-// TestReplay checks that the command to repeat a run contains all of its steps, faults and operations.
+// TestReplay checks that the command to reproduce a run contains all of its steps, faults and operations.
 func TestReplay(t *testing.T) {
 	t.Parallel()
 	const want = "zeph sim run --seed 7 --mons 1 --osds 3 --pgs 1 --seconds 1 --end healed --objects 2 --steps 1,3 --strikes reset/1@500ms --ops w0/1@100ms,w0/2@600ms"

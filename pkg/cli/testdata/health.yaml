@@ -1,37 +1,37 @@
-# How each health check comes about. TestHealthCodes plays these scripts on simulated clusters, and runs the first advice of the
-# check that is raised. docs/operate/troubleshoot.md says what the checks mean.
+# Scripts that trigger each health check. TestHealthCodes runs them on simulated clusters and then runs the first advice
+# of the raised check. docs/operate/troubleshoot.md says what the checks mean.
 #
 #   about     what has happened
-#   cluster   the cluster, as in a scenario; default: three OSDs, which all have copies of all PGs
+#   cluster   the cluster, as in a scenario; default: three OSDs, each with a replica of every PG
 #   run       commands, before the steps
-#   restore   the monitors' folders are replaced by a backup
-#   steps     faults and work of operators, as in a scenario: docs/reference/scenario-keys.md
+#   restore   the monitors' directories are replaced by a backup
+#   steps     faults and operator actions, as in a scenario: docs/reference/scenario-keys.md
 #   faults    random faults, as in a scenario
 #   says      the summary of the check; … stands for what differs from run to run
 
 MON_CLOCK_SKEW:
-  about: The clock of a machine is wrong.
+  about: A machine's clock is wrong.
   faults: [{kind: clock-jump, every: 500ms}]
   says: the clock…differ…from the leader's…
 
 MON_DOWN:
-  about: The process of a monitor ends.
+  about: A monitor process dies.
   steps: [{at: 1s, do: kill, mon: b}]
   says: mon.b does not respond
 
 MON_NETSPLIT:
-  about: Two monitors cannot reach each other, but the third reaches both, and leads.
+  about: Two monitors cannot reach each other, but the third reaches both and is the leader.
   run: [zeph mon transfer a]
   steps: [{at: 5s, do: cut, mon: b, from: mon.c}]
   says: mon.b and mon.c do not reach each other
 
 MON_OLD_STATE:
-  about: Somebody has copied an old backup into the folders of all monitors.
+  about: Someone has copied an old backup into the directories of all monitors.
   restore: true
   says: "the monitors have an old state: their newest map has epoch …, but osd.… has a map of epoch …"
 
 OBJECT_UNFOUND:
-  about: An OSD returns, and has not received what it missed when the only OSD with these objects ends.
+  about: An OSD returns, but before it recovers what it missed, the only OSD with those objects dies.
   cluster: {osds: 2, size: 2, min_size: 1, pg_num: 1}
   steps:
     - {at: 1s, do: flag, flag: norecover, until: osd.0 not up}
@@ -43,27 +43,27 @@ OBJECT_UNFOUND:
   says: … unfound, in 1 PG
 
 OSDMAP_FLAGS:
-  about: An operator sets a flag for maintenance, and forgets it.
+  about: An operator sets a flag for maintenance and forgets it.
   steps: [{at: 1s, do: flag, flag: noout}]
   says: flag noout is set
 
 OSD_BACKFILLFULL:
-  about: A disk is filled to more than the backfillfull ratio, 90 %.
+  about: A disk is filled beyond the backfillfull ratio, 90 %.
   steps: [{at: 8s, do: kill, on: clients}, {at: 9s, do: fill, osd: 1, to: 92 %}]
   says: osd.1 is too full for backfill
 
 OSD_CLOCK_DRIFT:
-  about: A clock runs some percent faster or slower than the others.
+  about: A clock runs a few percent faster or slower than the others.
   faults: [{kind: clock-drift, every: 2s}]
   says: …clock…rate…
 
 OSD_DOWN:
-  about: The process of an OSD ends.
+  about: An OSD process dies.
   steps: [{at: 1s, do: kill, osd: 1}]
   says: osd.1 (host h1) is down
 
 OSD_FULL:
-  about: A disk is filled to more than the full ratio, 95 %.
+  about: A disk is filled beyond the full ratio, 95 %.
   steps: [{at: 1s, do: fill, osd: 1, to: 97 %}]
   says: osd.1 is full
 
@@ -74,17 +74,17 @@ OSD_HEARTBEAT:
   says: …cannot reach…
 
 OSD_NEARFULL:
-  about: A disk is filled to more than the nearfull ratio, 85 %.
+  about: A disk is filled beyond the nearfull ratio, 85 %.
   steps: [{at: 8s, do: kill, on: clients}, {at: 9s, do: fill, osd: 1, to: 87 %}]
   says: osd.1 is nearly full
 
 OSD_SILENT:
-  about: The monitors lose contact to nearly all OSDs at once. That is more likely a broken network than broken OSDs.
+  about: The monitors lose contact with nearly all OSDs at once. That is more likely a broken network than broken OSDs.
   steps: [{at: 1s, do: cut, on: all osds, from: all mons}]
   says: …no beacons, but stay… up…
 
 OSD_SLOW_COMMIT:
-  about: A disk needs 300 ms more for each commit.
+  about: A disk takes 300 ms longer for each commit.
   steps: [{at: 1s, do: slow, osd: 1, by: 300ms}]
   says: osd.1 has a slow disk
 
@@ -94,11 +94,11 @@ OSD_SLOW_PING_TIME_BACK:
   says: pings between OSDs take up to … ms
 
 OSD_TOO_MANY_REPAIRS:
-  about: A block on a disk has rotted, and a deep scrub reads it.
+  about: A block on a disk is corrupt, and a deep scrub reads it.
   steps:
     - {at: 3s, do: rot, osd: 1}
     - {after: 50ms, do: scrub, deep: true, on: all pgs}
-    - {after: 5s, do: rot, osd: 1} # in case that a write has replaced the first one
+    - {after: 5s, do: rot, osd: 1} # in case a write has replaced the first one
     - {after: 50ms, do: scrub, deep: true, on: all pgs}
     - {after: 5s, do: rot, osd: 1}
     - {after: 50ms, do: scrub, deep: true, on: all pgs}
@@ -110,34 +110,34 @@ OSD_UNREACHABLE:
   says: clients cannot reach osd.…
 
 PG_AVAILABILITY:
-  about: Two of three OSDs end. One copy is left, and min_size is 2.
+  about: Two of three OSDs die. One replica is left, and min_size is 2.
   steps: [{at: 1s, do: kill, osd: [1, 2]}]
   says: 4 PGs do not serve clients
 
 PG_COPY_DAMAGED:
-  about: A record of a PG has rotted, and its OSD notices that when it starts.
+  about: A record of a PG is corrupt, and its OSD detects that at startup.
   steps: [{at: 1s, do: flag, flag: nobackfill}]
   faults: [{kind: corrupt-pg-metadata, every: 2s}]
   says: 1 PG has a damaged copy
 
 PG_DAMAGED:
-  about: A block on a disk has rotted, and a deep scrub compares the copies.
+  about: A block on a disk is corrupt, and a deep scrub compares the replicas.
   steps:
     - {at: 3s, do: rot, osd: 1}
     - {after: 50ms, do: scrub, deep: true, on: all pgs}
-    - {after: 5s, do: rot, osd: 1} # in case that a write has replaced the first one
+    - {after: 5s, do: rot, osd: 1} # in case a write has replaced the first one
     - {after: 50ms, do: scrub, deep: true, on: all pgs}
     - {after: 5s, do: rot, osd: 1}
     - {after: 50ms, do: scrub, deep: true, on: all pgs}
   says: 1 object inconsistent, in 1 PG
 
 PG_DEGRADED:
-  about: One of three OSDs ends, so each PG lacks a copy.
+  about: One of three OSDs dies, so each PG lacks a replica.
   steps: [{at: 1s, do: kill, osd: 1}]
   says: …4 PGs…
 
 PG_NO_PLACE:
-  about: An operator marks an OSD out, and no other host is left for its copies.
+  about: An operator marks an OSD out, and no other host is left for its replicas.
   steps: [{at: 1s, do: out, osd: 2}]
   says: CRUSH finds too few OSDs for the copies of 4 PGs
 
@@ -147,7 +147,7 @@ POOL_FULL:
   says: pool sim has reached its quota
 
 POOL_NO_REDUNDANCY:
-  about: Somebody creates a pool with a single copy.
+  about: Someone creates a pool of size 1.
   run: [zeph pool create scratch --size 1 --pg-num 1]
   says: pool scratch has only one copy of each object
 
@@ -157,12 +157,12 @@ POOL_RESIZE_WAITS:
   says: the resize of pool sim waits while the flag norebalance is set
 
 POOL_TOO_FEW_PLACES:
-  about: Somebody creates a pool with four copies in a cluster with three hosts.
+  about: Someone creates a pool of size 4 in a cluster with three hosts.
   run: [zeph pool create wide --size 4 --pg-num 4]
   says: pool wide wants 4 copies, and its rule finds OSDs for 3
 
 SLOW_OPS:
-  about: A disk hangs, but not for long enough that its OSD is marked down.
+  about: A disk hangs, but not long enough for its OSD to be marked down.
   run: [zeph config set osd osd_op_complaint_time 1s]
   steps: [{at: 5s, do: stick, osd: 1}]
   says: …osd.…waits … s for …

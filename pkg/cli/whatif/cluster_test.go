@@ -12,7 +12,7 @@ import (
 	"zeph/pkg/placement"
 )
 
-// oneAnswer is a cluster that knows one command.
+// oneAnswer is a cluster that supports one command.
 type oneAnswer struct {
 	app.Commander
 	command, answer string
@@ -25,7 +25,7 @@ func (c oneAnswer) MonCommand(_ context.Context, name string, _ map[string]strin
 	return []byte(c.answer), "", nil
 }
 
-// TestRecoveryEstimate checks what the time is computed from, and which OSDs would be too full.
+// TestRecoveryEstimate checks the inputs of the time estimate, and which OSDs would become too full.
 func TestRecoveryEstimate(t *testing.T) {
 	t.Parallel()
 	m := osdmap.New(osdmap.UUID{1}, 0)

@@ -1,5 +1,5 @@
 name: alone
-about: one copy is enough to serve, and an OSD that has just led alone is lost for good
+about: one replica is enough to serve, and an OSD that has just served alone is permanently lost
 swarm: true
 cluster: {mons: 1, osds: 4, hosts: 4, pg_num: 1, size: 2, min_size: 1, read_lease_interval: 300ms}
 workload: {writers: 1, readers: 1, objects: 4, think: 1s}

@@ -1,5 +1,5 @@
 name: backfills
-about: members that are being filled join, leave and crash, and so do the primaries that fill them
+about: backfill targets join, leave and crash, and so do the primaries that backfill them
 swarm: true
 cluster: {mons: 1, osds: 5, hosts: 5, pg_num: 1, size: 3, min_size: 2, read_lease_interval: 200ms}
 workload: {writers: 2, readers: 1, objects: 16, think: 80ms, remove: 30 %, cas: 10 %}

@@ -1,5 +1,5 @@
 name: bereaved
-about: disks are emptied while the other OSDs with copies are down
+about: disks are wiped while the other OSDs with replicas are down
 swarm: true
 cluster: {mons: 1, osds: 5, hosts: 5, pg_num: 1, size: 3, min_size: 2, read_lease_interval: 300ms}
 workload: {writers: 2, readers: 1, objects: 8, think: 100ms}

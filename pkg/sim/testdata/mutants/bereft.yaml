@@ -1,6 +1,6 @@
 name: bereft
-about: intervals with few members follow each other, and then an OSD is lost for good
-# Runs are short, since only the moment matters at which the OSD is lost.
+about: intervals with few members follow each other, and then an OSD is permanently lost
+# Runs are short, since only the moment when the OSD is lost matters.
 swarm: true
 cluster: {mons: 1, osds: 5, hosts: 5, pg_num: 1, size: 3, min_size: 2, read_lease_interval: 300ms}
 workload: {writers: 2, readers: 1, objects: 6, think: 100ms}

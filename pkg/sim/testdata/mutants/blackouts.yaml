@@ -1,5 +1,5 @@
 name: blackouts
-about: all OSDs crash again and again, one disk loses its newest transactions, and they restart one by one
+about: all OSDs crash repeatedly, one disk loses its newest transactions, and they restart one by one
 swarm: true
 cluster: {mons: 1, osds: 4, hosts: 4, pg_num: 2, size: 3, min_size: 2, read_lease_interval: 200ms}
 workload: {writers: 2, readers: 1, objects: 8, think: 80ms}

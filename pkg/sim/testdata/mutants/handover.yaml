@@ -1,5 +1,5 @@
 name: handover
-about: the primary changes twice while the lease of the first one runs
+about: the primary changes twice while the first one's lease is still valid
 swarm: true
 cluster: {mons: 1, osds: 5, hosts: 5, pg_num: 1, size: 3, min_size: 2, read_lease_interval: 4s}
 workload: {writers: 2, readers: 3, lanes: 2, objects: 48, think: 100ms}

@@ -1,5 +1,5 @@
 name: peered
-about: with min_size equal to size, PGs are often peered while members are being filled; then an OSD is lost for good
+about: with min_size equal to size, PGs are often peered while members are being backfilled; then an OSD is permanently lost
 swarm: true
 cluster: {mons: 1, osds: 5, hosts: 5, pg_num: 4, size: 2, min_size: 2, read_lease_interval: 200ms}
 workload: {writers: 1, readers: 1, objects: 16, think: 80ms}

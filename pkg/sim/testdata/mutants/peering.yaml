@@ -1,5 +1,5 @@
 name: peering
-about: primaries change quickly, and members crash and come back within a moment
+about: primaries change quickly, and members crash and come right back
 swarm: true
 cluster: {mons: 1, osds: 5, hosts: 5, pg_num: 1, size: 3, min_size: 2}
 workload: {writers: 3, readers: 2, objects: 8, think: 50ms}

@@ -1,5 +1,5 @@
 name: replays
-about: requests that were carried out arrive again, when their results may be forgotten
+about: executed requests arrive again, when their results may be forgotten
 swarm: true
 cluster: {mons: 1, osds: 4, hosts: 4, pg_num: 1, size: 3, min_size: 2}
 workload: {writers: 4, readers: 1, objects: 6, think: 30ms, append: 50 %}

@@ -1,5 +1,5 @@
 name: resends
-about: connections end, primaries crash, and logs are short, while clients repeat their requests
+about: connections drop, primaries crash, and logs are short, while clients resend their requests
 swarm: true
 cluster: {mons: 1, osds: 4, hosts: 4, pg_num: 1, size: 3, min_size: 2}
 workload: {writers: 4, readers: 1, objects: 4, think: 20ms, append: 60 %}

@@ -1,5 +1,5 @@
 name: resize
-about: min_size changes between the intervals that wrote and the peering that asks which ones did
+about: min_size changes between the intervals that accepted writes and the peering that must identify them
 swarm: true
 cluster: {mons: 1, osds: 5, hosts: 5, pg_num: 1, size: 3, min_size: 1, read_lease_interval: 200ms}
 workload: {writers: 2, readers: 1, objects: 6, think: 60ms}

@@ -1,5 +1,5 @@
 name: tenants
-about: clients with few permissions try everything, while their permissions change and OSDs restart
+about: clients with limited caps try everything while their caps change and OSDs restart
 swarm: true
 cluster:
   mons: 3

@@ -1,5 +1,5 @@
 name: twins
-about: second daemons run from copies of folders, while OSDs are cut off
+about: duplicate daemons run from copied data directories while OSDs are partitioned
 swarm: false
 cluster: {osds: 5, hosts: 5, pg_num: 4, size: 3, min_size: 2}
 workload: {writers: 2, readers: 2, objects: 8}
