@@ -383,11 +383,11 @@ func TestClaimsUsePGStates(t *testing.T) {
 		{"no gap over 3s", 2 * s, s, ""},
 		{"no gap over 3s", 5 * s, s, "5.00 s according to PG states; 4.00 s according to client waits"},
 		{"no gap over 3s", 0, 4 * s, "too long to check this"},
-		{"a gap over 3s", 2 * s, s, "2.00 s by"},
+		{"a gap over 3s", 2 * s, s, "2.00 s according to"},
 		{"a gap over 3s", 5 * s, s, ""},
 		{"available at least 70 %", 5 * s, s, "50 % according to PG states; 60 % according to client waits"},
 		{"available at least 70 %", 2 * s, s, ""},
-		{"available at most 70 %", 2 * s, s, "80 % by"},
+		{"available at most 70 %", 2 * s, s, "80 % according to"},
 	} {
 		r := &run{Scenario: &scenario.Scenario{Expect: make([]scenario.Claim, 1)}, Facts: record.Facts{FaultsEnd: 10 * s, WorkloadEnd: 10 * s, SampleGap: c.apart}}
 		if err := r.Scenario.Expect[0].UnmarshalText([]byte(c.claim)); err != nil {
