@@ -7,7 +7,7 @@ groups:
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: No monitor answers {{ $labels.instance }}
+          summary: No monitor is responding to {{ $labels.instance }}
           run: zeph status
 
       - alert: ZephPGsNotActive
@@ -15,7 +15,7 @@ groups:
         for: 15s
         labels: {severity: critical}
         annotations:
-          summary: "{{ $value }} PGs of pool {{ $labels.pool }} do not serve clients"
+          summary: "Pool {{ $labels.pool }} has PGs that are not serving clients ({{ $value }})"
           run: zeph health detail
 
       - alert: ZephObjectsUnfound
@@ -23,7 +23,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $value }} objects cannot be found"
+          summary: "There are unfound objects ({{ $value }})"
           run: zeph health detail
 
       - alert: ZephOSDDown
@@ -41,7 +41,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.zeph_daemon }} does not answer the leader"
+          summary: "{{ $labels.zeph_daemon }} is not responding to the leader"
           run: zeph mon ls
 
       - alert: ZephOSDNearFull
@@ -57,7 +57,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: Recovery makes no progress, {{ $value | humanize1024 }}B are left
+          summary: Recovery has stalled with {{ $value | humanize1024 }}B left
           run: zeph status
 
       - alert: ZephSlowOps
@@ -65,7 +65,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.zeph_daemon }} has {{ $value }} slow operations"
+          summary: "{{ $labels.zeph_daemon }} has slow operations ({{ $value }})"
           run: zeph health detail
 
       - alert: ZephServeDown
@@ -73,5 +73,5 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "zeph serve does not answer at {{ $labels.instance }}: no other alert would be raised"
+          summary: "zeph serve is not responding at {{ $labels.instance }}, so no other alert can fire"
           run: zeph serve --help

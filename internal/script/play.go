@@ -12,7 +12,7 @@ import (
 )
 
 // Update is the -update flag. Tests that use other golden files share it.
-var Update = flag.Bool("update", false, "write the present results into the files that tests compare them with")
+var Update = flag.Bool("update", false, "update golden files with the current results")
 
 // Machine executes the commands of one script, in order.
 type Machine func(command string) Result

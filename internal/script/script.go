@@ -55,14 +55,14 @@ func Parse(name, text string) (*Script, error) {
 			steps = append(steps, Step{Line: number, Command: rest[1:], prose: prose})
 			prose = nil
 		case len(steps) == 0 || len(prose) > 0:
-			return nil, fmt.Errorf("%s:%d: a line that begins with %q must follow a command or its results", name, number, mark)
+			return nil, fmt.Errorf("%s:%d: a line that starts with %q must follow a command or its results", name, number, mark)
 		default:
 			last := &steps[len(steps)-1]
 			last.Results = append(last.Results, line)
 		}
 	}
 	if len(steps) == 0 {
-		return nil, fmt.Errorf("%s:1: no commands: a command begins with %q", name, commandMark+" ")
+		return nil, fmt.Errorf("%s:1: no commands: a command starts with %q", name, commandMark+" ")
 	}
 	return &Script{Steps: steps, end: prose}, nil
 }

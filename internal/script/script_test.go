@@ -43,15 +43,15 @@ func TestParse(t *testing.T) {
 }
 
 var invalid = map[string]string{
-	"":                      `a.txt:1: no commands: a command begins with "> "`,
-	"write a\n\tdone\n":     `a.txt:1: no commands: a command begins with "> "`,
+	"":                      `a.txt:1: no commands: a command starts with "> "`,
+	"write a\n\tdone\n":     `a.txt:1: no commands: a command starts with "> "`,
 	"> one\n>two\n":         `a.txt:2: expected a space after ">"`,
 	"> one\n|out\n":         `a.txt:2: expected a space after "|"`,
 	"> one\n>\n":            `a.txt:2: expected a command after ">"`,
 	">  \t\n":               `a.txt:1: expected a command after ">"`,
-	"| out\n> one\n":        `a.txt:1: a line that begins with "|" must follow a command or its results`,
-	"> one\n\n! err\n":      `a.txt:3: a line that begins with "!" must follow a command or its results`,
-	"> one\nProse.\n= 1\n ": `a.txt:3: a line that begins with "=" must follow a command or its results`,
+	"| out\n> one\n":        `a.txt:1: a line that starts with "|" must follow a command or its results`,
+	"> one\n\n! err\n":      `a.txt:3: a line that starts with "!" must follow a command or its results`,
+	"> one\nProse.\n= 1\n ": `a.txt:3: a line that starts with "=" must follow a command or its results`,
 }
 
 func TestParseErrors(t *testing.T) {

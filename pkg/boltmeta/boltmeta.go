@@ -29,7 +29,7 @@ type PanicError struct{ Value any }
 
 // Error returns the value as text.
 func (e *PanicError) Error() string {
-	return fmt.Sprintf("a page is damaged or cannot be read: %v", e.Value)
+	return fmt.Sprintf("a page is corrupt or cannot be read: %v", e.Value)
 }
 
 // Guard runs a function that uses bbolt and converts its panics to a *PanicError. This includes the memory fault that

@@ -7,7 +7,7 @@ import (
 	"slices"
 )
 
-var errLost = errors.New("the tree and the list of free pages do not match: the tree contains an old copy of a node")
+var errLost = errors.New("the tree and the freelist do not match: the tree contains a stale copy of a node")
 
 // freelistIsDamaged compares the stored freelist with the pages that no visited node uses. The freelist is a special
 // node whose header is followed by the ids of all free pages in ascending order. If their number overflows the header's
@@ -21,7 +21,7 @@ func (t *tree) freelistIsDamaged(id uint64) (bool, error) {
 		return false, nil
 	}
 	if id < 2 || id >= t.pages {
-		return false, errors.New("the list of free pages is outside of the file")
+		return false, errors.New("the freelist is outside the file")
 	}
 	var unused []uint64
 	for page := uint64(2); page < t.pages; page++ {

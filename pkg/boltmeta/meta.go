@@ -12,7 +12,7 @@ import (
 )
 
 // ErrDamaged means that a file is corrupt and cannot be repaired.
-var ErrDamaged = errors.New("the file is damaged")
+var ErrDamaged = errors.New("the file is corrupt")
 
 // Constants of bbolt's format. Integers use the machine's byte order.
 const (

@@ -54,7 +54,7 @@ func (p *Paths) Begin() error {
 	if id := m.freelist(); id != noFreelist { // its pages are freed by the commit
 		list := t.data[int(id)*t.size:]
 		if _, count := freePages(list); !isFreelistHead(id, list) || !isLengthOf(furtherOf(list)+1, count, t.size) {
-			return fmt.Errorf("%w: page %d: the list of free pages has a wrong header", ErrDamaged, id)
+			return fmt.Errorf("%w: page %d: the freelist has an invalid header", ErrDamaged, id)
 		}
 	}
 	return nil

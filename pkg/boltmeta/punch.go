@@ -83,7 +83,7 @@ func readFreelist(f *os.File, m *meta) ([]uint64, error) {
 		return nil, err
 	}
 	if !isFreelistHead(m.freelist(), first) || furtherOf(first) >= m.pages() {
-		return nil, fmt.Errorf("%w: page %d has no list of free pages", ErrDamaged, m.freelist())
+		return nil, fmt.Errorf("%w: page %d has no freelist", ErrDamaged, m.freelist())
 	}
 	list := make([]byte, int64(1+furtherOf(first))*int64(m.pageSize()))
 	if _, err := f.ReadAt(list, at); err != nil {
@@ -91,7 +91,7 @@ func readFreelist(f *os.File, m *meta) ([]uint64, error) {
 	}
 	ids, count := freePages(list)
 	if count > uint64(len(ids)/8) {
-		return nil, fmt.Errorf("%w: the list of free pages has a wrong length", ErrDamaged)
+		return nil, fmt.Errorf("%w: the freelist has the wrong length", ErrDamaged)
 	}
 	free := make([]uint64, count)
 	for i := range free {

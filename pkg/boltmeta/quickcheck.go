@@ -6,7 +6,7 @@ import (
 	"fmt"
 )
 
-var errSuspect = errors.New("the list of free pages names pages that are in use")
+var errSuspect = errors.New("the freelist includes pages that are in use")
 
 // quickCheck validates the structures that could do the most harm in a write: the branches, and the freelist, which
 // must not contain pages in use. Nearly all pages are leaves, and it reads only the leaves that are next to free pages.
@@ -82,13 +82,13 @@ func (t *tree) markPages(p position, n node, levels int) error {
 // checkFree returns an error if a page in the freelist is marked or belongs to a leaf.
 func (t *tree) checkFree(id uint64) error {
 	if id < 2 || id >= t.pages || !t.isFreelist(id, t.data[int(id)*t.size:]) {
-		return errors.New("there is no list of free pages")
+		return errors.New("there is no freelist")
 	}
 	list := t.data[int(id)*t.size:]
 	own := 1 + furtherOf(list)
 	ids, count := freePages(list)
 	if !isLengthOf(own, count, t.size) || own > t.pages-id {
-		return errors.New("the list of free pages has a wrong length")
+		return errors.New("the freelist has the wrong length")
 	}
 	for page := id; page < id+own; page++ {
 		if t.isUsed(page) {

@@ -178,7 +178,7 @@ func (r *Reader) read(at position, buffer *[]byte) (node, error) {
 	if further > 0 {
 		length := int(1+further) * r.size
 		if length > longestNode {
-			return node{}, fmt.Errorf("its header names %d further pages", further)
+			return node{}, fmt.Errorf("its header names %d overflow pages", further)
 		}
 		whole := make([]byte, length)
 		copy(whole, body)

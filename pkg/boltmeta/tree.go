@@ -51,7 +51,7 @@ func (t *tree) node(id uint64) (node, error) {
 func furtherPages(header []byte, id, pages uint64) (uint64, error) {
 	further := furtherOf(header)
 	if own := binary.NativeEndian.Uint64(header); own != id || further >= pages-id {
-		return 0, fmt.Errorf("its header names page %d and %d further pages", own, further)
+		return 0, fmt.Errorf("its header names page %d and %d overflow pages", own, further)
 	}
 	return further, nil
 }
@@ -60,7 +60,7 @@ func furtherPages(header []byte, id, pages uint64) (uint64, error) {
 func wholeNode(body []byte, size int) (node, error) {
 	n, used, err := parseNode(body)
 	if need := (used - 1) / size; err == nil && need != len(body)/size-1 {
-		err = fmt.Errorf("%d further pages, expected %d", len(body)/size-1, need)
+		err = fmt.Errorf("%d overflow pages, expected %d", len(body)/size-1, need)
 	}
 	return n, err
 }
@@ -73,7 +73,7 @@ func (t *tree) check(p position) (node, error) {
 	}
 	for i := 0; err == nil && i < len(n.body)/t.size; i++ {
 		if t.isUsed(p.id + uint64(i)) {
-			err = errors.New("another node uses it, too")
+			err = errors.New("another node also uses it")
 		}
 	}
 	if err != nil {

@@ -121,7 +121,7 @@ func TestLogin(t *testing.T) {
 		t.Errorf("a person who agreed on the page: %+v", id)
 	}
 	lines := zeph(cmdline.ExitDone, "log -o json")
-	if !strings.Contains(lines, "logged in with a token of "+provider.AWS.URL) || !strings.Contains(lines, "00u2bob (bob@example.com) may not log in as client.app") {
+	if !strings.Contains(lines, "logged in with a token from "+provider.AWS.URL) || !strings.Contains(lines, "00u2bob (bob@example.com) may not log in as client.app") {
 		t.Errorf("the cluster log:\n%s", lines)
 	}
 }

@@ -36,7 +36,7 @@ func TestDumpedMapIsTheSame(t *testing.T) {
 			t.Fatalf("%s: exit code %d: %s", form, code, talk)
 		}
 		_, talk, code = zephWith([]byte(dump), "crush", "set", "-")
-		if code != 0 || talk != "the cluster already has this crush map\n" {
+		if code != 0 || talk != "the cluster already has this CRUSH map\n" {
 			t.Errorf("%s: exit code %d: %s", form, code, talk)
 		}
 	}

@@ -10,26 +10,26 @@ import (
 
 var (
 	healthStatus = gauge("zeph_health_status", "Health of the cluster: 0 ok, 1 warning, 2 error, 3 unknown.")
-	healthDetail = gauge("zeph_health_detail", "A health check that finds a problem: 1, or 0 if it is muted.", "name", "severity")
+	healthDetail = gauge("zeph_health_detail", "An active health check: 1, or 0 if it is muted.", "name", "severity")
 	mapEpoch     = gauge("zeph_osdmap_epoch", "Epoch of the newest osdmap.")
-	monTerm      = gauge("zeph_mon_term", "Term of the leading monitor; it rises with each election.")
-	flag         = gauge("zeph_flag", "Whether a flag of the cluster, such as noout, is set: 1 yes, 0 no.", "name")
+	monTerm      = gauge("zeph_mon_term", "Term of the leading monitor; it increases with each election.")
+	flag         = gauge("zeph_flag", "Whether a cluster flag, such as noout, is set: 1 yes, 0 no.", "name")
 
-	degraded    = gauge("zeph_num_objects_degraded", "Copies of objects that are missing.")
-	misplaced   = gauge("zeph_num_objects_misplaced", "Copies of objects that are on another OSD than CRUSH maps them to.")
-	unfound     = gauge("zeph_num_objects_unfound", "Objects whose newest version no OSD that is up has.")
-	damaged     = gauge("zeph_num_objects_inconsistent", "Objects with damaged or differing copies.")
+	degraded    = gauge("zeph_num_objects_degraded", "Object replicas that are missing.")
+	misplaced   = gauge("zeph_num_objects_misplaced", "Object replicas that are not yet where CRUSH maps them.")
+	unfound     = gauge("zeph_num_objects_unfound", "Objects whose newest version is not on any OSD that is up.")
+	damaged     = gauge("zeph_num_objects_inconsistent", "Objects with corrupt or differing replicas.")
 	recoverLeft = gauge("zeph_recovery_left_bytes", "Bytes still to be copied by recovery and backfill.")
 
-	monQuorum   = gauge("zeph_mon_quorum_status", "Whether a monitor answers the leader: 1 yes, 0 no.", "zeph_daemon")
+	monQuorum   = gauge("zeph_mon_quorum_status", "Whether a monitor responds to the leader: 1 yes, 0 no.", "zeph_daemon")
 	monMetadata = gauge("zeph_mon_metadata", "The address of a monitor; always 1.", "zeph_daemon", "public_addr")
 
-	poolPGs  = gauge("zeph_pool_pgs", "PGs of a pool.", "pool")
-	pgStates = gauge("zeph_pg_state", "PGs of a pool whose state contains a word, such as active.", "pool", "state")
+	poolPGs  = gauge("zeph_pool_pgs", "PGs in a pool.", "pool")
+	pgStates = gauge("zeph_pg_state", "PGs in a pool whose state contains a word, such as active.", "pool", "state")
 
 	poolObjects  = gauge("zeph_pool_objects", "Objects in a pool.", "pool")
 	poolStored   = gauge("zeph_pool_stored_bytes", "Size of the objects in a pool, each counted once.", "pool")
-	poolAvail    = gauge("zeph_pool_max_avail_bytes", "Bytes that can still be stored in a pool until the first OSD is full.", "pool")
+	poolAvail    = gauge("zeph_pool_max_avail_bytes", "Bytes that can still be stored in a pool before an OSD fills up.", "pool")
 	clusterBytes = gauge("zeph_cluster_bytes", "Size of all OSDs.")
 	clusterUsed  = gauge("zeph_cluster_used_bytes", "Used space of all OSDs.")
 )

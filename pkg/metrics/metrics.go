@@ -91,9 +91,9 @@ func counter(name, help string, labels ...string) metric {
 }
 
 var (
-	up             = gauge("zeph_up", "Whether a monitor has answered: 1 yes, 0 no.")
-	buildInfo      = gauge("zeph_build_info", "The version of the program that serves these metrics; always 1.", "version")
-	scrapeDuration = gauge("zeph_scrape_duration_seconds", "Time that the daemons took to answer.")
+	up             = gauge("zeph_up", "Whether the monitors replied: 1 yes, 0 no.")
+	buildInfo      = gauge("zeph_build_info", "The version of the binary that serves these metrics; always 1.", "version")
+	scrapeDuration = gauge("zeph_scrape_duration_seconds", "Time that the daemons took to reply.")
 )
 
 // output receives the values of metrics.

@@ -20,14 +20,14 @@ var (
 	osdUsed     = gauge("zeph_osd_stat_bytes_used", "Used space of an OSD.", daemon)
 	osdPGs      = gauge("zeph_osd_numpg", "PGs that CRUSH maps to an OSD.", daemon)
 
-	osdOps      = counter("zeph_osd_ops_total", "Operations of clients that ended.", daemon)
-	osdRefused  = counter("zeph_osd_ops_refused_total", "Operations of clients that an OSD refused because too many were in progress.", daemon)
-	osdCommits  = counter("zeph_osd_commits_total", "Transactions that the store of an OSD has committed.", daemon)
-	osdDamaged  = counter("zeph_osd_damaged_reads_total", "Reads from the store of an OSD that found damage.", daemon)
-	osdInFlight = gauge("zeph_osd_ops_in_flight", "Operations of clients in progress.", daemon)
-	osdSlow     = gauge("zeph_osd_slow_ops", "Operations in progress that take longer than osd_op_complaint_time.", daemon)
+	osdOps      = counter("zeph_osd_ops_total", "Client operations completed.", daemon)
+	osdRefused  = counter("zeph_osd_ops_refused_total", "Client operations that an OSD rejected because too many were in flight.", daemon)
+	osdCommits  = counter("zeph_osd_commits_total", "Transactions committed by an OSD's store.", daemon)
+	osdDamaged  = counter("zeph_osd_damaged_reads_total", "Reads from an OSD's store that found corruption.", daemon)
+	osdInFlight = gauge("zeph_osd_ops_in_flight", "Client operations in flight.", daemon)
+	osdSlow     = gauge("zeph_osd_slow_ops", "Operations in flight for longer than osd_op_complaint_time.", daemon)
 	osdClient   = counter("zeph_osd_client_bytes_total", "Bytes that clients have read or written.", daemon, "direction")
-	osdDuration = prometheus.NewDesc("zeph_osd_op_duration_seconds", "Time from the arrival of a client's operation at an OSD to its end.",
+	osdDuration = prometheus.NewDesc("zeph_osd_op_duration_seconds", "Time from the arrival of a client operation at an OSD to its completion.",
 		[]string{daemon}, nil)
 )
 

@@ -43,7 +43,7 @@ func (s *State) admit(a *asker, typ wire.Type, body any) *wire.Error {
 	case id.ended:
 		return loginEnded(wire.LogInAgain, a, &id)
 	case id.proof == proofNone && need&caps.Exec != 0:
-		return wire.Denied.Errorf("%s: only a client with a key may do that; %v has none", what, a.entity)
+		return wire.Denied.Errorf("%s: this requires a key, and %v has none", what, a.entity)
 	case id.proof == proofNone && s.demandsClients():
 		return s.wantsKey(a)
 	case id.proof == proofNone || id.mon.AllowsMon(need) || profileAllows(id.mon, what, need):
@@ -70,7 +70,7 @@ func (s *State) admitOSD(a *asker, id *identity, typ wire.Type) *wire.Error {
 	case id.proof == proofUnknown:
 		return unknownKey(a)
 	}
-	return wire.NoAccess.Errorf("%v may not send %v: only an osd with the mon caps %q may", a.entity, typ, "profile "+caps.ProfileOSD)
+	return wire.NoAccess.Errorf("%v may not send %v: only an OSD with the mon caps %q may", a.entity, typ, "profile "+caps.ProfileOSD)
 }
 
 func (s *State) wantsKey(a *asker) *wire.Error {
@@ -78,13 +78,13 @@ func (s *State) wantsKey(a *asker) *wire.Error {
 }
 
 func loginEnded(code wire.Code, a *asker, id *identity) *wire.Error {
-	return code.Errorf("the login of %s as %v has ended; log in again: zeph login %v", id.login, a.entity, a.entity)
+	return code.Errorf("the login of %s as %v has expired; log in again: zeph login %v", id.login, a.entity, a.entity)
 }
 
 func unknownKey(a *asker) *wire.Error {
-	next := "zeph auth get " + a.name() + " prints the right one"
+	next := "zeph auth get " + a.name() + " prints the correct one"
 	if a.entity.Kind() == wire.OSD {
-		next = "to let it register another one: zeph auth rm " + a.name() + " --yes, remove the file keyring from its folder, and start it again"
+		next = "to let it register a new one, run zeph auth rm " + a.name() + " --yes, remove the keyring file from its data directory, and restart it"
 	}
 	return wire.NoAccess.Errorf("%v has a key that the monitors do not know; %s", a.entity, next)
 }

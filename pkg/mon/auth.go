@@ -217,7 +217,7 @@ func newEntity(name, key, mon, osd string) (authEntity, error) {
 		return e, err
 	}
 	if id, _ := osdNamed(name); entity.Kind() == wire.Mon || entity.Kind() == wire.OSD && id.String() != name {
-		return e, fmt.Errorf("entity %q: expected a client such as client.app, or an osd such as osd.3; monitors have the cluster key", name)
+		return e, fmt.Errorf("entity %q: expected a client such as client.app, or an OSD such as osd.3; monitors use the cluster key", name)
 	}
 	if key != "" {
 		if e.Public, err = publicOf(key); err != nil {

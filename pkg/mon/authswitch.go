@@ -26,7 +26,7 @@ func (*beginAuth) plan(l *leader, d *draft) verdict {
 		return done
 	}
 	d.auth = l.c.cfg.Auth.firstEdit(l.c.entity.String())
-	d.note("info", l.c.entity.String(), "all monitors have the cluster key: entities can have keys and caps from now on")
+	d.note("info", l.c.entity.String(), "all monitors have the cluster key, so entities can now have keys and caps")
 	return planned
 }
 
@@ -54,7 +54,7 @@ func (c *Core) monsWithoutKey() []string {
 func (c *Core) checkKeyring() {
 	if c.st.auth != nil && c.cfg.Auth == nil && !c.stopping {
 		c.stopping = true
-		c.emit(core.Exit{Err: fmt.Errorf("%v has no cluster key, but the cluster demands one of monitors: copy the keyring of another monitor, DATA/keyring, into its folder", c.entity)})
+		c.emit(core.Exit{Err: fmt.Errorf("%v has no cluster key, but monitors of this cluster must authenticate: copy another monitor's DATA/keyring into its data directory", c.entity)})
 	}
 }
 
@@ -65,7 +65,7 @@ func (d *draft) checkAuthSetting(v *soft.View, edit configEdit, force bool) erro
 		return nil
 	}
 	if edit.Who != global {
-		return fmt.Errorf("setting %s is for the whole cluster: set it for global", edit.Name)
+		return fmt.Errorf("setting %s applies to the whole cluster: set it for global", edit.Name)
 	}
 	if d.st.auth == nil {
 		if edit.Value == cephx {
@@ -81,11 +81,11 @@ func (d *draft) checkAuthSetting(v *soft.View, edit configEdit, force bool) erro
 	}
 	switch {
 	case value[authService] == cephx && value[authCluster] != cephx:
-		return fmt.Errorf("%s needs %s: a client without a key could call itself an osd", authService, authCluster)
+		return fmt.Errorf("%s requires %s: otherwise a client without a key could claim to be an OSD", authService, authCluster)
 	case edit.Value != cephx || force:
 		return nil
 	case edit.Name == authCluster:
-		return lockedOut("daemons that run without a key", unprovenOSDs(v), v.Unreported())
+		return lockedOut("daemons that are running without a key", unprovenOSDs(v), v.Unreported())
 	}
 	return lockedOut("clients that were served without a key within the last hour", unprovenClients(v), v.Unreported())
 }
@@ -94,9 +94,9 @@ func (d *draft) checkAuthSetting(v *soft.View, edit configEdit, force bool) erro
 func lockedOut(who string, names []string, unknown []osdmap.OSDID) error {
 	switch {
 	case len(names) > 0:
-		return fmt.Errorf("it would lock out %s: %s; give them keys first, or add --force", who, strings.Join(names, ", "))
+		return fmt.Errorf("this would lock out %s: %s; give them keys first, or add --force", who, strings.Join(names, ", "))
 	case len(unknown) > 0:
-		return errors.New("it is not known yet who would be locked out, because some osds have not reported; repeat the command in some seconds, or add --force")
+		return errors.New("cannot tell yet who would be locked out, because some OSDs have not reported; retry in a few seconds, or add --force")
 	}
 	return nil
 }

@@ -20,7 +20,7 @@ func (l *leader) markOut(v *soft.View) {
 		}
 		left, held := v.UntilOut(id)
 		if held != s.WhyNotOut && held != "" && held != "out" {
-			l.c.log(core.Warn, "osd is not marked out automatically", "osd", id, "err", held)
+			l.c.log(core.Warn, "OSD is not being marked out automatically", "osd", id, "err", held)
 		}
 		s.WhyNotOut = held
 		if held == "" && left == 0 {

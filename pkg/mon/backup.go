@@ -34,20 +34,20 @@ func monBackup(v *view, a args) (any, error) {
 // noteBackup records a backup in the audit log.
 func noteBackup(l *leader, a args, _ any) {
 	st := l.c.st
-	l.audit.note(st.auditLine(a.from, fmt.Sprintf("mon backup: the state of epoch %d was read, with all keys", st.Epoch())))
+	l.audit.note(st.auditLine(a.from, fmt.Sprintf("mon backup: the state of epoch %d was read, including all keys", st.Epoch())))
 }
 
 // ReadBackup returns the state stored in a backup. It fails if the backup is corrupt or belongs to another cluster.
 func ReadBackup(text []byte, fsid osdmap.UUID) (*State, error) {
 	var b status.MonBackup
 	if err := json.Unmarshal(text, &b); err != nil || b.Format == 0 {
-		return nil, fmt.Errorf("this is not a file of zeph mon backup, or not a whole one")
+		return nil, fmt.Errorf("not a backup from zeph mon backup, or the file is truncated")
 	}
 	if b.Format != backupFormat && b.Format != backupFormatFeatures {
-		return nil, fmt.Errorf("the backup has format %d, and this program knows formats up to %d: use the release that wrote it, or a newer one", b.Format, backupFormatFeatures)
+		return nil, fmt.Errorf("the backup has format %d, but this release supports formats up to %d: use the release that wrote it, or a newer one", b.Format, backupFormatFeatures)
 	}
 	if sum := sha256.Sum256(b.State); !bytes.Equal(sum[:], b.SHA256) {
-		return nil, fmt.Errorf("the backup is damaged: its checksum is wrong; use another one")
+		return nil, fmt.Errorf("the backup is corrupt: its checksum does not match; use another one")
 	}
 	s, err := Machine().Decode(b.State)
 	if err != nil {
@@ -55,7 +55,7 @@ func ReadBackup(text []byte, fsid osdmap.UUID) (*State, error) {
 	}
 	st := s.(*State)
 	if st.m == nil || st.m.FSID() != fsid {
-		return nil, fmt.Errorf("the backup is of cluster %s, not of %v, which the cluster file names", b.FSID, fsid)
+		return nil, fmt.Errorf("the backup belongs to cluster %s, but the cluster file is for %v", b.FSID, fsid)
 	}
 	if unknown := st.Requires() &^ osdmap.SupportedFeatures(); unknown != 0 {
 		return nil, fmt.Errorf("the backup requires a feature of a later release (%v): restore it with that release", unknown)

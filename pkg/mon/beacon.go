@@ -16,7 +16,7 @@ func (l *leader) beacon(a asker, b *wire.Beacon) {
 	}
 	l.checkMapEpoch(b.OSD, has)
 	if !soft.IsUp(l.c.st.m, b.OSD, b.GID) {
-		l.c.fail(a, wire.Overtaken.Errorf("%v: run %v is not up in epoch %d", b.OSD, b.GID, l.c.st.Epoch()))
+		l.c.fail(a, wire.Overtaken.Errorf("%v: incarnation %v is not up in epoch %d", b.OSD, b.GID, l.c.st.Epoch()))
 		return
 	}
 	id := l.c.st.identify(a.entity, a.who)

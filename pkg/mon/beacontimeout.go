@@ -18,7 +18,7 @@ func (l *leader) markSilentDown(v *soft.View) {
 	silent := v.SilentOSDs()
 	held := v.WhySilentStayUp(silent)
 	if held != l.silentStayUp && held != "" {
-		l.c.log(core.Warn, "silent osds are not marked down", "err", held)
+		l.c.log(core.Warn, "silent OSDs are not being marked down", "err", held)
 	}
 	if l.silentStayUp = held; held != "" {
 		return

@@ -52,11 +52,11 @@ func (b *boot) plan(l *leader, d *draft) verdict {
 		if err := d.editOSD(id, func(c *osdmap.OSDChange) { c.Down = true }); err != nil {
 			return later
 		}
-		d.note("info", l.c.entity.String(), fmt.Sprintf("%v boots again: its earlier run %016x is marked down first", id, o.GID))
+		d.note("info", l.c.entity.String(), fmt.Sprintf("%v is booting again, so its previous incarnation %016x is marked down first", id, o.GID))
 		return halfPlanned
 	}
 	if d.m.Has(osdmap.FlagNoUp) {
-		l.c.fail(b.asker, wire.Busy.Errorf("%v cannot come up while the flag noup is set; zeph flag unset noup", id))
+		l.c.fail(b.asker, wire.Busy.Errorf("%v cannot come up while the noup flag is set; zeph flag unset noup", id))
 		return done
 	}
 	text, err := b.markUp(l, d, &o, exists)
@@ -120,7 +120,7 @@ func (b *boot) check(d *draft, o *osdmap.OSD, exists bool) *wire.Error {
 	case id < 0 || int(id) >= osdmap.MaxOSDs:
 		return wire.Denied.Errorf("osd id %d: must be 0 to %d", int32(id), osdmap.MaxOSDs-1)
 	case ask.GID == 0 || ask.Store.IsZero():
-		return wire.Denied.Errorf("boot of %v: its run or its store is missing", id)
+		return wire.Denied.Errorf("boot of %v: its incarnation or store id is missing", id)
 	case !exists || o.Store.IsZero():
 		return nil
 	case ask.Store != o.Store && o.LostAt > o.UpFrom:
@@ -128,12 +128,12 @@ func (b *boot) check(d *draft, o *osdmap.OSD, exists bool) *wire.Error {
 	case ask.Store != o.Store && o.Up:
 		return wire.WrongStore.Errorf("%s", d.idInUse(id))
 	case ask.Store != o.Store:
-		return wire.WrongStore.Errorf("%v has store %v in the map, but this is store %v, which is another disk; to replace the old disk, first give up its data: zeph osd lost %d --yes; otherwise, %s",
+		return wire.WrongStore.Errorf("%v has store %v in the map, but this is store %v, a different disk; to replace the old disk, first declare its data lost: zeph osd lost %d --yes; otherwise, %s",
 			id, o.Store, ask.Store, int32(id), d.adviseFreeID())
 	case wire.GID(o.GID) == ask.GID:
-		return wire.Overtaken.Errorf("%v: its run %v was marked down in epoch %d; boot as another run", id, ask.GID, o.DownAt)
+		return wire.Overtaken.Errorf("%v: incarnation %v was marked down in epoch %d; boot as a new incarnation", id, ask.GID, o.DownAt)
 	case o.GID != 0 && !slices.Contains(ask.GIDs, wire.GID(o.GID)):
-		return wire.WrongStore.Errorf("%v: the map has run %016x of store %v, but this store has no record of that run. Either this is a copy or an old state of the disk, or the monitors have an old state; for the latter, see zeph-mon recover --from-osds --help",
+		return wire.WrongStore.Errorf("%v: the map has incarnation %016x of store %v, but this store has no record of it. Either this is a copy or an old state of the disk, or the monitors have an old state; for the latter, see zeph-mon recover --from-osds --help",
 			id, o.GID, o.Store)
 	}
 	return nil
@@ -153,10 +153,10 @@ func (b *boot) markUp(l *leader, d *draft, o *osdmap.OSD, exists bool) (string, 
 	switch {
 	case first && in && st.isTrue("mon_osd_auto_mark_new_in"):
 		one := crush.One
-		weight, text = &one, text+", for the first time, and in"
+		weight, text = &one, text+" for the first time, and in"
 	case !first && in && o.Weight == 0 && o.OldWeight != 0:
 		old := o.OldWeight
-		weight, text = &old, text+", and in again with weight "+old.String()
+		weight, text = &old, text+" and back in with weight "+old.String()
 	}
 	err = d.edit(func(c *osdmap.Change) {
 		ch := osdmap.OSDChange{Create: !exists, Weight: weight}

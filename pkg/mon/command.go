@@ -125,7 +125,7 @@ func (a args) fraction(name string) (crush.Weight, error) {
 func (a args) osds() ([]osdmap.OSDID, error) {
 	words := strings.FieldsFunc(a.text("id")+" "+a.text("ids"), func(r rune) bool { return r == ' ' || r == ',' })
 	if len(words) == 0 {
-		return nil, errors.New("argument \"id\" is missing: expected an osd such as 3 or osd.3")
+		return nil, errors.New("argument \"id\" is missing: expected an OSD such as 3 or osd.3")
 	}
 	var ids []osdmap.OSDID
 	for _, w := range words {
@@ -196,7 +196,7 @@ func likelyCommands(name string) string {
 		if c, ok := commands[known]; ok && c.args != "" {
 			return fmt.Sprintf("; arguments of %q are not part of its name: %s", known, strings.Join(strings.Fields(c.args), ", "))
 		} else if ok {
-			return fmt.Sprintf("; %q has no arguments", known)
+			return fmt.Sprintf("; %q takes no arguments", known)
 		}
 	}
 	var near []string
@@ -209,7 +209,7 @@ func likelyCommands(name string) string {
 		return ""
 	}
 	slices.Sort(near)
-	return "; there are: " + strings.Join(near, ", ")
+	return "; similar commands: " + strings.Join(near, ", ")
 }
 
 // dryRun is an argument that every change accepts. It makes the leader validate the change without applying it.
@@ -225,7 +225,7 @@ func (c *command) check(cmd *wire.Command) *wire.Error {
 		known := slices.Contains(names, a.Name) || a.Name == "offset" && c.query != nil || a.Name == dryRun && c.change != nil
 		switch {
 		case !known && len(names) == 0:
-			return wire.Denied.Errorf("%s: unknown argument %q; the command has no arguments", cmd.Name, a.Name)
+			return wire.Denied.Errorf("%s: unknown argument %q; the command takes no arguments", cmd.Name, a.Name)
 		case !known:
 			return wire.Denied.Errorf("%s: unknown argument %q; expected %s", cmd.Name, a.Name, strings.Join(names, ", "))
 		case slices.ContainsFunc(cmd.Args[:i], func(b wire.Setting) bool { return b.Name == a.Name }):
@@ -281,7 +281,7 @@ func jsonOf(v any) []byte {
 	}
 	b, err := json.Marshal(v)
 	if err != nil {
-		panic("mon: answer: " + err.Error()) // every type in package status is encodable
+		panic("mon: reply: " + err.Error()) // every type in package status is encodable
 	}
 	return b
 }

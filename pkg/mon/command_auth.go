@@ -30,7 +30,7 @@ var authCommands = map[string]command{
 }
 
 // errNoAuth is returned by auth commands if the cluster has no auth database.
-var errNoAuth = errors.New("this cluster has no keys yet: its monitors must all have the cluster key, see zeph-mon new-keys --help")
+var errNoAuth = errors.New("this cluster has no keys yet: every monitor needs the cluster key first; see zeph-mon new-keys --help")
 
 // describe returns an entity without its key.
 func (e *authEntity) describe() status.AuthEntity {
@@ -117,7 +117,7 @@ func (a args) entity(d *draft) (authEntity, error) {
 	if e := d.st.auth.entity(name); e != nil {
 		return *e, nil
 	}
-	return authEntity{}, notFound("%s does not exist; zeph auth ls lists all", name)
+	return authEntity{}, notFound("%s does not exist; zeph auth ls lists the entities", name)
 }
 
 // editEntity adds an entity change to the draft. A draft may change each entity only once.
@@ -172,10 +172,10 @@ func authCreate(_ *view, d *draft, a args) (outcome, error) {
 	}
 	if old := d.st.auth.entity(name); old != nil {
 		if old.Mon != e.Mon && e.Mon != "" || old.OSD != e.OSD && e.OSD != "" {
-			return outcome{}, wire.Exists.Errorf("%s exists with the caps mon %q, osd %q; zeph auth caps changes them", name, old.Mon, old.OSD)
+			return outcome{}, wire.Exists.Errorf("%s already exists with the caps mon %q, osd %q; change them with zeph auth caps", name, old.Mon, old.OSD)
 		}
 		if a.isTrue("no_key") && !old.Public.IsZero() {
-			return outcome{}, wire.Exists.Errorf("%s exists and has a key; omit --no-key, or choose another name", name)
+			return outcome{}, wire.Exists.Errorf("%s already exists and has a key; omit --no-key, or choose another name", name)
 		}
 		return outcome{text: "the key of " + name + " was read", value: old.describe()}, nil
 	}
@@ -194,7 +194,7 @@ func authCaps(_ *view, d *draft, a args) (outcome, error) {
 	if err := e.checkCaps(); err != nil {
 		return outcome{}, err
 	}
-	text := fmt.Sprintf("%s has the caps mon %q, osd %q; before: %s", e.Name, e.Mon, e.OSD, before)
+	text := fmt.Sprintf("%s now has the caps mon %q, osd %q; previously %s", e.Name, e.Mon, e.OSD, before)
 	return outcome{text: text}, d.editEntity(a, entityEdit{Entity: e})
 }
 
@@ -209,7 +209,7 @@ func authRotate(_ *view, d *draft, a args) (outcome, error) {
 	if e.Public, err = publicOf(e.Secret); err != nil {
 		return outcome{}, err
 	}
-	return outcome{text: e.Name + " has a new key; the old one is refused", value: e.describe()}, d.editEntity(a, entityEdit{Entity: e})
+	return outcome{text: e.Name + " has a new key; the old one is no longer accepted", value: e.describe()}, d.editEntity(a, entityEdit{Entity: e})
 }
 
 func authRemove(_ *view, d *draft, a args) (outcome, error) {
@@ -218,7 +218,7 @@ func authRemove(_ *view, d *draft, a args) (outcome, error) {
 		return outcome{}, err
 	}
 	if !a.isTrue("yes") {
-		return outcome{}, fmt.Errorf("%s would be refused from now on; to confirm, add --yes", e.Name)
+		return outcome{}, fmt.Errorf("%s would no longer be able to authenticate; to confirm, add --yes", e.Name)
 	}
 	return outcome{text: e.Name + " was removed"}, d.editEntity(a, entityEdit{Entity: e, Remove: true})
 }
@@ -249,7 +249,7 @@ func authTrust(_ *view, d *draft, a args) (outcome, error) {
 		rule.Claims = append(rule.Claims, wire.Setting{Name: name, Value: value})
 	}
 	if rule.claim("iss") == "" || rule.claim("aud") == "" || len(rule.Claims) < 3 {
-		return outcome{}, errors.New("expected the claims iss, aud and one more, such as groups=writers or sub=…; otherwise each user of the issuer could log in")
+		return outcome{}, errors.New("expected the claims iss, aud and one more, such as groups=writers or sub=…; otherwise any user of the issuer could log in")
 	}
 	slices.SortFunc(rule.Claims, func(a, b wire.Setting) int { return strings.Compare(a.Name, b.Name) })
 	// Of the matching rules, the one with the longest ttl wins, so a shorter ttl only takes effect if it replaces the
@@ -257,9 +257,9 @@ func authTrust(_ *view, d *draft, a args) (outcome, error) {
 	others := slices.DeleteFunc(slices.Clone(e.Trust), func(r authRule) bool { return slices.Equal(r.Claims, rule.Claims) })
 	same := func(r authRule) bool { return r.TTL == rule.TTL && slices.Equal(r.Claims, rule.Claims) }
 	if len(others) == len(e.Trust)-1 && slices.ContainsFunc(e.Trust, same) {
-		return outcome{text: e.Name + " has this rule already", unchanged: true}, nil
+		return outcome{text: e.Name + " already has this rule", unchanged: true}, nil
 	}
-	o := outcome{text: fmt.Sprintf("%s can be used by logins with %v", e.Name, rule)}
+	o := outcome{text: fmt.Sprintf("%s now accepts logins with %v", e.Name, rule)}
 	if len(others) < len(e.Trust) {
 		o.text += ", now for " + units.SecondsText(int64(rule.TTL))
 	}
@@ -300,7 +300,7 @@ func authUntrust(_ *view, d *draft, a args) (outcome, error) {
 	if len(kept) == len(e.Trust) {
 		return outcome{text: e.Name + " has no such rule", unchanged: true}, nil
 	}
-	text := fmt.Sprintf("%s: %s removed, and all logins ended", e.Name, units.CountText(len(e.Trust)-len(kept), "rule"))
+	text := fmt.Sprintf("%s: %s removed, and all logins revoked", e.Name, units.CountText(len(e.Trust)-len(kept), "rule"))
 	e.Trust = kept
 	return outcome{text: text}, d.editEntity(a, entityEdit{Entity: e, EndLogins: true})
 }
@@ -323,12 +323,12 @@ func osdEnroll(_ *view, d *draft, a args) (outcome, error) {
 	switch old := d.st.auth.entity(e.Name); {
 	case old == nil:
 	case old.Public == key:
-		return outcome{text: e.Name + " has this key already", unchanged: true}, nil
+		return outcome{text: e.Name + " already has this key", unchanged: true}, nil
 	case !old.Public.IsZero() && !hasLostKey(&o):
 		if o.Up {
 			return outcome{}, wire.NoAccess.Errorf("%s", d.idInUse(id))
 		}
-		return outcome{}, wire.NoAccess.Errorf("%v has another key; if the disk with that key is gone: zeph auth rm %[1]v --yes; otherwise, %s",
+		return outcome{}, wire.NoAccess.Errorf("%v has a different key; if the disk with that key is gone: zeph auth rm %[1]v --yes; otherwise, %s",
 			id, d.adviseFreeID())
 	}
 	return outcome{text: e.Name + " has a new key"}, d.editEntity(a, entityEdit{Entity: e})

@@ -37,11 +37,11 @@ func setFlag(d *draft, a args, on bool) (outcome, error) {
 		return outcome{}, err
 	}
 	if f&(osdmap.FlagFull|osdmap.FlagNearFull) != 0 {
-		return outcome{}, fmt.Errorf("flag %s cannot be set by hand: it shows how full the osds are", name)
+		return outcome{}, fmt.Errorf("flag %s cannot be set by hand: it reflects how full the OSDs are", name)
 	}
 	state := map[bool]string{true: "set", false: "not set"}[on]
 	if on && d.m.Has(f) || !on && d.m.Flags()&f == 0 {
-		return outcome{text: fmt.Sprintf("flag %s is %s already", name, state), unchanged: true}, nil
+		return outcome{text: fmt.Sprintf("flag %s is already %s", name, state), unchanged: true}, nil
 	}
 	return outcome{text: fmt.Sprintf("flag %s is %s", name, state)}, d.edit(func(c *osdmap.Change) {
 		c.SetFlags, c.ClearFlags = c.SetFlags&^f, c.ClearFlags&^f
@@ -85,10 +85,10 @@ func configSet(v *view, d *draft, a args) (outcome, error) {
 	}
 	doc, _ := settingNamed(name)
 	if kind, _, _ := strings.Cut(who, "."); kind != global && kind != doc.Reader {
-		return outcome{}, fmt.Errorf("setting %s is only for %ss: set it for global or %s", name, doc.Reader, doc.Reader)
+		return outcome{}, fmt.Errorf("setting %s applies only to %ss: set it for global or %s", name, doc.Reader, doc.Reader)
 	}
 	if i, ok := slices.BinarySearchFunc(d.st.config, configEdit{Who: who, Name: name}, compareConfig); ok && d.st.config[i].Value == value && len(d.config) == 0 {
-		return outcome{text: fmt.Sprintf("%s is %s for %s already", name, value, who), unchanged: true}, nil
+		return outcome{text: fmt.Sprintf("%s is already %s for %s", name, value, who), unchanged: true}, nil
 	}
 	edit := configEdit{Who: who, Name: name, Value: value}
 	if err := errors.Join(d.checkGrace(edit), d.checkAuthSetting(v.View, edit, a.isTrue("force"))); err != nil {
@@ -108,7 +108,7 @@ func configRemove(v *view, d *draft, a args) (outcome, error) {
 		return outcome{}, err
 	}
 	if _, ok := settingNamed(name); !ok {
-		return outcome{}, notFound("setting %q does not exist; zeph config ls lists all", name)
+		return outcome{}, notFound("setting %q does not exist; zeph config ls lists the settings", name)
 	}
 	if _, ok := slices.BinarySearchFunc(d.st.config, configEdit{Who: who, Name: name}, compareConfig); !ok {
 		return outcome{text: fmt.Sprintf("%s is not set for %s", name, who), unchanged: true}, nil
@@ -147,7 +147,7 @@ func configGet(v *view, a args) (any, error) {
 	kind, _, _ := strings.Cut(who, ".")
 	if name := a.text("name"); name != "" {
 		if _, ok := settingNamed(name); !ok {
-			return nil, notFound("setting %q does not exist; zeph config ls lists all", name)
+			return nil, notFound("setting %q does not exist; zeph config ls lists the settings", name)
 		}
 	}
 	r := &status.Config{Version: v.st.configVersion, Settings: []status.Setting{}}
@@ -172,7 +172,7 @@ func logLines(v *view, a args) (any, error) {
 	if text := a.text("after"); text != "" {
 		after, err := strconv.ParseUint(text, 10, 63)
 		if err != nil {
-			return nil, fmt.Errorf("after %q: expected the number of a line", text)
+			return nil, fmt.Errorf("after %q: expected a line number", text)
 		}
 		lines = lines.from(after + 1)
 	} else {

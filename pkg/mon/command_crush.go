@@ -46,7 +46,7 @@ func (a args) item(m *crush.Map) (crush.ItemID, error) {
 	}
 	id, ok := m.ItemNamed(name)
 	if !ok {
-		return 0, notFound("%q: the crush map has no such osd or bucket", name)
+		return 0, notFound("%q: the CRUSH map has no such OSD or bucket", name)
 	}
 	return id, nil
 }
@@ -71,7 +71,7 @@ func crushAdd(v *view, d *draft, a args) (outcome, error) {
 	id, isOSD := osdNamed(name)
 	if !isOSD {
 		if a.text("class") != "" {
-			return outcome{}, fmt.Errorf("%q is not an osd, and only osds have a class", name)
+			return outcome{}, fmt.Errorf("%q is not an OSD, and only OSDs have a class", name)
 		}
 		o, err := crushMove(v, d, a)
 		if a.text("weight") != "" {
@@ -80,7 +80,7 @@ func crushAdd(v *view, d *draft, a args) (outcome, error) {
 		return o, err
 	}
 	if !d.m.Exists(id) {
-		return outcome{}, notFound("%v does not exist; zeph osd new creates it", id)
+		return outcome{}, notFound("%v does not exist; create it with zeph osd new", id)
 	}
 	w, err := a.weight("weight")
 	if err != nil {
@@ -147,7 +147,7 @@ func crushReweight(_ *view, d *draft, a args) (outcome, error) {
 		return outcome{}, err
 	}
 	if was, ok := soft.CrushWeight(d.m.Crush(), osdmap.OSDID(id)); ok && was == w {
-		return outcome{text: fmt.Sprintf("%s has weight %v already", a.text("name"), w), unchanged: true}, nil
+		return outcome{text: fmt.Sprintf("%s already has weight %v", a.text("name"), w), unchanged: true}, nil
 	}
 	next, err := d.m.Crush().Reweight(id, w)
 	if err != nil {
@@ -168,7 +168,7 @@ func crushRemove(_ *view, d *draft, a args) (outcome, error) {
 	if err != nil {
 		return outcome{}, err
 	}
-	return outcome{text: a.text("name") + " was removed from the crush map"}, d.setCrush(next)
+	return outcome{text: a.text("name") + " was removed from the CRUSH map"}, d.setCrush(next)
 }
 
 func ruleCreate(_ *view, d *draft, a args) (outcome, error) {
@@ -178,20 +178,20 @@ func ruleCreate(_ *view, d *draft, a args) (outcome, error) {
 	}
 	m := d.m.Crush().Clone()
 	if r, ok := m.RuleNamed(name); ok {
-		return outcome{}, wire.Exists.Errorf("rule %q exists already, with id %d", name, r.ID)
+		return outcome{}, wire.Exists.Errorf("rule %q already exists, with id %d", name, r.ID)
 	}
 	root, kind := cmp.Or(a.text("root"), rootName), cmp.Or(a.text("type"), "host")
 	top, ok := m.ItemNamed(root)
 	if !ok || !top.IsBucket() {
-		return outcome{}, notFound("root %q: the crush map has no such bucket", root)
+		return outcome{}, notFound("root %q: the CRUSH map has no such bucket", root)
 	}
 	typ, ok := m.TypeNamed(kind)
 	if !ok {
-		return outcome{}, notFound("type %q: the crush map has no such type of bucket", kind)
+		return outcome{}, notFound("type %q: the CRUSH map has no such bucket type", kind)
 	}
 	if class := a.text("class"); class != "" {
 		if top, ok = m.RebuildShadows().ItemNamed(root + "~" + class); !ok {
-			return outcome{}, notFound("class %q: no osd below %s has it", class, root)
+			return outcome{}, notFound("class %q: no OSD below %s has it", class, root)
 		}
 		m = m.RebuildShadows()
 	}
@@ -201,10 +201,10 @@ func ruleCreate(_ *view, d *draft, a args) (outcome, error) {
 		id++
 	}
 	if id > crush.MaxRuleID {
-		return outcome{}, errors.New("the crush map has the largest possible number of rules")
+		return outcome{}, errors.New("the CRUSH map already has the maximum number of rules")
 	}
 	m.Rules = append(m.Rules[:at:at], append([]crush.Rule{replicatedRule(id, name, top, typ)}, m.Rules[at:]...)...)
-	return outcome{text: fmt.Sprintf("rule %s puts each copy on a different %s below %s", name, kind, root)}, d.setCrush(m)
+	return outcome{text: fmt.Sprintf("rule %s puts each replica on a different %s below %s", name, kind, root)}, d.setCrush(m)
 }
 
 func ruleRemove(_ *view, d *draft, a args) (outcome, error) {

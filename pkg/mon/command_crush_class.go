@@ -51,7 +51,7 @@ func withClass(now *osdmap.Map, m *crush.Map, ids []osdmap.OSDID, class string) 
 	for _, id := range ids {
 		m, err = m.SetClass(crush.ItemID(id), class)
 		if errors.Is(err, crush.ErrUnknownItem) {
-			return nil, notFound("%v is not in the crush map; zeph crush add %v WEIGHT host=HOST adds it", id, id)
+			return nil, notFound("%v is not in the CRUSH map; add it with zeph crush add %v WEIGHT host=HOST", id, id)
 		}
 		if err != nil {
 			return nil, err
@@ -66,7 +66,7 @@ func withClass(now *osdmap.Map, m *crush.Map, ids []osdmap.OSDID, class string) 
 			before, wasBucket := now.Crush().Bucket(crush.ItemID(s.Arg1))
 			b, isBucket := m.Bucket(crush.ItemID(s.Arg1))
 			if isBucket && wasBucket && b.IsShadow() && b.Weight() == 0 && before.Weight() > 0 {
-				return nil, fmt.Errorf("rule %s of pool %s uses only osds of class %s, and none would be left; first choose another rule: zeph pool set %s rule RULE",
+				return nil, fmt.Errorf("rule %s of pool %s uses only OSDs of class %s, and none would be left; first choose another rule: zeph pool set %s rule RULE",
 					rule.Name, p.Name, b.Class, p.Name)
 			}
 		}

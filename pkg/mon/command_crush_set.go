@@ -23,7 +23,7 @@ func crushSet(_ *view, d *draft, a args) (outcome, error) {
 	}
 	b, err := base64.StdEncoding.DecodeString(text)
 	if err != nil {
-		return outcome{}, fmt.Errorf("argument \"map\": expected an encoded crush map in base64: %w", err)
+		return outcome{}, fmt.Errorf("argument \"map\": expected an encoded CRUSH map in base64: %w", err)
 	}
 	next := new(crush.Map)
 	if err := next.UnmarshalBinary(b); err != nil {
@@ -31,10 +31,10 @@ func crushSet(_ *view, d *draft, a args) (outcome, error) {
 	}
 	switch d.m.Crush().Fingerprint() {
 	case next.Fingerprint():
-		return outcome{text: "the cluster has this crush map already", unchanged: true}, nil
+		return outcome{text: "the cluster already has this CRUSH map", unchanged: true}, nil
 	case base:
 	default:
-		return outcome{}, wire.Mismatch.Errorf("the crush map was changed after the new one was made from it: make the new one again")
+		return outcome{}, wire.Mismatch.Errorf("the CRUSH map has changed since the new one was derived from it: redo the edit on the current map")
 	}
 	if err := d.m.CheckCrush(next); err != nil {
 		return outcome{}, err
@@ -45,9 +45,9 @@ func crushSet(_ *view, d *draft, a args) (outcome, error) {
 	}
 	changes := osdmap.Summarize(osdmap.Compare(before, d.m))
 	if more := len(changes) - loggedChanges; more > 0 {
-		changes = append(changes[:loggedChanges], fmt.Sprintf("and %d more changes", more))
+		changes = append(changes[:loggedChanges], "and "+count(uint64(more), "more change"))
 	}
-	return outcome{text: "the crush map was replaced: " + strings.Join(changes, "; ")}, nil
+	return outcome{text: "the CRUSH map was replaced: " + strings.Join(changes, "; ")}, nil
 }
 
 // loggedChanges is the maximum number of CRUSH changes listed in one cluster log line.

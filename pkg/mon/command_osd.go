@@ -64,17 +64,17 @@ func eachOSD(d *draft, a args, already string, change func(id osdmap.OSDID, o *o
 }
 
 func osdOut(_ *view, d *draft, a args) (outcome, error) {
-	return eachOSD(d, a, "is out already", func(id osdmap.OSDID, o *osdmap.OSD) (string, error) {
+	return eachOSD(d, a, "is already out", func(id osdmap.OSDID, o *osdmap.OSD) (string, error) {
 		if o.Weight == 0 && o.OldWeight == 0 {
 			return "", nil
 		}
 		zero := crush.Weight(0)
-		return fmt.Sprintf("%v is out: its data moves elsewhere", id), d.editOSD(id, func(c *osdmap.OSDChange) { c.Weight, c.AutoOut = &zero, false })
+		return fmt.Sprintf("%v is out: its data will move elsewhere", id), d.editOSD(id, func(c *osdmap.OSDChange) { c.Weight, c.AutoOut = &zero, false })
 	})
 }
 
 func osdIn(_ *view, d *draft, a args) (outcome, error) {
-	return eachOSD(d, a, "is in already", func(id osdmap.OSDID, o *osdmap.OSD) (string, error) {
+	return eachOSD(d, a, "is already in", func(id osdmap.OSDID, o *osdmap.OSD) (string, error) {
 		if o.Weight != 0 {
 			return "", nil
 		}
@@ -87,11 +87,11 @@ func osdIn(_ *view, d *draft, a args) (outcome, error) {
 }
 
 func osdDown(_ *view, d *draft, a args) (outcome, error) {
-	return eachOSD(d, a, "is down already", func(id osdmap.OSDID, o *osdmap.OSD) (string, error) {
+	return eachOSD(d, a, "is already down", func(id osdmap.OSDID, o *osdmap.OSD) (string, error) {
 		if !o.Up {
 			return "", nil
 		}
-		return fmt.Sprintf("%v is marked down; if it runs it will boot again", id), d.editOSD(id, func(c *osdmap.OSDChange) { c.Down = true })
+		return fmt.Sprintf("%v is marked down; if it is running, it will boot again", id), d.editOSD(id, func(c *osdmap.OSDChange) { c.Down = true })
 	})
 }
 
@@ -99,10 +99,10 @@ func osdDown(_ *view, d *draft, a args) (outcome, error) {
 // Marking an OSD out instead would leave its host's weight unchanged, so data would move a second time when the OSD is
 // removed.
 func osdDrain(_ *view, d *draft, a args) (outcome, error) {
-	return eachOSD(d, a, "is being drained already", func(id osdmap.OSDID, _ *osdmap.OSD) (string, error) {
+	return eachOSD(d, a, "is already being drained", func(id osdmap.OSDID, _ *osdmap.OSD) (string, error) {
 		w, ok := soft.CrushWeight(d.m.Crush(), id)
 		if !ok {
-			return "", fmt.Errorf("%v is not in the crush map, so it has no data", id)
+			return "", fmt.Errorf("%v is not in the CRUSH map, so it has no data", id)
 		}
 		if w == 0 {
 			return "", nil
@@ -111,7 +111,7 @@ func osdDrain(_ *view, d *draft, a args) (outcome, error) {
 		if err != nil {
 			return "", err
 		}
-		text := fmt.Sprintf("%v is being drained: its crush weight was %v and is 0 now (undo: zeph crush weight %v %v); stop and purge it when zeph osd safe-to-destroy %d reports that it is safe",
+		text := fmt.Sprintf("%v is being drained: its CRUSH weight was %v and is now 0 (undo: zeph crush weight %v %v); stop and purge it when zeph osd safe-to-destroy %d reports that it is safe",
 			id, w, id, w, int32(id))
 		return text, d.edit(func(c *osdmap.Change) { c.Crush = next })
 	})
@@ -122,7 +122,7 @@ func osdReweight(_ *view, d *draft, a args) (outcome, error) {
 	if err != nil {
 		return outcome{}, err
 	}
-	return eachOSD(d, a, "has that weight already", func(id osdmap.OSDID, o *osdmap.OSD) (string, error) {
+	return eachOSD(d, a, "already has that weight", func(id osdmap.OSDID, o *osdmap.OSD) (string, error) {
 		if o.Weight == w && o.OldWeight == 0 {
 			return "", nil
 		}
@@ -135,7 +135,7 @@ func osdAffinity(_ *view, d *draft, a args) (outcome, error) {
 	if err != nil {
 		return outcome{}, err
 	}
-	return eachOSD(d, a, "has that affinity already", func(id osdmap.OSDID, o *osdmap.OSD) (string, error) {
+	return eachOSD(d, a, "already has that affinity", func(id osdmap.OSDID, o *osdmap.OSD) (string, error) {
 		if o.PrimaryAffinity == w {
 			return "", nil
 		}
@@ -157,7 +157,7 @@ func osdLost(_ *view, d *draft, a args) (outcome, error) {
 			return "", err
 		}
 		if !a.isTrue("yes") {
-			return "", fmt.Errorf("%v: writes that only this osd has would be lost for good; if its disk is gone, add --yes", id)
+			return "", fmt.Errorf("%v: any writes that only this OSD has would be permanently lost; if its disk is gone, add --yes", id)
 		}
 		return fmt.Sprintf("%v is marked lost: PGs no longer wait for its data", id), d.editOSD(id, func(c *osdmap.OSDChange) { c.Lost = true })
 	})
@@ -169,7 +169,7 @@ func checkRemovable(v *view, id osdmap.OSDID, o *osdmap.OSD, a args) error {
 		return err
 	}
 	if !a.isTrue("yes") {
-		return fmt.Errorf("%v would be removed for good; to confirm, add --yes", id)
+		return fmt.Errorf("%v would be permanently removed; to confirm, add --yes", id)
 	}
 	if a.isTrue("force") {
 		return nil
@@ -177,15 +177,15 @@ func checkRemovable(v *view, id osdmap.OSDID, o *osdmap.OSD, a args) error {
 	s := query.SafeToDestroy(v.View, []osdmap.OSDID{id})
 	switch {
 	case s.Unknown != "":
-		return fmt.Errorf("%v: not known yet whether its data is needed: %s (--force removes it anyway)", id, s.Unknown)
+		return fmt.Errorf("%v: cannot tell yet whether its data is needed: %s (--force removes it anyway)", id, s.Unknown)
 	case !s.Safe:
-		return fmt.Errorf("%v is still needed: pg %s: %s; wait until all PGs are active+clean, or give up the data with --force", id, s.Bad[0].PG, s.Bad[0].Why)
+		return fmt.Errorf("%v is still needed: pg %s: %s; wait until all PGs are active+clean, or discard the data with --force", id, s.Bad[0].PG, s.Bad[0].Why)
 	}
 	return nil
 }
 
 func osdDestroy(v *view, d *draft, a args) (outcome, error) {
-	return eachOSD(d, a, "is destroyed already", func(id osdmap.OSDID, o *osdmap.OSD) (string, error) {
+	return eachOSD(d, a, "is already destroyed", func(id osdmap.OSDID, o *osdmap.OSD) (string, error) {
 		if o.Destroyed {
 			return "", nil
 		}
@@ -203,7 +203,7 @@ func osdDestroy(v *view, d *draft, a args) (outcome, error) {
 func osdPurge(v *view, d *draft, a args) (outcome, error) {
 	ids, err := a.osds()
 	if err == nil && !slices.ContainsFunc(ids, d.m.Exists) {
-		return outcome{text: "this osd does not exist (any more)", unchanged: true}, nil
+		return outcome{text: "this OSD does not exist, or has already been purged", unchanged: true}, nil
 	}
 	return eachOSD(d, a, "", func(id osdmap.OSDID, o *osdmap.OSD) (string, error) {
 		if err := checkRemovable(v, id, o, a); err != nil {
@@ -268,7 +268,7 @@ func osdNew(_ *view, d *draft, a args) (outcome, error) {
 			if o, _ := d.m.OSD(id); o.Up {
 				return outcome{}, wire.Exists.Errorf("%s", d.idInUse(id))
 			} else if !o.Destroyed && o.GID != 0 {
-				return outcome{}, wire.Exists.Errorf("%v exists, with store %v; destroy it first to use its id again", id, o.Store)
+				return outcome{}, wire.Exists.Errorf("%v exists, with store %v; destroy it first to reuse its id", id, o.Store)
 			}
 			return outcome{text: fmt.Sprintf("%v has no store yet", id), value: &status.OSDNew{ID: id}, unchanged: true}, nil
 		}

@@ -25,7 +25,7 @@ func pgList(v *view, a args) (any, error) {
 	}
 	if name := a.text("pool"); name != "" {
 		if _, ok := m.PoolNamed(name); !ok {
-			return nil, wire.NoPool.Errorf("pool %q does not exist; zeph pool ls lists all", name)
+			return nil, wire.NoPool.Errorf("pool %q does not exist; zeph pool ls lists the pools", name)
 		}
 	}
 	return query.PGList(v.View, query.PGFilter{Pool: a.text("pool"), OSDs: only, States: a.text("state")}), nil
@@ -40,7 +40,7 @@ func pgMap(v *view, a args) (any, error) {
 	}
 	pool, ok := m.PoolNamed(name)
 	if !ok {
-		return nil, wire.NoPool.Errorf("pool %q does not exist; zeph pool ls lists all", name)
+		return nil, wire.NoPool.Errorf("pool %q does not exist; zeph pool ls lists the pools", name)
 	}
 	object, err := a.required("object")
 	if err != nil {

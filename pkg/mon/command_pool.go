@@ -33,7 +33,7 @@ func (a args) pool(m *osdmap.Map) (osdmap.Pool, error) {
 	}
 	p, ok := m.PoolNamed(name)
 	if !ok {
-		return osdmap.Pool{}, wire.NoPool.Errorf("pool %q does not exist; zeph pool ls lists all", name)
+		return osdmap.Pool{}, wire.NoPool.Errorf("pool %q does not exist; zeph pool ls lists the pools", name)
 	}
 	return p, nil
 }
@@ -47,7 +47,7 @@ func poolCreate(_ *view, d *draft, a args) (outcome, error) {
 		return outcome{}, err
 	}
 	if p, ok := d.m.PoolNamed(name); ok {
-		return outcome{}, wire.Exists.Errorf("pool %s exists already, with id %d", name, p.ID)
+		return outcome{}, wire.Exists.Errorf("pool %s already exists, with id %d", name, p.ID)
 	}
 	size, err := a.number("size", d.st.number("osd_pool_default_size"))
 	if err != nil {
@@ -81,7 +81,8 @@ func poolCreate(_ *view, d *draft, a args) (outcome, error) {
 	if err := checkPool(d, &p); err != nil {
 		return outcome{}, err
 	}
-	text := fmt.Sprintf("pool %s was created: size %d, min_size %d, %d PGs, rule %s", name, p.Size, p.MinSize, p.PGNum, rule.Name)
+	text := fmt.Sprintf("pool %s was created: size %d, min_size %d, %s, rule %s",
+		name, p.Size, p.MinSize, units.CountText(int(p.PGNum), "PG"), rule.Name)
 	return outcome{text: text, value: &status.Pools{Pools: []status.Pool{query.Pool(d.m, &p)}}}.withPool(d, p)
 }
 
@@ -99,7 +100,7 @@ func (o outcome) withPool(d *draft, p osdmap.Pool) (outcome, error) {
 
 func checkPoolName(name string) error {
 	if len(name) > 128 || strings.ContainsAny(name, "/ \t\n") || strings.HasPrefix(name, "-") || strings.Trim(name, ".") == "" {
-		return fmt.Errorf("pool name %q: expected at most 128 characters, without spaces and slashes, and no dash at the beginning", name)
+		return fmt.Errorf("pool name %q: expected at most 128 characters, with no spaces or slashes and no leading dash", name)
 	}
 	return nil
 }
@@ -132,7 +133,7 @@ func checkPool(d *draft, p *osdmap.Pool) error {
 		return fmt.Errorf("all pools together would have %d PGs, and at most %d are allowed", all, osdmap.MaxPGs)
 	}
 	if most := d.st.number("mon_max_pg_per_osd"); in > 0 && copies > in*most {
-		return fmt.Errorf("%d PGs of size %d: all pools together would have %d copies of PGs, %d on each of %d osds that are in; mon_max_pg_per_osd allows %d",
+		return fmt.Errorf("pg_num %d with size %d: all pools together would have %d PG replicas, %d per OSD with %d in; mon_max_pg_per_osd allows %d",
 			pgs, p.Size, copies, copies/in, in, most)
 	}
 	return nil
@@ -147,7 +148,7 @@ func ruleNamed(m *crush.Map, name string) (*crush.Rule, error) {
 			return r, nil
 		}
 	}
-	return nil, notFound("rule %q does not exist; zeph crush rule ls lists all", name)
+	return nil, notFound("rule %q does not exist; zeph crush rule ls lists the rules", name)
 }
 
 func poolRemove(_ *view, d *draft, a args) (outcome, error) {
@@ -160,9 +161,9 @@ func poolRemove(_ *view, d *draft, a args) (outcome, error) {
 	case err != nil:
 		return outcome{}, err
 	case a.text("name2") != name || !a.isTrue("yes"):
-		return outcome{}, fmt.Errorf("pool %s and all its objects would be removed for good; to confirm, name the pool twice and add --yes", name)
+		return outcome{}, fmt.Errorf("pool %s and all its objects would be permanently removed; to confirm, name the pool twice and add --yes", name)
 	case p.Flags&osdmap.PoolNoDelete != 0:
-		return outcome{}, fmt.Errorf("pool %s has the flag nodelete; zeph pool set %s nodelete false", name, name)
+		return outcome{}, fmt.Errorf("pool %s has the nodelete flag; to clear it: zeph pool set %s nodelete false", name, name)
 	}
 	return outcome{text: fmt.Sprintf("pool %s (id %d) was removed", name, p.ID)}, d.edit(func(c *osdmap.Change) {
 		for i := range c.Pools {
@@ -209,7 +210,7 @@ func poolSet(v *view, d *draft, a args) (outcome, error) {
 		return outcome{text: text + " already", unchanged: true}, nil
 	}
 	if p.MinSize != before.MinSize && p.MinSize == p.Size-p.Size/2 && !strings.Contains(text, "min_size") {
-		text += fmt.Sprintf(", and min_size %d with it", p.MinSize)
+		text += fmt.Sprintf(", and min_size is now %d", p.MinSize)
 	}
 	if err := checkPool(d, &p); err != nil {
 		return outcome{}, fmt.Errorf("pool %s: %w", p.Name, err)
@@ -245,7 +246,7 @@ func setPool(d *draft, p *osdmap.Pool, key, value string, confirmed bool) error 
 			return err
 		}
 		if p.Flags&osdmap.PoolNoSizeChange != 0 {
-			return fmt.Errorf("it has the flag nosizechange")
+			return fmt.Errorf("it has the nosizechange flag")
 		}
 		if p.Size = n; p.MinSize > n || p.MinSize < n-n/2 {
 			p.MinSize = n - n/2 // the default for that size
@@ -312,15 +313,24 @@ func poolQuota(_ *view, d *draft, a args) (outcome, error) {
 			return outcome{}, fmt.Errorf("objects %q: expected a whole number", v)
 		}
 	}
-	text := fmt.Sprintf("pool %s may hold %s bytes, %s objects", p.Name, formatLimit(p.Quota.MaxBytes), formatLimit(p.Quota.MaxObjects))
+	text := fmt.Sprintf("pool %s may hold %s, %s",
+		p.Name, formatLimit(p.Quota.MaxBytes, "byte"), formatLimit(p.Quota.MaxObjects, "object"))
 	return outcome{text: text}, d.editPool(p)
 }
 
-func formatLimit(n uint64) string {
+func formatLimit(n uint64, what string) string {
 	if n == 0 {
-		return "any number of"
+		return "any number of " + what + "s"
 	}
-	return strconv.FormatUint(n, 10)
+	return count(n, what)
+}
+
+// count is units.CountText for numbers that may not fit in an int.
+func count(n uint64, what string) string {
+	if n == 1 {
+		return "1 " + what
+	}
+	return fmt.Sprintf("%d %ss", n, what)
 }
 
 func poolGet(v *view, a args) (any, error) {

@@ -22,9 +22,9 @@ func poolRename(_ *view, d *draft, a args) (outcome, error) {
 		return outcome{}, err
 	}
 	if other, ok := d.m.PoolNamed(to); ok && other.ID != p.ID {
-		return outcome{}, wire.Exists.Errorf("pool %s exists already, with id %d", to, other.ID)
+		return outcome{}, wire.Exists.Errorf("pool %s already exists, with id %d", to, other.ID)
 	} else if ok {
-		return outcome{text: fmt.Sprintf("pool %s has this name already", to), unchanged: true}, nil
+		return outcome{text: fmt.Sprintf("pool %s already has this name", to), unchanged: true}, nil
 	}
 	lose, gain := d.st.entitiesFor(p.Name, to), d.st.entitiesFor(to, p.Name)
 	if len(lose) > 0 && !a.isTrue("yes") {
@@ -34,7 +34,7 @@ func poolRename(_ *view, d *draft, a args) (outcome, error) {
 	}
 	o := outcome{text: fmt.Sprintf("pool %s (id %d) is now called %s", p.Name, p.ID, to)}
 	if len(lose) > 0 {
-		o.warning += fmt.Sprintf("; %s can no longer use it, because caps name pool %s: zeph auth caps changes them", strings.Join(lose, ", "), p.Name)
+		o.warning += fmt.Sprintf("; %s can no longer use it, because caps name pool %s: change them with zeph auth caps", strings.Join(lose, ", "), p.Name)
 	}
 	if len(gain) > 0 {
 		o.warning += fmt.Sprintf("; %s may use it from now on, because caps name a pool %s", strings.Join(gain, ", "), to)

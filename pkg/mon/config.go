@@ -60,7 +60,7 @@ func (c *Config) Validate() error {
 func checkSetting(name, value string) (string, error) {
 	s, ok := settingNamed(name)
 	if !ok {
-		return "", notFound("setting %q does not exist; zeph config ls lists all", name)
+		return "", notFound("setting %q does not exist; zeph config ls lists the settings", name)
 	}
 	v, err := s.canonical(value)
 	if err != nil {

@@ -249,12 +249,12 @@ func (c *Core) leading(ev core.Leading) {
 	}
 	c.hadLeader = c.hadLeader || !c.leader.IsZero()
 	if c.lead != nil && (!ev.Me || ev.Term != c.lead.term) {
-		c.log(core.Info, "leadership has ended", "term", c.lead.term)
+		c.log(core.Info, "no longer the leader", "term", c.lead.term)
 		c.lead.end()
 		c.lead = nil
 	}
 	if ev.Me && c.lead == nil {
-		c.log(core.Info, "this monitor leads now", "term", ev.Term, "epoch", c.st.Epoch())
+		c.log(core.Info, "this monitor is now the leader", "term", ev.Term, "epoch", c.st.Epoch())
 		c.lead = newLeader(c, ev.Term)
 		c.armTick()
 		c.lead.prepare()

@@ -127,7 +127,7 @@ func (e *enrolment) joinWithList(me Mon, list []byte) {
 		}
 	case !e.c.cfg.Joins:
 		e.done = true
-		e.c.log(core.Warn, "this monitor is not a member of the cluster; zeph mon add makes it one", "store", store)
+		e.c.log(core.Warn, "this monitor is not a member of the cluster; add it with zeph mon add", "store", store)
 	case listed.Name == "" || listed.Store == none && e.ownMember().ID != "":
 		e.askAny(addCommand(me), nil)
 	default:
@@ -141,12 +141,12 @@ func (e *enrolment) replace(me Mon, old status.Mon) {
 		return // the leader does not know yet whether it is running
 	}
 	if old.Heard {
-		e.warnOnce("the cluster has another monitor of this name that runs; stop it, or give this one another name", errors.New("store "+old.Store+" responds"))
+		e.warnOnce("another monitor with this name is running in the cluster; stop it, or rename this one", errors.New("store "+old.Store+" is responding"))
 		return
 	}
 	remove := &wire.Command{Name: "mon rm", Args: []wire.Setting{{Name: "name", Value: me.Name}, {Name: "yes", Value: "true"}}}
 	e.askAny(remove, func([]byte) {
-		e.c.log(core.Info, "the old store of this monitor is not a member any more", "old", old.Store, "new", me.Store.String())
+		e.c.log(core.Info, "this monitor's old store is no longer a member", "old", old.Store, "new", me.Store.String())
 		e.askAny(addCommand(me), nil)
 	})
 }
@@ -178,7 +178,7 @@ func (e *enrolment) askAny(cmd *wire.Command, then func([]byte)) {
 		switch {
 		case errors.As(ev.Err, &no) && no.Code != wire.NoQuorum:
 			e.notBefore = e.c.now.Mono + askPause
-			e.warnOnce("the cluster refuses to add this monitor; it will ask again", ev.Err)
+			e.warnOnce("the cluster rejected the request to add this monitor; retrying", ev.Err)
 		case e.c.cfg.Joins && e.c.now.After(e.since+joinWait):
 			e.warnOnce("waiting to join, but no monitor leads: "+core.LostMonitors, ev.Err)
 		}

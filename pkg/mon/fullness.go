@@ -71,10 +71,10 @@ func wrongFullness(v *soft.View) *fullness {
 		}
 	}
 	if f.set != 0 {
-		texts = append(texts, fmt.Sprintf("flags %v set: osds at nearfull %d, backfillfull %d, full %d", f.set, count[soft.NearFull], count[soft.BackfillFull], count[soft.Full]))
+		texts = append(texts, fmt.Sprintf("flags %v set; OSDs at nearfull: %d, backfillfull: %d, full: %d", f.set, count[soft.NearFull], count[soft.BackfillFull], count[soft.Full]))
 	}
 	if f.clear != 0 {
-		texts = append(texts, fmt.Sprintf("flags %v cleared: there is space again", f.clear))
+		texts = append(texts, fmt.Sprintf("flags %v cleared: space is available again", f.clear))
 	}
 	for pool := range m.Pools() {
 		if text := f.addPool(v, pool); text != "" {
@@ -107,7 +107,7 @@ func (f *fullness) addPool(v *soft.View, pool osdmap.Pool) string {
 	}
 	f.pools = append(f.pools, pool)
 	if over {
-		return fmt.Sprintf("pool %s has reached its quota: %d bytes, %d objects", pool.Name, u.Bytes, u.Objects)
+		return fmt.Sprintf("pool %s has reached its quota: %s, %s", pool.Name, count(u.Bytes, "byte"), count(u.Objects, "object"))
 	}
 	return fmt.Sprintf("pool %s is below its quota again", pool.Name)
 }

@@ -148,10 +148,10 @@ func (c *Core) proposed(l *leader, d *draft, p core.Proposed) {
 			return
 		}
 	case p.Outcome == core.Committed && !r.Stale:
-		c.log(core.Error, "a committed change does not fit the map", "err", r.Err, "epoch", c.st.Epoch())
+		c.log(core.Error, "a committed change cannot be applied to the map", "err", r.Err, "epoch", c.st.Epoch())
 		d.fail(l, wire.Internal.Errorf("%v", r.Err))
 	case p.Outcome == core.Unknown:
-		d.fail(l, wire.Lost.Errorf("the leader changed while the request was under way: %v", p.Err))
+		d.fail(l, wire.Lost.Errorf("the leader changed while the request was in flight: %v", p.Err))
 	default:
 		d.fail(l, c.noLeader())
 	}

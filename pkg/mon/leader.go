@@ -184,7 +184,7 @@ func (l *leader) checkSender(a asker, id osdmap.OSDID) bool {
 	if a.entity.String() == id.String() {
 		return true
 	}
-	l.c.fail(a, wire.Denied.Errorf("%v must not send messages of %v", a.entity, id))
+	l.c.fail(a, wire.Denied.Errorf("%v must not send messages on behalf of %v", a.entity, id))
 	return false
 }
 

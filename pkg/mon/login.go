@@ -44,13 +44,13 @@ func (l *leader) login(a asker, ask *wire.TicketAsk) {
 	st := l.c.st
 	switch {
 	case a.who == nil || a.who.Key.IsZero():
-		l.refused(&a, wire.Denied.Errorf("login: %v has shown no key", a.entity))
+		l.refused(&a, wire.Denied.Errorf("login: %v did not present a key", a.entity))
 		return
 	case !l.c.cfg.Logins:
 		l.c.fail(a, wire.NoHandler.Errorf("login: %v cannot check tokens", l.c.entity))
 		return
 	case len(l.c.logins) >= maxLogins:
-		l.c.fail(a, wire.Busy.Errorf("login: %d others are being checked", maxLogins))
+		l.c.fail(a, wire.Busy.Errorf("login: %d other logins are already in progress", maxLogins))
 		return
 	}
 	var trusted []Trusted
@@ -62,7 +62,7 @@ func (l *leader) login(a asker, ask *wire.TicketAsk) {
 		}
 	}
 	if len(trusted) == 0 {
-		l.refused(&a, wire.NoAccess.Errorf("nobody may log in as %v; zeph auth trust changes that", a.entity))
+		l.refused(&a, wire.NoAccess.Errorf("logins as %v are not allowed; allow them with zeph auth trust", a.entity))
 		return
 	}
 	t := l.c.newToken()
@@ -111,7 +111,7 @@ func (in *login) plan(l *leader, d *draft) verdict {
 	until := db.Time + min(1+uint32(time.Duration(ttl)*time.Second/ticketPeriod), ticketLife)
 	claims := &wire.Claims{Entity: in.name(), Key: in.who.Key, OSD: e.osd.String(), Version: db.Version, Until: until, Login: person}
 	l.audit.noteUsed(l.c.st.auth, l.c.now.Wall, in.name())
-	line := d.st.auditLine(&in.asker, "logged in with a token of "+strings.Join(valuesOf(in.claims, "iss"), ""))
+	line := d.st.auditLine(&in.asker, "logged in with a token from "+strings.Join(valuesOf(in.claims, "iss"), ""))
 	line.Proof, line.Login = proofLogin, person
 	d.lines = append(d.lines[:len(d.lines):len(d.lines)], line)
 	reply := &wire.TicketReply{Ticket: l.c.cfg.Auth.Sign(claims), Time: db.Time, Daemons: d.st.demandsDaemons()}

@@ -15,7 +15,7 @@ func (c *Core) Look(name string, arguments ...wire.Setting) (any, error) {
 	case !ok || cmd.query == nil:
 		return nil, fmt.Errorf("look: command %q: there is no query with that name", name)
 	case c.lead == nil || !c.lead.ready || c.st.m == nil:
-		return nil, fmt.Errorf("look: %v does not lead", c.entity)
+		return nil, fmt.Errorf("look: %v is not the leader", c.entity)
 	}
 	v := c.lead.viewFor(nil, c.lead.checker.Clone()) // cloned because a Checker remembers its findings
 	return cmd.query(v, args{cmd: &wire.Command{Name: name, Args: arguments}})

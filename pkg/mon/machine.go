@@ -88,7 +88,7 @@ func (s *State) apply(command []byte) (*State, error) {
 // applyMap creates the first map, or applies a change to the newest one. Then it removes the maps that the entry trims.
 func (s *State) applyMap(e *entry) error {
 	if e.Create != nil && s.m != nil {
-		return fmt.Errorf("the cluster %v exists already", s.m.FSID())
+		return fmt.Errorf("cluster %v already exists", s.m.FSID())
 	}
 	if len(e.Change) > 0 {
 		if err := s.applyChange(e); err != nil {

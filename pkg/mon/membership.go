@@ -39,7 +39,7 @@ func (ms *membership) add(a asker, args args) {
 	}
 	member := core.Member{Name: mon.Name, ID: MemberID(mon.Name, mon.Store), Addr: mon.Control, Voter: true}
 	ms.change(a, args.cmd, core.AddMember, member, monEdit{Mon: mon},
-		fmt.Sprintf("mon.%s, store %v, at %s, is a member", mon.Name, mon.Store, mon.Control))
+		fmt.Sprintf("mon.%s (store %v, at %s) is now a member", mon.Name, mon.Store, mon.Control))
 }
 
 // newMon returns the record of the monitor that the arguments describe.
@@ -71,7 +71,7 @@ func (a args) newMon(members []core.Member) (Mon, error) {
 	}
 	for _, m := range members {
 		if m.Name == mon.Name && m.ID != MemberID(mon.Name, mon.Store) {
-			return mon, wire.Exists.Errorf("mon.%s is already a member, with another store (%s); remove it first, because a monitor that lost its store has forgotten its votes", mon.Name, m.ID)
+			return mon, wire.Exists.Errorf("mon.%s is already a member with a different store (%s); remove it first, because a monitor that lost its store has forgotten its votes", mon.Name, m.ID)
 		}
 	}
 	return mon, nil
@@ -113,11 +113,11 @@ func (ms *membership) remove(a asker, args args) {
 			return
 		}
 	case !args.isTrue("yes") && !args.isTrue("force"):
-		err = fmt.Errorf("mon.%s would be removed for good; to confirm, add --yes", name)
+		err = fmt.Errorf("mon.%s would be permanently removed; to confirm, add --yes", name)
 	case voters == 0:
 		err = errors.New("it is the last monitor")
 	case heard < voters/2+1 && !args.isTrue("force"):
-		err = fmt.Errorf("only %d of the %d remaining monitors respond, and %d have to agree; start the others first", heard, voters, voters/2+1)
+		err = fmt.Errorf("the remaining monitors would have no quorum (%d of %d responding, %d needed); start the others first", heard, voters, voters/2+1)
 	}
 	if err != nil {
 		ms.c.fail(a, commandError(args.cmd, err))
@@ -126,7 +126,7 @@ func (ms *membership) remove(a asker, args args) {
 	if ms.delayRemoval(a, args) {
 		return
 	}
-	edit, text := monEdit{Mon: Mon{Name: name}, Remove: true}, fmt.Sprintf("mon.%s is not a member any more", name)
+	edit, text := monEdit{Mon: Mon{Name: name}, Remove: true}, fmt.Sprintf("mon.%s is no longer a member", name)
 	if member.Name == "" {
 		ms.record([]asker{a}, args.cmd, edit, text) // an earlier removal was interrupted halfway
 		return
@@ -148,13 +148,13 @@ func (ms *membership) transfer(a asker, args args) {
 		ms.c.fail(a, wire.NotFound.Errorf("%s: mon.%s is not a member", args.cmd.Name, name))
 		return
 	case name == ms.c.cfg.Name:
-		ms.c.reply(a, &wire.CommandReply{Text: fmt.Sprintf("mon.%s leads already", name), Epoch: ms.c.st.Epoch()}, nil)
+		ms.c.reply(a, &wire.CommandReply{Text: fmt.Sprintf("mon.%s is already the leader", name), Epoch: ms.c.st.Epoch()}, nil)
 		return
 	}
 	if name == "" {
 		var ok bool
 		if member, ok = successor(ms.lead.view()); !ok {
-			ms.c.fail(a, wire.Denied.Errorf("%s: no other monitor responds that could lead", args.cmd.Name))
+			ms.c.fail(a, wire.Denied.Errorf("%s: no other responding monitor could take over", args.cmd.Name))
 			return
 		}
 	}
@@ -180,7 +180,7 @@ func (ms *membership) change(a asker, cmd *wire.Command, action core.MemberActio
 		case p.Outcome != core.Committed:
 			failed = outcomeError(cmd, p)
 		case ms.c.lead != ms.lead:
-			failed = wire.Lost.Errorf("%s: %s, but this monitor no longer leads; repeat the command", cmd.Name, text)
+			failed = wire.Lost.Errorf("%s: %s, but this monitor is no longer the leader; repeat the command", cmd.Name, text)
 		default:
 			ms.record(askers, cmd, edit, text)
 			return
@@ -270,7 +270,7 @@ func (ms *membership) retryRemovals() {
 		case len(unaware) == 0:
 			ms.remove(r.asker, r.args)
 		case ms.c.now.After(r.until):
-			ms.c.fail(r.asker, commandError(r.args.cmd, fmt.Errorf("%v does not know all remaining monitors yet; repeat the command in a moment, or add --force: then you may have to restart that osd", unaware[0])))
+			ms.c.fail(r.asker, commandError(r.args.cmd, fmt.Errorf("%v does not know about all remaining monitors yet; retry in a moment, or add --force and restart that OSD if necessary", unaware[0])))
 		default:
 			ms.removals = append(ms.removals, r)
 		}

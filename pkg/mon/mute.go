@@ -60,10 +60,10 @@ func healthMute(v *view, d *draft, a args) (outcome, error) {
 		faults := v.health().Checks
 		i := slices.IndexFunc(faults, func(c status.Check) bool { return c.Code == m.Code })
 		if i < 0 {
-			return outcome{}, notFound("%s is not reported at the moment; zeph health shows what is; to mute it in advance, add --sticky", m.Code)
+			return outcome{}, notFound("%s is not currently raised (see zeph health); to mute it in advance, add --sticky", m.Code)
 		}
 		m.Count, m.Severity = faults[i].Count, faults[i].Severity
-		text += map[bool]string{true: ", or", false: ""}[m.Until > 0] + " until it gets worse or is over"
+		text += map[bool]string{true: ", or", false: ""}[m.Until > 0] + " until it gets worse or clears"
 	}
 	d.config = append(d.config[:len(d.config):len(d.config)], muteEdit(&m))
 	return outcome{text: text}, nil
@@ -78,7 +78,7 @@ func healthUnmute(_ *view, d *draft, a args) (outcome, error) {
 		return outcome{text: code + " is not muted", unchanged: true}, nil
 	}
 	d.config = append(d.config[:len(d.config):len(d.config)], configEdit{Who: muteTarget, Name: code, Remove: true})
-	return outcome{text: code + " is not muted any more"}, nil
+	return outcome{text: code + " is no longer muted"}, nil
 }
 
 // healthCode returns the "code" argument in upper case.
@@ -113,6 +113,6 @@ func (e *endMute) plan(l *leader, d *draft) verdict {
 	}
 	d.config = append(d.config[:len(d.config):len(d.config)], configEdit{Who: muteTarget, Name: e.old.Name, Remove: true})
 	d.lines = append(d.lines[:len(d.lines):len(d.lines)], wire.LogLine{Level: "info", Who: l.c.entity.String(), Channel: "cluster",
-		Text: fmt.Sprintf("%s is not muted any more: %s", e.old.Name, e.why)})
+		Text: fmt.Sprintf("%s is no longer muted: %s", e.old.Name, e.why)})
 	return planned
 }

@@ -35,7 +35,7 @@ func (ps pages) find(gid wire.GID, cmd *wire.Command) (b []byte, offset uint64, 
 	offset, err := strconv.ParseUint(text, 10, 32)
 	i := slices.IndexFunc(ps, func(p page) bool { return p.gid == gid && p.name == cmd.Name })
 	if err != nil || i < 0 {
-		return nil, 0, wire.Overtaken.Errorf("%s: the rest of this answer is no longer available; repeat the command", cmd.Name)
+		return nil, 0, wire.Overtaken.Errorf("%s: the rest of this reply is no longer available; repeat the command", cmd.Name)
 	}
 	return ps[i].json, offset, nil
 }

@@ -38,7 +38,7 @@ func (p *pgTemp) cancel(l *leader, err *wire.Error) { l.c.fail(p.asker, err) }
 // plan adds the requested changes that are valid. The OSD gets an error only if none are.
 func (p *pgTemp) plan(l *leader, d *draft) verdict {
 	if !soft.IsUp(l.c.st.m, p.ask.OSD, p.ask.GID) {
-		p.cancel(l, wire.Overtaken.Errorf("%v: run %v is not up in epoch %d", p.ask.OSD, p.ask.GID, d.st.Epoch()))
+		p.cancel(l, wire.Overtaken.Errorf("%v: incarnation %v is not up in epoch %d", p.ask.OSD, p.ask.GID, d.st.Epoch()))
 		return done
 	}
 	var refused *wire.Error
@@ -81,7 +81,7 @@ func (p *pgTemp) planPG(l *leader, d *draft, ask wire.TempAsk) (changed bool, _ 
 	case primary != p.ask.OSD:
 		return false, wire.Overtaken.Errorf("pg %v: its primary is %v, not %v, in epoch %d", pg, primary, p.ask.OSD, d.st.Epoch())
 	case !l.mappings.IsCurrentInterval(pg, ask.Interval):
-		return false, wire.Overtaken.Errorf("pg %v: the request is for the interval of epoch %d, but the current one began in %d", pg, ask.Interval, l.mappings.IntervalStart(pg))
+		return false, wire.Overtaken.Errorf("pg %v: the request is for the interval of epoch %d, but the current one started in %d", pg, ask.Interval, l.mappings.IntervalStart(pg))
 	}
 	old, has := d.m.PGTemp(pg)
 	wanted := ask.OSDs
@@ -133,6 +133,6 @@ func (l *leader) removeUselessTemps(d *draft) {
 		}
 	})
 	if err != nil {
-		l.c.log(core.Warn, "pg_temps without effect cannot be removed", "epoch", d.m.Epoch(), "err", err)
+		l.c.log(core.Warn, "cannot remove redundant pg_temp entries", "epoch", d.m.Epoch(), "err", err)
 	}
 }

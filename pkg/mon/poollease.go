@@ -62,7 +62,7 @@ func (d *draft) setLease(p *osdmap.Pool, value string, confirmed bool) error {
 	next.ReadLeaseMS = uint32(long / time.Millisecond)
 	grace := d.shortestGrace()
 	if limit := longestLease(grace); leaseDuration(&next) > limit && !confirmed {
-		return fmt.Errorf("%s %s: with an %s of %s it should be at most %s; otherwise, after a primary fails, its PGs wait until its leases have ended; to set it anyway, add --yes",
+		return fmt.Errorf("%s %s: with an %s of %s it should be at most %s; otherwise, after a primary fails, its PGs wait until its leases expire; to set it anyway, add --yes",
 			leaseKey, formatDuration(leaseDuration(&next)), graceSetting, formatDuration(grace), formatDuration(limit))
 	}
 	*p = next

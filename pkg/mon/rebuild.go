@@ -59,7 +59,7 @@ func Rebuild(fsid osdmap.UUID, sources []Source) (*Rebuilt, error) {
 			continue
 		}
 		if s.Kept.FSID != fsid {
-			return nil, fmt.Errorf("%s is of cluster %v, not %v: leave it out", s.Name, s.Kept.FSID, fsid)
+			return nil, fmt.Errorf("%s belongs to cluster %v, not %v: leave it out", s.Name, s.Kept.FSID, fsid)
 		}
 		r.Seen = max(r.Seen, s.Kept.Newest)
 		r.takeSettings(s.Kept)
@@ -88,7 +88,7 @@ func Rebuild(fsid osdmap.UUID, sources []Source) (*Rebuilt, error) {
 
 // noMapError returns the error to report when no source has a map.
 func (r *Rebuilt) noMapError() error {
-	errs := []error{errors.New("no osd has a readable map")}
+	errs := []error{errors.New("no OSD has a readable map")}
 	for _, f := range r.Found {
 		errs = append(errs, fmt.Errorf("%s: %s", f.Source, f.Problem))
 	}
@@ -159,7 +159,7 @@ func (r *Rebuilt) compare(sources []Source, histories []osdHistory) error {
 	for i := 0; ; i++ {
 		for j, h := range histories {
 			if h.epoch() == m.Epoch() && !sameMap(h.newest, m) {
-				return fmt.Errorf("%s and %s have different maps of epoch %d: monitors with an old state made some of them; leave out the OSDs whose maps should not count, and give them an empty store afterwards (zeph osd lost, zeph-osd mkfs)",
+				return fmt.Errorf("%s and %s have different maps for epoch %d, so some came from monitors with an old state; leave out the OSDs whose maps should not count, and give them an empty store afterwards (zeph osd lost, zeph-osd mkfs)",
 					sources[j].Name, r.From, m.Epoch())
 			}
 		}

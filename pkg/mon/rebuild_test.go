@@ -61,9 +61,9 @@ func TestRebuild(t *testing.T) {
 		{"the newest map of one is damaged", []Source{fine(kept(t, 0, 1, 7, 0)), fine(damaged)}, "7 9 [osd.2]"},
 		{"only the damaged one is left", []Source{fine(damaged)}, "5 9 [osd.0 osd.2]"},
 		{"one cannot be read at all", []Source{{Name: "x", Err: fmt.Errorf("no store")}, fine(kept(t, 2, 1, 7, 0))}, "7 7 [osd.0 osd.1]"},
-		{"none has a map", []Source{{Name: "x", Err: fmt.Errorf("no store")}, fine(&wire.Kept{FSID: rebuiltFSID})}, "no osd has a readable map\nx: no store"},
-		{"another cluster", []Source{fine(kept(t, 0, 1, 7, 0)), fine(foreign)}, "osd.2 is of cluster 02000000"},
-		{"another history", []Source{fine(kept(t, 0, 1, 7, 0)), fine(kept(t, 1, 1, 9, 50))}, "osd.0 and osd.1 have different maps of epoch 7"},
+		{"none has a map", []Source{{Name: "x", Err: fmt.Errorf("no store")}, fine(&wire.Kept{FSID: rebuiltFSID})}, "no OSD has a readable map\nx: no store"},
+		{"another cluster", []Source{fine(kept(t, 0, 1, 7, 0)), fine(foreign)}, "osd.2 belongs to cluster 02000000"},
+		{"another history", []Source{fine(kept(t, 0, 1, 7, 0)), fine(kept(t, 1, 1, 9, 50))}, "osd.0 and osd.1 have different maps for epoch 7"},
 	} {
 		r, err := Rebuild(rebuiltFSID, c.sources)
 		var got string

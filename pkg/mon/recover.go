@@ -36,7 +36,7 @@ func Recover(s core.State, r *Recovery) (core.State, error) {
 			next.excluded = append(slices.Clip(next.excluded), id)
 		}
 	}
-	text := fmt.Sprintf("mon.%s was recovered, and continues alone", r.Mon.Name)
+	text := fmt.Sprintf("mon.%s was recovered and is now the only monitor", r.Mon.Name)
 	above := next.Epoch()
 	if o := r.OSDs; o != nil {
 		next.useMaps(o)
@@ -47,7 +47,7 @@ func Recover(s core.State, r *Recovery) (core.State, error) {
 		text = fmt.Sprintf("mon.%s was recovered from OSDs, with the maps up to epoch %d", r.Mon.Name, o.Epoch)
 	}
 	if r.Backup != nil {
-		text += ", with the keys and the cluster log of a backup"
+		text += ", with the keys and cluster log from a backup"
 		next.mons = []Mon{r.Mon}
 	}
 	next.monsVersion += recoveryGap

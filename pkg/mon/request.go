@@ -68,7 +68,7 @@ func (c *Core) received(ev core.Received) {
 		c.getMaps(a, body)
 	case *wire.Follow:
 		if !c.isMonitor(&a) {
-			c.fail(a, wire.Denied.Errorf("%v has not proven that it is a monitor", a.entity))
+			c.fail(a, wire.Denied.Errorf("%v has not authenticated as a monitor", a.entity))
 			return
 		}
 		if c.lead == nil {
@@ -112,9 +112,9 @@ func (c *Core) ownProof() *wire.Who {
 // noLeader returns the error for requests that need the leader, if this monitor does not lead.
 func (c *Core) noLeader() *wire.Error {
 	if c.leader.IsZero() || c.leader == c.entity {
-		return wire.NoQuorum.Errorf("%v does not know which monitor leads", c.entity)
+		return wire.NoQuorum.Errorf("%v does not know which monitor is the leader", c.entity)
 	}
-	return wire.NoQuorum.Errorf("%v does not lead; %v does", c.entity, c.leader)
+	return wire.NoQuorum.Errorf("%v is not the leader; %v is", c.entity, c.leader)
 }
 
 // forwarded handles a request that another monitor forwarded. It is never forwarded again.
@@ -124,7 +124,7 @@ func (c *Core) forwarded(a asker, f *wire.Forward) {
 		return
 	}
 	if !c.isMonitor(&a) {
-		c.fail(a, wire.Denied.Errorf("%v must not forward requests: it has not proven that it is a monitor", a.entity))
+		c.fail(a, wire.Denied.Errorf("%v must not forward requests: it has not authenticated as a monitor", a.entity))
 		return
 	}
 	entity, err := wire.ParseEntity(f.Entity)
@@ -205,7 +205,7 @@ func (c *Core) passBack(a asker, typ wire.Type, ev core.Answered) {
 		c.fail(a, refused)
 		return
 	case ev.Err != nil && !a.repeatable && !core.NotSent(ev.Err):
-		c.fail(a, wire.Lost.Errorf("no answer from the leader, %v: %v", c.leader, ev.Err))
+		c.fail(a, wire.Lost.Errorf("no reply from the leader, %v: %v", c.leader, ev.Err))
 		return
 	case ev.Err != nil:
 		c.fail(a, wire.NoQuorum.Errorf("the leader, %v, cannot be reached: %v", c.leader, ev.Err))
@@ -214,7 +214,7 @@ func (c *Core) passBack(a asker, typ wire.Type, ev core.Answered) {
 	f, ok := ev.Body.(*wire.Forwarded)
 	body := typ.NewBody(wire.Reply)
 	if !ok || wire.ParseBody(f.Body, body, false) != nil {
-		c.fail(a, wire.Internal.Errorf("%v sent an invalid answer to %v", ev.From.Entity, typ))
+		c.fail(a, wire.Internal.Errorf("%v sent an invalid reply to %v", ev.From.Entity, typ))
 		return
 	}
 	c.reply(a, body, ev.Bulk)

@@ -46,14 +46,14 @@ func TestOSDsSendOnlyTheirOwnMessages(t *testing.T) {
 		body any
 		want string
 	}{
-		{"osd.1", wire.TypeBoot, boot, "denied: osd.1 must not send messages of osd.2"},
+		{"osd.1", wire.TypeBoot, boot, "denied: osd.1 must not send messages on behalf of osd.2"},
 		{"client.x", wire.TypeFailure, &wire.Failure{OSD: 1, Target: 2}, "denied"},
 		{"client.x", wire.TypeForward, &wire.Forward{Type: wire.TypeBoot, Body: wire.AppendBody(nil, boot), Entity: "osd.2"}, "denied: client.x must not forward requests"},
 		{"mon.b", wire.TypeForward, &wire.Forward{Type: wire.TypeBoot, Body: []byte("x"), Entity: "osd.2"}, "malformed"},
 		{"mon.b", wire.TypeForward, &wire.Forward{Type: 999, Entity: "osd.2"}, "malformed"},
 		{"mon.b", wire.TypeForward, &wire.Forward{Type: wire.TypeBoot, Entity: "nobody"}, "malformed"},
 		{"client.x", wire.TypeEcho, &wire.Echo{}, "no handler"},
-		{"client.x", wire.TypeCommand, &wire.Command{Name: "osd explode"}, "no such command; there are: osd "},
+		{"client.x", wire.TypeCommand, &wire.Command{Name: "osd explode"}, "no such command; similar commands: osd "},
 		{"client.x", wire.TypeCommand, &wire.Command{Name: "osd out 3"}, `arguments of "osd out" are not part of its name: id, `},
 		{"client.x", wire.TypeCommand, &wire.Command{Name: "explode"}, `"explode": the monitors have no such command`},
 	} {

@@ -42,39 +42,39 @@ const (
 func Settings() []Setting { return slices.Clone(settings) }
 
 var settings = []Setting{
-	{authCluster, Word, "none", "mon", "daemons must have keys: none or cephx; only for global (Ceph: cephx)", 0, []string{"none", cephx}},
-	{authService, Word, "none", "mon", "clients must have keys, too: none or cephx; only for global (Ceph: cephx)", 0, []string{"none", cephx}},
-	{"mon_clock_drift_allowed", Duration, "500ms", "mon", "warn when a monitor's clock differs from the leader's by more than this; only time stamps depend on it", 1, nil},
-	{"mon_max_pg_per_osd", Number, "250", "mon", "refuse a pool if the average OSD would have more copies of PGs than this", 1, nil},
-	{"mon_min_osdmap_epochs", Number, "500", "mon", "how many old maps are always kept, even if no OSD needs them", 1, nil},
-	{"mon_osd_adjust_heartbeat_grace", Bool, "true", "mon", "give more grace to OSDs that were wrongly marked down", 0, nil},
+	{authCluster, Word, "none", "mon", "require daemons to authenticate: none or cephx; global only (Ceph: cephx)", 0, []string{"none", cephx}},
+	{authService, Word, "none", "mon", "require clients to authenticate as well: none or cephx; global only (Ceph: cephx)", 0, []string{"none", cephx}},
+	{"mon_clock_drift_allowed", Duration, "500ms", "mon", "warn when a monitor's clock differs from the leader's by more than this; only timestamps depend on it", 1, nil},
+	{"mon_max_pg_per_osd", Number, "250", "mon", "reject a pool that would put more PG replicas than this on the average OSD", 1, nil},
+	{"mon_min_osdmap_epochs", Number, "500", "mon", "number of old maps to keep even if no OSD needs them", 1, nil},
+	{"mon_osd_adjust_heartbeat_grace", Bool, "true", "mon", "extend the heartbeat grace of OSDs that have been wrongly marked down", 0, nil},
 	{"mon_osd_auto_mark_new_in", Bool, "true", "mon", "mark an OSD in when it boots for the first time", 0, nil},
-	{"mon_osd_down_out_interval", Duration, "60s", "mon", "mark an OSD out, so that its data moves, when it has been down for this time; 0: never", 0, nil},
-	{"mon_osd_down_out_subtree_limit", Word, "rack", "mon", "do not mark OSDs out automatically if their whole bucket of this CRUSH type is down: then a switch may have failed, but not all disks", 0, nil},
-	{"mon_osd_gather", Duration, "50ms", "mon", "for how long failures and other changes of the map are gathered into one epoch", 0, nil},
-	{"mon_osd_max_auto_out_ratio", Share, "0.25", "mon", "mark no further OSD out automatically if more than this share of all would be out", 0, nil},
-	{"mon_osd_min_down_reporters", Number, "2", "mon", "from how many failure domains an OSD must be reported before it is marked down; in small clusters fewer are enough", 1, nil},
-	{"mon_osd_min_up_ratio", Share, "0.3", "mon", "do not mark OSDs down for missing beacons if less than this share of all would stay up", 0, nil},
-	{"mon_osd_report_timeout", Duration, "10s", "mon", "mark an OSD down when it has sent no beacon for this time", 1000, nil},
-	{"mon_osd_reporter_subtree_level", Word, "host", "mon", "CRUSH type of the failure domains in which OSDs that report others are counted", 0, nil},
+	{"mon_osd_down_out_interval", Duration, "60s", "mon", "mark an OSD out, so that its data is recovered elsewhere, after it has been down this long; 0: never", 0, nil},
+	{"mon_osd_down_out_subtree_limit", Word, "rack", "mon", "do not mark OSDs out automatically if an entire bucket of this CRUSH type is down, which suggests a failed switch rather than failed disks", 0, nil},
+	{"mon_osd_gather", Duration, "50ms", "mon", "how long failures and other map changes are batched into one epoch", 0, nil},
+	{"mon_osd_max_auto_out_ratio", Share, "0.25", "mon", "maximum fraction of all OSDs that may be marked out automatically", 0, nil},
+	{"mon_osd_min_down_reporters", Number, "2", "mon", "number of failure domains that must report an OSD before it is marked down; small clusters need fewer", 1, nil},
+	{"mon_osd_min_up_ratio", Share, "0.3", "mon", "do not mark OSDs down for missing beacons if less than this fraction of all OSDs would stay up", 0, nil},
+	{"mon_osd_report_timeout", Duration, "10s", "mon", "mark an OSD down when it has sent no beacon for this long", 1000, nil},
+	{"mon_osd_reporter_subtree_level", Word, "host", "mon", "CRUSH type of the failure domains by which failure reports are counted", 0, nil},
 	{"mon_warn_on_resize_wait", Duration, "10m", "mon", "warn when a pool has taken no step towards its new pg_num or pgp_num for this long", 1000, nil},
-	{"mon_warn_on_slow_ping_ratio", Share, "0.25", "mon", "warn when pings between OSDs take longer than this share of the grace; 0: never (Ceph: 0.05 of 20 s)", 0, nil},
-	{"osd_beacon_interval", Duration, "1s", "osd", "time between two beacons of an OSD to the monitors", 100, nil},
-	{"osd_client_message_cap", Number, "4096", "osd", "how many operations of clients can be under way; further ones are refused, and clients send them again", 1, nil},
-	{"osd_client_message_size_cap", Bytes, "256M", "osd", "how many bytes of clients' writes can be under way; further ones are refused, and clients send them again", 1 << 20, nil},
-	{"osd_deep_scrub_interval", Duration, "168h", "osd", "time between two deep scrubs of a PG, which read every byte; up to half of it is added, so that not all PGs are due at once", 1000, nil},
-	{"osd_heartbeat_grace", Duration, "2s", "osd", "report an OSD that has been silent for this time", 100, nil},
-	{"osd_heartbeat_interval", Duration, "500ms", "osd", "time between two pings to a peer", 10, nil},
-	{"osd_max_backfills", Number, "2", "osd", "how many PGs recover at a time in which the OSD is primary, and how many in which it is a target", 1, nil},
-	{"osd_max_scrubs", Number, "1", "osd", "how many PGs are scrubbed at a time in which the OSD is primary, and how many in which it is not", 1, nil},
-	{"osd_op_complaint_time", Duration, "30s", "osd", "operations that take longer are reported as slow", 1, nil},
-	{"osd_pool_default_min_size", Number, "0", "mon", "how many copies a new pool needs to serve clients; 0: half of its size, rounded up", 0, nil},
-	{"osd_pool_default_pg_num", Number, "32", "mon", "number of PGs of a new pool", 1, nil},
-	{"osd_pool_default_size", Number, "3", "mon", "number of copies of a new pool", 1, nil},
-	{"osd_recovery_max_bytes", Bytes, "64M", "osd", "bytes per second that recovery sends while clients are active", 1 << 16, nil},
-	{"osd_recovery_max_ops", Number, "500", "osd", "objects per second that recovery sends while clients are active", 1, nil},
-	{"osd_scrub_max_interval", Duration, "168h", "osd", "longest time between two scrubs of a PG, even if clients are active; up to half of it is added", 1000, nil},
-	{"osd_scrub_min_interval", Duration, "24h", "osd", "time between two scrubs of a PG while clients are idle; up to half of it is added", 1000, nil},
+	{"mon_warn_on_slow_ping_ratio", Share, "0.25", "mon", "warn when pings between OSDs take longer than this fraction of the heartbeat grace; 0: never (Ceph: 0.05 of 20 s)", 0, nil},
+	{"osd_beacon_interval", Duration, "1s", "osd", "interval between an OSD's beacons to the monitors", 100, nil},
+	{"osd_client_message_cap", Number, "4096", "osd", "maximum number of client operations in flight; more are rejected, and clients retry them", 1, nil},
+	{"osd_client_message_size_cap", Bytes, "256M", "osd", "maximum bytes of client writes in flight; more are rejected, and clients retry them", 1 << 20, nil},
+	{"osd_deep_scrub_interval", Duration, "168h", "osd", "interval between deep scrubs of a PG, which read every byte; extended by up to half, so that not all PGs are due at once", 1000, nil},
+	{"osd_heartbeat_grace", Duration, "2s", "osd", "report an OSD that has been silent for this long", 100, nil},
+	{"osd_heartbeat_interval", Duration, "500ms", "osd", "interval between pings to a peer", 10, nil},
+	{"osd_max_backfills", Number, "2", "osd", "maximum number of PGs that an OSD recovers at once as primary, and separately as a target", 1, nil},
+	{"osd_max_scrubs", Number, "1", "osd", "maximum number of PGs that an OSD scrubs at once as primary, and separately as a replica", 1, nil},
+	{"osd_op_complaint_time", Duration, "30s", "osd", "report operations that take longer than this as slow", 1, nil},
+	{"osd_pool_default_min_size", Number, "0", "mon", "number of replicas that a new pool needs to serve clients; 0: half of its size, rounded up", 0, nil},
+	{"osd_pool_default_pg_num", Number, "32", "mon", "number of PGs in a new pool", 1, nil},
+	{"osd_pool_default_size", Number, "3", "mon", "number of replicas in a new pool", 1, nil},
+	{"osd_recovery_max_bytes", Bytes, "64M", "osd", "recovery limit in bytes per second while clients are active", 1 << 16, nil},
+	{"osd_recovery_max_ops", Number, "500", "osd", "recovery limit in objects per second while clients are active", 1, nil},
+	{"osd_scrub_max_interval", Duration, "168h", "osd", "maximum interval between scrubs of a PG, even if clients are active; extended by up to half", 1000, nil},
+	{"osd_scrub_min_interval", Duration, "24h", "osd", "interval between scrubs of a PG while clients are idle; extended by up to half", 1000, nil},
 	{"target_max_misplaced_ratio", Share, "0.05", "mon", "largest share of all stored bytes that steps of pgp_num may leave waiting to move; 1: take a single step", 0, nil},
 }
 
@@ -142,7 +142,7 @@ func formatDuration(d time.Duration) string {
 func parseShare(s string) (osdmap.Ratio, error) {
 	n, err := parseMillionths(s)
 	if err != nil || n > uint64(osdmap.Whole) {
-		return 0, fmt.Errorf("%q: expected a share from 0 to 1, such as 0.25", s)
+		return 0, fmt.Errorf("%q: expected a fraction from 0 to 1, such as 0.25", s)
 	}
 	return osdmap.Ratio(n), nil
 }
@@ -151,7 +151,7 @@ func parseShare(s string) (osdmap.Ratio, error) {
 func parseMillionths(s string) (uint64, error) {
 	whole, part, _ := strings.Cut(s, ".")
 	if len(part) > 6 || len(whole) > 12 || whole == "" {
-		return 0, fmt.Errorf("%q: no decimal, or too many digits", s)
+		return 0, fmt.Errorf("%q: not a decimal, or too many digits", s)
 	}
 	return strconv.ParseUint(whole+(part + "000000")[:6], 10, 64)
 }

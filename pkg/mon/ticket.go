@@ -24,7 +24,7 @@ func (l *leader) ticket(a asker, ask *wire.TicketAsk) {
 	id := st.identify(a.entity, a.who)
 	switch {
 	case id.proof == proofNone:
-		l.refused(&a, wire.Denied.Errorf("ticket: %v has shown no key", a.entity))
+		l.refused(&a, wire.Denied.Errorf("ticket: %v did not present a key", a.entity))
 		return
 	case id.ended:
 		l.refused(&a, loginEnded(wire.NoAccess, &a, &id))

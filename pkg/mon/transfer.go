@@ -34,13 +34,13 @@ func (c *Core) answerTransfers() {
 		leader := c.leader.String()
 		switch {
 		case c.leader.IsZero() && c.now.After(h.until):
-			c.fail(h.asker, wire.Lost.Errorf("%s: this monitor no longer leads, and the new leader is not known yet; zeph mon ls shows it", h.cmd.Name))
+			c.fail(h.asker, wire.Lost.Errorf("%s: this monitor is no longer the leader, and the new one is not known yet; check zeph mon ls", h.cmd.Name))
 		case c.leader.IsZero():
 			c.transfers = append(c.transfers, h)
 		case h.to != "" && leader != "mon."+h.to:
-			c.fail(h.asker, wire.Denied.Errorf("%s: %s leads now, not mon.%s; repeat the command", h.cmd.Name, leader, h.to))
+			c.fail(h.asker, wire.Denied.Errorf("%s: %s is now the leader, not mon.%s; repeat the command", h.cmd.Name, leader, h.to))
 		default:
-			c.reply(h.asker, &wire.CommandReply{Text: leader + " leads now", Epoch: c.st.Epoch()}, nil)
+			c.reply(h.asker, &wire.CommandReply{Text: leader + " is now the leader", Epoch: c.st.Epoch()}, nil)
 		}
 	}
 }

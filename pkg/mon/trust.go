@@ -55,7 +55,7 @@ func (r *authRule) selects() bool {
 
 // loginTTL returns the longest duration in seconds for which a rule admits a token. If none does, it returns 0 and why.
 func (e *authEntity) loginTTL(token []wire.Claim) (ttl uint32, why string) {
-	why = "no rule has all its claims"
+	why = "no rule matches its claims"
 	if e == nil {
 		return 0, why
 	}

@@ -33,7 +33,7 @@ func (u *upThru) plan(l *leader, d *draft) verdict {
 	o, _ := d.st.m.OSD(u.osd)
 	switch {
 	case !o.Up || wire.GID(o.GID) != u.gid:
-		u.cancel(l, wire.Overtaken.Errorf("%v: run %v is not up in epoch %d", u.osd, u.gid, d.st.Epoch()))
+		u.cancel(l, wire.Overtaken.Errorf("%v: incarnation %v is not up in epoch %d", u.osd, u.gid, d.st.Epoch()))
 		return done
 	case u.want <= o.UpThru:
 		u.answer(l, d.st.Epoch())

@@ -148,7 +148,7 @@ func (w *world) matrix() {
 		if o.Heard {
 			w.printf("%v reaches %v: %d us, the last one %d us, %d ms ago", o.OSD, o.Peer, o.RoundTripUS, o.LastUS, o.AgeMS)
 		} else {
-			w.printf("%v does not reach %v: %s for %d ms", o.OSD, o.Peer, o.Reason, o.AgeMS)
+			w.printf("%v cannot reach %v: %s for %d ms", o.OSD, o.Peer, o.Reason, o.AgeMS)
 		}
 	}
 	for _, m := range h.Mons {

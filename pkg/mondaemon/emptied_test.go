@@ -125,7 +125,7 @@ func (m *trio) never(names, text string) {
 }
 
 const (
-	leads  = `msg="this monitor leads now"`
+	leads  = `msg="this monitor is now the leader"`
 	joined = `msg="joined the cluster"`
 )
 

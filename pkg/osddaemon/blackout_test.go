@@ -67,7 +67,7 @@ func TestBlackout(t *testing.T) {
 
 	must(l.Start(ctx, "osd.2"))
 	must(l.Start(ctx, "osd.0"))
-	awaitHealth(ctx, t, c, "waits for osd.1: osd.0 stopped uncleanly")
+	awaitHealth(ctx, t, c, "waiting for osd.1: osd.0 stopped uncleanly")
 	must(l.Start(ctx, "osd.1"))
 	for i := range objects {
 		if data, _, err := pool.Get(ctx, fmt.Sprint(i)); err != nil || string(data) != "new" {

@@ -112,7 +112,7 @@ func TestCopiedFolder(t *testing.T) {
 
 	first := exec.CommandContext(t.Context(), built, "run", "--data", folder, "--cluster", l.ClusterFile())
 	first.Env = []string{}
-	if out, err := first.CombinedOutput(); err == nil || !strings.Contains(string(out), "has no record of that run") {
+	if out, err := first.CombinedOutput(); err == nil || !strings.Contains(string(out), "has no record of it") {
 		t.Errorf("the first daemon: %v: %s", err, out)
 	}
 	stop()

@@ -92,7 +92,7 @@ func TestStoresThatCannotBeServed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	expect("a folder in use", flags("run", "3", file), fmt.Sprintf("process %d: folder is in use", os.Getpid()))
+	expect("a folder in use", flags("run", "3", file), fmt.Sprintf("process %d: directory is in use", os.Getpid()))
 	if err := st.Close(); err != nil {
 		t.Fatal(err)
 	}

@@ -101,7 +101,7 @@ func TestStoreInUse(t *testing.T) {
 	}
 	defer st.Close()
 	for _, verb := range []string{"inspect", "stats", "fsck", "compact"} {
-		if out, code := zephOSD(t, "store", verb, "--data", data); code != 1 || !strings.Contains(out, fmt.Sprintf("%s, process %d: folder is in use: stop the OSD first", data, os.Getpid())) {
+		if out, code := zephOSD(t, "store", verb, "--data", data); code != 1 || !strings.Contains(out, fmt.Sprintf("%s, process %d: directory is in use: stop the OSD first", data, os.Getpid())) {
 			t.Errorf("%s: exit code %d: %s", verb, code, out)
 		}
 	}

@@ -14,7 +14,7 @@ import (
 func Guard(local bool, h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !isOwn(r.Host, local) {
-			http.Error(w, fmt.Sprintf("host %q: this server answers only to its address: use http://ADDRESS:PORT", r.Host), http.StatusForbidden)
+			http.Error(w, fmt.Sprintf("host %q: this server only accepts requests for its own address: use http://ADDRESS:PORT", r.Host), http.StatusForbidden)
 			return
 		}
 		w.Header().Set("Cross-Origin-Resource-Policy", "same-origin")

@@ -74,20 +74,20 @@ func (e *Engine) call(name string, args []byte) (any, error) {
 	}
 	var a arguments
 	if err := json.Unmarshal(args, &a); err != nil || len(a) != c.args {
-		return nil, fmt.Errorf("%s: expected a JSON array of %d arguments", name, c.args)
+		return nil, fmt.Errorf("%s: expected the arguments as a JSON array of length %d", name, c.args)
 	}
 	if e.live == nil && !c.idle {
-		return nil, fmt.Errorf("%s: no cluster runs here: start a lesson", name)
+		return nil, fmt.Errorf("%s: no cluster is running: start a lesson", name)
 	}
 	return c.do(e, a)
 }
 
 // panicked aborts the run after a panic and returns an error that explains how to reproduce it.
 func (e *Engine) panicked(p any) error {
-	err := fmt.Errorf("a simulated program panicked, which is a bug of Zeph: %v", p)
+	err := fmt.Errorf("a simulated daemon panicked, which is a bug in Zeph: %v", p)
 	if e.live != nil {
 		s := e.live.Done()
-		err = fmt.Errorf("%w\nto repeat it: zeph sim run --seed %d --scenario FILE, with this file:\n%s", err, e.seed, s.Format())
+		err = fmt.Errorf("%w\nto reproduce it: zeph sim run --seed %d --scenario FILE, with this file:\n%s", err, e.seed, s.Format())
 	}
 	e.live = nil
 	return err

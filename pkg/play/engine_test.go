@@ -74,9 +74,9 @@ func TestEngineErrors(t *testing.T) {
 		}
 	}
 	refused("no such function", "destroy", "[]")
-	refused("no cluster runs", "frame", `[0, ""]`)
-	refused("array of 2 arguments", "start", `[1]`)
-	refused("array of 2 arguments", "start", `{`)
+	refused("no cluster is running", "frame", `[0, ""]`)
+	refused("array of length 2", "start", `[1]`)
+	refused("array of length 2", "start", `{`)
 	refused(`scenario:2:11: unknown key "osd" in cluster`, "start", `[1, "name: x\ncluster: {osd: 3}"]`)
 	ask[any](t, &e, "start", 1, small)
 	refused("osd.7: there are 3 osds", "do", `[{"do": "kill", "osd": ["7"]}]`)

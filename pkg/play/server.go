@@ -75,7 +75,7 @@ func (s *Server) token(id string) string {
 func (s *Server) call(w http.ResponseWriter, r *http.Request) {
 	token := r.Header.Get("Zeph-Token")
 	if id, _, _ := strings.Cut(token, "."); !hmac.Equal([]byte(token), []byte(s.token(id))) {
-		refuse(w, http.StatusForbidden, "the header Zeph-Token does not belong to this server: load the page again")
+		refuse(w, http.StatusForbidden, "the Zeph-Token header is not valid for this server: reload the page")
 		return
 	}
 	args, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBody))

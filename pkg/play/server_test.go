@@ -53,7 +53,7 @@ func TestServer(t *testing.T) {
 	if _, text := request("POST", "/sim/done", one.Token, "", "[]"); !strings.Contains(text, "name: small") {
 		t.Errorf("the page that has started a cluster: %s", text)
 	}
-	if _, text := request("POST", "/sim/done", other.Token, "", "[]"); !strings.Contains(text, "no cluster runs here") {
+	if _, text := request("POST", "/sim/done", other.Token, "", "[]"); !strings.Contains(text, "no cluster is running") {
 		t.Errorf("the other page: %s", text)
 	}
 	for _, c := range []struct{ method, path, token, host string }{

@@ -242,7 +242,7 @@ func (c *collector) ask(ctx context.Context, complete bool) (metrics.State, []st
 		err = c.findHome(ctx, cluster, a.Status.Epoch)
 	}
 	if errors.Is(err, client.ErrUnknown) { // its text warns of a possible change, which a query cannot make
-		err = fmt.Errorf("no answer within %v", monTimeout)
+		err = fmt.Errorf("no reply within %v", monTimeout)
 	}
 	if err != nil {
 		return metrics.State{Err: err}, nil

@@ -109,11 +109,11 @@ func (a *actions) check(r *http.Request) error {
 	origin, err := url.Parse(r.Header.Get("Origin"))
 	switch {
 	case len(a.verbs) == 0:
-		return errors.New("this page only looks: to change that, start zeph serve with --act")
+		return errors.New("the web UI is read-only: to allow changes, start zeph serve with --act")
 	case subtle.ConstantTimeCompare([]byte(r.Header.Get("Zeph-Token")), []byte(a.token)) != 1:
-		return errors.New("the header Zeph-Token does not belong to this server: load the page again")
+		return errors.New("the Zeph-Token header is not valid for this server: reload the page")
 	case err != nil || origin.Host != r.Host || origin.Host == "":
-		return fmt.Errorf("the request comes from another page: %q", r.Header.Get("Origin"))
+		return fmt.Errorf("the request comes from another origin: %q", r.Header.Get("Origin"))
 	}
 	return nil
 }
@@ -126,7 +126,7 @@ func readStep(body io.Reader) (*scenario.Step, error) {
 		return nil, fmt.Errorf("not a step: %w", err)
 	}
 	if step.At != 0 || step.After != 0 || step.When != nil || step.Until != nil {
-		return nil, errors.New("a step of a page is taken at once: expected no at, after, when or until")
+		return nil, errors.New("steps from the web UI run immediately: expected no at, after, when or until")
 	}
 	return step, nil
 }

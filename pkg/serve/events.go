@@ -17,7 +17,7 @@ func (s *Server) events(w http.ResponseWriter, r *http.Request) {
 	after, _ := strconv.ParseUint(r.Header.Get("Last-Event-ID"), 10, 64)
 	frames, ok := s.feed.open(after)
 	if !ok {
-		refuse(w, http.StatusServiceUnavailable, fmt.Errorf("%d pages are open: close one", maxPages))
+		refuse(w, http.StatusServiceUnavailable, fmt.Errorf("too many browser tabs are connected (%d): close one", maxPages))
 		return
 	}
 	defer frames.close()

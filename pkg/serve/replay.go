@@ -58,7 +58,7 @@ func (a *actions) done(w http.ResponseWriter, r *http.Request) {
 	defer cancel()
 	steps := a.taken.list()
 	if len(steps) == 0 {
-		refuse(w, http.StatusNotFound, errors.New("nothing was done on this page yet: break something first"))
+		refuse(w, http.StatusNotFound, errors.New("no steps have been taken in the web UI yet: break something first"))
 		return
 	}
 	cluster, err := a.with.connected(ctx)
@@ -100,7 +100,7 @@ func shapeOf(ctx context.Context, cluster *client.Client) (*scenario.Scenario, e
 	if err != nil {
 		return nil, err
 	}
-	s := &scenario.Scenario{Name: "from-the-page", About: "what somebody did to a cluster on its page", Mons: now.Mons.Total}
+	s := &scenario.Scenario{Name: "from-the-page", About: "steps recorded in a cluster's web UI", Mons: now.Mons.Total}
 	for _, n := range tree.Nodes {
 		switch n.Type {
 		case "osd":

@@ -36,7 +36,7 @@ type Server struct {
 // New returns a server. It does nothing before Run.
 func New(cfg Config) (*Server, error) {
 	if cfg.Act == Faults && cfg.Lab == nil {
-		return nil, errors.New("faults are possible only on a lab, and this cluster is none")
+		return nil, errors.New("faults can only be injected into a lab, and this cluster is not one")
 	}
 	s := &Server{cfg: cfg, feed: newFeed()}
 	s.collector = newCollector(cfg, s.feed)
@@ -48,7 +48,7 @@ func New(cfg Config) (*Server, error) {
 func (s *Server) Run(ctx context.Context, at net.Listener) error {
 	local := page.IsLocal(at.Addr())
 	if s.cfg.Act != None && !local {
-		return errors.Join(fmt.Errorf("%v can be reached by others, and there is no login: pages may change something only at a loopback address", at.Addr()), at.Close())
+		return errors.Join(fmt.Errorf("%v is reachable from other machines, and there is no login: the web UI can only make changes when it listens on a loopback address", at.Addr()), at.Close())
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	collected := make(chan struct{})
@@ -125,7 +125,7 @@ const (
 // live is the liveness probe: it reports whether the collector's loop is running.
 func (s *Server) live(w http.ResponseWriter, _ *http.Request) {
 	if age := s.collector.sinceTurn(); age > liveTime {
-		http.Error(w, fmt.Sprintf("the collector has not moved for %v", age.Round(time.Second)), http.StatusServiceUnavailable)
+		http.Error(w, fmt.Sprintf("the collector has been stalled for %v", age.Round(time.Second)), http.StatusServiceUnavailable)
 		return
 	}
 	fmt.Fprintln(w, "ok")
@@ -137,7 +137,7 @@ func (s *Server) ready(w http.ResponseWriter, r *http.Request) {
 	defer cancel()
 	state, err := s.collector.fresh(ctx, readyTime, false)
 	if err = errors.Join(err, state.Err); err != nil {
-		http.Error(w, fmt.Sprintf("no monitor answers: %v", err), http.StatusServiceUnavailable)
+		http.Error(w, fmt.Sprintf("no reply from the monitors: %v", err), http.StatusServiceUnavailable)
 		return
 	}
 	fmt.Fprintln(w, "ok")

@@ -136,12 +136,12 @@ func TestServer(t *testing.T) {
 		{"GET", "/api/ask?name=osd+ok-to-stop&id=1", "", 200, `"ok_to_stop":true`},
 		{"GET", "/api/ask?name=osd+out&id=1", "", 404, "expected one of: df,"},
 		{"GET", "/api/ask?name=pg+query&pg=x", "", 400, "error"},
-		{"POST", "/api/do", "", 403, "only looks"},
+		{"POST", "/api/do", "", 403, "read-only"},
 		{"GET", "/livez", "", 200, "ok"},
 		{"GET", "/readyz", "", 200, "ok"},
 		{"GET", "/metrics", "", 200, "zeph_up 1"},
 		{"GET", "/metrics", "", 200, `zeph_osd_ops_total{zeph_daemon="osd.2"}`},
-		{"GET", "/", foreign, 403, "answers only to its address"},
+		{"GET", "/", foreign, 403, "only accepts requests for its own address"},
 		{"GET", "/about.json", foreign, 403, ""},
 		{"GET", "/api/frame", foreign, 403, ""},
 		{"GET", "/api/events", foreign, 403, ""},
@@ -167,8 +167,8 @@ func TestServer(t *testing.T) {
 	c.Kill("osd.1")
 	await("osd.1 is down")
 	c.Kill("mon.a")
-	await("No monitor leads")
-	if code, text := s.send("GET", "/readyz", ""); code != 503 || !strings.HasPrefix(text, "no monitor answers: ") {
+	await("No monitor quorum")
+	if code, text := s.send("GET", "/readyz", ""); code != 503 || !strings.HasPrefix(text, "no reply from the monitors: ") {
 		t.Errorf("/readyz without a monitor: %d %s", code, text)
 	}
 	if code, text := s.send("GET", "/metrics", ""); code != 200 || !strings.Contains(text, "\nzeph_up 0\n") {

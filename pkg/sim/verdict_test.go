@@ -87,7 +87,7 @@ func (c *Cluster) wrongIn(v *view.Verdict) (wrong []string) {
 		if v.Headline == "All is well" && !works {
 			wrong = append(wrong, "well: "+o.name+" does not run")
 		}
-		if m, known := c.state().Map().OSD(osdmap.OSDID(id)); known && m.Weight > 0 && !o.Up() && v.Headline != "No monitor leads" && !names(v.Headline, o.name) {
+		if m, known := c.state().Map().OSD(osdmap.OSDID(id)); known && m.Weight > 0 && !o.Up() && v.Headline != "No monitor quorum" && !names(v.Headline, o.name) {
 			wrong = append(wrong, "headline: "+o.name+" is dead")
 		}
 	}

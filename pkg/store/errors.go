@@ -12,10 +12,10 @@ var (
 	ErrNotFound = errors.New("not found")                        // the object or PG does not exist
 	ErrFull     = errors.New("store is full")                    // only operations that need no more space are accepted
 	ErrTooBig   = errors.New("beyond a limit")                   // retrying will not help
-	ErrBusy     = errors.New("store has too much queued")        // retry after the next outcome
+	ErrBusy     = errors.New("store queue is full")              // retry after the next outcome
 	ErrUncached = errors.New("the disk is needed")               // only from Cached: read from the Store instead
 	ErrInvalid  = errors.New("invalid operation")                // a bug in the caller
-	ErrConflict = errors.New("contradicts what the store holds") // such as a missing PG, or log entries out of order
+	ErrConflict = errors.New("conflicts with the store's state") // such as a missing PG, or log entries out of order
 	// Failed or closed; pending transactions may be durable.
 	ErrDead = errors.New("store is dead")
 )
@@ -34,13 +34,13 @@ type CorruptError struct {
 func (e *CorruptError) Error() string {
 	switch e.Part {
 	case PartData:
-		return fmt.Sprintf("object %v: bytes %d to %d are damaged: %s", e.Key, e.Off, e.Off+e.Len, e.Why)
+		return fmt.Sprintf("object %v: bytes %d to %d are corrupt: %s", e.Key, e.Off, e.Off+e.Len, e.Why)
 	case PartObject, PartOmap:
-		return fmt.Sprintf("object %v: its %v is damaged: %s", e.Key, e.Part, e.Why)
+		return fmt.Sprintf("object %v: its %v is corrupt: %s", e.Key, e.Part, e.Why)
 	case PartIndex:
-		return fmt.Sprintf("the %v is damaged: %s", e.Part, e.Why)
+		return fmt.Sprintf("the %v is corrupt: %s", e.Part, e.Why)
 	}
-	return fmt.Sprintf("pg %v: its %v is damaged: %s", e.PG, e.Part, e.Why)
+	return fmt.Sprintf("pg %v: its %v is corrupt: %s", e.PG, e.Part, e.Why)
 }
 
 // Part identifies which part of an object or PG is corrupt.

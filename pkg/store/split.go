@@ -35,7 +35,7 @@ func (op *Op) checkSplit() error {
 func (j *checker) splitPG(op *Op) error {
 	span := SpanOf(op.PG, op.Count)
 	if had, _ := j.span(op.PG); had != span {
-		return fmt.Errorf("pg %v of %d: it has another span: %w", op.PG, op.Count, ErrConflict)
+		return fmt.Errorf("pg %v of %d: it has a different span: %w", op.PG, op.Count, ErrConflict)
 	}
 	parent, child := span.Halves()
 	j.made = append(j.made, parent, child)

@@ -226,14 +226,14 @@ func (b *builder) sentence() string {
 			return fmt.Sprintf("the client waited for %s, until pg %s was served without %s", took, b.PG, join(b.Left))
 		}
 		if b.Sends > 1 {
-			return fmt.Sprintf("the client sent the request %d times, and lost %s with that", b.Sends, took)
+			return fmt.Sprintf("the client sent the request %d times, which cost %s", b.Sends, took)
 		}
 		return fmt.Sprintf("the client itself took %s", took)
 	case Wire:
 		if slices.ContainsFunc(b.Silent, func(id osdmap.OSDID) bool { return osdName(id) == s.To }) {
-			return fmt.Sprintf("%s took %s; it runs a release that does not tell for what", s.To, took)
+			return fmt.Sprintf("%s took %s; its release does not report a breakdown", s.To, took)
 		}
-		return fmt.Sprintf("the way between %s and %s took %s", s.At, s.To, took)
+		return fmt.Sprintf("the network between %s and %s took %s", s.At, s.To, took)
 	case Inbox, Busy:
 		return fmt.Sprintf("%s was busy: the %s waited there for %s", s.At, b.Op, took)
 	case Waiting:

@@ -54,8 +54,8 @@ func TestSlowestPartIsNamed(t *testing.T) {
 			grow(c, 300*ms)
 			c.Primary.Commit += 200_000
 			c.Primary.Copies[1].Took += 300_000
-		}, "the way between osd.3 and osd.5 took 300 ms of 301 ms"},
-		{"way to the primary", func(c *client.Traced) { c.Total, c.Took = 51*ms, 50*ms }, "the way between client and osd.3 took 49.2 ms of 51.0 ms"},
+		}, "the network between osd.3 and osd.5 took 300 ms of 301 ms"},
+		{"way to the primary", func(c *client.Traced) { c.Total, c.Took = 51*ms, 50*ms }, "the network between client and osd.3 took 49.2 ms of 51.0 ms"},
 		{"a busy primary", func(c *client.Traced) {
 			grow(c, 20*ms)
 			c.Primary.Inbox += 20_000
@@ -75,12 +75,12 @@ func TestSlowestPartIsNamed(t *testing.T) {
 			c.Primary.Copies[1].Sent += 20_000
 		}, "the write waited in pg 1.3 on osd.3 for 20.0 ms of 21.1 ms"},
 		{"a primary that is late", func(c *client.Traced) { grow(c, 20*ms) }, "osd.3 was busy: the write waited there for 20.1 ms of 21.1 ms"},
-		{"the client", func(c *client.Traced) { c.Total, c.Sends = 2*time.Second, 3 }, "the client sent the request 3 times, and lost 1999 ms of 2000 ms with that"},
+		{"the client", func(c *client.Traced) { c.Total, c.Sends = 2*time.Second, 3 }, "the client sent the request 3 times, which cost 1999 ms of 2000 ms"},
 		{"an old copy", func(c *client.Traced) {
 			grow(c, 300*ms)
 			c.Primary.Copies[0] = wire.CopyTimes{OSD: 1, Sent: 30, Took: 300_000}
-		}, "osd.1 took 300 ms of 301 ms; it runs a release that does not tell for what"},
-		{"an old primary", func(c *client.Traced) { c.Primary = nil }, "osd.3 took 1.00 ms of 1.10 ms; it runs a release that does not tell for what"},
+		}, "osd.1 took 300 ms of 301 ms; its release does not report a breakdown"},
+		{"an old primary", func(c *client.Traced) { c.Primary = nil }, "osd.3 took 1.00 ms of 1.10 ms; its release does not report a breakdown"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()

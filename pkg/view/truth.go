@@ -38,7 +38,7 @@ func JudgeFrame(f *Frame) Verdict {
 		if len(missing(f.Status)) > 0 {
 			known = v.Headline
 		}
-		v.Level, v.Headline, v.Detail, v.Next = Warn, t.headline(known), "The map does not say so yet", t.next()
+		v.Level, v.Headline, v.Detail, v.Next = Warn, t.headline(known), "The map does not show this yet", t.next()
 	} else if v.Level == Good {
 		t.addFaults(&v)
 	}
@@ -92,7 +92,7 @@ func (t *truth) headline(known string) string {
 		parts = append(parts, strings.ToLower(known[:1])+known[1:])
 	}
 	if len(parts) > maxParts {
-		return fmt.Sprintf("%d osds do not work", len(t.unnoticed)+len(missing(t.Status)))
+		return fmt.Sprintf("%d OSDs are not working", len(t.unnoticed)+len(missing(t.Status)))
 	}
 	return strings.Join(parts, ", ")
 }
@@ -101,13 +101,13 @@ func (t *truth) headline(known string) string {
 func (t *truth) next() Answer {
 	switch {
 	case len(t.unnoticed) >= t.Status.OSDs.Up:
-		return Answer{Level: Warn, Text: "Waits for you", Detail: "no OSD works that could report the others"}
+		return Answer{Level: Warn, Text: "Needs your action", Detail: "no working OSD is left to report the others"}
 	case slices.Contains(t.Status.Flags, "nodown"):
-		return Answer{Level: Warn, Text: "Waits for you", Detail: "the flag nodown is set, so the map keeps showing them as up"}
+		return Answer{Level: Warn, Text: "Needs your action", Detail: "the nodown flag is set, so the map keeps showing them as up"}
 	}
-	a := Answer{Level: Busy, Text: "Other OSDs report it", Detail: "once the map says down, the PGs continue without it"}
+	a := Answer{Level: Busy, Text: "Other OSDs will report it", Detail: "once it is marked down, the PGs continue without it"}
 	if n := t.tooFewWork(); n > 0 {
-		a.Level, a.Detail = Warn, pgsText(n, &t.Status.PGs)+" have too few copies to continue without it"
+		a.Level, a.Detail = Warn, pgsText(n, &t.Status.PGs)+" cannot continue without it: too few copies"
 	}
 	return a
 }
@@ -139,11 +139,11 @@ func (t *truth) addFaults(v *Verdict) {
 		isOSD := strings.HasPrefix(d.Name, "osd.")
 		switch {
 		case word != "" && isOSD:
-			v.Headline, v.Detail = d.Name+" is "+word, "The cluster does not need it"
+			v.Headline, v.Detail = d.Name+" is "+word, "The cluster can do without it"
 		case word != "":
-			v.Headline, v.Detail = d.Name+" is "+word, "The other monitors continue"
+			v.Headline, v.Detail = d.Name+" is "+word, "The other monitors carry on"
 		case d.Disk != "":
-			v.Headline, v.Detail = "The disk of "+d.Name+" is "+d.Disk, "Writes wait for it"
+			v.Headline, v.Detail = "The disk of "+d.Name+" is "+d.Disk, "Writes have to wait for it"
 		case len(d.CutFrom) > 0:
 			v.Headline, v.Detail = d.Name+" is cut off from "+listOf(d.CutFrom, "daemons"), ""
 		default:
@@ -178,12 +178,12 @@ func (t *truth) withoutLeader() Verdict {
 	}
 	v := NoLeader(strings.Join(broken, ", "))
 	if 2*len(broken) < mons {
-		v.Next = Answer{Level: Busy, Text: "A monitor takes over", Detail: "more than half of them run, and elect a leader"}
+		v.Next = Answer{Level: Busy, Text: "Another monitor will take over", Detail: "a majority is running and will elect a leader"}
 	}
 	if len(t.Clients) > 0 {
-		v.Clients = Answer{Level: Good, Text: "Served", Detail: "OSDs serve as long as nothing changes"}
+		v.Clients = Answer{Level: Good, Text: "Served", Detail: "OSDs keep serving as long as nothing changes"}
 		if longest := t.longestWait(); longest != "" {
-			v.Clients = Answer{Level: Bad, Text: "Wait", Detail: longest}
+			v.Clients = Answer{Level: Bad, Text: "Blocked", Detail: longest}
 		}
 	}
 	return v
@@ -214,11 +214,11 @@ func (t *truth) data(a Answer) Answer {
 	switch {
 	case a.Level == Bad:
 	case gone > 0:
-		return Answer{Level: Bad, Text: "Out of reach in " + pgsText(gone, &t.Status.PGs), Detail: "none of their OSDs works"}
+		return Answer{Level: Bad, Text: "Unavailable in " + pgsText(gone, &t.Status.PGs), Detail: "none of their OSDs is working"}
 	case last > 0:
 		return lastCopy(last, &t.Status.PGs)
 	case lacking > 0 && a.Level != Warn:
-		return Answer{Level: Warn, Text: "Safe, with fewer copies", Detail: pgsText(lacking, &t.Status.PGs) + " lack a copy"}
+		return Answer{Level: Warn, Text: "Safe, with fewer copies", Detail: "a copy is missing in " + pgsText(lacking, &t.Status.PGs)}
 	}
 	return a
 }
@@ -251,9 +251,9 @@ func (t *truth) clients(a Answer) Answer {
 	// A pause explains the rest.
 	case slices.Contains(t.Status.Flags, "pauserd") || slices.Contains(t.Status.Flags, "pausewr"):
 	case waiting > 0:
-		return Answer{Level: Bad, Text: "Wait in " + pgsText(waiting, &t.Status.PGs), Detail: longest}
+		return Answer{Level: Bad, Text: "Blocked in " + pgsText(waiting, &t.Status.PGs), Detail: longest}
 	case longest != "" && a.Level != Bad:
-		return Answer{Level: Bad, Text: "Wait", Detail: longest}
+		return Answer{Level: Bad, Text: "Blocked", Detail: longest}
 	}
 	return a
 }

@@ -62,20 +62,20 @@ func TestJudgeFrame(t *testing.T) {
 		want  [4]string // headline, data, clients, next
 	}{
 		{"healthy", lab(waiting(3)), [4]string{"All is well", "Safe", "Served", "Nothing to do"}},
-		{"an OSD is dead", lab(state("osd.3", Dead)), [4]string{"osd.3 is dead", "One copy is left in 2 of 4 PGs", "Wait in 2 of 4 PGs", "Other OSDs report it"}},
-		{"the map shows it", lab(state("osd.3", Dead), noticed(3)), [4]string{"osd.3 is down", "Safe", "Served", "New copies in 23 s"}},
-		{"two are dead", lab(state("osd.3", Dead), state("osd.0", Dead)), [4]string{"osd.0 and osd.3 are dead", "Out of reach in 1 of 4 PGs", "Wait in 3 of 4 PGs", "Other OSDs report it"}},
+		{"an OSD is dead", lab(state("osd.3", Dead)), [4]string{"osd.3 is dead", "Only one copy left in 2 of 4 PGs", "Blocked in 2 of 4 PGs", "Other OSDs will report it"}},
+		{"the map shows it", lab(state("osd.3", Dead), noticed(3)), [4]string{"osd.3 is down", "Safe", "Served", "Recovery starts in 23 s"}},
+		{"two are dead", lab(state("osd.3", Dead), state("osd.0", Dead)), [4]string{"osd.0 and osd.3 are dead", "Unavailable in 1 of 4 PGs", "Blocked in 3 of 4 PGs", "Other OSDs will report it"}},
 		{
 			"the map shows one of them", lab(state("osd.3", Dead), noticed(3), state("osd.1", Paused)),
-			[4]string{"osd.1 is paused, osd.3 is down", "One copy is left in 2 of 4 PGs", "Wait in 2 of 4 PGs", "Other OSDs report it"},
+			[4]string{"osd.1 is paused, osd.3 is down", "Only one copy left in 2 of 4 PGs", "Blocked in 2 of 4 PGs", "Other OSDs will report it"},
 		},
 		{
 			"all have another trouble", lab(state("osd.0", Dead), state("osd.1", Hung), state("osd.2", Paused), daemon("osd.3", func(d *Daemon) { d.Disk = "stuck" })),
-			[4]string{"4 osds do not work", "Out of reach in 4 of 4 PGs", "Wait in 4 of 4 PGs", "Waits for you"},
+			[4]string{"4 OSDs are not working", "Unavailable in 4 of 4 PGs", "Blocked in 4 of 4 PGs", "Needs your action"},
 		},
 		{
 			"cut off", lab(daemon("osd.2", func(d *Daemon) { d.CutFrom = []string{"mon.a", "mon.b", "osd.0", "osd.1"} })),
-			[4]string{"osd.2 is cut off", "One copy is left in 2 of 4 PGs", "Wait in 2 of 4 PGs", "Other OSDs report it"},
+			[4]string{"osd.2 is cut off", "Only one copy left in 2 of 4 PGs", "Blocked in 2 of 4 PGs", "Other OSDs will report it"},
 		},
 		{
 			"a link is cut", lab(daemon("osd.2", func(d *Daemon) { d.CutFrom = []string{"osd.0"} })),
@@ -83,9 +83,9 @@ func TestJudgeFrame(t *testing.T) {
 		},
 		{"a slow disk", lab(daemon("osd.2", func(d *Daemon) { d.Disk = "slow" })), [4]string{"The disk of osd.2 is slow", "Safe", "Served", "Nothing to do"}},
 		{"a monitor is dead", lab(state("mon.b", Dead)), [4]string{"mon.b is dead", "Safe", "Served", "Nothing to do"}},
-		{"a client waits for no known reason", lab(waiting(2500)), [4]string{"Clients wait", "Safe", "Wait", "Nothing to do"}},
-		{"an election", lab(noLeader, state("mon.a", Dead), waiting(3)), [4]string{"No monitor leads", "Not known", "Served", "A monitor takes over"}},
-		{"no majority", lab(noLeader, state("mon.a", Dead), state("mon.b", Paused), waiting(2500)), [4]string{"No monitor leads", "Not known", "Wait", "Waits for you"}},
+		{"a client waits for no known reason", lab(waiting(2500)), [4]string{"Clients blocked", "Safe", "Blocked", "Nothing to do"}},
+		{"an election", lab(noLeader, state("mon.a", Dead), waiting(3)), [4]string{"No monitor quorum", "Not known", "Served", "Another monitor will take over"}},
+		{"no majority", lab(noLeader, state("mon.a", Dead), state("mon.b", Paused), waiting(2500)), [4]string{"No monitor quorum", "Not known", "Blocked", "Needs your action"}},
 		{"a cluster that is no lab", &Frame{Status: cluster()}, [4]string{"All is well", "Safe", "Served", "Nothing to do"}},
 	} {
 		v := JudgeFrame(c.frame)
@@ -98,10 +98,10 @@ func TestJudgeFrame(t *testing.T) {
 			f.PGs.PGs[i].MinSize = 2
 		}
 	}
-	if got, want := JudgeFrame(lab(state("osd.3", Dead))).Next.Detail, "once the map says down, the PGs continue without it"; got != want {
+	if got, want := JudgeFrame(lab(state("osd.3", Dead))).Next.Detail, "once it is marked down, the PGs continue without it"; got != want {
 		t.Errorf("enough copies are left: got %q, want %q", got, want)
 	}
-	if got, want := JudgeFrame(lab(state("osd.3", Dead), needTwo)).Next.Detail, "2 of 4 PGs have too few copies to continue without it"; got != want {
+	if got, want := JudgeFrame(lab(state("osd.3", Dead), needTwo)).Next.Detail, "2 of 4 PGs cannot continue without it: too few copies"; got != want {
 		t.Errorf("too few copies are left: got %q, want %q", got, want)
 	}
 	if got, want := JudgeFrame(lab(waiting(2500))).Clients.Detail, "for 2 s, such as w1: write reg.4"; got != want {

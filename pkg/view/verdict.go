@@ -46,9 +46,9 @@ const (
 func NoLeader(why string) Verdict {
 	unknown := Answer{Level: Unknown, Text: "Not known"}
 	return Verdict{
-		Level: Bad, Headline: "No monitor leads", Detail: why, Data: unknown,
-		Clients: Answer{Level: Unknown, Text: "Not known", Detail: "OSDs serve as long as nothing changes"},
-		Next:    Answer{Level: Bad, Text: "Waits for you", Detail: "more than half of the monitors must run and reach each other"},
+		Level: Bad, Headline: "No monitor quorum", Detail: why, Data: unknown,
+		Clients: Answer{Level: Unknown, Text: "Not known", Detail: "OSDs keep serving as long as nothing changes"},
+		Next:    Answer{Level: Bad, Text: "Needs your action", Detail: "a majority of the monitors must be running and able to reach each other"},
 	}
 }
 
@@ -93,14 +93,14 @@ func headline(s *status.Status) Verdict {
 		r := &s.Resizing[0]
 		return Verdict{Level: Busy, Headline: "Pool " + r.Pool + " is being resized", Detail: r.Progress()}
 	case copies(s):
-		return Verdict{Level: Busy, Headline: "New copies are being made", Detail: s.Moving[0].Cause}
+		return Verdict{Level: Busy, Headline: "Data is being recovered", Detail: s.Moving[0].Cause}
 	case agree(s) && (len(checks) == 0 || checks[0].Severity != status.Err):
-		return Verdict{Level: Busy, Headline: "PGs agree on their copies", Detail: "this takes some seconds after a change"}
+		return Verdict{Level: Busy, Headline: "PGs are peering", Detail: "this takes a few seconds after a map change"}
 	case len(checks) > 0:
 		c := &checks[0]
 		return Verdict{Level: levelOf(c.Severity), Headline: sentence(c.Summary), Detail: c.Why}
 	case !s.Known:
-		return Verdict{Level: Unknown, Headline: "A new leader collects reports"}
+		return Verdict{Level: Unknown, Headline: "A new leader is collecting reports"}
 	case len(s.Health.Checks) > 0 && s.Health.Checks[0].Muted:
 		return mutedHeadline(s)
 	}
@@ -141,13 +141,13 @@ func missing(s *status.Status) []status.Going {
 // maxNamed is the maximum number of daemons or hosts that a headline names.
 const maxNamed = 3
 
-// subject returns names with a verb: osd.3 is, Hosts h1 and h2 are, 5 osds are.
+// subject returns names with a verb: osd.3 is, Hosts h1 and h2 are, 5 OSDs are.
 func subject(one, many string, names []string) string {
 	switch n := len(names); {
 	case n == 1:
 		return strings.TrimSpace(one+" "+names[0]) + " is"
 	case n > maxNamed:
-		return fmt.Sprintf("%d %s are", n, cmp.Or(strings.ToLower(many), "osds"))
+		return fmt.Sprintf("%d %s are", n, cmp.Or(strings.ToLower(many), "OSDs"))
 	}
 	last := len(names) - 1
 	return strings.TrimSpace(many+" "+strings.Join(names[:last], ", ")) + " and " + names[last] + " are"
@@ -201,17 +201,17 @@ func dataOf(s *status.Status) Answer {
 	lost := pgsWith(p, "down", "incomplete", "stale")
 	switch {
 	case p.Unfound > 0:
-		return Answer{Level: Bad, Text: count(p.Unfound, "object") + " cannot be found", Detail: "no OSD that runs has their newest version"}
+		return Answer{Level: Bad, Text: count(p.Unfound, "object") + " cannot be found", Detail: "no running OSD has the newest version"}
 	case p.Damaged > 0:
-		return Answer{Level: Bad, Text: count(p.Damaged, "object") + " damaged", Detail: "copies differ; zeph pg repair mends them"}
+		return Answer{Level: Bad, Text: count(p.Damaged, "object") + " inconsistent", Detail: "copies differ; fix them with zeph pg repair"}
 	case lost > 0:
-		return Answer{Level: Bad, Text: "Out of reach in " + pgsText(lost, p), Detail: "the newest copies are on OSDs that do not run"}
+		return Answer{Level: Bad, Text: "Unavailable in " + pgsText(lost, p), Detail: "the newest copies are on OSDs that are down"}
 	case !s.Known:
 		return Answer{Level: Unknown, Text: "Not known yet"}
 	case p.LastCopy > 0:
 		return lastCopy(p.LastCopy, p)
 	case pgsWith(p, "peered") > 0:
-		return Answer{Level: Warn, Text: "Too few copies in " + pgsText(pgsWith(p, "peered"), p), Detail: "clients wait until there are min_size copies"}
+		return Answer{Level: Warn, Text: "Too few copies in " + pgsText(pgsWith(p, "peered"), p), Detail: "clients are blocked until there are min_size copies"}
 	case p.Degraded > 0:
 		return Answer{Level: Warn, Text: "Safe, with fewer copies", Detail: fmt.Sprintf("%d of %d copies missing", p.Degraded, p.Copies)}
 	case pgsWith(p, "undersized") > 0:
@@ -222,7 +222,7 @@ func dataOf(s *status.Status) Answer {
 
 // lastCopy returns the answer about the data if n PGs have only one replica left.
 func lastCopy(n int, p *status.PGCounts) Answer {
-	return Answer{Level: Warn, Text: "One copy is left in " + pgsText(n, p), Detail: "if that disk fails before another OSD returns, data is lost"}
+	return Answer{Level: Warn, Text: "Only one copy left in " + pgsText(n, p), Detail: "if that disk fails before another OSD returns, data will be lost"}
 }
 
 // clientsOf answers whether clients are served.
@@ -231,24 +231,24 @@ func clientsOf(s *status.Status) Answer {
 	waiting := waitingPGs(p)
 	switch {
 	case slices.Contains(s.Flags, "pauserd") || slices.Contains(s.Flags, "pausewr") || slices.Contains(s.Flags, "pause"):
-		return Answer{Level: Warn, Text: "Wait: the cluster is paused", Detail: "zeph flag unset pause"}
+		return Answer{Level: Warn, Text: "Blocked: the cluster is paused", Detail: "zeph flag unset pause"}
 	case waiting > 0 && s.Known:
-		a := Answer{Level: Bad, Text: "Wait in " + pgsText(waiting, p)}
+		a := Answer{Level: Bad, Text: "Blocked in " + pgsText(waiting, p)}
 		if c := check(s, "PG_AVAILABILITY"); c != nil {
 			a.Detail = "for " + units.SecondsText(c.Seconds)
 		}
 		return a
 	case check(s, "OSD_FULL") != nil || check(s, "POOL_FULL") != nil:
-		return Answer{Level: Bad, Text: "Can read, but not write", Detail: "there is no space"}
+		return Answer{Level: Bad, Text: "Can read but not write", Detail: "out of space"}
 	case !s.Known:
 		return Answer{Level: Unknown, Text: "Not known yet"}
 	}
 	if c := check(s, "SLOW_OPS"); c != nil {
-		return Answer{Level: Warn, Text: "Some operations wait", Detail: c.Summary}
+		return Answer{Level: Warn, Text: "Some operations are slow", Detail: c.Summary}
 	}
 	a := Answer{Level: Good, Text: "Served"}
 	if ops := s.IO.ReadOps + s.IO.WriteOps; ops > 0 {
-		a.Detail = count(ops, "operation") + " a second"
+		a.Detail = count(ops, "operation") + " per second"
 	}
 	return a
 }
@@ -274,13 +274,13 @@ func nextOf(s *status.Status) Answer {
 		return startOSDs(down, "CRUSH finds no other OSDs for their copies")
 	case soonest >= 0:
 		g := &down[soonest]
-		return Answer{Level: Busy, Text: "New copies in " + units.SecondsText(g.OutSeconds), Detail: g.OSD.String() + " is marked out then", Seconds: g.OutSeconds}
+		return Answer{Level: Busy, Text: "Recovery starts in " + units.SecondsText(g.OutSeconds), Detail: g.OSD.String() + " will then be marked out", Seconds: g.OutSeconds}
 	case len(down) > 0 && !isMuted(s, "OSD_DOWN"):
-		return startOSDs(down, "no new copies are made, because "+down[0].Held)
+		return startOSDs(down, "recovery will not start, because "+down[0].Held)
 	}
 	checks := checksOf(s)
 	if agree(s) && (len(checks) == 0 || checks[0].Severity != status.Err) {
-		return Answer{Level: Busy, Text: "Nothing to do", Detail: "PGs agree on their copies, and serve then"}
+		return Answer{Level: Busy, Text: "Nothing to do", Detail: "the PGs will serve again once they finish peering"}
 	}
 	for i := range checks {
 		next := checks[i].Next
@@ -288,7 +288,7 @@ func nextOf(s *status.Status) Answer {
 			next = next[1:] // the first one only inspects the problem
 		}
 		if len(next) > 0 {
-			return Answer{Level: Warn, Text: "Waits for you", Detail: next[0]}
+			return Answer{Level: Warn, Text: "Needs your action", Detail: next[0]}
 		}
 	}
 	return Answer{Level: Good, Text: "Nothing to do"}
@@ -299,7 +299,7 @@ func nextStep(r *status.Resize) Answer {
 	a := Answer{Level: Busy, Text: "More PGs move to their own OSDs"}
 	switch {
 	case r.Next != "":
-		return Answer{Level: Warn, Text: "Waits for you", Detail: r.Next}
+		return Answer{Level: Warn, Text: "Needs your action", Detail: r.Next}
 	case r.PGNum < r.PGNumTarget:
 		a.Text = "More PGs split"
 	case r.PGPNum > r.PGPNumTarget:
@@ -317,11 +317,11 @@ func startOSDs(down []status.Going, why string) Answer {
 	var names []string
 	for _, g := range down {
 		if g.Waits != "" {
-			return Answer{Level: Warn, Text: "Waits for " + g.OSD.String(), Detail: "it runs, but waits: " + g.Waits}
+			return Answer{Level: Warn, Text: "Waiting for " + g.OSD.String(), Detail: "it is running but waiting: " + g.Waits}
 		}
 		names = append(names, g.OSD.String())
 	}
-	return Answer{Level: Warn, Text: "Waits for you", Detail: "start " + listOf(names, "OSDs") + ": " + why}
+	return Answer{Level: Warn, Text: "Needs your action", Detail: "start " + listOf(names, "OSDs") + ": " + why}
 }
 
 // copies reports whether the cluster is creating replicas, or is about to. While an OSD is down but not out, replicas
@@ -406,7 +406,9 @@ func waitingPGs(p *status.PGCounts) int {
 	return p.Total - pgsWith(p, "active") + pgsWith(p, "wait", "laggy")
 }
 
-func pgsText(n int, p *status.PGCounts) string { return fmt.Sprintf("%d of %d PGs", n, p.Total) }
+func pgsText(n int, p *status.PGCounts) string {
+	return fmt.Sprintf("%d of %s", n, units.CountText(p.Total, "PG"))
+}
 
 func count(n uint64, what string) string {
 	if n == 1 {

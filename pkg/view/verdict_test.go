@@ -53,51 +53,51 @@ func TestJudge(t *testing.T) {
 		{"healthy", cluster(), [4]string{"All is well", "Safe", "Served", "Nothing to do"}},
 		{
 			"one OSD is down", cluster(down(3), degraded, states(status.StateCount{State: "active+undersized+degraded", Count: 10}, status.StateCount{State: "active+clean", Count: 22})),
-			[4]string{"osd.3 is down", "Safe, with fewer copies", "Served", "New copies in 23 s"},
+			[4]string{"osd.3 is down", "Safe, with fewer copies", "Served", "Recovery starts in 23 s"},
 		},
 		{
 			"clients wait", cluster(down(3, 4), states(status.StateCount{State: "peering", Count: 8}, status.StateCount{State: "active+clean", Count: 24})),
-			[4]string{"osd.3 and osd.4 are down", "Safe", "Wait in 8 of 32 PGs", "New copies in 23 s"},
+			[4]string{"osd.3 and osd.4 are down", "Safe", "Blocked in 8 of 32 PGs", "Recovery starts in 23 s"},
 		},
 		{
-			"an OSD has just started", cluster(recently, peering, notServing), [4]string{"PGs agree on their copies", "Safe", "Wait in 17 of 32 PGs", "Nothing to do"},
+			"an OSD has just started", cluster(recently, peering, notServing), [4]string{"PGs are peering", "Safe", "Blocked in 17 of 32 PGs", "Nothing to do"},
 		},
 		{
 			"PGs agree for too long", cluster(peering, notServing, func(s *status.Status) { s.TimeMS, s.Changed = 100_000, 80_000 }),
-			[4]string{"17 PGs not serving", "Safe", "Wait in 17 of 32 PGs", "Waits for you"},
+			[4]string{"17 PGs not serving", "Safe", "Blocked in 17 of 32 PGs", "Needs your action"},
 		},
 		{
 			"one PG has too few copies", cluster(recently, notServing, states(status.StateCount{State: "peering", Count: 16}, status.StateCount{State: "peered", Count: 1}, status.StateCount{State: "active+clean", Count: 15})),
-			[4]string{"17 PGs not serving", "Too few copies in 1 of 32 PGs", "Wait in 17 of 32 PGs", "Waits for you"},
+			[4]string{"17 PGs not serving", "Too few copies in 1 of 32 PGs", "Blocked in 17 of 32 PGs", "Needs your action"},
 		},
 		{"the check is older than the states", cluster(notServing), [4]string{"All is well", "Safe", "Served", "Nothing to do"}},
 		{
 			"a lease has ended", cluster(states(status.StateCount{State: "active+laggy", Count: 2}, status.StateCount{State: "active+clean", Count: 30})),
-			[4]string{"Clients wait in 2 of 32 PGs", "Safe", "Wait in 2 of 32 PGs", "Nothing to do"},
+			[4]string{"Clients blocked in 2 of 32 PGs", "Safe", "Blocked in 2 of 32 PGs", "Nothing to do"},
 		},
 		{
 			"a host is down", cluster(down(2, 3), func(s *status.Status) { s.OSDs.HostsDown = []string{"h2"} }),
-			[4]string{"Host h2 is down", "Safe", "Served", "New copies in 23 s"},
+			[4]string{"Host h2 is down", "Safe", "Served", "Recovery starts in 23 s"},
 		},
 		{
 			"nothing is copied before the OSD is out", cluster(down(3), degraded, func(s *status.Status) { s.Moving = []status.Moving{{LeftBytes: 3 << 30, ETASeconds: -1}} }),
-			[4]string{"osd.3 is down", "Safe, with fewer copies", "Served", "New copies in 23 s"},
+			[4]string{"osd.3 is down", "Safe, with fewer copies", "Served", "Recovery starts in 23 s"},
 		},
-		{"many are down", cluster(down(1, 2, 3, 4, 5)), [4]string{"5 osds are down", "Safe", "Served", "New copies in 23 s"}},
+		{"many are down", cluster(down(1, 2, 3, 4, 5)), [4]string{"5 OSDs are down", "Safe", "Served", "Recovery starts in 23 s"}},
 		{
 			"maintenance", cluster(down(3), func(s *status.Status) { s.OSDs.Down[0].OutSeconds, s.OSDs.Down[0].Held = -1, "noout is set" }),
-			[4]string{"osd.3 is down", "Safe", "Served", "Waits for you"},
+			[4]string{"osd.3 is down", "Safe", "Served", "Needs your action"},
 		},
 		{
 			"too few hosts are left for new copies", cluster(down(2), degraded, func(s *status.Status) { s.OSDs.NoPlace = true }),
-			[4]string{"osd.2 is down", "Safe, with fewer copies", "Served", "Waits for you"},
+			[4]string{"osd.2 is down", "Safe, with fewer copies", "Served", "Needs your action"},
 		},
-		{"recovery", cluster(moving, degraded), [4]string{"New copies are being made", "Safe, with fewer copies", "Served", "Whole again in 25 s"}},
+		{"recovery", cluster(moving, degraded), [4]string{"Data is being recovered", "Safe, with fewer copies", "Served", "Whole again in 25 s"}},
 		{
 			"nowhere to copy to", cluster(down(3), degraded, func(s *status.Status) {
 				s.Moving = []status.Moving{{Cause: "osd.3 down", LeftBytes: 17 << 20, ETASeconds: -1}}
 			}),
-			[4]string{"osd.3 is down", "Safe, with fewer copies", "Served", "New copies in 23 s"},
+			[4]string{"osd.3 is down", "Safe, with fewer copies", "Served", "Recovery starts in 23 s"},
 		},
 		{
 			"an OSD that is out does not matter", cluster(down(3), func(s *status.Status) { s.OSDs.Down[0].In = false }),
@@ -105,44 +105,44 @@ func TestJudge(t *testing.T) {
 		},
 		{
 			"one copy is left", cluster(down(3, 4), degraded, states(status.StateCount{State: "peered+undersized+degraded", Count: 32}), func(s *status.Status) { s.PGs.LastCopy = 8 }),
-			[4]string{"osd.3 and osd.4 are down", "One copy is left in 8 of 32 PGs", "Wait in 32 of 32 PGs", "New copies in 23 s"},
+			[4]string{"osd.3 and osd.4 are down", "Only one copy left in 8 of 32 PGs", "Blocked in 32 of 32 PGs", "Recovery starts in 23 s"},
 		},
 		{
 			"fewer than min_size copies", cluster(down(3, 4), degraded, states(status.StateCount{State: "peered+undersized+degraded", Count: 32})),
-			[4]string{"osd.3 and osd.4 are down", "Too few copies in 32 of 32 PGs", "Wait in 32 of 32 PGs", "New copies in 23 s"},
+			[4]string{"osd.3 and osd.4 are down", "Too few copies in 32 of 32 PGs", "Blocked in 32 of 32 PGs", "Recovery starts in 23 s"},
 		},
 		{
 			"no copy is left", cluster(down(3, 4), states(status.StateCount{State: "stale+peered", Count: 32})),
-			[4]string{"osd.3 and osd.4 are down", "Out of reach in 32 of 32 PGs", "Wait in 32 of 32 PGs", "New copies in 23 s"},
+			[4]string{"osd.3 and osd.4 are down", "Unavailable in 32 of 32 PGs", "Blocked in 32 of 32 PGs", "Recovery starts in 23 s"},
 		},
 		{
 			"data is out of reach", cluster(down(3, 4), states(status.StateCount{State: "down", Count: 1}, status.StateCount{State: "active+clean", Count: 31})),
-			[4]string{"osd.3 and osd.4 are down", "Out of reach in 1 of 32 PGs", "Wait in 1 of 32 PGs", "New copies in 23 s"},
+			[4]string{"osd.3 and osd.4 are down", "Unavailable in 1 of 32 PGs", "Blocked in 1 of 32 PGs", "Recovery starts in 23 s"},
 		},
 		{"unfound", cluster(func(s *status.Status) { s.PGs.Unfound = 2 }), [4]string{"2 objects cannot be found", "2 objects cannot be found", "Served", "Nothing to do"}},
 		{
 			"full", cluster(checks(status.Check{Code: "OSD_FULL", Severity: status.Err, Summary: "1 osd full: osd.1", Next: []string{"add OSDs"}})),
-			[4]string{"1 osd full: osd.1", "Safe", "Can read, but not write", "Waits for you"},
+			[4]string{"1 osd full: osd.1", "Safe", "Can read but not write", "Needs your action"},
 		},
 		{
 			"a few operations wait", cluster(checks(status.Check{Code: "SLOW_OPS", Severity: status.Warn, Summary: "2 slow operations on osd.1", Next: []string{"zeph pg ls"}})),
-			[4]string{"2 slow operations on osd.1", "Safe", "Some operations wait", "Waits for you"},
+			[4]string{"2 slow operations on osd.1", "Safe", "Some operations are slow", "Needs your action"},
 		},
 		{
 			"paused", cluster(func(s *status.Status) { s.Flags = []string{"pauserd", "pausewr"} }, checks(status.Check{Summary: "flags are set", Next: []string{"zeph flag unset pause"}})),
-			[4]string{"Flags are set", "Safe", "Wait: the cluster is paused", "Waits for you"},
+			[4]string{"Flags are set", "Safe", "Blocked: the cluster is paused", "Needs your action"},
 		},
 		{
 			"a new leader", cluster(func(s *status.Status) { s.Known = false }, states(status.StateCount{State: "unknown", Count: 32})),
-			[4]string{"A new leader collects reports", "Not known yet", "Not known yet", "Nothing to do"},
+			[4]string{"A new leader is collecting reports", "Not known yet", "Not known yet", "Nothing to do"},
 		},
 		{
 			"a muted problem", cluster(down(3), degraded, checks(status.Check{Code: "OSD_DOWN", Summary: "1 osd down", Next: []string{"start it"}, Muted: true})),
-			[4]string{"Nothing else is wrong", "Safe, with fewer copies", "Served", "New copies in 23 s"},
+			[4]string{"Nothing else is wrong", "Safe, with fewer copies", "Served", "Recovery starts in 23 s"},
 		},
 		{
 			"a muted danger to data", cluster(down(3), func(s *status.Status) { s.PGs.LastCopy, s.OSDs.Down[0].OutSeconds = 4, -1 }, checks(status.Check{Code: "OSD_DOWN", Muted: true})),
-			[4]string{"One copy is left in 4 of 32 PGs", "One copy is left in 4 of 32 PGs", "Served", "Nothing to do"},
+			[4]string{"Only one copy left in 4 of 32 PGs", "Only one copy left in 4 of 32 PGs", "Served", "Nothing to do"},
 		},
 	} {
 		v := Judge(c.status)
@@ -150,7 +150,7 @@ func TestJudge(t *testing.T) {
 			t.Errorf("%s:\ngot  %q\nwant %q", c.name, got, c.want)
 		}
 	}
-	if v := NoLeader("timed out"); v.Level != Bad || v.Headline != "No monitor leads" || v.Detail != "timed out" {
+	if v := NoLeader("timed out"); v.Level != Bad || v.Headline != "No monitor quorum" || v.Detail != "timed out" {
 		t.Errorf("without a leader: %+v", v)
 	}
 }
@@ -185,15 +185,15 @@ func TestNextTellsWhatHelps(t *testing.T) {
 		change func(*status.Status)
 		want   string
 	}{
-		{"it is marked out soon", func(*status.Status) {}, "osd.2 is marked out then"},
+		{"it is marked out soon", func(*status.Status) {}, "osd.2 will then be marked out"},
 		{"there is no place", func(s *status.Status) { s.OSDs.NoPlace = true }, "start osd.2: CRUSH finds no other OSDs for their copies"},
 		{
-			"it stays in", func(s *status.Status) { s.OSDs.Down[0].OutSeconds, s.OSDs.Down[0].Held = -1, "the flag noout is set" },
-			"start osd.2: no new copies are made, because the flag noout is set",
+			"it stays in", func(s *status.Status) { s.OSDs.Down[0].OutSeconds, s.OSDs.Down[0].Held = -1, "the noout flag is set" },
+			"start osd.2: recovery will not start, because the noout flag is set",
 		},
 		{
 			"it runs already", func(s *status.Status) { s.OSDs.NoPlace, s.OSDs.Down[0].Waits = true, "its clock is wrong" },
-			"it runs, but waits: its clock is wrong",
+			"it is running but waiting: its clock is wrong",
 		},
 	} {
 		if got := Judge(cluster(down(2), c.change)).Next.Detail; got != c.want {

@@ -34,7 +34,7 @@ func (k Kind) String() string {
 func ParseEntity(name string) (Entity, error) {
 	var e Entity
 	if len(name) > len(e) {
-		return Entity{}, fmt.Errorf("entity %q: %d characters, at most %d fit", name, len(name), len(e))
+		return Entity{}, fmt.Errorf("entity %q: %d characters, the limit is %d", name, len(name), len(e))
 	}
 	copy(e[:], name)
 	if e.Kind() == 0 || !e.valid() || e.String() != name {

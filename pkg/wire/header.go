@@ -143,7 +143,7 @@ func (h *Header) check(b *[HeaderSize]byte, frame int) error {
 	case h.Body > h.Payload:
 		return Malformed.Errorf("body of %d bytes in a payload of %d", h.Body, h.Payload)
 	case !h.Entity.valid():
-		return Malformed.Errorf("entity %q is not a printable name with zeros after it", string(h.Entity[:]))
+		return Malformed.Errorf("entity %q is not a printable, zero-padded name", string(h.Entity[:]))
 	case h.Flags&^allFlags != 0:
 		return UnknownFlag.Errorf("flags %#x", uint16(h.Flags&^allFlags))
 	case h.Need&^allNeeds != 0:

@@ -39,11 +39,11 @@ func (k *Kept) Encode() []byte {
 // DecodeKept decodes the output of Encode.
 func DecodeKept(b []byte) (*Kept, error) {
 	if len(b) < len(keptMagic)+8 || string(b[:len(keptMagic)]) != keptMagic {
-		return nil, errors.New("expected a file that zeph-osd export-maps wrote")
+		return nil, errors.New("expected a file written by zeph-osd export-maps")
 	}
 	body := b[:len(b)-8]
 	if crc64.Checksum(body, keptTable) != binary.BigEndian.Uint64(b[len(body):]) {
-		return nil, errors.New("the file is damaged: its checksum does not match")
+		return nil, errors.New("the file is corrupt: its checksum does not match")
 	}
 	k := new(Kept)
 	return k, keptMode.Unmarshal(body[len(keptMagic):], k)

@@ -127,12 +127,12 @@ func CheckSteps(steps []Step, in Uses, bulk int) error {
 			continue
 		}
 		if step.Length > left {
-			return Malformed.Errorf("step %d, %v, has %d bytes, and %d are left in the bulk", i, step.Op, step.Length, left)
+			return Malformed.Errorf("step %d (%v) needs %d bytes, but only %d are left in the bulk", i, step.Op, step.Length, left)
 		}
 		left -= step.Length
 	}
 	if left > 0 {
-		return Malformed.Errorf("%d bytes of the bulk belong to no step", left)
+		return Malformed.Errorf("the steps leave part of the bulk unused (%d bytes)", left)
 	}
 	return nil
 }

@@ -81,7 +81,7 @@ func TestCluster(t *testing.T) {
 			code, answer = get(t, "http://"+page+"/readyz")
 			return code == http.StatusServiceUnavailable
 		})
-		if !strings.Contains(answer, "no monitor answers") {
+		if !strings.Contains(answer, "no reply from the monitors") {
 			t.Errorf("readyz does not tell the reason: %s", answer)
 		}
 	})

@@ -66,7 +66,7 @@ func TestFiveSeconds(t *testing.T) {
 	began := time.Now()
 	p.click(".faults button")
 	p.wait(`document.querySelector('h1').innerText === 'osd.3 is down' && document.querySelector('[data-osd="3"].down') &&
-		/^New copies in \d+ s$/.test(document.querySelector('.answers div:last-child strong').innerText)`)
+		/^Recovery starts in \d+ s$/.test(document.querySelector('.answers div:last-child strong').innerText)`)
 	if took := time.Since(began); took > 5*time.Second {
 		t.Errorf("the page needed %v to show that osd.3 is down", took)
 	}

@@ -50,7 +50,7 @@ func TestOpeningShowsThePastAsThePast(t *testing.T) {
 	p.do(chromedp.Navigate(server.URL))
 	p.wait(`document.querySelector('.now')`)
 	p.picture("asking")
-	if got := p.text("#verdict"); !strings.HasPrefix(got, "Asking the cluster") || !strings.Contains(got, "60 s ago") {
+	if got := p.text("#verdict"); !strings.HasPrefix(got, "Connecting to the cluster") || !strings.Contains(got, "60 s ago") {
 		t.Errorf("before the cluster answers, the page says %q", got)
 	}
 	if got := p.text(".now"); got != "not live" {

@@ -37,7 +37,7 @@ func TestPicture(t *testing.T) {
 	p.wait(`document.querySelector('.faults button')?.innerText === 'Kill'`)
 	p.click(".faults button")
 	p.press(kb.Escape)
-	p.wait(`/^New copies in [78] s$/.test(document.querySelector('.answers div:last-child strong').innerText)`)
+	p.wait(`/^Recovery starts in [78] s$/.test(document.querySelector('.answers div:last-child strong').innerText)`)
 	png, err := chromedp.Run(p.ctx, chromedp.CaptureScreenshot())
 	if err == nil {
 		err = os.WriteFile(*picture, png, 0o644)

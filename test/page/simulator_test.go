@@ -13,7 +13,7 @@ import (
 // judged has the web UI check its run, and returns the hash that it shows.
 func judged(p *tab) string {
 	p.t.Helper()
-	eval[any](p, `[...document.querySelectorAll('header button')].find(b => b.innerText === 'judge').click()`)
+	eval[any](p, `[...document.querySelectorAll('header button')].find(b => b.innerText === 'check run').click()`)
 	p.wait(`document.querySelector('dialog').open && document.querySelector('dialog pre')`)
 	return p.text("dialog pre")
 }

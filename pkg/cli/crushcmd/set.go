@@ -88,7 +88,7 @@ func setCrush(ctx context.Context, a *app.App, cmd *cobra.Command, c app.Command
 	}
 	now := m.Crush().Fingerprint()
 	if now == n.m.Fingerprint() {
-		return a.PrintDone(nil, "the cluster already has this crush map")
+		return a.PrintDone(nil, "the cluster already has this CRUSH map")
 	}
 	if n.base != "" && n.base != now {
 		err := fmt.Errorf("the cluster's map has changed since epoch %d, when the file was dumped", n.epoch)

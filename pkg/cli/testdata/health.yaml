@@ -17,13 +17,13 @@ MON_CLOCK_SKEW:
 MON_DOWN:
   about: A monitor process dies.
   steps: [{at: 1s, do: kill, mon: b}]
-  says: mon.b does not respond
+  says: mon.b is not responding
 
 MON_NETSPLIT:
   about: Two monitors cannot reach each other, but the third reaches both and is the leader.
   run: [zeph mon transfer a]
   steps: [{at: 5s, do: cut, mon: b, from: mon.c}]
-  says: mon.b and mon.c do not reach each other
+  says: mon.b and mon.c cannot reach each other
 
 MON_OLD_STATE:
   about: Someone has copied an old backup into the directories of all monitors.
@@ -81,7 +81,7 @@ OSD_NEARFULL:
 OSD_SILENT:
   about: The monitors lose contact with nearly all OSDs at once. That is more likely a broken network than broken OSDs.
   steps: [{at: 1s, do: cut, on: all osds, from: all mons}]
-  says: …no beacons, but stay… up…
+  says: …sending no beacons but…still marked up…
 
 OSD_SLOW_COMMIT:
   about: A disk takes 300 ms longer for each commit.
@@ -102,7 +102,7 @@ OSD_TOO_MANY_REPAIRS:
     - {after: 50ms, do: scrub, deep: true, on: all pgs}
     - {after: 5s, do: rot, osd: 1}
     - {after: 50ms, do: scrub, deep: true, on: all pgs}
-  says: osd.1 has read damaged data
+  says: osd.1 has read corrupt data
 
 OSD_UNREACHABLE:
   about: A firewall drops what clients send to an OSD, which other OSDs reach.
@@ -112,13 +112,13 @@ OSD_UNREACHABLE:
 PG_AVAILABILITY:
   about: Two of three OSDs die. One replica is left, and min_size is 2.
   steps: [{at: 1s, do: kill, osd: [1, 2]}]
-  says: 4 PGs do not serve clients
+  says: 4 PGs are not serving clients
 
 PG_COPY_DAMAGED:
   about: A record of a PG is corrupt, and its OSD detects that at startup.
   steps: [{at: 1s, do: flag, flag: nobackfill}]
   faults: [{kind: corrupt-pg-metadata, every: 2s}]
-  says: 1 PG has a damaged copy
+  says: 1 PG has a corrupt replica
 
 PG_DAMAGED:
   about: A block on a disk is corrupt, and a deep scrub compares the replicas.
@@ -159,15 +159,15 @@ POOL_RESIZE_WAITS:
 POOL_TOO_FEW_PLACES:
   about: Someone creates a pool of size 4 in a cluster with three hosts.
   run: [zeph pool create wide --size 4 --pg-num 4]
-  says: pool wide wants 4 copies, and its rule finds OSDs for 3
+  says: pool wide needs 4 copies, but its rule finds OSDs for only 3
 
 SLOW_OPS:
   about: A disk hangs, but not long enough for its OSD to be marked down.
   run: [zeph config set osd osd_op_complaint_time 1s]
   steps: [{at: 5s, do: stick, osd: 1}]
-  says: …osd.…waits … s for …
+  says: …osd.…has waited … s for …
 
 TOO_FEW_OSDS:
   about: A new cluster has two OSDs so far.
   cluster: {osds: 2, size: 2, min_size: 1}
-  says: the cluster has 2 OSDs, and a new pool wants 3 copies of each object
+  says: the cluster has 2 OSDs, but a new pool needs 3 by default

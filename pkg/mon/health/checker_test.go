@@ -67,13 +67,13 @@ var checkCases = []struct {
 	{name: "healthy", setup: func(*cluster) {}},
 
 	{"monitor down", func(c *cluster) { c.Pass(0); c.Now.Mono += 3 * time.Second; delete(c.Follows, "c") },
-		[]string{"WARN MON_DOWN 1: mon.c does not respond"}, []string{"mon.c last responded 3.0 s ago", "if one more fails", "zeph mon rm c"}},
+		[]string{"WARN MON_DOWN 1: mon.c is not responding"}, []string{"mon.c last responded 3.0 s ago", "if one more fails", "zeph mon rm c"}},
 	{name: "monitor late", setup: func(c *cluster) { delete(c.Follows, "c"); c.Pass(2999 * time.Millisecond) }},
 	{"clock behind", func(c *cluster) { c.Follows["b"].Clock = -600 },
-		[]string{"WARN MON_CLOCK_SKEW 1: the clock of mon.b differs from the leader's"}, []string{"is 0.6 s behind that of mon.a"}},
+		[]string{"WARN MON_CLOCK_SKEW 1: the clock of mon.b differs from the leader's"}, []string{"is 0.6 s behind the leader, mon.a"}},
 	{name: "clock ahead as allowed", setup: func(c *cluster) { c.Follows["b"].Clock = 500 }},
 	{"monitors apart", func(c *cluster) { c.Follows["b"].Hears = []wire.HeardMon{{Name: "c", Age: 5000}} },
-		[]string{"WARN MON_NETSPLIT 1: mon.b and mon.c do not reach each other"}, []string{"mon.b does not reach mon.c: no answer for 5.0 s"}},
+		[]string{"WARN MON_NETSPLIT 1: mon.b and mon.c cannot reach each other"}, []string{"mon.b cannot reach mon.c: no reply for 5.0 s"}},
 	{name: "monitors briefly apart", setup: func(c *cluster) { c.Follows["b"].Hears = []wire.HeardMon{{Name: "c", Age: 4999}} }},
 	{"old state", func(c *cluster) { c.State.Outdated = soft.Outdated{OSD: 2, Epoch: 9, At: c.Now.Mono} },
 		[]string{"ERR MON_OLD_STATE 1: the monitors have an old state: their newest map has epoch 1, but osd.2 has a map of epoch 9"}, nil},
@@ -82,10 +82,10 @@ var checkCases = []struct {
 	{"OSD down", func(c *cluster) { c.Down(3); c.Pass(20 * time.Second) },
 		[]string{"WARN OSD_DOWN 1: osd.3 (host h3) is down"}, []string{"has been down for 20 s; will be marked out in 40 s", "start osd.3 again on host h3"}},
 	{"two OSDs down", func(c *cluster) { c.Down(0, 3) },
-		[]string{"WARN OSD_DOWN 2: 2 OSDs are down: osd.0, osd.3"}, []string{"will not be marked out: 2 of 4 osds would be out automatically"}},
+		[]string{"WARN OSD_DOWN 2: 2 OSDs are down: osd.0, osd.3"}, []string{"will not be marked out: 2 of 4 OSDs would be automatically out"}},
 	{name: "OSD down and out", setup: func(c *cluster) { c.Down(3); c.Out(3) }},
 	{"most OSDs silent", silent(10*time.Second, 1, 2, 3),
-		[]string{"WARN OSD_SILENT 3: 3 OSDs send no beacons, but stay up: osd.1, osd.2, osd.3"}, []string{"only 1 of 4 osds would stay up", "zeph osd down 1 2 3"}},
+		[]string{"WARN OSD_SILENT 3: 3 OSDs are sending no beacons but are still marked up: osd.1, osd.2, osd.3"}, []string{"only 1 of 4 OSDs would stay up", "zeph osd down 1 2 3"}},
 	{name: "most OSDs late", setup: silent(9*time.Second, 1, 2, 3)},
 	{name: "few OSDs silent", setup: silent(10*time.Second, 2, 3)},
 	{"flag", func(c *cluster) {
@@ -94,28 +94,28 @@ var checkCases = []struct {
 	}, []string{"WARN OSDMAP_FLAGS 1: flag noout is set"}, []string{"set by client.ann 5 s ago", "zeph flag unset noout"}},
 	{name: "flag of the leader", setup: func(c *cluster) { c.SetFlags(osdmap.FlagNearFull) }},
 	{"too few OSDs", func(c *cluster) { c.Settings.DefaultSize = 5 },
-		[]string{"WARN TOO_FEW_OSDS 1: the cluster has 4 OSDs, and a new pool wants 5 copies of each object"}, []string{"osd_pool_default_size 4"}},
+		[]string{"WARN TOO_FEW_OSDS 1: the cluster has 4 OSDs, but a new pool needs 5 by default"}, []string{"osd_pool_default_size 4"}},
 	{name: "just enough OSDs", setup: func(c *cluster) { c.Settings.DefaultSize = 4 }},
 	{"clock drifts", func(c *cluster) {
 		c.Beacons[0].Drifts, c.Beacons[1].Drifts = []wire.Drift{{OSD: 2, Parts: -20_000}}, []wire.Drift{{OSD: 2, Parts: -20_000}}
-	}, []string{"ERR OSD_CLOCK_DRIFT 2: the clock of osd.2 runs at another rate than those of other OSDs"}, []string{"slower than that of osd.0", "stop osd.2 (host h2)"}},
+	}, []string{"ERR OSD_CLOCK_DRIFT 2: the clock of osd.2 runs at a different rate than other OSDs' clocks"}, []string{"slower than the clock of osd.0", "stop osd.2 (host h2)"}},
 	{name: "clock drifts as allowed", setup: func(c *cluster) {
 		c.Beacons[0].Drifts = []wire.Drift{{OSD: 2, Parts: 10_000}, {OSD: 3, Parts: -10_000}}
 	}},
 
 	{"pings lost both ways", func(c *cluster) {
 		c.Beacons[0].Unheard, c.Beacons[1].Unheard = []wire.Unheard{{OSD: 1, Reason: wire.Silent, For: 2500}}, []wire.Unheard{{OSD: 0, Reason: wire.Silent, For: 2500}}
-	}, []string{"WARN OSD_HEARTBEAT 1: 2 OSDs cannot reach others that are up: osd.0, osd.1"}, []string{"osd.0 and osd.1 do not reach each other: silent for 2.5 s\n"}},
+	}, []string{"WARN OSD_HEARTBEAT 1: 2 OSDs cannot reach other OSDs that are up: osd.0, osd.1"}, []string{"osd.0 and osd.1 cannot reach each other: silent for 2.5 s\n"}},
 	{"pings lost one way", func(c *cluster) {
 		c.Beacons[0].Unheard, c.Beacons[1].Hears = []wire.Unheard{{OSD: 1, Reason: wire.Silent, For: 2500}}, []wire.Heard{{OSD: 0}}
-	}, []string{"WARN OSD_HEARTBEAT 1: osd.0 cannot reach another OSD that is up"}, []string{"osd.1 reaches osd.0, but osd.0 does not reach osd.1"}},
+	}, []string{"WARN OSD_HEARTBEAT 1: osd.0 cannot reach another OSD that is up"}, []string{"osd.1 can reach osd.0, but osd.0 cannot reach osd.1"}},
 	{name: "pings lost to an OSD that is down", setup: func(c *cluster) {
 		c.Down(3)
 		c.Out(3)
 		c.Beacons[0].Unheard = []wire.Unheard{{OSD: 3, Reason: wire.Silent}}
 	}},
 	{"slow pings", func(c *cluster) { c.Beacons[0].Hears = []wire.Heard{{OSD: 1, RTT: 500_000, Last: 700_000}} },
-		[]string{"WARN OSD_SLOW_PING_TIME_BACK 1: pings between OSDs take up to 500 ms"}, []string{"from osd.0 to osd.1 and back: 500 ms on average, 700 ms the last time"}},
+		[]string{"WARN OSD_SLOW_PING_TIME_BACK 1: pings between OSDs take up to 500 ms"}, []string{"round trip from osd.0 to osd.1: 500 ms on average, most recently 700 ms"}},
 	{name: "pings just fast enough", setup: func(c *cluster) { c.Beacons[0].Hears = []wire.Heard{{OSD: 1, RTT: 499_999}} }},
 	{"client cut off", cutOff(3000, 0),
 		[]string{"WARN OSD_UNREACHABLE 1: clients cannot reach osd.2"}, []string{"at h2:6800: no connection from 1 client for 3.0 s", "nc -vz h2 6800"}},
@@ -135,40 +135,40 @@ var checkCases = []struct {
 	},
 		[]string{"WARN POOL_FULL 1: pool data has reached its quota"}, []string{"its quota is 16 MiB", "zeph pool quota data --bytes 32MiB"}},
 	{"slow disk", commits(25, 25, 100, 25),
-		[]string{"WARN OSD_SLOW_COMMIT 1: osd.2 has a slow disk"}, []string{"takes 100 ms for a commit, the median of the others is 25 ms"}},
+		[]string{"WARN OSD_SLOW_COMMIT 1: osd.2 has a slow disk"}, []string{"takes 100 ms per commit; the median of the other OSDs is 25 ms"}},
 	{name: "all disks slow", setup: commits(26, 26, 100, 26)},
 	{name: "slower disk that is still fast", setup: commits(1, 1, 99, 1)},
 	{"damaged reads", func(c *cluster) { c.Beacons[3].Damaged = 2 },
-		[]string{"WARN OSD_TOO_MANY_REPAIRS 1: osd.3 has read damaged data"}, []string{"2 damaged reads", "zeph osd drain 3"}},
+		[]string{"WARN OSD_TOO_MANY_REPAIRS 1: osd.3 has read corrupt data"}, []string{"2 corrupt reads", "zeph osd drain 3"}},
 	{"slow operations", func(c *cluster) {
 		c.Beacons[0].SlowOps, c.Beacons[0].Slowest = 5, []wire.SlowOp{
 			{PG: wire.PG{Pool: 1}, Type: wire.TypeWrite, Object: "dog", For: 31_000, Waits: "for osd.2", OSDs: []osdmap.OSDID{2}},
 			{PG: wire.PG{Pool: 1}, Type: wire.TypeWrite, Object: "cat", For: 40_000, Waits: "for osd.2", OSDs: []osdmap.OSDID{2}},
 		}
-	}, []string{"WARN SLOW_OPS 5: 5 operations are slow; the oldest is on osd.0: write data/cat waits 40 s for osd.2"}, []string{"and 3 more", "look at osd.2 (host h2)"}},
+	}, []string{"WARN SLOW_OPS 5: 5 operations are slow; the oldest is on osd.0: write data/cat has waited 40 s for osd.2"}, []string{"and 3 more", "check osd.2 (host h2)"}},
 
 	{"PG peers", func(c *cluster) { c.PGs[1].State = "peering" },
-		[]string{"WARN PG_AVAILABILITY 1: 1 PG does not serve clients"}, []string{"pg 1.1 of data is peering, acting [osd.1 osd.2 osd.3]\n", "zeph pg query 1.1", "wait some seconds"}},
+		[]string{"WARN PG_AVAILABILITY 1: 1 PG is not serving clients"}, []string{"pg 1.1 of data is peering, acting [osd.1 osd.2 osd.3]\n", "zeph pg query 1.1", "wait a few seconds"}},
 	{"PG down", func(c *cluster) { c.Down(3); c.PGs[1].State, c.PGs[1].Blocked = "down", []osdmap.OSDID{3} },
-		[]string{"ERR PG_AVAILABILITY 1: 1 PG does not serve clients", "WARN OSD_DOWN 1: osd.3 (host h3) is down"}, []string{"start the OSDs that they wait for: osd.3"}},
+		[]string{"ERR PG_AVAILABILITY 1: 1 PG is not serving clients", "WARN OSD_DOWN 1: osd.3 (host h3) is down"}, []string{"start the OSDs that they are waiting for: osd.3"}},
 	{"PG needs a second log", func(c *cluster) {
 		c.Down(2, 3)
 		c.PGs[1].State, c.PGs[1].Blocked, c.PGs[1].Unconfirmed = "down", []osdmap.OSDID{2, 3}, []osdmap.OSDID{1}
-	}, []string{"ERR PG_AVAILABILITY 1: 1 PG does not serve clients", "WARN OSD_DOWN 2: 2 OSDs are down: osd.2, osd.3"},
-		[]string{"waits for osd.2, osd.3: osd.1 stopped uncleanly", "zeph osd lost ID"}},
+	}, []string{"ERR PG_AVAILABILITY 1: 1 PG is not serving clients", "WARN OSD_DOWN 2: 2 OSDs are down: osd.2, osd.3"},
+		[]string{"waiting for osd.2, osd.3: osd.1 stopped uncleanly", "zeph osd lost ID"}},
 	{"PG below min_size", func(c *cluster) { c.Down(2, 3); c.PGs[1].State = "peered" },
-		[]string{"WARN OSD_DOWN 2: 2 OSDs are down: osd.2, osd.3", "WARN PG_AVAILABILITY 1: 1 PG does not serve clients"}, []string{"it has 1 copy, and min_size is 2"}},
+		[]string{"WARN OSD_DOWN 2: 2 OSDs are down: osd.2, osd.3", "WARN PG_AVAILABILITY 1: 1 PG is not serving clients"}, []string{"it has 1 copy, and min_size is 2"}},
 	{name: "PG not reported yet", setup: func(c *cluster) { delete(c.Beacons, 0) }},
 	{"copies missing", func(c *cluster) { c.PGs[0].State, c.PGs[0].Degraded = "active+degraded", 6 },
-		[]string{"WARN PG_DEGRADED 1: 6 of 60 copies of objects missing (10.0 %), in 1 PG"}, []string{"6 copies missing", "no data is lost", "wait: the copies are being made"}},
+		[]string{"WARN PG_DEGRADED 1: 6 of 60 object copies missing (10.0 %), in 1 PG"}, []string{"6 copies missing", "no data has been lost", "wait: recovery is in progress"}},
 	{"unfound", func(c *cluster) { c.PGs[0].Unfound, c.PGs[1].Unfound = 1, 2 },
 		[]string{"ERR OBJECT_UNFOUND 3: 3 objects unfound, in 2 PGs"}, []string{"zeph pg unfound list 1.0"}},
 	{"inconsistent", func(c *cluster) { c.PGs[1].Damaged = 2 },
 		[]string{"ERR PG_DAMAGED 2: 2 objects inconsistent, in 1 PG"}, []string{"zeph pg repair 1.1"}},
 	{"damaged copy", func(c *cluster) { c.PGs[0].Anew = []osdmap.OSDID{2} },
-		[]string{"WARN PG_COPY_DAMAGED 1: 1 PG has a damaged copy"}, []string{"is being filled from the others", "zeph pg query 1.0", "zeph osd drain 2"}},
+		[]string{"WARN PG_COPY_DAMAGED 1: 1 PG has a corrupt replica"}, []string{"is being backfilled from the others", "zeph pg query 1.0", "zeph osd drain 2"}},
 	{"damaged copy that is needed", func(c *cluster) { c.PGs[0].State, c.PGs[0].Anew = "incomplete", []osdmap.OSDID{2} },
-		[]string{"ERR PG_AVAILABILITY 1: 1 PG does not serve clients", "ERR PG_COPY_DAMAGED 1: 1 PG has a damaged copy"}, nil},
+		[]string{"ERR PG_AVAILABILITY 1: 1 PG is not serving clients", "ERR PG_COPY_DAMAGED 1: 1 PG has a corrupt replica"}, nil},
 
 	{"one copy", func(c *cluster) { c.EditPool(func(p *osdmap.Pool) { p.Size, p.MinSize = 1, 1 }) },
 		[]string{"WARN POOL_NO_REDUNDANCY 1: pool data has only one copy of each object"}, []string{"zeph pool set data size 3"}},
@@ -177,7 +177,7 @@ var checkCases = []struct {
 		[]string{"growing to 8 PGs: 2 split, 2 placed; no step for 10", "zeph pool set data nopgchange false"}},
 	{name: "resize that has not waited long", setup: func(c *cluster) { pauseResize(c); c.Pass(9 * time.Minute) }},
 	{"more copies than hosts", func(c *cluster) { c.View().Mappings.ShortPools(); c.EditPool(func(p *osdmap.Pool) { p.Size = 5 }) },
-		[]string{"WARN POOL_TOO_FEW_PLACES 1: pool data wants 5 copies, and its rule finds OSDs for 4"}, []string{"only 4 of its 5 copies\n", "zeph pool set data size 4"}},
+		[]string{"WARN POOL_TOO_FEW_PLACES 1: pool data needs 5 copies, but its rule finds OSDs for only 4"}, []string{"only 4 of its 5 copies\n", "zeph pool set data size 4"}},
 	{name: "as many copies as hosts", setup: func(c *cluster) { c.EditPool(func(p *osdmap.Pool) { p.Size = 4 }) }},
 	{"too few OSDs in", func(c *cluster) { c.Out(1, 2) },
 		[]string{"WARN PG_NO_PLACE 2: CRUSH finds too few OSDs for the copies of 2 PGs"}, []string{"for 2 of 3 copies", "zeph osd in 1 2"}},
@@ -236,12 +236,12 @@ func TestDownAdvice(t *testing.T) {
 		want   string // the beginning
 	}{
 		{0, "", "start osd.3 again:"},
-		{0, "for maps", "wait: osd.3 comes up by itself"},
-		{wire.Silent, "", "does its process run?"},
-		{wire.Silent, "for peers", "look at the network between osd.3 and the others: it comes up by itself"},
-		{wire.Blocked, "", "look at the network between osd.3 and the others: do full packets pass"},
-		{wire.Refused, "", "if its process runs, find out what refuses"},
-		{wire.NoProgress, "for peers", "look at the log and the disk of osd.3"},
+		{0, "for maps", "wait: osd.3 will rejoin automatically"},
+		{wire.Silent, "", "is its process running?"},
+		{wire.Silent, "for peers", "check the network between osd.3 and its peers: it will rejoin"},
+		{wire.Blocked, "", "check the network between osd.3 and its peers: do full-size packets get through"},
+		{wire.Refused, "", "if its process is running, find out what is refusing"},
+		{wire.NoProgress, "for peers", "check the log and disk of osd.3"},
 	} {
 		v := &soft.View{Facts: soft.Facts{OSDs: map[osdmap.OSDID]*soft.OSD{3: {Reason: tc.reason}}}}
 		if got := downAdvice(v, &status.Going{OSD: 3, Waits: tc.waits}); !strings.HasPrefix(got, tc.want) {

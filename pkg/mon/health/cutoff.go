@@ -44,11 +44,11 @@ func checkUnreachable(v *soft.View) *status.Check {
 	}
 	return &status.Check{
 		Code: "OSD_UNREACHABLE", Severity: status.Warn, Summary: "clients cannot reach " + status.OSDNames(ids), Detail: d.list(),
-		Why: "other OSDs reach them, so they stay up; operations of the clients that cannot reach them wait, and time out",
+		Why: "other OSDs can reach them, so they stay up, but operations from the affected clients block and time out",
 		Next: []string{
 			"zeph heartbeat matrix",
-			fmt.Sprintf("try from a client whether a firewall blocks the port: nc -vz %s %s", host, port),
-			fmt.Sprintf("try from a client whether the network loses full packets: ping -M do -s 1472 %s", host),
+			fmt.Sprintf("from a client, check whether a firewall blocks the port: nc -vz %s %s", host, port),
+			fmt.Sprintf("from a client, check whether the network drops full-size packets: ping -M do -s 1472 %s", host),
 		},
 	}
 }

@@ -28,7 +28,7 @@ func checkSlowDisks(v *soft.View) *status.Check {
 	}
 	c := &status.Check{
 		Code: "OSD_SLOW_COMMIT", Severity: status.Warn,
-		Why: "a write is acknowledged when all its copies are on disk, so each write with a copy on this OSD waits for its disk",
+		Why: "a write is acknowledged only when every replica is on disk, so this disk delays every write that involves it",
 	}
 	var slow []osdmap.OSDID
 	var d details
@@ -38,7 +38,7 @@ func checkSlowDisks(v *soft.View) *status.Check {
 			continue
 		}
 		slow = append(slow, id)
-		d.add("%s takes %s ms for a commit, the median of the others is %s ms", withHost(v, id), millis(commits[id]), millis(others))
+		d.add("%s takes %s ms per commit; the median of the other OSDs is %s ms", withHost(v, id), millis(commits[id]), millis(others))
 	}
 	if len(slow) == 0 {
 		return nil
@@ -47,9 +47,9 @@ func checkSlowDisks(v *soft.View) *status.Check {
 	first := int32(slow[0])
 	c.Next = []string{
 		fmt.Sprintf("zeph osd stats %d", first),
-		fmt.Sprintf("look at the disk of osd.%d: its health (smartctl -a DEVICE), and what else uses it", first),
-		fmt.Sprintf("if it stays slow, move its data to the others, so that writes no longer wait for it: zeph osd out %d", first),
-		fmt.Sprintf("or speed up only reads, by letting others lead its PGs: zeph osd primary-affinity %d 0", first),
+		fmt.Sprintf("check the disk of osd.%d: its health (smartctl -a DEVICE), and what else is using it", first),
+		fmt.Sprintf("if it stays slow, move its data elsewhere so that writes no longer wait for it: zeph osd out %d", first),
+		fmt.Sprintf("or speed up reads only, by making other OSDs primary for its PGs: zeph osd primary-affinity %d 0", first),
 	}
 	return c
 }
@@ -61,7 +61,7 @@ func checkDamagedReads(v *soft.View) *status.Check {
 	for _, id := range v.SortedOSDs() {
 		if n := v.OSDs[id].Beacon.Damaged; n > 0 && v.OSDs[id].Up {
 			ids = append(ids, id)
-			d.add("%s: %s since it started", withHost(v, id), units.CountText(int(n), "damaged read"))
+			d.add("%s: %s since it started", withHost(v, id), units.CountText(int(n), "corrupt read"))
 		}
 	}
 	if len(ids) == 0 {
@@ -70,13 +70,13 @@ func checkDamagedReads(v *soft.View) *status.Check {
 	first := int32(ids[0])
 	return &status.Check{
 		Code: "OSD_TOO_MANY_REPAIRS", Severity: status.Warn,
-		Summary: aboutOSDs(ids, "has read damaged data", "have read damaged data"), Detail: d.list(),
-		Why: "what the disk returned did not match its checksum, so the data was taken from another copy: a disk, its cable or memory is failing",
+		Summary: aboutOSDs(ids, "has read corrupt data", "have read corrupt data"), Detail: d.list(),
+		Why: "data from the disk failed its checksum and was read from another replica instead; a disk, cable or memory is failing",
 		Next: []string{
 			fmt.Sprintf("zeph osd stats %d", first),
-			fmt.Sprintf("look at the disk's own counters on the host of osd.%d: smartctl -a DEVICE", first),
-			fmt.Sprintf("if the disk is failing, move its data away, and then replace it: zeph osd drain %d", first),
-			fmt.Sprintf("the warning ends when osd.%d starts again", first),
+			fmt.Sprintf("check the disk's error counters on the host of osd.%d: smartctl -a DEVICE", first),
+			fmt.Sprintf("if the disk is failing, drain and then replace it: zeph osd drain %d", first),
+			fmt.Sprintf("the warning clears when osd.%d restarts", first),
 		},
 	}
 }

@@ -28,9 +28,9 @@ func fullCheck(v *soft.View, level soft.Fullness, how string, c status.Check) *s
 	c.Summary, c.Detail = aboutOSDs(ids, "is "+how, "are "+how), d.list()
 	c.Next = []string{
 		"zeph osd df",
-		"remove what is not needed: deletes still work",
-		"add OSDs, and data moves to them",
-		fmt.Sprintf("if %v is much fuller than the others, move a part of its data to them: zeph osd reweight %d %v", ids[0], int32(ids[0]), lowered(status.OfWeight(first.Weight))),
+		"delete data that you do not need; deletes still work",
+		"add OSDs; data will rebalance onto them",
+		fmt.Sprintf("if %v is much fuller than the others, move some of its data to them: zeph osd reweight %d %v", ids[0], int32(ids[0]), lowered(status.OfWeight(first.Weight))),
 	}
 	return &c
 }
@@ -43,21 +43,21 @@ func lowered(w status.Decimal) status.Decimal {
 
 func checkFull(v *soft.View) *status.Check {
 	return fullCheck(v, soft.Full, "full", status.Check{Code: "OSD_FULL", Severity: status.Err,
-		Why: "writes that need space are refused in the whole cluster until there is some"})
+		Why: "writes that need space are rejected across the whole cluster until space is freed"})
 }
 
 func checkBackfillFull(v *soft.View) *status.Check {
 	return fullCheck(v, soft.BackfillFull, "too full for backfill", status.Check{Code: "OSD_BACKFILLFULL", Severity: status.Warn,
-		Why: "data that should move there waits; when an OSD is full, all writes that need space are refused"})
+		Why: "backfill to these OSDs is paused; once an OSD is full, all writes that need space are rejected"})
 }
 
 func checkNearFull(v *soft.View) *status.Check {
 	return fullCheck(v, soft.NearFull, "nearly full", status.Check{Code: "OSD_NEARFULL", Severity: status.Warn,
-		Why: "when one OSD is full, all writes that need space are refused"})
+		Why: "once any OSD is full, all writes that need space are rejected"})
 }
 
 func checkPoolFull(v *soft.View) *status.Check {
-	c := &status.Check{Code: "POOL_FULL", Severity: status.Warn, Why: "writes to a pool that has reached its quota are refused"}
+	c := &status.Check{Code: "POOL_FULL", Severity: status.Warn, Why: "writes to a pool that has reached its quota are rejected"}
 	var first osdmap.Pool
 	var d details
 	for p := range v.Map.Pools() {
@@ -84,7 +84,7 @@ func checkPoolFull(v *soft.View) *status.Check {
 	if first.Quota.MaxObjects > 0 {
 		raise += fmt.Sprintf(" --objects %d", 2*min(first.Quota.MaxObjects, 1<<61))
 	}
-	c.Next = []string{"zeph df", "remove objects: deletes still work", "or raise the quota, for example to twice as much: " + raise}
+	c.Next = []string{"zeph df", "delete objects; deletes still work", "or raise the quota, for example by doubling it: " + raise}
 	return c
 }
 

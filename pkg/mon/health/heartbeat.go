@@ -20,8 +20,8 @@ func checkHeartbeat(v *soft.View) *status.Check {
 	}
 	c := &status.Check{
 		Code: "OSD_HEARTBEAT", Severity: status.Warn,
-		Why:  "an OSD that does not answer delays the operations of its PGs; it is marked down when enough failure domains report it",
-		Next: []string{"zeph heartbeat matrix", "if all lines are about one OSD, look at its log and disk", "otherwise look at the network between the hosts: " + fullPackets},
+		Why:  "an unresponsive OSD delays operations in its PGs; it is marked down once enough failure domains report it",
+		Next: []string{"zeph heartbeat matrix", "if every line involves the same OSD, check its log and disk", "otherwise check the network between the hosts: " + fullPackets},
 	}
 	var ids []osdmap.OSDID
 	for _, d := range list { // sorted by OSD
@@ -33,12 +33,12 @@ func checkHeartbeat(v *soft.View) *status.Check {
 	for _, text := range describeLost(v, list) {
 		d.add("%s", text)
 	}
-	c.Summary, c.Detail = aboutOSDs(ids, "cannot reach another OSD that is up", "cannot reach others that are up"), d.list()
+	c.Summary, c.Detail = aboutOSDs(ids, "cannot reach another OSD that is up", "cannot reach other OSDs that are up"), d.list()
 	return c
 }
 
 // fullPackets is advice for finding a link that drops full-size packets, which is the size of OSD and monitor pings.
-const fullPackets = "do full packets pass (ping -M do -s 1472 HOST)? Does a firewall block a port?"
+const fullPackets = "do full-size packets get through (ping -M do -s 1472 HOST)? Is a firewall blocking a port?"
 
 // checkSlowPings finds OSDs that answer pings slowly.
 func checkSlowPings(v *soft.View) *status.Check {
@@ -48,8 +48,8 @@ func checkSlowPings(v *soft.View) *status.Check {
 	}
 	c := &status.Check{
 		Code: "OSD_SLOW_PING_TIME_BACK", Severity: status.Warn,
-		Why:  "each operation that involves both OSDs takes at least this long; if pings become much slower, OSDs are marked down",
-		Next: []string{"zeph heartbeat matrix", "look at the load of these machines: pings wait behind other work", "look at the network between them"},
+		Why:  "every operation that involves both OSDs takes at least this long; if pings get much slower, OSDs are marked down",
+		Next: []string{"zeph heartbeat matrix", "check the load on these machines: pings queue behind other work", "check the network between them"},
 	}
 	longest := time.Duration(0)
 	var d details
@@ -62,7 +62,7 @@ func checkSlowPings(v *soft.View) *status.Check {
 				continue
 			}
 			longest = max(longest, rtt)
-			d.add("from %v to %v and back: %d ms on average, %d ms the last time", id, h.OSD, h.RTT/1000, h.Last/1000)
+			d.add("round trip from %v to %v: %d ms on average, most recently %d ms", id, h.OSD, h.RTT/1000, h.Last/1000)
 		}
 	}
 	if d.all == 0 {
@@ -82,20 +82,20 @@ func describeLost(v *soft.View, list []soft.LostHeartbeat) []string {
 		how := fmt.Sprintf("%v for %s", d.Reason, units.TenthsText(now-d.Since))
 		if d.Reason == wire.Blocked {
 			at := addr(v, d.Peer, "cluster."+d.Class.String())
-			words = append(words, fmt.Sprintf("nothing passes from %v to %v by class %v, at %s, for %s", d.OSD, d.Peer, d.Class, at, units.TenthsText(now-d.Since)))
+			words = append(words, fmt.Sprintf("no traffic from %v reaches %v on its %v port, at %s, for %s", d.OSD, d.Peer, d.Class, at, units.TenthsText(now-d.Since)))
 			continue
 		}
 		i := slices.IndexFunc(list, func(o soft.LostHeartbeat) bool { return o.OSD == d.Peer && o.Peer == d.OSD && o.Reason != wire.Blocked })
 		switch {
 		case i >= 0 && d.OSD > d.Peer: // described together with the other direction
 		case i >= 0 && list[i].Reason == d.Reason:
-			words = append(words, fmt.Sprintf("%v and %v do not reach each other: %s", d.OSD, d.Peer, how))
+			words = append(words, fmt.Sprintf("%v and %v cannot reach each other: %s", d.OSD, d.Peer, how))
 		case i >= 0:
-			words = append(words, fmt.Sprintf("%v and %v do not reach each other: %s, and %v for %s", d.OSD, d.Peer, how, list[i].Reason, units.TenthsText(now-list[i].Since)))
+			words = append(words, fmt.Sprintf("%v and %v cannot reach each other: %s, and %v for %s", d.OSD, d.Peer, how, list[i].Reason, units.TenthsText(now-list[i].Since)))
 		case receivedSince(v, d.Peer, d.OSD, d.Since):
-			words = append(words, fmt.Sprintf("%v reaches %v, but %v does not reach %v: %s", d.Peer, d.OSD, d.OSD, d.Peer, how))
+			words = append(words, fmt.Sprintf("%v can reach %v, but %v cannot reach %v: %s", d.Peer, d.OSD, d.OSD, d.Peer, how))
 		default:
-			words = append(words, fmt.Sprintf("%v does not reach %v: %s%s", d.OSD, d.Peer, how, noContactText(v, d.Peer)))
+			words = append(words, fmt.Sprintf("%v cannot reach %v: %s%s", d.OSD, d.Peer, how, noContactText(v, d.Peer)))
 		}
 	}
 	return words
@@ -117,7 +117,7 @@ func noContactText(v *soft.View, id osdmap.OSDID) string {
 	if s == nil || !v.Now.After(v.LastContact(s)+soft.ContactLifetime) {
 		return ""
 	}
-	return fmt.Sprintf(", and the leader has received nothing from it for %s", units.TenthsText(v.Now.Mono-v.LastContact(s)))
+	return fmt.Sprintf(", and the leader has not heard from it for %s", units.TenthsText(v.Now.Mono-v.LastContact(s)))
 }
 
 // HeartbeatWords describes every problem with the pings between daemons. The result is never nil.

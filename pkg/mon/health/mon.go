@@ -18,19 +18,19 @@ func checkMonsDown(v *soft.View) *status.Check {
 	needed := m.Total/2 + 1
 	c := &status.Check{
 		Code: "MON_DOWN", Severity: status.Warn,
-		Summary: fmt.Sprintf("%d of %d monitors do not respond: mon.%s", len(m.Missing), m.Total, strings.Join(m.Missing, ", mon.")),
-		Why:     fmt.Sprintf("%d monitors are needed to change anything, and %d respond", needed, len(m.Quorum)),
+		Summary: fmt.Sprintf("%d of %d monitors are not responding: mon.%s", len(m.Missing), m.Total, strings.Join(m.Missing, ", mon.")),
+		Why:     fmt.Sprintf("a quorum needs %d of the monitors, and %d can be reached", needed, len(m.Quorum)),
 		Next: []string{
 			"zeph mon ls",
-			fmt.Sprintf("start mon.%s again, or find out why mon.%s cannot reach it", m.Missing[0], v.Self.Name),
-			"if it is lost for good, remove it, and then add another one: zeph mon rm " + shellWord(m.Missing[0]),
+			fmt.Sprintf("restart mon.%s, or find out why mon.%s cannot reach it", m.Missing[0], v.Self.Name),
+			"if it is permanently lost, remove it and then add a replacement: zeph mon rm " + shellWord(m.Missing[0]),
 		},
 	}
 	if len(m.Missing) == 1 {
-		c.Summary = fmt.Sprintf("mon.%s does not respond", m.Missing[0])
+		c.Summary = fmt.Sprintf("mon.%s is not responding", m.Missing[0])
 	}
 	if len(m.Quorum) <= needed {
-		c.Why += ": if one more fails, OSDs that fail are not replaced, and commands wait"
+		c.Why += ": if one more fails, failed OSDs can no longer be replaced and commands will block"
 	}
 	for _, name := range m.Missing {
 		heard := "has not responded to this leader"
@@ -39,7 +39,7 @@ func checkMonsDown(v *soft.View) *status.Check {
 		}
 		for _, h := range v.MonHeartbeats() {
 			if h.Peer == name && h.Heard && h.Mon != v.Self.Name {
-				heard += fmt.Sprintf("; mon.%s reaches it", h.Mon)
+				heard += fmt.Sprintf("; mon.%s can reach it", h.Mon)
 			}
 		}
 		c.Detail = append(c.Detail, fmt.Sprintf("mon.%s %s", name, heard))
@@ -51,7 +51,7 @@ func checkMonClocks(v *soft.View) *status.Check {
 	allowed := v.Settings.ClockDrift
 	c := &status.Check{
 		Code: "MON_CLOCK_SKEW", Severity: status.Warn,
-		Why:  "data is not at risk, but times in logs are hard to compare",
+		Why:  "data is not at risk, but log timestamps are hard to compare",
 		Next: []string{"zeph mon ls", "synchronize the clocks of all machines (NTP)"},
 	}
 	var names []string
@@ -66,7 +66,7 @@ func checkMonClocks(v *soft.View) *status.Check {
 		}
 		if skew > allowed {
 			names = append(names, "mon."+m.Name)
-			c.Detail = append(c.Detail, fmt.Sprintf("the clock of mon.%s is %s %s that of mon.%s, which leads", m.Name, durationText(skew), how, v.Self.Name))
+			c.Detail = append(c.Detail, fmt.Sprintf("the clock of mon.%s is %s %s the leader, mon.%s", m.Name, durationText(skew), how, v.Self.Name))
 		}
 	}
 	switch len(names) {
@@ -88,13 +88,13 @@ const apartFor = soft.ContactLifetime + 2*time.Second
 func checkMonNetsplit(v *soft.View) *status.Check {
 	c := &status.Check{
 		Code: "MON_NETSPLIT", Severity: status.Warn,
-		Why: "the leader connects them; if it fails, they may be unable to elect another one",
+		Why: "the leader can reach both; if it fails, they may be unable to elect a new one",
 	}
 	var names []string
 	for _, h := range v.MonHeartbeats() {
 		if h.AgeMS >= int64(apartFor/time.Millisecond) && v.MonResponds(h.Mon) && v.MonResponds(h.Peer) {
 			names = append(names, "mon."+h.Mon, "mon."+h.Peer)
-			c.Detail = append(c.Detail, fmt.Sprintf("mon.%s does not reach mon.%s: no answer for %s", h.Mon, h.Peer, durationText(time.Duration(h.AgeMS)*time.Millisecond)))
+			c.Detail = append(c.Detail, fmt.Sprintf("mon.%s cannot reach mon.%s: no reply for %s", h.Mon, h.Peer, durationText(time.Duration(h.AgeMS)*time.Millisecond)))
 		}
 	}
 	if len(names) == 0 {
@@ -102,11 +102,11 @@ func checkMonNetsplit(v *soft.View) *status.Check {
 	}
 	slices.Sort(names)
 	names = slices.Compact(names)
-	c.Summary = fmt.Sprintf("%s do not reach each other", strings.Join(names, " and "))
+	c.Summary = fmt.Sprintf("%s cannot reach each other", strings.Join(names, " and "))
 	if len(names) > 2 {
-		c.Summary = "some monitors do not reach each other: " + strings.Join(names, ", ")
+		c.Summary = "some monitors cannot reach each other: " + strings.Join(names, ", ")
 	}
-	c.Next = []string{"zeph heartbeat matrix", "look at the network between the machines of " + strings.Join(names, " and ") + ": " + fullPackets}
+	c.Next = []string{"zeph heartbeat matrix", "check the network between the hosts of " + strings.Join(names, " and ") + ": " + fullPackets}
 	return c
 }
 
@@ -116,11 +116,11 @@ func checkOutdated(v *soft.View) *status.Check {
 	}
 	return &status.Check{
 		Code: "MON_OLD_STATE", Severity: status.Err, Summary: v.OutdatedSummary(),
-		Why: "their folders come from a backup, or the monitors with the newest state are lost; until the state is recovered, the map does not change, and OSDs that start have to wait",
+		Why: "their data directories were restored from a backup, or the monitors with the newest state were lost; until the state is recovered, the map is frozen and OSDs cannot boot",
 		Next: []string{
 			"zeph log", // its last line shows when the state was current
-			"stop all monitors; the OSDs can continue to run",
-			"recover the state of one monitor from the OSDs, as docs/operate/recover.md describes: zeph-mon recover --from-osds",
+			"stop all monitors; the OSDs can keep running",
+			"recover the state of one monitor from the OSDs, as described in docs/operate/recover.md: zeph-mon recover --from-osds",
 		},
 	}
 }

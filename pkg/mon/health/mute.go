@@ -78,10 +78,10 @@ func (w *Watch) endMutes(now core.Time, mutes []Mute, faults map[string]status.C
 		why := ""
 		switch {
 		case m.hasExpired(now.Wall):
-			why = "its time is over"
+			why = "the mute has expired"
 		case m.Sticky:
 		case !found && now.After(w.mutedGone[m.Code]+forgiveness):
-			why = "the problem is over"
+			why = "the problem has cleared"
 		case found && foundBefore && m.isExceeded(&c) && m.isExceeded(&was):
 			why = "it got worse: " + c.Summary
 		}

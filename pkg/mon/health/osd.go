@@ -36,20 +36,20 @@ func checkDown(v *soft.View) *status.Check {
 	}
 	c.Detail = d.list()
 	first := &in[0]
-	c.Why = "PGs with copies there continue with fewer copies, or wait if too few are left; "
+	c.Why = "the affected PGs continue with fewer replicas, or block if too few are left; "
 	c.Next = []string{"zeph osd tree", downAdvice(v, first)}
 	switch {
 	case osds.NoPlace:
-		c.Why += "CRUSH finds no other OSDs for the missing copies"
-		c.Next = append(c.Next, "if it is lost for good, add another OSD where it was")
+		c.Why += "CRUSH finds no other OSDs for the missing replicas"
+		c.Next = append(c.Next, "if it is permanently lost, add a replacement OSD in the same location")
 	case first.OutSeconds >= 0:
-		c.Why += "when an OSD is marked out, its copies are made elsewhere"
+		c.Why += "once an OSD is marked out, its replicas are rebuilt elsewhere"
 		c.Next = append(c.Next,
-			fmt.Sprintf("or wait: in %s %v is marked out, and its data is copied to others", units.SecondsText(first.OutSeconds), first.OSD),
-			"during maintenance, prevent that: zeph flag set noout")
+			fmt.Sprintf("or wait: in %s, %v will be marked out and its data recovered on other OSDs", units.SecondsText(first.OutSeconds), first.OSD),
+			"to prevent that during maintenance: zeph flag set noout")
 	default:
-		c.Why += "when an OSD is marked out, its copies are made elsewhere"
-		c.Next = append(c.Next, fmt.Sprintf("if it is lost for good, have its data copied to others: zeph osd out %d", int32(first.OSD)))
+		c.Why += "once an OSD is marked out, its replicas are rebuilt elsewhere"
+		c.Next = append(c.Next, fmt.Sprintf("if it is permanently lost, recover its data on other OSDs: zeph osd out %d", int32(first.OSD)))
 	}
 	return c
 }
@@ -61,7 +61,7 @@ func downText(g *status.Going) string {
 		text += ": " + g.Why
 	}
 	if g.Waits != "" {
-		text += "; it runs, but waits: " + g.Waits
+		text += "; it is running but waiting: " + g.Waits
 	}
 	if g.OutSeconds >= 0 {
 		return text + "; will be marked out in " + units.SecondsText(g.OutSeconds)
@@ -78,34 +78,34 @@ func downAdvice(v *soft.View, g *status.Going) string {
 	}
 	switch reason := v.OSD(g.OSD).Reason; {
 	case reason == wire.NoProgress:
-		return fmt.Sprintf("look at the log and the disk of %v: its process answers pings, but makes no progress; when it does, it comes up by itself", g.OSD)
+		return fmt.Sprintf("check the log and disk of %v: it replies to pings but is making no progress; it will rejoin once it recovers", g.OSD)
 	case g.Waits != "" && reason != 0:
-		return fmt.Sprintf("look at the network between %v and the others: it comes up by itself when it reaches enough of them; %s", g.OSD, fullPackets)
+		return fmt.Sprintf("check the network between %v and its peers: it will rejoin once it can reach enough of them; %s", g.OSD, fullPackets)
 	case g.Waits != "":
-		return fmt.Sprintf("wait: %v comes up by itself", g.OSD)
+		return fmt.Sprintf("wait: %v will rejoin automatically", g.OSD)
 	case reason == wire.Blocked:
-		return fmt.Sprintf("look at the network between %v and the others: %s", g.OSD, fullPackets)
+		return fmt.Sprintf("check the network between %v and its peers: %s", g.OSD, fullPackets)
 	case reason == wire.Silent:
-		return "does its process run? It may be suspended, or its host or network may be down. If it ended, " + start
+		return "is its process running? It may be suspended, or its host or network may be down. If it has exited, " + start
 	case reason == wire.Refused:
-		return "if its process runs, find out what refuses connections to it; otherwise " + start
+		return "if its process is running, find out what is refusing connections to it; otherwise " + start
 	}
 	return start
 }
 
 // flagMeanings describes the effect of each cluster flag.
 var flagMeanings = map[osdmap.Flags]string{
-	osdmap.FlagPauseRead:   "clients' reads wait",
-	osdmap.FlagPauseWrite:  "clients' writes wait",
-	osdmap.FlagNoUp:        "OSDs that start are not marked up, and serve nothing",
-	osdmap.FlagNoDown:      "OSDs that fail are not marked down, and operations that need them wait",
-	osdmap.FlagNoOut:       "OSDs that are down are not marked out, so their copies are not made elsewhere",
-	osdmap.FlagNoIn:        "OSDs that start are not marked in, and get no data",
-	osdmap.FlagNoBackfill:  "no data moves to OSDs that are new or were away for long",
-	osdmap.FlagNoRecover:   "missing copies of objects are not made, except those that clients wait for",
-	osdmap.FlagNoScrub:     "copies are not compared",
-	osdmap.FlagNoDeepScrub: "copies are not read and compared in full, so damaged ones stay unnoticed",
-	osdmap.FlagNoRebalance: "data moves only if copies are missing, so new OSDs stay empty",
+	osdmap.FlagPauseRead:   "client reads are blocked",
+	osdmap.FlagPauseWrite:  "client writes are blocked",
+	osdmap.FlagNoUp:        "OSDs that start are not marked up, so they serve nothing",
+	osdmap.FlagNoDown:      "failed OSDs are not marked down, so operations that need them block",
+	osdmap.FlagNoOut:       "down OSDs are not marked out, so their replicas are not rebuilt elsewhere",
+	osdmap.FlagNoIn:        "OSDs that start are not marked in, so they get no data",
+	osdmap.FlagNoBackfill:  "no data is backfilled to OSDs that are new or have been down for a long time",
+	osdmap.FlagNoRecover:   "missing replicas are not recovered, unless a client is waiting for them",
+	osdmap.FlagNoScrub:     "replicas are not compared",
+	osdmap.FlagNoDeepScrub: "replicas are not read and compared in full, so corruption can go unnoticed",
+	osdmap.FlagNoRebalance: "data moves only to replace missing replicas, so new OSDs stay empty",
 }
 
 func checkFlags(v *soft.View) *status.Check {
@@ -115,7 +115,7 @@ func checkFlags(v *soft.View) *status.Check {
 	}
 	c := &status.Check{
 		Code: "OSDMAP_FLAGS", Severity: status.Warn, Summary: fmt.Sprintf("flags are set: %v", f),
-		Why: "an operator has switched off something that the cluster normally does", Next: []string{"zeph flag ls"},
+		Why: "an operator has disabled something that the cluster normally does", Next: []string{"zeph flag ls"},
 	}
 	words := status.List(f.String())
 	if len(words) == 1 {
@@ -129,7 +129,7 @@ func checkFlags(v *soft.View) *status.Check {
 		words = append(status.List((f &^ osdmap.FlagPause).String()), "pause")
 	}
 	for _, w := range words {
-		c.Next = append(c.Next, "if that is no longer wanted: zeph flag unset "+w)
+		c.Next = append(c.Next, "if it is no longer needed: zeph flag unset "+w)
 	}
 	return c
 }
@@ -159,12 +159,12 @@ func checkTooFewOSDs(v *soft.View) *status.Check {
 		return nil
 	}
 	return &status.Check{
-		Code: "TOO_FEW_OSDS", Severity: status.Warn, Summary: fmt.Sprintf("the cluster has %s, and a new pool wants %d copies of each object", units.CountText(n, "OSD"), size),
-		Why: "each copy is on another OSD, so objects of such a pool lack copies",
+		Code: "TOO_FEW_OSDS", Severity: status.Warn, Summary: fmt.Sprintf("the cluster has %s, but a new pool needs %d by default", units.CountText(n, "OSD"), size),
+		Why: "each replica needs its own OSD, so such a pool would be undersized",
 		Next: []string{
 			"zeph osd tree",
-			"add OSDs: zeph-osd mkfs makes one, and in a lab: zeph lab osd add",
-			fmt.Sprintf("if the cluster stays this small, let new pools have fewer copies: zeph config set mon osd_pool_default_size %d", max(1, n)),
+			"add OSDs with zeph-osd mkfs, or in a lab: zeph lab osd add",
+			fmt.Sprintf("if the cluster will stay this small, lower the default pool size: zeph config set mon osd_pool_default_size %d", max(1, n)),
 		},
 	}
 }
@@ -174,8 +174,8 @@ const promisedDrift = 10_000
 
 func checkClockDrift(v *soft.View) *status.Check {
 	c := &status.Check{
-		Code: "OSD_CLOCK_DRIFT", Severity: status.Err, Summary: "clocks of OSDs run at different rates",
-		Why: "clock rates may differ by at most 1 %; beyond that, an OSD that is cut off might serve old data for a moment",
+		Code: "OSD_CLOCK_DRIFT", Severity: status.Err, Summary: "OSD clocks are running at different rates",
+		Why: "clock rates must not differ by more than 1 %; beyond that, a partitioned OSD might briefly serve stale data",
 	}
 	var d details
 	pairs := make(map[osdmap.OSDID]int)
@@ -189,7 +189,7 @@ func checkClockDrift(v *soft.View) *status.Check {
 			if other.Parts < 0 {
 				parts, how = uint64(-int64(other.Parts)), "slower"
 			}
-			d.add("the clock of %v runs %s %% %s than that of %v", other.OSD, status.Share(parts, 1_000_000).Percent(), how, id)
+			d.add("the clock of %v runs %s %% %s than the clock of %v", other.OSD, status.Share(parts, 1_000_000).Percent(), how, id)
 			for _, one := range []osdmap.OSDID{id, other.OSD} {
 				if pairs[one]++; suspect == osdmap.NoOSD || pairs[one] > pairs[suspect] {
 					suspect = one
@@ -203,12 +203,12 @@ func checkClockDrift(v *soft.View) *status.Check {
 	c.Detail = d.list()
 	c.Next = []string{
 		fmt.Sprintf("zeph osd stats %d", int32(suspect)),
-		"stop the OSD whose clock is wrong: it is the one that differs from several others",
-		"look at the clock source of its machine",
+		"stop the OSD with the bad clock, which is the one that differs from several others",
+		"check the clock source on its host",
 	}
 	if pairs[suspect] > 1 {
-		c.Summary = fmt.Sprintf("the clock of %v runs at another rate than those of other OSDs", suspect)
-		c.Next[1] = fmt.Sprintf("stop %v until its clock is right", withHost(v, suspect))
+		c.Summary = fmt.Sprintf("the clock of %v runs at a different rate than other OSDs' clocks", suspect)
+		c.Next[1] = fmt.Sprintf("stop %v until its clock is fixed", withHost(v, suspect))
 	}
 	return c
 }
@@ -221,12 +221,12 @@ func checkSilent(v *soft.View) *status.Check {
 	}
 	c := &status.Check{
 		Code: "OSD_SILENT", Severity: status.Warn,
-		Summary: aboutOSDs(silent, "sends no beacons, but stays up", "send no beacons, but stay up"),
-		Why:     "the leader, mon." + v.Self.Name + ", gets no beacons from there, but marks nothing down: " + held + ". More likely, the network to the leader is broken",
+		Summary: aboutOSDs(silent, "is sending no beacons but is still marked up", "are sending no beacons but are still marked up"),
+		Why:     "the leader, mon." + v.Self.Name + ", gets no beacons from them but does not mark them down: " + held + ". It is more likely that the network to the leader is broken",
 		Next: []string{
 			"zeph heartbeat matrix",
-			"look at the network between these OSDs and mon." + v.Self.Name,
-			"let another monitor lead: zeph mon transfer",
+			"check the network between these OSDs and mon." + v.Self.Name,
+			"make another monitor the leader: zeph mon transfer",
 			"if they are really down, mark them down: zeph osd down " + idList(silent[:min(len(silent), maxDetails)]),
 		},
 	}

@@ -31,7 +31,7 @@ func appendPGStates(pgs []pgWithState, v *soft.View) []pgWithState {
 }
 
 func checkAvailability(v *soft.View, pgs []pgWithState) *status.Check {
-	c := &status.Check{Code: "PG_AVAILABILITY", Severity: status.Warn, Why: "clients wait until these PGs serve again"}
+	c := &status.Check{Code: "PG_AVAILABILITY", Severity: status.Warn, Why: "client operations on these PGs block until they are active again"}
 	tooFew, agreeing := 0, 0
 	waiting := len(v.Unreported()) > 0
 	look, unconfirmed := "", false
@@ -64,7 +64,7 @@ func checkAvailability(v *soft.View, pgs []pgWithState) *status.Check {
 		}
 		text, mapping := pgText(v, pool, pg, state)
 		if p != nil && len(p.Blocked) > 0 {
-			text += ", waits for " + status.OSDNames(p.Blocked)
+			text += ", waiting for " + status.OSDNames(p.Blocked)
 		}
 		if p != nil && len(p.Unconfirmed) > 0 {
 			text += fmt.Sprintf(": %s stopped uncleanly and may have lost its newest writes, so a second replica must confirm its log",
@@ -78,17 +78,17 @@ func checkAvailability(v *soft.View, pgs []pgWithState) *status.Check {
 	if d.all == 0 {
 		return nil
 	}
-	c.Summary, c.Detail = aboutPGs(d.all, "does not serve clients", "do not serve clients"), d.list()
+	c.Summary, c.Detail = aboutPGs(d.all, "is not serving clients", "are not serving clients"), d.list()
 	c.Next = []string{cmp.Or(look, "zeph osd tree")}
 	slices.Sort(needed)
 	needed = slices.Compact(needed)
 	switch {
 	case tooFew == d.all:
-		c.Next = append(c.Next, "their pool has too few failure domains for its copies: see POOL_TOO_FEW_PLACES")
+		c.Next = append(c.Next, "their pool has fewer failure domains than replicas; see POOL_TOO_FEW_PLACES")
 	case agreeing == d.all && len(needed) == 0:
-		c.Next = append(c.Next, "wait some seconds: the PGs agree on their copies")
+		c.Next = append(c.Next, "wait a few seconds: the PGs are peering")
 	case len(needed) > 0:
-		c.Next = append(c.Next, "start the OSDs that they wait for: "+status.OSDNames(needed))
+		c.Next = append(c.Next, "start the OSDs that they are waiting for: "+status.OSDNames(needed))
 	default:
 		c.Next = append(c.Next, startDown(v, ""))
 	}
@@ -107,7 +107,7 @@ func startDown(v *soft.View, why string) string {
 		}
 	}
 	if len(ids) == 0 {
-		return "wait: all OSDs run"
+		return "wait: all OSDs are running"
 	}
 	return "start the OSDs that are down" + why + ": " + status.OSDNames(ids)
 }
@@ -164,25 +164,25 @@ func checkDegraded(v *soft.View, pgs []pgWithState) *status.Check {
 		return nil
 	}
 	c.Detail = d.list()
-	c.Why = whyDegraded(last, stopped) + "; missing copies are made automatically if there are OSDs for them"
+	c.Why = whyDegraded(last, stopped) + "; missing replicas are recovered automatically if there are OSDs to hold them"
 	osds := v.OSDCounts()
 	c.Next = []string{"zeph status"}
 	switch {
 	case tooFew == d.all:
-		c.Next = append(c.Next, "their pool has too few failure domains for its copies: see POOL_TOO_FEW_PLACES")
+		c.Next = append(c.Next, "their pool has fewer failure domains than replicas; see POOL_TOO_FEW_PLACES")
 	case osds.NoPlace && noPlace == d.all && len(osds.Down) > 0:
-		c.Next = append(c.Next, startDown(v, ", because CRUSH finds no others for the missing copies"))
+		c.Next = append(c.Next, startDown(v, ", because CRUSH finds no others for the missing replicas"))
 	case slices.ContainsFunc(osds.Down, func(g status.Going) bool { return g.In }):
-		c.Next = append(c.Next, startDown(v, ", which is faster than copying their data"))
+		c.Next = append(c.Next, startDown(v, ", which is faster than recovering their data"))
 	default:
-		c.Next = append(c.Next, "wait: the copies are being made")
+		c.Next = append(c.Next, "wait: recovery is in progress")
 	}
 	all := v.PGCounts().Copies
 	if copies == 0 { // the PGs are empty, or recovery is just finishing
 		c.Summary = aboutPGs(d.all, "has fewer copies than it should", "have fewer copies than they should")
 		return c
 	}
-	c.Summary = fmt.Sprintf("%d of %d copies of objects missing (%s %%), in %s", copies, all, status.Share(copies, all).Percent(), units.CountText(d.all, "PG"))
+	c.Summary = fmt.Sprintf("%d of %d object copies missing (%s %%), in %s", copies, all, status.Share(copies, all).Percent(), units.CountText(d.all, "PG"))
 	return c
 }
 
@@ -191,17 +191,17 @@ func checkDegraded(v *soft.View, pgs []pgWithState) *status.Check {
 func whyDegraded(last, stopped int) string {
 	switch {
 	case last > 0:
-		return fmt.Sprintf("one copy is left in %s: if that disk fails before another OSD returns, data is lost", units.CountText(last, "PG"))
+		return fmt.Sprintf("only one copy is left in %s: if that disk fails before another OSD returns, data will be lost", units.CountText(last, "PG"))
 	case stopped > 0:
-		return fmt.Sprintf("no data is lost, but clients wait for %s with fewer copies than min_size", units.CountText(stopped, "PG"))
+		return fmt.Sprintf("no data has been lost, but clients are blocked on %s with fewer copies than min_size", units.CountText(stopped, "PG"))
 	}
-	return "no data is lost, but after one more failure some PGs may stop serving"
+	return "no data has been lost, but one more failure may stop some PGs from serving"
 }
 
 func checkUnfound(v *soft.View, pgs []pgWithState) *status.Check {
 	c := &status.Check{
 		Code: "OBJECT_UNFOUND", Severity: status.Err,
-		Why: "no OSD that can be reached has the newest version of these objects; operations on them wait",
+		Why: "no reachable OSD has the newest version of these objects, so operations on them block",
 	}
 	total, first := uint64(0), osdmap.PGID{}
 	var d details
@@ -222,9 +222,9 @@ func checkUnfound(v *soft.View, pgs []pgWithState) *status.Check {
 	c.Summary, c.Detail = fmt.Sprintf("%s unfound, in %s", units.CountText(int(total), "object"), units.CountText(d.all, "PG")), d.list()
 	c.Next = []string{
 		fmt.Sprintf("zeph pg unfound list %v", first),
-		startDown(v, ", because one may have them"),
-		fmt.Sprintf("if they are lost for good, return to their older versions: zeph pg unfound revert %v", first),
-		fmt.Sprintf("or remove them: zeph pg unfound delete %v", first),
+		startDown(v, ", because one of them may have the objects"),
+		fmt.Sprintf("if they are permanently lost, revert to their previous versions: zeph pg unfound revert %v", first),
+		fmt.Sprintf("or delete them: zeph pg unfound delete %v", first),
 	}
 	return c
 }
@@ -232,7 +232,7 @@ func checkUnfound(v *soft.View, pgs []pgWithState) *status.Check {
 func checkDamaged(v *soft.View, pgs []pgWithState) *status.Check {
 	c := &status.Check{
 		Code: "PG_DAMAGED", Severity: status.Err,
-		Why: "a scrub found copies that are damaged or differ; reads are correct as long as one copy is",
+		Why: "a scrub found replicas that are corrupt or differ; reads stay correct as long as one replica is intact",
 	}
 	total, first := uint64(0), osdmap.PGID{}
 	var d details
@@ -255,7 +255,7 @@ func checkDamaged(v *soft.View, pgs []pgWithState) *status.Check {
 	c.Summary, c.Detail = fmt.Sprintf("%s inconsistent, in %s", units.CountText(int(total), "object"), units.CountText(d.all, "PG")), d.list()
 	c.Next = []string{
 		fmt.Sprintf("zeph pg list-inconsistent %v", first),
-		fmt.Sprintf("repair damaged copies from a correct one: zeph pg repair %v", first),
+		fmt.Sprintf("repair the corrupt replicas from an intact one: zeph pg repair %v", first),
 	}
 	return c
 }
@@ -264,7 +264,7 @@ func checkDamaged(v *soft.View, pgs []pgWithState) *status.Check {
 func checkDamagedCopies(v *soft.View, pgs []pgWithState) *status.Check {
 	c := &status.Check{
 		Code: "PG_COPY_DAMAGED", Severity: status.Warn,
-		Why: "when an OSD started, it could not read these copies correctly: a disk, its cable or memory is failing. Until such a copy has been filled again, it counts as missing",
+		Why: "an OSD could not read these replicas when it started, so a disk, cable or memory is failing. Each counts as missing until it has been backfilled",
 	}
 	look, damaged, stuck := "", osdmap.NoOSD, osdmap.NoOSD
 	var d details
@@ -280,26 +280,26 @@ func checkDamagedCopies(v *soft.View, pgs []pgWithState) *status.Check {
 		if look == "" && answers(v, pg) {
 			look = fmt.Sprintf("zeph pg query %v", pg)
 		}
-		text := fmt.Sprintf("pg %v of %s is %s: the copy of %s is damaged", pg, pool.Name, state, status.OSDNames(p.Anew))
+		text := fmt.Sprintf("pg %v of %s is %s: the replica on %s is corrupt", pg, pool.Name, state, status.OSDNames(p.Anew))
 		switch {
 		case status.HasState(state, "active"):
-			text += ", and is being filled from the others"
+			text += " and is being backfilled from the others"
 		case status.HasState(state, "down"), status.HasState(state, "incomplete"):
 			stuck = p.Anew[0]
-			text += ", and may have had acknowledged writes that no reachable OSD has"
+			text += " and may have held acknowledged writes that no reachable OSD has"
 		}
 		d.add("%s", text)
 	}
 	if d.all == 0 {
 		return nil
 	}
-	c.Summary, c.Detail = aboutPGs(d.all, "has a damaged copy", "have damaged copies"), d.list()
-	c.Next = []string{cmp.Or(look, "zeph osd tree"), "wait: the copy is filled from the others automatically"}
+	c.Summary, c.Detail = aboutPGs(d.all, "has a corrupt replica", "have corrupt replicas"), d.list()
+	c.Next = []string{cmp.Or(look, "zeph osd tree"), "wait: the replica is backfilled from the others automatically"}
 	if stuck != osdmap.NoOSD {
 		c.Severity = status.Err
-		c.Next = append(c.Next[:1], "start the OSDs that these PGs wait for",
-			fmt.Sprintf("if there are none, give up that copy, and the writes that only it had: zeph osd lost %d", int32(stuck)))
+		c.Next = append(c.Next[:1], "start the OSDs that these PGs are waiting for",
+			fmt.Sprintf("if there are none, abandon that replica and any writes that only it had: zeph osd lost %d", int32(stuck)))
 	}
-	c.Next = append(c.Next, fmt.Sprintf("look at the disk's own counters (smartctl -a DEVICE); if it is failing, move its data away, and then replace it: zeph osd drain %d", int32(damaged)))
+	c.Next = append(c.Next, fmt.Sprintf("check the disk's error counters (smartctl -a DEVICE); if it is failing, drain and then replace it: zeph osd drain %d", int32(damaged)))
 	return c
 }

@@ -17,7 +17,7 @@ import (
 func shortPoolText(c *soft.ShortPool) string {
 	text := fmt.Sprintf("its rule finds OSDs for only %d of its %d copies", c.Found, c.Pool.Size)
 	if c.Found < int(c.Pool.MinSize) {
-		text += fmt.Sprintf(", so it does not serve: min_size is %d", c.Pool.MinSize)
+		text += fmt.Sprintf(", so it cannot serve clients: min_size is %d", c.Pool.MinSize)
 	}
 	return text
 }
@@ -35,12 +35,12 @@ func checkTooFewDomains(v *soft.View) *status.Check {
 	first := &pools[0]
 	c := &status.Check{
 		Code: "POOL_TOO_FEW_PLACES", Severity: status.Warn,
-		Summary: fmt.Sprintf("pool %s wants %d copies, and its rule finds OSDs for %d", first.Pool.Name, first.Pool.Size, first.Found),
-		Why:     "its PGs lack copies even when all OSDs run: the usual rule puts each copy on another host",
-		Next:    []string{"zeph osd tree", "add OSDs that the rule can choose, usually on another host", "or let the pool have fewer copies: " + fewerCopies(first)},
+		Summary: fmt.Sprintf("pool %s needs %d copies, but its rule finds OSDs for only %d", first.Pool.Name, first.Pool.Size, first.Found),
+		Why:     "its PGs are undersized even when all OSDs are up; the default rule puts each replica on a different host",
+		Next:    []string{"zeph osd tree", "add OSDs that the rule can choose, usually on another host", "or reduce the pool's size: " + fewerCopies(first)},
 	}
 	if len(pools) > 1 {
-		c.Summary = fmt.Sprintf("%d pools want more copies than their rules find OSDs for", len(pools))
+		c.Summary = fmt.Sprintf("%d pools need more copies than their rules can place", len(pools))
 	}
 	var d details
 	for i := range pools {
@@ -56,11 +56,11 @@ func PoolWarning(m *osdmap.Map, pool *osdmap.Pool) string {
 	if !short {
 		return ""
 	}
-	return shortPoolText(&c) + "; " + fewerCopies(&c) + ", or add OSDs that its rule can choose: the usual rule needs a host for each copy"
+	return shortPoolText(&c) + "; " + fewerCopies(&c) + ", or add OSDs that its rule can choose: the default rule needs one host per replica"
 }
 
 func checkRedundancy(v *soft.View) *status.Check {
-	c := &status.Check{Code: "POOL_NO_REDUNDANCY", Severity: status.Warn, Why: "if one disk fails, the only copy of some objects is lost"}
+	c := &status.Check{Code: "POOL_NO_REDUNDANCY", Severity: status.Warn, Why: "a single disk failure would destroy the only copy of some objects"}
 	first := ""
 	var d details
 	for p := range v.Map.Pools() {
@@ -76,7 +76,7 @@ func checkRedundancy(v *soft.View) *status.Check {
 	if d.all > 1 {
 		c.Summary = fmt.Sprintf("%d pools have only one copy of each object", d.all)
 	}
-	c.Next = []string{"zeph pool ls", fmt.Sprintf("have more copies: zeph pool set %s size 3", shellWord(first))}
+	c.Next = []string{"zeph pool ls", fmt.Sprintf("increase the pool's size: zeph pool set %s size 3", shellWord(first))}
 	return c
 }
 
@@ -103,8 +103,8 @@ func checkUnmapped(v *soft.View) *status.Check {
 	}
 	c := &status.Check{
 		Code: "PG_NO_PLACE", Severity: status.Warn,
-		Why:  "CRUSH finds too few OSDs that are in; an OSD that is out keeps the copies that it has, but if it stops, they are not replaced",
-		Next: []string{"zeph osd tree", "mark OSDs in again that are out: zeph osd in " + idList(out[:min(len(out), maxDetails)]), "or add OSDs that the rule can choose"},
+		Why:  "too few OSDs are in; an OSD that is out keeps its replicas, but they will not be replaced if it stops",
+		Next: []string{"zeph osd tree", "mark the OSDs that are out back in: zeph osd in " + idList(out[:min(len(out), maxDetails)]), "or add OSDs that the rule can choose"},
 	}
 	var d details
 	for pool := range m.Pools() {

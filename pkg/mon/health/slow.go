@@ -44,10 +44,10 @@ func checkSlowOps(v *soft.View, mayName func(pool string) bool) *status.Check {
 	if total == 0 {
 		return nil
 	}
-	c := &status.Check{Code: "SLOW_OPS", Severity: status.Warn, Why: "clients wait for these operations"}
+	c := &status.Check{Code: "SLOW_OPS", Severity: status.Warn, Why: "clients are waiting for these operations"}
 	if len(named) == 0 { // OSDs of older releases only report a count
 		c.Summary = fmt.Sprintf("%s on %s", units.CountText(total, "slow operation"), status.OSDNames(ids))
-		c.Next = []string{fmt.Sprintf("zeph osd stats %d", int32(ids[0])), "look at the disks and the load of the machines with these OSDs"}
+		c.Next = []string{fmt.Sprintf("zeph osd stats %d", int32(ids[0])), "check the disks and the load on the hosts of these OSDs"}
 		return c
 	}
 	slices.SortStableFunc(named, func(a, b slowOp) int { return cmp.Compare(b.age, a.age) })
@@ -66,19 +66,19 @@ func checkSlowOps(v *soft.View, mayName func(pool string) bool) *status.Check {
 	}
 	c.Next = []string{
 		fmt.Sprintf("zeph osd ops %d", int32(named[0].osd)),
-		fmt.Sprintf("look at %s, which holds up %s: its disk, its network and the load of its machine", withHost(v, mostAwaited(named)), which),
+		fmt.Sprintf("check %s, which is holding up %s: its disk, its network and the load on its host", withHost(v, mostAwaited(named)), which),
 	}
 	return c
 }
 
-// slowText describes a slow operation, such as "osd.3: write demo/cat.jpg waits 12 s for osd.5 to store it".
+// slowText describes a slow operation, such as "osd.3: write demo/cat.jpg has waited 12 s for osd.5 to store it".
 func slowText(v *soft.View, op *slowOp, mayName func(pool string) bool) string {
 	pool, _ := v.Map.Pool(op.PG.Pool) // the name is empty if the pool was just removed
 	on := "in pool " + pool.Name
 	if op.Object != "" && mayName(pool.Name) {
 		on = pool.Name + "/" + printable(op.Object)
 	}
-	return fmt.Sprintf("%v: %v %s waits %s %s", op.osd, op.Type, on, durationText(op.age), printable(op.Waits))
+	return fmt.Sprintf("%v: %v %s has waited %s %s", op.osd, op.Type, on, durationText(op.age), printable(op.Waits))
 }
 
 // printable returns untrusted text, quoted as a Go string if it contains characters that could control a terminal.

@@ -88,7 +88,7 @@ func (w *Watch) changes(now map[string]status.Check, who string) []wire.LogLine 
 		delete(w.logged, code)
 	}
 	if len(lines) > 0 && len(now) == 0 && len(w.logged) == 0 {
-		line("info", healthPrefix+"the cluster is well")
+		line("info", healthPrefix+"the cluster is healthy")
 	}
 	return lines
 }

@@ -17,7 +17,7 @@ func TestWatch(t *testing.T) {
 	const (
 		begins = "health: OSD_NEARFULL: osd.1 is nearly full"
 		ends   = "health: OSD_NEARFULL is over (osd.1 is nearly full)"
-		well   = "health: the cluster is well"
+		well   = "health: the cluster is healthy"
 	)
 	muted := []Mute{{Code: "OSD_NEARFULL", Count: 1, Severity: status.Warn}}
 	for _, tc := range []struct {
@@ -35,9 +35,9 @@ func TestWatch(t *testing.T) {
 		{"ended between leaders", []string{ends, begins}, nil, "00", []string{"1 " + ends, "1 " + well}},
 		{"muted, worse once", []string{begins}, muted, "1121", nil},
 		{"muted, worse", []string{begins}, muted, "1122", []string{"3 unmute: it got worse: 2 OSDs are nearly full: osd.1, osd.2"}},
-		{"muted, over", nil, muted, "000000000000", []string{"11 unmute: the problem is over"}},
+		{"muted, over", nil, muted, "000000000000", []string{"11 unmute: the problem has cleared"}},
 		{"sticky, over", nil, []Mute{{Code: "OSD_NEARFULL", Sticky: true}}, "000000000000", nil},
-		{"sticky, expired", nil, []Mute{{Code: "OSD_NEARFULL", Sticky: true, Until: softtest.New().Now.Wall + 2000}}, "000", []string{"2 unmute: its time is over"}},
+		{"sticky, expired", nil, []Mute{{Code: "OSD_NEARFULL", Sticky: true, Until: softtest.New().Now.Wall + 2000}}, "000", []string{"2 unmute: the mute has expired"}},
 	} {
 		c := softtest.New()
 		for _, text := range tc.log {

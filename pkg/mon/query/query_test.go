@@ -42,7 +42,7 @@ func healthy(*cluster) {}
 // unreported keeps osd.0, the primary of PG 1.0, from reporting.
 func unreported(c *cluster) { delete(c.Beacons, 0) }
 
-const whyUnknown = "mon.a became the leader 0.0 s ago, and has no complete report yet from osd.0"
+const whyUnknown = "mon.a became the leader 0.0 s ago and is still waiting for a full report from osd.0"
 
 // lines returns a line for each element of a list.
 func lines[T any](list []T, line func(T) string) (all []string) {
@@ -220,8 +220,8 @@ func TestOkToStop(t *testing.T) {
 		{"healthy", healthy, "true, 1 of 1 go on []"},
 		{"below min_size", func(c *cluster) { c.Down(2) }, "false, 0 of 1 go on [{1.1 1 copy would be left, and pool data needs 2 to serve}]"},
 		{"not active", func(c *cluster) { c.PGs[1].State = "peering" }, "false, 0 of 1 go on [{1.1 it is peering now}]"},
-		{"degraded", func(c *cluster) { c.PGs[1].State = "active+degraded" }, "false, 0 of 1 go on [{1.1 it is active+degraded: the remaining copies may lack objects}]"},
-		{"recovering", func(c *cluster) { c.PGs[1].State = "active+recovering" }, "false, 0 of 1 go on [{1.1 it is active+recovering: the remaining copies may lack objects}]"},
+		{"degraded", func(c *cluster) { c.PGs[1].State = "active+degraded" }, "false, 0 of 1 go on [{1.1 it is active+degraded: the remaining replicas may be missing objects}]"},
+		{"recovering", func(c *cluster) { c.PGs[1].State = "active+recovering" }, "false, 0 of 1 go on [{1.1 it is active+recovering: the remaining replicas may be missing objects}]"},
 		{"another PG is degraded", func(c *cluster) { c.PGs[0].State = "active+degraded" }, "true, 1 of 1 go on []"},
 		{"unreported", unreported, "false, 1 of 1 go on []" + whyUnknown},
 	})
@@ -234,7 +234,7 @@ func TestSafeToDestroy(t *testing.T) {
 		return fmt.Sprintf("%v %v%s", r.Safe, r.Bad, r.Unknown)
 	}, []row[string]{
 		{"in use", healthy, "false [{1.1 osd.3 serves it}]"},
-		{"out, with copies", func(c *cluster) { c.Out(3); c.Beacons[3].Copies = 1 }, "false [{- osd.3 still holds copies of 1 PG}]"},
+		{"out, with copies", func(c *cluster) { c.Out(3); c.Beacons[3].Copies = 1 }, "false [{- osd.3 still holds replicas of 1 PG}]"},
 		{"out and empty", func(c *cluster) { c.Out(3); c.PGs[0].State = "active+degraded" }, "true []"},
 		{"down, all clean", func(c *cluster) { c.Down(3); c.Out(3) }, "true []"},
 		{"down, one not clean", func(c *cluster) { c.Down(3); c.Out(3); c.PGs[0].State = "active+degraded" }, "false [{1.0 it is active+degraded, and may need this data}]"},
@@ -251,7 +251,7 @@ func TestMonOkToStop(t *testing.T) {
 	run(t, func(v *soft.View) status.MonOkToStop { return *MonOkToStop(v, "b") }, []row[status.MonOkToStop]{
 		{"healthy", healthy, ok},
 		{"it is silent itself", func(c *cluster) { delete(c.Follows, "b") }, ok},
-		{"another is silent", func(c *cluster) { delete(c.Follows, "c") }, status.MonOkToStop{Mon: "b", Why: "mon.c does not answer"}},
+		{"another is silent", func(c *cluster) { delete(c.Follows, "c") }, status.MonOkToStop{Mon: "b", Why: "mon.c is not responding"}},
 		{"turn of another", turn("c", 5*time.Second), status.MonOkToStop{Mon: "b", Why: "mon.c is about to stop"}},
 		{"that turn is over", turn("c", 6*time.Second), ok},
 		{"its own turn", turn("b", 0), ok},

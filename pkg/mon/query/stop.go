@@ -49,7 +49,7 @@ func riskToStop(v *soft.View, pool *osdmap.Pool, pg osdmap.PGID, live int) strin
 	case state != "unknown" && !status.HasState(state, "active"):
 		return "it is " + state + " now"
 	case status.HasState(state, "recovering") || status.HasState(state, "degraded"):
-		return "it is " + state + ": the remaining copies may lack objects"
+		return "it is " + state + ": the remaining replicas may be missing objects"
 	}
 	return ""
 }
@@ -63,7 +63,7 @@ func SafeToDestroy(v *soft.View, ids []osdmap.OSDID) *status.SafeToDestroy {
 		s := v.OSD(id)
 		down = down || !s.Up
 		if s.Up && s.Beacon.Copies > 0 {
-			r.Bad = append(r.Bad, status.PGRisk{PG: "-", Why: fmt.Sprintf("%v still holds copies of %s", id, units.CountText(int(s.Beacon.Copies), "PG"))})
+			r.Bad = append(r.Bad, status.PGRisk{PG: "-", Why: fmt.Sprintf("%v still holds replicas of %s", id, units.CountText(int(s.Beacon.Copies), "PG"))})
 		}
 		if o, _ := v.Map.OSD(id); o.GID == 0 {
 			down = down && len(ids) > 1 // it never had any data
@@ -113,7 +113,7 @@ func whyNeeded(v *soft.View, name string) string {
 		}
 		// MonResponds is true for every monitor just after an election, so require an actual message.
 		if s := v.Mons[m.Name]; s == nil || v.Now.After(s.LastContact+soft.ContactLifetime) {
-			return fmt.Sprintf("mon.%s does not answer", m.Name)
+			return fmt.Sprintf("mon.%s is not responding", m.Name)
 		}
 	}
 	if len(v.Monmap) == 1 {

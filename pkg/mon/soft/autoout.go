@@ -32,7 +32,7 @@ func (v *View) UntilOut(id osdmap.OSDID) (left time.Duration, held string) {
 	case limit == 0:
 		return 0, "mon_osd_down_out_interval is 0"
 	case m.Has(osdmap.FlagNoOut):
-		return 0, "the flag noout is set"
+		return 0, "the noout flag is set"
 	}
 	// A new leader first gives running OSDs time to boot.
 	if left = max(v.Down[id].Counted+limit, v.Since+min(limit, settleTime)) - v.Now.Mono; left > 0 {
@@ -56,7 +56,7 @@ func (v *View) OutLimit(m *osdmap.Map, id osdmap.OSDID, before uint64) string {
 	}
 	most := v.Settings.MaxAutoOutRatio
 	if automatic*uint64(osdmap.Whole) > all*uint64(most) {
-		return fmt.Sprintf("%d of %d osds would be out automatically, and mon_osd_max_auto_out_ratio is %v", automatic, all, most)
+		return fmt.Sprintf("%d of %d OSDs would be automatically out, which exceeds mon_osd_max_auto_out_ratio (%v)", automatic, all, most)
 	}
 	kind, t := v.Settings.SubtreeLimit, v.Tree.Of(m.Crush())
 	bucket, ok := t.ancestor(id, kind)
@@ -68,7 +68,7 @@ func (v *View) OutLimit(m *osdmap.Map, id osdmap.OSDID, before uint64) string {
 			return ""
 		}
 	}
-	return fmt.Sprintf("all osds of %s %s are down (mon_osd_down_out_subtree_limit)", kind, t.m.ItemName(bucket))
+	return fmt.Sprintf("all OSDs in %s %s are down (mon_osd_down_out_subtree_limit)", kind, t.m.ItemName(bucket))
 }
 
 // foreseeLimits updates the down OSDs that a limit will keep in once their countdown expires. It returns the ones that

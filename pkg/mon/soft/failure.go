@@ -44,7 +44,7 @@ func (s *State) Failure(m *osdmap.Map, now time.Duration, f *wire.Failure) bool 
 // DescribeReason describes why an OSD was reported.
 func DescribeReason(r wire.Reason, c wire.Class) string {
 	if r == wire.Blocked {
-		return "answers pings, but receives nothing by class " + c.String()
+		return "replies to pings, but receives no traffic of class " + c.String()
 	}
 	return r.String()
 }

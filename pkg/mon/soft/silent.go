@@ -32,5 +32,5 @@ func (v *View) WhySilentStayUp(silent []osdmap.OSDID) string {
 	if len(silent) == 0 || stay*uint64(osdmap.Whole) >= all*uint64(least) {
 		return ""
 	}
-	return fmt.Sprintf("only %d of %d osds would stay up, and mon_osd_min_up_ratio is %v", stay, all, least)
+	return fmt.Sprintf("only %d of %d OSDs would stay up, and mon_osd_min_up_ratio is %v", stay, all, least)
 }

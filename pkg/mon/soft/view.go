@@ -101,5 +101,5 @@ func (v *View) WhyUnknown() string {
 	if len(waiting) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("mon.%s became the leader %s ago, and has no complete report yet from %s", v.Self.Name, units.TenthsText(v.Now.Mono-v.Since), status.OSDNames(waiting))
+	return fmt.Sprintf("mon.%s became the leader %s ago and is still waiting for a full report from %s", v.Self.Name, units.TenthsText(v.Now.Mono-v.Since), status.OSDNames(waiting))
 }

@@ -1,11 +1,10 @@
-// The part of the address after #: what a link to the page opens, such as #t=13&osd=3&theme=light.
+// The URL fragment, which says what a link to the web UI opens, such as #t=13&osd=3&theme=light.
 
-/** asked returns what the address says. */
+/** asked returns the parameters in the URL fragment. */
 export const asked = () => new URLSearchParams(location.hash.slice(1))
 
 /**
- * askedNumber returns a number of the address. If the address has something else there, it returns the number to use instead, and the
- * page says so.
+ * askedNumber returns a numeric URL parameter. If it is malformed, it shows a notice and returns the default.
  * @param {import('./page.js').Page} page
  * @param {string} name
  * @param {RegExp} form
@@ -15,7 +14,7 @@ export function askedNumber(page, name, form, otherwise) {
   const text = asked().get(name)
   if (text === null) return otherwise
   if (form.test(text) && Number(text) <= Number.MAX_SAFE_INTEGER) return Number(text)
-  page.notices.push(`The address has ${name}=${text}, not a ${form === seconds ? 'time in seconds' : 'whole number'}: this is ${name}=${otherwise}.`)
+  page.notices.push(`The URL has ${name}=${text}, which is not a ${form === seconds ? 'time in seconds' : 'whole number'}; using ${name}=${otherwise}.`)
   return otherwise
 }
 
@@ -23,12 +22,12 @@ export const seconds = /^\d+(\.\d+)?$/
 export const whole = /^\d+$/
 
 /**
- * follow goes to the moment and selects the OSD, PG or monitor of the address.
+ * follow seeks to the time in the URL, and selects the OSD, PG or monitor that it names.
  * @param {import('./page.js').Page} page
  */
 export function follow(page) {
   const wanted = asked()
-  if (wanted.has('t') && page.about.kind !== 'simulator') { // the simulator is there already
+  if (wanted.has('t') && page.about.kind !== 'simulator') { // the simulator seeks on its own
     page.playing = false
     page.show(page.history.indexAt(page.history.moments[0].time + 1000 * askedNumber(page, 't', seconds, 0)))
   }

@@ -1,11 +1,11 @@
-// Advice of the monitors, with its commands as buttons that copy them.
+// Renders the advice of health checks, with each command as a button that copies it.
 import { h } from './dom.js'
 
-// The words of a command end where the sentence goes on.
+// A command ends at the first word that continues the sentence.
 const command = /\bzeph(?: (?!(?:shows|repairs|restores|removes|finds|and|for|then|or|to|if|is|from)\b)[\w.=/-]+)+/g
 
 /**
- * advice describes a sentence of a health check.
+ * advice renders one suggested step of a health check.
  * @param {string} text
  * @param {Record<string, string>} names what placeholders such as PG stand for
  */
@@ -32,7 +32,7 @@ const copyButton = text => h('button', {
 }, text)
 
 /**
- * copy puts a text into the clipboard, and returns whether the browser let it.
+ * copy copies text to the clipboard and reports whether the browser allowed it.
  * @param {string} text
  */
 export async function copy(text) {

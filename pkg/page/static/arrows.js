@@ -1,4 +1,4 @@
-// Lines over the map: where copies go, or what belongs to the selected PG.
+// Lines drawn over the map: recovery traffic, or the replicas of the selected PG.
 import { $, draw, h } from './dom.js'
 import { gridOf } from './map.js'
 import { pitch } from './shapes.js'
@@ -18,7 +18,7 @@ export function drawArrows(page) {
 }
 
 /**
- * ties connects the copies of a PG with that of its primary.
+ * ties connects each replica of a PG to its primary.
  * @param {Page} page
  * @param {string} name
  */
@@ -36,7 +36,7 @@ function ties(page, name) {
 }
 
 /**
- * flows has an arrow for each pair of OSDs between which copies are made.
+ * flows returns an arrow for each pair of OSDs with recovery between them.
  * @param {Page} page
  */
 function flows(page) {
@@ -84,7 +84,7 @@ function middleOf(osd, pg) {
 }
 
 /**
- * edge returns where the line from the middle of one box to that of another leaves the first.
+ * edge returns where the line between the centers of two boxes leaves the first one.
  * @param {DOMRect} from
  * @param {DOMRect} to
  * @param {number} inset

@@ -1,8 +1,8 @@
-// One OSD of the map: its name, its state and its copies.
+// An OSD's card on the map: its name, state and replicas.
 import { h, lazy } from './dom.js'
 import { cellPath, pitch } from './shapes.js'
 import { kindOf } from './states.js'
-import { size } from './words.js'
+import { count, size } from './words.js'
 
 /**
  * @typedef {import('./page.js').Page} Page
@@ -16,8 +16,8 @@ import { size } from './words.js'
  */
 
 /**
- * stateOf returns the state of an OSD in a word, and how the card looks. In a lab and in the simulator it tells what the
- * monitors do not know yet.
+ * stateOf returns the state of an OSD in a word, and the card's style. In a lab or the simulator, this includes
+ * failures that the monitors have not noticed yet.
  * @param {Page} page
  * @param {TreeNode} osd
  * @returns {{tag: string, look: string}}
@@ -35,7 +35,7 @@ export function stateOf({ moment: { frame } }, osd) {
 }
 
 /**
- * card describes an OSD.
+ * card renders an OSD.
  * @param {Page} page
  * @param {TreeNode} osd
  * @param {Grid} grid
@@ -52,7 +52,7 @@ export function card(page, osd, grid, small) {
   return lazy('button', {
     key: osd.name, same, class: `osd ${look}`, 'data-osd': osd.id, 'aria-pressed': String(chosen),
     onclick: (/** @type {MouseEvent} */ event) => {
-      const pg = event.detail === 0 ? pgAtCursor(page, osd, grid) : pgUnder(event, grid) // 0: the click was a key
+      const pg = event.detail === 0 ? pgAtCursor(page, osd, grid) : pgUnder(event, grid) // 0 for a key press
       page.choose(pg ? { pg } : { osd: osd.id })
     },
   }, () => {
@@ -60,8 +60,8 @@ export function card(page, osd, grid, small) {
     const leads = here.filter(copy => copy?.pg.primary === osd.id).length
     const up = osd.status === 'up'
     return [
-      h('span', { class: 'name' }, osd.name, tag && h('span', { class: 'tag' }, tag), up && h('small', {}, small ? String(here.length) : `${here.length} PGs`)),
-      up && h('span', { class: 'unseen' }, `, ${tag ? '' : 'up, '}leads ${leads}`),
+      h('span', { class: 'name' }, osd.name, tag && h('span', { class: 'tag' }, tag), up && h('small', {}, small ? String(here.length) : count(here.length, 'PG'))),
+      up && h('span', { class: 'unseen' }, `, ${tag ? '' : 'up, '}primary for ${leads}`),
       cellsOf(page, grid, cursor),
       !small && page.moment.frame.use?.osds.some(u => u.known) && h('span', { class: `use${share > 85 ? ' full' : ''}`, title: use && share >= 0 && `${size(use.used_bytes)} of ${size(use.size_bytes)}` },
         ...(share >= 0 ? [h('span', { class: 'line' }, h('i', { style: { width: `${Math.max(1, share)}%` } })), `${share} % full`] : ['\u00a0'])),
@@ -73,14 +73,14 @@ export function card(page, osd, grid, small) {
 const pgOf = page => page.chosen && 'pg' in page.chosen ? page.chosen.pg : ''
 
 /**
- * isLit reports whether a copy stands out while others are dimmed.
+ * isLit reports whether a replica is highlighted while others are dimmed.
  * @param {Page} page
  * @param {Copy} copy
  */
 const isLit = (page, copy) => pgOf(page) ? pgOf(page) === copy.pg.pg : page.only === kindOf(copy.pg.state)
 
 /**
- * cellsOf draws the copies: one path for all cells that look alike.
+ * cellsOf draws the replicas, using one path for all cells of the same kind.
  * @param {Page} page
  * @param {Grid} grid
  * @param {number} cursor

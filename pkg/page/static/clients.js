@@ -1,4 +1,4 @@
-// What the clients of a simulated cluster wait for.
+// Shows what a simulated cluster's clients are waiting for.
 import { $, draw, h } from './dom.js'
 import { count } from './words.js'
 
@@ -10,6 +10,6 @@ export function drawClients(page) {
   const waiting = clients.filter(c => (c.waits_ms ?? 0) > late)
   const others = clients.length - waiting.length
   draw($('clients'),
-    ...waiting.map(c => h('span', { key: c.name, class: 'client' }, h('b', {}, c.name), ` waits ${((c.waits_ms ?? 0) / 1000).toFixed(1)} s: ${c.op}`)),
-    others > 0 && (waiting.length > 0 ? `${others} more, served` : `${count(others, 'client')} at work, none waits`))
+    ...waiting.map(c => h('span', { key: c.name, class: 'client' }, h('b', {}, c.name), ` has waited ${((c.waits_ms ?? 0) / 1000).toFixed(1)} s: ${c.op}`)),
+    others > 0 && (waiting.length > 0 ? `${others} more being served` : `${count(others, 'client')} active, none waiting`))
 }

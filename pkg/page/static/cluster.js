@@ -1,15 +1,15 @@
-// Frames of a running cluster, from the server that the page came from.
+// Frames of a running cluster, streamed from the server.
 import { openDialog, textToCopy } from './dialog.js'
 import { h } from './dom.js'
 
 /** @typedef {import('./page.js').Page} Page */
 
 const kept = 15 * 60_000 // milliseconds
-const shortest = 60_000 // milliseconds that the time strip shows at least
-const silence = 10_000 // milliseconds without a frame that mean that something is wrong
+const shortest = 60_000 // minimum span of the time strip, in milliseconds
+const silence = 10_000 // milliseconds without a frame before the server counts as unresponsive
 
 /**
- * cluster is a source for a cluster, or a lab.
+ * cluster returns a source for a real cluster or a lab.
  * @param {About} about
  * @returns {import('./page.js').Source}
  */
@@ -20,13 +20,13 @@ export function cluster(about) {
     async open(page) {
       page.history.keep = kept
       page.playing = true
-      const events = new EventSource('api/events') // it connects again by itself
+      const events = new EventSource('api/events') // reconnects automatically
       events.onmessage = event => {
         last = Date.now()
         page.trouble = ''
         page.add(JSON.parse(event.data))
       }
-      events.addEventListener('opened', event => { // what comes first is the past
+      events.addEventListener('opened', event => { // the first frames are history
         last = Date.now()
         page.trouble = ''
         page.opened = JSON.parse(event.data).time_ms
@@ -38,7 +38,7 @@ export function cluster(about) {
         const quiet = Date.now() - last
         if (open && quiet < silence) return
         const since = quiet < 2000 ? '' : ` for ${Math.round(quiet / 1000)} s`
-        page.trouble = `The server of this page has not answered${since}. The cluster may be well: this is the last that is known.`
+        page.trouble = `The server has not responded${since}. The cluster may be fine; this is its last known state.`
         page.changed()
         if (events.readyState === EventSource.CLOSED) location.reload() // the browser gave up
       }, 1000)
@@ -52,19 +52,19 @@ export function cluster(about) {
   }
 }
 
-/** copySteps shows what was done on this page as a scenario. */
+/** copySteps shows the steps taken so far as a scenario. */
 async function copySteps() {
   const { yaml } = await request('api/done').catch((/** @type {Error} */ error) => ({ yaml: '', error }))
   if (!yaml) return openDialog('No scenario yet', h('p', {}, 'Break something first: each click becomes a step.'))
   openDialog('These clicks as a scenario',
-    h('p', {}, 'Save it as FILE. Then repeat it in the simulator, or on a new lab:'),
+    h('p', {}, 'Save it as FILE, then replay it in the simulator or on a new lab:'),
     textToCopy('zeph sim run --seed 1 --scenario FILE'),
     textToCopy('zeph chaos run FILE'),
     textToCopy(yaml))
 }
 
 /**
- * request returns the JSON answer, or throws the error that it holds.
+ * request returns the JSON response, or throws the error that it contains.
  * @param {string} address
  * @param {RequestInit} [how]
  */

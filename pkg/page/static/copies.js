@@ -1,16 +1,16 @@
-// Which copies each OSD has, lacks or gets, as cells of the map.
+// Computes the map's cells: the replicas that each OSD holds, is missing or is receiving.
 import { kindOf } from './states.js'
 
 /**
  * @typedef {import('./page.js').Page} Page
  * @typedef {import('./shapes.js').Cell} Cell
  *
- * Copy is a PG on an OSD.
+ * Copy is a replica: a PG on one OSD.
  * @typedef {{pg: PG, cell: Cell}} Copy
  */
 
 /**
- * copiesByOSD returns the copies of each OSD, in the order of the PGs.
+ * copiesByOSD returns each OSD's replicas, in PG order.
  * @param {Page} page
  */
 export function copiesByOSD(page) {
@@ -25,7 +25,7 @@ export function copiesByOSD(page) {
 }
 
 /**
- * worstByOSD returns the worst copy of each OSD.
+ * worstByOSD returns the state of each OSD's least healthy replica.
  * @param {Page} page
  */
 export function worstByOSD(page) {
@@ -39,12 +39,12 @@ export function worstByOSD(page) {
 }
 
 /**
- * eachCopy calls visit for each copy that an OSD has, should have or will get.
+ * eachCopy calls visit for each replica that an OSD has, should have or will get.
  * @param {Page} page
  * @param {(osd: number, pg: PG, cell: Cell) => void} visit
  */
 function eachCopy({ history, moment: { frame, pgs, home } }, visit) {
-  /** @type {Map<number, boolean>} by OSD that is down: whether it is in */
+  /** @type {Map<number, boolean>} whether each down OSD is still in */
   const down = new Map(frame.status?.osds.down.map(d => [d.osd, d.in]))
   for (const { name, state } of frame.daemons ?? []) { // the map may not show yet that a process is dead
     const id = Number(name.slice('osd.'.length))
@@ -69,7 +69,7 @@ function eachCopy({ history, moment: { frame, pgs, home } }, visit) {
 const badness = { missing: 0, inconsistent: 1, unknown: 2, inactive: 3, recovering: 4, planned: 5, source: 6, degraded: 7, clean: 8, none: 9 }
 
 /**
- * worstFirst compares copies by what is wrong with them.
+ * worstFirst orders replicas from least to most healthy.
  * @param {Copy} a
  * @param {Copy} b
  */

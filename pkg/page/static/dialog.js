@@ -1,4 +1,4 @@
-// Windows over the page.
+// Modal dialogs.
 import { copy } from './advice.js'
 import { $, draw, h } from './dom.js'
 
@@ -18,12 +18,12 @@ export function closeDialog() {
 }
 
 /**
- * textToCopy describes a text with a button that copies it.
+ * textToCopy renders text with a button that copies it.
  * @param {string} text
  */
 export const textToCopy = text => h('div', { class: 'text' },
   h('pre', { tabindex: 0 }, text),
   h('button', { class: 'plain', onclick: async (/** @type {MouseEvent} */ event) => {
     const button = /** @type {HTMLElement} */ (event.currentTarget)
-    button.textContent = await copy(text) ? 'copied' : 'the browser refuses: select the text'
+    button.textContent = await copy(text) ? 'copied' : 'blocked by the browser: select the text instead'
   } }, 'copy'))

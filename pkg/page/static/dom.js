@@ -1,5 +1,5 @@
-// Draws elements from descriptions, and changes only what differs from the last drawing. So focus, scroll positions and
-// clicks survive a new frame. Texts are set as text: no function here reads HTML.
+// A minimal virtual DOM. It updates only what differs from the previous render, so focus, scroll positions and clicks
+// survive a new frame. Strings are always inserted as text; nothing here parses HTML.
 
 /**
  * @typedef {object} Part
@@ -7,8 +7,8 @@
  * @property {Props} props
  * @property {Child[] | (() => Child[])} kids
  *
- * Props are attributes. A name that begins with "on" is a handler, and `style` an object. `key` names a part among its
- * siblings. A part whose `same` equals that of the last drawing is left as it is.
+ * Props are attributes. A name that starts with "on" is an event handler, and `style` is an object. `key` identifies a
+ * part among its siblings. The children of a part whose `same` has not changed are not rendered again.
  * @typedef {Record<string, any>} Props
  *
  * @typedef {Part | string | null | undefined | false} Child
@@ -68,7 +68,7 @@ export function draw(parent, ...parts) {
 }
 
 /**
- * textNode returns a text node with the text: old, if it is one.
+ * textNode returns a text node with the given text, reusing old if possible.
  * @param {Node | null} old
  * @param {string} text
  */
@@ -79,7 +79,7 @@ function textNode(old, text) {
 }
 
 /**
- * element returns an element as the part describes it. It changes an old one if one fits.
+ * element returns the element that part describes, reusing an existing one if possible.
  * @param {Element} parent
  * @param {Node | null} next
  * @param {Map<string, Node>} keyed
@@ -100,7 +100,7 @@ function element(parent, next, keyed, part) {
 }
 
 /**
- * change brings an element from one description to the next.
+ * change updates an element from one description to the next.
  * @param {Element} node
  * @param {Part} before
  * @param {Part} part
@@ -129,7 +129,7 @@ function set(node, name, value) {
 }
 
 /**
- * $ returns the element with an id that index.html has.
+ * $ returns the element of index.html with the given id.
  * @param {string} id
  * @returns {HTMLElement}
  */

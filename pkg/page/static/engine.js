@@ -1,8 +1,8 @@
-// Calls of the simulator: in a worker of this browser, or on the server.
+// Calls into the simulator, which runs in a web worker or on the server.
 import { request } from './cluster.js'
 
 /**
- * Engine calls a function of the simulator. pkg/play lists them. It throws the error that the function returns.
+ * Engine calls one of the simulator's functions, which pkg/play lists, and throws any error that it returns.
  * @typedef {(name: string, ...args: any[]) => Promise<any>} Engine
  */
 

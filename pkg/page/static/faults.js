@@ -1,18 +1,18 @@
-// Buttons that take a step of a scenario, such as to kill an OSD.
+// Buttons that take a scenario step, such as killing an OSD.
 import { closeDialog, openDialog } from './dialog.js'
 import { h } from './dom.js'
 
 /**
  * @typedef {import('./page.js').Page} Page
  *
- * Fault is a button. If it moves data, `question` says which, and the user must agree.
+ * Fault is a button. If it moves data, `question` explains what will move, and the user must confirm.
  * @typedef {{label: string, step: Step, mends?: boolean, question?: string}} Fault
  */
 
-const lasts = 20e9 // nanoseconds until a disk works again by itself
+const lasts = 20e9 // nanoseconds until a disk fault clears
 
 /**
- * faultsOf returns what can be done to a daemon in its present state.
+ * faultsOf returns what can be done to a daemon in its current state.
  * @param {string} name such as osd.3
  * @param {Daemon | undefined} process
  * @param {boolean} runs
@@ -33,11 +33,11 @@ export function faultsOf(name, process, runs) {
   return [...faults,
     { label: 'Slow disk', step: { do: 'slow', on, by: 300e6, for: lasts } },
     { label: 'Hang disk', step: { do: 'stick', on, for: lasts } },
-    { label: 'Rot a block', step: { do: 'rot', on } }]
+    { label: 'Corrupt a block', step: { do: 'rot', on } }]
 }
 
 /**
- * faultButtons describes buttons for the steps that are possible here. What a missing tool prevents is disabled and says so.
+ * faultButtons renders buttons for the available steps. One that needs a missing tool is disabled and says why.
  * @param {Page} page
  * @param {Fault[]} faults
  */
@@ -52,7 +52,7 @@ export function faultButtons(page, faults) {
 }
 
 /**
- * ask lets the user think again.
+ * ask asks the user to confirm a step.
  * @param {Page} page
  * @param {string} label
  * @param {string} question

@@ -1,15 +1,15 @@
-// The moments that the page can show, and the log. Frames may hold only what changed: a moment is whole.
+// The history of moments that the web UI can show, and the log. A frame may be incremental, but a moment is complete.
 import { kindOf, tally } from './states.js'
 
 /**
- * Moment is a whole frame with what the page computes from it once.
+ * Moment is a complete frame plus the values derived from it.
  * @typedef {object} Moment
  * @property {number} time in milliseconds
  * @property {Frame} frame
  * @property {PG[]} pgs
- * @property {Record<string, number[]>} home by PG: its OSDs if all that are in were up
+ * @property {Record<string, number[]>} home each PG's OSDs if every OSD that is in were up
  * @property {Record<import('./states.js').Kind, number>} tally
- * @property {number} ops operations of clients in a second
+ * @property {number} ops client operations per second
  */
 
 const minute = 60_000
@@ -22,12 +22,12 @@ export class History {
 
   /** @type {Map<string, PG>} by name, as last seen */
   #pgs = new Map()
-  /** @type {Map<string, number[]>} by PG: OSDs that had all of its data when it was last clean */
+  /** @type {Map<string, number[]>} each PG's acting set when it was last clean */
   #whole = new Map()
   /** @type {Set<string>} */
   #lines = new Set()
 
-  /** @param {number} keep how long moments are kept, in milliseconds; 0: always */
+  /** @param {number} keep how long moments are kept, in milliseconds; 0 keeps them all */
   constructor(keep = 0) {
     this.keep = keep
   }
@@ -53,7 +53,7 @@ export class History {
   }
 
   /**
-   * lacks reports whether a member of a PG does not have all of its data yet.
+   * lacks reports whether a member of a PG is still missing some of its data.
    * @param {PG} pg
    * @param {number} osd
    */
@@ -74,7 +74,7 @@ export class History {
   }
 
   /**
-   * indexAt returns the last moment that is not after a time.
+   * indexAt returns the index of the last moment at or before a time.
    * @param {number} time
    */
   indexAt(time) {
@@ -91,7 +91,7 @@ export class History {
   /** @param {LogLine[]} lines */
   #addLog(lines) {
     for (const line of lines) {
-      const key = lineKey(line) // a server that is asked again sends old lines, too
+      const key = lineKey(line) // the server repeats old lines after a reconnect
       if (this.#lines.has(key)) continue
       this.#lines.add(key)
       this.log.push(line)
@@ -100,7 +100,7 @@ export class History {
   }
 
   /**
-   * merge returns all PGs, with those of the frame changed. Without a change it returns the list of the moment before.
+   * merge applies a frame's changes and returns all PGs. If nothing changed, it returns the previous moment's list.
    * @param {Frame} frame
    * @param {Moment | undefined} before
    */
@@ -115,7 +115,7 @@ export class History {
     return [...this.#pgs.values()]
   }
 
-  /** thin forgets moments that are too old, and most of those older than a minute that look like the one before. */
+  /** thin drops expired moments, and most of those older than a minute that look like their predecessor. */
   #thin() {
     const { moments, keep } = this
     if (keep === 0) return

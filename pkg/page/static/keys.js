@@ -1,4 +1,4 @@
-// The keyboard: arrows move among the PGs of the focused OSD, and otherwise in time.
+// Keyboard handling: the arrow keys move among the PGs of the focused OSD, and otherwise in time.
 import { $ } from './dom.js'
 import { gridOf } from './map.js'
 import { kindOf } from './states.js'
@@ -47,8 +47,8 @@ function clear(page, target) {
 }
 
 /**
- * moveInCard moves the cursor to the next copy in a direction. Enter then selects its PG, as a click on the cell does. It
- * reports whether the key was for it.
+ * moveInCard moves the cursor to the next replica in a direction, and reports whether it handled the key. Enter then
+ * selects that PG, like a click on the cell.
  * @param {Page} page
  * @param {number} osd
  * @param {KeyboardEvent} event
@@ -60,7 +60,7 @@ function moveInCard(page, osd, event) {
   const step = { ArrowLeft: -1, ArrowRight: 1, ArrowUp: -grid.columns, ArrowDown: grid.columns }[event.key]
   if (!step) return false
   let next = place < 0 ? (step > 0 ? 0 : grid.places.length - 1) : place + step
-  while (next >= 0 && next < grid.places.length && !grid.places[next]) next += Math.sign(step) // dots have no copy
+  while (next >= 0 && next < grid.places.length && !grid.places[next]) next += Math.sign(step) // skip empty cells
   const copy = grid.places[next]
   if (!copy) return true
   page.cursor = { osd, place: next }

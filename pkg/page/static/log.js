@@ -1,4 +1,4 @@
-// What happened until the moment that is shown, the newest first.
+// The log up to the moment being shown, newest first.
 import { $, draw, h } from './dom.js'
 import { clock } from './words.js'
 

@@ -1,4 +1,4 @@
-// Starts the page: finds out what to show, and draws it whenever something changes.
+// Entry point: determines what to show, and redraws it whenever something changes.
 import { follow } from './address.js'
 import { drawArrows } from './arrows.js'
 import { drawClients } from './clients.js'
@@ -29,7 +29,7 @@ function drawAll(page) {
   drawLog(page)
   drawPlayer(page)
   drawStrip(page)
-  drawArrows(page) // last: it measures where the cards are
+  drawArrows(page) // last, because it measures where the cards are
 }
 
 async function start() {

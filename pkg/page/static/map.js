@@ -1,5 +1,6 @@
-// The map: racks, hosts and OSDs. A PG has the same place on the card of each OSD, so the eye finds its copies.
-// With many OSDs a card has only its own copies, the worst first; with hundreds an OSD is one cell, with thousands a host is.
+// The map: racks, hosts and OSDs. A PG has the same position on every OSD's card, which makes its replicas easy to
+// spot. With many OSDs, a card shows only its own replicas, worst first. With hundreds, each OSD shrinks to one cell,
+// and with thousands, each host does.
 import { card, stateOf } from './card.js'
 import { copiesByOSD, worst, worstByOSD, worstFirst } from './copies.js'
 import { $, draw, h, lazy } from './dom.js'
@@ -15,10 +16,10 @@ import { count } from './words.js'
  * @typedef {{name: string, hosts: Host[]}} Rack
  */
 
-/** More OSDs than this have small cards, cells, or one cell for each host. */
+/** The largest number of OSDs for each level of detail. */
 const most = { cards: 12, smallCards: 200, cells: 2000 }
 
-/** @type {Map<number, Grid>} by OSD: the places of the last drawing */
+/** @type {Map<number, Grid>} each OSD's grid from the last render */
 let grids = new Map()
 
 /** @param {number} osd */
@@ -62,7 +63,7 @@ function drawLegend(page) {
 }
 
 /**
- * racksOf returns the hosts of each rack. Hosts without a rack are in one without a name.
+ * racksOf returns the hosts of each rack. Hosts without a rack go in an unnamed one.
  * @param {OSDTree} tree
  * @returns {Rack[]}
  */
@@ -85,7 +86,7 @@ function racksOf(tree) {
 }
 
 /**
- * brokenFirst puts OSDs first that are down, and the hosts and racks that have them.
+ * brokenFirst sorts down OSDs first, along with their hosts and racks.
  * @param {Rack[]} racks
  */
 function brokenFirst(racks) {
@@ -99,7 +100,7 @@ function brokenFirst(racks) {
 }
 
 /**
- * wholeGrid has a place for each PG of the cluster.
+ * wholeGrid returns a grid with a position for every PG in the cluster.
  * @param {Page} page
  * @param {Copy[]} copies
  * @returns {Grid}
@@ -112,7 +113,7 @@ function wholeGrid(page, copies) {
 }
 
 /**
- * packedGrid has only the copies of one OSD.
+ * packedGrid returns a grid with only one OSD's replicas.
  * @param {Copy[]} copies
  * @returns {Grid}
  */
@@ -122,11 +123,11 @@ function packedGrid(copies) {
 }
 
 /**
- * cell describes OSDs as one cell, which shows the worst that is wrong with them.
+ * cell renders OSDs as a single cell that shows their worst state.
  * @param {Page} page
  * @param {string} name
  * @param {TreeNode[]} osds
- * @param {Map<number, import('./shapes.js').Cell>} cells by OSD: its worst copy
+ * @param {Map<number, import('./shapes.js').Cell>} cells each OSD's worst replica
  */
 function cell(page, name, osds, cells) {
   const states = osds.map(osd => stateOf(page, osd))

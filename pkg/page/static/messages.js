@@ -1,6 +1,6 @@
 // The messages of one write as lines from daemon to daemon, with time from left to right.
 import { $, draw, h } from './dom.js'
-import { osdName } from './words.js'
+import { count, osdName } from './words.js'
 
 const left = 48
 const right = 52
@@ -15,11 +15,11 @@ export function drawMessages(page) {
   if (!pg || !write) return draw(box)
   const { first, messages, last } = write
   const members = [first.from, osdName(pg.primary), ...pg.acting.filter(id => id !== pg.primary).map(osdName)]
-  draw(box, h('h2', {}, `${last ? 'Its last' : 'An open'} ${first.type}`, first.object && h('small', {}, first.object)), diagram(members, messages, last, Math.max(300, box.clientWidth - 34)))
+  draw(box, h('h2', {}, `${last ? 'Its last' : 'A pending'} ${first.type}`, first.object && h('small', {}, first.object)), diagram(members, messages, last, Math.max(300, box.clientWidth - 34)))
 }
 
 /**
- * lastWrite returns the messages of the newest write that ended, or else of one that waits.
+ * lastWrite returns the messages of the latest completed write, or else of a pending one.
  * @param {Message[]} all
  */
 function lastWrite(all) {
@@ -37,8 +37,8 @@ function lastWrite(all) {
 const isOSD = name => name.startsWith('osd.')
 
 /**
- * diagram draws messages between daemons. It knows nothing of PGs, so it serves traces of running clusters, too.
- * @param {string[]} names from above; others follow in the order of their messages
+ * diagram draws messages between daemons. It knows nothing of PGs, so it also works for traces of real clusters.
+ * @param {string[]} names the top rows; other daemons follow in order of appearance
  * @param {Message[]} messages
  * @param {Message | null} last the reply that ends it
  * @param {number} width
@@ -49,8 +49,8 @@ export function diagram(names, messages, last, width) {
   const end = Math.max(...messages.map(m => m.at_us))
   const x = (/** @type {number} */ us) => left + ((us - start) / (end - start || 1)) * (width - left - right)
   const y = (/** @type {string} */ name) => 30 + rows.indexOf(name) * row
-  const time = last ? `${((last.at_us - start) / 1000).toFixed(1)} ms` : 'waits'
-  return h('svg', { viewBox: `0 0 ${width} ${rows.length * row + 22}`, role: 'img', 'aria-label': `${messages.length} messages, ${time}` },
+  const time = last ? `${((last.at_us - start) / 1000).toFixed(1)} ms` : 'waiting'
+  return h('svg', { viewBox: `0 0 ${width} ${rows.length * row + 22}`, role: 'img', 'aria-label': `${count(messages.length, 'message')}, ${time}` },
     ...rows.flatMap(name => [
       h('line', { x1: left, x2: width - right, y1: y(name), y2: y(name), class: 'life' }),
       h('text', { x: left - 10, y: y(name) + 4, 'text-anchor': 'end', class: 'name' }, name),

@@ -1,27 +1,27 @@
-// What the page shows at the moment, and how that changes. Drawing reads it; handlers of clicks and keys call its methods.
+// The state of the web UI. The draw functions read it, and click and key handlers change it through its methods.
 import { History } from './history.js'
 
 /**
  * Choice is what the user selected.
  * @typedef {{osd: number} | {pg: string} | {mon: string}} Choice
  *
- * Source gives frames to the page. Only a simulator can advance; only labs and simulators act.
+ * Source supplies frames. Only a simulator can advance; only labs and simulators act.
  * @typedef {object} Source
- * @property {(page: Page) => Promise<void>} open begins to give frames
- * @property {(name: string, args: Record<string, string>) => Promise<any>} [ask] asks the cluster a question that changes nothing
+ * @property {(page: Page) => Promise<void>} open starts supplying frames
+ * @property {(name: string, args: Record<string, string>) => Promise<any>} [ask] sends the cluster a read-only command
  * @property {(step: Step) => Promise<void>} [act] takes a step of a scenario
- * @property {(ms: number) => Promise<number>} [advance] lets virtual time pass until then, and returns how far it came
- * @property {(pg: string) => void} [watch] says which PG's messages to give; empty: none
- * @property {() => import('./dom.js').Child[]} [controls] what the header has for this source alone
+ * @property {(ms: number) => Promise<number>} [advance] advances virtual time up to ms, and returns the time reached
+ * @property {(pg: string) => void} [watch] selects the PG whose messages to include, if any
+ * @property {() => import('./dom.js').Child[]} [controls] source-specific controls for the header
  * @property {() => {about: string, look: string[]} | null} [lesson] the text beside the map while nothing is selected
- * @property {() => number} [length] the least duration that the time strip shows, in milliseconds
+ * @property {() => number} [length] the minimum span of the time strip, in milliseconds
  */
 
 export class Page {
   history = new History()
   /** @type {Choice | null} */
   chosen = null
-  /** @type {import('./states.js').Kind | null} only PGs of this kind are lit */
+  /** @type {import('./states.js').Kind | null} only PGs of this kind are highlighted */
   only = null
   /** @type {{osd: number, place: number} | null} cell that the arrow keys moved to */
   cursor = null
@@ -29,17 +29,17 @@ export class Page {
   at = 0
   playing = false
   speed = 1
-  /** virtual seconds that the simulator manages in a second; 0: not known */
+  /** virtual seconds that the simulator achieves per second; 0 if unknown */
   pace = 0
-  /** why the source gives no frames at the moment; empty: it does */
+  /** why the source is not supplying frames, if it is not */
   trouble = ''
-  /** when the page began to ask the cluster, if all frames are older; 0: there is a newer one */
+  /** when the connection was opened, while all frames are older than that; otherwise 0 */
   opened = 0
-  /** until when the source computes before the user goes on, in milliseconds; 0: it does not */
+  /** the time that the simulator is fast-forwarding to, in milliseconds; otherwise 0 */
   goal = 0
-  /** @type {string[]} what the address asks for and the page does not have */
+  /** @type {string[]} warnings about URL parameters that could not be honored */
   notices = []
-  /** what went wrong with the last click; empty: nothing */
+  /** the error from the last click, if any */
   refusal = ''
 
   #asked = false
@@ -63,12 +63,12 @@ export class Page {
     return this.history.moments.length - 1
   }
 
-  /** whether the newest moment is the past, not the present */
+  /** whether the newest moment is out of date */
   get stale() {
     return this.trouble !== '' || this.opened > 0
   }
 
-  /** changed has the page drawn before the browser's next picture. */
+  /** changed schedules a redraw for the next animation frame. */
   changed() {
     if (this.#asked) return
     this.#asked = true
@@ -79,7 +79,7 @@ export class Page {
   }
 
   /**
-   * add takes a new frame. The page goes on to it if it showed the newest one.
+   * add appends a frame, and moves to it if the newest one was being shown.
    * @param {Frame} frame
    */
   add(frame) {
@@ -98,7 +98,7 @@ export class Page {
   }
 
   /**
-   * choose selects something, or nothing if that is selected already.
+   * choose selects something, or deselects it if it is already selected.
    * @param {Choice | null} what
    */
   choose(what) {

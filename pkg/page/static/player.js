@@ -1,4 +1,4 @@
-// Play, pause and speed; time passes here.
+// Playback: play, pause, speed, and the loop that advances time.
 import { $, draw, h } from './dom.js'
 import { clock } from './words.js'
 
@@ -15,13 +15,13 @@ export function drawPlayer(page) {
   draw($('player'),
     h('button', { class: 'play', 'aria-label': page.playing ? 'pause' : 'play', onclick: () => page.togglePlaying() },
       h('svg', { viewBox: '0 0 16 16', 'aria-hidden': 'true' }, h('path', { d: page.playing ? 'M4 3h3v10h-3zM9 3h3v10h-3z' : 'M4 2.5l9.5 5.5-9.5 5.5z' }))),
-    h('button', { 'aria-label': `speed ${page.speed}`, title: slow ? `this machine simulates ${page.pace.toFixed(1)} seconds a second` : 'speed', onclick: () => faster(page) },
+    h('button', { 'aria-label': `speed ${page.speed}`, title: slow ? `this machine simulates ${page.pace.toFixed(1)} seconds per second` : 'speed', onclick: () => faster(page) },
       slow ? `${page.pace.toFixed(1)}×` : `${page.speed === 0.25 ? '¼' : page.speed}×`),
     h('span', { class: 'clock' }, clock(page.moment.time)),
     live && h('button', { class: `now${behind ? '' : page.stale ? ' stale' : ' is'}`, 'aria-pressed': String(!behind), title: 'show the newest moment', onclick: () => {
       page.playing = true
       page.show(page.last)
-    } }, behind ? 'to now' : page.stale ? 'not live' : 'live'))
+    } }, behind ? 'go live' : page.stale ? 'not live' : 'live'))
 }
 
 /** @param {Page} page */
@@ -31,12 +31,12 @@ function faster(page) {
 }
 
 /**
- * run lets time pass: from moment to moment, and at the last one in the simulator.
+ * run plays through the recorded moments and, at the last one, advances the simulator.
  * @param {Page} page
  */
 export function run(page) {
   let before = performance.now()
-  let time = 0 // of the page, between two moments
+  let time = 0 // playback time, which may lie between two moments
   const pace = new Pace()
   const pass = async () => {
     const now = performance.now()
@@ -63,7 +63,7 @@ export function run(page) {
 
 /** Pace measures how much virtual time passes in a second. */
 class Pace {
-  /** @type {{real: number, virtual: number}[]} of the last seconds */
+  /** @type {{real: number, virtual: number}[]} samples from the last few seconds */
   #marks = []
 
   forget() {

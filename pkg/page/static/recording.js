@@ -1,4 +1,4 @@
-// Frames that the file itself holds.
+// Frames embedded in a standalone HTML file.
 
 /**
  * recorded returns what pkg/page/recording.go wrote into this file, or null.
@@ -10,7 +10,7 @@ export function recorded() {
 }
 
 /**
- * recording is a source that gives all frames at once.
+ * recording returns a source that supplies all frames at once.
  * @param {About} about
  * @param {Frame[]} frames
  * @returns {import('./page.js').Source}

@@ -18,7 +18,7 @@ export function drawSelection(page) {
   const box = $('selection')
   const focused = box.contains(document.activeElement)
   draw(box, ...parts, page.refusal && h('p', { class: 'refusal', role: 'alert' }, sentence(page.refusal)))
-  if (focused && document.activeElement === document.body) box.focus() // its button is gone: the next Tab goes on from here
+  if (focused && document.activeElement === document.body) box.focus() // keep the tab order if the button is gone
 }
 
 /**
@@ -35,11 +35,11 @@ function nothing(page) {
   const check = status?.health.checks.find(c => !c.muted)
   if (check) return [h('h2', {}, sentence(check.summary)), ...explained(page, check, {})]
   const act = page.source.act && page.about.verbs?.length
-  return [h('h2', {}, 'Select an OSD or a PG'), h('p', {}, act ? 'An OSD can be killed, paused, cut off or slowed down. A PG shows where its copies are.' : 'An OSD shows how it is. A PG shows where its copies are.')]
+  return [h('h2', {}, 'Select an OSD or a PG'), h('p', {}, act ? 'An OSD can be killed, paused, cut off or slowed down. A PG shows where its copies are.' : 'An OSD shows its state. A PG shows where its copies are.')]
 }
 
 /**
- * explained describes what a health check means, and what to do. The simulator has buttons for that, and no command line.
+ * explained renders what a health check means and what to do. The simulator has no command line, so it omits the steps.
  * @param {Page} page
  * @param {Check} check
  * @param {Record<string, string>} names
@@ -63,14 +63,14 @@ function ofOSD(page, id) {
   const use = frame.use?.osds.find(u => u.id === id)
   const { tag } = stateOf(page, node)
   const checks = (frame.status?.health.checks ?? []).filter(c => mentions(c, name))
-  const about = down ? `${down.in ? 'down' : 'down and out'} for ${duration(down.down_seconds)}` : tag ? `${tag}${process && process.state !== 'runs' ? ', and the map does not say so yet' : ''}` : 'up'
+  const about = down ? `${down.in ? 'down' : 'down and out'} for ${duration(down.down_seconds)}` : tag ? `${tag}${process && process.state !== 'runs' ? ', but the map does not show this yet' : ''}` : 'up'
   const leads = pgs.filter(pg => pg.primary === id).length
   const here = pgs.filter(pg => pg.acting.includes(id)).length
   return [
     h('h2', {}, name, h('small', {}, about)),
     down?.reason && h('p', {}, sentence(down.reason)),
     down?.waits && h('p', {}, sentence(down.waits)),
-    !down && h('p', {}, `${count(here, 'PG')}, leads ${leads}${use?.known ? `; ${size(use.used_bytes)} of ${size(use.size_bytes)} used` : ''}.`),
+    !down && h('p', {}, `${count(here, 'PG')}, primary for ${leads}${use?.known ? `; ${size(use.used_bytes)} of ${size(use.size_bytes)} used` : ''}.`),
     ...checks.slice(0, 2).flatMap(check => explained(page, check, { OSD: String(id) })),
     faultButtons(page, [...faultsOf(name, process, process ? process.state === 'runs' : !down), ...membership(page, node)]),
   ]
@@ -85,8 +85,8 @@ function ofOSD(page, id) {
 function membership({ moment: { pgs } }, { id, name, reweight }) {
   const held = pgs.filter(pg => pg.acting.includes(id))
   const bytes = size(held.reduce((sum, pg) => sum + pg.bytes, 0))
-  if (reweight === 0) return [{ label: 'Mark in', step: { do: 'in', on: name }, mends: true, question: `${name} counts as a member again. CRUSH moves PGs to it, with their data.` }]
-  return [{ label: 'Mark out', step: { do: 'out', on: name }, question: `${name} has ${count(held.length, 'PG')} with ${bytes}. All of it is copied to other OSDs.` }]
+  if (reweight === 0) return [{ label: 'Mark in', step: { do: 'in', on: name }, mends: true, question: `${name} will be back in. CRUSH will move PGs and their data onto it.` }]
+  return [{ label: 'Mark out', step: { do: 'out', on: name }, question: `${name} has ${count(held.length, 'PG')} with ${bytes}. All of it will be copied to other OSDs.` }]
 }
 
 /**
@@ -109,8 +109,8 @@ function ofPG(page, name) {
   const follow = pg.acting.filter(id => id !== pg.primary)
   const away = (home[name] ?? []).filter(id => !pg.acting.includes(id))
   const who = [
-    pg.primary >= 0 ? `${osdName(pg.primary)} leads` : 'no OSD leads',
-    follow.length > 0 && `${list(follow.map(osdName))} ${follow.length > 1 ? 'follow' : 'follows'}`,
+    pg.primary >= 0 ? `${osdName(pg.primary)} is primary` : 'There is no primary',
+    follow.length > 0 && `${list(follow.map(osdName))} ${follow.length > 1 ? 'are replicas' : 'is a replica'}`,
     away.length > 0 && `${list(away.map(osdName))} ${away.length > 1 ? 'are' : 'is'} missing`,
   ].filter(Boolean).join(', ')
   const checks = kind === 'clean' ? [] : (frame.status?.health.checks ?? []).filter(c => c.code.startsWith('PG_') || c.code.startsWith('OBJECT_'))
@@ -119,7 +119,7 @@ function ofPG(page, name) {
     h('p', { class: 'mono' }, pg.state),
     h('p', {}, `${who}.`),
     ...reasons(page, pg).map(text => h('p', {}, sentence(text))),
-    pg.blocked_by.length > 0 && h('p', {}, `It waits for ${list(pg.blocked_by.map(osdName))}.`),
+    pg.blocked_by.length > 0 && h('p', {}, `It is waiting for ${list(pg.blocked_by.map(osdName))}.`),
     h('p', {}, `${count(pg.objects, 'object')}, ${size(pg.bytes)}, pool ${pg.pool}, version ${pg.version}.`),
     ...checks.slice(0, 1).flatMap(check => explained(page, check, { PG: name })),
     faultButtons(page, [
@@ -130,11 +130,11 @@ function ofPG(page, name) {
   ]
 }
 
-/** what the primary of a PG answered last: why the PG is not clean */
+/** the primary's latest explanation of why a PG is not clean */
 const answer = { key: '', why: /** @type {string[]} */ ([]) }
 
 /**
- * reasons returns why a PG of a running cluster is not clean. It asks the primary once for each state, and then draws again.
+ * reasons returns why a PG of a running cluster is not clean. It queries the primary once per state, then redraws.
  * @param {Page} page
  * @param {PG} pg
  */
@@ -147,7 +147,7 @@ function reasons(page, pg) {
     page.source.ask('pg query', { pg: pg.pg }).then(({ why }) => {
       if (answer.key === key) answer.why = why
       page.changed()
-    }, () => {}) // the PG may have no primary: the page tells so already
+    }, () => {}) // the PG may have no primary, which is already shown
   }
   return answer.why
 }
@@ -164,11 +164,11 @@ function ofMon(page, mon) {
   const process = frame.daemons?.find(d => d.name === name)
   const mons = frame.status?.mons
   const gone = process ? process.state !== 'runs' : mons?.missing.includes(mon)
-  const about = process && gone ? process.state : gone ? 'does not answer' : mons?.leader === mon ? 'leads' : 'follows'
+  const about = process && gone ? process.state : gone ? 'not responding' : mons?.leader === mon ? 'leader' : 'follower'
   const checks = (frame.status?.health.checks ?? []).filter(c => mentions(c, name))
   return [
     h('h2', {}, name, h('small', {}, about)),
-    mons && h('p', {}, `${mons.quorum.length} of ${count(mons.total, 'monitor')} agree on the map. It changes while more than half of them do.`),
+    mons && h('p', {}, `${mons.quorum.length} of ${count(mons.total, 'monitor')} in quorum. The map can only change while a majority is.`),
     ...checks.slice(0, 1).flatMap(check => explained(page, check, {})),
     faultButtons(page, faultsOf(name, process, !gone)),
   ]

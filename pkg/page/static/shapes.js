@@ -1,5 +1,5 @@
-// The shape of each kind of cell, 16 by 16, as a path that begins at its upper left corner. One path element draws all
-// cells of a kind on an OSD: a map of thousands of cells stays fast.
+// The shape of each kind of cell, 16 by 16, as a path that starts at its upper left corner. One path element draws all
+// cells of a kind on an OSD, which keeps a map with thousands of cells fast.
 import { h } from './dom.js'
 
 /** @typedef {import('./states.js').Kind | 'source' | 'planned' | 'missing' | 'none'} Cell */
@@ -24,7 +24,7 @@ const shapes = {
 export const pitch = 18
 
 /**
- * cellPath returns the path of a cell at a place of the grid.
+ * cellPath returns the path of a cell at a grid position.
  * @param {Cell} cell
  * @param {number} column
  * @param {number} row

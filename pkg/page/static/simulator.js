@@ -1,5 +1,5 @@
-// Frames of a simulated cluster. Time passes when the page wants it. A click in the past begins a second run, which repeats
-// the steps before that moment; "undo" brings back the later ones.
+// Frames of a simulated cluster. Time advances on demand. Acting on a past moment starts a second run that replays
+// the steps before it, and "undo" restores the original run.
 import { asked, askedNumber, seconds, whole } from './address.js'
 import { openDialog, textToCopy } from './dialog.js'
 import { h } from './dom.js'
@@ -9,28 +9,28 @@ import { clock, count, duration, sentence } from './words.js'
 
 /**
  * @typedef {import('./page.js').Page} Page
- * @typedef {{at: number, step: Step}} Taken a step, and the instant before it in microseconds
+ * @typedef {{at: number, step: Step}} Taken a step and the time at which it was taken, in microseconds
  * @typedef {{name: string, about: string, intro: string, look: string[], text: string}} Lesson
  */
 
 const budget = 40 // milliseconds that a call may take
 const resolution = 100 // milliseconds between two moments
-const shortest = 20_000 // milliseconds that the time strip shows at least
+const shortest = 20_000 // minimum span of the time strip, in milliseconds
 
 /** @type {Lesson} */
 const first = {
   name: 'lose-an-osd',
-  about: 'Six OSDs, and nothing wrong: break something',
+  about: 'Six healthy OSDs: break something',
   intro: '',
   look: [
-    'Select an OSD, and kill it. Its copies become crosses at once, but the map needs a moment to notice',
-    'For a moment clients wait. Then the PGs serve with the copies that are left',
-    'After 12 seconds the OSD is marked out, and arrows show where new copies are made',
-    'Select a PG to see its copies, and the messages of its last write',
-    'Click the time strip to go back. What you do there begins another run',
+    'Select an OSD and kill it. Its copies turn into crosses immediately, but the map needs a moment to notice',
+    'Clients block briefly. Then the PGs continue with the remaining copies',
+    'After 12 seconds the OSD is marked out, and arrows show where its data is being recovered',
+    'Select a PG to see its copies and the messages of its last write',
+    'Click the time strip to go back. Acting there starts a new run',
   ],
   text: `name: lose-an-osd
-about: six OSDs in three hosts and two racks, and nothing wrong
+about: six healthy OSDs on three hosts in two racks
 cluster: {mons: 3, osds: 6, hosts: 3, racks: 2, pg_num: 32}
 settings: {mon_osd_down_out_interval: 12s}
 workload: {writers: 2, readers: 2, objects: 64, think: 50ms}
@@ -55,8 +55,8 @@ class Simulator {
   #taken = []
   /** @type {{taken: Taken[], history: History, at: number} | null} the run that a click in the past replaced */
   #replaced = null
-  #now = 0 // of the engine, in microseconds
-  /** the run as a scenario, if the judge has ended it */
+  #now = 0 // the engine's time, in microseconds
+  /** the run as a scenario, once it has been checked and ended */
   #ended = ''
   #watched = ''
   #line = 1 // number of the next line of the log
@@ -75,7 +75,7 @@ class Simulator {
     this.#lessons = [first, ...await this.call('lessons')]
     const name = asked().get('lesson') ?? first.name
     this.#lesson = Math.max(0, this.#lessons.findIndex(l => l.name === name))
-    if (this.#lessons[this.#lesson].name !== name) page.notices.push(`There is no lesson ${name}: this is ${first.name}. The list above has all.`)
+    if (this.#lessons[this.#lesson].name !== name) page.notices.push(`There is no lesson ${name}; showing ${first.name}. The menu above lists them all.`)
     this.#seed = askedNumber(page, 'seed', whole, 1)
     await this.#inTurn(() => this.#start())
     const wanted = askedNumber(page, 't', seconds, 0)
@@ -84,7 +84,7 @@ class Simulator {
   }
 
   /**
-   * advance lets time pass until then, or for as long as one call may take.
+   * advance advances virtual time up to ms, within the time budget of one call.
    * @param {number} ms
    */
   async advance(ms) {
@@ -123,7 +123,7 @@ class Simulator {
 
   lesson() {
     const { about, intro, look } = this.#lessons[this.#lesson]
-    return { about, look: look.length > 0 ? look : [intro || 'Click an OSD, and break it. Click a PG, and see where its copies are'] }
+    return { about, look: look.length > 0 ? look : [intro || 'Click an OSD to break it, or a PG to see where its copies are'] }
   }
 
   controls() {
@@ -132,14 +132,14 @@ class Simulator {
         ...this.#lessons.map((lesson, i) => h('option', { value: String(i), selected: i === this.#lesson }, lesson.name))),
       h('label', { class: 'seed' }, 'seed ', h('input', { type: 'number', min: 1, value: String(this.#seed), onchange: (/** @type {Event} */ e) => this.#choose(this.#lesson, Number(/** @type {HTMLInputElement} */ (e.target).value) || 1) })),
       this.#replaced && h('button', { class: 'plain', onclick: () => this.#undo() }, 'undo'),
-      h('button', { class: 'plain', onclick: () => this.#choose(this.#lesson, this.#seed) }, 'again'),
+      h('button', { class: 'plain', onclick: () => this.#choose(this.#lesson, this.#seed) }, 'restart'),
       h('button', { class: 'plain', onclick: () => this.#copy() }, 'copy as scenario'),
-      h('button', { class: 'plain', onclick: () => this.#judge() }, 'judge'),
+      h('button', { class: 'plain', onclick: () => this.#judge() }, 'check run'),
     ]
   }
 
   /**
-   * inTurn has one piece of work done after the other: the engine is one.
+   * inTurn serializes work, because there is only one engine.
    * @param {() => Promise<void>} work
    */
   #inTurn(work) {
@@ -148,7 +148,7 @@ class Simulator {
     return done
   }
 
-  /** start begins the lesson, without the steps of clicks. */
+  /** start starts the lesson from scratch, without the user's steps. */
   async #start() {
     await this.call('start', this.#seed, this.#lessons[this.#lesson].text)
     this.#now = 0
@@ -162,7 +162,7 @@ class Simulator {
     await this.#look()
   }
 
-  /** look gives the page a frame of the present. */
+  /** look adds a frame of the current state. */
   async #look() {
     /** @type {Frame} */
     const frame = await this.call('frame', this.#line, this.#watched)
@@ -171,7 +171,7 @@ class Simulator {
   }
 
   /**
-   * goTo lets time pass until an instant, with frames on the way. The user can stop it.
+   * goTo fast-forwards to a time, adding frames along the way. The user can stop it.
    * @param {number} us
    */
   async #goTo(us) {
@@ -191,7 +191,7 @@ class Simulator {
   }
 
   /**
-   * repeat starts the lesson again, and takes the steps up to an instant.
+   * repeat restarts the lesson and replays the steps up to a time.
    * @param {Taken[]} steps
    * @param {number} us
    */
@@ -214,7 +214,7 @@ class Simulator {
   }
 
   /**
-   * goBack begins a second run, which is the same up to an instant.
+   * goBack starts a second run that is identical up to a time.
    * @param {number} us
    */
   async #goBack(us) {
@@ -246,10 +246,10 @@ class Simulator {
    * @param {number} seed
    */
   async #choose(lesson, seed) {
-    history.replaceState(null, '', `#${new URLSearchParams({ lesson: this.#lessons[lesson].name, seed: String(seed) })}`) // a link for others
+    history.replaceState(null, '', `#${new URLSearchParams({ lesson: this.#lessons[lesson].name, seed: String(seed) })}`) // a shareable link
     if (this.#page) {
       this.#page.notices = []
-      this.#page.playing = false // it may be on the way to a later moment
+      this.#page.playing = false // stops any fast-forward
     }
     await this.#inTurn(async () => {
       this.#lesson = lesson
@@ -265,7 +265,7 @@ class Simulator {
   async #copy() {
     const yaml = this.#ended || (await this.call('done')).yaml
     openDialog('This run as a scenario',
-      h('p', {}, 'Save it as FILE. The same run, from the command line:'),
+      h('p', {}, 'Save it as FILE. To repeat this run from the command line:'),
       textToCopy(`zeph sim run --seed ${this.#seed} --scenario FILE`),
       textToCopy(yaml))
   }
@@ -277,10 +277,10 @@ class Simulator {
       const { yaml } = await this.call('done')
       const report = await this.call('finish')
       this.#ended = yaml
-      openDialog(report.ok ? 'All that was promised held' : 'A promise did not hold',
+      openDialog(report.ok ? 'All guarantees held' : 'A guarantee was violated',
         ...(report.violations ?? []).map((/** @type {{what: string}} */ v) => h('p', { class: 'refusal' }, sentence(v.what))),
-        h('p', {}, `${count(report.faults, 'fault')} in ${duration(this.#now / 1e6)}. The longest time in which not every PG served was ${clock(report.gap / 1e6)}.`),
-        h('p', {}, 'Whoever repeats this run gets the same hash:'),
+        h('p', {}, `${count(report.faults, 'fault')} in ${duration(this.#now / 1e6)}. The longest time that any PG was unavailable was ${clock(report.gap / 1e6)}.`),
+        h('p', {}, 'Repeating this run gives the same hash:'),
         textToCopy(report.trace_hash))
       page?.changed()
     })

@@ -1,15 +1,15 @@
-// States of PGs for people. A PG has the first kind that fits.
+// Groups PG states into a few kinds for display. A PG has the first kind that matches.
 
 /** @typedef {'inconsistent' | 'unknown' | 'inactive' | 'recovering' | 'degraded' | 'clean'} Kind */
 
 /** @type {{kind: Kind, name: string, means: string}[]} */
 export const kinds = [
-  { kind: 'inconsistent', name: 'inconsistent', means: 'a copy is damaged' },
+  { kind: 'inconsistent', name: 'inconsistent', means: 'a copy is corrupt' },
   { kind: 'unknown', name: 'unknown', means: 'its primary has not reported yet' },
-  { kind: 'inactive', name: 'not active', means: 'clients wait' },
-  { kind: 'recovering', name: 'recovering', means: 'a copy is being made' },
+  { kind: 'inactive', name: 'not active', means: 'clients are blocked' },
+  { kind: 'recovering', name: 'recovering', means: 'a copy is being recovered' },
   { kind: 'degraded', name: 'degraded', means: 'a copy is missing' },
-  { kind: 'clean', name: 'clean', means: 'all copies are there' },
+  { kind: 'clean', name: 'clean', means: 'all copies are present' },
 ]
 
 /** @type {Map<string, Kind>} */

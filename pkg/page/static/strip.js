@@ -1,4 +1,4 @@
-// The time strip: how many PGs were in which state, what was done, and how many operations clients had.
+// The time strip: PG states over time, the steps taken, and the client operation rate.
 import { $ } from './dom.js'
 import { kinds } from './states.js'
 import { clock } from './words.js'
@@ -6,7 +6,7 @@ import { clock } from './words.js'
 /** @typedef {import('./page.js').Page} Page */
 
 const band = { top: 20, height: 30 }
-const base = band.top + band.height + 20 // of the line of operations
+const base = band.top + band.height + 20 // baseline of the operations graph
 const ticks = [1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1800, 3600]
 
 /** @param {Page} page */
@@ -100,7 +100,7 @@ export function drawStrip(page) {
 }
 
 /**
- * drawGap hatches a time of which nothing is known.
+ * drawGap hatches a period with no data.
  * @param {CanvasRenderingContext2D} pen
  * @param {number} from
  * @param {number} to
@@ -132,7 +132,7 @@ function length(page) {
 }
 
 /**
- * scale returns the function from times to places.
+ * scale returns a function that maps times to x coordinates.
  * @param {Page} page
  * @param {number} width
  */
@@ -143,7 +143,7 @@ function scale(page, width) {
 }
 
 /**
- * listenToStrip has the slider and the pointer change the moment.
+ * listenToStrip lets the slider and the pointer select a moment.
  * @param {Page} page
  */
 export function listenToStrip(page) {
@@ -155,7 +155,7 @@ export function listenToStrip(page) {
   }
   const point = (/** @type {PointerEvent} */ event) => {
     if (event.buttons !== 1 || page.last < 1) return
-    event.preventDefault() // moments are not equally far apart, as the slider's steps are
+    event.preventDefault() // unlike the slider's steps, moments are unevenly spaced
     slider.focus()
     const box = strip.getBoundingClientRect()
     const start = page.history.moments[0].time

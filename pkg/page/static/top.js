@@ -1,4 +1,4 @@
-// The header: what this is, the monitors, and what to look for.
+// The header: the cluster's name, the monitors and the search box.
 import { asked } from './address.js'
 import { draw, h } from './dom.js'
 
@@ -37,7 +37,7 @@ function otherTheme(page) {
   page.changed()
 }
 
-/** followTheme takes the theme of the system until the user presses the button. */
+/** followTheme uses the system's theme until the user presses the button. */
 export function followTheme() {
   const light = matchMedia('(prefers-color-scheme: light)')
   document.documentElement.dataset.theme = asked().get('theme') ?? (light.matches ? 'light' : 'dark')

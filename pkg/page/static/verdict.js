@@ -1,4 +1,4 @@
-// The headline and its three answers. Their words come from pkg/view.
+// The headline and its three answers. Their text comes from pkg/view.
 import { $, draw, h } from './dom.js'
 import { clock, duration, sentence } from './words.js'
 
@@ -7,12 +7,12 @@ import { clock, duration, sentence } from './words.js'
 /** @type {Record<Level, {name: string, outline: import('./dom.js').Part, inside: import('./dom.js').Part}>} */
 const signs = {
   good: {
-    name: 'well',
+    name: 'healthy',
     outline: h('circle', { cx: 23, cy: 23, r: 21 }),
     inside: h('path', { d: 'M13.5 24l6.5 6.5 13-14' }),
   },
   busy: {
-    name: 'the cluster mends itself',
+    name: 'the cluster is healing',
     outline: h('circle', { cx: 23, cy: 23, r: 21 }),
     inside: h('path', { d: 'M23 12v20m-8.5-8.5l8.5 8.5 8.5-8.5' }),
   },
@@ -27,7 +27,7 @@ const signs = {
     inside: h('path', { d: 'M15.5 15.5l15 15m0-15l-15 15' }),
   },
   unknown: {
-    name: 'not known',
+    name: 'unknown',
     outline: h('circle', { cx: 23, cy: 23, r: 21 }),
     inside: h('path', { d: 'M17 18a6 6 0 1 1 8.5 5.5c-1.8 1-2.5 2-2.5 4m0 7v.01' }),
   },
@@ -50,7 +50,7 @@ export function drawVerdict(page) {
 }
 
 /**
- * notice describes what the address asks for in vain.
+ * notice renders the warnings about URL parameters.
  * @param {Page} page
  */
 const notice = page => page.notices.length > 0 && h('div', { class: 'notice', role: 'alert' }, h('span', {}, page.notices.join(' ')),
@@ -59,15 +59,15 @@ const notice = page => page.notices.length > 0 && h('div', { class: 'notice', ro
     page.changed()
   } }, 'close'))
 
-let said = '' // the last headline that screen readers were told
+let said = '' // the last headline announced to screen readers
 
 /**
- * drawWaiting tells why there is nothing to see yet, or only the past.
+ * drawWaiting explains why there is no current data to show yet.
  * @param {Page} page
  */
 export function drawWaiting({ about, trouble, moment, opened, goal }) {
-  const title = goal > 0 ? `Simulating until ${clock(goal, true)}` : about.kind === 'simulator' ? 'A cluster starts' : 'Asking the cluster'
-  const past = moment && (goal > 0 ? `It is at ${clock(moment.time)}. Space stops it there.` : `Below is how it was ${duration((opened - moment.time) / 1000)} ago, at ${clock(moment.time)}: ${sentence(moment.frame.verdict.headline)}`)
+  const title = goal > 0 ? `Simulating until ${clock(goal, true)}` : about.kind === 'simulator' ? 'Starting a cluster' : 'Connecting to the cluster'
+  const past = moment && (goal > 0 ? `Now at ${clock(moment.time)}. Press Space to stop here.` : `Showing the state from ${duration((opened - moment.time) / 1000)} ago, at ${clock(moment.time)}: ${sentence(moment.frame.verdict.headline)}`)
   const sign = signs.unknown
   draw($('verdict'), h('div', { class: 'head' },
     h('svg', { class: 'sign unknown', viewBox: '0 0 46 46', 'aria-hidden': 'true' }, sign.outline, sign.inside),
@@ -77,7 +77,7 @@ export function drawWaiting({ about, trouble, moment, opened, goal }) {
 /**
  * @param {string} question
  * @param {Answer} answer
- * @param {number} [share] of what Next announces is done
+ * @param {number} [share] progress towards what Next announces
  */
 function answer(question, { level, text, detail }, share) {
   return h('div', { class: level }, h('h2', {}, question), h('strong', {}, text), h('p', {}, sentence(detail)),

@@ -1,4 +1,4 @@
-// Numbers, durations and lists as people read them.
+// Formats numbers, durations and lists for display.
 
 /**
  * @param {number} n
@@ -33,7 +33,7 @@ export function list(names) {
 }
 
 /**
- * sentence returns the text with a capital letter and a full stop. Names of daemons keep their small letter.
+ * sentence returns the text capitalized and with a final period. Daemon names stay lowercase.
  * @param {string} [text]
  */
 export function sentence(text = '') {
@@ -45,11 +45,11 @@ export function sentence(text = '') {
 /** @param {number} id */
 export const osdName = id => `osd.${id}`
 
-// Times below this are those of a simulated cluster, which begin at 0; others are times of day.
+// Times below this belong to a simulated cluster, whose clock starts at 0. Others are wall clock times.
 const oldestDate = 1e11
 
 /**
- * clock returns a time as the page shows it: 21:51:16, or 3.08 s in the simulator.
+ * clock formats a time as 21:51:16, or 3.08 s in the simulator.
  * @param {number} ms
  * @param {boolean} [short]
  */

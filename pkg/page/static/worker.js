@@ -1,12 +1,12 @@
-// Runs the simulator as WebAssembly, away from the page's thread. The page sends {id, call, args} and gets {id, value}.
-// @ts-nocheck: a worker has other globals than a page, and wasm_exec.js comes from Go
+// Runs the simulator as WebAssembly, off the main thread. The page sends {id, call, args} and gets {id, value}.
+// @ts-nocheck: a worker has different globals than a window, and wasm_exec.js comes from Go
 importScripts('wasm_exec.js')
 
 const ready = (async () => {
   const go = new Go()
   const program = await WebAssembly.instantiateStreaming(fetch('play.wasm'), go.importObject)
-    .catch(async () => WebAssembly.instantiate(await (await fetch('play.wasm')).arrayBuffer(), go.importObject)) // the server does not know the type
-  go.run(program.instance) // it sets the global object zeph, and never ends
+    .catch(async () => WebAssembly.instantiate(await (await fetch('play.wasm')).arrayBuffer(), go.importObject)) // wrong MIME type
+  go.run(program.instance) // sets the global zeph and never returns
 })()
 
 onmessage = async ({ data: { id, call, args } }) => {
@@ -14,6 +14,6 @@ onmessage = async ({ data: { id, call, args } }) => {
     await ready
     postMessage({ id, value: JSON.parse(self.zeph[call](...args)) })
   } catch (error) {
-    postMessage({ id, value: { error: `the simulator does not run here: ${error}` } })
+    postMessage({ id, value: { error: `the simulator cannot run in this browser: ${error}` } })
   }
 }

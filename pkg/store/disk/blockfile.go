@@ -91,7 +91,7 @@ const longRead = 128 << 10
 // read reads adjacent blocks. total is the size of the whole read that they belong to.
 func (b *blockFile) read(into []byte, at uint64, total int, way readWay) error {
 	if at >= lostBlock {
-		return errors.New("its place is not known any more")
+		return errors.New("its address is no longer known")
 	}
 	if b.readOnly || b.held.any.Load() {
 		if way == fromMemory {

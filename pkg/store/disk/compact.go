@@ -43,7 +43,7 @@ func Compact(ctx context.Context, dir string, progress func(step string, done, a
 		return c, err
 	}
 	if err := moveAll(ctx, dir, progress); err != nil {
-		return c, fmt.Errorf("folder %s: start the store: %w", dir, err)
+		return c, fmt.Errorf("directory %s: start the store: %w", dir, err)
 	}
 	lock, err := lockDir(dir)
 	if err != nil {
@@ -51,7 +51,7 @@ func Compact(ctx context.Context, dir string, progress func(step string, done, a
 	}
 	f := openFolder(dir, lock)
 	if err := errors.Join(f.compact(ctx, progress), f.Close()); err != nil {
-		return c, fmt.Errorf("folder %s: %w", dir, err)
+		return c, fmt.Errorf("directory %s: %w", dir, err)
 	}
 	c.Old = f.store.chunked
 	c.After, err = spaceOf(dir)
@@ -79,7 +79,7 @@ func mayCompact(dir string) error {
 	}
 	defer f.Close()
 	if len(f.problems) > 0 {
-		return fmt.Errorf("folder %s: %s: start the OSD first, because that repairs what can be repaired", dir, f.problems[0])
+		return fmt.Errorf("directory %s: %s: start the OSD first, which repairs what it can", dir, f.problems[0])
 	}
 	if err := checkOwner(dir); err != nil {
 		return err
@@ -102,7 +102,7 @@ func (f *Folder) checkSpace(used uint64) error {
 	need := used + used/4 + 4<<20 // pages of the copy are not quite full, and each commit replaces some
 	free, err := durable.FreeSpace(f.dir)
 	if err == nil && free < need {
-		err = fmt.Errorf("folder %s: a copy of %s needs up to %d bytes, but only %d are free: free some space first", f.dir, dbName, need, free)
+		err = fmt.Errorf("directory %s: a copy of %s needs up to %d bytes, but only %d are free: free some space first", f.dir, dbName, need, free)
 	}
 	return err
 }
@@ -117,13 +117,13 @@ func spaceOf(dir string) (sum uint64, err error) {
 
 // moveAll opens the store, and closes it once all format 1 objects have been migrated.
 func moveAll(ctx context.Context, dir string, progress func(string, uint64, uint64)) error {
-	progress("apply the journal", 0, 0)
+	progress("replay the journal", 0, 0)
 	s, err := Open(dir, Config{})
 	if err != nil {
 		return err
 	}
 	if s.moverEnded != nil {
-		progress("move objects of format 1", 0, 0)
+		progress("migrate format 1 objects", 0, 0)
 		select {
 		case <-s.moverEnded:
 		case <-ctx.Done():
@@ -146,7 +146,7 @@ func (f *Folder) compact(ctx context.Context, progress func(string, uint64, uint
 		return err
 	}
 	if found > 0 { // a corrupt record's blocks count as free and would be lost permanently
-		return fmt.Errorf("it has %d damaged parts, which zeph-osd store fsck lists: repair them first, with zeph pg repair", found)
+		return fmt.Errorf("it has corrupt parts (%d), which zeph-osd store fsck lists: repair them first with zeph pg repair", found)
 	}
 	pages, err := boltmeta.ReadUsage(filepath.Join(f.dir, dbName))
 	if err != nil {
@@ -158,11 +158,11 @@ func (f *Folder) compact(ctx context.Context, progress func(string, uint64, uint
 	if err := f.copyIndex(ctx, progress); err != nil {
 		return fmt.Errorf("copy %s: %w", dbName, err)
 	}
-	progress("shorten the file "+blockName, 0, 0)
+	progress("truncate the file "+blockName, 0, 0)
 	if err := f.cutBlocks(); err != nil {
-		return fmt.Errorf("shorten the file %s: %w", blockName, err)
+		return fmt.Errorf("truncate the file %s: %w", blockName, err)
 	}
-	progress("shorten the journal", 0, 0)
+	progress("shrink the journal", 0, 0)
 	return journal.Shrink(filepath.Join(f.dir, journalName))
 }
 
@@ -198,7 +198,7 @@ func (f *Folder) copyIndex(ctx context.Context, progress func(string, uint64, ui
 		err = boltmeta.ErrDamaged
 	}
 	if err != nil {
-		return fmt.Errorf("the copy is not used: check the disk and the memory: %w", err)
+		return fmt.Errorf("the copy is corrupt and was discarded; check the disk and memory: %w", err)
 	}
 	return durable.Rename(copied, name)
 }

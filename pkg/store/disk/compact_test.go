@@ -60,7 +60,7 @@ func TestCompact(t *testing.T) {
 	}
 	steps := make(map[string]int)
 	c, err := Compact(context.Background(), dir, func(step string, _, _ uint64) {
-		if steps[step]++; steps[step] == 1 && step != "apply the journal" {
+		if steps[step]++; steps[step] == 1 && step != "replay the journal" {
 			crashed := t.TempDir()
 			if err := os.CopyFS(crashed, os.DirFS(dir)); err != nil {
 				t.Fatal(err)

@@ -77,7 +77,7 @@ func (c Config) committed(name string) {
 func (c Config) Validate() error {
 	var wrong []error
 	if c.QueueTxns < 0 {
-		wrong = append(wrong, fmt.Errorf("field QueueTxns is %d: expected no negative number", c.QueueTxns))
+		wrong = append(wrong, fmt.Errorf("field QueueTxns is %d: must not be negative", c.QueueTxns))
 	}
 	if c.Size > 0 && c.Size < MinSize {
 		wrong = append(wrong, fmt.Errorf("field Size is %d bytes: expected at least %d", c.Size, MinSize))

@@ -35,7 +35,7 @@ func OpenFolder(dir string) (*Folder, error) {
 	_, superErr := os.Stat(filepath.Join(dir, superName))
 	_, indexErr := os.Stat(filepath.Join(dir, dbName))
 	if errors.Is(superErr, fs.ErrNotExist) && errors.Is(indexErr, fs.ErrNotExist) {
-		return nil, fmt.Errorf("folder %s: %w", dir, ErrNoStore)
+		return nil, fmt.Errorf("directory %s: %w", dir, ErrNoStore)
 	}
 	lock, err := lockForReading(dir)
 	if err != nil {
@@ -88,7 +88,7 @@ func (f *Folder) open() {
 		}
 	}
 	if text, err := os.ReadFile(filepath.Join(f.dir, suspectName)); err == nil {
-		f.problem(fmt.Errorf("the last run found damage, so the next start checks all of %s: %s", dbName, bytes.TrimSpace(text)))
+		f.problem(fmt.Errorf("corruption was found last time, so the next start will check all of %s: %s", dbName, bytes.TrimSpace(text)))
 	}
 	f.problem(f.openIndex())
 	if f.store == nil {
@@ -155,7 +155,7 @@ func (f *Folder) openJournal() error {
 		return s.replay(body)
 	})
 	if err == nil && s.journal.Size() == 0 {
-		f.problem(errors.New("the journal is missing; it held nothing that is needed, and the next start creates it again"))
+		f.problem(errors.New("the journal is missing; it held nothing that is needed, and the next start will recreate it"))
 	}
 	s.blocks.resize(max(uint64(size)/store.BlockSize, s.blocks.heldEnd())) // as a replay would grow the file
 	return err
@@ -175,10 +175,10 @@ func (f *Folder) Fsck(ctx context.Context, depth store.Depth, report func(store.
 		report(store.Finding{Part: store.PartIndex, Text: fmt.Sprintf("%s: %v; %s", dbName, err, replaceAdvice)})
 	}
 	for _, at := range wrong.Bits {
-		report(store.Finding{Part: store.PartIndex, Text: fmt.Sprintf("%s: byte %d has a wrong bit, which the next start repairs", dbName, at)})
+		report(store.Finding{Part: store.PartIndex, Text: fmt.Sprintf("%s: byte %d has a flipped bit, which the next start will repair", dbName, at)})
 	}
 	if wrong.Freelist {
-		report(store.Finding{Part: store.PartIndex, Text: dbName + ": the list of free pages is wrong, and the next start repairs it"})
+		report(store.Finding{Part: store.PartIndex, Text: dbName + ": the freelist is corrupt, and the next start will repair it"})
 	}
 	all := uint64(0)
 	for _, p := range f.store.pgs.all {

@@ -160,7 +160,7 @@ func TestFolderDamaged(t *testing.T) {
 		pgs    int
 	}{
 		{"super", os.Remove, "no store", true, 1},
-		{"super", cut(30), "super is damaged", true, 1},
+		{"super", cut(30), "super file is corrupt", true, 1},
 		{"kv.db", os.Remove, "kv.db", true, 0},
 		{"kv.db", cut(0), "kv.db", true, 0},
 		{"kv.db", cut(6000), "kv.db", true, 0},
@@ -230,7 +230,7 @@ func TestFsckSharedBlock(t *testing.T) {
 	})
 	shared := 0
 	for _, text := range findings(t, look(t, dir)) {
-		if strings.Contains(text, "which another object uses, too") {
+		if strings.Contains(text, "which another object also uses") {
 			shared++
 		}
 	}

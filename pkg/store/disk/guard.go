@@ -18,7 +18,7 @@ var guard = boltmeta.Guard
 const suspectName = "suspect"
 
 // replaceAdvice is the next step for a store that cannot be opened.
-const replaceAdvice = "if other OSDs have copies of its objects, replace this store: zeph osd lost, then mkfs a new one"
+const replaceAdvice = "if other OSDs have replicas of its objects, replace this store: zeph osd lost, then mkfs a new one"
 
 // checkFile verifies that the index is safe for bbolt to write to. For a large file it checks only the most critical
 // structures; each checkpoint then checks the pages that it replaces, and kills the store if one is corrupt.

@@ -155,7 +155,7 @@ type BlockRun struct {
 // Objects returns the records of the objects with the given name in a pool, across all namespaces.
 func (f *Folder) Objects(pool osdmap.PoolID, name string) (found []ObjectRecord, err error) {
 	if f.store == nil {
-		return nil, fmt.Errorf("folder %s: %s cannot be read: zeph-osd store inspect names the reason", f.dir, dbName)
+		return nil, fmt.Errorf("directory %s: %s cannot be read: zeph-osd store inspect shows why", f.dir, dbName)
 	}
 	err = f.store.look(func(r *reader) error {
 		found = nil
@@ -207,7 +207,7 @@ func (r *reader) describe(o *object) (ObjectRecord, error) {
 		n := uint64(g.adjacent(i))
 		switch at := g.at[i]; {
 		case at >= lostBlock:
-			d.Damage = fmt.Sprintf("the places of the blocks from byte %d on are damaged", block*store.BlockSize)
+			d.Damage = fmt.Sprintf("the addresses of the blocks from byte %d on are corrupt", block*store.BlockSize)
 		case at != 0:
 			d.addRun(BlockRun{block * store.BlockSize, n * store.BlockSize, at * store.BlockSize})
 		}

@@ -24,7 +24,7 @@ func lockDir(dir string) (*os.File, error) {
 	if err == nil {
 		err = writePID(file)
 	} else if errors.Is(err, syscall.EWOULDBLOCK) {
-		err = fmt.Errorf("folder %s%s: %w", dir, holder(file), ErrInUse)
+		err = fmt.Errorf("directory %s%s: %w", dir, holder(file), ErrInUse)
 	}
 	if err != nil {
 		_ = file.Close()
@@ -45,7 +45,7 @@ func lockForReading(dir string) (*os.File, error) {
 	}
 	err = syscall.Flock(int(file.Fd()), syscall.LOCK_SH|syscall.LOCK_NB)
 	if errors.Is(err, syscall.EWOULDBLOCK) {
-		err = fmt.Errorf("folder %s%s: %w", dir, holder(file), ErrInUse)
+		err = fmt.Errorf("directory %s%s: %w", dir, holder(file), ErrInUse)
 	}
 	if err != nil {
 		_ = file.Close()

@@ -35,16 +35,16 @@ func Mkfs(dir string, id Identity) (Identity, error) {
 
 func mkfs(dir string, id Identity, lock *os.File) error {
 	if had, err := ReadSuper(dir); err == nil {
-		return fmt.Errorf("folder %s has the store %v of %v, cluster %v: %w", dir, had.Store, had.OSD, had.FSID, ErrExists)
+		return fmt.Errorf("directory %s has the store %v of %v, cluster %v: %w", dir, had.Store, had.OSD, had.FSID, ErrExists)
 	} else if !errors.Is(err, ErrNoStore) {
 		return err
 	}
 	if err := removeUnused(dir); err != nil {
-		return fmt.Errorf("folder %s: %w", dir, err)
+		return fmt.Errorf("directory %s: %w", dir, err)
 	}
 	db, err := bbolt.Open(filepath.Join(dir, dbName), fileMode, nil)
 	if err != nil {
-		return fmt.Errorf("folder %s: create %s: %w", dir, dbName, err)
+		return fmt.Errorf("directory %s: create %s: %w", dir, dbName, err)
 	}
 	err = db.Update(func(tx *bbolt.Tx) error {
 		if err := makeBuckets(tx); err != nil {
@@ -53,13 +53,13 @@ func mkfs(dir string, id Identity, lock *os.File) error {
 		return tx.Bucket(bucketSelf).Put(identityKey, sealed(bucketSelf, identityKey, []byte(id.text())))
 	})
 	if err := errors.Join(err, db.Close()); err != nil {
-		return fmt.Errorf("folder %s: create %s: %w", dir, dbName, err)
+		return fmt.Errorf("directory %s: create %s: %w", dir, dbName, err)
 	}
 	if err := makeFiles(dir, Config{}.withDefaults()); err != nil {
-		return fmt.Errorf("folder %s: %w", dir, err)
+		return fmt.Errorf("directory %s: %w", dir, err)
 	}
 	if err := writeLocation(dir, lock); err != nil {
-		return fmt.Errorf("folder %s: %w", dir, err)
+		return fmt.Errorf("directory %s: %w", dir, err)
 	}
 	return writeSuper(dir, id) // last, because this file marks the directory as a store
 }

@@ -36,7 +36,7 @@ func openOnce(dir string, cfg Config) (*Store, error) {
 		return nil, err
 	}
 	if err := id.check(cfg.Want); err != nil {
-		return nil, fmt.Errorf("folder %s: %w", dir, err)
+		return nil, fmt.Errorf("directory %s: %w", dir, err)
 	}
 	s := &Store{
 		id: id, cfg: cfg, dir: dir, start: time.Now(), working: newTable(),
@@ -44,7 +44,7 @@ func openOnce(dir string, cfg Config) (*Store, error) {
 		indexWaits: make(chan struct{}, 1),
 	}
 	if err := s.openIndex(isOld); err != nil {
-		return nil, fmt.Errorf("folder %s: open %s: %w", dir, dbName, explainMap(err))
+		return nil, fmt.Errorf("directory %s: open %s: %w", dir, dbName, explainMap(err))
 	}
 	err = s.openData(isOld)
 	if err == nil {
@@ -54,7 +54,7 @@ func openOnce(dir string, cfg Config) (*Store, error) {
 		err = s.markOpen()
 	}
 	if err != nil {
-		return nil, fmt.Errorf("folder %s: %w", dir, errors.Join(err, s.closeOpened()))
+		return nil, fmt.Errorf("directory %s: %w", dir, errors.Join(err, s.closeOpened()))
 	}
 	return s, nil
 }
@@ -141,7 +141,7 @@ func (s *Store) checkSelf() error {
 		return err
 	}
 	if got != s.id {
-		return fmt.Errorf("it belongs to store %v, but the folder to store %v: %w", got.Store, s.id.Store, ErrOtherStore)
+		return fmt.Errorf("it belongs to store %v, but the directory belongs to store %v: %w", got.Store, s.id.Store, ErrOtherStore)
 	}
 	return nil
 }

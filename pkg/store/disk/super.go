@@ -20,10 +20,10 @@ import (
 var (
 	ErrNoStore     = errors.New("no store")                  // Mkfs creates one
 	ErrExists      = errors.New("a store exists already")    // Mkfs did nothing
-	ErrInUse       = errors.New("folder is in use")          // another process has it open
+	ErrInUse       = errors.New("directory is in use")       // another process has it open
 	ErrOtherFormat = errors.New("unknown format")            // written by another release
 	ErrOtherStore  = errors.New("belongs to another store")  // another cluster, OSD or disk
-	ErrBadSuper    = errors.New("the file super is damaged") // its content is ignored
+	ErrBadSuper    = errors.New("the super file is corrupt") // its content is ignored
 )
 
 const (
@@ -57,14 +57,14 @@ func superHash(s string) string { return fmt.Sprintf("hash %016x\n", xxhash.Sum6
 func parseSuper(s string) (id Identity, isOld bool, err error) {
 	lines := strings.SplitN(s, "\n", 3)
 	if len(lines) < 3 || lines[0] != "zeph-store" {
-		return id, false, fmt.Errorf("it has a wrong first line: %w", ErrBadSuper)
+		return id, false, fmt.Errorf("its first line is wrong: %w", ErrBadSuper)
 	}
 	f, ok := strings.CutPrefix(lines[1], "format ")
 	isOld = f == strconv.Itoa(oldFormat)
 	if !ok {
 		return id, false, fmt.Errorf("the format is missing: %w", ErrBadSuper)
 	} else if f != strconv.Itoa(format) && !isOld {
-		return id, false, fmt.Errorf("format %.20q, this program knows %d and %d: %w", f, oldFormat, format, ErrOtherFormat)
+		return id, false, fmt.Errorf("format %.20q, this release supports %d and %d: %w", f, oldFormat, format, ErrOtherFormat)
 	}
 	at := strings.LastIndex(s, "hash ")
 	if at < 0 || s[at:] != superHash(s[:at]) {
@@ -104,13 +104,13 @@ func ReadSuper(dir string) (Identity, error) {
 func readSuper(dir string) (id Identity, isOld bool, err error) {
 	text, err := os.ReadFile(filepath.Join(dir, superName))
 	if errors.Is(err, fs.ErrNotExist) {
-		return id, false, fmt.Errorf("folder %s: %w", dir, ErrNoStore)
+		return id, false, fmt.Errorf("directory %s: %w", dir, ErrNoStore)
 	}
 	if err != nil {
 		return id, false, err
 	}
 	if id, isOld, err = parseSuper(string(text)); err != nil {
-		return Identity{}, false, fmt.Errorf("folder %s: file super: %w", dir, err)
+		return Identity{}, false, fmt.Errorf("directory %s: super file: %w", dir, err)
 	}
 	return id, isOld, nil
 }

@@ -44,7 +44,7 @@ func (s *Store) markOpen() error {
 	rejected := s.saveState(false)
 	if isRejected(rejected) {
 		backup++
-		s.warnings = append(s.warnings, fmt.Sprintf("%v: the next start will count as one after an unclean stop", rejected))
+		s.warnings = append(s.warnings, fmt.Sprintf("%v: the next start will count this as an unclean stop", rejected))
 	} else if rejected != nil {
 		return rejected
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 // ErrDamaged means that durable batches can no longer be read.
-var ErrDamaged = errors.New("the journal is damaged")
+var ErrDamaged = errors.New("the journal is corrupt")
 
 // Config describes a journal. Zero sizes select the defaults.
 type Config struct {
@@ -203,7 +203,7 @@ func (j *Journal) makeNext(length int64, needed bool) {
 	go func(next chan made) {
 		m := made{needed: needed}
 		if !needed && j.cfg.HasSpace != nil && !j.cfg.HasSpace(size) {
-			m.err = fmt.Errorf("make a segment of %d bytes: %w", size, syscall.ENOSPC)
+			m.err = fmt.Errorf("create a segment of %d bytes: %w", size, syscall.ENOSPC)
 		} else if m.segment, m.err = makeSegment(j.path(name), size, j.cfg.Recorder); m.err == nil {
 			m.segment.name, m.err = name, durable.SyncDir(j.dir)
 		}

@@ -34,7 +34,7 @@ func makeSegment(name string, size int64, r blockio.Recorder) (*segment, error) 
 		err = f.Sync()
 	}
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("make a segment: %w", err), f.Close(), os.Remove(name))
+		return nil, errors.Join(fmt.Errorf("create a segment: %w", err), f.Close(), os.Remove(name))
 	}
 	return &segment{file: f, size: size}, nil
 }

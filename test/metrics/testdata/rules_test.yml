@@ -23,7 +23,7 @@ tests:
         eval_time: 1m15s
         exp_alerts:
           - exp_labels: {severity: critical, instance: a, pool: demo}
-            exp_annotations: {summary: 18 PGs of pool demo do not serve clients, run: zeph health detail}
+            exp_annotations: {summary: Pool demo has PGs that are not serving clients (18), run: zeph health detail}
       - {alertname: ZephPGsNotActive, eval_time: 3m, exp_alerts: []}
 
   - name: an OSD is down and out
@@ -48,17 +48,17 @@ tests:
         eval_time: 1m
         exp_alerts:
           - exp_labels: {severity: critical, instance: a}
-            exp_annotations: {summary: No monitor answers a, run: zeph status}
+            exp_annotations: {summary: No monitor is responding to a, run: zeph status}
       - alertname: ZephMonDown
         eval_time: 2m
         exp_alerts:
           - exp_labels: {severity: warning, instance: b, zeph_daemon: mon.c}
-            exp_annotations: {summary: mon.c does not answer the leader, run: zeph mon ls}
+            exp_annotations: {summary: mon.c is not responding to the leader, run: zeph mon ls}
       - alertname: ZephServeDown
         eval_time: 2m
         exp_alerts:
           - exp_labels: {severity: warning, instance: c, job: zeph}
-            exp_annotations: {summary: "zeph serve does not answer at c: no other alert would be raised", run: zeph serve --help}
+            exp_annotations: {summary: "zeph serve is not responding at c, so no other alert can fire", run: zeph serve --help}
 
   - name: lost objects, a full OSD, slow operations, and recovery that stands still
     interval: 1m
@@ -74,7 +74,7 @@ tests:
         eval_time: 25m
         exp_alerts:
           - exp_labels: {severity: critical, instance: a}
-            exp_annotations: {summary: 2 objects cannot be found, run: zeph health detail}
+            exp_annotations: {summary: There are unfound objects (2), run: zeph health detail}
       - alertname: ZephOSDNearFull
         eval_time: 25m
         exp_alerts:
@@ -84,9 +84,9 @@ tests:
         eval_time: 25m
         exp_alerts:
           - exp_labels: {severity: warning, instance: a, zeph_daemon: osd.1}
-            exp_annotations: {summary: osd.1 has 3 slow operations, run: zeph health detail}
+            exp_annotations: {summary: osd.1 has slow operations (3), run: zeph health detail}
       - alertname: ZephRecoveryStalled
         eval_time: 25m
         exp_alerts:
           - exp_labels: {severity: warning, instance: stuck}
-            exp_annotations: {summary: "Recovery makes no progress, 2MiB are left", run: zeph status}
+            exp_annotations: {summary: "Recovery has stalled with 2MiB left", run: zeph status}
