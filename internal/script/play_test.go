@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// echo returns a machine that prints the words of a command, one on each line. Some words have other effects.
+// echo returns a machine that prints the words of a command, one per line. Some words have other effects.
 func echo(t testing.TB) Machine {
 	return func(command string) Result {
 		switch command {
@@ -44,7 +44,7 @@ func (r *recorder) Error(args ...any) { r.Logf("%s", fmt.Sprint(args...)); r.fai
 func (r *recorder) Fatal(args ...any) { r.Error(args...); runtime.Goexit() }
 func (r *recorder) Failed() bool      { return r.failed }
 
-// playText plays a script with echo. It returns the test, and the text of the file afterwards.
+// playText runs a script with echo. It returns the test, and the file's contents afterwards.
 func playText(t *testing.T, text string, update bool) (*recorder, string) {
 	path := filepath.Join(t.TempDir(), "a.txt")
 	if err := os.WriteFile(path, []byte(text), 0o666); err != nil {
@@ -103,7 +103,7 @@ func TestUpdate(t *testing.T) {
 	}
 }
 
-// Each script has a subtest and a machine of its own, which may change the working directory.
+// Each script has its own subtest and machine, which may change the working directory.
 func TestPlay(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if err := os.Mkdir("testdata", 0o777); err != nil {

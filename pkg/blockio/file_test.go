@@ -29,8 +29,7 @@ func openNew(t *testing.T, r Recorder) *File {
 	return f
 }
 
-// TestWaysAgree writes blocks in each way, and reads them in each way, with aligned and other
-// memory.
+// TestWaysAgree writes and reads blocks with every combination of I/O modes, using aligned and unaligned memory.
 func TestWaysAgree(t *testing.T) {
 	f := openNew(t, nil)
 	if err := f.Extend(1 << 20); err != nil {
@@ -72,7 +71,7 @@ func TestWaysAgree(t *testing.T) {
 	}
 }
 
-// TestLargeBounce writes more unaligned data than the memory for copies has.
+// TestLargeBounce writes more unaligned data than fits in the bounce buffer.
 func TestLargeBounce(t *testing.T) {
 	f := openNew(t, nil)
 	data := make([]byte, 2*bounceBytes+Align+1)[1:]
@@ -129,7 +128,7 @@ func TestRecorder(t *testing.T) {
 	}
 }
 
-// TestPunch checks that a hole reads as zeros, and leaves its surroundings.
+// TestPunch checks that a hole reads as zeros and that the data around it is unchanged.
 func TestPunch(t *testing.T) {
 	f := openNew(t, nil)
 	data := bytes.Repeat([]byte{1}, 3*Align)
@@ -162,7 +161,7 @@ func TestFailedSyncPoisons(t *testing.T) {
 		if reported.Swap(true) {
 			return nil
 		}
-		runtime.Gosched() // gives the other callers a chance to overtake the error
+		runtime.Gosched() // let the other callers race with the error
 		return syscall.ENOSPC
 	}
 	var callers sync.WaitGroup

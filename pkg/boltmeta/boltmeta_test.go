@@ -9,8 +9,8 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// TestCheck checks that the file is valid after each commit of bbolt, and invalid with any bit of
-// either meta page flipped.
+// TestCheck checks that the file is valid after each bbolt commit, and invalid with any bit of either meta page
+// flipped.
 func TestCheck(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "db")
 	for range 4 {

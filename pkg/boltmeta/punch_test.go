@@ -10,8 +10,8 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// TestPunchFree deletes most rows, and checks that the file takes less space, and that the remaining
-// rows and later changes are intact.
+// TestPunchFree deletes most entries, and checks that the file takes less space, and that the remaining entries and
+// later changes are intact.
 func TestPunchFree(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "db")
 	db, err := bbolt.Open(name, 0o644, nil)
@@ -40,7 +40,7 @@ func TestPunchFree(t *testing.T) {
 		}
 		return b.Delete(key(i))
 	})
-	change(func(b *bbolt.Bucket, i int) error { return nil }) // frees the pages of the commit before
+	change(func(b *bbolt.Bucket, i int) error { return nil }) // frees the previous commit's pages
 	before := space(t, name)
 	pages, err := PunchFree(name)
 	if err != nil {
@@ -75,7 +75,7 @@ func TestPunchFree(t *testing.T) {
 	}
 }
 
-// space returns the bytes that a file takes on the disk.
+// space returns the bytes that a file occupies on disk.
 func space(t *testing.T, name string) int64 {
 	t.Helper()
 	info, err := os.Stat(name)

@@ -13,8 +13,8 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// fillForReader creates a file with an empty bucket, one that is part of a value, and a large one
-// with some long rows. It returns the rows of each, sorted.
+// fillForReader creates a file with an empty bucket, an inline bucket, and a large bucket with some long values. It
+// returns the sorted entries of each.
 func fillForReader(t *testing.T, name string, draw *rand.Rand) map[string][][2]string {
 	t.Helper()
 	db, err := bbolt.Open(name, 0o644, &bbolt.Options{NoSync: true})
@@ -136,8 +136,8 @@ func TestReader(t *testing.T) {
 	}
 }
 
-// TestReaderDamage flips bits in pages. The keys that a reader still shows must be in order and in
-// their pages, and it must not crash.
+// TestReaderDamage flips bits in pages. The keys that a reader still returns must be in order and in their pages, and
+// it must not crash.
 func TestReaderDamage(t *testing.T) {
 	draw := rand.New(rand.NewPCG(3, 4))
 	name := filepath.Join(t.TempDir(), "db")
@@ -146,7 +146,7 @@ func TestReaderDamage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	db, err := bbolt.Open(name, 0o644, nil) // intact: only what the reader reads is damaged
+	db, err := bbolt.Open(name, 0o644, nil) // intact: only the Reader's file is corrupted
 	if err != nil {
 		t.Fatal(err)
 	}

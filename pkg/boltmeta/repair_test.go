@@ -15,8 +15,8 @@ import (
 	"zeph/internal/testenv"
 )
 
-// makeTree writes a file with two buckets of three levels, and with free pages. The value of each
-// row ends in its key.
+// makeTree writes a file with two buckets of three levels, and with free pages. The value of each entry ends in its
+// key.
 func makeTree(t *testing.T) (name string) {
 	t.Helper()
 	name = filepath.Join(t.TempDir(), "db")
@@ -52,7 +52,7 @@ func endsInKey(_, key, value []byte, _ func(_, _ []byte) []byte) bool {
 	return bytes.HasSuffix(value, key)
 }
 
-// rowsOf returns all rows.
+// rowsOf returns all entries.
 func rowsOf(t *testing.T, name string) (rows []string) {
 	t.Helper()
 	db, err := bbolt.Open(name, 0o600, &bbolt.Options{ReadOnly: true})
@@ -174,8 +174,8 @@ func TestRepair(t *testing.T) {
 	}
 }
 
-// cachedDisk is a disk behind a page cache like that of Linux. After a failed sync, the written
-// pages count as clean although they are not on the disk, and reads still return them.
+// cachedDisk is a disk behind a Linux-style page cache. After a failed sync, the written pages count as clean although
+// they are not on the disk, and reads still return them.
 type cachedDisk struct {
 	cache, disk []byte
 	dirty       [][2]int
@@ -218,7 +218,7 @@ func TestFailedSync(t *testing.T) {
 		t.Fatal("the sync did not fail")
 	}
 	d.fails = false
-	if err := d.Sync(); err != nil { // writes nothing, because no page is dirty any more
+	if err := d.Sync(); err != nil { // writes nothing, because no page is dirty anymore
 		t.Fatal(err)
 	}
 	found, err := newestMeta(bytes.NewReader(d.cache))
@@ -233,7 +233,7 @@ func TestFailedSync(t *testing.T) {
 	}
 }
 
-// TestRepairKey flips two bits of a key, each of which alone breaks the order of the keys.
+// TestRepairKey flips two bits of a key, each of which alone breaks the key order.
 func TestRepairKey(t *testing.T) {
 	name := makeTree(t)
 	whole, err := os.ReadFile(name)

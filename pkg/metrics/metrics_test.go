@@ -18,7 +18,7 @@ import (
 	"zeph/pkg/status"
 )
 
-// scrape returns the answer for a state, without comments.
+// scrape returns the response for a state, without comments.
 func scrape(t testing.TB, s State) []string {
 	t.Helper()
 	w := httptest.NewRecorder()
@@ -89,7 +89,7 @@ func TestHandler(t *testing.T) {
 	}
 }
 
-// TestNoMonitor checks the answer if no monitor answers: Prometheus must still get one, with zeph_up 0.
+// TestNoMonitor checks that Prometheus still gets a response, with zeph_up 0, when no monitor responds.
 func TestNoMonitor(t *testing.T) {
 	got := scrape(t, State{Err: errors.New("no monitor answers"), Took: time.Second})
 	want := []string{`zeph_build_info{version="unknown"} 1`, `zeph_scrape_duration_seconds 1`, `zeph_up 0`}
@@ -98,7 +98,7 @@ func TestNoMonitor(t *testing.T) {
 	}
 }
 
-// TestScrapeTimeout checks that Prometheus gets an answer before it gives up, also if the cluster does not answer.
+// TestScrapeTimeout checks that Prometheus gets a response before it times out, even if the cluster does not respond.
 func TestScrapeTimeout(t *testing.T) {
 	for header, want := range map[string]time.Duration{"10": 8 * time.Second, "0.5": 400 * time.Millisecond, "": 0, "NaN": 0, "-1": 0, "1e300": 0, "soon": 0} {
 		h := Handler(func(ctx context.Context) State {
@@ -114,7 +114,7 @@ func TestScrapeTimeout(t *testing.T) {
 	}
 }
 
-// TestDamagedAnswer checks that the useless answer of one OSD does not hide the metrics of others.
+// TestDamagedAnswer checks that a malformed reply from one OSD does not hide the other OSDs' metrics.
 func TestDamagedAnswer(t *testing.T) {
 	got := scrape(t, State{OSDs: map[osdmap.OSDID]json.RawMessage{0: json.RawMessage(`{"ops_done":"many"}`), 1: json.RawMessage(`{"ops_done":8}`)}})
 	if !slices.Contains(got, `zeph_osd_ops_total{zeph_daemon="osd.1"} 8`) {
@@ -122,7 +122,7 @@ func TestDamagedAnswer(t *testing.T) {
 	}
 }
 
-// TestWords checks that all words that scenarios can wait for have a value in every pool.
+// TestWords checks that all PG states that scenarios can wait for have a value in every pool.
 func TestWords(t *testing.T) {
 	for _, word := range scenario.PGStates {
 		if !slices.Contains(pgWords, word) {
@@ -131,7 +131,7 @@ func TestWords(t *testing.T) {
 	}
 }
 
-// TestSeries checks that the number of series depends on the numbers of OSDs and pools, and not on that of PGs.
+// TestSeries checks that the number of series depends on the number of OSDs and pools, but not on the number of PGs.
 func TestSeries(t *testing.T) {
 	few, many := scrape(t, large(10, 64)), scrape(t, large(10, 4096))
 	if len(few) != len(many) {

@@ -2,8 +2,8 @@ package mon
 
 import "testing"
 
-// These tests play the scripts that show what the monitors do against known attacks. The numbers are those of the same attacks in
-// other packages.
+// These tests run the scripts that show how the monitors handle known attacks. An attack has the same number in every
+// package.
 
 func TestAttack17_CommandsWithoutCaps(t *testing.T) { check(t, "testdata/h41_commands.txt") }
 

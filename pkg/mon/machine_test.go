@@ -39,7 +39,7 @@ func mustEncode(t interface{ Fatal(...any) }, s core.State) []byte {
 	return b
 }
 
-// drawEntry draws an entry, which may not fit the state.
+// drawEntry generates a random entry, which may be invalid for the state.
 func drawEntry(t *rapid.T, st *State) []byte {
 	e := &entry{Base: st.version - uint64(rapid.SampledFrom([]int{0, 0, 0, 0, 1}).Draw(t, "late")), Time: osdmap.UnixMilli(rapid.Int64Range(0, 1<<40).Draw(t, "time"))}
 	if rapid.Bool().Draw(t, "map") {
@@ -78,7 +78,7 @@ func drawEntry(t *rapid.T, st *State) []byte {
 	return e.encode()
 }
 
-// TestMachineIsDeterministic checks that two machines with the same entries have the same bytes, whatever the entries are. One
+// TestMachineIsDeterministic checks that two machines that apply the same arbitrary entries end up byte-identical. One
 // of them is restored from a snapshot at every step.
 func TestMachineIsDeterministic(t *testing.T) {
 	t.Parallel()

@@ -12,7 +12,8 @@ import (
 
 var rebuiltFSID = osdmap.UUID{1}
 
-// kept returns what an OSD with the maps of some epochs stores. The maps of different histories were made at different times.
+// kept returns the stored maps of an OSD that has a range of epochs. Maps from different histories have different
+// timestamps.
 func kept(t *testing.T, id osdmap.OSDID, from, to osdmap.Epoch, history osdmap.UnixMilli) *wire.Kept {
 	t.Helper()
 	k := &wire.Kept{FSID: rebuiltFSID, OSD: id, Store: osdmap.UUID{9, byte(id)}, Newest: to}
@@ -78,8 +79,8 @@ func TestRebuild(t *testing.T) {
 	}
 }
 
-// TestRecoverFromOSDs checks the maps after a recovery. From its own newest map, each OSD can apply the changes one by one, up
-// to an epoch that none of them has seen.
+// TestRecoverFromOSDs checks the maps after a recovery. Each OSD must be able to apply the incrementals in order, from
+// its own newest map, up to an epoch that none of them has seen.
 func TestRecoverFromOSDs(t *testing.T) {
 	t.Parallel()
 	newest := kept(t, 1, 2, 9, 0)
@@ -130,7 +131,7 @@ func TestRecoverFromOSDs(t *testing.T) {
 		t.Error("after applying all changes, an OSD has another map than the monitors")
 	}
 
-	// Again with folders whose own maps are older, and then newer than those of the OSDs.
+	// Repeat with directories whose own maps are older, and then newer, than the OSDs' maps.
 	again, err := Recover(recovered, &Recovery{Mon: me, Time: 100, OSDs: r})
 	if err != nil {
 		t.Fatal(err)

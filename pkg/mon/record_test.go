@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// TestSnapshotKeepsKeysAndChain checks that a state with an auth database is the same after a snapshot, and that the next line
-// continues the chain, also after old lines were removed.
+// TestSnapshotKeepsKeysAndChain checks that a state with an auth database survives a snapshot, and that the next line
+// continues the chain, even after old lines were trimmed.
 func TestSnapshotKeepsKeysAndChain(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

@@ -13,7 +13,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// leadingWorld returns a world with one monitor, which leads.
+// leadingWorld returns a world with a single monitor, which is the leader.
 func leadingWorld(t *testing.T) *world {
 	w := newWorld(t)
 	for _, line := range []string{"mons a", "lead a"} {
@@ -63,7 +63,7 @@ func TestOSDsSendOnlyTheirOwnMessages(t *testing.T) {
 	}
 }
 
-// TestAnswersComeInPages checks an answer that is too large for one message. All pages must belong to the same answer.
+// TestAnswersComeInPages checks a reply that is too large for one message. All pages must belong to the same reply.
 func TestAnswersComeInPages(t *testing.T) {
 	t.Parallel()
 	w := leadingWorld(t)
@@ -101,8 +101,8 @@ func TestAnswersComeInPages(t *testing.T) {
 	w.from(t, "client.x", wire.TypeCommand, &wire.Command{Name: "status", Args: []wire.Setting{{Name: "offset", Value: "7"}}})
 }
 
-// TestChangesLeadToTheSameMaps checks hazard H30 of docs/internals/hazards.md. A client that starts with a whole map and applies the
-// changes one by one must get the same maps as the monitors, byte for byte.
+// TestChangesLeadToTheSameMaps checks hazard H30 of docs/internals/hazards.md. A client that starts with a full map and
+// applies the incrementals in order must get the same maps as the monitors, byte for byte.
 func TestChangesLeadToTheSameMaps(t *testing.T) {
 	t.Parallel()
 	w := leadingWorld(t)

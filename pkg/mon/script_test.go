@@ -8,8 +8,8 @@ import (
 	"zeph/internal/testenv"
 )
 
-// TestScripts plays the scripts in testdata. Package script describes their notation, and the comment of type world lists the
-// commands. The output of a command shows its effects.
+// TestScripts runs the scripts in testdata. Package script describes their notation, and the comment on type world
+// lists the commands. The output of a command shows its effects.
 func TestScripts(t *testing.T) {
 	t.Parallel()
 	script.Play(t, func(t *testing.T) script.Machine {
@@ -18,13 +18,13 @@ func TestScripts(t *testing.T) {
 	})
 }
 
-// check plays one script under the name of a test that the manual cites.
+// check runs one script under the name of a test that the manual cites.
 func check(t *testing.T, file string) {
 	testenv.Long(t, "repeats a script of TestScripts")
 	script.PlayFile(t, file, newMachine(t))
 }
 
-// newMachine returns a machine that carries out commands in a new world.
+// newMachine returns a machine that executes commands in a new world.
 func newMachine(t *testing.T) script.Machine {
 	w := newWorld(t)
 	return func(command string) script.Result {

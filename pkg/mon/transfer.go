@@ -18,7 +18,7 @@ type transfer struct {
 // electionWait is how long a transfer waits for the new leader to become known.
 const electionWait = 5 * time.Second
 
-// awaitLeader answers a transfer as soon as the new leader is known.
+// awaitLeader replies to a transfer as soon as the new leader is known.
 func (c *Core) awaitLeader(a asker, cmd *wire.Command, to string) {
 	c.transfers = append(c.transfers, transfer{a, cmd, to, c.now.Mono + electionWait})
 	if c.lead == nil {
@@ -26,7 +26,7 @@ func (c *Core) awaitLeader(a asker, cmd *wire.Command, to string) {
 	}
 }
 
-// answerTransfers answers the waiting transfers if the new leader is known, or if they have timed out.
+// answerTransfers replies to the waiting transfers if the new leader is known, or if they have timed out.
 func (c *Core) answerTransfers() {
 	waiting := c.transfers
 	c.transfers = nil

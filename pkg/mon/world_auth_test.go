@@ -11,7 +11,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// The keys of the scripts follow from the names of entities. Monitors sign tickets without a signature.
+// In scripts, keys are derived from entity names, and monitors issue unsigned tickets.
 
 // publicFor returns the public half of an entity's key.
 func publicFor(name string) (k wire.PublicKey) {
@@ -24,7 +24,7 @@ func keyFor(name string) string {
 	return base64.StdEncoding.EncodeToString(append(make([]byte, 32), public[:]...))
 }
 
-// authFor returns the keys of the monitors.
+// authFor returns the monitors' keys.
 func authFor() *Auth {
 	return &Auth{
 		Cluster: "CLUSTER", ID: []byte("cluster1"), Sign: func(c *wire.Claims) []byte { return wire.AppendBody(nil, c) },
@@ -36,7 +36,8 @@ func authFor() *Auth {
 	}
 }
 
-// deriveFrom returns the derivation of secrets from a cluster key. They are short, to keep scripts readable.
+// deriveFrom returns a function that derives secrets from a cluster key. The secrets are short, to keep scripts
+// readable.
 func deriveFrom(clusterKey string) func(string) []byte {
 	return func(purpose string) []byte {
 		sum := sha256.Sum256([]byte(clusterKey + purpose))
@@ -44,8 +45,8 @@ func deriveFrom(clusterKey string) func(string) []byte {
 	}
 }
 
-// argument returns the value of a command's argument: @client.a stands for the key of client.a, and %osd.1 for the public half of
-// osd.1's key. ^ is the end of a line.
+// argument expands a command argument: @client.a stands for the key of client.a, and %osd.1 for the public half of
+// osd.1's key. ^ is a newline.
 func argument(text string) string {
 	if name, ok := strings.CutPrefix(text, "@"); ok {
 		return keyFor(name)
@@ -56,18 +57,18 @@ func argument(text string) string {
 	return strings.ReplaceAll(text, "^", "\n")
 }
 
-// authCommand carries out a command about keys. It reports whether there is one of this name:
+// authCommand executes an authentication command, and reports whether the verb is one of these:
 //
 //	ticket client.x [proof= via=]    request a ticket; login=NAME until=: pretend that a person has logged in as client.x
-//	login client.x …                 log in with a token: see method logIn; logins held: keep the answers of issuers back; logins on
-//	keys on                          entities prove their keys from now on; proof=none: not in this request; see method proof
+//	login client.x …                 log in with a token: see logIn; logins held|on: hold or release issuer responses
+//	keys on                          entities authenticate from now on, unless proof=none; see method proof
 //	served osd.1 client.x …          clients without a key that osd.1 has served
 //	uses osd.1 client.x [reads= writes= login=]        what osd.1 reports about a client in its next beacon
-//	refused osd.1 why= [who=client.x count=]           requests that it refused
+//	refused osd.1 why= [who=client.x count=]           requests that it rejected
 //	archived                         print the records that the first monitor has archived
-//	forge mon.x [proof=]             mon.x forwards a command that client.admin has not sent, and reports itself to the leader
+//	forge mon.x [proof=]             mon.x forwards a command that client.admin never sent, and reports to the leader
 //	derive b KEY                     b derives pool keys from this cluster key; none: its release has no pool keys
-//	lag b                            b applies no entries until it leads
+//	lag b                            b applies no entries until it is the leader
 func (w *world) authCommand(verb string, plain []string, opts options) bool {
 	switch verb {
 	case "ticket":
@@ -109,13 +110,13 @@ func (w *world) authCommand(verb string, plain []string, opts options) bool {
 	return true
 }
 
-// proof returns what a sender proves about itself:
+// proof returns the credential that a sender presents:
 //
 //	none          nothing
 //	key           its own key; the default in a cluster with keys
 //	key:osd.2     the key of another entity
 //	cluster       a ticket that was signed with the cluster key
-//	ticket        the last ticket that it got, and the key in it; ticket:client.a: that of another
+//	ticket        the last ticket that it got, and the key in it; ticket:client.a: another entity's ticket
 func (w *world) proof(name, how string) *core.Who {
 	kind, other, _ := strings.Cut(how, ":")
 	who := new(core.Who)
@@ -144,7 +145,7 @@ func (w *world) proof(name, how string) *core.Who {
 	return who
 }
 
-// monProof returns what a monitor proves to others.
+// monProof returns the credential that a monitor presents to the others.
 func (w *world) monProof(n *node) *core.Who {
 	if n.core.cfg.Auth == nil {
 		return nil
@@ -152,7 +153,7 @@ func (w *world) monProof(n *node) *core.Who {
 	return w.proof("mon."+n.name, "cluster")
 }
 
-// askTicket sends a request for a ticket, or lets a person log in with one that the script makes up.
+// askTicket requests a ticket, or logs a person in with a ticket that the script makes up.
 func (w *world) askTicket(name string, opts options) {
 	entity, err := wire.ParseEntity(name)
 	if err != nil {
@@ -215,7 +216,7 @@ func (w *world) ticketText(r *wire.TicketReply) string {
 	return text
 }
 
-// newsText returns what a beacon's answer tells about keys.
+// newsText describes the auth updates in a beacon reply.
 func newsText(n *wire.AuthNews) string {
 	if n.Version == 0 {
 		return ""

@@ -7,7 +7,7 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// install sends the command crush set, with an edited copy of the map of an epoch.
+// install sends the crush set command with an edited copy of an epoch's CRUSH map.
 func (w *world) install(opts options) {
 	st := w.mons[w.leader].state.(*State)
 	m, ok := st.MapAt(osdmap.Epoch(opts.number("from", uint64(st.Epoch()))))

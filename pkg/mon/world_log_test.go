@@ -61,7 +61,7 @@ func (w *world) proposed(n *node, token core.Token, command []byte) {
 	}
 }
 
-// releaseHeld ends the proposals that were kept back.
+// releaseHeld completes the held proposals.
 func (w *world) releaseHeld(how string) {
 	held := w.held
 	w.held, w.hold = nil, false

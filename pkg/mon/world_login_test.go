@@ -11,10 +11,10 @@ import (
 	"zeph/pkg/wire"
 )
 
-// logIn sends a request to log in as an entity. The token of a script is the text of its claims, and is genuine:
+// logIn sends a request to log in as an entity. In a script, a token is the text of its claims, and is always valid:
 //
 //	login client.x iss=I aud=A sub=S groups=G,H     log in with these claims; via=b, proof= as for ticket
-//	login client.x begin, login client.x device=D   begin and continue a login on another device; D: who=… has agreed
+//	login client.x begin, login client.x device=D   start and continue a login on another device; D: who=… has approved
 func (w *world) logIn(plain []string, opts options) {
 	name := plain[0]
 	entity, err := wire.ParseEntity(name)
@@ -35,7 +35,7 @@ func (w *world) logIn(plain []string, opts options) {
 	})
 }
 
-// checkLogin answers as the issuer of the script's tokens.
+// checkLogin responds as the issuer of the script's tokens.
 func (w *world) checkLogin(n *node, e CheckLogin) {
 	w.printf("%s checks a login, and trusts %v", n.name, e.Trusted)
 	ev := LoginChecked{Token: e.Token}

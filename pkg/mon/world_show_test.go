@@ -14,7 +14,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// showEntry prints what an entry of the log has changed.
+// showEntry prints what a log entry changed.
 func (w *world) showEntry(before, after *State, r Result) {
 	if r.Err != nil {
 		w.printf("the log: nothing changes: %v", r.Err)

@@ -15,52 +15,52 @@ import (
 	"zeph/pkg/wire"
 )
 
-// world runs a few monitors with a model of the replicated log, and OSDs that send what a script tells them to send. These are
-// the commands:
+// world runs a few monitors with a model of the replicated log, and OSDs that send what a script tells them to send.
+// The commands are:
 //
-//	mons a b c [keys=yes auth_cluster_required=cephx …]   create the monitors, with settings of the new cluster; lead has to follow
+//	mons a b c [keys=yes auth_cluster_required=cephx …]   create monitors with these settings; lead must follow
 //	restart b at=inproc://b2 [joins=2 keys=yes]   restart b with another address in its cluster file; joins: with a new store whose id ends in 2
-//	winner c                         from now on, transfers of the leadership go to c
+//	winner c                         from now on, leadership transfers go to c
 //	lead a [knows=a,b agree=later]   elect a leader; knows: only these monitors learn about it; agree: see late;
-//	                                 lead none: no monitor leads
+//	                                 lead none: there is no leader
 //	boot osd.1 host=h1 [gid= store= notes= rack= weight= size= via=b]
 //	boot osd.1 epoch=9               the same, with a newest map of that epoch
 //	goodbye|upthru|beacon osd.1 …    send such a message; the OSD then sends a beacon every second
-//	report osd.1 osd.2 silent|refused|hung for=2s      osd.1 reports osd.2; withdraw osd.1 osd.2: it withdraws that
+//	report osd.1 osd.2 silent|refused|hung for=2s      osd.1 reports osd.2; withdraw osd.1 osd.2: withdraw the report
 //	temp osd.1 pg=1.0 interval=4 osds=1,2              osd.1 requests a pg_temp
-//	waits osd.1 why=no~network       the OSD runs and is down, but does not ask to be marked up yet
+//	waits osd.1 why=no~network       the OSD is running but marked down, but does not ask to be marked up yet
 //	silence osd.1 …, alive osd.1 …   stop the beacons; send them again
-//	unreached osd.1 osd.2, slow osd.1 3 peers that do not answer, and slow operations, in its beacons
-//	pings osd.1 osd.2=5ms …          round trip times of pings in its beacons; age=2s: age of the answers
-//	apart a b                        cut the connection between two monitors; apart a: restore it
+//	unreached osd.1 osd.2, slow osd.1 3 unreachable peers and slow operations in its beacons
+//	pings osd.1 osd.2=5ms …          ping round-trip times in its beacons; age=2s: age of the replies
+//	apart a b                        partition two monitors from each other; apart a: heal the partition
 //	matrix                           print which daemons reach each other
-//	disk osd.1 [size= used= ms=300]  size and use of the disk in its beacons; ms: how long a commit takes
+//	disk osd.1 [size= used= ms=300]  disk size and usage in its beacons; ms: commit latency
 //	pgs active+clean [objects= bytes= todo= cause= anew= only=1.0]      what primaries report about their PGs
-//	install [from=EPOCH] [without=osd.1] [weight=2.0] [rules=no]  replace the CRUSH map by an edited copy: without an OSD,
-//	                                                   with another weight of osd.0, or without rules
+//	install [from=EPOCH] [without=osd.1] [weight=2.0] [rules=no]  install an edited CRUSH map: without an OSD,
+//	                                                   with another weight for osd.0, or without rules
 //	cmd NAME [key=value …] [id=7 as=x via=b]           send a command; ~ in a value stands for a space
-//	health [detail=CODE why=CODE next=CODE], osds, lines  print the faults; the OSDs; the last lines of the cluster log
-//	hold, commit, lose, late         keep proposals back; commit them; end them as unknown and never commit them;
+//	health [detail=CODE why=CODE next=CODE], osds, lines  print health checks; OSDs; the end of the cluster log
+//	hold, commit, lose, late         hold proposals; commit them; end them as unknown and never commit them;
 //	                                 end them as unknown, but commit them with the next leader, or at agree
 //	show io moving pgs …             print parts of the status
 //	epochs [n=60]                    make n epochs without printing them
 //	maps [whole] [after= epoch= as=client.x via=b]     request maps from a monitor
 //	stall 15s                        let time pass without any event
 //	wall -1h                         set all wall clocks
-//	cut a, mend a                    cut all connections of a monitor; restore them
+//	cut a, mend a                    isolate a monitor; reconnect it
 //	old osd.1 client.x mon.b         these peers now claim no features, like release 0.2; old: none does
-//	warnings on                      also print warnings in the logs of the monitors; off
+//	warnings on                      also print warnings from the monitors' logs; off
 //	+2s                              let time pass
 //
-// Method authCommand has those about keys.
+// See authCommand for the authentication commands.
 //
-// An indented line is an effect of the command: eN is the change that makes epoch N, ! is a line of the cluster log, and -> is
-// an answer.
+// An indented line is an effect of the command: eN is the incremental that creates epoch N, ! is a cluster log line,
+// and -> is a reply.
 type world struct {
 	t           *testing.T
 	trace       []string
 	now         time.Duration
-	wall        osdmap.UnixMilli // how far the wall clocks were set forward
+	wall        osdmap.UnixMilli // offset added to all wall clocks
 	nextBeacons time.Duration    // when the OSDs send their next beacons
 	mons        map[string]*node
 	order       []string
@@ -82,14 +82,15 @@ type world struct {
 	pgs           map[osdmap.PGID]wire.PGStat
 	allPGs        wire.PGStat
 	counter       uint64
-	printWarnings bool     // print warnings in the logs of the monitors
-	keys          bool     // entities prove their keys by default
+	printWarnings bool     // print warnings from the monitors' logs
+	keys          bool     // entities authenticate by default
 	old           []string // peers that claim no features
 	archived      []Record
-	holdLogins    bool // keep the answers of issuers back
+	holdLogins    bool // hold the issuers' responses
 	heldLogins    []queued
-	tickets       map[string]wire.Claims                       // the last one of each entity
-	onAnswer      func(body any, bulk []byte, err *wire.Error) // gets the answers, which are not printed then
+	tickets       map[string]wire.Claims // the latest ticket of each entity
+	// If set, receives the replies, which are then not printed.
+	onAnswer func(body any, bulk []byte, err *wire.Error)
 }
 
 // node is one monitor.
@@ -109,7 +110,7 @@ type heldProposal struct {
 }
 
 type request struct {
-	label string // names the asker in the output; empty: another monitor asks
+	label string // the caller's name in the output; empty if the caller is another monitor
 	quiet bool
 	from  *node
 	token core.Token
@@ -292,7 +293,7 @@ func (w *world) start(names []string, opts options) {
 	}
 }
 
-// restart restarts a monitor, which then checks its entry in the list of monitors.
+// restart restarts a monitor, which then checks its entry in the monitor list.
 func (w *world) restart(n *node, opts options) {
 	cfg := n.core.cfg
 	cfg.Mons = slices.Clone(cfg.Mons)
@@ -312,7 +313,8 @@ func (w *world) restart(n *node, opts options) {
 	w.queueEvent(n, core.Members{Members: members})
 }
 
-// membersChanged reports the new members to all monitors. A monitor that was restarted also gets the entries that it missed.
+// membersChanged reports the new members to all monitors. A monitor that was restarted also receives the entries that
+// it missed.
 func (w *world) membersChanged(e core.ChangeMembers) {
 	for _, name := range w.order {
 		n := w.mons[name]
@@ -333,7 +335,7 @@ func (w *world) membersChanged(e core.ChangeMembers) {
 
 func (w *world) queueEvent(n *node, ev core.Event) { w.events = append(w.events, queued{n, ev}) }
 
-// handleEvents handles all waiting events, until only timers are left.
+// handleEvents handles all pending events, until only timers are left.
 func (w *world) handleEvents() {
 	for steps := 0; len(w.events) > 0; steps++ {
 		if steps > 100_000 {

@@ -13,7 +13,7 @@ import (
 
 const small = "name: small\ncluster: {mons: 1, osds: 3, pg_num: 4}\nworkload: {writers: 1, readers: 1, objects: 4}\n"
 
-// ask calls a function of an engine, which must succeed, and decodes the result.
+// ask calls an engine function, which must succeed, and decodes the result.
 func ask[T any](t *testing.T, e *Engine, name string, args ...any) (result T) {
 	t.Helper()
 	list, err := json.Marshal(append([]any{}, args...))
@@ -30,7 +30,7 @@ func ask[T any](t *testing.T, e *Engine, name string, args ...any) (result T) {
 	return result
 }
 
-// TestEngine kills an OSD on the page, and repeats the run from the file that the page gives.
+// TestEngine kills an OSD through the web UI, and replays the run from the file that the web UI exports.
 func TestEngine(t *testing.T) {
 	t.Parallel()
 	var e Engine
@@ -84,7 +84,7 @@ func TestEngineErrors(t *testing.T) {
 	refused("argument 1", "do", `["kill"]`)
 	ask[any](t, &e, "finish")
 	refused("the run has ended", "do", `[{"do": "heal"}]`)
-	ask[any](t, &e, "advance", 500_000_000, 600_000) // returns at once
+	ask[any](t, &e, "advance", 500_000_000, 600_000) // returns immediately
 }
 
 func TestLessons(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"zeph/pkg/page"
 )
 
-// TestServer opens two pages, each of which must have a cluster of its own.
+// TestServer opens two tabs, each of which must get its own cluster.
 func TestServer(t *testing.T) {
 	t.Parallel()
 	server := httptest.NewServer(NewServer())

@@ -11,8 +11,8 @@ import (
 	"zeph/pkg/view"
 )
 
-// largeFrame returns the frame of a cluster with 1,000 OSDs and 32,768 PGs, of which one in a thousand has changed since the frame
-// before.
+// largeFrame returns the frame of a cluster with 1,000 OSDs and 32,768 PGs, of which one in a thousand has changed
+// since the previous frame.
 func largeFrame(n int, home map[string][]osdmap.OSDID) view.Frame {
 	list := &status.PGList{Known: true, PGs: make([]status.PG, 0, 32_768)}
 	for i := range 32_768 {
@@ -27,7 +27,7 @@ func largeFrame(n int, home map[string][]osdmap.OSDID) view.Frame {
 	return view.Frame{PGs: list, Home: home}
 }
 
-// BenchmarkLargeCluster adds frames of a large cluster, while a page reads them.
+// BenchmarkLargeCluster adds frames of a large cluster while a browser reads them.
 func BenchmarkLargeCluster(b *testing.B) {
 	first := largeFrame(0, map[string][]osdmap.OSDID{})
 	for _, p := range first.PGs.PGs {

@@ -14,8 +14,8 @@ import (
 	"zeph/pkg/view"
 )
 
-// frames adds frames to a feed, one for each moment, with a number of PGs. Each frame has one more object in the first PG, and one
-// log line.
+// frames adds frames to a feed, one per time step, with a given number of PGs. Each frame has one more object in the
+// first PG, and one log line.
 type frames struct {
 	t    *testing.T
 	feed *feed
@@ -55,7 +55,7 @@ func (f *frames) open(after uint64) *reader {
 	return r
 }
 
-// read returns the next frame; nil: there is none yet.
+// read returns the next frame, or nil if there is none yet.
 func read(t *testing.T, r *reader) *view.Frame {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
@@ -71,7 +71,7 @@ func read(t *testing.T, r *reader) *view.Frame {
 	return f
 }
 
-// window is a page that follows a feed.
+// window is a browser tab that follows a feed.
 type window struct {
 	t    *testing.T
 	r    *reader
@@ -81,7 +81,7 @@ type window struct {
 
 func (f *frames) window() *window { return &window{t: f.t, r: f.open(0)} }
 
-// follow reads all frames that there are, and checks that the page always knows the state of the moment. It returns the number of
+// follow reads all available frames and checks that the tab always has the current state. It returns the number of
 // frames and of log lines.
 func (w *window) follow() (frames, lines int) {
 	w.t.Helper()
@@ -103,7 +103,7 @@ func (w *window) follow() (frames, lines int) {
 	return frames, lines
 }
 
-// TestFeed: a page gets what happened before it was opened, then each new frame, and every log line once.
+// TestFeed: a new tab gets the history, then each new frame, and every log line once.
 func TestFeed(t *testing.T) {
 	t.Parallel()
 	for _, pgs := range []int{4, fewPGs + 1} {
@@ -153,16 +153,16 @@ func TestPartialFrames(t *testing.T) {
 	}
 }
 
-// TestGap: the first frame after a time in which the cluster was not asked says so, and stays.
+// TestGap: the first frame after a period without polling is marked as such, and is never dropped.
 func TestGap(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name  string
-		open  bool // a page
+		open  bool // a tab is open
 		pause time.Duration
 		want  bool
 	}{
-		{"a page was open", true, 20 * time.Second, false}, // a large cluster needs that for a frame
+		{"a page was open", true, 20 * time.Second, false}, // a large cluster can take this long per frame
 		{"no page was open", false, 20 * time.Second, true},
 		{"a page was opened again soon", false, 2 * time.Second, false},
 		{"the machine slept", true, time.Hour / 6, true},
@@ -174,7 +174,7 @@ func TestGap(t *testing.T) {
 			r.close()
 		}
 		f.now = f.now.Add(c.pause)
-		f.add(int(2 * allFor / framePause)) // single frames are removed meanwhile
+		f.add(int(2 * allFor / framePause)) // some frames are dropped in the meantime
 		var gaps []int64
 		r = f.open(0)
 		for frame := read(t, r); frame != nil; frame = read(t, r) {
@@ -192,7 +192,7 @@ func TestGap(t *testing.T) {
 	}
 }
 
-// TestReturnAfterSleep: a page continues after its last frame, although that one was removed.
+// TestReturnAfterSleep: a tab resumes after its last frame, even if that frame was dropped.
 func TestReturnAfterSleep(t *testing.T) {
 	t.Parallel()
 	f := newFrames(t, fewPGs+1)
@@ -206,7 +206,7 @@ func TestReturnAfterSleep(t *testing.T) {
 	}
 }
 
-// TestSlowPage: a page that is too slow continues with a complete frame, and still gets every log line.
+// TestSlowPage: a tab that falls behind resumes with a complete frame, and still gets every log line.
 func TestSlowPage(t *testing.T) {
 	t.Parallel()
 	f := newFrames(t, fewPGs+1)
@@ -220,7 +220,8 @@ func TestSlowPage(t *testing.T) {
 	}
 }
 
-// TestFeedIsBounded: after half an hour, the feed has a minute of all frames and a quarter of an hour of complete ones.
+// TestFeedIsBounded: after half an hour, the feed holds every frame of the last minute and the complete frames of the
+// last 15 minutes.
 func TestFeedIsBounded(t *testing.T) {
 	t.Parallel()
 	f := newFrames(t, 1)

@@ -47,7 +47,7 @@ func start(t *testing.T, cfg serve.Config) *site {
 	return &site{t, "http://" + at.Addr().String()}
 }
 
-// send sends a request, and returns the answer's status and text. Headers are pairs of a name and a value.
+// send sends a request, and returns the response's status and body. Headers are name-value pairs.
 func (s *site) send(method, path, body string, headers ...string) (int, string) {
 	s.t.Helper()
 	r, err := http.NewRequestWithContext(s.t.Context(), method, s.base+path, strings.NewReader(body))
@@ -71,7 +71,7 @@ func (s *site) send(method, path, body string, headers ...string) (int, string) 
 	return answer.StatusCode, string(text)
 }
 
-// watch opens the page's stream of frames, and returns a function that waits for one with a headline.
+// watch opens the web UI's frame stream, and returns a function that waits for one with a headline.
 func (s *site) watch() (await func(headline string) view.Frame) {
 	s.t.Helper()
 	r, err := http.NewRequestWithContext(s.t.Context(), "GET", s.base+"/api/events", nil)
@@ -109,7 +109,7 @@ func (s *site) watch() (await func(headline string) view.Frame) {
 	}
 }
 
-// TestServer shows a cluster that demands keys, as a client that may only read.
+// TestServer shows a cluster that requires authentication, as a read-only client.
 func TestServer(t *testing.T) {
 	t.Parallel()
 	c := zephtest.Start(t, 1, 3, zephtest.Auth())
@@ -181,7 +181,7 @@ func TestServer(t *testing.T) {
 	await("osd.1 is down")
 }
 
-// TestActNeedsLab: a server refuses at once what would break a cluster of others.
+// TestActNeedsLab: a server immediately rejects fault injection into a cluster that is not a lab.
 func TestActNeedsLab(t *testing.T) {
 	t.Parallel()
 	if _, err := serve.New(serve.Config{Act: serve.Faults}); err == nil {

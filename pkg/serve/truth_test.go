@@ -7,7 +7,7 @@ import (
 	"zeph/pkg/lab"
 )
 
-// TestCutFrom: a cut separates both sides, whichever of them it names. A delay separates nobody.
+// TestCutFrom: a partition separates both sides, whichever one it names. A delay separates nothing.
 func TestCutFrom(t *testing.T) {
 	t.Parallel()
 	names := []string{"mon.a", "osd.0", "osd.1", "osd.2"}

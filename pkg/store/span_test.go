@@ -28,8 +28,7 @@ func TestSpanIsThePG(t *testing.T) {
 	})
 }
 
-// TestSpanBounds checks that the objects of a span lie between its bounds, and that the spans of a
-// pool follow each other without a gap.
+// TestSpanBounds checks that the objects of a span lie between its bounds, and that the spans of a pool are contiguous.
 func TestSpanBounds(t *testing.T) {
 	for pgNum := uint32(1); pgNum <= 70; pgNum++ {
 		var spans []store.Span

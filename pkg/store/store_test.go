@@ -45,7 +45,7 @@ func TestVersionIsWires(t *testing.T) {
 	}
 }
 
-// TestGrowth checks that a full store still accepts what frees space or records that.
+// TestGrowth checks that a full store still accepts transactions that free space or record that space was freed.
 func TestGrowth(t *testing.T) {
 	k, pg := store.Key{Pool: 1, Name: "a"}, osdmap.PGID{Pool: 1}
 	var shrinks store.Txn
@@ -81,7 +81,7 @@ func TestGrowth(t *testing.T) {
 	}
 }
 
-// TestErrorsName checks that an error names the damaged part.
+// TestErrorsName checks that an error names the corrupt part.
 func TestErrorsName(t *testing.T) {
 	k, pg := store.Key{Pool: 1, Name: "thing"}, osdmap.PGID{Pool: 1, Seed: 0x7f}
 	tests := []struct {

@@ -13,7 +13,7 @@ import (
 
 const ms = time.Millisecond
 
-// traced returns a write of a millisecond, in which osd.3 asks osd.1 and osd.5.
+// traced returns a 1 ms write that osd.3 replicates to osd.1 and osd.5.
 func traced(change func(c *client.Traced)) *Trace {
 	c := &client.Traced{
 		PG: osdmap.PGID{Pool: 1, Seed: 3}, Acting: []osdmap.OSDID{3, 1, 5}, Object: "a.zeph-trace.1", Total: 1100 * time.Microsecond, Took: ms, Sends: 1,
@@ -26,7 +26,7 @@ func traced(change func(c *client.Traced)) *Trace {
 	return newTrace("a", false, c)
 }
 
-// grow makes the operation longer, from the client to the primary's answer.
+// grow makes the operation longer, from the client to the primary's reply.
 func grow(c *client.Traced, by time.Duration) {
 	c.Total, c.Took = c.Total+by, c.Took+by
 	c.Primary.Total += wire.MicrosOf(by)

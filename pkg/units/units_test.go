@@ -49,7 +49,7 @@ func TestParseDuration(t *testing.T) {
 	}
 }
 
-// FuzzParse compares the parsers with those of packages strconv and time.
+// FuzzParse compares the parsers with their counterparts in strconv and time.
 func FuzzParse(f *testing.F) {
 	for _, text := range []string{"1.5", "1e9", "4KiB", "1m30s", "300ms", "1_0", "µs", "0.1K"} {
 		f.Add(text)

@@ -10,7 +10,8 @@ import (
 	"zeph/pkg/placement"
 )
 
-// threeOSDs returns the map of a cluster with three OSDs that are up and in, and a pool with three copies in four PGs.
+// threeOSDs returns the map of a cluster with three OSDs that are up and in, and a pool with three replicas and four
+// PGs.
 func threeOSDs(t *testing.T) *osdmap.Map {
 	t.Helper()
 	devices, items := "", ""
@@ -36,7 +37,7 @@ func threeOSDs(t *testing.T) *osdmap.Map {
 	return m
 }
 
-// TestHome: an OSD that is down keeps its PGs at home, and loses them when it is out.
+// TestHome: an OSD stays the home of its PGs while it is down, but not once it is out.
 func TestHome(t *testing.T) {
 	t.Parallel()
 	m := threeOSDs(t)

@@ -28,7 +28,7 @@ func lab(changes ...func(*Frame)) *Frame {
 	return f
 }
 
-// daemon returns a change of a process.
+// daemon returns a change that modifies a daemon's process state.
 func daemon(name string, change func(*Daemon)) func(*Frame) {
 	return func(f *Frame) {
 		for i := range f.Daemons {

@@ -30,7 +30,7 @@ func TestBodiesAreDecodedAsEncoded(t *testing.T) {
 	}
 }
 
-// Input that is not a valid map with integer keys is refused for every type of body.
+// Input that is not a valid map with integer keys is rejected for every body type.
 func TestParseBodyRefuses(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
@@ -74,7 +74,7 @@ func nested(deep int) []byte {
 	return append(append([]byte{0xa1, 0x18, 99}, bytes.Repeat([]byte{0x81}, deep)...), 0)
 }
 
-// pairs returns n pairs of a key and a value, which are the same number.
+// pairs returns n key-value pairs in which key and value are the same number.
 func pairs(n int) (b []byte) {
 	for i := range uint64(n) {
 		b = appendHead(appendHead(b, majorUint, i), majorUint, i)
@@ -82,7 +82,7 @@ func pairs(n int) (b []byte) {
 	return b
 }
 
-// A newer peer may send unknown keys. They are ignored, unless the message has the flag MustUnderstand.
+// A newer peer may send unknown keys. They are ignored, unless the message has the MustUnderstand flag.
 func TestParseBodyIgnoresUnknownKeys(t *testing.T) {
 	t.Parallel()
 	for _, b := range [][]byte{

@@ -10,7 +10,8 @@ import (
 
 var tableRow = regexp.MustCompile(`(?m)^\s+(\d+)\s+(\d+)  (\w+) `)
 
-// TestHeaderTable compares the table in the package comment with the bytes of a header. The table in docs/reference/wire.md is generated from it.
+// TestHeaderTable compares the table in the package comment with the bytes of a header. The table in
+// docs/reference/wire.md is generated from it.
 func TestHeaderTable(t *testing.T) {
 	t.Parallel()
 	file, err := parser.ParseFile(token.NewFileSet(), "doc.go", nil, parser.ParseComments)
@@ -32,7 +33,7 @@ func TestHeaderTable(t *testing.T) {
 	}
 }
 
-// checkRow inverts a field of a header, and checks that exactly the bytes of its row change.
+// checkRow inverts a header field and checks that only the bytes listed in its table row change.
 func checkRow(t *testing.T, name string, from, to int) {
 	t.Helper()
 	var h Header

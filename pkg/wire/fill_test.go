@@ -7,8 +7,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// fill sets v, and in a struct every exported field, to random values: zeros, small and very large numbers, text in several scripts, and
-// slices with and without elements.
+// fill sets v, and in a struct every exported field, to random values: zeros, small and very large numbers, text in
+// several scripts, and empty and non-empty slices.
 func fill(t *rapid.T, v reflect.Value, label string) {
 	switch v.Kind() {
 	case reflect.Struct:

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// FuzzHeader checks that every input gives either a header that encodes to the same bytes, or an error with a code.
+// FuzzHeader checks that every input yields either a header that encodes to the same bytes, or an error with a code.
 func FuzzHeader(f *testing.F) {
 	h := exampleHeader()
 	f.Add(h.Append(nil), 5128)
@@ -18,7 +18,7 @@ func FuzzHeader(f *testing.F) {
 			if named := (*Error)(nil); !errors.As(err, &named) || !named.Code.Known() {
 				t.Fatalf("an error without a code: %v", err)
 			}
-			if errors.Is(err, UnknownFlag) { // receivers continue after this error, so there must be no other one
+			if errors.Is(err, UnknownFlag) { // receivers continue after this error, so it must be the only one
 				b[offFlags], b[offFlags+1], b[offNeed] = 0, 0, 0
 				if _, err := ParseHeader(b, frame); err != nil {
 					t.Fatalf("after the unknown flags were removed: %v", err)
@@ -32,8 +32,8 @@ func FuzzHeader(f *testing.F) {
 	})
 }
 
-// FuzzBody checks for every type that every input gives either a body or an error with a code. Encoding and decoding such a body does not
-// change it.
+// FuzzBody checks for every type that every input yields either a body or an error with a code. Encoding and decoding
+// such a body does not change it.
 func FuzzBody(f *testing.F) {
 	for t := range Type(len(types)) {
 		for _, flags := range []Flags{0, Reply, Reply | Failed, MustUnderstand} {
@@ -75,9 +75,9 @@ func FuzzHotSubWrite(f *testing.F)      { fuzzHot(f, new(SubWrite)) }
 func FuzzHotSubWriteReply(f *testing.F) { fuzzHot(f, new(SubWriteReply)) }
 func FuzzHotEntry(f *testing.F)         { fuzzHot(f, new(PGEntry)) }
 
-// fuzzHot compares the hand-written code for a body with the library. ParseCBOR accepts the same input as the library, and decodes it to
-// the same body, also if the struct was used before. The library accepts all input that scan accepts. AppendCBOR writes the same bytes as
-// the library, and scan accepts them.
+// fuzzHot compares the hand-written codec for a body with the library. ParseCBOR accepts the same input as the library,
+// and decodes it to the same body, even into a reused struct. The library accepts all input that scan accepts.
+// AppendCBOR writes the same bytes as the library, and scan accepts them.
 func fuzzHot(f *testing.F, kind hot) {
 	f.Add(kind.AppendCBOR(nil))
 	for _, body := range exampleHot() {

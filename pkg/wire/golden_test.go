@@ -13,8 +13,8 @@ import (
 
 var update = flag.Bool("update", false, "add new numbers to testdata/*.txt")
 
-// Numbers on the wire never change their meaning. These files list all that were ever assigned. -update adds lines, but fails if one is
-// missing.
+// Numbers on the wire never change meaning. These files list every number ever assigned. -update adds lines, but fails
+// if a listed number has disappeared.
 func TestNumbersKeepTheirMeaning(t *testing.T) {
 	t.Parallel()
 	for name, now := range map[string][]string{
@@ -85,7 +85,7 @@ func stepLines() (lines []string) {
 	return lines
 }
 
-// fieldLines has a line for each key of each struct that is part of a body.
+// fieldLines returns a line for each key of each struct that is part of a body.
 func fieldLines() (lines []string) {
 	seen := make(map[reflect.Type]bool)
 	var visit func(t reflect.Type)

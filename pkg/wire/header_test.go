@@ -60,7 +60,7 @@ func TestParseHeaderRefuses(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name string
-		edit func(b []byte) ([]byte, int) // returns the bytes, and the length of the frame
+		edit func(b []byte) ([]byte, int) // returns the bytes and the frame length
 		want Code
 	}{
 		{"nothing", func([]byte) ([]byte, int) { return nil, 0 }, Malformed},
@@ -106,7 +106,7 @@ func set(at int, to byte) func([]byte) ([]byte, int) {
 	return func(b []byte) ([]byte, int) { b[at] = to; return b, 5128 }
 }
 
-// ParseHeader also returns the fields of a header that it refuses, because the answer needs the request id.
+// ParseHeader returns the fields even of a header that it rejects, because the error reply needs the request id.
 func TestRefusedHeaderHasItsFields(t *testing.T) {
 	t.Parallel()
 	h := exampleHeader()

@@ -6,7 +6,8 @@ func exampleTarget() Target {
 	return Target{PG: PG{Pool: 3, Seed: 0x1f0}, Namespace: "photos", Object: "rbd_data.ab54a98ceb1f0ad2.0000000000000017"}
 }
 
-// exampleHot returns typical bodies of each type with hand-written code: of a 4 KiB write with its sub-write, and of a read.
+// exampleHot returns a typical body of each type with a hand-written codec: a 4 KiB write with its sub-write, and a
+// read.
 func exampleHot() []hot {
 	version, last := PGVersion{Epoch: 812, Seq: 90211}, PGVersion{Epoch: 812, Seq: 90210}
 	steps := []Step{{Op: StepWrite, Offset: 1 << 20, Length: 4096}, {Op: StepSetXattr, Name: "user.owner", Length: 120}}
@@ -31,7 +32,7 @@ func exampleHot() []hot {
 	}
 }
 
-// BenchmarkHot measures encoding a body, and decoding it into a struct that was used before.
+// BenchmarkHot measures encoding a body, and decoding it into a reused struct.
 func BenchmarkHot(b *testing.B) {
 	for _, body := range exampleHot() {
 		b.Run(nameOf(body), func(b *testing.B) {
@@ -79,7 +80,7 @@ func BenchmarkHeader(b *testing.B) {
 	}
 }
 
-// All strings of a body together take one allocation, and everything else takes none.
+// Decoding allocates once for all the strings of a body, and not at all for anything else.
 func TestHotAllocatesOnce(t *testing.T) {
 	for _, body := range exampleHot() {
 		buf, into := body.AppendCBOR(nil), fresh(body)

@@ -13,7 +13,7 @@ func hotBodies() []hot {
 	return []hot{new(Write), new(WriteReply), new(Read), new(ReadReply), new(SubWrite), new(SubWriteReply), new(PGEntry)}
 }
 
-// hotBodies lists every body that has hand-written code, so that the tests below check all of them.
+// hotBodies lists every body that has a hand-written codec, so that the tests below check all of them.
 func TestHotBodiesIsComplete(t *testing.T) {
 	t.Parallel()
 	var found []string
@@ -33,7 +33,7 @@ func TestHotBodiesIsComplete(t *testing.T) {
 	}
 }
 
-// The hand-written code encodes a body to the same bytes as the library, and decodes them without it.
+// The hand-written codec encodes a body to the same bytes as the library, and decodes them without it.
 func TestHotEqualsLibrary(t *testing.T) {
 	t.Parallel()
 	for _, body := range hotBodies() {
@@ -140,7 +140,7 @@ func TestScanAcceptsTheLongestArray(t *testing.T) {
 	}
 }
 
-// Fields that the input does not have become zero, even if the struct was used before.
+// Fields missing from the input are zeroed, even in a reused struct.
 func TestParseClearsTheStruct(t *testing.T) {
 	t.Parallel()
 	for _, body := range bodies() {

@@ -26,7 +26,7 @@ func TestPGStatEqual(t *testing.T) {
 	}
 }
 
-// setOne sets a value, or the first field of a struct, to a value other than zero.
+// setOne sets a value, or the first field of a struct, to a nonzero value.
 func setOne(v reflect.Value) {
 	switch {
 	case v.Kind() == reflect.Struct:

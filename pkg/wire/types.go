@@ -56,7 +56,7 @@ const (
 	TypePGPull       Type = 59 // requests an object
 	TypePGPush       Type = 60 // part of an object
 	TypePGPushed     Type = 61 // confirms that the replica has stored a part of an object
-	TypePGReserve    Type = 62 // requests, grants, refuses or releases a reservation
+	TypePGReserve    Type = 62 // requests, grants, rejects or releases a reservation
 	TypePGScan       Type = 63 // requests a list of a backfill target's objects
 	TypePGScanned    Type = 64 // a list of a backfill target's objects
 	TypePGCursor     Type = 65 // advances a backfill cursor

@@ -41,7 +41,7 @@ func TestLeave(t *testing.T) {
 	}
 }
 
-// TestLeaveCommit checks that a commit of bbolt is complete, or leaves its meta pages unchanged.
+// TestLeaveCommit checks that a bbolt commit either completes or leaves its meta pages unchanged.
 func TestLeaveCommit(t *testing.T) {
 	dir := t.TempDir()
 	r, name, page := New(dir), filepath.Join(dir, "db"), os.Getpagesize()

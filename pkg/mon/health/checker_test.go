@@ -18,7 +18,7 @@ type cluster = softtest.Cluster
 
 func mayNameAll(string) bool { return true }
 
-// brief returns a fault in one line: severity, code, count and summary.
+// brief formats a health check as one line: severity, code, count and summary.
 func brief(c status.Check) string {
 	return fmt.Sprintf("%s %s %d: %s", strings.TrimPrefix(c.Severity, "HEALTH_"), c.Code, c.Count, c.Summary)
 }
@@ -28,7 +28,7 @@ func used(percent uint64) func(*cluster) {
 	return func(c *cluster) { c.Beacons[1].Used = percent * softtest.GiB }
 }
 
-// commits returns a setup in which the disks take these numbers of milliseconds for a commit.
+// commits returns a setup in which the disks have the given commit latencies, in milliseconds.
 func commits(ms ...uint32) func(*cluster) {
 	return func(c *cluster) {
 		for id, n := range ms {
@@ -37,7 +37,7 @@ func commits(ms ...uint32) func(*cluster) {
 	}
 }
 
-// silent returns a setup in which some OSDs have sent no beacon for a time.
+// silent returns a setup in which some OSDs have sent no beacon for d.
 func silent(d time.Duration, ids ...osdmap.OSDID) func(*cluster) {
 	return func(c *cluster) {
 		c.Pass(0)
@@ -49,7 +49,8 @@ func silent(d time.Duration, ids ...osdmap.OSDID) func(*cluster) {
 	}
 }
 
-// cutOff returns a setup in which a client reported, some time ago, that it had not reached osd.2 for a time.
+// cutOff returns a setup in which a client has reported that it cannot reach osd.2. long is the length of the outage,
+// and ago the age of the report.
 func cutOff(long wire.Millis, ago time.Duration) func(*cluster) {
 	return func(c *cluster) {
 		c.State.CutOff(c.Map, c.Now, 9, &wire.CutOff{OSD: 2, GID: softtest.GID(2), For: long})
@@ -57,12 +58,13 @@ func cutOff(long wire.Millis, ago time.Duration) func(*cluster) {
 	}
 }
 
-// checkCases has clusters with their faults. A case without faults is just below the limit of the case before it.
+// checkCases lists clusters and the health checks that they raise. A case that raises none is just below the threshold
+// of the previous case.
 var checkCases = []struct {
 	name  string
 	setup func(*cluster)
-	want  []string // all faults, in order
-	has   []string // parts of the details, meaning and advice of the faults
+	want  []string // all checks, in order
+	has   []string // substrings of the checks' details, explanation and advice
 }{
 	{name: "healthy", setup: func(*cluster) {}},
 
@@ -214,7 +216,7 @@ func TestChecks(t *testing.T) {
 	}
 }
 
-// TestEachCodeHasACase checks that TestChecks finds each kind of fault.
+// TestEachCodeHasACase checks that TestChecks covers every health code.
 func TestEachCodeHasACase(t *testing.T) {
 	t.Parallel()
 	var all []string
@@ -233,7 +235,7 @@ func TestDownAdvice(t *testing.T) {
 	for _, tc := range []struct {
 		reason wire.Reason
 		waits  string
-		want   string // the beginning
+		want   string // a prefix
 	}{
 		{0, "", "start osd.3 again:"},
 		{0, "for maps", "wait: osd.3 will rejoin automatically"},
@@ -250,7 +252,7 @@ func TestDownAdvice(t *testing.T) {
 	}
 }
 
-// TestMutedLast checks that a muted error is listed behind a warning.
+// TestMutedLast checks that a muted error is listed after a warning.
 func TestMutedLast(t *testing.T) {
 	t.Parallel()
 	c := softtest.New()
@@ -295,7 +297,8 @@ func TestStatus(t *testing.T) {
 	}
 }
 
-// TestSince checks that a fault is dated from when it was first found, and again after it was over. A clone leaves no trace.
+// TestSince checks that a health check is dated from when it was first raised, and gets a new date if it clears and
+// returns. Using a clone does not affect the original.
 func TestSince(t *testing.T) {
 	t.Parallel()
 	c := softtest.New()
@@ -303,7 +306,7 @@ func TestSince(t *testing.T) {
 	for i, step := range []struct {
 		percent uint64
 		clone   bool
-		want    int64 // seconds; -1: no fault
+		want    int64 // seconds; -1: not raised
 	}{{85, true, 0}, {85, false, 0}, {85, true, 1}, {10, true, -1}, {85, false, 3}, {10, false, -1}, {85, false, 0}} {
 		used(step.percent)(c)
 		with, got := &checker, int64(-1)
@@ -320,7 +323,7 @@ func TestSince(t *testing.T) {
 	}
 }
 
-// TestSecretNames checks that the health names no object of a pool that the reader may not list.
+// TestSecretNames checks that health checks do not name objects in a pool that the reader may not list.
 func TestSecretNames(t *testing.T) {
 	t.Parallel()
 	c := softtest.New()

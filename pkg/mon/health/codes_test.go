@@ -11,7 +11,7 @@ import (
 	"zeph/pkg/status"
 )
 
-// TestCodes checks that status.Codes lists the codes of all health checks. Scenarios can only name these.
+// TestCodes checks that status.Codes lists the codes of all health checks. Scenarios can refer only to these codes.
 func TestCodes(t *testing.T) {
 	t.Parallel()
 	files, err := filepath.Glob("*.go")

@@ -40,7 +40,7 @@ func checkHeartbeat(v *soft.View) *status.Check {
 // fullPackets is advice for finding a link that drops full-size packets, which is the size of OSD and monitor pings.
 const fullPackets = "do full-size packets get through (ping -M do -s 1472 HOST)? Is a firewall blocking a port?"
 
-// checkSlowPings finds OSDs that answer pings slowly.
+// checkSlowPings finds OSDs that respond to pings slowly.
 func checkSlowPings(v *soft.View) *status.Check {
 	limit, now := v.SlowPingLimit(), v.Now.Mono
 	if limit == 0 {

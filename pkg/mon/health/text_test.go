@@ -7,7 +7,7 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// TestManyLines checks that the texts about a thousand OSDs are as short as those about ten.
+// TestManyLines checks that messages about a thousand OSDs are no longer than messages about ten.
 func TestManyLines(t *testing.T) {
 	t.Parallel()
 	var d details
@@ -41,7 +41,7 @@ func TestShellWord(t *testing.T) {
 	}
 }
 
-// TestPrintable checks that names of objects in health checks cannot control a terminal.
+// TestPrintable checks that object names in health checks cannot control a terminal.
 func TestPrintable(t *testing.T) {
 	t.Parallel()
 	for name, want := range map[string]string{"cat.jpg": "cat.jpg", "my cat": "my cat", "größe": "größe", "a\x1b[2Jb": `"a\x1b[2Jb"`, "a\nb": `"a\nb"`, "a\u202eb": `"a\u202eb"`} {

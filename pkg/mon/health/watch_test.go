@@ -22,7 +22,7 @@ func TestWatch(t *testing.T) {
 	muted := []Mute{{Code: "OSD_NEARFULL", Count: 1, Severity: status.Warn}}
 	for _, tc := range []struct {
 		name    string
-		log     []string // lines of earlier leaders
+		log     []string // lines logged by earlier leaders
 		mutes   []Mute
 		seconds string // for each second, the number of OSDs that are nearly full
 		want    []string

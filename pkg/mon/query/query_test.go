@@ -19,7 +19,7 @@ type cluster = softtest.Cluster
 
 const mib, gib = softtest.MiB, softtest.GiB
 
-// row is a cluster, and the answer to a query about it.
+// row is a test case: a cluster and the expected result of a query.
 type row[T any] struct {
 	name  string
 	setup func(*cluster)
@@ -70,7 +70,8 @@ func TestStatus(t *testing.T) {
 	})
 }
 
-// TestDF checks the space of a pool. OSDs are full at 95 GiB. osd.1 and osd.2 get all data of the pool, the others half of it.
+// TestDF checks a pool's available space. OSDs are full at 95 GiB. osd.1 and osd.2 each get all of the pool's data, and
+// the others get half.
 func TestDF(t *testing.T) {
 	t.Parallel()
 	type use struct {

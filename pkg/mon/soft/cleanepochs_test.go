@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// TestLowestCleanEpoch compares the lowest epoch with that of a search through all PGs, after random reports.
+// TestLowestCleanEpoch compares the lowest epoch with the result of a scan of all PGs, after random reports.
 func TestLowestCleanEpoch(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {

@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// TestAverageIgnoresCrumbs checks that some small objects give no rate: with 8 bytes a second, the next change would seem to take months.
+// TestAverageIgnoresCrumbs checks that a few small objects do not produce a rate. At 8 bytes per second, the next
+// change would be estimated to take months.
 func TestAverageIgnoresCrumbs(t *testing.T) {
 	t.Parallel()
 	var a average

@@ -17,7 +17,7 @@ type cluster = softtest.Cluster
 
 const mib, gib = softtest.MiB, softtest.GiB
 
-// row is a cluster, and the answer to a question about it.
+// row is a test case: a cluster and the expected result of a query.
 type row[T any] struct {
 	name  string
 	setup func(*cluster)

@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/store"
 )
 
-// BenchmarkSubmit measures durable writes of new objects of 4 KiB, with a log entry and an info.
+// BenchmarkSubmit measures durable writes of new 4 KiB objects, each with a log entry and a PG info.
 func BenchmarkSubmit(b *testing.B) {
 	for _, submitters := range []int{1, 16, 64} {
 		b.Run(fmt.Sprint(submitters), func(b *testing.B) {
@@ -22,7 +22,7 @@ func BenchmarkSubmit(b *testing.B) {
 	}
 }
 
-// BenchmarkOverwrite writes 4 KiB at random offsets of 16 objects of 4 MiB.
+// BenchmarkOverwrite writes 4 KiB at random offsets in sixteen 4 MiB objects.
 func BenchmarkOverwrite(b *testing.B) {
 	for _, submitters := range []int{1, 16} {
 		b.Run(fmt.Sprint(submitters), func(b *testing.B) {
@@ -43,7 +43,7 @@ func BenchmarkOverwrite(b *testing.B) {
 	}
 }
 
-// BenchmarkLarge writes new objects of 4 MiB.
+// BenchmarkLarge writes new 4 MiB objects.
 func BenchmarkLarge(b *testing.B) {
 	s := openNew(b, b.TempDir(), Config{})
 	do(b, s, func(t *store.Txn) { t.MakePG(pgOne, 1) })
@@ -129,8 +129,8 @@ func together(goroutines int, last uint64, do func(n uint64) error) error {
 	return all
 }
 
-// BenchmarkRemoveLarge removes objects of 1 MiB, 128 at once, each in its own transaction. It creates
-// them in rounds, because removals are so fast that all of them would fill the disk.
+// BenchmarkRemoveLarge removes 1 MiB objects, 128 at a time, each in its own transaction. It creates them in rounds,
+// because removals are so fast that creating them all up front would fill the disk.
 func BenchmarkRemoveLarge(b *testing.B) {
 	s := openNew(b, b.TempDir(), Config{})
 	do(b, s, func(t *store.Txn) { t.MakePG(pgOne, 1) })

@@ -14,8 +14,8 @@ import (
 	"zeph/pkg/store"
 )
 
-// TestCompact fills a store, removes most of it, and compacts it. At each step of that, a copy of the
-// folder shows what a crash would leave: a store with all objects.
+// TestCompact fills a store, removes most of it, and compacts it. A copy of the directory at each step shows what a
+// crash would leave, which must be a store with all its objects.
 func TestCompact(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -80,7 +80,7 @@ func TestCompact(t *testing.T) {
 	}
 }
 
-// TestCompactFormat1 compacts a folder with format 1, which moves all objects.
+// TestCompactFormat1 compacts a format 1 directory, which migrates all objects.
 func TestCompactFormat1(t *testing.T) {
 	dir := t.TempDir()
 	objects := oldObjects(rand.New(rand.NewPCG(8, 8)))
@@ -95,8 +95,8 @@ func TestCompactFormat1(t *testing.T) {
 	fsckClean(t, s)
 }
 
-// TestCompactRefuses checks that Compact leaves a damaged folder, and one that is in use, and that it can
-// be interrupted.
+// TestCompactRefuses checks that Compact does not touch a directory that is corrupt or in use, and that it can be
+// interrupted.
 func TestCompactRefuses(t *testing.T) {
 	dir := t.TempDir()
 	s := openNew(t, dir, Config{})

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// TestFormatIsDocumented checks that docs/reference/store-format.md has every bucket, and the constants that
-// a reader needs.
+// TestFormatIsDocumented checks that docs/reference/store-format.md covers every bucket and the constants that a reader
+// needs.
 func TestFormatIsDocumented(t *testing.T) {
 	page, err := os.ReadFile("../../../docs/reference/store-format.md")
 	if err != nil {

@@ -23,7 +23,7 @@ var (
 	keyB  = store.Key{Pool: 1, Hash: 2, Name: "b"}
 )
 
-// do carries out a transaction that must succeed.
+// do applies a transaction that must succeed.
 func do(t testing.TB, s *Store, build func(*store.Txn)) {
 	t.Helper()
 	if err := try(s, build); err != nil {
@@ -41,8 +41,8 @@ func try(s *Store, build func(*store.Txn)) error {
 	return <-told
 }
 
-// TestWriteError closes the files of the journal. After that the store must be dead, also for reads,
-// and all queued transactions must fail in order.
+// TestWriteError closes the journal's files. After that the store must fail everything, including reads, and all queued
+// transactions must fail in order.
 func TestWriteError(t *testing.T) {
 	dir := t.TempDir()
 	s := openNew(t, dir, Config{})
@@ -93,7 +93,8 @@ func TestWriteError(t *testing.T) {
 	}
 }
 
-// TestOverFull checks that even a store beyond its limit accepts what frees space or records that.
+// TestOverFull checks that even a store beyond its limit accepts transactions that free space or record that space was
+// freed.
 func TestOverFull(t *testing.T) {
 	dir := t.TempDir()
 	s := openNew(t, dir, Config{})
@@ -114,7 +115,7 @@ func TestOverFull(t *testing.T) {
 	}
 }
 
-// TestMisplaced checks that intact data in a wrong position counts as damaged.
+// TestMisplaced checks that intact data at the wrong location is reported as corrupt.
 func TestMisplaced(t *testing.T) {
 	dir := t.TempDir()
 	s := openNew(t, dir, Config{})
@@ -207,8 +208,8 @@ func swapRows(t *testing.T, dir string, bucket, a, b []byte) {
 	}
 }
 
-// TestDamagedGroup checks that damaged places of blocks count as damage of these blocks, until writes
-// replace them.
+// TestDamagedGroup checks that blocks whose location entry is corrupt are reported as corrupt until they are
+// overwritten.
 func TestDamagedGroup(t *testing.T) {
 	dir := t.TempDir()
 	s := openNew(t, dir, Config{})
@@ -239,7 +240,7 @@ func TestDamagedGroup(t *testing.T) {
 	fsckClean(t, s)
 }
 
-// TestLostRecord checks that fsck finds the remaining rows of an object whose record is lost.
+// TestLostRecord checks that fsck finds the remaining entries of an object whose record is lost.
 func TestLostRecord(t *testing.T) {
 	dir := t.TempDir()
 	s := openNew(t, dir, Config{})
@@ -263,8 +264,8 @@ func TestLostRecord(t *testing.T) {
 	}
 }
 
-// TestLostWrite puts an old record back, as a disk does that has lost a write. The store must notice
-// that when it is opened, until the PG is counted again.
+// TestLostWrite restores an old record, to simulate a disk that lost a write. The store must report this each time it
+// opens, until the PG is recounted.
 func TestLostWrite(t *testing.T) {
 	dir := t.TempDir()
 	s := openNew(t, dir, Config{})
@@ -296,7 +297,7 @@ func TestLostWrite(t *testing.T) {
 	}
 }
 
-// damageRow flips a bit of a row's value.
+// damageRow flips a bit of an index entry's value.
 func damageRow(t *testing.T, dir string, bucket, key []byte, at int) {
 	t.Helper()
 	changeRow(t, dir, bucket, key, func(value []byte) []byte { value[at] ^= 0x10; return value })
@@ -340,8 +341,8 @@ func fsckClean(t *testing.T, s *Store) {
 	}
 }
 
-// checkPages makes bbolt check all its pages. Commits wait until it has ended. Bbolt does that in a
-// goroutine of its own, which guard does not cover, so a damaged page may end the process.
+// checkPages makes bbolt check all its pages. Commits wait until it finishes. Bbolt runs the check in its own
+// goroutine, which guard does not cover, so a corrupt page may crash the process.
 func (s *Store) checkPages(report func(store.Finding)) error {
 	s.committing.Lock()
 	defer s.committing.Unlock()
@@ -360,7 +361,7 @@ func (s *Store) checkPages(report func(store.Finding)) error {
 	})
 }
 
-// tooLong reports whether the header of a page claims pages beyond the last one.
+// tooLong reports whether a page header claims pages beyond the last one.
 func tooLong(tx *bbolt.Tx) bool {
 	pages := int(tx.Size()) / tx.DB().Info().PageSize
 	for id := 2; id < pages; id++ {
@@ -378,8 +379,8 @@ func tooLong(tx *bbolt.Tx) bool {
 	return false
 }
 
-// TestStatisticsAfterLostRecord checks the statistics of a PG after an object with a damaged record
-// is removed. The size of that object is unknown, so the PG must be counted again.
+// TestStatisticsAfterLostRecord checks a PG's statistics after an object with a corrupt record is removed. The size of
+// that object is unknown, so the PG must be recounted.
 func TestStatisticsAfterLostRecord(t *testing.T) {
 	dir := t.TempDir()
 	s := openNew(t, dir, Config{})
@@ -401,8 +402,8 @@ func TestStatisticsAfterLostRecord(t *testing.T) {
 	fsckClean(t, s)
 }
 
-// TestLongBatchIsCut removes many objects with long omaps at once. That must take several batches, in
-// order, and later transactions must not wait for all of them.
+// TestLongBatchIsCut removes many objects with large omaps at once. That must take several batches, in order, and later
+// transactions must not wait for all of them.
 func TestLongBatchIsCut(t *testing.T) {
 	t.Parallel()
 	s := openNew(t, t.TempDir(), Config{})
@@ -451,8 +452,8 @@ func TestLongBatchIsCut(t *testing.T) {
 	}
 }
 
-// TestRowsAreProgress checks that changed rows count as progress, so that a long write does not look
-// like a disk that hangs.
+// TestRowsAreProgress checks that changed index entries count as progress, so that a long write does not look like a
+// hung disk.
 func TestRowsAreProgress(t *testing.T) {
 	s := openNew(t, t.TempDir(), Config{})
 	s.committing.Lock()
@@ -471,8 +472,8 @@ func TestRowsAreProgress(t *testing.T) {
 	s.since.Store(0)
 }
 
-// TestTruncatedBlocks cuts off a part of the file block. Later the file has that part again, for other
-// objects. The object that has lost its data must not change theirs.
+// TestTruncatedBlocks truncates the block file, which later grows again to hold other objects. The object that lost its
+// data must not overwrite theirs.
 func TestTruncatedBlocks(t *testing.T) {
 	dir := t.TempDir()
 	s := openNew(t, dir, Config{})
@@ -504,8 +505,8 @@ func TestTruncatedBlocks(t *testing.T) {
 	fsckClean(t, s)
 }
 
-// TestWriteBesideCorruptKey writes an object of the OSD's own, such as an osdmap, next to a record whose key is corrupt.
-// The object might be that record's, but the write must not be dropped.
+// TestWriteBesideCorruptKey writes one of the OSD's own objects, such as an osdmap, next to a record whose key is
+// corrupt. That record might belong to the object, but the write must not be dropped.
 func TestWriteBesideCorruptKey(t *testing.T) {
 	dir, own := t.TempDir(), store.Key{Name: "map"}
 	s := openNew(t, dir, Config{})

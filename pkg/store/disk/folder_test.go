@@ -17,7 +17,7 @@ import (
 	"zeph/pkg/store"
 )
 
-// content returns all files of a folder.
+// content returns all files in a directory.
 func content(t *testing.T, dir string) map[string]string {
 	t.Helper()
 	files := make(map[string]string)
@@ -35,7 +35,7 @@ func content(t *testing.T, dir string) map[string]string {
 	return files
 }
 
-// look opens a folder for reading, and checks at the end that nothing in it has changed.
+// look opens a directory read-only, and checks at the end that nothing in it has changed.
 func look(t *testing.T, dir string) *Folder {
 	t.Helper()
 	before := content(t, dir)
@@ -68,8 +68,7 @@ func findings(t *testing.T, f *Folder) (found []string) {
 	return found
 }
 
-// TestFolderAfterCrash reads the folder of a store that was not closed. A part of it is only in the
-// journal.
+// TestFolderAfterCrash reads the directory of a store that was not closed. Some of its data is only in the journal.
 func TestFolderAfterCrash(t *testing.T) {
 	t.Parallel()
 	dir, left := t.TempDir(), t.TempDir()
@@ -115,7 +114,7 @@ func TestFolderAfterCrash(t *testing.T) {
 	}
 }
 
-// TestFolderFormat1 reads a folder with format 1, which keeps its format.
+// TestFolderFormat1 reads a format 1 directory without upgrading it.
 func TestFolderFormat1(t *testing.T) {
 	dir := t.TempDir()
 	objects := oldObjects(rand.New(rand.NewPCG(7, 7)))
@@ -136,14 +135,14 @@ func TestFolderFormat1(t *testing.T) {
 	}
 }
 
-// TestFolderDamaged damages a folder in several ways. Inspect still returns what it can read.
+// TestFolderDamaged corrupts a directory in several ways. Inspect still returns what it can read.
 func TestFolderDamaged(t *testing.T) {
 	t.Parallel()
 	made := t.TempDir()
 	s := openNew(t, made, Config{})
 	do(t, s, func(t *store.Txn) { t.MakePG(pgOne, 1) })
 	do(t, s, func(t *store.Txn) {
-		for n := range uint64(50) { // so many that their records have pages of their own
+		for n := range uint64(50) { // enough for their records to get their own pages
 			t.Write(benchKey(n), 0, make([]byte, 4096))
 			t.SetAttr(benchKey(n), "a", make([]byte, 500))
 		}
@@ -193,7 +192,7 @@ func TestFolderDamaged(t *testing.T) {
 	}
 }
 
-// rotLeaf damages the page with the records of objects, which a start cannot repair.
+// rotLeaf corrupts the page that holds the object records, which opening the store cannot repair.
 func rotLeaf(name string) error {
 	text, err := os.ReadFile(name)
 	if err != nil {
@@ -239,7 +238,7 @@ func TestFsckSharedBlock(t *testing.T) {
 	}
 }
 
-// TestFolderInUse checks that a folder is either served or read.
+// TestFolderInUse checks that a directory cannot be served and inspected at the same time.
 func TestFolderInUse(t *testing.T) {
 	dir := t.TempDir()
 	s := openNew(t, dir, Config{})

@@ -18,7 +18,7 @@ import (
 	"zeph/pkg/store"
 )
 
-// oldObject is an object of a folder with format 1.
+// oldObject is an object in a format 1 directory.
 type oldObject struct {
 	data  []byte
 	holes map[uint32]bool // chunks that are not stored
@@ -26,7 +26,7 @@ type oldObject struct {
 	rows  int
 }
 
-// oldObjects returns objects of all sizes, by their number in the pool.
+// oldObjects returns objects of all sizes, keyed by their number in the pool.
 func oldObjects(draw *rand.Rand) map[uint32]oldObject {
 	all := map[uint32]oldObject{}
 	for i := range uint32(40) {
@@ -52,7 +52,7 @@ func oldKey(i uint32) store.Key {
 	return store.Key{Pool: 1, Hash: i * 0x9e3779b9, Name: fmt.Sprint("old ", i)}
 }
 
-// writeFormat1 creates a folder as the first release did.
+// writeFormat1 creates a directory as the first release did.
 func writeFormat1(t *testing.T, dir string, objects map[uint32]oldObject) {
 	t.Helper()
 	text := strings.Replace(testIdentity.text(), "format 2", "format 1", 1)
@@ -121,7 +121,7 @@ func writeFormat1(t *testing.T, dir string, objects map[uint32]oldObject) {
 	}
 }
 
-// checkOld compares all objects with what format 1 had.
+// checkOld compares all objects with their format 1 contents.
 func checkOld(t *testing.T, s *Store, objects map[uint32]oldObject) {
 	t.Helper()
 	for i, o := range objects {
@@ -146,7 +146,7 @@ func checkOld(t *testing.T, s *Store, objects map[uint32]oldObject) {
 	}
 }
 
-// waitMoved waits until no object is in the old form.
+// waitMoved waits until no object is in the old format.
 func waitMoved(t *testing.T, s *Store) {
 	t.Helper()
 	for {
@@ -155,12 +155,11 @@ func waitMoved(t *testing.T, s *Store) {
 		} else if next == nil {
 			return
 		}
-		do(t, s, func(*store.Txn) {}) // the mover's next transaction is in front of it, or will be soon
+		do(t, s, func(*store.Txn) {}) // the migration's next transaction is ahead of this one, or soon will be
 	}
 }
 
-// TestFormat1 opens a folder with format 1, and reads and writes it before and after its objects are
-// moved.
+// TestFormat1 opens a format 1 directory, and reads and writes it before and after its objects are migrated.
 func TestFormat1(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -202,7 +201,7 @@ func TestFormat1(t *testing.T) {
 	}
 }
 
-// TestFormat1PowerLoss cuts the power at random moments of the first start with an old folder.
+// TestFormat1PowerLoss cuts the power at random moments during the first open of a format 1 directory.
 func TestFormat1PowerLoss(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -236,8 +235,8 @@ func TestFormat1PowerLoss(t *testing.T) {
 	}
 }
 
-// TestShrinkAtClose checks that the space of moved data is given back when the store is closed, if a reader
-// prevented it before, and nothing has changed since.
+// TestShrinkAtClose checks that the space of migrated data is released when the store closes, if a reader prevented
+// that earlier and nothing has changed since.
 func TestShrinkAtClose(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -15,11 +15,11 @@ import (
 	"zeph/pkg/store"
 )
 
-// smallDisk is a disk for one folder, with a limited size.
+// smallDisk simulates a disk of limited size that holds one directory.
 type smallDisk struct {
 	dir   string
 	size  uint64        // in bytes
-	least atomic.Uint64 // the least free space that was found
+	least atomic.Uint64 // the lowest free space observed
 }
 
 func newSmallDisk(dir string, size uint64) *smallDisk {
@@ -41,7 +41,7 @@ func (d *smallDisk) free(string) (uint64, error) {
 		}
 		return err
 	})
-	if errors.Is(err, fs.ErrNotExist) { // a segment that could not be made was removed
+	if errors.Is(err, fs.ErrNotExist) { // a segment that could not be created was removed
 		err = nil
 	}
 	free := d.size - min(d.size, used)
@@ -80,7 +80,7 @@ func TestFullDisk(t *testing.T) {
 		t.Errorf("full with %d objects: %+v", n, st)
 	}
 	do(t, s, func(t *store.Txn) { t.Remove(key(0)); t.Remove(key(1)); t.Remove(key(2)) })
-	for i := range 100 { // the blocks of the former data are free only after a checkpoint
+	for i := range 100 { // the old data's blocks are freed only by a checkpoint
 		do(t, s, func(t *store.Txn) { t.WriteFull(key(3+i%2), noise(1<<20, uint64(3+i%2))) })
 	}
 	if err := s.Close(); err != nil {
@@ -99,7 +99,7 @@ func TestFullDisk(t *testing.T) {
 	}
 }
 
-// TestFormat1FullDisk moves the data of a folder with format 1 that nearly fills its disk.
+// TestFormat1FullDisk migrates a format 1 directory that nearly fills its disk.
 func TestFormat1FullDisk(t *testing.T) {
 	t.Parallel()
 	testenv.Long(t, "migrates 30 MiB")
@@ -131,8 +131,8 @@ func TestFormat1FullDisk(t *testing.T) {
 	}
 }
 
-// TestCheckpointsOnSmallDisk checks that a store does not write checkpoints all the time if its journal is
-// larger than the limit for the disk. They cannot make it smaller.
+// TestCheckpointsOnSmallDisk checks that a store does not checkpoint continuously if its journal is larger than the
+// limit for the disk. Checkpoints cannot shrink the journal.
 func TestCheckpointsOnSmallDisk(t *testing.T) {
 	s := openNew(t, t.TempDir(), Config{freeSpace: func(string) (uint64, error) { return 4 << 20, nil }})
 	do(t, s, func(t *store.Txn) { t.MakePG(pgOne, 1) })

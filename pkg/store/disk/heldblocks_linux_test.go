@@ -14,7 +14,7 @@ import (
 )
 
 // TestRejectedBlocksAreHeld writes to holes on a full disk, which fails like an overwrite on a copy-on-write file
-// system: after the batch is durable. The store must serve the data, open again, and write it when there is space.
+// system: after the batch is durable. The store must serve the data, reopen, and write the data when there is space.
 func TestRejectedBlocksAreHeld(t *testing.T) {
 	smalldisk.Run(t, "96m", func(t *testing.T, dir string) {
 		data, other, cfg := filepath.Join(dir, "osd.3"), filepath.Join(dir, "other"), Config{fullPause: time.Millisecond}
@@ -68,7 +68,7 @@ func TestRejectedBlocksAreHeld(t *testing.T) {
 }
 
 // TestStrictStoreLeavesNoGap checks that nothing is applied after a write that did not fit, whether Submit or the
-// committer finds that out.
+// committer detects it.
 func TestStrictStoreLeavesNoGap(t *testing.T) {
 	smalldisk.Run(t, "32m", func(t *testing.T, dir string) {
 		data := filepath.Join(dir, "osd.3")
@@ -95,7 +95,7 @@ func TestStrictStoreLeavesNoGap(t *testing.T) {
 	})
 }
 
-// TestHeldBlocksPastTheEnd replays blocks on a full disk after a power failure has undone the growth of the file block.
+// TestHeldBlocksPastTheEnd replays blocks on a full disk after a power failure has undone the growth of the block file.
 func TestHeldBlocksPastTheEnd(t *testing.T) {
 	smalldisk.Run(t, "96m", func(t *testing.T, dir string) {
 		data, other := filepath.Join(dir, "osd.3"), filepath.Join(dir, "other")

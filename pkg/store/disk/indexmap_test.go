@@ -27,7 +27,8 @@ func TestMapSize(t *testing.T) {
 	}
 }
 
-// TestIndexOutgrowsMap checks that the store stops with advice instead of hanging, and has everything after a restart.
+// TestIndexOutgrowsMap checks that the store stops with advice instead of hanging, and has lost nothing after a
+// restart.
 func TestIndexOutgrowsMap(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -8,8 +8,7 @@ import (
 	"zeph/pkg/store"
 )
 
-// TestFailedOpenClosesFiles opens folders that cannot be opened. No file may stay open, since the process
-// may try again.
+// TestFailedOpenClosesFiles tries to open invalid directories. No file may stay open, since the process may retry.
 func TestFailedOpenClosesFiles(t *testing.T) {
 	openFiles := func() int {
 		files, err := os.ReadDir("/proc/self/fd")

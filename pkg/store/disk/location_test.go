@@ -10,7 +10,7 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// TestMoved checks that only a copy of a folder counts as moved, and only until Settle is called.
+// TestMoved checks that only a copy of a directory counts as moved, and only until Settle is called.
 func TestMoved(t *testing.T) {
 	t.Parallel()
 	root := t.TempDir()
@@ -93,7 +93,7 @@ func TestLocations(t *testing.T) {
 	}
 }
 
-// TestLocationFile reads what text has written, and files of earlier releases, which have no volume.
+// TestLocationFile reads what text has written, and files from earlier releases, which have no volume.
 func TestLocationFile(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

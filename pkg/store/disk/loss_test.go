@@ -190,7 +190,7 @@ func TestUncleanStops(t *testing.T) {
 	}
 
 	dir := killed(t, with20Batches(t))
-	must(t, both(powerFailure, flipAt("journal/2", 3*page+50))(dir)) // cannot be told from a torn write
+	must(t, both(powerFailure, flipAt("journal/2", 3*page+50))(dir)) // indistinguishable from a torn write
 	s := reopen(t, dir, Config{})
 	if text := fmt.Sprint(s.Warnings()); !strings.Contains(text, "discarded the incomplete batch 20") {
 		t.Errorf("warnings: %s", text)
@@ -232,12 +232,12 @@ func TestStoreWithoutState(t *testing.T) {
 	for _, at := range []int{0, 8, 16, 50} { // magic, number, id and body of the only batch since the checkpoint
 		expectOpens(t, asOld(s, flipAt("journal/2", 4*page+at)), 20, 1)
 	}
-	between := killed(t, s) // 0.2 has run after a clean stop, and left the state alone
+	between := killed(t, s) // 0.2 ran after a clean stop and did not touch the state file
 	must(t, rewrite(stateName, func([]byte) []byte { return closed })(between))
 	expectOpens(t, between, 21, 1)
 }
 
-// afterCommit calls a function after each commit of the index.
+// afterCommit calls a function after each index commit.
 type afterCommit func()
 
 func (afterCommit) Wrote(string, int64, []byte) {}
@@ -246,7 +246,7 @@ func (afterCommit) Synced(string)               {}
 func (afterCommit) Committing(string)           {}
 func (f afterCommit) Committed(string)          { f() }
 
-// TestLossBehindCheckpoint loses a batch of which an interrupted checkpoint has written a part.
+// TestLossBehindCheckpoint loses a batch that an interrupted checkpoint has partly written.
 func TestLossBehindCheckpoint(t *testing.T) {
 	t.Parallel()
 	s := with20Batches(t)
@@ -265,8 +265,8 @@ func TestLossBehindCheckpoint(t *testing.T) {
 	}
 }
 
-// TestOverwrittenByLostBatch loses a batch whose blocks are in the file block already. The OSD's own objects must stay
-// readable, because it cannot start without them. A client's object must not pass for its older version.
+// TestOverwrittenByLostBatch loses a batch whose blocks are already in the block file. The OSD's own objects must stay
+// readable, because it cannot start without them. A client's object must not be mistaken for its older version.
 func TestOverwrittenByLostBatch(t *testing.T) {
 	t.Parallel()
 	s, own := openNew(t, t.TempDir(), Config{}), store.Key{Name: "super"}

@@ -6,7 +6,7 @@ import (
 	"zeph/pkg/store"
 )
 
-// TestMeter checks the numbers for operators before and after a checkpoint.
+// TestMeter checks the operator metrics before and after a checkpoint.
 func TestMeter(t *testing.T) {
 	s := openNew(t, t.TempDir(), Config{dirtyLimit: 64 << 10})
 	do(t, s, func(t *store.Txn) { t.MakePG(pgOne, 1) })

@@ -32,7 +32,7 @@ func TestMkfs(t *testing.T) {
 	}
 }
 
-// TestMkfsAgain checks that Mkfs completes an interrupted one, which has left no file super.
+// TestMkfsAgain checks that Mkfs completes an interrupted Mkfs that left no super file.
 func TestMkfsAgain(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, dbName), []byte("half"), 0o644); err != nil {
@@ -44,8 +44,7 @@ func TestMkfsAgain(t *testing.T) {
 	openNew(t, dir, Config{})
 }
 
-// TestMkfsLostSuper checks that Mkfs does not overwrite the data in a folder that has lost the file
-// super.
+// TestMkfsLostSuper checks that Mkfs does not overwrite the data in a directory that has lost its super file.
 func TestMkfsLostSuper(t *testing.T) {
 	dir := t.TempDir()
 	s := openNew(t, dir, Config{})
@@ -135,7 +134,7 @@ func TestOpenRefuses(t *testing.T) {
 	}
 }
 
-// otherIndex replaces the index in a folder by that of another store.
+// otherIndex replaces the index in a directory with another store's index.
 func otherIndex(dir string, id Identity) error {
 	if _, err := Mkfs(dir+".other", id); err != nil {
 		return err
@@ -171,8 +170,8 @@ func TestDefaultSize(t *testing.T) {
 	}
 }
 
-// A process that was forked, but has not started its program yet, has all open files of this one.
-// That must not keep a folder locked after its lock was released.
+// A child that has forked but not yet called exec shares all of this process's open files. That must not keep a
+// directory locked after its lock was released.
 func TestUnlockedWhileForking(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -11,8 +11,8 @@ import (
 	"zeph/pkg/store"
 )
 
-// Filling a large store takes minutes. These variables set the number of objects for BenchmarkOpen,
-// and a folder that keeps the store for the next run:
+// Filling a large store takes minutes. These variables set the number of objects for BenchmarkOpen, and a directory
+// that keeps the store for the next run:
 //
 //	ZEPH_BENCH_OBJECTS=1000000 ZEPH_BENCH_STORE=/tmp/million go test -run - -bench Open ./pkg/store/disk
 const (
@@ -20,7 +20,7 @@ const (
 	benchStoreEnv   = "ZEPH_BENCH_STORE"
 )
 
-// BenchmarkOpen opens and closes a store with objects of 4 KiB.
+// BenchmarkOpen opens and closes a store with 4 KiB objects.
 func BenchmarkOpen(b *testing.B) {
 	objects := uint64(10_000)
 	if text := os.Getenv(benchObjectsEnv); text != "" {
@@ -57,7 +57,7 @@ func fill(b *testing.B, dir string, objects uint64) {
 		return try(s, func(t *store.Txn) {
 			for i := (n - 1) * atOnce; i < min(n*atOnce, objects); i++ {
 				k := store.Key{Pool: 1, Hash: bits.Reverse32(uint32(i << 32 / objects)), Name: fmt.Sprint("object ", i)}
-				t.Write(k, 0, data) // in the order of keys; a random order takes ten times as long
+				t.Write(k, 0, data) // in key order; random order takes ten times as long
 				t.SetVersion(k, store.Version{Epoch: 1, Seq: i + 1}, 0)
 			}
 		})

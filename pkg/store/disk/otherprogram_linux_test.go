@@ -12,9 +12,9 @@ import (
 	"zeph/pkg/store"
 )
 
-// TestOtherProgramFillsDisk fills the disk to its last byte while the store writes, and removes the file
-// later. The store must count as full in the meantime, and still remove and return objects. Then it
-// gets more log entries than its index has space for. They must wait, and be durable in the end.
+// TestOtherProgramFillsDisk fills the disk to its last byte while the store writes, and later frees the space. The
+// store must count as full in the meantime, and still remove and return objects. It then receives more log entries than
+// its index has room for, which must block and eventually become durable.
 func TestOtherProgramFillsDisk(t *testing.T) {
 	smalldisk.Run(t, "96m", func(t *testing.T, dir string) {
 		other := filepath.Join(dir, "other")
@@ -82,8 +82,8 @@ func TestOtherProgramFillsDisk(t *testing.T) {
 	})
 }
 
-// TestRestartOnFullDisk closes a store whose last checkpoint finds no space, and opens it again. The journal
-// must still have what the index lacks.
+// TestRestartOnFullDisk closes a store whose last checkpoint finds no space, and reopens it. The journal must still
+// hold what is missing from the index.
 func TestRestartOnFullDisk(t *testing.T) {
 	smalldisk.Run(t, "64m", func(t *testing.T, dir string) {
 		folder, cfg := filepath.Join(dir, "osd.3"), Config{dirtyLimit: 100 << 10, fullPause: time.Millisecond}

@@ -17,9 +17,9 @@ import (
 //	ZEPH_TEST_CRASHES=5000 go test -run TestPowerLoss -timeout 1h ./pkg/store/disk
 const crashesEnv = "ZEPH_TEST_CRASHES"
 
-// TestPowerLoss cuts the power at random moments while a store writes, and in some cases again during
-// the next start. The store must then have a prefix of the transactions, with all that were
-// acknowledged. Checkpoints are small and frequent.
+// TestPowerLoss cuts the power at random moments while a store writes, and in some cases again during the next open.
+// The store must then have a prefix of the transactions, including every acknowledged one. Checkpoints are small and
+// frequent.
 func TestPowerLoss(t *testing.T) {
 	t.Parallel()
 	crashes := testenv.Size(4, 30)
@@ -34,14 +34,14 @@ func TestPowerLoss(t *testing.T) {
 	}
 }
 
-// workload returns the transaction with a number.
+// workload returns the transaction with a given number.
 type workload struct {
 	name string
 	txn  func(n uint64) *store.Txn
 }
 
-// shortTxn returns the same as soakTxn, but with writes so short that they go through the journal. The
-// file block is then synced only by checkpoints.
+// shortTxn returns the same as soakTxn, but with writes so short that they go through the journal. The block file is
+// then synced only by checkpoints.
 func shortTxn(n uint64) *store.Txn {
 	t := soakTxn(n)
 	for i := range t.Ops {
@@ -68,7 +68,7 @@ func cutPower(t *testing.T, work workload, crashes int) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if draw.IntN(3) != 0 { // the power fails again while the store recovers, and writes a little
+		if draw.IntN(3) != 0 { // the power fails again while the store recovers and writes a little more
 			second := recordRun(t, left, work, 20)
 			left = t.TempDir()
 			again, err := second.Leave(left, second.first+draw.IntN(second.Len()-second.first+1), draw)
@@ -79,8 +79,8 @@ func cutPower(t *testing.T, work workload, crashes int) {
 		}
 		checkLeft(t, work, left, acked, at)
 	}
-	// Right after a commit of a checkpoint, all that was not synced is lost. That shows each time whether the blocks were durable
-	// before the rows.
+	// Drop all unsynced writes right after each checkpoint commit. This shows whether the blocks were durable before
+	// the index entries that refer to them.
 	commits := recording.Commits()
 	for i := len(commits) - 1; i > 0 && commits[i] > recording.first; i -= max(1, len(commits)/10) {
 		left := t.TempDir()
@@ -92,8 +92,8 @@ func cutPower(t *testing.T, work workload, crashes int) {
 	}
 }
 
-// checkLeft checks the store in a folder that a power failure after an event has left, and removes it. acked is the last
-// transaction that was acknowledged before.
+// checkLeft checks and removes the directory left by a power failure after an event. acked is the last transaction
+// acknowledged before the failure.
 func checkLeft(t *testing.T, work workload, left string, acked uint64, event int) {
 	t.Helper()
 	s := reopen(t, left, Config{})
@@ -116,8 +116,8 @@ type recorded struct {
 	first int
 }
 
-// recordRun opens a store, carries out the next n transactions, several at a time, and closes it. The
-// store is small, so that it uses freed blocks again soon.
+// recordRun opens a store, applies the next n transactions, several at a time, and closes it. The store is small, so
+// that it soon reuses freed blocks.
 func recordRun(t *testing.T, dir string, work workload, n int) recorded {
 	t.Helper()
 	r := recorded{Recording: powerloss.New(dir)}

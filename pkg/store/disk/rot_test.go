@@ -21,7 +21,7 @@ import (
 )
 
 const (
-	rotEnv     = "ZEPH_ROT_READER" // path of the folder; set if this process is the reader
+	rotEnv     = "ZEPH_ROT_READER" // path of the directory; set if this process is the reader
 	rotBitsEnv = "ZEPH_ROT_BITS"   // a rotBits value as text
 )
 
@@ -34,10 +34,9 @@ func (b rotBits) at(i int) (at, bit int) { return (i*b.high/b.end + i*i*31) % b.
 
 func (b rotBits) String() string { return fmt.Sprint(b.from, " ", b.end, " ", b.high) }
 
-// TestRot flips one bit of the index at a time. No flip may lead to wrong data. Either the store
-// refuses to open, or each answer is right or reports damage. Rows that bbolt cannot find any more,
-// because its own pages have no checksums, must be reported by a check. All this happens in another
-// process, because damaged pages can crash bbolt's check.
+// TestRot flips one bit of the index at a time. No flip may produce wrong data: either the store fails to open, or each
+// read is correct or reports corruption. A check must report the entries that bbolt can no longer find because its own
+// pages have no checksums. The test runs in a child process, because corrupt pages can crash bbolt's check.
 func TestRot(t *testing.T) {
 	t.Parallel()
 	flips := testenv.Size(20, 200)
@@ -69,8 +68,8 @@ func TestRot(t *testing.T) {
 	}
 }
 
-// rotTime limits all flips together. It is only there to catch a reader that hangs: under the race detector on a busy
-// machine, the search for the wrong bits takes minutes.
+// rotTime limits the total time for all flips. It only has to catch a hung reader: under the race detector on a busy
+// machine, the search for the flipped bits takes minutes.
 const rotTime = 15 * time.Minute
 
 // runRotReader returns one line for each flip that the reader survived.
@@ -141,8 +140,7 @@ func fillForRot(t *testing.T, dir string) int {
 	return high
 }
 
-// rotReader runs in the other process. It only reads, so after flipping a bit back the file is
-// unchanged.
+// rotReader runs in the child process. It only reads, so after flipping a bit back the file is unchanged.
 func rotReader(dir, bits string, out io.Writer) error {
 	var b rotBits
 	if _, err := fmt.Sscan(bits, &b.from, &b.end, &b.high); err != nil {

@@ -35,9 +35,8 @@ func TestRotThenWrite(t *testing.T) {
 	storetest.Rot(t, open, leaveToRot, seeds)
 }
 
-// leaveToRot closes a store, and returns a function that opens damaged copies. In one copy of four,
-// the damage is in the list of free pages. In two of four it is in the numbers at the beginning of
-// a page. In the others it is anywhere.
+// leaveToRot closes a store and returns a function that opens corrupted copies of it. A quarter of the copies are
+// corrupted in the freelist, half in a page header, and the rest anywhere.
 func leaveToRot(t *testing.T, s *storetest.Subject) storetest.DamagedCopy {
 	name := s.Store.(*Store).db.Path()
 	if err := s.Store.Close(); err != nil {
@@ -82,7 +81,7 @@ func leaveToRot(t *testing.T, s *storetest.Subject) storetest.DamagedCopy {
 			return err
 		}
 		sub.Reopen = func(t *testing.T) {
-			_ = sub.Store.Close() // the store may be dead
+			_ = sub.Store.Close() // the store may have failed
 			if err := open(); err != nil {
 				t.Fatalf("%s: open again: %v", where, err)
 			}
@@ -91,7 +90,7 @@ func leaveToRot(t *testing.T, s *storetest.Subject) storetest.DamagedCopy {
 	}
 }
 
-// livePages returns the pages in the tree of a file, and the page with the list of free pages.
+// livePages returns the pages in the tree of a file, and its freelist page.
 func livePages(t *testing.T, name string) (tree []int, freelist int) {
 	db, err := bbolt.Open(name, 0o644, nil)
 	if err != nil {

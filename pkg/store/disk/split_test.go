@@ -6,8 +6,8 @@ import (
 	"zeph/pkg/store"
 )
 
-// TestSplitKeepsLostWrite splits a PG after the disk has lost a write to one of its objects. Every checksum is valid, so
-// only the PG's sum shows the loss, and the split computes new sums.
+// TestSplitKeepsLostWrite splits a PG after the disk has lost a write to one of its objects. Every checksum is valid,
+// so only the PG's sum shows the loss, and the split computes new sums.
 func TestSplitKeepsLostWrite(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -12,8 +12,8 @@ import (
 	"zeph/pkg/store"
 )
 
-// TestSuspect damages a leaf that the start of a large store does not read. The first write to one of
-// its rows must end the store, and the next start must repair it.
+// TestSuspect corrupts a leaf that a large store does not read when it opens. The first write to one of its entries
+// must stop the store, and the next open must repair it.
 func TestSuspect(t *testing.T) {
 	dir, large := t.TempDir(), Config{checkWhole: 1}
 	s := openNew(t, dir, large)
@@ -32,7 +32,7 @@ func TestSuspect(t *testing.T) {
 	leaf := leafBeforeLeaf(t, name)
 	file, err := os.OpenFile(name, os.O_RDWR, 0)
 	if err == nil {
-		err = errors.Join(flip(file, leaf*os.Getpagesize()+12, 0), file.Close()) // the number of further pages in its header
+		err = errors.Join(flip(file, leaf*os.Getpagesize()+12, 0), file.Close()) // the overflow count in its header
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -64,8 +64,8 @@ func TestSuspect(t *testing.T) {
 	fsckClean(t, s)
 }
 
-// leafBeforeLeaf returns the page of a leaf with rows of omaps whose next page is a leaf, too. If the next page were a branch or free, the
-// start would notice that both nodes claim it.
+// leafBeforeLeaf returns the page of a leaf of omap entries whose next page is a leaf, too. If the next page were a
+// branch or free, opening the store would notice that both nodes claim it.
 func leafBeforeLeaf(t *testing.T, name string) int {
 	t.Helper()
 	all, err := os.ReadFile(name)

@@ -14,7 +14,7 @@ import (
 	"zeph/pkg/store/storetest"
 )
 
-// slowPurge uses a tombstone for nearly every range, and purges one row per batch.
+// slowPurge uses a tombstone for nearly every range, and purges one entry per batch.
 var slowPurge = Config{eagerBytes: 1, mostPurged: 1, closePurge: -1, dirtyLimit: 8 << 10}
 
 func TestContractWithTombstones(t *testing.T) {
@@ -55,7 +55,7 @@ func omapKeys(t *testing.T, s *Store, k store.Key) (keys []string) {
 	return keys
 }
 
-// waitPurged waits until no tombstone is left and no checkpoint runs.
+// waitPurged waits until no tombstone is left and no checkpoint is running.
 func waitPurged(t testing.TB, s *Store) {
 	t.Helper()
 	for ; ; time.Sleep(time.Millisecond) {
@@ -71,7 +71,7 @@ func waitPurged(t testing.TB, s *Store) {
 	}
 }
 
-// TestLargeRemovalIsSliced removes a large omap in every way, and creates the object again in the next transaction.
+// TestLargeRemovalIsSliced removes a large omap in every way, and recreates the object in the next transaction.
 func TestLargeRemovalIsSliced(t *testing.T) {
 	const entries = 20_000
 	for name, remove := range map[string]func(*store.Txn){

@@ -7,7 +7,7 @@ import (
 	"zeph/internal/smalldisk"
 )
 
-// TestUncleanStopOnFullDisk checks that the store marks itself as open without any free space, even if the file state
+// TestUncleanStopOnFullDisk checks that the store marks itself as open without any free space, even if the state file
 // does not exist yet.
 func TestUncleanStopOnFullDisk(t *testing.T) {
 	smalldisk.Run(t, "32m", func(t *testing.T, dir string) {

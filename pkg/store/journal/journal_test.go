@@ -47,7 +47,7 @@ func add(t testing.TB, j *Journal, body string) {
 	}
 }
 
-// batch returns the body of a batch, which follows from its number.
+// batch returns the body of a batch, which is derived from its number.
 func batch(n uint64) string {
 	r := rand.New(rand.NewPCG(n, 0))
 	length := r.IntN(3000)
@@ -57,8 +57,8 @@ func batch(n uint64) string {
 	return fmt.Sprint(n, " ") + string(bytes.Repeat([]byte{byte(n)}, length))
 }
 
-// TestReopen appends, trims and opens again at random. Each time the journal must replay the
-// batches that are not covered, and reuse its segments.
+// TestReopen appends, trims and reopens at random. Each time the journal must replay the batches that are not covered,
+// and reuse its segments.
 func TestReopen(t *testing.T) {
 	draw := rand.New(rand.NewPCG(1, 1))
 	dir := create(t, small)
@@ -95,8 +95,8 @@ func TestReopen(t *testing.T) {
 	}
 }
 
-// TestPowerLoss cuts the power after each write, and again while the journal is open the next time.
-// No batch whose Append has returned may be lost.
+// TestPowerLoss cuts the power after each write, and again after the journal is reopened. No batch whose Append has
+// returned may be lost.
 func TestPowerLoss(t *testing.T) {
 	draw := rand.New(rand.NewPCG(2, 2))
 	dir := create(t, small)
@@ -146,8 +146,8 @@ func TestPowerLoss(t *testing.T) {
 	}
 }
 
-// TestDamage damages one byte of each batch in turn. Batches after it are durable, so the journal
-// must refuse to open. Only damage in the last batch looks like an interrupted write.
+// TestDamage corrupts one byte of each batch in turn. The batches after it are durable, so the journal must fail to
+// open. Only corruption in the last batch looks like an interrupted write.
 func TestDamage(t *testing.T) {
 	dir := create(t, small)
 	j, _ := reopen(t, dir, small, 0)
@@ -191,7 +191,7 @@ func TestDamage(t *testing.T) {
 		}
 		flip(p)
 	}
-	for _, tt := range []struct{ covered, replayed uint64 }{{30, 0}, {29, 1}} { // what is covered may be damaged
+	for _, tt := range []struct{ covered, replayed uint64 }{{30, 0}, {29, 1}} { // covered batches may be corrupt
 		flip(places[28])
 		j, got := reopen(t, dir, small, tt.covered)
 		if uint64(len(got)) != tt.replayed || j.Last() != 30 {
@@ -238,8 +238,8 @@ func TestShrink(t *testing.T) {
 	}
 }
 
-// TestDamageAroundCheckpoint damages the last batch that is covered and the next one together. The
-// batches behind them are durable, so the journal must not open without them.
+// TestDamageAroundCheckpoint corrupts both the last covered batch and the next one. The batches after them are durable,
+// so the journal must not open without them.
 func TestDamageAroundCheckpoint(t *testing.T) {
 	dir := create(t, small)
 	j, _ := reopen(t, dir, small, 0)
@@ -284,7 +284,7 @@ func TestLargeBatch(t *testing.T) {
 	_ = j.Close()
 }
 
-// BenchmarkAppend measures durable batches of 4 KiB beside plain synced writes of the same size.
+// BenchmarkAppend measures durable 4 KiB batches against plain synced writes of the same size.
 func BenchmarkAppend(b *testing.B) {
 	body := string(make([]byte, 4096-headerBytes))
 	b.Run("journal", func(b *testing.B) {

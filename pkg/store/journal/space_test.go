@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// TestFullDisk writes to a journal that must not take more space. It uses its segments again after Trim,
-// and still makes one for a batch that fits into none.
+// TestFullDisk writes to a journal that must not grow. It reuses its segments after Trim, but still creates one for a
+// batch that fits into none.
 func TestFullDisk(t *testing.T) {
 	cfg := small
 	cfg.HasSpace = func(int64) bool { return false }

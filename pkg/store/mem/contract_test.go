@@ -14,7 +14,7 @@ func TestContract(t *testing.T) {
 		return &storetest.Subject{
 			Store: s,
 			Reopen: func(*testing.T) {
-				_ = s.Close() // some tests have closed it already
+				_ = s.Close() // some tests have already closed it
 				s.Restart()
 			},
 			Damage: func(t *testing.T, what storetest.Target) { damage(t, s, what) },

@@ -17,7 +17,7 @@ var (
 	keyA  = store.Key{Pool: 1, Name: "a"}
 )
 
-// stepped returns a store with one PG and numbered writes that wait. outcomes collects their outcomes.
+// stepped returns a store with one PG and pending numbered writes. outcomes collects their outcomes.
 func stepped(t *testing.T, waiting int) (s *mem.Store, outcomes *[]string) {
 	t.Helper()
 	s, outcomes = mem.New(mem.Config{Stepped: true}), new([]string)
@@ -123,8 +123,7 @@ func TestFail(t *testing.T) {
 	}
 }
 
-// TestDamageRuns checks that an error describes the first run of damaged blocks, and that Verify
-// lists all runs.
+// TestDamageRuns checks that an error describes the first range of corrupt blocks, and that Verify lists all ranges.
 func TestDamageRuns(t *testing.T) {
 	s := mem.New(mem.Config{})
 	var txn store.Txn
@@ -193,8 +192,8 @@ func TestSetSize(t *testing.T) {
 	}
 }
 
-// TestClone checks that a clone has everything durable, and that later changes affect only one of
-// the two stores.
+// TestClone checks that a clone contains everything that is durable, and that later changes affect only one of the two
+// stores.
 func TestClone(t *testing.T) {
 	t.Parallel()
 	s, _ := stepped(t, 3)

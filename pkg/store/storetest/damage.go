@@ -11,7 +11,7 @@ import (
 func (f *fixture) damage(what Target) {
 	f.Helper()
 	if f.Damage == nil {
-		f.Skip("the store does not support damage")
+		f.Skip("the store does not support injecting corruption")
 	}
 	f.Damage(f.T, what)
 }
@@ -57,7 +57,7 @@ func testDamagedData(f *fixture) {
 	_, _, err := f.Store.Read(nil, a, 0, store.MaxObject)
 	e := f.wantCorrupt(err, store.PartData)
 	if e.Key != a || e.Off > at || e.Off+e.Len <= at || e.Off%store.BlockSize > 0 || e.Len > store.BlockSize {
-		f.Errorf("damage: %+v", e)
+		f.Errorf("corruption: %+v", e)
 	}
 	if got, _, err := f.Store.Read(nil, a, at, 1); err == nil || len(got) > 0 {
 		f.Errorf("read the byte itself: %q, %v", got, err)
@@ -183,7 +183,7 @@ func testDamagedRecord(f *fixture) {
 
 func testDamagedOmap(f *fixture) {
 	if f.Damage == nil {
-		f.Skip("the store does not support damage")
+		f.Skip("the store does not support injecting corruption")
 	}
 	f.withPool()
 	k := key("a")
@@ -196,7 +196,7 @@ func testDamagedOmap(f *fixture) {
 	_, _, err = f.Store.Rows(pgOne, "", "", 0)
 	f.wantCorrupt(err, store.PartRows)
 	if got := f.omap(k, "c", "", 0); !sameRows(got, rows[2:]) {
-		f.Errorf("beyond the damage: %v", got)
+		f.Errorf("beyond the corruption: %v", got)
 	}
 	f.wantData(k, []byte("data"))
 	if v, err := f.Store.Verify(k); err != nil || len(v.Damage) != 1 || v.Damage[0].Part != store.PartOmap {
@@ -254,7 +254,7 @@ func testDamagedPG(f *fixture) {
 
 func testDamagedLog(f *fixture) {
 	if f.Damage == nil {
-		f.Skip("the store does not support damage")
+		f.Skip("the store does not support injecting corruption")
 	}
 	f.withPool()
 	f.do(func(t *store.Txn) { t.AppendLog(pgOne, entry(1, 1), entry(1, 2), entry(1, 3)) })
@@ -264,7 +264,7 @@ func testDamagedLog(f *fixture) {
 	_, _, err = f.Store.LogBefore(pgOne, store.LastVersion, 0)
 	f.wantCorrupt(err, store.PartLog)
 	if got, _, err := f.Store.LogAfter(pgOne, version(1, 2), 0); err != nil || !sameLog(got, []store.LogEntry{entry(1, 3)}) {
-		f.Errorf("beyond the damage: %v, %v", got, err)
+		f.Errorf("beyond the corruption: %v, %v", got, err)
 	}
 	if found := f.findings(store.Quick); len(found) != 1 || found[0].Part != store.PartLog || !bytes.Contains([]byte(found[0].Text), []byte("1'2")) {
 		f.Errorf("fsck: %+v", found)

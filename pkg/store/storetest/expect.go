@@ -169,7 +169,7 @@ func (f *fixture) log(pg osdmap.PGID, max int) []store.LogEntry {
 			f.Fatalf("log %v after %v: %v", pg, at, err)
 		}
 		if len(page) > 0 && page[0].Version.Compare(at) <= 0 {
-			f.Fatalf("log %v after %v: it begins with %v", pg, at, page[0].Version)
+			f.Fatalf("log %v after %v: it starts with %v", pg, at, page[0].Version)
 		}
 		forwards = append(forwards, page...)
 		if more {
@@ -187,7 +187,7 @@ func (f *fixture) log(pg osdmap.PGID, max int) []store.LogEntry {
 			f.Fatalf("log %v before %v: %v", pg, at, err)
 		}
 		if len(page) > 0 && page[0].Version.Compare(at) >= 0 {
-			f.Fatalf("log %v before %v: it begins with %v", pg, at, page[0].Version)
+			f.Fatalf("log %v before %v: it starts with %v", pg, at, page[0].Version)
 		}
 		backwards = append(backwards, page...)
 		if more {
@@ -229,7 +229,7 @@ func (f *fixture) wantCorrupt(err error, part store.Part) *store.CorruptError {
 	f.Helper()
 	var e *store.CorruptError
 	if !errors.As(err, &e) || e.Part != part {
-		f.Fatalf("got error %v, want damage of the %v", err, part)
+		f.Fatalf("got error %v, want corruption of the %v", err, part)
 	}
 	return e
 }

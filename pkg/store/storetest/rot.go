@@ -25,7 +25,7 @@ func Rot(t *testing.T, open Open, leave func(t *testing.T, s *Subject) DamagedCo
 	r.fill(f)
 	whole := r.look(f)
 	if slices.Contains(slices.Collect(maps.Values(whole)), "") {
-		t.Fatalf("some data cannot be read before the damage: %v", whole)
+		t.Fatalf("some data cannot be read before the corruption: %v", whole)
 	}
 	openCopy := leave(t, f.Subject)
 	refused, hurt := 0, 0
@@ -67,7 +67,7 @@ func Rot(t *testing.T, open Open, leave func(t *testing.T, s *Subject) DamagedCo
 			t.Errorf("seed %d, %s: close: %v", seed, where, err)
 		}
 	}
-	t.Logf("%d bits: %d copies did not open, %d items were damaged in the others", seeds, refused, hurt)
+	t.Logf("%d bits: %d copies did not open, %d items were corrupt in the others", seeds, refused, hurt)
 	if refused > seeds/10 {
 		t.Errorf("%d of %d copies did not open", refused, seeds)
 	}
