@@ -105,7 +105,7 @@ func TestStoresThatCannotBeServed(t *testing.T) {
 	if err := os.WriteFile(super, []byte(strings.Replace(string(text), "format 2", "format 9", 1)), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	expect("another format", flags("run", "3", file), `format "9", this program knows 1 and 2`)
+	expect("another format", flags("run", "3", file), `format "9", this release supports 1 and 2`)
 }
 
 // TestMkfsGoesOn checks that mkfs completes a store that an interrupted mkfs has left.

@@ -73,7 +73,7 @@ func TestStoreCommands(t *testing.T) {
 		t.Fatal(err)
 	}
 	expect("fsck", 0)
-	expect("fsck --deep", 1, "cat.jpg: bytes 4096 to 8192 are damaged", "fsck found 1 problem")
+	expect("fsck --deep", 1, "cat.jpg: bytes 4096 to 8192 are corrupt", "fsck found 1 problem")
 	expect("compact", 0)
 	expect("fsck --deep -o json", 1, `"part": "data"`, `"object": "1:00000005:cat.jpg"`)
 	if err := os.Remove(filepath.Join(data, "super")); err != nil {

@@ -104,7 +104,7 @@ func TestOpenRefuses(t *testing.T) {
 		{"cluster", nil, want(func(id *Identity) { id.FSID = other.FSID }), ErrOtherStore, other.FSID.String()},
 		{"osd", nil, want(func(id *Identity) { id.OSD = 7 }), ErrOtherStore, "belongs to osd.3, not osd.7"},
 		{"store", nil, want(func(id *Identity) { id.Store = other.Store }), ErrOtherStore, other.Store.String()},
-		{"format", edit(superName, "format 2", "format 12"), Config{}, ErrOtherFormat, `format "12", this program knows 1 and 2`},
+		{"format", edit(superName, "format 2", "format 12"), Config{}, ErrOtherFormat, `format "12", this release supports 1 and 2`},
 		{"bit rot", edit(superName, "osd 3", "osd 2"), Config{}, ErrBadSuper, "hash"},
 		{"rubbish", edit(superName, "zeph-store", "some store"), Config{}, ErrBadSuper, "super"},
 		{"cut", func(dir string) error { return os.Truncate(filepath.Join(dir, superName), 20) }, Config{}, ErrBadSuper, "super"},
