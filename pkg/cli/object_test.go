@@ -118,13 +118,8 @@ func TestObjectCommands(t *testing.T) {
 
 	s.fails(cmdline.ExitFailed, "no such pool: 'nix'\n  list the pools", "put", "nix/a", small)
 	s.fails(cmdline.ExitFailed, "get demo/none: not found", "cat", "demo/none")
-<<<<<<< HEAD
 	s.fails(cmdline.ExitFailed, "object is striped", "append", "demo/big", small)
-	s.fails(cmdline.ExitUsage, "the name of an object is missing", "stat", "demo")
-=======
-	s.fails(cmdline.ExitFailed, "object is in pieces", "append", "demo/big", small)
 	s.fails(cmdline.ExitUsage, "the object name is missing", "stat", "demo")
->>>>>>> e56c810e (cli, lab, sim, scenario: reword help texts and messages)
 	s.fails(cmdline.ExitUsage, "FILE is missing", "put", "demo/a")
 	s.fails(cmdline.ExitFailed, "no such file", "put", "demo/a", filepath.Join(dir, "none"))
 }

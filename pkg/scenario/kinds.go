@@ -67,22 +67,13 @@ var Kinds = []Kind{
 	{Name: "rate", Label: "clock-drift", Where: onlySim, OnlyOnRequest: true, Doc: "an OSD's clock drifts by up to 10 %, more than the protocol allows"},
 	{Name: "recreate", Where: everywhere, Doc: "a pool is removed and recreated with the same name"},
 	{Name: "refuse", Where: everywhere, Doc: "a firewall refuses connections between OSDs"},
-<<<<<<< HEAD
-	{Name: "relay", Label: "replace-acting-set", Where: onlySim, Doc: "a primary is cut off and marked out; once newcomers are active, the old members crash and are marked out, too"},
-	{Name: "replace", Where: notInContainers, Doc: "an OSD loses its disk, and comes back with an empty one"},
-	{Name: "replay", Where: []string{Sim, Lab}, Doc: "messages of a daemon or client arrive a second time, soon or late"},
-	{Name: "reset", Where: everywhere, Doc: "connections end"},
-	{Name: "resize", Where: onlySim, OnlyOnRequest: true, Doc: "operators raise the pg_num of a pool, so its PGs split; an OSD may crash during the split; never picked by a seed"},
-	{Name: "rot", Where: onlySim, Doc: "a block of one copy of an object is damaged"},
-	{Name: "rotate", Label: "crash-successors", Where: onlySim, Doc: "a primary is cut off; the next members activate and then crash, so that a newcomer leads"},
-=======
 	{Name: "relay", Label: "replace-acting-set", Where: onlySim, Doc: "a primary is partitioned and marked out; once new members are active, the old ones crash"},
 	{Name: "replace", Where: notInContainers, Doc: "an OSD loses its disk and comes back with an empty one"},
 	{Name: "replay", Where: []string{Sim, Lab}, Doc: "messages from a daemon or client are delivered twice, sometimes much later"},
 	{Name: "reset", Where: everywhere, Doc: "connections are reset"},
+	{Name: "resize", Where: onlySim, OnlyOnRequest: true, Doc: "operators raise the pg_num of a pool, so its PGs split; an OSD may crash during the split; never picked by a seed"},
 	{Name: "rot", Where: onlySim, Doc: "a block is corrupted in one replica of an object"},
 	{Name: "rotate", Label: "crash-successors", Where: onlySim, Doc: "a primary is partitioned; its successors activate and crash, leaving a new OSD as primary"},
->>>>>>> e56c810e (cli, lab, sim, scenario: reword help texts and messages)
 	{Name: "scrub", Where: everywhere, Doc: "operators scrub and repair placement groups"},
 	{Name: "shrink", Label: "mtu-mismatch", Where: notInContainers, Doc: "the links of an OSD or monitor drop large packets but pass small ones"},
 	{Name: "stop", Where: everywhere, Doc: "an OSD shuts down gracefully (SIGTERM) and restarts"},

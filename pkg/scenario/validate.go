@@ -226,9 +226,9 @@ func (s *Scenario) checkPG(c *checker, path, id string) {
 	n, _ := strconv.Atoi(pool)
 	pg, _ := strconv.ParseUint(seed, 16, 32)
 	pools := s.AllPools()
-<<<<<<< HEAD
 	ok := n >= 1 && n <= len(pools) && pg < uint64(s.mostPGs(n-1, nil))
-	c.exists(ok, path, "pg %s: there are %d pools, numbered from 1; pool 1 has the placement groups 1.0 to 1.%x", id, len(pools), s.mostPGs(0, nil)-1)
+	c.exists(ok, path, "pg %s: the cluster has %s, numbered from 1; pool 1 has the placement groups 1.0 to 1.%x",
+		id, units.CountText(len(pools), "pool"), s.mostPGs(0, nil)-1)
 }
 
 // mostPGs returns the pg_num of the nth pool after the steps before the given one, or after all steps if that is nil.
@@ -241,11 +241,6 @@ func (s *Scenario) mostPGs(n int, before *Step) int {
 		}
 	}
 	return most
-=======
-	ok := n >= 1 && n <= len(pools) && pg < uint64(pools[n-1].PGs)
-	c.exists(ok, path, "pg %s: the cluster has %s, numbered from 1; pool 1 has the placement groups 1.0 to 1.%x",
-		id, units.CountText(len(pools), "pool"), pools[0].PGs-1)
->>>>>>> e56c810e (cli, lab, sim, scenario: reword help texts and messages)
 }
 
 // checkValues checks the values of a step's keys.

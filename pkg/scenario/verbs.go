@@ -55,15 +55,9 @@ var Verbs = []Verb{
 		Needs: []string{"on"}, On: onOSDs, Where: everywhere, ByHand: true, ByCommand: true},
 	{Name: "pause", Doc: "processes are paused (SIGSTOP)", Undo: "resume",
 		Needs: []string{"on"}, On: onDaemons, Where: everywhere, ByHand: true},
-<<<<<<< HEAD
-	{Name: "pool", Doc: "size, min_size, pg_num or read_lease_interval of a pool is changed",
+	{Name: "pool", Doc: "a pool's size, min_size, pg_num or read_lease_interval is changed",
 		Takes: []string{"pool", "size", "min_size", "pg_num", "read_lease_interval"}, Where: everywhere, ByCommand: true},
-	{Name: "refuse", Doc: "connections between two sides end, and new ones are refused, as with a firewall that rejects packets", Undo: "heal",
-=======
-	{Name: "pool", Doc: "a pool's size, min_size or read_lease_interval is changed",
-		Takes: []string{"pool", "size", "min_size", "read_lease_interval"}, Where: everywhere, ByCommand: true},
 	{Name: "refuse", Doc: "connections between two sides are reset and new ones are refused, as by a rejecting firewall", Undo: "heal",
->>>>>>> e56c810e (cli, lab, sim, scenario: reword help texts and messages)
 		Needs: []string{"on"}, Takes: []string{"from"}, On: onDaemons, Where: everywhere, ByHand: true},
 	{Name: "repair", Doc: "corrupt objects in placement groups are repaired",
 		Needs: []string{"on"}, On: onPGs, Where: everywhere, ByHand: true, ByCommand: true, NoFault: true},
