@@ -133,6 +133,7 @@ func (ms *maps) store(t *store.Txn) {
 // putSuper adds the superblock to a transaction, with the epochs of the history.
 func (ms *maps) putSuper(t *store.Txn) {
 	ms.super.Base, ms.super.Newest = ms.oldest(), ms.hist.Epoch()
+	ms.super.Requires = ms.newest().Requires()
 	ms.super.put(t)
 }
 

@@ -30,6 +30,8 @@ type superblock struct {
 	GIDs   []wire.GID   `cbor:"4,keyasint,omitempty"` // the last gid that was seen in an osdmap, and all that were chosen since
 	Base   osdmap.Epoch `cbor:"5,keyasint,omitzero"`  // epoch of the full map
 	Newest osdmap.Epoch `cbor:"6,keyasint,omitzero"`  // epoch of the last change
+
+	Requires osdmap.Features `cbor:"7,keyasint,omitzero"` // client features that the newest osdmap requires
 }
 
 var superKey = store.Key{Name: "super"}
@@ -64,10 +66,19 @@ func AdoptIncarnation(r store.Reader, m *osdmap.Map) (*store.Txn, error) {
 	return t, nil
 }
 
-const superVersion = 1
+// Versions of the superblock. With the second, older releases report that the store is too new for them, instead of
+// that its osdmaps are malformed.
+const (
+	superVersion         = 1
+	superVersionFeatures = 2 // Requires is set
+)
 
 func (s *superblock) put(t *store.Txn) {
-	t.WriteFull(superKey, wire.AppendBody([]byte{superVersion}, s))
+	version := byte(superVersion)
+	if s.Requires != 0 {
+		version = superVersionFeatures
+	}
+	t.WriteFull(superKey, wire.AppendBody([]byte{version}, s))
 }
 
 // putBytes writes an object of any size, using several operations because each is limited to store.MaxWrite.
@@ -87,12 +98,15 @@ func readSuper(r store.Reader) (superblock, error) {
 	if err != nil {
 		return superblock{}, fmt.Errorf("read superblock: %w", err)
 	}
-	if len(b) == 0 || b[0] != superVersion {
+	if len(b) == 0 || b[0] != superVersion && b[0] != superVersionFeatures {
 		return superblock{}, errors.New("superblock: unknown version; it may come from a newer release")
 	}
 	var s superblock
 	if err := wire.ParseBody(b[1:], &s, true); err != nil {
 		return superblock{}, fmt.Errorf("superblock: %w", err)
+	}
+	if unknown := s.Requires &^ osdmap.SupportedFeatures(); unknown != 0 {
+		return superblock{}, fmt.Errorf("the store requires a feature of a later release (%v): upgrade zeph-osd", unknown)
 	}
 	return s, nil
 }
