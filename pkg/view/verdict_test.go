@@ -36,6 +36,12 @@ func checks(list ...status.Check) func(*status.Status) {
 	return func(s *status.Status) { s.Health.Checks = append(s.Health.Checks, list...) }
 }
 
+// resizing adds the pool app, which is growing to 128 PGs.
+func resizing(r status.Resize) func(*status.Status) {
+	r.Pool, r.PGNumTarget, r.PGPNumTarget = "app", 128, 128
+	return func(s *status.Status) { s.Resizing = append(s.Resizing, r) }
+}
+
 func TestJudge(t *testing.T) {
 	t.Parallel()
 	degraded := func(s *status.Status) { s.PGs.Degraded = 2 }
@@ -51,6 +57,14 @@ func TestJudge(t *testing.T) {
 		want   [4]string // headline, data, clients, next
 	}{
 		{"healthy", cluster(), [4]string{"All is well", "Safe", "Served", "Nothing to do"}},
+		{
+			"a pool grows", cluster(moving, resizing(status.Resize{PGNum: 128, PGPNum: 71})),
+			[4]string{"Pool app is being resized", "Safe", "Served", "More PGs move to their own OSDs"},
+		},
+		{
+			"a pool is kept from growing", cluster(resizing(status.Resize{PGNum: 64, PGPNum: 32, Next: "zeph pool set POOL nopgchange false"})),
+			[4]string{"Pool app is being resized", "Safe", "Served", "Needs your action"},
+		},
 		{
 			"one OSD is down", cluster(down(3), degraded, states(status.StateCount{State: "active+undersized+degraded", Count: 10}, status.StateCount{State: "active+clean", Count: 22})),
 			[4]string{"osd.3 is down", "Safe, with fewer copies", "Served", "Recovery starts in 23 s"},

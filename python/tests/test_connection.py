@@ -9,9 +9,11 @@ import unittest
 from concurrent import futures
 from unittest import mock
 
+import zeph
 from tests import lab
 from zeph import _cluster, errors, rados
 from zeph._connection import Connection, Step
+from zeph._placement import next_span, stable_mod
 from zeph._wire import Code, Op
 
 
@@ -180,3 +182,37 @@ class TestStrictCluster(ConnectionCase):
                 break
             except errors.NoAccess:
                 time.sleep(0.05)
+
+
+class TestSplit(unittest.TestCase):
+    def test_spans_cover_the_pool_in_order(self) -> None:
+        for pg_num in range(1, 70):
+            pgs: list[int] = []
+            at: int | None = 0
+            while at is not None and len(pgs) <= pg_num:
+                pgs.append(stable_mod(at, pg_num))
+                at = next_span(pgs[-1], pg_num)
+            self.assertEqual(pgs, sorted(range(pg_num), key=lambda pg: f"{pg:032b}"[::-1]))
+
+    def test_listings_and_writes_follow_a_split(self) -> None:
+        cluster = lab.start()
+        cluster.zeph("pool", "create", "grows", "--pg-num", "2")
+        self.addCleanup(cluster.zeph, "pool", "rm", "grows", "grows", "--yes")
+        lister, writer = zeph.connect(cluster.file), zeph.connect(cluster.file)
+        self.addCleanup(lister.close)
+        self.addCleanup(writer.close)
+        pool = writer.pool("grows")
+        for i in range(40):
+            pool.append(f"object{i}", b"a")
+        want = [info.name for info in pool.list()]
+        listing = lister.pool("grows").list()
+        got = [next(listing).name]
+        cluster.zeph("pool", "set", "grows", "pg_num", "7")
+        appends = 1
+        while appends < 500 and b"pg_num_target" in cluster.zeph("pool", "get", "grows", "-o", "json"):
+            pool.append(want[-1], b"a")
+            appends += 1
+        self.assertEqual(got + [info.name for info in listing], want)
+        self.assertEqual([info.name for info in pool.list(after=want[9])], want[10:])
+        self.assertEqual([pool.get(name) for name in want], [b"a"] * 39 + [b"a" * appends])
+        self.assertIn(b'"pg_num": 7', cluster.zeph("pool", "get", "grows", "-o", "json"))

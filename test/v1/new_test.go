@@ -44,9 +44,9 @@ func (c *cluster) join(p programs, name string) {
 // hasZMQ reports whether Python has the binding for libzmq.
 func hasZMQ() bool { return exec.Command(python, "-c", "import zmq").Run() == nil }
 
-// pyclient returns a command that runs the Python client of release 0.1.
-func (c *cluster) pyclient(args ...string) *exec.Cmd {
-	script := filepath.Join(v01.source(c.t), "scripts", "pyclient.py")
+// pyclient returns a command that runs a release's scripts/pyclient.py.
+func (c *cluster) pyclient(r release, args ...string) *exec.Cmd {
+	script := filepath.Join(r.source(c.t), "scripts", "pyclient.py")
 	return exec.Command(python, append([]string{"-B", script, "--cluster", c.ClusterFile()}, args...)...)
 }
 
@@ -55,7 +55,7 @@ func (c *cluster) python() {
 	c.t.Helper()
 	run := func(stdin []byte, args ...string) []byte {
 		c.t.Helper()
-		cmd := c.pyclient(args...)
+		cmd := c.pyclient(v01, args...)
 		cmd.Stdin = bytes.NewReader(stdin)
 		var log strings.Builder
 		cmd.Stderr = &log

@@ -114,15 +114,21 @@ func (r release) gateway(t *testing.T) string {
 // notes returns the path of the program in testdata/notes, built with the release's client library.
 func (r release) notes(t *testing.T) string {
 	t.Helper()
-	source := r.source(t)
-	return r.artifact(t, "notes", func(file string) error {
+	return r.program(t, "notes")
+}
+
+// program returns the path of a program in testdata, built with the release's client library.
+func (r release) program(t *testing.T, name string) string {
+	t.Helper()
+	source, dir := r.source(t), "./testdata/"+name
+	return r.artifact(t, name, func(file string) error {
 		if r == current {
-			return build(".", "./testdata/notes", file)
+			return build(".", dir, file)
 		}
-		if err := os.CopyFS(filepath.Join(source, "testdata/notes"), os.DirFS("testdata/notes")); err != nil {
+		if err := os.CopyFS(filepath.Join(source, dir), os.DirFS(dir)); err != nil {
 			return err
 		}
-		return build(source, "./testdata/notes", file)
+		return build(source, dir, file)
 	})
 }
 

@@ -21,7 +21,7 @@ func TestAttack38_StrictCluster(t *testing.T) {
 	end := c.load(newNotes, "present")
 	for _, refused := range []*exec.Cmd{
 		exec.Command(old.zeph(), "--cluster", c.ClusterFile(), "--timeout", "2s", "status"),
-		c.pyclient("map"),
+		c.pyclient(v01, "map"),
 	} {
 		if refused.Args[0] == python && !hasZMQ() {
 			continue

@@ -2,7 +2,10 @@ package s3test_test
 
 import (
 	"bytes"
+	"fmt"
 	"io"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/minio/minio-go/v7"
@@ -10,6 +13,8 @@ import (
 
 	"zeph/gateway/s3/s3test"
 	_ "zeph/internal/testenv"
+	"zeph/pkg/client"
+	"zeph/pkg/status"
 )
 
 // A program keeps working while an OSD is down.
@@ -40,5 +45,48 @@ func TestStart(t *testing.T) {
 		if got, err := io.ReadAll(o); err != nil || !bytes.Equal(got, content) {
 			t.Errorf("%s: got %d bytes, %v", key, len(got), err)
 		}
+	}
+}
+
+// A listing continues with its token after the pool's PGs have split, and the objects are still there.
+func TestListAcrossSplit(t *testing.T) {
+	t.Parallel()
+	s := s3test.Start(t)
+	c, err := minio.NewCore(s.Addr, &minio.Options{Creds: credentials.NewStaticV4(s.AccessKey, s.SecretKey, "")})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := c.MakeBucket(t.Context(), "photos", minio.MakeBucketOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	var want, got []string
+	for i := range 30 {
+		key := fmt.Sprintf("photo%02d", i)
+		if _, err := c.Client.PutObject(t.Context(), "photos", key, strings.NewReader(key), int64(len(key)), minio.PutObjectOptions{}); err != nil {
+			t.Fatal(err)
+		}
+		want = append(want, key)
+	}
+	page := minio.ListBucketV2Result{IsTruncated: true}
+	for pgs := 16; page.IsTruncated; pgs *= 2 {
+		if page, err = c.ListObjectsV2("photos", "", "", page.NextContinuationToken, "", 12); err != nil {
+			t.Fatal(err)
+		}
+		if page.IsTruncated {
+			s.Cluster.Command(nil, "pool set", client.Args{"name": s3test.Pool, "pg_num": fmt.Sprint(pgs)})
+			s.Cluster.Wait("the split", func(s *status.Status) bool { return s.PGs.Total == pgs })
+		}
+		for _, o := range page.Contents {
+			body, _, _, err := c.GetObject(t.Context(), "photos", o.Key, minio.GetObjectOptions{})
+			if err != nil {
+				t.Fatal(err)
+			}
+			content, _ := io.ReadAll(body)
+			body.Close()
+			got = append(got, string(content))
+		}
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("listed and read %q", got)
 	}
 }

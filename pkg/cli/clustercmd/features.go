@@ -3,7 +3,9 @@ package clustercmd
 import (
 	"bufio"
 	"cmp"
+	"context"
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -59,7 +61,20 @@ func showFeatures(w *bufio.Writer, f *status.Features) {
 	w.WriteString("\n")
 	t = render.Columns("OLDER CLIENT<", "SOFTWARE<", "LAST SEEN<")
 	for _, c := range f.OldClients {
-		t.Row(render.Plain(c.Name), render.Plain(cmp.Or(c.Software, "-")), units.SecondsText(c.Seconds)+" ago")
+		software, _, _ := strings.Cut(c.Software, ",") // the rest describes the machine
+		t.Row(render.Plain(c.Name), render.Plain(cmp.Or(software, "-")), units.SecondsText(c.Seconds)+" ago")
 	}
 	t.Write(w)
+}
+
+// oldLeaderError returns the error for a command that needs a feature which the leading monitor has never heard of.
+func oldLeaderError(a *app.App, cmd *cobra.Command) error {
+	return a.WithCluster(cmd, func(ctx context.Context, c app.Commander) error {
+		s, err := app.Ask[status.Status](ctx, c, "status", nil)
+		if err != nil {
+			return err
+		}
+		err = fmt.Errorf("the leader, mon.%s, runs an older release that cannot do this", render.Plain(s.Mons.Leader))
+		return cmdline.WithAdvice(err, "upgrade all daemons first; to see their versions: zeph versions")
+	})
 }

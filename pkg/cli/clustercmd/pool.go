@@ -71,7 +71,12 @@ func poolSetCommand(a *app.App) *cobra.Command {
 			}
 			e := edit("pool", "set", args[0], args[1], args[2])
 			e.Staged = args[1] == "pg_num" || args[1] == "pgp_num"
-			return whatif.RunChange(a, cmd, "pool set", app.Arguments{"name": args[0], "key": args[1], "value": args[2], "yes": app.BoolArg(yes)}, e)
+			set := app.Arguments{"name": args[0], "key": args[1], "value": args[2], "yes": app.BoolArg(yes)}
+			err := whatif.RunChange(a, cmd, "pool set", set, e)
+			if err != nil && strings.Contains(err.Error(), "cannot be split yet") { // the text of releases 0.1 and 0.2
+				return oldLeaderError(a, cmd)
+			}
+			return err
 		})
 	cmd.Long = `Change a property of a pool. NAME is one of:
 
