@@ -1,5 +1,5 @@
-// Package balance plans upmaps that even out how full the OSDs are, and advises on pg_num. It is pure and uses only integers, so monitors, the
-// simulator and "zeph balancer" compute the same plan from the same input.
+// Package balance plans upmaps that even out how full the OSDs are, and advises on pg_num. It is pure and uses
+// only integers, so monitors, the simulator and "zeph balancer" compute the same plan from the same input.
 //
 //	placement.Table, sizes of PGs ──▶ cluster ──▶ Eval       how far each OSD is from its share
 //	                                          ──▶ Optimize   moves that relieve the fullest OSDs

@@ -41,7 +41,8 @@ type Flags struct {
 // Add adds the flags to a command.
 func (f *Flags) Add(cmd *cobra.Command) {
 	cmd.Flags().StringArrayVar(&f.pools, "bytes", nil, "amount of data in a pool before replication, as `POOL=SIZE`, such as rbd=10T; assumed to be spread evenly over the PGs")
-	cmd.Flags().StringVar(&f.pgDump, "pg-dump", "", "`FILE` with the size of each PG: the output of \"zeph pg dump -o json\" or \"ceph pg dump -f json\"")
+	cmd.Flags().StringVar(&f.pgDump, "pg-dump", "",
+		"`FILE` with the size of each PG: the output of \"zeph pg dump -o json\" or \"ceph pg dump -f json\"")
 	cmd.Flags().StringArrayVar(&f.shards, "data-shards", nil, "number of data shards of an erasure-coded pool, as `POOL=K`")
 }
 
@@ -53,7 +54,8 @@ func (f *Flags) Read(a *app.App, m *osdmap.Map, osdmapFile []byte) (Sizes, error
 	if err != nil {
 		return Sizes{}, err
 	}
-	givenShards, err := perPool(m, "--data-shards", f.shards, func(s string) (uint64, error) { return strconv.ParseUint(s, 10, 8) })
+	givenShards, err := perPool(m, "--data-shards", f.shards,
+		func(s string) (uint64, error) { return strconv.ParseUint(s, 10, 8) })
 	if err != nil {
 		return Sizes{}, err
 	}
