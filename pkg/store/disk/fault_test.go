@@ -346,8 +346,17 @@ func fsckClean(t *testing.T, s *Store) {
 func (s *Store) checkPages(report func(store.Finding)) error {
 	s.committing.Lock()
 	defer s.committing.Unlock()
-	if s.running != nil { // its result waits in the channel
-		s.running <- <-s.running
+	select { // discard an earlier checkpoint's signal
+	case <-s.indexWaits:
+	default:
+	}
+	if s.running != nil {
+		select {
+		case result := <-s.running:
+			s.running <- result // for the committer
+		case <-s.indexWaits:
+			return nil // the checkpoint retries until the disk has space, and bbolt cannot check pages meanwhile
+		}
 	}
 	return s.db.View(func(tx *bbolt.Tx) error {
 		if tooLong(tx) { // bbolt would count pages that do not exist, for minutes
