@@ -50,7 +50,7 @@ func (m *mutant) try(ctx context.Context, root string) result {
 		return result{verdict: broken, output: err.Error()}
 	}
 	begin := time.Now()
-	out, failed := goTest(ctx, root, m.pkg, m.script, "-overlay", overlay)
+	out, failed := goTest(ctx, root, m.pkg, []string{m.script}, "-overlay", overlay)
 	return result{verdict: verdictOf(out, failed, m.script), took: time.Since(begin), output: out}
 }
 
@@ -90,13 +90,15 @@ func writeOverlay(dir, root string, files map[string]string) (string, error) {
 	return name, os.WriteFile(name, b, 0o600)
 }
 
-// goTest runs a test of a package. It stops after a minute, since a mutant may cause an endless loop.
-func goTest(ctx context.Context, root, pkg, test string, args ...string) (out string, failed bool) {
-	pattern := ""
-	for part := range strings.SplitSeq(test, "/") {
-		pattern += "/^" + part + "$"
+// goTest runs the named tests of a package. The time limit ends a mutant's endless loop, and leaves room for a busy
+// machine.
+func goTest(ctx context.Context, root, pkg string, tests []string, args ...string) (out string, failed bool) {
+	var patterns []string
+	for _, test := range tests {
+		patterns = append(patterns, "^"+strings.ReplaceAll(test, "/", "$/^")+"$")
 	}
-	args = append([]string{"test", "-count=1", "-v", "-vet=off", "-gcflags=-N -l", "-ldflags=-s -w", "-timeout=60s", "-run", pattern[1:]}, args...)
+	args = append([]string{"test", "-count=1", "-v", "-vet=off", "-gcflags=-N -l -dwarf=false", "-ldflags=-s -w",
+		"-timeout=5m", "-run", strings.Join(patterns, "|")}, args...)
 	cmd := exec.CommandContext(ctx, "go", append(args, "./"+pkg)...)
 	cmd.Dir = root
 	var b bytes.Buffer
@@ -110,19 +112,21 @@ func wasRun(out, test string) bool { return strings.Contains(out, "=== RUN   "+t
 
 // checkScripts checks that the scripts exist, and pass without any mutant.
 func checkScripts(ctx context.Context, root string, chosen []mutant) error {
-	said := map[string]string{}
+	scripts := map[string][]string{} // by package
 	for _, m := range chosen {
-		top, _, _ := strings.Cut(m.script, "/")
-		key := m.pkg + " " + top
-		if _, done := said[key]; !done && top != "" {
-			out, failed := goTest(ctx, root, m.pkg, top)
-			if failed {
-				return fmt.Errorf("%s fails without any mutant:\n%s", key, out)
-			}
-			said[key] = out
+		if m.script != "" {
+			scripts[m.pkg] = append(scripts[m.pkg], m.script)
 		}
-		if top != "" && !wasRun(said[key], m.script) {
-			return fmt.Errorf("%s: there is no test %s", m.pkg, m.script)
+	}
+	for pkg, names := range scripts {
+		out, failed := goTest(ctx, root, pkg, names)
+		if failed {
+			return fmt.Errorf("%s fails without any mutant:\n%s", pkg, out)
+		}
+		for _, name := range names {
+			if !wasRun(out, name) {
+				return fmt.Errorf("%s: there is no test %s", pkg, name)
+			}
 		}
 	}
 	return nil
