@@ -1,6 +1,7 @@
 # `make` alone lists the targets.
 
-VCS = $(shell git status >/dev/null 2>&1 && echo true || echo false)
+TRIMPATH = -trimpath
+VCS      = $(shell git status >/dev/null 2>&1 && echo true || echo false)
 
 ##@ Start here
 
@@ -21,9 +22,11 @@ s3: ## build the S3 gateway, zeph-s3, into bin/
 	@cd gateway/s3 && go build -buildvcs=$(VCS) -o ../../bin/zeph-s3 ./cmd/zeph-s3
 
 # The three suites share one set of compiler flags, because Go compiles every package again for each set. The flags
-# favor compile time: no debug information, and no inlining in third-party libraries.
+# favor compile time: no debug information, and no inlining in third-party libraries. With -trimpath, each module that
+# depends on this one would compile it again.
 SUITES = test lint test-all
-$(SUITES): export GOFLAGS := $(GOFLAGS) -trimpath -buildvcs=false -gcflags=all=-dwarf=false '-gcflags=github.com/...=-dwarf=false -l'
+$(SUITES): export GOFLAGS := $(GOFLAGS) -buildvcs=false -gcflags=all=-dwarf=false '-gcflags=github.com/...=-dwarf=false -l'
+$(SUITES): TRIMPATH =
 $(SUITES): export CGO_ENABLED := 0
 $(SUITES): export GOGC := 400
 $(SUITES): export ZEPH_TEST_PROGRAMS := $(CURDIR)/bin/test
@@ -52,7 +55,7 @@ NO_RACE    = ./test/v1 ./deploy ./scripts/... ./internal/layout ./internal/manua
 	./pkg/boltmeta $(PURE)
 RACE       = $(filter-out $(shell go list $(NO_RACE)),$(shell go list ./...))
 
-test-all: ## run all tests: race detector, containers, browser, Python, other clients, released binaries
+test-all: image-binaries ## run all tests: race detector, containers, browser, Python, other clients, released binaries
 	@$(BUILD_TOOLS)
 	@bin/test/testsum -- $(GOTEST) $(NO_RACE) -- -race $(GOTEST) $(RACE) -- -race $(GOTEST) -short $(RACE_SHORT) \
 		-- -C gateway/s3 -race $(GOTEST) ./index ./bucket -- -C gateway/s3 $(GOTEST) ./api ./clienttest ./cmd/... ./s3test \
@@ -99,8 +102,8 @@ release-trial: ## install the Debian package on a fresh Debian with systemd, and
 
 image-binaries: ## build static binaries for a container image into dist/image/
 	@rm -rf dist/image && mkdir -p dist/image
-	@CGO_ENABLED=0 go build -trimpath -buildvcs=$(VCS) -ldflags='-s -w' -o dist/image/zeph ./cmd/zeph
-	@cd gateway/s3 && CGO_ENABLED=0 go build -trimpath -buildvcs=$(VCS) -ldflags='-s -w' -o ../../dist/image/zeph-s3 ./cmd/zeph-s3
+	@CGO_ENABLED=0 go build $(TRIMPATH) -buildvcs=$(VCS) -ldflags='-s -w' -o dist/image/zeph ./cmd/zeph
+	@cd gateway/s3 && CGO_ENABLED=0 go build $(TRIMPATH) -buildvcs=$(VCS) -ldflags='-s -w' -o ../../dist/image/zeph-s3 ./cmd/zeph-s3
 	@ln -s zeph dist/image/zeph-mon && ln -s zeph dist/image/zeph-osd && ln -s zeph dist/image/s3
 	@go run ./scripts/image-tar -certificates dist/ca-certificates.crt
 
@@ -158,8 +161,8 @@ windows: ## compile for Windows
 	@GOOS=windows $(CROSS)
 
 wasm: ## compile the pure packages and the simulator for the browser
-	@GOOS=js GOARCH=wasm go build $(PURE)
-	@GOOS=js GOARCH=wasm go vet ./cmd/play
+	@GOOS=js GOARCH=wasm GOFLAGS=-trimpath go build $(PURE)
+	@GOOS=js GOARCH=wasm GOFLAGS=-trimpath go vet ./cmd/play
 
 # A check whose tool is missing says so and passes, except in CI. Python is checked with Debian's tools.
 NPM    = if [ ! -d test/page/node_modules ]; then echo "skipped: npm ci --prefix test/page installs the tools"; [ -z "$$CI" ]; exit; fi;

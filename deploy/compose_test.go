@@ -19,6 +19,7 @@ import (
 
 	"github.com/goccy/go-yaml"
 
+	"zeph/internal/programs"
 	"zeph/internal/testenv"
 )
 
@@ -331,7 +332,12 @@ func run(t *testing.T, dir string, in []byte, program string, args ...string) []
 }
 
 // binaries builds the binaries for the image.
-func binaries(t *testing.T) { run(t, root, nil, "make", "--silent", "image-binaries") }
+func binaries(t *testing.T) {
+	t.Helper()
+	if err := programs.BuildImage(root); err != nil {
+		t.Fatal(err)
+	}
+}
 
 func name(what string) string { return fmt.Sprintf("zeph-test:%s-%d", what, os.Getpid()) }
 

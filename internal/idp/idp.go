@@ -37,7 +37,7 @@ func Start(t testing.TB) *Provider {
 		t.Fatal(err)
 	}
 	program := filepath.Join(t.TempDir(), "idp")
-	build := exec.Command("go", "build", "-buildvcs=false", "-trimpath", "-o", program, ".")
+	build := exec.Command("go", "build", "-buildvcs=false", "-ldflags=-s -w", "-o", program, ".")
 	build.Dir = filepath.Join(filepath.Dir(strings.TrimSpace(string(module))), "test", "idp")
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("build test/idp: %v\n%s", err, out)

@@ -44,3 +44,15 @@ func link(from, file string) error {
 	}
 	return w.Close()
 }
+
+// BuildImage builds the binaries of the container image into dist/image, unless make has built them already. root is
+// the root of the source tree.
+func BuildImage(root string) error {
+	if os.Getenv(folder) != "" {
+		return nil
+	}
+	if out, err := exec.Command("make", "-C", root, "image-binaries").CombinedOutput(); err != nil {
+		return fmt.Errorf("make image-binaries: %w: %s", err, out)
+	}
+	return nil
+}

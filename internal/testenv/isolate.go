@@ -15,6 +15,9 @@ const Isolated = "ZEPH_TEST_ISOLATED"
 // setting matches the variables that change what Zeph, or a client under test, does or prints.
 var setting = regexp.MustCompile(`^((ZEPH|CEPH|AWS|MINIO|RCLONE|COMPOSE|LC)_.*|LANGUAGE|NOTIFY_SOCKET|GOMEMLIMIT)$`)
 
+// forTests matches the variables that are meant for tests.
+var forTests = regexp.MustCompile(`^ZEPH_(TEST_.*|NO_UPLINK|VERSION)$`)
+
 func init() {
 	time.Local = time.UTC
 	benchmark := func(arg string) bool { return strings.HasPrefix(arg, "-test.bench=") }
@@ -26,7 +29,7 @@ func init() {
 	}
 	for _, variable := range os.Environ() {
 		name, _, _ := strings.Cut(variable, "=")
-		if setting.MatchString(name) && !strings.HasPrefix(name, "ZEPH_TEST_") && name != "ZEPH_NO_UPLINK" {
+		if setting.MatchString(name) && !forTests.MatchString(name) {
 			os.Unsetenv(name)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"zeph/internal/programs"
 	"zeph/internal/testenv"
 	"zeph/pkg/chaos/targets"
 	"zeph/pkg/scenario"
@@ -120,10 +121,8 @@ func buildImage(t *testing.T) {
 	}
 	t.Setenv("ZEPH_VERSION", fmt.Sprint("zephtest", os.Getpid()))
 	t.Setenv("ZEPH_BUILD_TARGET", "local")
-	make := exec.Command("make", "--silent", "image-binaries")
-	make.Dir = "../.."
-	if out, err := make.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
+	if err := programs.BuildImage("../.."); err != nil {
+		t.Fatal(err)
 	}
 	t.Cleanup(func() { exec.Command("docker", "image", "rm", "-f", "zeph:"+os.Getenv("ZEPH_VERSION")).Run() })
 }

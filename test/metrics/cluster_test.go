@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"zeph/internal/programs"
 	"zeph/internal/testenv"
 	"zeph/pkg/client"
 	"zeph/pkg/lab"
@@ -90,7 +91,11 @@ func TestCluster(t *testing.T) {
 // startLab starts a small lab with this tree's binaries, and returns it with the path of zeph.
 func startLab(t *testing.T) (*lab.Lab, string) {
 	bin := t.TempDir()
-	run(t, nil, "go", "-C", root, "build", "-buildvcs=false", "-o", bin, "./cmd/client", "./cmd/mon", "./cmd/osd")
+	for _, name := range []string{"client", "mon", "osd"} {
+		if err := programs.Put(name, filepath.Join(bin, name)); err != nil {
+			t.Fatal(err)
+		}
+	}
 	cluster, err := lab.NewScratch(t.Context(), "metrics", lab.Options{
 		Mons: 1, OSDs: 3, Pool: lab.Pool{PGs: 8}, Bin: lab.Binaries{Mon: filepath.Join(bin, "mon"), OSD: filepath.Join(bin, "osd")},
 	})

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"zeph/internal/programs"
 )
 
 // lab is a cluster of processes on this machine.
@@ -23,12 +25,8 @@ type lab struct {
 func startLab(t *testing.T, settings ...string) *lab {
 	t.Helper()
 	l := &lab{t: t, bin: t.TempDir(), dir: filepath.Join(t.TempDir(), "lab")}
-	build := exec.Command("go", "-C", "../..", "build", "-buildvcs=false", "-ldflags=-s -w", "-o", l.bin, "./cmd/client", "./cmd/mon", "./cmd/osd")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
 	for source, program := range map[string]string{"client": "zeph", "mon": "zeph-mon", "osd": "zeph-osd"} {
-		if err := os.Rename(filepath.Join(l.bin, source), filepath.Join(l.bin, program)); err != nil {
+		if err := programs.Put(source, filepath.Join(l.bin, program)); err != nil {
 			t.Fatal(err)
 		}
 	}

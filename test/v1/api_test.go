@@ -8,7 +8,6 @@ import (
 	"io"
 	"maps"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"reflect"
 	"regexp"
@@ -68,7 +67,9 @@ func upgradeNotes(t *testing.T) (names []string) {
 func readPackages(t *testing.T, module string) map[string]*types.Package {
 	t.Helper()
 	goList := func(args ...string) []byte {
-		return run(t, exec.Command("go", append([]string{"list", "-C", module, "-trimpath", "-buildvcs=false"}, args...)...))
+		out, err := goCommand("list", module, args...)
+		must(t, err)
+		return out
 	}
 	paths := strings.Fields(string(goList("-f", `{{if and .GoFiles (ne .Name "main")}}{{.ImportPath}}{{end}}`, "./...")))
 	paths = slices.DeleteFunc(paths, func(path string) bool { return strings.Contains(path+"/", "/internal/") })

@@ -6,5 +6,5 @@ import "testing"
 // a cluster of package zephtest.
 func TestProgramTests(t *testing.T) {
 	begin(t)
-	must(t, command(".", "go", "test", "-trimpath", "-count=1", "./testdata/notes"))
+	must(t, command(".", "go", "test", "-vet=off", "-count=1", "./testdata/notes"))
 }

@@ -132,10 +132,32 @@ func (r release) program(t *testing.T, name string) string {
 	})
 }
 
-// build compiles a main package. With -trimpath the build cache serves every directory, so a release is compiled once
-// on a machine. Leaving out the debug information makes linking faster.
+// build compiles a main package. Leaving out the debug information makes linking faster.
 func build(module, pkg, file string) error {
-	return command(module, "go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", file, pkg)
+	_, err := goCommand("build", module, "-ldflags=-s -w", "-o", file, pkg)
+	return err
+}
+
+// compiling makes go commands take turns. Those that run side by side each compile the packages that they share.
+var compiling sync.Mutex
+
+// goCommand runs the go command in a module, and returns its standard output. A release is compiled without inlining,
+// which takes half as long.
+func goCommand(verb, module string, args ...string) ([]byte, error) {
+	compiling.Lock()
+	defer compiling.Unlock()
+	flags := []string{verb, "-C", module, "-buildvcs=false"}
+	if strings.HasPrefix(module, work) {
+		flags = append(flags, "-gcflags=zeph/...=-dwarf=false -l")
+	}
+	cmd := exec.Command("go", append(flags, args...)...)
+	var log strings.Builder
+	cmd.Stderr = &log
+	out, err := cmd.Output()
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w: %s", cmd, err, &log)
+	}
+	return out, nil
 }
 
 func (p programs) zeph() string { return filepath.Join(string(p), "zeph") }
