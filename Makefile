@@ -22,10 +22,12 @@ s3: ## build the S3 gateway, zeph-s3, into bin/
 	@cd gateway/s3 && go build -buildvcs=$(VCS) -o ../../bin/zeph-s3 ./cmd/zeph-s3
 
 # The three suites share one set of compiler flags, because Go compiles every package again for each set. The flags
-# favor compile time: no debug information, and no inlining in third-party libraries. With -trimpath, each module that
-# depends on this one would compile it again.
-SUITES = test lint test-all
-$(SUITES): export GOFLAGS := $(GOFLAGS) -buildvcs=false -gcflags=all=-dwarf=false '-gcflags=github.com/...=-dwarf=false -l'
+# favor compile time: no debug information, and no inlining in the packages where tests spend little time. With
+# -trimpath, each module that depends on this one would compile it again.
+SUITES    = test lint test-all
+NO_INLINE = github.com/... golang.org/... google.golang.org/... go/... net/http/... crypto/tls crypto/x509 text/... html/... \
+	zeph/gateway/... zeph/scripts/... zeph/pkg/cli/... zeph/pkg/chaos/... zeph/pkg/lab zeph/pkg/learn zeph/pkg/client zeph/test/...
+$(SUITES): export GOFLAGS := $(GOFLAGS) -buildvcs=false -gcflags=all=-dwarf=false $(NO_INLINE:%='-gcflags=%=-dwarf=false -l')
 $(SUITES): TRIMPATH =
 $(SUITES): export CGO_ENABLED := 0
 $(SUITES): export GOGC := 400
@@ -38,7 +40,7 @@ BUILD_TOOLS = echo "building the binaries"; go build -ldflags='-s -w' -o bin/tes
 
 test: ## run the quick tests; needs only Go
 	@$(BUILD_TOOLS)
-	@bin/test/testsum -- $(GOTEST) -short ./... -- -C gateway/s3 $(GOTEST) -short ./...
+	@bin/test/testsum -- $(GOTEST) -short ./... -- -C gateway/s3 $(GOTEST) -short ./api ./bucket ./cmd/... ./index ./s3test
 
 CHECKS = gofmt vet s3-vet bench-vet idp-vet page-vet metrics-vet staticcheck s3-staticcheck darwin windows wasm page-types page-lint python-lint python-types
 
@@ -152,13 +154,13 @@ s3-staticcheck: ## run staticcheck on the S3 gateway
 	@staticcheck=$$(go tool -n staticcheck) && cd gateway/s3 && $$staticcheck ./...
 
 # These builds are thrown away, so they skip optimization.
-CROSS = go build -gcflags='all=-dwarf=false -N -l' ./zephtest ./cmd/zeph
+CROSS = go build -gcflags='all=-dwarf=false -N -l' -ldflags='-s -w' -o /dev/null
 
 darwin: ## compile for macOS
-	@GOOS=darwin GOARCH=arm64 $(CROSS)
+	@GOOS=darwin GOARCH=arm64 $(CROSS) ./cmd/zeph ./zephtest
 
 windows: ## compile for Windows
-	@GOOS=windows $(CROSS)
+	@GOOS=windows $(CROSS) ./cmd/zeph
 
 wasm: ## compile the pure packages and the simulator for the browser
 	@GOOS=js GOARCH=wasm GOFLAGS=-trimpath go build $(PURE)

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"zeph/internal/testenv"
 	"zeph/pkg/scenario"
 )
 
@@ -40,6 +41,7 @@ func TestTutorial(t *testing.T) {
 // TestScenarios runs the shipped scenarios, whose expectations must all hold.
 func TestScenarios(t *testing.T) {
 	t.Parallel()
+	testenv.Long(t, "simulates every shipped scenario")
 	for _, name := range scenario.Shipped() {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -82,7 +82,7 @@ func cutPower(t *testing.T, work workload, crashes int) {
 	// Drop all unsynced writes right after each checkpoint commit. This shows whether the blocks were durable before
 	// the index entries that refer to them.
 	commits := recording.Commits()
-	for i := len(commits) - 1; i > 0 && commits[i] > recording.first; i -= max(1, len(commits)/10) {
+	for i := len(commits) - 1; i > 0 && commits[i] > recording.first; i -= max(1, len(commits)/testenv.Size(2, 10)) {
 		left := t.TempDir()
 		acked, err := recording.Leave(left, commits[i], nil)
 		if err != nil {
