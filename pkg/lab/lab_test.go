@@ -180,7 +180,7 @@ func TestFaults(t *testing.T) {
 	for want, do := range map[string]func() error{
 		"osd.7: no such daemon in this lab": func() error { return l.Kill(ctx, "osd.7") },
 		"osd.0 is not paused":               func() error { return l.Resume(ctx, "osd.0") },
-		"osd.0 runs already":                func() error { return l.Start(ctx, "osd.0") },
+		"osd.0 is already running":          func() error { return l.Start(ctx, "osd.0") },
 		"osd.1 already exists":              func() error { _, err := l.AddOSD(ctx, 1, ""); return err },
 	} {
 		if err := do(); err == nil || !strings.Contains(err.Error(), want) {
@@ -406,9 +406,9 @@ func TestOptions(t *testing.T) {
 		want string
 	}{
 		{Options{Dir: "d", Mons: 2}, "2 monitors: expected an odd number"},
-		{Options{Dir: "d", Mons: -1, OSDs: 3, Hosts: 4}, "4 hosts for 3 OSDs"},
-		{Options{Dir: "d", Racks: 4}, "4 racks for 3 hosts"},
-		{Options{Dir: "d", Pool: Pool{Size: 5}}, "5 copies on 3 hosts"},
+		{Options{Dir: "d", Mons: -1, OSDs: 3, Hosts: 4}, "hosts 4, OSDs 3"},
+		{Options{Dir: "d", Racks: 4}, "racks 4, hosts 3"},
+		{Options{Dir: "d", Pool: Pool{Size: 5}}, "size 5, hosts 3"},
 		{Options{}, "no directory"},
 	} {
 		if err := tt.opts.setDefaults(); err == nil || !strings.Contains(err.Error(), tt.want) {
