@@ -25,7 +25,7 @@ s3: ## build the S3 gateway, zeph-s3, into bin/
 # favor compile time: no debug information, and no inlining in the packages where tests spend little time. With
 # -trimpath, each module that depends on this one would compile it again.
 SUITES    = test lint test-all
-NO_INLINE = github.com/... golang.org/... google.golang.org/... go/... net/http/... crypto/tls crypto/x509 text/... html/... \
+NO_INLINE = github.com/... golang.org/x/text/... google.golang.org/... net/http/... crypto/tls crypto/x509 text/... html/... \
 	zeph/gateway/... zeph/scripts/... zeph/pkg/cli/... zeph/pkg/chaos/... zeph/pkg/lab zeph/pkg/learn zeph/pkg/client zeph/test/...
 $(SUITES): export GOFLAGS := $(GOFLAGS) -buildvcs=false -gcflags=all=-dwarf=false $(NO_INLINE:%='-gcflags=%=-dwarf=false -l')
 $(SUITES): TRIMPATH =
