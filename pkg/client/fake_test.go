@@ -244,7 +244,8 @@ func (f *fake) list(l *wire.List) *wire.ListReply {
 	if len(reply.Objects) > 2 {
 		reply.Objects, reply.More = reply.Objects[:2], true
 		last := reply.Objects[1]
-		reply.Next = wire.Cursor{Namespace: last.Namespace, Name: last.Name}
+		hash := placement.Object{Name: last.Name, Namespace: last.Namespace}.Hash(&pool) // keeps the client in this PG
+		reply.Next = wire.Cursor{Hash: hash, Namespace: last.Namespace, Name: last.Name}
 	}
 	return reply
 }
