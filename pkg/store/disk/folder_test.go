@@ -163,7 +163,7 @@ func TestFolderDamaged(t *testing.T) {
 		{"kv.db", os.Remove, "kv.db", true, 0},
 		{"kv.db", cut(0), "kv.db", true, 0},
 		{"kv.db", cut(6000), "kv.db", true, 0},
-		{"kv.db", rotLeaf, "damaged", true, 1},
+		{"kv.db", rotLeaf, "corrupt", true, 1},
 		{"journal", os.RemoveAll, "journal", true, 1},
 		{"block", os.Remove, "block", true, 1},
 		{"block", cut(0), "", true, 1},
