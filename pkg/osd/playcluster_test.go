@@ -85,6 +85,7 @@ func (p *clusterPlay) create(osds int, opt map[string]string) {
 	p.mini = newMini(p.t, osds)
 	if log := opt["log"]; log != "" {
 		p.set.PG.MinLog, p.set.PG.DegradedLog = p.number(log), p.number(log)
+		p.set.PG.Batch = p.number(cmp.Or(opt["batch"], "0"))
 		for _, o := range p.osds {
 			p.start(o)
 		}

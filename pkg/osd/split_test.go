@@ -7,6 +7,7 @@ import (
 
 	"zeph/pkg/osdmap"
 	"zeph/pkg/pg"
+	"zeph/pkg/store"
 )
 
 // An OSD that was down through five doublings returns with 32 times its PGs. Together they may hold no more log entries
@@ -56,4 +57,45 @@ func TestFiveDoublingsWhileDown(t *testing.T) {
 			}
 		})
 	}
+}
+
+// A PG moves from osd.2 to osd.3, and splits during the backfill or during the removal that follows.
+func TestSplitWhileMoving(t *testing.T) {
+	t.Parallel()
+	parent, before, after := osdmap.PGID{Pool: 1}, []osdmap.OSDID{0, 1, 2}, []osdmap.OSDID{0, 1, 3}
+	for moment, reached := range map[string]func(source, target *miniOSD) bool{
+		"cursor in the parent": func(_, target *miniOSD) bool { return countObjects(target) > 2 },
+		"cursor in the child":  func(_, target *miniOSD) bool { return countObjects(target) > miniObjects-5 },
+		"backfill ends":        func(_, target *miniOSD) bool { return countObjects(target) == miniObjects },
+		"removal starts":       func(source, _ *miniOSD) bool { return source.core.PG(parent).Query().Info.Incomplete },
+		"first slice removed":  func(source, _ *miniOSD) bool { return countObjects(source) < miniObjects },
+		"last slice removed":   func(source, _ *miniOSD) bool { return countObjects(source) == 0 },
+	} {
+		for _, children := range [][]osdmap.OSDID{before, after} {
+			t.Run(fmt.Sprint(moment, ", child on ", children), func(t *testing.T) {
+				t.Parallel()
+				p := &clusterPlay{t: t}
+				p.create(4, map[string]string{"on": "0,1,2", "log": "2", "batch": "2"})
+				p.write(1)
+				p.atlas.change(func(c *osdmap.Change) { c.Upmap[parent] = after })
+				p.hint()
+				p.run(moment, time.Minute, func() bool { return reached(p.osds[2], p.osds[3]) })
+				p.atlas.split(2, children)
+				p.hint()
+				p.run("clean, and no strays", time.Minute, func() bool {
+					return p.clean() && countObjects(p.osds...) == 3*miniObjects
+				})
+				p.check(1)
+			})
+		}
+	}
+}
+
+// countObjects returns the number of replicas of pool 1's objects in the stores of some OSDs.
+func countObjects(osds ...*miniOSD) (n int) {
+	for _, o := range osds {
+		items, _, _ := o.store.List(store.Key{Pool: 1}, store.Key{Pool: 2}, 0)
+		n += len(items)
+	}
+	return n
 }

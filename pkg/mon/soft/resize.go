@@ -21,9 +21,16 @@ type Step struct {
 	Unblock       string // the command that ends the wait, if an operator caused it
 }
 
-// maxSplitObjects limits the objects in the PGs that one step splits on an OSD. The store counts them while it splits,
-// which delays all writes on that OSD.
-const maxSplitObjects = 200_000
+// maxSplitWork limits the splitWork of one step on any OSD, because all its writes wait meanwhile. A unit takes about a
+// microsecond.
+const maxSplitWork = 60_000
+
+// splitWork estimates the cost of splitting a replica. The store counts every object, and writes the child's half of the
+// recent results, each of which takes about four times as long.
+func splitWork(objects, writes uint64) uint64 {
+	const maxResults = 10_000 // protocol 9.1
+	return objects + 2*min(writes, maxResults)
+}
 
 // NextStep returns the next step of a pool that is resizing. It depends only on the map and the reports, so a new
 // leader continues where the last one stopped.
@@ -89,15 +96,15 @@ func (v *View) nextPGNum(pool *osdmap.Pool, caughtUp bool) uint32 {
 	if caughtUp && len(replicas) > 0 {
 		limit = max(limit, slices.Max(slices.Collect(maps.Values(replicas)))+limit/10+1)
 	}
-	objects := make(map[osdmap.OSDID]uint64)
+	work := make(map[osdmap.OSDID]uint64)
 	n := pool.PGNum
 	for ; n < goal; n++ {
 		parent := pool.PGOf(n)
 		mapping, _ := v.Mappings.Table.PG(parent)
 		for _, id := range holders(&mapping) {
 			replicas[id]++
-			objects[id] += v.PGs[parent].Objects
-			if replicas[id] > limit || objects[id] > maxSplitObjects && n > pool.PGNum {
+			work[id] += splitWork(v.PGs[parent].Objects, v.PGs[parent].Version.Seq)
+			if replicas[id] > limit || work[id] > maxSplitWork && n > pool.PGNum {
 				return n
 			}
 		}

@@ -182,18 +182,18 @@ func (b *batch) flushGroup(o *object, n uint32) {
 	b.put(row{bucketBlocks[0], key, sealed(bucketBlocks, key, b.scratch)})
 }
 
-// setRows sets rows under an owner's key prefix and returns how many of them are new.
-func (b *batch) setRows(bucket, owner []byte, rows []store.Row) (added uint64, err error) {
+// setOmap sets rows under an object's key prefix and returns how many of them are new.
+func (b *batch) setOmap(owner []byte, rows []store.Row) (added uint64, err error) {
 	for _, r := range rows {
 		key := rowKey(owner, r.Key)
-		before, err := b.view.get(bucket, key)
+		before, err := b.view.get(bucketOmap, key)
 		if err != nil {
 			return added, err
 		}
 		if before == nil {
 			added++
 		}
-		b.put(row{bucket[0], key, sealed(bucket, key, r.Value)})
+		b.put(row{bucketOmap[0], key, sealed(bucketOmap, key, r.Value)})
 	}
 	return added, nil
 }
