@@ -3,6 +3,7 @@ package balance
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 
 	"zeph/pkg/crush"
@@ -14,13 +15,13 @@ import (
 // The greedy search can narrowly miss its goal where PGs are few and large. Planning is cheap there, so Optimize then
 // repeats the search with other tie-breaks, and returns the best plan.
 func Optimize(in Input, opt Options) *Plan {
-	best := optimize(in, opt, 0)
+	best := NewSearch(in, opt).Run(math.MaxInt)
 	replicas := 0
 	for _, o := range best.Before.OSDs {
 		replicas += o.PGs
 	}
 	for variant := 1; variant <= maxVariants && variant*replicas <= variantBudget && best.nearMiss(opt); variant++ {
-		plan := optimize(in, opt, uint32(variant))
+		plan := newSearch(in, opt, uint32(variant)).Run(math.MaxInt)
 		if !plan.cutShort() && cmp.Or(cmp.Compare(plan.miss(opt), best.miss(opt)), cmp.Compare(plan.waste(), best.waste())) < 0 {
 			best = plan
 		}
@@ -45,11 +46,22 @@ func (p *Plan) nearMiss(opt Options) bool {
 	return len(p.Moves) > 0 && !p.cutShort() && miss <= Deviation(opt.tolerance()) && (miss > 0 || p.waste() > p.Least/10)
 }
 
-func optimize(in Input, opt Options, variant uint32) *Plan {
-	s := &search{planner: newPlanner(in, opt), variant: variant}
+// Search computes the first plan of Optimize in portions, for callers that must stay responsive.
+type Search struct {
+	search
+	stuck     []bool // by OSD: it has been found without a move in this pass
+	progress  bool   // this pass has made a move, so the stuck OSDs may have one again
+	explained int    // the number of OSDs, from the fullest, that have been checked for an obstacle
+}
+
+// NewSearch starts a search. It reads in.Bytes only during the call.
+func NewSearch(in Input, opt Options) *Search { return newSearch(in, opt, 0) }
+
+func newSearch(in Input, opt Options, variant uint32) *Search {
+	s := &Search{search: search{planner: newPlanner(in, opt), variant: variant}}
 	s.repair()
 	s.setShares(opt.tolerance())
-	s.plan.Before = s.report()
+	s.plan.Before, s.stuck = s.report(), make([]bool, len(s.osds))
 	for i := range s.osds {
 		if o := &s.osds[i]; o.group != nil {
 			s.byFill = append(s.byFill, o)
@@ -58,19 +70,52 @@ func optimize(in Input, opt Options, variant uint32) *Plan {
 	}
 	s.allowance *= uint64(1 - variant%2) // every other variant puts bytes before the spread of pools
 	slices.SortFunc(s.byFill, compareFill)
-	for !s.plan.cutShort() && s.pass() {
-	}
-	for _, o := range slices.Backward(s.byFill) {
-		if o.excess() > 0 && !s.plan.cutShort() {
-			s.block(o.id.String(), "stays at %v: %s", o.deviation(), s.obstacle(o))
+	return s
+}
+
+// Run continues the search, and returns the plan once it is complete. It returns nil instead when it has examined
+// about effort pairs of a PG and a target.
+func (s *Search) Run(effort int) *Plan {
+	for !s.opt.KeepData && !s.plan.cutShort() && s.explained < len(s.byFill) {
+		if effort <= 0 {
+			return nil
 		}
+		effort -= s.step() * len(s.byFill)
 	}
-	if opt.Primaries {
+	if s.opt.Primaries {
 		s.balancePrimaries()
 	}
 	plan := s.finish()
 	plan.Least = s.least()
 	return plan
+}
+
+// step relieves the fullest OSD that may have a move, or, once none has, explains why one stays above its limit. It
+// returns the number of PGs that it has examined.
+func (s *Search) step() int {
+	for _, from := range slices.Backward(s.byFill) {
+		if from.excess() == 0 || s.stuck[from.id] || s.osdmap.IsDown(from.id) {
+			continue
+		}
+		if best := s.bestMove(from); best.pg == nil {
+			s.stuck[from.id] = true
+		} else {
+			s.progress = s.take(from, best)
+		}
+		return len(from.pgs) + 1
+	}
+	if s.progress {
+		clear(s.stuck)
+		s.progress = false
+		return 0
+	}
+	s.explained++
+	o := s.byFill[len(s.byFill)-s.explained]
+	if o.excess() == 0 {
+		return 0
+	}
+	s.block(o.id.String(), "stays at %v: %s", o.deviation(), s.obstacle(o))
+	return len(o.pgs)
 }
 
 const (
@@ -93,7 +138,7 @@ const (
 	negligibleDivisor = 8
 )
 
-// search is the state of Optimize.
+// search finds single moves.
 type search struct {
 	*planner
 	variant   uint32 // selects the tie-breaks; see rank
@@ -102,28 +147,6 @@ type search struct {
 }
 
 func compareFill(a, b *osd) int { return cmp.Or(cmp.Compare(a.fill, b.fill), cmp.Compare(a.id, b.id)) }
-
-// pass relieves OSDs until each is within its limit or has been found without a move. It reports whether it moved
-// anything, in which case those OSDs may have a move again.
-func (s *search) pass() (moved bool) {
-	stuck := make([]bool, len(s.osds))
-	for i := len(s.byFill) - 1; i >= 0; i-- {
-		from := s.byFill[i]
-		if from.excess() == 0 || stuck[from.id] || s.osdmap.IsDown(from.id) {
-			continue
-		}
-		best := s.bestMove(from)
-		if best.pg == nil {
-			stuck[from.id] = true
-			continue
-		}
-		if !s.take(from, best) {
-			return false
-		}
-		moved, i = true, len(s.byFill)
-	}
-	return moved
-}
 
 // take adds a move to the plan, unless a limit forbids it.
 func (s *search) take(from *osd, c candidate) bool {

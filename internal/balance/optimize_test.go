@@ -62,7 +62,7 @@ func TestRepeatedSearchRescuesNearMisses(t *testing.T) {
 		if plan := Optimize(in, Options{}); plan.Stop != Done {
 			t.Errorf("pool %d: %v", id+1, plan.Obstacles)
 		}
-		rescued += count(optimize(in, Options{}, 0).Stop != Done)
+		rescued += count(NewSearch(in, Options{}).Run(1<<30).Stop != Done)
 	}
 	if rescued == 0 {
 		t.Error("the first search always succeeds, so the test shows nothing")
@@ -236,5 +236,29 @@ func BenchmarkOptimize(b *testing.B) {
 				b.ReportMetric(float64(plan.Bytes)/float64(plan.Least), "moved/least")
 			}
 		})
+	}
+}
+
+func TestSearchInPortions(t *testing.T) {
+	t.Parallel()
+	in := small.build(1)
+	want, s, calls := NewSearch(in, Options{}).Run(1<<30), NewSearch(in, Options{}), 1
+	got := s.Run(1)
+	for ; got == nil; calls++ {
+		got = s.Run(1)
+	}
+	if !reflect.DeepEqual(got, want) || len(want.Moves) == 0 || calls <= len(want.Moves) {
+		t.Errorf("%d calls gave %+v; want one for each move of %+v", calls, got, want)
+	}
+}
+
+func TestOptionsOfTheMonitors(t *testing.T) {
+	t.Parallel()
+	in := small.build(1)
+	if plan := Optimize(in, Options{MaxBytes: 1, AtLeastOne: true}); len(plan.Moves) != 1 || plan.Stop != ByteLimit {
+		t.Errorf("AtLeastOne: %d moves, %s", len(plan.Moves), plan.Stop)
+	}
+	if plan := Optimize(in, Options{KeepData: true, Primaries: true}); len(plan.Moves) == 0 || plan.Replicas > 0 {
+		t.Errorf("KeepData: %d moves, of which %d move a replica", len(plan.Moves), plan.Replicas)
 	}
 }

@@ -18,11 +18,13 @@ type Options struct {
 	MaxMoves  int          // 0 means no limit
 
 	// MaxBytes limits Plan.Bytes; 0 means no limit. The plan ends before the first move that would exceed it, so it is
-	// empty if the limit is below the size of one PG.
-	MaxBytes uint64
+	// empty if the limit is below the size of one PG, unless AtLeastOne is set.
+	MaxBytes   uint64
+	AtLeastOne bool
 
 	SkipPools []osdmap.PoolID // their PGs count towards the load, but are not moved
 	Primaries bool            // also balance the primaries, which needs clients that know pg_upmap_primaries
+	KeepData  bool            // relieve no OSD, which leaves only the primaries to balance
 	ForCeph   bool            // plan only upmaps that Ceph's monitors keep; their check is stricter for some rules
 }
 
@@ -74,15 +76,11 @@ func (m *Move) Command() string {
 	case m.Kind == SetPrimary && m.Primary == osdmap.NoOSD:
 		return fmt.Sprint("ceph osd rm-pg-upmap-primary ", m.PG)
 	case m.Kind == SetPrimary:
-		return fmt.Sprintf("ceph osd pg-upmap-primary %v %d", m.PG, m.Primary)
+		return "ceph osd pg-upmap-primary " + m.Entry()
 	case len(m.Items) == 0:
 		return fmt.Sprint("ceph osd rm-pg-upmap-items ", m.PG)
 	}
-	line := fmt.Sprint("ceph osd pg-upmap-items ", m.PG)
-	for _, it := range m.Items {
-		line += fmt.Sprintf(" %d %d", it.From, it.To)
-	}
-	return line
+	return "ceph osd pg-upmap-items " + m.Entry()
 }
 
 // AddTo adds moves to a change of the map for which they were planned.
@@ -145,7 +143,7 @@ func (pl *planner) add(m Move, mapping []osdmap.OSDID) *Move {
 	case pl.opt.MaxMoves > 0 && len(pl.plan.Moves) == pl.opt.MaxMoves:
 		pl.plan.Stop = MoveLimit
 		return nil
-	case pl.opt.MaxBytes > 0 && bytes > pl.opt.MaxBytes:
+	case pl.opt.MaxBytes > 0 && bytes > max(pl.opt.MaxBytes, pl.plan.Bytes) && !(pl.opt.AtLeastOne && len(pl.plan.Moves) == 0):
 		pl.plan.Stop = ByteLimit
 		return nil
 	}

@@ -107,7 +107,7 @@ func checkLegal(t *testing.T, before, after Input, plan *Plan) {
 	t.Helper()
 	for _, m := range plan.Moves {
 		items, _ := after.Table.Map().UpmapItems(m.PG)
-		if err := Check(after.Table, m.PG, items); err != nil && m.Kind == SetItems {
+		if err := NewChecker(after.Table).Items(m.PG, items); err != nil && m.Kind == SetItems {
 			t.Errorf("pg %v, items %v: %v", m.PG, items, err)
 		}
 	}

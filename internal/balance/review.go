@@ -19,6 +19,26 @@ func Review(t *placement.Table) []Move {
 	return moves
 }
 
+// HasUpmaps reports whether Review has anything to check.
+func HasUpmaps(m *osdmap.Map) bool {
+	items, primaries := CountUpmaps(m)
+	return items+primaries > 0
+}
+
+// CountUpmaps returns the number of entries that move replicas, and the number that choose a primary.
+func CountUpmaps(m *osdmap.Map) (items, primaries int) {
+	for range m.AllUpmaps() {
+		items++
+	}
+	for range m.AllUpmapItems() {
+		items++
+	}
+	for range m.AllUpmapPrimaries() {
+		primaries++
+	}
+	return items, primaries
+}
+
 // fix is a move of Review, with the mapping that the PG has after all of its fixes.
 type fix struct {
 	Move

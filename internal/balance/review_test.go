@@ -53,7 +53,7 @@ func TestReviewAndCheckItems(t *testing.T) {
 		if c.edit != "" {
 			in = in.imagine(c.edit)
 		}
-		moves, err := Review(in.Table), Check(in.Table, pg, c.items)
+		moves, err := Review(in.Table), NewChecker(in.Table).Items(pg, c.items)
 		if c.reason == "" {
 			if len(moves) > 0 || err != nil {
 				t.Errorf("%v after %q: %+v, %v; want no objection", c.items, c.edit, moves, err)
@@ -63,7 +63,7 @@ func TestReviewAndCheckItems(t *testing.T) {
 			t.Errorf("%v after %q: %+v, %v; want %v because of %q", c.items, c.edit, moves, err, c.kept, c.reason)
 		}
 	}
-	if err := Check(base.Table, osdmap.PGID{Pool: 1, Seed: 1}, nil); !errors.Is(err, osdmap.ErrUnknownPG) {
+	if err := NewChecker(base.Table).Items(osdmap.PGID{Pool: 1, Seed: 1}, nil); !errors.Is(err, osdmap.ErrUnknownPG) {
 		t.Errorf("an unknown PG: %v", err)
 	}
 }

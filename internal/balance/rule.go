@@ -2,7 +2,6 @@ package balance
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 
 	"zeph/pkg/crush"
@@ -138,23 +137,4 @@ func (r *rule) check(mapping []osdmap.OSDID) error {
 		return err
 	}
 	return errCephDrops
-}
-
-// Check returns the reason why a PG must not be given these upmap items, or nil. It rejects the items that Review
-// would remove.
-func Check(t *placement.Table, id osdmap.PGID, items []osdmap.UpmapItem) error {
-	m, ok := t.PG(id)
-	if !ok {
-		return fmt.Errorf("pg %v: %w", id, osdmap.ErrUnknownPG)
-	}
-	base := m.Raw
-	if whole, ok := t.Map().Upmap(id); ok {
-		base = whole
-	}
-	mapping, _, err := applyItems(t.Map(), base, items)
-	if err != nil || len(items) == 0 {
-		return err
-	}
-	p, _ := t.Map().Pool(id.Pool)
-	return placement.NewConstraints(t.Map(), &p).Check(mapping)
 }

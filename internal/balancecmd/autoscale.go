@@ -14,6 +14,7 @@ import (
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/render"
+	"zeph/pkg/status"
 )
 
 // maxPGsPerOSD is far above any useful target, and keeps the cost of advice quick to compute.
@@ -63,7 +64,8 @@ type adviceResult struct {
 
 type poolAdvice struct {
 	balance.Advice
-	MoveBytes uint64 `json:"move_bytes"` // what growing to the ideal pg_num moves
+	MoveBytes uint64 `json:"move_bytes"`                  // what growing to the ideal pg_num moves
+	Mode      string `json:"pg_autoscale_mode,omitempty"` // empty for dumps
 }
 
 func (r *adviceResult) advise(s *snapshot, opt balance.AdviceOptions) error {
@@ -75,13 +77,17 @@ func (r *adviceResult) advise(s *snapshot, opt balance.AdviceOptions) error {
 		if err != nil {
 			return fmt.Errorf("pool %s: %w", advice.Name, err)
 		}
-		r.Pools = append(r.Pools, poolAdvice{advice, cost})
+		mode := ""
+		if i := slices.IndexFunc(s.pools, func(p status.Pool) bool { return p.ID == advice.Pool }); i >= 0 {
+			mode = cmp.Or(s.pools[i].Autoscale, "off")
+		}
+		r.Pools = append(r.Pools, poolAdvice{advice, cost, mode})
 	}
 	return nil
 }
 
 func (r *adviceResult) WriteText(w *bufio.Writer) {
-	t := render.Columns("POOL<", "PG_NUM<", "REASON<")
+	t := render.Columns("POOL<", "MODE<", "PG_NUM<", "REASON<")
 	for _, p := range r.Pools {
 		pgNum, reason := fmt.Sprint(p.PGNum), p.Reason
 		switch {
@@ -96,7 +102,8 @@ func (r *adviceResult) WriteText(w *bufio.Writer) {
 		case p.Ideal < p.PGNum:
 			reason += fmt.Sprintf("; %d PGs would be enough", p.Ideal)
 		}
-		t.Row(render.OneLine(p.Name), pgNum, reason)
+		t.Row(render.OneLine(p.Name), p.Mode, pgNum, reason)
 	}
+	t.Drop("MODE", "")
 	t.Write(w)
 }

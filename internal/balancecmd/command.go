@@ -1,5 +1,5 @@
-// Package balancecmd has the commands that package balance computes: "zeph balancer" and "zeph pool autoscale-status".
-// They work on a running cluster, and on the dumps of Zeph or Ceph.
+// Package balancecmd has the commands that package balance computes: "zeph balancer", "zeph osd upmap" and
+// "zeph pool autoscale-status". Those that only read work on a running cluster, and on the dumps of Zeph or Ceph.
 package balancecmd
 
 import (
@@ -15,6 +15,9 @@ import (
 func Command(a *app.App) *cobra.Command {
 	return cmdline.Group("balancer", "Even out how full the OSDs are, on Zeph or on the dumps of a Ceph cluster",
 		evalCommand(a), optimizeCommand(a), holdCommand(a),
+		switchCommand(a, "on", "Let the monitors balance the cluster continuously, a few moves at a time"),
+		switchCommand(a, "off", "Stop the automatic balancer; its upmaps stay"),
+		modeCommand(a), statusCommand(a),
 	)
 }
 

@@ -35,11 +35,14 @@ func (f *inputFlags) add(cmd *cobra.Command) *cobra.Command {
 // snapshot is the state of a cluster at one epoch.
 type snapshot struct {
 	balance.Input
-	epoch    osdmap.Epoch
-	unknown  []string         // names of the pools whose size is unknown, although others are known
-	averaged bool             // see pgsizes.Sizes
-	ceph     bool             // it is from a dump of Ceph
-	settings []status.Setting // those that were set; empty for dumps
+	epoch      osdmap.Epoch
+	unknown    []string         // names of the pools whose size is unknown, although others are known
+	averaged   bool             // see pgsizes.Sizes
+	ceph       bool             // it is from a dump of Ceph
+	settings   []status.Setting // those that were set; empty for dumps
+	balancer   *status.Balancer // nil for dumps, and if the monitors have no balancer
+	pools      []status.Pool    // nil for dumps
+	incomplete bool             // some OSDs have not reported their PGs yet
 }
 
 // source is the part of every JSON result that says what it is based on.
@@ -80,6 +83,7 @@ func (f *inputFlags) read(a *app.App, cmd *cobra.Command) (*snapshot, error) {
 		return nil, err
 	}
 	warn(a, m, sizes)
+	s.incomplete = sizes.Incomplete
 	s.Table, err = placement.NewTable(m)
 	return s, err
 }
@@ -113,7 +117,15 @@ func (f *inputFlags) fetch(ctx context.Context, a *app.App, c app.Commander, s *
 		return nil, sizes, err
 	}
 	s.settings = config.Settings
-	return m, sizes, nil
+	if !slices.ContainsFunc(s.settings, func(set status.Setting) bool { return set.Name == "balancer_tolerance" }) {
+		return m, sizes, nil // monitors of an older release
+	}
+	pools, err := app.Ask[status.Pools](ctx, c, "pool ls", nil)
+	if err == nil {
+		s.pools = pools.Pools
+		s.balancer, err = app.Ask[status.Balancer](ctx, c, "balancer status", nil)
+	}
+	return m, sizes, err
 }
 
 // setting returns the value that was set for the monitors, or "".

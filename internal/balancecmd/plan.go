@@ -24,12 +24,12 @@ func optimizeCommand(a *app.App) *cobra.Command {
 	cmd.Long = "Print a plan of upmaps that brings every OSD close to its share of the bytes. The plan is a shell script: each\n" +
 		"line moves one replica and says why, and the last lines say what the plan achieves and why it stops. You can run\n" +
 		"only its first lines, because every prefix of a plan is an improvement."
-	cmd.Example = "  zeph balancer optimize\n" +
+	cmd.Example = "  zeph balancer optimize\n  zeph balancer optimize --execute\n" +
 		"  zeph balancer optimize --osdmap report.json --pg-dump pgs.json > plan.sh    for a Ceph cluster\n" +
 		"  zeph balancer optimize --max-bytes 500G --skip-pool scratch"
 	f.addTolerance(cmd)
 	cmd.Flags().StringVar(&f.maxBytes, "max-bytes", "", "stop before more than this `SIZE` would move, such as 500G (default no limit)")
-	cmd.Flags().StringVar(&f.mode, "mode", "", "`MODE`: upmap, or upmap-read to also balance the primaries (default upmap)")
+	cmd.Flags().StringVar(&f.mode, "mode", "", "`MODE`: upmap, or upmap-read to also balance the primaries (default the cluster's mode, or upmap)")
 	return cmd
 }
 
@@ -38,7 +38,7 @@ func holdCommand(a *app.App) *cobra.Command {
 	cmd.Long = "Print a plan of upmaps that maps each remapped PG to the OSDs that have its data, as far as its rule allows.\n" +
 		"To add hosts with the least movement: set the flag norebalance, add them, apply the plan of hold, unset the flag,\n" +
 		"and apply the plan of optimize."
-	cmd.Example = "  zeph balancer hold\n  ceph report | zeph balancer hold --osdmap - > plan.sh"
+	cmd.Example = "  zeph balancer hold --execute\n  ceph report | zeph balancer hold --osdmap - > plan.sh"
 	return cmd
 }
 
@@ -51,20 +51,31 @@ type planFlags struct {
 }
 
 func (f *planFlags) command(a *app.App, verb, short string, planner func(balance.Input, balance.Options) *balance.Plan) *cobra.Command {
+	var execute, yes bool
 	cmd := cmdline.Verb(verb, short, cmdline.ExactArgs(), func(cmd *cobra.Command, _ []string) error {
-		r, err := f.plan(a, cmd, planner)
-		if err != nil {
+		if err := checkExecute(cmd); execute && err != nil {
 			return err
+		}
+		r, err := f.plan(a, cmd, planner)
+		switch {
+		case err != nil:
+			return err
+		case execute:
+			return r.execute(a, cmd, yes)
 		}
 		return a.Print(r)
 	})
+	cmd.Flags().BoolVar(&execute, "execute", false, "apply the plan to the running cluster")
+	if verb == "optimize" {
+		addYes(cmd, &yes)
+	}
 	cmd.Flags().IntVar(&f.maxMoves, "max-moves", 0, "stop after this `number` of moves (default no limit)")
 	f.addPools(a, cmd)
 	return f.add(cmd)
 }
 
 func (f *planFlags) addTolerance(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&f.tolerance, "tolerance", "", "how far above its share an OSD may stay, in `PERCENT` (default 1)")
+	cmd.Flags().StringVar(&f.tolerance, "tolerance", "", "how far above its share an OSD may stay, in `PERCENT` (default balancer_tolerance, or 1)")
 }
 
 func (f *planFlags) addPools(a *app.App, cmd *cobra.Command) {
@@ -95,6 +106,12 @@ func (f *planFlags) plan(a *app.App, cmd *cobra.Command, planner func(balance.In
 		a.Warn("the report has only the sizes of pools, so the sizes of PGs are estimates; for exact ones, add --pg-dump")
 	}
 	opt.ForCeph = s.ceph
+	if b := s.balancer; b != nil && f.tolerance == "" {
+		opt.Tolerance = osdmap.Ratio(b.Tolerance)
+	}
+	if b := s.balancer; b != nil && cmd.Flags().Lookup("mode") != nil && f.mode == "" {
+		opt.Primaries = b.Mode == "upmap-read"
+	}
 	plan, err := compute(cmd.Context(), func() *balance.Plan { return planner(s.Input, opt) })
 	return &planResult{snapshot: s, plan: plan, opt: opt, hold: cmd.Name() == "hold"}, err
 }

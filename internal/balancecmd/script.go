@@ -18,6 +18,8 @@ type planResult struct {
 	plan *balance.Plan
 	opt  balance.Options
 	hold bool
+
+	executed osdmap.Epoch // the epoch in which the plan was applied, or 0
 }
 
 // shownObstacles limits the obstacles in a script. JSON has all.
@@ -28,7 +30,7 @@ func (r *planResult) WriteText(w *bufio.Writer) {
 	comment := func(format string, args ...any) {
 		fmt.Fprintf(w, "# %s\n", render.OneLine(fmt.Sprintf(format, args...)))
 	}
-	if len(r.plan.Moves) > 0 {
+	if len(r.plan.Moves) > 0 && r.executed == 0 {
 		r.writeHeader(comment)
 	}
 	for _, m := range r.plan.Moves {
@@ -56,7 +58,7 @@ func (r *planResult) WriteText(w *bufio.Writer) {
 
 func (r *planResult) writeHeader(comment func(string, ...any)) {
 	if !r.ceph {
-		comment("A plan for epoch %d. Zeph understands these commands: put \"zeph\" in front of each.", r.epoch)
+		comment("A plan for epoch %d. To apply it, add --execute; to apply some lines, put \"zeph\" in front of them.", r.epoch)
 		return
 	}
 	release := "luminous"
@@ -143,8 +145,9 @@ func (r *planResult) MarshalJSON() ([]byte, error) {
 		BackfillAfter  uint64             `json:"backfill_bytes_after"`
 		Before         *balance.Report    `json:"before"`
 		After          *balance.Report    `json:"after"`
+		Executed       osdmap.Epoch       `json:"executed_epoch,omitempty"`
 	}{
 		r.source(), moves, p.Stop, append([]balance.Obstacle{}, p.Obstacles...), p.Replicas, p.Bytes, p.Least,
-		p.BackfillBefore, p.BackfillAfter, p.Before, p.After,
+		p.BackfillBefore, p.BackfillAfter, p.Before, p.After, r.executed,
 	})
 }

@@ -204,5 +204,9 @@ func mapGet(v *view, a args) (any, error) {
 	if !ok {
 		return nil, notFound("epoch %d: only the maps from %d to %d are kept", n, st.base.Epoch(), st.Epoch())
 	}
-	return query.Map(m, st.base.Epoch()), nil
+	described := query.Map(m, st.base.Epoch())
+	if m == st.m { // the modes have no history
+		st.withAutoscaleModes(described.Pools)
+	}
+	return described, nil
 }

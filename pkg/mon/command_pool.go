@@ -16,7 +16,7 @@ import (
 )
 
 var poolCommands = map[string]command{
-	"pool ls":     {query: func(v *view, _ args) (any, error) { return query.Pools(v.Map, ""), nil }},
+	"pool ls":     {query: poolList},
 	"pool get":    {args: "name", query: poolGet},
 	"pool create": {args: "name size min_size pg_num rule application read_lease_interval yes", change: poolCreate},
 	"pool rm":     {args: "name name2 yes", change: poolRemove},
@@ -165,6 +165,7 @@ func poolRemove(_ *view, d *draft, a args) (outcome, error) {
 	case p.Flags&osdmap.PoolNoDelete != 0:
 		return outcome{}, fmt.Errorf("pool %s has the nodelete flag; to clear it: zeph pool set %s nodelete false", name, name)
 	}
+	d.store(targetOf(p.ID), autoscaleKey, "")
 	return outcome{text: fmt.Sprintf("pool %s (id %d) was removed", name, p.ID)}, d.edit(func(c *osdmap.Change) {
 		for i := range c.Pools {
 			if c.Pools[i].ID == p.ID {
@@ -194,6 +195,12 @@ func poolSet(v *view, d *draft, a args) (outcome, error) {
 	}
 	if len(given) == 0 {
 		return outcome{}, fmt.Errorf("nothing to set: expected size, min_size, pg_num, pgp_num, rule, application, read_lease_interval or a flag")
+	}
+	if given[0].Name == autoscaleKey {
+		if len(given) > 1 {
+			return outcome{}, fmt.Errorf("%s cannot be set together with %s", autoscaleKey, given[1].Name)
+		}
+		return setAutoscaleMode(v, d, &p, given[0].Value, a)
 	}
 	var words []string
 	for _, s := range given {
@@ -282,7 +289,7 @@ func setPoolFlag(p *osdmap.Pool, key, value string) error {
 	const settable = osdmap.PoolNoDelete | osdmap.PoolNoPGChange | osdmap.PoolNoSizeChange | osdmap.PoolNoScrub | osdmap.PoolNoDeepScrub
 	f, err := osdmap.ParsePoolFlag(key)
 	if err != nil || f&settable == 0 {
-		return fmt.Errorf("%q: expected size, min_size, pg_num, pgp_num, rule, application, read_lease_interval, or one of the flags %v", key, settable)
+		return fmt.Errorf("%q: expected size, min_size, pg_num, pgp_num, pg_autoscale_mode, rule, application, read_lease_interval, or one of the flags %v", key, settable)
 	}
 	switch value {
 	case "true", "1", "yes":
@@ -333,10 +340,14 @@ func count(n uint64, what string) string {
 	return fmt.Sprintf("%d %ss", n, what)
 }
 
+func poolList(v *view, _ args) (any, error) {
+	return v.st.withAutoscaleModes(query.Pools(v.Map, "").Pools), nil
+}
+
 func poolGet(v *view, a args) (any, error) {
 	p, err := a.pool(v.Map)
 	if err != nil {
 		return nil, err
 	}
-	return query.Pools(v.Map, p.Name), nil
+	return v.st.withAutoscaleModes(query.Pools(v.Map, p.Name).Pools), nil
 }

@@ -60,6 +60,8 @@
 //	fullness.go                                 sets the full flags of the cluster and of pools
 //	watch.go, mute.go                           logs health changes; mutes checks
 //	resize.go                                   moves pg_num and pgp_num to their targets
+//	autoscale.go                                raises the targets of pools that have too few PGs
+//	upmap.go, balancer.go                       removes invalid upmaps; the automatic balancer
 //	features.go                                 opts into features, and rejects peers without them
 //	config.go, monmap.go, enrol.go, monping.go  this monitor, the list of all monitors, and pings between them
 //	membership.go, transfer.go                  adds and removes monitors; transfers leadership

@@ -113,6 +113,7 @@ func (l *leader) flush() {
 			l.queue = append(l.queue, in)
 		}
 	}
+	l.removeBadUpmaps(d)
 	l.removeUselessTemps(d)
 	if d.empty() {
 		for _, then := range d.onCommit {

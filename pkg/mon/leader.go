@@ -28,11 +28,16 @@ type leader struct {
 
 	soft     *soft.State   // what daemons and clients have reported
 	mappings soft.Mappings // current mapping of every PG
-	viewed   *State        // state from which settings and tree were computed
+	viewed   *State        // state from which settings, modes and tree were computed
 	settings soft.Settings
+	modes    map[osdmap.PoolID]string // autoscale modes
 	tree     *soft.Tree
 
 	poolKeyMons map[string]bool // monitors that have reported pool key support in this term
+
+	upmapsReviewed bool // the map's upmaps have been checked in this term
+	balancer       balancer
+	autoscaler     autoscaler
 
 	joins      joins // boots being batched
 	membership membership
@@ -211,6 +216,8 @@ func (l *leader) tick() {
 	if len(resizingPools(v.Map)) > 0 {
 		l.enqueue(&resize{}, urgent)
 	}
+	l.balance(v)
+	l.autoscale(v)
 	l.trim()
 	l.watchHealth(v)
 	l.beginAuthWhenReady()

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"zeph/pkg/osdmap"
+	"zeph/pkg/status"
 	"zeph/pkg/units"
 	"zeph/pkg/wire"
 )
@@ -21,7 +22,7 @@ type Setting struct {
 	Default string
 	Reader  string // "mon" or "osd": the daemons that use it
 	Doc     string
-	Least   uint64   // minimum value; in milliseconds for a Duration
+	Least   uint64   // minimum value; in milliseconds for a Duration, and in millionths for a Share
 	Words   []string // allowed values of a Word; empty allows any
 }
 
@@ -44,6 +45,9 @@ func Settings() []Setting { return slices.Clone(settings) }
 var settings = []Setting{
 	{authCluster, Word, "none", "mon", "require daemons to authenticate: none or cephx; global only (Ceph: cephx)", 0, []string{"none", cephx}},
 	{authService, Word, "none", "mon", "require clients to authenticate as well: none or cephx; global only (Ceph: cephx)", 0, []string{"none", cephx}},
+	{"balancer_interval", Duration, "10s", "mon", "time between rounds of the automatic balancer", 100, nil},
+	{"balancer_max_moves", Number, "32", "mon", "maximum number of moves in one round of the automatic balancer", 1, nil},
+	{"balancer_tolerance", Share, "0.01", "mon", "how far above its share of the data the balancer leaves an OSD; the automatic one starts at twice as much", 100, nil},
 	{"mon_clock_drift_allowed", Duration, "500ms", "mon", "warn when a monitor's clock differs from the leader's by more than this; only timestamps depend on it", 1, nil},
 	{"mon_max_pg_per_osd", Number, "250", "mon", "reject a pool that would put more PG replicas than this on the average OSD", 1, nil},
 	{"mon_min_osdmap_epochs", Number, "500", "mon", "number of old maps to keep even if no OSD needs them", 1, nil},
@@ -57,6 +61,7 @@ var settings = []Setting{
 	{"mon_osd_min_up_ratio", Share, "0.3", "mon", "do not mark OSDs down for missing beacons if less than this fraction of all OSDs would stay up", 0, nil},
 	{"mon_osd_report_timeout", Duration, "10s", "mon", "mark an OSD down when it has sent no beacon for this long", 1000, nil},
 	{"mon_osd_reporter_subtree_level", Word, "host", "mon", "CRUSH type of the failure domains by which failure reports are counted", 0, nil},
+	{"mon_target_pg_per_osd", Number, "100", "mon", "number of PG replicas that the autoscaler aims for on each OSD", 1, nil},
 	{"mon_warn_on_resize_wait", Duration, "10m", "mon", "warn when a pool has taken no step towards its new pg_num or pgp_num for this long", 1000, nil},
 	{"mon_warn_on_slow_ping_ratio", Share, "0.25", "mon", "warn when pings between OSDs take longer than this fraction of the heartbeat grace; 0: never (Ceph: 0.05 of 20 s)", 0, nil},
 	{"osd_beacon_interval", Duration, "1s", "osd", "interval between an OSD's beacons to the monitors", 100, nil},
@@ -75,7 +80,7 @@ var settings = []Setting{
 	{"osd_recovery_max_ops", Number, "500", "osd", "recovery limit in objects per second while clients are active", 1, nil},
 	{"osd_scrub_max_interval", Duration, "168h", "osd", "maximum interval between scrubs of a PG, even if clients are active; extended by up to half", 1000, nil},
 	{"osd_scrub_min_interval", Duration, "24h", "osd", "interval between scrubs of a PG while clients are idle; extended by up to half", 1000, nil},
-	{"target_max_misplaced_ratio", Share, "0.05", "mon", "largest share of all stored bytes that steps of pgp_num may leave waiting to move; 1: take a single step", 0, nil},
+	{"target_max_misplaced_ratio", Share, "0.05", "mon", "largest share of all stored bytes that steps of pgp_num and the balancer may leave waiting to move; 1: take a single step", 0, nil},
 }
 
 func settingNamed(name string) (Setting, bool) {
@@ -108,7 +113,9 @@ func (s *Setting) canonical(value string) (string, error) {
 	case Share:
 		var r osdmap.Ratio
 		r, err = parseShare(value)
-		n = uint64(r)
+		if n = uint64(r); err == nil && n < s.Least {
+			err = fmt.Errorf("%q: must be at least %v", value, status.Decimal(s.Least))
+		}
 	case Bool:
 		if value != "true" && value != "false" {
 			err = fmt.Errorf("%q: expected true or false", value)

@@ -20,6 +20,7 @@ type view struct {
 	auth        *Auth           // this monitor's keys; nil if it has none
 	poolKeyMons map[string]bool // see leader
 	served      *compat.Clients // clients of older releases that this monitor has served
+	balancer    *balancer
 }
 
 // view returns the cluster as the leader knows it now. Plans, health checks and queries all read it.
@@ -32,14 +33,14 @@ func (l *leader) view() *soft.View {
 func (l *leader) newView() soft.View {
 	c, st := l.c, l.c.st
 	if l.viewed != st {
-		l.viewed, l.settings = st, st.softSettings()
+		l.viewed, l.settings, l.modes = st, st.softSettings(), st.autoscaleModes()
 		if st.m != nil {
 			l.tree = l.tree.Of(st.m.Crush())
 		}
 	}
 	return soft.View{
 		Now: c.now, Self: soft.Self{Name: c.cfg.Name, Software: c.cfg.Software, Heartbeats: c.ownHeartbeats()},
-		Map: st.m, Mappings: &l.mappings, Tree: l.tree, Settings: l.settings, History: history{st},
+		Map: st.m, Mappings: &l.mappings, Tree: l.tree, Settings: l.settings, Autoscale: l.modes, History: history{st},
 		Monmap: c.mons(), MonmapVersion: st.monsVersion, Members: c.members, Down: c.down, Facts: l.soft.Facts,
 	}
 }
@@ -62,7 +63,7 @@ func (l *leader) viewFor(from *asker, checker *health.Checker) *view {
 		return from == nil || !st.demandsClients() || st.identify(from.entity, from.who).osd.AllowsPool(caps.Read, pool)
 	}
 	check := func() status.Health { return checker.Health(v, st.mutes(), mayName) }
-	return &view{v, st, check, l.c.cfg.Auth, l.poolKeyMons, &l.c.served}
+	return &view{v, st, check, l.c.cfg.Auth, l.poolKeyMons, &l.c.served, &l.balancer}
 }
 
 // softSettings extracts the settings that a soft.View needs.
@@ -83,6 +84,8 @@ func (s *State) softSettings() soft.Settings {
 		MaxPGsPerOSD:    int(s.number("mon_max_pg_per_osd")),
 		MaxMisplaced:    s.share("target_max_misplaced_ratio"),
 		ResizePatience:  s.duration("mon_warn_on_resize_wait"),
+		TargetPGsPerOSD: uint32(s.number("mon_target_pg_per_osd")),
+		DefaultPGNum:    uint32(s.number("osd_pool_default_pg_num")),
 	}
 }
 

@@ -61,6 +61,12 @@ func changeText(c *osdmap.Change) string {
 	for _, pg := range slices.SortedFunc(maps.Keys(c.PGTemp), osdmap.PGID.Compare) {
 		parts = append(parts, fmt.Sprintf("pg_temp %v %v", pg, c.PGTemp[pg]))
 	}
+	for _, pg := range slices.SortedFunc(maps.Keys(c.UpmapItems), osdmap.PGID.Compare) {
+		parts = append(parts, fmt.Sprintf("upmap %v %d", pg, c.UpmapItems[pg]))
+	}
+	for _, pg := range slices.SortedFunc(maps.Keys(c.UpmapPrimary), osdmap.PGID.Compare) {
+		parts = append(parts, fmt.Sprintf("primary %v %v", pg, c.UpmapPrimary[pg]))
+	}
 	if c.SetFlags != 0 {
 		parts = append(parts, "set "+c.SetFlags.String())
 	}

@@ -25,6 +25,9 @@ import (
 //	                                 lead none: there is no leader
 //	boot osd.1 host=h1 [gid= store= notes= rack= weight= size= via=b]
 //	boot osd.1 epoch=9               the same, with a newest map of that epoch
+//	hosts h1 h1 h2 …                 boot one OSD on each, without printing the details
+//	placement                        print the up sets, and each OSD's number of PGs and deviation
+//	unchecked 1.0 4 1                the next leader inherits this upmap, even if it is illegal
 //	goodbye|upthru|beacon osd.1 …    send such a message; the OSD then sends a beacon every second
 //	report osd.1 osd.2 silent|refused|hung for=2s      osd.1 reports osd.2; withdraw osd.1 osd.2: withdraw the report
 //	temp osd.1 pg=1.0 interval=4 osds=1,2              osd.1 requests a pg_temp
@@ -251,6 +254,12 @@ func (w *world) do(words []string) error {
 		return err
 	case "health":
 		w.health(opts)
+	case "hosts":
+		return w.bootHosts(plain)
+	case "unchecked":
+		return w.leaveUpmap(plain)
+	case "placement":
+		w.showPlacement()
 	case "osds":
 		w.showOSDs()
 	case "lines":

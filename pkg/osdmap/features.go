@@ -23,8 +23,7 @@ const (
 
 // Daemon features use bits 32 to 63.
 const (
-	FeatureBalancer   Features = 1 << 32 // the monitors run the balancer
-	FeatureAutoscaler Features = 1 << 33 // the monitors run the autoscaler
+	FeatureBalancer Features = 1 << 32 // the monitors review upmaps and run the balancer
 )
 
 // featureNames lists the features of this release in ascending order. The monitors store the names, so they never
@@ -36,7 +35,6 @@ var featureNames = []struct {
 	{FeatureSplit, "pg_split"},
 	{FeatureUpmapPrimaries, "pg_upmap_primaries"},
 	{FeatureBalancer, "balancer"},
-	{FeatureAutoscaler, "autoscaler"},
 }
 
 // SupportedFeatures returns all features of this release.

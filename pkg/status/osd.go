@@ -74,6 +74,10 @@ type OSDUse struct {
 	Primary     int          `json:"primary"` // number of PGs that it is primary for
 	Up          bool         `json:"up"`
 	Known       bool         `json:"known"` // it has reported to this leader
+
+	// Deviation is how far the size of its PGs is from its share by weight: 0.2 is a fifth too much. It is nil if no
+	// pool can use the OSD, and until all OSDs have reported.
+	Deviation *Decimal `json:"deviation_share,omitempty"`
 }
 
 // OSDNew is the reply to osd new.

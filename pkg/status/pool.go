@@ -52,8 +52,9 @@ type Pool struct {
 	Created     osdmap.Epoch  `json:"created_epoch"`
 	Changed     osdmap.Epoch  `json:"changed_epoch"`
 
-	PGNumTarget  uint32 `json:"pg_num_target,omitempty"`  // 0: pg_num has reached its target
-	PGPNumTarget uint32 `json:"pgp_num_target,omitempty"` // 0: pgp_num has reached its target
+	PGNumTarget  uint32 `json:"pg_num_target,omitempty"`     // 0: pg_num has reached its target
+	PGPNumTarget uint32 `json:"pgp_num_target,omitempty"`    // 0: pgp_num has reached its target
+	Autoscale    string `json:"pg_autoscale_mode,omitempty"` // warn or on; empty for off
 }
 
 // ClusterMap is an osdmap in a form for display. Clients that compute placement use the map itself (wire.GetMaps).

@@ -60,7 +60,7 @@ func poolObject(p *status.Pool) object {
 	}
 	return object{
 		"pool_id": p.ID, "pool_name": p.Name, "type": kind, "size": p.Size, "min_size": p.MinSize, "crush_rule": p.RuleID, "object_hash": 2,
-		"pg_autoscale_mode": "off", "pg_num": p.PGNum, "pg_placement_num": p.PGPNum,
+		"pg_autoscale_mode": cmp.Or(p.Autoscale, "off"), "pg_num": p.PGNum, "pg_placement_num": p.PGPNum,
 		"pg_num_target": cmp.Or(p.PGNumTarget, p.PGNum), "pg_placement_num_target": cmp.Or(p.PGPNumTarget, p.PGPNum),
 		"flags_names": strings.Join(p.Flags, ","), "last_change": fmt.Sprint(p.Changed), "quota_max_bytes": p.QuotaBytes, "quota_max_objects": p.QuotaCount,
 		"erasure_code_profile": "", "stripe_width": 0, "application_metadata": apps,
@@ -105,7 +105,8 @@ var cephPoolGet = &cephAnswer{json: func(ctx context.Context, q cephQuestion) (a
 	}
 	p := &l.Pools[0]
 	all := []property{
-		{"size", p.Size}, {"min_size", p.MinSize}, {"pg_num", p.PGNum}, {"pgp_num", p.PGPNum}, {"crush_rule", p.Rule}, {"pg_autoscale_mode", "off"},
+		{"size", p.Size}, {"min_size", p.MinSize}, {"pg_num", p.PGNum}, {"pgp_num", p.PGPNum}, {"crush_rule", p.Rule},
+		{"pg_autoscale_mode", cmp.Or(p.Autoscale, "off")},
 	}
 	for _, flag := range []osdmap.PoolFlags{osdmap.PoolNoDelete, osdmap.PoolNoPGChange, osdmap.PoolNoSizeChange, osdmap.PoolNoScrub, osdmap.PoolNoDeepScrub} {
 		all = append(all, property{flag.String(), slices.Contains(p.Flags, flag.String())})

@@ -74,6 +74,20 @@ var cephCommands = []cephCommand{
 	{"osd scrub|deep-scrub|repair OSD", "", nil, "PGs are scrubbed individually: zeph pg ls --osd OSD lists them, and zeph pg scrub PG scrubs one"},
 	{"osd map POOL OBJECT [NAMESPACE]", "pg map POOL/OBJECT --namespace NAMESPACE", cephOSDMap, ""},
 
+	// Upmaps and the balancer.
+	{"osd pg-upmap-items PG OSDS...", "osd upmap PG OSDS", nil, ""},
+	{"osd rm-pg-upmap-items PG", "osd upmap PG --rm", nil, ""},
+	{"osd pg-upmap-primary PG OSD", "osd upmap PG OSD --primary", nil, ""},
+	{"osd rm-pg-upmap-primary PG", "osd upmap PG --primary --rm", nil, ""},
+	{"osd pg-upmap|rm-pg-upmap TEXT...", "", nil, "a whole mapping cannot be fixed; to replace single OSDs in it: zeph osd upmap PG FROM TO"},
+	{"balancer status [detail]", "balancer status", cephBalancer, ""},
+	{"balancer eval|eval-verbose [POOL]", "balancer eval --pool POOL", nil, ""},
+	{"balancer optimize|show PLAN", "balancer optimize", nil, ""},
+	{"balancer optimize PLAN POOL...", "", nil, "plans are not stored, so execute would move other pools, too; use: zeph balancer optimize --pool POOL --execute"},
+	{"balancer execute PLAN", "balancer optimize --execute", nil, ""},
+	{"balancer ls|rm|reset|dump [PLAN]", "", nil, "plans are not stored; to print one: zeph balancer optimize"},
+	{"balancer pool TEXT...", "", nil, "the automatic balancer works on all pools; to balance only some: zeph balancer optimize --pool POOL --execute"},
+
 	// Pools.
 	{"osd lspools", "pool ls", cephLsPools, ""},
 	{"osd pool ls|list", "pool ls", cephPoolNames, ""},
@@ -192,7 +206,7 @@ var cephCommands = []cephCommand{
 	{"osd blocklist|blacklist [TEXT...]", "", nil, "there is no blocklist; to lock out a client: zeph auth rm NAME --yes"},
 	{"osd set-full-ratio|set-nearfull-ratio|set-backfillfull-ratio TEXT...", "", nil, "the ratios are fixed; to see them: zeph osd dump"},
 	{"osd set-group|unset-group|add-noout|rm-noout|add-noup|rm-noup|add-nodown|rm-nodown|add-noin|rm-noin TEXT...", "", nil, "flags apply to the whole cluster: zeph flag set noout"},
-	{"osd pg-upmap|pg-upmap-items|rm-pg-upmap|rm-pg-upmap-items|pg-temp|primary-temp TEXT...", "", nil, "mappings of single PGs cannot be set; to change an OSD's share: zeph osd reweight OSD WEIGHT"},
+	{"osd pg-temp|primary-temp TEXT...", "", nil, "only OSDs set temporary mappings; to move a PG or choose its primary: zeph osd upmap"},
 	{"osd set-require-min-compat-client|get-require-min-compat-client [TEXT...]", "", nil, "features are required one by one, when a command first needs them; to see them: zeph features"},
 	{"osd require-osd-release|setmaxosd TEXT...", "", nil, "the cluster manages this automatically; to see the map: zeph osd dump"},
 
@@ -251,6 +265,8 @@ var cephHarm = map[string]string{
 
 // cephDiffers lists commands that work but behave differently than in Ceph. The difference is printed as a warning.
 var cephDiffers = map[string]string{
+	"balancer optimize|show PLAN":                                  "plans are not stored: this prints one for the cluster as it is now, and execute computes its own",
+	"balancer execute PLAN":                                        "plans are not stored: this computes one for the cluster as it is now, and applies it",
 	"tell|daemon DAEMON config set SETTING VALUE":                  "the setting is stored by the monitors, so unlike in Ceph it survives a restart; to undo it: zeph config rm",
 	"tell|daemon MON mon_status|quorum_status|status|sessions|ops": "this is the leader's view of all monitors",
 }

@@ -47,7 +47,7 @@ var cephRefused = map[string]string{
 
 // cephHints lists flags that only tune Ceph or its output, with a warning that says why they have no effect.
 var cephHints = map[string]string{
-	"AUTOSCALE": "--autoscale-mode has no effect: to add PGs later: zeph pool set POOL pg_num N",
+	"AUTOSCALE": "--autoscale-mode has no effect: to set the mode: zeph pool set POOL pg_autoscale_mode MODE",
 	"BULK":      "--bulk has no effect: to add PGs later: zeph pool set POOL pg_num N",
 	"RUN":       "--run-name has no effect: each benchmark creates its own objects",
 	"SHOW_TIME": "--show-time has no effect",

@@ -194,6 +194,11 @@ func (tr *translator) Understand(ctx context.Context, args []string, refused err
 		return refused
 	}
 	accepted := accepts(tr.zeph.Root(), args) // if so, the error is about argument values
+	if cmd, _, err := tr.zeph.Root().Find(args); err == nil && l.odd != "" {
+		if name, _, _ := strings.Cut(strings.TrimPrefix(l.odd, "--"), "="); cmd.Flags().Lookup(name) != nil {
+			return refused // only zeph has this flag, and its value must not be taken for an argument
+		}
+	}
 	tables := [][]cephCommand{cephCommands, radosCommands}
 	if len(l.given["POOL"]) > 0 {
 		slices.Reverse(tables)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/balancecmd"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/whatif"
@@ -28,6 +29,7 @@ func osdCommand(a *app.App) *cobra.Command {
 		osdChangeCommand(a, "down", "Mark OSDs down; a running OSD comes back up automatically"),
 		osdReweightCommand(a),
 		osdAffinityCommand(a),
+		balancecmd.Upmap(a),
 		osdMoveCommand(a, "drain", "Move all data off OSDs by setting their CRUSH weight to 0"),
 		osdNewCommand(a),
 		osdHarmfulCommand(a, "purge", "Remove OSDs from the cluster permanently", "this would permanently remove %s, along with any data that no other OSD has"),

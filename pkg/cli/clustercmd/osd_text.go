@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"zeph/internal/balance"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/cmdline"
 	"zeph/pkg/cli/render"
@@ -43,18 +44,20 @@ func fixed(d status.Decimal) string {
 }
 
 func showOSDDF(w *bufio.Writer, d *status.OSDDF) {
-	t := render.Columns("ID", "HOST<", "CLASS<", "WEIGHT", "REWEIGHT", "SIZE", "USED", "FREE", "%USED", "PGS", "LEADS", "STATUS<")
+	t := render.Columns("ID", "HOST<", "CLASS<", "WEIGHT", "REWEIGHT", "SIZE", "USED", "FREE", "%USED", "PGS", "LEADS", "STATUS<",
+		"DEVIATION")
 	for _, o := range d.OSDs {
 		t.Row(append([]string{fmt.Sprint(int32(o.ID)), render.Plain(o.Host), render.Plain(o.Class), fixed(o.CrushWeight), fixed(o.Reweight)}, usageCells(&o)...)...)
 	}
 	all := usageCells(&d.All)
-	all[len(all)-1] = ""
+	all[len(all)-2] = "" // STATUS
 	t.Row(append([]string{"", "all", "", fixed(d.All.CrushWeight), ""}, all...)...)
 	t.Drop("CLASS", "")
+	t.Drop("DEVIATION", "")
 	t.Write(w)
 }
 
-// usageCells returns an OSD's cells for the columns SIZE through STATUS.
+// usageCells returns an OSD's cells for the columns SIZE through DEVIATION.
 func usageCells(o *status.OSDUse) []string {
 	state := "down"
 	if o.Up {
@@ -64,7 +67,11 @@ func usageCells(o *status.OSDUse) []string {
 	if !o.Known && o.SizeBytes == 0 {
 		size, used, free, share = "?", "?", "?", "?"
 	}
-	return []string{size, used, free, share, fmt.Sprint(o.PGs), fmt.Sprint(o.Primary), state}
+	deviation := ""
+	if o.Deviation != nil {
+		deviation = balance.Deviation(*o.Deviation).String()
+	}
+	return []string{size, used, free, share, fmt.Sprint(o.PGs), fmt.Sprint(o.Primary), state, deviation}
 }
 
 func showOSDList(w *bufio.Writer, l *status.OSDList) { osdTable(w, l.OSDs, true) }

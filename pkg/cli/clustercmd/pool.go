@@ -2,6 +2,7 @@ package clustercmd
 
 import (
 	"bufio"
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -70,7 +71,7 @@ func poolSetCommand(a *app.App) *cobra.Command {
 				edit = whatif.WordsEdit
 			}
 			e := edit("pool", "set", args[0], args[1], args[2])
-			e.Staged = args[1] == "pg_num" || args[1] == "pgp_num"
+			e.Staged = slices.Contains([]string{"pg_num", "pgp_num", "pg_autoscale_mode"}, args[1])
 			set := app.Arguments{"name": args[0], "key": args[1], "value": args[2], "yes": app.BoolArg(yes)}
 			err := whatif.RunChange(a, cmd, "pool set", set, e)
 			if err != nil && strings.Contains(err.Error(), "cannot be split yet") { // the text of releases 0.1 and 0.2
@@ -84,14 +85,15 @@ func poolSetCommand(a *app.App) *cobra.Command {
   min_size             number of replicas that a PG needs to serve clients
   pg_num               number of PGs; it can only rise. The PGs split in steps, which zeph status shows
   pgp_num              number of PGs that CRUSH places separately; it follows pg_num unless you set it
+  pg_autoscale_mode    off, warn to be told when the pool has too few PGs, or on to raise pg_num automatically
   rule                 name of the CRUSH rule that places the objects
   application          free-form label for what the pool is used for
   read_lease_interval  how long a primary may serve without renewing its lease, such as 800ms
   nodelete, nosizechange, nopgchange, noscrub, nodeep-scrub
                        flags; true or false
 
-The first change of pg_num or pgp_num opts the cluster into the feature pg_split, which excludes clients and daemons of
-releases 0.1 and 0.2: see zeph features.`
+Changing pg_num or pgp_num, or turning the autoscaler on, opts the cluster into the feature pg_split, which excludes
+clients and daemons of releases 0.1 and 0.2: see zeph features.`
 	cmd.ValidArgsFunction = a.CompletePools
 	whatif.AddDryRun(cmdline.AddYes(cmd, &yes))
 	cmd.Flags().Lookup("yes").Usage = "confirm that older clients are excluded, or that a long read_lease_interval delays failover"
@@ -167,6 +169,7 @@ func showPool(w *bufio.Writer, pools *status.Pools) {
 			{"pool", render.Plain(p.Name)}, {"id", fmt.Sprint(p.ID)}, {"type", p.Type}, {"size", fmt.Sprint(p.Size)}, {"min_size", fmt.Sprint(p.MinSize)},
 			{"pg_num", withTarget(p.PGNum, p.PGNumTarget)}, {"pgp_num", withTarget(p.PGPNum, p.PGPNumTarget)}, {"rule", fmt.Sprintf("%s (%d)", render.Plain(p.Rule), p.RuleID)},
 			{"flags", render.List(p.Flags)}, {"leases", fmt.Sprintf("%d ms", p.ReadLeaseMS)}, {"quota", quotaText(p.QuotaBytes, p.QuotaCount)},
+			{"autoscale", cmp.Or(p.Autoscale, "off")},
 			{"created", fmt.Sprintf("epoch %d", p.Created)}, {"changed", fmt.Sprintf("epoch %d", p.Changed)},
 		} {
 			fmt.Fprintln(w, strings.TrimRight(fmt.Sprintf("%-9s %s", line[0], line[1]), " "))

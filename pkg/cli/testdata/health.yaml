@@ -156,6 +156,11 @@ POOL_RESIZE_WAITS:
   run: [zeph config set mon mon_warn_on_resize_wait 5s, zeph flag set norebalance, zeph pool set sim pgp_num 2]
   says: the resize of pool sim waits while the flag norebalance is set
 
+POOL_TOO_FEW_PGS:
+  about: Somebody creates a pool with a single PG, and asks the autoscaler for warnings.
+  run: [zeph pool create tiny --pg-num 1, zeph pool set tiny pg_autoscale_mode warn]
+  says: pool tiny has 1 PG, and should have 32
+
 POOL_TOO_FEW_PLACES:
   about: Someone creates a pool of size 4 in a cluster with three hosts.
   run: [zeph pool create wide --size 4 --pg-num 4]

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"zeph/internal/balance"
 	"zeph/internal/pgsizes"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/cli/mapinput"
@@ -36,7 +37,7 @@ func ofCluster(ctx context.Context, a *app.App, c app.Commander, edit Edit, maps
 
 // compareWithUse is compare plus what the cluster knows about its OSDs: their recovery speed and their utilization.
 func compareWithUse(ctx context.Context, c app.Commander, m *osdmap.Map, edit Edit, s pgsizes.Sizes) (*result, error) {
-	r, err := compare(m, edit, s)
+	r, err := compare(m, edit.withReview(), s)
 	if err != nil {
 		return nil, err
 	}
@@ -45,6 +46,26 @@ func compareWithUse(ctx context.Context, c app.Commander, m *osdmap.Map, edit Ed
 	}
 	r.recovery.TooFull, err = tooFull(ctx, c, m, r.Flows)
 	return r, err
+}
+
+// withReview returns the edit followed by what the monitors do in the same epoch: they remove the upmaps that it makes
+// invalid, such as those to a drained OSD.
+func (e Edit) withReview() Edit {
+	apply := e.Apply
+	e.Apply = func(m *osdmap.Map) (*osdmap.Map, error) {
+		m, err := apply(m)
+		if err != nil || !balance.HasUpmaps(m) {
+			return m, err
+		}
+		t, err := placement.NewTable(m)
+		if err != nil {
+			return nil, err
+		}
+		c := m.Next(m.Modified())
+		balance.AddTo(c, balance.Review(t))
+		return m.Apply(c)
+	}
+	return e
 }
 
 // fullOSD is an OSD that would receive more data than it can accept.

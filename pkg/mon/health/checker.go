@@ -50,7 +50,7 @@ func findFaults(v *soft.View, pgs []pgWithState, mayName func(pool string) bool)
 		checkFull(v), checkBackfillFull(v), checkNearFull(v), checkPoolFull(v),
 		checkDamagedReads(v), checkSlowDisks(v), checkSlowOps(v, mayName),
 		checkAvailability(v, pgs), checkDegraded(v, pgs), checkUnfound(v, pgs), checkDamaged(v, pgs), checkDamagedCopies(v, pgs),
-		checkRedundancy(v), checkTooFewDomains(v), checkUnmapped(v), checkResizes(v),
+		checkRedundancy(v), checkTooFewDomains(v), checkUnmapped(v), checkResizes(v), checkTooFewPGs(v),
 	} {
 		if c == nil {
 			continue

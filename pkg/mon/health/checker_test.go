@@ -124,7 +124,7 @@ var checkCases = []struct {
 	{name: "client briefly cut off", setup: cutOff(2999, 0)},
 	{name: "client no longer cut off", setup: cutOff(3000, 12*time.Second)},
 
-	{"full", used(95), []string{"ERR OSD_FULL 1: osd.1 is full"}, []string{"osd.1 (host h1) has used 95", "zeph osd reweight 1 0.9"}},
+	{"full", used(95), []string{"ERR OSD_FULL 1: osd.1 is full"}, []string{"osd.1 (host h1) has used 95", "zeph balancer eval"}},
 	{"too full for backfill", used(94), []string{"WARN OSD_BACKFILLFULL 1: osd.1 is too full for backfill"}, nil},
 	{"nearly full", used(85), []string{"WARN OSD_NEARFULL 1: osd.1 is nearly full"}, nil},
 	{name: "not nearly full", setup: used(84)},
@@ -178,6 +178,9 @@ var checkCases = []struct {
 		[]string{"WARN POOL_RESIZE_WAITS 1: the resize of pool data waits while the pool has the flag nopgchange"},
 		[]string{"growing to 8 PGs: 2 split, 2 placed; no step for 10", "zeph pool set data nopgchange false"}},
 	{name: "resize that has not waited long", setup: func(c *cluster) { pauseResize(c); c.Pass(9 * time.Minute) }},
+	{"too few PGs", func(c *cluster) { c.Autoscale = map[osdmap.PoolID]string{1: "warn"} },
+		[]string{"WARN POOL_TOO_FEW_PGS 1: pool data has 2 PGs, and should have 32"}, []string{"zeph pool set data pg_num 32"}},
+	{name: "too few PGs, but about to grow", setup: func(c *cluster) { c.Autoscale = map[osdmap.PoolID]string{1: "on"} }},
 	{"more copies than hosts", func(c *cluster) { c.View().Mappings.ShortPools(); c.EditPool(func(p *osdmap.Pool) { p.Size = 5 }) },
 		[]string{"WARN POOL_TOO_FEW_PLACES 1: pool data needs 5 copies, but its rule finds OSDs for only 4"}, []string{"only 4 of its 5 copies\n", "zeph pool set data size 4"}},
 	{name: "as many copies as hosts", setup: func(c *cluster) { c.EditPool(func(p *osdmap.Pool) { p.Size = 4 }) }},

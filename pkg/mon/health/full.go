@@ -24,21 +24,14 @@ func fullCheck(v *soft.View, level soft.Fullness, how string, c status.Check) *s
 	if len(ids) == 0 {
 		return nil
 	}
-	first, _ := v.Map.OSD(ids[0])
 	c.Summary, c.Detail = aboutOSDs(ids, "is "+how, "are "+how), d.list()
 	c.Next = []string{
 		"zeph osd df",
 		"delete data that you do not need; deletes still work",
 		"add OSDs; data will rebalance onto them",
-		fmt.Sprintf("if %v is much fuller than the others, move some of its data to them: zeph osd reweight %d %v", ids[0], int32(ids[0]), lowered(status.OfWeight(first.Weight))),
+		fmt.Sprintf("if %v is fuller than the others, see what balancing would gain: zeph balancer eval", ids[0]),
 	}
 	return &c
-}
-
-// lowered returns 90% of a weight, rounded down to two decimal places.
-func lowered(w status.Decimal) status.Decimal {
-	const hundredth = status.Unit / 100
-	return max(w*9/10/hundredth, 1) * hundredth
 }
 
 func checkFull(v *soft.View) *status.Check {

@@ -159,3 +159,25 @@ func checkResizes(v *soft.View) *status.Check {
 	}
 	return c
 }
+
+func checkTooFewPGs(v *soft.View) *status.Check {
+	c := &status.Check{
+		Code: "POOL_TOO_FEW_PGS", Severity: status.Warn, Next: []string{"zeph pool autoscale-status"},
+		Why: "a few large PGs fill the OSDs unevenly, and only a few OSDs can work on their recovery",
+	}
+	var d details
+	for _, a := range v.TooFewPGs(soft.AutoscaleWarn) {
+		c.Summary = fmt.Sprintf("pool %s has %s, and should have %d", a.Name, units.CountText(int(a.PGNum), "PG"), a.Ideal)
+		d.add("%s: %s", c.Summary, a.Reason)
+		if len(c.Next) <= maxDetails {
+			c.Next = append(c.Next, fmt.Sprintf("zeph pool set %s pg_num %d", shellWord(a.Name), a.Ideal))
+		}
+	}
+	if d.all == 0 {
+		return nil
+	}
+	if c.Detail = d.list(); d.all > 1 {
+		c.Summary = fmt.Sprintf("%d pools have too few PGs", d.all)
+	}
+	return c
+}

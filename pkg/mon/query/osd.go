@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"zeph/internal/balance"
 	"zeph/pkg/crush"
 	"zeph/pkg/mon/soft"
 	"zeph/pkg/osdmap"
@@ -128,6 +129,13 @@ func OSDDF(v *soft.View) *status.OSDDF {
 			primary[mapping.ActingPrimary]++
 		}
 	}
+	deviations := make(map[osdmap.OSDID]*status.Decimal)
+	if len(v.Unreported()) == 0 {
+		for _, o := range balance.Eval(v.BalanceInput()).OSDs {
+			deviation := status.Decimal(o.Deviation)
+			deviations[o.ID] = &deviation
+		}
+	}
 	r := &status.OSDDF{OSDs: []status.OSDUse{}}
 	t := v.Tree
 	for id, o := range m.OSDs() {
@@ -136,6 +144,7 @@ func OSDDF(v *soft.View) *status.OSDDF {
 		u := status.OSDUse{
 			ID: id, Host: t.Name(id, "host"), CrushWeight: status.OfWeight(w), Reweight: status.OfWeight(o.Weight), SizeBytes: b.Size, UsedBytes: b.Used,
 			AvailBytes: b.Size - min(b.Used, b.Size), Used: status.Share(b.Used, b.Size), PGs: held[id], Primary: primary[id], Up: o.Up, Known: b.Size > 0,
+			Deviation: deviations[id],
 		}
 		if d, ok := m.Crush().Device(crush.ItemID(id)); ok {
 			u.Class = d.Class

@@ -22,6 +22,7 @@ type View struct {
 	Mappings      *Mappings
 	Tree          *Tree // index of Map's CRUSH hierarchy
 	Settings      Settings
+	Autoscale     map[osdmap.PoolID]string // pg_autoscale_mode of the pools for which it is not off
 	History       History
 	Monmap        []wire.MonInfo
 	MonmapVersion uint64
@@ -55,6 +56,8 @@ type Settings struct {
 	MaxPGsPerOSD    int           // mon_max_pg_per_osd
 	MaxMisplaced    osdmap.Ratio  // target_max_misplaced_ratio
 	ResizePatience  time.Duration // mon_warn_on_resize_wait
+	TargetPGsPerOSD uint32        // mon_target_pg_per_osd
+	DefaultPGNum    uint32        // osd_pool_default_pg_num
 }
 
 // History gives access to the map changes and log lines that the monitors retain.

@@ -20,11 +20,12 @@ import (
 // Each disk has 100 GiB, of which 10 are used. The pool "data" has size 3, min_size 2, and two PGs with 10 objects of
 // 1 MiB each: 1.0 is on the OSDs 0, 1, 2, and 1.1 on 1, 2, 3.
 type Cluster struct {
-	Now      core.Time
-	Map      *osdmap.Map
-	Settings soft.Settings // the defaults
-	State    *soft.State
-	Log      []wire.LogLine // the cluster log, the oldest line first
+	Now       core.Time
+	Map       *osdmap.Map
+	Settings  soft.Settings // the defaults
+	Autoscale map[osdmap.PoolID]string
+	State     *soft.State
+	Log       []wire.LogLine // the cluster log, the oldest line first
 
 	// The reports that the daemons send. Deleting a daemon's entry silences it.
 	Beacons map[osdmap.OSDID]*wire.Beacon
@@ -182,7 +183,7 @@ func (c *Cluster) View() *soft.View {
 	c.report()
 	v := &soft.View{
 		Now: c.Now, Self: soft.Self{Name: "a"}, Map: c.Map, Mappings: &c.mappings, Tree: new(soft.Tree).Of(c.Map.Crush()),
-		Settings: c.Settings, History: c, MonmapVersion: 1, Down: c.down, Facts: c.State.Facts,
+		Settings: c.Settings, Autoscale: c.Autoscale, History: c, MonmapVersion: 1, Down: c.down, Facts: c.State.Facts,
 	}
 	for _, name := range []string{"a", "b", "c"} {
 		v.Monmap = append(v.Monmap, wire.MonInfo{Name: name, Control: "tcp://" + name + ":7401"})

@@ -1,0 +1,195 @@
+package mon
+
+import (
+	"fmt"
+	"time"
+
+	"zeph/internal/balance"
+	"zeph/pkg/core"
+	"zeph/pkg/mon/soft"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/status"
+	"zeph/pkg/units"
+	"zeph/pkg/wire"
+)
+
+const (
+	// planEffort limits the work on a plan in one tick, in pairs of a PG and a target that are tried. It keeps a tick
+	// within tens of milliseconds; the plan for a large cluster takes several ticks instead.
+	planEffort = 200_000
+
+	// longestRest is how long the balancer accepts that it cannot relieve an OSD before it tries again.
+	longestRest = 10 * time.Minute
+)
+
+// balancer is the leader's automatic balancer (protocol 22.4). It works in rounds: it takes a snapshot of the cluster,
+// searches for a few moves, and proposes them if the snapshot still holds.
+//
+//	resting ──an OSD exceeds twice the tolerance──▶ working ──a round finds no move──▶ resting
+type balancer struct {
+	next    time.Duration // when the next round starts
+	round   *balanceRound // the round that is being planned or proposed, or nil
+	working bool
+	rest    rest
+
+	state, reason string           // for status.Balancer
+	plannedAt     osdmap.UnixMilli // when the last round started
+}
+
+// rest records where the last search ended. Without it, an OSD that cannot get within the tolerance would make the
+// balancer trade PGs of almost equal size whenever one of them grows.
+type rest struct {
+	deviations map[osdmap.OSDID]balance.Deviation
+	obstacle   string
+	epoch      osdmap.Epoch // the record is known to hold up to this map
+	until      time.Duration
+}
+
+// balance does one tick's work of the balancer.
+func (l *leader) balance(v *soft.View) {
+	b := &l.balancer
+	if !l.c.st.balancerIsOn() {
+		*b = balancer{}
+		return
+	}
+	if b.round == nil && v.Now.Mono >= b.next {
+		b.startRound(l.c.st, v)
+	}
+	if r := b.round; r != nil && r.result == nil {
+		if r.result = r.search.Run(planEffort); r.result != nil {
+			l.enqueue(r, urgent)
+		}
+	}
+}
+
+func (b *balancer) startRound(st *State, v *soft.View) {
+	interval := st.duration("balancer_interval")
+	if why := v.WhyNotRebalance(); why != "" {
+		b.wait(why, v.Now.Mono+min(interval, time.Second))
+		return
+	}
+	moving, budget := v.MoveBudget()
+	if moving > 0 && moving >= budget {
+		b.wait(waitsForData(moving), v.Now.Mono+min(interval, time.Second))
+		return
+	}
+	in := v.BalanceInput()
+	opt := balance.Options{
+		Tolerance: st.share("balancer_tolerance"), MaxMoves: int(st.number("balancer_max_moves")),
+		MaxBytes: max(budget-moving, 1), AtLeastOne: moving == 0, Primaries: st.balancerMode() == modeUpmapRead,
+	}
+	for _, p := range resizingPools(v.Map) {
+		opt.SkipPools = append(opt.SkipPools, p.ID)
+	}
+	if b.rest.deviations != nil && (v.Now.Mono >= b.rest.until || st.checkPlanEpoch(b.rest.epoch) != nil) {
+		b.rest = rest{}
+	}
+	b.rest.epoch, b.next, b.plannedAt = v.Epoch(), v.Now.Mono+interval, v.Now.Wall
+	if !b.working {
+		report := balance.Eval(in)
+		if b.working = b.rest.endsWith(report, balance.Deviation(opt.Tolerance)); !b.working {
+			b.state, b.reason = status.BalancerResting, b.rest.describe(report)
+		}
+	}
+	if opt.KeepData = !b.working; b.working || opt.Primaries {
+		b.round = &balanceRound{search: balance.NewSearch(in, opt), epoch: v.Epoch(), opt: opt, moving: moving}
+	}
+}
+
+func (b *balancer) wait(why string, until time.Duration) {
+	b.state, b.reason, b.next = status.BalancerWaiting, "waits "+why, until
+}
+
+func waitsForData(bytes uint64) string { return "for " + units.SizeText(bytes) + " to move" }
+
+// endsWith reports whether an OSD is full enough to start balancing. That takes one tolerance more than balancing has
+// achieved or aims for, so that pools which grow evenly do not keep the balancer busy.
+func (r *rest) endsWith(report *balance.Report, tolerance balance.Deviation) bool {
+	for _, o := range report.OSDs {
+		if o.Deviation > max(r.deviations[o.ID], tolerance)+tolerance {
+			return true
+		}
+	}
+	return false
+}
+
+func (r *rest) describe(report *balance.Report) string {
+	if r.obstacle != "" {
+		return "no further move helps: " + r.obstacle
+	}
+	var fullest balance.Deviation
+	for _, o := range report.OSDs {
+		fullest = max(fullest, o.Deviation)
+	}
+	return fmt.Sprintf("the OSDs are balanced; the fullest is at %v", fullest)
+}
+
+// balanceRound is an intent that applies one plan of the balancer.
+type balanceRound struct {
+	search *balance.Search
+	result *balance.Plan // nil until the search has finished
+	opt    balance.Options
+	epoch  osdmap.Epoch // of the map that the search started from
+	moving uint64       // bytes that were waiting to move then
+}
+
+func (*balanceRound) absorb(*leader, intent) bool     { return false }
+func (*balanceRound) cancel(l *leader, _ *wire.Error) { l.balancer.round = nil }
+
+func (r *balanceRound) plan(l *leader, d *draft) verdict {
+	b, v, moves := &l.balancer, l.view(), r.result.Moves
+	switch {
+	case d.changed || len(d.config) > 0:
+		return later // the checks below do not see the draft
+	case b.round != r:
+		return done // the balancer was turned off
+	case !d.st.balancerIsOn() || r.opt.Primaries != (d.st.balancerMode() == modeUpmapRead),
+		d.st.checkPlanEpoch(r.epoch) != nil, v.WhyNotRebalance() != "":
+		b.round, b.next = nil, 0
+		return done
+	case len(moves) == 0:
+		b.round = nil
+		r.conclude(l, d)
+		return done
+	}
+	if err := d.edit(func(c *osdmap.Change) { balance.AddTo(c, moves) }); err != nil {
+		l.c.log(core.Error, "a plan of the balancer does not fit the map", "epoch", r.epoch, "err", err)
+		b.round = nil
+		return done
+	}
+	for _, m := range moves {
+		reason := m.Reason
+		if m.Bytes > 0 {
+			reason = "moves " + units.SizeText(m.Bytes) + " and " + reason
+		}
+		d.note("info", l.c.entity.String(), fmt.Sprintf("balancer: %s: %s", describeMove(&m), reason))
+	}
+	d.onCommit = append(d.onCommit, func(e osdmap.Epoch) {
+		b.round, b.state = nil, status.BalancerWorking
+		b.reason = fmt.Sprintf("made %s with %s in epoch %d", units.CountText(len(moves), "move"),
+			units.SizeText(r.result.Bytes), e)
+	})
+	return planned
+}
+
+// conclude handles a plan without moves.
+func (r *balanceRound) conclude(l *leader, d *draft) {
+	b, plan := &l.balancer, r.result
+	switch {
+	case plan.Stop == balance.ByteLimit:
+		b.wait(waitsForData(r.moving), b.next)
+	case b.working:
+		b.working = false
+		b.rest = rest{deviations: make(map[osdmap.OSDID]balance.Deviation), epoch: r.epoch, until: l.c.now.Mono + longestRest}
+		for _, o := range plan.After.OSDs {
+			b.rest.deviations[o.ID] = o.Deviation
+		}
+		if len(plan.Obstacles) > 0 {
+			b.rest.obstacle = plan.Obstacles[0].Reason
+		}
+		wasResting := b.state == status.BalancerResting
+		if b.state, b.reason = status.BalancerResting, b.rest.describe(plan.After); !wasResting {
+			d.note("info", l.c.entity.String(), "balancer: "+b.reason)
+		}
+	}
+}

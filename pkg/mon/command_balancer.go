@@ -1,0 +1,97 @@
+package mon
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"zeph/internal/balance"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/status"
+)
+
+// The balancer's switches are replicated as settings for balancerTarget, which is not a daemon. Monitors of older
+// releases preserve them, and "config set" cannot bypass the checks of these commands.
+const (
+	balancerTarget = "balancer"
+	balancerOn     = "balancer_active"
+	balancerMode   = "balancer_mode"
+)
+
+// The modes have Ceph's names.
+const (
+	modeUpmap     = "upmap"
+	modeUpmapRead = "upmap-read" // also balances the primaries
+)
+
+var balancerCommands = map[string]command{
+	"osd upmap":       {args: "items primaries epoch yes", change: osdUpmap},
+	"balancer on":     {change: turnBalancerOn},
+	"balancer off":    {change: turnBalancerOff},
+	"balancer mode":   {args: "mode yes", change: setBalancerMode},
+	"balancer status": {query: balancerStatus},
+}
+
+func (s *State) balancerIsOn() bool { return s.setFor(balancerOn, balancerTarget) != "" }
+func (s *State) balancerMode() string {
+	return cmp.Or(s.setFor(balancerMode, balancerTarget), modeUpmap)
+}
+
+// store sets a setting, or removes it if the value is empty. It reports whether that changes anything.
+func (d *draft) store(who, name, value string) bool {
+	now := State{config: d.st.editConfig(d.config)}
+	if now.setFor(name, who) == value {
+		return false
+	}
+	d.config = append(slices.Clip(d.config), configEdit{Who: who, Name: name, Value: value, Remove: value == ""})
+	return true
+}
+
+func turnBalancerOn(v *view, d *draft, _ args) (outcome, error) {
+	if !d.store(balancerTarget, balancerOn, "true") {
+		return outcome{text: "the balancer is on already", unchanged: true}, nil
+	}
+	return outcome{text: "the balancer is on", warning: "; to follow it: zeph balancer status"},
+		v.checkMonitors(osdmap.FeatureBalancer)
+}
+
+func turnBalancerOff(_ *view, d *draft, _ args) (outcome, error) {
+	if !d.store(balancerTarget, balancerOn, "") {
+		return outcome{text: "the balancer is off already", unchanged: true}, nil
+	}
+	return outcome{text: "the balancer is off", warning: "; its upmaps stay"}, nil
+}
+
+func setBalancerMode(v *view, d *draft, a args) (outcome, error) {
+	mode := a.text("mode")
+	o := outcome{text: "the balancer's mode is " + mode}
+	switch mode {
+	case modeUpmap:
+		o.unchanged = !d.store(balancerTarget, balancerMode, "")
+	case modeUpmapRead:
+		optIn, err := v.require(d, osdmap.FeatureUpmapPrimaries, a)
+		if err != nil {
+			return outcome{}, err
+		}
+		if o.unchanged = !d.store(balancerTarget, balancerMode, mode); optIn != "" {
+			o.text += "; " + optIn
+		}
+	default:
+		return outcome{}, fmt.Errorf("mode %q: expected %s, or %s to also balance the primaries; "+
+			"to stop balancing: zeph balancer off", mode, modeUpmap, modeUpmapRead)
+	}
+	return o, nil
+}
+
+func balancerStatus(v *view, _ args) (any, error) {
+	r := &status.Balancer{
+		Active: v.st.balancerIsOn(), Mode: v.st.balancerMode(), State: status.BalancerOff,
+		Tolerance: status.OfRatio(v.st.share("balancer_tolerance")),
+	}
+	r.Upmaps, r.UpmapPrimaries = balance.CountUpmaps(v.Map)
+	if b := v.balancer; r.Active {
+		r.State, r.Reason = cmp.Or(b.state, status.BalancerWorking), cmp.Or(b.reason, "plans its first moves")
+		r.PlannedMS = b.plannedAt
+	}
+	return r, nil
+}

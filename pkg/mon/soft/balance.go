@@ -1,0 +1,83 @@
+package soft
+
+import (
+	"fmt"
+	"slices"
+
+	"zeph/internal/balance"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/status"
+	"zeph/pkg/units"
+)
+
+// The values of pg_autoscale_mode other than off.
+const (
+	AutoscaleWarn = "warn"
+	AutoscaleOn   = "on"
+)
+
+// BalanceInput returns the cluster as the balancer sees it. An OSD's load follows from the map and the sizes of the PGs,
+// so it includes data that has yet to arrive. The disks only limit what an OSD may receive.
+func (v *View) BalanceInput() balance.Input {
+	in := balance.Input{Table: v.Mappings.Table, Disks: make(map[osdmap.OSDID]balance.Disk)}
+	for id, o := range v.OSDs {
+		if o.Beacon.Size > 0 {
+			in.Disks[id] = balance.Disk{Size: o.Beacon.Size, Used: o.Beacon.Used}
+		}
+	}
+	in.Bytes = func(pg osdmap.PGID) uint64 {
+		if p := v.PGs[pg]; p != nil {
+			return p.Bytes
+		}
+		return 0
+	}
+	return in
+}
+
+// WhyNotRebalance returns the end of a sentence that says what the balancer waits for, or "" if it may move data.
+func (v *View) WhyNotRebalance() string {
+	for _, f := range []osdmap.Flags{osdmap.FlagNoRebalance, osdmap.FlagNoBackfill, osdmap.FlagNoRecover} {
+		if v.Map.Has(f) {
+			return fmt.Sprintf("while the flag %v is set", f)
+		}
+	}
+	if n := v.countPGs(func(pg osdmap.PGID) bool { return !v.isActive(pg) }); n > 0 {
+		return "for " + units.CountText(n, "PG") + " to become active"
+	}
+	if n := v.countPGs(func(pg osdmap.PGID) bool {
+		return status.HasState(v.PGs[pg].State, "degraded") || status.HasState(v.PGs[pg].State, "undersized")
+	}); n > 0 {
+		return "for " + units.CountText(n, "degraded PG") + " to recover"
+	}
+	return ""
+}
+
+// IsClean reports whether all PGs are known to be active and clean.
+func (v *View) IsClean() bool {
+	return v.countPGs(func(pg osdmap.PGID) bool { return !v.isActive(pg) || !status.HasState(v.PGs[pg].State, "clean") }) == 0
+}
+
+func (v *View) countPGs(counts func(osdmap.PGID) bool) int {
+	n := 0
+	for pool := range v.Map.Pools() {
+		for seed := range pool.PGNum {
+			if counts(osdmap.PGID{Pool: pool.ID, Seed: seed}) {
+				n++
+			}
+		}
+	}
+	return n
+}
+
+// TooFewPGs returns the advice for the pools in an autoscale mode that have at most a quarter of their ideal pg_num.
+func (v *View) TooFewPGs(mode string) []balance.Advice {
+	for _, m := range v.Autoscale {
+		if m == mode {
+			opt := balance.AdviceOptions{PGsPerOSD: v.Settings.TargetPGsPerOSD, MinPGNum: v.Settings.DefaultPGNum}
+			return slices.DeleteFunc(balance.Advise(v.BalanceInput(), opt), func(a balance.Advice) bool {
+				return !a.Urgent || v.Autoscale[a.Pool] != mode
+			})
+		}
+	}
+	return nil
+}

@@ -1,0 +1,105 @@
+package mon
+
+import (
+	"fmt"
+	"strings"
+
+	"zeph/internal/balance"
+	"zeph/pkg/core"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/placement"
+)
+
+// removalsLogged limits the cluster log lines about the upmaps that one epoch removes.
+const removalsLogged = 8
+
+// removeBadUpmaps removes the upmaps that break their rule or have no effect in the draft's map, so that no epoch
+// contains one (protocol 22.2). A new leader also reviews the map that it inherits, because monitors of older releases
+// do not.
+func (l *leader) removeBadUpmaps(d *draft) {
+	if d.m == nil || !balance.HasUpmaps(d.m) || l.upmapsReviewed && !remaps(d.c) {
+		return
+	}
+	d.onCommit = append(d.onCommit, func(osdmap.Epoch) { l.upmapsReviewed = true })
+	moves := balance.Review(d.tableFrom(l.mappings.Table))
+	if len(moves) == 0 {
+		return
+	}
+	if err := d.edit(func(c *osdmap.Change) { balance.AddTo(c, moves) }); err != nil {
+		l.c.log(core.Error, "invalid upmaps cannot be removed", "epoch", d.m.Epoch(), "err", err)
+		return
+	}
+	for i, m := range moves {
+		if i == removalsLogged {
+			d.note("info", l.c.entity.String(), fmt.Sprintf("removed %d more upmaps; zeph map diff lists them", len(moves)-i))
+			break
+		}
+		d.note("info", l.c.entity.String(), fmt.Sprintf("pg %v: removed an upmap: %s", m.PG, m.Reason))
+	}
+}
+
+// tableFrom returns the mappings of the draft's map. It reuses what it can of another table.
+func (d *draft) tableFrom(t *placement.Table) *placement.Table {
+	if t.Map() == d.m {
+		return t
+	}
+	t, err := t.Next(d.m)
+	if err != nil {
+		panic(fmt.Sprintf("mon: the draft of epoch %d: %v", d.m.Epoch(), err)) // osdmap has checked the CRUSH map
+	}
+	return t
+}
+
+// remaps reports whether a change can assign a PG to other OSDs, whether those are up or down.
+func remaps(c *osdmap.Change) bool {
+	for _, o := range c.OSDs {
+		if o.Weight != nil || o.AutoOut || o.Remove || o.Destroy {
+			return true
+		}
+	}
+	return c.Crush != nil || len(c.Pools)+len(c.RemovedPools)+len(c.Upmap)+len(c.UpmapItems)+len(c.UpmapPrimary) > 0
+}
+
+// outdatesPlans reports whether a change touches anything that the balancer's plans are computed from.
+func outdatesPlans(c *osdmap.Change) bool {
+	for _, o := range c.OSDs {
+		if o.Up != nil || o.Down || o.PrimaryAffinity != nil {
+			return true
+		}
+	}
+	return remaps(c)
+}
+
+// checkPlanEpoch returns an error unless a plan that was computed from an epoch still fits the newest map (22.3).
+func (s *State) checkPlanEpoch(epoch osdmap.Epoch) error {
+	if epoch > s.Epoch() {
+		return fmt.Errorf("the plan is for epoch %d, but the newest is %d", epoch, s.Epoch())
+	}
+	for e := epoch + 1; e <= s.Epoch(); e++ {
+		b, kept := s.Change(e)
+		if !kept {
+			return fmt.Errorf("the plan is for epoch %d, which is no longer kept", epoch)
+		}
+		if c, err := osdmap.DecodeChange(b); err != nil || outdatesPlans(c) {
+			return fmt.Errorf("the plan is for epoch %d, and epoch %d has changed the OSDs, pools or upmaps", epoch, e)
+		}
+	}
+	return nil
+}
+
+// describeMove says what a move sets, such as "pg 1.a has the upmap osd.3 → osd.5".
+func describeMove(m *balance.Move) string {
+	var words []string
+	for _, it := range m.Items {
+		words = append(words, fmt.Sprintf("%v → %v", it.From, it.To))
+	}
+	switch {
+	case m.Kind == balance.SetPrimary && m.Primary == osdmap.NoOSD:
+		return fmt.Sprintf("pg %v has no upmap for its primary", m.PG)
+	case m.Kind == balance.SetPrimary:
+		return fmt.Sprintf("pg %v has the primary %v", m.PG, m.Primary)
+	case len(words) == 0:
+		return fmt.Sprintf("pg %v has no upmap", m.PG)
+	}
+	return fmt.Sprintf("pg %v has the upmap %s", m.PG, strings.Join(words, ", "))
+}

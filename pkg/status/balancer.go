@@ -1,0 +1,30 @@
+package status
+
+import "zeph/pkg/osdmap"
+
+// Balancer is the state of the automatic balancer.
+type Balancer struct {
+	Active    bool    `json:"active"`
+	Mode      string  `json:"mode"`            // upmap or upmap-read
+	Tolerance Decimal `json:"tolerance_share"` // how far above its share an OSD may stay
+
+	State     string           `json:"state"`                // one of the constants below
+	Reason    string           `json:"reason,omitempty"`     // what it has just done, waits for, or why it rests
+	PlannedMS osdmap.UnixMilli `json:"planned_ms,omitempty"` // when this leader last looked for moves
+
+	Upmaps         int `json:"upmaps"`          // PGs with an upmap, whoever has set it
+	UpmapPrimaries int `json:"upmap_primaries"` // PGs with an entry in pg_upmap_primaries
+}
+
+// The values of Balancer.State.
+const (
+	BalancerOff     = "off"
+	BalancerWaiting = "waiting" // the cluster is not ready for more moves
+	BalancerWorking = "working"
+	BalancerResting = "resting" // the OSDs are balanced, or no move helps
+)
+
+// Upmapped is the reply to osd upmap.
+type Upmapped struct {
+	Epoch osdmap.Epoch `json:"epoch"` // a map that has the upmaps
+}
