@@ -54,7 +54,8 @@ func TestClientsAreBoundedAndExpire(t *testing.T) {
 	if n := len(c.Report(time.Hour)); n != maxClients {
 		t.Errorf("%d clients are reported", n)
 	}
-	want := wire.OldClient{Entity: "client.regular", Software: "[2J" + strings.Repeat("x", maxSoftware-3), Age: 3_600_000}
+	software := "[2J" + strings.Repeat("x", maxSoftware-3)
+	want := wire.OldClient{Entity: "client.regular", Software: software, Age: 3_600_000}
 	if got := c.Report(62 * time.Minute); len(got) != 1 || got[0] != want {
 		t.Errorf("an hour after the last request: %+v", got)
 	}

@@ -24,7 +24,8 @@ func (c *Core) getMaps(a asker, ask *wire.GetMaps) {
 }
 
 // mapsFor returns the reply to a request for maps. A sender that cannot decode the newest map gets just enough to send
-// a request whose rejection it shows to its user, because it would retry a rejected GetMaps indefinitely (protocol 20.4).
+// a request whose rejection it shows to its user, because it would retry a rejected GetMaps indefinitely
+// (protocol 20.4).
 func (c *Core) mapsFor(a asker, ask *wire.GetMaps) (*wire.GetMapsReply, []byte, *wire.Error) {
 	st := c.st
 	rejection := compat.Check(a.entity, a.lacks, st.m.Requires())
@@ -35,7 +36,7 @@ func (c *Core) mapsFor(a asker, ask *wire.GetMaps) (*wire.GetMapsReply, []byte, 
 		return c.oldServer.Answer(plainMaps{st, st.Epoch()}, ask)
 	case !ask.Whole && ask.After > 0: // an OSD concludes that it is up to date, and its Boot is rejected
 		return &wire.GetMapsReply{Oldest: min(st.Oldest(), ask.After), Newest: ask.After}, nil, nil
-	case st.base.Requires() == 0 && ask.Epoch <= st.base.Epoch(): // a new OSD stores its first map, so it must be genuine
+	case st.base.Requires() == 0 && ask.Epoch <= st.base.Epoch(): // a new OSD stores it, so it must be genuine
 		return new(mapsync.Server).Answer(plainMaps{st, st.base.Epoch()}, ask)
 	}
 	return nil, nil, wire.NoAccess.Errorf("%s", rejection.Text) // release 0.2 logs this code

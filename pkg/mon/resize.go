@@ -86,7 +86,8 @@ func (*resize) plan(l *leader, d *draft) verdict {
 		if from == to {
 			key, from, to, target = "pgp_num", pool.PGPNum, next.PGPNum, next.PGPNumTarget
 		}
-		d.note("info", l.c.entity.String(), fmt.Sprintf("pool %s: %s %d → %d, target %d", pool.Name, key, from, to, target))
+		text := fmt.Sprintf("pool %s: %s %d → %d, target %d", pool.Name, key, from, to, target)
+		d.note("info", l.c.entity.String(), text)
 		return planned
 	}
 	return done

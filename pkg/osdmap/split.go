@@ -15,8 +15,8 @@ func (p *Pool) TargetPGPNum() uint32 { return cmp.Or(p.PGPNumTarget, p.PGPNum) }
 // Resizing reports whether pg_num or pgp_num has yet to reach its target.
 func (p *Pool) Resizing() bool { return p.TargetPGNum() != p.PGNum || p.TargetPGPNum() != p.PGPNum }
 
-// PGOf returns the PG that contains a hash. A PG's seed is the first hash in it, so for a PG that a later split creates,
-// PGOf(seed) is its ancestor in this pool.
+// PGOf returns the PG that contains a hash. A PG's seed is the first hash in it, so for a PG that a later split
+// creates, PGOf(seed) is its ancestor in this pool.
 func (p *Pool) PGOf(hash uint32) PGID {
 	mask := uint32(1)<<bits.Len32(p.PGNum-1) - 1
 	if hash&mask >= p.PGNum {
@@ -38,8 +38,8 @@ func SpanBits(seed, pgNum uint32) uint8 {
 	return uint8(b)
 }
 
-// checkResize checks a pool's pg_num and targets, and clears the targets that it has reached. old is the pool's previous
-// state, or nil if it is new.
+// checkResize checks a pool's pg_num and targets, and clears the targets that it has reached. old is the pool's
+// previous state, or nil if it is new.
 func (m *Map) checkResize(old, p *Pool) error {
 	if p.PGNumTarget == p.PGNum {
 		p.PGNumTarget = 0
@@ -52,7 +52,8 @@ func (m *Map) checkResize(old, p *Pool) error {
 	case old != nil && p.PGNum < old.PGNum:
 		return invalid("pg_num %d: it is %d, and PGs cannot be merged", p.PGNum, old.PGNum)
 	case old != nil && p.PGNum > old.PGNum && !canSplit:
-		return invalid("pg_num %d: it is %d, and cannot rise unless the map requires %v", p.PGNum, old.PGNum, FeatureSplit)
+		return invalid("pg_num %d: it is %d, and cannot rise unless the map requires %v",
+			p.PGNum, old.PGNum, FeatureSplit)
 	case !p.Resizing():
 		return nil
 	case !canSplit:

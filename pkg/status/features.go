@@ -38,8 +38,8 @@ type Resize struct {
 	PGNumTarget  uint32        `json:"pg_num_target"`
 	PGPNum       uint32        `json:"pgp_num"`
 	PGPNumTarget uint32        `json:"pgp_num_target"`
-	Waits        string        `json:"waits,omitempty"` // what the next step waits for, such as "for 3 PGs to become active"
-	Next         string        `json:"next,omitempty"`  // the command that lets it continue, if an operator has stopped it
+	Waits        string        `json:"waits,omitempty"` // why there is no step, such as "for 3 PGs to become active"
+	Next         string        `json:"next,omitempty"`  // the command that resumes it, if an operator paused it
 	Seconds      int64         `json:"seconds"`         // since the last step, or since this leader was elected
 }
 

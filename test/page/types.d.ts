@@ -228,6 +228,18 @@ interface PGList {
   known: boolean
 }
 
+interface Resize {
+  pool: string
+  pool_id: number
+  pg_num: number
+  pg_num_target: number
+  pgp_num: number
+  pgp_num_target: number
+  waits?: string
+  next?: string
+  seconds: number
+}
+
 interface StateCount {
   state: string
   count: number
@@ -250,6 +262,7 @@ interface Status {
   changed_ms?: number
   known: boolean
   waiting: number[]
+  resizing?: Resize[]
 }
 
 interface Step {
@@ -272,6 +285,7 @@ interface Step {
   pool?: string
   size?: number
   min_size?: number
+  pg_num?: number
   read_lease_interval?: number
   flag?: string
   deep?: boolean

@@ -26,8 +26,8 @@ A feature is something that releases 0.1 and 0.2 cannot do. The first command th
 it, permanently. From then on, older daemons cannot join, and if it is a client feature, older clients are told to
 upgrade. The list of older clients covers the last hour.`
 	var yes bool
-	enable := cmdline.Verb("enable FEATURE", "Require a feature now, before a command needs it", cmdline.ExactArgs("FEATURE"),
-		func(cmd *cobra.Command, args []string) error {
+	enable := cmdline.Verb("enable FEATURE", "Require a feature now, before a command needs it",
+		cmdline.ExactArgs("FEATURE"), func(cmd *cobra.Command, args []string) error {
 			return a.RunChange(cmd, "features enable", app.Arguments{"name": args[0], "yes": app.BoolArg(yes)})
 		})
 	enable.ValidArgs = osdmap.SupportedFeatures().Names()
@@ -43,7 +43,8 @@ func showFeatures(w *bufio.Writer, f *status.Features) {
 		if one.Required {
 			required = "yes"
 		}
-		t.Row(render.Plain(one.Name), render.Plain(one.Level), required, render.Plain(cmp.Or(someNames(one.Lacking), "-")))
+		lacking := cmp.Or(someNames(one.Lacking), "-")
+		t.Row(render.Plain(one.Name), render.Plain(one.Level), required, render.Plain(lacking))
 	}
 	t.Write(w)
 	var unknown []string

@@ -38,6 +38,7 @@ func Features(required osdmap.Features, daemons, clients []soft.Peer) *status.Fe
 
 func describePeer(p soft.Peer, age time.Duration) status.Supporter {
 	return status.Supporter{
-		Name: p.Name, Software: p.Software, Known: p.Known, Features: p.Features.Names(), Seconds: int64(age / time.Second),
+		Name: p.Name, Software: p.Software, Known: p.Known, Features: p.Features.Names(),
+		Seconds: int64(age / time.Second),
 	}
 }

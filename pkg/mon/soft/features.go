@@ -65,7 +65,8 @@ func (v *View) OldClients(own []wire.OldClient, within time.Duration) []Peer {
 		add(s.Beacon.OldClients, s.BeaconAt)
 	}
 	identity := func(a, b Peer) int {
-		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Software, b.Software), cmp.Compare(a.Features, b.Features))
+		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Software, b.Software),
+			cmp.Compare(a.Features, b.Features))
 	}
 	slices.SortFunc(list, func(a, b Peer) int { return cmp.Or(identity(a, b), cmp.Compare(a.Age, b.Age)) })
 	return slices.CompactFunc(list, func(a, b Peer) bool { return identity(a, b) == 0 })

@@ -77,8 +77,8 @@ func (v *View) isActive(pg osdmap.PGID) bool {
 // nextPGNum returns how far pg_num can rise in one step: at most to the next power of two, so that no PG splits twice.
 //
 // Children start on their parents' OSDs, so the step stops when one of those reaches mon_max_pg_per_osd, and continues
-// after pgp_num has spread them. If pgp_num has caught up already, the limit gives way a little. The command has checked
-// the average, and CRUSH always leaves some OSDs above that.
+// after pgp_num has spread them. If pgp_num has caught up already, the limit gives way a little. The command has
+// checked the average, and CRUSH always leaves some OSDs above that.
 func (v *View) nextPGNum(pool *osdmap.Pool, caughtUp bool) uint32 {
 	goal := min(pool.TargetPGNum(), 1<<bits.Len32(pool.PGNum))
 	if goal == pool.PGNum {
@@ -195,7 +195,8 @@ func (v *View) Resizes() []status.Resize {
 		list = append(list, status.Resize{
 			Pool: p.Name, PoolID: p.ID,
 			PGNum: p.PGNum, PGNumTarget: p.TargetPGNum(), PGPNum: p.PGPNum, PGPNumTarget: p.TargetPGPNum(),
-			Waits: step.Waits, Next: step.Unblock, Seconds: int64((v.Now.Mono - max(v.Since, v.resizedAt[p.ID])) / time.Second),
+			Waits: step.Waits, Next: step.Unblock,
+			Seconds: int64((v.Now.Mono - max(v.Since, v.resizedAt[p.ID])) / time.Second),
 		})
 	}
 	return list
@@ -203,7 +204,10 @@ func (v *View) Resizes() []status.Resize {
 
 // noteResizes records the steps that pools have taken since the last map.
 func (s *State) noteResizes(m *osdmap.Map, now time.Duration) {
-	maps.DeleteFunc(s.resizedAt, func(id osdmap.PoolID, _ time.Duration) bool { p, _ := m.Pool(id); return !p.Resizing() })
+	maps.DeleteFunc(s.resizedAt, func(id osdmap.PoolID, _ time.Duration) bool {
+		p, _ := m.Pool(id)
+		return !p.Resizing()
+	})
 	for pool := range m.Pools() {
 		was, known := s.updated.Pool(pool.ID)
 		if !known {
@@ -232,7 +236,8 @@ func (s *State) splitPGs(was, pool *osdmap.Pool, earliest osdmap.Epoch) {
 			part := *whole
 			part.PG.Seed, part.splitAt = seed, earliest
 			for _, n := range []*uint64{
-				&part.Objects, &part.Bytes, &part.Degraded, &part.Misplaced, &part.Unfound, &part.Damaged, &part.ToRecover,
+				&part.Objects, &part.Bytes, &part.Degraded, &part.Misplaced,
+				&part.Unfound, &part.Damaged, &part.ToRecover,
 			} {
 				*n = (*n + uint64(i)) / uint64(len(children)+1) // the parts add up to the whole
 			}
