@@ -20,7 +20,7 @@ import (
 func TestDamagedKey(t *testing.T) {
 	for _, test := range []struct {
 		name string
-		at   int // position of the damaged byte, relative to the object's name in the key
+		at   int // position of the corrupt byte, relative to the object's name in the key
 	}{
 		{"in the name", 3},
 		{"in the hash", -3},

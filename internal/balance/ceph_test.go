@@ -219,7 +219,7 @@ func TestCephMonitorAcceptsPlans(t *testing.T) {
 		t.Errorf("a second plan has %d moves, and obstacles %v", len(again.Moves), again.Obstacles)
 	}
 
-	// Without OSDs nobody asks for pg_temps, so the test supplies those that the primaries would request.
+	// Without OSDs nothing requests pg_temps, so the test supplies those that the primaries would request.
 	c.run("ceph osd crush reweight osd.0 6", "")
 	in = c.fetch(in.Bytes).edit(func(change *osdmap.Change) {
 		for pg, m := range balanced.each {

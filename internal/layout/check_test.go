@@ -113,7 +113,7 @@ func (rs rows) check(name string, files parsed) []string {
 	return problems
 }
 
-// refuses returns why a package with this row may not import another one, or "" if it may.
+// refuses returns why a package with this table entry may not import another one, or "" if it may.
 func (r row) refuses(imported string) string {
 	if ours, ok := strings.CutPrefix(imported, module); ok {
 		if !slices.Contains(r.ours, ours) {

@@ -116,7 +116,7 @@ func anchor(title string) string {
 	return notInAnchor.ReplaceAllString(title, "")
 }
 
-// treePath matches files and folders of the tree in backquotes, such as `pkg/crush/straw2.go` or `pkg/pg/testdata`.
+// treePath matches files and directories of the tree in backquotes, such as `pkg/crush/straw2.go` or `pkg/pg/testdata`.
 var treePath = regexp.MustCompile("`((?:pkg|cmd|internal|scripts|zephtest|bench|gateway|python)(?:/[A-Za-z0-9_.*-]+)+)`")
 
 func TestNamedFilesExist(t *testing.T) {
@@ -363,7 +363,7 @@ func shell(zeph, line string) (string, error) {
 	return string(out), err
 }
 
-// bin is the folder with the program that built compiled; empty if no test needed it.
+// bin is the directory with the binary that built has compiled; empty if no test needed it.
 var bin string
 
 func TestMain(m *testing.M) {

@@ -20,7 +20,7 @@ import (
 // shBlock matches a block of commands, which may belong to a list.
 var shBlock = regexp.MustCompile("(?ms)^ *```sh\n(.*?)^ *```")
 
-// TestSecurityCommands runs all blocks of commands of the security page, in their order, on a cluster of processes. The page's
+// TestSecurityCommands runs the security page's command blocks in order against a real cluster. The page's
 // first command starts it. A local provider issues the tokens that come from Okta and AWS in the page's examples.
 func TestSecurityCommands(t *testing.T) {
 	t.Parallel()

@@ -18,7 +18,7 @@ import (
 // traceTexts matches the fields of a trace that are not part of its hash.
 var traceTexts = regexp.MustCompile(`,"(text|error|message|args|key)":"(\\.|[^"\\])*"|,"on":"\w+\.\w+"`)
 
-// TestSimRun checks that the printed hash is that of the trace, and that the exit code depends on the verdict.
+// TestSimRun checks that the printed hash matches the trace, and that the exit code depends on the verdict.
 func TestSimRun(t *testing.T) {
 	t.Parallel()
 	trace := filepath.Join(t.TempDir(), "trace")

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestMappingsEqualCrushtool compares mappings with crushtool for cases that the reference vectors lack: all bucket
+// TestMappingsEqualCrushtool compares mappings with crushtool for cases that the reference vectors do not cover: all bucket
 // algorithms, individually changed tunables, weight sets, rules that set tunables, empty buckets, zero-weight buckets,
 // and devices that are siblings of buckets.
 func TestMappingsEqualCrushtool(t *testing.T) {

@@ -109,7 +109,7 @@ var roles = []func(*testing.T, *Messenger, *scriptedConn){
 }
 
 // FuzzFrames sends arbitrary bytes after the handshake. Nothing may panic or wait forever, and at the end no memory is
-// held. The messenger stays within its limits, and does not answer with much more than it received.
+// held. The messenger stays within its limits, and does not reply with much more than it received.
 func FuzzFrames(f *testing.F) {
 	m := fuzzMessenger(f)
 	for role := range roles {

@@ -19,7 +19,7 @@ import (
 //	welcome  message 2: key, ticket, digest of the welcome
 //	confirm  an empty hello with counter 2
 
-// confirmCounter is the counter of the confirm.
+// confirmCounter is the message counter that the handshake's confirm message carries.
 const confirmCounter = 2
 
 // ownProof returns the credential that this side presents to a peer that it is about to dial. It waits for the ticket.

@@ -252,7 +252,7 @@ func (m *Messenger) evictSlowest(s *Session) {
 	})
 }
 
-// blockedOutput returns how long a session has written nothing of what is queued for its peer, and the number of queued
+// blockedOutput returns how long a session's queued output has made no progress, and the number of queued
 // bytes.
 func (s *Session) blockedOutput(st *stalls, now time.Time) (time.Duration, int) {
 	return max(st.out.stalledFor(now), st.credit.stalledFor(now)), s.queuedBytes()

@@ -26,14 +26,14 @@ import (
 //	change down|up N · flag|noflag NAME · pool|nopool NAME · temp PG OSD… · split PG_NUM · nothing
 //	hint [MON [E]]                             publish the newest epoch, or E, with MON as the leader; default mon.b
 //	push [FROM]                                let an OSD send the changes after FROM, or only the newest
-//	maps N [as of E]                           answer call N, for maps, with the maps up to E
+//	maps N [as of E]                           reply to call N, a map request, with the maps up to E
 //	monitors answer|wait                       answer calls for maps at once from now on, and count them · wait for the command maps (the default)
 //	write|read TOKEN POOL/OBJECT STEP… [timeout T]
 //	mon TOKEN NAME… · lookup TOKEN POOL · getmap TOKEN [fresh] · oldmap TOKEN E · list TOKEN PG · osd TOKEN PG NAME · cancel TOKEN
 //	ok N V [epoch E]                           let call N succeed, at version V
 //	ok N TEXT… [makes E]                       let a command succeed, and make epoch E with its result
 //	refused N CODE V                           let a step of call N fail
-//	fails N CODE [epoch E]                     answer call N with an error
+//	fails N CODE [epoch E]                     reply to call N with an error
 //	lost N reset|timeout|down|full             end call N without a reply
 //	reach OSD well|late|lost                   answer pings to an OSD (the default), answer them late as a busy machine would, or lose them
 func TestScripts(t *testing.T) {

@@ -20,7 +20,7 @@ type lister struct {
 type listing struct {
 	pool     *createdPool
 	began    time.Duration
-	existing []string       // objects that certainly existed when it began
+	existing []string       // objects that certainly existed when the listing started
 	times    map[string]int // how often each object has been returned
 }
 

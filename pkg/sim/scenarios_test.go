@@ -11,7 +11,7 @@ import (
 )
 
 // TestTutorial runs the scenario that docs/experiment/simulator.md develops, assembled from its parts. It must fail
-// when a second host also loses contact with the OSD, as the page says.
+// when a second host also loses contact with the OSD, as documented.
 func TestTutorial(t *testing.T) {
 	t.Parallel()
 	page, err := os.ReadFile("../../docs/experiment/simulator.md")

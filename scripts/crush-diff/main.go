@@ -1,4 +1,4 @@
-// Crush-diff compares Zeph's mappings with those of Ceph's own tools, on random maps.
+// Crush-diff compares Zeph's mappings with the output of Ceph's own tools, on random maps.
 //
 //	go run ./scripts/crush-diff [-seed N] [-cells N] [-time D] [-j N] [-save DIR]
 //

@@ -38,7 +38,7 @@ type summary struct {
 	running map[string]map[string]*test // by package and name; "" is the package itself
 }
 
-// test is a test that has begun and not ended.
+// test is a test that has started but not finished.
 type test struct {
 	parent    *test // nil for a package
 	output    strings.Builder

@@ -83,7 +83,7 @@ func (in *injector) injectFor(ctx context.Context, f targets.Fault, names []stri
 	}
 }
 
-// undoFaults undoes those of the given faults that are still active, in parallel.
+// undoFaults undoes the given faults in parallel, skipping any that are no longer active.
 func (in *injector) undoFaults(ctx context.Context, done []record.Mark) error {
 	return targets.InParallel(done, func(m record.Mark) error {
 		in.mu.Lock()

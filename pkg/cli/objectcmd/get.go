@@ -148,7 +148,7 @@ func fetch(ctx context.Context, p client.Pool, name, to string, bar *progress) (
 	return info, nil
 }
 
-// fileSink writes to a file and can restart from the beginning.
+// fileSink writes to a file and can restart from offset 0.
 type fileSink struct {
 	f       *localfile.Output
 	to      string // the name that the user gave

@@ -253,7 +253,7 @@ func TestCloseDuringHandshake(t *testing.T) {
 			write(t, nc, sent)
 			done := make(chan error, 1)
 			go func() { done <- router.Handshake(soon()) }()
-			read(t, nc, 64) // the handshake has begun
+			read(t, nc, 64) // the handshake has started
 			if err := errors.Join(router.Close(), router.Close()); err != nil {
 				t.Error(err)
 			}

@@ -133,7 +133,7 @@ func (c *honestClient) burst(calls int) error {
 	return first
 }
 
-// bulkOf returns size bytes that differ from those of another seed.
+// bulkOf returns size bytes of data that depend on the seed.
 func bulkOf(size int, seed byte) []byte {
 	b := make([]byte, size)
 	for i := range b {

@@ -211,7 +211,7 @@ func frameAs(h wire.Header, body, bulk []byte) []byte {
 	return zmtpFrame(0, append(append(h.Append(nil), body...), bulk...))
 }
 
-// halfFrame returns the beginning of a frame. Its header announces promised bytes of bulk data, but only sent bytes
+// halfFrame returns the first part of a frame. Its header announces promised bytes of bulk data, but only sent bytes
 // follow.
 func halfFrame(h wire.Header, promised, sent int) []byte {
 	h.Payload, h.Body = uint32(promised), 0

@@ -42,7 +42,7 @@ func (s *target) wantReport(raw *rawClient) {
 	}
 }
 
-// Reports without a session are dropped, and their connection is closed like that of a stranger.
+// Reports without a session are dropped, and their connection is closed like a stranger's.
 func TestHostileReportsWithoutSession(t *testing.T) {
 	t.Parallel()
 	s := startTarget(t, messenger.Limits{Hello: 300 * time.Millisecond})

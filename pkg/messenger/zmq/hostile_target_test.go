@@ -20,7 +20,7 @@ type target struct {
 	client *honestClient
 
 	mu      sync.Mutex
-	held    []*messenger.Message // requests with the text holdText; answerHeld answers them
+	held    []*messenger.Message // requests with the text holdText; answerHeld replies to them
 	reports []string             // texts of the reports that have arrived
 }
 
@@ -35,7 +35,7 @@ var clusterID = [16]byte{4: 'z', 15: 1}
 // maxWait is the timeout of every wait in a test.
 const maxWait = 30 * time.Second
 
-// holdText is the text of an echo that is not answered until answerHeld is called.
+// holdText is the text of an echo that gets no reply until answerHeld is called.
 const holdText = "hold"
 
 // startTarget starts a daemon with all endpoints, and connects the honest client.

@@ -37,7 +37,7 @@ func TestForeignPublisher(t *testing.T) {
 	})
 }
 
-// A foreign SUB receives those of our hints that it subscribed to.
+// A foreign SUB receives only the hints that it subscribed to.
 func TestForeignSubscriber(t *testing.T) {
 	eachScheme(t, func(t *testing.T, endpoint string, start starter) {
 		daemon := startZeph(t, "mon.a", 7, map[string]string{"hints": endpoint})

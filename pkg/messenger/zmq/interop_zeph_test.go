@@ -17,7 +17,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// zephPeer is a daemon or client that uses package messenger. It answers echoes. Its eventLog has the other
+// zephPeer is a daemon or client that uses package messenger. It replies to echo requests. Its eventLog has the other
 // messages, and the events of its sessions.
 type zephPeer struct {
 	*eventLog
@@ -55,7 +55,7 @@ func (p *zephPeer) handle(m *messenger.Message) {
 		var e wire.Echo
 		if m.Parse(&e); e.Text == "hold" {
 			p.add("held")
-			m.Retain() // never released, because it is never answered
+			m.Retain() // never released, because it never gets a reply
 			return
 		}
 		m.Retain()

@@ -103,7 +103,7 @@ func TestKilledButNotItsSocket(t *testing.T) {
 	}
 }
 
-// hold makes calls that are not answered. The eventLog has a line for the end of each call.
+// hold makes calls that get no reply. The eventLog has a line for the end of each call.
 func (p *zephPeer) hold(l *messenger.Link, timeout time.Duration, n int) {
 	body := wire.AppendBody(nil, &wire.Echo{Text: "hold"})
 	for range n {
@@ -169,7 +169,7 @@ func (p *zephPeer) callBriefly(t testing.TB, l *messenger.Link, want ...error) {
 	}
 }
 
-// callUntilAnswered makes calls until one is answered. Before that, calls may fail only with ErrDown.
+// callUntilAnswered makes calls until one gets a reply. Before that, calls may fail only with ErrDown.
 func (p *zephPeer) callUntilAnswered(t testing.TB, l *messenger.Link, since string) {
 	t.Helper()
 	began, refused := time.Now(), 0

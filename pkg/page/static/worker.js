@@ -1,4 +1,4 @@
-// Runs the simulator as WebAssembly, off the main thread. The page sends {id, call, args} and gets {id, value}.
+// Runs the simulator as WebAssembly, off the main thread. The web UI sends {id, call, args} and gets {id, value}.
 // @ts-nocheck: a worker has different globals than a window, and wasm_exec.js comes from Go
 importScripts('wasm_exec.js')
 

@@ -53,7 +53,7 @@ func openBlocks(dir string, cfg Config) (*blockFile, error) {
 // growthStep is the number of blocks (16 MiB) by which the file grows when the disk has enough space.
 const growthStep = 4096
 
-// piece is a run of an object's data in adjacent blocks of the file.
+// piece is an extent: a run of an object's data in adjacent blocks of the file.
 type piece struct {
 	extent
 	sums []uint64 // the hash of each block

@@ -134,7 +134,7 @@ class Peer:
         settings = dict(s.split("=", 1) for s in settings)
         self.heartbeat = int(settings.pop("heartbeat", 0))
         self.context, self.counter, self.request = zmq.Context(), 0, 0
-        self.calls = {}  # by request id: size, number of calls in the batch, number of those without an answer
+        self.calls = {}  # by request id: size, number of calls in the batch, number still awaiting a reply
         self.endpoints = {name: Endpoint(self, name, endpoint) for name, endpoint in settings.items()}
 
     def run(self):

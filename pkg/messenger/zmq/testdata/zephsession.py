@@ -20,11 +20,11 @@ from zephwire import Header, Malformed, dumps, pack, unpack
 SOFTWARE = "zephpy"
 LONGEST = (16 << 20) + (64 << 10)  # longest message that this side accepts, in bytes
 WINDOW = 32 << 20                  # bytes that the peer may have in flight; more than the longest message
-ALLOWANCE = 128 + 4096             # bytes that an answer may have in addition to the expected bulk
+ALLOWANCE = 128 + 4096             # bytes that a reply may have in addition to the expected bulk
 
 
 class Refused(Exception):
-    """The peer answered with an error. docs/reference/wire.md lists the codes."""
+    """The peer replied with an error. docs/reference/wire.md lists the codes."""
 
     def __init__(self, body):
         self.code, self.text = body[1], body.get(2, "")
@@ -41,8 +41,8 @@ class Session:
         self.counter = self.last_received = 0                   # of the last message sent, and received
         self.sent = self.done = self.window = 0         # bytes sent; of these, bytes that the peer has credited; its window
         self.received = self.credited = 0                   # bytes received; of these, bytes that were credited
-        self.replies = self.expected = 0                # bytes of answers that the peer queues, and that open calls expect
-        self.calls = {}                                 # by request id: bytes that its answer may have
+        self.replies = self.expected = 0                # reply bytes queued by the peer, and expected by calls in flight
+        self.calls = {}                                 # by request id: maximum size of its reply
         self.queue = collections.deque()
 
     def hello(self, of, to="", to_gid=0, features=0):
@@ -51,7 +51,7 @@ class Session:
         return self._stamp(Header(type=HELLO, request=1), _without_empty(body))
 
     def welcomed(self, frame):
-        """Handles the answer to the hello. After that the session is open."""
+        """Handles the reply to the hello, which opens the session."""
         header, body, _ = unpack(frame)
         if header.type != HELLO or not header.flags & REPLY or header.request != 1 or header.counter != 1:
             raise Malformed(f"expected a welcome, received {header}")
@@ -62,7 +62,7 @@ class Session:
         self._open(header, body[1], body[5], body[6])
 
     def welcome(self, frame, of):
-        """Handles a hello for a class, and returns the answer."""
+        """Handles a hello for a class, and returns the reply."""
         header, body, _ = unpack(frame)
         if header.type != HELLO or header.flags & ~MUST_UNDERSTAND or not header.request or header.counter != 1 or any(header.session):
             raise Malformed(f"expected a hello, received {header}")
@@ -77,7 +77,7 @@ class Session:
         self.window, self.replies = window, replies
 
     def post(self, type, body, bulk=b"", request=0, flags=0, expect=0, need=0, epoch=0):
-        """Queues a message. For a request, expect is the most bytes of bulk in its answer."""
+        """Queues a message. For a request, expect is the maximum bulk size of its reply."""
         self.queue.append((Header(type=type, request=request, flags=flags, need=need, epoch=epoch), body, bulk, expect))
 
     def outgoing(self):
@@ -139,7 +139,7 @@ def _without_empty(body):
 
 
 def hint(entity, gid, counter, type, body, bulk=b""):
-    """Returns the frame of a hint from the given run of a daemon."""
+    """Returns the frame of a hint from the given incarnation of a daemon."""
     session = gid.to_bytes(8, "little") + bytes(8)
     header = Header(mode=PUBLISHED, type=type, session=session, counter=counter, entity=entity, gid=gid)
     return pack(header, body, bulk)

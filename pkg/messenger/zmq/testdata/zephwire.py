@@ -86,7 +86,7 @@ def dumps(value):
 
 
 def _head(major, n):
-    """Returns the beginning of an item: its major type and a number, in as few bytes as possible."""
+    """Returns the head of an item: its major type and a number, in as few bytes as possible."""
     if n < 24:
         return bytes([major << 5 | n])
     size = next(i for i in range(4) if n < 1 << (8 << i))
@@ -94,7 +94,7 @@ def _head(major, n):
 
 
 def loads(data):
-    """Returns the decoded value. The data must not have more than one."""
+    """Returns the decoded value. The data must contain exactly one."""
     try:
         value, end = _item(data, 0, 8)
     except (IndexError, UnicodeDecodeError, TypeError) as e:
