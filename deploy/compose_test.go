@@ -112,8 +112,8 @@ func TestProfiles(t *testing.T) {
 	}
 }
 
-// The image that is built without a container engine equals the Dockerfile's. Both are smaller than maxImage and do not run as
-// root.
+// The image built without a container engine matches the Dockerfile's. Both are smaller than maxImage and do not run
+// as root.
 func TestImage(t *testing.T) {
 	testenv.Long(t, "builds an image")
 	needsDocker(t)

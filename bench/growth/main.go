@@ -52,8 +52,8 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	return failed
 }
 
-// measureAll measures what the options ask for. The first error names the measurements that failed, and the second is the
-// reason why there is no report.
+// measureAll measures what the options ask for. The first error names the measurements that failed, and the second is
+// the reason why there is no report.
 func measureAll(ctx context.Context, o options, args []string, stdout, stderr io.Writer) (*report, error, error) {
 	r := &report{runs: []header{{Command: commandLine(args), Machine: figures.Machine()}}}
 	save := func(any) error { return nil }

@@ -166,7 +166,8 @@ func (d *driver) oneWayMessages(c client, begin func()) (sample, error) {
 
 // sendFor sends one-way messages for a given time. It takes the number sent so far and returns the new total.
 func (d *driver) sendFor(c client, t time.Duration, sent uint64) (uint64, error) {
-	const clockEvery = 32 // reading the clock takes as long as sending a small message, so it is read for every 32nd one
+	// Reading the clock takes as long as sending a small message, so it is read for every 32nd one.
+	const clockEvery = 32
 	until := time.Now().Add(t)
 	for more := true; more; {
 		if err := c.send(oneWay, 0); err != nil {

@@ -172,7 +172,8 @@ func newZephClient(link *messenger.Link, l load, answered func(uint64), failed f
 		s.fill(c.payload)
 		s.empty = l.empty
 		s.done = func(m *messenger.Message, err error) {
-			if l.oneWay && errors.Is(err, messenger.ErrQueueFull) { // the request for the count; the queue is full of one-way messages
+			if l.oneWay && errors.Is(err, messenger.ErrQueueFull) {
+				// This is the request for the count, and the queue is still full of one-way messages.
 				s.full = true
 				return
 			}

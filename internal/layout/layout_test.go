@@ -1,5 +1,5 @@
-// Package layout tests the structure of the source tree: which packages import which, that pure packages do no I/O, and that Go
-// accepts the files as a module. It contains only tests. The table of what is allowed is in table_test.go.
+// Package layout tests the structure of the source tree: which packages import which, that pure packages do no I/O, and
+// that Go accepts the files as a module. It contains only tests. The table of what is allowed is in table_test.go.
 package layout
 
 import (

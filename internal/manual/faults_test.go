@@ -89,7 +89,8 @@ func causes(t *testing.T, row, cell string) []string {
 			}
 			return true
 		}
-		return strings.Contains(name, "/") || slices.Contains(chaos.Targets(), name) // TestNamedFilesExist looks at paths
+		// Paths are checked by TestNamedFilesExist.
+		return strings.Contains(name, "/") || slices.Contains(chaos.Targets(), name)
 	})
 }
 

@@ -65,7 +65,8 @@ func checkItem(t *testing.T, invariant, item string) {
 var (
 	rule  = regexp.MustCompile(`(?m)^- \*\*(\d+\.\d+)\*\*`)
 	cited = regexp.MustCompile(`protocol (\d+\.\d+)`)
-	short = regexp.MustCompile(`(?m)// .*\(([1-9]\d*\.[1-9]\d*)[,)]`) // in pkg/pg, which cites rules without a word in front
+	// short matches the bare rule numbers that pkg/pg cites.
+	short = regexp.MustCompile(`(?m)// .*\(([1-9]\d*\.[1-9]\d*)[,)]`)
 )
 
 // TestCitedRulesExist checks that each rule number in a comment is in docs/internals/protocol.md.

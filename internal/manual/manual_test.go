@@ -257,7 +257,8 @@ func receiver(method *ast.FuncDecl) string {
 	return ""
 }
 
-// TestDependenciesAreDecided checks that the decision about dependencies lists each direct one of the modules that users get.
+// TestDependenciesAreDecided checks that the decision about dependencies lists each direct one of the modules that
+// users get.
 func TestDependenciesAreDecided(t *testing.T) {
 	var mods string
 	for _, name := range []string{"go.mod", "gateway/s3/go.mod"} {

@@ -197,7 +197,8 @@ func (f *File) sync(call func() error) error {
 	}
 	err := call()
 	if err != nil {
-		poison := fmt.Errorf("%s: an earlier sync failed: %v", f.name, err) // not wrapped, so it never looks like a full disk
+		// Not wrapped, so it never looks like a full disk.
+		poison := fmt.Errorf("%s: an earlier sync failed: %v", f.name, err)
 		f.poison.Store(&poison)
 	}
 	return err

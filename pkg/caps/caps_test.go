@@ -24,7 +24,8 @@ func TestAllowsOSD(t *testing.T) {
 		{"allow rw pool=app", Read | Write, object("app", "x", "o"), true},
 		{"allow rw pool=app", Read, object("app2", "", "o"), false},
 		{"allow rw pool=app", Read, all("app"), true},
-		{"allow r pool=app, allow w pool=app", Read | Write, object("app", "", "o"), false}, // one grant must cover the request
+		// One grant must cover the request.
+		{"allow r pool=app, allow w pool=app", Read | Write, object("app", "", "o"), false},
 		{"allow r, allow rw pool=app", Write, object("app", "", "o"), true},
 		{"allow rw namespace=prod", Write, object("app", "prod", "o"), true},
 		{"allow rw namespace=prod", Write, object("app", "production", "o"), false},

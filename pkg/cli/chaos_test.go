@@ -228,7 +228,8 @@ func (x *terminal) silentRuns(t *testing.T) {
 		t.Fatal(err)
 	}
 	cmd := x.command()
-	cmd.Path, cmd.Args = "/bin/sh", []string{"sh", script, "0.0006", "lab", "runs"} // two seconds, in which many runs fail
+	// 0.0006 hours is two seconds, enough for many runs to fail.
+	cmd.Path, cmd.Args = "/bin/sh", []string{"sh", script, "0.0006", "lab", "runs"}
 	cmd.Env = append(cmd.Env, "ZEPH="+filepath.Join(x.dir, "silent"))
 	out, err := cmd.CombinedOutput()
 	var exit *exec.ExitError

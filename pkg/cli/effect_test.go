@@ -48,7 +48,8 @@ func TestLookingChangesNothing(t *testing.T) {
 		var lines status.LogLines
 		c.Command(&lines, "log", client.Args{"last": "1000"})
 		for _, l := range lines.Lines {
-			if l.Channel == "audit" && !strings.HasSuffix(l.Text, "was read") { // keys are secret, so reading them is logged
+			if l.Channel == "audit" && !strings.HasSuffix(l.Text, "was read") {
+				// Keys are secret, so reading them is logged.
 				audited++
 			}
 		}

@@ -6,9 +6,9 @@ import (
 	"testing"
 )
 
-// TestMappingsEqualCrushtool compares mappings with crushtool for cases that the reference vectors do not cover: all bucket
-// algorithms, individually changed tunables, weight sets, rules that set tunables, empty buckets, zero-weight buckets,
-// and devices that are siblings of buckets.
+// TestMappingsEqualCrushtool compares mappings with crushtool for cases that the reference vectors do not cover: all
+// bucket algorithms, individually changed tunables, weight sets, rules that set tunables, empty buckets, zero-weight
+// buckets, and devices that are siblings of buckets.
 func TestMappingsEqualCrushtool(t *testing.T) {
 	t.Parallel()
 	tool := crushtool(t)

@@ -8,8 +8,8 @@ package crush
 //	lnTable[k].log        ≈ 2^48 · log2(1 + k/128)
 //	lnFine[k]             ≈ 2^48 · log2(1 + k/2^15)  k = 0 … 255
 //
-// There are differences. The last log is 2^48 − 2^32 instead of 2^48. In lnFine, 218 entries are larger than the formula
-// by the same 5493489663, which is 0.44 of a step, 21 follow the formula, and 17 differ in other ways.
+// There are differences. The last log is 2^48 − 2^32 instead of 2^48. In lnFine, 218 entries are larger than the
+// formula by the same 5493489663, which is 0.44 of a step, 21 follow the formula, and 17 differ in other ways.
 // TestNegLogIsPinned guards every entry.
 
 // lnEntry has the values for 1/128 of an octave.

@@ -73,7 +73,8 @@ func limitFiles(root string) []string {
 	}
 	var files []string
 	for line := range strings.Lines(string(groups)) {
-		hierarchy := strings.SplitN(strings.TrimSpace(line), ":", 3) // number:controllers:path; version 2 has no controllers
+		// Each line is number:controllers:path. In cgroup v2, the controllers field is empty.
+		hierarchy := strings.SplitN(strings.TrimSpace(line), ":", 3)
 		if len(hierarchy) != 3 {
 			continue
 		}

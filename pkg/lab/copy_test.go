@@ -42,7 +42,8 @@ func TestCopy(t *testing.T) {
 	again := Options{Dir: dir, Bin: opts.Bin, connect: opts.connect, Progress: &talk}
 	f.commands, f.osds = nil, `{"osds":[{"id":0,"up":true,"addrs":{"public.control":"`+before[1].Addresses[0].Addr+`"}},{"id":1}]}`
 	copied = up(t, f, again)
-	if want := []string{"osd down ids=0 yes=true"}; !slices.Equal(f.commands, want) { // the copied osdmap has the original lab's OSD up
+	if want := []string{"osd down ids=0 yes=true"}; !slices.Equal(f.commands, want) {
+		// The copied osdmap has the original lab's OSD up.
 		t.Errorf("asked %q, want %q", f.commands, want)
 	}
 	if want := "stop: zeph lab down --dir " + dir; !strings.Contains(talk.String(), want) { // two are running

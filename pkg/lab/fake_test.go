@@ -79,7 +79,8 @@ func fakeDaemon(verb string, args []string) error {
 	made := filepath.Join(flags["--data"], map[bool]string{true: "super", false: "monitor"}[flags["--id"] != ""])
 	if verb == "mkfs" {
 		err := os.WriteFile(filepath.Join(flags["--data"], "kv.db"), nil, 0o644)
-		for n, _ := strconv.Atoi(flags["--together"]); err == nil; time.Sleep(time.Millisecond) { // wait until n directories are being created
+		for n, _ := strconv.Atoi(flags["--together"]); err == nil; time.Sleep(time.Millisecond) {
+			// Wait until n directories are being created.
 			if begun, _ := filepath.Glob(filepath.Join(flags["--data"], "..", "osd.*", "kv.db")); len(begun) >= n {
 				break
 			}

@@ -312,7 +312,8 @@ func TestUpFails(t *testing.T) {
 		opts := f.options(t, filepath.Join(t.TempDir(), "lab"))
 		opts.Mons, opts.OSDs = 1, 1
 		_, err := Up(ctx, opts)
-		for _, want := range []string{"HEALTH_WARN: 1 osd down", "the data is kept in " + opts.Dir} { // the pool may have objects
+		for _, want := range []string{"HEALTH_WARN: 1 osd down", "the data is kept in " + opts.Dir} {
+			// The pool may have objects.
 			if err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("%v, want %s", err, want)
 			}

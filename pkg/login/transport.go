@@ -142,7 +142,8 @@ func (t *transport) ask(ctx context.Context, req *http.Request) (*http.Response,
 	if busy := busyErrorOf(resp, t.now()); busy != nil {
 		return nil, nil, busy
 	}
-	if resp.StatusCode != http.StatusOK && (req.Method == http.MethodGet || resp.StatusCode/100 != 4) { // a 4xx body explains why a POST was rejected
+	if resp.StatusCode != http.StatusOK && (req.Method == http.MethodGet || resp.StatusCode/100 != 4) {
+		// A 4xx body explains why a POST was rejected.
 		return nil, nil, fmt.Errorf("it responded with %.60q", resp.Status)
 	}
 	body, err := io.ReadAll(io.LimitReader(resp.Body, answerSize+1))

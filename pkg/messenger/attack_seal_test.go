@@ -208,7 +208,8 @@ func TestAttack10_BlockedWrites(t *testing.T) {
 		if err := v.call(pattern); err != nil {
 			t.Fatal(err)
 		}
-		if n := v.relay.longestInline(); n > 200<<10 { // senders write themselves while there are few calls, and may be the loop of a core
+		if n := v.relay.longestInline(); n > 200<<10 {
+			// With few calls in flight, senders write inline, and a sender may be a core's event loop.
 			t.Errorf("a sender wrote %d bytes, so it has encrypted them, too", n)
 		}
 		var calls sync.WaitGroup

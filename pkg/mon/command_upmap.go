@@ -17,8 +17,8 @@ import (
 // osdUpmap sets and removes the upmaps of any number of PGs in one epoch, or rejects them all (protocol 22.1).
 //
 // The arguments "items" and "primaries" list entries separated by semicolons. An entry is a PG, followed by pairs of
-// OSDs or by its primary, as in "1.a 3 5; 1.b". A PG alone removes its entry. If "epoch" is given, the entries are a plan
-// that was computed from that map.
+// OSDs or by its primary, as in "1.a 3 5; 1.b". A PG alone removes its entry. If "epoch" is given, the entries are a
+// plan that was computed from that map.
 func osdUpmap(v *view, d *draft, a args) (outcome, error) {
 	items, err1 := parseUpmaps(a.text("items"), balance.SetItems)
 	primaries, err2 := parseUpmaps(a.text("primaries"), balance.SetPrimary)

@@ -126,7 +126,8 @@ func TestNewClusterWithKeys(t *testing.T) {
 	if _, err := runMon("new-cluster", "--cluster", file, "--keys", "a=h"); !errors.Is(err, fs.ErrExist) {
 		t.Errorf("a second run: %v", err)
 	}
-	for _, name := range []string{"c.yaml", "c.client.admin.keyring"} { // a run never leaves a cluster file without keys
+	for _, name := range []string{"c.yaml", "c.client.admin.keyring"} {
+		// A run never leaves a cluster file without keys.
 		if err := os.Remove(filepath.Join(dir, name)); err != nil {
 			t.Fatal(err)
 		}

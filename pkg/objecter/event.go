@@ -62,9 +62,9 @@ type List struct {
 	Timeout   time.Duration
 }
 
-// ListPool returns the page of a pool's objects that starts at a position, whichever PG contains it. The Body of Done is
-// a *wire.ListReply whose Next and More refer to the whole pool, so a listing that follows them returns each object once,
-// even if PGs split meanwhile. A page may be empty although there are more.
+// ListPool returns the page of a pool's objects that starts at a position, whichever PG contains it. The Body of Done
+// is a *wire.ListReply whose Next and More refer to the whole pool, so a listing that follows them returns each object
+// once, even if PGs split meanwhile. A page may be empty although there are more.
 type ListPool struct {
 	Token     core.Token
 	Pool      Pool

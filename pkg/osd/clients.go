@@ -33,7 +33,8 @@ func (c *Core) fromClient(m core.Received, id osdmap.PGID, on *wire.Target, byte
 	c.give(c.pgs.get(id), m)
 }
 
-// checkTarget returns an error if an operation was sent to the wrong PG or OSD. sent is the epoch of the sender's osdmap.
+// checkTarget returns an error if an operation was sent to the wrong PG or OSD. sent is the epoch of the sender's
+// osdmap.
 func (c *Core) checkTarget(id osdmap.PGID, on *wire.Target, sent osdmap.Epoch) *wire.Error {
 	m := c.cur.Map()
 	pool, ok := m.Pool(id.Pool)

@@ -7,8 +7,8 @@ import (
 	"zeph/pkg/store"
 )
 
-// The OSD does not look for the epoch in which pg_num changed. It compares the span of each replica with the osdmap, and
-// halves the replica until they agree. So an OSD that missed many splits, or the maps of them, needs no code of its own.
+// The OSD does not look for the epoch in which pg_num changed. It compares the span of each replica with the osdmap,
+// and halves the replica until they agree. So an OSD that missed many splits, or their maps, needs no special case.
 
 // reshape splits the PGs that are too wide for an osdmap. They process the earlier maps first, but not this one.
 //

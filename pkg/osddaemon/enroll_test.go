@@ -33,7 +33,8 @@ func TestAttack29_EnrollAfterCrash(t *testing.T) {
 	s, cluster := bootstrapped(t)
 	var registered auth.Key
 	crash := errors.New("crash")
-	for step, end := range []error{crash, crash, nil} { // before the monitors know the key; before the file is renamed; none
+	for step, end := range []error{crash, crash, nil} {
+		// Crash before the monitors know the key, then before the file is renamed, then not at all.
 		func() {
 			defer func() {
 				if r := recover(); r != nil && r != end {

@@ -108,7 +108,8 @@ func TestAdoptionSurvivesRestart(t *testing.T) {
 	t.Parallel()
 	original := stoppedStore(t)
 	data := storeWithLostTail(t, original)
-	if err := os.Rename(filepath.Join(original, "lock"), filepath.Join(data, "lock")); err != nil { // so it is not a copy
+	// Move the lock file, so that the directory is not detected as a copy.
+	if err := os.Rename(filepath.Join(original, "lock"), filepath.Join(data, "lock")); err != nil {
 		t.Fatal(err)
 	}
 	calls := 0

@@ -20,7 +20,8 @@ const preflightWait = 5 * time.Second
 
 // preflight catches mistakes that would otherwise stop a new OSD only after its store and key had been created.
 func (s *settings) preflight(ctx context.Context) error {
-	if err := s.TryListen(s.Endpoints(listenerNames, s.endpoint)); err != nil || s.id < 0 { // chooseID asks the monitors
+	if err := s.TryListen(s.Endpoints(listenerNames, s.endpoint)); err != nil || s.id < 0 {
+		// An OSD without an id contacts the monitors in chooseID.
 		return err
 	}
 	cluster, err := s.ReadCluster()

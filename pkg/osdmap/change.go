@@ -16,8 +16,8 @@ type Change struct {
 	RemovedPools []PoolID // also removes the upmaps, pg_temps and primary_temps of their PGs
 	OSDs         map[OSDID]OSDChange
 
-	// If a pool's pg_num rises, each new PG inherits its parent's entries in these tables, as they are after the Change,
-	// unless the Change has an entry for the new PG.
+	// If a pool's pg_num rises, each new PG inherits its parent's entries in these tables, as they are after the
+	// Change, unless the Change has an entry for the new PG.
 	Upmap       map[PGID][]OSDID // here and in the next two fields, an empty list removes the entry
 	UpmapItems  map[PGID][]UpmapItem
 	PGTemp      map[PGID][]OSDID

@@ -182,7 +182,8 @@ func (s *model) editOSD(t *rapid.T, c *Change, id OSDID) {
 		d.Goodbye, o.Goodbye = true, true
 	case what == "destroy":
 		d.Destroy, o.Destroyed, o.Store, o.GID, o.Addrs = true, true, UUID{}, 0, nil
-	case what == "remove" && len(c.Upmap)+len(c.UpmapItems)+len(c.PGTemp)+len(c.PrimaryTemp) == 0: // otherwise they may name the OSD
+	case what == "remove" && len(c.Upmap)+len(c.UpmapItems)+len(c.PGTemp)+len(c.PrimaryTemp) == 0:
+		// The tables must be empty, since their entries might name the OSD.
 		c.OSDs[id] = OSDChange{Remove: true}
 		delete(s.osds, id)
 		return

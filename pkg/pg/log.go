@@ -32,8 +32,8 @@ func (l *pglog) after(v wire.PGVersion) int {
 	return sort.Search(len(l.entries), func(i int) bool { return l.entries[i].Version.Compare(v) > 0 })
 }
 
-// has reports whether a version is that of the tail, of an entry, or of one that a split has removed. The versions of an
-// epoch form a single chain, so a log with one of them has the earlier ones in its history.
+// has reports whether a version belongs to the tail, to an entry, or to an entry that a split has removed. The versions
+// of an epoch form a single chain, so a log with one of them has the earlier ones in its history.
 func (l *pglog) has(v wire.PGVersion) bool {
 	if v.Compare(l.tail) <= 0 {
 		return v == l.tail

@@ -49,8 +49,9 @@ func (pg *PG) split(child *PG) {
 	}
 }
 
-// settleSubmitted applies now what was to change in memory once the submitted transactions are durable, so that the child
-// gets it too. Nothing depends on it too early: the next interval serves only after a later transaction is durable.
+// settleSubmitted applies now what was to change in memory once the submitted transactions are durable, so that the
+// child gets it too. Nothing depends on it too early: the next interval serves only after a later transaction is
+// durable.
 func (h *host) settleSubmitted() {
 	for i := range h.submitted {
 		if s := &h.submitted[i]; s.always != nil {
@@ -123,7 +124,8 @@ func (l pglog) narrowed(holds func(hash uint32) bool) pglog {
 	return kept
 }
 
-// isMarker reports whether a log entry has only a version. It stands for writes to objects that a split gave to another PG.
+// isMarker reports whether a log entry has only a version. It stands for writes to objects that a split gave to another
+// PG.
 func isMarker(e *wire.PGEntry) bool { return e.Object.Name == "" }
 
 // dropUnassignedResults drops the expired results that have no hash, because an older release stored them. Both halves
@@ -137,7 +139,8 @@ func (c *localCopy) dropUnassignedResults(t *store.Txn) {
 	}
 }
 
-// inherit takes over the leases that other incarnations may hold on the parent, since these cover the child's objects too.
+// inherit takes over the leases that other incarnations may hold on the parent, since these cover the child's objects
+// too.
 func (lb *leaseBounds) inherit(parent *leaseBounds) { lb.all = slices.Clone(parent.all) }
 
 // spanIn returns the span of this PG in a map, or that of its ancestor if the map is older than the PG.

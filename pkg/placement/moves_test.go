@@ -157,7 +157,8 @@ func TestDomains(t *testing.T) {
 		{"two in a rack", []crush.Step{choose(2, 3), choose(2, 0), emit}, []ids{{0, 1, 6, 7}}, []ids{{0, 1, 2, 6}}},
 		{"two hosts in a rack", []crush.Step{choose(2, 3), leaf(2, 1), emit}, []ids{{0, 3, 6, 9}}, []ids{{0, 1, 6, 9}}},
 		{"four in a rack", []crush.Step{choose(0, 3), choose(2, 1), choose(2, 0), emit}, []ids{{0, 1, 3, 4}}, []ids{{0, 1, 2, 6}}},
-		{"all but two", []crush.Step{choose(2, 3), choose(-2, 0), emit}, []ids{{0, 1, 6, 7}}, []ids{{0, 1, 2, 6}}}, // size 4
+		// Size 4.
+		{"all but two", []crush.Step{choose(2, 3), choose(-2, 0), emit}, []ids{{0, 1, 6, 7}}, []ids{{0, 1, 2, 6}}},
 		{"two emits", []crush.Step{leaf(1, 1), emit, leaf(1, 1), emit}, []ids{{0, 1}}, []ids{{0, 0}}},
 	} {
 		t.Run(c.name, func(t *testing.T) {

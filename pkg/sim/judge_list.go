@@ -9,8 +9,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// lister is a client that lists the pools again and again, in pages so small that PGs split between them. It exists only
-// in runs that raise a pg_num.
+// lister is a client that lists the pools again and again, in pages so small that PGs split between them. It exists
+// only in runs that raise a pg_num.
 type lister struct {
 	*client
 	rand *core.Rand

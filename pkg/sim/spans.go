@@ -13,8 +13,8 @@ import (
 	"zeph/pkg/store"
 )
 
-// Checkers name PGs as the newest map does. An OSD that has not seen a split yet still holds their ancestor, so this file
-// translates between the two.
+// Checkers name PGs as the newest map does. An OSD that has not seen a split yet still holds their ancestor, so this
+// file translates between the two.
 
 // splits records the PGs that splits have created.
 type splits struct {
@@ -77,8 +77,8 @@ func (c *Cluster) pgsIn(span store.Span) []osdmap.PGID {
 	return ids
 }
 
-// holderOf returns the PG under which an OSD keeps the objects of a PG: the PG itself, or an ancestor that has not split
-// yet. spanOf returns the span of the OSD's replica of a PG, if it has one.
+// holderOf returns the PG under which an OSD keeps the objects of a PG: the PG itself, or an ancestor that has not
+// split yet. spanOf returns the span of the OSD's replica of a PG, if it has one.
 func holderOf(id osdmap.PGID, spanOf func(osdmap.PGID) (store.Span, bool)) (osdmap.PGID, bool) {
 	for at := id; ; at.Seed &^= 1 << (bits.Len32(at.Seed) - 1) {
 		if span, ok := spanOf(at); ok || at.Seed == 0 {

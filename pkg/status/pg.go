@@ -57,7 +57,8 @@ type PGMap struct {
 	Primary     osdmap.OSDID      `json:"primary"`    // serves clients; -1 if none
 	PrimaryGID  string            `json:"primary_gid,omitempty"`
 	PrimaryAddr map[string]string `json:"primary_addrs"` // keyed by network and class, such as public.data
-	PGNum       uint32            `json:"pg_num"`        // of the pool in this epoch; absent from monitors that cannot split PGs
+	// PGNum is the pool's pg_num in this epoch. Monitors that cannot split PGs omit it.
+	PGNum uint32 `json:"pg_num"`
 }
 
 // Query is a primary's reply to pg query. Detail is for humans and may change in any release.

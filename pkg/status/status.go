@@ -21,8 +21,10 @@ type Status struct {
 	// Who must authenticate: none, daemons or all.
 	Auth    string           `json:"auth"`
 	Changed osdmap.UnixMilli `json:"changed_ms,omitempty"` // when the newest map was made
-	Known   bool             `json:"known"`                // every OSD that is up has sent a complete report to this leader
-	Waiting []osdmap.OSDID   `json:"waiting"`              // OSDs that are up and have not sent a complete report to this leader
+	// Known is set once every OSD that is up has sent a complete report to this leader.
+	Known bool `json:"known"`
+	// Waiting lists the OSDs that are up and have not sent a complete report to this leader.
+	Waiting []osdmap.OSDID `json:"waiting"`
 
 	Resizing []Resize `json:"resizing,omitempty"` // pools whose PGs are being split or placed
 }

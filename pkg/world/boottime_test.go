@@ -16,8 +16,9 @@ func TestBootTime(t *testing.T) {
 		mono: func() time.Duration { return mono },
 	}
 	for _, step := range []struct {
-		name                string
-		runs, sleeps, moves time.Duration // how long the machine runs and is suspended; by how much the wall clock is set
+		name string
+		// How long the machine runs and is suspended; by how much the wall clock is set.
+		runs, sleeps, moves time.Duration
 		asks                int
 	}{
 		{"start", 0, 0, 0, 1},

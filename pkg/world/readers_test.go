@@ -26,7 +26,8 @@ func TestReadsWaitForMemory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		start := time.Now()
 		w, err := New(Config{
-			Entity: entity("osd.1"), Transport: inproc.New(), Store: st, Memory: 16 * size, // clients' reads may use 3/16 of that
+			// Client reads may use 3/16 of Memory.
+			Entity: entity("osd.1"), Transport: inproc.New(), Store: st, Memory: 16 * size,
 			Clock: func() time.Duration { return time.Since(start) },
 		})
 		if err != nil {

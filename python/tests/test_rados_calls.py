@@ -1,4 +1,7 @@
-"""Order, flags and errors of the calls of zeph.rados. Unless a comment says otherwise, Ceph 16 gives the same results."""
+"""Order, flags and errors of the calls of zeph.rados.
+
+Unless a comment says otherwise, Ceph 16 gives the same results.
+"""
 from __future__ import annotations
 
 import errno
@@ -190,7 +193,8 @@ class Flags(Case):
             ([("new", 0), ("set_flags", EXCL), ("write_full", new)], new, exists),
             ([("new", 0), ("set_flags", 1)], b"", exists),
             ([("new", 2)], b"", exists),
-            ([("write_full", new), ("set_flags", EXCL | rados.LIBRADOS_OPERATION_SKIPRWLOCKS)], new, exists),  # Ceph overwrites
+            # Ceph overwrites.
+            ([("write_full", new), ("set_flags", EXCL | rados.LIBRADOS_OPERATION_SKIPRWLOCKS)], new, exists),
             ([("set_flags", EXCL), ("write_full", new)], new, exists),  # Ceph aborts
             ([("write_full", new), ("set_flags", rados.LIBRADOS_OPERATION_BALANCE_READS)], new, new),
             ([("new", 1), ("set_flags", FAILOK), ("write_full", new)], new, new),

@@ -34,7 +34,8 @@ class TestRequest(unittest.TestCase):
         for want, *events in (
                 (None, "lost", Code.WRONG_PRIMARY, Code.BUSY, Code.INTERRUPTED, Code.LOG_IN_AGAIN),
                 (errors.Mismatch, Code.MISMATCH),
-                (errors.Mismatch, "lost", Code.MISMATCH),           # the OSD has looked for the result of the first send
+                # The OSD has looked for the result of the first send.
+                (errors.Mismatch, "lost", Code.MISMATCH),
                 (errors.NoAccess, "unsent", Code.NO_ACCESS),
                 (errors.Unknown, "lost", Code.NO_ACCESS),
                 (errors.Unknown, "lost", Code.FORGOTTEN),

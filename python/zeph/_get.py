@@ -48,7 +48,8 @@ def get(records: Records, name: str, file: BinaryIO | None = None) -> tuple[byte
             if out is file and size:
                 raise Changed("the object was replaced after part of it had been written to the file") from None
             if record.manifest is None:
-                first = min(_ANSWER, record.size + record.size // 8 + _FIRST)  # it may grow; one request cannot be interrupted
+                # It may grow; one request cannot be interrupted.
+                first = min(_ANSWER, record.size + record.size // 8 + _FIRST)
             retries.pause()
             continue
         if size != record.size:

@@ -35,11 +35,14 @@ class Request:
         self._floor, self._floor_pg, self._floor_epoch = Version(), (0, 0), 0
 
     def choose_floor(self, pg: tuple[int, int], epoch: int, newest: Version) -> None:
-        """Fixes the floor of a write at its first send, from the osdmap's epoch and the newest version seen in the PG."""
+        """Fixes the floor of a write at its first send, from the osdmap's epoch and the newest version seen in the PG.
+        """
         self._floor, self._floor_pg, self._floor_epoch = max(newest, Version(epoch)), pg, epoch
 
     def floor_in(self, pg: tuple[int, int]) -> Version:
-        """Returns the floor for a send to a PG. A child does not share the versions that its parent assigned after the split."""
+        """Returns the floor for a send to a PG. A child does not share the versions that its parent assigned after the
+        split.
+        """
         if pg != self._floor_pg and self._floor.epoch > self._floor_epoch:
             return Version(self._floor_epoch)
         return self._floor
@@ -105,7 +108,10 @@ class Client:
         self.ids = itertools.count(1)
 
     def send(self, to: Peer, call: Call, request: Request, silence: float, moved: Optional[Callable[[], bool]] = None) -> Optional[Answer]:
-        """Sends a request once. Returns None, after a pause, if it should be sent again. Network.call describes silence and moved."""
+        """Sends a request once.
+
+        Returns None, after a pause, if it should be sent again. Network.call describes silence and moved.
+        """
         began = time.monotonic()
         ticket = None if self.network.is_connected(to) else self._tickets.show(to.entity, request.deadline)
         try:

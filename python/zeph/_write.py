@@ -94,7 +94,8 @@ class Write:
         return [steps.set_xattr(SUM, b"")] if any(step.op in _ON_BYTES for step in self._steps) else []
 
     def _for_record(self, record: Record, retries: Retries) -> tuple[int, list[Step]]:
-        """Returns the steps for an object whose record was read, and how many of them are the library's own conditions."""
+        """Returns the steps for an object whose record was read, and how many of them are the library's own conditions.
+        """
         forget = self._forget_sum()
         if record.manifest:
             if forget:
@@ -103,7 +104,8 @@ class Write:
         guard = record.same_layout(retries.may_count)
         if record.exists:
             return len(guard), [*guard, steps.set_xattr(KIND, PLAIN), *forget, *self._steps]
-        # The object does not exist. The conditions are checked here, so the request fails if the object is created meanwhile.
+        # The object does not exist. The conditions are checked here, so the request fails if the object is created
+        # meanwhile.
         todo, creates = [], False
         for step in self._steps:
             if step.op == Op.ABSENT:

@@ -60,8 +60,8 @@ class Pool:
         If the object exists, its data is replaced and its attributes and omap are kept. Readers see either the old data
         or the new, at any size and even if this program crashes. Only a few chunks of a file are in memory at a time.
 
-        A put without conditions or attributes may be replaced by a concurrent large put before anyone can read it. It then returns
-        a version that no cas accepts, which may be zero.
+        A put without conditions or attributes may be replaced by a concurrent large put before anyone can read it. It
+        then returns a version that no cas accepts, which may be zero.
 
         if_absent:  raise Exists if the object exists
         if_exists:  raise NotFound if it does not exist
@@ -127,7 +127,10 @@ class Pool:
         return True
 
     def remove(self, name: str) -> None:
-        """Removes an object with its attributes and omap. In a pool of size 1, that also works if its record is corrupt."""
+        """Removes an object with its attributes and omap.
+
+        In a pool of size 1, that also works if its record is corrupt.
+        """
         with self._doing("remove", name):
             _put.remove(self._records, name)
 

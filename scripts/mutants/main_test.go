@@ -64,8 +64,8 @@ func hazards() []string {
 	return all
 }
 
-// TestHazards checks that docs/internals/hazards.md lists all scripts and mutants. Each hazard needs a script with its name,
-// and a mutant unless no rule prevents the hazard.
+// TestHazards checks that docs/internals/hazards.md lists all scripts and mutants. Each hazard needs a script with its
+// name, and a mutant unless no rule prevents the hazard.
 func TestHazards(t *testing.T) {
 	all := mutants(t)
 	b, err := os.ReadFile(page)

@@ -56,7 +56,8 @@ func (t *trial) run(ctx context.Context, chosen []mutant) error {
 		if v := o.script.verdict; v == survived || v == broken || v == timedOut || o.sim.err != nil {
 			bad++
 		} else if m.sim.scenario != "" {
-			if !t.known || o.sim.Seed != m.sim.seed { // a run of the known seed alone does not tell how long a search takes
+			if !t.known || o.sim.Seed != m.sim.seed {
+				// A run of the known seed alone does not tell how long a search takes.
 				m.sim.took = o.sim.took.Round(100 * time.Millisecond)
 			}
 			m.sim.seed, m.sim.judge = o.sim.Seed, o.sim.Judge

@@ -78,7 +78,8 @@ func TestDebianPackage(t *testing.T) {
 	}
 }
 
-// TestManPage checks that a page has all commands with their flags, and that no text is read as a request to the formatter.
+// TestManPage checks that a page has all commands with their flags, and that no text is read as a request to the
+// formatter.
 func TestManPage(t *testing.T) {
 	t.Parallel()
 	root := &cobra.Command{Use: "zeph", Short: "A store"}

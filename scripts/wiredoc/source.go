@@ -40,7 +40,8 @@ func (src *source) read(dir string) error {
 	}
 	var files []*ast.File
 	for _, name := range names {
-		if strings.HasSuffix(name, "_test.go") || filepath.Base(name) == "deprecated.go" { // old names are not part of the format
+		if strings.HasSuffix(name, "_test.go") || filepath.Base(name) == "deprecated.go" {
+			// Old names are not part of the format.
 			continue
 		}
 		file, err := parser.ParseFile(fset, name, nil, parser.ParseComments)

@@ -133,7 +133,8 @@ func newProvider(issuer string, store op.Storage, device op.DeviceAuthorizationC
 		DeviceAuthorization: device, SupportedScopes: []string{oidc.ScopeOpenID, oidc.ScopeProfile, oidc.ScopeEmail, "groups", oidc.ScopeOfflineAccess},
 	}
 	rand.Read(config.CryptoKey[:])
-	return op.NewProvider(config, store, op.StaticIssuer(issuer), op.WithAllowInsecure()) // without HTTPS, because it is on loopback
+	// Without HTTPS, because it is on loopback.
+	return op.NewProvider(config, store, op.StaticIssuer(issuer), op.WithAllowInsecure())
 }
 
 // answer returns a function that sends a token as text.

@@ -19,8 +19,8 @@ import (
 
 const dashboardFile = root + "/deploy/grafana/zeph.json"
 
-// readDashboard returns the queries of the dashboard by the titles of their panels. The test fails if Grafana would ignore
-// a field.
+// readDashboard returns the queries of the dashboard by the titles of their panels. The test fails if Grafana would
+// ignore a field.
 func readDashboard(t *testing.T) map[string][]string {
 	t.Helper()
 	text, err := os.ReadFile(dashboardFile)
@@ -32,7 +32,8 @@ func readDashboard(t *testing.T) map[string][]string {
 	kinds.RegisterPanelcfgVariant(stat.VariantConfig())
 	kinds.RegisterPanelcfgVariant(table.VariantConfig())
 	kinds.RegisterPanelcfgVariant(timeseries.VariantConfig())
-	if err := new(dashboard.Dashboard).UnmarshalJSONStrict(text); err != nil && err.Error() != "" { // without a problem, the error is an empty list
+	if err := new(dashboard.Dashboard).UnmarshalJSONStrict(text); err != nil && err.Error() != "" {
+		// Without a problem, the error is an empty list.
 		t.Errorf("%s: %v", dashboardFile, err)
 	}
 	var d dashboard.Dashboard // the strict reading leaves out the panels

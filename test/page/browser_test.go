@@ -111,7 +111,8 @@ func (p *tab) do(steps ...chromedp.Action[chromedp.Void]) {
 	}
 }
 
-// open goes to an address, and waits until the page has drawn a frame. It fails the test if a script throws an error later on.
+// open goes to an address, and waits until the page has drawn a frame. It fails the test if a script throws an error
+// later on.
 func (p *tab) open(address string) {
 	p.t.Helper()
 	p.do(chromedp.Navigate(address))

@@ -20,7 +20,8 @@ var sights = map[string][9]float64{
 	"tritanopia":   {1.255528, -0.076749, -0.178779, -0.078411, 0.930809, 0.147602, 0.004733, 0.691367, 0.303900},
 }
 
-// TestColours computes from the style sheet how well the states of PGs can be told apart, and how well text can be read.
+// TestColours computes from the style sheet how well the states of PGs can be told apart, and how well text can be
+// read.
 func TestColours(t *testing.T) {
 	css, err := fs.ReadFile(page.Files(), "style.css")
 	if err != nil {

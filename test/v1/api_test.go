@@ -128,8 +128,8 @@ func movedTo(name string, old, now *types.Package) *types.Named {
 	return nil
 }
 
-// harmless recognizes two false alarms of apidiff: an unexported type that is no longer comparable, and a type that moved
-// to another package and left an alias behind. changedMembers checks the moved types.
+// harmless recognizes two false alarms of apidiff: an unexported type that is no longer comparable, and a type that
+// moved to another package and left an alias behind. changedMembers checks the moved types.
 func harmless(message string, old, now *types.Package) bool {
 	name, change, _ := strings.Cut(message, ": ")
 	if change == "old is comparable, new is not" {
@@ -149,8 +149,8 @@ func harmless(message string, old, now *types.Package) bool {
 	return mentionsMoved && from == to
 }
 
-// changedMembers describes what apidiff does not see: JSON keys that a struct no longer has, and fields and methods that
-// a type lost when it moved to another package.
+// changedMembers describes what apidiff does not see: JSON keys that a struct no longer has, and fields and methods
+// that a type lost when it moved to another package.
 func changedMembers(old, now *types.Package) (messages []string) {
 	for _, name := range old.Scope().Names() {
 		was, is := old.Scope().Lookup(name), now.Scope().Lookup(name)

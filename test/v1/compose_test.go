@@ -35,7 +35,8 @@ func TestAttack38_ComposeFile(t *testing.T) {
 	text, err := os.ReadFile(filepath.Join(v01.source(t), "docker-compose.yml"))
 	must(t, err)
 	var file struct{ Services map[string]*service }
-	must(t, yaml.UnmarshalWithOptions(variable.ReplaceAll(text, []byte("$1")), &file, yaml.AllowDuplicateMapKey())) // services replace some values that they merge
+	// Services replace some values that they merge.
+	must(t, yaml.UnmarshalWithOptions(variable.ReplaceAll(text, []byte("$1")), &file, yaml.AllowDuplicateMapKey()))
 
 	dir, hosts := t.TempDir(), "127.0.0.1 localhost\n"
 	script := []string{"set -eu", "ip link set lo up"}

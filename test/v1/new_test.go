@@ -10,8 +10,8 @@ import (
 	"zeph/pkg/lab"
 )
 
-// TestAttack38_NewCluster starts a current cluster and uses it with what users of both releases have: scripts, programs,
-// the Python client of 0.1, and an OSD of each, which joins.
+// TestAttack38_NewCluster starts a current cluster and uses it with what users of both releases have: scripts,
+// programs, the Python client of 0.1, and an OSD of each, which joins.
 func TestAttack38_NewCluster(t *testing.T) {
 	begin(t)
 	oldest, previous := v01.programs(t), v02.programs(t)

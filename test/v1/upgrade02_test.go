@@ -9,9 +9,9 @@ import (
 	"zeph/pkg/lab"
 )
 
-// TestRollingUpgrade02 replaces the daemons of a 0.2 cluster that requires authentication one by one, while a program of
-// each release works with it. No operation may fail. Afterwards the objects, keyrings and audit files that 0.2 wrote are
-// intact, and its command line still works and prints the same JSON.
+// TestRollingUpgrade02 replaces the daemons of a 0.2 cluster that requires authentication one by one, while a program
+// of each release works with it. No operation may fail. Afterwards the objects, keyrings and audit files that 0.2 wrote
+// are intact, and its command line still works and prints the same JSON.
 func TestRollingUpgrade02(t *testing.T) {
 	begin(t)
 	old, now := v02.programs(t), current.programs(t)

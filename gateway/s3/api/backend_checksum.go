@@ -43,7 +43,8 @@ func algorithmOf(sums map[string]string) string {
 	return ""
 }
 
-// givenChecksum returns the first checksum in the fields of a request, a pointer to a struct, and whether there are more.
+// givenChecksum returns the first checksum in the fields of a request, a pointer to a struct, and whether there are
+// more.
 func givenChecksum(request any) (algorithm, sum string, more bool) {
 	v := reflect.ValueOf(request).Elem()
 	for _, a := range algorithms {

@@ -37,7 +37,8 @@ func apiError(err error, of subject) error {
 	if err == nil {
 		return nil
 	}
-	if e, ok := errors.AsType[s3err.S3Error](err); ok { // from the reader of the body, or from a function of this package
+	if e, ok := errors.AsType[s3err.S3Error](err); ok {
+		// Already an S3 error, from the body reader or from this package.
 		return e
 	}
 	switch {

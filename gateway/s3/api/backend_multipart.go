@@ -275,7 +275,8 @@ func (c *completion) checkPart(p bucket.Part, asked types.CompletedPart, wanted 
 // AbortMultipartUpload aborts an upload and removes its parts.
 func (b *s3Backend) AbortMultipartUpload(ctx context.Context, in *s3.AbortMultipartUploadInput) error {
 	of := subject{bucket: text(in.Bucket), key: text(in.Key), upload: text(in.UploadId)}
-	if want := dateHeader(ctx, "x-amz-if-match-initiated-time"); want != nil { // an upload's initiation time never changes
+	if want := dateHeader(ctx, "x-amz-if-match-initiated-time"); want != nil {
+		// An upload's initiation time never changes.
 		u, err := b.store.Upload(b.ctx, of.bucket, of.key, of.upload)
 		if err != nil {
 			return apiError(err, of)

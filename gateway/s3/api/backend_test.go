@@ -164,7 +164,8 @@ func testLifecyclePass(c *requester) {
 	pass(72*time.Hour, "photo")
 }
 
-// testChangedSinceListing checks that a pass leaves an object that was replaced, locked or tagged after the pass has listed it.
+// testChangedSinceListing checks that a pass leaves an object that was replaced, locked or tagged after the pass has
+// listed it.
 func testChangedSinceListing(c *requester) {
 	_, err := c.put("a", "x")
 	c.check(err)

@@ -19,8 +19,8 @@ const (
 	signatureParameters = "X-Amz-Algorithm X-Amz-Credential X-Amz-Date X-Amz-Expires X-Amz-SignedHeaders " +
 		"X-Amz-Signature X-Amz-Security-Token X-Amz-Content-Sha256"
 
-	// x-amz-user-agent, x-amz-api-version and x-amz-cf-id only describe the client or its CDN. x-amz-te offers a transfer
-	// encoding, which a server is free to decline.
+	// x-amz-user-agent, x-amz-api-version and x-amz-cf-id only describe the client or its CDN. x-amz-te offers a
+	// transfer encoding, which a server is free to decline.
 	commonHeaders = "x-amz-date x-amz-content-sha256 x-amz-security-token x-amz-expected-bucket-owner " +
 		"x-amz-user-agent x-amz-api-version x-amz-cf-id x-amz-te"
 )

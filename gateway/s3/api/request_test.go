@@ -446,7 +446,8 @@ func testChunked(w *wire) {
 		if err != nil || o.Headers[headerEncoding] != want {
 			w.Errorf("sent %q, stored %v, %v", sent, o.Headers, err)
 		}
-		err = w.server.backend.edit(subject{bucket: w.bucket, key: "k"}, func(o *bucket.Object) error { // as 0.2 stored it
+		err = w.server.backend.edit(subject{bucket: w.bucket, key: "k"}, func(o *bucket.Object) error {
+			// Rewrite the object as 0.2 stored it.
 			o.Headers = with(o.Headers, headerEncoding, strings.ReplaceAll(sent, "\n", ","))
 			return nil
 		})

@@ -84,7 +84,8 @@ func BenchmarkList(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	for began, first := time.Now(), len(bucket.Settings["filled"]); ; { // one byte for each part, so that an interrupted run can be repeated
+	for began, first := time.Now(), len(bucket.Settings["filled"]); ; {
+		// The setting holds one byte per part, so that an interrupted run can be repeated.
 		done := len(bucket.Settings["filled"])
 		if done == benchParts {
 			b.Logf("%d rows were written in %v", *objects/benchParts*(done-first), time.Since(began).Round(time.Millisecond))

@@ -284,7 +284,8 @@ func (s *Store) Remove(ctx context.Context, name string) error {
 		return fmt.Errorf("remove the bucket %s: %w", name, err)
 	}
 	return s.edit(ctx, name, func(old *record) (*record, error) {
-		if old != nil && !old.Created.Equal(b.Created) { // another gateway has completed the removal, and there is a new bucket
+		if old != nil && !old.Created.Equal(b.Created) {
+			// Another gateway has completed the removal, and there is a new bucket.
 			return old, nil
 		}
 		return nil, nil
@@ -299,7 +300,8 @@ func (b *space) seal(ctx context.Context) (removal string, err error) {
 		if err != nil && !errors.Is(err, index.ErrRemoved) { // removed: an earlier removal was interrupted
 			return "", err
 		}
-		confirm := func() error { return b.setState(ctx, removing) } // fails if this bucket is gone, and another one has its name
+		// confirm fails if this bucket is gone and another one has taken its name.
+		confirm := func() error { return b.setState(ctx, removing) }
 		if err := confirm(); err != nil {
 			return "", err
 		}

@@ -229,7 +229,8 @@ func (b *space) removeUpload(ctx context.Context, g *garbage) error {
 	needed := map[string]bool{}
 	if g.Needed != "" {
 		parts, err := b.parts(ctx, g.Needed)
-		if err != nil && !errors.Is(err, client.ErrNotFound) { // not found: the object was removed since, with all of its parts
+		if err != nil && !errors.Is(err, client.ErrNotFound) {
+			// ErrNotFound is fine: the object has since been removed, along with its parts.
 			return err
 		}
 		for _, p := range parts {

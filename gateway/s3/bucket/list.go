@@ -11,8 +11,8 @@ import (
 	"zeph/gateway/s3/index"
 )
 
-// commonPrefix returns the part of a key that ends with the first delimiter after the prefix. It returns "" if there is none, so
-// the listing shows the key itself.
+// commonPrefix returns the part of a key that ends with the first delimiter after the prefix. It returns "" if there is
+// none, so the listing shows the key itself.
 func (o *ListOptions) commonPrefix(key string) string {
 	if o.Delimiter == "" || !strings.HasPrefix(key, o.Prefix) {
 		return ""

@@ -195,9 +195,9 @@ func (s *Store) Delete(ctx context.Context, bucket, key, version string, c Condi
 	})
 }
 
-// DeleteIf is like Delete, but first calls f with the version to remove, or with the current one if version is empty. If f returns
-// an error, nothing changes, and DeleteIf returns that error. It may call f several times. If there is no such version, it returns
-// ErrNoVersion.
+// DeleteIf is like Delete, but first calls f with the version to remove, or with the current one if version is empty.
+// If f returns an error, nothing changes, and DeleteIf returns that error. It may call f several times. If there is no
+// such version, it returns ErrNoVersion.
 func (s *Store) DeleteIf(ctx context.Context, bucket, key, version string, f func(Object) error) (Object, error) {
 	return s.remove(ctx, bucket, key, version, func(v *versions) error {
 		o, _, err := v.find(version)

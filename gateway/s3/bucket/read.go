@@ -100,8 +100,8 @@ func (l *partLists) keep(name string, parts []Part) {
 	l.lists[name] = parts
 }
 
-// PartOf returns the offset and the length of a part of an object, counted from 1, and its checksums. It returns ErrPart if the
-// object has fewer parts. An object that was not a multipart upload has one.
+// PartOf returns the offset and the length of a part of an object, counted from 1, and its checksums. It returns
+// ErrPart if the object has fewer parts. An object that was not a multipart upload has one.
 func (s *Store) PartOf(ctx context.Context, bucket string, o Object, number int) (offset int64, p Part, err error) {
 	if o.Parts == 0 {
 		if number != 1 {

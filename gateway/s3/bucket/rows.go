@@ -52,7 +52,8 @@ func validID(id string) bool {
 	return id != "" && len(id) <= index.MaxSub && strings.Trim(id, digitSet) == ""
 }
 
-// place returns the Sub of a version among the older versions of its key. It is the version's ID, except for the null version.
+// place returns the Sub of a version among the older versions of its key. It is the version's ID, except for the null
+// version.
 func (o *Object) place() string {
 	if o.Version != "" {
 		return o.Version

@@ -46,18 +46,19 @@ type Bucket struct {
 
 // Object is the metadata of one object version.
 type Object struct {
-	Key       string            `json:"-"`
-	Version   string            `json:"version,omitempty"` // empty: the null version
-	Latest    bool              `json:"-"`                 // it is the current version
-	Marker    bool              `json:"marker,omitempty"`  // it is a delete marker
-	Size      int64             `json:"size"`
-	ETag      string            `json:"etag,omitempty"` // without quotes
-	Modified  time.Time         `json:"modified"`
-	Owner     string            `json:"owner,omitempty"`
-	Headers   map[string]string `json:"headers,omitempty"`   // Content-Type, Cache-Control, …: returned with the object
-	Meta      map[string]string `json:"meta,omitempty"`      // x-amz-meta-…, without that prefix
-	Tags      map[string]string `json:"tags,omitempty"`      // S3 object tags
-	Checksums map[string]string `json:"checksums,omitempty"` // by algorithm as S3 names it (CRC32, …); Type has COMPOSITE or FULL_OBJECT
+	Key      string            `json:"-"`
+	Version  string            `json:"version,omitempty"` // empty: the null version
+	Latest   bool              `json:"-"`                 // it is the current version
+	Marker   bool              `json:"marker,omitempty"`  // it is a delete marker
+	Size     int64             `json:"size"`
+	ETag     string            `json:"etag,omitempty"` // without quotes
+	Modified time.Time         `json:"modified"`
+	Owner    string            `json:"owner,omitempty"`
+	Headers  map[string]string `json:"headers,omitempty"` // Content-Type, Cache-Control, …: returned with the object
+	Meta     map[string]string `json:"meta,omitempty"`    // x-amz-meta-…, without that prefix
+	Tags     map[string]string `json:"tags,omitempty"`    // S3 object tags
+	// Checksums is keyed by S3's algorithm name, such as CRC32. The key Type holds COMPOSITE or FULL_OBJECT.
+	Checksums map[string]string `json:"checksums,omitempty"`
 	// The gateway's documents, by name: retention, legal hold, ….
 	Extra  map[string][]byte `json:"extra,omitempty"`
 	Parts  int               `json:"parts,omitempty"`  // number of parts; 0 unless it was a multipart upload

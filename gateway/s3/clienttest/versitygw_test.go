@@ -30,7 +30,8 @@ func TestMain(m *testing.M) {
 	runFlow()
 }
 
-// groups are the tests of the command versitygw test full-flow for a server with versions, except those that count buckets.
+// groups are the tests of the command versitygw test full-flow for a server with versions, except those that count
+// buckets.
 var groups = []func(*integration.TestState){
 	integration.TestAuthentication, integration.TestPresignedAuthentication, integration.TestCreateBucket, integration.TestHeadBucket,
 	integration.TestDeleteBucket, integration.TestPutBucketOwnershipControls, integration.TestGetBucketOwnershipControls,

@@ -135,7 +135,8 @@ func (b *batch) fetch(ctx context.Context) error {
 		for i, k := range after[:n] {
 			row := client.Row{}
 			if rows := now.Omap[i].Rows; len(rows) > 0 {
-				row = client.Row{Key: rows[0].Key, Value: append([]byte{}, rows[0].Value...)} // an empty value is not nil
+				// The copy is non-nil even if the value is empty.
+				row = client.Row{Key: rows[0].Key, Value: append([]byte{}, rows[0].Value...)}
 			}
 			b.read[k] = row
 		}

@@ -13,9 +13,10 @@ var errUnread = errors.New("the row of the index is being read")
 
 // Rows are the rows of one key during a Change.
 type Rows struct {
-	batch    *batch
-	key      string
-	earlier  map[string][]byte // rows that earlier changes of the batch write, by their keys in the omap; nil: they are removed
+	batch *batch
+	key   string
+	// earlier holds the entries written by earlier changes in the batch, by omap key. A nil value means removed.
+	earlier  map[string][]byte
 	mine     map[string][]byte // the same for this change
 	unread   bool              // a row was requested that was not read yet
 	borrowed bool              // a row was requested that an earlier change writes

@@ -17,8 +17,8 @@ type Position struct {
 	PastAll  bool   // after all keys with the prefix Key
 }
 
-// The sizes of the pages in which a scan reads a shard. Pages grow while all of their rows are used, and shrink when the scan skips
-// rows.
+// The sizes of the pages in which a scan reads a shard. Pages grow while all of their rows are used, and shrink when
+// the scan skips rows.
 const (
 	firstPage = 100
 	maxPage   = 1000

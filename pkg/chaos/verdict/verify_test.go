@@ -329,7 +329,8 @@ func TestCutOffClientsDoNotCount(t *testing.T) {
 		Ops: []record.Op{
 			// After the partition.
 			{Client: "r0.1.0", Begin: 5 * s, End: 13 * s}, {Client: "r0.1.1", Begin: 14 * s, End: 16 * s},
-			{Client: "w0.1.0", Begin: 4*s + s/2, End: 7*s + s/2}, {Client: "w0.1.0", Begin: 10 * s, End: 10*s + delayThreshold}, // slow without a fault
+			// Slow without a fault.
+			{Client: "w0.1.0", Begin: 4*s + s/2, End: 7*s + s/2}, {Client: "w0.1.0", Begin: 10 * s, End: 10*s + delayThreshold},
 		},
 	}
 	v := &Verdict{}

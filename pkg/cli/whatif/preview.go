@@ -27,8 +27,8 @@ type Edit struct {
 	Apply func(*osdmap.Map) (*osdmap.Map, error)
 	Still bool // it moves no data and needs no preview
 
-	// Staged marks a change that the monitors apply in steps, and may have reasons to reject that the map does not show.
-	// They check it before the preview, and a dry run also prints their description.
+	// Staged marks a change that the monitors apply in steps, and may reject for reasons that the map does not
+	// show. They check it before the preview, and a dry run also prints their description.
 	Staged bool
 }
 

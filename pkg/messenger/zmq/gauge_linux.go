@@ -23,7 +23,8 @@ func (c *conn) Unacknowledged() (bytes int, lost bool) {
 	}
 	_ = raw.Control(func(fd uintptr) { // an error means that the connection was closed
 		var queued int32
-		_, _, errno := syscall.RawSyscall(syscall.SYS_IOCTL, fd, syscall.TIOCOUTQ, uintptr(unsafe.Pointer(&queued))) // see maxRaw
+		// See maxRaw for why this is a raw system call.
+		_, _, errno := syscall.RawSyscall(syscall.SYS_IOCTL, fd, syscall.TIOCOUTQ, uintptr(unsafe.Pointer(&queued)))
 		if errno != 0 || queued == 0 {
 			return
 		}

@@ -160,7 +160,8 @@ func TestHostileHalfAFrameThenSilence(t *testing.T) {
 			raw.wantClosed()
 		}
 	})
-	quiet.counter, quiet.request = 1, 1 // halves has made messages with quiet, but has not sent them: continue with the numbers after the hello
+	// halves built messages with quiet but did not send them, so restart the numbering after the hello.
+	quiet.counter, quiet.request = 1, 1
 	quiet.wantEcho()
 	quiet.close()
 	s.waitForRawSessionsToEnd()

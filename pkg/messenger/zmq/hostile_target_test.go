@@ -44,7 +44,8 @@ func startTarget(t testing.TB, limits messenger.Limits, change ...func(*messenge
 	s := &target{t: t}
 	cfg := messenger.Config{
 		Entity: entityNamed(t, daemonName), GID: daemonGID, FSID: clusterID,
-		Transport: zmq.New(zmq.Settings{Unacknowledged: 10 * maxWait}), // limits alone decide when a peer is disconnected
+		// Limits alone decide when a peer is disconnected.
+		Transport: zmq.New(zmq.Settings{Unacknowledged: 10 * maxWait}),
 		Listen: map[string]string{
 			"control": "tcp://127.0.0.1:0", "data": "tcp://127.0.0.1:0",
 			messenger.Hints: "tcp://127.0.0.1:0", messenger.Reports: "tcp://127.0.0.1:0",

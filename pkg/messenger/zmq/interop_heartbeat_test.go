@@ -58,7 +58,8 @@ func TestHeartbeatsOfListener(t *testing.T) {
 		to := messenger.Peer{Entity: named(t, "mon.a"), GID: 7, Addrs: addrs}
 		client := startZeph(t, "osd.3", 9, nil)
 		link := client.Link(to, wire.Data)
-		t.Cleanup(client.Subscribe(to, wire.TypeNote).Close) // this must not end before the test knows which connections were closed
+		// This must not end before the test knows which connections were closed.
+		t.Cleanup(client.Subscribe(to, wire.TypeNote).Close)
 		daemon.repeatUntil(t, "report", func() { client.report(t, to, "first") })
 		taps.waitForHeartbeats(t, endpoint, dialler)
 		if daemon.all("disconnected") != nil {

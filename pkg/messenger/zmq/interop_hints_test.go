@@ -26,7 +26,8 @@ func TestForeignPublisher(t *testing.T) {
 		client := startZeph(t, "osd.3", 9, nil)
 		defer client.Subscribe(to, wire.TypeNote).Close()
 		client.waitFor(t, "up hints mon.a")
-		client.repeatUntil(t, "hint", func() { daemon.do(t, "publish %d first", wire.TypeNote) }) // a PUB does not report when a subscription has arrived
+		// A PUB does not report when a subscription has arrived.
+		client.repeatUntil(t, "hint", func() { daemon.do(t, "publish %d first", wire.TypeNote) })
 		for i := range 50 {
 			daemon.do(t, "publish %d unwanted", wire.TypeEcho)
 			daemon.do(t, "publish %d n%d", wire.TypeNote, i)

@@ -13,7 +13,8 @@ func TestForeignReporter(t *testing.T) {
 		daemon := startZeph(t, "mon.a", 7, map[string]string{"control": "tcp://127.0.0.1:0", "reports": "tcp://127.0.0.1:0"})
 		client := start(t, "connect", "osd.3", 9, daemon.Addrs())
 		client.waitFor(t, "session control mon.a")
-		daemon.repeatUntil(t, "note osd.3 first", func() { client.do(t, "report first") }) // reports are dropped until the daemon has the session, too
+		// Reports are dropped until the daemon has the session, too.
+		daemon.repeatUntil(t, "note osd.3 first", func() { client.do(t, "report first") })
 		before := daemon.Stats().ReportsUnheard
 		for i := range 50 {
 			client.do(t, "report r%d", i)
@@ -31,7 +32,8 @@ func TestForeignCollector(t *testing.T) {
 		daemon := start(t, "bind", "mon.a", 7, settings{"control": "tcp://127.0.0.1:0", "reports": "tcp://127.0.0.1:0"})
 		to := messenger.Peer{Entity: named(t, "mon.a"), GID: 7, Addrs: daemon.bound(t, "control", "reports")}
 		client := startZeph(t, "osd.3", 9, nil)
-		daemon.repeatUntil(t, "report", func() { client.report(t, to, "first") }) // reports are dropped until there is a session
+		// Reports are dropped until there is a session.
+		daemon.repeatUntil(t, "report", func() { client.report(t, to, "first") })
 		for i := range 50 {
 			client.report(t, to, fmt.Sprint("r", i))
 		}

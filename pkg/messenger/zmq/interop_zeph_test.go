@@ -59,7 +59,8 @@ func (p *zephPeer) handle(m *messenger.Message) {
 			return
 		}
 		m.Retain()
-		_ = m.Reply(&messenger.Message{Body: m.Body, Bulk: m.Bulk, Free: m.Release}) // an error means that the session has ended
+		// An error means that the session has ended.
+		_ = m.Reply(&messenger.Message{Body: m.Body, Bulk: m.Bulk, Free: m.Release})
 		return
 	}
 	var n wire.Note

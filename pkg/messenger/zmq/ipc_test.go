@@ -106,7 +106,8 @@ func TestOtherFilesAreKept(t *testing.T) {
 func TestCloseKeepsAnotherListenersSocket(t *testing.T) {
 	path := socketPath(t)
 	ours := listen(t, Settings{}, "ipc://"+path, messenger.Router)
-	if err := os.Rename(path, path+".old"); err != nil { // a renamed file keeps its inode number, so the new one gets another
+	if err := os.Rename(path, path+".old"); err != nil {
+		// A renamed file keeps its inode number, so the new one gets another.
 		t.Fatal(err)
 	}
 	listen(t, Settings{}, "ipc://"+path, messenger.Router)

@@ -66,7 +66,8 @@ func startServer(t *testing.T, gid int, endpoint string, sockets ...*os.File) *s
 	for end := time.Now().Add(eventually); time.Now().Before(end); {
 		s := launch(t, gid, endpoint, sockets)
 		sent := ""
-		for !strings.HasPrefix(sent, "listening ") && sent != "taken" { // a client that waited may have a session before this line is printed
+		for !strings.HasPrefix(sent, "listening ") && sent != "taken" {
+			// A client that waited may have a session before this line is printed.
 			sent = s.waitFor(t, "")
 		}
 		if at, ok := strings.CutPrefix(sent, "listening "); ok {

@@ -16,8 +16,8 @@ const (
 	AutoscaleOn   = "on"
 )
 
-// BalanceInput returns the cluster as the balancer sees it. An OSD's load follows from the map and the sizes of the PGs,
-// so it includes data that has yet to arrive. The disks only limit what an OSD may receive.
+// BalanceInput returns the cluster as the balancer sees it. An OSD's load follows from the map and the sizes of the
+// PGs, so it includes data that has yet to arrive. The disks only limit what an OSD may receive.
 func (v *View) BalanceInput() balance.Input {
 	in := balance.Input{Table: v.Mappings.Table, Disks: make(map[osdmap.OSDID]balance.Disk)}
 	for id, o := range v.OSDs {

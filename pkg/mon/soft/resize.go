@@ -25,8 +25,8 @@ type Step struct {
 // microsecond.
 const maxSplitWork = 60_000
 
-// splitWork estimates the cost of splitting a replica. The store counts every object, and writes the child's half of the
-// recent results, each of which takes about four times as long.
+// splitWork estimates the cost of splitting a replica. The store counts every object, and writes the child's half of
+// the recent results, each of which takes about four times as long.
 func splitWork(objects, writes uint64) uint64 {
 	const maxResults = 10_000 // protocol 9.1
 	return objects + 2*min(writes, maxResults)

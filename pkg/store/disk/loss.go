@@ -67,7 +67,8 @@ func (s *Store) lossError(loss *journal.LossError) *LossError {
 func (s *Store) knownJournal(covered uint64) journal.Known {
 	st := s.state
 	known := journal.Known{Durable: max(st.Durable, s.started())}
-	if covered <= max(st.Covered, s.started()) { // otherwise release 0.2 has used the store since, and the rest is outdated
+	if covered <= max(st.Covered, s.started()) {
+		// A higher number would mean that release 0.2 has used the store since, making the rest outdated.
 		known.Segments, known.Closed = st.Segments[:st.Count], st.Closed
 	}
 	return known

@@ -96,7 +96,8 @@ func TestRestartOnFullDisk(t *testing.T) {
 			do(t, s, func(t *store.Txn) {
 				t.AppendLog(pgOne, store.LogEntry{Version: store.Version{Epoch: 1, Seq: last}, Entry: noise(2000, last)})
 			})
-			for s.Stats().Checkpointing && !s.indexFull.Load() { // a later write might wait for this checkpoint, and so for space
+			for s.Stats().Checkpointing && !s.indexFull.Load() {
+				// A later write might wait for this checkpoint, and so for space.
 				time.Sleep(time.Millisecond)
 			}
 		}

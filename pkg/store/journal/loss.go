@@ -102,7 +102,8 @@ func (j *Journal) findLoss(segments []*segment, covered uint64) (*LossError, err
 	}
 	want := known.Segments[at-1]
 	if !isCertain && (known.Closed || slices.ContainsFunc(segments, func(s *segment) bool { return s.first > want.First })) {
-		return nil, nil // nothing was written after the last batch, or the journal has moved on since the record was made
+		// Nothing was written after the last batch, or the journal has moved on since the record was made.
+		return nil, nil
 	}
 	i := slices.IndexFunc(segments, func(s *segment) bool { return s.first == want.First }) // under any name
 	if i < 0 {

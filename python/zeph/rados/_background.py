@@ -1,7 +1,8 @@
 """Runs the aio calls of one connection, with the guarantees of librados.
 
-Operations on one object execute in the order of their calls, whichever Ioctx makes them, and a synchronous call waits for those
-before it. Callbacks run one at a time in a separate thread, so a callback may make further calls, even on its own object.
+Operations on one object execute in the order of their calls, whichever Ioctx makes them, and a synchronous call waits
+for those before it. Callbacks run one at a time in a separate thread, so a callback may make further calls, even on its
+own object.
 """
 from __future__ import annotations
 
@@ -115,8 +116,10 @@ class Background:
             self._in_flight -= 1
             self._lock.notify()
             if completion.oncomplete or completion.onsafe:
-                with contextlib.suppress(RuntimeError):  # Python 3.12 starts no thread after the main one, so call back here
-                    self._callbacks.submit(lambda: self._call_back(completion))  # under the lock, which keeps their order
+                with contextlib.suppress(RuntimeError):
+                    # Python 3.12 starts no thread after the main one, so call back here.
+                    # Under the lock, which keeps their order.
+                    self._callbacks.submit(lambda: self._call_back(completion))
                     return
         self._call_back(completion)
 
@@ -133,7 +136,10 @@ class Background:
             last.completion.wait_for_complete()
 
     def flush(self, owner: object = None) -> None:
-        """Waits for the operations of an owner, or of all. Unless a callback is the caller, it waits for their callbacks too."""
+        """Waits for the operations of an owner, or of all.
+
+        Unless a callback is the caller, it waits for their callbacks too.
+        """
         with self._lock:
             pending = [completion for completion, its in self._owners.items() if owner is None or its is owner]
         for completion in pending:

@@ -33,7 +33,8 @@ class Completion:
                 self._value, self._results = work()
         except Error as error:
             self._value, self._results = -(error.errno or errno.EINVAL), failed
-            if error.errno not in _EXPECTED:  # the number alone does not give the cause, and the program may never look at it
+            if error.errno not in _EXPECTED:
+                # The number alone does not give the cause, and the program may never look at it.
                 logging.getLogger("zeph").warning("zeph: an asynchronous operation failed: %s", error)
         except BaseException as error:
             self._value, self._results = -errno.EIO, failed

@@ -73,7 +73,10 @@ class Config:
             self._conffile = path
 
     def parse_variable(self, variable: str) -> None:
-        """Applies the arguments in an environment variable. They do not override the name and file that the program gives."""
+        """Applies the arguments in an environment variable.
+
+        They do not override the name and file that the program gives.
+        """
         found, rest = _parse(os.environ.get(variable, "").split())
         if rest:
             raise invalid(f"{variable}: Zeph does not support {rest[0].partition('=')[0]}")
@@ -195,7 +198,10 @@ def _client(name: str) -> str:
 
 
 def _is_absent_default(path: str) -> bool:
-    """Reports whether a path is Ceph's default and does not exist. Programs name it out of habit, so only it may be missing."""
+    """Reports whether a path is Ceph's default and does not exist.
+
+    Programs name it out of habit, so only it may be missing.
+    """
     return os.path.normpath(path) == f"{CEPH}/ceph.conf" and not os.path.lexists(path)
 
 

@@ -353,7 +353,10 @@ class Ioctx:
         return self._start(object_name, run, Completion(oncomplete, None), (None,))
 
     def aio_stat(self, object_name: str, oncomplete: Callback) -> Completion:
-        """Describes an object, in the background. Calls oncomplete(completion, size, time), with None after an error."""
+        """Describes an object, in the background.
+
+        Calls oncomplete(completion, size, time), with None after an error.
+        """
         return self._start(object_name, lambda pool: (0, _objects.size_and_time(pool.stat(object_name))), Completion(oncomplete, None),
                            (None, None))
 

@@ -77,7 +77,8 @@ class WriteOp(_Operation):
     def __init__(self, *_: object) -> None:
         super().__init__()
         self._steps: list[_Step] = []
-        self._sent: set[tuple[object, Key]] = set()     # connections and objects on which these steps have succeeded or are in flight
+        # Connections and objects on which these steps have succeeded or are in flight.
+        self._sent: set[tuple[object, Key]] = set()
 
     @property
     def write_steps(self) -> Write:
@@ -102,8 +103,8 @@ class WriteOp(_Operation):
     def set_flags(self, flags: int = 0) -> None:
         """Sets the flags of the last step.
 
-        With LIBRADOS_OP_FLAG_EXCL the object must not exist. With LIBRADOS_OP_FLAG_FAILOK the step is skipped if the state of the
-        object does not permit it.
+        With LIBRADOS_OP_FLAG_EXCL the object must not exist. With LIBRADOS_OP_FLAG_FAILOK the step is skipped if the
+        state of the object does not permit it.
         """
         super().set_flags(flags)
         if isinstance(flags, OperationFlag) or not flags & (LIBRADOS_OP_FLAG_EXCL | LIBRADOS_OP_FLAG_FAILOK):
@@ -201,8 +202,8 @@ def _joined(write: Write, steps: Iterable[_Step]) -> Write:
 def _execute(pool: Pool, name: str, steps: list[_Step]) -> Version | None:
     """Executes steps atomically. Returns None if there is no object afterwards.
 
-    The first steps may be skipped if the object is missing. An OSD cannot do that, so the request is then built for the state that
-    was just read, and fails if that state has changed.
+    The first steps may be skipped if the object is missing. An OSD cannot do that, so the request is then built for the
+    state that was just read, and fails if that state has changed.
     """
     may_skip, exclusive = steps[0].missing is Missing.SKIP, any(step.exclusive for step in steps)
     retries = Retries(pool._timeout)

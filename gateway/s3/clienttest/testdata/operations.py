@@ -1,7 +1,7 @@
 """Calls every operation of S3 that boto3 has, and prints for each one whether it works.
 
-Each line has an operation and "yes", or the code of the server's error. Operations that work are checked: what they have changed
-is read back. Operations that no test here knows get the smallest valid request.
+Each line has an operation and "yes", or the code of the server's error. Operations that work are checked: what they
+have changed is read back. Operations that no test here knows get the smallest valid request.
 """
 import datetime
 import os

@@ -2,12 +2,12 @@
 
     python3 run.py SCRIPT
 
-A line that starts with "$ " is a shell command, and lines with "| " after it are its output, in which ... stands for any
-text. A command that fails ends with the line "| exit STATUS". All other lines are comments. Output lines that start with a
-carriage return replace the ones before, as on a terminal.
+A line that starts with "$ " is a shell command, and lines with "| " after it are its output, in which ... stands for
+any text. A command that fails ends with the line "| exit STATUS". All other lines are comments. Output lines that start
+with a carriage return replace the ones before, as on a terminal.
 
-The commands aws and s3cmd are written in Python, and take longer to load than to run. So this program loads them once, and
-runs each of their commands in a copy of itself, unless the line needs a shell. They get the endpoint from $URL.
+The commands aws and s3cmd are written in Python, and take longer to load than to run. So this program loads them once,
+and runs each of their commands in a copy of itself, unless the line needs a shell. They get the endpoint from $URL.
 """
 import os
 import re

@@ -171,7 +171,8 @@ func oneArg(name string) cobra.PositionalArgs {
 	}
 }
 
-// withKeys returns the function of a command that works on the access keys in the pool that find returns. arg is the command's argument.
+// withKeys returns the function of a command that works on the access keys in the pool that find returns. arg is the
+// command's argument.
 func (c *cluster) withKeys(find func(context.Context, *client.Client) (client.Pool, error),
 	f func(ctx context.Context, cmd *cobra.Command, cl *client.Client, keys api.Keys, arg string) error) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {

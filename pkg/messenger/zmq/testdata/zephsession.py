@@ -39,9 +39,11 @@ class Session:
         self.longest, self.holds = longest, holds
         self.id, self.peer = bytes(16), None            # set by the welcome
         self.counter = self.last_received = 0                   # of the last message sent, and received
-        self.sent = self.done = self.window = 0         # bytes sent; of these, bytes that the peer has credited; its window
+        # Bytes sent; of these, bytes that the peer has credited; its window.
+        self.sent = self.done = self.window = 0
         self.received = self.credited = 0                   # bytes received; of these, bytes that were credited
-        self.replies = self.expected = 0                # reply bytes queued by the peer, and expected by calls in flight
+        # Reply bytes queued by the peer, and expected by calls in flight.
+        self.replies = self.expected = 0
         self.calls = {}                                 # by request id: maximum size of its reply
         self.queue = collections.deque()
 
@@ -128,7 +130,10 @@ class Session:
         return pack(header, body, bulk)
 
     def report(self, counter, type, body, bulk=b""):
-        """Returns a report that names this session, which must be of class control. Reports have a counter of their own."""
+        """Returns a report that names this session, which must be of class control.
+
+        Reports have a counter of their own.
+        """
         header = Header(type=type, session=self.id, counter=counter, entity=self.entity, gid=self.gid)
         return pack(header, body, bulk)
 
