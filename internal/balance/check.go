@@ -11,7 +11,8 @@ import (
 	"zeph/pkg/placement"
 )
 
-// ParseMove parses a PG, followed by pairs of OSDs for SetItems or by one OSD for SetPrimary. A PG alone removes its entry.
+// ParseMove parses a PG, followed by pairs of OSDs for SetItems or by one OSD for SetPrimary. A PG alone removes its
+// entry.
 func ParseMove(kind Kind, words []string) (Move, error) {
 	pg, err := osdmap.ParsePGID(words[0])
 	if err != nil {

@@ -12,8 +12,8 @@
 // An OSD's load is the size of the PGs that the map assigns to it, whether or not their data has arrived. Each PG
 // counts as at least 1 MiB, so without sizes PGs are balanced by number. An OSD that is down but in keeps its PGs.
 //
-// Its fill is its load divided by its weight, which is CRUSH weight × reweight. Weight sets only steer CRUSH, and do not
-// count.
+// Its fill is its load divided by its weight, which is CRUSH weight × reweight. Weight sets only steer CRUSH, and do
+// not count.
 //
 // A group is a set of OSDs that the rules allow to reach the same fill, typically one device class. An OSD's share is
 // the load that it would have at the mean fill of its group, and its limit is the share plus the tolerance.

@@ -217,7 +217,8 @@ func fullest(r *Report) Deviation {
 	return most
 }
 
-// verify checks what every complete plan of Optimize promises, against the mapper. It returns the cluster after the plan.
+// verify checks what every complete plan of Optimize promises, against the mapper. It returns the cluster after the
+// plan.
 func verify(t *testing.T, in Input, opt Options, plan *Plan) Input {
 	t.Helper()
 	after := in.apply(plan.Moves)

@@ -81,8 +81,8 @@ func (c *cluster) newElection(p *pool) *election {
 	return e
 }
 
-// primaryOf returns the up primary that a PG would have with an entry in pg_upmap_primaries. Primary affinity is applied
-// after the entry, so an OSD with a lower affinity rejects a matching fraction of the PGs.
+// primaryOf returns the up primary that a PG would have with an entry in pg_upmap_primaries. Primary affinity is
+// applied after the entry, so an OSD with a lower affinity rejects a matching fraction of the PGs.
 func (c *cluster) primaryOf(p *pg, entry osdmap.OSDID) osdmap.OSDID {
 	primary, seed := osdmap.NoOSD, placement.Seed(&p.pool.Pool, p.id)
 	for _, id := range slices.DeleteFunc(withPrimary(p.osds, entry), c.osdmap.IsDown) {

@@ -135,8 +135,8 @@ func legalItems(m *osdmap.Map, r *rule, base []osdmap.OSDID, items []osdmap.Upma
 	return nil, illegal
 }
 
-// repair starts a plan with the fixes of Review that change a mapping. The monitors would otherwise make them later, and
-// spoil the plan's result.
+// repair starts a plan with the fixes of Review that change a mapping. The monitors would otherwise make them later,
+// and spoil the plan's result.
 func (pl *planner) repair() {
 	for _, f := range review(pl.in.Table, pl.opt.ForCeph) {
 		p := pl.pg(f.PG)

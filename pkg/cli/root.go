@@ -37,7 +37,7 @@ func runApp(ctx context.Context, a *app.App, args []string) int {
 	return a.Report(err)
 }
 
-// Execute runs a command line. The extra commands in more exist only for this call.
+// Execute runs a command line. The commands in more are added for this call only.
 func (p *program) Execute(ctx context.Context, args []string, more ...*cobra.Command) error {
 	p.began, p.app.Output = false, render.FormatTable
 	root := p.Root(more...)

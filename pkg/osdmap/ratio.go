@@ -9,7 +9,7 @@ import (
 // which OSDs are full.
 type Ratio uint32
 
-// Whole is the ratio 1.
+// Whole is a ratio of 1, or 100 %.
 const Whole Ratio = 1_000_000
 
 // String returns the ratio as a decimal number, such as 0.85.

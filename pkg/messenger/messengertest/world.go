@@ -37,7 +37,7 @@ type identity struct {
 	gid    wire.GID
 }
 
-// clock is the clock of a world.
+// clock is the source of time for a test world.
 type clock struct {
 	patience time.Duration // the timeout for Wait
 	settle   func()        // see script.World.Settle
