@@ -128,7 +128,7 @@ func (p *parser) grant() (g grant, err error) {
 		return p.profile()
 	}
 	if first != "allow" {
-		return g, fmt.Errorf("a grant begins with allow or profile, not %q", first)
+		return g, fmt.Errorf("a grant starts with allow or profile, not %q", first)
 	}
 	if err := p.matches(&g); err != nil {
 		return g, err

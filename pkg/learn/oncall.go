@@ -141,12 +141,12 @@ func (a *Answer) gather(ctx context.Context) (*evidence, error) {
 	defer cancel()
 	c, err := l.Connect(limited)
 	if err != nil {
-		return nil, a.problemf(clusterFolder, 0, "the cluster does not answer: %v. To restart stopped daemons: zeph lab up --dir %s", err, a.at(clusterFolder))
+		return nil, a.problemf(clusterFolder, 0, "the cluster is not responding: %v. To restart stopped daemons: zeph lab up --dir %s", err, a.at(clusterFolder))
 	}
 	defer c.Close()
 	e.Health = new(status.Health)
 	if err := ask(limited, c, "health", nil, e.Health); err != nil {
-		return nil, a.problemf(clusterFolder, 0, "the monitors do not answer: %v", err)
+		return nil, a.problemf(clusterFolder, 0, "the monitors are not responding: %v", err)
 	}
 	lines, err := logLines(limited, c)
 	if err != nil {

@@ -20,7 +20,7 @@ func (o *Objecter) answered(ev core.Answered) {
 	}
 	c := o.calls[ev.Token.N]
 	if c == nil {
-		panic(fmt.Sprintf("objecter: an answer to call %v, which is not under way", ev.Token))
+		panic(fmt.Sprintf("objecter: a reply to call %v, which is not in flight", ev.Token))
 	}
 	delete(o.calls, ev.Token.N)
 	if c.op == nil {

@@ -143,7 +143,7 @@ func newOp(ev core.Event) (*op, time.Duration) {
 	case GetMap:
 		return &op{token: ev.Token, kind: getMap, what: "get map", atLeast: ev.AtLeast, fresh: ev.Fresh}, ev.Timeout
 	}
-	panic(fmt.Sprintf("objecter: event %T does not begin an operation", ev))
+	panic(fmt.Sprintf("objecter: event %T does not start an operation", ev))
 }
 
 func (o Object) placed() placement.Object {

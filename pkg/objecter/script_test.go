@@ -211,7 +211,7 @@ func (p *play) answer(w []string) {
 	n := number(p.t, w[1])
 	c, ok := p.calls[n]
 	if !ok {
-		p.t.Fatalf("call %d is not under way", n)
+		p.t.Fatalf("call %d is not in flight", n)
 	}
 	delete(p.calls, n)
 	ev := core.Answered{Token: c.Token, From: c.To.Peer, Epoch: p.o.epoch()}

@@ -38,7 +38,7 @@ func TestBatchGivenUpDoesNotCount(t *testing.T) {
 		moved.pushDone(late)
 		failed.pushFailed(late)
 		if moved.pushes != test.moves || failed.pushes != test.moves || failed.failedPush != (test.moves == 1) {
-			t.Errorf("%s: %d and %d transfers are under way, failed %v", test.name, moved.pushes, failed.pushes, failed.failedPush)
+			t.Errorf("%s: %d and %d transfers are in flight, failed %v", test.name, moved.pushes, failed.pushes, failed.failedPush)
 		}
 	}
 }

@@ -118,7 +118,7 @@ func parseEdits(text string) (edits []edit, err error) {
 			line = " "
 		}
 		if !strings.ContainsRune(" +-", rune(line[0])) {
-			return nil, fmt.Errorf("%q: expected a line that begins with a space, plus or minus", line)
+			return nil, fmt.Errorf("%q: expected a line that starts with a space, plus or minus", line)
 		}
 		e := &edits[len(edits)-1]
 		if line[0] != '+' {
