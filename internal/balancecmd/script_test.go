@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"zeph/internal/balance"
+	_ "zeph/internal/testenv"
 )
 
 // Names of pools, rules and buckets reach the comments of a script that people run as root.

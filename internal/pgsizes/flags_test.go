@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"zeph/internal/balance"
+	_ "zeph/internal/testenv"
 	"zeph/pkg/cli/app"
 	"zeph/pkg/osdmap"
 )
