@@ -2,6 +2,7 @@ package scenario
 
 import (
 	"cmp"
+	"fmt"
 	"strconv"
 	"strings"
 	"time"
@@ -41,6 +42,12 @@ func (s *Step) Commands(l *Layout, osds []string) (do, undo []Command) {
 	case "flag":
 		flag := []string{"flag", s.Flag}
 		return []Command{{Name: "flag set", Args: flag}}, []Command{{Name: "flag unset", Args: flag}}
+	case "balancer":
+		on, off := []Command{{Name: "balancer on"}}, []Command{{Name: "balancer off"}}
+		if s.To == "off" {
+			return off, on
+		}
+		return on, off
 	case "pool":
 		set := SetPool(cmp.Or(s.Pool, l.FirstPool), s.Size, s.Min, s.Lease)
 		if s.PGs > 0 {
@@ -72,6 +79,19 @@ func SetPool(name string, size, minSize int, lease time.Duration) Command {
 		args = append(args, "read_lease_interval", Millis(lease))
 	}
 	return Command{Name: "pool set", Args: args}
+}
+
+// GrowthSettings returns the names and values of the monitors' settings for resizing and balancing. It omits those
+// that the scenario does not set, because older monitors would reject them.
+func (s *Scenario) GrowthSettings() [][2]string {
+	var all [][2]string
+	if p := s.MaxMisplaced; p > 0 {
+		all = append(all, [2]string{"target_max_misplaced_ratio", fmt.Sprintf("%d.%04d", p/100_00, p%100_00)})
+	}
+	if s.BalancerInterval > 0 {
+		all = append(all, [2]string{"balancer_interval", Millis(s.BalancerInterval)})
+	}
+	return all
 }
 
 // Millis formats a duration for commands and settings, in milliseconds.

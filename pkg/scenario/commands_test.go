@@ -21,6 +21,8 @@ func TestCommands(t *testing.T) {
 		{"do: reweight, osd: 1, to: 0.5", "osd reweight id 1 weight 0.5", "osd reweight id 1 weight 1"},
 		{"do: flag, flag: noout", "flag set flag noout", "flag unset flag noout"},
 		{"do: pool, min_size: 1, read_lease_interval: 2s", "pool set name sim yes true min_size 1 read_lease_interval 2000ms", ""},
+		{"do: balancer, to: on", "balancer on", "balancer off"},
+		{"do: balancer, to: off", "balancer off", "balancer on"},
 		{"do: scrub, on: all pgs", "pg scrub 1.0, pg scrub 1.1", ""},
 		{"do: scrub, on: [pg 1.1, all pgs]", "pg scrub 1.0, pg scrub 1.1", ""},
 		{"do: scrub, on: pg 1.1, deep: true", "pg deep-scrub 1.1", ""},

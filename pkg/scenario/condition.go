@@ -1,11 +1,14 @@
 package scenario
 
 import (
+	"cmp"
 	"fmt"
 	"iter"
 	"slices"
 	"strings"
 	"time"
+
+	"zeph/pkg/status"
 )
 
 // Condition is a state of the cluster that steps and claims refer to.
@@ -14,8 +17,10 @@ import (
 //	all pgs [not] clean       the same for every PG; with "not", at least one PG is not clean
 //	osd.3 [not] up            according to the newest map; likewise "in"
 //	health [not] OSD_DOWN     zeph health reports this code; likewise "ok"
+//	all pools [not] resized   every pool has reached its pg_num and pgp_num; data may still be moving
+//	balancer [not] resting    according to zeph balancer status; likewise "working", "waiting" and "off"
 type Condition struct {
-	Of  string // what the condition is about: pg, pgs, osd or health
+	Of  string // what the condition is about: pg, pgs, pools, osd, balancer or health
 	PG  string
 	OSD int
 	Not bool
@@ -25,6 +30,8 @@ type Condition struct {
 // PGStates lists the words that a placement group's state can contain.
 var PGStates = []string{"active", "peered", "peering", "activating", "down", "incomplete", "unknown", "clean", "wait", "laggy", "recovering", "recovery_wait",
 	"undersized", "degraded", "remapped", "backfilling", "backfill_wait", "backfill_toofull", "recovery_unfound", "scrubbing", "inconsistent"}
+
+var balancerStates = []string{status.BalancerOff, status.BalancerWaiting, status.BalancerWorking, status.BalancerResting}
 
 // UnmarshalText parses a condition.
 func (c *Condition) UnmarshalText(text []byte) error {
@@ -40,6 +47,10 @@ func (c *Condition) UnmarshalText(text []byte) error {
 		}
 	case len(words) > 2 && words[0] == "all" && words[1] == "pgs":
 		c.Of, states, words = "pgs", PGStates, words[2:]
+	case len(words) > 2 && words[0] == "all" && words[1] == "pools":
+		c.Of, states, words = "pools", []string{"resized"}, words[2:]
+	case len(words) > 1 && words[0] == "balancer":
+		c.Of, states, words = "balancer", balancerStates, words[1:]
 	case len(words) > 1 && strings.HasPrefix(words[0], "osd."):
 		t, err := ParseSelector(words[0])
 		if err != nil {
@@ -69,7 +80,8 @@ func (c *Condition) UnmarshalText(text []byte) error {
 
 // String returns the form that UnmarshalText parses.
 func (c *Condition) String() string {
-	of := map[string]string{"pg": "pg " + c.PG, "pgs": "all pgs", "osd": fmt.Sprint("osd.", c.OSD), "health": "health"}[c.Of]
+	of := map[string]string{"pg": "pg " + c.PG, "pgs": "all pgs", "pools": "all pools", "osd": fmt.Sprint("osd.", c.OSD)}[c.Of]
+	of = cmp.Or(of, c.Of)
 	if c.Not {
 		of += " not"
 	}
@@ -88,6 +100,14 @@ type State interface {
 	HealthCodes() (codes []string, known bool) // known is false while no monitor reports health
 }
 
+// GrowthState is a State that also knows about resizing and balancing. In any other State, no pool is resized and the
+// balancer has no state.
+type GrowthState interface {
+	State
+	AllResized() bool
+	BalancerState() string // empty if unknown
+}
+
 // Holds reports whether the condition holds in a state.
 func (c *Condition) Holds(s State) bool { return c.holdsWithoutNot(s) != c.Not }
 
@@ -104,6 +124,12 @@ func (c *Condition) holdsWithoutNot(s State) bool {
 			some = true
 		}
 		return some
+	case "pools":
+		g, ok := s.(GrowthState)
+		return ok && g.AllResized()
+	case "balancer":
+		g, ok := s.(GrowthState)
+		return ok && g.BalancerState() == c.Is
 	case "osd":
 		return c.Is == "up" && s.IsUp(c.OSD) || c.Is == "in" && s.IsIn(c.OSD)
 	}

@@ -14,6 +14,12 @@ type fixedState struct {
 	known  bool
 }
 
+// growingState is a cluster in which a pool is being resized while the balancer waits.
+type growingState struct{ fixedState }
+
+func (growingState) AllResized() bool      { return false }
+func (growingState) BalancerState() string { return "waiting" }
+
 func (s fixedState) PGState(pg string) string      { return s.pgs[pg] }
 func (s fixedState) PGStates() iter.Seq[string]    { return maps.Values(s.pgs) }
 func (s fixedState) IsUp(osd int) bool             { return osd == 0 }
@@ -25,7 +31,7 @@ func TestConditionHolds(t *testing.T) {
 	degraded := fixedState{map[string]string{"1.0": "active+clean", "1.1": "active+recovery_wait"}, []string{"OSD_DOWN"}, true}
 	for _, c := range []struct {
 		text  string
-		state fixedState
+		state State
 		want  bool
 	}{
 		{"pg 1.0 clean", degraded, true},
@@ -36,13 +42,17 @@ func TestConditionHolds(t *testing.T) {
 		{"osd.0 up", degraded, true},
 		{"osd.0 in", degraded, false},
 		{"osd.1 not up", degraded, true},
+		{"all pools not resized", growingState{}, true},
+		{"balancer waiting", growingState{}, true},
+		{"balancer resting", growingState{}, false},
+		{"balancer waiting", degraded, false},
 		{"health OSD_DOWN", degraded, true},
 		{"health ok", degraded, false},
 		{"health ok", fixedState{}, false},
 		{"health ok", fixedState{known: true}, true},
 	} {
 		var cond Condition
-		if err := cond.UnmarshalText([]byte(c.text)); err != nil || cond.Holds(c.state) != c.want {
+		if err := cond.UnmarshalText([]byte(c.text)); err != nil || cond.Holds(c.state) != c.want || cond.String() != c.text {
 			t.Errorf("%s in %v: want %v; error: %v", c.text, c.state, c.want, err)
 		}
 	}

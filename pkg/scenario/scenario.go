@@ -44,6 +44,10 @@ type Scenario struct {
 	MinLog int `json:"osd_min_pg_log_entries" yaml:"settings.osd_min_pg_log_entries"`
 	// Number of old maps that the monitors keep. Default 500.
 	MinMaps int `json:"mon_min_osdmap_epochs" yaml:"settings.mon_min_osdmap_epochs"`
+	// Share of all bytes that steps of pgp_num and the balancer may leave waiting to move. Default 5 %.
+	MaxMisplaced Percent `json:"target_max_misplaced_ratio,omitempty" yaml:"settings.target_max_misplaced_ratio"`
+	// Time between two rounds of the balancer. Default 10s.
+	BalancerInterval time.Duration `json:"balancer_interval,omitempty" yaml:"settings.balancer_interval"`
 
 	// What the clients do during the run.
 	Workload Workload `json:"workload" yaml:"workload"`

@@ -43,7 +43,8 @@ type Step struct {
 
 	// For slow: latency added to each commit. For delay: latency added to each message.
 	By time.Duration `json:"by,omitempty" yaml:"by"`
-	// For fill: how full the disk becomes, such as 97 %. For reweight: a weight, such as 0.5.
+	// For fill: how full the disk becomes, such as 97 %. For reweight: a weight, such as 0.5. For balancer: on or
+	// off.
 	To string `json:"to,omitempty" yaml:"to"`
 	// For add: the number of OSDs.
 	Count int `json:"count,omitempty" yaml:"count"`
@@ -129,7 +130,7 @@ func (s *Step) IsFromOthers() bool { return s.From == nil || s.From.Has(Others) 
 
 // String returns a human-readable description of the step.
 func (s *Step) String() string {
-	text := s.Do
+	text, to := s.Do, " to "
 	add := func(word, value string) {
 		if value != "" && value != "0s" && value != "0" {
 			text += word + value
@@ -138,6 +139,8 @@ func (s *Step) String() string {
 	switch s.Do {
 	case "check":
 		add(" that ", s.That.String())
+	case "balancer":
+		to = " "
 	case "flag":
 		add(" ", s.Flag)
 	case "strike":
@@ -152,7 +155,7 @@ func (s *Step) String() string {
 		text += ", " + s.Way + " only"
 	}
 	add(" by ", s.By.String())
-	add(" to ", s.To)
+	add(to, s.To)
 	add(" ", s.Pool)
 	add(" size ", strconv.Itoa(s.Size))
 	add(" min_size ", strconv.Itoa(s.Min))

@@ -78,6 +78,8 @@ func (s *Scenario) problems() []problem {
 	c.want(s.Seconds >= 0, "seconds", "%d seconds: expected zero or more", s.Seconds)
 	c.want(s.Heal >= 0, "heal", "%d seconds: expected zero or more", s.Heal)
 	c.want(s.Pace == 0 || s.Pace > 0 && s.Swarm, "pace", "pace %v: expected a duration above zero, and swarm: true", s.Pace)
+	c.want(s.BalancerInterval == 0 || s.BalancerInterval >= 100*time.Millisecond, "settings.balancer_interval",
+		"balancer_interval %v: expected at least 100ms", s.BalancerInterval)
 	w := &s.Workload
 	c.want(w.Writers+w.Readers > 0, "workload", "no writers and no readers: expected at least one client")
 	c.want(w.Objects > 0 && w.Lanes > 0, "workload", "objects %d, lanes %d: expected at least one of each", w.Objects, w.Lanes)
@@ -231,6 +233,20 @@ func (s *Scenario) checkPG(c *checker, path, id string) {
 		id, units.CountText(len(pools), "pool"), s.mostPGs(0, nil)-1)
 }
 
+// FinalPGs returns the number of PGs in all pools after all steps.
+func (s *Scenario) FinalPGs() int {
+	n := 0
+	for i := range s.AllPools() {
+		n += s.mostPGs(i, nil)
+	}
+	return n
+}
+
+// UsesBalancer reports whether a step turns the balancer on or off.
+func (s *Scenario) UsesBalancer() bool {
+	return slices.ContainsFunc(s.Steps, func(step Step) bool { return step.Do == "balancer" })
+}
+
 // mostPGs returns the pg_num of the nth pool after the steps before the given one, or after all steps if that is nil.
 func (s *Scenario) mostPGs(n int, before *Step) int {
 	pools := s.AllPools()
@@ -256,6 +272,8 @@ func (s *Scenario) checkValues(c *checker, path string, step *Step) {
 		if err := p.UnmarshalText([]byte(step.To)); err != nil || p < 100 {
 			c.want(false, path+".to", "to %q: expected a share of the disk, such as 97 %%", step.To)
 		}
+	case step.Do == "balancer":
+		c.want(step.To == "on" || step.To == "off", path+".to", "to %q: expected on or off", step.To)
 	case step.Do == "reweight":
 		whole, part, _ := strings.Cut(step.To, ".")
 		ok := whole == "1" && strings.Trim(part, "0") == "" || whole == "0" && strings.Trim(part, "0123456789") == ""
@@ -290,6 +308,8 @@ func (s *Scenario) checkCondition(c *checker, path string, cond *Condition) {
 		if cond.Is != "ok" && !slices.Contains(status.Codes, cond.Is) {
 			c.want(false, path, "%v", unknownWord("health", cond.Is, status.Codes))
 		}
+	case "balancer":
+		c.want(s.UsesBalancer(), path, "%s: no step turns the balancer on", cond)
 	case "pg":
 		s.checkPG(c, path, cond.PG)
 	case "osd":

@@ -16,6 +16,7 @@ func TestValidateStep(t *testing.T) {
 		`{"do":"pool","pool":"any","min_size":1}`:   "",
 		`{"do":"slow","on":"osd.1","by":300000000}`: "",
 		`{"do":"slow","on":"osd.1"}`:                "slow: by is missing",
+		`{"do":"balancer","to":"yes"}`:              `to "yes": expected on or off`,
 		`{"do":"kill"}`:                             "kill: on is missing",
 		`{"do":"kill","on":"pg 1.1"}`:               "kill: this verb cannot act on pg 1.1",
 		`{"do":"kil","on":"osd.1"}`:                 `verb "kil": did you mean kill?`,

@@ -29,6 +29,8 @@ var (
 var Verbs = []Verb{
 	{Name: "add", Doc: "empty OSDs join, on new hosts or on the given one",
 		Needs: []string{"count"}, On: []SelectorKind{Host}, Where: everywhere},
+	{Name: "balancer", Doc: "the balancer is turned `to` on or off", Undo: "turn it back",
+		Needs: []string{"to"}, Where: everywhere, ByCommand: true},
 	{Name: "check", Doc: "a condition must hold now, or the run fails",
 		Needs: []string{"that"}, Where: everywhere, NoFault: true},
 	{Name: "cut", Doc: "messages between two sides are silently dropped", Undo: "heal",

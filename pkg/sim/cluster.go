@@ -250,6 +250,9 @@ func (c *Cluster) monSettings() []wire.Setting {
 		{Name: "mon_osd_down_out_interval", Value: scenario.Millis(c.cfg.DownOut)},
 		{Name: "mon_min_osdmap_epochs", Value: strconv.Itoa(c.cfg.MinMaps)},
 	}
+	for _, s := range c.cfg.GrowthSettings() {
+		list = append(list, wire.Setting{Name: s[0], Value: s[1]})
+	}
 	if c.hasKeys() {
 		list = append(list, wire.Setting{Name: "auth_cluster_required", Value: "cephx"}, wire.Setting{Name: "auth_service_required", Value: "cephx"})
 	}

@@ -1,12 +1,16 @@
 package sim
 
 import (
+	"cmp"
 	"fmt"
 	"iter"
+	"strings"
 	"time"
 
+	"zeph/pkg/mon"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/scenario"
+	"zeph/pkg/status"
 )
 
 // holds reports whether a condition holds now.
@@ -40,6 +44,32 @@ func (s presentState) HealthCodes() (codes []string, known bool) {
 	return s.c.story.health.codes, s.c.story.health.known
 }
 
+func (s presentState) AllResized() bool { return len(s.c.resizingPools()) == 0 }
+
+func (s presentState) BalancerState() string { return s.c.balancerStatus().State }
+
+// resizingPools describes the pools that have not reached their pg_num and pgp_num.
+func (c *Cluster) resizingPools() []string {
+	var all []string
+	for p := range c.state().Map().Pools() {
+		if p.Resizing() {
+			all = append(all, fmt.Sprintf("pool %s has pg_num %d of %d and pgp_num %d of %d",
+				p.Name, p.PGNum, p.TargetPGNum(), p.PGPNum, p.TargetPGPNum()))
+		}
+	}
+	return all
+}
+
+// balancerStatus returns the status of the leader's balancer, which has no state if there is no leader.
+func (c *Cluster) balancerStatus() *status.Balancer {
+	if leader := c.log.servingLeader(); leader != nil {
+		if b, err := leader.Core().(*mon.Core).Look("balancer status"); err == nil {
+			return b.(*status.Balancer)
+		}
+	}
+	return &status.Balancer{Reason: "no monitor leads"}
+}
+
 // describeState describes the current state of a condition's subject.
 func (c *Cluster) describeState(cond *scenario.Condition) string {
 	switch cond.Of {
@@ -51,6 +81,11 @@ func (c *Cluster) describeState(cond *scenario.Condition) string {
 			return text
 		}
 		return "all are active+clean"
+	case "pools":
+		return cmp.Or(strings.Join(c.resizingPools(), "; "), "all are resized")
+	case "balancer":
+		b := c.balancerStatus()
+		return "it is " + cmp.Or(b.State, "unknown") + ": " + b.Reason
 	case "osd":
 		o, _ := c.state().Map().OSD(osdmap.OSDID(cond.OSD))
 		return fmt.Sprintf("up %v, weight %v", o.Up, o.Weight)

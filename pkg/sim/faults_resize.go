@@ -2,7 +2,7 @@ package sim
 
 import (
 	"cmp"
-	"fmt"
+	"strings"
 	"time"
 
 	"zeph/pkg/core"
@@ -58,23 +58,11 @@ func (st *striker) crashAtSplit(o *Node, id osdmap.PoolID) {
 
 // awaitTargets checks that every pool reaches its pg_num and pgp_num after the faults (I7).
 func (c *Cluster) awaitTargets() {
-	resizing := func() (osdmap.Pool, bool) {
-		for p := range c.state().Map().Pools() {
-			if p.Resizing() {
-				return p, true
-			}
-		}
-		return osdmap.Pool{}, false
-	}
-	if _, some := resizing(); !some {
+	if len(c.resizingPools()) == 0 {
 		return
 	}
-	isDone := func() bool { _, some := resizing(); return !some && c.allClean() }
+	isDone := func() bool { return len(c.resizingPools()) == 0 && c.allClean() }
 	if !c.runUntil(time.Duration(c.cfg.Heal)*time.Second, isDone) {
-		text := c.uncleanPGs()
-		if p, some := resizing(); some {
-			text = fmt.Sprintf("pool %s has pg_num %d of %d and pgp_num %d of %d; %s", p.Name, p.PGNum, p.TargetPGNum(), p.PGPNum, p.TargetPGPNum(), text)
-		}
-		c.violation("the target is not reached (I7)", text)
+		c.violation("the target is not reached (I7)", strings.Join(append(c.resizingPools(), c.uncleanPGs()), "; "))
 	}
 }

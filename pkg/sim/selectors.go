@@ -11,7 +11,8 @@ import (
 // name them explicitly.
 func describeSelected(s *scenario.Step, nodes []*Node) string {
 	plain := []scenario.SelectorKind{scenario.OneOSD, scenario.OneMon, scenario.AllOSDs, scenario.AllMons, scenario.Clients, scenario.PG, scenario.AllPGs}
-	if !slices.ContainsFunc(s.Selectors(), func(t scenario.Selector) bool { return !slices.Contains(plain, t.Kind) }) {
+	isIndirect := func(t scenario.Selector) bool { return !slices.Contains(plain, t.Kind) }
+	if s.Do == "add" || !slices.ContainsFunc(s.Selectors(), isIndirect) { // add does not act on the host's existing OSDs
 		return ""
 	}
 	return ": " + strings.Join(namesOf(nodes), ", ")

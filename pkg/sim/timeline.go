@@ -108,7 +108,11 @@ func (t *timeline) takeStep(s *scenario.Step) {
 	back := st.takeStep(s, nodes)
 	undo := func() {
 		if back != nil && !t.striker.faultsEnded {
-			c.narrate("step", verb.Undo+": "+s.Selectors().String()+s.Flag+selected)
+			what := s.Selectors().String() + s.Flag
+			if s.Do == "balancer" {
+				what = s.String()
+			}
+			c.narrate("step", verb.Undo+": "+what+selected)
 			back()
 		}
 	}
@@ -122,7 +126,7 @@ func (t *timeline) takeStep(s *scenario.Step) {
 	t.scheduleNext()
 }
 
-// endSteps cleans up after the steps by releasing held nodes and unsetting flags.
+// endSteps cleans up after the steps by releasing held nodes, unsetting flags and turning the balancer off.
 func (c *Cluster) endSteps() {
 	c.timeline.judgeUntaken()
 	c.held = nil
@@ -130,5 +134,8 @@ func (c *Cluster) endSteps() {
 		if s := &c.cfg.Steps[i]; s.Flag != "" {
 			c.commandUntilDone("flag unset", "flag", s.Flag)
 		}
+	}
+	if c.cfg.UsesBalancer() {
+		c.commandUntilDone("balancer off")
 	}
 }

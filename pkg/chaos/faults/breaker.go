@@ -100,13 +100,14 @@ func (b *Breaker) UndoAll(ctx context.Context) {
 	}
 }
 
-// IsHealthy reports whether every PG is active+clean, there is a leader, and all OSDs are up except one that is
-// permanently lost.
+// IsHealthy reports whether every PG is active+clean, no pool is being resized, there is a leader, and all OSDs are up
+// except one that is permanently lost.
 func (b *Breaker) IsHealthy(s *record.Sample) bool { return b.isHealthy(s, b.lost) }
 
 // isHealthy is like IsHealthy. If lost is not empty, that OSD must be down.
 func (c *cluster) isHealthy(s *record.Sample, lost string) bool {
-	return s.IsClean() && len(s.PGs) == len(c.watch.PGs()) && s.Leader != "" && len(s.Up) == len(c.injector.otherDaemons(lost, "osd."))
+	return s.IsClean() && s.AllResized() && len(s.PGs) == len(c.watch.PGs()) && s.Leader != "" &&
+		len(s.Up) == len(c.injector.otherDaemons(lost, "osd."))
 }
 
 // LoseOSD kills an OSD permanently and marks it out. It reports whether there was a healthy one.

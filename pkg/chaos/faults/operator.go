@@ -37,7 +37,11 @@ func (o *operator) takeStep(ctx context.Context, s *scenario.Step, l *scenario.L
 		return nil, o.send(ctx, do...)
 	}
 	undo := func(ctx context.Context) error { return o.send(ctx, back...) }
-	if s.Do != "in" { // at the end of a run, OSDs stay in
+	switch s.Do {
+	case "in": // at the end of a run, OSDs stay in
+	case "balancer":
+		o.restoreOnce("balancer", func(ctx context.Context) error { return o.command(ctx, "balancer off", nil) })
+	default:
 		o.restoreLater(undo)
 	}
 	return undo, o.send(ctx, do...)

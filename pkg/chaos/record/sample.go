@@ -26,6 +26,9 @@ type Sample struct {
 
 	// No problem is known, but some OSDs have not reported to the leader yet.
 	HealthUnknown bool `json:"health_unknown,omitempty"`
+
+	Resizing []string `json:"resizing,omitempty"` // the progress of each pool that is being resized
+	Balancer string   `json:"balancer,omitempty"` // its state; only if the scenario uses the balancer
 }
 
 // EqualExceptTime reports whether two samples are equal, apart from their times.
@@ -47,6 +50,12 @@ func (s *Sample) Summary() string {
 	for _, state := range slices.Sorted(maps.Keys(count)) {
 		text += fmt.Sprintf(" %d %s,", count[state], state)
 	}
+	for _, pool := range s.Resizing {
+		text += " " + pool + ","
+	}
+	if s.Balancer != "" {
+		text += " balancer " + s.Balancer + ","
+	}
 	return text + fmt.Sprintf(" health %v", s.Health)
 }
 
@@ -60,7 +69,7 @@ func (s *Sample) IsClean() bool {
 	return true
 }
 
-// PGState returns the state of a PG. With the methods below, it makes a sample a scenario.State.
+// PGState returns the state of a PG. With the methods below, it makes a sample a scenario.GrowthState.
 func (s *Sample) PGState(pg string) string { return s.PGs[pg] }
 
 // PGStates returns the states of all PGs.
@@ -77,3 +86,9 @@ func (s *Sample) IsIn(osd int) bool { return slices.Contains(s.In, osd) }
 func (s *Sample) HealthCodes() (codes []string, known bool) {
 	return s.Health, s.Leader != "" && !s.HealthUnknown
 }
+
+// AllResized reports whether every pool has reached its pg_num and pgp_num.
+func (s *Sample) AllResized() bool { return len(s.Resizing) == 0 }
+
+// BalancerState returns the state of the balancer, or "" if it is unknown.
+func (s *Sample) BalancerState() string { return s.Balancer }

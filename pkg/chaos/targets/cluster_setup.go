@@ -19,7 +19,7 @@ import (
 // settingsOf returns the cluster settings that a scenario asks for, each as daemon type, name and value. Real OSDs have
 // no setting for the length of a PG's log, so it keeps its default.
 func settingsOf(s *scenario.Scenario) [][3]string {
-	return [][3]string{
+	all := [][3]string{
 		{"osd", "osd_heartbeat_interval", scenario.Millis(s.Heartbeat)},
 		{"osd", "osd_heartbeat_grace", scenario.Millis(s.Grace)},
 		{"mon", "mon_osd_down_out_interval", scenario.Millis(s.DownOut)},
@@ -27,6 +27,10 @@ func settingsOf(s *scenario.Scenario) [][3]string {
 		// Higher than the default, because the run ends by scrubbing all PGs, when no client is waiting for the disks.
 		{"osd", "osd_max_scrubs", "4"},
 	}
+	for _, set := range s.GrowthSettings() {
+		all = append(all, [3]string{"mon", set[0], set[1]})
+	}
+	return all
 }
 
 // LocationOf returns the CRUSH location of one of a scenario's initial OSDs, in the format of --crush-location.

@@ -107,7 +107,7 @@ func Judge(recorded *record.Record) *Verdict {
 	for _, text := range r.Facts.Inconsistent {
 		v.addProblem("copies", "%s", text)
 	}
-	if want := pgCount(r.Scenario); r.Facts.Scrubbed < want && r.Facts.Clean > 0 {
+	if want := r.Scenario.FinalPGs(); r.Facts.Scrubbed < want && r.Facts.Clean > 0 {
 		v.addProblem("copies", "%d of %d PGs were compared", r.Facts.Scrubbed, want)
 	}
 	for _, text := range r.Facts.Failures {
@@ -125,14 +125,6 @@ func Judge(recorded *record.Record) *Verdict {
 		v.Result = Pass
 	}
 	return v
-}
-
-func pgCount(s *scenario.Scenario) int {
-	n := 0
-	for _, p := range s.AllPools() {
-		n += p.PGs
-	}
-	return n
 }
 
 // countOperations counts operations by outcome, and notes if the run shows too little to count.

@@ -1,6 +1,8 @@
 package watch
 
 import (
+	"maps"
+	"math/bits"
 	"slices"
 	"strings"
 	"time"
@@ -22,6 +24,8 @@ type movedBytes struct {
 	downSince map[osdmap.OSDID]time.Duration // when each OSD went down; maps show this earlier than PG states do
 	upSince   map[osdmap.OSDID]time.Duration // when an OSD came up again, and received all writes from then on
 	absences  []absence
+
+	initialPGs map[osdmap.PoolID]int // pg_num at the first poll
 }
 
 // pgCopies is what movedBytes knows about a PG.
@@ -72,11 +76,38 @@ func (m *movedBytes) diskEmptied(name string) {
 // updatePGs records the monitors' status of all PGs.
 func (m *movedBytes) updatePGs(now time.Duration, list *status.PGList) {
 	if m.pgs == nil {
-		m.pgs = map[string]*pgCopies{}
+		m.pgs, m.initialPGs = map[string]*pgCopies{}, map[osdmap.PoolID]int{}
+		for i := range list.PGs {
+			id, _ := osdmap.ParsePGID(list.PGs[i].PG)
+			m.initialPGs[id.Pool]++
+		}
+	}
+	for i := range list.PGs {
+		m.inherit(list.PGs[i].PG)
 	}
 	for i := range list.PGs {
 		if pg := &list.PGs[i]; pg.State != "unknown" {
 			m.updatePG(now, pg)
+		}
+	}
+}
+
+// inherit gives a PG that has been split off the history of its parent, on whose OSDs it starts. PGs are listed in
+// order, so the parent has had its turn.
+func (m *movedBytes) inherit(name string) {
+	id, err := osdmap.ParsePGID(name)
+	if err != nil || id.Seed == 0 || m.pgs[name] != nil || int(id.Seed) < m.initialPGs[id.Pool] {
+		return
+	}
+	id.Seed &^= 1 << (bits.Len32(id.Seed) - 1)
+	parent := m.pgs[id.String()]
+	if parent == nil {
+		return
+	}
+	m.pgs[name] = &pgCopies{map[osdmap.OSDID]uint64{}, parent.holders, maps.Clone(parent.awaySince)}
+	for _, a := range m.absences {
+		if a.pg == id.String() {
+			m.absences = append(m.absences, absence{name, a.from, a.to})
 		}
 	}
 }

@@ -57,3 +57,20 @@ func TestMovedBytes(t *testing.T) {
 		}
 	}
 }
+
+// A PG moves, splits, and its child moves at once. Both moves count for the child's objects.
+func TestMovedBytesAcrossSplit(t *testing.T) {
+	t.Parallel()
+	var m movedBytes
+	on := func(pg string, osd osdmap.OSDID, recovered uint64) status.PG {
+		osds := []osdmap.OSDID{osd}
+		return status.PG{PG: pg, State: "active+clean", Recovered: recovered, Primary: osd, Up: osds, Acting: osds}
+	}
+	m.updatePGs(1, &status.PGList{PGs: []status.PG{on("1.0", 0, 0)}})
+	m.updatePGs(2, &status.PGList{PGs: []status.PG{on("1.0", 1, 100)}})
+	m.updatePGs(3, &status.PGList{PGs: []status.PG{on("1.0", 1, 100), on("1.1", 2, 50)}})
+	want := []absence{{"1.0", -1, 2}, {"1.1", -1, 2}, {"1.1", -1, 3}}
+	if m.copied != 150 || !slices.Equal(m.absences, want) {
+		t.Errorf("copied %d, absences %v", m.copied, m.absences)
+	}
+}

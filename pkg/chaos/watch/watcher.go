@@ -18,11 +18,11 @@ import (
 
 // Watcher polls the state of the cluster as any client could, and records each change.
 type Watcher struct {
-	target targets.Target
-	client *client.Client
-	now    func() time.Duration
-	file   *record.Lines
-	pgs    []osdmap.PGID
+	target   targets.Target
+	client   *client.Client
+	now      func() time.Duration
+	file     *record.Lines
+	scenario *scenario.Scenario
 
 	mu        sync.Mutex
 	last      record.Sample
@@ -46,15 +46,23 @@ const (
 
 // New returns a watcher for the cluster of a scenario, which writes its samples to file. now is the clock of the run.
 func New(t targets.Target, c *client.Client, s *scenario.Scenario, now func() time.Duration, file *record.Lines) *Watcher {
-	w := &Watcher{target: t, client: c, now: now, file: file, updated: make(chan struct{})}
-	id := osdmap.PoolID(1)
-	for _, p := range s.AllPools() {
-		for seed := range p.PGs {
-			w.pgs = append(w.pgs, osdmap.PGID{Pool: id, Seed: uint32(seed)})
+	return &Watcher{target: t, client: c, now: now, file: file, scenario: s, updated: make(chan struct{})}
+}
+
+// pgsOf returns the PGs of a scenario's pools according to a map, or the initial ones if m is nil.
+func pgsOf(s *scenario.Scenario, m *osdmap.Map) []osdmap.PGID {
+	var all []osdmap.PGID
+	for i, p := range s.AllPools() {
+		id, n := osdmap.PoolID(i+1), uint32(p.PGs)
+		if m != nil {
+			pool, _ := m.Pool(id)
+			n = max(n, pool.PGNum)
 		}
-		id++
+		for seed := range n {
+			all = append(all, osdmap.PGID{Pool: id, Seed: seed})
+		}
 	}
-	return w
+	return all
 }
 
 // Run polls until ctx is done.
@@ -121,6 +129,12 @@ func (w *Watcher) pollStatus(ctx context.Context) {
 	if err == nil {
 		list, err = targets.Query[status.PGList](short, w.client, "pg ls", nil)
 	}
+	balancer := &status.Balancer{}
+	if err == nil && w.scenario.UsesBalancer() {
+		if b, err := targets.Query[status.Balancer](short, w.client, "balancer status", nil); err == nil {
+			balancer = b
+		}
+	}
 	if err == nil {
 		leader = st.Mons.Leader
 		for _, c := range st.Health.Checks {
@@ -147,12 +161,16 @@ func (w *Watcher) pollStatus(ctx context.Context) {
 		}
 	}
 	if w.osdMap != nil {
-		markStopped(pgs, w.osdMap, w.pgs, gone)
+		markStopped(pgs, w.osdMap, pgsOf(w.scenario, w.osdMap), gone)
 	}
 	if err == nil {
 		w.moved.updatePGs(w.now(), list)
+		s.Resizing = nil
+		for _, r := range st.Resizing {
+			s.Resizing = append(s.Resizing, "pool "+r.Pool+": "+r.Progress())
+		}
 	}
-	s.PGs, s.Health, s.Leader = pgs, health, leader
+	s.PGs, s.Health, s.Leader, s.Balancer = pgs, health, leader, balancer.State
 	s.HealthUnknown = err == nil && st.Health.Status == status.Unknown
 	w.update(s)
 	w.maxGap = max(w.maxGap, began-w.lastStart)
@@ -167,7 +185,7 @@ func (w *Watcher) askPrimaries(ctx context.Context) map[string]string {
 	defer cancel()
 	var mu sync.Mutex
 	states := map[string]string{}
-	targets.InParallel(w.pgs, func(id osdmap.PGID) error {
+	targets.InParallel(w.PGs(), func(id osdmap.PGID) error {
 		state := "unknown"
 		var q status.Query
 		if answer, err := w.client.PGCommand(ctx, id, "pg query", nil); err == nil && json.Unmarshal(answer.JSON, &q) == nil {
@@ -257,8 +275,8 @@ func (w *Watcher) NewestMap() *osdmap.Map {
 	return w.osdMap
 }
 
-// PGs returns the PGs of the scenario's pools.
-func (w *Watcher) PGs() []osdmap.PGID { return w.pgs }
+// PGs returns the PGs of the scenario's pools in the newest map.
+func (w *Watcher) PGs() []osdmap.PGID { return pgsOf(w.scenario, w.NewestMap()) }
 
 // DiskEmptied records that an OSD has lost all its data, which therefore has to be copied again.
 func (w *Watcher) DiskEmptied(osd string) {
