@@ -39,6 +39,8 @@ type PG struct {
 	ScrubMS   osdmap.UnixMilli `json:"last_scrub_ms"`
 	DeepMS    osdmap.UnixMilli `json:"last_deep_scrub_ms"`
 	Seconds   int64            `json:"state_seconds"` // how long it has been in this state, as far as the leader knows
+
+	Upmapped []osdmap.OSDID `json:"upmapped,omitempty"` // members of Up that an upmap has chosen instead of CRUSH
 }
 
 // PGMap shows where an object is.

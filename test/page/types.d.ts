@@ -182,6 +182,7 @@ interface OSDUse {
   primary: number
   up: boolean
   known: boolean
+  deviation_share?: number
 }
 
 interface PG {
@@ -210,6 +211,7 @@ interface PG {
   last_scrub_ms: number
   last_deep_scrub_ms: number
   state_seconds: number
+  upmapped?: number[]
 }
 
 interface PGCounts {

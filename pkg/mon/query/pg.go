@@ -57,6 +57,11 @@ func describePG(v *soft.View, pool *osdmap.Pool, pg osdmap.PGID, mapping *placem
 		PG: pg.String(), Pool: pool.Name, State: v.PGState(pg), Up: status.IDs(mapping.Up), Acting: status.IDs(mapping.Acting), Primary: status.ID(mapping.ActingPrimary), MinSize: int(pool.MinSize),
 		Interval: v.Mappings.IntervalStart(pg), Blocked: []osdmap.OSDID{}, Version: wire.PGVersion{}.String(),
 	}
+	for _, id := range mapping.Up {
+		if id != osdmap.NoOSD && !slices.Contains(mapping.Raw, id) {
+			s.Upmapped = append(s.Upmapped, id)
+		}
+	}
 	p := v.PGs[pg]
 	if p == nil {
 		return s

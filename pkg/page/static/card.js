@@ -1,6 +1,6 @@
 // An OSD's card on the map: its name, state and replicas.
 import { h, lazy } from './dom.js'
-import { cellPath, pitch } from './shapes.js'
+import { cellPath, pitch, upmapPath } from './shapes.js'
 import { kindOf } from './states.js'
 import { count, size } from './words.js'
 
@@ -47,8 +47,9 @@ export function card(page, osd, grid, small) {
   const chosen = page.chosen !== null && 'osd' in page.chosen && page.chosen.osd === osd.id
   const cursor = page.cursor?.osd === osd.id ? page.cursor.place : -1
   const share = use?.known && osd.status === 'up' ? Math.round(100 * use.used_share) : -1
-  const cells = grid.places.map(copy => copy ? copy.cell + (isLit(page, copy) ? '!' : '') : '').join()
-  const same = [tag, chosen, cursor, share, cells, grid.columns, small, page.only ?? '', pgOf(page)].join('|')
+  const cells = grid.places.map(copy => copy ? copy.cell + (isLit(page, copy) ? '!' : '') + (isUpmapped(copy, osd) ? '^' : '') : '').join()
+  const deviation = use?.deviation_share === undefined ? null : Math.round(100 * use.deviation_share)
+  const same = [tag, chosen, cursor, share, deviation, cells, grid.columns, small, page.only ?? '', pgOf(page)].join('|')
   return lazy('button', {
     key: osd.name, same, class: `osd ${look}`, 'data-osd': osd.id, 'aria-pressed': String(chosen),
     onclick: (/** @type {MouseEvent} */ event) => {
@@ -62,12 +63,30 @@ export function card(page, osd, grid, small) {
     return [
       h('span', { class: 'name' }, osd.name, tag && h('span', { class: 'tag' }, tag), up && h('small', {}, small ? String(here.length) : count(here.length, 'PG'))),
       up && h('span', { class: 'unseen' }, `, ${tag ? '' : 'up, '}primary for ${leads}`),
-      cellsOf(page, grid, cursor),
+      cellsOf(page, osd, grid, cursor),
+      !small && page.moment.frame.use?.osds.some(u => u.deviation_share !== undefined) && loadBar(deviation),
       !small && page.moment.frame.use?.osds.some(u => u.known) && h('span', { class: `use${share > 85 ? ' full' : ''}`, title: use && share >= 0 && `${size(use.used_bytes)} of ${size(use.size_bytes)}` },
         ...(share >= 0 ? [h('span', { class: 'line' }, h('i', { style: { width: `${Math.max(1, share)}%` } })), `${share} % full`] : ['\u00a0'])),
     ]
   })
 }
+
+/**
+ * loadBar compares the size of an OSD's PGs with its share, which is the mark in the middle of the bar.
+ * @param {number | null} deviation in percent
+ */
+function loadBar(deviation) {
+  if (deviation === null) return h('span', { class: 'load' }, '\u00a0')
+  return h('span', { class: 'load', title: 'the size of its PGs, compared with its share by weight' },
+    h('span', { class: 'line' }, h('i', { style: { width: `${Math.min(100, 50 + deviation / 2)}%` } })),
+    h('span', { class: 'deviation' }, `${deviation > 0 ? '+' : deviation < 0 ? '−' : '±'}${Math.abs(deviation)} %`))
+}
+
+/**
+ * @param {Copy} copy
+ * @param {TreeNode} osd
+ */
+const isUpmapped = (copy, osd) => copy.pg.upmapped?.includes(osd.id) ?? false
 
 /** @param {Page} page */
 const pgOf = page => page.chosen && 'pg' in page.chosen ? page.chosen.pg : ''
@@ -82,17 +101,21 @@ const isLit = (page, copy) => pgOf(page) ? pgOf(page) === copy.pg.pg : page.only
 /**
  * cellsOf draws the replicas, using one path for all cells of the same kind.
  * @param {Page} page
+ * @param {TreeNode} osd
  * @param {Grid} grid
  * @param {number} cursor
  */
-function cellsOf(page, { columns, rows, places }, cursor) {
+function cellsOf(page, osd, { columns, rows, places }, cursor) {
   const dimmed = pgOf(page) !== '' || page.only !== null
   /** @type {Map<string, string>} */
   const paths = new Map()
+  const extend = (/** @type {string} */ name, /** @type {string} */ d) => paths.set(name, (paths.get(name) ?? '') + d)
   places.forEach((copy, i) => {
     const cell = copy?.cell ?? 'none'
-    const name = `cell ${cell}${dimmed && !(copy && isLit(page, copy)) ? ' dim' : ''}`
-    paths.set(name, (paths.get(name) ?? '') + cellPath(cell, i % columns, Math.floor(i / columns)))
+    const dim = dimmed && !(copy && isLit(page, copy)) ? ' dim' : ''
+    const [column, row] = [i % columns, Math.floor(i / columns)]
+    extend(`cell ${cell}${dim}`, cellPath(cell, column, row))
+    if (copy && isUpmapped(copy, osd)) extend(`upmap${dim}`, upmapPath(column, row))
   })
   return h('svg', { viewBox: `0 0 ${columns * pitch - 2} ${rows * pitch - 2}`, 'aria-hidden': 'true' },
     ...[...paths].map(([name, d]) => h('path', { key: name, class: name, d })),

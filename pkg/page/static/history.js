@@ -1,4 +1,5 @@
 // The history of moments that the web UI can show, and the log. A frame may be incremental, but a moment is complete.
+import { parsePG } from './splits.js'
 import { kindOf, tally } from './states.js'
 
 /**
@@ -26,6 +27,8 @@ export class History {
   #whole = new Map()
   /** @type {Set<string>} */
   #lines = new Set()
+  /** @type {Map<string, number>} by pool id: its number of PGs when it was first seen */
+  firstPGNum = new Map()
 
   /** @param {number} keep how long moments are kept, in milliseconds; 0 keeps them all */
   constructor(keep = 0) {
@@ -70,6 +73,7 @@ export class History {
     const earlier = new History(this.keep)
     earlier.moments = this.moments.filter(m => m.time < time)
     earlier.#whole = new Map(this.#whole)
+    earlier.firstPGNum = this.firstPGNum
     return earlier
   }
 
@@ -108,11 +112,21 @@ export class History {
     const changed = frame.pgs?.pgs ?? []
     if (before && (!frame.pgs || (frame.partial && changed.length === 0))) return before.pgs
     if (!frame.partial) this.#pgs.clear()
+    if (!frame.partial) this.#notePools(changed)
     for (const pg of changed) {
       this.#pgs.set(pg.pg, pg)
       if (kindOf(pg.state) === 'clean') this.#whole.set(pg.pg, pg.acting)
     }
     return [...this.#pgs.values()]
+  }
+
+  /** @param {PG[]} pgs all of them, in order */
+  #notePools(pgs) {
+    for (let i = pgs.length - 1; i >= 0;) {
+      const { pool, seed } = parsePG(pgs[i].pg)
+      if (!this.firstPGNum.has(pool)) this.firstPGNum.set(pool, seed + 1)
+      i -= seed + 1
+    }
   }
 
   /** thin drops expired moments, and most of those older than a minute that look like their predecessor. */

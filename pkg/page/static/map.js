@@ -4,7 +4,8 @@
 import { card, stateOf } from './card.js'
 import { copiesByOSD, worst, worstByOSD, worstFirst } from './copies.js'
 import { $, draw, h, lazy } from './dom.js'
-import { icon } from './shapes.js'
+import { icon, upmapIcon } from './shapes.js'
+import { positions, resizes } from './splits.js'
 import { kinds } from './states.js'
 import { count } from './words.js'
 
@@ -39,7 +40,8 @@ export function drawMap(page) {
   const worstOf = units ? worstByOSD(page) : new Map()
   if (!units) {
     const copies = copiesByOSD(page)
-    for (const osd of osds) grids.set(osd.id, detail === 'cards' ? wholeGrid(page, copies.get(osd.id) ?? []) : packedGrid(copies.get(osd.id) ?? []))
+    const grid = detail === 'cards' ? wholeGrids(page) : packedGrid
+    for (const osd of osds) grids.set(osd.id, grid(copies.get(osd.id) ?? []))
   }
   /** @param {Host} host */
   const content = host => {
@@ -57,9 +59,13 @@ export function drawMap(page) {
 /** @param {Page} page */
 function drawLegend(page) {
   const { pgs, tally } = page.moment
+  const upmapped = pgs.reduce((n, pg) => n + (pg.upmapped?.length ?? 0), 0)
   draw($('legend'), h('span', { class: 'total' }, count(pgs.length, 'PG')), ...[...kinds].reverse().map(({ kind, name, means }) =>
     h('button', { class: tally[kind] ? '' : 'none', title: means, 'aria-pressed': String(page.only === kind), onclick: () => page.light(kind) },
-      icon(kind), h('b', {}, tally[kind].toLocaleString('en')), ` ${name}`)))
+      icon(kind), h('b', {}, tally[kind].toLocaleString('en')), ` ${name}`)),
+  upmapped > 0 && h('span', { class: 'upmapped', title: 'replicas that an upmap has placed instead of CRUSH' },
+    upmapIcon(), h('b', {}, upmapped.toLocaleString('en')), ' upmapped'))
+  draw($('resizes'), ...resizes(page))
 }
 
 /**
@@ -100,16 +106,19 @@ function brokenFirst(racks) {
 }
 
 /**
- * wholeGrid returns a grid with a position for every PG in the cluster.
+ * wholeGrids returns a function that puts an OSD's replicas into a grid with a position for every PG in the cluster.
  * @param {Page} page
- * @param {Copy[]} copies
- * @returns {Grid}
+ * @returns {(copies: Copy[]) => Grid}
  */
-function wholeGrid(page, copies) {
-  const { pgs } = page.moment
-  const byPG = new Map(copies.map(copy => [copy.pg, copy]))
-  const columns = Math.max(8, Math.ceil(Math.sqrt(2 * pgs.length)))
-  return { columns, rows: Math.max(1, Math.ceil(pgs.length / columns)), places: pgs.map(pg => byPG.get(pg) ?? null) }
+function wholeGrids({ history, moment: { pgs } }) {
+  const { columns, rows, at } = positions(pgs, history.firstPGNum)
+  const length = at.reduce((last, place) => Math.max(last, place), -1) + 1
+  return copies => {
+    const byPG = new Map(copies.map(copy => [copy.pg, copy]))
+    const places = Array(length).fill(null)
+    pgs.forEach((pg, i) => { places[at[i]] = byPG.get(pg) ?? null })
+    return { columns, rows, places }
+  }
 }
 
 /**

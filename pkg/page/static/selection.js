@@ -118,6 +118,7 @@ function ofPG(page, name) {
     h('h2', {}, `PG ${name}`, h('small', {}, kinds.find(k => k.kind === kind)?.means)),
     h('p', { class: 'mono' }, pg.state),
     h('p', {}, `${who}.`),
+    pg.upmapped && h('p', {}, `An upmap places it on ${list(pg.upmapped.map(osdName))}, which CRUSH did not choose.`),
     ...reasons(page, pg).map(text => h('p', {}, sentence(text))),
     pg.blocked_by.length > 0 && h('p', {}, `It is waiting for ${list(pg.blocked_by.map(osdName))}.`),
     h('p', {}, `${count(pg.objects, 'object')}, ${size(pg.bytes)}, pool ${pg.pool}, version ${pg.version}.`),

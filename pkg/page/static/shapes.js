@@ -37,3 +37,14 @@ export const cellPath = (cell, column, row) => `M${column * pitch} ${row * pitch
  */
 export const icon = cell =>
   h('svg', { viewBox: '0 0 16 16', class: 'icon', 'aria-hidden': 'true' }, h('path', { class: `cell ${cell}`, d: cellPath(cell, 0, 0) }))
+
+/**
+ * upmapPath returns the path of the ring that marks an upmapped replica.
+ * @param {number} column
+ * @param {number} row
+ */
+export const upmapPath = (column, row) => `M${column * pitch} ${row * pitch}m15.4 8a7.4 7.4 0 1 1-14.8 0a7.4 7.4 0 1 1 14.8 0`
+
+/** upmapIcon describes an upmapped replica, for the legend. */
+export const upmapIcon = () => h('svg', { viewBox: '-1 -1 18 18', class: 'icon', 'aria-hidden': 'true' },
+  h('path', { class: 'cell clean', d: cellPath('clean', 0, 0) }), h('path', { class: 'upmap', d: upmapPath(0, 0) }))

@@ -1,0 +1,82 @@
+// Pools whose PGs split: their progress, and the position of each PG on a card. A PG that splits divides its cell.
+import { h } from './dom.js'
+
+/** @typedef {import('./page.js').Page} Page */
+
+/** Cells divide in place only while a card needs at most this many positions per PG. */
+const sparsest = 4
+
+/** @param {string} name such as 1.1f */
+export function parsePG(name) {
+  const [pool, seed] = name.split('.')
+  return { pool, seed: parseInt(seed, 16) }
+}
+
+/**
+ * positions returns the size of a card's grid, and the position of each PG in it, counted row by row. Each PG that
+ * existed when its pool was first seen has a block, which it shares with its descendants.
+ * @param {PG[]} pgs
+ * @param {Map<string, number>} firstPGNum by pool id
+ * @returns {{columns: number, rows: number, at: number[]}}
+ */
+export function positions(pgs, firstPGNum) {
+  /** @type {Map<string, number>} */
+  const blocks = new Map()
+  let depth = 0
+  const lineages = pgs.map(pg => {
+    const { pool, seed } = parsePG(pg.pg)
+    const { ancestor, path } = lineage(seed, firstPGNum.get(pool) ?? Infinity)
+    const key = `${pool}.${ancestor}`
+    const block = blocks.get(key) ?? blocks.size
+    blocks.set(key, block)
+    depth = Math.max(depth, bitLength(path))
+    return { block, path }
+  })
+  if (blocks.size * 2 ** depth > sparsest * pgs.length) return positions(pgs, new Map())
+  const across = Math.max(8, Math.ceil(Math.sqrt(2 * blocks.size)))
+  const height = 2 ** Math.ceil(depth / 2)
+  const width = 2 ** depth / height
+  const at = lineages.map(({ block, path }) => {
+    let [column, row] = [block % across, Math.floor(block / across)]
+    for (let i = 0; i < depth; i++) { // splits alternate between rows and columns
+      const half = (path >> i) & 1
+      if (i % 2 === 0) row = 2 * row + half
+      else column = 2 * column + half
+    }
+    return row * across * width + column
+  })
+  return { columns: across * width, rows: Math.max(1, Math.ceil(blocks.size / across)) * height, at }
+}
+
+/**
+ * lineage returns the PG that contained a PG when the pool had pgNum PGs. The bits of path, lowest first, say which
+ * half it took in each split since then.
+ * @param {number} seed
+ * @param {number} pgNum
+ */
+function lineage(seed, pgNum) {
+  if (seed < pgNum) return { ancestor: seed, path: 0 }
+  let bits = bitLength(pgNum - 1)
+  if (bits > 0 && (seed % 2 ** bits | 2 ** (bits - 1)) >= pgNum) bits-- // its ancestor had missed the last round of splits
+  return { ancestor: seed % 2 ** bits, path: seed >> bits }
+}
+
+/** @param {number} n */
+const bitLength = n => 32 - Math.clz32(n)
+
+/**
+ * resizes describes the progress of each pool that is being resized.
+ * @param {Page} page
+ */
+export function resizes({ history, moment }) {
+  return (moment.frame.status?.resizing ?? []).map(r => {
+    const first = history.firstPGNum.get(String(r.pool_id)) ?? r.pg_num
+    const goal = `${first < r.pg_num_target ? `${first} → ` : ''}${r.pg_num_target} PGs`
+    const placed = `${r.pgp_num}${r.pgp_num_target === r.pg_num_target ? '' : ` of ${r.pgp_num_target}`}`
+    const part = (/** @type {string} */ name, /** @type {number} */ n) =>
+      h('i', { class: name, style: { width: `${(100 * n / r.pg_num_target).toFixed(1)}%` } })
+    return h('p', { key: `resize ${r.pool_id}`, class: 'resize' },
+      h('span', { class: 'steps' }, part('split', r.pg_num), part('placed', r.pgp_num)),
+      `pool ${r.pool}: ${goal}; ${r.pg_num} split, ${placed} placed${r.waits ? `; waits ${r.waits}` : ''}`)
+  })
+}

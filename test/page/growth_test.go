@@ -1,0 +1,79 @@
+package page
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"zeph/pkg/page"
+	"zeph/pkg/scenario"
+	"zeph/pkg/sim"
+	"zeph/pkg/view"
+)
+
+// growth is what the map shows of a growing cluster.
+type growth struct {
+	Resize string
+	Bars   []float64 // for each OSD, in percent of the bar's length
+	Rings  int
+	Blocks []int // for each replica on osd.0, its position in the initial grid, which is 8 cells wide
+}
+
+const readGrowth = `(() => {
+	const all = selector => [...document.querySelectorAll(selector)]
+	const corners = selector => all(selector).flatMap(e => [...e.getAttribute('d').matchAll(/M(\d+) (\d+)/g)])
+	const block = (document.querySelector('[data-osd="0"] svg').viewBox.baseVal.width + 2) / 8
+	return {
+		Resize: document.querySelector('#resizes').innerText.trim(),
+		Bars: all('.load i').map(bar => parseFloat(bar.style.width)),
+		Rings: corners('.osd .upmap').length,
+		Blocks: corners('[data-osd="0"] .cell:not(.none)').map(([, x, y]) => Math.floor(y / block) * 8 + Math.floor(x / block)),
+	}
+})()`
+
+// TestLessonSplitsAndBalances looks at the lesson before the split, after it, and at the end.
+func TestLessonSplitsAndBalances(t *testing.T) {
+	text, err := scenario.Text("split-and-balance")
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, err := scenario.Parse("split-and-balance", text)
+	if err != nil {
+		t.Fatal(err)
+	}
+	run := sim.NewLive(sim.Options{Seed: 1, Scenario: s})
+	if err := run.Begin(); err != nil {
+		t.Fatal(err)
+	}
+	seconds := []int{6, 10, 22}
+	var frames []view.Frame
+	for _, second := range seconds {
+		run.Advance(time.Duration(second) * time.Second)
+		frames = append(frames, *run.Frame(0, ""))
+	}
+	p := newTab(t, 1440, 900)
+	p.open(record(t, page.About{Name: s.Name}, frames...) + "#play=0")
+	show := func(i int) growth {
+		t.Helper()
+		eval[any](p, fmt.Sprintf(`{ const time = document.querySelector('#strip input'); time.value = %d; time.oninput() }`, i))
+		p.wait(fmt.Sprintf(`parseFloat(document.querySelector('.clock').innerText) === %d`, seconds[i]))
+		p.picture(fmt.Sprint("second-", seconds[i]))
+		return eval[growth](p, readGrowth)
+	}
+	before, split, balanced := show(0), show(1), show(2)
+
+	if want := "pool sim: 16 → 64 PGs; 64 split, 16 placed; waits while the flag norebalance is set"; split.Resize != want {
+		t.Errorf("the progress is %q, want %q", split.Resize, want)
+	}
+	want := slices.Sorted(slices.Values(slices.Repeat(before.Blocks, 4)))
+	if slices.Sort(split.Blocks); len(want) == 0 || !slices.Equal(split.Blocks, want) {
+		t.Errorf("the cells at %v have divided into %v", before.Blocks, split.Blocks)
+	}
+	if len(before.Bars) != 12 || slices.Max(before.Bars) < 60 || before.Rings > 0 {
+		t.Errorf("before the split: %+v, want uneven bars and no upmaps", before)
+	}
+	if len(balanced.Bars) != 12 || slices.Max(balanced.Bars) > 51 || balanced.Rings == 0 || balanced.Resize != "" {
+		t.Errorf("at the end: %+v, want even bars and upmaps", balanced)
+	}
+}
