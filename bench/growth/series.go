@@ -27,6 +27,7 @@ var all = []*series{
 	{"objects", "Objects of 4 KiB in one OSD", "objects", []string{created, writes, reads, own, mapped, restarted}, measureObjects},
 	{"recovery", "Recovery, and what clients feel of it", "", []string{moved, took, rate, before, during, after, slower, p99Before, p99During}, measureRecovery},
 	{"join", "OSDs that join together", "OSDs", []string{bootEpochs, epochs, gap, slowest, took}, measureJoin},
+	{"split", "From 32 to 128 PGs, at 400 operations/s", "objects", []string{failed, slowest, p99, copied, completed, mislisted, took}, measureSplit},
 	{"idle", "An idle cluster of three monitors", "OSDs", []string{healthy, monsCPU, osdsCPU, allCPU}, measureIdle},
 	{"burst", "256 clients that write at once", "", []string{opsPerS, p50, p99, slowest, peak, failed, down}, measureBurst},
 }
@@ -63,6 +64,9 @@ const (
 	p99Before  = "p99 ms before"
 	p99During  = "p99 ms meanwhile"
 	bootEpochs = "epochs that add OSDs"
+	copied     = "objects copied"   // by recovery and backfill
+	completed  = "writes recovered" // they were in flight when their PG peered
+	mislisted  = "not listed once"  // objects that a listing omitted or repeated
 	epochs     = "epochs until clean"
 )
 

@@ -1,0 +1,160 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"math"
+	"time"
+
+	"zeph/pkg/client"
+	"zeph/pkg/lab"
+	"zeph/pkg/osdmap"
+)
+
+const splitPGs = 128
+
+// written is the set of objects that clients write. They have one byte each, so that a PG's count of recovered bytes
+// distinguishes them from the stored objects: peering recovers a write that had not reached all replicas yet.
+var written = load{size: 1, objects: 1000}
+
+// measureSplit grows a pool from 32 PGs while clients write and read. The flag norebalance separates the split from the
+// steps of pgp_num, which move data.
+func measureSplit(ctx context.Context, b *bench) error {
+	return with(ctx, lab.Options{OSDs: 6, Hosts: 3, Racks: 1, Pool: lab.Pool{PGs: 32}}, func(c *cluster) error {
+		l := load{read: true, size: 256, objects: either(b, 100_000, 2_000), inFlight: 16, rate: 400}
+		for _, set := range []load{l, written} {
+			if err := c.create(ctx, set, 0, set.objects); err != nil {
+				return err
+			}
+		}
+		command := func(name string, args client.Args) error {
+			_, err := c.clients[0].MonCommand(ctx, name, args)
+			return err
+		}
+		norebalance := client.Args{"flag": "norebalance"}
+		if err := command("flag set", norebalance); err != nil {
+			return err
+		}
+		split := resizePhase{
+			start:  func() error { return command("pool set", client.Args{"name": "demo", "pg_num": fmt.Sprint(splitPGs)}) },
+			isDone: func(p *osdmap.Pool) bool { return p.PGNum == splitPGs },
+		}
+		if err := split.measure(ctx, b, "split", c, l); err != nil {
+			return err
+		}
+		place := resizePhase{
+			start:  func() error { return command("flag unset", norebalance) },
+			isDone: func(p *osdmap.Pool) bool { return p.PGPNum == splitPGs },
+		}
+		return place.measure(ctx, b, "place", c, l)
+	})
+}
+
+// resizePhase is a change to the pool that one command starts.
+type resizePhase struct {
+	start  func() error
+	isDone func(*osdmap.Pool) bool
+}
+
+// measure runs the phase under load until all PGs are clean. One listing reads a third of the objects before the phase,
+// a third during it, and the rest afterwards.
+func (p resizePhase) measure(ctx context.Context, b *bench, row string, c *cluster, l load) error {
+	if _, err := c.awaitClean(ctx); err != nil {
+		return err
+	}
+	next, stop := iter.Pull2(c.pools[0].List(ctx, client.ListOptions{}))
+	defer stop()
+	list := listing{next: next, seen: make(map[string]int)}
+	list.read(l.objects / 3)
+
+	mixed := c.driven(l)
+	read, write := mixed.Op, c.driven(written).Op
+	mixed.Op = func(ctx context.Context, worker, n int) error {
+		if n%2 == 0 {
+			return read(ctx, worker, n)
+		}
+		return write(ctx, worker, n)
+	}
+	driver := mixed.Start(ctx)
+	defer driver.Stop()
+	if err := sleep(ctx, b.each()); err != nil {
+		return err
+	}
+	began := time.Now()
+	if err := p.start(); err != nil {
+		return err
+	}
+	list.read(l.objects / 3)
+	if err := c.awaitPool(ctx, p.isDone); err != nil {
+		return err
+	}
+	clean, err := c.awaitClean(ctx)
+	if err != nil {
+		return err
+	}
+	ops := driver.Stop()
+	list.read(math.MaxInt)
+
+	v := figuresOf(ops)
+	v[failed], v[took] = float64(ops.Failed), clean.Sub(began).Seconds()
+	v[mislisted] = float64(list.wrong(l) + list.wrong(written))
+	if row == "split" { // later, the counters restart whenever a PG gets a new primary
+		pgs, err := c.pgs(ctx)
+		if err != nil {
+			return err
+		}
+		for i := range pgs {
+			v[copied] += float64(pgs[i].Recovered / uint64(l.size))
+			v[completed] += float64(pgs[i].Recovered % uint64(l.size))
+		}
+	}
+	if v[mislisted] > 0 {
+		list.err = errors.Join(list.err, fmt.Errorf("%.0f objects were not listed exactly once", v[mislisted]))
+	}
+	return errors.Join(b.add(row, float64(l.objects), v), ops.Err(), list.err)
+}
+
+// awaitPool waits until the pool meets a condition.
+func (c *cluster) awaitPool(ctx context.Context, isDone func(*osdmap.Pool) bool) error {
+	ctx, cancel := context.WithTimeoutCause(ctx, 20*time.Minute, errors.New("the pool is not resized after 20 minutes"))
+	defer cancel()
+	for sleep(ctx, 100*time.Millisecond) == nil {
+		if m, err := c.clients[0].Map(ctx, client.MapOptions{Fresh: true}); err == nil {
+			if pool, _ := m.Pool(c.pools[0].ID()); isDone(&pool) {
+				return nil
+			}
+		}
+	}
+	return context.Cause(ctx)
+}
+
+// listing counts how often a listing returns each name.
+type listing struct {
+	next func() (client.Info, error, bool) // from iter.Pull2
+	seen map[string]int
+	err  error
+}
+
+// read takes up to n more objects from the listing.
+func (s *listing) read(n int) {
+	for range n {
+		info, err, ok := s.next()
+		if s.err = errors.Join(s.err, err); !ok || err != nil {
+			return
+		}
+		s.seen[info.Name]++
+	}
+}
+
+// wrong returns how many of a load's objects were omitted or repeated.
+func (s *listing) wrong(l load) int {
+	n := 0
+	for i := range l.objects {
+		if s.seen[l.name(i)] != 1 {
+			n++
+		}
+	}
+	return n
+}
