@@ -48,5 +48,5 @@ func (r *Result) Err() error {
 	if r.Failed == 0 {
 		return nil
 	}
-	return fmt.Errorf("%d operations failed: %w", r.Failed, errors.Join(r.Errors...))
+	return fmt.Errorf("failed operations: %d: %w", r.Failed, errors.Join(r.Errors...))
 }

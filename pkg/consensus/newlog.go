@@ -191,7 +191,7 @@ func (q *inquiry) summary() string {
 		text += "; new as well: " + strings.Join(also, " and ")
 	}
 	if need := q.size/2 + 1; len(have) < need {
-		text += fmt.Sprintf("; %d of %d monitors must agree: %s", need, q.size, core.LostMonitors)
+		text += fmt.Sprintf("; %d of %d monitors must agree: %s", need, q.size, core.LostMonitorsAdvice)
 	}
 	return text
 }

@@ -97,10 +97,16 @@ type Member struct {
 	Voter bool
 }
 
-// LostMonitors is the advice to operators when the members cannot agree, because most monitors have lost their data
-// directories.
-const LostMonitors = "if most monitors are permanently lost, stop all monitors, run zeph-mon recover on the one with the newest state, " +
-	"and start it again; monitors with new directories then join it automatically"
+// LostMonitorsAdvice tells operators what to do when the members cannot agree, because most monitors have lost their
+// data directories.
+const LostMonitorsAdvice = "if most monitors are permanently lost, stop all monitors, run zeph-mon recover on the one " +
+	"with the newest state, and start it again; monitors with new directories then join it automatically"
+
+// LostMonitors is the same advice as release 0.2 worded it.
+//
+// Deprecated: Use [LostMonitorsAdvice].
+const LostMonitors = "if most monitors are lost for good, stop all monitors, run zeph-mon recover on the one with the newest state, " +
+	"and start it again; monitors with new folders then join it automatically"
 
 // ChangeMembers adds or removes a member, or transfers leadership. It completes with Proposed.
 type ChangeMembers struct {

@@ -88,7 +88,7 @@ func (d *Daemon) isFolderMissing() bool {
 // missingFolderError returns the error for a daemon whose directory is missing.
 func (d *Daemon) missingFolderError() error {
 	if d.Kind == Mon {
-		return fmt.Errorf("its directory %s does not exist: put it back, or remove the monitor: zeph mon rm %s --yes; %s", d.Folder, d.ID(), core.LostMonitors)
+		return fmt.Errorf("its directory %s does not exist: put it back, or remove the monitor: zeph mon rm %s --yes; %s", d.Folder, d.ID(), core.LostMonitorsAdvice)
 	}
 	return fmt.Errorf("its directory %s does not exist: put it back, or replace the OSD: zeph osd out %s; zeph lab osd add", d.Folder, d.ID())
 }

@@ -180,7 +180,7 @@ func (e *enrolment) askAny(cmd *wire.Command, then func([]byte)) {
 			e.notBefore = e.c.now.Mono + askPause
 			e.warnOnce("the cluster rejected the request to add this monitor; retrying", ev.Err)
 		case e.c.cfg.Joins && e.c.now.After(e.since+joinWait):
-			e.warnOnce("waiting to join, but no monitor leads: "+core.LostMonitors, ev.Err)
+			e.warnOnce("waiting to join, but no monitor leads: "+core.LostMonitorsAdvice, ev.Err)
 		}
 	})
 }

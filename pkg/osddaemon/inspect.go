@@ -85,7 +85,7 @@ func showInspection(w io.Writer, in *disk.Inspection) {
 		for _, p := range in.PGs {
 			fmt.Fprintf(w, "%s\t%d\t%s\t%d\t%d\t%s\t", p.PG, p.Objects, units.SizeText(p.Bytes), p.OmapRows, p.LogEntries, p.Head)
 			if p.Damaged {
-				fmt.Fprint(w, "  damaged")
+				fmt.Fprint(w, "  corrupt")
 			}
 			fmt.Fprintln(w)
 		}

@@ -24,7 +24,7 @@ import (
 type Flags struct {
 	osdmap, crush string
 	markUpIn      bool
-	source        []byte
+	source        string // a slice would make Flags incomparable
 }
 
 // warnIfUnrelated warns if the two maps appear to come from different clusters, that is, if more than a quarter of the
@@ -74,7 +74,7 @@ func ReadMaps(a *app.App, cmd *cobra.Command, f *Flags) (*osdmap.Map, error) {
 
 // Source returns the content of the file from which ReadMaps has read the osdmap, or nil. A report of Ceph holds more
 // than the maps, and stdin cannot be read twice.
-func (f *Flags) Source() []byte { return f.source }
+func (f *Flags) Source() []byte { return []byte(f.source) }
 
 // Assume applies --mark-up-in to a map.
 func (f *Flags) Assume(m *osdmap.Map) (*osdmap.Map, error) {
@@ -100,7 +100,7 @@ func readMapFiles(a *app.App, cmd *cobra.Command, f *Flags) (*osdmap.Map, error)
 	if err != nil {
 		return nil, err
 	}
-	f.source = source
+	f.source = string(source)
 	warnIfUnrelated(a, m)
 	return m, nil
 }
