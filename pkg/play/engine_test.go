@@ -79,7 +79,7 @@ func TestEngineErrors(t *testing.T) {
 	refused("array of length 2", "start", `{`)
 	refused(`scenario:2:11: unknown key "osd" in cluster`, "start", `[1, "name: x\ncluster: {osd: 3}"]`)
 	ask[any](t, &e, "start", 1, small)
-	refused("osd.7: there are 3 osds", "do", `[{"do": "kill", "osd": ["7"]}]`)
+	refused("osd.7: the cluster has 3 osds", "do", `[{"do": "kill", "osd": ["7"]}]`)
 	refused("did you mean kill", "do", `[{"do": "kil", "osd": ["1"]}]`)
 	refused("argument 1", "do", `["kill"]`)
 	ask[any](t, &e, "finish")
