@@ -29,6 +29,7 @@ var Kinds = []Kind{
 	{Name: "ask", Label: "status-queries", Where: onlySim, Doc: "operators and clients repeatedly query the cluster's state"},
 	{Name: "atlas", Label: "corrupt-each-replica", Where: onlySim, Doc: "a different object is corrupted in each replica of a PG"},
 	{Name: "away", Label: "long-outage", Where: onlySim, Doc: "an OSD stays down while the map advances by many epochs"},
+	{Name: "balance", Where: onlySim, OnlyOnRequest: true, Doc: "the balancer is on, while operators set upmaps, drain OSDs and change a rule; never picked by a seed"},
 	{Name: "bereave", Label: "wipe-last-replica", Where: onlySim, Doc: "an OSD gets an empty disk while the PG's other replicas are down"},
 	{Name: "blackout", Where: onlySim, Doc: "all OSDs crash, one disk loses its latest durable writes, and they restart one by one"},
 	{Name: "block", Where: notInContainers, Doc: "a firewall blocks one port of an OSD, which gets no data but still responds to pings"},

@@ -97,6 +97,7 @@ type Cluster struct {
 	copies         copies
 	commands       commands
 	splits         splits
+	upmaps         upmaps
 	reached        map[string]int // how often the cores were in each rare state
 }
 
@@ -255,6 +256,9 @@ func (c *Cluster) monSettings() []wire.Setting {
 	}
 	if c.hasKeys() {
 		list = append(list, wire.Setting{Name: "auth_cluster_required", Value: "cephx"}, wire.Setting{Name: "auth_service_required", Value: "cephx"})
+	}
+	if c.cfg.hasFault("balance") {
+		list = append(list, c.balancerSettings()...)
 	}
 	return list
 }

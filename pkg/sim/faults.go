@@ -45,6 +45,7 @@ var strikeFuncs = map[string]func(*striker){
 	"ask":      (*striker).statusQueries,
 	"atlas":    (*striker).corruptEachReplica,
 	"away":     (*striker).longOutage,
+	"balance":  (*striker).balance,
 	"bereave":  (*striker).wipeLastReplica,
 	"blackout": (*striker).blackout,
 	"block":    (*striker).block,
@@ -446,5 +447,8 @@ func (st *striker) endFaults() {
 		if st.c.cfg.hasFault("churn") {
 			c.unchurn(id)
 		}
+	}
+	if c.cfg.hasFault("balance") {
+		c.endBalance()
 	}
 }

@@ -40,6 +40,7 @@ func (c *Cluster) judgeCommands() {
 			}
 			k.done[a] = s.Version()
 		}
+		c.judgeUpmaps(s, len(askers) > 0)
 	}
 }
 

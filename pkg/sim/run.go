@@ -186,6 +186,9 @@ func (c *Cluster) endAndJudge(st *striker) {
 	}
 	c.healing = c.w.now - ended
 	c.awaitTargets()
+	if c.cfg.hasFault("balance") {
+		c.awaitRest()
+	}
 	if c.lister != nil {
 		c.lister.stopped = true
 	}

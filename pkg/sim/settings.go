@@ -110,7 +110,7 @@ func (s *settings) hasSpareHosts() bool { return s.Hosts > s.Size || s.OSDs >= 2
 // seededKinds are the kinds that consume a seed's random numbers. Kinds that were added later are left out, because
 // every recorded seed would otherwise give a different run.
 var seededKinds = slices.DeleteFunc(slices.Clone(scenario.Kinds), func(k scenario.Kind) bool {
-	return slices.Contains([]string{"resize"}, k.Name)
+	return slices.Contains([]string{"balance", "resize"}, k.Name)
 })
 
 // drawFaults picks fault kinds and their rates, or only the rates if want is not nil.

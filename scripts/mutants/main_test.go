@@ -58,8 +58,10 @@ func (m *mutant) scriptFile() string {
 // hazards returns the hazards of the table.
 func hazards() []string {
 	var all []string
-	for n := 1; n <= 54; n++ {
-		all = append(all, fmt.Sprintf("H%d", n))
+	for n := 1; n <= 59; n++ {
+		if n != 55 { // unassigned
+			all = append(all, fmt.Sprintf("H%d", n))
+		}
 	}
 	return all
 }

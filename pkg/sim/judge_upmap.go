@@ -1,0 +1,153 @@
+package sim
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"time"
+
+	"zeph/pkg/crush"
+	"zeph/pkg/mon"
+	"zeph/pkg/mon/soft"
+	"zeph/pkg/objecter"
+	"zeph/pkg/osdmap"
+	"zeph/pkg/placement"
+	"zeph/pkg/status"
+)
+
+const (
+	breaksItsRule = "a mapping breaks its rule"
+	doesNotRest   = "the balancer does not rest"
+
+	// smallestLoad is the size that the balancer assumes for smaller PGs.
+	smallestLoad = 1 << 20
+)
+
+// upmaps is the state of the upmap checkers. They share no code with the balancer or with placement.Constraints.
+type upmaps struct {
+	table      *placement.Table // of the last map that was checked
+	lastRound  time.Duration    // when the balancer last changed the map
+	ruleBefore string           // the first pool's rule before restrictToClass; empty if that has not run
+}
+
+// judgeUpmaps checks a state that the monitors have committed. byCommand says whether it executed a command.
+func (c *Cluster) judgeUpmaps(s *mon.State, byCommand bool) {
+	m, before := s.Map(), c.upmaps.table
+	if m == nil || before != nil && before.Map() == m || !c.cfg.hasFault("balance") {
+		return
+	}
+	after, err := placement.NewTable(m)
+	if err != nil {
+		panic("sim: " + err.Error())
+	}
+	c.upmaps.table = after
+	for pg := range m.AllUpmapItems() {
+		if problem := ruleProblem(after, pg); problem != "" {
+			c.violation(breaksItsRule, fmt.Sprintf("pg %v in epoch %d: %s", pg, m.Epoch(), problem), subject{pg: pg})
+		}
+	}
+	b, _ := s.Change(m.Epoch())
+	change, err := osdmap.DecodeChange(b)
+	if err != nil || byCommand || len(change.OSDs)+len(change.Pools) > 0 || len(change.UpmapItems)+len(change.UpmapPrimary) == 0 {
+		return // the epoch is not the balancer's alone
+	}
+	c.countRareState("balancer round")
+	c.upmaps.lastRound = c.w.now
+	// The balancer comes to rest because each round lowers the sorted list of fills. While all PGs are small, a fill
+	// is a number of PGs.
+	small := !slices.ContainsFunc(c.osds, func(o *Node) bool { return o.Store().Stats().Used >= smallestLoad })
+	if small && len(change.UpmapItems) > 0 && slices.Compare(sortedFills(after), sortedFills(before)) >= 0 {
+		c.violation(doesNotRest, fmt.Sprintf("its moves in epoch %d make the OSDs no more even", m.Epoch()))
+	}
+}
+
+// ruleProblem returns what is wrong with a PG's mapping, or "". It knows rules with one take and one choose step.
+func ruleProblem(t *placement.Table, pg osdmap.PGID) string {
+	m := t.Map()
+	pool, _ := m.Pool(pg.Pool)
+	rule, _ := m.Crush().Rule(pool.Rule)
+	domains := make(map[osdmap.OSDID]crush.ItemID) // of the OSDs that the rule can choose
+	var root crush.ItemID
+	var walk func(id, domain crush.ItemID, kind crush.TypeID)
+	walk = func(id, domain crush.ItemID, kind crush.TypeID) {
+		b, ok := m.Crush().Bucket(id)
+		if ok && b.Type == kind || !ok && kind == 0 {
+			domain = id
+		}
+		if !ok {
+			domains[osdmap.OSDID(id)] = domain
+			return
+		}
+		for _, it := range b.Items {
+			if it.Weight > 0 {
+				walk(it.ID, domain, kind)
+			}
+		}
+	}
+	for _, step := range rule.Steps {
+		if step.Op == crush.OpTake {
+			root = crush.ItemID(step.Arg1)
+		} else if step.Op.IsChoose() {
+			walk(root, root, crush.TypeID(step.Arg2))
+		}
+	}
+	mapping, _ := t.PG(pg)
+	used := make(map[crush.ItemID]osdmap.OSDID)
+	for _, id := range t.Mapper().Upmapped(pg, mapping.Raw) {
+		domain, ok := domains[id]
+		if !ok {
+			return fmt.Sprintf("rule %s cannot choose %v", rule.Name, id)
+		}
+		if other, taken := used[domain]; taken {
+			return fmt.Sprintf("%v and %v are both in %s", other, id, m.Crush().ItemName(domain))
+		}
+		used[domain] = id
+	}
+	return ""
+}
+
+// sortedFills returns each OSD's number of PGs in relation to its weight, the highest first.
+func sortedFills(t *placement.Table) []uint64 {
+	m := t.Map()
+	counts := make(map[osdmap.OSDID]uint64)
+	for pool := range m.Pools() {
+		for seed, mapping := range t.Pool(pool.ID) {
+			for _, id := range t.Mapper().Upmapped(osdmap.PGID{Pool: pool.ID, Seed: uint32(seed)}, mapping.Raw) {
+				counts[id]++
+			}
+		}
+	}
+	var fills []uint64
+	for id := range m.OSDs() {
+		w, _ := soft.CrushWeight(m.Crush(), id)
+		if weight := uint64(w) * uint64(m.Weight(id)) / uint64(crush.One); weight > 0 {
+			fills = append(fills, counts[id]*smallestLoad*uint64(crush.One)/weight)
+		}
+	}
+	slices.Sort(fills)
+	slices.Reverse(fills)
+	return fills
+}
+
+// awaitRest checks that the balancer comes to rest after the faults, and stays there.
+func (c *Cluster) awaitRest() {
+	const quiet = 3 * time.Second // several rounds
+	var b status.Balancer
+	for end := c.w.now + time.Duration(c.cfg.Heal)*time.Second + quiet; c.w.now < end; {
+		c.operator.command(func(d objecter.Done) {
+			if b = (status.Balancer{}); d.Err == nil {
+				d.Err = json.Unmarshal(d.Bulk, &b)
+			}
+			if d.Err != nil {
+				b.Reason = d.Err.Error()
+			}
+		}, "balancer status")
+		c.w.Run(c.w.now + time.Second)
+		if b.State == status.BalancerResting && c.w.now >= c.upmaps.lastRound+quiet && c.allClean() {
+			return
+		}
+	}
+	if c.allClean() { // otherwise it rightly waits, and another checker says for what
+		c.violation(doesNotRest, fmt.Sprintf("after %d s it is %s: %s", c.cfg.Heal, b.State, b.Reason))
+	}
+}
