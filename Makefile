@@ -60,8 +60,8 @@ RACE       = $(filter-out $(shell go list $(NO_RACE)),$(shell go list ./...))
 test-all: image-binaries ## run all tests: race detector, containers, browser, Python, other clients, released binaries
 	@$(BUILD_TOOLS)
 	@bin/test/testsum -- $(GOTEST) $(NO_RACE) -- -race $(GOTEST) $(RACE) -- -race $(GOTEST) -short $(RACE_SHORT) \
-		-- -C gateway/s3 -race $(GOTEST) ./index ./bucket -- -C gateway/s3 $(GOTEST) ./api ./clienttest ./cmd/... ./s3test \
-		-- -C test/page $(GOTEST) . -- make python-test -- -C test/metrics $(GOTEST) . -- -C bench $(GOTEST) ./...
+		-- -C gateway/s3 $(GOTEST) ./api ./clienttest ./cmd/... ./s3test -- -C gateway/s3 -race $(GOTEST) ./index ./bucket \
+		-- -C bench $(GOTEST) ./... -- make python-test -- -C test/metrics $(GOTEST) . -- -C test/page $(GOTEST) .
 
 clean: ## remove everything that was built
 	@rm -rf bin dist

@@ -36,7 +36,7 @@ func TestMain(m *testing.M) {
 }
 
 // patience is how long a test waits for what must happen. The machine may be busy.
-const patience = time.Minute
+const patience = 3 * time.Minute
 
 // tab is a page in the browser.
 type tab struct {
