@@ -19,7 +19,7 @@ type Event any
 // Effect is an action that a core asks its world to execute.
 type Effect any
 
-// Time is when an event reaches a core.
+// Time is the time at which an event reaches a core.
 type Time struct {
 	Mono time.Duration    // monotonic, from an origin that the world chooses; includes time spent suspended
 	Wall osdmap.UnixMilli // wall clock; for display and timestamps only, because it may jump
@@ -28,15 +28,15 @@ type Time struct {
 // After reports whether t is at or past a monotonic instant.
 func (t Time) After(at time.Duration) bool { return t.Mono >= at }
 
-// Next returns when periodic work is next due: at the multiple of its interval that is between half an interval and one
-// and a half intervals away. This aligns the periodic work of all daemons on a machine, so that idle processes wake up
-// less often.
+// Next returns when periodic work with the given interval is next due. The result is a multiple of the interval,
+// between half an interval and one and a half intervals from now. This aligns the periodic work of all daemons on a
+// machine, so that idle processes wake up less often.
 func (t Time) Next(every time.Duration) time.Duration { return (t.Mono + every*3/2) / every * every }
 
 // Token identifies a call, transaction, read or proposal that is in flight. The event that completes it carries the
 // same token. A core uses each token once.
 type Token struct {
-	PG osdmap.PGID // the placement group that asked; zero for the core itself
+	PG osdmap.PGID // the PG that issued the token; zero for the core itself
 	N  uint64
 }
 
@@ -48,20 +48,20 @@ func (t Token) String() string {
 	return fmt.Sprintf("%v/%d", t.PG, t.N)
 }
 
-// Continue is an effect that comes back as an event, after the events that are already waiting. Cores use it to divide
-// long work into short steps.
+// Continue is an effect that is delivered back to the core as an event, after the events that are already queued. Cores
+// use it to divide long-running work into short steps.
 type Continue struct {
 	Token Token
 }
 
-// SetTimer requests a Fired event with the same key, not before At. It cancels no other timer: several may be set with
-// one key, and the core ignores those that it no longer needs.
+// SetTimer requests a Fired event with the same key, no earlier than At. It does not cancel other timers: several
+// timers may share a key, and the core ignores the ones that it no longer needs.
 type SetTimer struct {
 	Key any           // comparable; printed in traces
 	At  time.Duration // monotonic
 }
 
-// Fired reports that the time of a timer has passed, possibly long ago.
+// Fired reports that a timer has expired, possibly long ago.
 type Fired struct {
 	Key any
 }

@@ -3,7 +3,7 @@ package core
 import "zeph/pkg/wire"
 
 // Stop is an event that asks a daemon to shut down gracefully, as SIGTERM does. The core stops serving, notifies its
-// peers, and then returns Exit. The world waits only for a limited time.
+// peers, and then returns Exit. The world waits only a limited time for that Exit.
 type Stop struct{}
 
 // Ready reports that the daemon is now serving. Cores return it once.

@@ -3,7 +3,7 @@ package core
 import "zeph/pkg/wire"
 
 // Lane is one of the queues in which events wait for a core. Urgent events come first, but no lane starves. All
-// messages of one session wait in the same lane, and so does its reset.
+// messages of one session wait in the same lane, and so does that session's SessionReset.
 type Lane uint8
 
 // The lanes, most urgent first.
@@ -40,7 +40,7 @@ func laneOf(c wire.Class, from Peer) Lane {
 	return Clients
 }
 
-// share is the maximum number of events that one turn takes from a lane.
+// share is the maximum number of events that one turn (a call to Inbox.Take) takes from each lane.
 var share = [lanes]int{Urgent: 64, Replication: 32, Clients: 32, Background: 8}
 
 // MaxTurn is the maximum number of events in one turn.
@@ -92,7 +92,7 @@ func (in *Inbox) Len() int { return in.n }
 func (in *Inbox) Take(dst []Event) []Event {
 	left := MaxTurn
 	for l := Urgent; l < lanes; l++ {
-		behind := 0 // events that are reserved for the lanes after this one
+		behind := 0 // slots reserved for the less urgent lanes
 		for m := l + 1; m < lanes; m++ {
 			behind += min(4, in.waiting[m].len())
 		}

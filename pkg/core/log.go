@@ -2,8 +2,8 @@ package core
 
 import "zeph/pkg/wire"
 
-// Machine computes a state from the commands of a replicated log. It is a pure function of these commands. A State is
-// never modified, so it may be kept.
+// Machine is a state machine that computes a state from the commands of a replicated log. The state is a pure function
+// of those commands. A State is never modified, so callers may retain it.
 type Machine interface {
 	// New returns the state before the first command.
 	New() State
@@ -25,8 +25,8 @@ type Excluder interface {
 	Excludes(member string) bool
 }
 
-// Propose appends a command to the log, once the members agree. Only the leader can do that. It completes with
-// Proposed.
+// Propose appends a command to the log once the members agree on it. Only the leader can propose. The effect completes
+// with Proposed.
 type Propose struct {
 	Token   Token
 	Command []byte
@@ -52,8 +52,8 @@ type Outcome uint8
 
 // The outcomes.
 const (
-	Committed Outcome = iota + 1 // the members agreed, and its Applied event has already been delivered here
-	// The command will never be applied: this member is not the leader, or its queue is full.
+	Committed Outcome = iota + 1 // the command is committed, and its Applied event has been delivered locally
+	// Refused means that the command will never be applied, because this member is not the leader or its queue is full.
 	Refused
 	Unknown // the command may have been committed, or may yet be
 )
@@ -77,8 +77,8 @@ type Leading struct {
 	Leader wire.Entity // zero if unknown
 }
 
-// Applied reports that the state now includes the commands From to To. After a restart, or when a snapshot has replaced
-// the state, From is To+1: the range is empty.
+// Applied reports that the state now includes the commands with log indexes in [From, To]. After a restart, or when a
+// snapshot has replaced the state, the range is empty (From == To+1).
 type Applied struct {
 	From, To uint64
 	State    State
@@ -97,12 +97,12 @@ type Member struct {
 	Voter bool
 }
 
-// LostMonitorsAdvice tells operators what to do when the members cannot agree, because most monitors have lost their
-// data directories.
+// LostMonitorsAdvice tells operators what to do when there is no quorum because most monitors have lost their data
+// directories.
 const LostMonitorsAdvice = "if most monitors are permanently lost, stop all monitors, run zeph-mon recover on the one " +
 	"with the newest state, and start it again; monitors with new directories then join it automatically"
 
-// LostMonitors is the same advice as release 0.2 worded it.
+// LostMonitors is the wording of LostMonitorsAdvice in release 0.2.
 //
 // Deprecated: Use [LostMonitorsAdvice].
 const LostMonitors = "if most monitors are lost for good, stop all monitors, run zeph-mon recover on the one with the newest state, " +

@@ -6,7 +6,7 @@ import (
 )
 
 // NewMonmap replaces the list of monitors that the daemon started with. From then on the world subscribes to hints from
-// these monitors, and it contacts them first at the next startup.
+// these monitors, and contacts them first at the next startup.
 type NewMonmap struct {
 	Monmap wire.Monmap
 }

@@ -1,10 +1,10 @@
 package core
 
-// Rare counts how often a rare state is reached, by the name of the state. Simulations use it to measure their
+// Rare is a hook that counts, by name, how often each rare state is reached. Simulations use it to measure their
 // coverage. In daemons it is nil and counts nothing.
 type Rare func(state string)
 
-// Sometimes counts a state that was reached.
+// Sometimes records that the named state was reached.
 func (r Rare) Sometimes(state string) {
 	if r != nil {
 		r(state)

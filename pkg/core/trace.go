@@ -6,7 +6,7 @@ import "time"
 type Trace struct {
 	ID      uint64        // shared by all requests that one client operation causes
 	Arrived time.Duration // when the request arrived on this machine; monotonic, as Time.Mono
-	Inbox   time.Duration // how long it then waited for the core; an OSD sets it
+	Inbox   time.Duration // time from arrival until the core received it; set by the OSD
 }
 
 // Measure asks the world to time the next effect, which is a Submit, Read or Call with the same token. The result is in

@@ -15,10 +15,10 @@ type Who struct {
 // HasTicket reports whether the sender presented a ticket.
 func (w *Who) HasTicket() bool { return w != nil && w.OSD != nil }
 
-// Demand selects which peers must authenticate to open a session. Until the first Demand, the world's configuration
-// decides. Sessions that do not satisfy a new Demand are closed.
+// Demand selects which peers must authenticate to open a session. Until the core emits its first Demand, the world's
+// configuration applies. Sessions that do not satisfy a new Demand are closed.
 type Demand struct {
 	Mons    bool
 	OSDs    bool
-	Clients bool // except on the control class, which logins and health checks use
+	Clients bool // does not apply to the control class, which logins and health checks use
 }

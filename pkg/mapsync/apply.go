@@ -10,7 +10,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Step is an encoded change, and the map that it leads to.
+// Step is an encoded change together with the map that results from applying it.
 type Step struct {
 	Change []byte
 	Map    *osdmap.Map
@@ -52,11 +52,11 @@ func Apply(a *placement.Atlas, m *osdmap.Map, changes [][]byte) iter.Seq2[Step, 
 }
 
 // SameHistory reports whether two maps with the same epoch can be the same map, judging by when they were created
-// (protocol 14.13). theirs is the Made field of a message, which is 0 if the sender does not know the time.
+// (protocol 14.13). The first argument is the Made field of a message, and is 0 if the sender does not know the time.
 func SameHistory(theirs, ours osdmap.UnixMilli) bool { return theirs == 0 || theirs == ours }
 
-// Continues reports whether pushed changes belong to a map's history, as far as the message shows. The message can
-// reveal a different history only if its first change directly follows the map's epoch.
+// Continues reports whether pushed changes are consistent with the history of map m, as far as can be determined from
+// the message. A different history is only detectable if the message's first change directly follows m's epoch.
 func Continues(a *placement.Atlas, m *osdmap.Map, push *wire.Maps) bool {
 	if SameHistory(push.Made, m.Modified()) || len(push.Changes) == 0 {
 		return true

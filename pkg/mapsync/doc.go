@@ -3,7 +3,7 @@
 //
 //	OSD, client                                  monitor, OSD
 //	Follower.Request ────────── GetMaps ───────▶ Server.Answer, from a Source
-//	Apply            ◀───────── changes ───────  those after the requester's epoch
+//	Apply            ◀───────── changes ───────  all changes after the requester's epoch
 //	Follower.AddPart ◀── part of a whole map ──  requested if the changes were trimmed
 //
 // A change leads from one epoch to the next, so changes apply only in order and without a gap. A message carries at

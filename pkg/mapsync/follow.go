@@ -7,26 +7,27 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Follower tracks what a daemon or client still has to fetch: changes up to the newest epoch that was mentioned, or the
-// rest of a whole map. It does not hold the map itself, so some methods take its owner's current epoch. The zero value
-// is ready for use.
+// Follower tracks what a daemon or client still has to fetch: changes up to the newest epoch that any message has
+// mentioned, or the rest of a whole map. It does not hold the map itself, so some methods take its owner's current
+// epoch. The zero value is ready for use.
 type Follower struct {
 	mentioned osdmap.Epoch // newest epoch that any message mentioned
 	misses    int          // consecutive replies from monitors that do not have that epoch
 
 	whole bool         // a whole map is being fetched
 	epoch osdmap.Epoch // epoch of the whole map; 0 (the newest) until the first part has arrived
-	parts []byte       // the parts of it that have arrived
+	parts []byte       // the parts of the whole map that have arrived
 }
 
-// Mentioned returns the newest epoch that is said to exist.
+// Mentioned returns the newest epoch that any message has mentioned.
 func (f *Follower) Mentioned() osdmap.Epoch { return f.mentioned }
 
 // Mention records that a message has mentioned an epoch.
 func (f *Follower) Mention(e osdmap.Epoch) { f.mentioned = max(f.mentioned, e) }
 
-// Miss records a reply from a monitor that does not have the mentioned epoch. That epoch may never have existed,
-// because hints are not authenticated, so after limit consecutive misses, Miss resets it to has and returns true.
+// Miss records a reply from a monitor that does not have the mentioned epoch. Because hints are not authenticated, that
+// epoch may never have existed. So once the number of consecutive misses reaches the limit, Miss resets the mentioned
+// epoch to the caller's current epoch (has) and returns true.
 func (f *Follower) Miss(has osdmap.Epoch, limit int) (forgotten bool) {
 	if f.misses++; f.misses < limit {
 		return false
@@ -35,11 +36,12 @@ func (f *Follower) Miss(has osdmap.Epoch, limit int) (forgotten bool) {
 	return true
 }
 
-// Hit records a reply that ends a series of misses.
+// Hit records a successful reply, which resets the count of consecutive misses.
 func (f *Follower) Hit() { f.misses = 0 }
 
-// Request returns the next request: for the next part of a whole map if one is being fetched, and otherwise for the
-// changes after has, the requester's epoch. monmap is the version of the requester's list of monitors.
+// Request returns the next request to send. If a whole map is being fetched, it asks for the next part; otherwise it
+// asks for the changes after the requester's current epoch (has). monmap is the version of the requester's list of
+// monitors.
 func (f *Follower) Request(has osdmap.Epoch, monmap uint64) *wire.GetMaps {
 	if f.whole {
 		return &wire.GetMaps{Whole: true, Epoch: f.epoch, Offset: uint64(len(f.parts)), Mons: monmap}
@@ -61,8 +63,8 @@ func (f *Follower) EndWhole() { f.whole, f.epoch, f.parts = false, 0, nil }
 func (f *Follower) FetchesWhole() bool { return f.whole }
 
 // AddPart adds the reply to a request for a whole map. It returns the encoded map if it is now complete, and nil if
-// more parts are needed. It returns an error if the part does not fit. Returning the map or an error finishes the
-// fetch.
+// more parts are needed. It returns an error if the part is inconsistent with the map being fetched. The fetch ends
+// when AddPart returns either the map or an error.
 func (f *Follower) AddPart(r *wire.GetMapsReply, part []byte) ([]byte, error) {
 	if f.epoch == 0 {
 		f.epoch = r.Epoch

@@ -7,7 +7,8 @@ import (
 	"zeph/pkg/placement"
 )
 
-// History holds the maps of consecutive epochs: the oldest one whole, the others as changes. It is a Source.
+// History holds the maps of consecutive epochs, storing the oldest one in full and the later ones as changes. It
+// implements Source.
 type History struct {
 	atlas   *placement.Atlas // computes the maps
 	base    *osdmap.Map      // the oldest map
@@ -17,7 +18,7 @@ type History struct {
 
 const markEvery = 32
 
-// NewHistory returns a history of one map.
+// NewHistory returns a history that contains only the given map.
 func NewHistory(a *placement.Atlas, base *osdmap.Map) *History { return &History{atlas: a, base: base} }
 
 // DecodeHistory returns the history of an encoded map and the changes that follow it.
@@ -77,7 +78,7 @@ func (h *History) MadeAt(e osdmap.Epoch) osdmap.UnixMilli {
 	return c.Modified
 }
 
-// Each calls yield for the maps from an epoch on, in order, until yield returns false.
+// Each calls yield for each map in order, starting at the given epoch, until yield returns false.
 func (h *History) Each(from osdmap.Epoch, yield func(*osdmap.Map) bool) error {
 	m := h.base
 	if n := min(int(max(from, m.Epoch())-m.Epoch())/markEvery, len(h.marks)); n > 0 {
@@ -108,7 +109,7 @@ func (h *History) MapAt(e osdmap.Epoch) (*osdmap.Map, bool) {
 	return found, err == nil
 }
 
-// From returns the history from an epoch on. It does not modify h.
+// From returns a new history that starts at epoch e. It does not modify h.
 func (h *History) From(e osdmap.Epoch) (*History, error) {
 	m, ok := h.MapAt(e)
 	if !ok {

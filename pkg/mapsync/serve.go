@@ -5,13 +5,14 @@ import (
 	"zeph/pkg/wire"
 )
 
-// MaxBytes limits the changes, or the part of a whole map, in one message. A single change may be larger.
+// MaxBytes limits the total size of the changes, or of the part of a whole map, in one message. A single change may
+// exceed it.
 const MaxBytes = 512 << 10
 
-// changeOverhead is an upper bound for the bytes that a message needs for each change, besides the change itself.
+// changeOverhead is an upper bound on the encoding overhead of each change in a message, in bytes.
 const changeOverhead = 8
 
-// Source provides the maps that a daemon passes on. It holds at least one.
+// Source provides the maps that a daemon serves to its peers. It always holds at least one map.
 type Source interface {
 	Oldest() osdmap.Epoch                   // the oldest epoch whose change is kept
 	Epoch() osdmap.Epoch                    // the newest epoch
@@ -24,7 +25,8 @@ type Source interface {
 type Server struct {
 	MaxChanges int // maximum number of changes in one message; if 0, only MaxBytes applies
 
-	// The map that was last requested as a whole. It is kept in encoded form, because it is requested in parts.
+	// These fields cache the whole map that was requested last. The map is kept in encoded form because it is requested
+	// in parts.
 	epoch   osdmap.Epoch
 	encoded []byte
 }
@@ -57,8 +59,8 @@ func (s *Server) Push(src Source, has osdmap.Epoch) *wire.Maps {
 	return &wire.Maps{Oldest: src.Oldest(), Newest: src.Epoch(), Changes: changes, Made: src.MadeAt(has)}
 }
 
-// changesAfter returns the changes after an epoch that fit into one message, or the next one if that is larger. It
-// returns nil for the first map, or if the next change was trimmed.
+// changesAfter returns as many changes after epoch e as fit in one message, but at least one even if it is too large.
+// It returns nil if the next epoch is the first map, or if the next change was trimmed.
 func (s *Server) changesAfter(src Source, e osdmap.Epoch) (changes [][]byte) {
 	size := 0
 	for s.MaxChanges == 0 || len(changes) < s.MaxChanges {

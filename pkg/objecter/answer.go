@@ -33,7 +33,7 @@ func (o *Objecter) answered(ev core.Answered) {
 	op := c.op
 	o.noteVersion(op, ev.Body)
 	if op.ended {
-		return // the caller already got Done, so only the reply's version is of use
+		return // Done was already emitted, so only the reply's version was needed
 	}
 	op.calledPeers = slices.DeleteFunc(op.calledPeers, func(p core.Peer) bool { return p == c.to.Peer })
 	o.settle(op, c, ev)
@@ -95,8 +95,8 @@ func (o *Objecter) settle(op *op, c *call, ev core.Answered) {
 	case outcome == wire.Definite && (c.n == op.lastCall || op.kind == read || op.kind == list):
 		o.refused(op, ev.Body, failed)
 	case failed.Code == wire.Forgotten && op.kind == write && op.openSends > len(op.calledPeers):
-		// An earlier attempt will never get a reply. If all did, the replies would tell whether one was executed
-		// (protocol 9.3).
+		// An earlier attempt will never get a reply, so the outcome is unknown. If every attempt were answered, the
+		// replies would show whether the write was executed (protocol 9.3).
 		o.finish(op, Done{Err: fmt.Errorf("%w: %w", ErrUnknown, failed)})
 	case failed.Code == wire.Expired && op.openSends == 0:
 		o.giveUp(op, ErrTimeout)
@@ -107,7 +107,8 @@ func (o *Objecter) settle(op *op, c *call, ev core.Answered) {
 	}
 }
 
-// continued returns a page whose cursor leads to the next PG if the page is the last one of a span (protocol 13.5).
+// continued adjusts a listing page so that, if it is the last page of its PG's span, its cursor points to the start of
+// the next PG (protocol 13.5).
 func continued(page wire.ListReply, span store.Span) *wire.ListReply {
 	if _, end := span.Bounds(); !page.More && end.Pool == span.PG.Pool {
 		page.More, page.Next = true, wire.Cursor{Hash: end.Hash}
@@ -155,9 +156,9 @@ func (op *op) stepText(i int) string {
 	return fmt.Sprintf("step %d, %v", i, s.Op)
 }
 
-// refused completes a rejected operation. An earlier, unanswered attempt may still have been executed, except after
-// certain errors: those that the OSD only returns after looking for a previous result of the write, and the removal of
-// the pool.
+// refused completes a rejected operation. An earlier, unanswered attempt may still have been executed, so the outcome
+// of a modifying operation is normally unknown in that case. The exceptions are the removal of the pool, and errors
+// that the OSD only returns after it has checked for a previous result of the write.
 func (o *Objecter) refused(op *op, body any, failed *wire.Error) {
 	if op.openSends > 0 && op.kind.changes() {
 		switch failed.Code {
@@ -170,7 +171,7 @@ func (o *Objecter) refused(op *op, body any, failed *wire.Error) {
 	o.finish(op, Done{Body: body, Err: failed})
 }
 
-// refusedUnknown completes an operation that was rejected but that an earlier attempt may have executed.
+// refusedUnknown completes a rejected operation whose earlier attempt may have been executed.
 func (o *Objecter) refusedUnknown(op *op, failed *wire.Error) {
 	if op.kind.changes() {
 		o.finish(op, Done{Err: fmt.Errorf("%w: %w", ErrUnknown, failed)})
@@ -202,7 +203,7 @@ func (o *Objecter) unanswered(op *op, err error) {
 	if core.NotSent(err) {
 		op.openSends--
 	} else {
-		op.loggedOut = false // a new ticket has arrived
+		op.loggedOut = false // the client has received a new ticket
 	}
 	if errors.Is(err, core.ErrTooLarge) {
 		o.finish(op, Done{Err: err})
@@ -212,7 +213,7 @@ func (o *Objecter) unanswered(op *op, err error) {
 		o.chooseMon(op)
 	}
 	if errors.Is(err, core.ErrTimeout) {
-		o.sendNow(op) // the timeout was enough of a delay
+		o.sendNow(op) // no backoff: the timeout has already delayed the retry
 		return
 	}
 	if !op.kind.forMons() {
@@ -222,10 +223,11 @@ func (o *Objecter) unanswered(op *op, err error) {
 }
 
 // chooseMon picks another monitor for a command. If the leader has changed since the last attempt, it picks the new
-// leader. Otherwise it picks the next monitor in the list, because the last one may no longer be the leader.
+// leader. Otherwise it picks the next monitor in the list, because the monitor that was tried last may no longer be the
+// leader.
 func (o *Objecter) chooseMon(op *op) {
 	if op.sentTo.Entity.String() == o.maps.leader && o.now.Mono-o.maps.hintedAt > oldHint {
-		o.maps.leader = "" // so that later commands do not wait for it either
+		o.maps.leader = "" // so that later commands do not wait for this monitor too
 	}
 	if o.maps.leader != op.leaderThen && o.maps.leader != "" {
 		op.mon, op.leaderThen = o.maps.commandMon(o), o.maps.leader
@@ -234,6 +236,6 @@ func (o *Objecter) chooseMon(op *op) {
 	op.mon = (op.mon + 1) % len(o.cfg.Mons)
 }
 
-// oldHint is the age at which a hint may predate the failure of the monitor that it names. Monitors repeat their hints
-// every second.
+// oldHint is the age beyond which a leader hint is considered stale, because the monitor that it names may have failed
+// since. Monitors repeat their hints every second.
 const oldHint = 1500 * time.Millisecond

@@ -48,7 +48,7 @@ func (o *Objecter) release(op *op) {
 	}
 }
 
-// pump sends operations from the queue, as far as the budget allows.
+// pump sends queued operations until the budget is exhausted.
 func (o *Objecter) pump() {
 	b := &o.budget
 	for len(b.queue) > 0 {
@@ -66,7 +66,7 @@ func (o *Objecter) pump() {
 		o.charge(op)
 		o.attempt(op)
 		if len(op.calledPeers) == 0 {
-			o.release(op) // it is now waiting for something else
+			o.release(op) // the operation was not sent because it is waiting for something else
 		}
 	}
 	b.queue = nil

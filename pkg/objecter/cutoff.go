@@ -96,7 +96,8 @@ func (o *Objecter) pingPath(to core.Dest) {
 		switch {
 		case errors.Is(ev.Err, core.ErrReset), errors.Is(ev.Err, core.ErrQueueFull): // inconclusive
 		case !errors.Is(ev.Err, core.ErrTimeout) && !errors.Is(ev.Err, core.ErrDown):
-			delete(o.paths.to, to.Peer) // it replied, reads slowly, or is an older release that rejects such pings
+			// Not cut off: the OSD replied, is reading slowly, or is too old to accept such pings.
+			delete(o.paths.to, to.Peer)
 			return
 		case p.lostSince == 0:
 			p.lostSince = sent
@@ -120,7 +121,7 @@ func (o *Objecter) reportCutOff(osd core.Peer, p *path) {
 // ownRequest is the token bit that marks requests that belong to no operation.
 const ownRequest = 1 << 63
 
-// ask sends a request that belongs to no operation, and passes the reply to then.
+// ask sends a request that belongs to no operation, and passes the reply to the callback.
 func (o *Objecter) ask(s core.Send, timeout time.Duration, then func(core.Answered)) {
 	o.lastAsk++
 	t := core.Token{N: o.lastAsk | ownRequest}

@@ -21,10 +21,11 @@
 // # Guarantees
 //
 // A write is executed at most once. Every attempt carries the same request id, and is marked as a resend if an earlier
-// attempt may have been executed (protocol 9.3). The write's floor, the lowest version that its result can have, is
-// chosen at the first attempt. It is chosen again if every attempt so far is known to have had no effect.
+// attempt may have been executed (protocol 9.3). Each write also has a floor, which is the lowest version that its
+// result can have. The floor is chosen at the first attempt, and chosen again if every attempt so far is known to have
+// had no effect.
 //
-// Done never claims more than is known:
+// The error in Done states exactly what is known about the outcome:
 //
 //	Err is nil         the write is durable on all acting replicas
 //	Err is ErrUnknown  it may have happened, or may still happen

@@ -50,8 +50,8 @@ type Read struct {
 	Timeout time.Duration
 }
 
-// List lists objects of one PG, in the store's order, one page at a time. If the PG splits, the
-// pages after that leave out the objects of its children: use ListPool to list a pool.
+// List lists objects of one PG, in the store's order, one page at a time. If the PG splits during the listing, later
+// pages omit the objects that moved to its children, so use ListPool to list a whole pool.
 type List struct {
 	Token     core.Token
 	PG        osdmap.PGID
@@ -62,15 +62,15 @@ type List struct {
 	Timeout   time.Duration
 }
 
-// ListPool returns the page of a pool's objects that starts at a position, whichever PG contains it. The Body of Done
-// is a *wire.ListReply whose Next and More refer to the whole pool, so a listing that follows them returns each object
-// once, even if PGs split meanwhile. A page may be empty although there are more.
+// ListPool lists one page of a pool's objects, starting at a cursor, regardless of which PG contains that position. The
+// Body of Done is a *wire.ListReply whose Next and More fields refer to the whole pool, so a listing that follows them
+// returns each object once, even if PGs split in the meantime. A page may be empty even though more objects follow.
 type ListPool struct {
 	Token     core.Token
 	Pool      Pool
 	Namespace string
 	All       bool        // list objects of all namespaces
-	From      wire.Cursor // zero: the start of the pool
+	From      wire.Cursor // where the page starts; zero means the start of the pool
 	Max       uint32      // maximum number of objects in the page; 0: as many as fit
 	Timeout   time.Duration
 }
@@ -83,7 +83,8 @@ type MonCommand struct {
 	Timeout time.Duration
 }
 
-// OSDCommand sends a command to an OSD: to the primary of PG, or to OSD if PG is zero.
+// OSDCommand sends a command to the primary of the PG named in the PG field. If that field is zero, the command goes to
+// the OSD named in the OSD field.
 type OSDCommand struct {
 	Token   core.Token
 	PG      osdmap.PGID
@@ -104,7 +105,7 @@ type LookUp struct {
 type GetMap struct {
 	Token   core.Token
 	AtLeast osdmap.Epoch
-	Fresh   bool // require a map at least as new as a monitor's when the operation started
+	Fresh   bool // the map must be at least as new as a monitor's map at the start of the operation
 	Timeout time.Duration
 }
 

@@ -34,7 +34,7 @@ type maps struct {
 	askedAt     time.Duration
 	processing  bool                  // a reply is being processed, so the next request must wait
 	askedMon    bool                  // the call in flight is to a monitor, not an OSD
-	askAgain    bool                  // another request must follow the call in flight and the backoff
+	askAgain    bool                  // send another request once the current call and any backoff have ended
 	pauseEnd    time.Duration         // end of the backoff after failures
 	failures    int                   // number of failed requests since the last success
 	timeouts    int                   // number of these failures that were timeouts
@@ -46,8 +46,8 @@ type maps struct {
 // maxPart is the maximum number of bytes of JSON, or of a full map, in one reply on the control class.
 const maxPart = wire.MaxControlFrame - 16<<10
 
-// mapTimeout is how long a monitor may take to reply before another one is asked. After the first timeout, the
-// following monitors get longMapTimeout: if several monitors are slow they are overloaded, and more requests would make
+// mapTimeout is how long a monitor may take to reply before another one is asked. After the first timeout, subsequent
+// requests use longMapTimeout, because if several monitors are slow they are overloaded, and more requests would make
 // that worse.
 const mapTimeout, longMapTimeout = 2 * time.Second, 8 * time.Second
 
@@ -68,8 +68,8 @@ func (o *Objecter) learnEpoch(e osdmap.Epoch) {
 }
 
 // preferMon directs the next map request to the monitor that has just executed a command. That monitor has the
-// resulting map, which all later operations need, whereas another one might hang. Hints do not select a monitor this
-// way, because the leader's hint always arrives first and all clients would end up asking the leader.
+// resulting map, which all later operations need, whereas another monitor might be unresponsive. Hints do not select a
+// monitor this way, because the leader's hint always arrives first and all clients would end up asking the leader.
 func (ms *maps) preferMon(o *Objecter, mon wire.Entity) {
 	ms.answered = mon
 	if i := slices.IndexFunc(o.cfg.Mons, func(m core.Dest) bool { return m.Entity == mon }); i >= 0 && ms.call == 0 {
@@ -92,8 +92,9 @@ func (o *Objecter) askMapsFor(op *op) {
 	}
 }
 
-// askMapsAfterFailure requests maps when an OSD is unreachable. A newer map may explain why, and its hint may have been
-// lost (compare Ceph's Objecter::ms_handle_reset). Operations that fail together cause only one request.
+// askMapsAfterFailure requests maps when an OSD is unreachable. A newer map may explain why, and the hint that
+// announced that map may have been lost (compare Ceph's Objecter::ms_handle_reset). Operations that fail together cause
+// only one request.
 func (o *Objecter) askMapsAfterFailure() {
 	if o.now.Mono-o.maps.askedAt >= failurePause {
 		o.askMaps()
@@ -164,8 +165,8 @@ func (o *Objecter) mapsAnswered(c *call, ev core.Answered) {
 	}
 }
 
-// missed records that a monitor does not have the newest epoch mentioned. After several passes over the monitors, that
-// epoch is forgotten and operations stop waiting for it.
+// missed records that a monitor does not have the newest epoch that the client has heard of. If several passes over all
+// monitors fail to find it, that epoch is forgotten and operations stop waiting for it.
 func (o *Objecter) missed() {
 	if !o.maps.follower.Miss(o.epoch(), missedRounds*len(o.cfg.Mons)) {
 		return
@@ -354,8 +355,9 @@ func (ms *maps) commandMon(o *Objecter) int {
 	return ms.mon
 }
 
-// describeSearch says that the monitors are being asked for maps, or why none is responding. Users see a new line
-// whenever this text changes, so it does not name the monitor being asked and includes only one monitor's error.
+// describeSearch returns a status text: either that the monitors are being asked for maps, or why none is responding.
+// Users see a new line whenever this text changes, so it does not name the monitor being asked and includes only one
+// monitor's error.
 func (ms *maps) describeSearch(o *Objecter) string {
 	if ms.failures < len(o.cfg.Mons) {
 		return "asking the monitors"

@@ -18,7 +18,7 @@ type op struct {
 	token core.Token
 	kind  kind
 	trace uint32 // see Traced; 0 if not traced
-	what  string // its name in messages
+	what  string // name of the operation in messages
 
 	pool  Pool // its pool; the id is set once it is known
 	obj   placement.Object
@@ -29,7 +29,7 @@ type op struct {
 	bulk  []byte
 	reply int // maximum bytes of data in the reply
 
-	byPosition bool // a listing goes to the PG that contains its cursor
+	byPosition bool // the listing is sent to whichever PG contains its cursor
 
 	begun     time.Duration
 	deadline  time.Duration
@@ -42,7 +42,7 @@ type op struct {
 	id          uint64
 	floor       wire.PGVersion
 	floorPG     osdmap.PGID  // the PG for which floor was chosen
-	floorEpoch  osdmap.Epoch // the client's epoch at that time
+	floorEpoch  osdmap.Epoch // the client's epoch when floor was chosen
 	interval    pgInterval   // the PG's interval at the last attempt
 	lastCall    uint64       // call number of the last attempt
 	sentTo      core.Dest
@@ -50,15 +50,15 @@ type op struct {
 	leaderThen  string      // the leader when mon was chosen
 	calledPeers []core.Peer // incarnations with a request for this operation in flight
 	openSends   int         // attempts that may have been executed: unanswered, or with an ambiguous reply
-	onlyPeer    core.Peer   // the incarnation that received all of those attempts; zero if several did
+	onlyPeer    core.Peer   // the incarnation that received all attempts in openSends; zero if several did
 	sends       int
 
 	why         string
-	whyCode     wire.Code   // the code of why, if it has one
+	whyCode     wire.Code   // error code for the wait reason in why, if there is one
 	lastError   *wire.Error // the last retryable error
-	lastErrorBy wire.Entity // its sender; the next attempt may go to another daemon
+	lastErrorBy wire.Entity // sender of lastError; the next attempt may go to another daemon
 	loggedOut   bool        // the last reply said that the client's ticket is no longer valid
-	charged     bool        // it is charged to the budget
+	charged     bool        // the operation is charged to the budget
 	queued      bool
 	ended       bool
 	heapIndex   int // index in the wakes heap
@@ -200,7 +200,7 @@ func (op *op) grows() bool {
 		case wire.StepWrite, wire.StepWriteFull, wire.StepAppend, wire.StepSetOmap:
 			return true
 		case wire.StepCreate, wire.StepSetXattr:
-			return !removes // whatever remains of a removed object is smaller than the object
+			return !removes // removing an object frees more space than its attributes take
 		}
 		return false
 	})

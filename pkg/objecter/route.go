@@ -11,8 +11,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// pgInterval identifies the interval in which an operation was sent (protocol 4.1). A command for an OSD has only
-// Primary and gid.
+// pgInterval identifies the interval in which an operation was sent (protocol 4.1). For a command addressed to a
+// specific OSD, only Primary and gid are set.
 type pgInterval struct {
 	placement.Interval
 
@@ -25,12 +25,12 @@ func (iv *pgInterval) equal(other *pgInterval) bool {
 	return iv.gid == other.gid && iv.Interval.Equal(other.Interval)
 }
 
-// route is the daemon to which an operation has to be sent. If it cannot be sent, either waitsFor or err is set.
+// route describes where an operation has to be sent. If the operation cannot be sent, either waitsFor or err is set.
 type route struct {
 	to       core.Dest
 	interval pgInterval
 	waitsFor string    // what the operation has to wait for
-	code     wire.Code // the code of waitsFor, if it has one
+	code     wire.Code // error code for waitsFor, if there is one
 	err      error     // why the operation can never be sent
 }
 

@@ -16,7 +16,7 @@ type call struct {
 	n  uint64
 	to core.Dest
 
-	span store.Span // of a listing by position: what the PG covered in the map of this send
+	span store.Span // for ListPool: the PG's span at the time the request was sent
 }
 
 // attempt sends an operation if the current map allows it. Otherwise the operation fails or waits.
@@ -45,7 +45,7 @@ func (o *Objecter) attempt(op *op) {
 		o.waitFor(op, r)
 	case slices.Contains(op.calledPeers, r.to.Peer):
 		// A session does not accept a second request with the same id. When a new interval starts, the primary fails
-		// the first request if it has not already replied to it.
+		// the first request if it has not already replied.
 	case o.admit(op):
 		o.send(op, r)
 	}
@@ -131,7 +131,7 @@ func (o *Objecter) send(op *op, r route) {
 // answerTimeout returns how long to wait for the reply to one attempt.
 func (o *Objecter) answerTimeout(op *op) time.Duration {
 	if op.kind.forMons() {
-		return o.cfg.Silence / 2 // another monitor can reply instead
+		return o.cfg.Silence / 2 // shorter, because the request can be retried on another monitor
 	}
 	return o.cfg.Silence
 }
@@ -165,8 +165,8 @@ func (op *op) message(o *Objecter, resend bool) (wire.Class, wire.Type, any) {
 	return wire.Control, wire.TypeCommand, op.body
 }
 
-// margin is how much earlier than the client an OSD gives up on an operation, so that the OSD's reply, which has the
-// reason, arrives in time.
+// margin is the amount by which an OSD's deadline for an operation precedes the client's, so that the OSD's reply,
+// which explains the delay, arrives in time.
 const margin = 250 * time.Millisecond
 
 func millis(d time.Duration) wire.Millis { return wire.Millis(max(1, d/time.Millisecond)) }
@@ -174,7 +174,7 @@ func millis(d time.Duration) wire.Millis { return wire.Millis(max(1, d/time.Mill
 // call sends a request and returns its number.
 func (o *Objecter) call(s core.Send, op *op, id uint64, reply int, timeout time.Duration) uint64 {
 	patience := time.Duration(0)
-	if op != nil && !op.kind.forMons() { // only this OSD can reply, but another monitor might be faster
+	if op != nil && !op.kind.forMons() { // keep waiting for a busy OSD; a slow monitor can be replaced by another
 		patience = op.deadline - o.now.Mono
 	}
 	o.lastCall++

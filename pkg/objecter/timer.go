@@ -70,7 +70,7 @@ func (Timer) String() string { return "objecter" }
 // never is later than every timer.
 const never = time.Duration(math.MaxInt64)
 
-// arm sets a timer for the next thing to do, unless an earlier timer is set.
+// arm sets a timer for the earliest pending deadline, retry or poll, unless an earlier timer is already set.
 func (o *Objecter) arm() {
 	next := min(o.maps.nextPoll(o), o.nextPathCheck())
 	if len(o.wakes.ops) > 0 {

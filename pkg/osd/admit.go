@@ -21,8 +21,9 @@ import (
 //	maps, reach                          unless daemons must have keys     to be a daemon
 //	between OSDs                         the same                          to be the incarnation that is in the osdmap
 //
-// checkSender picks the column; beyondCaps and commandBeyondCaps apply the rows. A rejected request has only one side
-// effect: if the sender has a newer osdmap, the OSD fetches it, because a pool may have been renamed.
+// checkSender determines which column applies, and beyondCaps and commandBeyondCaps enforce the rows. A rejected
+// request has only one side effect: if the sender has a newer osdmap, the OSD fetches it, because a pool may have been
+// renamed.
 
 // gate decides which senders are served and what they may do. It also counts each client's operations and rejections.
 type gate struct {
@@ -48,8 +49,8 @@ func (g *gate) admit(m *core.Received) bool {
 	return false
 }
 
-// checkFeatures returns an error if the sender lacks a feature that the osdmap requires (protocol 20.4). Otherwise it
-// remembers a client that a later opt-in would exclude.
+// checkFeatures returns an error if the sender lacks a feature that the osdmap requires (protocol 20.4). Otherwise, if
+// the sender is a client that would be locked out by enabling a feature later, it records that client.
 func (g *gate) checkFeatures(m *core.Received) *wire.Error {
 	err := compat.Check(m.From.Entity, m.Lacks, g.cur.Map().Requires())
 	if err == nil {
@@ -71,7 +72,7 @@ func (g *gate) checkSender(m *core.Received) *wire.Error {
 	case !m.Who.HasTicket() && !k.demands(kind):
 		return nil
 	case isOSD && m.Who.HasTicket() && g.present(id, m.From.GID):
-		return nil // its sessions may outlive its ticket; if its key is revoked, the monitors mark it down
+		return nil // an OSD's sessions may outlive its ticket; if its key is revoked, the monitors mark it down
 	case k.awaited:
 		return wire.Busy.Errorf("%v has just started and is waiting for a monitor to tell it which keys are valid", g.cfg.ID)
 	case !m.Who.HasTicket():
@@ -84,7 +85,7 @@ func (g *gate) checkSender(m *core.Received) *wire.Error {
 // allowed. The result does not depend on whether the object exists (protocol 19.1).
 func (g *gate) beyondCaps(m *core.Received) string {
 	if !m.Who.HasTicket() {
-		return "" // checkSender has admitted it
+		return "" // checkSender has already admitted this unauthenticated sender
 	}
 	id, need, scope := needsOf(m.Body)
 	pool, ok := g.cur.Map().Pool(id.Pool)
@@ -142,7 +143,7 @@ func (g *gate) commandBeyondCaps(m *core.Received, cmd *wire.Command) string {
 	switch cmd.Name {
 	case "osd stats", "config show":
 		return ""
-	case "osd ops": // its output names objects in all pools
+	case "osd ops": // the output names objects in all pools
 		for pool := range g.cur.Map().Pools() {
 			if !m.Who.OSD.AllowsPool(caps.Read, pool.Name) {
 				return "read all of pool " + pool.Name

@@ -10,7 +10,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// asks batches the PGs' requests to the monitors, for a higher up_thru and for pg_temps.
+// asks batches the PGs' up_thru and pg_temp requests to the monitors.
 type asks struct {
 	*env
 	mons  *monitors

@@ -11,14 +11,14 @@ import (
 )
 
 // beacons periodically sends the leader this OSD's state and its PGs' statistics. The leader only keeps them in memory,
-// so a new leader must receive every PG's statistics once. A beacon's Complete flag tells the leader when it has them
-// all.
+// so a new leader must receive every PG's statistics once. A beacon's Complete flag tells the leader when it has
+// received all of them.
 type beacons struct {
 	*env
 	mons     *monitors
 	onAnswer func(*wire.BeaconReply) // called for each reply to a beacon of the current incarnation
 
-	// The parts whose state a beacon reports.
+	// These fields point to the parts whose state a beacon reports.
 	pgs      *pgSet
 	settings *clusterSettings
 	gate     *gate
@@ -53,19 +53,19 @@ func (b *beacons) rise() {
 	b.send()
 }
 
-// fall forgets what was sent before the OSD was marked down.
+// fall resets the beacon state when the OSD is marked down.
 func (b *beacons) fall() {
 	b.next, b.last, b.busy, b.term, b.turn = 0, 0, false, 0, 0
 	clear(b.sent)
 }
 
-// forget forgets what was sent about a PG that was removed.
+// forget discards the record of the statistics that were sent for a removed PG.
 func (b *beacons) forget(id osdmap.PGID) { delete(b.sent, id) }
 
 // hurry sends the next beacon early, after a change that users will want to see promptly.
 func (b *beacons) hurry() { b.next = min(b.next, max(b.now.Mono, b.last+250*time.Millisecond)) }
 
-// due returns when send has something to do.
+// due returns the time at which the next beacon should be sent.
 func (b *beacons) due() time.Duration {
 	if b.busy {
 		return never

@@ -40,29 +40,29 @@ type peer struct {
 
 	next      time.Duration // when to send the next ping
 	out       int           // number of pings in flight
-	heard     time.Duration // when it last replied; initially, when this OSD started pinging it
-	answered  bool          // it has replied at least once
-	full      time.Duration // when it last replied to a padded ping; 0 if never
-	progress  time.Duration // when its event loop and its disk last made progress
-	stuck     time.Duration // how long it had been stalled at its last reply
+	heard     time.Duration // time of the peer's last reply, or when this OSD started pinging it
+	answered  bool          // the peer has replied at least once
+	full      time.Duration // time of the peer's last reply to a padded ping; 0 if never
+	progress  time.Duration // when the peer's event loop and disk last made progress
+	stuck     time.Duration // how long the peer had been stalled at its last reply
 	rtt       time.Duration // moving average of the round-trip time
 	last      time.Duration // last round-trip time
 	drift     drift
-	spaceSent pg.StoreSpace // local store usage as last sent to it
-	spaceNext time.Duration // when to send it an update
+	spaceSent pg.StoreSpace // local store usage as last sent to the peer
+	spaceNext time.Duration // when to send the peer a usage update
 
 	refused wire.Classes // classes whose port refused a connection since the last reply
 	probed  bool         // a second port was tried after the first refusal
 
-	reported time.Duration // when it was last reported as unhealthy; 0 if no report is outstanding
+	reported time.Duration // when the peer was last reported as unhealthy; 0 if no report is outstanding
 	fault    fault         // the reported fault
 
 	paths [wire.NumClasses]path // indexed by class; unused for the heartbeat class
 
-	// Used before this OSD boots again; see askReach.
+	// These fields are used while this OSD is waiting to boot again; see askReach.
 	reaches  bool          // the peer has reached this OSD's ports
-	asked    bool          // a request to probe them is in flight
-	askAgain time.Duration // earliest time of the next such request
+	asked    bool          // a request to probe this OSD's ports is in flight
+	askAgain time.Duration // earliest time of the next probe request
 }
 
 // fault describes why a peer is unhealthy. The zero value means that it is healthy.
@@ -74,12 +74,12 @@ type fault struct {
 
 const (
 	maxPings = 8 // maximum number of unanswered pings to one peer
-	// Heartbeat intervals between pings that are padded to a full packet; until a padded ping gets a reply, every ping
-	// is padded.
+	// fullEvery is the number of heartbeat intervals between pings that are padded to a full packet. Every ping is
+	// padded until one of them gets a reply.
 	fullEvery = 4
 )
 
-// rise starts over with fresh peers after the OSD is marked up.
+// rise rebuilds the peer list after the OSD is marked up.
 func (h *heartbeats) rise() {
 	h.peers = nil
 	h.gatherPeers()
@@ -151,7 +151,8 @@ func (h *heartbeats) pingDue() {
 	}
 }
 
-// awoken shifts the peers' timestamps after this OSD was itself suspended and could not receive their replies.
+// awoken shifts the peers' timestamps forward after this OSD was suspended, because it could not receive their replies
+// during that time.
 func (h *heartbeats) awoken(slept time.Duration) {
 	for _, p := range h.peers {
 		p.heard = min(p.heard+slept, h.now.Mono)
@@ -212,8 +213,8 @@ func (h *heartbeats) pong(p *peer, sent time.Duration, pong *wire.Pong) {
 	h.onAnswer()
 }
 
-// unreachable handles a failed connection. If the peer's machine refuses connections on two ports, its daemon has
-// exited, and it is reported without waiting for the grace period.
+// unreachable handles a failed connection. If the peer's machine refuses connections on two ports, the daemon must have
+// exited, so the peer is reported without waiting for the grace period.
 func (h *heartbeats) unreachable(ev core.Unreachable) {
 	id, ok := osdOf(ev.To.Entity)
 	p := h.peer(id)

@@ -20,8 +20,8 @@ import (
 // An OSD whose store was moved stays in the joining phase until the earlier incarnation can no longer serve (see
 // moved).
 //
-// An OSD persists its gid before using it, and keeps every gid since the last one that it saw in an osdmap. This list
-// lets the leader tell a restart of the same store from a copy of the store (protocol 1.3).
+// An OSD persists each gid before using it, and keeps all of its gids since the last one that appeared in an osdmap.
+// The leader uses this list to distinguish a restarted store from a copy of that store (protocol 1.3).
 
 // lifecycle takes the OSD through its phases, from joining to graceful shutdown.
 type lifecycle struct {
@@ -35,7 +35,7 @@ type lifecycle struct {
 	bootAgain time.Duration // earliest time of the next Boot request
 	bootWhy   string        // the last logged reason for a failed Boot
 	falls     falls
-	moved     *moved // nil if the store was not moved, or the OSD has been up since
+	moved     *moved // nil if the store was not moved, or once the OSD has been marked up
 	ready     bool   // core.Ready was emitted
 }
 
@@ -155,7 +155,7 @@ func (l *lifecycle) notBooted(err error) {
 	}
 }
 
-// transition is what a new osdmap means for this incarnation of the OSD.
+// transition describes how a new osdmap affects this incarnation of the OSD.
 type transition uint8
 
 const (
@@ -202,7 +202,8 @@ func (l *lifecycle) fall() {
 	l.falls.add(l.now.Mono)
 }
 
-// forgetGIDs drops the gids before the one in the osdmap. The change is persisted along with the next osdmap.
+// forgetGIDs drops the gids that are older than the one in the osdmap. The change is persisted along with the next
+// osdmap.
 func (l *lifecycle) forgetGIDs(seen wire.GID) {
 	for i, g := range l.super.GIDs {
 		if g == seen {

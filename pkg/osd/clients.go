@@ -48,7 +48,7 @@ func (c *Core) checkTarget(id osdmap.PGID, on *wire.Target, sent osdmap.Epoch) *
 		o := placement.Object{Name: on.Object, Namespace: on.Namespace, Key: on.Key}
 		if at := o.PG(&pool); at != id {
 			code := wire.Denied
-			if sent < pool.LastChange { // the PG may have split since
+			if sent < pool.LastChange { // the PG may have split since the sender's epoch
 				code = wire.WrongPrimary
 			}
 			return code.Errorf("object %q belongs to pg %v, not %v", on.Object, at, id)

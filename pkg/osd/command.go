@@ -46,7 +46,7 @@ func (c *commands) run(m core.Received, cmd *wire.Command) {
 	}
 }
 
-// tapped replies to the "tap" command, which shows this OSD's messages.
+// tapped replies to the "tap" command, which shows the messages that this OSD has recently sent and received.
 func (c *commands) tapped(to core.Request, ev core.Answered) {
 	if ev.Err != nil {
 		c.fail(to, wire.Denied.Errorf("%v", ev.Err))
@@ -84,8 +84,8 @@ func (c *commands) pgCommand(m core.Received, cmd *wire.Command) {
 	c.toPG(id, m)
 }
 
-// exportMaps replies with a part of the encoded wire.Kept, from which zeph-mon recover can rebuild the monitors while
-// the OSDs keep running.
+// exportMaps replies with one part of the OSD's stored maps and settings, encoded as a wire.Kept. zeph-mon recover can
+// use this data to rebuild the monitors while the OSDs keep running.
 func (c *commands) exportMaps(to core.Request, cmd *wire.Command) {
 	from, ok := c.offset(to, cmd)
 	if !ok {
@@ -139,7 +139,7 @@ func (c *commands) offset(to core.Request, cmd *wire.Command) (int, bool) {
 	return n, true
 }
 
-// answerPart sends at most maxAnswer bytes, starting at from.
+// answerPart replies with up to maxAnswer bytes of b, starting at the given offset.
 func (c *commands) answerPart(to core.Request, b []byte, from int) {
 	from = min(from, len(b))
 	c.reply(to, &wire.CommandReply{Epoch: c.epoch(), Size: uint64(len(b))}, b[from:min(from+maxAnswer, len(b))])

@@ -11,7 +11,7 @@ import (
 type commits struct {
 	*env
 	last  time.Duration // when any transaction last became durable
-	idle  bool          // that transaction was a proof
+	idle  bool          // the last durable transaction was a proof
 	asked bool          // the last proof is not durable yet
 
 	proved time.Duration   // when the last proof was submitted
@@ -22,7 +22,7 @@ const (
 	proofAfter  = 500 * time.Millisecond // time between the last write and a proof
 	proofEvery  = time.Second            // interval between proofs while there are other writes
 	proofRest   = 2 * time.Second        // interval between proofs while the store is idle
-	keptCommits = 9                      // capacity of took; typical reflects a change after seven proofs
+	keptCommits = 9                      // capacity of took; the result of typical follows a change within seven proofs
 	crowded     = 2 << 20                // with this many bytes queued, a proof measures the queue and not the disk
 )
 
@@ -50,7 +50,8 @@ func (d *commits) proveDisk() {
 	})
 }
 
-// proofDue returns when to submit the next proof. While the store is idle, proofs are aligned with other periodic work.
+// proofDue returns when to submit the next proof. While the store is idle, proofs are timed to coincide with the OSD's
+// other periodic work.
 func (d *commits) proofDue() time.Duration {
 	if d.asked {
 		return never
@@ -84,8 +85,8 @@ func (d *commits) typical() time.Duration {
 }
 
 // diskHangs reports whether the disk has been hung for so long that peers are about to report this OSD. The OSD then
-// stops requesting leases until the disk recovers. That way its last lease expires at about the time it is marked down,
-// and the next primary hardly has to wait (protocol 6.5).
+// stops requesting leases until the disk recovers. As a result, its last lease expires at about the time the OSD is
+// marked down, so the next primary has little or no wait (protocol 6.5).
 func (d *commits) diskHangs() bool {
 	since := max(d.last, d.proved-proofAfter) // an idle store goes longer between writes
 	return d.asked && d.now.Mono-since > d.set.HeartbeatGrace*3/4

@@ -13,12 +13,12 @@ import (
 // Config holds an OSD's identity and configuration. Zero values select defaults. The identity must match the store.
 type Config struct {
 	ID   osdmap.OSDID
-	FSID osdmap.UUID // cluster id; if zero, the store's is used
+	FSID osdmap.UUID // cluster id; if zero, the id recorded in the store is used
 	Seed uint64      // seeds all random numbers, including gids; must be unique in the cluster
 
 	Mons          []core.Dest   // the monitors, in any order
-	MonmapVersion uint64        // version of the monmap that Mons comes from; 0 if unknown
-	Addrs         []osdmap.Addr // its endpoints: one for each of the six names, such as public.data
+	MonmapVersion uint64        // version of the monmap that Mons was taken from; 0 if unknown
+	Addrs         []osdmap.Addr // the OSD's six named endpoints, such as public.data
 
 	Location []string // CRUSH location as type=name pairs; only used for a new OSD
 	Weight   uint32   // CRUSH weight in 16.16 fixed point; only used for a new OSD
@@ -26,12 +26,13 @@ type Config struct {
 	Host     string   // host name, shown to users
 	Software string   // name and version of the binary, shown to users
 
-	// ZeroWeight gives a new OSD the CRUSH weight 0, which Weight cannot express. Older monitors use Weight instead.
+	// ZeroWeight gives a new OSD a CRUSH weight of 0, which Weight cannot express. Older monitors ignore this field and
+	// use Weight.
 	ZeroWeight bool
 
 	// Moved is set if the store is in a different directory or on a different machine than when the OSD was last up,
 	// because it was copied or its disk was moved. The earlier incarnation may then still be serving from the original.
-	// It is known to have stopped once the core emits core.Ready.
+	// That incarnation is known to have stopped once the core emits core.Ready.
 	Moved bool
 
 	// HasKey is set if the OSD can authenticate to its peers. It then serves only authenticated peers until a monitor
@@ -44,7 +45,7 @@ type Config struct {
 
 	Rare core.Rare // records the rare cases that a simulation reaches; may be nil
 
-	// Cache of computed maps, which OSDs on the same goroutine may share; if nil, a new one is created.
+	// Atlas caches computed maps and may be shared by OSDs on the same goroutine. If it is nil, a new one is created.
 	Atlas *placement.Atlas
 
 	// Deprecated: use MonmapVersion.

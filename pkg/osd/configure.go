@@ -49,7 +49,7 @@ func (s *clusterSettings) keep(r *wire.BeaconReply) {
 // Shown is the reply to "config show". It lists the settings in effect.
 type Shown struct {
 	Settings []ShownSetting `json:"settings"`          // settings that the monitors can change
-	Started  []ShownSetting `json:"started,omitempty"` // startup settings, which take a restart to change
+	Started  []ShownSetting `json:"started,omitempty"` // startup settings; changing them requires a restart
 }
 
 // ShownSetting is one setting.

@@ -11,8 +11,8 @@ import (
 type Core struct {
 	*env
 
-	// The parts; see the package comment. Each one only points to parts above it in this list, and reaches Core or a
-	// later part only through a callback that New provides.
+	// These fields are the parts (see the package comment). Each part only points to parts listed before it, and
+	// reaches Core or a later part only through a callback that New provides.
 	mons         *monitors
 	pgs          *pgSet
 	maps         *maps

@@ -15,7 +15,7 @@
 //	core.go, start.go, stop.go   the parts and their wiring; loading the store; graceful shutdown
 //	messages.go, clients.go      dispatch of messages and results; routing a client operation to its PG
 //	epochs.go, pgs.go            applying new osdmaps to the PGs, which process every epoch
-//	split.go                     splits PGs that are too wide for an osdmap
+//	split.go                     splits PGs after their pool's pg_num has increased
 //	effects.go                   what PGs request from each other and from the OSD
 //	tick.go, rest.go             the timer, which fires less often on an idle OSD
 //	inspect.go, numbers.go       read-only access for tests and simulations; the reply to "osd stats"
@@ -51,5 +51,5 @@
 // Mkfs returns the transaction that prepares an empty store for an OSD.
 //
 // A Core starts on its first event, usually core.StoreStats, and exits after core.Stop. Until it emits its first
-// core.Rename, it only requests osdmaps and tells the monitors if it has to wait.
+// core.Rename, it only requests osdmaps and notifies the monitors if it is waiting to boot.
 package osd

@@ -6,9 +6,9 @@ import "time"
 // peer's clock, read at some unknown moment during the round trip, so the estimate improves as the pongs get further
 // apart.
 type drift struct {
-	mine, theirs time.Duration // both clocks when the peer sent the first pong; mine is estimated
-	doubt        time.Duration // maximum error of mine
-	parts        int32         // lower bound on the drift in ppm; 0 if none is certain
+	mine, theirs time.Duration // local (estimated) and peer clock readings at the first pong
+	doubt        time.Duration // maximum error of the estimated local reading
+	parts        int32         // lower bound on the drift in ppm; 0 if no drift is certain
 }
 
 const (
@@ -17,8 +17,8 @@ const (
 	driftLeast  = 1000             // drift below this many ppm counts as 0
 )
 
-// sample adds a pong. sent is when the ping was sent, and clock is the peer's clock in microseconds, or 0 if its
-// release does not send it.
+// sample adds a pong. sent is when the ping was sent, and clock is the peer's clock in microseconds, or 0 if the peer
+// runs a release that does not report its clock.
 func (d *drift) sample(sent, rtt time.Duration, clock uint64) {
 	if clock == 0 {
 		return

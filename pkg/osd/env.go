@@ -12,8 +12,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// env is the state that all parts of an OSD share, and the means by which they emit effects. It knows nothing about the
-// parts. Any part may read a field; its comment names the part that writes it.
+// env holds the state that all parts of an OSD share, and collects the effects that they emit. It knows nothing about
+// the parts. Any part may read any field, and each field's comment names the part that writes it.
 type env struct {
 	cfg   Config
 	now   core.Time        // time of the current event
@@ -21,7 +21,7 @@ type env struct {
 	phase phase            // changed by lifecycle, by exit, and by Core at startup and shutdown
 	gid   wire.GID         // this incarnation's gid, used in messages after Rename; changed by lifecycle
 	cur   *placement.Table // the current osdmap, nil until the store is read; changed by maps
-	super superblock       // maps changes its epochs, and lifecycle its gids
+	super superblock       // maps changes the epochs in it, and lifecycle changes the gids
 	stats store.Stats      // latest statistics from the store
 	space *pg.SpaceTracker // free space in the stores of this OSD and of its peers
 
@@ -100,9 +100,9 @@ func (e *env) present(id osdmap.OSDID, gid wire.GID) bool {
 	return ok && o.Up && wire.GID(o.GID) == gid
 }
 
-// nextDue returns when periodic work is next due. OSDs with odd ids run theirs later than OSDs with even ids, so a peer
-// is pinged at two points in each interval and its silence is noticed sooner. More such points would wake idle
-// processes more often.
+// nextDue returns when periodic work is next due. OSDs with odd ids run their periodic work later than OSDs with even
+// ids, so a peer is pinged at two different times in each interval and a silent peer is noticed sooner. Using more than
+// two offsets would wake idle processes more often.
 func (e *env) nextDue(every time.Duration) time.Duration {
 	shift := e.shift(every)
 	return core.Time{Mono: e.now.Mono - shift}.Next(every) + shift
@@ -152,7 +152,7 @@ func (e *env) token() core.Token {
 	return core.Token{N: e.tokens}
 }
 
-// call sends a request and passes the reply or error to then.
+// call sends a request and passes the reply or error to the callback.
 func (e *env) call(s core.Send, timeout time.Duration, then func(core.Answered)) {
 	t := e.token()
 	s.Epoch = e.epoch()
@@ -160,14 +160,14 @@ func (e *env) call(s core.Send, timeout time.Duration, then func(core.Answered))
 	e.emit(core.Call{Send: s, Token: t, Timeout: timeout})
 }
 
-// tap asks the world for this OSD's messages and passes them to then.
+// tap requests this OSD's recently sent and received messages from the world, and passes them to the callback.
 func (e *env) tap(args []wire.Setting, then func(core.Answered)) {
 	t := e.token()
 	e.answers[t] = then
 	e.emit(core.Tap{Token: t, Args: args})
 }
 
-// submit submits a transaction to the store and calls then once it is durable.
+// submit submits a transaction to the store and runs the callback once the transaction is durable.
 func (e *env) submit(t *store.Txn, then func()) {
 	tok := e.token()
 	e.durables[tok] = func(err error) {
@@ -181,14 +181,14 @@ func (e *env) submit(t *store.Txn, then func()) {
 	e.emit(core.Submit{Token: tok, Txn: t})
 }
 
-// read runs do against the store and passes the result to then.
+// read runs the function do against the store and passes its result to the callback.
 func (e *env) read(do func(store.Reader) any, then func(any)) {
 	t := e.token()
 	e.reads[t] = then
 	e.emit(core.Read{Token: t, Do: do})
 }
 
-// goOnLater yields, and calls then after the events that are already queued for the OSD.
+// goOnLater yields to other events: the callback runs after the events that are already queued for the OSD.
 func (e *env) goOnLater(then func()) {
 	t := e.token()
 	e.slices[t] = then

@@ -9,7 +9,7 @@ import (
 	"zeph/pkg/placement"
 )
 
-// enforce activates the received osdmaps up to an epoch, one at a time. They must be durable.
+// enforce activates the received osdmaps one at a time, up to the given epoch. The maps must already be durable.
 func (c *Core) enforce(upTo osdmap.Epoch) {
 	if c.phase == stopping {
 		return // its PGs have stopped
@@ -23,7 +23,7 @@ func (c *Core) enforce(upTo osdmap.Epoch) {
 	c.fetch.askIfBehind()
 }
 
-// enter acts on the osdmap t, which has just replaced the previous one.
+// enter updates the PGs and the OSD's own state for the osdmap in t, which has just become the current one.
 func (c *Core) enter(before, t *placement.Table) {
 	if c.phase != stopping {
 		c.reshape(t)
@@ -38,7 +38,7 @@ func (c *Core) enter(before, t *placement.Table) {
 	}
 	if had := before.Map().Epoch(); c.phase == up && had > 0 && t.Map().Epoch() > had+1 {
 		// An interval may have ended during the missed epochs. A PG's other members have those maps, so they may be in
-		// a newer interval than the local PG and would never grant it a lease. A new incarnation of this OSD starts a
+		// a newer interval than the local PG and would never grant it a lease. Rejoining as a new incarnation starts a
 		// new interval for all members.
 		c.log(core.Warn, "missed osdmaps while up; rejoining", "epoch", t.Map().Epoch(), "had", had)
 		c.fall()

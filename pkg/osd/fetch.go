@@ -31,7 +31,8 @@ type fetcher struct {
 	refused    bool // the monitors' rejection of this OSD has been logged
 }
 
-// maxMisses is the number of misses after which the OSD assumes that the mentioned epoch does not exist.
+// maxMisses is the number of consecutive monitor replies without a mentioned epoch after which the OSD assumes that the
+// epoch does not exist.
 const maxMisses = 20
 
 const (
@@ -54,7 +55,8 @@ func (f *fetcher) needsTicks() bool { return f.outdated.since != 0 || f.isBehind
 // fall makes isCurrent false until a monitor replies again. It is called when the OSD is marked down.
 func (f *fetcher) fall() { f.asked = false }
 
-// noteEpoch records that a peer has an epoch, and fetches any newer osdmaps. from is nil if that peer is a monitor.
+// noteEpoch records that a peer has the osdmap of epoch e, and fetches any maps that are missing locally. The from
+// argument is nil if the peer is a monitor.
 func (f *fetcher) noteEpoch(e osdmap.Epoch, from *core.Dest) {
 	if f.cur == nil || e <= f.follower.Mentioned() {
 		return
@@ -67,7 +69,7 @@ func (f *fetcher) noteEpoch(e osdmap.Epoch, from *core.Dest) {
 	f.askIfBehind()
 }
 
-// noteEpochOf calls noteEpoch with the epoch in a message and its sender.
+// noteEpochOf calls noteEpoch with a received message's epoch and sender.
 func (f *fetcher) noteEpochOf(who core.Peer, e osdmap.Epoch) {
 	if e > f.follower.Mentioned() {
 		from := f.sender(who)
@@ -138,8 +140,8 @@ func (f *fetcher) ask() {
 	f.call(core.Send{To: *f.from, Class: wire.Control, Type: wire.TypeGetMaps, Body: ask, Reserved: true}, fetchTimeout, then)
 }
 
-// answered handles the reply to ask. ours is the creation time of the map that was the newest local one when the
-// request was sent.
+// answered handles the reply to a request sent by ask. ours is the creation time of the newest local osdmap at the time
+// of the request.
 func (f *fetcher) answered(a core.Answered, ours osdmap.UnixMilli) {
 	r, ok := a.Body.(*wire.GetMapsReply)
 	if !ok {
@@ -169,7 +171,7 @@ func (f *fetcher) answered(a core.Answered, ours osdmap.UnixMilli) {
 		f.from = nil
 		f.follower.BeginWhole(first)
 	case !mapsync.SameHistory(r.Made, ours):
-		if a.From.Entity.Kind() != wire.Mon { // reportOutdated logs it for monitors
+		if a.From.Entity.Kind() != wire.Mon { // for monitors, reportOutdated logs the mismatch
 			f.log(core.Warn, "ignoring osdmap changes that do not follow the local map", "peer", a.From.Entity, "epoch", tip)
 		}
 	default:

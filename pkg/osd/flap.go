@@ -9,13 +9,13 @@ import (
 	"zeph/pkg/wire"
 )
 
-// falls records the times this OSD was marked down while running. If the cause persists, peers will report the OSD
-// again as soon as it boots, and each such flap costs two epochs and makes all of its PGs peer twice. So after a fall,
-// the OSD boots only once enough peers reply to it (like Ceph's _is_healthy). After repeated falls it also backs off (a
-// Ceph OSD exits after five falls in ten minutes).
+// falls records each time this OSD was marked down while running, which is called a "fall". If the cause persists,
+// peers will report the OSD again as soon as it boots, and each such flap costs two epochs and makes all of its PGs
+// peer twice. So after a fall, the OSD boots only once enough peers reply to it (like Ceph's _is_healthy). After
+// repeated falls it also backs off (a Ceph OSD exits after five falls in ten minutes).
 type falls struct {
 	at   []time.Duration // times of the falls within fallWindow, oldest first
-	sent time.Duration   // when the monitors were last told that the OSD is waiting; 0 if not since this fall
+	sent time.Duration   // when the monitors were last told of the wait; 0 if not since the last fall
 	why  string          // the logged reason for waiting after this fall; empty if none yet
 }
 
@@ -23,7 +23,8 @@ const (
 	fallWindow = 10 * time.Minute
 	freeFalls  = 2                // number of falls in fallWindow that cause no delay
 	maxDelay   = 30 * time.Second // maximum backoff after repeated falls
-	// How long to wait for peers after the first fall; every OSD that the osdmap shows as up may in fact have exited.
+	// unreachedWait limits how long the OSD waits for peers to reply after the first fall. The limit is needed because
+	// every OSD that the osdmap shows as up may in fact have exited.
 	unreachedWait = time.Minute
 	maxDoublings  = 4               // unreachedWait doubles with each fall, at most this many times
 	waitsEvery    = 2 * time.Second // how often to tell the monitors that the OSD is waiting

@@ -5,13 +5,13 @@ import (
 	"zeph/pkg/wire"
 )
 
-// keys is what the monitors have reported about keys and tickets, updated by every beacon reply. While there is no
-// leader it stays unchanged, so clients continue to be served (protocol 19.2).
+// keys holds what the monitors have reported about keys and tickets, and is updated by every beacon reply. It stays
+// unchanged while there is no leader, so clients continue to be served (protocol 19.2).
 type keys struct {
-	inUse   bool        // the cluster has an auth database, or this OSD has a key and has not found out yet
+	inUse   bool        // the cluster has an auth database; assumed at startup if this OSD has a key
 	awaited bool        // this OSD has a key and has not heard from a monitor yet
 	demand  core.Demand // which senders must authenticate
-	time    uint32      // ticket time
+	time    uint32      // current ticket time; see wire.TicketLife
 	version uint64      // version of the auth database
 	changed map[string]keyChange
 }
@@ -53,7 +53,7 @@ func (k *keys) check(who *core.Who) *wire.Error {
 	return nil
 }
 
-// learnKeys applies the authentication updates in a beacon reply.
+// learnKeys applies the authentication updates from a beacon reply.
 func (g *gate) learnKeys(n *wire.AuthNews) {
 	k := &g.keys
 	demand := core.Demand{Mons: n.Daemons, OSDs: n.Daemons, Clients: n.Clients}

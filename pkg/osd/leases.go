@@ -60,7 +60,7 @@ func (l *leases) shareSpace() {
 	}
 }
 
-// due returns when shareSpace has something to do.
+// due returns when shareSpace next needs to send an update.
 func (l *leases) due() time.Duration {
 	due := never
 	for _, p := range l.beats.peers {

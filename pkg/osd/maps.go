@@ -40,8 +40,8 @@ func (ms *maps) newest() *osdmap.Map { return ms.tip.Map() }
 // oldest returns the epoch of the oldest stored map.
 func (ms *maps) oldest() osdmap.Epoch { return ms.hist.Base().Epoch() }
 
-// restore loads the osdmaps that were read from the store and activates the newest one. slowest is the last epoch that
-// all PGs have processed.
+// restore loads the osdmaps that were read from the store and activates the newest one. The slowest argument is the
+// last epoch that all PGs have processed.
 func (ms *maps) restore(w *written, slowest osdmap.Epoch) error {
 	hist, err := w.decode(ms.cfg.Atlas, ms.super.FSID)
 	if err != nil {
@@ -62,7 +62,7 @@ func (ms *maps) restore(w *written, slowest osdmap.Epoch) error {
 	return cmp.Or(walk, err)
 }
 
-const maxTakenOps = 256 // take stops when its transaction has this many operations
+const maxTakenOps = 256 // maximum number of store operations that take puts in a transaction
 
 // take applies received changes to the newest osdmap and persists them. It skips changes that it already has and stops
 // at a gap, after which the missing changes are fetched.
@@ -130,7 +130,7 @@ func (ms *maps) store(t *store.Txn) {
 	ms.submit(t, func() { ms.onDurable(upTo) })
 }
 
-// putSuper adds the superblock to a transaction, with the epochs of the history.
+// putSuper updates the superblock with the history's epoch range and adds it to a transaction.
 func (ms *maps) putSuper(t *store.Txn) {
 	ms.super.Base, ms.super.Newest = ms.oldest(), ms.hist.Epoch()
 	ms.super.Requires = ms.newest().Requires()
@@ -207,8 +207,8 @@ func (ms *maps) noteNeeded(e osdmap.Epoch) { ms.needed = max(ms.needed, e) }
 // map.
 const trimAt = 64
 
-// trim deletes osdmaps that no OSD still needs (protocol 3.4). slowest is the last epoch that all local PGs have
-// processed.
+// trim deletes osdmaps that no OSD still needs (protocol 3.4). The slowest argument is the last epoch that all local
+// PGs have processed.
 func (ms *maps) trim(slowest osdmap.Epoch) {
 	to := min(ms.needed, slowest)
 	if ms.trimming || to < ms.oldest()+trimAt {
@@ -232,7 +232,7 @@ func (ms *maps) trim(slowest osdmap.Epoch) {
 	ms.submit(t, func() { ms.trimming = false })
 }
 
-// forget removes a history's stored osdmaps up to an epoch, or as many as fit in half a transaction.
+// forget removes a history's stored osdmaps up to the given epoch. It stops early if the transaction becomes half full.
 func forget(t *store.Txn, h *mapsync.History, upTo osdmap.Epoch) {
 	if h.Epoch() == 0 {
 		return

@@ -15,7 +15,7 @@ type monitors struct {
 	all []core.Dest
 	at  int // index of the selected monitor
 
-	version uint64 // version of the monmap that all comes from; 0 if unknown
+	version uint64 // version of the monmap that the list was taken from; 0 if unknown
 }
 
 // update replaces the list of monitors if a monmap is newer.
@@ -43,7 +43,7 @@ func (m *monitors) prefer(name string) {
 	}
 }
 
-// failed selects the next monitor, unless another one was selected meanwhile.
+// failed selects the next monitor after a request to one has failed, unless the selection has already changed.
 func (m *monitors) failed(who core.Dest) {
 	if m.selected().Entity == who.Entity {
 		m.at = (m.at + 1) % len(m.all)
@@ -56,8 +56,8 @@ func (m *monitors) ask(typ wire.Type, body any, timeout time.Duration, then func
 	m.send(core.Send{Type: typ, Body: body}, timeout, then)
 }
 
-// askFully is like ask, but pads the request to a full packet. If this OSD's link drops full-size packets, neither its
-// beacons nor its failure reports get through.
+// askFully is like ask, but pads the request to a full packet. That way, if this OSD's link drops full-size packets,
+// neither its beacons nor its failure reports get through.
 func (m *monitors) askFully(typ wire.Type, body any, timeout time.Duration, then func(core.Answered)) {
 	m.send(core.Send{Type: typ, Body: body, Full: true}, timeout, then)
 }

@@ -13,8 +13,8 @@ import (
 
 // moved is the state of an OSD that boots from a moved or copied store (Config.Moved). Normally, holding the store's
 // lock proves that the earlier incarnation has exited (protocol 6.5). But a copy has its own lock, so the earlier
-// incarnation may still be serving from the original. What the OSD does before booting depends on how the osdmap shows
-// that incarnation:
+// incarnation may still be serving from the original. What the OSD does before booting depends on that incarnation's
+// state in the osdmap:
 //
 //	up                        wait until it is marked down, and give up after a while
 //	down                      tell all OSDs, so that they grant it no lease; wait for its last lease to expire
@@ -28,11 +28,11 @@ type moved struct {
 	onConfirmed func() // called when another OSD confirms that the earlier incarnation is down
 
 	run   wire.GID      // the earlier incarnation
-	up    bool          // the osdmap shows it as up
-	since time.Duration // when up last changed; 0 if it has not been set
+	up    bool          // the osdmap shows the earlier incarnation as up
+	since time.Duration // when the up field last changed; 0 if it has not been set
 	lease time.Duration // longest lease of any pool, in all osdmaps since the store was last used
 
-	informed  []wire.GID    // other OSDs' incarnations that have confirmed that it is down
+	informed  []wire.GID    // gids of the OSDs that know the earlier incarnation is down
 	confirmed time.Duration // time of the last such confirmation
 	asked     time.Duration // when the other OSDs or the monitors were last notified; 0 if never
 }
@@ -42,7 +42,8 @@ type moved struct {
 var ErrElsewhere = errors.New("is up elsewhere")
 
 const (
-	// How long to wait for the earlier incarnation; a dead one is marked down sooner (see mon_osd_report_timeout).
+	// elsewhereFor is how long to wait for the earlier incarnation to be marked down. If it is dead, that happens
+	// sooner (see mon_osd_report_timeout).
 	elsewhereFor = 15 * time.Second
 	informEvery  = 500 * time.Millisecond
 )
@@ -55,7 +56,7 @@ func (w *moved) noteLease(m *osdmap.Map) {
 	}
 }
 
-// isNews reports whether the earlier incarnation, or its up state, differs from what was last seen.
+// isNews reports whether the earlier incarnation's gid or up state has changed since it was last recorded.
 func (w *moved) isNews(run wire.GID, up bool) bool {
 	return w.run != run || w.up != up || w.since == 0
 }
@@ -66,8 +67,8 @@ func (w *moved) restart(run wire.GID, up bool, now time.Duration) {
 	w.informed, w.confirmed, w.asked = nil, 0, 0
 }
 
-// endEarlierRun takes the steps that keep a moved store's earlier incarnation from serving. It is called until
-// mayServeElsewhere returns false.
+// endEarlierRun works toward ensuring that a moved store's earlier incarnation can no longer serve. It is called
+// repeatedly until mayServeElsewhere returns false.
 func (w *moved) endEarlierRun() {
 	o, known := w.cur.Map().OSD(w.cfg.ID)
 	run := wire.GID(o.GID)
@@ -130,7 +131,7 @@ func (w *moved) waitUntilDown(o *osdmap.OSD) {
 }
 
 // isUninformed reports whether another OSD has yet to confirm that the earlier incarnation is down. An OSD that came up
-// later never granted it a lease.
+// after that incarnation was marked down need not confirm, because it never granted the incarnation a lease.
 func (w *moved) isUninformed(other *osdmap.OSD, downAt osdmap.Epoch) bool {
 	gid := wire.GID(other.GID)
 	return gid != 0 && other.UpFrom <= downAt && !slices.Contains(w.informed, gid)
@@ -147,10 +148,10 @@ func (w *moved) mayGrantLease(o *osdmap.OSD) bool {
 }
 
 // informOthers makes sure that all other OSDs know that the earlier incarnation is down, so that they grant it no
-// lease. It sends each a request for osdmaps that carries the local epoch, and the reply shows whether the other OSD
-// has that osdmap too. OSDs that are marked down may still be running, partitioned from the monitors, so they also get
-// the request if they are reachable, as does the earlier incarnation itself. Protocol 1.6 covers the remaining case,
-// where OSDs are partitioned together with that incarnation.
+// lease. It sends each OSD a map request that carries the local epoch, and the reply shows whether that OSD has the
+// same osdmap. The request also goes to the earlier incarnation itself and to OSDs that are marked down, because they
+// may still be running while partitioned from the monitors. Protocol 1.6 covers the remaining case, where OSDs are
+// partitioned together with that incarnation.
 func (w *moved) informOthers(o *osdmap.OSD) {
 	if w.asked != 0 && w.now.Mono-w.asked < informEvery {
 		return
@@ -173,8 +174,8 @@ func (w *moved) informOthers(o *osdmap.OSD) {
 }
 
 // runs returns the gids for a Boot request, which prove that the store is not a copy (protocol 1.3). For a moved store,
-// they are only the gid of the earlier, exited incarnation and this one's, so the leader rejects the Boot if the
-// original has been restarted since.
+// the list contains only the gids of the earlier incarnation and the current one, so the leader rejects the request if
+// the original store has been restarted in the meantime.
 func (l *lifecycle) runs() []wire.GID {
 	switch w := l.moved; {
 	case w == nil:

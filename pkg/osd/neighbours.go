@@ -86,7 +86,8 @@ func others(id osdmap.OSDID, list ...osdmap.OSDID) []osdmap.OSDID {
 	return slices.DeleteFunc(slices.Compact(list), func(o osdmap.OSDID) bool { return o == id })
 }
 
-// ringOf groups the OSDs that are up, plus id, by host. mine is the index of the group that contains id, or -1.
+// ringOf groups by host the OSDs that are up, always including the OSD with the given id. mine is the index of that
+// OSD's group, or -1.
 func ringOf(m *osdmap.Map, id osdmap.OSDID) (ring [][]osdmap.OSDID, mine int) {
 	hosts := hostsOf(m.Crush())
 	at := map[crush.ItemID]int{}

@@ -38,7 +38,7 @@ type StoreNumbers struct {
 	QueuedBytes   uint64 `json:"queued_bytes"`    // size of these transactions
 	Batches       uint64 `json:"batches"`         // group commits since startup
 	SyncMeanUS    uint64 `json:"sync_mean_us"`    // mean time to make a batch durable
-	SyncLongestUS uint64 `json:"sync_longest_us"` // longest such time since startup
+	SyncLongestUS uint64 `json:"sync_longest_us"` // longest time to make a batch durable since startup
 	Checkpoints   uint64 `json:"checkpoints"`     // checkpoints since startup
 	Checkpointing bool   `json:"checkpointing"`   // a checkpoint is running
 	JournalBytes  uint64 `json:"journal_bytes"`   // bytes that a restart would replay

@@ -34,7 +34,7 @@ type ops struct {
 	refused uint64 // client operations rejected because too many were in progress
 	served  served
 
-	// Updated once a second by update.
+	// These fields are refreshed once a second by ops.update.
 	look time.Duration // when the next update is due
 	seen uint64        // value of done at the last update
 	busy bool          // clients were active between the last two updates

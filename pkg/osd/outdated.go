@@ -10,13 +10,14 @@ import (
 	"zeph/pkg/wire"
 )
 
-// outdated is the state of an OSD whose monitors have older osdmaps than it does, or different maps for the same
-// epochs. That happens when the monitors' directories are restored from a backup, or rebuilt without the newest
-// osdmaps. The OSD keeps its osdmaps and waits, so that an operator can rebuild the monitors from them.
+// outdated tracks monitors whose osdmaps are older than this OSD's, or differ from this OSD's for the same epochs. That
+// happens when the monitors' directories are restored from a backup, or rebuilt without the newest osdmaps. The OSD
+// keeps its osdmaps and waits, so that an operator can rebuild the monitors from them.
 type outdated struct {
-	// When such a monitor first replied; 0 if the last monitor to reply was consistent with the local maps.
+	// since is when an outdated monitor first replied, or 0 if the last monitor to reply was consistent with the local
+	// maps.
 	since  time.Duration
-	other  bool          // the last such monitor has a different map for an epoch that this OSD has
+	other  bool          // the last outdated monitor has a different map for an epoch that this OSD has
 	why    string        // what is wrong with that monitor's osdmaps
 	sent   time.Duration // when the monitors were last told that the OSD is waiting; 0 if never
 	logged bool          // reportOutdated has logged the problem
@@ -27,7 +28,7 @@ type outdated struct {
 const outdatedAfter = 2 * time.Second
 
 // follows reports whether a monitor's reply shows that its osdmaps extend the local ones. ours is the creation time of
-// the map that was the newest local one when the request was sent.
+// the newest local osdmap at the time of the request.
 func (f *fetcher) follows(r *wire.GetMapsReply, ours osdmap.UnixMilli) bool {
 	return r.Newest >= f.maps.newest().Epoch() && mapsync.SameHistory(r.Made, ours)
 }

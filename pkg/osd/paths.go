@@ -16,14 +16,14 @@ type path struct {
 	used  time.Duration // when this OSD last used the class; 0 if never
 	next  time.Duration // when to send the next ping
 	busy  bool          // a ping is in flight
-	since time.Duration // send time of the first failed ping since the last reply; 0 if the path works
-	lost  bool          // if since is set: the last ping was lost, as opposed to left unread by the peer
+	since time.Duration // send time of the first ping in the current run of failures; 0 if the path works
+	lost  bool          // the last failed ping was lost in transit, rather than left unread by the peer
 }
 
 const (
 	pathUsed  = 10 * time.Second // a class counts as in use for this long after the last message
 	pathEvery = 4                // heartbeat intervals between pings on a working path
-	pathRest  = 8                // the same for the control class when no other class is in use
+	pathRest  = 8                // like pathEvery, for the control class when no other class is in use
 	maxUnread = 10 * time.Second // how long a peer may stop reading because it is short of memory or its disk is slow
 )
 
@@ -89,8 +89,8 @@ func (h *heartbeats) pathPause(p *peer) time.Duration {
 	return pathRest
 }
 
-// record records the result of a ping. Any reply shows that the path works, even an error, because older releases
-// reject pings on the data class.
+// record updates the path with the result of a ping. Any reply shows that the path works, even an error, because older
+// releases reject pings on the data class.
 func (w *path) record(sent time.Duration, err error) {
 	var refusal *wire.Error
 	switch {
@@ -117,7 +117,7 @@ func (p *peer) restartPaths(now time.Duration) {
 }
 
 // isCutOff reports whether pings on the non-heartbeat classes are being lost to most peers. In that case this OSD is
-// probably the one that is partitioned, so it waits longer before reporting its peers, and they report it first.
+// probably the one that is partitioned, so it delays its own failure reports to let the peers report it first.
 func (h *heartbeats) isCutOff() bool {
 	n := 0
 	for _, p := range h.peers {
@@ -128,8 +128,8 @@ func (h *heartbeats) isCutOff() bool {
 	return n > 1 && 2*n > len(h.peers)
 }
 
-// blocked returns a class on which no ping has reached a peer for too long, and since when. The time is 0 if there is
-// no such class.
+// blocked returns a class on which pings to a peer have been failing for too long, and the time at which they started
+// to fail. The time is 0 if there is no such class.
 func (h *heartbeats) blocked(p *peer, grace time.Duration) (wire.Class, time.Duration) {
 	if h.cutOff {
 		grace *= 2

@@ -36,7 +36,7 @@ func (c *Core) feed(s *localPG, ev any) {
 // catchUp passes a PG all epochs up to the current one, one by one (protocol 3.1, hazard 30).
 func (c *Core) catchUp(s *localPG) { c.catchUpTo(s, c.epoch()) }
 
-// catchUpTo is like catchUp, but stops after an epoch.
+// catchUpTo is like catchUp, but stops after the given epoch.
 func (c *Core) catchUpTo(s *localPG, last osdmap.Epoch) {
 	if s.epoch >= last {
 		return

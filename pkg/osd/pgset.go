@@ -59,7 +59,7 @@ func (p *pgSet) remove(id osdmap.PGID) {
 	}
 }
 
-// slowest returns the epoch of the PG that is furthest behind, but at most the epoch e.
+// slowest returns the epoch of the PG that is furthest behind, capped at e.
 func (p *pgSet) slowest(e osdmap.Epoch) osdmap.Epoch {
 	for _, s := range p.order {
 		e = min(e, s.epoch)

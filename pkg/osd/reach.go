@@ -40,7 +40,7 @@ func (h *heartbeats) askReach(p *peer) {
 				p.reaches = p.reaches && b.Classes.Has(class)
 			}
 		default:
-			// An older release does not know this request, so assume success.
+			// Peers on an older release do not support this request, so assume success for them.
 			p.reaches = errors.Is(a.Err, wire.UnknownType)
 		}
 		h.onAnswer()
@@ -84,7 +84,7 @@ func (t *portTester) answer(m core.Received, b *wire.Reach) {
 	}
 }
 
-// callPort pings an OSD on one class with a full-size packet, and passes the result to then.
+// callPort pings an OSD on one class with a full-size packet, and passes the result to the callback.
 func (t *portTester) callPort(to core.Dest, class wire.Class, then func(error)) {
 	ping := &wire.Ping{Sent: uint64(t.now.Mono / time.Microsecond)}
 	t.call(core.Send{To: to, Class: class, Type: wire.TypePing, Body: ping, Reserved: true, Full: true}, t.set.HeartbeatGrace,

@@ -62,7 +62,7 @@ const (
 	maxOtherPeers = 16 // maximum number of other peers per beacon, which are sent round-robin
 )
 
-// nextHeard returns the responsive peers to include in the next beacon: the slow ones, and a few others in rotation.
+// nextHeard returns the responsive peers to include in the next beacon: the slow peers, plus a few others in rotation.
 func (h *heartbeats) nextHeard() []wire.Heard {
 	var list []wire.Heard
 	slow, turn := 0, 0
@@ -87,7 +87,7 @@ func (h *heartbeats) nextHeard() []wire.Heard {
 	return list
 }
 
-// unwellPeers returns all reported peers, for the next beacon.
+// unwellPeers returns all peers that are currently reported as unhealthy, for the next beacon.
 func (h *heartbeats) unwellPeers() []wire.Unheard {
 	var list []wire.Unheard
 	for _, p := range h.peers {
@@ -114,8 +114,8 @@ type PeerState struct {
 	OSD     osdmap.OSDID `json:"osd"`
 	HeardMS uint64       `json:"heard_ms_ago"`     // time since it last replied
 	RTTUS   uint64       `json:"rtt_us"`           // average round-trip time
-	GraceMS uint64       `json:"grace_ms"`         // it is reported after this much silence
-	Drift   int32        `json:"drift_ppm"`        // how much faster its clock runs; 0 if there is no clear difference
+	GraceMS uint64       `json:"grace_ms"`         // the peer is reported as unhealthy after this much silence
+	Drift   int32        `json:"drift_ppm"`        // how much faster the peer's clock runs; 0 if not measurable
 	Unwell  string       `json:"unwell,omitempty"` // reason in the failure report; empty if it is healthy
 }
 

@@ -7,8 +7,8 @@ import (
 	"zeph/pkg/pg"
 )
 
-// reservations limits how many PGs recover or scrub concurrently. Local primaries and replicas of remote primaries have
-// separate limits, so two OSDs can never deadlock on each other (protocol 10.3, 12.3).
+// reservations limits how many PGs recover or scrub concurrently. PGs whose primary is local and PGs whose primary is
+// remote have separate limits, so two OSDs can never deadlock on each other (protocol 10.3, 12.3).
 type reservations struct {
 	*env
 	onGrant func(osdmap.PGID, pg.ReservationGranted) // called for each PG that gets a reservation
@@ -16,7 +16,7 @@ type reservations struct {
 	queues [len(reservationKinds)]reservationQueue // in the order of reservationKinds
 }
 
-// reservationKind is what a reservation is for. The PG that gets one receives this value as its event.
+// reservationKind identifies the purpose of a reservation. The same value is delivered to the PG as the grant event.
 type reservationKind = pg.ReservationGranted
 
 var reservationKinds = [...]reservationKind{{}, {Remote: true}, {Scrub: true}, {Remote: true, Scrub: true}}

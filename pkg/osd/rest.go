@@ -16,8 +16,9 @@ type rest struct {
 	pgsDue time.Duration // when some PG next needs a tick, unless it gets another event first
 }
 
-// maxRest is the maximum time between ticks. An OSD detects that it was suspended by a tick arriving late (see awoken).
-// With longer gaps it would miss suspensions that are long enough to make its peers appear silent.
+// maxRest is the maximum time between ticks. An OSD detects that it was suspended when a tick arrives late (see
+// awoken). With longer gaps between ticks, it would miss suspensions that are long enough to make its peers appear
+// silent.
 const maxRest = 500 * time.Millisecond
 
 const never = time.Duration(math.MaxInt64)
@@ -42,7 +43,7 @@ func (c *Core) ticked() {
 	}
 }
 
-// endRest moves the next tick forward if the current event has created work.
+// endRest reschedules the next tick for an earlier time if the current event has created work.
 func (c *Core) endRest() {
 	if c.rest.tick <= c.now.Next(tickEvery) {
 		return // no tick is being skipped

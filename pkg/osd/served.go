@@ -12,7 +12,7 @@ type served struct {
 	read      uint64                          // bytes of data in replies
 	written   uint64                          // bytes of data in acknowledged writes
 	durations [len(durationBounds) + 1]uint64 // latency histogram; the last bucket is above all bounds
-	sum       time.Duration                   // sum of their durations
+	sum       time.Duration                   // total latency of all completed operations
 }
 
 var durationBounds = [...]time.Duration{

@@ -22,7 +22,7 @@ type Settings struct {
 	ClientBytes uint64 // maximum bytes of client writes in progress; default 256 MiB
 	ClientOps   uint64 // maximum number of client operations in progress; default 4096
 
-	// Each of these limits applies twice: once to local primaries, and once to replicas of remote primaries.
+	// Each of these limits applies separately to PGs whose primary is local and to PGs whose primary is remote.
 	MaxBackfills uint64 // PGs that recover concurrently; default 2
 	MaxScrubs    uint64 // PGs that scrub concurrently; default 1
 

@@ -93,12 +93,13 @@ type Request struct {
 	Object    string `json:"object,omitempty"`
 	AgeMS     int64  `json:"age_ms"`
 	Slow      bool   `json:"slow"` // a client operation that has exceeded osd_op_complaint_time
-	// What it is waiting for, as a phrase such as "for osd.5 to store it".
+	// Waits says what the request is waiting for, as a phrase such as "for osd.5 to store it".
 	Waits   string         `json:"waits,omitempty"`
 	Blocked []osdmap.OSDID `json:"blocked_by,omitempty"` // the other OSDs that it waits for
 }
 
-// Maximum number of requests in an "osd ops" reply, chosen so that it fits in one message even with long names.
+// maxRequests is the maximum number of requests in an "osd ops" reply, chosen so that the reply fits in one message
+// even with long names.
 const maxRequests = 50
 
 // inProgress describes the oldest requests in progress.

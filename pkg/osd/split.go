@@ -7,16 +7,18 @@ import (
 	"zeph/pkg/store"
 )
 
-// The OSD does not look for the epoch in which pg_num changed. It compares the span of each replica with the osdmap,
-// and halves the replica until they agree. So an OSD that missed many splits, or their maps, needs no special case.
+// The OSD does not look for the epoch in which pg_num changed. Instead it compares each replica's span with the osdmap,
+// and splits the replica in half until the span matches. An OSD that missed several splits, or the maps that contained
+// them, therefore needs no special handling.
 
-// reshape splits the PGs that are too wide for an osdmap. They process the earlier maps first, but not this one.
+// reshape splits the PGs whose span is too wide for the given osdmap. Before splitting, each PG processes all earlier
+// maps, but not the given one.
 //
-// Unlike catchUp, this cannot wait until the PG's next event. Without a replica of the child, the OSD would tell its
-// primary that it has none of the objects, or create an empty one (protocol 21.1).
+// Unlike catchUp, splitting cannot be deferred until the PG's next event. Without a replica of the child PG, the OSD
+// would tell the child's primary that it has none of the objects, or would create an empty replica (protocol 21.1).
 func (c *Core) reshape(t *placement.Table) {
 	epoch := t.Map().Epoch()
-	for i := 0; i < len(c.pgs.order); i++ { // a child is inserted behind its parent, so it gets its turn
+	for i := 0; i < len(c.pgs.order); i++ { // children are inserted after their parent, so the loop visits them too
 		s := c.pgs.order[i]
 		for s.epoch < epoch && isTooWide(s.pg.Span(), t.Map()) {
 			c.catchUpTo(s, epoch-1)
@@ -26,15 +28,15 @@ func (c *Core) reshape(t *placement.Table) {
 	}
 }
 
-// isTooWide reports whether a span belongs to several PGs in an osdmap.
+// isTooWide reports whether a span covers more than one PG in the given osdmap.
 func isTooWide(span store.Span, m *osdmap.Map) bool {
 	pool, ok := m.Pool(span.PG.Pool)
 	return ok && span.PG.Seed < pool.PGNum && span.Bits < osdmap.SpanBits(span.PG.Seed, pool.PGNum)
 }
 
-// splitCorrupt splits the stored span of a corrupt PG until it fits the osdmap in force, and returns the resulting PGs,
-// which are all corrupt. A split leaves them without an info, so they still count as corrupt if the OSD crashes before
-// it has recreated them.
+// splitCorrupt splits the stored span of a corrupt PG until it matches the current osdmap, and returns the resulting
+// PGs, which are all corrupt. The split leaves them without an info record, so they still count as corrupt if the OSD
+// crashes before recreating them.
 func (c *Core) splitCorrupt(span store.Span) []osdmap.PGID {
 	if !isTooWide(span, c.cur.Map()) {
 		return []osdmap.PGID{span.PG}

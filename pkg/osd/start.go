@@ -48,9 +48,9 @@ type stored struct {
 	image *pg.Image
 }
 
-// readPGs reads the infos and logs of all PGs. A corrupt PG only gets an error in its own image, and the others are
-// still used (see begin). readPGs itself fails, and the OSD does not start, if the PG list is unreadable or the store
-// has failed.
+// readPGs reads the infos and logs of all PGs. For a corrupt PG, the error is recorded in that PG's image and the other
+// PGs are still used (see begin). readPGs itself fails, and the OSD does not start, if the PG list is unreadable or the
+// store has failed.
 func readPGs(r store.Reader) ([]stored, error) {
 	ids, err := r.PGs()
 	if err != nil {

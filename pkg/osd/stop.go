@@ -32,8 +32,8 @@ func (c *Core) stop() {
 	c.life.leave(was)
 }
 
-// leave makes an OSD that has stopped serving exit. If the osdmap may show it as up, it first sends Goodbye. was is the
-// phase before stopping.
+// leave finishes the shutdown of an OSD that has stopped serving. If the osdmap may still show the OSD as up, leave
+// sends Goodbye before exiting. The was argument is the phase that the OSD was in before it started to stop.
 func (l *lifecycle) leave(was phase) {
 	if was != up && was != booting {
 		l.exit(nil)

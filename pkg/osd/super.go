@@ -20,7 +20,7 @@ import (
 //	change N     the change from epoch N-1 to N, for each later epoch
 //	settings     all settings of the cluster, for all daemons; only for zeph-mon recover, see wire.Kept
 //
-// The hashes in the keys of changes are chosen so that the store lists them in epoch order.
+// The keys of the change objects use hashes that make the store list them in epoch order.
 
 // superblock identifies the OSD that a store belongs to.
 type superblock struct {
@@ -50,9 +50,9 @@ func Mkfs(fsid osdmap.UUID, id osdmap.OSDID, uuid osdmap.UUID) *store.Txn {
 	return t
 }
 
-// AdoptIncarnation returns the transaction with which a store claims the OSD's newest gid in an osdmap. A store that
-// has lost its newest transactions may have forgotten that gid, and the monitors would reject it as an old copy
-// (protocol 1.3).
+// AdoptIncarnation returns a transaction that makes the store claim the OSD's newest gid from the given osdmap. A store
+// that has lost its newest transactions may have no record of that gid, in which case the monitors would reject the
+// store as an old copy (protocol 1.3).
 func AdoptIncarnation(r store.Reader, m *osdmap.Map) (*store.Txn, error) {
 	s, err := readSuper(r)
 	if err != nil {
@@ -66,8 +66,8 @@ func AdoptIncarnation(r store.Reader, m *osdmap.Map) (*store.Txn, error) {
 	return t, nil
 }
 
-// Versions of the superblock. With the second, older releases report that the store is too new for them, instead of
-// that its osdmaps are malformed.
+// Superblock format versions. The second version makes older releases report that the store is too new for them, rather
+// than that its osdmaps are malformed.
 const (
 	superVersion         = 1
 	superVersionFeatures = 2 // Requires is set
@@ -150,7 +150,7 @@ func readHistory(r store.Reader, s *superblock) (w written, err error) {
 	return w, nil
 }
 
-// decode returns the stored history. If no map is stored, it has only the empty map of epoch 0.
+// decode returns the stored history. If no map is stored, the history contains only the empty map of epoch 0.
 func (w *written) decode(a *placement.Atlas, fsid osdmap.UUID) (*mapsync.History, error) {
 	if w.base == nil {
 		return mapsync.NewHistory(a, osdmap.New(fsid, 0)), nil

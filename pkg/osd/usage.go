@@ -43,7 +43,7 @@ type unproven struct {
 const (
 	maxReported = 500       // maximum number of uses, and of rejections, per beacon
 	maxUnproven = 10        // maximum number of unauthenticated clients per beacon
-	unprovenFor = time.Hour // how long after their last request they are reported
+	unprovenFor = time.Hour // how long such a client is still reported after its last request
 )
 
 // noteSender records the sender of an admitted message if it is an unauthenticated client.
@@ -94,7 +94,8 @@ func (u *usage) fill(b *wire.Beacon, now time.Duration) {
 	}
 }
 
-// settle finishes a beacon. If the leader did not accept it, its counts are reported again in the next one.
+// settle handles the outcome of a beacon. If the leader did not accept the beacon, its counts are reported again in the
+// next one.
 func (u *usage) settle(accepted bool) {
 	if !accepted {
 		u.uses.putBack(u.sent.uses)
@@ -103,7 +104,7 @@ func (u *usage) settle(accepted bool) {
 	u.sent.uses, u.sent.refusals = nil, nil
 }
 
-// tally counts things by key.
+// tally is a set of counters, indexed by key.
 type tally[K comparable] struct {
 	keys   []K // in the order in which they were first counted
 	counts map[K]*uint64

@@ -13,7 +13,7 @@ import (
 // messages on the same session wait behind them.
 type waiting struct {
 	*env
-	list     []held         // in order of arrival
+	list     []held         // waiting messages, in arrival order
 	bytes    int            // approximate memory used by these messages
 	sessions map[uint64]int // number of these messages by session
 }
@@ -25,9 +25,9 @@ type held struct {
 }
 
 const (
-	maxWaiting      = 64 << 20         // bytes
-	maxWaitingCount = 20_000           // messages
-	maxHeld         = 30 * time.Second // for messages without a timeout of their own
+	maxWaiting      = 64 << 20         // maximum total bytes of waiting messages
+	maxWaitingCount = 20_000           // maximum number of waiting messages
+	maxHeld         = 30 * time.Second // maximum wait for messages that have no timeout of their own
 )
 
 // mustWait reports whether a message has to wait for a newer osdmap, or for an earlier message of its session.
@@ -89,9 +89,10 @@ func (w *waiting) dropSession(session uint64) {
 	}
 }
 
-// expire fails operations that have waited longer than their timeout. They never started, which is what wire.Expired
-// means. A resent write is different, because its first attempt may have been executed elsewhere. If the first attempt
-// is waiting here too, both expire together; otherwise the resend gets wire.Interrupted, which leaves the outcome open.
+// expire fails operations that have waited longer than their timeout. They fail with wire.Expired, which tells the
+// client that they never started. A resent write is an exception, because its first attempt may have been executed
+// elsewhere. If the first attempt is waiting here too, both expire together; otherwise the resend gets
+// wire.Interrupted, which leaves the outcome open.
 func (w *waiting) expire() {
 	if !slices.ContainsFunc(w.list, w.expired) {
 		return

@@ -70,8 +70,8 @@ type bench struct {
 	result benchResult
 }
 
-// runBench runs the benchmark in a temporary directory under dir. progress receives the number of the current result
-// row.
+// runBench runs the benchmark in a temporary directory under dir. The progress callback receives the number of the
+// current result row.
 func runBench(ctx context.Context, dir string, plan benchPlan, progress func(row, rows int)) (result *benchResult, err error) {
 	free, err := durable.FreeSpace(dir)
 	if err != nil {
@@ -128,7 +128,8 @@ func (b *bench) openRaw() (err error) {
 	return errors.Join(b.raw.WriteDirect(blockio.Buffer(benchRawLen), 0), b.raw.Sync())
 }
 
-// measureRaw writes to the raw disk for a quarter of a row's time, and returns the writes per second.
+// measureRaw writes to the raw disk for a quarter of the time allotted to one result row, and returns the writes per
+// second.
 func (b *bench) measureRaw() (float64, error) {
 	data, first, cpu := blockio.Buffer(4096), len(b.took), cpuTime()
 	for end := time.Now().Add(b.each / 4); len(b.took) == first || time.Now().Before(end); b.at = (b.at + 4096) % benchRawLen {
@@ -187,8 +188,8 @@ func (b *bench) measureStore(size, submitters int) (err error) {
 	return err
 }
 
-// measureWrites measures the raw disk and then up to most writes to the store. object maps a write's number to an
-// object's number. It returns the number of writes.
+// measureWrites measures the raw disk and then writes to the store, issuing no more writes than the limit in most. The
+// object function maps a write's number to an object's number. measureWrites returns the number of writes issued.
 func (b *bench) measureWrites(what string, w *benchWriter, submitters, most int, object func(n uint64) uint64) (uint64, error) {
 	raw, err := b.measureRaw()
 	if err != nil {

@@ -23,7 +23,8 @@ import (
 // public key, and renames the file to DATA/keyring. After an interruption it resumes with the same key, which may
 // already be registered.
 //
-// This requires the client.bootstrap-osd key and a cluster that has keys. Otherwise the OSD starts without a key.
+// Enrolling requires the client.bootstrap-osd key and a cluster that has keys. If either is missing, the OSD starts
+// without a key.
 func (s *settings) enroll(ctx context.Context, cluster *world.Cluster, log *slog.Logger, register registerFunc) error {
 	if _, err := os.Lstat(s.KeyringPath()); !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -38,7 +39,7 @@ func (s *settings) enroll(ctx context.Context, cluster *world.Cluster, log *slog
 	if err != nil {
 		return err
 	}
-	var giveUp time.Time // when to start without a key because the cluster has none; zero until that is known
+	var giveUp time.Time // deadline for a cluster without keys to get them; zero until one is detected
 	for {
 		known, err := register(ctx, cluster, key)
 		switch {
@@ -72,8 +73,8 @@ type registerFunc func(context.Context, *world.Cluster, auth.Key) (known bool, e
 // enrollPause is the time between attempts to register a key.
 const enrollPause = time.Second
 
-// enrollWait is how long an OSD waits for a cluster that has no keys yet. The monitors that it reached have the cluster
-// key, because the client requires that, so the cluster gets its keys as soon as its last monitor has restarted.
+// enrollWait is how long an OSD waits for a cluster that has no keys yet. The client only connects to monitors that
+// have the cluster key, so such a cluster will get its keys as soon as its last monitor has restarted.
 const enrollWait = 10 * time.Second
 
 // drawnKey returns the key in DATA/keyring.new, generating one and writing the file if necessary.
@@ -104,7 +105,7 @@ func (s *settings) register(ctx context.Context, cluster *world.Cluster, key aut
 	if err == nil || !errors.Is(err, wire.Denied) {
 		return err == nil, err
 	}
-	// Monitors without keys also reject the command.
+	// Monitors without keys also reject the command, so check whether that was the reason.
 	answer, err2 := c.MonCommand(ctx, "auth whoami", nil)
 	if err2 != nil {
 		return false, err
@@ -116,8 +117,8 @@ func (s *settings) register(ctx context.Context, cluster *world.Cluster, key aut
 	return false, err
 }
 
-// connect connects to the monitors as the client that may add OSDs. If that client's key is not available, the name
-// only matters for logs.
+// connect connects to the monitors as client.bootstrap-osd, which is allowed to add OSDs. If that key is not available,
+// it uses another client name, which only matters for logs.
 func (s *settings) connect(ctx context.Context, cluster *world.Cluster) (*client.Client, error) {
 	transport, err := s.Transport()
 	if err != nil {

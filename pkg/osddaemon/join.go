@@ -72,9 +72,9 @@ func (s *settings) chooseID(ctx context.Context, stderr io.Writer) error {
 	return nil
 }
 
-// adopt moves an unused store from a sibling directory into the data directory, if --adopt is set and there is no store
-// yet. Such a store belonged to a container that no longer exists. The OSD's id comes from the store, not from the
-// directory's name.
+// adopt moves an unused store from a sibling directory into the data directory if --adopt is set and there is no store
+// yet. Such a store is left over from a container that no longer exists. The OSD's id comes from the store, not from
+// the directory's name.
 func (s *settings) adopt(stderr io.Writer) {
 	if _, err := disk.ReadSuper(s.Data); !s.adopts || !errors.Is(err, disk.ErrNoStore) {
 		return

@@ -21,12 +21,13 @@ import (
 	"zeph/pkg/world"
 )
 
-// acceptedName is a file that an accepted loss leaves in the data directory, until the OSD has adopted its last
-// incarnation.
+// acceptedName is the name of a marker file in the data directory. The file is created when a loss of writes is
+// accepted, and removed once the store has adopted the OSD's last incarnation.
 const acceptedName = "loss-accepted"
 
 // openStore opens the OSD's store. If only the end of its journal is lost and every acknowledged write has another
-// replica, it accepts the loss: peering treats the store like any other after an unclean stop, and recovers the writes.
+// replica, openStore accepts the loss automatically. Peering then handles the store as it would after any unclean stop,
+// and recovers the writes.
 func openStore(dir string, cfg disk.Config, log *slog.Logger, currentMap func() (*osdmap.Map, error)) (*disk.Store, error) {
 	marker := filepath.Join(dir, acceptedName)
 	_, err := os.Stat(marker)
@@ -94,8 +95,8 @@ func checkReplicated(currentMap func() (*osdmap.Map, error)) error {
 // mapWait is how long an OSD with a corrupt journal waits for the monitors, which may also be starting.
 const mapWait = 30 * time.Second
 
-// currentMap gets the osdmap from the monitors. The store's own maps are not enough, because the newest ones may be
-// lost.
+// currentMap gets the osdmap from the monitors. The store's own maps are not enough, because the newest of them may be
+// among the lost writes.
 func (s *settings) currentMap(ctx context.Context, cluster *world.Cluster) (*osdmap.Map, error) {
 	ctx, cancel := context.WithTimeout(ctx, mapWait)
 	defer cancel()

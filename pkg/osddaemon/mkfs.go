@@ -78,7 +78,7 @@ func begin(st store.Store, id disk.Identity) (bool, error) {
 	return true, submit(st, osd.Mkfs(id.FSID, id.OSD, id.Store))
 }
 
-// unfinished returns the identity of an existing store if it matches what mkfs was asked to create.
+// unfinished returns the identity of an existing store if that identity matches what mkfs was asked to create.
 func (s *settings) unfinished(fsid osdmap.UUID, exists error) (disk.Identity, error) {
 	id, err := disk.ReadSuper(s.Data)
 	if err != nil {

@@ -18,7 +18,8 @@ import (
 // its store.
 const preflightWait = 5 * time.Second
 
-// preflight catches mistakes that would otherwise stop a new OSD only after its store and key had been created.
+// preflight detects configuration mistakes early. Without it, they would only stop a new OSD after its store and key
+// had been created.
 func (s *settings) preflight(ctx context.Context) error {
 	if err := s.TryListen(s.Endpoints(listenerNames, s.endpoint)); err != nil || s.id < 0 {
 		// An OSD without an id contacts the monitors in chooseID.
@@ -38,14 +39,14 @@ func (s *settings) preflight(ctx context.Context) error {
 	return s.checkWithCluster(limited, c)
 }
 
-// checkWithCluster returns an error if the OSD's id is up elsewhere, or its location does not fit the CRUSH map. It
-// returns nil if it cannot find out.
+// checkWithCluster returns an error if the OSD's id belongs to an OSD that is already up, or if its location does not
+// fit the CRUSH map. It returns nil if the checks cannot be performed.
 func (s *settings) checkWithCluster(ctx context.Context, c *client.Client) error {
 	m, err := c.Map(ctx, client.MapOptions{Fresh: true})
 	if err != nil || m.Crush() == nil {
 		return nil
 	}
-	if s.id >= 0 && m.IsUp(osdmap.OSDID(s.id)) { // the monitors know where it runs, and which id is free
+	if s.id >= 0 && m.IsUp(osdmap.OSDID(s.id)) { // only the monitors know where that OSD runs, and which id is free
 		_, err := c.MonCommand(ctx, "osd new", client.Args{"id": strconv.Itoa(int(s.id)), "dry_run": "true"})
 		if errors.Is(err, client.ErrExists) {
 			return fmt.Errorf("--id %d: %w", s.id, err)

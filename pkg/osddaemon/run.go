@@ -157,9 +157,10 @@ func (s *settings) core(cluster *world.Cluster, mons []core.Dest, known uint64, 
 	return osd.New(cfg), nil
 }
 
-// messageMemory returns the OSD's memory budget for messages and their data, given the process's memory limit. It is a
-// third of that limit, because the Go runtime lets as much garbage again accumulate, and at most 256 MiB, because more
-// does not make any disk faster. It returns 0, which selects the default, if the limit is unknown.
+// messageMemory returns the OSD's memory budget for messages and their data, given the process's memory limit. The
+// budget is a third of that limit, because the Go runtime lets an equal amount of garbage accumulate. It is capped at
+// 256 MiB, because a larger budget does not make any disk faster. If the limit is unknown, messageMemory returns 0,
+// which selects the default.
 func messageMemory(memory int64) int64 {
 	if memory == 0 {
 		return 0

@@ -118,7 +118,7 @@ func (s *settings) size() (uint64, error) {
 func (s *settings) crushWeight(size uint64) uint32 {
 	if s.weight != "" {
 		w, _ := crush.ParseWeight(s.weight) // already validated by complete
-		return uint32(max(w, 1))            // as close to 0 as possible, for monitors that do not know ZeroWeight
+		return uint32(max(w, 1))            // smallest nonzero weight, for monitors that do not support ZeroWeight
 	}
 	const unit = 1 << 40 / uint64(crush.One)
 	return uint32(min(max(size/unit, 1), 1<<32-1))

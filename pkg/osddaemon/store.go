@@ -56,7 +56,7 @@ func (f *folder) check() error {
 	return daemon.Usage(errors.Join(f.FindData(), checkOutput(f.output)))
 }
 
-// read opens the directory read-only and passes it to do.
+// read opens the directory read-only and passes it to the callback.
 func (f *folder) read(cmd *cobra.Command, do func(*disk.Folder) error) error {
 	if err := f.check(); err != nil {
 		return err
@@ -77,7 +77,8 @@ func (f *folder) read(cmd *cobra.Command, do func(*disk.Folder) error) error {
 // the process exits partway through.
 const interruptGrace = 3 * time.Second
 
-// untilInterrupted runs do and waits for it to return. After an interrupt it waits only for interruptGrace.
+// untilInterrupted runs the given function and waits for it to return. After an interrupt it waits for at most
+// interruptGrace.
 func untilInterrupted(ctx context.Context, do func() error) error {
 	done := make(chan error, 1)
 	go func() { done <- do() }()
@@ -94,7 +95,7 @@ func untilInterrupted(ctx context.Context, do func() error) error {
 	}
 }
 
-// withStopAdvice adds the next step to the error for a directory that is in use.
+// withStopAdvice adds advice to stop the OSD if err says that the directory is in use.
 func withStopAdvice(err error) error {
 	if errors.Is(err, disk.ErrInUse) {
 		return fmt.Errorf("%w: stop the OSD first; while it is running, zeph osd stats shows its statistics", err)
@@ -102,7 +103,7 @@ func withStopAdvice(err error) error {
 	return err
 }
 
-// print writes a result as JSONor as human-readable text.
+// print writes a result as JSON or as human-readable text.
 func print(w io.Writer, output string, result any, text func(w io.Writer)) error {
 	b := bufio.NewWriter(w)
 	if output == "json" {

@@ -69,7 +69,7 @@ func isUpOnSameStore(m *osdmap.Map, member wire.PGMember) bool {
 	return ok && o.Up && o.Store == member.Store
 }
 
-// isLost reports whether an OSD no longer exists, or was marked lost after the epoch first.
+// isLost reports whether a member no longer exists, or was marked lost after its interval started in epoch first.
 func isLost(m *osdmap.Map, member wire.PGMember, first osdmap.Epoch) bool {
 	o, ok := m.OSD(member.OSD)
 	return !ok || o.LostAt > first

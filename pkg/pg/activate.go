@@ -47,8 +47,8 @@ func (p *peering) beginFirstLease() wire.PGLease {
 }
 
 // prepareActivation makes a peer a member and builds the message that activates it. If the authoritative log contains
-// the member's last entry, the message carries the entries after that one. Otherwise it carries the whole log, so that
-// the member can find the last common entry. If the logs do not overlap, the member is backfilled from scratch.
+// the member's last entry, the message carries all later entries. Otherwise it carries the whole log, so that the
+// member can find the last common entry. If the logs do not overlap, the member is backfilled from scratch.
 func (p *peering) prepareActivation(q *peer) {
 	a := &wire.PGActivate{Info: p.own.describe(), Target: q.target}
 	last := q.info.LastUpdate
@@ -62,7 +62,7 @@ func (p *peering) prepareActivation(q *peer) {
 		a.Dups = slices.Clone(p.own.results.trimmed)
 		info := *q.info
 		info.Incomplete, info.Cursor = true, wire.Cursor{}
-		q.info = &info // its state after activation determines which parts of a write the member gets
+		q.info = &info // the member's state after activation determines which parts of a write it gets
 	case p.own.log.has(last):
 		a.Since = last
 	default:

@@ -90,7 +90,7 @@ func (f *backfill) locks(k store.Key) bool {
 		if b := f.batches[q.id]; b != nil && b.locks(k) {
 			return true
 		}
-		if !q.activated && !isBeyondCursor(q.info, k) { // its activation may reveal that it is missing the object
+		if !q.activated && !isBeyondCursor(q.info, k) { // the target's activation may show the object as missing
 			return true
 		}
 	}
@@ -111,7 +111,7 @@ func (f *backfill) isNeeded() bool {
 }
 
 // proceed advances each target's backfill as far as possible. A batch that is not allowed to continue is abandoned,
-// because the pause may be long and would block writes to its objects.
+// because it would otherwise block writes to its objects for the whole pause, which may be long.
 func (f *backfill) proceed() {
 	may := f.isAllowed()
 	for _, q := range f.group.members() {
@@ -247,7 +247,8 @@ func (f *backfill) handleScanned(from osdmap.OSDID, s *wire.PGScanned) {
 	f.compareBatch(b)
 }
 
-// compareBatch queues the objects that differ on the target, and those that it should not have.
+// compareBatch queues a push for each object that differs on the target, and a deletion for each object that the target
+// should not have.
 func (f *backfill) compareBatch(b *batch) {
 	if !b.haveOwn || !b.haveTarget {
 		return
@@ -276,7 +277,7 @@ func (f *backfill) compareBatch(b *batch) {
 	}
 	for _, k := range sortedKeys(theirs) {
 		if f.own.lastLogged(k) == nil && f.group.mayHaveLostObjects() {
-			continue // the local store may have lost it
+			continue // the local store may have lost the object, so do not delete it from the target
 		}
 		b.queue = append(b.queue, &transfer{key: k, need: theirs[k], to: b.target, batch: b.number, delete: true})
 	}

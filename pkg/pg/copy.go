@@ -23,7 +23,7 @@ type localCopy struct {
 	results   results
 	stats     store.PGStats // object and byte counts, as last read from the store
 	statsRead time.Duration // when stats were last requested
-	statsTxns uint64        // stats cover at least this many transactions, plus one
+	statsTxns uint64        // number of transactions that stats is known to reflect, plus one
 }
 
 // load initializes the replica from its stored image.
@@ -46,7 +46,7 @@ func (c *localCopy) describe() wire.PGInfo {
 
 // putInfo adds the info to a transaction.
 func (c *localCopy) putInfo(t *store.Txn) {
-	c.info.Epoch = max(c.info.Epoch, c.Epoch()) // a PG whose maps were trimmed splits before it has one
+	c.info.Epoch = max(c.info.Epoch, c.Epoch()) // a PG whose maps were trimmed splits before it has a map
 	t.SetInfo(c.cfg.PG, wire.AppendBody(nil, &c.info))
 }
 
@@ -91,7 +91,7 @@ func (c *localCopy) nextVersion() wire.PGVersion {
 	return wire.PGVersion{Epoch: c.Epoch(), Seq: c.info.LastUpdate.Seq + 1}
 }
 
-// extent says how much of a write a replica applies.
+// extent specifies how much of a write a replica applies.
 type extent uint8
 
 const (
@@ -106,7 +106,7 @@ func (c *localCopy) apply(sub *wire.SubWrite, k store.Key, bulk []byte, how exte
 		Version: sub.Version, Object: objectOf(k), Prior: sub.Prior, Delete: deletes(sub.Steps),
 		Asker: sub.Asker, Code: sub.Code, Modified: sub.Modified,
 	}
-	t := store.Txn{Ops: make([]store.Op, 0, len(sub.Steps)+3)} // the steps, version, log entry and trim
+	t := store.Txn{Ops: make([]store.Op, 0, len(sub.Steps)+3)} // capacity for the steps, version, log entry and trim
 	if how == logAndMissing {
 		c.changeMissing(&t, map[store.Key]*wire.PGMissing{k: {Object: e.Object, Need: e.Version}})
 	}
@@ -126,7 +126,7 @@ func (c *localCopy) apply(sub *wire.SubWrite, k store.Key, bulk []byte, how exte
 	c.log.entries = append(c.log.entries, e)
 	c.info.LastUpdate = e.Version
 	c.addResults([]wire.PGEntry{e})
-	if c.trim(&t, sub.Trim) { // otherwise load derives last_update from the new log entry
+	if c.trim(&t, sub.Trim) { // without a trim, the info is not rewritten: load derives last_update from the log
 		c.putInfo(&t)
 	}
 	c.submit(&t, then)

@@ -62,7 +62,7 @@ func (ws *writer) removeMisplaced(keys []store.Key) {
 
 const (
 	mostFlips     = 2   // maximum number of flipped bits that originalKey corrects
-	mostFlipBytes = 128 // longest name for which it tries every pair of bits
+	mostFlipBytes = 128 // originalKey tries every pair of bits only in names up to this length
 )
 
 // originalKey recovers the key that a corrupt record had. Because a key contains the hash of its name, a few flipped

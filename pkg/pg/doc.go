@@ -12,10 +12,10 @@
 //	           └─▶ Stray: neither; kept until the primary requests its removal
 //
 // An interval is a range of epochs in which the same OSDs serve the PG, one of them as primary. An incarnation is one
-// run of an OSD, identified by its gid. Identifiers say "copy" for replica, "run" for incarnation and "damaged" for
-// corrupt.
+// run of an OSD, identified by its gid. Identifiers in this package use "copy" for replica, "run" for incarnation and
+// "damaged" for corrupt.
 //
-// Numbers such as 5.2 are rules in docs/internals/protocol.md, those such as H9 are hazards in
+// Numbers such as 5.2 refer to rules in docs/internals/protocol.md, and labels such as H9 refer to hazards in
 // docs/internals/hazards.md.
 //
 // # Parts
@@ -57,7 +57,7 @@
 //	pg.go               PG, Step, and event dispatch
 //	interval.go         startup, new maps and interval changes
 //	remove.go           removal of a replica
-//	split.go            dividing a replica in two when pg_num rises
+//	split.go            splits a replica in two when pg_num increases
 //	corrupt.go          corrupt records in pools of size 1
 //	damaged.go          replicas that are unreadable or have lost data
 //	event.go            events that the OSD passes to a PG, and effects that it executes
@@ -79,7 +79,7 @@
 //	missing.go          the set of missing objects
 //	image.go            loads a replica from the store
 //	group.go            the other replicas, as the primary sees them
-//	witness.go          which members can vouch for a past interval, also after an unclean stop
+//	witness.go          which members can vouch for a past interval, even after an unclean stop
 //	unsure.go           replicas that may have silently lost objects
 //	keyrange.go         ranges of objects, for scrub and backfill
 //	space.go            free space in stores, for all PGs of an OSD
@@ -96,7 +96,7 @@
 //	write*.go           writes on the primary, until all replicas have them; space accounting
 //	subwrite.go         writes on the other replicas
 //	read.go, list.go    reads and listings
-//	steps.go            the steps of a write; readsteps.go has those of a read
+//	steps.go            the steps of a write; the steps of a read are in readsteps.go
 //	recovery*.go        scheduling, pulls, pushes, partial transfers; repair of corrupt objects
 //	unfound.go          objects that no replica has
 //	backfill*.go        rebuilds replicas that cannot be recovered from the log

@@ -37,8 +37,8 @@ func (pg *PG) computeDue() time.Duration {
 	return notDue
 }
 
-// SetBusy changes Settings.Busy on an idle PG without an event. It returns false if the PG is not idle, in which case
-// the caller must send a Settings event, because the change may start or stop work.
+// SetBusy changes Settings.Busy on an idle PG directly, without delivering an event. It returns false if the PG is not
+// idle, in which case the caller must send a Settings event, because the change may start or stop work.
 func (pg *PG) SetBusy(now core.Time, busy bool) bool {
 	if now.After(pg.Due()) {
 		return false

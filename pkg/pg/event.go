@@ -22,12 +22,12 @@ type Open struct {
 // Create is the first event for a PG that is not in the store, on an OSD in the up or acting set (11.1).
 type Create struct {
 	// Views holds the PG's mapping for each epoch, in order. It starts at the pool's creation or at the oldest
-	// available map, whichever is later, and ends at the current epoch.
-	// In epochs before a split created the PG, they have the mapping of its ancestor.
+	// available map, whichever is later, and ends at the current epoch. For epochs before the split that created the
+	// PG, it holds the mapping of the PG's ancestor.
 	Views []View
 
-	// Damaged is set if the PG is in the store but is corrupt and cannot be read. Only its objects are kept (5.11).
-	// Such an event arrives before the OSD is up and produces no messages.
+	// Damaged is set if the PG is in the store but is corrupt and cannot be read. Only its objects are kept (5.11). In
+	// that case the event arrives before the OSD is up and produces no messages.
 	Damaged bool
 }
 
@@ -55,8 +55,8 @@ type LeaseReceived struct {
 
 // ReservationGranted is the response to a RequestReservation. It may arrive much later.
 type ReservationGranted struct {
-	Remote bool // as in the request
-	Scrub  bool // as in the request
+	Remote bool // same value as in the request
+	Scrub  bool // same value as in the request
 }
 
 // NewGID changes the OSD's gid. It only arrives while the map shows the OSD as down.
@@ -69,8 +69,8 @@ type NewGID struct {
 // A PG also emits these effects from package core: Send, Call, Reply, Fail, Drop, Submit, Read, SetTimer, Log and Exit.
 // Their tokens and keys identify this PG, and they carry the PG's epoch, which is also the OSD's.
 
-// WantUpThru requests a map that records that this OSD was up in Epoch (4.3). It is repeated until such a map arrives.
-// The OSD sends the monitor a single request for all PGs, with the highest epoch.
+// WantUpThru requests a new map that records this OSD as up in Epoch (4.3). The PG repeats the effect until such a map
+// arrives. The OSD sends the monitor a single request for all PGs, with the highest epoch.
 type WantUpThru struct {
 	PG    osdmap.PGID
 	Epoch osdmap.Epoch

@@ -16,7 +16,7 @@ type group struct {
 	own        *localCopy
 	round      uint64  // peering round within this interval, starting at 1
 	peers      []*peer // sorted by id; excludes this OSD
-	compared   bool    // a scrub has repaired what it could since a replica was last found to be unsure
+	compared   bool    // a scrub has attempted repairs since a replica last became unsure (see unsure.go)
 	lastNumber uint64  // last value returned by newNumber
 }
 
@@ -30,7 +30,7 @@ type peer struct {
 	hasNoCopy     bool          // the OSD has no replica of the PG
 	infoRequested time.Duration // when the info was last requested
 
-	// target is set for backfill targets. It and the following fields are only meaningful for members; see isMember.
+	// target is set for backfill targets. This field and the ones below are only meaningful for members; see isMember.
 	target         bool
 	activation     *wire.PGActivate // nil if the peer is not a member
 	activationSent time.Duration    // when the activation was last sent

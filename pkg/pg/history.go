@@ -9,8 +9,8 @@ import (
 )
 
 // history persists the PG's milestones and sends them to the members: history.les once the PG is active, and
-// last_epoch_clean once it is clean. When all acting members have stored them, past intervals are cleared and strays
-// are removed (11.2).
+// last_epoch_clean once it is clean. Once all acting members have stored these milestones, past intervals are cleared
+// and strays are removed (11.2).
 type history struct {
 	*host
 	own   *localCopy
@@ -77,7 +77,7 @@ func (hi *history) save() {
 // handleAck records the history that a member has stored.
 func (hi *history) handleAck(id osdmap.OSDID, a *wire.PGHistoryAck) {
 	if q := hi.group.peerOf(id); q != nil {
-		if q.historyAcked != *a { // newer history may be waiting: send it now
+		if q.historyAcked != *a { // newer history may be pending, so skip the resend delay
 			q.historySent = never
 		}
 		q.historyAcked = *a

@@ -35,7 +35,7 @@ type host struct {
 
 	counts      counts
 	measureNext bool        // time the next store effect, because its request is traced
-	took        wire.Micros // duration of the effect that just completed; 0 if it was not timed
+	took        wire.Micros // duration of the last completed effect; 0 if it was not timed
 	buggifyRand *core.Rand  // random source for buggify; created on first use
 }
 
@@ -50,11 +50,11 @@ type counts struct {
 type submission struct {
 	token       uint64
 	intervalSeq uint64
-	then        func() // called when it is durable, if the interval is still the same; may be nil
-	always      func() // called when it is durable, in any interval; may be nil
+	then        func() // called once durable, unless the interval has changed; may be nil
+	always      func() // called once durable, even if the interval has changed; may be nil
 }
 
-// durableWaiter is a function that waits for transactions.
+// durableWaiter is a callback that runs once earlier transactions are durable.
 type durableWaiter struct {
 	token uint64 // token of the last transaction that it waits for
 	then  func()
@@ -62,7 +62,7 @@ type durableWaiter struct {
 
 // callback is a function that waits for the result of a read or call.
 type callback[T any] struct {
-	intervalSeq uint64 // it is called only in this interval
+	intervalSeq uint64 // the callback is dropped if the interval changes
 	then        func(T)
 }
 
@@ -94,12 +94,12 @@ func (h *host) newToken() core.Token {
 	return core.Token{PG: h.cfg.PG, N: h.tokens}
 }
 
-// submit submits a transaction to the store. It calls then once the transaction is durable, unless the interval has
+// submit submits a transaction to the store. The callback runs once the transaction is durable, unless the interval has
 // changed.
 func (h *host) submit(t *store.Txn, then func()) { h.submitAcrossIntervals(t, then, nil) }
 
-// submitAcrossIntervals is like submit, but additionally calls always once the transaction is durable, even if the
-// interval has changed.
+// submitAcrossIntervals is like submit, but takes a second callback, always, which runs once the transaction is durable
+// even if the interval has changed.
 func (h *host) submitAcrossIntervals(t *store.Txn, then, always func()) {
 	h.space.AddSubmitted(t)
 	h.txns++
@@ -133,7 +133,7 @@ func (h *host) transactionDurable(d core.Durable) {
 	}
 }
 
-// afterDurable calls then once everything submitted so far is durable (5.2), unless the interval has changed.
+// afterDurable runs the callback once everything submitted so far is durable (5.2), unless the interval has changed.
 func (h *host) afterDurable(then func()) {
 	if len(h.submitted) == 0 {
 		then()
@@ -147,10 +147,10 @@ func (h *host) afterDurable(then func()) {
 	}})
 }
 
-// read runs do against the store and passes the result to then, unless the interval has changed.
+// read runs the function do against the store and passes its result to the callback, unless the interval has changed.
 func (h *host) read(do func(store.Reader) any, then func(any)) { h.readWith(core.Read{Do: do}, then) }
 
-// readWith is like read, for a read with options.
+// readWith is like read, but takes a core.Read so that the caller can set options.
 func (h *host) readWith(r core.Read, then func(any)) {
 	r.Token = h.newToken()
 	h.reads[r.Token.N] = callback[any]{h.intervalSeq, then}
@@ -167,7 +167,7 @@ func (h *host) readDone(d core.ReadDone) {
 	}
 }
 
-// call sends a request to another OSD and passes the outcome to then, unless the interval has changed.
+// call sends a request to another OSD and passes the outcome to the callback, unless the interval has changed.
 func (h *host) call(c core.Call, then func(core.Answered)) {
 	c.Token = h.newToken()
 	h.calls[c.Token.N] = callback[core.Answered]{h.intervalSeq, then}

@@ -23,7 +23,7 @@ type Image struct {
 
 // ReadImage reads a PG from the store. It is called within a core.Read.
 func ReadImage(r store.Reader, id osdmap.PGID) *Image {
-	img := &Image{PG: id, Span: store.Span{PG: id, Bits: 32}} // never too wide, if the store does not tell
+	img := &Image{PG: id, Span: store.Span{PG: id, Bits: 32}} // narrowest span, in case the store reports none
 	if err := img.read(r); err != nil {
 		img.Err = fmt.Errorf("pg %v: %w", id, err)
 	}
@@ -72,7 +72,7 @@ func (img *Image) read(r store.Reader) error {
 	return img.findUnsure(r)
 }
 
-// readLog returns the log entries after a version.
+// readLog returns the log entries that are newer than the given version.
 func readLog(r store.Reader, id osdmap.PGID, after store.Version) ([]wire.PGEntry, error) {
 	var log []wire.PGEntry
 	for more := true; more; {

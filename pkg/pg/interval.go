@@ -78,7 +78,7 @@ func (pg *PG) newMap(v View) {
 	}
 	pg.stop(wire.Interrupted.Errorf("pg %v has a new interval", pg.cfg.PG))
 	if gap {
-		// The intervening maps were trimmed, which means that the PG was clean after them and its peers have the
+		// The intervening maps were trimmed, which means that the PG was clean in a later epoch and its peers have the
 		// history (3.4).
 		pg.own.info.Past, pg.own.info.Cleared = nil, v.Map.Epoch()
 		next.CutOff = true
@@ -132,13 +132,13 @@ func memberOf(m *osdmap.Map, id osdmap.OSDID) wire.PGMember {
 	return wire.PGMember{OSD: id, Store: o.Store, GID: wire.GID(o.GID)}
 }
 
-// continues reports whether the current interval goes on in pg.m. prev is the map before it, and next the result of
-// intervalOf. A split ends the interval of both halves, even if their members stay the same (4.1).
+// continues reports whether the current interval continues in pg.m. prev is the previous map, and next is the result of
+// intervalOf for pg.m. A split ends the interval for both resulting PGs, even if their members stay the same (4.1).
 func (pg *PG) continues(prev *osdmap.Map, next *wire.PGInterval) bool {
 	return sameInterval(&pg.own.info.Interval, next) && pg.spanIn(prev) == pg.spanIn(pg.m)
 }
 
-// sameInterval reports whether two maps belong to the same interval (4.1). One side may have been loaded from the
+// sameInterval reports whether a and b describe the same interval (4.1). One of them may have been loaded from the
 // store, so it also compares the members' gids and stores.
 func sameInterval(a, b *wire.PGInterval) bool {
 	return placementOf(a).Equal(placementOf(b)) && slices.Equal(a.Acting, b.Acting)
@@ -178,8 +178,8 @@ func (pg *PG) mayHaveWritten(iv *wire.PGInterval, last *osdmap.Map) bool {
 	return o.UpFrom <= iv.First && iv.First <= o.UpThru
 }
 
-// stop ends all work in the interval, after which none of its replies are sent (5.1). Clients receive reason as an
-// error and resend their operations.
+// stop ends all work in the current interval; no reply from that interval is sent afterwards (5.1). Pending client
+// operations fail with the given error, and the clients resend them.
 func (pg *PG) stop(reason *wire.Error) {
 	pg.intervalSeq++
 	if pg.pri != nil {

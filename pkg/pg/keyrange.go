@@ -24,7 +24,8 @@ func (r *keyRange) holds(k store.Key) bool {
 	return (r.first || k.Compare(r.from) > 0) && (r.end || k.Compare(r.to) <= 0)
 }
 
-// bounds returns the range as a half-open key interval, clamped to the PG whatever cursor a peer has sent.
+// bounds returns the range as a half-open key interval. The result is clamped to the PG's span, regardless of the
+// cursor that a peer has sent.
 func (r keyRange) bounds(span store.Span) (from, to store.Key) {
 	from, to = span.Bounds()
 	if !r.first && r.from.Compare(from) >= 0 {
@@ -52,7 +53,8 @@ type page struct {
 	err   error
 }
 
-// readPage lists the first n objects of a range, and passes them to then. If n is 0, the store chooses the number.
+// readPage lists the first n objects of a range and passes them to the callback. If n is 0, the store chooses the page
+// size.
 func (c *localCopy) readPage(keys keyRange, n int, then func(page)) {
 	from, to := keys.bounds(c.span())
 	c.read(func(r store.Reader) any {

@@ -18,11 +18,11 @@ type lease struct {
 	sent      time.Duration    // when the newest round was sent
 	rounds    []leaseRound     // rounds that not all members have acknowledged, oldest first
 	until     time.Duration    // expiry of the lease; reads may be served before this time (6.1)
-	start     time.Duration    // when the round that granted this lease was sent, on the monotonic clock
+	start     time.Duration    // monotonic time at which the round that granted this lease was sent
 	startWall osdmap.UnixMilli // the same instant on the wall clock
 	everHeld  bool             // a lease has been held in this interval
 	lastUse   time.Duration    // when a client last sent an operation, or peering last advanced
-	resumed   time.Duration    // when the lease was first requested again after an idle period
+	resumed   time.Duration    // when lease requests last resumed after an idle period
 }
 
 // leaseIdleTimeout is how long the lease keeps being renewed after the last client operation (6.1). An operation that
@@ -121,8 +121,8 @@ func (ls *lease) update() {
 	}
 }
 
-// due returns when the lease must next be renewed or expires, since expiry changes the PG's state. It returns notDue
-// while clients are idle.
+// due returns the time of the next renewal or of the lease's expiry, whichever comes first. Expiry needs a tick because
+// it changes the PG's state. While clients are idle, due returns notDue.
 func (ls *lease) due() time.Duration {
 	switch {
 	case !ls.isWanted(ls.now.Mono):
@@ -154,7 +154,7 @@ func (ls *lease) clockWasPaused() bool {
 }
 
 // left returns how much of the lease remains at the given time, or 0 if it has expired. Unlike isHeld, it is meant for
-// observers.
+// reporting on the PG from outside.
 func (ls *lease) left(at time.Duration) time.Duration { return max(0, ls.until-at) }
 
 // silentMembers returns the acting OSDs that have not acknowledged the oldest outstanding lease round.

@@ -15,10 +15,10 @@ import (
 type leaseBounds struct {
 	*host
 	all          []bound
-	participants []wire.GID // incarnations seen in this interval, whose older leases are void (6.5)
+	participants []wire.GID // incarnations seen in this interval; their older leases are void (6.5)
 }
 
-// bound is the time until which another incarnation may believe that it holds a lease on this PG.
+// bound is an upper bound on how long another incarnation may believe that it holds a lease on this PG.
 type bound struct {
 	holder wire.PGMember
 	until  time.Duration
@@ -39,7 +39,7 @@ func (lb *leaseBounds) add(holder wire.PGMember, until time.Duration) {
 }
 
 // assumeAll assumes that every stored interval ended with an outstanding lease. It is called at startup, because the
-// process does not know which leases it granted before (6.4).
+// process does not know which leases it granted before the restart (6.4).
 func (lb *leaseBounds) assumeAll(past []wire.PGInterval) {
 	for _, iv := range past {
 		lb.assume(interval(iv))
@@ -47,8 +47,8 @@ func (lb *leaseBounds) assumeAll(past []wire.PGInterval) {
 	lb.assume(*lb.iv)
 }
 
-// assume assumes that an interval's primary was granted a lease just now. It skips intervals whose primary used this
-// store, because that incarnation has exited, whichever machine it ran on (1.6).
+// assume records a bound as if the interval's primary had just been granted a lease. It skips intervals whose primary
+// used this OSD's store, because that incarnation must have exited, regardless of which machine it ran on (1.6).
 func (lb *leaseBounds) assume(iv interval) {
 	if len(iv.Acting) == 0 || iv.Acting[0].Store == lb.cfg.Store {
 		return
@@ -125,8 +125,9 @@ func (lb *leaseBounds) olderLeases() time.Duration {
 	return last
 }
 
-// grant records the bound and then returns the acknowledgement (6.1). It rejects a lease longer than the interval's
-// lease duration, because after a restart this replica would assume the shorter one (6.4).
+// grant records the bound for a requested lease and then returns the acknowledgement (6.1). It rejects a lease that is
+// longer than the interval's lease duration, because after a restart this replica would only assume that duration
+// (6.4).
 func (lb *leaseBounds) grant(from core.Peer, l wire.PGLease) wire.PGLease {
 	a := lb.iv.Acting
 	if l.Number == 0 || len(a) == 0 || a[0].GID != from.GID || l.Length > lb.iv.Lease {

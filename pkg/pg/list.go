@@ -26,9 +26,9 @@ type listing struct {
 	request   core.Request
 	list      *wire.List
 	reading   bool            // the store is being read
-	page      *wire.ListReply // the result, held back while writes that it may reflect are in flight
+	page      *wire.ListReply // the result; withheld while any write that it may reflect is in flight
 	shownUpto wire.PGVersion  // newest write that the page may reflect
-	expires   time.Duration   // when it fails with an error that says what it was waiting for
+	expires   time.Duration   // deadline; the resulting error reports what the listing was waiting for
 }
 
 // listPatience is how long a listing waits if the client did not specify a timeout.
@@ -139,7 +139,7 @@ func (li *lister) failAll(err *wire.Error) {
 type listed struct {
 	reply   *wire.ListReply
 	damaged []store.Key // objects whose records do not match their checksums
-	hidden  *store.Key  // one whose key is corrupt, which older clients might silently skip
+	hidden  *store.Key  // an object whose key is corrupt, which older clients might silently skip
 }
 
 // listPage reads a page of a listing from the store. It runs outside the core.

@@ -12,8 +12,9 @@ import (
 // up to and including that entry, because only an epoch's primary creates versions in that epoch and a replica appends
 // an entry only after its predecessor.
 //
-// A split removes the entries of the other half, which leaves gaps. The last version of each epoch always has an entry,
-// if only a marker, so the log still tells which versions belong to its history (21.3).
+// A split removes the entries of objects that now belong to the other PG, which leaves gaps in the log. The last
+// version of each epoch always keeps an entry, even if it is just a marker, so the log still shows which versions
+// belong to its history (21.3).
 type pglog struct {
 	tail    wire.PGVersion // version of the newest entry that was trimmed
 	entries []wire.PGEntry
@@ -32,8 +33,9 @@ func (l *pglog) after(v wire.PGVersion) int {
 	return sort.Search(len(l.entries), func(i int) bool { return l.entries[i].Version.Compare(v) > 0 })
 }
 
-// has reports whether a version belongs to the tail, to an entry, or to an entry that a split has removed. The versions
-// of an epoch form a single chain, so a log with one of them has the earlier ones in its history.
+// has reports whether v is the version of the tail, of an entry, or of an entry that a split has removed. The versions
+// of an epoch form a single chain, so if the log contains one of them, all earlier versions of that epoch are part of
+// its history.
 func (l *pglog) has(v wire.PGVersion) bool {
 	if v.Compare(l.tail) <= 0 {
 		return v == l.tail
@@ -49,7 +51,7 @@ func common(own, other *pglog) (wire.PGVersion, bool) {
 			return own.entries[i].Version, true
 		}
 	}
-	if own.has(other.tail) { // it may lie in a gap
+	if own.has(other.tail) { // the other log's tail may fall in a gap left by a split
 		return other.tail, true
 	}
 	return own.tail, other.has(own.tail)
@@ -82,7 +84,8 @@ func (c *localCopy) merge(t *store.Txn, auth *pglog) bool {
 	fresh := auth.entries[auth.after(at):]
 	if kept := (pglog{c.log.tail, c.log.entries[:c.log.after(at)]}); kept.head() != at {
 		c.sometimes("pg undoes entries up to a gap in its log")
-		fresh = slices.Concat([]wire.PGEntry{{Version: at}}, fresh) // at ends its epoch now, so it needs a marker
+		// The common version now ends its epoch: add a marker.
+		fresh = slices.Concat([]wire.PGEntry{{Version: at}}, fresh)
 		at = kept.head()
 	}
 	changed := map[store.Key]*wire.PGMissing{}
@@ -161,8 +164,8 @@ func completeUpto(head wire.PGVersion, m *missing) wire.PGVersion {
 	return head
 }
 
-// trim removes the log entries up to a version, retaining their results for as long as the limits allow (9.1, 9.4). It
-// reports whether it removed any.
+// trim removes the log entries up to the given version, retaining their results for as long as the limits allow (9.1,
+// 9.4). It reports whether it removed any entries.
 func (c *localCopy) trim(t *store.Txn, to wire.PGVersion) bool {
 	n := c.log.after(to)
 	if n == 0 {

@@ -7,9 +7,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// logIndex is a fast way to tell that the log has no entry for an object, which is the case for most reads.
+// logIndex quickly detects that the log has no entry for an object, which is the case for most reads.
 type logIndex struct {
-	hashes map[uint32]struct{} // object hashes of all entries through upto, and of some trimmed ones
+	hashes map[uint32]struct{} // object hashes of all entries up to version upto, and of some trimmed entries
 	upto   wire.PGVersion
 }
 

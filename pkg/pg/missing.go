@@ -181,8 +181,8 @@ func (c *localCopy) removeMissing(k store.Key, v wire.PGVersion) {
 	}
 }
 
-// damagedHere returns the missing-set entry for a corrupt object. Have equals Need, because the store may hold the
-// needed version.
+// damagedHere returns the missing-set entry for a corrupt object. It sets Have equal to Need, because the store may
+// hold the needed version.
 func damagedHere(k store.Key, need wire.PGVersion) *wire.PGMissing {
 	return &wire.PGMissing{Object: objectOf(k), Need: need, Have: need}
 }

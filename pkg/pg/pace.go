@@ -37,8 +37,8 @@ func (p *pace) transfersAtOnce() int {
 	return p.settings.RecoveryOps
 }
 
-// transferred records that recovery has copied an object of n bytes. No pause follows an object that a client was
-// waiting for.
+// transferred records that recovery has copied an object of n bytes. Recovery does not pause afterwards if a client was
+// waiting for the object.
 func (p *pace) transferred(n uint64, began time.Duration, forClient bool) {
 	p.short = n < longSize
 	if !forClient {
@@ -46,8 +46,8 @@ func (p *pace) transferred(n uint64, began time.Duration, forClient bool) {
 	}
 }
 
-// copied starts a pause after an object or batch of n bytes, unless it was small. On a loaded machine the work takes
-// longer, and so does the pause.
+// copied pauses recovery after it has copied an object or batch of n bytes, unless n is small. The pause is
+// proportional to the time that the copy took, so it is longer on a loaded machine.
 func (p *pace) copied(n uint64, began time.Duration) {
 	if n >= longSize {
 		p.rest = max(p.rest, p.now.Mono+restFactor*min(p.now.Mono-began, time.Second))
@@ -60,7 +60,7 @@ func (p *pace) spend(n int) {
 	p.pushes -= 1000
 }
 
-// refill adds what has accrued since the last refill.
+// refill adds the budget that has accrued since the last refill.
 func (p *pace) refill() {
 	bytes, pushes := int64(p.settings.RecoveryBytes), int64(p.settings.RecoveryRate)
 	if !p.began {

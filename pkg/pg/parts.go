@@ -68,7 +68,7 @@ type restarter interface {
 	restartDamaged() // the primary's store has lost data; this call discards the primary and all of its parts
 }
 
-// traffic is the view that scrub and recovery have of client operations.
+// traffic is the interface through which scrub and recovery access client operations.
 type traffic interface {
 	isWritingTo(keyRange) bool // a write to the range is in flight
 	invalidate(store.Key)      // the stored object may be wrong, so the next write must reload it
@@ -78,7 +78,7 @@ type traffic interface {
 
 // ordering is recovery's view of the writes that have been assigned a version.
 type ordering interface {
-	mayPush(store.Key, *peer) bool                // no write prevents pushing the object to the member
+	mayPush(store.Key, *peer) bool                // reports whether in-flight writes allow a push to the member
 	completeWrites()                              // completes the writes that all acting OSDs now have
 	orderWithoutClient(store.Key, *wire.SubWrite) // orders a write on behalf of an operator
 }

@@ -24,9 +24,9 @@ type peering struct {
 	disjoint []osdmap.OSDID // OSDs whose logs do not overlap with the authoritative one
 
 	blocked       []osdmap.OSDID // OSDs that the PG waits for
-	unconfirmed   []osdmap.OSDID // while the PG is down: members that have replied, but do not suffice (5.12)
+	unconfirmed   []osdmap.OSDID // if the PG is down: members that replied with an unconfirmed log (5.12)
 	why           string         // human-readable reason for waiting
-	assumedLeases []osdmap.Epoch // first epochs of the intervals whose leases are assumed because no member can reply
+	assumedLeases []osdmap.Epoch // intervals (by first epoch) with assumed leases; see assumeLeasesOfLost
 
 	auth           authority      // the authoritative replica
 	wantActing     []osdmap.OSDID // desired acting set; nil if it is the current one
@@ -240,7 +240,8 @@ func (p *peering) requestInfos() []osdmap.OSDID {
 	return waiting
 }
 
-// assumeLeasesOfLost assumes that leases were granted in intervals whose witnesses do not suffice (6.3).
+// assumeLeasesOfLost assumes that a lease is still outstanding for each past interval in which too few members have
+// replied to vouch for it (6.3).
 func (p *peering) assumeLeasesOfLost(need []wire.PGInterval) {
 	for _, iv := range need {
 		if p.group.witnessesOf(&iv).suffice() || slices.Contains(p.assumedLeases, iv.First) {
@@ -259,7 +260,7 @@ func (p *peering) handleNotify(id osdmap.OSDID, n *wire.PGNotify) {
 	}
 	p.bounds.merge(n.Bounds)
 	if q.isMember() {
-		return // its acknowledgements contain newer information
+		return // a member's acknowledgements contain newer information
 	}
 	if q.info == nil || q.hasNoCopy != n.None || q.info.LastUpdate != n.Info.LastUpdate {
 		p.recovery.clearUnfound()

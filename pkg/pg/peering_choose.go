@@ -51,8 +51,8 @@ func (p *peering) authoritative() (candidate, bool) {
 
 // isBetter reports whether a is a better choice of authoritative replica than b.
 func (p *peering) isBetter(a, b candidate) bool {
-	// Entries that only one replica has were never acknowledged, and an unsure replica's entries may build on lost
-	// data.
+	// Prefer a replica that is not unsure. Entries that only one replica has were never acknowledged, and an unsure
+	// replica's entries may depend on lost data.
 	if a.info.Unsure != b.info.Unsure {
 		return b.info.Unsure
 	}
@@ -142,8 +142,8 @@ func (p *peering) requestTemp() {
 	p.emit(WantTemp{PG: p.cfg.PG, Interval: p.iv.First, OSDs: ask})
 }
 
-// reviewActing requests a new acting set if a better one is available. This is how a complete replica that returns
-// clears the undersized state (5.9), and how the up set replaces a pg_temp once it has recovered.
+// reviewActing requests a new acting set if a better one is available. This clears the undersized state when a complete
+// replica returns (5.9), and replaces a pg_temp with the up set once the up set has recovered.
 func (p *peering) reviewActing() {
 	if p.actingIsIdeal() {
 		p.wantActing = nil

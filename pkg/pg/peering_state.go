@@ -73,7 +73,7 @@ func (p *peering) state() states {
 // blockedBy returns the OSDs that peering waits for.
 func (p *peering) blockedBy() []osdmap.OSDID { return slices.Clone(p.blocked) }
 
-// unconfirmedOSDs returns the OSDs whose logs need a second witness, if the PG is down for that reason.
+// unconfirmedOSDs returns the OSDs whose logs must be confirmed by a second member, if that is why the PG is down.
 func (p *peering) unconfirmedOSDs() []osdmap.OSDID { return slices.Clone(p.unconfirmed) }
 
 // describe adds the phase, and what peering is waiting for, to the "pg query" reply. q.Past must already be set.

@@ -31,7 +31,7 @@ type Query struct {
 	Flight  int             `json:"writes_under_way"`
 	Want    []osdmap.OSDID  `json:"want_acting,omitempty"`
 
-	// Unconfirmed lists the OSDs whose logs do not suffice after an unclean stop, if the PG is down for that reason.
+	// Unconfirmed lists the OSDs whose logs may be incomplete after an unclean stop, if that is why the PG is down.
 	Unconfirmed []osdmap.OSDID `json:"unconfirmed,omitempty"`
 }
 
@@ -108,7 +108,7 @@ func (pg *PG) Query() Query {
 	return q
 }
 
-// describe adds what only the primary knows.
+// describe adds the information that only the primary has to the "pg query" reply.
 func (p *primary) describe(q *Query) {
 	p.peering.describe(q)
 	q.Lease = p.lease.left(p.now.Mono).Milliseconds()
@@ -136,7 +136,7 @@ func (p *primary) describe(q *Query) {
 	}
 }
 
-// queryInfo converts the info of a copy.
+// queryInfo converts a replica's info to a QueryInfo.
 func queryInfo(info *wire.PGInfo) *QueryInfo {
 	q := &QueryInfo{
 		LastUpdate: info.LastUpdate.String(), LogTail: info.LogTail.String(), LES: info.LES, HistoryLES: info.HistoryLES,

@@ -23,10 +23,10 @@ type queue struct {
 	lister lister
 
 	ops        []*operation              // all unanswered operations, in arrival order
-	byAsker    map[wire.Asker]*operation // the writes among them
+	byAsker    map[wire.Asker]*operation // the writes in ops, by client and request id
 	objects    map[store.Key]*object     // objects with queued or running operations
 	wasServing bool                      // the PG was serving after the last event
-	hadLease   bool                      // it held the lease after the last event
+	hadLease   bool                      // the PG held the lease after the last event
 }
 
 // init wires the queue, its writer and its lister to the primary's other parts.
@@ -260,7 +260,8 @@ func (qu *queue) invalidate(k store.Key) {
 	}
 }
 
-// isWaiting reports whether an operation or listing is awaiting a reply, or was at the last tick.
+// isWaiting reports whether an operation or listing is awaiting a reply. A completed operation still counts until the
+// next tick.
 func (qu *queue) isWaiting() bool { return len(qu.ops) > 0 || qu.lister.isWaiting() }
 
 // afterEvent starts the operations that the event has unblocked, because the PG is now serving, holds its lease or has

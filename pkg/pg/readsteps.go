@@ -50,7 +50,7 @@ func readSteps(r store.Reader, k store.Key, steps []wire.Step, bulk []byte) *rea
 	return a
 }
 
-// project loads the state of a stored object that steps need, which is everything except the data and the omap.
+// project loads the object state that steps depend on, which is everything except the data and the omap.
 func project(r store.Reader, k store.Key) (projected, error) {
 	attrs, info, err := r.Attrs(k)
 	if errors.Is(err, store.ErrNotFound) {

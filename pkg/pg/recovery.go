@@ -53,7 +53,7 @@ type transfer struct {
 	tried        []osdmap.OSDID // OSDs that do not have the object
 	damagedAt    []osdmap.OSDID // OSDs on which the current part is corrupt
 	keepOwn      bool           // the primary has the right version, so only its corrupt parts are replaced
-	round        uint64         // distinguishes this transfer from earlier ones of the object to the same replica
+	round        uint64         // distinguishes this transfer from earlier ones with the same object and destination
 	current      part           // the part in flight
 	next         part           // the part after current
 	bytes        uint64         // bytes sent so far
@@ -73,7 +73,7 @@ type part struct {
 	row    string // first omap key
 }
 
-// demand moves an object ahead of background recovery.
+// demand gives an object priority over background recovery because a client is waiting for it.
 func (rec *recovery) demand(k store.Key) {
 	if !rec.isUnfound(k) && !slices.Contains(rec.wanted, k) {
 		rec.wanted = append(rec.wanted, k)

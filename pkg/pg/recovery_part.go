@@ -11,7 +11,7 @@ import (
 // partRead is a part of an object, as read from a store.
 type partRead struct {
 	absent    bool // the store does not have the object at the needed version
-	damaged   bool // nothing of the part is intact
+	damaged   bool // the entire part is corrupt
 	truncated bool // the part was cut short by corruption
 	data      []byte
 	attrs     []wire.Pair
@@ -64,7 +64,7 @@ func readPart(r store.Reader, k store.Key, need wire.PGVersion, at part, max int
 		got.truncated = true // everything except the omap is intact
 		return got
 	default:
-		got.damaged = true // or the store has failed, in which case the OSD exits anyway
+		got.damaged = true // the store may also have failed, but then the OSD exits anyway
 		return got
 	}
 	for _, row := range rows {
@@ -81,7 +81,7 @@ func (g *partRead) check(info store.Info, err error, need wire.PGVersion) {
 	case errors.Is(err, store.ErrNotFound) || err == nil && wire.PGVersion(info.Version) != need:
 		*g = partRead{absent: true}
 	case err != nil:
-		*g = partRead{damaged: true} // or the store has failed, in which case the OSD exits anyway
+		*g = partRead{damaged: true} // the store may also have failed, but then the OSD exits anyway
 	default:
 		g.size, g.modified = info.Size, info.Modified
 	}
@@ -143,8 +143,9 @@ func (g *partRead) fill(p *wire.PGPush) {
 	p.Size, p.Modified, p.NextRow = g.size, g.modified, g.next.row
 }
 
-// addPart adds a part's writes to a transaction. The first part replaces the object unless over is set, in which case
-// the parts overwrite a corrupt object of the same version. The object remains missing until its last part is stored.
+// addPart adds a part's writes to a transaction. Normally the first part replaces the object. If the over flag is set,
+// the parts instead overwrite a corrupt object of the same version in place. The object remains missing until its last
+// part is stored.
 func addPart(t *store.Txn, k store.Key, p *wire.PGPush, bulk []byte, over bool) {
 	if p.Part == 0 && !over {
 		t.Remove(k)

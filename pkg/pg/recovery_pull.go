@@ -25,7 +25,8 @@ func (rec *recovery) sources(k store.Key) []osdmap.OSDID {
 }
 
 // checkOwnCopy checks whether the local replica of a corrupt object has the right version, and then starts the pull. If
-// it does, only the corrupt parts are overwritten, because other parts may be intact nowhere else.
+// the version is right, only the corrupt parts are overwritten, because this OSD may hold the only intact copy of the
+// other parts.
 func (rec *recovery) checkOwnCopy(tr *transfer) {
 	k := tr.key
 	rec.read(func(r store.Reader) any {
@@ -144,8 +145,8 @@ func (rec *recovery) storePart(tr *transfer, p *wire.PGPush, bulk []byte) {
 	}, func() { rec.own.removeMissing(k, p.Version) })
 }
 
-// noteDamagedCopy records that an object under repair is also corrupt on another replica. If that is news, a scrub
-// should check all objects.
+// noteDamagedCopy records that an object under repair is also corrupt on another replica. If that replica was not
+// already known to be missing the object, a scrub should check all objects.
 func (rec *recovery) noteDamagedCopy(id osdmap.OSDID, k store.Key) {
 	if q := rec.group.peerOf(id); q != nil && q.isMember() && !q.target && !q.missing.has(k) {
 		rec.scrub.noteDamagedCopy()

@@ -64,7 +64,8 @@ func (rec *recovery) sendPush(tr *transfer, push *wire.PGPush, data []byte) {
 	tr.bytes = push.Offset + uint64(len(data))
 }
 
-// cannotPush aborts a transfer because the local object is corrupt or has the wrong version, and starts repairing it.
+// cannotPush aborts a transfer because the local object is corrupt or has the wrong version, and starts repairing the
+// object.
 func (rec *recovery) cannotPush(tr *transfer, got *partRead) {
 	rec.endTransfer(tr)
 	if tr.batch != 0 {

@@ -114,5 +114,5 @@ func (rr *recoveryReplica) acceptsPush(k store.Key, p *wire.PGPush) bool {
 	return ok && m.Need == p.Version
 }
 
-// dropIncoming forgets the push of an object, so that the next one is accepted.
+// dropIncoming discards the state of an object's incoming push, so that the next push is accepted.
 func (rr *recoveryReplica) dropIncoming(k store.Key) { delete(rr.incoming, k) }

@@ -14,8 +14,9 @@ type removal struct {
 	slice       uint32 // number of objects that the next transaction removes
 }
 
-// The number of objects that one transaction removes adapts to how long the previous one took. All PGs of a removed
-// pool queue their slices in the same store, and a client's write waits behind all of them.
+// Removal proceeds in slices, one transaction each, and the number of objects per slice adapts to how long the previous
+// slice took. This matters because all PGs of a removed pool queue their slices in the same store, and a client's write
+// waits behind all of them.
 const (
 	minRemoveSlice   = 2
 	firstRemoveSlice = 16
@@ -70,7 +71,8 @@ func (pg *PG) startRemoval() {
 }
 
 // resumeRemoval continues a removal in a new interval. The new interval never sees the result of the last transaction,
-// which may have removed the PG's record, so the record is recreated for the next transaction to remove.
+// which may have removed the PG's record, so resumeRemoval recreates the record and lets the next transaction remove it
+// again.
 func (pg *PG) resumeRemoval() {
 	pg.sometimes("pg continues a removal in a new interval")
 	var t store.Txn
@@ -113,9 +115,9 @@ func (pg *PG) cancelRemoval(t *store.Txn) {
 	t.MakePG(pg.cfg.PG, pg.own.info.PGNum) // the last transaction may have removed the record
 }
 
-// isDiscarded reports whether this replica has been removed, or is being removed along with its pool, in which case all
-// messages about it are ignored. Such messages can still arrive, because the OSD may have held them back until it got
-// the map that removes the pool.
+// isDiscarded reports whether this replica has been removed, or is being removed along with its pool. All messages
+// about such a replica are ignored. They can still arrive, because the OSD may have held them back until it got the map
+// that removes the pool.
 func (pg *PG) isDiscarded() bool { return pg.removed || pg.removing != nil && pg.removing.poolRemoved }
 
 // poolRemoved fails all operations and removes the replica after its pool has been removed (11.4).

@@ -19,7 +19,7 @@ type replica struct {
 
 	activated     bool          // the activation was submitted
 	round         uint64        // peering round of the activation
-	lease         wire.PGLease  // lease that is acknowledged together with the activation
+	lease         wire.PGLease  // lease acknowledgement to send with the activation's reply
 	lastAnnounced time.Duration // when a stray last sent its info
 
 	writer        subWriter

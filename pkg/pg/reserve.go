@@ -8,9 +8,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Recovery, backfill and scrubs load the disks of several OSDs, so they need reservations. A PG reserves the primary's
-// OSD first and then the others in ascending id order, so that PGs cannot deadlock (10.3, 12.3). Work that clients are
-// waiting for needs no reservation.
+// Recovery, backfill and scrubs put load on the disks of several OSDs, so they need reservations. A PG reserves the
+// primary's OSD first and then the others in ascending id order, so that PGs cannot deadlock (10.3, 12.3). Work that
+// clients are waiting for needs no reservation.
 
 // policy describes how one kind of work uses reservations.
 type policy struct {

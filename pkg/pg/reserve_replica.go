@@ -68,7 +68,7 @@ func (g *grant) expiry() time.Duration {
 	return g.renewed + reservationLifetime
 }
 
-// expire releases a reservation that the primary has not renewed. It reports whether there was one.
+// expire releases a reservation that the primary has not renewed. It reports whether a reservation was released.
 func (g *grant) expire() bool {
 	if g.now.Mono < g.expiry() {
 		return false

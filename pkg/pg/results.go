@@ -77,7 +77,7 @@ func (c *localCopy) dropOldResults(t *store.Txn) {
 	}
 }
 
-// isExpired reports whether a result is so old that no client waits for it any more.
+// isExpired reports whether a result is so old that no client can still be waiting for it.
 func (c *localCopy) isExpired(d *wire.PGDup) bool {
 	return int64(c.now.Wall)-int64(d.Modified) > c.settings.DupAge.Milliseconds()
 }

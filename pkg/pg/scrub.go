@@ -31,7 +31,7 @@ type scrubber struct {
 	schedule     schedule
 	reservations reservations
 	last         []Inconsistency    // findings of the last complete scrub, plus earlier deep findings if it was light
-	unrepairable map[store.Key]bool // objects that it could not repair, even by combining corrupt replicas
+	unrepairable map[store.Key]bool // objects that the last scrub could not repair, even by combining replicas
 }
 
 // scrub is one pass over the PG. The zero value means no scrub.
@@ -49,7 +49,7 @@ type scrub struct {
 	repaired  uint64 // number of object replicas repaired
 }
 
-// scrubKind says what a scrub does besides comparing versions, sizes and attributes.
+// scrubKind specifies what a scrub does in addition to comparing versions, sizes and attributes.
 type scrubKind struct {
 	deep   bool // read every byte
 	repair bool // replace bad replicas
@@ -170,7 +170,7 @@ func (s *scrubber) chooseChunk() {
 	}
 	s.own.readPage(s.keys.rest(), n, func(got page) {
 		if s.step != scrubChoosing || s.chunk != chunk {
-			return // that scrub was interrupted
+			return // the scrub was interrupted during the read
 		}
 		if got.err != nil {
 			s.interrupt()

@@ -78,7 +78,7 @@ func (s *scrubber) compareCopies(k store.Key) {
 }
 
 // removeLeftovers schedules the removal of objects whose local record is corrupt and that no replica lists any longer,
-// which means that they were deleted. all holds the chunk's objects that at least one replica lists.
+// which means that they were deleted. The set all contains every object in the chunk that at least one replica lists.
 func (s *scrubber) removeLeftovers(all map[store.Key]bool) {
 	if !s.repair || len(s.copies) < 2 {
 		return
@@ -135,8 +135,8 @@ func equalObjects(all []wire.PGScrubObj) bool {
 }
 
 // isNoObject reports whether a corrupt record is probably a phantom, created when bit rot changed the key of another
-// object's record. In that case the name does not match the hash, and any other replica does not have the object. The
-// caller has checked that the log has no entry for it.
+// object's record. In that case the name does not match the hash, and either the pool has size 1 or some replica does
+// not have the object. The caller has checked that the log has no entry for it.
 func (s *scrubber) isNoObject(k store.Key) bool {
 	lacks := func(c chunkCopy) bool { _, there := c.objects[k]; return !there }
 	return isMisnamed(k, &s.pool) && (s.iv.Size == 1 || slices.ContainsFunc(s.copies, lacks))
@@ -156,7 +156,8 @@ func (s *scrubber) authoritativeVersion(k store.Key) (v wire.PGVersion, deleted 
 	return v, false
 }
 
-// keepDeepFindings adds the findings of earlier deep scrubs that a light scrub cannot see.
+// keepDeepFindings carries over the findings of earlier deep scrubs after a light scrub, which cannot detect those
+// problems itself.
 func (s *scrubber) keepDeepFindings() {
 	if s.deep {
 		return

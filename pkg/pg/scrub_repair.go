@@ -77,7 +77,7 @@ func (s *scrubber) handleRepaired(id osdmap.OSDID, a *wire.PGRepaired) {
 	}
 }
 
-// repairRefused records that a replica rejected a repair order because it arrived too late.
+// repairRefused records that a replica rejected a repair order because the order arrived too late.
 func (s *scrubber) repairRefused(k store.Key) {
 	for i := range s.found {
 		if s.found[i].key == k {

@@ -13,7 +13,7 @@ type scrubReplica struct {
 
 	chunk   uint64             // number of the chunk that was last read
 	keys    keyRange           // objects in that chunk
-	written bool               // one of them has been written since, so repair orders are stale
+	written bool               // an object in the chunk was written after the read, so repair orders are stale
 	repairs map[store.Key]bool // the objects that the primary has found to be bad
 }
 

@@ -8,17 +8,17 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// schedule decides when a primary scrubs on its own (12.3). Within an interval it uses this incarnation's monotonic
-// clock. The timestamps in the info may come from other clocks, so they are used only once, to compute how long ago the
-// last scrubs ran.
+// schedule decides when a primary starts scrubs automatically (12.3). Within an interval it uses this incarnation's
+// monotonic clock. The timestamps in the info may come from other clocks, so they are used only once, to compute how
+// long ago the last scrubs ran.
 type schedule struct {
-	known               bool          // the times, spread and repeatDeep are set
+	known               bool          // lastLight, lastDeep, spread and repeatDeep have been initialized
 	lastLight, lastDeep time.Duration // when the last scrub and the last deep scrub ended
 	spread              uint64        // random extension of the scrub intervals, in parts per million
 	nextCheck           time.Duration // earliest time of the next check
-	// An earlier primary found inconsistent objects; only a new deep scrub can name them.
+	// repeatDeep is set if an earlier primary found inconsistent objects, which only a new deep scrub can identify.
 	repeatDeep bool
-	// Recovery found a second corrupt replica, so a deep scrub should repair all objects.
+	// damagedCopy is set if recovery found a second corrupt replica, so a deep scrub should repair all objects.
 	damagedCopy bool
 }
 
@@ -109,7 +109,7 @@ func (s *scrubber) nextScrub(last, interval time.Duration) time.Duration {
 func (s *scrubber) learnSchedule() *schedule {
 	sch := &s.schedule
 	if !sch.known {
-		sch.known = s.peering.isActive() // until then, other replicas may have newer timestamps
+		sch.known = s.peering.isActive() // until the PG is active, other replicas may have newer timestamps
 		sch.lastLight = s.now.Mono - s.sinceScrub(s.own.info.Scrubbed, s.settings.ScrubMin)
 		sch.lastDeep = s.now.Mono - s.sinceScrub(s.own.info.DeepScrubbed, s.settings.DeepScrub)
 		sch.repeatDeep = s.own.info.Inconsistent > 0
@@ -119,7 +119,7 @@ func (s *scrubber) learnSchedule() *schedule {
 }
 
 // sinceScrub returns how long ago the scrub with this timestamp ran. The result is capped at twice the interval, which
-// is enough to make a scrub due. A PG that was never scrubbed becomes due within the random delay.
+// is enough to make a scrub due. A PG that was never scrubbed becomes due after just its random delay.
 func (s *scrubber) sinceScrub(stamp uint64, interval time.Duration) time.Duration {
 	now := uint64(s.now.Wall)
 	switch {

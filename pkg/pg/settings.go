@@ -43,7 +43,7 @@ type Settings struct {
 	RecoveryOps   int           // number of objects that recovery copies at once; default 4
 	RecoveryBytes int           // bytes that recovery copies per second while clients are active; default 64 MiB
 	RecoveryRate  int           // pushes per second while clients are active; default 500
-	Busy          bool          // clients are using some PG on this OSD, so recovery and scrubs yield on all of them
+	Busy          bool          // clients are using a PG on this OSD, so recovery and scrubs yield on all its PGs
 	Batch         int           // objects per backfill batch; default 32
 	RetryFull     time.Duration // how long to wait before retrying a store that was too full; default 5s
 

@@ -18,8 +18,8 @@ import (
 //	on disk │ coming: received, but not in the statistics yet │ in flight: sent, not acknowledged │ from other OSDs
 //	        └───────────── both reported by the store ────────┘ known to this OSD                  └ estimated
 //
-// No OSD knows what the others have in flight to a store, so each one uses only its share of the free space: half of
-// it, divided by the number of OSDs that may write there. Writes only wait for each other when the store is nearly
+// No OSD knows what other OSDs have in flight to a store, so each OSD uses only its own share: half of the store's free
+// space, divided by the number of OSDs that may write to it. Writes only wait for each other when the store is nearly
 // full. Ceph has no such limit, because its full ratio leaves 5% of a large disk free.
 type SpaceTracker struct {
 	stats     store.Stats // state of this OSD's store, as last reported
@@ -30,7 +30,7 @@ type SpaceTracker struct {
 	comingSum uint64      // bytes of the transactions in coming
 
 	stores []*peerSpace // sorted by id; the local OSD's entry only uses unacked
-	news   uint64       // incremented on every update, which retries the writes that wait for space
+	news   uint64       // incremented on every update, so that writes waiting for space are retried
 
 	m       *osdmap.Map
 	writers uint64 // number of OSDs that are up in m, each of which may write to any store
@@ -62,7 +62,7 @@ type verdict uint8
 
 const (
 	enoughSpace verdict = iota
-	spaceLater          // the write has to wait until others are acknowledged
+	spaceLater          // the write has to wait until earlier writes are acknowledged
 	noSpace             // there is no space until something is removed
 )
 
@@ -94,15 +94,15 @@ func (r *SpaceTracker) AddSubmitted(t *store.Txn) {
 	}
 }
 
-// withOverhead returns the approximate space that growth takes on disk, including partly filled pages.
+// withOverhead estimates the disk space that the given number of new bytes occupies, including partly filled pages.
 func withOverhead(growth uint64) uint64 { return growth + growth/4 }
 
-// Own returns the local store's space, as reported to other OSDs.
+// Own returns the local store's space usage, as reported to other OSDs.
 func (r *SpaceTracker) Own(microseconds uint64) StoreSpace {
 	return StoreSpace{Used: r.stats.Used, Size: r.stats.Size, Coming: r.comingSum, At: microseconds}
 }
 
-// SetPeer sets the space that another OSD has reported.
+// SetPeer records the space usage that another OSD has reported.
 func (r *SpaceTracker) SetPeer(id osdmap.OSDID, gid wire.GID, reported StoreSpace) {
 	s := r.addStore(id)
 	if s.gid == gid && reported.At < s.reported.At {
@@ -126,7 +126,7 @@ func (r *SpaceTracker) addStore(id osdmap.OSDID) *peerSpace {
 	return r.stores[i]
 }
 
-// setUnacked changes one PG's share of the growth that a store has not acknowledged.
+// setUnacked updates one PG's contribution to a store's unacknowledged growth, given its old and new values.
 func (r *SpaceTracker) setUnacked(id osdmap.OSDID, before, now uint64) {
 	s := r.addStore(id)
 	s.unacked = s.unacked - before + now
@@ -176,7 +176,7 @@ func (r *SpaceTracker) writersBy(m *osdmap.Map) uint64 {
 	return max(1, r.writers)
 }
 
-// exceeds reports whether this OSD's store would be above a ratio with n more bytes.
+// exceeds reports whether adding n bytes would fill this OSD's store to the given ratio or beyond.
 func (r *SpaceTracker) exceeds(n uint64, ratio osdmap.Ratio) bool {
 	return exceedsRatio(r.stats.Used+r.comingSum+n, r.stats.Size, ratio)
 }
@@ -196,7 +196,7 @@ func (h *host) isTooFullFor(bytes int) bool {
 	return h.space.exceeds(withOverhead(uint64(bytes)), h.m.Ratios().BackfillFull)
 }
 
-// ownSpace returns the local store's space, as reported to the primary.
+// ownSpace returns the local store's space usage, as reported to the primary.
 func (h *host) ownSpace() StoreSpace {
 	return h.space.Own(uint64(h.now.Mono.Microseconds()))
 }

@@ -8,21 +8,22 @@ import (
 	"zeph/pkg/wire"
 )
 
-// A split turns one replica into two, each with half the span (21). Both halves are what the replica would have been if
-// the PG had always had that span: they share its history, its versions, its flags and its backfill cursor, and divide
-// its log entries, results and missing objects. Every OSD splits on its own, in whatever state its replica is, and the
-// peering that follows needs no rule for it.
+// A split turns one replica into two, each covering half the span (21). Each half looks as if the PG had always had
+// that smaller span. Both halves inherit the parent's history, versions, flags and backfill cursor, while its log
+// entries, results and missing objects are divided between them. Every OSD splits its replica independently, regardless
+// of the replica's state, and the subsequent peering needs no special rules for splits.
 
-// Split halves the replica. The OSD sends it just before the NewMap of a map in which the PG has a smaller span, and
-// repeats it until the spans fit. The next event of both halves is another Split or that NewMap.
+// Split divides the replica in two. The OSD sends it just before the NewMap event for a map in which the PG has a
+// smaller span, and repeats it until the spans match that map. The next event for both halves is either another Split
+// or that NewMap.
 type Split struct {
-	Child *PG // a new PG for the second half of Span, which has not had any event
+	Child *PG // receives the second half of Span; must be a new PG that has not processed any event
 }
 
 // Span returns the part of the pool that this replica holds.
 func (pg *PG) Span() store.Span { return pg.own.span() }
 
-// split handles a Split.
+// split handles a Split event by moving the second half of the replica to child.
 func (pg *PG) split(child *PG) {
 	pg.sometimes("pg splits")
 	pg.logInfo("pg splits", "child", child.cfg.PG)
@@ -40,18 +41,18 @@ func (pg *PG) split(child *PG) {
 	}
 	hadMissing := pg.own.missing.len()
 	pg.own.split(&t, &child.own)
-	pg.submit(&t, nil) // the store keeps the order, so the child's first transaction waits for this one (5.2)
+	pg.submit(&t, nil) // the store preserves order, so the child's first transaction waits for this one (5.2)
 
-	if pg.own.missing.len() < hadMissing { // separately, because both sets together may exceed a transaction
+	if pg.own.missing.len() < hadMissing { // a separate transaction, because both missing sets may not fit in one
 		var t store.Txn
 		pg.own.putMissing(&t)
 		pg.submit(&t, nil)
 	}
 }
 
-// settleSubmitted applies now what was to change in memory once the submitted transactions are durable, so that the
-// child gets it too. Nothing depends on it too early: the next interval serves only after a later transaction is
-// durable.
+// settleSubmitted immediately applies the in-memory changes that were waiting for submitted transactions to become
+// durable, so that the child inherits them too. Applying them early is safe, because the next interval serves only
+// after a later transaction is durable.
 func (h *host) settleSubmitted() {
 	for i := range h.submitted {
 		if s := &h.submitted[i]; s.always != nil {
@@ -61,17 +62,17 @@ func (h *host) settleSubmitted() {
 	}
 }
 
-// maxInheritedLog limits the log entries of a child, which must fit into one transaction. A log grows that long only
-// while unfound objects keep it from being trimmed.
+// maxInheritedLog limits the number of log entries that a child inherits, because they must fit in one transaction. A
+// log only grows that long while unfound objects prevent it from being trimmed.
 const maxInheritedLog = 16_000
 
-// split moves the second half of the replica to child. The parent's stored log and results stay as they are, because
-// load narrows them again, and trimming removes them in time.
+// split moves the second half of the replica to child. The parent's stored log and results are not rewritten, because
+// load filters out the child's entries again and trimming eventually removes them.
 func (c *localCopy) split(t *store.Txn, child *localCopy) {
 	t.SplitPG(c.cfg.PG, c.info.PGNum)
 	c.dropUnassignedResults(t)
 	c.info.PGNum = 1 << (c.span().Bits + 1)
-	c.stats.Objects, c.stats.Bytes = c.stats.Objects/2, c.stats.Bytes/2 // an estimate, until a primary reads them
+	c.stats.Objects, c.stats.Bytes = c.stats.Objects/2, c.stats.Bytes/2 // estimated until a primary rereads the stats
 
 	child.info, child.stats, child.unsure = c.info, c.stats, c.unsure
 	child.narrow(c.log, c.results.trimmed, c.missing.list())
@@ -87,7 +88,8 @@ func (c *localCopy) split(t *store.Txn, child *localCopy) {
 	c.putInfo(t)
 }
 
-// narrow sets the log, the results and the missing set to the part of the given ones that lies in the replica's span.
+// narrow initializes the replica's log, results and missing set from the arguments, keeping only the entries that fall
+// within the replica's span.
 func (c *localCopy) narrow(log pglog, trimmed []wire.PGDup, missing []wire.PGMissing) {
 	span := c.span()
 	holds := func(hash uint32) bool { return span.Has(store.Key{Pool: span.PG.Pool, Hash: hash}) }
@@ -109,8 +111,8 @@ func (c *localCopy) narrow(log pglog, trimmed []wire.PGDup, missing []wire.PGMis
 	c.addResults(c.log.entries)
 }
 
-// narrowed returns the log without the entries of objects that another PG holds. The last entry of each epoch stays as
-// a marker, which is all that has needs.
+// narrowed returns the log without the entries for objects that belong to another PG. The last entry of each epoch is
+// kept as a marker, which is enough for pglog.has to work.
 func (l pglog) narrowed(holds func(hash uint32) bool) pglog {
 	kept := pglog{tail: l.tail}
 	for i, e := range l.entries {
@@ -124,12 +126,12 @@ func (l pglog) narrowed(holds func(hash uint32) bool) pglog {
 	return kept
 }
 
-// isMarker reports whether a log entry has only a version. It stands for writes to objects that a split gave to another
-// PG.
+// isMarker reports whether a log entry is a marker, which has only a version. A marker stands for writes to objects
+// that a split moved to another PG.
 func isMarker(e *wire.PGEntry) bool { return e.Object.Name == "" }
 
-// dropUnassignedResults drops the expired results that have no hash, because an older release stored them. Both halves
-// would have to keep these, which doubles their memory with every split.
+// dropUnassignedResults drops expired results that were stored by an older release and therefore have no object hash.
+// Both halves would have to keep such results, so every split would double the memory that they use.
 func (c *localCopy) dropUnassignedResults(t *store.Txn) {
 	for i, d := range slices.Backward(c.results.trimmed) {
 		if d.Hash == 0 && c.isExpired(&d) {
@@ -139,11 +141,10 @@ func (c *localCopy) dropUnassignedResults(t *store.Txn) {
 	}
 }
 
-// inherit takes over the leases that other incarnations may hold on the parent, since these cover the child's objects
-// too.
+// inherit copies the parent's lease bounds, because a lease on the parent covers the child's objects too.
 func (lb *leaseBounds) inherit(parent *leaseBounds) { lb.all = slices.Clone(parent.all) }
 
-// spanIn returns the span of this PG in a map, or that of its ancestor if the map is older than the PG.
+// spanIn returns this PG's span in a map, or its ancestor's span if the map is older than the PG.
 func (pg *PG) spanIn(m *osdmap.Map) store.Span {
 	pool, _ := m.Pool(pg.cfg.PG.Pool)
 	return store.SpanOf(pool.PGOf(pg.cfg.PG.Seed), pool.PGNum)

@@ -20,7 +20,7 @@ type subWriter struct {
 	early         []earlyWrite                 // sub-writes that arrived before the activation
 	earlyBytes    int                          // size of the sub-writes in early
 	unanswered    []core.Request               // sub-write requests that are awaiting a reply
-	traced        map[core.Request]*traced     // the unanswered requests that are traced; nil until there is one
+	traced        map[core.Request]*traced     // timings of unanswered traced requests; allocated on first use
 	checkingPrior bool                         // a store read is in flight; see applyIfPriorMatches
 	queued        []earlyWrite                 // sub-writes that wait while checkingPrior is set
 	unstored      map[store.Key]unstoredWrites // objects with writes that are not durable yet
@@ -124,9 +124,9 @@ func (sw *subWriter) applyIfPriorMatches(r core.Received, reply *wire.SubWriteRe
 	}
 }
 
-// readPrior compares the stored version with the version that a write builds on, and passes the result to then. newer
-// is set if it is the primary that is wrong: either the log has a different version than the primary assumes, or the
-// log has none and the store has a newer one.
+// readPrior compares the stored version with the write's prior version and passes the result to the callback. The
+// callback's newer argument is set if the primary is wrong rather than this replica: either the log has a different
+// version than the primary assumes, or the log has no entry for the object and the store has a newer version.
 func (sw *subWriter) readPrior(k store.Key, prior wire.PGVersion, then func(how extent, newer wire.PGVersion)) {
 	type version struct {
 		wire.PGVersion
@@ -201,8 +201,8 @@ func (sw *subWriter) ackSubWrite(r core.Received, reply *wire.SubWriteReply, w *
 	ack := *reply
 	ack.Ack, ack.Version = wire.AckApplied, w.Version
 	ack.Complete = completeUpto(w.Version, &sw.own.missing)
-	// A write without steps needs no such report, because the primary already knows that the other replicas are missing
-	// the object; see revertLost.
+	// Report whether this replica is missing the object. That is unnecessary for a write without steps, because the
+	// primary already knows that the other replicas are missing it; see revertLost.
 	if k, _ := sw.own.keyFor(&w.Target); len(w.Steps) > 0 {
 		m, lacks := sw.own.missing.need[k]
 		ack.Lacks = lacks && m.Need.Compare(w.Version) >= 0

@@ -23,10 +23,10 @@ func newTraced(t *core.Trace) *traced {
 	return &traced{*t, wire.Times{Inbox: wire.MicrosOf(t.Inbox)}}
 }
 
-// measure asks the world to time the next store effect if the request is traced.
+// measure arranges for the next store effect to be timed if the request is traced.
 func (h *host) measure(t *traced) { h.measureNext = t != nil }
 
-// emitMeasured emits an effect that has a token, and has it timed if measure requested that.
+// emitMeasured emits an effect that has a token. If measure requested timing, a core.Measure effect is emitted first.
 func (h *host) emitMeasured(tok core.Token, e core.Effect) {
 	if h.measureNext {
 		h.measureNext = false

@@ -97,7 +97,7 @@ func (rec *recovery) giveUpUnfound(to core.Request, revert bool) {
 	})
 }
 
-// applyToUnfound calls do for each object that is still unfound, and replies to the command.
+// applyToUnfound applies the given function to each object that is still unfound, and replies to the command.
 func (rec *recovery) applyToUnfound(to core.Request, what string, keys []store.Key, do func(store.Key)) {
 	names := []string{}
 	for _, k := range keys {
@@ -165,7 +165,7 @@ func (rec *recovery) revertLost(k store.Key) {
 	}
 }
 
-// lostWrite returns a write to a missing object, without steps.
+// lostWrite builds a write with no steps for a missing object.
 func (rec *recovery) lostWrite(k store.Key) *wire.SubWrite {
 	return &wire.SubWrite{
 		Target: wire.Target{Namespace: k.Namespace, Object: k.Name}, Prior: rec.own.missing.need[k].Need,

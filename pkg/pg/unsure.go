@@ -6,11 +6,12 @@ import "zeph/pkg/store"
 // key may be wrong too), when there are fewer objects than the store has counted, or when the disk has lost a write.
 //
 // Only the other replicas know which objects were lost, so the primary compares and repairs all replicas as soon as
-// possible. Until then, an unsure primary does not reply "not found", create objects or serve listings.
+// possible. Until that comparison is done, an unsure primary does not reply "not found", create objects or serve
+// listings.
 
 // findUnsure scans all object records and sets Unsure if any may have been lost.
 func (img *Image) findUnsure(r store.Reader) error {
-	if img.Info.Incomplete || img.Info.BeingRemoved { // backfill will compare all objects, or none are needed
+	if img.Info.Incomplete || img.Info.BeingRemoved { // backfill will compare all objects, or they are being removed
 		return nil
 	}
 	count := uint64(0)
@@ -35,13 +36,13 @@ func (img *Image) findUnsure(r store.Reader) error {
 	return nil
 }
 
-// mayHaveLostObjects reports whether the primary's own replica is unsure and has not been compared with the others
-// since.
+// mayHaveLostObjects reports whether the primary's own replica is unsure and has not yet been compared with the other
+// replicas.
 func (g *group) mayHaveLostObjects() bool {
 	return g.own.unsure && !g.compared && g.iv.Size > 1
 }
 
-// anyCopyUnsure reports whether an acting replica is unsure and the replicas have not been compared since.
+// anyCopyUnsure reports whether an acting replica is unsure and the replicas have not yet been compared.
 func (g *group) anyCopyUnsure() bool {
 	if g.compared || len(g.iv.Acting) < 2 {
 		return false

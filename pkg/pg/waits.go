@@ -143,8 +143,8 @@ func (qu *queue) servingWaitsFor(read bool) (Waits, bool) {
 	return Waits{fmt.Sprintf("for %s to renew the lease of pg %v", namesOf(silent), qu.cfg.PG), silent}, true
 }
 
-// writeWaitsFor returns what an in-flight write, or a read blocked behind one, is waiting for. A PG's writes complete
-// in order.
+// writeWaitsFor returns what an operation is waiting for if it is an in-flight write or a read blocked behind one. A
+// PG's writes complete in order.
 func (ws *writer) writeWaitsFor(o *operation) Waits {
 	for _, w := range ws.inFlight {
 		if w.durableOnActing {

@@ -8,29 +8,30 @@ import (
 // Every member of an interval has stored every write that was acknowledged in it, so one member is normally enough to
 // vouch for the interval (5.3).
 //
-// An unclean stop changes that (5.12, H45). A store cannot tell a corrupt end of its journal from a write torn by the
-// crash, so it drops both, and the replica may come back without its newest writes. Its log is unconfirmed until
-// peering has compared it with another. Of two unconfirmed logs at most one is short, as long as only one disk is
-// faulty.
+// That no longer holds after an unclean stop (5.12, H45). A store cannot distinguish corruption at the end of its
+// journal from a write torn by the crash, so it drops both, and the replica may come back without its newest writes.
+// Its log is "unconfirmed" until peering has compared it with another replica's log. Two unconfirmed logs are enough:
+// as long as only one disk is faulty, at most one of them is missing entries.
 
 // isUnconfirmed reports whether the store has stopped uncleanly since peering last confirmed this replica's log.
 func (c *localCopy) isUnconfirmed() bool { return c.info.Confirmed != c.cfg.UncleanStops }
 
-// confirm records that this replica has the authoritative log; the caller stores the info. A backfill target stays
-// unconfirmed until it is complete, because its log and its les do not count before that (5.5).
+// confirm records that this replica has the authoritative log; the caller must persist the info. A backfill target
+// stays unconfirmed until it is complete, because peering ignores the log and last_epoch_started of an incomplete
+// replica (5.5).
 func (c *localCopy) confirm() {
 	if !c.info.Incomplete {
 		c.info.Confirmed = c.cfg.UncleanStops
 	}
 }
 
-// witnesses are the members of a past interval, grouped by what they can contribute. Lost members are left out.
+// witnesses groups the members of a past interval by whether they can vouch for its writes. Lost members are omitted.
 type witnesses struct {
 	confirmed   bool           // a member with a confirmed log has replied
 	expected    bool           // a member is up and has not replied yet
 	unconfirmed []osdmap.OSDID // members that have replied with an unconfirmed log
 	down        []osdmap.OSDID // members that may return
-	silent      []osdmap.OSDID // the members that are down, and those that are corrupt and so know nothing (5.11)
+	silent      []osdmap.OSDID // members that are down, or are corrupt and have lost their log (5.11)
 }
 
 // witnessesOf classifies the members of a past interval.
@@ -56,7 +57,7 @@ func (g *group) witnessesOf(iv *wire.PGInterval) witnesses {
 	return w
 }
 
-// replyOf reports whether the primary has the info of a member, and whether the member's log is unconfirmed.
+// replyOf reports whether the primary has a member's info, and whether that member's log is unconfirmed.
 func (g *group) replyOf(m wire.PGMember) (replied, unconfirmed bool) {
 	if m.OSD == g.cfg.OSD && m.Store == g.cfg.Store {
 		return true, g.own.isUnconfirmed()
@@ -68,11 +69,12 @@ func (g *group) replyOf(m wire.PGMember) (replied, unconfirmed bool) {
 	return true, q.info.Unconfirmed
 }
 
-// suffice reports whether one of the replies is sure to contain every write that was acknowledged in the interval.
+// suffice reports whether at least one reply is guaranteed to contain every write that was acknowledged in the
+// interval.
 func (w witnesses) suffice() bool { return w.confirmed || len(w.unconfirmed) >= 2 }
 
-// awaited returns the members, one of which must return before peering can continue. An unconfirmed log is accepted if
-// no other member can ever reply.
+// awaited returns the members that peering is waiting for; it can continue as soon as any one of them returns. An
+// unconfirmed log is accepted if no other member can ever reply.
 func (w witnesses) awaited() []osdmap.OSDID {
 	switch {
 	case w.suffice() || w.expected:

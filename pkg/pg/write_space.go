@@ -12,8 +12,8 @@ import (
 // OSDs. Above this limit, new writes wait.
 const maxLaggingBytes = 8 << 20
 
-// mayContinue reports whether a write is throttled and the free space or the backfill targets' progress has changed
-// since.
+// mayContinue reports whether a throttled write should be retried, because the free space or the backfill targets'
+// progress has changed since it was throttled.
 func (ws *writer) mayContinue() bool {
 	return ws.throttled && (ws.targetsCaughtUp || ws.spaceNews != ws.space.news)
 }
