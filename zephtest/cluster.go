@@ -58,7 +58,7 @@ func Memory(bytes int64) Option { return func(o *options) { o.memory = bytes } }
 // LogLevel sets the lowest level of log lines in the output of a failing test. The default is slog.LevelWarn.
 func LogLevel(l slog.Level) Option { return func(o *options) { o.level = l } }
 
-// timeout bounds every wait for the cluster.
+// timeout is the longest that any method waits for the cluster.
 const timeout = 60 * time.Second
 
 // Start starts a cluster with the given numbers of monitors and OSDs, and waits until it is healthy.
@@ -186,7 +186,7 @@ func (c *Cluster) WaitHealthy() {
 }
 
 // Wait waits until wanted returns true for the cluster's status, every running OSD is up, and all OSDs have reported to
-// the leader. what describes the wanted status in the error, such as "healthy".
+// the leader. The argument what describes the wanted status for the failure message, such as "healthy".
 func (c *Cluster) Wait(what string, wanted func(*status.Status) bool) {
 	c.t.Helper()
 	ctx, cancel := context.WithTimeout(c.t.Context(), timeout)

@@ -23,7 +23,7 @@ import (
 // daemon is a monitor or an OSD, running or not.
 type daemon struct {
 	name string
-	// make returns a new world and core, and a function that closes their store.
+	// make creates a world and a core for a new incarnation, and returns them with a function that closes their store.
 	make func() (*world.World, core.Core, func() error, error)
 	// discard releases what the daemon's incarnations share, such as an in-memory store.
 	discard func()
@@ -112,8 +112,9 @@ func (c *Cluster) newMon(m world.ClusterMon) *daemon {
 	return c.createMon(m, first, mons)
 }
 
-// createMon creates a monitor. first and mons describe the monitors of a new cluster. Without them, the monitor waits
-// until it is added to the running cluster. Its log is not synced, because that matters only if the machine crashes.
+// createMon creates a monitor. For a new cluster, first and mons describe the initial monitors. If they are empty, the
+// monitor waits until it is added to the running cluster. Its log is not synced, because that matters only if the
+// machine crashes.
 func (c *Cluster) createMon(m world.ClusterMon, first []core.Member, mons []mon.Mon) *daemon {
 	c.t.Helper()
 	dir := filepath.Join(c.dir, "mon."+m.Name)
@@ -148,7 +149,7 @@ func (c *Cluster) AddOSD() string {
 	c.t.Helper()
 	id := osdmap.OSDID(len(c.names(wire.OSD)))
 	d := &daemon{name: id.String()}
-	mons, known := c.file.Dests(), uint64(0) // the newest monitors that the OSD has received, and their version
+	mons, known := c.file.Dests(), uint64(0) // the newest monitor list that the OSD has received, and its version
 	c.enroll(id)
 	open, discard, err := c.newStore(id)
 	c.check(err)

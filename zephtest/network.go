@@ -43,7 +43,7 @@ func newNetwork() *network {
 	}
 }
 
-// set sets the same fault for several ways; None removes their faults.
+// set applies a fault to several directions; None clears their faults.
 func (n *network) set(f Fault, ways ...way) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -59,7 +59,7 @@ func (n *network) set(f Fault, ways ...way) {
 	}
 }
 
-// fault returns the current fault of a way, and a channel that is closed when faults change.
+// fault returns the current fault in a direction, and a channel that is closed when faults change.
 func (n *network) fault(w way) (Fault, <-chan struct{}) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -126,12 +126,13 @@ func (n *network) keep(c *conn) *conn {
 type conn struct {
 	messenger.Conn
 	network     *network
-	there, back way // there is from the dialer to the listener, back is the reverse
+	there, back way // there: from the dialer to the listener; back: the reverse
 	closed      chan struct{}
 	once        sync.Once
 }
 
-// pass blocks while there is a Silence on a way. It returns an error if the connection is closed meanwhile.
+// pass blocks while there is a Silence in the given direction. It returns an error if the connection is closed
+// meanwhile.
 func (c *conn) pass(w way) error {
 	for {
 		f, changed := c.network.fault(w)

@@ -1,5 +1,5 @@
-// Package blockio provides the kinds of file I/O that disks are fast at: aligned, with or without the page cache, and
-// synced without waiting for unrelated file system metadata.
+// Package blockio provides file I/O that is efficient on disks: aligned reads and writes, with or without the page
+// cache, and syncs that do not wait for unrelated file system metadata.
 //
 //	ReadAt, WriteAt     through the page cache, for small and scattered blocks
 //	ReadLong            through the page cache, with readahead

@@ -29,8 +29,8 @@ type File struct {
 // syncState serializes the syncs of a file and remembers their failure.
 type syncState struct {
 	datasync func(*os.File) error  // Datasync, or a substitute in tests
-	syncing  sync.Mutex            // held during a sync: of two concurrent ones, only one would see the error
-	poison   atomic.Pointer[error] // the error of all calls after a failed sync
+	syncing  sync.Mutex            // held during a sync, because only one of two concurrent syncs would see an error
+	poison   atomic.Pointer[error] // returned by all calls after a failed sync
 }
 
 // Recorder observes changes to files, in order. Its methods may be called concurrently.

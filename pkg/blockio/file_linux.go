@@ -27,12 +27,12 @@ const (
 	adviceUnneeded = 4
 )
 
-// adviseRandom disables readahead. It also keeps ext4 from caching the file in large folios, as it does since Linux
-// 6.16, which makes small overwrites slow.
+// adviseRandom disables readahead. It also stops ext4 from caching the file in large folios, which ext4 does since
+// Linux 6.16 and which makes small overwrites slow.
 func adviseRandom(f *os.File)   { advise(f, adviceRandom) }
 func adviseUnneeded(f *os.File) { advise(f, adviceUnneeded) }
 
-// advise gives advice that the kernel may ignore.
+// advise passes an access pattern hint to the kernel, which may ignore it.
 func advise(f *os.File, advice uintptr) {
 	_, _, _ = syscall.Syscall6(syscall.SYS_FADVISE64, f.Fd(), 0, 0, advice, 0, 0)
 }

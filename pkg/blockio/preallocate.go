@@ -7,8 +7,9 @@ import (
 	"zeph/internal/diskspace"
 )
 
-// Preallocate is like Reserve, but writes zeros where the file system has no faster way, as on ext3, so the range must
-// not contain data. It returns errors.ErrUnsupported if zeros would not reserve anything either.
+// Preallocate is like Reserve, but falls back to writing zeros on file systems that cannot preallocate, such as ext3.
+// The range must therefore not contain data. Preallocate returns errors.ErrUnsupported if writing zeros would not
+// reserve space either.
 func Preallocate(f *os.File, off, n int64) error {
 	if err := Reserve(f, off, n); !errors.Is(err, errors.ErrUnsupported) || diskspace.CopyOnWrite(f.Name()) != "" {
 		return err

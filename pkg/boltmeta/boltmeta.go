@@ -1,6 +1,6 @@
-// Package boltmeta verifies that a bbolt file is as its last commit left it, and repairs single-bit errors. It does so
-// before bbolt opens the file, because bbolt validates little of what it reads and overwrites any page that it believes
-// to be free.
+// Package boltmeta verifies that a bbolt file is unchanged since its last commit, and repairs single-bit errors. It
+// does so before bbolt opens the file, because bbolt validates little of what it reads and overwrites any page that it
+// believes to be free.
 //
 // A file has two meta pages, which commits write alternately:
 //
@@ -12,7 +12,7 @@
 // back by one commit. Each meta lies within the first sector of its page, which disks write atomically, so a crash
 // never leaves a bad checksum. A bad checksum therefore always means corruption; see Check.
 //
-// No other page has a checksum. Repair validates them by cross-checking what they say about each other.
+// No other page has a checksum. Repair validates the other pages by cross-checking them against each other.
 package boltmeta
 
 import (

@@ -13,9 +13,9 @@ var errLost = errors.New("the tree and the freelist do not match: the tree conta
 // node whose header is followed by the ids of all free pages in ascending order. If their number overflows the header's
 // count, it is stored before the ids. The list does not include its own pages.
 //
-// If the two differ, either may be wrong, because a flipped bit in the tree can lead to a stale copy of a node that
-// looks valid. The freelist is therefore only blamed if it differs from the expected one in a single bit or is not a
-// freelist at all. Otherwise freelistIsDamaged returns an error.
+// If the stored list differs from the expected one, either the list or the tree may be wrong, because a flipped bit in
+// the tree can lead to a stale copy of a node that looks valid. The freelist is therefore only blamed if it differs
+// from the expected one in a single bit or is not a freelist at all. Otherwise freelistIsDamaged returns an error.
 func (t *tree) freelistIsDamaged(id uint64) (bool, error) {
 	if id == noFreelist {
 		return false, nil
@@ -64,7 +64,7 @@ func freelistBytes(id uint64, further uint32, unused []uint64) []byte {
 
 const manyFree = 0xffff
 
-// distance returns the number of bits in which the start of stored differs from want. It stops counting at two.
+// distance returns the number of bits in which the start of stored differs from want. It stops counting at two bits.
 func distance(stored, want []byte) (n int) {
 	if len(want) > len(stored) {
 		return 2

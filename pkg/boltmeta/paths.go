@@ -51,7 +51,7 @@ func (p *Paths) Begin() error {
 	t := &p.tree
 	t.size, t.pages, t.root = m.pageSize(), m.pages(), m.root()
 	p.seen = make(map[uint64]node)
-	if id := m.freelist(); id != noFreelist { // its pages are freed by the commit
+	if id := m.freelist(); id != noFreelist { // the commit will free the freelist's pages
 		list := t.data[int(id)*t.size:]
 		if _, count := freePages(list); !isFreelistHead(id, list) || !isLengthOf(furtherOf(list)+1, count, t.size) {
 			return fmt.Errorf("%w: page %d: the freelist has an invalid header", ErrDamaged, id)

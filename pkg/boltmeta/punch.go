@@ -12,8 +12,8 @@ import (
 // shortestHole is the minimum number of adjacent free pages for which PunchFree punches a hole.
 const shortestHole = 8
 
-// PunchFree returns the space of free pages to the file system, and reports how many pages it released. No transaction
-// may write to the file in the meantime, or read any commit but the newest.
+// PunchFree returns the space of free pages to the file system, and reports how many pages it released. While it runs,
+// no transaction may write to the file or read any commit but the newest.
 func PunchFree(name string) (pages uint64, err error) {
 	f, err := os.OpenFile(name, os.O_RDWR, 0)
 	if err != nil {

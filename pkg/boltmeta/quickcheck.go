@@ -106,7 +106,7 @@ func (t *tree) checkFree(id uint64) error {
 	return nil
 }
 
-// isInLeaf reports whether the leaf before a page overflows into it.
+// isInLeaf reports whether a page is an overflow page of the preceding leaf.
 func (t *tree) isInLeaf(page uint64) bool {
 	for start := page - 1; start >= 2; start-- {
 		if t.isUsed(start) {
@@ -129,8 +129,9 @@ func freePages(list []byte) (ids []byte, count uint64) {
 	return ids, count
 }
 
-// isLengthOf reports whether a freelist with count entries can itself occupy own pages. Bbolt computes the list's size
-// before allocating pages for it, so if it takes those pages from the list, count ends up smaller by own.
+// isLengthOf reports whether own is a valid number of pages for a freelist with count entries. Bbolt computes the
+// list's size before allocating pages for it, so if it takes those pages from the list itself, the list ends up with
+// that many fewer entries.
 func isLengthOf(own, count uint64, size int) bool {
 	pages := func(count uint64) uint64 {
 		if count >= manyFree {

@@ -17,14 +17,14 @@ import (
 // preempted, so a hung disk would stop the whole process at the next garbage collection.
 //
 // Like Repair, it validates each page against its ancestors, so a corrupt page yields ErrDamaged and never a wrong row.
-// A row can still go missing if its key is corrupted without breaking the sort order. Its neighbors reveal that; see
-// Cursor.
+// A row can still go missing if its key is corrupted without breaking the sort order. That case can be detected by
+// checking the neighboring rows; see Cursor.
 type Reader struct {
 	*commit
 	file io.ReaderAt
 }
 
-// commit is what all readers of a commit share.
+// commit holds the state shared by all Readers of one commit.
 type commit struct {
 	tx    *bbolt.Tx // while it is open, bbolt does not reuse the commit's pages
 	size  int       // page size in bytes
@@ -114,8 +114,8 @@ func (r *Reader) Get(dst, bucket, key []byte) (value []byte, found bool, err err
 	return append(dst, leaf.value(i)...), true, nil
 }
 
-// leaf returns the leaf where a key belongs or, if before is set, the leaf of the last row before the key. buffer holds
-// the leaf, and grows if necessary.
+// leaf returns the leaf where a key belongs or, if before is set, the leaf of the last row before the key. The leaf is
+// read into buffer, which grows if necessary.
 func (r *Reader) leaf(top root, key []byte, before bool, buffer *[]byte) (node, position, error) {
 	if top.small != nil {
 		return *top.small, top.position, nil
@@ -216,7 +216,7 @@ type Cursor struct {
 // Free invalidates the cursor, along with its keys and values, and recycles its buffer. Calling it is optional.
 func (c *Cursor) Free() { pageBuffers.Put(c.buffer) }
 
-// Valid reports whether the cursor is at a row. After the last row, or after an error, it is not.
+// Valid reports whether the cursor is at a row. It is false past the last row and after an error.
 func (c *Cursor) Valid() bool { return c.valid }
 
 // Err returns the error that stopped the cursor, or nil.
@@ -250,7 +250,7 @@ func (c *Cursor) Next() {
 	c.forward()
 }
 
-// Prev moves to the previous row. From past the end, that is the last row.
+// Prev moves to the previous row. If the cursor is past the end, it moves to the last row.
 func (c *Cursor) Prev() {
 	if c.err != nil {
 		return

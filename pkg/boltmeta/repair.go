@@ -20,8 +20,9 @@ type Report struct {
 // rest of the file shows which bit it is. Otherwise it returns ErrDamaged, and bbolt must not open the file. Repair
 // does not check the contents of values.
 //
-// If whole is set, Repair reads the whole file. Otherwise it reads only the branches and the freelist, about one page
-// in a hundred, unless they are inconsistent. In that mode, Paths must validate leaves before they are written to.
+// If whole is set, Repair reads the whole file. Otherwise it reads only the branches and the freelist, which are about
+// one page in a hundred, and reads the rest only if it finds an inconsistency. If whole is not set, Paths must validate
+// leaves before they are written to.
 //
 // Repair also makes the newest commit durable. If a sync failed, or a process exited before syncing, the operating
 // system may show a meta page that is not on the disk.
@@ -73,7 +74,7 @@ func Examine(name string, rows Rows) (r Report, err error) {
 	return r, err
 }
 
-// examine returns what is wrong in a file, and the correct byte for each one in Report.Bits.
+// examine returns a report of the file's errors, and the correct value of each byte listed in Report.Bits.
 func examine(f *os.File, m *meta, whole bool, rows Rows) (r Report, right []byte, err error) {
 	err = Guard(func() (err error) {
 		r, right, err = examineMapped(f, m, whole, rows)

@@ -38,11 +38,11 @@ func (t *tree) repairBit(p position, above *parent) bool {
 	return true
 }
 
-// mostKeyBytes is the length of the part of a key in which repairKey tries every pair of bits.
+// mostKeyBytes is the number of bytes of a key within which repairKey tries flipping every pair of bits.
 const mostKeyBytes = 96
 
-// repairKey repairs a leaf that is invalid because of two wrong bits in one key. The entry's own checksum confirms the
-// pair.
+// repairKey repairs a leaf that is invalid because of two wrong bits in one key. The entry's own checksum confirms that
+// the right two bits were flipped.
 func (t *tree) repairKey(p position, above *parent) bool {
 	n, err := t.node(p.id)
 	if err != nil || !n.leaf || p.bucket == nil {

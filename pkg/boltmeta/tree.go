@@ -24,7 +24,7 @@ type tree struct {
 	flipped []int    // repaired bits of data, as 8 × offset + bit
 }
 
-// position is what a node's ancestors say about it.
+// position holds the constraints that a node's ancestors place on it.
 type position struct {
 	id     uint64
 	bucket []byte // name of the node's bucket; nil above the buckets
@@ -107,7 +107,7 @@ func (n node) fits(p position) error {
 	return nil
 }
 
-// fitBuckets checks the buckets in a leaf above the buckets.
+// fitBuckets validates the bucket entries of a leaf in the top-level tree.
 func (n node) fitBuckets() error {
 	for i := range n.count {
 		value := n.value(i)

@@ -8,8 +8,8 @@ import (
 	"zeph/pkg/wire"
 )
 
-// removeNote removes a note from an object's record, and removes the record too if it is void and that was its last
-// note. It reports whether the record had the note.
+// removeNote removes a note from an object's record, and removes the record too if it is void and has no other notes.
+// It reports whether the record had the note.
 func (p Pool) removeNote(ctx context.Context, name string, h *head, note string, r *retries) (bool, error) {
 	found := false
 	for _, n := range h.notes {
@@ -39,8 +39,8 @@ func (c *Client) cleanupContext(ctx context.Context) (context.Context, context.C
 	return context.WithTimeout(context.WithoutCancel(ctx), min(c.cfg.Timeout, 5*time.Second))
 }
 
-// removePieces removes the chunks that a manifest names, once no object uses them. If an OSD does not reply, its chunks
-// remain until the next GC.
+// removePieces removes the chunks that a manifest names, once no object uses them. If an OSD does not reply, the chunks
+// on that OSD remain until the next GC.
 func (p Pool) removePieces(ctx context.Context, name string, m *manifest) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()

@@ -51,12 +51,12 @@ type Config struct {
 type Client struct {
 	cfg   Config
 	world *world.World
-	ended chan struct{} // closed when the world has stopped
+	ended chan struct{} // closed when the client's event loop (its world) has stopped
 	err   error         // what world.Run returned; set before ended is closed
 	stop  context.CancelFunc
 	noKey *world.NoKeyError             // where the client looked for its key; nil if it has one
 	now   atomic.Pointer[osdmap.Map]    // the newest osdmap; nil until the first one arrives
-	mons  atomic.Pointer[world.Cluster] // the newest monitor addresses; nil while those in cfg are in use
+	mons  atomic.Pointer[world.Cluster] // newest monitor addresses; nil while the ones in cfg still apply
 	piece int                           // PieceSize, except in tests
 
 	mu      sync.Mutex
@@ -96,7 +96,7 @@ func Connect(ctx context.Context, cfg Config) (*Client, error) {
 		entity = cfg.Daemon
 	}
 	// With thousands of clients, new connections queue up at the daemon. A client that times out has to queue again, so
-	// clients wait longer than daemons wait for each other.
+	// clients use a longer handshake timeout than daemons do.
 	cfg.Limits.Hello = cmp.Or(cfg.Limits.Hello, 10*time.Second)
 	cfg.Limits.RedialMax = cmp.Or(cfg.Limits.RedialMax, 4*time.Second)
 	keys, noKey, err := findAuth(&cfg.Cluster.Keys, entity.String())

@@ -51,7 +51,8 @@ func (c *Client) OSDCommand(ctx context.Context, osd osdmap.OSDID, name string, 
 	})
 }
 
-// command sends a command. A long reply comes in parts, so it repeats the command until it has all of them.
+// command sends a command. A long reply arrives in parts, so the command is repeated until all parts have been
+// received.
 func (c *Client) command(ctx context.Context, name string, args Args,
 	event func(core.Token, []wire.Setting, time.Duration) core.Event) (*Answer, error) {
 	var all *Answer
@@ -74,7 +75,7 @@ func (c *Client) command(ctx context.Context, name string, args Args,
 	}
 }
 
-// named prefixes an error with the command's name, unless it already starts with it.
+// named prefixes an error with the command's name, unless the error already starts with that name.
 func named(command string, err error) error {
 	var e *wire.Error
 	if errors.As(err, &e) && strings.HasPrefix(e.Text, command+":") {

@@ -40,7 +40,8 @@ func readContent(r io.Reader, size int) (*content, error) {
 	return &content{bytes: buf[:n]}, err
 }
 
-// request returns the steps of a request that writes the content, with guard before the write and more after it.
+// request returns the steps of a request that writes the content, with the steps in guard before the write and the
+// steps in more after it.
 func (c *content) request(guard steps, more ...steps) steps {
 	r := all(more...)
 	if len(guard.bulk) > 0 || c.inUse || len(r.bulk) > cap(c.bytes)-len(c.bytes) {

@@ -80,7 +80,7 @@ func (p Pool) copyOnce(ctx context.Context, name string, to Pool, toName string,
 		opt.plainSize = int(h.size)
 	}
 	if p.object(name) == to.object(toName) {
-		opt.omap = nil // copying an object onto itself leaves its omap alone
+		opt.omap = nil // copying an object onto itself leaves its omap unchanged
 	} else if n := max(0, maxSets-len(attrs)); len(opt.omap.rows) > n {
 		opt.omap = &omapPage{rows: opt.omap.rows[:n], more: true}
 	}

@@ -11,13 +11,14 @@ import (
 var errCorruptRecord = wire.Damaged.Errorf("its record is corrupt, and no replica can repair it")
 
 // readHeadToReplace reads the record of an object that is about to be replaced or removed. If the record is corrupt
-// beyond repair, it removes the object first and reports that. GC collects the chunks of a large object.
+// beyond repair, it removes the object first and reports that it did so. GC later collects the chunks of a large
+// object.
 func (p Pool) readHeadToReplace(ctx context.Context, name string) (h *head, removed bool, err error) {
 	h, _, err = p.readHead(ctx, name)
 	if !errors.Is(err, ErrDamaged) {
 		return h, false, err
 	}
-	// Only a corrupt object has the zero version, so a conflict means that another client was faster.
+	// Only a corrupt object has the zero version, so a conflict means that another client replaced or removed it first.
 	_, _, err = p.write(ctx, name, all(isVersion(Version{}), step(wire.StepRemove)))
 	if removed = err == nil; !removed && !isConflict(err) {
 		return nil, false, err

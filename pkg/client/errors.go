@@ -22,7 +22,7 @@ var (
 	ErrTooLarge = error(wire.TooLarge) // an unstriped object would exceed 128 MiB
 
 	ErrStriped = errors.New("object is striped")                      // the operation needs an unstriped object
-	ErrChanged = errors.New("object changed while it was being read") // part of the old data was already returned
+	ErrChanged = errors.New("object changed while it was being read") // some old data was already returned
 	ErrSwept   = errors.New("put was removed by garbage collection")  // GC mistook a slow put for an interrupted one
 	ErrClosed  = errors.New("client is closed")                       // Close was called
 	ErrName    = errors.New("name cannot be used")

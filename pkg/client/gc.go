@@ -25,8 +25,8 @@ type GCResult struct {
 	Young       int    `json:"young"`       // number of puts skipped because they may still be running
 }
 
-// generation identifies the chunks of one put. If gen is empty, it instead identifies an object's empty record, which
-// may be void.
+// generation identifies the chunks of one put. If gen is empty, the value instead identifies an object's empty record,
+// which may be void.
 type generation struct {
 	ns, object, gen string
 }
@@ -38,8 +38,8 @@ type pieceStats struct {
 	last   time.Time // when the newest chunk was stored
 }
 
-// GC removes what interrupted puts have left behind, in all of the pool's namespaces. It removes a put's note before
-// its chunks, so a put that is in fact still running fails instead of succeeding with chunks missing.
+// GC removes the notes and chunks that interrupted puts have left behind, in all of the pool's namespaces. It removes a
+// put's note before its chunks, so a put that is in fact still running fails instead of succeeding with chunks missing.
 func (p Pool) GC(ctx context.Context, opt GCOptions) (GCResult, error) {
 	g := &sweep{p: p, opt: opt, gens: map[generation]*pieceStats{}, toRemove: map[generation]bool{}}
 	err := g.listPieces(ctx)
@@ -110,8 +110,8 @@ func (g *sweep) checkAll(ctx context.Context) error {
 	return nil
 }
 
-// check decides whether to keep a generation. It is kept if the object's manifest names it, or if the object has its
-// note and the put may still be running. The notes of a void record are checked the same way.
+// check decides whether to keep a generation. A generation is kept if the object's manifest names it, or if the object
+// still has the put's note and the put may still be running. The notes of a void record are checked the same way.
 func (g *sweep) check(ctx context.Context, gen generation, f *pieceStats) error {
 	p := g.p
 	p.ns = gen.ns
@@ -125,7 +125,7 @@ func (g *sweep) check(ctx context.Context, gen generation, f *pieceStats) error 
 		}
 		note := g.noteOf(h, gen)
 		if note == nil && gen.gen != "" && p.ns == gen.ns {
-			p.ns += "/" // this namespace keeps its chunks in the same place; see Pool.pieces
+			p.ns += "/" // also try the other namespace that stores its chunks here; see Pool.pieces
 			continue
 		}
 		if note == nil {
@@ -141,7 +141,7 @@ func (g *sweep) check(ctx context.Context, gen generation, f *pieceStats) error 
 		}
 		switch {
 		case err == nil && gen.gen == "" && !g.opt.DryRun:
-			g.result.Notes++ // the record may have another note
+			g.result.Notes++ // loop again, as the record may have another note
 		case err == nil:
 			g.result.Notes++
 			g.markForRemoval(gen, f)

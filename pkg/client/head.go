@@ -21,7 +21,7 @@ const (
 	attrKind     = "zeph.kind"     // kindPlain, kindStriped or kindVoid; plain if absent
 	attrSum      = "zeph.xxh64"    // hex checksum of a plain object or a chunk; empty if unknown
 	attrManifest = "zeph.manifest" // the manifest of a striped object, as JSON
-	attrNote     = "zeph.put."     // marks a put in progress; followed by its generation, with the start time as value
+	attrNote     = "zeph.put."     // prefix of a put's note; the generation follows, and the value is the start time
 )
 
 const (
@@ -97,7 +97,7 @@ func (h *head) attrMap() map[string][]byte {
 }
 
 // readHead reads an object's record. The steps in more are sent in the same request, so all results come from one
-// version. In the reply, their results follow the result of the first step, which lists the attributes.
+// version. The reply starts with the attribute list, followed by the results of those steps.
 func (p Pool) readHead(ctx context.Context, name string, more ...steps) (*head, answer, error) {
 	reply, a, err := p.read(ctx, name, all(append([]steps{step(wire.StepListXattrs)}, more...)...))
 	if errors.Is(err, ErrNotFound) {

@@ -10,7 +10,7 @@ import (
 )
 
 // findAuth returns the keys that the client authenticates with. If there are none, the client connects unauthenticated,
-// and missing says where it looked.
+// and missing lists the places that were searched.
 func findAuth(keys *world.Keyrings, name string) (a *world.Auth, missing *world.NoKeyError, err error) {
 	if a := withClusterKey(keys); a != nil {
 		return a, nil, nil
@@ -23,8 +23,8 @@ func findAuth(keys *world.Keyrings, name string) (a *world.Auth, missing *world.
 	return world.NewAuth(e, find), nil, err
 }
 
-// withClusterKey returns keys with full access if the user has selected a monitor's keyring file. This is the way back
-// in when the client.admin key is lost.
+// withClusterKey returns keys with full access if the user has selected a monitor's keyring file. This lets an operator
+// regain access when the client.admin key is lost.
 func withClusterKey(keys *world.Keyrings) *world.Auth {
 	if keys.Path == "" {
 		return nil
@@ -50,7 +50,8 @@ func (e *keyError) Error() string { return fmt.Sprintf("%v (%v)", e.refusal, e.m
 
 func (e *keyError) Unwrap() []error { return []error{e.refusal, e.missing} }
 
-// explainRefusal annotates an authentication error with where the client looked for its key, if it found none.
+// explainRefusal annotates an authentication error with the places that the client searched for its key, if it found no
+// key.
 func (c *Client) explainRefusal(err error) error {
 	refused := (*wire.Error)(nil)
 	if c.noKey == nil || !errors.As(err, &refused) || !refused.Keys {

@@ -16,10 +16,10 @@ import (
 // Login describes how a person or service logs in.
 type Login struct {
 	Token string                  // OIDC token; if empty, the user approves the login on the issuer's web page
-	Show  func(page, code string) // shows the user that URL and the code to enter; may be nil if Token is set
+	Show  func(page, code string) // displays the issuer's URL and the code to enter; may be nil if Token is set
 
-	// Key is the key from the previous login. Reusing it lets processes that use its keyring file carry on with the new
-	// login. If it is zero, a new key is generated.
+	// Key is the key from the previous login. Reusing the key lets processes that already use its keyring file keep
+	// working under the new login. If it is zero, a new key is generated.
 	Key auth.Key
 }
 
@@ -112,7 +112,7 @@ type ticketAnswer struct {
 }
 
 const (
-	ticketTimeout = 12 * time.Second       // per monitor, which may have to wait for the token's issuer
+	ticketTimeout = 12 * time.Second       // per monitor; allows for the monitor waiting on the token's issuer
 	ticketPause   = 300 * time.Millisecond // delay before trying the next monitor
 )
 

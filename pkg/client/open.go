@@ -27,8 +27,8 @@ type OpenOptions struct {
 	Keyring string
 	KeyFile string // optional path of a file with only the client's key, which overrides the keyring's
 
-	// Config holds all other settings. Name may start with "client.". Here Cluster defaults to the contents of the
-	// cluster file, and Transport to ZeroMQ.
+	// Config holds all other settings. Name may start with "client.". With Open, Cluster defaults to the contents of
+	// the cluster file, and Transport to ZeroMQ.
 	Config
 }
 

@@ -48,8 +48,8 @@ type Info struct {
 // While a large Put is in progress it leaves a note on the object, which changes the object's version. A concurrent
 // large Put with IfVersion may therefore fail with ErrMismatch.
 //
-// A Put without conditions or attributes may be replaced by a concurrent large Put before anyone can read it. It then
-// returns a version that no IfVersion accepts, which may be zero.
+// A Put without conditions or attributes may be overwritten by a concurrent large Put before anyone can read it. In
+// that case Put returns a version, possibly zero, that never satisfies IfVersion.
 func (p Pool) Put(ctx context.Context, name string, r io.Reader, opt PutOptions) (Info, error) {
 	if err := errors.Join(checkName(name), opt.check()); err != nil {
 		return Info{}, p.wrap("put", name, err)
@@ -178,7 +178,7 @@ func (p Pool) putPlain(ctx context.Context, name string, c *content, opt PutOpti
 			return Info{}, err
 		}
 		if opt.overtaken(before, h) {
-			return done(Version{}) // nothing was written, and every real version belongs to other content
+			return done(Version{}) // nothing was written, so any real version would refer to other content
 		}
 		before = h
 		if err := opt.checkConditions(h); err != nil {

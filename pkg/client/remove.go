@@ -34,7 +34,7 @@ func (p Pool) Remove(ctx context.Context, name string) error {
 }
 
 // removeSteps returns the steps that remove an object but keep the notes of puts in progress, so that those puts can
-// finish. The steps fail if the notes have changed since they were read.
+// finish. The steps fail if the notes have changed since the record was read.
 func (h *head) removeSteps(r *retries) steps {
 	list := []steps{h.unchanged()}
 	if r.canCountXattrs() {

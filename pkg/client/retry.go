@@ -11,9 +11,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// retries decides whether a call may retry after a conflict, in which another client changed an object's record between
-// this call's read and its write. Other clients may write continuously, so retries are limited by time and not by
-// count.
+// retries decides whether a call may retry after a conflict. A conflict occurs when another client changes an object's
+// record between this call's read and its write. Other clients may write continuously, so retries are limited by time
+// and not by count.
 type retries struct {
 	c             *Client
 	conflicts     int       // number of conflicts so far
@@ -91,9 +91,9 @@ func (h *head) sameLayout(r *retries) steps {
 }
 
 // overtaken reports whether another large put has switched the manifest since the object was last read. If so, this put
-// can finish: it is ordered just before the other one, which overwrote its data. That way 100 concurrent puts do not
-// have to switch the manifest one after another. It does not apply to puts with conditions, attributes or an omap,
-// whose order matters.
+// can finish without writing: it is treated as having happened just before the other put, which then overwrote its
+// data. That way 100 concurrent puts do not have to switch the manifest one after another. The shortcut does not apply
+// to puts with conditions, attributes or an omap, because their order matters.
 func (o *PutOptions) overtaken(before, now *head) bool {
 	switch {
 	case o.isConditional(), len(o.Xattrs) > 0, o.omap != nil, before == nil, now.manifest == nil:

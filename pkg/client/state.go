@@ -26,7 +26,7 @@ type OmapPage struct {
 }
 
 // State returns an object's attributes and ranges of its omap in a single request. A page holds at most 1000 entries,
-// and ends after the entry that takes it to 1 MiB. The pages must total less than 16 MiB.
+// and ends as soon as its size reaches 1 MiB. The pages must total less than 16 MiB.
 //
 // To update entries that depend on other entries, read them with State and write with Apply and an IsVersion condition.
 func (p Pool) State(ctx context.Context, name string, ranges ...OmapRange) (*State, error) {

@@ -29,7 +29,7 @@ type stripedPut struct {
 func (s *stripedPut) noteName() string { return attrNote + s.gen }
 
 // putStriped stores an object in chunks. It adds a note to the object's record, stores the chunks, and then switches
-// the manifest if the note is still there. first is one byte longer than a chunk.
+// the manifest if the note is still there. first holds the first chunk plus one more byte.
 func (p Pool) putStriped(ctx context.Context, name string, first []byte, r io.Reader, opt PutOptions) (Info, error) {
 	var gen [16]byte
 	rand.Read(gen[:])
@@ -134,8 +134,8 @@ func nextPiece(r io.Reader, size int, second bool, extra byte) ([]byte, error) {
 	return buf[:from+n], err
 }
 
-// piece stores one chunk and reports whether data's buffer can be reused. It cannot if the chunk was sent twice,
-// because the first send may still be in progress.
+// piece stores one chunk and reports whether data's buffer can be reused. The buffer cannot be reused if the chunk was
+// sent twice, because the first send may still be in progress.
 func (s *stripedPut) piece(ctx context.Context, i uint64, data []byte) (bool, error) {
 	sum := sumOf(data)
 	_, d, err := s.p.pieces().write(ctx, wire.PieceName(s.gen, i, s.name), steps{
@@ -223,8 +223,8 @@ func (s *stripedPut) checkFinish(h *head) error {
 	return nil
 }
 
-// resolve determines whether the manifest was switched when that request got no reply. If it was not, resolve removes
-// the note, so that the request fails if it still reaches an OSD.
+// resolve is called when the request to switch the manifest got no reply, and determines whether the switch happened.
+// If it did not, resolve removes the note, so that the request fails if it reaches an OSD later.
 func (s *stripedPut) resolve(ctx context.Context, unknown error) (Version, error) {
 	ctx, cancel := s.p.c.cleanupContext(ctx)
 	defer cancel()
@@ -246,7 +246,8 @@ func (s *stripedPut) resolve(ctx context.Context, unknown error) (Version, error
 	}
 }
 
-// abandon removes the note and chunks of a failed Put. If an OSD does not reply, the rest remains until the next GC.
+// abandon removes the note and chunks of a failed Put. If an OSD does not reply, whatever was not removed remains until
+// the next GC.
 func (s *stripedPut) abandon(ctx context.Context) {
 	ctx, cancel := s.p.c.cleanupContext(ctx)
 	defer cancel()

@@ -116,8 +116,8 @@ func checkAttr(name string) error {
 
 // Apply executes the steps of a Write on one object, in order and atomically.
 //
-// Most objects are plain, so Apply first sends the steps on the condition that this one is, and only reads the object's
-// record if that condition fails. It therefore usually takes one round trip.
+// Most objects are plain, so Apply first sends the steps on the condition that the object is plain, and only reads the
+// object's record if that condition fails. It therefore usually takes one round trip.
 func (p Pool) Apply(ctx context.Context, name string, w *Write) (Version, error) {
 	fail := func(err error) (Version, error) { return Version{}, p.wrap("write", name, err) }
 	if err := errors.Join(checkName(name), w.check()); err != nil {
@@ -127,7 +127,7 @@ func (p Pool) Apply(ctx context.Context, name string, w *Write) (Version, error)
 	reply, _, err := p.write(ctx, name, all(append([]steps{isXattr(attrKind, []byte(kindPlain)), w.forgetSum()}, w.parts...)...))
 	for looked := false; err != nil; looked = true {
 		switch at := failed(reply.Results); {
-		// Some other error, or one of the caller's conditions failed.
+		// The error is not a conflict, or one of the caller's conditions failed.
 		case !isConflict(err) && !looked, isConflict(err) && at > 0:
 			return fail(err)
 		case looked:
@@ -140,7 +140,7 @@ func (p Pool) Apply(ctx context.Context, name string, w *Write) (Version, error)
 			return fail(rerr)
 		}
 		if isConflict(err) && failed(reply.Results) < 0 && h.hasKind && h.kind == kindPlain {
-			return fail(err) // the library's condition held, so one of the caller's failed
+			return fail(err) // the library's condition held, so the failed condition was the caller's
 		}
 		s, serr := w.stepsFor(h, &r)
 		if serr != nil {
@@ -171,8 +171,8 @@ func (w *Write) stepsFor(h *head, r *retries) (steps, error) {
 	case h.exists():
 		return all(append([]steps{h.sameLayout(r), setXattr(attrKind, []byte(kindPlain)), w.forgetSum()}, parts...)...), nil
 	}
-	// The object does not exist. The conditions are checked here, so the request fails if the object is created in the
-	// meantime.
+	// The object does not exist, so evaluate the caller's conditions locally. The request is built to fail if the
+	// object is created in the meantime.
 	parts = nil
 	creates := false
 	for _, part := range w.parts {

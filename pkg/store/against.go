@@ -18,9 +18,9 @@ type State interface {
 	ObjectRows(k Key) uint64 // number of entries in the object's omap
 }
 
-// Against validates the transaction against a store's state. It returns ErrConflict if they are incompatible, or
-// ErrTooBig if an object would exceed a limit; otherwise every operation can be applied. Stores call it after Check and
-// before changing anything.
+// Against validates the transaction against a store's state. It returns ErrConflict if the transaction conflicts with
+// that state, or ErrTooBig if an object would exceed a limit; otherwise every operation can be applied. Stores call it
+// after Check and before changing anything.
 func (t *Txn) Against(s State) error {
 	j := checker{state: s}
 	for i := range t.Ops {
@@ -109,8 +109,8 @@ func (j *checker) setHead(pg osdmap.PGID, v Version) {
 	j.heads[pg] = v
 }
 
-// addToObject is add for an operation on an object. Attribute sizes are exact, but the omap count is an upper bound: it
-// assumes that every key is new and none is deleted.
+// addToObject validates an operation on an object and records its effect. Attribute sizes are exact, but the omap count
+// is an upper bound: it assumes that every key is new and none is deleted.
 func (j *checker) addToObject(op *Op) error {
 	switch op.Kind {
 	case OpRemove:

@@ -5,18 +5,18 @@ package store
 const (
 	BlockSize = 4 << 10 // granularity at which corrupt data is detected and replaced
 
-	MaxObject = 128 << 20 // length of an object's data
-	MaxWrite  = 16 << 20  // data in one operation
+	MaxObject = 128 << 20 // maximum length of an object's data
+	MaxWrite  = 16 << 20  // maximum data in one operation
 
-	MaxTxnBytes = 32 << 20 // size of a transaction, see Txn.Bytes
-	MaxTxnOps   = 16 << 10 // operations in a transaction; merging a log may remove one object for each entry
+	MaxTxnBytes = 32 << 20 // maximum size of a transaction; see Txn.Bytes
+	MaxTxnOps   = 16 << 10 // operations per transaction; merging a log may remove one object per log entry
 	MaxTxnRows  = 64 << 10 // key-value pairs and log entries in a whole transaction
 
 	MaxName      = 1024
 	MaxNamespace = 255
 	MaxAttrName  = 255
 	MaxAttrs     = 64 << 10 // total size of an object's attribute names and values
-	MaxRowKey    = 1024     // key in an omap or a PG's rows
+	MaxRowKey    = 1024     // maximum length of a key in an omap or in a PG's rows
 	MaxRowValue  = 64 << 10
 	MaxOmapRows  = 1 << 20 // entries in an object's omap
 	MaxLogEntry  = 64 << 10

@@ -6,8 +6,8 @@ import "zeph/pkg/osdmap"
 type Info struct {
 	Size     uint64 // length of the data in bytes, holes included
 	OmapRows uint64
-	Version  Version          // from the last SetVersion
-	Modified osdmap.UnixMilli // from the last SetVersion
+	Version  Version          // as set by the last SetVersion
+	Modified osdmap.UnixMilli // as set by the last SetVersion
 }
 
 // Item is an object in a listing.
@@ -42,7 +42,7 @@ type LogEntry struct {
 // PGState describes a PG without its objects, log and rows.
 type PGState struct {
 	Span  Span
-	Info  []byte  // from the last SetInfo
+	Info  []byte  // as set by the last SetInfo
 	Head  Version // version of the newest log entry; the next one must be newer
 	Stats PGStats
 

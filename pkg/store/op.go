@@ -31,15 +31,15 @@ const (
 	OpTouch      OpKind = iota + 1 // creates an empty object if it does not exist
 	OpWrite                        // writes Data at Off; any hole before it reads as zeros
 	OpWriteFull                    // replaces the object's data with Data, keeping attributes and omap
-	OpZero                         // makes Len bytes from Off read as zeros, up to the end of the object; removing
+	OpZero                         // zeroes Len bytes at Off, without extending the object ("removing")
 	OpTruncate                     // truncates the data to Len bytes, or extends it with zeros
-	OpRemove                       // removes the object, with its attributes and omap; removing
+	OpRemove                       // removes the object, with its attributes and omap ("removing")
 	OpSetAttr                      // sets the attribute Name to Data
-	OpRemoveAttr                   // removes the attribute Name; removing
+	OpRemoveAttr                   // removes the attribute Name ("removing")
 	OpSetOmap                      // sets Rows in the omap; they must be sorted
-	OpDeleteOmap                   // deletes a key range from the omap; removing
+	OpDeleteOmap                   // deletes a key range from the omap ("removing")
 	OpSetVersion                   // sets Version and Modified
-	OpMakePG                       // creates a PG of a pool with Count PGs if it does not exist
+	OpMakePG                       // creates the PG if it does not exist; Count is the pool's pg_num
 	OpSetInfo                      // replaces the PG's info with Data
 	OpAppendLog                    // appends Entries, which must be in order and newer than the log's head
 	OpTrimLog                      // removes the log entries up to and including Version
@@ -47,7 +47,7 @@ const (
 	OpSetRows                      // sets Rows of the PG; they must be sorted
 	OpDeleteRows                   // deletes a range of the PG's rows
 	OpRemovePG                     // removes the first Count objects of the PG; removes the PG too if none are left
-	OpSplitPG                      // divides the PG of a pool with Count PGs in two
+	OpSplitPG                      // splits the PG in two; Count is the pg_num that gives its current span
 	opKinds
 )
 

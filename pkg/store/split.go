@@ -6,14 +6,15 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// SplitPG divides a PG into the two Halves of its span. pgNum gives the current span, as for MakePG; if the PG has
-// another one, the result is ErrConflict.
+// SplitPG divides a PG into the two Halves of its span. pgNum gives the current span, as for MakePG; if the PG has a
+// different span, the result is ErrConflict.
 //
-// No object moves, but the store reads the record of each one to count the halves. If the records are corrupt or do not
-// add up to what the PG had, both halves report LostWrites, because either may be missing an object.
+// No object moves, but the store reads every object's record to compute the statistics of the two halves. If a record
+// is corrupt, or the records do not add up to the PG's previous totals, both halves report LostWrites, because either
+// may be missing an object.
 //
-// The PG keeps its log and rows, and the child starts without any. Both have an empty info, so the caller should set
-// these in the same transaction.
+// The parent keeps its log and rows, and the child starts with neither. Both are left with an empty info, so the caller
+// should set both infos in the same transaction.
 func (t *Txn) SplitPG(pg osdmap.PGID, pgNum uint32) { t.add(Op{Kind: OpSplitPG, PG: pg, Count: pgNum}) }
 
 // Halves returns the spans that result from a split. The parent keeps the id and the first half of the keys. Bits must
@@ -42,7 +43,7 @@ func (j *checker) splitPG(op *Op) error {
 	return nil
 }
 
-// span returns the span that a PG has after the operations so far.
+// span returns the span that a PG will have once the operations checked so far are applied.
 func (j *checker) span(pg osdmap.PGID) (span Span, there bool) {
 	span, there = j.state.Span(pg)
 	for _, s := range j.made {

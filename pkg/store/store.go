@@ -17,9 +17,9 @@ type Store interface {
 	// Submit.
 	Submit(t *Txn, done func(error)) error
 
-	// Cached returns a Reader that never waits for the disk. Where it would have to, it returns ErrUncached, and the
-	// caller should repeat the call on the Store. To keep its callers from stalling, it may also return ErrUncached for
-	// listings and for reads larger than CachedBytes.
+	// Cached returns a Reader that never waits for the disk. If a call would need the disk, it returns ErrUncached, and
+	// the caller should repeat the call on the Store. To keep its callers from stalling, it may also return ErrUncached
+	// for listings and for reads larger than CachedBytes.
 	Cached() Reader
 
 	// Stats returns current statistics. It must be cheap, because it is called for every acknowledgment.
@@ -85,19 +85,19 @@ type Verified struct {
 // Stats describes the state of a store. Sizes are in bytes.
 type Stats struct {
 	Size     uint64        // space that the store may use; 0 if unlimited
-	Used     uint64        // space in use; covers at least the transactions counted in Txns
-	Queued   int           // transactions waiting for their outcome
-	InFlight uint64        // size of these transactions, see Txn.Bytes
+	Used     uint64        // space in use; reflects at least the transactions counted in Txns
+	Queued   int           // number of transactions waiting for their outcome
+	InFlight uint64        // total size of the queued transactions; see Txn.Bytes
 	Txns     uint64        // transactions that became durable since the store was opened
 	Damaged  uint64        // reads that found corruption since the store was opened
-	Stalled  time.Duration // how long the current write has made no progress; otherwise 0
+	Stalled  time.Duration // time since the write in progress last advanced; 0 if there is none
 
 	// UncleanStops counts how often the store was opened without having been closed. After such a stop, the newest
-	// durable transactions may be missing without a trace, because a corrupt end of a journal looks like a torn write.
-	// The counter is durable, and never decreases (protocol 5.12).
+	// durable transactions may be missing without a trace, because corruption at the end of a journal looks like a torn
+	// write. The counter is durable, and never decreases (protocol 5.12).
 	UncleanStops uint64
 
-	// The remaining fields count from when a disk store was opened. Other stores leave them 0.
+	// The remaining fields are reported only by the disk store, and reset when it is opened. Other stores leave them 0.
 
 	Batches       uint64        // group commits; Txns / Batches is the mean batch size
 	SyncTime      time.Duration // total time spent writing and syncing batches
@@ -107,8 +107,8 @@ type Stats struct {
 	Journal       uint64        // journal bytes that a restart would replay
 }
 
-// FullAt is the usage, in parts per million, at which a store starts returning ErrFull. It only protects the store
-// itself, since an OSD stops client writes and recovery much earlier.
+// FullAt is the usage, in parts per million, at which a store starts returning ErrFull. This is only a last line of
+// defense for the store, since an OSD stops client writes and recovery much earlier.
 const FullAt = 970_000
 
 // Full reports whether the store has no space for n more bytes.
@@ -122,8 +122,8 @@ type Depth uint8
 
 // Depths of Fsck.
 const (
-	Quick Depth = iota // all records and their consistency
-	Deep               // also every data block
+	Quick Depth = iota // check all records and their consistency
+	Deep               // also check every data block
 )
 
 // Finding is an inconsistency that Fsck has found.

@@ -74,8 +74,8 @@ func (t *Txn) TrimLog(pg osdmap.PGID, to Version) {
 	t.add(Op{Kind: OpTrimLog, PG: pg, Version: to})
 }
 
-// RewindLog removes the entries of a PG's log that are newer than a version, so that others can
-// replace them. The zero version removes all entries.
+// RewindLog removes the entries of a PG's log that are newer than a version, so that other entries can replace them.
+// The zero version removes all entries.
 func (t *Txn) RewindLog(pg osdmap.PGID, to Version) {
 	t.add(Op{Kind: OpRewindLog, PG: pg, Version: to})
 }

@@ -7,8 +7,8 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// Version orders the writes of a PG: the epoch of its primary's osdmap, then a counter that only grows. The zero
-// Version is lower than all others. Version can be converted to and from wire.PGVersion.
+// Version orders the writes of a PG. It consists of the epoch of the primary's osdmap and a monotonically increasing
+// counter. The zero Version is lower than all others. Version can be converted to and from wire.PGVersion.
 type Version struct {
 	Epoch osdmap.Epoch
 	Seq   uint64

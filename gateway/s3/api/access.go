@@ -93,7 +93,7 @@ func readEntities(ctx context.Context, c *client.Client) (map[string]entity, err
 }
 
 // entity returns an entity by its name, such as client.app. Before reporting that the entity does not exist, it reloads
-// the entities, unless they were loaded after the given time.
+// the entities, unless the cached ones were loaded after the given time.
 func (a *access) entity(name string, after time.Time) (e entity, ok bool, err error) {
 	lately := time.Now().Add(-maxAge)
 	all, err := a.entities.get(lately)
@@ -116,7 +116,7 @@ func (a *access) key(accessKey string) (*Key, time.Time, error) {
 	a.mu.Unlock()
 	key, err := k.get(time.Now().Add(-maxAge))
 	if key == nil {
-		a.forget(accessKey) // it may be created soon
+		a.forget(accessKey) // do not cache the miss, because the key may be created soon
 	}
 	return key, k.since, err
 }
@@ -143,7 +143,7 @@ func (a *access) GetUserAccount(accessKey string) (auth.Account, error) {
 	if key.Entity == "" {
 		return key.account(), nil
 	}
-	e, ok, err := a.entity(key.Entity, since) // both may be new
+	e, ok, err := a.entity(key.Entity, since) // the entity may be as new as the key
 	if err != nil {
 		return auth.Account{}, apiError(err, subject{})
 	}
@@ -157,7 +157,8 @@ func (a *access) GetUserAccount(accessKey string) (auth.Account, error) {
 	return account, nil
 }
 
-// EvaluatePolicy returns what the caps of an account permit. versitygw permits a request if the caps or the bucket do.
+// EvaluatePolicy returns what the caps of an account permit. versitygw permits a request if either the caps or the
+// bucket's policy or ACL allow it.
 func (a *access) EvaluatePolicy(account, _ string, actions []auth.Action, resources []string, _ map[string][]string) (auth.PolicyEvaluation, error) {
 	var all auth.PolicyEvaluation
 	decide, err := a.decider(account)
@@ -175,9 +176,9 @@ func (a *access) EvaluatePolicy(account, _ string, actions []auth.Action, resour
 type decision int
 
 const (
-	undecided decision = iota // the bucket decides
+	undecided decision = iota // the bucket's policy or ACL decides
 	allowed
-	denied // even if the bucket permits it
+	denied // denied even if the bucket's policy or ACL allows it
 )
 
 // fill makes a matrix of decisions.
@@ -202,14 +203,14 @@ func (a *access) decider(account string) (func(action auth.Action, bucket, key s
 		return nil, apiError(err, subject{})
 	}
 	if !ok {
-		return nil, s3err.GetInvalidAccessKeyIdErr(account) // it was removed a moment ago
+		return nil, s3err.GetInvalidAccessKeyIdErr(account) // the entity was removed a moment ago
 	}
 	return func(action auth.Action, bucket, key string) decision {
 		switch {
 		case action == auth.ListAllMyBucketsAction, permits(e.osd, a.pool, action, bucket, key):
 			return allowed
 		case a.owns(account, bucket):
-			return denied // its caps were narrowed; without this, the owner could still do everything
+			return denied // the owner's caps were narrowed; otherwise ownership would allow everything
 		}
 		return undecided
 	}, nil

@@ -16,8 +16,8 @@ import (
 	"zeph/pkg/status"
 )
 
-// encryptedSecret is a secret key encrypted with AES-256-GCM. The access key is authenticated along with it, so it is
-// useless in any other entry.
+// encryptedSecret is a secret key encrypted with AES-256-GCM. The access key is authenticated along with it, so the
+// ciphertext cannot be reused in another entry.
 type encryptedSecret struct {
 	PoolKey string `json:"pool_key"` // ID of the key that encrypted it
 	Data    []byte `json:"data"`     // nonce, ciphertext and tag
@@ -33,11 +33,12 @@ type poolKeys struct {
 	missing map[string]time.Time   // by ID: when the monitors last reported that the key is missing
 }
 
-// missingTime is how long a key is assumed to stay missing. Each fetch is an audit record, and anyone who knows an
-// access key can trigger one.
+// missingTime is how long a key is assumed to stay missing. Caching the miss matters because each fetch creates an
+// audit record, and anyone who knows an access key can trigger a fetch.
 const missingTime = 10 * time.Minute
 
-// fetch asks the monitors for the keys. Unless force is set, they fail with ErrDenied while one of them is too old.
+// fetch asks the monitors for the keys. Unless force is set, the request fails with ErrDenied while any monitor runs
+// too old a release.
 func (p *poolKeys) fetch(ctx context.Context, force bool) error {
 	name := p.pool.Name()
 	args := client.Args{"pool": name, "force": strconv.FormatBool(force)}

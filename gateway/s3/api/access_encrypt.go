@@ -21,8 +21,9 @@ var (
 	errUndecryptable = errors.New("its secret cannot be decrypted")
 )
 
-// encrypts reports whether secrets must be stored encrypted, and enables that for the pool once it is possible. If it
-// returns true, the pool's keys are loaded. It returns errPostponed while older daemons prevent it.
+// encrypts reports whether secrets must be stored encrypted, and enables encryption for the pool as soon as that is
+// possible. If it returns true, the pool's keys are loaded. It returns errPostponed while older daemons prevent
+// encryption.
 func (k Keys) encrypts(ctx context.Context) (bool, error) {
 	enabled, err := bucket.KeyEncryptionEnabled(ctx, k.pool)
 	if err != nil {
@@ -97,7 +98,8 @@ const (
 	encryptFirst = 3 * time.Second // the longest that the first check may delay server startup
 )
 
-// encrypter keeps the keys of a server's pool encrypted. It also catches keys that an older zeph-s3 key add stores.
+// encrypter keeps the keys of a server's pool encrypted. It also catches keys stored by "zeph-s3 key add" from an older
+// release.
 type encrypter struct {
 	keys Keys
 	log  *slog.Logger
@@ -120,7 +122,7 @@ func (e *encrypter) run(ctx context.Context) {
 	}
 }
 
-// check encrypts what needs it, and logs a problem unless it is the same as last time.
+// check encrypts any keys that need it. It logs a problem only if it differs from the previous one.
 func (e *encrypter) check(ctx context.Context) {
 	switch err := e.encrypt(ctx); {
 	case err == nil:

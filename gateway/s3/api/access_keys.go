@@ -69,14 +69,14 @@ func NewKeys(pool client.Pool) Keys {
 
 // keyEntry is a key as it is stored.
 type keyEntry struct {
-	Key                     // without SecretKey if that is encrypted
+	Key                     // SecretKey is empty if the secret is encrypted
 	Secret *encryptedSecret // nil if the secret is stored in plaintext
 }
 
 // encryptedKey is the encoding of an entry with an encrypted secret. A plaintext entry is encoded as a Key.
 type encryptedKey struct {
 	// Release 0.2 must fail to parse the entry, because it would otherwise accept requests signed with an empty secret.
-	// It expects a time in this field, and quotes the value in its error.
+	// That release expects a time in this field, and quotes the value in its error.
 	Notice string `json:"created"`
 
 	Key    *Key             `json:"key"`

@@ -24,11 +24,11 @@ const (
 	patience = 500 * time.Millisecond // how long a request waits for a read before using a stale value
 )
 
-// get returns a value read after the given time, or an older one if the cluster does not respond.
+// get returns a value that was read after the given time, or an older value if the cluster does not respond.
 func (r *recent[T]) get(after time.Time) (T, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for range 2 { // the read in flight may have started before that time
+	for range 2 { // a read already in flight may have started too early
 		if r.at.After(after) {
 			return r.value, nil
 		}

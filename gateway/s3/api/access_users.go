@@ -98,11 +98,11 @@ func (a *access) ListUserAccounts() ([]auth.Account, error) {
 	return users, err
 }
 
-// noPolicy matches the message with which versitygw rejects a request if there are identity policies.
+// noPolicy matches the message that versitygw sends when it denies a request and identity policies are in use.
 var noPolicy = regexp.MustCompile(`User: [^<]* because no identity-based policy allows the (s3:\w+) action`)
 
-// simplify replaces that message in responses to gateway users, who have no such policies. The new message is the one
-// that versitygw sends when no policies exist.
+// simplify replaces the noPolicy message in responses to gateway users, who have no identity policies. The new message
+// is the one that versitygw sends when no policies exist.
 func (a *access) simplify(ctx fiber.Ctx) error {
 	err := ctx.Next()
 	r := ctx.Response()

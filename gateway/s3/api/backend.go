@@ -24,7 +24,7 @@ type s3Backend struct {
 
 var _ backend.Backend = (*s3Backend)(nil)
 
-// newBackend returns the backend of the buckets in a store. The caller closes the store after Shutdown.
+// newBackend returns a backend for the buckets in a store. The caller closes the store after Shutdown.
 func newBackend(store *bucket.Store) *s3Backend {
 	ctx, stop := context.WithCancel(context.Background())
 	return &s3Backend{store: store, ctx: ctx, stop: stop}

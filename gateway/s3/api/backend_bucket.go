@@ -110,7 +110,7 @@ func (b *s3Backend) CreateBucket(ctx context.Context, in *s3.CreateBucketInput, 
 			return fmt.Errorf("create bucket %s: encode its object lock: %w", n.Name, err)
 		}
 		n.Settings[settingLock] = doc
-		n.Versioning = string(types.BucketVersioningStatusEnabled) // locks protect versions
+		n.Versioning = string(types.BucketVersioningStatusEnabled) // object lock requires versioning
 	}
 
 	err := b.store.Create(b.ctx, n)

@@ -43,8 +43,8 @@ func algorithmOf(sums map[string]string) string {
 	return ""
 }
 
-// givenChecksum returns the first checksum in the fields of a request, a pointer to a struct, and whether there are
-// more.
+// givenChecksum returns the first checksum that is set in a request, and reports whether the request has more than one.
+// request must be a pointer to a struct.
 func givenChecksum(request any) (algorithm, sum string, more bool) {
 	v := reflect.ValueOf(request).Elem()
 	for _, a := range algorithms {
@@ -60,11 +60,11 @@ func givenChecksum(request any) (algorithm, sum string, more bool) {
 	return algorithm, sum, false
 }
 
-// setChecksums sets the fields of a response, a pointer to a struct, from stored checksums.
+// setChecksums copies stored checksums into the fields of a response. answer must be a pointer to a struct.
 func setChecksums(answer any, sums map[string]string) {
 	v := reflect.ValueOf(answer).Elem()
 	for a, sum := range sums {
-		name := "Checksum" + a // ChecksumType, too
+		name := "Checksum" + a // this also yields ChecksumType
 		if f := v.FieldByName(name); f.IsValid() {
 			if f.Kind() == reflect.Pointer {
 				p := reflect.New(f.Type().Elem())
@@ -77,7 +77,8 @@ func setChecksums(answer any, sums map[string]string) {
 	}
 }
 
-// body is the body of a request. Reading it computes a checksum, and fails at the end if it differs from the client's.
+// body is the body of a request. Reading it computes a checksum, and fails at the end if that checksum differs from the
+// one the client sent.
 type body struct {
 	io.Reader
 	algorithm string
@@ -86,7 +87,7 @@ type body struct {
 }
 
 // newBody returns the body of a request. It uses the algorithm of the checksum in the request or the body's trailer,
-// and falls back to the given one.
+// and falls back to the given algorithm.
 func newBody(r io.Reader, request any, algorithm string) (*body, error) {
 	if trailer, ok := r.(middlewares.ChecksumReader); ok && trailer.Algorithm() != "" { // it checks the sum itself
 		return &body{r, strings.ToUpper(trailer.Algorithm()), true, trailer.Checksum}, nil
@@ -125,7 +126,7 @@ func uploadAlgorithm(ctx context.Context, in *s3response.PutObjectInput) (string
 type crcReader struct {
 	io.Reader
 	crc  hash.Hash64
-	want string // the client's checksum; empty: none
+	want string // the checksum that the client sent; empty if none
 }
 
 func (c *crcReader) Read(p []byte) (int, error) {

@@ -36,7 +36,8 @@ func writeError(err error, of subject, c bucket.Conditions) error {
 	return apiError(err, of)
 }
 
-// dateHeader returns the date in a header of a request, or nil. versitygw drops a date that is in the future.
+// dateHeader returns the date in a header of a request, or nil. It is needed because versitygw drops a date that is in
+// the future.
 func dateHeader(ctx context.Context, name string) *time.Time { return parseDate(header(ctx, name)) }
 
 // sourceConditions returns the preconditions that a copy places on its source.
@@ -69,8 +70,8 @@ func pickETag(list *string, etag, cutset string) *string {
 	return list
 }
 
-// rangeApplies reports whether an object is the one that an If-Range header names, if there is one. If it is not, the
-// client is resuming the download of other data and needs the whole object.
+// rangeApplies reports whether the object matches the request's If-Range header, or there is no such header. On a
+// mismatch, the client is resuming a download of different data and needs the whole object.
 func rangeApplies(ifRange string, o *bucket.Object) bool {
 	if date := parseDate(ifRange); date != nil {
 		return date.Unix() == o.Modified.Unix()

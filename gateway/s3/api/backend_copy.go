@@ -15,7 +15,7 @@ import (
 	"zeph/gateway/s3/bucket"
 )
 
-// source returns the object that a copy reads, and checks what the request expects of it.
+// source returns the object that a copy reads, and checks the request's preconditions on it.
 func (b *s3Backend) source(ctx context.Context, path, owner *string, cond backend.PreConditions) (subject, bucket.Object, error) {
 	name, key, id, err := backend.ParseCopySource(text(path))
 	if err != nil {
@@ -55,7 +55,7 @@ func (b *s3Backend) CopyObject(ctx context.Context, in s3response.CopyObjectInpu
 	if err != nil {
 		return none, err
 	}
-	same := from == to // and the source is the current version
+	same := from == to // also implies that the source is the current version
 	replace := in.MetadataDirective == types.MetadataDirectiveReplace
 	if same && !replace {
 		return none, s3err.GetAPIError(s3err.ErrInvalidCopyDest)

@@ -38,7 +38,7 @@ func (d *deletion) check(o bucket.Object) error {
 		return s3err.GetAPIError(s3err.ErrObjectLocked)
 	}
 	want := d.want
-	if d.version == "" && o.Marker { // the conditions describe an object, and there is none
+	if d.version == "" && o.Marker { // a delete marker cannot satisfy conditions on an object
 		return s3err.GetPreconditionFailedErr(s3err.ConditionIfMatch)
 	}
 	if text(want.IfMatch) == "*" {
@@ -93,7 +93,7 @@ func (b *s3Backend) DeleteObjects(ctx context.Context, in *s3.DeleteObjectsInput
 		err error
 	}
 	results := make([]result, len(in.Delete.Objects))
-	deletions := make([]deletion, len(results)) // prepared here, because a request is not safe for concurrent use
+	deletions := make([]deletion, len(results)) // built up front: the request is not safe for concurrent use
 	for i, o := range in.Delete.Objects {
 		deletions[i] = newDeletion(ctx, in.Bucket, o)
 	}

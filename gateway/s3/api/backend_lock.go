@@ -19,7 +19,7 @@ import (
 const (
 	extraRetention = "retention" // JSON of types.ObjectLockRetention
 	extraHold      = "hold"      // 1 if the object has a legal hold, 0 if the hold was released
-	extraACL       = "acl"       // the canned ACL that the client sent; no accepted one grants access to others
+	extraACL       = "acl"       // the client's canned ACL; none of the accepted values grants access to others
 )
 
 // extra returns the Extra of a new object.
@@ -140,7 +140,8 @@ func (b *s3Backend) edit(of subject, f func(*bucket.Object) error) error {
 	return apiError(b.store.Edit(b.ctx, of.bucket, of.key, of.version, f), of)
 }
 
-// setLock stores a lock of a version. It checks within the index update that the retention is not weakened.
+// setLock stores a version's retention or legal hold. It checks within the index update that the retention is not
+// weakened.
 func (b *s3Backend) setLock(of subject, name string, doc []byte, bypass bool) error {
 	if config, err := b.lockConfig(of.bucket); err != nil {
 		return err
@@ -156,7 +157,7 @@ func (b *s3Backend) setLock(of subject, name string, doc []byte, bypass bool) er
 	})
 }
 
-// lock returns a lock of a version.
+// lock returns a version's retention or legal hold.
 func (b *s3Backend) lock(of subject, name string) ([]byte, error) {
 	o, err := b.head(of)
 	if errors.Is(err, s3err.GetAPIError(s3err.ErrNoSuchVersion)) && of.version != "" {

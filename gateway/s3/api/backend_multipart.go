@@ -88,7 +88,7 @@ func (b *s3Backend) putPart(of subject, number int, r io.Reader, request any, le
 			return none, nil, s3err.GetChecksumTypeMismatchErr(types.ChecksumAlgorithm(wanted), types.ChecksumAlgorithm(read.algorithm))
 		}
 	}
-	kept := read // its sum is stored
+	kept := read // the reader whose checksum is stored
 	if read.algorithm != stored {
 		if kept, err = newBody(read, &struct{}{}, stored); err != nil {
 			return none, nil, err
@@ -276,7 +276,7 @@ func (c *completion) checkPart(p bucket.Part, asked types.CompletedPart, wanted 
 func (b *s3Backend) AbortMultipartUpload(ctx context.Context, in *s3.AbortMultipartUploadInput) error {
 	of := subject{bucket: text(in.Bucket), key: text(in.Key), upload: text(in.UploadId)}
 	if want := dateHeader(ctx, "x-amz-if-match-initiated-time"); want != nil {
-		// An upload's initiation time never changes.
+		// This check needs no transaction, because an upload's initiation time never changes.
 		u, err := b.store.Upload(b.ctx, of.bucket, of.key, of.upload)
 		if err != nil {
 			return apiError(err, of)

@@ -19,7 +19,8 @@ import (
 	"zeph/gateway/s3/bucket"
 )
 
-// The names of headers that are stored with an object and returned with it. They are stored, so they must not change.
+// The names of the headers that are stored with an object and returned with it. The names are persisted, so they must
+// not change.
 const (
 	headerType        = "Content-Type"
 	headerEncoding    = "Content-Encoding"
@@ -30,7 +31,8 @@ const (
 	headerRedirect    = "x-amz-website-redirect-location"
 )
 
-// headers returns the headers of a request that are not empty. The values are in the order of the constants.
+// headers returns a map of the request's non-empty headers. The arguments are in the same order as the header name
+// constants.
 func headers(kind, encoding, disposition, language, cache, expires, redirect *string) map[string]string {
 	h := map[string]string{}
 	for name, value := range map[string]*string{
@@ -50,7 +52,7 @@ func headers(kind, encoding, disposition, language, cache, expires, redirect *st
 }
 
 // contentEncoding returns an object's Content-Encoding without aws-chunked, which is only the framing of an upload, or
-// nil if nothing else is left. Objects that earlier releases stored may still have it.
+// nil if nothing else is left. Objects stored by earlier releases may still include aws-chunked.
 func contentEncoding(h map[string]string) *string {
 	codings := slices.DeleteFunc(strings.Split(h[headerEncoding], ","), func(coding string) bool {
 		return strings.EqualFold(strings.TrimSpace(coding), "aws-chunked")

@@ -48,7 +48,7 @@ func pack(doc []byte) []byte {
 	return short.Bytes()
 }
 
-// unpack returns the document that pack was given.
+// unpack reverses pack.
 func unpack(stored []byte) ([]byte, error) {
 	if !bytes.HasPrefix(stored, []byte{0x1f, 0x8b}) {
 		return stored, nil
@@ -83,7 +83,8 @@ func setSetting(e *bucket.Bucket, setting string, doc []byte) {
 	}
 }
 
-// get returns a document from a bucket's settings, or the error with the code given in missing if there is none.
+// get returns a document from a bucket's settings. If there is none, it returns the S3 error whose code is given by
+// missing.
 func (b *s3Backend) get(name, setting string, missing s3err.ErrorCode) ([]byte, error) {
 	name = strings.Clone(name)
 	e, err := b.bucket(name)
@@ -157,7 +158,7 @@ func (b *s3Backend) DeleteBucketCors(_ context.Context, name string) error {
 	return b.set(name, settingCORS, nil)
 }
 
-// PutBucketOwnershipControls rejects disabling ACLs while the ACL has grants, because they would stay in force.
+// PutBucketOwnershipControls rejects disabling ACLs while the ACL has grants, because the grants would stay in force.
 func (b *s3Backend) PutBucketOwnershipControls(_ context.Context, name string, o types.ObjectOwnership) error {
 	return b.change(name, func(e *bucket.Bucket) error {
 		doc, err := unpack(e.Settings[settingACL])

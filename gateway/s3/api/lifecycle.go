@@ -25,7 +25,7 @@ type lifecycle struct {
 	Rules   []rule   `xml:"Rule"`
 }
 
-// rule is a lifecycle rule. Absent elements are nil, so that GET returns what PUT was given.
+// rule is a lifecycle rule. Absent elements are nil, so that GET returns exactly what the client sent in its PUT.
 type rule struct {
 	ID         string      `xml:"ID"`
 	Status     string      `xml:"Status"`     // Enabled or Disabled
@@ -36,7 +36,7 @@ type rule struct {
 	Abort      *abort      `xml:"AbortIncompleteMultipartUpload"`
 }
 
-// ruleFilter selects objects. It has one condition, or And with several.
+// ruleFilter selects objects. It holds either a single condition or an And of several.
 type ruleFilter struct {
 	Prefix *string      `xml:"Prefix"`
 	Tag    *ruleTag     `xml:"Tag"`
@@ -64,7 +64,7 @@ type expiration struct {
 	Markers *bool `xml:"ExpiredObjectDeleteMarker"` // removes delete markers that have no older versions
 }
 
-// date is midnight UTC of a day. Some clients send the day alone.
+// date is midnight UTC of a day. Some clients send only the date, without a time.
 type date struct{ time.Time }
 
 // UnmarshalText parses 2026-12-31T00:00:00Z or 2026-12-31.
@@ -212,7 +212,8 @@ func (r *rule) selects(o *bucket.Object) bool {
 	return true
 }
 
-// due reports whether a number of days have passed since a time. As on AWS, the last of them ends at midnight UTC.
+// due reports whether the given number of days have passed since a time. As on AWS, the deadline is rounded up to
+// midnight UTC.
 func due(since time.Time, days int, now time.Time) bool {
 	end := since.UTC().AddDate(0, 0, min(days, maxDays))
 	midnight := end.Truncate(24 * time.Hour)
@@ -248,8 +249,8 @@ func (l *lifecycle) expiresMarker(o *bucket.Object, now time.Time) bool {
 	return false
 }
 
-// expiresOlder reports whether a rule expires a noncurrent version, given when it was replaced and, in newer, how many
-// noncurrent versions are more recent.
+// expiresOlder reports whether a rule expires a noncurrent version. replaced is when the version became noncurrent, and
+// newer is the number of more recent noncurrent versions.
 func (l *lifecycle) expiresOlder(o *bucket.Object, replaced time.Time, newer int, now time.Time) bool {
 	for i := range l.Rules {
 		r := &l.Rules[i]

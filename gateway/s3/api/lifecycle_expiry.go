@@ -16,7 +16,7 @@ import (
 // to run one pass a day and one after each change to the rules.
 const (
 	passCheck = 5 * time.Minute // interval between checks for buckets that need a pass
-	passLease = time.Hour       // how long other gateways leave a pass to the one that started it
+	passLease = time.Hour       // how long a gateway that starts a pass has it to itself
 	passPage  = 1000            // versions read per request
 )
 
@@ -104,7 +104,7 @@ func (p *pass) run(ctx context.Context) error {
 		return err
 	}
 	return p.store.Change(ctx, p.bucket, func(e *bucket.Bucket) error {
-		if e.Settings[settingNextPass] != nil { // the rules are still the same
+		if e.Settings[settingNextPass] != nil { // the rules did not change during the pass
 			midnight := p.now.UTC().Truncate(24*time.Hour).AddDate(0, 0, 1)
 			setSetting(e, settingNextPass, []byte(midnight.Format(time.RFC3339)))
 		}
@@ -112,8 +112,8 @@ func (p *pass) run(ctx context.Context) error {
 	})
 }
 
-// scope returns the longest common prefix of the enabled rules that satisfy has, and reports whether there are any such
-// rules.
+// scope returns the longest common prefix of the enabled rules for which has returns true, and reports whether there
+// are any such rules.
 func (l *lifecycle) scope(has func(*rule) bool) (prefix string, ok bool) {
 	for i := range l.Rules {
 		r := &l.Rules[i]

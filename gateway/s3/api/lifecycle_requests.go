@@ -12,11 +12,11 @@ import (
 	"zeph/gateway/s3/bucket"
 )
 
-// minimumSizeHeader applies only to transitions, which no rule can have. It is stored because Terraform waits until the
-// lifecycle comes back with it.
+// minimumSizeHeader applies only to transitions, which the gateway does not support. It is stored anyway, because
+// Terraform polls until a GET of the lifecycle returns the header.
 const minimumSizeHeader = "x-amz-transition-default-minimum-object-size"
 
-// minimumSizes are its values. The first is the default.
+// minimumSizes are the valid values of minimumSizeHeader. The first is the default.
 var minimumSizes = []string{"all_storage_classes_128K", "varies_by_storage_class"}
 
 func (r *request) putLifecycle() (*response, error) {

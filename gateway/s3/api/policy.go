@@ -24,7 +24,7 @@ type member struct {
 	value json.RawMessage
 }
 
-// is compares the name as encoding/json does.
+// is reports whether the member has the given name, ignoring case as encoding/json does.
 func (m member) is(name string) bool { return strings.EqualFold(m.name, name) }
 
 // members returns the members of a JSON object in order, including repeated ones. It returns nil for other values.
@@ -45,7 +45,8 @@ func members(doc []byte) []member {
 	return all
 }
 
-// checkMembers returns an error if a name is repeated, or is not among the known ones. Without any, all are known.
+// checkMembers returns an error if a member's name is repeated or is not in known. If known is empty, any name is
+// accepted.
 func checkMembers(all []member, known ...string) error {
 	seen := map[string]bool{}
 	for _, m := range all {
@@ -60,7 +61,7 @@ func checkMembers(all []member, known ...string) error {
 	return nil
 }
 
-// scalars returns a JSON scalar, or those in an array, as text.
+// scalars returns the text of a JSON scalar, or of each scalar in an array.
 func scalars(value json.RawMessage) []string {
 	var list []json.RawMessage
 	if json.Unmarshal(value, &list) != nil {
@@ -79,7 +80,7 @@ func scalars(value json.RawMessage) []string {
 type policy struct {
 	members    []member
 	statements [][]member
-	variables  bool // ${...} is a variable, not text, which depends on the version
+	variables  bool // the policy's version treats ${...} as a variable rather than as literal text
 }
 
 func parsePolicy(doc []byte) *policy {
@@ -97,7 +98,8 @@ func parsePolicy(doc []byte) *policy {
 	return p
 }
 
-// checkPolicy returns MalformedPolicy unless all of a policy that versitygw has accepted would be enforced.
+// checkPolicy returns MalformedPolicy if any part of a policy would not be enforced. versitygw must already have
+// accepted the policy.
 func checkPolicy(doc []byte, bucket string) error {
 	p := parsePolicy(doc)
 	if err := checkMembers(p.members, "Version", "Id", "Statement"); err != nil {
@@ -111,7 +113,8 @@ func checkPolicy(doc []byte, bucket string) error {
 	return nil
 }
 
-// checkResources rejects resources in other buckets. versitygw accepts every name that starts with the bucket's.
+// checkResources rejects resources in other buckets. versitygw accepts any name that merely starts with the bucket's
+// name.
 func checkResources(statement []member, bucket string) error {
 	for _, resource := range scalars(only(statement, "Resource")) {
 		pattern, _, _ := strings.Cut(strings.TrimPrefix(resource, auth.ResourceArnPrefix), "/")
@@ -164,7 +167,8 @@ func (p *policy) checkVariables(values []string) error {
 	return nil
 }
 
-// conditionKeys are the keys that have a value when a request is evaluated. versitygw accepts more.
+// conditionKeys are the condition keys that have a value when a request is evaluated. versitygw also accepts other
+// keys.
 var conditionKeys = []string{
 	"aws:CurrentTime", "aws:EpochTime", "aws:Referer", "aws:SecureTransport", "aws:SourceIp", "aws:UserAgent",
 	"s3:delimiter", "s3:max-keys", "s3:prefix", "s3:VersionId", "s3:x-amz-acl",
@@ -205,7 +209,7 @@ func (p *policy) hasPatternFor(key string) bool {
 	return false
 }
 
-// isOperand reports whether versitygw can parse a value for an operator. One that it cannot parse never matches.
+// isOperand reports whether versitygw can parse a value for an operator. A value that it cannot parse never matches.
 func isOperand(operator, value string) bool {
 	_, notNumber := strconv.ParseFloat(value, 64)
 	_, notTime := time.Parse(time.RFC3339, value)
@@ -220,8 +224,9 @@ func isOperand(operator, value string) bool {
 	return true
 }
 
-// enforceable returns the policy to enforce for a stored one, which an earlier release may have accepted although
-// checkPolicy rejects it. An Allow statement with an unsupported part is dropped, and such a Deny statement is widened.
+// enforceable returns the policy to enforce in place of a stored policy, which an earlier release may have accepted
+// even though checkPolicy rejects it. An Allow statement with an unsupported part is dropped, and a Deny statement with
+// one is widened.
 func enforceable(doc []byte, bucket string) ([]byte, error) {
 	p := parsePolicy(doc)
 	flawed := func(s []member) bool { return p.checkStatement(s) != nil }

@@ -36,7 +36,7 @@ type request struct {
 	parts       *objectParts      // set by the backend for the response to GetObjectAttributes
 }
 
-// response is what an operation returns. It is ignored, except for its headers, if there is an error.
+// response is what an operation returns. If there is an error, only its headers are used.
 type response = controllers.Response
 
 // requestKey is the key of the *request in the context that versitygw passes to the backend.
@@ -51,7 +51,7 @@ func requestOf(ctx context.Context) *request {
 // Params returns the bucket, which is the only route parameter that versitygw asks for.
 func (r *request) Params(string, ...string) string { return r.bucket }
 
-// Path returns the decoded path, with the bucket even if the client named it in the host.
+// Path returns the decoded path, which includes the bucket even if the client named it in the host.
 func (r *request) Path(...string) string {
 	if r.key == "" {
 		return "/" + r.bucket
@@ -59,7 +59,7 @@ func (r *request) Path(...string) string {
 	return "/" + r.bucket + "/" + r.key
 }
 
-// handle is a middleware that serves all S3 requests. It passes on CORS preflights and versitygw's admin API.
+// handle is a middleware that serves all S3 requests. It leaves CORS preflights and admin API requests to versitygw.
 func (rt *router) handle(ctx fiber.Ctx) error {
 	if ctx.Method() == http.MethodOptions || ctx.Method() == http.MethodPatch {
 		return ctx.Next()
@@ -119,7 +119,7 @@ func (r *request) applyCORS() error {
 	return middlewares.ApplyBucketCORS(r.backend, middlewares.BucketFromPath, r.origin)(r)
 }
 
-// signed reports whether the headers or the URL claim a signature.
+// signed reports whether the headers or the URL contain a signature, valid or not.
 func (r *request) signed() bool {
 	return r.Get(fiber.HeaderAuthorization) != "" || utils.IsPresignedURLAuth(r)
 }
@@ -136,7 +136,7 @@ func (r *request) authenticate() error {
 	if err := middlewares.VerifyPresignedV4Signature(r.root, r.backend.access, r.region, stream)(r); err != nil {
 		return err
 	}
-	// Clients that do not know the region yet list buckets in the default one, and curl sends no payload hash.
+	// Clients that do not know the region yet sign ListBuckets for the default region, and curl sends no payload hash.
 	anyRegion, needsHash := r.bucket == "", r.Method() != http.MethodHead && r.op.name != "GetBucketAcl"
 	verify := middlewares.VerifyV4Signature(r.root, r.backend.access, r.region, stream, needsHash, anyRegion)
 	if err := verify(r); err != nil {
@@ -146,7 +146,7 @@ func (r *request) authenticate() error {
 	return nil
 }
 
-// loadACL reads the ACL of the bucket for the controllers, and checks the owner that the request expects.
+// loadACL reads the ACL of the bucket for the controllers, and checks the request's expected bucket owner.
 func (r *request) loadACL() error {
 	if r.bucket == "" || r.op.action == auth.CreateBucketAction {
 		return nil

@@ -39,7 +39,8 @@ func (r *request) subject() subject {
 	return subject{bucket: r.bucket, key: r.key, version: r.Query("versionId")}
 }
 
-// actions returns all that a policy must allow for the request's own subject. The first action is the main one.
+// actions returns all actions that a policy must allow on the bucket or object named in the request's URL. The first
+// action is the main one.
 func (r *request) actions() []auth.Action {
 	all := []auth.Action{r.op.action}
 	if action, ok := versionActions[r.op.action]; ok && r.subject().version != "" {
@@ -72,7 +73,7 @@ func (r *request) admitAnonymous() error {
 	if !r.anonymous() {
 		return nil
 	}
-	if r.bucket == "" || r.signed() { // the latter is a form with a signature in the wrong place
+	if r.bucket == "" || r.signed() { // signed() is true for a form with a misplaced signature
 		return s3err.GetAPIError(s3err.ErrAccessDenied)
 	}
 	actions := r.actions()
@@ -84,11 +85,13 @@ func (r *request) admitAnonymous() error {
 	return r.authorize(r.backend, r.subject(), actions[1:]...)
 }
 
-// literalStar stands for an asterisk of a key while a policy is evaluated. versitygw matches a wildcard with a key's
-// own asterisk as if both were text, so that secret/* would not cover secret/*a. No policy can contain this byte.
+// literalStar replaces each asterisk in a key while a policy is evaluated. Otherwise versitygw would match a wildcard
+// against the key's own asterisk as literal text, so secret/* would not cover secret/*a. No policy can contain this
+// byte.
 const literalStar = "\xff"
 
-// checkStar authorizes a key with an asterisk, for which the controllers can miss a Deny.
+// checkStar authorizes a request whose key contains an asterisk, because the controllers can miss a Deny for such a
+// key; see literalStar.
 func (r *request) checkStar() error {
 	if !strings.Contains(r.key, "*") {
 		return nil
@@ -97,7 +100,7 @@ func (r *request) checkStar() error {
 }
 
 // checkStarInConditions rejects an asterisk in a value that the bucket's policy matches against a pattern, because
-// StringLike has the same flaw, and its inputs cannot be replaced.
+// StringLike has the flaw described at literalStar, and the gateway cannot substitute its inputs.
 func (r *request) checkStarInConditions() error {
 	for _, in := range [][2]string{
 		{"aws:Referer", r.Get(fiber.HeaderReferer)}, {"aws:UserAgent", r.Get(fiber.HeaderUserAgent)},
@@ -119,7 +122,8 @@ func (r *request) checkStarInConditions() error {
 	return nil
 }
 
-// authorize returns an error unless the caller's caps, or the policy or ACL that be returns, allow all the actions.
+// authorize returns an error unless all the actions are allowed by the caller's caps or by the bucket's policy or ACL.
+// It reads the policy and the ACL from the given backend.
 func (r *request) authorize(be backend.Backend, of subject, actions ...auth.Action) error {
 	ctx := versionQuery{r, of.version}
 	of.key = strings.ReplaceAll(of.key, "*", literalStar)
@@ -148,7 +152,7 @@ func (r *request) authorize(be backend.Backend, of subject, actions ...auth.Acti
 	})
 }
 
-// versionQuery gives the condition key s3:VersionId a version that is not in the request's own URL.
+// versionQuery supplies the condition key s3:VersionId for a version that the request's URL does not name.
 type versionQuery struct {
 	fiber.Ctx
 	version string
@@ -168,14 +172,15 @@ func (withoutACLs) GetBucketAcl(context.Context, *s3.GetBucketAclInput) ([]byte,
 	return json.Marshal(auth.ACL{})
 }
 
-// authorized calls a controller for a request that authorize has allowed. The controller's own check would use the
-// wrong key, and it skips that check for the root user.
+// authorized calls a controller for a request that authorize has already allowed. The controller's own check would use
+// the wrong key, so the call is made as the root user, for whom the controller skips that check.
 func (r *request) authorized(controller func(ctl, fiber.Ctx) (*response, error)) (*response, error) {
 	utils.ContextKeyIsRoot.Set(r, true)
 	return controller(r.controller, r)
 }
 
-// copying returns the function that serves a copy. versitygw would take "KEY?versionId=ID" for the key of the source.
+// copying returns the function that serves a copy request. On its own, versitygw would treat all of "KEY?versionId=ID"
+// as the source key.
 func copying(controller func(ctl, fiber.Ctx) (*response, error)) func(*request) (*response, error) {
 	return func(r *request) (*response, error) {
 		path := strings.TrimPrefix(r.Get(copySource), "/")
@@ -207,7 +212,8 @@ func mayBypass(ctx context.Context, of subject) bool {
 		r.authorize(withoutACLs{r.backend}, of, auth.BypassGovernanceRetentionAction) == nil
 }
 
-// checkPrivate returns an error if an object was stored with a private ACL and only its bucket's ACL admits the reader.
+// checkPrivate returns an error if an object was stored with a private ACL and the reader's only access comes from the
+// bucket's ACL.
 func checkPrivate(ctx context.Context, of subject, o *bucket.Object) error {
 	r := requestOf(ctx)
 	if r == nil || o.Extra[extraACL] == nil {
@@ -220,7 +226,7 @@ func checkPrivate(ctx context.Context, of subject, o *bucket.Object) error {
 	if who := r.account().Access; who != "" && (who == o.Owner || who == e.Owner) {
 		return nil
 	}
-	action := auth.GetObjectAction // the source of a copy
+	action := auth.GetObjectAction // for a write, the object is the source of a copy
 	if r.reads() {
 		action = r.actions()[0]
 	}

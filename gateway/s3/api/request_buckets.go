@@ -8,7 +8,7 @@ import (
 	"github.com/versity/versitygw/s3response"
 )
 
-// noRegion is how aws s3 mb asks for a bucket if no region is configured. versitygw rejects that location.
+// noRegion is the location that "aws s3 mb" sends when no region is configured. versitygw rejects that location.
 var noRegion = []byte("<LocationConstraint>aws-global</LocationConstraint>")
 
 func (r *request) createBucket() (*response, error) {
@@ -16,7 +16,8 @@ func (r *request) createBucket() (*response, error) {
 	return r.controller.CreateBucket(r)
 }
 
-// listBuckets adds the filter by region. Every bucket is in the region for which the request is served.
+// listBuckets lists buckets, adding support for filtering by region. Every bucket counts as being in the region that
+// the request is served for.
 func (r *request) listBuckets() (*response, error) {
 	res, err := r.controller.ListBuckets(r)
 	if list, ok := res.Data.(s3response.ListAllMyBucketsResult); ok && r.Query("bucket-region", r.region) != r.region {

@@ -38,7 +38,7 @@ func parseDeletes(doc []byte) (objects []types.ObjectIdentifier, quiet bool, err
 	return objects, parsed.Quiet, nil
 }
 
-// deleteObjects deletes the entries that the caller may delete, and reports an error for each of the others.
+// deleteObjects deletes the entries that the caller may delete, and reports an error for each remaining entry.
 func (r *request) deleteObjects() (*response, error) {
 	objects, quiet, err := parseDeletes(r.BodyRaw())
 	if err != nil {

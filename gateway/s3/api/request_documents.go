@@ -87,7 +87,8 @@ func (r *request) checkBody() error {
 			err = invalid("BadDigest", "The Content-MD5 you specified did not match what we received.")
 		}
 	default:
-		// For a missing retention or legal hold, S3 returns MalformedXML, as their controllers do.
+		// If the body of a retention or legal hold request is missing, S3 returns MalformedXML, and so do the
+		// controllers for those requests.
 		required := kind == requiredBody || kind == summedBody && r.key == ""
 		err = middlewares.VerifyChecksums(kind == streamBody, required, kind == summedBody)(r)
 	}

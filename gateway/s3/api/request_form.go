@@ -16,7 +16,8 @@ import (
 	"github.com/versity/versitygw/s3err"
 )
 
-// Form fields are gated like headers. Other fields, such as a page's submit button, mean nothing in S3.
+// Form fields are checked against an allow-list in the same way as headers. Other fields, such as a page's submit
+// button, mean nothing in S3.
 const (
 	gatedFields = gatedHeaders + " " + gatedOnWrite + " redirect content-md5"
 	formFields  = "x-amz-algorithm x-amz-credential x-amz-date x-amz-signature x-amz-security-token x-amz-meta-* " +
@@ -26,7 +27,7 @@ const (
 // authenticateForm reads an upload form, verifies its signature if it has one, and checks its fields. From then on the
 // key of the request is the one in the form.
 func (r *request) authenticateForm() error {
-	if err := r.checkQuery(); err != nil { // other operations are a POST on a bucket, too
+	if err := r.checkQuery(); err != nil { // other operations also POST to a bucket
 		return err
 	}
 	if err := r.rewriteForm(); err != nil {
@@ -65,8 +66,8 @@ func (r *request) fields() map[string]string {
 	return form.Fields
 }
 
-// rewriteForm replaces the body with a form that has the same fields, followed by the file. versitygw takes everything
-// after the start of the file for its content, and does not expand ${filename}.
+// rewriteForm replaces the body with a form that has the same fields, followed by the file. versitygw treats everything
+// after the start of the file as the file's content, and does not expand ${filename}.
 func (r *request) rewriteForm() error {
 	req := r.Request()
 	if kind, _, err := mime.ParseMediaType(r.Get(fiber.HeaderContentType)); err != nil || kind != fiber.MIMEMultipartForm {

@@ -25,8 +25,8 @@ const (
 		"x-amz-user-agent x-amz-api-version x-amz-cf-id x-amz-te"
 )
 
-// The headers that are rejected unless an operation takes them. HTTP lets a server ignore the standard ones on a read,
-// but to ignore them on a write would change data that the client wanted to protect.
+// The gated headers, which are rejected unless the operation supports them. HTTP lets a server ignore the standard ones
+// on a read, but ignoring them on a write would change data that the client wanted to protect.
 const (
 	gatedHeaders = "x-amz-* x-minio-*"
 	gatedOnWrite = "if-match if-none-match if-modified-since if-unmodified-since if-range range content-range"
@@ -36,8 +36,9 @@ const (
 const queryHeaders = "x-amz-* content-type content-encoding content-disposition content-language " +
 	"cache-control content-md5"
 
-// defaults lists the values of unimplemented features that every operation accepts. They ask for what the gateway does
-// anyway, with one exception: many clients send AES256 by default, so it is accepted although nothing is encrypted.
+// defaults lists, for headers of unimplemented features, the values that every operation accepts. These values request
+// what the gateway does anyway, with one exception: many clients send AES256 by default, so it is accepted although
+// nothing is encrypted.
 var defaults = map[string][]string{
 	"x-amz-acl":                    {"private", "bucket-owner-read", "bucket-owner-full-control"},
 	"x-amz-storage-class":          {"STANDARD"},
@@ -48,7 +49,7 @@ var defaults = map[string][]string{
 	"x-amz-confirm-remove-self-bucket-access": {"false"},           // a policy never locks out the root user
 	"x-amz-object-annotation-directive":       {"COPY", "EXCLUDE"}, // no object has annotations
 	"x-amz-optional-object-attributes":        {"RestoreStatus"},   // no object is archived
-	"x-amz-request-payer":                     {"requester"},       // no bucket charges
+	"x-amz-request-payer":                     {"requester"},       // no bucket charges for requests
 }
 
 // syntax validates the inputs that versitygw would treat as absent if it cannot parse them.
@@ -99,7 +100,7 @@ func parseDate(s string) *time.Time {
 	return nil
 }
 
-// has reports whether a request has a header, even an empty one, or the same as a query parameter.
+// has reports whether a request has a header, even an empty one, or a query parameter of the same name.
 func (r *request) has(header string) bool {
 	for name := range r.Request().URI().QueryArgs().All() {
 		if strings.EqualFold(string(name), header) {
@@ -134,7 +135,7 @@ func (r *request) checkInputs() error {
 	return nil
 }
 
-// checkInput checks one header, query parameter or form field. taken is whether the operation understands it.
+// checkInput checks one header, query parameter or form field. taken says whether the operation understands it.
 func (r *request) checkInput(kind, name, value string, taken bool) error {
 	accepted, isDefault := defaults[name]
 	switch valid := syntax[name]; {
@@ -194,11 +195,13 @@ func (r *request) checkParameter(name, value string) error {
 	case name == "x-id":
 		return r.checkID()
 	case !taken && (value != "" || strings.ContainsAny(name, "0123456789")) && r.reads() && r.key != "" && !r.signed():
-		return nil // pages link to public objects with a cache buster such as ?v=2; a subresource has no value or digit
+		// Web pages link to public objects with a cache buster such as ?v=2. It cannot be mistaken for a subresource,
+		// which has neither a value nor a digit in its name.
+		return nil
 	case name == "versionId" && value == "" && r.op.action == auth.DeleteObjectAction: // it would delete the object
 		return invalid("InvalidArgument", "Version id cannot be the empty string")
 	case taken && name == "partNumber":
-		if _, err := strconv.ParseInt(value, 10, 32); err != nil { // versitygw would wrap it around
+		if _, err := strconv.ParseInt(value, 10, 32); err != nil { // versitygw would let it overflow
 			return s3err.GetInvalidArgumentErr(s3err.InvalidArgPartNumber, value)
 		}
 	}
@@ -217,7 +220,7 @@ func (r *request) moveToHeader(name, value string) error {
 	}
 	switch old := r.Get(name); {
 	case old == value && r.Request().Header.Peek(name) != nil:
-	case old != "" && name == "content-type": // a browser chooses its own
+	case old != "" && name == "content-type": // a browser sets its own Content-Type
 	case old != "":
 		return invalid("InvalidArgument", "%s has different values in the query and in the headers.", name)
 	case strings.HasPrefix(name, "x-amz-meta-"): // versitygw reads these from the raw bytes of the request

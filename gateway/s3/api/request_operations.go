@@ -18,8 +18,8 @@ type operation struct {
 	// route is the method, the kind of path, and the parameters that select the operation: "GET /bucket/key?tagging".
 	route string
 
-	// inputs lists the other query parameters and the gated headers, separated by spaces; a final * matches any
-	// suffix. An operation with x-amz-copy-source here is selected only by requests that have it.
+	// inputs lists the other query parameters and the gated headers, separated by spaces; a final * matches any suffix.
+	// An operation that lists x-amz-copy-source matches only requests that have that header.
 	inputs string
 
 	action   auth.Action // what a policy must allow
@@ -41,7 +41,7 @@ const (
 	formBody              // an HTML form
 )
 
-// ctl has versitygw's controllers as its methods.
+// ctl is the type whose methods are versitygw's controllers.
 type ctl = controllers.S3ApiController
 
 // by returns the function that serves an operation with one of versitygw's controllers.
@@ -57,12 +57,13 @@ func unimplemented(*request) (*response, error) {
 const (
 	copySource = "x-amz-copy-source"
 
-	// s3cmd and the AWS Common Runtime repeat these from a copy's source or from the put that they split. They mean
-	// nothing where they are listed.
+	// s3cmd and the AWS Common Runtime carry these headers over from the source of a copy, or from a put that they
+	// split into parts. The operations that list them ignore them.
 	sourceEcho = " x-amz-tagging-count"
 	putEcho    = " x-amz-sdk-checksum-algorithm"
 
-	// mc sends metadata, which asks for optional elements. A sorted listing satisfies allow-unordered and unsorted.
+	// mc sends the metadata parameter, which asks for optional elements. A sorted listing satisfies both
+	// allow-unordered and unsorted.
 	listInputs = "prefix delimiter encoding-type metadata allow-unordered unsorted "
 	aclInputs  = "x-amz-acl x-amz-grant-read x-amz-grant-write x-amz-grant-read-acp x-amz-grant-write-acp " +
 		"x-amz-grant-full-control "
@@ -223,7 +224,7 @@ func (r *request) route() error {
 	return r.misrouted()
 }
 
-// selects reports whether the request has all the parameters of a route's query, with the values that it gives.
+// selects reports whether the request has every query parameter that a route specifies, with the specified values.
 func (r *request) selects(query string) bool {
 	args := r.Request().URI().QueryArgs()
 	for selector := range strings.FieldsFuncSeq(query, func(c rune) bool { return c == '&' }) {
@@ -235,7 +236,8 @@ func (r *request) selects(query string) bool {
 	return true
 }
 
-// misrouted returns an error if the request has no operation, or is a mistake for which S3 has an error of its own.
+// misrouted returns an error if the request matches no operation, or is malformed in a way for which S3 has a specific
+// error.
 func (r *request) misrouted() error {
 	args := r.Request().URI().QueryArgs()
 	name := ""
@@ -265,8 +267,8 @@ func (r *request) misrouted() error {
 	return nil
 }
 
-// checkID returns an error if x-id, in which SDKs name the operation, names a different operation from the selected
-// one.
+// checkID returns an error if the x-id parameter does not match the selected operation. SDKs use x-id to name the
+// operation that they intend.
 func (r *request) checkID() error {
 	if id := r.Query("x-id", r.op.name); id != r.op.name && r.Method() != http.MethodHead {
 		return notImplemented("%s is not implemented, or the request is missing a part of it.", id)

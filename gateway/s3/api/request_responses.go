@@ -16,7 +16,8 @@ import (
 // file that was just uploaded to it, so aws s3 sync would upload the file again.
 func listTime(t *time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.000Z") }
 
-// The plain types are versitygw's without their MarshalXML methods. A field of an outer struct hides the embedded one.
+// The plain types are versitygw's types without their MarshalXML methods. A field of an outer struct shadows the
+// embedded field of the same name.
 type (
 	plainObject  s3response.Object
 	plainVersion s3response.ObjectVersion
@@ -80,7 +81,7 @@ func listedVersions(list s3response.ListVersionsResult) any {
 	return out
 }
 
-// objectParts is the attribute ObjectParts. versitygw's type is missing the total.
+// objectParts is the ObjectParts attribute. It replaces versitygw's type, which is missing the total part count.
 type objectParts struct {
 	s3response.ObjectParts
 	PartsCount int
@@ -88,7 +89,7 @@ type objectParts struct {
 
 // wantsParts reports whether a GetObjectAttributes request asks for ObjectParts.
 func (r *request) wantsParts() bool {
-	attributes, _ := utils.ParseObjectAttributes(r) // the controller has rejected an invalid list
+	attributes, _ := utils.ParseObjectAttributes(r) // the controller has already rejected an invalid list
 	_, ok := attributes[s3response.ObjectAttributesObjectParts]
 	return ok
 }

@@ -151,8 +151,8 @@ func healthChecks() []s3api.Option {
 	return all
 }
 
-// appOf extracts versitygw's private HTTP server. versitygw can only listen on an address, but tests need a free port
-// and the daemon has to know its port before it serves.
+// appOf extracts versitygw's private HTTP server. versitygw can only listen on an address, but tests need to pick a
+// free port and the daemon has to know its port before it serves.
 func appOf(s *s3api.S3ApiServer) (*fiber.App, error) {
 	field := reflect.ValueOf(s).Elem().FieldByName("app")
 	if !field.IsValid() || field.Type() != reflect.TypeFor[*fiber.App]() {

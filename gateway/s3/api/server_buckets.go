@@ -56,7 +56,7 @@ func (s *Server) CreateBucket(ctx context.Context, b BucketSpec) error {
 	if err != nil {
 		return err
 	}
-	request := new(fasthttp.RequestCtx) // the backend takes the owner from it
+	request := new(fasthttp.RequestCtx) // the backend reads the owner from the request
 	request.SetUserValue(string(utils.ContextKeyBucketOwner), auth.Account{Access: s.root})
 	err = s.backend.CreateBucket(request, &s3.CreateBucketInput{Bucket: &b.Name, ObjectOwnership: types.ObjectOwnershipBucketOwnerEnforced}, acl)
 	if e, ok := err.(s3err.S3Error); ok && slices.Contains([]string{"BucketAlreadyExists", "BucketAlreadyOwnedByYou"}, e.BaseError().Code) {

@@ -80,7 +80,7 @@ func (o *oldPresigned) sign(ctx fiber.Ctx) error {
 	if err != nil {
 		return err
 	}
-	for name := range query { // otherwise the holder of the URL could turn the request into another one
+	for name := range query { // otherwise anyone with the URL could turn it into a different request
 		if !slices.Contains(slices.Concat(oldParameters, signedParameters, listParameters), name) {
 			return s3err.APIError{
 				Code: "AccessDenied", HTTPStatusCode: http.StatusForbidden,
@@ -131,7 +131,7 @@ func (o *oldPresigned) newURI(ctx fiber.Ctx, path string, query url.Values, acce
 	return path + "?" + parameters + "&X-Amz-Signature=" + hex.EncodeToString(key)
 }
 
-// escape replaces the plus signs with which Go encodes spaces.
+// escape replaces the plus signs that Go uses to encode spaces with %20.
 func escape(encoded string) string { return strings.ReplaceAll(encoded, "+", "%20") }
 
 func sign(h func() hash.Hash, key []byte, text string) []byte {
@@ -140,7 +140,7 @@ func sign(h func() hash.Hash, key []byte, text string) []byte {
 	return mac.Sum(nil)
 }
 
-// amazonHeaders returns the headers that each signature includes, sorted, as lines.
+// amazonHeaders returns the headers that every signature covers, as sorted lines.
 func amazonHeaders(ctx fiber.Ctx) []string {
 	var all []string
 	for name, value := range ctx.Request().Header.All() {

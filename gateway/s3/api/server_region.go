@@ -54,8 +54,9 @@ func (r *regions) handler(name string) (fasthttp.RequestHandler, error) {
 	return r.handlers[name], nil
 }
 
-// regionOf returns the region for which a request is signed, and "" if it has no valid one. The header has
-// Credential=KEY/DATE/REGION/s3/aws4_request, and a presigned URL has the same in a parameter.
+// regionOf returns the region for which a request is signed, or "" if it names no valid region. The Authorization
+// header contains Credential=KEY/DATE/REGION/s3/aws4_request, and a presigned URL has the same value in a query
+// parameter.
 func regionOf(ctx fiber.Ctx) string {
 	_, scope, found := strings.Cut(ctx.Get(fiber.HeaderAuthorization), "Credential=")
 	if scope, _, _ = strings.Cut(scope, ","); !found {

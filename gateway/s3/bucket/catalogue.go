@@ -25,8 +25,8 @@ type record struct {
 	State string `json:"state,omitempty"`
 }
 
-// The states of a record. If a gateway exits while creating or removing a bucket, the state remains and the next
-// request resumes the work.
+// The states of a record. If a gateway exits while creating or removing a bucket, the record keeps its state, and the
+// next request resumes the work.
 const (
 	creating = "creating" // the index may be incomplete, so the bucket does not exist yet
 	removing = "removing" // the bucket exists, but its index may have been removed
@@ -38,7 +38,7 @@ const bucketLifetime = time.Second
 // catalogue caches bucket records. The zero value is ready for use.
 type catalogue struct {
 	mu      sync.Mutex
-	changes int // counts this gateway's changes; a record read before one of them may be stale
+	changes int // number of changes made by this gateway; a record read before a change may be stale
 	known   map[string]knownBucket
 
 	// editing serializes edits. All records are in one object, so only one of several concurrent edits could succeed.
@@ -50,7 +50,7 @@ type knownBucket struct {
 	until  time.Time
 }
 
-// get returns a bucket that was read recently, or nil, and the number of changes so far.
+// get returns a recently cached bucket, or nil, along with the current change count.
 func (c *catalogue) get(name string) (*Bucket, int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -285,7 +285,7 @@ func (s *Store) Remove(ctx context.Context, name string) error {
 	}
 	return s.edit(ctx, name, func(old *record) (*record, error) {
 		if old != nil && !old.Created.Equal(b.Created) {
-			// Another gateway has completed the removal, and there is a new bucket.
+			// Another gateway has completed the removal, and a new bucket now has this name.
 			return old, nil
 		}
 		return nil, nil
@@ -297,7 +297,7 @@ func (s *Store) Remove(ctx context.Context, name string) error {
 func (b *space) seal(ctx context.Context) (removal string, err error) {
 	for {
 		err := b.empty(ctx)
-		if err != nil && !errors.Is(err, index.ErrRemoved) { // removed: an earlier removal was interrupted
+		if err != nil && !errors.Is(err, index.ErrRemoved) { // ErrRemoved: an earlier removal was interrupted
 			return "", err
 		}
 		// confirm fails if this bucket is gone and another one has taken its name.

@@ -20,22 +20,22 @@ type garbage struct {
 	Data   string    `json:"data"`
 	Listed bool      `json:"listed,omitempty"` // Data is a part list, and the parts' data is removed too
 	Upload bool      `json:"upload,omitempty"` // Data is an upload object, and its parts are removed too
-	Needed string    `json:"needed,omitempty"` // with Upload: the list of parts to keep
+	Needed string    `json:"needed,omitempty"` // with Upload: names the list of parts to keep
 	After  time.Time `json:"after"`
 	Run    string    `json:"run"` // the run responsible for removing it, as long as that run is alive
 }
 
-// cleaner removes garbage, and what dead runs have left behind.
+// cleaner removes garbage, including the leftovers of dead runs.
 type cleaner struct {
 	store *Store
 	wake  chan struct{} // signaled when due changes
 
 	mu    sync.Mutex
-	due   map[string]time.Time // by bucket: when garbage can be removed next
+	due   map[string]time.Time // by bucket: when its next garbage becomes removable
 	alive map[string]sighting  // other runs, by ID
 }
 
-// sighting is what is known of another run.
+// sighting is what this gateway last observed of another run.
 type sighting struct {
 	row   runRow
 	since time.Time // when this entry was first read
@@ -45,7 +45,7 @@ func newCleaner(s *Store) *cleaner {
 	return &cleaner{store: s, wake: make(chan struct{}, 1), due: map[string]time.Time{}, alive: map[string]sighting{}}
 }
 
-// expect notes that a bucket has garbage to remove at a time.
+// expect records that a bucket will have garbage to remove at the given time.
 func (c *cleaner) expect(bucket string, at time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -112,7 +112,7 @@ const cleanParallel = 8
 func (c *cleaner) clean(ctx context.Context, bucket string) error {
 	b, err := c.store.space(ctx, bucket)
 	if errors.Is(err, ErrNoBucket) {
-		return nil // its garbage was already removed
+		return nil // the bucket is gone, and so is its garbage
 	}
 	if err != nil {
 		return err
@@ -121,7 +121,7 @@ func (c *cleaner) clean(ctx context.Context, bucket string) error {
 	now := time.Now()
 	err = b.sweep(ctx, func(g *garbage) bool {
 		switch {
-		case c.isAlive(g.Run): // that run removes it
+		case c.isAlive(g.Run): // leave it to the run that is responsible for it
 			return false
 		case !g.After.After(now) && !c.store.readers.has(g.Data):
 			return true
@@ -134,7 +134,7 @@ func (c *cleaner) clean(ctx context.Context, bucket string) error {
 		return nil
 	}
 	if !next.IsZero() {
-		// Let more accumulate, because each sweep reads all of the bucket's garbage.
+		// Let more garbage accumulate, because each sweep reads all of the bucket's garbage entries.
 		c.expect(bucket, maxTime(next, time.Now().Add(c.store.cfg.Grace/4)))
 	}
 	return err
@@ -230,7 +230,7 @@ func (b *space) removeUpload(ctx context.Context, g *garbage) error {
 	if g.Needed != "" {
 		parts, err := b.parts(ctx, g.Needed)
 		if err != nil && !errors.Is(err, client.ErrNotFound) {
-			// ErrNotFound is fine: the object has since been removed, along with its parts.
+			// ErrNotFound is fine here: it means that the object has since been removed, along with its parts.
 			return err
 		}
 		for _, p := range parts {
@@ -239,7 +239,7 @@ func (b *space) removeUpload(ctx context.Context, g *garbage) error {
 	}
 	for row, err := range b.pool.Omap(ctx, g.Data, "") {
 		if errors.Is(err, client.ErrNotFound) {
-			return nil // another request has removed it since, after all of its parts
+			return nil // another request has already removed the upload and all of its parts
 		}
 		if err != nil {
 			return err

@@ -18,7 +18,7 @@ import (
 // The xattrs of a data object, which let a sweep find the index entry that references it.
 const (
 	attrKey    = "s3.key"    // the key of the S3 object
-	attrUpload = "s3.upload" // the object of the upload to which the part belongs
+	attrUpload = "s3.upload" // the upload object that the part belongs to
 )
 
 // dataID returns the part of a data object's name that makes it unique. The rest is a prefix of the key, for
@@ -31,7 +31,7 @@ func dataID(name string) string {
 // dropTimeout limits how long a failed request spends removing its data.
 const dropTimeout = 5 * time.Second
 
-// nameKeyBytes is how much of a key is in the name of its data.
+// nameKeyBytes is the maximum number of bytes of a key that are included in the name of its data object.
 const nameKeyBytes = 100
 
 // newName returns a unique name for a key's data object. The name starts with this run's ID.
@@ -109,10 +109,10 @@ type bodyReader struct {
 	size   int64
 	err    error
 	first  [1]byte
-	peeked bool // first was read from r, and not returned yet
+	peeked bool // the field first holds a byte that was read from r but not yet returned
 }
 
-// peek reads the first byte, to find out whether there is one.
+// peek reads the first byte, to find out whether the body is empty.
 func (b *bodyReader) peek() {
 	for b.err == nil && !b.peeked {
 		var n int

@@ -8,7 +8,8 @@ import (
 	"zeph/pkg/client"
 )
 
-// The format of the pool. It is an attribute of runsObject, so that a gateway of an older release can reject the pool.
+// The pool's format version. It is stored as an attribute of runsObject, so that a gateway of an older release can
+// reject the pool.
 const (
 	attrFormat      = "s3.format"
 	format          = "1"

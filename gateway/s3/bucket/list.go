@@ -45,7 +45,7 @@ type pager struct {
 func (p *pager) add(key, id string, scans ...*index.Scan) (item, full bool) {
 	common := p.opt.commonPrefix(key)
 	if n := len(p.page.Prefixes); common != "" && n > 0 && p.page.Prefixes[n-1] == common {
-		return false, false // the row was read before the scans moved
+		return false, false // this row was read before the scans skipped past the prefix
 	}
 	if p.used == p.opt.Limit {
 		p.page.More = true
@@ -64,7 +64,7 @@ func (p *pager) add(key, id string, scans ...*index.Scan) (item, full bool) {
 	return false, false
 }
 
-// listError returns the error of a listing.
+// listError converts an error that occurred during a listing into the error for the caller.
 func listError(bucket string, err error) error {
 	if errors.Is(err, index.ErrRemoved) {
 		return ErrNoBucket

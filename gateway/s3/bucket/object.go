@@ -68,7 +68,7 @@ func checkKey(key string) error {
 	return index.CheckKey(key)
 }
 
-// checkNow returns an error if the current version of an object does not meet the conditions now.
+// checkNow returns an error if the current version of an object currently fails the conditions.
 func (b *space) checkNow(ctx context.Context, key string, c Conditions) error {
 	now, err := b.current(ctx, key)
 	if err != nil {
@@ -171,7 +171,8 @@ func (s *Store) Edit(ctx context.Context, bucket, key, version string, f func(*O
 		if err := f(&changed); err != nil {
 			return err
 		}
-		// These fields describe the data or order the versions. Only the newest version's time may advance.
+		// An edit must not change the fields that describe the data or order the versions, except that the newest
+		// version's modification time may advance.
 		changed.Version, changed.Marker = o.Version, o.Marker
 		if place != "" || changed.Modified.Before(o.Modified) {
 			changed.Modified = o.Modified

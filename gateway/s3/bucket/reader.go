@@ -10,9 +10,9 @@ import (
 	"zeph/pkg/client"
 )
 
-// A reader prefetches chunks, so that the cluster keeps working while the client receives. It may always request its
-// first chunk. Further chunks count against a shared limit, because thousands of readers would otherwise exhaust
-// memory.
+// A reader prefetches chunks, so that the cluster keeps working while the client receives. Every reader is always
+// allowed to request its first chunk. Further chunks count against a shared limit, because thousands of readers would
+// otherwise exhaust memory.
 const (
 	chunkSize    = client.PieceSize
 	chunksAhead  = 3  // per reader, in addition to the chunk being received
@@ -57,7 +57,7 @@ func (r *reader) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// advance waits for the next chunk, and requests others.
+// advance waits for the next chunk, and prefetches further chunks.
 func (r *reader) advance() error {
 	r.free(r.now)
 	r.now = nil
@@ -77,7 +77,7 @@ func (r *reader) advance() error {
 	return nil
 }
 
-// request requests chunks, up to the limits.
+// request starts fetching as many chunks as the prefetch limits allow.
 func (r *reader) request() {
 	for len(r.extents) > 0 && len(r.chunks) < chunksAhead {
 		c := &chunk{done: make(chan struct{}), shared: r.now != nil || len(r.chunks) > 0}
@@ -130,7 +130,7 @@ func (r *reader) Close() error {
 	return nil
 }
 
-// readers counts the readers of each data object, so that the cleaner does not remove it.
+// readers counts the readers of each data object, so that the cleaner does not remove an object that is being read.
 type readers struct {
 	mu     sync.Mutex
 	byData map[string]int

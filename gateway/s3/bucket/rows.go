@@ -30,7 +30,7 @@ var digits = base32.NewEncoding(digitSet).WithPadding(base32.NoPadding)
 // stamp encodes a number as a 13-byte string.
 func stamp(n uint64) string { return digits.EncodeToString(binary.BigEndian.AppendUint64(nil, n)) }
 
-// randomText returns n random digits.
+// randomText returns n random base32 digits.
 func randomText(n int) string {
 	b := make([]byte, n)
 	for i := range b {
@@ -52,8 +52,8 @@ func validID(id string) bool {
 	return id != "" && len(id) <= index.MaxSub && strings.Trim(id, digitSet) == ""
 }
 
-// place returns the Sub of a version among the older versions of its key. It is the version's ID, except for the null
-// version.
+// place returns a version's sort position (its Sub) among the noncurrent versions of its key. This is the version's ID,
+// except for the null version.
 func (o *Object) place() string {
 	if o.Version != "" {
 		return o.Version
@@ -61,7 +61,7 @@ func (o *Object) place() string {
 	return stamp(math.MaxUint64-uint64(o.Modified.UnixNano())) + "null"
 }
 
-// parseObject returns the version of an object that a row describes, from kindCurrent or kindOlder.
+// parseObject parses a kindCurrent or kindOlder row into an object version.
 func parseObject(r index.Row) (Object, error) {
 	o := Object{}
 	if err := json.Unmarshal(r.Value, &o); err != nil {
@@ -71,7 +71,7 @@ func parseObject(r index.Row) (Object, error) {
 	return o, nil
 }
 
-// parseUpload returns the upload that a row describes, from kindUpload.
+// parseUpload parses a kindUpload row.
 func parseUpload(r index.Row) (Upload, error) {
 	o, err := parseObject(r)
 	return Upload{ID: r.Sub, Begun: o.Modified, Object: o}, err

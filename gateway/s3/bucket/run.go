@@ -33,7 +33,7 @@ type run struct {
 	pool  client.Pool // the default namespace
 	times times
 	names atomic.Uint64 // number of names generated
-	left  atomic.Bool   // there may be old unreferenced data
+	left  atomic.Bool   // this run may have left old unreferenced data
 
 	mu      sync.Mutex
 	id      string
@@ -48,7 +48,7 @@ type times struct {
 	dead time.Duration // time without a heartbeat after which others sweep the run's data
 }
 
-// touched is a bucket to which the run writes.
+// touched is a bucket that the run has written to or is about to write to.
 type touched struct {
 	mu    sync.Mutex
 	noted bool // its wrote/ entry has been stored
@@ -58,7 +58,7 @@ type touched struct {
 type runRow struct {
 	Begun time.Time `json:"begun"`
 	Last  time.Time `json:"last"`            // time of the last heartbeat
-	Left  bool      `json:"left,omitempty"`  // there may be old unreferenced data
+	Left  bool      `json:"left,omitempty"`  // the run may have left old unreferenced data
 	Ended bool      `json:"ended,omitempty"` // the gateway has exited, and its leftovers are recorded in the indexes
 	Dead  bool      `json:"dead,omitempty"`  // another run is removing its unreferenced data
 
@@ -148,9 +148,9 @@ func changeRun(ctx context.Context, pool client.Pool, id string, f func(*runRow)
 	}
 }
 
-// owns reports whether it is certain that no other run has treated the data as abandoned. It measures the time since
-// the last heartbeat on both clocks, because the monotonic clock may stop during suspend and the wall clock may be
-// stepped.
+// owns reports whether the data is certainly still this run's, meaning that no other run can have treated it as
+// abandoned. It measures the time since the last heartbeat on both the monotonic and the wall clock, because the
+// monotonic clock may stop during suspend and the wall clock may be stepped.
 func (r *run) owns(data string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -181,8 +181,8 @@ func (r *run) touch(ctx context.Context, bucket string) (id string, err error) {
 	return id, nil
 }
 
-// end removes the run's entries, except those that another run will need: all of them if there may be unreferenced
-// data, and otherwise the entries for buckets with garbage.
+// end removes the run's entries, except for those that another run needs in order to clean up. If there may be
+// unreferenced data, it keeps all entries; otherwise it keeps the entries for buckets that have garbage.
 func (r *run) end(ctx context.Context, garbage map[string]time.Time) error {
 	id, begun := r.now()
 	if left := r.left.Load(); left || len(garbage) > 0 {
@@ -197,7 +197,7 @@ func (r *run) end(ctx context.Context, garbage map[string]time.Time) error {
 // rowsAtOnce is how many rows one request removes.
 const rowsAtOnce = 500
 
-// forgetRun removes a run's entries. If some buckets are to be kept, it keeps their entries and the run's own.
+// forgetRun removes a run's entries. If keep lists any buckets, their entries and the run's own entry are retained.
 func forgetRun(ctx context.Context, pool client.Pool, id string, keep map[string]time.Time) error {
 	buckets, err := bucketsOf(ctx, pool, id)
 	if err != nil {

@@ -81,7 +81,7 @@ func open(ctx context.Context, cfg Config, t times) (*Store, error) {
 // closeTimeout limits how long Close takes.
 const closeTimeout = 10 * time.Second
 
-// Close stops the background work. Another Store, either already open or opened later, takes it over.
+// Close stops the background work. Another Store, either already open or opened later, takes over any unfinished work.
 func (s *Store) Close() error {
 	s.stop()
 	s.work.Wait()
@@ -90,7 +90,7 @@ func (s *Store) Close() error {
 	return s.run.end(ctx, s.cleaner.due)
 }
 
-// space is a bucket as the cluster stores it.
+// space is a bucket's storage in the cluster: its namespace and its index.
 type space struct {
 	Bucket
 	store *Store

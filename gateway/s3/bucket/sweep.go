@@ -44,7 +44,7 @@ func (c *cleaner) watch(ctx context.Context) error {
 		if !row.Ended && !row.Dead {
 			err := changeRun(ctx, s.cfg.Pool, id, func(old *runRow) *runRow {
 				if old == nil || !old.Last.Equal(row.Last) {
-					return nil // it is alive after all
+					return nil // the run is alive after all
 				}
 				marked := *old
 				marked.Dead = true
@@ -90,8 +90,9 @@ func (s *Store) takeOver(ctx context.Context, id string, row runRow) error {
 	return forgetRun(ctx, s.cfg.Pool, id, nil)
 }
 
-// unnamedFor is how long before its last heartbeat a run may have stored unreferenced data, unless it recorded that
-// there is older data. It exceeds both the duration of any index request and any clock skew.
+// unnamedFor bounds the age of a dead run's unreferenced data, measured back from the run's last heartbeat. The bound
+// does not apply if the run recorded that it left older data. It exceeds both the duration of any index request and any
+// clock skew.
 const unnamedFor = time.Hour
 
 // findData marks a dead run's unreferenced data as garbage.
@@ -110,7 +111,7 @@ func (s *Store) findData(ctx context.Context, id string, row runRow) error {
 			if err == nil {
 				err = b.checkData(ctx, info)
 			}
-			if errors.Is(err, ErrNoBucket) { // it was removed while the run stored the data
+			if errors.Is(err, ErrNoBucket) { // the bucket was removed while the run was storing the data
 				var pool client.Pool
 				if pool, err = s.cfg.Pool.Namespace(info.Namespace); err == nil {
 					err = removeData(ctx, pool, info.Name)

@@ -40,7 +40,7 @@ type Bucket struct {
 	Created    time.Time `json:"created"`
 	Versioning string    `json:"versioning,omitempty"` // "", Enabled or Suspended
 	Shards     int       `json:"shards"`
-	// The gateway's documents, by name: acl, policy, cors, tags, lifecycle, ….
+	// Documents that the gateway stores for the bucket, by name: acl, policy, cors, tags, lifecycle, ….
 	Settings map[string][]byte `json:"settings,omitempty"`
 }
 
@@ -59,7 +59,7 @@ type Object struct {
 	Tags     map[string]string `json:"tags,omitempty"`    // S3 object tags
 	// Checksums is keyed by S3's algorithm name, such as CRC32. The key Type holds COMPOSITE or FULL_OBJECT.
 	Checksums map[string]string `json:"checksums,omitempty"`
-	// The gateway's documents, by name: retention, legal hold, ….
+	// Documents that the gateway stores for the version, by name: retention, legal hold, ….
 	Extra  map[string][]byte `json:"extra,omitempty"`
 	Parts  int               `json:"parts,omitempty"`  // number of parts; 0 unless it was a multipart upload
 	Upload string            `json:"upload,omitempty"` // ID of the multipart upload
@@ -104,6 +104,6 @@ type Page struct {
 	Objects   []Object
 	Prefixes  []string // common prefixes, up to the delimiter
 	More      bool
-	Next      string // After of the next page
-	NextAfter string // AfterID of the next page
+	Next      string // ListOptions.After for the next page
+	NextAfter string // ListOptions.AfterID for the next page
 }

@@ -92,14 +92,14 @@ func (b *space) upload(ctx context.Context, key, id string) (*Upload, error) {
 	return &u, err
 }
 
-// foundRow is the prefix of the entries that sort after the parts. Their values name data objects found by a sweep,
-// which may belong to a part or to an interrupted request.
+// foundRow is the key prefix of the omap entries that a sweep adds to an upload; they sort after the parts. Each names
+// a data object that the sweep found, which may belong to a part or to an interrupted request.
 const foundRow = "~"
 
 // partRow returns the omap key of a part. The keys sort by part number.
 func partRow(p *Part) string { return fmt.Sprintf("%05d.%s", p.Number, dataID(p.Data)) }
 
-// PutPart stores a part. It replaces an earlier one with the same number. finish is as for Put.
+// PutPart stores a part. It replaces an earlier one with the same number. finish has the same meaning as for Put.
 func (s *Store) PutPart(ctx context.Context, bucket, key, id string, p Part, body io.Reader, finish func(*Part) error) (Part, error) {
 	if p.Number < 1 || p.Number > maxParts {
 		return Part{}, fmt.Errorf("%w: its number must be 1 to %d, not %d", ErrPart, maxParts, p.Number)
@@ -148,8 +148,8 @@ func (b *space) addPart(ctx context.Context, u *Upload, p *Part) error {
 	return err
 }
 
-// partsAfter returns up to a limit of an upload's parts whose omap keys sort after the given one. If a part number
-// occurs several times, it returns the newest.
+// partsAfter returns a limited number of an upload's parts, starting after the given omap key. If a part number occurs
+// several times, only the newest part with that number is returned.
 func (b *space) partsAfter(ctx context.Context, u *Upload, after, limit int) ([]Part, error) {
 	var parts []Part
 	for row, err := range b.pool.Omap(ctx, u.Data, fmt.Sprintf("%05d~", after)) {
@@ -180,7 +180,7 @@ func (b *space) partsAfter(ctx context.Context, u *Upload, after, limit int) ([]
 	return parts, nil
 }
 
-// Parts returns up to limit parts of an upload after a number.
+// Parts returns up to limit parts of an upload that follow the given part number.
 func (s *Store) Parts(ctx context.Context, bucket, key, id string, after, limit int) ([]Part, error) {
 	b, err := s.space(ctx, bucket)
 	if err != nil {
@@ -194,8 +194,8 @@ func (s *Store) Parts(ctx context.Context, bucket, key, id string, after, limit 
 }
 
 // Complete assembles the parts into an object. The caller sets each part's Number and ETag; finish receives the full
-// parts and sets the object's ETag and Checksums. If it leaves the ETag empty, the object gets S3's usual one: the hash
-// of the parts' hashes, followed by the part count.
+// parts and sets the object's ETag and Checksums. If finish leaves the ETag empty, the object gets the standard S3
+// multipart ETag: the hash of the parts' hashes, followed by the part count.
 //
 // A client that lost the response will retry, so a repeated Complete returns the object if it is still the current
 // version.
@@ -278,8 +278,8 @@ func (s *Store) complete(ctx context.Context, bucket, key, id string, parts []Pa
 	return o, nil
 }
 
-// choose returns the stored parts that a completion names. Both lists are sorted by part number. All parts but the last
-// must have the minimum size.
+// choose returns the stored parts that a completion request lists. Both lists are sorted by part number. All parts but
+// the last must be at least the minimum size.
 func choose(named, stored []Part, size int64) ([]Part, error) {
 	if len(named) == 0 {
 		return nil, fmt.Errorf("%w: the request names no parts", ErrPart)

@@ -62,7 +62,8 @@ func (b *space) change(ctx context.Context, key string, f func(*versions) error)
 	return err
 }
 
-// removeNow removes the data of versions that were removed from a full cluster. err is the error of the change.
+// removeNow immediately removes the data of versions that were deleted while the cluster was full. err is the result of
+// the index update; if it is not nil, the data is left for a later sweep.
 func (b *space) removeNow(ctx context.Context, list []garbage, err error) {
 	for _, g := range list {
 		if err == nil {
@@ -118,7 +119,7 @@ func (v *versions) name(ctx context.Context, o *Object) error {
 
 // confirm returns an error if data was removed before an entry could reference it, which happens if this gateway was
 // paused for so long that another one declared it dead. The other gateway marks data as garbage before removing it, and
-// that changes the index, so either this update fails and is retried, or the other gateway sees the entry.
+// marking changes the index. So either this update fails and is retried, or the other gateway sees the entry.
 func (v *versions) confirm(ctx context.Context, data string) error {
 	if data == "" || v.b.store.run.owns(data) {
 		return nil
@@ -194,8 +195,8 @@ func (v *versions) discard(o *Object) error {
 	return v.discardData(garbage{Data: o.Data, Listed: o.Parts > 0, After: time.Now().Add(v.b.store.cfg.Grace).UTC()})
 }
 
-// discardData schedules data for removal. A full cluster cannot store the garbage entry, so there the data is removed
-// immediately: readers in progress get an error, but space is freed.
+// discardData schedules data for removal. A full cluster cannot store the garbage entry, so in that case the data is
+// removed immediately: readers in progress get an error, but space is freed.
 func (v *versions) discardData(g garbage) error {
 	if v.rows.Full() {
 		v.now = append(v.now, g)
@@ -226,7 +227,7 @@ func (c *current) placeOf(version string) string {
 	case version == "", version == c.Version, version == nullVersion && c.Version == "":
 		return ""
 	case version == nullVersion && c.Null == "", !validID(version):
-		return nullVersion // no version has this place
+		return nullVersion // a position that matches no version
 	case version == nullVersion:
 		return c.Null
 	}

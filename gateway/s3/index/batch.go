@@ -15,10 +15,10 @@ import (
 
 // The batch limits keep requests within the OSDs' limits of 1024 steps and 16 MiB per request or reply.
 const (
-	maxBatch      = 500     // changes
-	maxBatchRows  = 900     // rows to write
-	maxBatchBytes = 8 << 20 // size of these rows
-	maxRanges     = 200     // rows that one request reads
+	maxBatch      = 500     // maximum number of changes
+	maxBatchRows  = 900     // maximum number of rows written
+	maxBatchBytes = 8 << 20 // maximum total size of the rows written
+	maxRanges     = 200     // maximum number of rows read per request
 )
 
 // batch is a group of changes to one shard that are written together.
@@ -30,17 +30,17 @@ type batch struct {
 	version client.Version        // the shard version that the next three fields describe; zero if unknown
 	read    map[string]client.Row // maps an omap key to the first row after it; Key is empty if there is none
 	mark    string                // the mark of a removal in progress
-	writers map[string][]byte     // attributes with the last write of each Index
+	writers map[string][]byte     // shard attributes that record each Index's last write
 
-	many   bool                         // the shard has rejected additional rows
+	many   bool                         // the shard has rejected a write because it has too many rows
 	full   bool                         // the cluster or the shard accepts only removals, so changes that set rows fail
 	unread map[string]bool              // omap keys whose following row still has to be read
 	writes map[string]map[string][]byte // rows to write, by S3 key and then omap key; nil removes the row
-	rows   int                          // number of these rows
-	bytes  int                          // size of these rows
+	rows   int                          // number of rows in writes
+	bytes  int                          // total size of the rows in writes
 }
 
-// run calls the changes, and writes their results. It returns an error if the results could not be written.
+// run calls each change's function and writes the results. It returns an error if the results could not be written.
 func (b *batch) run(ctx context.Context) error {
 	for conflicts := 0; ; conflicts++ {
 		if err := b.prepare(ctx); err != nil {
@@ -59,7 +59,7 @@ func (b *batch) run(ctx context.Context) error {
 	}
 }
 
-// prepare calls the changes until they have seen all rows that they need.
+// prepare calls the changes' functions repeatedly, until all the rows that they need have been read.
 func (b *batch) prepare(ctx context.Context) error {
 	for {
 		b.full = b.many || b.shard.x.pool.IsFull()
@@ -97,7 +97,7 @@ func (b *batch) call(c *change) bool {
 	size := 0
 	for k, v := range r.mine {
 		if v != nil && b.full {
-			c.err = client.ErrFull // it would block, and hold up the removals
+			c.err = client.ErrFull // this write would block and delay the batch's removals
 			return true
 		}
 		size += len(k) + len(v)
@@ -167,7 +167,7 @@ const (
 	maxWriters = 16
 )
 
-// note returns the value of the attribute for the next write.
+// note returns the xattr value that identifies the next write.
 func (s *shard) note() []byte {
 	s.writes++
 	return fmt.Appendf(nil, "%d %d", time.Now().Unix(), s.writes)
@@ -203,7 +203,7 @@ func (b *batch) write(ctx context.Context) (done bool, err error) {
 	s.version, err = s.x.pool.Apply(ctx, s.name, w)
 	switch {
 	case errors.Is(err, client.ErrTooLarge) && !b.full:
-		b.many = true // the removals can succeed without the other changes
+		b.many = true // retry, since the removals can succeed on their own
 		return false, nil
 	case errors.Is(err, client.ErrUnknown) && !b.full:
 		return b.resolve(ctx, string(note), err)
@@ -223,7 +223,7 @@ func isConflict(err error) bool {
 const resolveTries = 3
 
 // resolve determines whether a write that got no reply was applied. It returns the same results as write, or the
-// write's error if it cannot tell.
+// write's error if the outcome cannot be determined.
 func (b *batch) resolve(ctx context.Context, note string, unknown error) (done bool, err error) {
 	s := b.shard
 	for range resolveTries {

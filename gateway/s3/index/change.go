@@ -29,13 +29,13 @@ type shard struct {
 type change struct {
 	key  string
 	f    func(*Rows) error
-	done chan error // gets the result
+	done chan error // receives the result
 
 	mu   sync.Mutex
 	left bool // the caller has given up, so f must not be called again
 
-	err  error // what f returned last
-	open bool  // f has asked for a row that was not read yet, or has seen one that another change of the batch writes
+	err  error // the result of the last call to f
+	open bool  // f asked for an unread row, or saw a row written by another change in the batch
 }
 
 // Change updates the rows of a key atomically. It calls f with the current rows, possibly several times, because other

@@ -50,8 +50,8 @@ type Index struct {
 	shards []*shard
 }
 
-// shardName returns the name of the object of a shard. It contains the number of shards, because that decides which
-// rows are in it.
+// shardName returns the name of the object of a shard. It contains the number of shards, because that number determines
+// which rows the shard holds.
 func shardName(i, shards int) string { return fmt.Sprintf("index.%dof%d", i, shards) }
 
 // pool is the subset of client.Pool that an Index uses, so that tests can inject faults.

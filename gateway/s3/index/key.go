@@ -34,7 +34,7 @@ func CheckKey(key string) error {
 // rowKey returns the key of a row in the omap of its shard. Keys in an omap must be UTF-8.
 //
 // The result ends with a zero byte, which cannot occur in key or sub. Dropping that byte gives the string that sorts
-// immediately before it, so a read of the rows after that string starts with this row.
+// immediately before the row's key, so a read of the rows after that string starts with this row.
 func rowKey(kind byte, key, sub string) string {
 	k := string(rune(kind)) + key + "\x00"
 	if sub != "" {
@@ -60,7 +60,8 @@ func shardOf(key string, shards int) int {
 	return int(h.Sum64() % uint64(shards))
 }
 
-// from returns a string that sorts directly before the first row after the position. No row has it as its key.
+// from returns a string that sorts directly before the first row after the position. The string is never itself a row's
+// key.
 func (p Position) from(kind byte) string {
 	k := string(rune(kind)) + possible(p.Key)
 	switch {
@@ -94,7 +95,7 @@ func afterPrefix(prefix string) string {
 		switch last {
 		case utf8.MaxRune:
 			continue
-		case 0xD7FF: // surrogates follow, which UTF-8 does not have
+		case 0xD7FF: // the next code points are surrogates, which UTF-8 cannot encode
 			last = 0xDFFF
 		}
 		return prefix + string(last+1)

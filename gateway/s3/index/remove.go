@@ -18,7 +18,7 @@ const (
 	decided  = "decided "
 )
 
-// state reads the attributes of a shard, and rows.
+// state reads a shard's attributes and the given ranges of its omap.
 func (s *shard) state(ctx context.Context, ranges ...client.OmapRange) (*client.State, error) {
 	now, err := s.x.pool.State(ctx, s.name, ranges...)
 	if errors.Is(err, client.ErrNotFound) {
@@ -49,7 +49,7 @@ func (s *shard) stateIfEmpty(ctx context.Context, kinds []byte) (*client.State, 
 // the remaining rows can still be read. It returns the name of the removal, or "" if there is no index.
 //
 // Another gateway may concurrently remove the index and create a new one with the same name, so Seal marks the index
-// first and then calls confirm. If confirm returns an error, the marked index is not the intended one and is kept.
+// first and then calls confirm. An error from confirm means that Seal has marked the wrong index, which is then kept.
 func (x *Index) Seal(ctx context.Context, confirm func() error, unless ...byte) (name string, err error) {
 	first := x.shards[0]
 	for {
@@ -91,7 +91,7 @@ func (x *Index) Seal(ctx context.Context, confirm func() error, unless ...byte) 
 	}
 }
 
-// mark marks an empty shard.
+// mark marks an empty shard for removal.
 func (s *shard) mark(ctx context.Context, name string, unless []byte) error {
 	for {
 		now, err := s.stateIfEmpty(ctx, unless)
@@ -108,8 +108,8 @@ func (s *shard) mark(ctx context.Context, name string, unless []byte) error {
 	}
 }
 
-// callOff cancels the removal whose mark a change has found in a shard, or returns ErrRemoved if the removal has
-// already committed. The change itself clears the mark.
+// callOff is called when a change finds a removal mark in a shard. It cancels the removal, or returns ErrRemoved if the
+// removal has already committed. The change itself clears the mark.
 func (s *shard) callOff(ctx context.Context, mark string) error {
 	first := s.x.shards[0]
 	if s == first {
@@ -149,7 +149,7 @@ func (x *Index) Remove(ctx context.Context, name string) error {
 		}
 		return err
 	}
-	// Shard 0 is the last to go, because the others depend on its mark.
+	// Remove shard 0 last, because the other shards depend on its mark.
 	if err := each(x.shards[1:], func(s *shard) error { return remove(s, name) }); err != nil {
 		return err
 	}

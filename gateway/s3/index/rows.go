@@ -17,7 +17,7 @@ type Rows struct {
 	key   string
 	// earlier holds the entries written by earlier changes in the batch, by omap key. A nil value means removed.
 	earlier  map[string][]byte
-	mine     map[string][]byte // the same for this change
+	mine     map[string][]byte // like earlier, but for the entries written by this change
 	unread   bool              // a row was requested that was not read yet
 	borrowed bool              // a row was requested that an earlier change writes
 }
@@ -35,7 +35,7 @@ func (r *Rows) Get(kind byte, sub string) ([]byte, error) {
 	return row.Value, nil
 }
 
-// First returns the first row of a kind after sub, and a Row without value if there is none.
+// First returns the first row of a kind after sub, or a Row with no value if there is none.
 func (r *Rows) First(kind byte, sub string) (Row, error) {
 	after, prefix := rowKey(kind, r.key, sub), rowKey(kind, r.key, "")
 	row, err := r.next(after)
@@ -65,7 +65,7 @@ func (r *Rows) First(kind byte, sub string) (Row, error) {
 	return parseRow(row.Key, row.Value)
 }
 
-// Full reports whether space has run out, so that only changes that do nothing but remove rows can succeed.
+// Full reports whether space has run out, so that a change can succeed only if it does nothing but remove rows.
 func (r *Rows) Full() bool { return r.batch.full }
 
 // Set sets a row. A nil value removes it.
@@ -81,7 +81,7 @@ func (r *Rows) written(omapKey string) (value []byte, ok bool) {
 	return value, ok
 }
 
-// next returns the first row in the cluster after a key of the omap.
+// next returns the first stored row after the given omap key.
 func (r *Rows) next(after string) (client.Row, error) {
 	row, ok := r.batch.read[after]
 	if !ok {

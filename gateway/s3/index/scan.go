@@ -34,13 +34,13 @@ type Scan struct {
 	parts  []*part
 }
 
-// part is the part of a scan in one shard.
+// part is a scan's state for one shard.
 type part struct {
 	shard *shard
 	rows  []client.Row // read but not yet returned
-	ended bool         // no rows follow these
+	ended bool         // the shard has no more rows after those buffered
 	page  int          // size of the next page
-	skips int          // number of the scan's skips when the last page was read
+	skips int          // value of Scan.skips when the last page was read
 }
 
 // Scan returns, in key order, the rows of a kind that have the given key prefix and follow the given position. The

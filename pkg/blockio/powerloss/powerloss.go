@@ -34,7 +34,7 @@ const (
 	resized
 	synced
 	committing // a bbolt commit starts
-	committed  // it is durable; data is the whole file
+	committed  // the commit is durable; data is the whole file
 	marked
 )
 
@@ -88,7 +88,8 @@ func (r *Recording) Committed(name string) {
 // Mark records a number, such as the index of an acknowledged transaction.
 func (r *Recording) Mark(n uint64) { r.add(event{kind: marked, mark: n}) }
 
-// Begin records the current contents of all files in the directory as durable. bbolt names the ones that bbolt manages.
+// Begin records the current contents of all files in the directory as durable. The arguments name the files that bbolt
+// manages.
 func (r *Recording) Begin(bbolt ...string) error {
 	return filepath.WalkDir(r.dir, func(name string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
@@ -112,7 +113,7 @@ func (r *Recording) Len() int {
 	return len(r.events)
 }
 
-// Commits returns the number of events up to the end of each commit.
+// Commits returns, for each commit, the number of events recorded when it completed.
 func (r *Recording) Commits() (ends []int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -124,7 +125,7 @@ func (r *Recording) Commits() (ends []int) {
 	return ends
 }
 
-// file is a file after some events.
+// file is the state of a file after some of the events have been applied.
 type file struct {
 	durable []byte
 	size    int64   // minimum size; anything past durable is zeros
@@ -206,7 +207,7 @@ func (f *file) write(off int64, data []byte) {
 
 const sector = 512
 
-// writePart writes some sectors of a write, often none or all. Without draw, it writes none.
+// writePart applies a random subset of a write's sectors, often none or all of them. If draw is nil, it applies none.
 func (f *file) writePart(w event, draw *rand.Rand) {
 	if w.kind == resized {
 		if missing := int(w.off) - len(f.durable); missing > 0 {
@@ -225,7 +226,8 @@ func (f *file) writePart(w event, draw *rand.Rand) {
 	}
 }
 
-// torn returns a file as a power failure during a commit leaves it: either complete, or with the old meta pages.
+// torn returns the contents of a file after a power failure during a commit: either complete, or with the old meta
+// pages.
 func torn(before, after []byte, draw *rand.Rand) []byte {
 	if draw != nil && draw.IntN(4) == 0 {
 		return after

@@ -19,7 +19,7 @@ type blockFile struct {
 	*blockio.File
 	space
 	held      heldBlocks
-	readOnly  bool // see Folder
+	readOnly  bool // the store was opened through a Folder
 	ownsSpace bool // its free blocks are preallocated, so they can be written on a full disk
 }
 
@@ -60,7 +60,7 @@ type piece struct {
 }
 
 // place writes object data to free blocks, bypassing the page cache. The blocks only become part of the object when a
-// batch refers to them. block is the index of the first one within the object, and allocate is one of space's
+// batch refers to them. block is the index of the first block within the object, and allocate is one of space's
 // allocators.
 func (b *blockFile) place(seed, block uint64, data []byte, allocate func(n uint64) (extent, error)) (pieces []piece, err error) {
 	for len(data) > 0 {
@@ -116,7 +116,7 @@ func (b *blockFile) read(into []byte, at uint64, total int, way readWay) error {
 	return err
 }
 
-// readBelow reads adjacent blocks, some of which may be held in memory.
+// readBelow reads adjacent blocks, taking any that are held in memory from there; see heldBlocks.
 func (b *blockFile) readBelow(into []byte, at uint64) error {
 	for ; len(into) > 0; into, at = into[store.BlockSize:], at+1 {
 		if b.copyHeld(into, at) {

@@ -78,7 +78,7 @@ func (c cachedReader) Attrs(k store.Key) (attrs []store.Attr, info store.Info, e
 	return attrs, info, err
 }
 
-// Omap returns ErrUncached, like all methods below.
+// Omap always returns ErrUncached, as do all the methods below.
 func (cachedReader) Omap(store.Key, string, string, int) ([]store.Row, bool, error) {
 	return nil, false, store.ErrUncached
 }

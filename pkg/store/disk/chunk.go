@@ -52,7 +52,7 @@ func newChunk(seed uint64, n uint32, data, sums []byte) *chunk {
 	length := sumsLength(sums)
 	if length < 0 {
 		c.data = append(make([]byte, 0, chunkSize), data[:min(len(data), chunkSize)]...)
-		c.grow(chunkSize) // the longest possible length; the object's size limits it
+		c.grow(chunkSize) // assume the maximum length; reads are still limited by the object's size
 		for i := range c.damaged {
 			c.damaged[i] = true
 		}

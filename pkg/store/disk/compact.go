@@ -33,7 +33,7 @@ type Compacted struct {
 //  3. truncates the free tail of the block file, and removes all but two journal segments.
 //
 // A crash at any point leaves an intact store: step 2 replaces the file atomically, and step 3 removes only what no
-// record uses. Compact calls progress periodically with the current step and how much of it is done.
+// record uses. Compact calls progress periodically with the current step and that step's progress.
 func Compact(ctx context.Context, dir string, progress func(step string, done, all uint64)) (c Compacted, err error) {
 	c.Folder = dir
 	if err := mayCompact(dir); err != nil {
@@ -58,12 +58,12 @@ func Compact(ctx context.Context, dir string, progress func(step string, done, a
 	return c, err
 }
 
-// checkOwner returns an error if the store belongs to another user, whose OSD could not open files that this one
-// creates.
+// checkOwner returns an error if the store belongs to another user, because that user's OSD could not open files
+// created by the current user.
 func checkOwner(dir string) error {
 	info, err := os.Stat(filepath.Join(dir, dbName))
 	if err != nil {
-		return nil // opening the store explains what is missing
+		return nil // Open will report what is missing
 	}
 	if st, ok := info.Sys().(*syscall.Stat_t); ok && int(st.Uid) != os.Geteuid() {
 		return fmt.Errorf("directory %s: it belongs to the user with id %d: run this command as that user", dir, st.Uid)
@@ -71,7 +71,7 @@ func checkOwner(dir string) error {
 	return nil
 }
 
-// mayCompact returns an error if Compact cannot succeed, before it changes anything.
+// mayCompact checks Compact's preconditions before anything is modified.
 func mayCompact(dir string) error {
 	f, err := OpenFolder(dir)
 	if err != nil {
@@ -99,7 +99,7 @@ func mayCompact(dir string) error {
 
 // checkSpace returns an error if the disk has no room for a copy of an index with the given number of bytes in use.
 func (f *Folder) checkSpace(used uint64) error {
-	need := used + used/4 + 4<<20 // pages of the copy are not quite full, and each commit replaces some
+	need := used + used/4 + 4<<20 // the copy's pages are not quite full, and each commit rewrites some pages
 	free, err := durable.FreeSpace(f.dir)
 	if err == nil && free < need {
 		err = fmt.Errorf("directory %s: a copy of %s needs up to %d bytes, but only %d are free: free some space first", f.dir, dbName, need, free)

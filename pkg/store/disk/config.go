@@ -30,8 +30,9 @@ type Config struct {
 	QueueBytes uint64 // size of queued transactions at which Submit returns ErrBusy; default 128 MiB
 	QueueTxns  int    // number of queued transactions at which Submit returns ErrBusy; default 4,096
 
-	// Strict is for callers whose transactions depend on each other. Once one transaction fails with ErrFull, so do all
-	// that are not yet durable, until the store is reopened. This keeps gaps out of the stored history.
+	// Strict is for callers whose transactions depend on each other. Once one transaction fails with ErrFull, every
+	// transaction that is not yet durable fails too, until the store is reopened. This keeps gaps out of the stored
+	// history.
 	Strict bool
 
 	acceptLoss bool // see AcceptLoss
@@ -47,8 +48,8 @@ type Config struct {
 	sliceRows  int // for tests: rows per index commit; default 4,096
 	// For tests: maximum time that Close spends purging; default 1 s.
 	closePurge time.Duration
-	eagerBytes int // for tests: bytes of rows that a transaction deletes without a tombstone; default 32 KiB
-	mostPurged int // for tests: bytes of rows that a batch purges at most; default 4 MiB
+	eagerBytes int // for tests: bytes of rows deleted per transaction without a tombstone; default 32 KiB
+	mostPurged int // for tests: maximum bytes of rows purged per batch; default 4 MiB
 	// For tests: size of the index's memory map; default from mapSize.
 	mapBytes int
 	recorder recorder // for tests: observes all file changes; may be nil

@@ -8,8 +8,8 @@ import (
 // is committed; see blockFile.place. For small writes and partial blocks, the new block contents are part of the batch.
 // They are written in place after the batch is durable, so that replaying the journal repairs a write torn by a crash.
 
-// directBlocks is the number of whole blocks (32 KiB) at which a write goes directly to free blocks. Smaller writes are
-// faster through the journal, which takes one sync instead of two.
+// directBlocks is the number of whole blocks (32 KiB) at which a write goes directly to free blocks. Smaller writes go
+// through the journal, which is faster for them because it takes one sync instead of two.
 const directBlocks = 8
 
 // wholeBlocks returns the range of a write's blocks that go directly to free blocks, which may be empty.
@@ -91,7 +91,7 @@ func (b *batch) writeBlock(o *object, off uint64, data []byte, n uint64) error {
 	}
 	switch {
 	case len(data) == store.BlockSize:
-		content = data // safe, because it does not change until the batch is durable
+		content = data // no copy needed: data does not change until the batch is durable
 	case content == nil: // there is no old content to preserve
 		content = make([]byte, store.BlockSize)
 		copy(content[at:], data)

@@ -40,7 +40,7 @@
 //   - blockfile.go, space.go, blocks.go, measure.go: data blocks and their allocation
 //   - indexspace.go, heldblocks.go, quota.go: a full disk
 //   - view.go, table.go: a merged view of the rows in memory and in the index
-//   - tombstone.go, purge.go: large ranges of rows, deleted at once and purged in slices
+//   - tombstone.go, purge.go: range deletes, and the incremental purging of deleted rows
 //   - read.go, readpg.go, cached.go, verify.go, fsck.go: reads and checks
 //   - folder.go, inspect.go, usage.go, compact.go: offline tools for operators
 //   - keys.go, record.go, seal.go: the format of keys and values

@@ -18,8 +18,8 @@ import (
 )
 
 // Folder is the directory of a stopped store, opened read-only. Nothing in it is modified: there is no repair, journal
-// replay or conversion from format 1. The journal's changes are instead layered over the files in memory. A corrupt
-// store is opened as far as possible.
+// replay or conversion from format 1. The journal's changes are instead layered over the files in memory. If the store
+// is corrupt, whatever is still readable is made available.
 type Folder struct {
 	dir      string
 	lock     *os.File
@@ -157,12 +157,12 @@ func (f *Folder) openJournal() error {
 	if err == nil && s.journal.Size() == 0 {
 		f.problem(errors.New("the journal is missing; it held nothing that is needed, and the next start will recreate it"))
 	}
-	s.blocks.resize(max(uint64(size)/store.BlockSize, s.blocks.heldEnd())) // as a replay would grow the file
+	s.blocks.resize(max(uint64(size)/store.BlockSize, s.blocks.heldEnd())) // grow as a replay would
 	return err
 }
 
-// Fsck checks the directory like Store.Fsck, and also reports problems with opening it. progress receives the number of
-// objects checked so far and the total.
+// Fsck checks the directory like Store.Fsck, and also reports any problems found while opening it. progress receives
+// the number of objects checked so far and the total.
 func (f *Folder) Fsck(ctx context.Context, depth store.Depth, report func(store.Finding), progress func(done, all uint64)) error {
 	for _, text := range f.problems {
 		report(store.Finding{Part: store.PartIndex, Text: text})

@@ -14,7 +14,8 @@ import (
 // guard runs a function that uses bbolt and converts its panics to errors.
 var guard = boltmeta.Guard
 
-// suspectName is the name of a file that makes the next Open check the whole index. It contains the reason.
+// suspectName is the name of a file that makes the next Open check the whole index. The file contains the reason for
+// the check.
 const suspectName = "suspect"
 
 // replaceAdvice is the next step for a store that cannot be opened.

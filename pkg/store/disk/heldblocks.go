@@ -11,9 +11,10 @@ import (
 	"zeph/pkg/store"
 )
 
-// heldBlocks are blocks that are durable in the journal but missing from the block file, because the file is read-only
-// or a full disk has rejected them. The latter happens on copy-on-write file systems and in holes. Reads find them
-// here, and no checkpoint trims the journal before it has written them.
+// heldBlocks keeps blocks in memory that are durable in the journal but could not be written to the block file, because
+// the file is read-only or the disk is full. Overwrites can fail on a full disk if the file system is copy-on-write or
+// the block is in a hole. Reads are served from here, and a checkpoint must write these blocks before it trims the
+// journal.
 type heldBlocks struct {
 	any atomic.Bool // true if at is not empty
 
@@ -21,7 +22,8 @@ type heldBlocks struct {
 	at map[uint64][]byte // content by address
 }
 
-// write writes adjacent blocks that the journal contains, or holds them in memory. Only one goroutine may call it.
+// write writes adjacent blocks that are already in the journal. If they cannot be written, it holds them in memory; see
+// heldBlocks. Only one goroutine may call it.
 func (b *blockFile) write(at uint64, content []byte) error {
 	h := &b.held
 	if !b.readOnly && !h.any.Load() {
@@ -42,7 +44,7 @@ func (b *blockFile) write(at uint64, content []byte) error {
 	return nil
 }
 
-// writeHeld writes the blocks that are held when it is called.
+// writeHeld writes all currently held blocks to the file.
 func (b *blockFile) writeHeld() error {
 	b.held.mu.RLock()
 	places := slices.Sorted(maps.Keys(b.held.at))
@@ -77,7 +79,7 @@ func (b *blockFile) heldEnd() (end uint64) {
 	return end
 }
 
-// copyHeld copies a block, and reports false if it is not held.
+// copyHeld copies a held block into a buffer. It reports false if the block is not held.
 func (b *blockFile) copyHeld(into []byte, at uint64) bool {
 	b.held.mu.RLock()
 	defer b.held.mu.RUnlock()

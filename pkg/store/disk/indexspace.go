@@ -26,8 +26,8 @@ const (
 // commit. It is false for a failed sync, which leaves the state on disk unknown.
 func hasNoSpace(err error) bool { return diskspace.IsRejectedCommit(err) }
 
-// commitSome writes as long a prefix of rows to the index as the disk has space for. If there is no space at all it
-// waits, and returns the error if the store is closed in the meantime.
+// commitSome writes as many of the leading rows to the index as the disk has space for. If there is no space at all, it
+// waits. If the store is closed during the wait, it returns the write error.
 func (s *Store) commitSome(rows []row) (n int, err error) {
 	for n = len(rows); ; {
 		switch err := s.commitRows(rows[:n]); {
@@ -44,7 +44,8 @@ func (s *Store) commitSome(rows []row) (n int, err error) {
 	}
 }
 
-// writeHeldBlocks writes the blocks that a full disk has rejected, and waits for space as commitSome does.
+// writeHeldBlocks writes the blocks that were held back because the disk was full, and waits for space as commitSome
+// does.
 func (s *Store) writeHeldBlocks() error {
 	for {
 		if err := s.blocks.writeHeld(); !hasNoSpace(err) || !s.awaitSpace() {
@@ -53,7 +54,8 @@ func (s *Store) writeHeldBlocks() error {
 	}
 }
 
-// awaitSpace pauses a checkpoint that a full disk has rejected. It reports false if the store is being closed.
+// awaitSpace pauses a checkpoint whose write failed because the disk is full. It reports false if the store is being
+// closed.
 func (s *Store) awaitSpace() bool {
 	s.indexFull.Store(true)
 	select {

@@ -14,7 +14,7 @@ import (
 // process, but a copy of the directory, or the same disk in another machine, has a different lock.
 //
 // Within one boot, a location can be recognized with certainty, even from a container. Device numbers may change across
-// reboots, so in that case the machine ids are compared instead, as far as they are known.
+// reboots, so after a reboot the machine ids are compared instead, if they are known.
 type location struct {
 	boot     string // kernel boot id
 	machine  string // /etc/machine-id
@@ -63,7 +63,7 @@ func (p location) is(other location) bool {
 // differ reports whether both names are known, and are different.
 func differ(a, b string) bool { return a != "" && b != "" && a != b }
 
-// text returns the content of the "place" file. Unknown values are dashes.
+// text returns the content of the "place" file. Unknown values are written as dashes.
 func (p location) text() string {
 	known := func(s string) string {
 		if s == "" {
@@ -83,7 +83,7 @@ func readLocation(dir string) location {
 	if _, err := fmt.Sscanf(string(text), "boot %s\nmachine %s\nhardware %s\nlock %d %d\n", &p.boot, &p.machine, &p.hardware, &p.device, &p.inode); err != nil {
 		return location{}
 	}
-	if _, volume, found := strings.Cut(string(text), "\nvolume "); found { // files of earlier releases have no volume
+	if _, volume, found := strings.Cut(string(text), "\nvolume "); found { // earlier releases did not record the volume
 		p.volume = strings.TrimSpace(volume)
 	}
 	for _, s := range []*string{&p.boot, &p.machine, &p.hardware, &p.volume} {

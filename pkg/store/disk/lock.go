@@ -61,7 +61,7 @@ func unlock(file *os.File) error {
 }
 
 // writePID overwrites the file in place, so that it keeps its block. The pid only improves an error message, so a full
-// disk is no reason to fail.
+// disk is not treated as an error.
 func writePID(file *os.File) error {
 	n, err := fmt.Fprintln(file, os.Getpid())
 	if err = errors.Join(err, file.Truncate(int64(n))); diskspace.IsFull(err) {

@@ -63,12 +63,13 @@ func (s *Store) lossError(loss *journal.LossError) *LossError {
 	return &LossError{Dir: s.dir, Journal: loss, Partial: s.started() >= loss.First}
 }
 
-// knownJournal collects what the state file and the index know about the journal.
+// knownJournal collects what the state file and the index record about the journal.
 func (s *Store) knownJournal(covered uint64) journal.Known {
 	st := s.state
 	known := journal.Known{Durable: max(st.Durable, s.started())}
 	if covered <= max(st.Covered, s.started()) {
-		// A higher number would mean that release 0.2 has used the store since, making the rest outdated.
+		// A higher checkpoint number would mean that release 0.2 has used the store since the state was saved, in which
+		// case these fields would be out of date.
 		known.Segments, known.Closed = st.Segments[:st.Count], st.Closed
 	}
 	return known

@@ -8,11 +8,12 @@ import (
 
 const (
 	measureEvery = 100 * time.Millisecond // minimum interval between free space queries
-	staleAfter   = 500 * time.Millisecond // age at which Stats makes an idle store measure again
+	staleAfter   = 500 * time.Millisecond // Stats makes an idle store remeasure once the last result is this old
 )
 
 // headroom is the free space in bytes that the store leaves untouched where overwrites need free space: on a
-// copy-on-write file system, or if the block file has holes. With less than half of it, the store counts as full.
+// copy-on-write file system, or if the block file has holes. The store counts as full once less than half of the
+// headroom is free.
 const headroom = 32 << 20
 
 // measure updates the store's used space and capacity.
@@ -50,7 +51,7 @@ func (s *Store) measure() {
 }
 
 // The block file leaves part of the disk to the index and the journal, because without space for them a full store
-// could not even remove objects. This is less than the margin that store.FullAt withholds from clients.
+// could not even remove objects. The amount is smaller than the margin that store.FullAt withholds from clients.
 const (
 	keptShare = 40        // 1/40 of the capacity
 	mostKept  = 256 << 20 // in bytes

@@ -69,7 +69,7 @@ var (
 	identityKey   = []byte("identity")   // contents of the super file, as written by Mkfs
 	journalKey    = []byte("journal")    // id of the journal u64
 	checkpointKey = []byte("checkpoint") // number of the newest batch in the index u64
-	startedKey    = []byte("started")    // number of the newest batch that the index may contain parts of u64
+	startedKey    = []byte("started")    // newest batch that may be partially written to the index u64
 	stopsKey      = []byte("stops")      // lower bound for the number of unclean stops u64: see markOpen
 )
 

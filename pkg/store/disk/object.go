@@ -15,7 +15,7 @@ type object struct {
 	seed    uint64 // seed for its block hashes
 	there   bool
 	broken  bool   // its row is corrupt or lost, so its content is unknown
-	lost    bool   // its row may be lost, because a neighboring row is corrupt
+	lost    bool   // its row may have been lost, because a neighboring row is corrupt
 	dirty   bool   // its row must be written
 	seal    uint64 // hash of its stored row; 0 if it has none
 	longest uint64 // largest size during this batch; groups beyond it have no rows
@@ -130,7 +130,7 @@ func (b *batch) remove(o *object) error {
 	groups := o.broken || max(o.longest, o.record.info.Size) > groupBytes
 	for _, rows := range []struct {
 		bucket []byte
-		may    bool // the object may have rows there
+		may    bool // the object may have rows in this bucket
 	}{
 		{bucketBlocks, groups}, {bucketOmap, o.broken || o.record.info.OmapRows > 0}, {bucketData, o.broken}, {bucketSums, o.broken},
 	} {

@@ -197,8 +197,8 @@ func (s *Store) readAll() (err error) {
 	if err != nil {
 		return err
 	}
-	if end := int64(s.blocks.heldEnd()) * blockio.Align; end > size { // a power failure has undone the file's growth
-		if err := os.Truncate(s.blocks.Name(), end); err != nil { // a hole fits on a full disk
+	if end := int64(s.blocks.heldEnd()) * blockio.Align; end > size { // a power failure undid the file's growth
+		if err := os.Truncate(s.blocks.Name(), end); err != nil { // a hole needs no disk space
 			return err
 		}
 		size, s.blocks.ownsSpace = end, false

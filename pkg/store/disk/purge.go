@@ -5,14 +5,14 @@ import (
 	"time"
 )
 
-// All transactions share one committer, so none of them may delete an unbounded number of rows. Large ranges get a
-// tombstone instead, and their rows are purged in slices. The limits are in bytes, as row.bytes counts them.
+// All transactions share one committer, so no transaction may delete an unbounded number of rows. Large ranges get a
+// tombstone instead, and their rows are purged in slices. The limits are in bytes, as counted by row.bytes.
 const (
-	defaultEagerBytes = 32 << 10  // rows that one transaction deletes directly
-	purgeBytes        = 256 << 10 // rows that one batch purges, in addition to what its transactions change
+	defaultEagerBytes = 32 << 10  // limit on the rows that one transaction deletes without a tombstone
+	purgeBytes        = 256 << 10 // size of the rows that one batch purges, on top of its own changes
 )
 
-// deleteRange deletes the rows with from <= key < to. Its cost does not depend on their number.
+// deleteRange deletes the rows with from <= key < to. Its cost does not depend on the number of rows.
 func (b *batch) deleteRange(bucket, from, to []byte) error {
 	if bytes.Compare(from, to) >= 0 {
 		return nil
@@ -62,7 +62,8 @@ func (s *Store) isPurgeDue() bool {
 	return !s.tombstones.isEmpty() && !s.diskLow.Load() && (s.running == nil || s.isClosing() && !s.indexFull.Load())
 }
 
-// purgeBeforeClose purges for a moment, so that a clean stop rarely leaves tombstones, which release 0.2 rejects.
+// purgeBeforeClose briefly purges deleted rows, so that a clean shutdown rarely leaves tombstones behind. Release 0.2
+// rejects a store that has tombstones.
 func (s *Store) purgeBeforeClose() error {
 	for started := time.Now(); s.isPurgeDue() && time.Since(started) < s.cfg.closePurge; {
 		if _, err := s.commit(nil); err != nil {
@@ -73,14 +74,14 @@ func (s *Store) purgeBeforeClose() error {
 }
 
 // purge deletes a slice of the rows under tombstones. It purges at least as much as the batch has changed, so that it
-// keeps up with writers that never let the store rest. room is what the batch may still add to the journal, in bytes.
+// keeps up with a continuous write load. room is the number of bytes that the batch may still add to the journal.
 func (b *batch) purge(room int) error {
 	limit := b.bytes + len(b.changed)*rowOverhead
 	if b.s.isPurgeDue() {
 		limit += purgeBytes
 	}
 	limit = min(limit, max(room, 1), b.s.cfg.mostPurged)
-	all := &view{recent: b.view.recent, frozen: b.view.frozen, index: b.view.index} // hides nothing
+	all := &view{recent: b.view.recent, frozen: b.view.frozen, index: b.view.index} // a view without tombstones
 	for limit > 0 {
 		t, ok := b.view.tombstones.from(0, nil)
 		if !ok {

@@ -10,7 +10,8 @@ import (
 	"zeph/pkg/blockio"
 )
 
-// A user's quota does not show in the free space of the file system, so the store finds it by allocating a file.
+// A user's disk quota is not reflected in the file system's free space, so the store detects it by trying to allocate a
+// file.
 const (
 	probeName  = "probe"
 	probeBytes = 32 << 20 // more than one growth step of the block file
@@ -18,7 +19,7 @@ const (
 )
 
 // isOverQuota reports whether a quota keeps the store from growing. It probes when the store opens, and afterwards only
-// while it is over quota, because a strict store is reopened after a write runs into the quota.
+// while the store is over quota. That is enough because a strict store is reopened whenever a write hits the quota.
 func (s *Store) isOverQuota(free uint64) bool {
 	if s.cfg.Strict && (s.probedAt.IsZero() || s.overQuota && time.Since(s.probedAt) >= probeEvery) {
 		s.probedAt = time.Now()

@@ -26,12 +26,12 @@ type space struct {
 	step    uint64   // preferred number of blocks to grow the file by
 	extend  func(size uint64) error
 	disk    func() uint64 // returns how many blocks the file could grow by; nil if unlimited
-	keep    uint64        // how many of those to leave for the index and the journal
-	freed   []extent      // waiting for the next checkpoint
-	covered []extent      // waiting for the running checkpoint to finish
+	keep    uint64        // number of the available disk blocks to leave for the index and the journal
+	freed   []extent      // released blocks that are waiting for the next checkpoint
+	covered []extent      // released blocks that are waiting for the running checkpoint to finish
 	waiting uint64        // number of blocks in freed and covered
-	// shared holds the blocks that two objects claim or that lie past the end of a truncated file. They are never freed
-	// or overwritten.
+	// shared holds the blocks that are claimed by two objects, or that lie past the end of a truncated file. They are
+	// never freed or overwritten.
 	shared map[uint64]struct{}
 }
 
@@ -58,7 +58,7 @@ func (s *space) resize(size uint64) {
 func (s *space) mark(block uint64) {
 	switch {
 	case block >= lostBlock:
-	case block >= s.size || s.isUsed(block): // a truncated file may regain the block with other data
+	case block >= s.size || s.isUsed(block): // a truncated file may regrow over the block with other data
 		if s.shared == nil {
 			s.shared = make(map[uint64]struct{})
 		}
@@ -69,7 +69,7 @@ func (s *space) mark(block uint64) {
 	}
 }
 
-// holdBack keeps any of the given blocks that are free from being allocated until the next checkpoint.
+// holdBack prevents the given blocks, if they are free, from being allocated until the next checkpoint.
 func (s *space) holdBack(blocks []uint64) {
 	for _, block := range blocks {
 		if !s.isUsed(block) {
@@ -159,8 +159,9 @@ func (s *space) kept() uint64 {
 	return s.keep
 }
 
-// grow extends the file by a whole step or wanted blocks if possible, and fails if it cannot add least blocks. It
-// leaves keep blocks of the disk free. Some of the new blocks may already be in use; see mark.
+// grow tries to extend the file by step or wanted blocks, whichever is larger, while leaving keep blocks of the disk
+// free. It fails unless it can add the minimum number of blocks given by least. Some of the new blocks may already be
+// in use; see mark.
 func (s *space) grow(least, wanted, keep uint64) error {
 	more := max(s.step, wanted+1)
 	if s.disk != nil {

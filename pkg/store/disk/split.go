@@ -2,8 +2,8 @@ package disk
 
 import "zeph/pkg/store"
 
-// splitPG replaces the record of a PG by one for each half, see store.Txn.SplitPG. Object keys do not name a PG, so no
-// other row changes.
+// splitPG replaces a PG's record with one record for each half; see store.Txn.SplitPG. Object keys do not include the
+// PG, so no other row changes.
 func (b *batch) splitPG(p *pgState) error {
 	p.recount, p.broken = p.recount || p.broken, false
 	b.flushObjects() // brings the counts in p up to date
@@ -28,17 +28,17 @@ func (b *batch) splitPG(p *pgState) error {
 		id := half.state.Span.PG
 		b.s.lostWrites.Delete(id)
 		if lost {
-			half.seals++ // a wrong sum, so that every later start notices the loss too
+			half.seals++ // deliberately wrong, so that every later Open detects the loss too
 			b.s.lostWrites.Store(id, true)
 		}
 		b.pgs[id] = &pgState{pgRecord: half, dirty: true}
 	}
 	b.s.pgs.note(second)
-	return b.dropRows(second.PG) // as for a new PG
+	return b.dropRows(second.PG) // clear any orphaned rows, as when a PG is created
 }
 
-// countObjects returns the record of a PG with this span and without a log, and reports whether the records of all its
-// objects are intact.
+// countObjects builds the record of a PG with the given span and an empty log by counting the objects in the span. It
+// also reports whether all their records are intact.
 func (b *batch) countObjects(span store.Span) (p pgRecord, intact bool, err error) {
 	p.state.Span, p.counts, intact = span, true, true
 	first, end := span.Bounds()

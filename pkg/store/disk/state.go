@@ -14,8 +14,8 @@ import (
 	"zeph/pkg/store/journal"
 )
 
-// The state file records what the journal cannot know about itself: whether it was closed, and how far it reaches. The
-// file is overwritten in place, so updates need no free space. It has three pages:
+// The state file records two facts that cannot be read from the journal itself: whether it was closed cleanly, and
+// where it ends. The file is overwritten in place, so updates need no free space. It has three pages:
 //
 //	0, 1  two copies of a state, each within one sector, which a disk writes completely or not at all
 //	2     the number of the newest durable batch, written after every batch and never synced
@@ -35,7 +35,7 @@ type state struct {
 	Covered      uint64 // newest checkpointed batch when the store was opened
 	Durable      uint64 // number of the newest batch
 	Closed       bool
-	Torn         bool                // the journal ends with a torn batch, which UncleanStops includes
+	Torn         bool                // the journal ends with a torn batch, already counted in UncleanStops
 	Count        uint8               // number of entries in Segments
 	Segments     [22]journal.Segment // the newest segments in use, oldest first; as many as fit into a sector
 }
@@ -43,11 +43,11 @@ type state struct {
 // stateFile is the open state file.
 type stateFile struct {
 	name     string
-	id       []byte // the journal's id. All hashes cover it, so the file of another store is ignored.
+	id       []byte // journal id; covered by every hash, so that another store's file is ignored
 	recorder blockio.Recorder
 	file     *blockio.File // nil until the first save
 	saved    bool          // the file holds a valid state
-	state                  // what it holds
+	state                  // the state stored in the file
 }
 
 // readState reads the file. If it is missing or has no valid state, saved is false.
@@ -92,7 +92,8 @@ func (f *stateFile) encode(value any) []byte {
 	return sealed(bucketSelf, f.id, payload)
 }
 
-// save makes a state durable, and creates the file if necessary. For a full disk, see isRejected.
+// save makes a state durable, and creates the file if necessary. Use isRejected to tell whether it failed because the
+// disk is full.
 func (f *stateFile) save(st state) (err error) {
 	st.Generation = f.Generation + 1
 	f.state = st // even if the save fails, because one copy may have been written
@@ -121,7 +122,8 @@ func (f *stateFile) save(st state) (err error) {
 	return nil
 }
 
-// isRejected reports whether a full disk has rejected the file or a write to it. It is false for a failed sync.
+// isRejected reports whether creating or writing the state file failed because the disk is full. It is false for a
+// failed sync.
 func isRejected(err error) bool {
 	var op *fs.PathError
 	return errors.As(err, &op) && op.Op != "sync" && diskspace.IsFull(err)

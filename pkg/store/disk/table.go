@@ -29,7 +29,8 @@ type table struct {
 	size int // memory that the rows use, in bytes
 }
 
-// tableDegree is small because the first change after a copy copies the nodes above the row.
+// tableDegree is the B-tree's degree. It is small because the first change to a copied table has to clone every node on
+// the path to the row.
 const tableDegree = 8
 
 func newTable() *table {
@@ -52,7 +53,7 @@ func (t *table) set(r row) {
 	}
 }
 
-// get returns a row. A deleted one has no value.
+// get returns a row. A deleted row has a nil value.
 func (t *table) get(bucket, key []byte) (row, bool) {
 	return t.tree.Get(row{bucket: bucket[0], key: key})
 }

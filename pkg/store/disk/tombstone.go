@@ -11,8 +11,8 @@ import (
 // A range tombstone deletes any number of adjacent rows at the cost of writing one. It hides the rows in every layer
 // of a view, and later batches purge them in slices (see purge.go).
 //
-// Tombstones never overlap, and never cover a live row: setting a row splits the tombstone around it. So they need no
-// sequence numbers. Each is stored as an ordinary row, which makes it atomic with its transaction.
+// Tombstones never overlap, and never cover a live row: setting a row splits the tombstone around it. Tombstones
+// therefore need no sequence numbers. Each is stored as an ordinary row, which makes it atomic with its transaction.
 type tombstone struct {
 	bucket   byte
 	from, to []byte // to is exclusive
@@ -50,8 +50,9 @@ func (ts tombstones) covering(bucket byte, key []byte) (tombstone, bool) {
 // successor returns the smallest key after key.
 func successor(key []byte) []byte { return append(slices.Clip(key), 0) }
 
-// tombstonePrefix starts the keys of tombstones in the PG bucket, where they sort after every PG. Release 0.2 rejects a
-// store with such a key. In any other bucket it would ignore the tombstone and serve the deleted rows.
+// tombstonePrefix is the key prefix of tombstones, which are stored in the PG bucket and sort after every PG. Release
+// 0.2 rejects a store with such a key in that bucket. In any other bucket it would ignore the tombstone and serve the
+// deleted rows.
 var tombstonePrefix = []byte{0xff, 't'}
 
 // key returns the tombstone's key. It contains the end of the range, so that purging from the front rewrites a single
@@ -104,7 +105,7 @@ func (b *batch) cover(t tombstone) {
 	b.setTombstone(t)
 }
 
-// uncover splits the tombstone around a row that is about to be set, if there is one.
+// uncover splits the tombstone, if any, that covers a row which is about to be set.
 func (b *batch) uncover(r row) {
 	t, ok := b.view.tombstones.covering(r.bucket, r.key)
 	if !ok {

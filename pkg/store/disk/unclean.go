@@ -5,9 +5,9 @@ import (
 )
 
 // After an unclean stop, the newest durable batch may be missing without a trace, because a corrupt batch looks like a
-// torn one. The store counts such stops so that peering does not rely on it alone.
+// torn one. The store counts such stops so that peering does not rely on this store alone.
 
-// Warnings describes what Open has recovered from, for the log.
+// Warnings describes what Open has recovered from, for logging.
 func (s *Store) Warnings() []string { return s.warnings }
 
 // countStops returns the number of unclean stops, and whether the last stop was one of them.
@@ -16,7 +16,8 @@ func (s *Store) countStops() (stops uint64, unclean bool) {
 	backup, err := s.shown.number(stopsKey)
 	hadState := err == nil
 	covered, _ := s.shown.number(checkpointKey) // openJournal has read it
-	// Release 0.2 ignores the state file. Its unclean stops show as batches that no clean stop accounts for.
+	// Release 0.2 ignores the state file. An unclean stop under that release shows up as journal batches that no clean
+	// stop accounts for.
 	unclean = s.journal.Last() > max(covered, st.Durable) || s.journal.Torn() && !(st.Torn && s.journal.Last() == st.Durable)
 	if st.saved {
 		unclean = unclean || !st.Closed || backup > st.UncleanStops
@@ -30,10 +31,12 @@ func (s *Store) countStops() (stops uint64, unclean bool) {
 	return stops, unclean
 }
 
-// markOpen counts an unclean stop, and makes sure that a crash from now on counts, too.
+// markOpen counts the previous stop if it was unclean, and marks the store as open so that a later crash is counted
+// too.
 //
-// The index keeps a backup of the count, in case the state file is lost. If a full disk rejects that file, the backup
-// serves as the mark: a backup that is ahead of the state makes the next start count a stop.
+// The index keeps a backup of the count, in case the state file is lost. If the state file cannot be written because
+// the disk is full, the backup is incremented instead: when the backup is higher than the count in the state file, the
+// next Open counts an unclean stop.
 func (s *Store) markOpen() error {
 	var unclean bool
 	if s.uncleanStops, unclean = s.countStops(); unclean {
@@ -88,7 +91,8 @@ func (s *Store) saveState(closed bool) error {
 }
 
 // noteDurable records that the newest batch is durable, before it is acknowledged. Only the first batch of a segment
-// costs a sync. A full copy-on-write file system may reject the record, which only makes it less precise.
+// costs a sync. A full copy-on-write file system may reject the update, which only leaves the recorded position less
+// precise.
 func (s *Store) noteDurable() (err error) {
 	if inUse := s.journal.InUse(); inUse[len(inUse)-1].First == s.journal.Last() {
 		err = s.saveState(false)

@@ -6,8 +6,8 @@ import (
 	"zeph/pkg/boltmeta"
 )
 
-// writeIndex writes rows to the index in several commits. Only the last one records the newest batch that the
-// checkpoint covers, so a crash before that replays all of the batches.
+// writeIndex writes rows to the index in several commits. Only the last commit records the newest batch that the
+// checkpoint covers, so after a crash before that commit, all of the batches are replayed.
 func (s *Store) writeIndex(frozen *table, covering uint64) error {
 	if err := s.writeHeldBlocks(); err != nil {
 		return err
@@ -71,7 +71,7 @@ func (s *Store) commitRows(rows []row) error {
 }
 
 // shrinkIndex returns the space of deleted format 1 chunks to the file system, since bbolt would only reuse it for new
-// rows. If a reader still has an older commit open, and so may need those pages, this is left to a later call.
+// rows. If a reader still has an older commit open, it may need those pages, so shrinking is deferred to a later call.
 func (s *Store) shrinkIndex() error {
 	s.mu.Lock()
 	used := s.openIndexes > 1
@@ -91,7 +91,7 @@ func (s *Store) keepAlive() {
 	}
 }
 
-// renewIndex switches readers to the newest index commit. After a checkpoint's last commit, they no longer need the
+// renewIndex switches readers to the newest index commit. After a checkpoint's last commit, readers no longer need the
 // frozen rows.
 func (s *Store) renewIndex(last bool) error {
 	newest, err := openIndexCommit(s.db, s.indexFile)

@@ -21,13 +21,13 @@
 //
 // # After a crash
 //
-// Open reads the batches in order, up to the first one that is incomplete. Normally that one was being written, so its
-// Append never returned. Open returns a *LossError instead of dropping durable batches if
+// Open reads the batches in order, up to the first one that is incomplete. Normally that batch was being written at the
+// time of the crash, so its Append never returned. Open returns a *LossError instead of dropping durable batches if
 //
 //   - an intact batch follows the incomplete one;
 //   - the journal ends before a batch that is known to have been durable;
 //   - the segment that was being written is missing, truncated or replaced.
 //
-// The last two checks need a record outside the journal; see Known. Missing segments that held no needed batch are
-// recreated.
+// The last two checks need information stored outside the journal; see Known. Missing segments that held no needed
+// batch are recreated.
 package journal

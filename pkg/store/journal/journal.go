@@ -17,15 +17,16 @@ var ErrDamaged = errors.New("the journal is corrupt")
 
 // Config describes a journal. Zero sizes select the defaults.
 type Config struct {
-	ID       uint64 // identifies the journal, so that old files of another one are ignored
-	Segment  int64  // size of the first two segments, which then doubles; default 1 MiB
+	ID       uint64 // identifies the journal, so that stale files from another journal are ignored
+	Segment  int64  // size of the first two segments, after which the size doubles; default 1 MiB
 	Largest  int64  // maximum segment size, in bytes; default 16 MiB
 	ReadOnly bool   // never modify the files; Append fails
 	Recorder blockio.Recorder
 	Known    Known // lets Open detect the loss of the newest batches
 
-	// AcceptLoss makes Open succeed with the batches before a loss. The caller must then record that everything up to
-	// Last is covered before it calls Append.
+	// AcceptLoss makes Open succeed even if batches were lost, keeping the batches that precede the loss. Before
+	// calling Append, the caller must then record that every batch up to Last is covered, meaning that it needs no
+	// replay.
 	AcceptLoss bool
 
 	// HasSpace reports whether the disk has room for a spare segment of n bytes. It may be called from another
@@ -39,13 +40,13 @@ type Journal struct {
 	cfg  Config
 	used []*segment // segments with live batches, oldest first; the last one is active
 	free []*segment // segments available for reuse
-	next chan made  // receives the segment being created; nil if there is none
+	next chan made  // delivers the segment being created in the background; nil if there is none
 
 	off    int64  // offset of the next batch in the active segment
 	last   uint64 // number of the newest batch
-	hash   uint64 // its hash; 0 if unknown
+	hash   uint64 // hash of the newest batch; 0 if unknown
 	name   uint32 // highest segment name so far
-	buffer []byte // for the next batch
+	buffer []byte // reused to build the next batch
 
 	torn bool       // see Torn
 	loss *LossError // see Loss
@@ -54,7 +55,7 @@ type Journal struct {
 // made is the result of creating a segment.
 type made struct {
 	segment *segment
-	needed  bool // a batch cannot be written without it
+	needed  bool // the segment is required for a pending batch, rather than being a spare
 	err     error
 }
 
@@ -69,7 +70,7 @@ func (j *Journal) active() *segment {
 	return j.used[len(j.used)-1]
 }
 
-// Bytes returns the size of the segments with batches that may be needed.
+// Bytes returns the total size of the segments that hold batches which may still be needed.
 func (j *Journal) Bytes() int64 { return sizeOf(j.used) }
 
 // Coverable returns the size of the segments that Trim can free, which excludes the active one.
@@ -172,7 +173,7 @@ func (j *Journal) turn(length int64) error {
 	return nil
 }
 
-// willHave reports whether Trim can free a segment with space for a batch.
+// willHave reports whether Trim could free a segment large enough for a batch of the given length.
 func (j *Journal) willHave(length int64) bool {
 	for i, s := range j.used {
 		if i+1 < len(j.used) && s.size >= length {
@@ -190,7 +191,8 @@ func (j *Journal) start(s *segment) {
 	}
 }
 
-// makeNext creates a segment in the background. Unless the segment is needed, it gives up when the disk is nearly full.
+// makeNext creates a segment in the background. If the segment is only a spare (needed is false), it gives up when the
+// disk is nearly full.
 func (j *Journal) makeNext(length int64, needed bool) {
 	j.name++
 	name := j.name

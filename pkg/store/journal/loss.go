@@ -9,11 +9,11 @@ import (
 	"zeph/pkg/blockio"
 )
 
-// Known is what the journal's owner has recorded about it elsewhere. A journal cannot vouch for its own end: without
-// this record, one that has lost its newest batches looks like one that never had them.
+// Known is what the journal's owner has recorded about the journal elsewhere. Without this information, a journal that
+// has lost its newest batches is indistinguishable from one that never had them.
 type Known struct {
 	Durable  uint64    // every batch up to this number was durable, and possibly later ones
-	Segments []Segment // a result of InUse, or its newest entries
+	Segments []Segment // the result of an earlier InUse call, or just its newest entries
 	Closed   bool      // no batch was written after Durable
 }
 
@@ -29,8 +29,8 @@ type LossError struct {
 	File  string // the segment or directory at fault
 	Cause string
 	First uint64 // number of the first lost batch
-	Last  uint64 // number of the newest batch known to be lost; First-1 if it is unknown whether there was any
-	Tail  bool   // every file is in place and no later batch is readable, just as after a torn write
+	Last  uint64 // newest batch known to be lost; First-1 if it is uncertain whether any was lost
+	Tail  bool   // all files exist and no later batch is readable, just as after a torn write
 }
 
 // Error names the file and the batches.
@@ -67,7 +67,8 @@ func (j *Journal) path(name uint32) string {
 	return filepath.Join(j.dir, strconv.FormatUint(uint64(name), 10))
 }
 
-// findLoss compares the end of the replay with the files and with what is known. It returns nil if nothing is missing.
+// findLoss checks the point where replay ended against the segment files and Config.Known. It returns nil if no batch
+// is missing.
 func (j *Journal) findLoss(segments []*segment, covered uint64) (*LossError, error) {
 	known := j.cfg.Known
 	loss := &LossError{File: j.dir, First: j.last + 1, Last: max(j.last, known.Durable)}
@@ -102,7 +103,7 @@ func (j *Journal) findLoss(segments []*segment, covered uint64) (*LossError, err
 	}
 	want := known.Segments[at-1]
 	if !isCertain && (known.Closed || slices.ContainsFunc(segments, func(s *segment) bool { return s.first > want.First })) {
-		// Nothing was written after the last batch, or the journal has moved on since the record was made.
+		// Either nothing was written after the last batch, or the journal has advanced since Known was recorded.
 		return nil, nil
 	}
 	i := slices.IndexFunc(segments, func(s *segment) bool { return s.first == want.First }) // under any name
@@ -125,14 +126,14 @@ func (j *Journal) findLoss(segments []*segment, covered uint64) (*LossError, err
 	return loss, nil
 }
 
-// endsWithin reports whether the position of the next batch lies in a segment and is unused. If so, truncating the
-// segment did not remove a batch.
+// endsWithin reports whether the next batch would be written to unused space inside s. If so, no batch was lost when s
+// was truncated.
 func (j *Journal) endsWithin(s *segment) bool {
 	return s == j.active() && j.off+blockio.Align <= s.size && !j.torn
 }
 
-// findStranded looks for intact batches that the replay has not reached. It returns the first segment that has one,
-// and the highest number among them.
+// findStranded looks for intact batches that the replay has not reached. It returns the first segment that contains
+// such a batch, and the highest batch number found.
 func (j *Journal) findStranded(segments []*segment, covered uint64) (first *segment, newest uint64, err error) {
 	newest = j.last
 	for i, s := range segments {
@@ -160,7 +161,7 @@ func (j *Journal) findStranded(segments []*segment, covered uint64) (first *segm
 	return first, newest, nil
 }
 
-// findTorn reports whether a write of the batch after the last one has left a trace.
+// findTorn reports whether the last intact batch is followed by the remains of a partially written one.
 func (j *Journal) findTorn() (bool, error) {
 	if s := j.active(); s != nil {
 		if torn, err := s.startsBatch(j.off, j.last+1, j.cfg.ID, j.hash); torn || err != nil {
@@ -175,8 +176,8 @@ func (j *Journal) findTorn() (bool, error) {
 	return false, nil
 }
 
-// skipLost continues after the lost batches, in another segment. Their numbers are never used again, so that the
-// intact ones among them cannot be mistaken for new batches.
+// skipLost makes the journal continue in another segment, after the lost batches. Their numbers are never reused, so
+// any of them that are still intact on disk cannot be mistaken for new batches.
 func (j *Journal) skipLost(loss *LossError) {
 	j.loss, j.last, j.hash, j.torn = loss, loss.Last, 0, false
 	j.used, j.free = nil, append(j.free, j.used...)

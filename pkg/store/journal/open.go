@@ -17,8 +17,8 @@ import (
 	"zeph/pkg/durable"
 )
 
-// fewestSegments is the number of segments that a journal always has. With a second one, a store on a full disk can
-// continue after Trim.
+// fewestSegments is the number of segments that a journal always has. The second segment means that a store on a full
+// disk can keep writing after Trim.
 const fewestSegments = 2
 
 // Create creates dir and an empty journal in it.
@@ -81,8 +81,8 @@ func (j *Journal) recover(segments []*segment, replay func(body []byte) error) (
 	return nil
 }
 
-// prepare makes the journal ready for Append. It replaces missing segments as far as there is space, and syncs what
-// the replay has found, because a process that was killed may have left its last batch in a cache.
+// prepare makes the journal ready for Append. It replaces missing segments if space allows, and syncs the replayed
+// batches, because a process that was killed may have left its last batch in a cache.
 func (j *Journal) prepare() error {
 	if err := durable.MkdirAll(j.dir, 0o750); err != nil {
 		return err
@@ -172,8 +172,8 @@ func (j *Journal) openSegments() (segments []*segment, err error) {
 	return segments, nil
 }
 
-// firstOf returns the number of a segment's first batch, or 0. If that batch is corrupt but covered, the batches after
-// it are still good, so the known number counts.
+// firstOf returns the number of a segment's first batch, or 0. If that batch is corrupt but already covered by a
+// checkpoint, the batches after it are still usable, so firstOf returns the number recorded in Config.Known.
 func (j *Journal) firstOf(s *segment) (uint64, error) {
 	h, body, err := s.read(0, j.cfg.ID)
 	if err != nil || body != nil {
@@ -192,13 +192,13 @@ func (j *Journal) firstOf(s *segment) (uint64, error) {
 	return known[i].First, nil
 }
 
-// replay reads the batches after j.last, and finds out where to continue.
+// replay reads the batches after j.last, and determines where the next batch will be written.
 func (j *Journal) replay(segments []*segment, replay func(body []byte) error) error {
 	slices.SortFunc(segments, func(a, b *segment) int { return cmp.Compare(a.first, b.first) })
 	covered := j.last
 	for i, s := range segments {
 		if s.first == 0 || isSuperseded(segments, i, covered) || s.first > j.last+1 {
-			continue // it is free, or findLoss will report the gap
+			continue // the segment is free, or follows a gap that findLoss will report
 		}
 		if err := j.replaySegment(s, covered, replay); err != nil {
 			return fmt.Errorf("%s: %w", s.file.Name(), err)
@@ -216,12 +216,13 @@ func (j *Journal) replay(segments []*segment, replay func(body []byte) error) er
 	return nil
 }
 
-// isSuperseded reports whether all batches of segment i are covered. The segments are sorted by their first batch.
+// isSuperseded reports whether all batches of segment i are covered by a checkpoint. The segments are sorted by their
+// first batch.
 func isSuperseded(segments []*segment, i int, covered uint64) bool {
 	return i+1 < len(segments) && segments[i+1].first <= covered+1
 }
 
-// replaySegment reads the batches of a segment. Those up to covered are only counted.
+// replaySegment reads the batches of a segment. Batches numbered up to covered are counted but not replayed.
 func (j *Journal) replaySegment(s *segment, covered uint64, replay func(body []byte) error) error {
 	j.off, s.last = 0, s.first-1
 	for {
@@ -255,8 +256,8 @@ func (j *Journal) replaySegment(s *segment, covered uint64, replay func(body []b
 	}
 }
 
-// Shrink removes all segments of a journal except the two smallest. No process may have it open, and no batch may be
-// needed.
+// Shrink removes all segments of a journal except the two smallest. The journal must not be open in any process, and
+// none of its batches may still be needed.
 func Shrink(dir string) error {
 	files, err := os.ReadDir(dir)
 	if err != nil {

@@ -73,7 +73,8 @@ func hashOf(batch []byte) uint64 {
 	return d.Sum64()
 }
 
-// parseHeader returns false if a batch of this journal cannot start with b.
+// parseHeader parses the header at the start of b. It returns false if b cannot be the start of a batch of this
+// journal.
 func parseHeader(b []byte, id uint64) (h header, ok bool) {
 	if binary.LittleEndian.Uint32(b) != magic || binary.LittleEndian.Uint64(b[16:]) != id {
 		return h, false

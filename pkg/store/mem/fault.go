@@ -59,8 +59,9 @@ func (s *Store) DamageRecord(k store.Key) bool {
 	return o != nil
 }
 
-// DamageKey corrupts the key of an object's record, so that the record appears, as an invalid one, under the key as in
-// the same PG. If as is zero, the key becomes unreadable. DamageKey returns false if that is not possible.
+// DamageKey corrupts the key of object k's record, so that the record appears as an invalid record under the second
+// key, as, in the same PG. If that key is zero, the record's key becomes unreadable instead. DamageKey returns false if
+// the corruption cannot be injected.
 func (s *Store) DamageKey(k, as store.Key) bool {
 	o, none := s.object(k), as == store.Key{}
 	to, taken := s.find(as)
@@ -77,7 +78,8 @@ func (s *Store) DamageKey(k, as store.Key) bool {
 	return true
 }
 
-// DamagePG corrupts the record of a PG, until its info is set again. It returns false if there is no such PG.
+// DamagePG corrupts the record of a PG. The record stays corrupt until the PG's info is set again. DamagePG returns
+// false if there is no such PG.
 func (s *Store) DamagePG(id osdmap.PGID) bool {
 	p := s.pg(id)
 	if p != nil {

@@ -24,7 +24,7 @@ type Store struct {
 
 	used    uint64 // bytes of all objects, see object.cost
 	queued  uint64 // bytes of all waiting transactions, see Txn.Bytes
-	growth  uint64 // upper bound on the bytes that they add, see Txn.Growth
+	growth  uint64 // upper bound on the bytes that the waiting transactions add; see Txn.Growth
 	txns    uint64 // transactions that became durable
 	damaged uint64 // reads that found corruption
 	dead    string // why every call returns store.ErrDead; empty while the store works

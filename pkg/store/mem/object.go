@@ -9,14 +9,14 @@ import (
 // object is an object in memory. Reads copy from it, and writes copy into it.
 type object struct {
 	key           store.Key
-	info          store.Info // Size and OmapRows are set by stat only
+	info          store.Info // Size and OmapRows are not stored here; stat fills them in
 	data          []byte
 	attrs         []store.Attr
 	omap          []store.Row
 	damagedBlocks []uint64    // indexes of corrupt blocks, sorted
 	damagedRows   damagedRows // corrupt omap entries
 	broken        bool        // the record is corrupt
-	lost          bool        // broken, with its record under another key, so listings omit it
+	lost          bool        // the record is corrupt and under another key, so listings omit the object
 	sums          sums
 }
 

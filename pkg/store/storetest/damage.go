@@ -276,8 +276,7 @@ func testDamagedLog(f *fixture) {
 	f.fsck()
 }
 
-// testLostLog checks that the statistics show a lost entry, wherever it was, until the log is
-// emptied.
+// testLostLog checks that the statistics reveal a lost log entry, whatever its position, until the log is emptied.
 func testLostLog(f *fixture) {
 	f.withPool()
 	for lost := 1; lost <= 3; lost++ {

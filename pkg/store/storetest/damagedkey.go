@@ -65,8 +65,8 @@ func testDamagedKey(f *fixture) {
 	f.fsck()
 }
 
-// testRemoveAfterDamagedKey removes a PG with an object whose record has a corrupt key. Nothing of the object may
-// remain for a later PG with the same id.
+// testRemoveAfterDamagedKey removes a PG with an object whose record has a corrupt key. No part of the object may
+// reappear in a later PG with the same id.
 func testRemoveAfterDamagedKey(f *fixture) {
 	f.withPool()
 	a, other := key("a"), key("a")

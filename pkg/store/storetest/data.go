@@ -24,7 +24,7 @@ func (r *rng) below(n int) int { return int(r.next() % uint64(n)) }
 // chance returns true once in n times, on average.
 func (r *rng) chance(n int) bool { return r.below(n) == 0 }
 
-// bytes returns n random bytes. No two blocks of them are equal.
+// bytes returns n random bytes. No two blocks in the result are equal.
 func (r *rng) bytes(n int) []byte {
 	b := make([]byte, n+8)
 	for i := 0; i < n; i += 8 {

@@ -44,7 +44,7 @@ func testHoles(f *fixture) {
 	f.fsck()
 }
 
-// testCut checks that truncated data does not return when the object is extended again.
+// testCut checks that truncated data does not reappear when the object is extended again.
 func testCut(f *fixture) {
 	f.withPool()
 	k := key("a")
@@ -284,7 +284,7 @@ func testNotFound(f *fixture) {
 	f.wantError(err, store.ErrNotFound)
 	_, _, err = f.Store.Rows(noPG, "", "", 1)
 	f.wantError(err, store.ErrNotFound)
-	// Keys that no object may have also cause ErrNotFound.
+	// Invalid keys also cause ErrNotFound.
 	_, err = f.Store.Stat(store.Key{Pool: -1, Name: string(make([]byte, 5000))})
 	f.wantError(err, store.ErrNotFound)
 	_, err = f.Store.Stat(store.Key{Pool: 1})
@@ -302,7 +302,7 @@ func testCopies(f *fixture) {
 		t.AppendLog(pgOne, store.LogEntry{Version: store.Version{Epoch: 1, Seq: 1}, Entry: []byte("entry")})
 		t.SetRows(pgOne, store.Row{Key: "k", Value: []byte("row")})
 	})
-	for range 2 { // the second round must not see the changes that the first one makes to the results
+	for range 2 { // modifying the first round's results must not affect the second round
 		data, _, _ := f.Store.Read(nil, k, 0, 10)
 		attrs, _, _ := f.Store.Attrs(k)
 		omap, _, _ := f.Store.Omap(k, "", "", 1)

@@ -161,7 +161,7 @@ func keyRemoveCommand() *cobra.Command {
 	return cmd
 }
 
-// oneArg returns a check that a command has one argument.
+// oneArg returns a validator that requires exactly one argument.
 func oneArg(name string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if len(args) != 1 {
@@ -171,8 +171,8 @@ func oneArg(name string) cobra.PositionalArgs {
 	}
 }
 
-// withKeys returns the function of a command that works on the access keys in the pool that find returns. arg is the
-// command's argument.
+// withKeys returns the run function for a command that works on the access keys in the pool that find returns. arg is
+// the command's argument.
 func (c *cluster) withKeys(find func(context.Context, *client.Client) (client.Pool, error),
 	f func(ctx context.Context, cmd *cobra.Command, cl *client.Client, keys api.Keys, arg string) error) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {

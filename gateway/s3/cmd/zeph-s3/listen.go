@@ -21,7 +21,7 @@ func listen(address string) (net.Listener, error) {
 	return l, err
 }
 
-// reachable returns an address at which programs on this machine reach a listener.
+// reachable returns an address that local clients can use to reach a listener.
 func reachable(a net.Addr) string {
 	if tcp, ok := a.(*net.TCPAddr); ok && tcp.IP.IsUnspecified() {
 		return fmt.Sprintf("127.0.0.1:%d", tcp.Port)

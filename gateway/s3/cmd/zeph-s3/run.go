@@ -133,7 +133,8 @@ func (s *settings) run(cmd *cobra.Command) error {
 	return <-ended
 }
 
-// checkNames rejects a domain or an origin that no request would ever match, such as one of MinIO's lists.
+// checkNames rejects a domain or an origin that no request would ever match, such as a list of several values, which
+// MinIO allows.
 func (s *settings) checkNames() error {
 	if strings.ContainsAny(s.domain, ", /*") || strings.HasPrefix(s.domain, ".") {
 		return fmt.Errorf("--domain %q: expected one host name, such as s3.example.com", s.domain)
@@ -165,7 +166,7 @@ func closeStore(store *bucket.Store, log *slog.Logger) {
 	}
 }
 
-// advise logs how to get an access key, if there is none.
+// advise logs how to get an access key, if none exists yet.
 func (s *settings) advise(ctx context.Context, log *slog.Logger, pool client.Pool) error {
 	if s.root != (api.Credentials{}) {
 		return nil
