@@ -155,7 +155,7 @@ func (c *ceph) waitClean(ctx context.Context) error {
 
 func (c *ceph) conf() string { return filepath.Join(c.folder, "ceph.conf") }
 
-// run runs one of Ceph's commands and parses its output as JSON unless into is nil.
+// run runs a Ceph command. If into is not nil, the output is decoded into it as JSON.
 func (c *ceph) run(ctx context.Context, into any, name string, args ...string) error {
 	return output(command(ctx, name, append([]string{"--conf", c.conf()}, args...)...), into)
 }

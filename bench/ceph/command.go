@@ -20,7 +20,8 @@ func command(ctx context.Context, program string, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// output runs a command, and parses its output as JSON unless into is nil. The error includes the command's output.
+// output runs a command. If into is not nil, the output is decoded into it as JSON. The error includes the command's
+// output.
 func output(cmd *exec.Cmd, into any) error {
 	var stdout, stderr bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr

@@ -14,12 +14,12 @@ import (
 	"zeph/bench/internal/figures"
 )
 
-// system is a cluster that is measured.
+// system is a cluster under test: Ceph, or one build of Zeph.
 type system interface {
 	name() string
 	osds() ([]int, error) // pids
-	// bench returns a command that runs a row's operations. The command prints a result, leaves its objects in place,
-	// and exits right after the measurement.
+	// bench returns a command that runs the workload of row r. The command prints its result and exits right after the
+	// measurement, leaving its objects in place.
 	bench(ctx context.Context, r row, seconds float64) *exec.Cmd
 	clear(ctx context.Context, r row) error // removes the objects that bench left behind
 	end() error
@@ -33,7 +33,7 @@ type reading struct {
 	Size     int     `json:"size"`
 	InFlight int     `json:"in_flight"`
 	Ops      float64 `json:"ops"`             // operations per second
-	P50      float64 `json:"p50_ms"`          // 99th percentile latency
+	P50      float64 `json:"p50_ms"`          // median latency
 	P99      float64 `json:"p99_ms"`          // 99th percentile latency
 	OSDs     float64 `json:"osds_cpu_us"`     // CPU time of all OSDs per operation
 	Client   float64 `json:"client_cpu_us"`   // CPU time of the client per operation
@@ -58,7 +58,7 @@ type benchSide struct {
 	P99       float64 `json:"p99_us"`
 }
 
-// parseOutput returns the result of a row's operations, and how many seconds they took.
+// parseOutput extracts the result for row r from a command's output, along with the duration in seconds.
 func parseOutput(text []byte, r row) (benchSide, float64, error) {
 	var out benchOutput
 	if err := json.Unmarshal(text, &out); err != nil {
@@ -77,7 +77,7 @@ func parseOutput(text []byte, r row) (benchSide, float64, error) {
 	return *side, out.Seconds, nil
 }
 
-// measure measures all rows, running the systems back to back and rotating which one goes first. It passes the header
+// measure runs every workload, running the systems back to back and rotating which one goes first. It passes the header
 // and each reading to save.
 func (r *report) measure(ctx context.Context, o options, save func(any) error, progress io.Writer) (err error) {
 	systems, err := start(ctx, o, progress)
@@ -115,7 +115,7 @@ func (r *report) measure(ctx context.Context, o options, save func(any) error, p
 	return nil
 }
 
-// start starts all systems. If it fails, it returns the ones that are already running.
+// start starts all systems. On error it also returns the systems that it had already started.
 func start(ctx context.Context, o options, progress io.Writer) ([]system, error) {
 	var systems []system
 	if o.ceph {

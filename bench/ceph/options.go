@@ -15,7 +15,7 @@ import (
 	"zeph/pkg/units"
 )
 
-// options say what to measure, and how to show the results.
+// options selects what to measure and how to show the results.
 type options struct {
 	ceph    bool
 	builds  []build
@@ -32,7 +32,7 @@ type build struct {
 	folder string // contains zeph, zeph-mon and zeph-osd
 }
 
-// row is one row of the table.
+// row is one workload, which becomes one row of the results table.
 type row struct {
 	op       string // write or read
 	size     int    // object size in bytes

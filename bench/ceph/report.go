@@ -145,8 +145,8 @@ func (r *report) base() string {
 	return systems[0]
 }
 
-// ratios compares each system with the base. A ratio is the median of the turns' ratios, so load from other processes
-// matters less if it lasts for a whole turn.
+// ratios compares each system with the base. Ratios are computed per round (turn) and the median is reported, which
+// reduces the effect of background load that lasts a whole round.
 func (r *report) ratios() figures.Table {
 	base := r.base()
 	t := figures.Table{Title: "Ratios to " + base, Words: 2, Head: []string{"", "", "ops/s", "p99", "OSDs' CPU", "client's CPU"}}
@@ -179,7 +179,8 @@ func (r *report) ratios() figures.Table {
 // comparison holds one system's figures divided by another's.
 type comparison struct{ ops, p99, osds, client float64 }
 
-// compare pairs the readings by turn. It reports false if there is no pair.
+// compare compares a system's readings with the base's readings from the same round. It returns false if they have no
+// round in common.
 func compare(system, base []reading) (comparison, bool) {
 	var ops, p99, osds, client []float64
 	for _, a := range system {
@@ -195,7 +196,7 @@ func compare(system, base []reading) (comparison, bool) {
 	return comparison{stats.Median(ops), stats.Median(p99), stats.Median(osds), stats.Median(client)}, len(ops) > 0
 }
 
-// verdict returns which targets are not met. A rate of 0 means no target.
+// verdict describes the targets that were missed. A rate of 0 means that there is no throughput target.
 func (c comparison) verdict(rate float64) string {
 	var missed []string
 	for _, target := range []struct {

@@ -4,7 +4,7 @@ package main
 const (
 	p99Target    = 1.0 // fraction of Ceph's
 	cpuTarget    = 1.0 // fraction of Ceph's, for the OSDs and for the client
-	memoryTarget = 200 // MiB of the largest OSD after all rows
+	memoryTarget = 200 // peak RSS limit for any OSD over the whole run, in MiB
 )
 
 // rateTargets holds the target operations per second, as multiples of Ceph's.

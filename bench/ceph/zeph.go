@@ -11,7 +11,7 @@ import (
 	"zeph/pkg/lab"
 )
 
-// zeph is a lab with the daemons of one build. The build's own zeph is the client.
+// zeph is a lab that runs the daemons of one build. The same build's zeph binary is used as the client.
 type zeph struct {
 	build build
 	lab   *lab.Scratch

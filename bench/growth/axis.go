@@ -9,7 +9,7 @@ type axis struct {
 	ticks     []float64
 }
 
-// newAxis returns an axis whose ends are ticks. A linear one starts at 0.
+// newAxis returns an axis that starts and ends on a tick mark. A linear axis starts at 0.
 func newAxis(least, most float64, log bool) axis {
 	a := axis{log: log}
 	if log {

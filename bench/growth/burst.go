@@ -34,7 +34,7 @@ func measureBurst(ctx context.Context, b *bench) error {
 	return nil
 }
 
-// limitOSDs restarts the OSDs with a memory limit, unless it is empty.
+// limitOSDs restarts the OSDs with the given memory limit. It does nothing if the limit is empty.
 func (c *cluster) limitOSDs(ctx context.Context, limit string) error {
 	if limit == "" {
 		return nil
@@ -54,7 +54,7 @@ func (c *cluster) limitOSDs(ctx context.Context, limit string) error {
 	return nil
 }
 
-// measureCrowd measures a load with a client for each operation in flight.
+// measureCrowd measures a workload, using a separate client for each in-flight operation.
 func (b *bench) measureCrowd(ctx context.Context, c *cluster, l load, row string) error {
 	if err := c.create(ctx, l, 0, l.objects); err != nil {
 		return err

@@ -30,7 +30,7 @@ func measureClients(ctx context.Context, b *bench) error {
 	})
 }
 
-// measureConnected measures the connected clients, first without and then with their load.
+// measureConnected measures the cost of the connected clients, first while they are idle and then under load.
 func (b *bench) measureConnected(ctx context.Context, c *cluster, l load, waited time.Duration) error {
 	idle := values{connected: waited.Seconds()}
 	if err := c.shares(idle, func() error { return sleep(ctx, 2*b.each()) }); err != nil {

@@ -45,7 +45,7 @@ func with(ctx context.Context, o lab.Options, do func(*cluster) error) error {
 
 func (c *cluster) end() error { return errors.Join(c.close(), c.End(false)) }
 
-// used is the CPU time that all processes of a kind have used.
+// used is the total CPU time consumed by the monitors, the OSDs and the clients.
 type used struct{ mons, osds, clients time.Duration }
 
 func (c *cluster) used() (used, error) {
@@ -69,7 +69,7 @@ func (c *cluster) used() (used, error) {
 	return u, err
 }
 
-// shares runs a function and adds the CPU usage during it to the figures, in percent of one core.
+// shares calls do and records in v the CPU usage during the call, in percent of one core.
 func (c *cluster) shares(v values, do func() error) error {
 	from, err := c.used()
 	if err != nil {
@@ -86,7 +86,7 @@ func (c *cluster) shares(v values, do func() error) error {
 	return err
 }
 
-// most returns the maximum of a function over the OSD processes, in MiB.
+// most applies memory to each OSD process and returns the largest result, in MiB.
 func (c *cluster) most(memory func(pid int) (int64, error)) (float64, error) {
 	daemons, err := c.List()
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 	"zeph/pkg/client"
 )
 
-// load describes what clients do: they write or read random objects, all of which exist.
+// load describes a client workload: writes or reads of randomly chosen objects that already exist.
 type load struct {
 	read     bool
 	size     int     // object size in bytes
@@ -33,7 +33,7 @@ func (l load) String() string {
 // name returns the name of an object. Objects of different sizes have different names.
 func (l load) name(i int) string { return fmt.Sprintf("%d-%07d", l.size, i) }
 
-// driven returns the load for the driver, with its operations spread over the clients.
+// driven converts l to a loadgen.Load whose workers are assigned to the crowd's clients round-robin.
 func (c *crowd) driven(l load) loadgen.Load {
 	data := randomData(l.size)
 	d := loadgen.Load{Workers: l.inFlight, Trace: true, Op: func(ctx context.Context, worker, _ int) error {
@@ -85,7 +85,7 @@ func (c *crowd) measure(ctx context.Context, l load, duration time.Duration) (va
 	return v, errors.Join(err, all.Err())
 }
 
-// create creates the objects numbered from up to, but not including, to.
+// create creates the objects with indexes in [from, to).
 func (c *crowd) create(ctx context.Context, l load, from, to int) error {
 	data := randomData(l.size)
 	return loadgen.Each(ctx, max(1, min(128, 64<<20/l.size)), to-from, func(ctx context.Context, i int) error {

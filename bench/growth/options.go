@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// options say what to measure, and how to show the results.
+// options selects what to measure and how to show the results.
 type options struct {
 	series []*series
 	quick  bool

@@ -19,7 +19,7 @@ type panel struct {
 	curves []curve
 }
 
-// curve shows one figure of the rows with one name.
+// curve plots one metric (figure) from all readings with the given row name.
 type curve struct{ label, row, figure string }
 
 var panels = []panel{
@@ -53,7 +53,7 @@ const (
 	footHeight  = 24
 )
 
-// plot draws the panels for which there are results as SVG.
+// plot writes an SVG image with every panel that has results.
 func (r *report) plot(w io.Writer) error {
 	var drawn []*drawing
 	for _, p := range panels {

@@ -43,7 +43,7 @@ func (r reading) atText() string {
 	return strconv.FormatFloat(r.At, 'f', -1, 64)
 }
 
-// readReport reads the lines that runs wrote with -o json.
+// readReport reads a file of results that earlier runs wrote with -o json.
 func readReport(file string) (*report, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {

@@ -60,12 +60,12 @@ const (
 	before     = "writes/s before"
 	during     = "meanwhile"
 	after      = "after"
-	slower     = "slower %" // relative to the mean of before and after
+	slower     = "slower %" // slowdown relative to the mean of before and after
 	p99Before  = "p99 ms before"
 	p99During  = "p99 ms meanwhile"
 	bootEpochs = "epochs that add OSDs"
 	copied     = "objects copied"   // by recovery and backfill
-	completed  = "writes recovered" // they were in flight when their PG peered
+	completed  = "writes recovered" // writes that were in flight when their PG peered
 	mislisted  = "not listed once"  // objects that a listing omitted or repeated
 	epochs     = "epochs until clean"
 )
@@ -97,7 +97,7 @@ type bench struct {
 // values holds the figures of a reading, by name.
 type values map[string]float64
 
-// add adds a reading to the results. The row says what is measured while at grows.
+// add records a reading. row names what was measured, and at is the current value of the growing quantity.
 func (b *bench) add(row string, at float64, v values) error {
 	r := reading{b.series.name, row, at, v}
 	line := "  " + strings.TrimSpace(row+" "+r.atText()) + ":"
@@ -111,7 +111,7 @@ func (b *bench) add(row string, at float64, v values) error {
 	return b.save(r)
 }
 
-// either returns the first value, or the second one in a quick run.
+// either returns quick in a quick run, and whole otherwise.
 func either[T any](b *bench, whole, quick T) T {
 	if b.quick {
 		return quick

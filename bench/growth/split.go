@@ -15,12 +15,13 @@ import (
 
 const splitPGs = 128
 
-// written is the set of objects that clients write. They have one byte each, so that a PG's count of recovered bytes
-// distinguishes them from the stored objects: peering recovers a write that had not reached all replicas yet.
+// written is the set of objects that clients write during the test. Peering recovers any write that had not yet reached
+// all replicas. These objects are one byte each, so a PG's recovered-bytes counter shows whether recovery copied only
+// them or also the preloaded objects.
 var written = load{size: 1, objects: 1000}
 
-// measureSplit grows a pool from 32 PGs while clients write and read. The flag norebalance separates the split from the
-// steps of pgp_num, which move data.
+// measureSplit grows a pool from 32 PGs while clients write and read. The norebalance flag separates the split itself
+// from the pgp_num increases, which move data.
 func measureSplit(ctx context.Context, b *bench) error {
 	return with(ctx, lab.Options{OSDs: 6, Hosts: 3, Racks: 1, Pool: lab.Pool{PGs: 32}}, func(c *cluster) error {
 		l := load{read: true, size: 256, objects: either(b, 100_000, 2_000), inFlight: 16, rate: 400}
@@ -100,7 +101,7 @@ func (p resizePhase) measure(ctx context.Context, b *bench, row string, c *clust
 	v := figuresOf(ops)
 	v[failed], v[took] = float64(ops.Failed), clean.Sub(began).Seconds()
 	v[mislisted] = float64(list.wrong(l) + list.wrong(written))
-	if row == "split" { // later, the counters restart whenever a PG gets a new primary
+	if row == "split" { // in later phases, a new primary resets the PG's counters
 		pgs, err := c.pgs(ctx)
 		if err != nil {
 			return err

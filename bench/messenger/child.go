@@ -9,15 +9,17 @@ import (
 	"os"
 )
 
-// childArg, as the first argument, makes the binary act as one end of a measurement. The ends print these lines:
+// When childArg is the first argument, the binary runs as the client or the server of a measurement. These child
+// processes print the following lines:
 //
 //	server  listening ADDR; after each line of its input: usage JSON
 //	client  begin, when the measured time starts; sample JSON, when it is over
 //
-// An end exits when its standard input is closed, and no earlier, so none outlives the measuring process.
+// A child exits when, and only when, its stdin is closed, so it cannot outlive the parent process.
 const childArg = "end-of-a-measurement"
 
-// child runs one end: "server VARIANT LOAD...", "client VARIANT ADDR LOAD..." or "restarted zeph ENDPOINT".
+// child runs the client or server that args describe: "server VARIANT LOAD...", "client VARIANT ADDR LOAD..." or
+// "restarted zeph ENDPOINT".
 func child(args []string, in io.Reader, out io.Writer) error {
 	if len(args) < 2 {
 		return errors.New("expected an end and a variant")

@@ -39,7 +39,7 @@ func drive(dial dialer, addr string, l load, begin func()) (sample, error) {
 	return d.calls(c, begin)
 }
 
-// driver sends the next call as soon as one completes, in the same slot.
+// driver generates the load. As soon as a call completes, it sends the next one in the same slot.
 type driver struct {
 	load
 	start     time.Time
@@ -148,7 +148,7 @@ func (d *driver) await(done <-chan struct{}) error {
 	}
 }
 
-// oneWayMessages sends one-way messages until the time is over and the server has counted all of them.
+// oneWayMessages sends one-way messages for the measurement period, and waits until the server has counted all of them.
 func (d *driver) oneWayMessages(c client, begin func()) (sample, error) {
 	warmed, err := d.sendFor(c, d.warmUp, 0)
 	if err != nil {
@@ -166,7 +166,7 @@ func (d *driver) oneWayMessages(c client, begin func()) (sample, error) {
 
 // sendFor sends one-way messages for a given time. It takes the number sent so far and returns the new total.
 func (d *driver) sendFor(c client, t time.Duration, sent uint64) (uint64, error) {
-	// Reading the clock takes as long as sending a small message, so it is read for every 32nd one.
+	// Reading the clock costs as much as sending a small message, so it is read only once every 32 messages.
 	const clockEvery = 32
 	until := time.Now().Add(t)
 	for more := true; more; {

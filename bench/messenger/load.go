@@ -45,7 +45,7 @@ func (l load) args() []string {
 	}
 }
 
-// parseLoad parses the result of args.
+// parseLoad parses the arguments that load.args produces.
 func parseLoad(args []string) (load, error) {
 	if len(args) != 5 || args[0] != "call" && args[0] != "oneway" {
 		return load{}, fmt.Errorf("load %q: expected call or oneway, size, window, warm and cell in ms", args)

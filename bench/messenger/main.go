@@ -60,8 +60,8 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	return errors.Join(show(stdout, r, o.format), failed)
 }
 
-// runAll measures what the options ask for. The first error names the measurements that failed, and the second is the
-// reason why there is no report.
+// runAll runs the measurements that the options select. The first error lists the measurements that failed. The second
+// is returned if no report could be produced at all.
 func runAll(ctx context.Context, o options, args []string, progress io.Writer) (*report, error, error) {
 	if o.profile != "" {
 		os.Setenv(profileEnv, o.profile) // read by both processes of a measurement

@@ -16,7 +16,7 @@ type flags uint16
 const (
 	request flags = 1 << iota // reply with the same slot
 	oneWay                    // count it without replying
-	count                     // reply once all one-way messages have been counted; the slot holds their number
+	count                     // reply once all one-way messages are counted; the slot carries their count
 )
 
 const (
@@ -32,7 +32,7 @@ func newMessage(size int) []byte {
 	return m
 }
 
-// newHead returns the header and body in front of size bytes of payload.
+// newHead returns the header and body that precede a payload of size bytes.
 func newHead(size int) []byte {
 	m := make([]byte, headSize)
 	copy(m, "ZEPH\x01")

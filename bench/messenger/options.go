@@ -12,7 +12,7 @@ import (
 	"zeph/pkg/units"
 )
 
-// options say what to measure, and how to show the results.
+// options selects what to measure and how to show the results.
 type options struct {
 	variants []*variant
 	parts    []string

@@ -16,8 +16,8 @@ type reading struct {
 	serverPeak float64
 }
 
-// measure runs a load between two new processes, so that every measurement starts in the same state and the peak memory
-// reflects this load alone.
+// measure runs a load between two fresh processes, so that every measurement starts in the same state and the peak
+// memory reflects this load alone.
 func measure(ctx context.Context, v *variant, l load) (reading, error) {
 	ctx, cancel := context.WithTimeout(ctx, l.warmUp+l.measured+2*answerTimeout+10*time.Second)
 	defer cancel()

@@ -107,7 +107,7 @@ func (p *plotter) panel(w io.Writer, size, x, y int) {
 	}
 }
 
-// group draws the bars that are compared with one result of bare TCP.
+// group draws one group of bars, all relative to the same bare TCP result.
 func (p *plotter) group(w io.Writer, bare result, left, width float64, y int) {
 	name := strconv.Itoa(bare.Window) + " in flight"
 	if bare.Kind == "oneway" {

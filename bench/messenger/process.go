@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// process is one end of a measurement, as a child process.
+// process is a child process that runs the client or server of a measurement.
 type process struct {
 	cmd    *exec.Cmd
 	in     io.WriteCloser
@@ -21,7 +21,7 @@ type process struct {
 	errors bytes.Buffer
 }
 
-// start starts one end, which is killed when ctx is done.
+// start starts a client or server process, which is killed when ctx is done.
 func start(ctx context.Context, v *variant, args ...string) (*process, error) {
 	p := &process{cmd: v.end(ctx, args...)}
 	p.cmd.Stderr = &p.errors
@@ -41,7 +41,7 @@ func start(ctx context.Context, v *variant, args ...string) (*process, error) {
 	return p, nil
 }
 
-// end returns the command that runs this binary as one end of the variant.
+// end returns the command that runs this binary as the variant's client or server.
 func (v *variant) end(ctx context.Context, args ...string) *exec.Cmd {
 	self, err := os.Executable()
 	if err != nil {
@@ -71,7 +71,7 @@ func (p *process) readJSON(word string, into any) error {
 	return json.Unmarshal([]byte(line), into)
 }
 
-// usage returns what a server has used so far.
+// usage returns the resources that a server process has used so far.
 func (p *process) usage() (usage, error) {
 	if _, err := io.WriteString(p.in, "usage\n"); err != nil {
 		return usage{}, err
@@ -80,7 +80,7 @@ func (p *process) usage() (usage, error) {
 	return u, p.readJSON("usage", &u)
 }
 
-// end lets the process exit, and kills it after a second.
+// end tells the process to exit, and kills it if it is still running a second later.
 func (p *process) end() {
 	p.in.Close()
 	timer := time.AfterFunc(time.Second, func() { p.cmd.Process.Kill() })

@@ -13,8 +13,8 @@ import (
 // profileEnv is the environment variable with the directory for CPU profiles.
 const profileEnv = "BENCH_PROFILE"
 
-// profile starts a CPU profile of this end if profileEnv is set, and returns a function that stops it. The file is
-// named after the variant, the load and the end. A later round replaces it.
+// profile starts a CPU profile of this process if profileEnv is set, and returns a function that stops it. The file is
+// named after the variant, the load and the role (client or server), so a later round overwrites it.
 func profile(end string, v *variant, l load) (stop func(), err error) {
 	dir := os.Getenv(profileEnv)
 	if dir == "" {

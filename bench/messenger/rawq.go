@@ -39,8 +39,8 @@ func serveRawQueued(l load, ready func(string)) error {
 	})
 }
 
-// writeQueued writes until the queue is closed. If the connection breaks, it closes it, so that the reader
-// notices, too.
+// writeQueued writes queued messages until the queue is closed. If a write fails, it closes the connection so that the
+// reader notices too.
 func writeQueued(conn net.Conn, queue <-chan queued, message []byte) {
 	w := bufio.NewWriterSize(conn, rawBuffer)
 	var err error

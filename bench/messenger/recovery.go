@@ -29,7 +29,7 @@ func serveRestarted(endpoint string, in io.Reader, out io.Writer) error {
 	return err
 }
 
-// restarted is the argument that makes an end run serveRestarted.
+// restarted is the argument that makes a child process run serveRestarted.
 const restarted = "restarted"
 
 // recoveryClient is a client whose server is restarted and stopped.
@@ -114,8 +114,8 @@ func (p *recoveryClient) start(ctx context.Context) (time.Time, error) {
 	return time.Unix(0, ns), err
 }
 
-// restart kills the server and starts it again after a pause. It returns the milliseconds from when it started
-// listening until a call succeeded.
+// restart kills the server and starts it again after a pause. It returns the time in milliseconds from when the new
+// server started listening to the first successful call.
 func (p *recoveryClient) restart(ctx context.Context, dead time.Duration) (float64, error) {
 	p.srv.cmd.Process.Kill()
 	p.srv.cmd.Wait()
@@ -128,8 +128,8 @@ func (p *recoveryClient) restart(ctx context.Context, dead time.Duration) (float
 	return first.since(listened)
 }
 
-// pause suspends the server until a call has timed out, and then resumes it. It returns the milliseconds from then
-// until a call succeeded.
+// pause suspends the server until a call has timed out, and then resumes it. It returns the time in milliseconds from
+// the resume to the first successful call.
 func (p *recoveryClient) pause(ctx context.Context) (float64, error) {
 	if err := p.srv.cmd.Process.Signal(syscall.SIGSTOP); err != nil {
 		return 0, err

@@ -10,7 +10,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// sealed is zeph between two ends that have authenticated: all messages are encrypted and authenticated.
+// sealed is the zeph variant with mutual authentication, in which all messages are encrypted and authenticated.
 var sealed = &variant{
 	name:  "sealed",
 	about: "the same between two ends with keys: everything is encrypted and authenticated",
@@ -27,7 +27,7 @@ var signer = func() auth.ClusterKey {
 	return k
 }()
 
-// newParty returns a new key with a ticket, and requires the same of peers.
+// newParty returns a party with a new key and a ticket, which requires its peers to authenticate too.
 func newParty(name string) *messenger.Party {
 	key := auth.NewKey()
 	ticket := signer.Sign(&wire.Claims{Entity: name, Key: key.Public()})

@@ -23,7 +23,7 @@ func usageNow() usage {
 	return usage{ru.Utime.Nano()/1000 + ru.Stime.Nano()/1000, int64(ms.Mallocs), peak()}
 }
 
-// since returns what was used after an earlier usage. The peak does not change.
+// since returns the resources used since an earlier measurement. Peak is returned unchanged.
 func (u usage) since(earlier usage) usage {
 	u.CPU -= earlier.CPU
 	u.Mallocs -= earlier.Mallocs

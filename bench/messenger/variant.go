@@ -21,7 +21,7 @@ type client interface {
 	// send queues a message. It may wait for space, but not for a reply.
 	send(f flags, slot uint64) error
 
-	// flush sends what is queued. It is called when no message follows for a while, but not from answered.
+	// flush sends any queued messages. It is called when no further message will follow soon, but never from answered.
 	flush() error
 }
 

@@ -26,8 +26,8 @@ var zeph = &variant{
 
 const callTimeout = 30 * time.Second // the client default
 
-// serveZeph returns the serve function for a variant whose ends authenticate with what party returns, or not at all if
-// it is nil.
+// serveZeph returns a variant's serve function. party supplies the server's credentials; if party is nil,
+// authentication is off.
 func serveZeph(party func(string) *messenger.Party) func(load, func(string)) error {
 	return func(_ load, ready func(string)) error {
 		m, err := listenZeph(zmq.New(zmq.Settings{}), "tcp://127.0.0.1:0", party)
@@ -173,7 +173,7 @@ func newZephClient(link *messenger.Link, l load, answered func(uint64), failed f
 		s.empty = l.empty
 		s.done = func(m *messenger.Message, err error) {
 			if l.oneWay && errors.Is(err, messenger.ErrQueueFull) {
-				// This is the request for the count, and the queue is still full of one-way messages.
+				// This is the final count request, and the queue is still full of one-way messages.
 				s.full = true
 				return
 			}
@@ -247,7 +247,7 @@ func (c *zephClient) sendOneWay() error {
 	}
 }
 
-// take returns a message that is not in use. It can be used again when the messenger has sent it.
+// take returns a free message, which becomes free again once the messenger has sent it.
 func (c *zephClient) take() *zephSlot {
 	if s, ok := c.idle.Get().(*zephSlot); ok {
 		return s

@@ -37,7 +37,7 @@ type registration struct {
 	keep bool
 }
 
-// register creates a run's directory and registers the run. Before that it cleans up after earlier runs.
+// register cleans up after earlier runs, and then creates the new run's directory and registers it.
 func register(p Plan) (*registration, error) {
 	if err := os.MkdirAll(filepath.Dir(p.Folder), 0o755); err != nil {
 		return nil, err

@@ -19,13 +19,13 @@ func Unsupported(target string, s *scenario.Scenario) (steps, kinds []string) {
 	return s.Unsupported(target)
 }
 
-// Hands execute individual steps on a running cluster.
+// Hands executes individual scenario steps on a running cluster, for interactive use.
 type Hands = faults.Hands
 
-// NewHands returns hands for a lab, or for any other cluster if the lab is nil.
+// NewHands returns a Hands for the given lab. If the cluster is not a lab, pass nil.
 func NewHands(l *lab.Lab) *Hands { return faults.NewHands(l) }
 
-// OperatorVerbs returns the verbs that hands can execute on every cluster.
+// OperatorVerbs returns the verbs that Hands can execute on any cluster.
 func OperatorVerbs() []string { return faults.OperatorVerbs() }
 
 type (
@@ -33,7 +33,7 @@ type (
 	Report = verdict.Report
 	// Row summarizes the runs of one scenario.
 	Row = verdict.Row
-	// Wait is how long something took; negative if it did not happen.
+	// Wait is the time until an event; it is negative if the event never happened.
 	Wait = verdict.Wait
 )
 
@@ -53,7 +53,7 @@ func Verify(folder string) (*Report, error) { return verdict.Verify(folder) }
 // ReadReport reads a run's report without checking anything.
 func ReadReport(folder string) (*Report, error) { return verdict.ReadReport(folder) }
 
-// MissingReport returns the report for a run that left none in its directory, which counts as failed.
+// MissingReport returns a substitute report for a run that did not write one. Such a run counts as failed.
 func MissingReport(folder string) *Report { return verdict.MissingReport(folder) }
 
 // Table summarizes many reports in one row for each scenario, sorted by name.

@@ -39,8 +39,8 @@ type Plan struct {
 	Talk func(format string, args ...any)
 }
 
-// ErrInterrupted means that the run was stopped before there was a verdict. All faults were undone, unless the error is
-// ErrClusterLeft as well.
+// ErrInterrupted means that the run was stopped before there was a verdict. All faults were undone, unless the error
+// also matches ErrClusterLeft.
 var ErrInterrupted = errors.New("interrupted")
 
 // ErrClusterLeft means that the cluster could not be removed completely. Clean finishes the job.
@@ -150,8 +150,8 @@ func (r *run) createFiles() error {
 	return nil
 }
 
-// endEarly records why a run could not finish, and fills in the missing times, so that the run can still be checked and
-// a hung cluster is reported as a failure.
+// endEarly records why a run could not finish, and fills in the missing timestamps, so that the run can still be
+// checked and a hung cluster is reported as a failure.
 func (r *run) endEarly(ctx context.Context, err error) {
 	if ctx.Err() != nil {
 		err = context.Cause(ctx)
@@ -253,8 +253,8 @@ func (r *run) connectOperator(ctx context.Context) (err error) {
 	return nil
 }
 
-// strike executes the scenario's steps and injects random faults, until its time is over and all steps have been
-// executed.
+// strike executes the scenario's steps and injects random faults, until the scenario's duration has elapsed and all
+// steps have been executed.
 func (r *run) strike(ctx context.Context) error {
 	stop := r.breaker.Strike(ctx)
 	defer stop()
@@ -344,7 +344,7 @@ func (r *run) takeDown() error {
 	ctx, cancel := context.WithTimeout(context.Background(), downTimeout)
 	defer cancel()
 	if e := os.MkdirAll(r.path(record.LogsFolder), 0o755); e == nil {
-		_ = r.target.Logs(ctx, r.path(record.LogsFolder)) // there are none if Up failed early
+		_ = r.target.Logs(ctx, r.path(record.LogsFolder)) // there are no logs if Up failed early
 	}
 	if err := r.target.Down(ctx); err != nil {
 		return fmt.Errorf("%s: remove the cluster: %w", r.plan.Folder, err)

@@ -16,7 +16,7 @@ import (
 	"zeph/pkg/units"
 )
 
-// scrubTime limits the deep scrubs of all PGs.
+// scrubTime is the timeout for deep-scrubbing all PGs.
 const scrubTime = 2 * time.Minute
 
 // deepScrub reads and compares all replicas of all objects.

@@ -20,7 +20,8 @@ import (
 	"zeph/pkg/cli/whatif"
 )
 
-// program is the command tree for one invocation. A Ceph command line executes it a second time, after translation.
+// program is the command tree for one invocation. For a Ceph command line, the tree is executed a second time with the
+// translated arguments.
 type program struct {
 	app   *app.App
 	help  helpWriter
@@ -37,7 +38,7 @@ func runApp(ctx context.Context, a *app.App, args []string) int {
 	return a.Report(err)
 }
 
-// Execute runs a command line. The commands in more are added for this call only.
+// Execute runs a command line. Any extra commands (more) are added for this call only.
 func (p *program) Execute(ctx context.Context, args []string, more ...*cobra.Command) error {
 	p.began, p.app.Output = false, render.FormatTable
 	root := p.Root(more...)
@@ -66,7 +67,7 @@ func (w *helpWriter) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// Root returns a new root command containing all commands, plus those in more.
+// Root returns a new root command containing all commands, plus any extra ones passed as arguments.
 func (p *program) Root(more ...*cobra.Command) *cobra.Command {
 	a := p.app
 	root := cmdline.Group("zeph", "A Ceph-style object store on ZeroMQ, built to run and to experiment with",
@@ -116,7 +117,7 @@ func (p *program) Root(more ...*cobra.Command) *cobra.Command {
 	return root
 }
 
-// trackStart makes cmd and all its subcommands set began when their own code starts.
+// trackStart makes cmd and all its subcommands set p.began as soon as their run function is called.
 func (p *program) trackStart(cmd *cobra.Command) {
 	if inner := cmd.RunE; inner != nil {
 		cmd.RunE = func(cmd *cobra.Command, args []string) error {

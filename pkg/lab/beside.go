@@ -57,8 +57,8 @@ func (d *Daemon) start(cmd *exec.Cmd) error {
 	return nil
 }
 
-// bindBeside opens a sidecar's socket at the given address. If at is empty, it listens on loopback and prefers the port
-// that the sidecar had before, then the given port if there is one, then any free port.
+// bindBeside opens a sidecar's socket at the given address. If at is empty, it listens on loopback, trying the
+// sidecar's previous port first, then the given port if any, and finally any free port.
 func (d *Daemon) bindBeside(at, port string) (*sockets, error) {
 	none := noAddresses(d.Kind)
 	if at != "" {

@@ -89,7 +89,7 @@ func (l *Lab) Cut(ctx context.Context, c Cut) error {
 
 func (s *state) supportsCuts() bool { return s.Groups != 0 || s.Netns }
 
-// CanCut returns nil if this lab's daemons can be partitioned, and otherwise the reason why not.
+// CanCut returns nil if this lab's daemons can be partitioned, and otherwise an error that explains why not.
 func (l *Lab) CanCut() error {
 	s, err := l.load()
 	switch {
@@ -196,7 +196,7 @@ func (l *Lab) setUpNetwork(s *state) error {
 	return errors.Join(l.filter().Set(s.filterRules()), l.applyDetours(s))
 }
 
-// removeNetworkFaults removes all cuts and detours, along with the lab's packet filter rules.
+// removeNetworkFaults removes all cuts and proxy redirections (detours), along with the lab's packet filter rules.
 func (l *Lab) removeNetworkFaults(s *state) error {
 	s.clearRules()
 	if s.Netns {
@@ -208,7 +208,7 @@ func (l *Lab) removeNetworkFaults(s *state) error {
 	return errors.Join(l.filter().Remove(), l.applyDetours(s))
 }
 
-// clearRules removes all cuts and detours from the lab's state.
+// clearRules removes all cuts and proxy redirections (detours) from the lab's state.
 func (s *state) clearRules() {
 	s.Cuts = nil
 	for _, d := range s.Daemons {
@@ -225,7 +225,8 @@ func (s *state) filterRules() []string {
 		opens := fmt.Sprintf("-p tcp -m owner --gid-owner %d -m conntrack --ctdir ORIGINAL", s.group(d))
 		mark = append(mark, fmt.Sprint(opens, " -j CONNMARK --set-mark ", s.group(d)))
 		if d.Detour > 0 {
-			// Connections opened before the detour bypass the proxy, so reset them and let the daemon reconnect.
+			// Connections opened before the redirection was installed bypass the proxy, so reset them and let the
+			// daemon reconnect.
 			cuts.Add(Cut{Refuse: true}, []string{opens + " ! --ctstate DNAT"})
 		}
 	}

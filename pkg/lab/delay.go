@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// CanDelay returns nil if this machine can delay packets, and otherwise the reason why not.
+// CanDelay returns nil if this machine can delay packets, and otherwise an error that explains why not.
 func CanDelay() error {
 	if err := CanCut(""); err != nil {
 		return err
@@ -18,13 +18,13 @@ func CanDelay() error {
 	return q.Close()
 }
 
-// Delay delays the packets that a cut would drop, until Heal. The queue lives in this process, so packets pass without
-// delay once it exits.
+// Delay adds latency to the packets that match c instead of dropping them, until Heal is called. The queue lives in
+// this process, so packets pass without delay once the process exits.
 func (l *Lab) Delay(ctx context.Context, c Cut, by time.Duration) (*Queue, error) {
 	return l.addQueueRule(ctx, c, func(namespace string) (*Queue, error) { return OpenQueue(namespace, by) })
 }
 
-// Throttle limits the packets that a cut would drop to a shared rate in bytes per second, until Heal. A sender that
+// Throttle limits the packets that match c to a combined rate in bytes per second, until Heal is called. A sender that
 // exceeds the rate has to wait. As with Delay, the queue lives in this process.
 func (l *Lab) Throttle(ctx context.Context, c Cut, rate int) (*Queue, error) {
 	return l.addQueueRule(ctx, c, func(namespace string) (*Queue, error) { return OpenThrottle(namespace, rate) })

@@ -17,7 +17,8 @@ import (
 // ErrNoCuts means that the lab was created without support for partitions.
 var ErrNoCuts = errors.New("this lab does not support partitions: create one with zeph lab up --cuts")
 
-// CanCut returns nil if this machine can partition daemons that listen on host, and otherwise the reason why not.
+// CanCut returns nil if this machine can partition daemons that listen on host, and otherwise an error that explains
+// why not.
 func CanCut(host string) error {
 	if os.Getuid() != 0 {
 		return errors.New("partitions require root")
@@ -34,8 +35,8 @@ func CanCut(host string) error {
 }
 
 // Filter is an iptables chain that one of the built-in chains jumps to for TCP packets. Its rules outlive this process,
-// so they carry a comment that names their owner, which lets the rules of a lab that no longer exists be found and
-// removed.
+// so each carries a comment that names its owner. That makes it possible to find and remove the rules of a lab that no
+// longer exists.
 type Filter struct {
 	Hook  string // the built-in chain that jumps to this one
 	Owner string // the comment, such as "zeph lab DIR"

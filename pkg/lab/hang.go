@@ -16,7 +16,7 @@ import (
 	"zeph/pkg/lab/running"
 )
 
-// CanHang returns nil if this machine can make disks hang, and otherwise the reason why not.
+// CanHang returns nil if this machine can make disks hang, and otherwise an error that explains why not.
 func CanHang() error {
 	if _, err := exec.LookPath("strace"); err != nil {
 		return errors.New("disk faults require strace: apt-get install strace")
@@ -42,7 +42,7 @@ func (l *Lab) Hang(ctx context.Context, name string) error {
 	})
 }
 
-// Slow adds latency to each commit on a daemon's disk, until Unhang.
+// Slow adds latency to each commit on a daemon's disk, until Unhang is called.
 func (l *Lab) Slow(ctx context.Context, name string, by time.Duration) error {
 	if err := CanHang(); err != nil {
 		return err
@@ -57,8 +57,8 @@ func (l *Lab) Slow(ctx context.Context, name string, by time.Duration) error {
 }
 
 // FailCommit makes one commit on a daemon's disk fail with EIO and waits for the daemon to exit. The daemon must exit,
-// because a retried sync can succeed even though the data was lost. A daemon that writes nothing in the meantime keeps
-// running.
+// because a retried sync can succeed even though the data was lost. If the daemon writes nothing while the fault is
+// armed, it keeps running.
 func (l *Lab) FailCommit(ctx context.Context, name string) error {
 	if err := CanHang(); err != nil {
 		return err
@@ -115,17 +115,17 @@ const (
 	syncCalls  = "fdatasync,pwritev2" // an OSD's journal writes and syncs with one call
 )
 
-// HangFiles blocks a process's writes to the given files until Release. strace's own output goes to the file named by
-// messages.
+// HangFiles blocks a process's writes to the given files until Release is called. messages is the path of the file that
+// receives strace's own output.
 func HangFiles(ctx context.Context, pid int, files []string, messages string) (Hold, error) {
 	return startHold(ctx, pid, files, messages, os.DevNull, writeCalls, delayOption(hangTime))
 }
 
-// SlowFiles adds latency to each of a process's commits to the given files, until Release. strace's own output goes to
-// the file named by messages.
+// SlowFiles adds latency to each of a process's commits to the given files, until Release is called. messages is the
+// path of the file that receives strace's own output.
 func SlowFiles(ctx context.Context, pid int, files []string, messages string, by time.Duration) (Hold, error) {
 	journal := slices.DeleteFunc(slices.Clone(files), func(f string) bool { return !isInJournal(f) })
-	if len(journal) > 0 { // a commit syncs it once
+	if len(journal) > 0 { // each commit syncs the journal once
 		return startHold(ctx, pid, journal, messages, os.DevNull, syncCalls, delayOption(by))
 	}
 	// Bbolt syncs twice per commit.

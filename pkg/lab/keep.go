@@ -50,7 +50,7 @@ func (k *keeper) check(ctx context.Context) error {
 		return err
 	}
 	if slices.ContainsFunc(s.processes(), (*Daemon).endedByItself) {
-		return k.l.update(ctx, func(s *state) error { // take the lock: another process may be stopping it
+		return k.l.update(ctx, func(s *state) error { // take the lock, since another process may be stopping the lab
 			for _, d := range s.processes() {
 				if d.endedByItself() {
 					k.restart(s, d)
@@ -61,7 +61,8 @@ func (k *keeper) check(ctx context.Context) error {
 	}
 	switch {
 	case len(s.running()) > 0:
-	case slices.ContainsFunc(s.Daemons, func(d *Daemon) bool { return d.State == Stopped }): // Down, not Kill
+	case slices.ContainsFunc(s.Daemons, func(d *Daemon) bool { return d.State == Stopped }):
+		// The daemons were stopped by Down, not killed.
 		return ErrNotRunning
 	case k.gaveUp:
 		return fmt.Errorf("%s: no daemon is running any more", k.l.dir)

@@ -86,7 +86,7 @@ func openBlank(name string) (*os.File, error) {
 }
 
 // processors returns a GOMAXPROCS setting that limits a daemon to its share of the CPUs. With more threads, the daemons
-// would spend most of their time handing work between them.
+// would spend most of their time handing work from one thread to another.
 func processors(daemons int) []string {
 	if os.Getenv("GOMAXPROCS") != "" {
 		return nil

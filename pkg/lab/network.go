@@ -37,7 +37,7 @@ const (
 	FirstClient   = clientPrefix + "0" // the node that Connect connects from
 )
 
-// CanNetns returns nil if this machine can give a lab its own network, and otherwise the reason why not.
+// CanNetns returns nil if this machine can give a lab its own network, and otherwise an error that explains why not.
 func CanNetns() error {
 	if os.Getuid() != 0 {
 		return errors.New("a lab with its own network requires root")
@@ -159,8 +159,8 @@ func (l *Lab) removeNetwork() error {
 	return err
 }
 
-// ownerPrefix followed by the lab's directory is the alias of the router's loopback interface. It is used to find
-// networks whose lab no longer exists.
+// ownerPrefix, followed by the lab's directory, is set as the alias of the router's loopback interface. The alias is
+// used to find networks whose lab no longer exists.
 const ownerPrefix = "zeph lab "
 
 // removeStaleNetworks removes the networks of labs without a running daemon.

@@ -12,9 +12,9 @@ import (
 	"zeph/pkg/core"
 )
 
-// removed returns the monitors that must not start, each mapped to the monitor that was recovered without it. zeph-mon
-// recover leaves a file in the recovered monitor's directory that lists the name/store of each former member. If two
-// removed monitors started, they could form a quorum and thus a second cluster.
+// removed returns the monitors that must not start because a monitor recovery excluded them. Each is mapped to the
+// monitor on which the recovery ran. "zeph-mon recover" leaves a file in that monitor's directory that lists each
+// former member as name/store. If two removed monitors started, they could form a quorum and thus a second cluster.
 func (s *state) removed() map[string]string {
 	without := make(map[string]string) // from name/store to the recovered monitor
 	for _, m := range s.daemonsOf(Mon) {

@@ -36,7 +36,7 @@ type Options struct {
 	Page    bool          // also start the web UI (zeph serve)
 	PageAt  string        // HOST:PORT of the web UI; default: a loopback port, reused if still free
 
-	S3   bool   // also start the S3 gateway; a lab that had one gets it again
+	S3   bool   // also start the S3 gateway; implied if the lab had one before
 	S3At string // HOST:PORT of the gateway; default: 127.0.0.1:9000, or another port if taken
 
 	Foreground bool // the caller stops the lab on Ctrl-C, so Up does not suggest zeph lab down

@@ -100,7 +100,7 @@ func openQueue(number int, sizes bool) (*os.File, error) {
 	big := binary.BigEndian
 	copied := append(big.AppendUint32(nil, 0), onlyMeta)
 	if sizes {
-		// No bytes are needed, but with fewer than four the message length would not be a multiple of four.
+		// The payload is not needed, but copying fewer than four bytes would leave the message length unaligned.
 		copied = append(big.AppendUint32(nil, 4), someBytes)
 	}
 	want := slices.Concat(
@@ -170,7 +170,7 @@ func attribute(kind int, value []byte) []byte {
 func (q *Queue) receive() {
 	defer close(q.due)
 	buffer := make([]byte, 1<<16)
-	var last time.Time // with a rate, when the slow link will have sent everything so far
+	var last time.Time // when the throttled link will have sent everything so far
 	for {
 		n, err := q.sock.Read(buffer)
 		if errors.Is(err, syscall.ENOBUFS) {

@@ -32,7 +32,7 @@ func (r *Repeater) Repeated() int {
 	return r.repeated
 }
 
-// CanRepeat returns nil if this machine can duplicate messages, and otherwise the reason why not.
+// CanRepeat returns nil if this machine can duplicate messages, and otherwise an error that explains why not.
 func CanRepeat() error { return CanCut("") }
 
 // Repeat redirects a daemon's outgoing connections to a proxy, until RemoveProxy. The proxy duplicates about share

@@ -150,7 +150,7 @@ func (u *startup) printS3(ctx context.Context) error {
 	}
 	first := u.s.S3 == nil
 	s3, err := u.runS3(ctx)
-	if err != nil && u.opts.S3 && !u.warned { // the warning may be the cause, and fixing it needs the daemons
+	if err != nil && u.opts.S3 && !u.warned { // the health warning may be the cause, and fixing it needs the daemons
 		return fmt.Errorf("s3: %w", err)
 	}
 	if err != nil {
@@ -166,7 +166,7 @@ func (u *startup) printS3(ctx context.Context) error {
 }
 
 func (u *startup) runS3(ctx context.Context) (*S3, error) {
-	if err := terminate(ctx, withProcess(u.s.s3()), time.Second); err != nil { // it survives if the daemons were killed
+	if err := terminate(ctx, withProcess(u.s.s3()), time.Second); err != nil { // may outlive killed daemons
 		return nil, err
 	}
 	var env []string

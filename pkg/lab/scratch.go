@@ -56,8 +56,8 @@ func (s *Scratch) End(keep bool) error {
 	return os.Remove(s.owner.Name()) // without this file, later runs leave the directory alone
 }
 
-// scratchName returns the name pattern of a program's scratch directories. One whose owner file exists but is not
-// locked was left behind by a killed run.
+// scratchName returns the name pattern of a program's scratch directories. A directory whose owner file exists but is
+// not locked was left behind by a killed run.
 
 func scratchName(program string) string { return "zeph-" + program + "-*" }
 

@@ -49,8 +49,8 @@ func (l *Lab) inDaemonNamespace(s *state, d *Daemon, do func() error) error {
 	return inNamespace(l.namespace(d.Name), do)
 }
 
-// bind opens a listening socket for each address, using host and port for any that is empty. If port is empty too, it
-// picks one that is likely to still be free when the daemon restarts.
+// bind opens a listening socket for each address, falling back to host and port where the address is empty. If port is
+// also empty, it picks a port that is likely to still be free when the daemon restarts.
 func bind(host string, addrs []Address, port string) (*sockets, error) {
 	s := &sockets{}
 	for _, a := range addrs {

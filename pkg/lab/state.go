@@ -88,7 +88,7 @@ func (l *Lab) save(s *state) error {
 	}
 	text = paddedToFile(text, name)
 	err = diskspace.Overwrite(name, text, 0o644)
-	for _, d := range s.Daemons { // on a copy-on-write file system, even that needs space
+	for _, d := range s.Daemons { // on a copy-on-write file system, even overwriting needs space
 		if diskspace.IsFull(err) && diskspace.BallastOf(d.Folder).Adjust(0) == nil {
 			err = diskspace.Overwrite(name, text, 0o644)
 		}

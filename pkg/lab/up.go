@@ -56,7 +56,7 @@ type startup struct {
 
 	mu    sync.Mutex // guards the lab's state, because daemons start in parallel
 	s     *state
-	isNew bool // this call created the cluster and it cannot hold user data, so cleanUp may remove it
+	isNew bool // this call created the cluster and no user data exists yet, so cleanUp may remove it
 
 	removed map[string]string // monitors that must not start; see state.removed
 	lost    map[string]bool   // daemons whose directories are missing
@@ -128,8 +128,8 @@ func (s *state) adviseToStart() string {
 	return ""
 }
 
-// ignored lists the files that do not stop a directory from counting as empty: leftovers of an interrupted Up, of mkfs,
-// and git placeholders.
+// ignored lists the files that may be present in a directory that counts as empty: leftovers of an interrupted Up,
+// lost+found, and git placeholders.
 var ignored = []string{"lab.lock", "lab.json" + durable.Suffix, "lost+found", ".keep", ".gitkeep"}
 
 // IsEmpty reports whether a directory exists and contains neither a lab nor anything else.
@@ -194,8 +194,8 @@ func (u *startup) create() error {
 	return nil
 }
 
-// chooseBinaries selects the daemon binaries for a restarted lab. It prefers the options, then whatever FindBinaries
-// finds now, and then the binaries that the lab was created with.
+// chooseBinaries selects the daemon binaries for a restarted lab. It prefers the binaries given in the options, then
+// whatever FindBinaries finds now, and then the binaries that the lab was created with.
 func (u *startup) chooseBinaries() error {
 	bin := u.opts.Bin
 	if bin == (Binaries{}) {

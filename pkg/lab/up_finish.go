@@ -95,7 +95,7 @@ func (u *startup) awaitLeader(ctx context.Context, conn commander, mons []*Daemo
 }
 
 // markOriginalDown marks the original lab's OSDs down if this lab is a copy. They are up in the copied osdmap but do
-// not belong to this cluster, which would otherwise wait for them.
+// not belong to this cluster, so it would otherwise wait for them.
 func (u *startup) markOriginalDown(ctx context.Context, conn commander) error {
 	if u.s.CopyID == "" {
 		return nil
@@ -232,7 +232,8 @@ func (u *startup) printHealth(h status.Health) {
 	}
 }
 
-// isHealthy reports whether a cluster is as healthy as its size and removed monitors allow.
+// isHealthy reports whether the cluster is healthy, ignoring warnings that are expected given its size and any removed
+// monitors.
 func (u *startup) isHealthy(h status.Health) bool {
 	for _, c := range h.Checks {
 		switch c.Code {

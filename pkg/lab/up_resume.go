@@ -26,7 +26,7 @@ const (
 )
 
 // resume waits until a previously healthy lab serves again. It fails only if the monitors have no quorum. Any other
-// problem is printed and the daemons are left running, because the commands that fix problems need them.
+// problem is printed and the daemons are left running, because fixing the problem requires a running cluster.
 func (u *startup) resume(ctx context.Context, conn commander) error {
 	limited, cancel := u.withTimeout(ctx)
 	defer cancel()
@@ -77,8 +77,8 @@ func (u *startup) printProblems(problems []error) {
 	}
 }
 
-// awaitReady waits until each daemon is ready or has exited, but for no more than stragglerWait once the cluster's
-// status is good enough. It returns the daemons that are ready, and the reasons why the others are not.
+// awaitReady waits until each daemon is ready or has exited. Once the cluster's status is acceptable, it waits at most
+// stragglerWait for the rest. It returns the daemons that are ready, and an explanation for each one that is not.
 func awaitReady(ctx context.Context, conn commander, daemons []*Daemon, enough func(*status.Status) bool) (ready []*Daemon, problems []error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	var watch sync.WaitGroup
@@ -126,14 +126,14 @@ func (u *startup) awaitServing(ctx context.Context, conn commander) *status.Stat
 	return st
 }
 
-// followsRestart reports whether a health check may be raised only because the daemons have just started.
+// followsRestart reports whether a health check could be merely a side effect of the daemons having just started.
 func followsRestart(c status.Check) bool {
 	return slices.Contains([]string{"MON_DOWN", "OSD_DOWN", "PG_AVAILABILITY", "PG_DEGRADED"}, c.Code)
 }
 
 func hasLeader(st *status.Status) bool { return st.Mons.Leader != "" }
 
-// allActive reports whether all OSDs that are up have reported, and all PGs serve.
+// allActive reports whether all OSDs that are up have reported, and all PGs are active.
 func allActive(st *status.Status) bool { return st.Known && activePGs(st) == st.PGs.Total }
 
 func activePGs(st *status.Status) (n int) {

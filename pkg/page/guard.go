@@ -22,8 +22,8 @@ func Guard(local bool, h http.Handler) http.Handler {
 	})
 }
 
-// isOwn reports whether a Host header names this server. A website cannot have an IP address or a dotless name as its
-// own name.
+// isOwn reports whether a Host header names this server. IP addresses and names without a dot are safe, because an
+// attacker's website cannot use them as its domain name.
 func isOwn(host string, local bool) bool {
 	name, _, err := net.SplitHostPort(host)
 	if err != nil {

@@ -37,9 +37,9 @@ type collector struct {
 	mu       sync.Mutex
 	cluster  *client.Client // nil while disconnected
 	answers  metrics.State
-	complete bool          // answers includes the data for metrics, not just for the web UI
+	complete bool          // c.answers also has the data that only metrics need
 	wanted   bool          // a caller is waiting for complete answers
-	began    time.Time     // when the poll that produced answers started
+	began    time.Time     // start time of the poll that produced c.answers
 	changed  time.Time     // when the web UI last changed the cluster; older answers are stale
 	asked    chan struct{} // closed when new answers arrive
 	turned   time.Time     // when the loop last ran
@@ -49,7 +49,7 @@ type collector struct {
 	took   time.Duration // time to poll the monitors and build the frame; 0 if they did not reply
 	logSeq uint64        // newest log line that was read
 	epoch  osdmap.Epoch
-	home   map[string][]osdmap.OSDID // where each PG belongs in that epoch
+	home   map[string][]osdmap.OSDID // each PG's home OSDs in that epoch
 }
 
 func newCollector(cfg Config, f *feed) *collector {
@@ -241,7 +241,7 @@ func (c *collector) ask(ctx context.Context, complete bool) (metrics.State, []st
 	if err == nil {
 		err = c.findHome(ctx, cluster, a.Status.Epoch)
 	}
-	if errors.Is(err, client.ErrUnknown) { // its text warns of a possible change, which a query cannot make
+	if errors.Is(err, client.ErrUnknown) { // ErrUnknown's text warns of a possible change, but queries change nothing
 		err = fmt.Errorf("no reply within %v", monTimeout)
 	}
 	if err != nil {

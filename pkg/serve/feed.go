@@ -14,7 +14,8 @@ import (
 	"zeph/pkg/view"
 )
 
-// Limits of a feed. A lab's frames take a few megabytes; a large cluster's reach maxBytes, which shortens the history.
+// Feed limits. A lab's frames take only a few megabytes, but a large cluster's frames reach maxBytes, which shortens
+// the history.
 const (
 	keyEvery = 10               // every tenth frame is complete
 	fewPGs   = 256              // with more PGs, an incremental frame lists only the changed ones
@@ -38,7 +39,7 @@ type feed struct {
 	gone   uint64        // number of lines that were removed
 	added  chan struct{} // closed when a frame is added
 	pages  int           // number of open readers
-	alone  bool          // no browser was open at some point since the newest frame
+	alone  bool          // whether there was a moment without browsers since the newest frame
 }
 
 // entry is a frame as the feed keeps it.
@@ -52,7 +53,7 @@ type entry struct {
 
 func newFeed() *feed { return &feed{most: maxBytes, added: make(chan struct{})} }
 
-// add appends a frame, which must include all PGs and their homes. The frame's log lines are stored separately.
+// add appends a frame, which must include all PGs and their home OSDs. The frame's log lines are stored separately.
 func (f *feed) add(frame view.Frame, now time.Time) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -66,7 +67,7 @@ func (f *feed) add(frame view.Frame, now time.Time) error {
 	f.newest, f.alone = &frame, f.pages == 0
 	e := entry{n: uint64(now.UnixMilli()), at: now, whole: true, lines: f.gone + uint64(len(f.lines))}
 	// Numbering starts from the current time, so the numbers are higher than an earlier process's. A browser that
-	// reconnects after a restart therefore never names a frame of this feed.
+	// reconnects after a restart therefore never presents a frame number that belongs to this feed.
 	if len(f.frames) > 0 {
 		e.n = f.frames[len(f.frames)-1].n + 1
 		e.whole = frame.Gap || before.PGs == nil || frame.PGs == nil || f.sinceWhole() >= keyEvery-1
@@ -117,7 +118,7 @@ func (f *feed) sinceWhole() int {
 	return n
 }
 
-// since returns frame as an increment on the one before.
+// since returns frame as a delta against the previous frame.
 func since(before *view.Frame, frame view.Frame) *view.Frame {
 	if sameHome(before.Home, frame.Home) {
 		frame.Home = nil
@@ -190,7 +191,7 @@ type reader struct {
 	f     *feed
 	frame uint64 // last frame read; 0 if none
 	lines uint64 // log lines read or skipped
-	until uint64 // newest frame when it was opened; lagging is allowed until then
+	until uint64 // newest frame when the reader was opened; it may lag until it gets there
 }
 
 // open returns a reader that resumes after the given frame, even if that frame has been dropped. If all frames are

@@ -72,7 +72,7 @@ func (a *actions) done(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	s.Steps = steps
-	if s.Fill(); s.Validate() != nil { // its pools are invalid in a scenario, such as more replicas than hosts
+	if s.Fill(); s.Validate() != nil { // scenarios reject some pools, such as those with more replicas than hosts
 		s.Pools = nil
 		s.Fill()
 	}

@@ -2,8 +2,8 @@
 // network hop and on each disk.
 //
 // Each process measures durations with its own clock, so the clocks need not agree. The time on the wire is how long
-// the sender of a request waited, minus the time that the receiver reports. Half of it is drawn before the request
-// arrives, and half after the reply is sent.
+// the sender of a request waited, minus the time that the receiver reports. The diagram attributes half of that time to
+// the request and half to the reply.
 package trace
 
 import (
@@ -23,7 +23,7 @@ import (
 type Trace struct {
 	Op       string         `json:"op"` // write or read
 	Object   string         `json:"object"`
-	Probe    string         `json:"probe,omitempty"`  // the name that was written in place of the object's
+	Probe    string         `json:"probe,omitempty"`  // name of the probe object written instead of the real one
 	Pieces   uint64         `json:"pieces,omitempty"` // number of chunks that the object is stored in
 	Piece    uint64         `json:"piece,omitempty"`  // the chunk whose PG was traced, counted from 1
 	PG       string         `json:"pg"`
@@ -49,7 +49,7 @@ type Stage struct {
 	Kind    Kind   `json:"kind"`
 	StartUS int64  `json:"start_us"` // since the start of the operation
 	TookUS  int64  `json:"took_us"`  // for a Wire stage, the round trip
-	Awaited bool   `json:"awaited"`  // the operation would have completed earlier without it
+	Awaited bool   `json:"awaited"`  // whether the stage is on the critical path
 }
 
 // Kind is the type of a stage.
@@ -100,7 +100,7 @@ func Run(ctx context.Context, p client.Pool, name string, opt Options) (*Trace, 
 	return median, nil
 }
 
-// builder lays the stages of an operation out in time.
+// builder arranges the stages of an operation on a timeline.
 type builder struct {
 	*Trace
 	op string // name of the client's request
@@ -216,7 +216,7 @@ func (b *builder) slowest() (s Stage) {
 	return s
 }
 
-// sentence names the slowest stage.
+// sentence describes the slowest stage in one sentence.
 func (b *builder) sentence() string {
 	s := b.Slowest
 	took := fmt.Sprintf("%s of %s", Duration(s.TookUS), Duration(b.TotalUS))

@@ -39,8 +39,8 @@ func (b *bench) prepare(ctx context.Context) error {
 		return err
 	}
 	b.client = c
-	// OSDs fail more often here than they normally would in a year. The monitors must not extend their grace period
-	// because of that (protocol 15.7).
+	// This benchmark fails OSDs more often than a real cluster would in a year. The monitors must not extend their
+	// grace period in response (protocol 15.7).
 	if _, err := c.MonCommand(ctx, "config set", client.Args{"who": "mon", "name": "mon_osd_adjust_heartbeat_grace", "value": "false"}); err != nil {
 		return err
 	}
@@ -204,7 +204,7 @@ func (b *bench) down(ctx context.Context, id osdmap.OSDID) error {
 	})
 }
 
-// measure runs several tasks in parallel. It returns how long after began each of them finished.
+// measure runs several tasks in parallel. It returns each task's completion time, relative to began.
 func measure(ctx context.Context, began time.Time, todo map[string]func(context.Context) error) (sample, error) {
 	var mu sync.Mutex
 	var wg sync.WaitGroup

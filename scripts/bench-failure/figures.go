@@ -10,7 +10,7 @@ import (
 	"zeph/internal/stats"
 )
 
-// sample is the result of one fault: a duration for each quantity in what.
+// sample is the result of one fault: a duration for each measured quantity.
 type sample map[string]time.Duration
 
 // what lists the quantities that are measured, in print order.

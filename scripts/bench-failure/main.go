@@ -6,9 +6,9 @@
 //
 // An OSD is killed (SIGKILL), paused (SIGSTOP) or partitioned, or its disk hangs while the process keeps running.
 // Partitions need root and iptables, and hanging disks need strace; faults that this machine does not support are
-// skipped with a message. The command measures the time from a fault until a map marks the OSD down, and until a PG
-// whose primary it was acknowledges a write and a read. The client issues both at the moment of the fault, so it has to
-// detect the fault itself.
+// skipped with a message. The command measures the time from a fault until a map marks the OSD down, and until a write
+// and a read succeed on a PG for which the OSD was primary. The client issues both operations at the moment of the
+// fault, so it has to detect the fault itself.
 //
 // A restarted OSD shuts down gracefully (SIGTERM) and starts again immediately. In that case the command also measures
 // the time until all PGs are clean.

@@ -29,15 +29,15 @@ func findTools() (t tools, err error) {
 	return t, nil
 }
 
-// bench runs one trial, in a directory with the files of both sides.
+// bench runs one trial, in a directory that holds both Ceph's and Zeph's files.
 type bench struct {
 	ctx   context.Context
 	tools tools
 	dir   string
-	draws int // approximate budget of bucket draws for each side
+	draws int // approximate budget of bucket draws for each implementation
 }
 
-// mismatch is a line that the two sides print differently.
+// mismatch is an output line on which Ceph and Zeph differ.
 type mismatch struct {
 	command      string
 	where        string
@@ -60,7 +60,7 @@ func commandLine(tool string, args []string) string {
 	return strings.Join(words, " ")
 }
 
-// trial compares the two sides on one case. It returns the compared mappings and the number of objects.
+// trial compares Ceph and Zeph on one test case. It returns the numbers of mappings and of objects compared.
 func (b *bench) trial(c *testCase) (counts, int, error) {
 	text := c.m.Text()
 	if err := os.WriteFile(b.path("map.txt"), text, 0o644); err != nil {

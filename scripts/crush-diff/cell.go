@@ -25,12 +25,13 @@ const (
 	numShapes
 )
 
-// corner is the kind of map that a trial uses.
+// corner is a combination of bucket algorithm, tunables profile and feature, which determines a trial's kind of map.
 type corner struct {
 	kind, profile, feature string
 }
 
-// corners returns all corners that exist in Ceph: a uniform bucket has no shadows for device classes.
+// corners returns all combinations that Ceph supports. Uniform buckets cannot be combined with device classes, because
+// they have no shadow buckets.
 func corners() []corner {
 	var all []corner
 	for _, k := range kinds {

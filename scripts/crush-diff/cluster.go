@@ -11,7 +11,7 @@ import (
 )
 
 // cluster generates OSDs for the map's devices and a pool for each rule. Upmaps are generated for OSDs that CRUSH
-// chooses, since others have no effect.
+// chooses, since other upmaps would have no effect.
 func (c *testCase) cluster(mp *crush.Mapper, binary []byte, pgs int) *cephmap.Map {
 	cl := &cephmap.Map{Crush: binary}
 	c.osds(cl)
@@ -116,7 +116,7 @@ func (c *testCase) tables(cl *cephmap.Map, pg osdmap.PGID, raw []crush.ItemID) c
 	return t
 }
 
-// upmapItems moves some of the chosen OSDs, and now and then an OSD that was not chosen.
+// upmapItems generates upmap items that remap some of the OSDs that CRUSH chose and, occasionally, one that it did not.
 func (c *testCase) upmapItems(cl *cephmap.Map, raw []crush.ItemID) []osdmap.UpmapItem {
 	var items []osdmap.UpmapItem
 	for range c.between(1, 3) {
@@ -133,7 +133,7 @@ func (c *testCase) upmapItems(cl *cephmap.Map, raw []crush.ItemID) []osdmap.Upma
 	return items
 }
 
-// mapping returns a list of different OSDs, sometimes with a hole or an unknown OSD.
+// mapping returns a list of distinct OSDs, sometimes with a hole or an unknown OSD.
 func (c *testCase) mapping(cl *cephmap.Map, n int) []osdmap.OSDID {
 	var list []osdmap.OSDID
 	for range n {

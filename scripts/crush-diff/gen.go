@@ -170,8 +170,9 @@ func (c *testCase) newID(which int) crush.ItemID {
 	return id
 }
 
-// size returns the number of items for a bucket; some buckets are empty. Tree buckets with device classes are small:
-// crushtool 16 builds incorrect shadow buckets for tree buckets with three or more items, with uninitialized weights.
+// size returns the number of items for a bucket; some buckets are empty. Tree buckets with device classes are kept
+// small, because crushtool 16 builds incorrect shadow buckets for tree buckets with three or more items, with
+// uninitialized weights.
 func (c *testCase) size(level int) int {
 	const manyDevices = 150
 	switch {

@@ -38,7 +38,8 @@ func (c *testCase) weight() crush.Weight {
 	return crush.Weight(c.between(1, 20*int(crush.One)))
 }
 
-// itemWeight returns the weight of an item in a bucket: for a bucket the sum of its items, or sometimes any weight.
+// itemWeight returns an item's weight in its parent bucket. For an item that is itself a bucket, this is usually the
+// sum of its items' weights, but sometimes an arbitrary value.
 func (c *testCase) itemWeight(id crush.ItemID) crush.Weight {
 	if id.IsDevice() || c.lie && c.chance(60) {
 		return c.weight()
@@ -62,7 +63,7 @@ func (c *testCase) mendWeights(b *crush.Bucket) {
 	}
 }
 
-// reweights gives some devices a reweight below one, or zero.
+// reweights gives some devices a reweight below 1.0, possibly 0.
 func (c *testCase) reweights() {
 	c.reweight = make(map[crush.ItemID]crush.Weight)
 	share := c.between(10, 80)
@@ -77,8 +78,8 @@ func (c *testCase) reweights() {
 	c.reweight[c.m.Devices[0].ID] = crush.One // crushtool maps nothing when all devices are out
 }
 
-// deviceWeights returns the weights that crushtool uses: the reweights, and one for each other device that is in a
-// bucket.
+// deviceWeights returns the device weights that crushtool uses: the explicit reweights, and 1.0 for every other device
+// that is in a bucket.
 func (c *testCase) deviceWeights() []crush.Weight {
 	held := c.m.Holds()
 	weights := make([]crush.Weight, len(held))

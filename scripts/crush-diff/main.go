@@ -3,8 +3,9 @@
 //	go run ./scripts/crush-diff [-seed N] [-cells N] [-time D] [-j N] [-save DIR]
 //
 // The comparisons fill a table: bucket algorithm × tunables profile × feature × shape of the rule. Each trial generates
-// a map for one corner of the table (algorithm, profile, feature), with rules of all shapes. The corner with the fewest
-// mappings comes next, until every cell has -cells mappings. The table is printed at the end.
+// a map for one combination of algorithm, profile and feature (a "corner"), with rules of all shapes. The corner with
+// the fewest mappings is tried next, until every cell has the number of mappings given by -cells. The table is printed
+// at the end.
 //
 //	map ─ text ─ crushtool -c ─┬─ crushtool --test ──────────────── mappings ─┐
 //	                           ├─ crushtool --dump ─ crush.ParseDump ──────── = ours

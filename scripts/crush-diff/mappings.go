@@ -105,8 +105,8 @@ const (
 	manyInputs = 6_000
 )
 
-// affordable returns a number of inputs for which the rules of the map cost about draws draws. If items are missing, a
-// mapping may cost hundreds of times more than usual.
+// affordable returns how many inputs the map's rules can process within the given budget of bucket draws. If items are
+// missing, a mapping may cost hundreds of times more than usual.
 func (q *query) affordable(m *crush.Map, draws int) int {
 	const samples = 8
 	var spent drawCounter

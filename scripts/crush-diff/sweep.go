@@ -98,7 +98,7 @@ func (s *sweep) one(ctx context.Context, id trialID) error {
 	return err
 }
 
-// trial generates a map and compares both sides on it. If they differ, it keeps the trial's files.
+// trial generates a map and compares Ceph and Zeph on it. If they differ, it keeps the trial's files.
 func (s *sweep) trial(ctx context.Context, id trialID) (compared counts, objects int, err error) {
 	dir, err := os.MkdirTemp("", "crush-diff-")
 	if err != nil {
@@ -121,7 +121,7 @@ func (s *sweep) trial(ctx context.Context, id trialID) (compared counts, objects
 	return counts{}, 0, f
 }
 
-// failure is a trial in which the two sides disagree on a mapping, or on whether a map is valid.
+// failure is a trial in which Ceph and Zeph disagree on a mapping, or on whether a map is valid.
 type failure struct {
 	seed  uint64
 	trial trialID

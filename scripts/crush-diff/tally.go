@@ -25,8 +25,8 @@ func newTally() *tally {
 	return t
 }
 
-// next returns the next trial, of the corner with the fewest mappings, and counts it as running. It prefers corners
-// without a running trial.
+// next returns a new trial for the corner with the fewest mappings, and marks it as running. It prefers corners that
+// have no running trial.
 func (t *tally) next(target int) (trialID, bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -20,7 +20,7 @@ import (
 
 type sum [sha256.Size]byte
 
-// contents records what was stored and must be returned unchanged.
+// contents records what was stored, so that reads can be verified.
 type contents struct {
 	mu      sync.Mutex
 	objects map[string]content

@@ -1,5 +1,5 @@
 // Command demo shows Zeph at work on real processes. Three monitors and six OSDs, on three hosts in two racks, store a
-// directory and a large file, and keep every byte while OSDs and monitors are killed, added and drained.
+// directory and a large file, and lose no data while OSDs and monitors are killed, added and drained.
 //
 //	make demo                        the project's own tree, and a file of 256 MiB
 //	make demo ARGS='-size 1G DIR'    another directory and size; SIZE=1G does the same

@@ -63,7 +63,7 @@ func (s *story) write(ctx context.Context, pool client.Pool, i int) error {
 	return nil
 }
 
-// reportWriter prints how the writer fared in a phase, and returns an error if a write failed.
+// reportWriter prints the writer's results for a phase, and returns an error if a write failed.
 func (s *story) reportWriter(phase *loadgen.Result) error {
 	s.line("the writer: %d writes acknowledged, %d unknown; longest wait in this phase %.2f s",
 		s.writer.acked.Load(), s.writer.unsure.Load(), phase.Stall.Seconds())

@@ -16,7 +16,7 @@ const certificatesPath = "etc/ssl/certs/ca-certificates.crt"
 func certificates() []byte {
 	var text []byte
 	for root := range bundle.Roots() {
-		if root.Constraint == nil { // PEM cannot express that a root is being distrusted
+		if root.Constraint == nil { // PEM cannot express a root's trust constraints
 			text = append(text, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: root.Certificate})...)
 		}
 	}

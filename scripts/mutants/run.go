@@ -90,8 +90,8 @@ func writeOverlay(dir, root string, files map[string]string) (string, error) {
 	return name, os.WriteFile(name, b, 0o600)
 }
 
-// goTest runs the named tests of a package. The time limit ends a mutant's endless loop, and leaves room for a busy
-// machine.
+// goTest runs the named tests of a package. The time limit stops a mutant that loops forever, but is generous enough
+// for a loaded machine.
 func goTest(ctx context.Context, root, pkg string, tests []string, args ...string) (out string, failed bool) {
 	var patterns []string
 	for _, test := range tests {

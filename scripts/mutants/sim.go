@@ -84,8 +84,8 @@ type found struct {
 	took  time.Duration
 }
 
-// search simulates seeds until there is a violation, or until the CPU time is used up. It stops a mutant that causes an
-// endless loop, and returns an error.
+// search simulates seeds until there is a violation, or until the CPU time is used up. If the mutant causes an infinite
+// loop, search stops it and returns an error.
 func (h *simulator) search(ctx context.Context, mix string, first, last uint64) (f found, err error) {
 	ctx, stop := context.WithTimeout(ctx, 8*maxTime)
 	defer stop()

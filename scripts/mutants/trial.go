@@ -57,7 +57,7 @@ func (t *trial) run(ctx context.Context, chosen []mutant) error {
 			bad++
 		} else if m.sim.scenario != "" {
 			if !t.known || o.sim.Seed != m.sim.seed {
-				// A run of the known seed alone does not tell how long a search takes.
+				// Running only the known seed does not measure how long a full search takes.
 				m.sim.took = o.sim.took.Round(100 * time.Millisecond)
 			}
 			m.sim.seed, m.sim.judge = o.sim.Seed, o.sim.Judge

@@ -61,7 +61,7 @@ func tarball(prefix string, files []file, at time.Time) ([]byte, error) {
 	return gzipped(buf.Bytes())
 }
 
-// gzipped compresses a text, without a name or time.
+// gzipped compresses data, leaving the name and timestamp out of the gzip header.
 func gzipped(text []byte) ([]byte, error) {
 	var buf bytes.Buffer
 	w, err := gzip.NewWriterLevel(&buf, gzip.BestCompression)

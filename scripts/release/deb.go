@@ -11,7 +11,8 @@ import (
 	"time"
 )
 
-// debian returns a Debian package: an ar archive with its format, its description, and its files.
+// debian returns a Debian package: an ar archive that contains the format version, the control files and the data
+// files.
 func debian(control []file, files []file, at time.Time) ([]byte, error) {
 	var sums strings.Builder
 	for _, f := range withFolders(files) {
@@ -104,7 +105,7 @@ func (r *release) packDebian(p *program) error {
 	return r.write(fmt.Sprintf("zeph_%s_%s.deb", debianVersion(r.version), p.arch), text)
 }
 
-// debianPath returns where Debian expects a file of the archives.
+// debianPath maps a file's path in the release archives to its location in a Debian package.
 func debianPath(name string) string {
 	dir, base := path.Split(name)
 	switch {

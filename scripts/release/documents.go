@@ -70,7 +70,7 @@ func (r *release) documents(modules []debug.Module) ([]file, error) {
 	return all, nil
 }
 
-// notices returns the licenses of all modules in the binaries, which require that every copy includes them.
+// notices returns the licenses of all modules in the binaries. These licenses must be included with every copy.
 func (r *release) notices(modules []debug.Module) ([]byte, error) {
 	var all bytes.Buffer
 	for _, m := range modules {

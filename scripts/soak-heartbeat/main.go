@@ -68,7 +68,7 @@ func run(ctx context.Context) (err error) {
 	return errors.Join(r.Err(), after.compare(before))
 }
 
-// sight is the part of the cluster's state that a false report changes.
+// sight is a snapshot of the cluster state that a false failure report would change.
 type sight struct {
 	osds status.OSDList
 	log  status.LogLines
@@ -92,7 +92,7 @@ func look(ctx context.Context, c *client.Client) (*sight, error) {
 	return s, nil
 }
 
-// compare returns an error for each sign of a false report since an earlier state.
+// compare returns an error for each sign of a false failure report since the earlier snapshot.
 func (s *sight) compare(before *sight) error {
 	var newest uint64
 	for _, l := range before.log.Lines {

@@ -9,7 +9,7 @@ import (
 
 const (
 	osds     = 6
-	healTime = 2 * time.Minute // from the last fault until the cluster must be healthy
+	healTime = 2 * time.Minute // time allowed to become healthy after the last fault
 )
 
 // drawScenario generates a scenario of sequential faults that all start within the given duration.
@@ -18,7 +18,7 @@ func drawScenario(seed uint64, long time.Duration, pgs int) *scenario.Scenario {
 		Name: "soak-lab", Mons: 3, OSDs: osds, Hosts: 3, Racks: 2, PGs: pgs, DownOut: 5 * time.Second, Heal: int(healTime / time.Second),
 		Workload: scenario.Workload{
 			Writers: 4, Readers: 4, Lanes: 4, Objects: 40, Think: 300 * time.Millisecond,
-			Append: 10, // only 0.1 %: each read of such an object records all that was ever appended
+			Append: 10, // only 0.1 %, since each read of such an object records all appends so far
 		},
 	}
 	r := rand.New(rand.NewPCG(seed, 1))

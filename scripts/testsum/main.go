@@ -92,7 +92,7 @@ func (s *summary) run(job []string) {
 	}
 }
 
-// goTest runs go test. It returns an error only if no failed test explains it.
+// goTest runs go test. It returns an error only if go test fails without reporting a failed test.
 func (s *summary) goTest(args []string) error {
 	cmd := exec.Command("go", command(args)...)
 	cmd.Stderr = os.Stderr

@@ -27,7 +27,7 @@ const shortReason = "not with -short: "
 // tally is the count of one job, or of all.
 type tally struct {
 	passed, failed, skipped int
-	long                    int      // tests that -short leaves to make test-all
+	long                    int      // tests skipped by -short, which make test-all runs
 	notes                   []string // skipped and failed tests
 }
 
@@ -99,8 +99,8 @@ func (s *summary) begin(e event) {
 	}
 }
 
-// parent returns the test or package that a test runs in: the one with the longest name that is a prefix, since names
-// may contain slashes of their own.
+// parent returns the test or package that contains a test. Test names may themselves contain slashes, so the parent is
+// the running test whose name is the longest prefix.
 func (s *summary) parent(e event) *test {
 	tests := s.running[e.Package]
 	for name := e.Test; ; {
@@ -159,7 +159,7 @@ func (s *summary) fail(e event, t *test) {
 	}
 }
 
-// check counts a job that is not a Go test. One that is missing a tool prints "skipped: " and the reason.
+// check counts a job that is not a Go test. A job that is missing a required tool prints "skipped: " and the reason.
 func (s *summary) check(name, output string, err error, took time.Duration) {
 	action := "pass"
 	switch reason, skipped := strings.CutPrefix(output, "skipped: "); {

@@ -59,7 +59,7 @@ func (c *cddlWriter) rule(t reflect.Type) {
 	w := tabwriter.NewWriter(&c.text, 0, 0, 1, ' ', 0)
 	for _, f := range reflect.VisibleFields(t) {
 		key, options, _ := strings.Cut(f.Tag.Get("cbor"), ",")
-		if key == "" { // embedded: its fields are listed themselves
+		if key == "" { // embedded struct: its fields are listed directly
 			continue
 		}
 		optional := " "

@@ -67,7 +67,7 @@ func (src *source) read(dir string) error {
 	return nil
 }
 
-// constants evaluates the package's constants, as far as they need no other package.
+// constants evaluates those of the package's constants that do not depend on other packages.
 func constants(fset *token.FileSet, files []*ast.File) *types.Scope {
 	config := types.Config{Importer: noImporter{}, Error: func(error) {}, IgnoreFuncBodies: true}
 	pkg, _ := config.Check("wire", fset, files, nil)

@@ -59,7 +59,7 @@ func aws(at string) (line string, h http.Handler, err error) {
 	}
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /.well-known/openid-configuration", func(w http.ResponseWriter, _ *http.Request) {
-		// AWS offers no more than this.
+		// AWS's discovery document has only these fields.
 		op.Discover(w, &oidc.DiscoveryConfiguration{
 			Issuer: at, JwksURI: at + "/keys", ResponseTypesSupported: []string{"id_token"}, SubjectTypesSupported: []string{"public"},
 			IDTokenSigningAlgValuesSupported: []string{"ES384", "RS256"}, ClaimsSupported: []string{"iss", "aud", "sub", "iat", "exp", "jti"},

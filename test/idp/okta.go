@@ -133,7 +133,7 @@ func newProvider(issuer string, store op.Storage, device op.DeviceAuthorizationC
 		DeviceAuthorization: device, SupportedScopes: []string{oidc.ScopeOpenID, oidc.ScopeProfile, oidc.ScopeEmail, "groups", oidc.ScopeOfflineAccess},
 	}
 	rand.Read(config.CryptoKey[:])
-	// Without HTTPS, because it is on loopback.
+	// Allow plain HTTP, because the server listens only on loopback.
 	return op.NewProvider(config, store, op.StaticIssuer(issuer), op.WithAllowInsecure())
 }
 

@@ -1,3 +1,3 @@
-// Package metrics tests what Prometheus and Grafana get: metrics, alerts and the dashboard. It uses the real Prometheus
-// and a lab of real daemons. All of it listens on loopback only.
+// Package metrics tests the metrics, the alerts and the Grafana dashboard, using a real Prometheus and a lab of real
+// daemons. Everything listens on loopback only.
 package metrics

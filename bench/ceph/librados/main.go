@@ -1,6 +1,6 @@
 //go:build librados
 
-// Librados runs the load of zeph bench against Ceph, with the same driver and the same JSON fields.
+// Librados runs the zeph bench workload against Ceph, using the same load generator and the same JSON fields.
 //
 //	librados CONF POOL write|read|remove BYTES THREADS OBJECTS SECONDS
 //
@@ -68,7 +68,7 @@ func main() {
 		}
 	case "remove":
 		must(loadgen.Each(ctx, threads, objects, func(_ context.Context, i int) error {
-			C.rados_remove(pool, name(i)) // a short run has not created all of them
+			C.rados_remove(pool, name(i)) // a short run may not have created every object
 			return nil
 		}))
 		return

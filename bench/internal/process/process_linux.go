@@ -12,7 +12,7 @@ import (
 )
 
 // EndWithParent makes the kernel kill a child when the thread that started it exits. Ctrl-C in a terminal does not
-// reach the child, so the parent can shut it down in order.
+// reach the child, so the parent can shut it down cleanly.
 var EndWithParent = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 
 // ProcessorTime returns the CPU time that all threads of a process have used.

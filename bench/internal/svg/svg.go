@@ -35,7 +35,7 @@ text { fill: #e6edf3 }
 </style>
 `
 
-// WriteFile writes the picture that a function draws to a file. If the function fails, the file stays as it was.
+// WriteFile calls draw and writes the resulting image to a file. If draw fails, the file is left unchanged.
 func WriteFile(file string, draw func(io.Writer) error) error {
 	var b bytes.Buffer
 	if err := draw(&b); err != nil {
@@ -52,7 +52,7 @@ func Begin(w io.Writer, width, height int, title string) {
 	fmt.Fprintf(w, "<rect class=\"ground\" width=\"%d\" height=\"%d\"/>\n", width, height)
 }
 
-// End finishes the picture. It returns an error if w failed.
+// End finishes the image. It returns an error if a write to w failed.
 func End(w io.Writer) error {
 	_, err := io.WriteString(w, "</svg>\n")
 	return err
@@ -61,7 +61,7 @@ func End(w io.Writer) error {
 // Colour returns the class of the i-th colour.
 func Colour(i int) string { return "c" + strconv.Itoa(i%6) }
 
-// Text writes a text at a position. The anchor is start, middle or end.
+// Text draws the string s at (x, y). The anchor is start, middle or end.
 func Text(w io.Writer, x, y int, class, anchor, s string) {
 	fmt.Fprintf(w, "<text x=\"%d\" y=\"%d\" class=\"%s\" text-anchor=\"%s\">%s</text>\n", x, y, class, anchor, html.EscapeString(s))
 }

@@ -18,7 +18,7 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// Config holds what a Breaker works on.
+// Config holds a Breaker's dependencies.
 type Config struct {
 	Scenario *scenario.Scenario
 	Seed     uint64
@@ -29,7 +29,7 @@ type Config struct {
 	Journal  *Journal
 }
 
-// Observer is what faults need from a watch.Watcher.
+// Observer is the subset of watch.Watcher that this package needs.
 type Observer interface {
 	PGs() []osdmap.PGID
 	NewestMap() *osdmap.Map
@@ -39,7 +39,7 @@ type Observer interface {
 	DiskEmptied(osd string)
 }
 
-// Breaker breaks the cluster of a run according to its scenario's steps and faults, and undoes everything at the end.
+// Breaker applies a scenario's steps and random faults to the run's cluster, and undoes them all at the end.
 type Breaker struct {
 	*cluster
 	seed uint64
@@ -66,9 +66,9 @@ func New(c Config) *Breaker {
 	}}
 }
 
-// Strike executes the scenario's steps and injects random faults, until its time is over and all steps have been
-// executed. Faults that have started continue until the caller calls stop, which stops their goroutines but undoes
-// nothing.
+// Strike executes the scenario's steps and injects random faults, until the scenario's duration has elapsed and all
+// steps have been executed. Faults already in progress keep running until the caller calls stop, which stops their
+// goroutines but does not undo them.
 func (b *Breaker) Strike(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	steps := &stepper{cluster: b.cluster, rand: rand.New(rand.NewPCG(b.seed, 1))}
@@ -110,7 +110,7 @@ func (c *cluster) isHealthy(s *record.Sample, lost string) bool {
 		len(s.Up) == len(c.injector.otherDaemons(lost, "osd."))
 }
 
-// LoseOSD kills an OSD permanently and marks it out. It reports whether there was a healthy one.
+// LoseOSD kills an OSD permanently and marks it out. It reports whether it found a healthy OSD to kill.
 func (b *Breaker) LoseOSD(ctx context.Context) bool {
 	victims := b.injector.pickHealthy(rand.New(rand.NewPCG(b.seed, 2)), 1, true)
 	if len(victims) == 0 {

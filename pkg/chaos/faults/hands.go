@@ -15,13 +15,13 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// Hands execute individual scenario steps on a running cluster, for a person who decides interactively. A step's effect
-// lasts until another step undoes it. On a lab they can inject faults; on any cluster they can run operator commands.
+// Hands executes individual scenario steps on a running cluster, for interactive use. A step's effect lasts until
+// another step undoes it. Operator commands work on any cluster, but faults can be injected only into a lab.
 type Hands struct {
 	target *targets.Attached // nil if the cluster is not a lab
 }
 
-// NewHands returns hands for a lab, or for any other cluster if the lab is nil.
+// NewHands returns a Hands for the given lab. If the cluster is not a lab, pass nil.
 func NewHands(l *lab.Lab) *Hands {
 	if l == nil {
 		return &Hands{}
@@ -29,10 +29,10 @@ func NewHands(l *lab.Lab) *Hands {
 	return &Hands{target: targets.Attach(l)}
 }
 
-// The verbs of hands.
+// The verbs that Hands supports.
 var operatorVerbs, faultVerbs = verbsByHand()
 
-// verbsByHand returns the verbs that a person can use: operator commands, and the others.
+// verbsByHand returns the verbs available interactively, split into operator commands and all other verbs.
 func verbsByHand() (commands, others []string) {
 	for i := range scenario.Verbs {
 		switch v := &scenario.Verbs[i]; {
@@ -45,10 +45,10 @@ func verbsByHand() (commands, others []string) {
 	return commands, others
 }
 
-// OperatorVerbs returns the verbs that are possible on every cluster.
+// OperatorVerbs returns the verbs that work on any cluster.
 func OperatorVerbs() []string { return slices.Clone(operatorVerbs) }
 
-// FaultVerbs returns the verbs that are possible on this lab, and for others the reasons why they are not, such as a
+// FaultVerbs returns the fault verbs that this lab supports, and maps each unsupported verb to the reason, such as a
 // missing tool.
 func (h *Hands) FaultVerbs() (can []string, cannot map[string]string) {
 	cannot = map[string]string{"rot": "a lab does not know which data is on a disk; scenarios do: zeph chaos run"}
@@ -122,7 +122,8 @@ func (h *Hands) Take(ctx context.Context, step *scenario.Step, c *client.Client,
 	}, err
 }
 
-// layout returns a function that returns the cluster's layout with the given daemons, its current map, and a leader.
+// layout returns a function that builds a scenario.Layout from a list of daemons, using the cluster's current osdmap
+// and the given leader.
 func (h *Hands) layout(ctx context.Context, c *client.Client, leader string) (func([]targets.Daemon) *scenario.Layout, error) {
 	m, err := c.Map(ctx, client.MapOptions{})
 	if err != nil && h.target == nil {

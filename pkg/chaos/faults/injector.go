@@ -16,7 +16,7 @@ import (
 )
 
 // injector injects faults into the daemons of a target, and undoes them. It tracks which faults are active, so that
-// random faults choose only healthy daemons, and not too many.
+// random faults hit only healthy daemons and do not break too many at once.
 type injector struct {
 	target  targets.Target
 	journal *Journal
@@ -107,7 +107,7 @@ func (in *injector) undoFaults(ctx context.Context, done []record.Mark) error {
 }
 
 // isUntouched reports whether a fault may be injected into a daemon, which requires that none of its faults is active
-// or being undone. Otherwise the second fault would run into the half-finished work of the first, or of its undo. The
+// or being undone. Otherwise the new fault would race with an earlier one that is still being injected or undone. The
 // caller holds mu.
 func (in *injector) isUntouched(name string) bool { return len(in.active[name])+in.excluded[name] == 0 }
 
@@ -123,7 +123,8 @@ func (in *injector) exclude(name string) (include func()) {
 	return func() { add(-1) }
 }
 
-// excludeIfHealthy calls exclude unless a fault of the daemon is active or being undone, and reports whether it did.
+// excludeIfHealthy is like exclude, but does nothing and returns false if the daemon has a fault that is active or
+// being undone.
 func (in *injector) excludeIfHealthy(name string) (include func(), ok bool) {
 	include = in.exclude(name)
 	in.mu.Lock()
@@ -164,8 +165,8 @@ func (in *injector) undoAll(ctx context.Context) error {
 // to wait, but none may return a wrong result.
 const maxBroken = 2
 
-// pickHealthy returns up to n running daemons without a fault: OSDs, or monitors as long as a majority stays healthy.
-// Wanted daemons come first.
+// pickHealthy returns up to n running, fault-free daemons: OSDs if osds is set, and otherwise monitors, of which it
+// leaves a majority healthy. Daemons listed in wanted are preferred.
 func (in *injector) pickHealthy(r *rand.Rand, n int, osds bool, wanted ...string) []string {
 	daemons, err := in.target.Daemons(context.Background())
 	if err != nil {

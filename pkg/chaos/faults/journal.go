@@ -27,7 +27,7 @@ func NewJournal(file *record.Lines, now func() time.Duration, progress func(form
 	return &Journal{file: file, now: now, progress: progress}
 }
 
-// mark sets the time of m, numbers it if it starts a fault, and appends it to the run's faults file.
+// mark timestamps m, assigns it a number if it starts a fault, and appends it to the run's faults file.
 func (j *Journal) mark(m record.Mark) record.Mark {
 	j.mu.Lock()
 	defer j.mu.Unlock()

@@ -14,8 +14,8 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// layout returns the cluster as the selectors of a step see it now. It has no clients: they are not the target's. r
-// picks `any osd`. On error, the layout has no list of daemons.
+// layout returns the current cluster layout, against which a step's selectors are resolved. It omits clients, which the
+// target does not manage. r is used to resolve `any osd`. On error, the layout is still returned, but without daemons.
 func (c *cluster) layout(r *rand.Rand) (*scenario.Layout, error) {
 	daemons, err := c.target.Daemons(context.Background())
 	l := newLayout(daemons, c.watch.NewestMap(), c.watch.PGs(), c.watch.LastSample().Leader, r)
@@ -61,9 +61,9 @@ func actingNames(m *osdmap.Map, pg osdmap.PGID) []string {
 	return names
 }
 
-// awaitVictims returns a layout in which each selector of a step matches a daemon. There may be none for a moment, such
-// as no leader, or the target may fail to list them. In that case it waits for up to targets.OpTimeout, as long as a
-// client would.
+// awaitVictims returns a layout in which each of a step's selectors matches a daemon. A selector may briefly match
+// nothing, for example while there is no leader, or the target may fail to list its daemons. In either case
+// awaitVictims retries for up to targets.OpTimeout, the same timeout that clients use.
 func awaitVictims(ctx context.Context, s *scenario.Step, layout func() (*scenario.Layout, error)) (*scenario.Layout, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, targets.OpTimeout, fmt.Errorf("for %v", targets.OpTimeout))
 	defer cancel()
@@ -86,5 +86,5 @@ func awaitVictims(ctx context.Context, s *scenario.Step, layout func() (*scenari
 	}
 }
 
-// nonDaemonSelectors are the kinds of selectors that name no monitors or OSDs of their own.
+// nonDaemonSelectors lists the selector kinds that do not directly name any monitor or OSD.
 var nonDaemonSelectors = []scenario.SelectorKind{scenario.Others, scenario.Clients, scenario.PG, scenario.AllPGs}

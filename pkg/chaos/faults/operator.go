@@ -26,7 +26,7 @@ type operator struct {
 
 // restore undoes a change that was made with commands.
 type restore struct {
-	key  string // given to restoreOnce; empty otherwise
+	key  string // the key passed to restoreOnce, if any
 	undo undoFunc
 }
 
@@ -38,7 +38,7 @@ func (o *operator) takeStep(ctx context.Context, s *scenario.Step, l *scenario.L
 	}
 	undo := func(ctx context.Context) error { return o.send(ctx, back...) }
 	switch s.Do {
-	case "in": // at the end of a run, OSDs stay in
+	case "in": // nothing to restore: a run ends with OSDs marked in
 	case "balancer":
 		o.restoreOnce("balancer", func(ctx context.Context) error { return o.command(ctx, "balancer off", nil) })
 	default:
@@ -97,11 +97,12 @@ func (o *operator) purge(ctx context.Context, name string) error {
 	}
 }
 
-// restoreLater adds to what restoreAll does. The change may have been undone by then, so undo must be idempotent.
+// restoreLater registers undo to be called by restoreAll. The change may have been undone by then, so undo must be
+// idempotent.
 func (o *operator) restoreLater(undo undoFunc) { o.restoreOnce("", undo) }
 
-// restoreOnce is like restoreLater, but keeps only the first call with a given key, because that one has the original
-// value of a setting.
+// restoreOnce is like restoreLater, but keeps only the first call with a given key, because only the first undo knows
+// the setting's original value.
 func (o *operator) restoreOnce(key string, undo undoFunc) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

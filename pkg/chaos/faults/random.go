@@ -25,16 +25,16 @@ type striker struct {
 	crowding   sync.Mutex // held while strikeLoad runs extra clients
 }
 
-// strike is a random fault. Its time and the seed of its random numbers are generated before the run starts, so that
-// they depend only on the run's seed. Its victims also depend on which daemons are healthy at that time.
+// strike is a random fault. Its start time and its random seed are generated before the run starts, so that they depend
+// only on the run's seed. Which daemons it hits also depends on which are healthy when it starts.
 type strike struct {
 	kind string
 	at   time.Duration
 	rand *rand.Rand
 }
 
-// randomKinds has an action for each of scenario.Kinds that real processes support, and the verb that a target and its
-// machine must support for it.
+// randomKinds maps each entry of scenario.Kinds that works on real processes to its action, and to the verb that the
+// target and the machine must support to run it.
 var randomKinds = map[string]struct {
 	needs string
 	do    func(*striker, context.Context, *rand.Rand)
@@ -111,7 +111,7 @@ func planStrikes(s *scenario.Scenario, seed uint64) []strike {
 	return all
 }
 
-// runStrikes starts each random fault at its time.
+// runStrikes starts each random fault at its scheduled time.
 func (st *striker) runStrikes(ctx context.Context, all []strike) {
 	for _, s := range all {
 		kind, ok := randomKinds[s.kind]
@@ -186,7 +186,7 @@ func (st *striker) strikeDelay(ctx context.Context, r *rand.Rand) {
 
 // strikeIsolate partitions a primary from everything except the clients, by dropping or rejecting packets, and has it
 // marked down. The primary must not return stale values to clients that have an old map. Half of the time, the replicas
-// of its PG restart during its lease, and must not forget that they granted it.
+// of its PG restart during its lease, and must still honor that lease afterwards.
 func (st *striker) strikeIsolate(ctx context.Context, r *rand.Rand) {
 	pg := st.watch.PGs()[r.IntN(len(st.watch.PGs()))]
 	f := targets.Fault{Verb: []string{"cut", "cut", "refuse"}[r.IntN(3)]}

@@ -15,7 +15,7 @@ import (
 )
 
 // strikeChurn moves two to six OSDs to other hosts, or changes their CRUSH weights, in quick succession, so that data
-// that is being copied to one OSD then belongs on another. One time in three, an OSD joins instead, and leaves again.
+// is remapped again while it is still being copied. One time in three, it adds an OSD and then removes it instead.
 func (st *striker) strikeChurn(ctx context.Context, r *rand.Rand) {
 	if r.IntN(3) == 0 && st.target.Can("leave") == nil {
 		st.strikeJoinAndLeave(ctx, r)
@@ -60,7 +60,7 @@ func (st *striker) crushRestorer(id int) undoFunc {
 }
 
 // strikeJoinAndLeave adds an OSD, drains it after it has received some data, and purges it when no PG needs it any
-// more. If the faults end before that, the OSD stays.
+// more. If the fault phase ends first, the OSD stays.
 func (st *striker) strikeJoinAndLeave(ctx context.Context, r *rand.Rand) {
 	duration := randomDuration(r, 500, 4000)
 	name, err := st.target.Add(ctx, "")

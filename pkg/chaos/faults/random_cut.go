@@ -13,8 +13,8 @@ import (
 	"zeph/pkg/units"
 )
 
-// strikeCut drops all packets between an OSD and others, in both directions or one. Now and then its link flaps
-// instead.
+// strikeCut drops all packets between an OSD and some other daemons, in one or both directions. Occasionally it makes
+// the OSD's link flap instead.
 func (st *striker) strikeCut(ctx context.Context, r *rand.Rand) {
 	names := st.injector.pickHealthy(r, 2, true)
 	if len(names) == 0 {
@@ -25,7 +25,7 @@ func (st *striker) strikeCut(ctx context.Context, r *rand.Rand) {
 	switch side := r.IntN(6); {
 	case side == 0:
 		f.From = st.injector.otherDaemons(name, "osd.")
-	case side == 1: // it continues to serve, and gets new maps only from its peers
+	case side == 1: // the OSD keeps serving, but gets new maps only from its peers
 		f.From = st.injector.otherDaemons(name, "mon.")
 	case side == 2 && len(names) > 1:
 		f.From = names[1:]
@@ -46,7 +46,7 @@ func (st *striker) strikeCut(ctx context.Context, r *rand.Rand) {
 	st.injector.injectFor(ctx, f, []string{name}, randomDuration(r, 300, 6000))
 }
 
-// maxUpDownChanges is how many maps within a minute may mark an OSD with a flapping link down or up (protocol 15.8).
+// maxUpDownChanges is how many times per minute an OSD with a flapping link may be marked down or up (protocol 15.8).
 const maxUpDownChanges = 12
 
 // strikeFlappingLink disconnects and reconnects an OSD, every 0.2 to 5 seconds. Each time that the OSD goes down and

@@ -14,8 +14,8 @@ import (
 // crowdFactor is how many extra clients strikeLoad adds for each client of the workload.
 const crowdFactor = 10
 
-// The objects that the extra clients use: one that all of them use, and some large ones. Their operations are not
-// recorded in the history.
+// The objects that the extra clients use: one shared by all of them, and several large ones. Operations on these
+// objects are not recorded in the history.
 const (
 	hotObject   = "crowd.hot"
 	hugeObjects = 4
@@ -24,8 +24,8 @@ const (
 
 func hugeObject(i int) string { return fmt.Sprint("crowd.huge.", i%hugeObjects) }
 
-// strikeLoad adds ten times the clients for a while. They work without pauses, most on one small object, and some write
-// large ones.
+// strikeLoad temporarily adds ten extra clients for each regular one. They run unthrottled: most operate on a single
+// small object, and some write large objects.
 func (st *striker) strikeLoad(ctx context.Context, r *rand.Rand) {
 	duration := randomDuration(r, 1000, 4000)
 	seed := r.Uint64()
@@ -43,7 +43,7 @@ func (st *striker) strikeLoad(ctx context.Context, r *rand.Rand) {
 	defer cancel()
 	_ = targets.InParallel(others, func(i int) error { return st.runCrowdClient(limited, i, rand.New(rand.NewPCG(seed, uint64(i)))) })
 	if ctx.Err() == nil {
-		_ = st.removeCrowdObjects(ctx) // restoreAll does it if this fails
+		_ = st.removeCrowdObjects(ctx) // on failure, restoreAll retries
 		st.checkMemory()
 	}
 }
@@ -95,8 +95,8 @@ func (st *striker) removeCrowdObjects(ctx context.Context) error {
 // maxMemory is how much memory a daemon may use: the limit of the containers in docker-compose.yml.
 const maxMemory = 512 << 20
 
-// checkMemory logs which daemon has used the most memory so far, where the target can tell, and fails the run if it was
-// too much.
+// checkMemory logs the daemon with the highest peak memory use, if the target can measure it, and fails the run if that
+// peak exceeds maxMemory.
 func (st *striker) checkMemory() {
 	t, ok := st.target.(targets.Meter)
 	if !ok {
@@ -109,8 +109,8 @@ func (st *striker) checkMemory() {
 	}
 }
 
-// strikeChoke makes everything that an OSD sends to another OSD, to all OSDs, to the monitors or to the clients share a
-// severely throttled link. The queues to these receivers fill, and that must not affect other receivers.
+// strikeChoke severely throttles an OSD's traffic to one group of receivers: another OSD, all OSDs, the monitors or the
+// clients. The send queues for that group fill up, which must not affect traffic to anyone else.
 func (st *striker) strikeChoke(ctx context.Context, r *rand.Rand) {
 	names := st.injector.pickHealthy(r, 2, true)
 	f := targets.Fault{Verb: "choke", Way: "out", Rate: 20_000 << r.IntN(5)} // up to 2.5 Mbit/s

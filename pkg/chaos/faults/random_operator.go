@@ -17,7 +17,7 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// The random faults in this file are operator commands, sensible or not.
+// The random faults in this file are operator commands, including ill-advised ones.
 
 // strikeOut takes an OSD out, lowers its weight or primary affinity, or has it marked down while it is running.
 func (st *striker) strikeOut(ctx context.Context, r *rand.Rand) {
@@ -48,7 +48,7 @@ func (st *striker) strikeOut(ctx context.Context, r *rand.Rand) {
 	st.operator.restoreLater(undo)
 	st.journal.Log("%s for %v", what, duration)
 	if st.operator.command(ctx, change.do, args) == nil && lab.Sleep(ctx, duration) == nil {
-		_ = undo(ctx) // restoreAll does it if this fails
+		_ = undo(ctx) // on failure, restoreAll retries
 	}
 }
 
@@ -122,7 +122,7 @@ func (st *striker) strikeRecreate(ctx context.Context, _ *rand.Rand) {
 	if withTimeout(ctx, func(ctx context.Context) error { _, err := old.Append(ctx, "object", []byte("late")); return err }) == nil {
 		st.journal.Fail("a write to pool %d was acknowledged after the pool had been removed", old.ID())
 	}
-	_ = st.operator.removePool(ctx, watch.IgnoredPool) // restoreAll does it if this fails
+	_ = st.operator.removePool(ctx, watch.IgnoredPool) // on failure, restoreAll retries
 }
 
 // withTimeout calls a function with a context that expires after targets.OpTimeout.
@@ -173,8 +173,9 @@ func (st *striker) strikePurge(ctx context.Context, r *rand.Rand) {
 	}
 }
 
-// isNeeded reports whether some PG has a replica on an OSD, and still wants it there while the OSD is down. That is the
-// case if the OSD is in, and among the first min_size members, so that it stays a member when the pool's size changes.
+// isNeeded reports whether some PG has a replica on the OSD and would still map to it while it is down. That requires
+// the OSD to be in and to be among the PG's first min_size members, so that it remains a member even if the pool's size
+// changes.
 func (st *striker) isNeeded(name string) bool {
 	m := st.watch.NewestMap()
 	if m == nil || !st.isIn(name) {

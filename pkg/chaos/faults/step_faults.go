@@ -20,8 +20,8 @@ func faultsOf(s *scenario.Step, daemons []string) []targets.Fault {
 	return all
 }
 
-// linkFaultsOf returns the faults of a step on the links of some daemons, and on those of the clients if it selects
-// them.
+// linkFaultsOf returns the network faults that a step applies to the given daemons, and to the clients if the step
+// selects them.
 func linkFaultsOf(s *scenario.Step, l *scenario.Layout, daemons []string) ([]targets.Fault, error) {
 	var all []targets.Fault
 	for _, f := range faultsOf(s, daemons) {
@@ -33,7 +33,7 @@ func linkFaultsOf(s *scenario.Step, l *scenario.Layout, daemons []string) ([]tar
 		}
 		all = append(all, f)
 	}
-	if s.Selectors().Has(scenario.Clients) { // each is a fault of the daemon on the other side, in reverse direction
+	if s.Selectors().Has(scenario.Clients) { // apply these to the daemon on the other side, with the direction reversed
 		way := map[string]string{"in": "out", "out": "in"}[s.Way]
 		for _, name := range sortedSet(l.OtherSide(s, nil)) {
 			all = append(all, targets.Fault{Verb: s.Do, Daemon: name, From: []string{lab.Clients}, Way: way, By: s.By})
@@ -45,8 +45,8 @@ func linkFaultsOf(s *scenario.Step, l *scenario.Layout, daemons []string) ([]tar
 	return all, nil
 }
 
-// otherSide returns the names on the other side of a daemon's partition, lab.Clients among them. Nil means everything,
-// clients included.
+// otherSide returns the names on the other side of a daemon's partition, which may include lab.Clients. A nil result
+// means all daemons and clients.
 func otherSide(s *scenario.Step, l *scenario.Layout, daemons []string, name string) []string {
 	clients := s.From.Has(scenario.Clients)
 	if clients && s.IsFromOthers() {

@@ -19,7 +19,7 @@ type stepper struct {
 	rand *rand.Rand // only for the goroutine of takeSteps
 }
 
-// takeSteps executes a scenario's steps in order, each when its time has come.
+// takeSteps executes a scenario's steps in order, each when it is due.
 func (st *stepper) takeSteps(ctx context.Context) {
 	last := st.clients.Now()
 	for i := range st.scenario.Steps {
@@ -47,7 +47,8 @@ func (st *stepper) takeSteps(ctx context.Context) {
 	}
 }
 
-// awaitStep waits until a step is due: at its time, some time after the last step, or when its condition holds.
+// awaitStep waits until a step is due: at a fixed time, after a delay from the previous step, or when its condition
+// holds.
 func (st *stepper) awaitStep(ctx context.Context, step *scenario.Step, last time.Duration) error {
 	switch {
 	case step.When != nil:
@@ -70,7 +71,7 @@ func (st *stepper) undoLater(ctx context.Context, step *scenario.Step, undo func
 		err = st.watch.AwaitCondition(ctx, step.Until)
 	}
 	if err != nil {
-		return // the run is ending, and undoes everything
+		return // the run is ending and will undo everything anyway
 	}
 	st.journal.Log("undo: %v", step)
 	if err := undo(ctx); err != nil && ctx.Err() == nil {
@@ -90,8 +91,8 @@ func (st *stepper) takeStep(ctx context.Context, s *scenario.Step) (undoFunc, er
 	return stepFuncs[s.Do](st, ctx, s, l)
 }
 
-// stepFuncs has a function for each verb of scenario.Verbs that real processes support, and that is not an operator's
-// command.
+// stepFuncs maps each verb in scenario.Verbs that works on real processes to its implementation. Operator commands are
+// handled separately.
 var stepFuncs = map[string]func(*stepper, context.Context, *scenario.Step, *scenario.Layout) (undoFunc, error){
 	"add":    (*stepper).addOSDs,
 	"check":  (*stepper).check,
@@ -111,7 +112,7 @@ var stepFuncs = map[string]func(*stepper, context.Context, *scenario.Step, *scen
 	"wait":   func(*stepper, context.Context, *scenario.Step, *scenario.Layout) (undoFunc, error) { return nil, nil },
 }
 
-// breakDaemons injects the fault with the step's verb into each daemon that it selects.
+// breakDaemons injects the fault named by the step's verb into each daemon that the step selects.
 func (st *stepper) breakDaemons(ctx context.Context, s *scenario.Step, l *scenario.Layout) (undoFunc, error) {
 	if s.Selectors().Has(scenario.Clients) {
 		return st.killClients(ctx), nil
@@ -155,7 +156,8 @@ func (st *stepper) check(ctx context.Context, s *scenario.Step, _ *scenario.Layo
 	return nil, err
 }
 
-// addOSDs adds OSDs in parallel where the target can. Added one at a time, each would make its PGs peer again.
+// addOSDs adds OSDs in parallel if the target supports it. Adding them one at a time would trigger another round of
+// peering for each.
 func (st *stepper) addOSDs(ctx context.Context, s *scenario.Step, _ *scenario.Layout) (undoFunc, error) {
 	host := ""
 	for _, t := range s.Selectors() {

@@ -59,7 +59,8 @@ func Read(folder string) (*Record, error) {
 	return r, nil
 }
 
-// ReadReport decodes a run's report into a value. The report has the run's facts, and the verdict once there is one.
+// ReadReport decodes a run's report. The report contains the run's Facts and, once the run has been checked, its
+// verdict.
 func ReadReport(folder string, into any) error {
 	text, err := os.ReadFile(filepath.Join(folder, ReportFile))
 	if errors.Is(err, os.ErrNotExist) {

@@ -59,8 +59,8 @@ type Mark struct {
 	Ended bool           `json:"ended,omitempty"` // say: from here on, no fault is injected
 }
 
-// Facts are what a run found out, besides its history, faults and samples. Durations are counted from the start of the
-// clients.
+// Facts holds everything that a run recorded apart from its history, faults and samples. Times are measured from the
+// start of the clients.
 type Facts struct {
 	Scenario  string         `json:"scenario"`
 	Target    string         `json:"target"`
@@ -77,8 +77,8 @@ type Facts struct {
 	// Why and where the run stopped early; empty if it finished.
 	Unfinished string   `json:"cut_short,omitempty"`
 	Failures   []string `json:"broken"` // failed steps, unmet conditions and failed undos
-	// Beside maps a client to the daemon whose network it shares. While that daemon is partitioned, the client's waits
-	// say nothing about the cluster.
+	// Beside maps a client to the daemon whose network it shares. While that daemon is partitioned, the client's
+	// latencies say nothing about the cluster.
 	Beside map[string]string `json:"beside,omitempty"`
 	// Longest time between two polls of all PG states during the fault phase.
 	SampleGap time.Duration `json:"apart_ns"`

@@ -69,7 +69,7 @@ func (s *Sample) IsClean() bool {
 	return true
 }
 
-// PGState returns the state of a PG. With the methods below, it makes a sample a scenario.GrowthState.
+// PGState returns the state of a PG. Together with the methods below, it implements scenario.GrowthState.
 func (s *Sample) PGState(pg string) string { return s.PGs[pg] }
 
 // PGStates returns the states of all PGs.

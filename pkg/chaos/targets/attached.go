@@ -8,14 +8,15 @@ import (
 	"zeph/pkg/lab"
 )
 
-// Attached is the target of a lab that is already running. It is for faults only: Up and Add need a scenario.
+// Attached is the target of a lab that is already running. It can only inject faults, because Up and Add need a
+// scenario.
 type Attached struct{ *labTarget }
 
 // Attach returns the target of a lab that is already running.
 func Attach(l *lab.Lab) *Attached { return &Attached{&labTarget{folder: l.Dir()}} }
 
-// Can returns why this lab cannot execute a verb, or nil if it can. Partitions work only if the lab was started with
-// support for them.
+// Can returns nil if this lab supports a verb, and otherwise an error that explains why not. Partitions work only if
+// the lab was started with support for them.
 func (t Attached) Can(verb string) error {
 	if !slices.Contains([]string{"cut", "refuse", "heal"}, verb) {
 		return t.labTarget.Can(verb)

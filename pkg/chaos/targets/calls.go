@@ -11,7 +11,7 @@ import (
 	"zeph/pkg/placement"
 )
 
-// These functions help to call a target and its cluster.
+// Helpers for calling a target and querying its cluster.
 
 // InParallel calls a function for all elements of a list concurrently, and returns all errors.
 func InParallel[T any](list []T, do func(T) error) error {

@@ -25,7 +25,8 @@ import (
 )
 
 // composeTarget is a cluster of containers. It is derived from docker-compose.yml, with as many monitors and OSDs as
-// the scenario asks for, and is a project of its own, with its own networks and volumes. Its directory contains:
+// the scenario asks for, and runs as a separate Compose project, with its own networks and volumes. Its directory
+// contains:
 //
 //	docker-compose.json   the services, for docker-compose
 //	compose.json          the active changes (composeState), written before they are made
@@ -47,8 +48,8 @@ type composeTarget struct {
 type composeState struct {
 	Project string            `json:"project"`
 	Source  string            `json:"source"`            // the directory of docker-compose.yml
-	Public  string            `json:"public_network"`    // subnet of the monitors, and of OSDs towards clients
-	Cluster string            `json:"cluster_network"`   // subnet of the OSDs among themselves
+	Public  string            `json:"public_network"`    // subnet for the monitors and for client traffic
+	Cluster string            `json:"cluster_network"`   // subnet for traffic between OSDs
 	Hosts   int               `json:"hosts"`             // number of hosts in the scenario
 	Racks   int               `json:"racks,omitempty"`   // number of racks in the scenario
 	Extra   map[string]string `json:"extra,omitempty"`   // OSDs that joined later, by service
@@ -89,7 +90,7 @@ func (t *composeTarget) progress(format string, args ...any) {
 	}
 }
 
-// update changes the state, and writes it to compose.json before anything is done.
+// update modifies the state and writes it to compose.json. It is called before the change is actually applied.
 func (t *composeTarget) update(change func(*composeState)) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -140,8 +141,8 @@ func (t *composeTarget) Can(verb string) error {
 	return nil
 }
 
-// Up starts the containers. It builds the image only if there is none: after a change of the code, run docker-compose
-// build.
+// Up starts the containers. It builds the image only if it is missing, so run docker-compose build after changing the
+// code.
 func (t *composeTarget) Up(ctx context.Context, s *scenario.Scenario) error {
 	if err := t.prepare(s); err != nil {
 		return err
@@ -289,8 +290,8 @@ func (t *composeTarget) startContainers(ctx context.Context, s *scenario.Scenari
 	}
 }
 
-// awaitUp waits until the given number of OSDs are up. Before that, a pool cannot be created, as CRUSH could not place
-// it.
+// awaitUp waits until the given number of OSDs are up. A pool cannot be created earlier, because CRUSH could not place
+// its PGs.
 func awaitUp(ctx context.Context, c *client.Client, osds int) error {
 	for {
 		s, err := Query[status.Status](ctx, c, "status", nil)
@@ -369,8 +370,8 @@ func (t *composeTarget) readFile(name string, value any) error {
 	return json.Unmarshal(text, value)
 }
 
-// location returns the CRUSH location of an OSD on a host. Without a host it returns "", and the container becomes a
-// host of its own.
+// location returns the CRUSH location of an OSD on a host. If host is empty it returns "", and the container counts as
+// its own host.
 func (c *composeState) location(host string) string {
 	if host == "" {
 		return ""
@@ -378,7 +379,7 @@ func (c *composeState) location(host string) string {
 	return locationOn(host, c.Racks)
 }
 
-// awaitName waits until an OSD that asked for its id is ready, and returns its name.
+// awaitName waits until an OSD whose id is assigned by the monitors is ready, and returns its name.
 func (t *composeTarget) awaitName(ctx context.Context, service string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, ReadyTimeout)
 	defer cancel()
@@ -426,10 +427,10 @@ func (t *composeTarget) Down(ctx context.Context) error {
 	return errors.Join(err, t.removeNetworks(ctx, of))
 }
 
-// removeNetworks removes the networks with a label, after their containers. When many containers were removed at once,
-// Docker 20.10 sometimes still counts endpoints in an empty network, and keeps it until the engine restarts
-// (github.com/moby/moby/issues/42119). Nothing of the cluster is left then, so removeNetworks reports that as progress
-// and returns no error.
+// removeNetworks removes the networks with the given label, once their containers are gone. When many containers were
+// removed at once, Docker 20.10 sometimes still counts endpoints in an empty network, and keeps it until the engine
+// restarts (github.com/moby/moby/issues/42119). The cluster itself is gone by then, so removeNetworks only prints a
+// progress message and returns no error.
 func (t *composeTarget) removeNetworks(ctx context.Context, label string) error {
 	ids, err := t.docker(ctx, "network", "ls", "-q", "--filter", label)
 	for _, id := range strings.Fields(string(ids)) {

@@ -15,9 +15,9 @@ import (
 	"zeph/pkg/messenger/zmq"
 )
 
-// Connect connects a client of this process that dials from a container's network: the client container's, or the
-// network of the daemon in options.Beside. Partitions therefore affect it like any client, and its traffic stays in the
-// project's networks.
+// Connect creates an in-process client that dials from inside a container's network namespace: either the client
+// container's or, if options.Beside is set, that daemon's. Partitions therefore affect it like any other client, and
+// its traffic stays within the project's networks.
 func (t *composeTarget) Connect(ctx context.Context, options ClientOptions) (*client.Client, error) {
 	dialler := func(ctx context.Context, network, addr string) (net.Conn, error) {
 		return t.dialFrom(ctx, options.Beside, network, addr)

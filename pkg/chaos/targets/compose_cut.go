@@ -12,7 +12,8 @@ import (
 
 // Packets between containers of a network pass through a bridge on the host and through the DOCKER-USER chain of its
 // packet filter, which the engine does not change. A container has an address in each of its networks, and may get a
-// new one when it restarts, so the rules are then regenerated. Clients next to a daemon have the daemon's addresses.
+// new one when it restarts, so the rules are regenerated after a restart. A client that runs in a daemon's namespace
+// shares that daemon's addresses.
 
 // checkBridgeFilter returns an error if packets over a bridge do not pass the packet filter.
 func checkBridgeFilter() error {

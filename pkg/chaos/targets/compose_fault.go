@@ -11,7 +11,8 @@ import (
 	"zeph/pkg/lab"
 )
 
-// Do injects a fault, either with a container command or from the host into the container's process, packets or volume.
+// Do injects a fault, either through the container engine or by acting directly on the container's process, packets or
+// volume from the host.
 func (t *composeTarget) Do(ctx context.Context, f Fault) error {
 	if _, err := t.inspect(ctx); err != nil {
 		return err
@@ -174,7 +175,7 @@ func (t *composeTarget) awaitAnswer(ctx context.Context, c container) error {
 	}
 }
 
-// holdDisk makes a container's disk hang or slow. It names the files as the container's process sees them.
+// holdDisk makes a container's disk hang or slow. File paths are given as they appear inside the container.
 func (t *composeTarget) holdDisk(ctx context.Context, c container, f Fault) error {
 	if slices.ContainsFunc(t.current().Held, func(h heldDisk) bool { return h.Daemon == f.Daemon && h.Hold.Holds() }) {
 		return fmt.Errorf("%s: its disk is already hung or slow", f.Daemon)

@@ -21,7 +21,7 @@ type composeFile struct {
 type service map[string]any
 
 // buildComposeFile derives a file from the shipped docker-compose.yml, with as many monitors and OSDs as a scenario
-// asks for. Each is like the shipped ones. Variables are left for docker-compose to substitute.
+// asks for. Each service is modeled on a shipped one. Variables are left for docker-compose to substitute.
 func buildComposeFile(shipped []byte, source string, s *scenario.Scenario) (*composeFile, error) {
 	file := &composeFile{}
 	if err := yaml.Unmarshal(shipped, file); err != nil {
@@ -61,7 +61,7 @@ func buildComposeFile(shipped []byte, source string, s *scenario.Scenario) (*com
 	return file, nil
 }
 
-// add adds a service that is like another one, with a volume of its own and some changes.
+// add adds a copy of the service like, with its own volume and the given changes.
 func (f *composeFile) add(name string, like, changed service, env map[string]any) {
 	s := like.withChanges(changed)
 	volumes, _ := like["volumes"].([]any)
@@ -71,7 +71,8 @@ func (f *composeFile) add(name string, like, changed service, env map[string]any
 	f.Services[name], f.Volumes[name] = s, nil
 }
 
-// addExtra adds a service with one OSD that asks for its id. If place is empty, the OSD gets a host of its own.
+// addExtra adds a service for one OSD whose id is assigned by the monitors. If place is empty, the OSD gets its own
+// host.
 func (f *composeFile) addExtra(name, place string) {
 	env := map[string]any{}
 	if place != "" {

@@ -23,13 +23,14 @@ type Fault struct {
 	// Way applies to cut, delay and choke. It is out (what the daemon sends), in (what it receives), or empty for both
 	// directions.
 	Way string `json:"way,omitempty"`
-	// By is added to each commit for slow and to each message for delay. For wall it is the clock offset.
-	By    time.Duration    `json:"by,omitempty"`
-	Rate  int              `json:"rate,omitempty"`  // choke: shared bandwidth in bytes per second
-	To    scenario.Percent `json:"to,omitempty"`    // fill: share of the disk that is used
-	Power bool             `json:"power,omitempty"` // kill: the machine loses power, so that no connection is refused
-	// Text is the text in the block to corrupt for rot, the PG state at which to crash for point, and the name of the
-	// port for block.
+	// By is the latency added to each commit (slow) or each message (delay), or the clock offset (wall).
+	By   time.Duration    `json:"by,omitempty"`
+	Rate int              `json:"rate,omitempty"` // choke: shared bandwidth in bytes per second
+	To   scenario.Percent `json:"to,omitempty"`   // fill: share of the disk that is used
+	// Power makes a kill simulate a power loss, so connections hang instead of being refused.
+	Power bool `json:"power,omitempty"`
+	// Text depends on the verb: a string that identifies the block to corrupt (rot), the PG state in which to crash
+	// (point), or the name of the port (block).
 	Text string `json:"text,omitempty"`
 }
 
@@ -63,7 +64,7 @@ func (f Fault) String() string {
 // NetworkVerbs are the faults that also affect clients in the daemon's network.
 var NetworkVerbs = []string{"cut", "refuse", "delay", "shrink", "block"}
 
-// Notice is what a target reports about a fault that it did inject. It is returned as an error.
+// Notice is an informational message about a fault that was injected successfully. It is returned as an error value.
 type Notice string
 
 func (t Notice) Error() string { return string(t) }
@@ -78,5 +79,6 @@ var unsupported = map[string][]string{
 	scenario.Compose: {"block", "choke", "eio", "leave", "point", "repeat", "replace", "shrink", "twin", "wall"},
 }
 
-// Supports reports whether a kind of target can inject the faults with a verb, on a machine that has all tools.
+// Supports reports whether a kind of target can inject faults with the given verb, assuming that the required tools are
+// installed.
 func Supports(target, verb string) bool { return !slices.Contains(unsupported[target], verb) }

@@ -17,8 +17,8 @@ import (
 // A `fill` fault writes no data. It restarts the OSD with a capacity so small that the stored data fills the requested
 // fraction.
 
-// writeBallast writes some objects if the scenario fills disks. Without them, there would be too few stored bytes to
-// work with.
+// writeBallast writes some objects if the scenario fills disks. Without them, an OSD would hold too little data to
+// derive a usable capacity from.
 func writeBallast(ctx context.Context, c *client.Client, s *scenario.Scenario) error {
 	if !slices.ContainsFunc(s.Steps, func(step scenario.Step) bool { return step.Do == "fill" }) {
 		return nil

@@ -143,8 +143,8 @@ func (t *labTarget) Do(ctx context.Context, f Fault) error {
 	return fmt.Errorf("%v: %w", f, ErrCannot)
 }
 
-// repeatsPerMillion is how many messages per million are sent twice. It is small, as each repeated message closes its
-// session.
+// repeatsPerMillion is how many messages per million are sent twice. It is low because each duplicate causes its
+// session to be closed.
 const repeatsPerMillion = 3000
 
 // closeRepeater closes the proxy that repeats a daemon's messages, if there is one.
@@ -165,7 +165,7 @@ func (t *labTarget) crashAt(ctx context.Context, l *lab.Lab, f Fault) error {
 		if failure != nil {
 			return failure
 		}
-		if d.State == lab.Dead { // err may say that the OSD was not ready before: that is expected
+		if d.State == lab.Dead { // err may say that the OSD never became ready, which is expected
 			return Notice(fmt.Sprintf("%s crashed when one of its PGs was %s", f.Daemon, f.Text))
 		}
 		if err := lab.Sleep(ctx, 10*time.Millisecond); err != nil {

@@ -8,8 +8,8 @@ import (
 	"zeph/pkg/lab"
 )
 
-// labCut returns the partition that implements a network fault in a lab. A machine without power is partitioned
-// silently, because otherwise the kernel would refuse connections to the killed process.
+// labCut returns the partition that implements a network fault in a lab. A power loss is simulated by silently dropping
+// packets, because otherwise the kernel would refuse connections to the killed process.
 func (f *Fault) labCut() lab.Cut {
 	c := lab.Cut{Daemon: f.Daemon, From: f.From, Direction: lab.Direction(f.Way), Refuse: f.Verb == "refuse", Large: f.Verb == "shrink"}
 	if f.Verb == "block" {
@@ -18,7 +18,7 @@ func (f *Fault) labCut() lab.Cut {
 	return c
 }
 
-// delayQueues holds the queues that delay packets, by their faults. The queues run in this process.
+// delayQueues holds the packet delay queues, keyed by fault. The queues run in this process.
 type delayQueues struct {
 	mu  sync.Mutex
 	all []delayQueue
@@ -51,7 +51,7 @@ func (d *delayQueues) undo(f Fault, heal func(lab.Cut) error) error {
 	return errors.Join(heal(cut), q.Close())
 }
 
-// close closes all queues. No rule may still direct packets to them.
+// close closes all queues. The rules that send packets to them must be removed first.
 func (d *delayQueues) close() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -17,14 +17,15 @@ import (
 
 // Target is a cluster of real processes that a run breaks: a lab, containers, or processes in network namespaces.
 //
-// A target belongs to a directory, and stores there what it needs to find its processes again. After a crash, another
+// A target is tied to a directory, where it stores what it needs to find its processes again. After a crash, another
 // process can open a target for the same directory and undo everything.
 //
 // Calls may run in parallel, except for Do and Undo on the same daemon. Undo of a kill waits until the daemon is ready.
 // An OSD becomes ready only after the monitors, so a waiting Undo must not block the start of other daemons.
 type Target interface {
-	// Can returns why this machine cannot execute a verb, such as missing root privileges or a missing strace, or nil
-	// if it can. It is not called for verbs that this kind of target never supports, according to scenario.Verb.Where.
+	// Can returns nil if this machine supports a verb, and otherwise the reason, such as missing root privileges or a
+	// missing strace. It is not called for verbs that this kind of target never supports, according to
+	// scenario.Verb.Where.
 	Can(verb string) error
 
 	// Up creates the cluster that a scenario asks for, with all its daemons, settings and pools, and waits until it is
@@ -35,7 +36,7 @@ type Target interface {
 	Do(ctx context.Context, f Fault) error
 
 	// Undo undoes a fault: it starts a daemon that was killed or stopped, resumes a paused one, and heals the partition
-	// that an equal fault created. It returns nil if the fault is no longer active.
+	// that was created by an identical Fault. It returns nil if the fault is no longer active.
 	Undo(ctx context.Context, f Fault) error
 
 	// Add adds an OSD and returns its name. host is a name such as "h3"; if it is empty, the OSD gets a host of its
@@ -53,7 +54,7 @@ type Target interface {
 	// Daemons returns all daemons with their current state, monitors first.
 	Daemons(ctx context.Context) ([]Daemon, error)
 
-	// Connect connects a client. Targets find out the monitors' addresses and call dial.
+	// Connect connects a client. Implementations look up the monitors' addresses and call dial.
 	Connect(ctx context.Context, options ClientOptions) (*client.Client, error)
 
 	// Logs copies each daemon's log into a directory, as NAME.log.
@@ -115,10 +116,10 @@ type ClientOptions struct {
 	// Beside names a daemon whose network the client shares, so that partitions of the daemon affect it too. Targets
 	// without namespaces ignore it.
 	Beside     string
-	KeepOldMap bool // the client gets new maps only from OSDs, so it uses an old one for as long as that works
+	KeepOldMap bool // get new maps only from OSDs, so a stale map is used as long as possible
 }
 
-// OpTimeout is how long a client tries an operation. After that its outcome is unknown.
+// OpTimeout is how long a client keeps retrying an operation. An operation that times out has an unknown outcome.
 const OpTimeout = 10 * time.Second
 
 // dial connects a client to the monitors that a cluster file names.

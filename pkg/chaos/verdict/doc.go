@@ -4,7 +4,7 @@
 // Files:
 //
 //	verdict.go          Judge and Verdict; the linearizability check; Verify and Conclude check a directory
-//	judge_readback.go   the last read of each object: nothing is lost, nothing has returned
+//	judge_readback.go   the final read of each object: no data lost, no old data resurrected
 //	judge_times.go      how long faults had an effect, false failure reports, the scenario's claims
 //	report.go           the report as text, and the table of many runs
 //	picture.go          the history as an HTML page

@@ -11,8 +11,8 @@ import (
 	"zeph/pkg/units"
 )
 
-// checkReadBack compares the last read of each object with the acknowledged changes. It finds the same faults as
-// porcupine by another method, and reports what they mean to a user: lost, returned.
+// checkReadBack compares the last read of each object with the acknowledged changes. It finds the same bugs as
+// porcupine by a different method, and reports them in a user's terms: data was lost, or old data returned.
 func (v *Verdict) checkReadBack(r *run) {
 	byObject := map[string][]*record.Op{}
 	for _, object := range workload.ObjectNames(r.Scenario) {
@@ -34,7 +34,7 @@ const minReaders = 2
 // checkObject checks that the object was read after the cluster healed and after its last change, and that the last
 // read is consistent with the changes.
 func (v *Verdict) checkObject(object string, ops []*record.Op, healed time.Duration) {
-	var last, change *record.Op // the read, and the change, that started last
+	var last, change *record.Op // the most recently started read and mutation
 	clients := map[string]bool{}
 	for _, op := range ops {
 		switch {
@@ -85,7 +85,7 @@ func changesBefore(ops []*record.Op, read *record.Op) []*record.Op {
 // checkRegister checks that the last read returned the result of a change that no later acknowledged change replaced.
 func (v *Verdict) checkRegister(object string, ops []*record.Op, last *record.Op) {
 	writers := changesBefore(ops, last)
-	var newest *record.Op // the last to start of those acknowledged before the read started
+	var newest *record.Op // the latest-starting change acknowledged before the read began
 	for _, op := range writers {
 		if op.Outcome == "done" && op.End < last.Begin && (newest == nil || op.Begin > newest.Begin) {
 			newest = op

@@ -19,10 +19,10 @@ const (
 	// delayThreshold is the latency above which an operation counts as delayed by a fault that started during it or
 	// shortly before.
 	delayThreshold = 250 * time.Millisecond
-	effectTime     = 15 * time.Second // operations that start later than this after a fault are not delayed by it
+	effectTime     = 15 * time.Second // operations that start later than this are not attributed to a fault
 )
 
-// Wait is how long something took; `never` if it did not happen.
+// Wait is the time until an event, or `never` if the event did not happen.
 type Wait time.Duration
 
 const never Wait = -1
@@ -60,8 +60,8 @@ func (v *Verdict) measureFaults(r *run) {
 		if i+1 < len(strikes) {
 			next = strikes[i+1].start
 		}
-		// The end of the fault's effect, as far as is known. Operations that start later are waiting for something
-		// else.
+		// The latest time at which the fault is known to have had an effect. Delays of operations that start later are
+		// not attributed to it.
 		effectEnd := s.start + waitThreshold
 		held := 0
 		for _, op := range ops {
@@ -73,7 +73,7 @@ func (v *Verdict) measureFaults(r *run) {
 				}
 			}
 		}
-		if held > 0 && f.Serve == 0 { // all delayed operations timed out; when they did depends only on the clients
+		if held > 0 && f.Serve == 0 { // all delayed operations timed out, which only reflects the clients' timeout
 			f.Serve = never
 		}
 		v.Faults = append(v.Faults, f)
@@ -128,7 +128,8 @@ func (v *Verdict) measureAvailability(r *run, ops []*record.Op) {
 }
 
 // measureActive measures the fraction of the fault phase in which every PG was active, and the longest period in which
-// some PG was not. The monitors learn PG states with a slight delay. Scenarios make their claims about these figures.
+// some PG was not. The monitors learn PG states with a slight delay. A scenario's claims are checked against these
+// figures.
 func (v *Verdict) measureActive(r *run) {
 	var lost, from time.Duration
 	broken := false
@@ -219,7 +220,7 @@ func (r *run) faultGroups() []faultGroup {
 }
 
 // detectTime returns how long it took until a map said that all victims are down, or until another monitor became
-// leader. An event after the next fault of a victim counts for that fault.
+// leader. If a victim suffers another fault first, the event is attributed to that later fault.
 func (r *run) detectTime(s faultGroup, next []faultGroup) Wait {
 	until := s.end + effectTime
 	for _, n := range next {
@@ -330,7 +331,8 @@ func (s *faultGroup) isPeer(r *run, name string) bool {
 }
 
 // checkClaims checks the scenario's expectations. Claims about availability use the states of PGs, as in a simulation.
-// Clients' waits are only reported: a client also waits for leases while all PGs are active.
+// Client latencies are reported but not checked, because a client may have to wait for a lease even while all PGs are
+// active.
 func (v *Verdict) checkClaims(r *run) {
 	for i := range r.Scenario.Expect {
 		c := &r.Scenario.Expect[i]

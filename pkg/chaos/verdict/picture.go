@@ -9,8 +9,8 @@ import (
 	"zeph/pkg/history"
 )
 
-// pictureTimeout limits the search for an order of an object's operations. If none is found in time, the picture shows
-// them without one.
+// pictureTimeout limits the search for a linearization of an object's operations. If none is found in time, the picture
+// shows the operations without it.
 const pictureTimeout = 10 * time.Second
 
 // drawPicture writes an HTML page with the operations of each object and the faults.

@@ -97,7 +97,7 @@ type Row struct {
 	LeastMoved uint64 `json:"least_bytes"`
 }
 
-// MissingReport returns the report for a run that left none in its directory, which counts as failed.
+// MissingReport returns a substitute report for a run that did not write one. Such a run counts as failed.
 func MissingReport(folder string) *Report {
 	name := strings.TrimRight(filepath.Base(folder), "-0123456789") // without the seed at the end
 	if text, err := os.ReadFile(filepath.Join(folder, record.ScenarioFile)); err == nil {

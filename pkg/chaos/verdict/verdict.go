@@ -50,7 +50,7 @@ type Verdict struct {
 
 	// Fraction of the fault phase in which no operation took longer than a second.
 	Availability float64       `json:"availability"`
-	ClientGap    time.Duration `json:"longest_gap_ns"` // longest period in which some operation did
+	ClientGap    time.Duration `json:"longest_gap_ns"` // longest period with operations slower than that
 	// Fraction of the fault phase in which the monitors reported every PG active.
 	Active      float64       `json:"active"`
 	InactiveGap time.Duration `json:"inactive_gap_ns"`
@@ -60,14 +60,14 @@ type Verdict struct {
 	Downs  []FalseDown   `json:"false_downs"` // OSDs that were marked down without a fault
 }
 
-// Problem is something that is wrong, and the checker that found it.
+// Problem is a violation, along with the checker that found it.
 type Problem struct {
 	Judge string `json:"judge"` // linearizable, lost, returned, read back, copies, expected, steps, failure reports
 	Text  string `json:"text"`
 }
 
-// FaultEffect shows how long a fault affected the cluster and its clients. A duration is `never` if its event did not
-// happen while the fault was its likely cause.
+// FaultEffect shows how long a fault affected the cluster and its clients. A duration is `never` if the event did not
+// happen within the period attributed to the fault.
 type FaultEffect struct {
 	What string        `json:"what"`
 	At   time.Duration `json:"at_ns"`
@@ -127,7 +127,7 @@ func Judge(recorded *record.Record) *Verdict {
 	return v
 }
 
-// countOperations counts operations by outcome, and notes if the run shows too little to count.
+// countOperations counts operations by outcome, and marks the run as inconclusive if too little happened.
 func (v *Verdict) countOperations(r *run) {
 	objects := map[string]bool{}
 	for i := range r.Ops {

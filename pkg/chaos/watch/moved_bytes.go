@@ -15,14 +15,14 @@ import (
 	"zeph/pkg/status"
 )
 
-// movedBytes counts how many bytes are copied between OSDs, and how many had to be. When a PG becomes clean, an OSD
-// that held no replica at the last clean time has received all objects. An OSD that was down in between has received
-// the objects written in that time.
+// movedBytes counts the bytes copied between OSDs, and the minimum that had to be copied. The minimum is updated
+// whenever a PG becomes clean: an OSD that had no replica when the PG was last clean needed all objects, and an OSD
+// that was down in between needed only the objects written while it was down.
 type movedBytes struct {
 	copied    uint64
 	pgs       map[string]*pgCopies
 	downSince map[osdmap.OSDID]time.Duration // when each OSD went down; maps show this earlier than PG states do
-	upSince   map[osdmap.OSDID]time.Duration // when an OSD came up again, and received all writes from then on
+	upSince   map[osdmap.OSDID]time.Duration // when each OSD came back up and resumed receiving writes
 	absences  []absence
 
 	initialPGs map[osdmap.PoolID]int // pg_num at the first poll
@@ -31,12 +31,12 @@ type movedBytes struct {
 // pgCopies is what movedBytes knows about a PG.
 type pgCopies struct {
 	counters  map[osdmap.OSDID]uint64        // by primary, its counter of recovered bytes at the last poll
-	holders   []osdmap.OSDID                 // OSDs with a replica at the last clean time
-	awaySince map[osdmap.OSDID]time.Duration // holders that left the acting set since then, and when
+	holders   []osdmap.OSDID                 // OSDs that had a replica when the PG was last clean
+	awaySince map[osdmap.OSDID]time.Duration // when each holder left the acting set, if it has since
 }
 
-// absence is a period in which an OSD missed the writes to a PG. For an OSD without a replica it starts before all
-// writes.
+// absence is a period in which an OSD missed the writes to a PG. For an OSD that had no replica, the period starts
+// before the first write.
 type absence struct {
 	pg       string
 	from, to time.Duration
@@ -92,8 +92,8 @@ func (m *movedBytes) updatePGs(now time.Duration, list *status.PGList) {
 	}
 }
 
-// inherit gives a PG that has been split off the history of its parent, on whose OSDs it starts. PGs are listed in
-// order, so the parent has had its turn.
+// inherit copies a parent PG's history to a child that was just split from it, because the child starts out on the same
+// OSDs. PGs are listed in order, so the parent has already been processed.
 func (m *movedBytes) inherit(name string) {
 	id, err := osdmap.ParsePGID(name)
 	if err != nil || id.Seed == 0 || m.pgs[name] != nil || int(id.Seed) < m.initialPGs[id.Pool] {
@@ -156,8 +156,8 @@ func (m *movedBytes) updatePG(now time.Duration, pg *status.PG) {
 	was.holders, was.awaySince = pg.Up, map[osdmap.OSDID]time.Duration{}
 }
 
-// least returns how many bytes had to be copied: what OSDs missed, and objects that a fault corrupted. It uses the
-// current map to find the PG of an object.
+// least returns the minimum number of bytes that had to be copied: the writes that OSDs missed, plus the objects that a
+// fault corrupted. It uses the current map to find each object's PG.
 func (m *movedBytes) least(omap *osdmap.Map, poolOf func(object string) string, ops []record.Op, marks []record.Mark) uint64 {
 	n := uint64(0)
 	groups := map[string]string{}

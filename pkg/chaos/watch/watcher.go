@@ -108,7 +108,7 @@ func (w *Watcher) pollMap(ctx context.Context) {
 	w.update(s)
 }
 
-// update sets the time of a sample and writes it to the file, if something changed. The caller holds mu.
+// update timestamps a sample and writes it to the file if it differs from the previous one. The caller holds mu.
 func (w *Watcher) update(s record.Sample) {
 	s.At = w.now()
 	if !s.EqualExceptTime(&w.last) {
@@ -285,8 +285,8 @@ func (w *Watcher) DiskEmptied(osd string) {
 	w.moved.diskEmptied(osd)
 }
 
-// Moved returns how many bytes were copied between OSDs, and how many had to be, given the operations and faults of the
-// run. poolOf returns the name of an object's pool.
+// Moved returns how many bytes were copied between OSDs, and the minimum necessary given the operations and faults of
+// the run. poolOf returns the name of an object's pool.
 func (w *Watcher) Moved(poolOf func(object string) string, ops []record.Op, marks []record.Mark) (copied, least uint64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

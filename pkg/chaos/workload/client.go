@@ -21,7 +21,7 @@ type Client struct {
 	options     targets.ClientOptions
 	readPercent int      // share of reads among its operations, in percent
 	onlyReads   []string // if set, the client does nothing but read these objects
-	incarnation int      // counts its starts
+	incarnation int      // number of times the client has been started
 
 	restarting sync.Mutex // held while an incarnation starts, because a random fault and the final undo may both try
 
@@ -54,7 +54,7 @@ func (u *Client) connect(ctx context.Context) error {
 	return nil
 }
 
-// startLanes starts the lanes of a new incarnation.
+// startLanes starts a new incarnation's lanes, each of which runs one operation at a time.
 func (u *Client) startLanes(ctx context.Context) {
 	u.incarnation++
 	ended := u.closed
@@ -156,7 +156,8 @@ func (u *Client) Restart(ctx context.Context) error {
 	return nil
 }
 
-// valueAttr is the attribute with an object's value, which swaps compare. The object's data starts with the value, too.
+// valueAttr is the xattr that holds an object's value, for use by compare-and-swap. The object's data also starts with
+// the value.
 const valueAttr = "v"
 
 // execute performs an operation and records its outcome. A value must not be used twice.

@@ -11,8 +11,8 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// staticObjects is the number of objects that are written once, before any fault. No later write overwrites corruption
-// in them.
+// staticObjects is the number of objects that are written once, before any fault. Because they are never rewritten,
+// corruption in them cannot be masked by a later write.
 const staticObjects = 8
 
 // objectCounts returns how many registers and logs the clients work on. A register is an object that is replaced as a
@@ -45,8 +45,8 @@ func (w *Workload) PoolOf(object string) string {
 
 // objectsLedBy returns the objects whose primary is the given OSD. A reader in that OSD's network reads only these,
 // because an operation on another OSD would block until the partition heals, and the reader would never see a stale
-// value. Each object gets a lane of its own, because a read of an object that was being written when the partition
-// started blocks as well.
+// value. Each object gets a lane of its own, because a read also blocks if the object was being written when the
+// partition started.
 func (w *Workload) objectsLedBy(m *osdmap.Map, osd string) []string {
 	var all []string
 	for _, object := range ObjectNames(w.scenario) {
@@ -61,8 +61,8 @@ func (w *Workload) objectsLedBy(m *osdmap.Map, osd string) []string {
 	return all
 }
 
-// TextOnDisk returns a text that an OSD's disk contains, in an object that no client changes any more; empty if there
-// is none, or if m is nil.
+// TextOnDisk returns a string that is stored on the given OSD's disk as part of a static object. It returns "" if the
+// OSD holds no static object or m is nil.
 func (w *Workload) TextOnDisk(m *osdmap.Map, osd string, r *rand.Rand) string {
 	if m == nil {
 		return ""

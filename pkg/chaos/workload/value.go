@@ -6,9 +6,9 @@ import (
 	"strings"
 )
 
-// A value is a unique name that ends with a semicolon, such as `w0.1.1.17;`. The object that it is written to starts
-// with it. In many objects, records follow that are computed from the value, so that a reader can check every byte.
-// Objects that are appended to contain only values, one after the other.
+// A value is a unique name that ends with a semicolon, such as `w0.1.1.17;`. An object's data starts with the value
+// that was written to it. The value may be followed by records derived from it, so that a reader can verify every byte.
+// Objects that are appended to contain only a sequence of values.
 
 // ValueBody returns the contents of an object that was written with a value.
 func ValueBody(value string) []byte {
@@ -26,8 +26,8 @@ func BodySize(value string) int { return len(value) + recordCount(value)*len(val
 // largePrefix is the prefix of values whose records fill 1 MiB.
 const largePrefix = "large."
 
-// recordCount returns how many records follow a value. Most values have none, since small objects are the usual ones;
-// others have up to about 100 KiB, unless they start with largePrefix.
+// recordCount returns how many records follow a value. Most values have none, since small objects are the common case.
+// The rest have up to about 100 KiB of records, except for values that start with largePrefix.
 func recordCount(value string) int {
 	if strings.HasPrefix(value, largePrefix) {
 		return 1<<20/len(valueRecord(value, 0)) + 1
@@ -63,7 +63,7 @@ func ReadValue(object string, data []byte) string {
 	return fmt.Sprintf("GARBLED %s: %d bytes, expected %d, the first wrong one at %d", value, len(data), len(want), n)
 }
 
-// SplitValues returns the values that an object consists of, if it was only appended to.
+// SplitValues splits the contents of an append-only object into its values.
 func SplitValues(text string) []string {
 	parts := strings.SplitAfter(text, ";")
 	if n := len(parts); parts[n-1] == "" {

@@ -16,8 +16,9 @@ import (
 	"zeph/pkg/scenario"
 )
 
-// MinRate is how many operations per second must complete for a run to count, because with fewer, clients would not
-// notice what a fault does. If a scenario stops the cluster for a while, clients pause less before and after it.
+// MinRate is the minimum rate of completed operations per second for a run to count. At a lower rate, clients could
+// miss the effects of a fault. If a scenario makes the cluster unavailable for a while, clients compensate by pausing
+// less before and after the outage.
 const MinRate = 50
 
 // Workload runs the clients of a run. Each client has a few lanes, and each lane executes one operation at a time. All
@@ -98,9 +99,9 @@ func (w *Workload) Ops() []record.Op {
 	return slices.Clone(w.ops)
 }
 
-// readerDaemons returns the daemons in whose networks readers are placed in turn. These are the OSDs that the scenario
-// will partition, followed by "" for a reader in no daemon's network. A reader next to a partitioned OSD reaches only
-// that OSD. A reader in no daemon's network reaches both the old primary and the new one.
+// readerDaemons returns the daemons whose network namespaces the readers are assigned to, round-robin. These are the
+// OSDs that the scenario will partition, followed by "" for a reader in no daemon's network. A reader next to a
+// partitioned OSD reaches only that OSD. A reader in no daemon's network reaches both the old primary and the new one.
 func (w *Workload) readerDaemons(m *osdmap.Map) []string {
 	var all []string
 	for i := range w.scenario.Steps {
@@ -126,7 +127,7 @@ func (w *Workload) readerDaemons(m *osdmap.Map) []string {
 	return append(all, "")
 }
 
-// ClientsBeside returns the clients that are in a daemon's network, and the name of that daemon.
+// ClientsBeside maps each client that shares a daemon's network namespace to that daemon's name.
 func (w *Workload) ClientsBeside() map[string]string {
 	all := map[string]string{}
 	for _, u := range w.clients {
@@ -180,7 +181,7 @@ func (w *Workload) Close() {
 	w.wg.Wait()
 }
 
-// ReadBack reads every object once morefrom two clients. Some objects are changed and read again.
+// ReadBack reads every object a final time, from two clients. Some objects are then modified and read again.
 func (w *Workload) ReadBack(ctx context.Context) {
 	registers, _ := objectCounts(w.scenario)
 	var wg sync.WaitGroup

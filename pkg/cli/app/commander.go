@@ -32,7 +32,7 @@ type Commander interface {
 	Close() error
 }
 
-// Dial connects to the cluster that the flags, the environment or a running lab select.
+// Dial connects to the cluster selected by the flags or the environment, or else to the running lab.
 func (a *App) Dial(ctx context.Context) (Commander, error) {
 	return a.Connect(ctx, a)
 }

@@ -40,7 +40,8 @@ func splitAdvice(err error) error {
 	return err
 }
 
-// waitPrinter returns a function that prints why an operation is waiting to stderr, suppressing consecutive duplicates.
+// waitPrinter returns a function that reports on stderr why an operation is waiting, suppressing consecutive
+// duplicates.
 func (a *App) waitPrinter() func(why string) {
 	var mu sync.Mutex
 	var last string

@@ -20,7 +20,8 @@ const (
 )
 
 // compareWithCluster checks both ends of the trail against the records that the cluster still has. It returns the trail
-// to verify, which may be a new one: the files are read again if their monitor may still be writing them.
+// to verify. This may differ from the one passed in, because the files are reread if a monitor may still be writing to
+// them.
 func compareWithCluster(ctx context.Context, a *app.App, c app.Commander, t *trail) (*trail, error) {
 	oldest, newest := t.ends()
 	ask := func() ([]status.LogLine, error) {
@@ -74,7 +75,8 @@ func compareWithCluster(ctx context.Context, a *app.App, c app.Commander, t *tra
 	return t, nil
 }
 
-// checkEnd reports why the files end before record due. next is the cluster's first record after the end of the files.
+// checkEnd is called when the files end before the record numbered due, and reports the likely cause. next is the
+// cluster's first record past the end of the files.
 func (t *trail) checkEnd(a *app.App, next *status.LogLine, due uint64) {
 	const advice = "to check old copies, use --offline and --head"
 	_, last := t.ends()

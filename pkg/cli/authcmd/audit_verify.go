@@ -36,8 +36,8 @@ type filedRecord struct {
 // at returns the position, such as 2026-12.jsonl:17.
 func (r *filedRecord) at() string { return fmt.Sprintf("%s:%d", r.file, r.line) }
 
-// previous returns the hash and time that the record states for its predecessor. The hash is empty in the first record
-// of a chain, and in records written by release 0.2.
+// previous returns the hash and time of the preceding record, as stored in this one. The hash is empty in the first
+// record of a chain, and in records written by release 0.2.
 func (r *filedRecord) previous() (hash string, at osdmap.UnixMilli) {
 	var l status.LogLine
 	if json.Unmarshal(r.JSON, &l) != nil {
@@ -175,7 +175,8 @@ func (t *trail) anchor(v *trailVerdict) (head []byte, ok bool) {
 		head, _ = hex.DecodeString(hash) // a malformed hash simply fails to match
 		return head, true
 	}
-	// Only release 0.2 omits the previous hash. If the next record has one, this record's may have been edited out.
+	// Only release 0.2 omits the previous hash. If the next record includes it, someone may have removed it from this
+	// record.
 	next := t.records[v.First+1]
 	if len(next) > 0 {
 		hash, _ = next[0].previous()

@@ -20,7 +20,7 @@ import (
 // omitting those for which Zeph has no value.
 type cephAnswer struct {
 	json  func(context.Context, cephQuestion) (any, error)
-	plain func(answer any) string // Ceph's text form, where scripts cannot use Zeph's
+	plain func(answer any) string // Ceph's text output, for scripts that cannot parse Zeph's
 }
 
 // cephQuestion is the input to a cephAnswer.
@@ -89,7 +89,8 @@ func linesOf[T any](answer any) string {
 	return strings.Join(lines, "\n")
 }
 
-// answerFrom returns a function that sends one command without arguments and converts the reply with form.
+// answerFrom returns a function that sends the named command, without arguments, and converts the reply by calling
+// form.
 func answerFrom[T any](name string, form func(*T) any) func(context.Context, cephQuestion) (any, error) {
 	return func(ctx context.Context, q cephQuestion) (any, error) {
 		value, err := app.Ask[T](ctx, q, name, nil)
@@ -130,7 +131,7 @@ var cephStatus = &cephAnswer{json: func(ctx context.Context, q cephQuestion) (an
 		"osdmap": osdCounts(s),
 		"pgmap":  pgSummary(s),
 		"fsmap":  object{"epoch": 1, "by_rank": []any{}, "up:standby": 0},
-		// The leader does the mgr's job.
+		// In Zeph, the leading monitor does the job of Ceph's mgr.
 		"mgrmap":          object{"available": s.Mons.Leader != "", "num_standbys": 0, "modules": []any{}, "services": object{}},
 		"servicemap":      object{"epoch": 1, "modified": "0.000000", "services": object{}},
 		"progress_events": object{},

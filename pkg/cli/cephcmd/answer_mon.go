@@ -75,7 +75,7 @@ var cephFeatures = &cephAnswer{plain: alwaysJSON, json: answerFrom("features", f
 		bits := fmt.Sprintf("%#x", uint64(set))
 		at := slices.IndexFunc(groups[kind], func(g object) bool { return g["features"] == bits })
 		if at < 0 {
-			release := "luminous" // what Ceph calls the clients that know upmaps, but not pg_upmap_primaries
+			release := "luminous" // Ceph's name for clients that support upmaps but not pg_upmap_primaries
 			if set&osdmap.FeatureUpmapPrimaries != 0 {
 				release = "reef"
 			}

@@ -27,7 +27,7 @@ var cephPGStat = &cephAnswer{json: answerFrom("status", func(s *status.Status) a
 	}}
 })}
 
-// briefPG is what pgs_brief shows of a PG.
+// briefPG returns the fields of a PG that appear in pgs_brief.
 func briefPG(p *status.PG) object {
 	upPrimary := osdmap.OSDID(-1)
 	if len(p.Up) > 0 {

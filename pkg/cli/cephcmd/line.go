@@ -105,8 +105,8 @@ func (l *cephLine) inherit(getenv func(string) string, rados bool) error {
 	return nil
 }
 
-// isAbsentDefault reports whether a path is one of Ceph's defaults and does not exist. Shell profiles and images export
-// them out of habit.
+// isAbsentDefault reports whether a path is one of Ceph's defaults and does not exist. Shell profiles and container
+// images often export these paths even if they are unused.
 func isAbsentDefault(path string) bool {
 	if path != "/etc/ceph/ceph.conf" && path != "/etc/ceph/ceph.client.admin.keyring" {
 		return false
@@ -125,7 +125,7 @@ func (l *cephLine) cluster() string {
 	return ""
 }
 
-// keyOf returns the key whose list contains a flag, or "".
+// keyOf returns the key under which table lists flag, or "" if it is not listed.
 func keyOf(table map[string][]string, flag string) string {
 	for key, flags := range table {
 		if slices.Contains(flags, flag) {
@@ -138,7 +138,7 @@ func keyOf(table map[string][]string, flag string) string {
 // setting matches the arguments of injectargs, such as --osd-max-backfills=3.
 var setting = regexp.MustCompile(`^--([a-z][\w-]*)[= ]([^ ]+)$`)
 
-// injected turns tell osd.0 injectargs --osd-max-backfills=3 into tell osd.0 config set osd-max-backfills 3.
+// injected rewrites "tell osd.0 injectargs --osd-max-backfills=3" as "tell osd.0 config set osd-max-backfills 3".
 func injected(args []string) []string {
 	at := slices.Index(args, "injectargs")
 	if at < 0 {

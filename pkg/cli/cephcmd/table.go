@@ -288,7 +288,7 @@ var cephSwitches = map[string][]string{
 	"YES": {"--yes-i-really-mean-it", "--yes-i-really-really-mean-it", "--yes"}, "FORCE": {"--force"}, "WATCH": {"--watch"}, "DRY-RUN": {"--dry-run"}, "KEEP": {"--no-cleanup"},
 	"ALL": {"--all"}, "DEFAULT": {"--default"}, "STRIPER": {"--striper"}, "SHADOW": {"--show-shadow"}, "FORCE_FULL": {"--force-full"},
 	"BULK": {"--bulk"}, "VERBOSE": {"--verbose"}, "SHOW_TIME": {"--show-time"}, "NO_VERIFY": {"--no-verify"},
-	"ALWAYS": {"--concise", "--no-hints"}, // they ask for what Zeph does anyway
+	"ALWAYS": {"--concise", "--no-hints"}, // these request Zeph's default behavior
 }
 
 // cephWords lists the ceph flags that act as commands, by the word that represents them in cephCommands.

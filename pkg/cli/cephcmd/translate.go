@@ -55,8 +55,8 @@ var cephHints = map[string]string{
 	"NO_VERIFY": "--no-verify has no effect: reads always verify checksums",
 }
 
-// isImplied reports whether a flag asks for what a command does anyway, or only tunes how data is transferred. c may be
-// nil.
+// isImplied reports whether a flag merely requests the command's default behavior or tunes how data is transferred. c
+// may be nil.
 func (l *cephLine) isImplied(name string, c *cephCommand, verb string) bool {
 	switch name {
 	// CommonFlags and translate handle the rest.
@@ -155,7 +155,7 @@ func (tr *translator) translate(l *cephLine, c *cephCommand, given map[string][]
 
 // flagOf returns the long form of the flag that sets an argument.
 func flagOf(argument string) string {
-	// Only LEVEL is in neither table.
+	// LEVEL is the only argument that appears in neither table.
 	flags := slices.Concat([]string{"--watch-LEVEL"}, cephFlags[argument], cephSwitches[argument])
 	return flags[len(flags)-1]
 }

@@ -19,10 +19,10 @@ import (
 
 // Program is the zeph command tree, which executes the translations.
 type Program interface {
-	// Root returns a new root command containing all commands, plus those in more.
+	// Root returns a new root command containing all commands, plus any extra ones passed as arguments.
 	Root(more ...*cobra.Command) *cobra.Command
 
-	// Execute runs a command line. The extra commands in more exist only for this call.
+	// Execute runs a command line. Any extra commands (more) exist only for this call.
 	Execute(ctx context.Context, args []string, more ...*cobra.Command) error
 }
 
@@ -144,7 +144,7 @@ func (tr *translator) runCeph(ctx context.Context, args []string, rados bool) er
 		fmt.Fprintln(tr.app.Stderr, "zeph: the map is written as text: edit it without crushtool -d, and load it with osd setcrushmap -i FILE")
 	}
 	if c != nil && c.answer.fits(t.format) && (len(given["OUT"]) == 0 || t.out != "") {
-		// A command with its own --out flag writes the file itself, so it is not replaced by an answer.
+		// A command with its own --out flag writes the file itself, so its output is not replaced by a cephAnswer.
 		return tr.runTranslation(ctx, t, answerCommand(tr.app, c.answer, given, t))
 	}
 	if dropped := quotedLine(t.dropped); dropped != "" && t.format != "" { // a script would trust the unfiltered output
@@ -186,8 +186,8 @@ func (tr *translator) runTranslation(ctx context.Context, t *translation, answer
 	return nil
 }
 
-// Understand retries a command line that zeph rejected as a ceph or rados command. If it is neither, Understand returns
-// refused, which is zeph's original error.
+// Understand takes a command line that zeph rejected and retries it as a ceph or rados command. If it is neither,
+// Understand returns zeph's original error, which is passed in as refused.
 func (tr *translator) Understand(ctx context.Context, args []string, refused error) error {
 	l, err := parseCeph(args, false)
 	if err != nil || len(l.words) == 0 {
@@ -196,7 +196,7 @@ func (tr *translator) Understand(ctx context.Context, args []string, refused err
 	accepted := accepts(tr.zeph.Root(), args) // if so, the error is about argument values
 	if cmd, _, err := tr.zeph.Root().Find(args); err == nil && l.odd != "" {
 		if name, _, _ := strings.Cut(strings.TrimPrefix(l.odd, "--"), "="); cmd.Flags().Lookup(name) != nil {
-			return refused // only zeph has this flag, and its value must not be taken for an argument
+			return refused // a zeph-only flag, whose value must not be mistaken for an argument
 		}
 	}
 	tables := [][]cephCommand{cephCommands, radosCommands}

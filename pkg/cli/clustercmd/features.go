@@ -68,7 +68,7 @@ func showFeatures(w *bufio.Writer, f *status.Features) {
 	t.Write(w)
 }
 
-// oldLeaderError returns the error for a command that needs a feature which the leading monitor has never heard of.
+// oldLeaderError returns the error for a command that needs a feature that the leading monitor is too old to support.
 func oldLeaderError(a *app.App, cmd *cobra.Command) error {
 	return a.WithCluster(cmd, func(ctx context.Context, c app.Commander) error {
 		s, err := app.Ask[status.Status](ctx, c, "status", nil)

@@ -85,7 +85,7 @@ func heartbeatCell(all []status.Heartbeat, id, peer osdmap.OSDID) string {
 	return unheardText(&all[i])
 }
 
-// unheardText returns a one-word reason why a peer is not responding, and for how long.
+// unheardText returns a one-word reason why a peer is not responding, and how long it has been silent.
 func unheardText(e *status.Heartbeat) string {
 	word, ok := map[string]string{"connection refused": "refused", "no progress": "hangs"}[e.Reason]
 	if !ok {

@@ -46,7 +46,7 @@ type mapEpoch struct {
 	Changes []osdmap.Difference `json:"changes"` // relative to the previous epoch
 }
 
-// readMapLog computes what the most recent epochs changed. The cluster log supplies who caused them and why.
+// readMapLog computes what the most recent epochs changed. The cluster log tells who made each change and why.
 func readMapLog(ctx context.Context, c app.Commander, last osdmap.Epoch) (render.Result, error) {
 	newest, err := c.Map(ctx)
 	if err != nil {
@@ -74,7 +74,7 @@ func readMapLog(ctx context.Context, c app.Commander, last osdmap.Epoch) (render
 	return log, log.addLines(ctx, c)
 }
 
-// addLines attaches cluster log lines to their epochs. It requests increasingly many lines until they reach back to the
+// addLines attaches cluster log lines to their epochs. It requests more and more lines until they reach back to the
 // first epoch.
 func (l *mapLog) addLines(ctx context.Context, c app.Commander) error {
 	if len(l.Epochs) == 0 {

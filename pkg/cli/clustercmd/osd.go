@@ -100,8 +100,8 @@ func osdAffinityCommand(a *app.App) *cobra.Command {
 	return osdFactorCommand(a, "primary-affinity", "AFFINITY", "Make an OSD the primary for fewer PGs, from 1 (normal) to 0 (only as a last resort)", nil)
 }
 
-// osdFactorCommand returns a command that sets one of an OSD's factors, from 0 to 1. edit describes the resulting data
-// movement, and is nil if there is none.
+// osdFactorCommand returns a command that sets an OSD's reweight or primary affinity, a value from 0 to 1. edit
+// describes the resulting data movement, and is nil if there is none.
 func osdFactorCommand(a *app.App, name, what, short string, edit func(words ...string) whatif.Edit) *cobra.Command {
 	cmd := cmdline.Verb(name+" OSD "+what, short, cmdline.ExactArgs("OSD", what), func(cmd *cobra.Command, args []string) error {
 		if x, err := strconv.ParseFloat(args[1], 64); err != nil || !(x >= 0 && x <= 1) {

@@ -42,7 +42,7 @@ func osdTreeCommand(a *app.App) *cobra.Command {
 	return app.AddWatch(cmd)
 }
 
-// filteredAnswer wraps a reply that the client has filtered as a result.
+// filteredAnswer returns a result for a reply that was filtered on the client side.
 func filteredAnswer[T any](value *T, show func(*bufio.Writer, *T)) (render.Result, error) {
 	raw, err := json.Marshal(value)
 	return app.Answer{Raw: raw, Show: func(w *bufio.Writer) { show(w, value) }}, err
@@ -86,7 +86,7 @@ func AskSubtree(ctx context.Context, c app.Commander, bucket string, states []st
 	return t, nil
 }
 
-// AskOSDTree returns the hierarchy. If states are given, it includes only the OSDs that are in all of them, and their
+// AskOSDTree returns the hierarchy. If states are given, it includes only the OSDs that match every state, and their
 // ancestors.
 func AskOSDTree(ctx context.Context, c app.Commander, states []string) (*status.OSDTree, error) {
 	for _, state := range states {
@@ -109,7 +109,7 @@ func AskOSDTree(ctx context.Context, c app.Commander, states []string) (*status.
 	return t, nil
 }
 
-// hasStates reports whether an OSD is in all of the states. A bucket is in none.
+// hasStates reports whether an OSD matches every one of the given states. A bucket matches no state.
 func hasStates(n *status.TreeNode, states []string) bool {
 	for _, state := range states {
 		if n.Type != "osd" || state != n.Status && (state != "in" || n.Reweight == 0) && (state != "out" || n.Reweight != 0) {

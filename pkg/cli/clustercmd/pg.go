@@ -45,7 +45,8 @@ var pgStateGroups = map[string]string{
 	"unclean":  inactiveStates + ",undersized,degraded,remapped,recover,backfill",
 }
 
-// expandStates validates and expands the value of --state. An unknown state would match no PG and look like good news.
+// expandStates validates and expands the value of --state. An unknown state is rejected because it would match no PG,
+// and the empty list would wrongly suggest that all is well.
 func expandStates(list string) (string, error) {
 	states := strings.Split(list, ",")
 	for i, state := range states {

@@ -74,7 +74,7 @@ func poolSetCommand(a *app.App) *cobra.Command {
 			e.Staged = slices.Contains([]string{"pg_num", "pgp_num", "pg_autoscale_mode"}, args[1])
 			set := app.Arguments{"name": args[0], "key": args[1], "value": args[2], "yes": app.BoolArg(yes)}
 			err := whatif.RunChange(a, cmd, "pool set", set, e)
-			if err != nil && strings.Contains(err.Error(), "cannot be split yet") { // the text of releases 0.1 and 0.2
+			if err != nil && strings.Contains(err.Error(), "cannot be split yet") { // error text of 0.1 and 0.2
 				return oldLeaderError(a, cmd)
 			}
 			return err

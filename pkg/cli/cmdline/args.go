@@ -35,7 +35,7 @@ func AtLeastOneArg(name string) cobra.PositionalArgs {
 	}
 }
 
-// ArgRange checks that a command has at least the first n of the named arguments, and at most all of them.
+// ArgRange checks that a command has between n and len(names) arguments.
 func ArgRange(n int, names ...string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if len(args) < n {

@@ -56,7 +56,7 @@ func placeCompareCommand(a *app.App) *cobra.Command {
 	return cmd
 }
 
-// chooseRule returns the rule with a name or id, or the first one if rule is "".
+// chooseRule returns the rule with the given name or id, or the map's first rule if rule is "".
 func chooseRule(m *crush.Map, rule string) (*crush.Rule, error) {
 	if rule == "" && len(m.Rules) > 0 {
 		return &m.Rules[0], nil

@@ -73,7 +73,7 @@ func readNewCrush(a *app.App, path string) (*newCrush, error) {
 	return n, nil
 }
 
-// imagine returns the osdmap with the new CRUSH map.
+// imagine returns the osdmap that would result from installing the new CRUSH map.
 func (n *newCrush) imagine(m *osdmap.Map) (*osdmap.Map, error) {
 	change := m.Next(m.Modified())
 	change.Crush = n.m

@@ -133,7 +133,8 @@ func (t *tree) addSubtree(id crush.ItemID, parent *crush.Bucket, at, depth int, 
 	return nil
 }
 
-// shareOf returns an item's portion of its bucket's share, which depends only on the weights of the bucket's items.
+// shareOf returns the share of data that an item receives, given its bucket's share. It depends only on the weights of
+// the bucket's items.
 func shareOf(share float64, item, bucket crush.Weight) float64 {
 	if bucket == 0 {
 		return 0

@@ -29,8 +29,8 @@ func (t *tree) WriteText(w *bufio.Writer) {
 	tab.Write(w)
 }
 
-// setName returns the name of a weight set. Ceph calls the default one (compat), because old clients that know no other
-// set use it too.
+// setName returns the name of a weight set. Ceph calls the default one (compat), because it is also used by old clients
+// that support no other set.
 func setName(id int64) string {
 	if id == crush.DefaultChooseArgs {
 		return "(compat)"

@@ -65,7 +65,7 @@ mappings depends only on its reweight; for shares by CRUSH weight, use "zeph cru
 	cmd.MarkFlagsMutuallyExclusive("num-rep", "min-rep")
 	cmd.MarkFlagsMutuallyExclusive("x", "min-x")
 	cmd.MarkFlagsMutuallyExclusive("x", "max-x")
-	for _, ends := range []string{"rule", "rep"} { // crushtool ignores one without the other
+	for _, ends := range []string{"rule", "rep"} { // crushtool ignores a min flag without its max, and vice versa
 		cmd.MarkFlagsRequiredTogether("min-"+ends, "max-"+ends)
 	}
 	return cmd
@@ -173,8 +173,8 @@ func (f *tryFlags) plan(m *crush.Map, given func(flag string) bool) (*tryPlan, e
 	return p, nil
 }
 
-// rulesBetween returns the rules with ids from first to last or, unless bounded, to the map's highest id. Unused ids
-// are included.
+// rulesBetween returns the rules with ids in [first, last], including unused ids. If bounded is false, the range
+// extends to the map's highest id instead.
 func rulesBetween(m *crush.Map, first, last int, bounded bool) []tryRule {
 	end := -1
 	if n := len(m.Rules); n > 0 {

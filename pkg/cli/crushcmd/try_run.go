@@ -159,8 +159,8 @@ func (t *tally) add(items []crush.ItemID) {
 	}
 }
 
-// shownDevices returns the devices whose utilization is printed. If both flags for it are set, --show-utilization wins,
-// as in crushtool.
+// shownDevices returns the devices whose utilization is printed. If both utilization flags are set, --show-utilization
+// wins, as in crushtool.
 func (p *tryPlan) shownDevices(t *tally) iter.Seq[int] {
 	return func(yield func(int) bool) {
 		for id := range t.stored {
@@ -181,9 +181,9 @@ func (p *tryPlan) totalWeight() int64 {
 	return sum
 }
 
-// mostItems returns crushtool's estimate of the most items that a rule can find. Each type that the rule chooses is
-// limited to the number of buckets of that type, including shadows, or to the number that the rule requests if that is
-// lower, and the estimate is the lowest of these limits. If two steps choose the same type, its buckets count twice and
+// mostItems returns crushtool's estimate of the maximum number of items that a rule can select. For each type that the
+// rule chooses, the limit is the smaller of the number requested and the number of buckets of that type, including
+// shadows. The estimate is the lowest of these limits. If two steps choose the same type, its buckets count twice and
 // the last step determines the number requested. The number of devices is not a limit.
 func mostItems(m *crush.Map, rule *crush.Rule) int {
 	most := max(bucketSlots(m), m.MaxDevices())

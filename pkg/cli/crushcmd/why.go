@@ -78,7 +78,7 @@ type whyStep struct {
 	Events []whyEvent `json:"events,omitempty"`
 }
 
-// whyEvent is either a draw, with its bucket and winner, or the outcome for an item.
+// whyEvent is one event in a placement: either a draw, with its bucket and winner, or the outcome for a chosen item.
 type whyEvent struct {
 	Bucket  string    `json:"bucket,omitempty"`
 	Attempt *uint32   `json:"attempt,omitempty"` // set for a draw, nil for an outcome

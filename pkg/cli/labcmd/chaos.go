@@ -127,7 +127,7 @@ func chaosRun(ctx context.Context, a *app.App, p chaos.Plan) error {
 	return printVerdict(a, report, p.Folder)
 }
 
-// afterRun adds advice about what a run left behind when it ended without a verdict.
+// afterRun adds advice to the error of a run that ended without a verdict, telling the user what the run left behind.
 func afterRun(err error, folder string) error {
 	switch {
 	case errors.Is(err, chaos.ErrClusterLeft):

@@ -101,8 +101,9 @@ func upUntilSignal(ctx context.Context, a *app.App, opts lab.Options, remove boo
 func twoSignals(ctx context.Context) (first, second context.Context, stop func()) {
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
-	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // or a closed stdout would kill us and orphan the daemons
-	if !signal.Ignored(syscall.SIGHUP) {                    // respect nohup
+	// Otherwise a closed stdout would kill us and orphan the daemons.
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
+	if !signal.Ignored(syscall.SIGHUP) { // respect nohup
 		signal.Notify(signals, syscall.SIGHUP)
 	}
 	first, endFirst := context.WithCancel(ctx)

@@ -198,7 +198,7 @@ func learnPackCommand(a *app.App) *cobra.Command {
 	return cmd
 }
 
-// argsUpTo checks that a command has at least least arguments and at most one per name.
+// argsUpTo checks that the number of arguments is in [least, len(names)].
 func argsUpTo(least int, names ...string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		return cmdline.ExactArgs(names[:min(max(least, len(args)), len(names))]...)(cmd, args)
@@ -213,7 +213,7 @@ func folderArg(args []string) string {
 	return "."
 }
 
-// asInvalid makes errors in an answer exit with code 2.
+// asInvalid marks an error in a student's answer so that zeph exits with code 2.
 func asInvalid(err error) error {
 	if errors.As(err, new(*learn.Problem)) {
 		return cmdline.Usage(err)

@@ -77,8 +77,8 @@ func labOf(clusterFile string) *lab.Lab {
 	return l
 }
 
-// whatToAct returns which actions the web UI may take. By default it may do everything to a lab that is reachable only
-// from this machine, and nothing otherwise.
+// whatToAct returns which actions the web UI may take. By default, all actions are allowed if the cluster is a lab and
+// the web UI is reachable only from this machine; otherwise none are.
 func whatToAct(cmd *cobra.Command, act string, at net.Addr, l *lab.Lab) (serve.Act, error) {
 	if act == "" {
 		if l == nil || !page.IsLocal(at) {

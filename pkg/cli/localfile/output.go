@@ -23,7 +23,7 @@ func WriteSecret(path string, content []byte) error {
 		if !f.Replaces() {
 			return nil
 		}
-		f.old = nil // or Finish would restore the old mode
+		f.old = nil // otherwise Finish would restore the old mode
 		return f.Chmod(0o600)
 	})
 }
@@ -111,7 +111,7 @@ func (o *Output) Finish() error {
 	}
 	err = os.Rename(o.Name(), o.path)
 	if link := (*os.LinkError)(nil); errors.As(err, &link) {
-		return link.Err // link names the temporary file, which means nothing to users
+		return link.Err // drop the temporary file's name, which means nothing to users
 	}
 	o.named = true
 	return err

@@ -37,7 +37,8 @@ func ParseCrush(a *app.App, path string, src []byte) (*crush.Map, error) {
 	return m, nil
 }
 
-// AdviseIfMixedUp adds advice to an error if the file's keys show that it holds the other kind of map.
+// AdviseIfMixedUp adds advice to an error if the file's keys show that it holds an osdmap where a CRUSH map was
+// expected, or vice versa.
 func AdviseIfMixedUp(src []byte, other, wanted []string, advice string, err error) error {
 	if holdsKeys(src, other...) && !holdsKeys(src, wanted...) {
 		return cmdline.WithAdvice(err, "%s", advice)

@@ -24,7 +24,7 @@ import (
 type Flags struct {
 	osdmap, crush string
 	markUpIn      bool
-	source        string // a slice would make Flags incomparable
+	source        string // not a []byte, so that Flags stays comparable
 }
 
 // warnIfUnrelated warns if the two maps appear to come from different clusters, that is, if more than a quarter of the
@@ -72,8 +72,8 @@ func ReadMaps(a *app.App, cmd *cobra.Command, f *Flags) (*osdmap.Map, error) {
 	return f.Assume(m)
 }
 
-// Source returns the content of the file from which ReadMaps has read the osdmap, or nil. A report of Ceph holds more
-// than the maps, and stdin cannot be read twice.
+// Source returns the contents of the file from which ReadMaps read the osdmap, or nil. It is kept because the output of
+// "ceph report" contains more than the maps, and stdin cannot be read twice.
 func (f *Flags) Source() []byte { return []byte(f.source) }
 
 // Assume applies --mark-up-in to a map.

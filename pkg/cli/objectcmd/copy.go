@@ -112,8 +112,8 @@ func (o *objects) copyObject(ctx context.Context, src client.Pool, name string, 
 	return client.Info{}, err
 }
 
-// prefixAt returns the prefix that replaces the source's. As when cp copies directories, a/b to c/ gives c/b, and a/b/
-// to c gives c/.
+// prefixAt returns the destination prefix that replaces the source prefix. It follows cp's rules for directories:
+// copying a/b to c/ gives c/b, and copying a/b/ to c gives c/.
 func prefixAt(from, to target) string {
 	switch {
 	case !from.wantsName():
@@ -127,7 +127,7 @@ func prefixAt(from, to target) string {
 // treeCopy is the state of one cp -r.
 type treeCopy struct {
 	o             *objects
-	from, to      target // their names are prefixes
+	from, to      target // the name fields hold prefixes
 	src, dst      client.Pool
 	allNamespaces bool
 	fails         *failures
@@ -179,7 +179,7 @@ func (t *treeCopy) run(ctx context.Context, parallel int) error {
 	listed := 0
 	objects := func(yield func(client.Info) bool) {
 		for info, err := range t.src.List(ctx, client.ListOptions{Prefix: t.from.name, AllNamespaces: t.allNamespaces}) {
-			if err != nil && info.Name == "" { // with a name, only that object is corrupt, and its copy will fail
+			if err != nil && info.Name == "" { // a named error affects only that corrupt object, whose copy will fail
 				listErr = err
 			} else if listed++; !yield(info) {
 				return

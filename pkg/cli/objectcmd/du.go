@@ -84,7 +84,7 @@ func (u *usage) WriteText(w *bufio.Writer) {
 	t.Write(w)
 }
 
-// count adds the directories under a target, and then the target itself.
+// count computes the usage of each directory under a target and of the target as a whole, and adds it to all.
 func (o *objects) count(ctx context.Context, c *client.Client, t target, depth int, all *usage) error {
 	p, err := o.pool(ctx, c, t.pool)
 	if err != nil {

@@ -82,7 +82,7 @@ func warnIfChanged(a *app.App, in *input, bar *progress) {
 	a.Warn("%s %s while it was read", client.QuoteName(in.path), how)
 }
 
-// hasNoName reports whether path provides no name for an object, because it is stdin or a descriptor opened by the
+// hasNoName reports whether path cannot be used to name an object, because it is stdin or a descriptor opened by the
 // shell, such as /dev/fd/0.
 func hasNoName(path string) bool {
 	if path == "-" {

@@ -28,7 +28,7 @@ func lsCommand(a *app.App) *cobra.Command {
 		}
 		opt := client.ListOptions{Prefix: t.name}
 		if limit > 0 {
-			opt.Limit = limit + 1 // the extra one only reveals whether there are more
+			opt.Limit = limit + 1 // fetch one extra to learn whether there are more
 		}
 		if after != "" {
 			last, err := base64.RawURLEncoding.DecodeString(after)

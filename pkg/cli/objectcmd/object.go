@@ -49,7 +49,7 @@ func statCommand(a *app.App) *cobra.Command {
 		})
 }
 
-// place adds the object's PG and OSDs to i.
+// place fills in i with the object's PG and OSDs.
 func (o *objects) place(ctx context.Context, c *client.Client, p client.Pool, name string, i *objectInfo) error {
 	m, err := c.Map(ctx, client.MapOptions{})
 	if err != nil {
@@ -160,8 +160,8 @@ func (o *objects) removeAll(cmd *cobra.Command, t target, yes bool) error {
 // objectsText formats a number of objects.
 func objectsText(n int) string { return render.Plural(n, "object") }
 
-// someOf returns a sample of the names that start with prefix. Objects outside the directory of that name come first,
-// because the user may not expect them to match.
+// someOf formats up to five of the names that matched prefix, and counts the rest. Names that are not under prefix+"/"
+// are listed first, because the user may not expect them to match: the prefix "logs" also matches "logs-old".
 func someOf(names []string, prefix string) string {
 	const most = 5
 	var inside, some []string
@@ -181,7 +181,7 @@ func someOf(names []string, prefix string) string {
 	return strings.Join(some, ", ")
 }
 
-// maxAppend is the most bytes that one command can append or set as a value.
+// maxAppend is the maximum size in bytes of the data that one command can append or set as a value.
 const maxAppend = 16 << 20
 
 func appendCommand(a *app.App) *cobra.Command {

@@ -24,7 +24,7 @@ func writeYAML(w *bufio.Writer, r Result) error {
 type yamlWriter struct {
 	w       *bufio.Writer
 	dec     *json.Decoder
-	bullets int // lists that open on the next line, each with a dash in place of an indent
+	bullets int // lists opening on the next line; each replaces one indent with a dash
 }
 
 // value writes the next JSON value. lead is what precedes it on its line: "key:", "-", or nothing.

@@ -88,7 +88,7 @@ func (p *simPlan) replay(b *strings.Builder) {
 	}
 }
 
-// withOptions returns the flags that describe the shrunken run o.
+// withOptions returns the flags that reproduce the minimized run o.
 func (f simFlags) withOptions(o *sim.Options) *simFlags {
 	f.mons, f.osds, f.pgs, f.seconds, f.end = o.Mons, o.OSDs, o.PGs, o.Seconds, string(o.End)
 	f.plan = simPlan{luck: o.Luck, objects: o.Objects}

@@ -53,7 +53,7 @@ func CompleteScenarios(_ *cobra.Command, _ []string, begin string) ([]string, co
 			fit = append(fit, name)
 		}
 	}
-	return fit, cobra.ShellCompDirectiveDefault // or a file
+	return fit, cobra.ShellCompDirectiveDefault // also offer file names
 }
 
 func simScenariosCommand(a *app.App) *cobra.Command {

@@ -76,8 +76,8 @@ func parseSeeds(s string) (first, last uint64, err error) {
 	return first, last, nil
 }
 
-// simSearch runs every seed from o.Seed to last. If during is not 0, it starts no new runs after that long. When
-// interrupted, it reports the runs that have finished.
+// simSearch runs every seed in [o.Seed, last]. If during is nonzero, no new runs are started once that much time has
+// elapsed. When interrupted, it reports the runs that have finished.
 func simSearch(ctx context.Context, a *app.App, f *simFlags, o sim.Options, last uint64, jobs int, during time.Duration) error {
 	out := searchResult{First: o.Seed, Last: last, Source: app.Source(), during: during, began: time.Now()}
 	begins := func(seed uint64) bool {
@@ -133,8 +133,8 @@ func simSearch(ctx context.Context, a *app.App, f *simFlags, o sim.Options, last
 	return nil
 }
 
-// rerunWithStory replays a failing run to collect the full details. If the replay passes, the first result stands and
-// gains another violation, because the same seed must give the same run.
+// rerunWithStory replays a failing run to collect the full details. If the replay passes, the original result is kept
+// and a violation is added for the nondeterminism, because the same seed must always produce the same run.
 func rerunWithStory(o sim.Options, first simResult) simResult {
 	o.Quiet = false
 	r := simulate(o, nil)

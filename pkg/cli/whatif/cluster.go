@@ -35,7 +35,7 @@ func ofCluster(ctx context.Context, a *app.App, c app.Commander, edit Edit, maps
 	return compareWithUse(ctx, c, m, edit, s)
 }
 
-// compareWithUse is compare plus what the cluster knows about its OSDs: their recovery speed and their utilization.
+// compareWithUse is like compare, but also takes the OSDs' recovery rate and utilization from the cluster.
 func compareWithUse(ctx context.Context, c app.Commander, m *osdmap.Map, edit Edit, s pgsizes.Sizes) (*result, error) {
 	r, err := compare(m, edit.withReview(), s)
 	if err != nil {
@@ -48,8 +48,8 @@ func compareWithUse(ctx context.Context, c app.Commander, m *osdmap.Map, edit Ed
 	return r, err
 }
 
-// withReview returns the edit followed by what the monitors do in the same epoch: they remove the upmaps that it makes
-// invalid, such as those to a drained OSD.
+// withReview extends the edit with the cleanup that the monitors perform in the same epoch: removing the upmaps that
+// the edit invalidates, such as those that point to a drained OSD.
 func (e Edit) withReview() Edit {
 	apply := e.Apply
 	e.Apply = func(m *osdmap.Map) (*osdmap.Map, error) {
@@ -103,7 +103,7 @@ type recovery struct {
 	ETASeconds int64     `json:"eta_seconds"`               // until all data has moved; -1 if unknown
 	Rate       uint64    `json:"recovery_bytes_per_second"` // as measured by the monitors; 0 without enough samples
 	Now        bool      `json:"recovery_now"`              // whether Rate comes from a recovery in progress
-	LeftBytes  uint64    `json:"left_bytes"`                // data that is already moving and goes first
+	LeftBytes  uint64    `json:"left_bytes"`                // data already queued to move, which goes first
 	HeldBy     []string  `json:"held_by"`                   // cluster flags that block the movement
 	TooFull    []fullOSD `json:"too_full"`                  // OSDs without enough space for the data they would get
 }

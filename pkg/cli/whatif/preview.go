@@ -27,8 +27,8 @@ type Edit struct {
 	Apply func(*osdmap.Map) (*osdmap.Map, error)
 	Still bool // it moves no data and needs no preview
 
-	// Staged marks a change that the monitors apply in steps, and may reject for reasons that the map does not
-	// show. They check it before the preview, and a dry run also prints their description.
+	// Staged marks a change that the monitors apply in steps, and may reject for reasons that the map does not show.
+	// The monitors are asked to validate it before the preview, and a dry run also prints their description of it.
 	Staged bool
 }
 
@@ -37,8 +37,8 @@ func PlanEdit(plan string) Edit {
 	return Edit{Text: plan, Apply: func(m *osdmap.Map) (*osdmap.Map, error) { return placement.Imagine(m, plan) }}
 }
 
-// WordsEdit returns a single edit in the plan language, already split into words, so it may contain names that a plan
-// cannot express.
+// WordsEdit returns the edit for a single plan-language change that is already split into words. The words may
+// therefore contain names that a plan cannot express.
 func WordsEdit(words ...string) Edit {
 	return Edit{Text: strings.Join(words, " "), Apply: func(m *osdmap.Map) (*osdmap.Map, error) { return placement.ImagineEdit(m, words) }}
 }
@@ -136,8 +136,8 @@ func summarize(ctx context.Context, c app.Commander, edit Edit) (*result, error)
 	return compareWithUse(ctx, c, m, edit, s)
 }
 
-// Preview prints a summary of what an edit would move to stderr. It gives up after PreviewTime, because the preview
-// must not hold up the change.
+// Preview prints to stderr a summary of the data that an edit would move. It gives up after PreviewTime, because the
+// preview must not hold up the change.
 func Preview(ctx context.Context, a *app.App, c app.Commander, edit Edit) error {
 	ctx, cancel := context.WithTimeout(ctx, PreviewTime)
 	defer cancel()

@@ -104,8 +104,8 @@ func compare(m *osdmap.Map, edit Edit, s pgsizes.Sizes) (*result, error) {
 	}, nil
 }
 
-// newlyUnreached returns the OSDs that no rule can choose after a plan but that were either reachable before or are
-// new. These usually indicate a mistake in the plan.
+// newlyUnreached returns the OSDs that no rule can choose after a plan is applied, excluding those that were already
+// unreachable. They usually indicate a mistake in the plan.
 func newlyUnreached(before, after *osdmap.Map) []osdmap.OSDID {
 	old := placement.Unreached(before)
 	return slices.DeleteFunc(placement.Unreached(after), func(id osdmap.OSDID) bool { return slices.Contains(old, id) })
@@ -117,7 +117,7 @@ type result struct {
 	BytesKnown bool         `json:"bytes_known"`
 
 	BytesUnknown []string       `json:"bytes_unknown,omitempty"` // pools of unknown size, which count as empty
-	Unreached    []osdmap.OSDID `json:"unreached,omitempty"`     // OSDs that are in but that no rule can choose
+	Unreached    []osdmap.OSDID `json:"unreached,omitempty"`     // OSDs marked in that no rule can choose
 
 	Incomplete bool `json:"bytes_incomplete,omitempty"` // some OSDs have not reported PG sizes yet
 

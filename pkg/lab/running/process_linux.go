@@ -33,8 +33,8 @@ func FindProcess(pid int) (Process, bool) {
 	return p, true
 }
 
-// worksIn reports whether a process's working directory is folder. It also returns true if that cannot be determined,
-// because the directory was removed or the process belongs to another user.
+// worksIn reports whether a process's working directory is the given directory. It also returns true if that cannot be
+// determined, because the directory was removed or the process belongs to another user.
 func worksIn(pid int, folder string) bool {
 	at, err := os.Stat(fmt.Sprintf("/proc/%d/cwd", pid))
 	if err != nil {
