@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"zeph/internal/cephmap"
+	"zeph/internal/testenv"
 	"zeph/pkg/crush"
 	"zeph/pkg/osdmap"
 	"zeph/pkg/placement"
@@ -34,12 +35,7 @@ type cephTools struct {
 
 func newCephTools(t *testing.T) *cephTools {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("runs Ceph's tools")
-	}
-	if _, err := exec.LookPath("osdmaptool"); err != nil && os.Getenv("CI") == "" {
-		t.Skip("osdmaptool is not installed: apt-get install ceph-base")
-	}
+	testenv.Program(t, "osdmaptool", "ceph-base")
 	c := &cephTools{t, t.TempDir()}
 	c.write("ceph.conf", nil)
 	return c

@@ -334,6 +334,10 @@ func setPool(m *osdmap.Map, name, key, value string) (*osdmap.Map, error) {
 		return nil, fmt.Errorf("%s %q: expected a whole number below 2^32", key, value)
 	}
 	switch {
+	case key == "pg_num" && uint32(n) >= pool.PGNum && hasOwnPGPNum(m, &pool):
+		pool.PGNum, pool.PGPNum = uint32(n), min(pool.TargetPGPNum(), uint32(n))
+		pool.PGNumTarget, pool.PGPNumTarget = 0, 0
+		return applyChange(m, func(c *osdmap.Change) { c.Pools = []osdmap.Pool{pool} })
 	case key == "pg_num":
 		return m.WithPGNum(pool.ID, uint32(n))
 	case key == "pgp_num":
@@ -351,6 +355,11 @@ func setPool(m *osdmap.Map, name, key, value string) (*osdmap.Map, error) {
 		pool.MinSize = min(pool.MinSize, pool.Size)
 	}
 	return applyChange(m, func(c *osdmap.Change) { c.Pools = []osdmap.Pool{pool} })
+}
+
+// hasOwnPGPNum reports whether the operator has set the pool's pgp_num, so that it no longer follows pg_num.
+func hasOwnPGPNum(m *osdmap.Map, pool *osdmap.Pool) bool {
+	return m.Requires()&osdmap.FeatureSplit != 0 && pool.TargetPGPNum() != pool.TargetPGNum()
 }
 
 // findRule returns the id of a rule, given its name or number.

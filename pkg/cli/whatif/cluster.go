@@ -140,7 +140,7 @@ func newRecovery(ctx context.Context, c app.Commander, m *osdmap.Map, bytes uint
 func (r *recovery) describe() string {
 	switch {
 	case len(r.HeldBy) > 0:
-		return fmt.Sprintf("no data moves while this is set: %s", strings.Join(r.HeldBy, ", "))
+		return fmt.Sprintf("backfill waits while this is set: %s", strings.Join(r.HeldBy, ", "))
 	case r.Rate == 0:
 		return "time unknown: the leading monitor has not measured a recovery yet"
 	}
