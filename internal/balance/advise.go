@@ -20,22 +20,23 @@ const (
 	// minPGBytes is the size below which splitting a PG only adds overhead.
 	minPGBytes = 64 << 20
 
-	// urgentFactor is how far a pool must be below its ideal pg_num before growing is worth the data that it moves.
+	// urgentFactor is the factor by which a pool must be below its ideal pg_num before growing it is worth the data
+	// movement.
 	urgentFactor = 4
 )
 
 // AdviceOptions are the settings of Advise. A zero field means the default.
 type AdviceOptions struct {
-	PGsPerOSD uint32 // mon_target_pg_per_osd: the replicas that an OSD should have, over all pools
-	MinPGNum  uint32 // osd_pool_default_pg_num: no pool is advised to have fewer PGs
+	PGsPerOSD uint32 // mon_target_pg_per_osd: target number of PG replicas per OSD, across all pools
+	MinPGNum  uint32 // osd_pool_default_pg_num: the lowest pg_num that is ever advised
 }
 
 // Advice is the number of PGs that a pool should have.
 type Advice struct {
 	Pool   osdmap.PoolID `json:"pool"`
 	Name   string        `json:"name"`
-	Bytes  uint64        `json:"bytes"`        // size of one replica or shard of all its PGs
-	PGNum  uint32        `json:"pg_num"`       // its pg_num, or the target if it is growing
+	Bytes  uint64        `json:"bytes"`        // total size of the pool's PGs, counting one replica or shard each
+	PGNum  uint32        `json:"pg_num"`       // the pool's pg_num, or its target while growing
 	Ideal  uint32        `json:"ideal_pg_num"` // may be below PGNum, although PGs cannot be merged
 	Urgent bool          `json:"urgent"`       // Ideal is at least four times PGNum, so the autoscaler warns or grows
 	Reason string        `json:"reason"`
@@ -43,9 +44,9 @@ type Advice struct {
 
 // Advise returns advice for each pool, by ascending id.
 //
-// Each OSD has PGsPerOSD replicas to give, and divides them among the pools that can use it, in proportion to the bytes
-// that they would store there in an even cluster. Overlapping roots are therefore no special case. A pool's sum,
-// divided by its size, is rounded to a power of two.
+// Each OSD has a budget of PGsPerOSD replicas. The budget is divided among the pools that can use the OSD, in
+// proportion to the bytes that each would store there in a balanced cluster, so overlapping roots need no special
+// handling. A pool's ideal pg_num is the sum of its portions, divided by the pool's size and rounded to a power of two.
 func Advise(in Input, opt AdviceOptions) []Advice {
 	opt.PGsPerOSD, opt.MinPGNum = cmp.Or(opt.PGsPerOSD, DefaultPGsPerOSD), cmp.Or(opt.MinPGNum, DefaultMinPGNum)
 	c := newCluster(in, Options{})
@@ -58,7 +59,7 @@ func Advise(in Input, opt AdviceOptions) []Advice {
 	}
 	all := make([]Advice, len(c.pools))
 	for i, p := range c.pools {
-		var osds, part uint64 // part is the sum of its fractions of the OSDs, in units of 1/pgUnit
+		var osds, part uint64 // part is the pool's fraction of each OSD, summed, in units of 1/pgUnit
 		for id, bytes := range demands[i] {
 			if bytes > 0 {
 				osds, part = osds+1, part+mulDiv(bytes, pgUnit, totals[id])
@@ -76,7 +77,7 @@ func (p *pool) bytes() (sum uint64) {
 	return sum
 }
 
-// demand returns, by OSD, the bytes that a pool would store there if they were divided by weight.
+// demand returns the bytes that a pool would store on each OSD if its data were distributed exactly by weight.
 func (c *cluster) demand(p *pool) []uint64 {
 	demand, bytes := make([]uint64, len(c.osds)), p.bytes()
 	for _, t := range p.rule.Takes() {
@@ -117,8 +118,8 @@ func powerOfTwoBelow(n uint64) uint64 { return 1 << bits.Len64(n) >> 1 }
 
 func nearestPowerOfTwo(n uint64) uint64 { return powerOfTwoBelow(n + n/3) }
 
-// Cost returns the bytes that move if a pool's pg_num and pgp_num rise to Ideal in one step, or 0 if they would not
-// rise. It maps all PGs of the grown pool, which is why Advise does not call it.
+// Cost returns the bytes that would move if a pool's pg_num and pgp_num were raised to Ideal in one step, or 0 if Ideal
+// is not an increase. It has to map every PG of the grown pool, which is why Advise does not call it.
 func (a *Advice) Cost(in Input) (uint64, error) {
 	if a.Ideal <= a.PGNum {
 		return 0, nil

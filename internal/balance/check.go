@@ -11,8 +11,8 @@ import (
 	"zeph/pkg/placement"
 )
 
-// ParseMove parses a PG, followed by pairs of OSDs for SetItems or by one OSD for SetPrimary. A PG alone removes its
-// entry.
+// ParseMove parses a PG, followed by pairs of OSDs for SetItems or by one OSD for SetPrimary. A PG with no OSDs after
+// it removes that PG's entry.
 func ParseMove(kind Kind, words []string) (Move, error) {
 	pg, err := osdmap.ParsePGID(words[0])
 	if err != nil {
@@ -64,8 +64,8 @@ type Checker struct {
 // NewChecker returns a Checker for the table's map.
 func NewChecker(t *placement.Table) *Checker { return &Checker{t, newRules(t.Map(), false)} }
 
-// Items returns the reason why a PG must not be given these upmap items, or nil. It rejects the items that Review would
-// remove, and those that would move a replica to an OSD that is down.
+// Items returns an error if a PG must not be given these upmap items. It rejects items that Review would remove, and
+// items that would move a replica to an OSD that is down.
 func (c *Checker) Items(id osdmap.PGID, items []osdmap.UpmapItem) error {
 	m := c.table.Map()
 	now, ok := c.table.PG(id)

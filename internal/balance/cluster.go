@@ -14,23 +14,23 @@ import (
 type Input struct {
 	Table *placement.Table
 	Bytes placement.Bytes       // size of one replica or shard of a PG; nil if unknown
-	Disks map[osdmap.OSDID]Disk // optional; an OSD that is listed is not filled beyond backfillfull_ratio
+	Disks map[osdmap.OSDID]Disk // optional; listed OSDs are not filled beyond backfillfull_ratio
 }
 
 // Disk is the capacity and the current usage of an OSD, in bytes.
 type Disk struct{ Size, Used uint64 }
 
-// minLoad is the least that a PG counts for.
+// minLoad is the minimum load that a PG contributes, in bytes.
 const minLoad = 1 << 20
 
-// cluster is the mutable model in which moves are tried.
+// cluster is a mutable model of the cluster on which moves are tried out.
 type cluster struct {
 	in      Input
 	osdmap  *osdmap.Map
 	osds    []osd // by id
 	pools   []*pool
 	groups  []*group
-	scratch []osdmap.OSDID // backs the result of moved
+	scratch []osdmap.OSDID // backing array for the slice that cluster.moved returns
 }
 
 type osd struct {
@@ -50,10 +50,10 @@ type pool struct {
 	rule    *rule
 	pgs     []pg
 	skipped bool    // see Options.SkipPools
-	surplus []int64 // by OSD: its PGs minus its share of them, in units of 1/pgUnit
+	surplus []int64 // by OSD: its PG count minus its fair share, in units of 1/pgUnit
 }
 
-// pgUnit is one PG in fixed-point counts of PGs.
+// pgUnit represents one PG in fixed-point PG counts.
 const pgUnit = 1 << 16
 
 type pg struct {
@@ -62,14 +62,15 @@ type pg struct {
 	bytes  uint64
 	raw    []osdmap.OSDID // CRUSH's choice
 	start  []osdmap.OSDID // the mapping before the plan, including OSDs that are down
-	osds   []osdmap.OSDID // the same after the moves so far; replaced, never edited
-	acting []osdmap.OSDID // where its data is, including OSDs that are down
+	osds   []osdmap.OSDID // the mapping after the moves so far; replaced, never modified
+	acting []osdmap.OSDID // the OSDs that have its data, including OSDs that are down
 	pinned bool           // upmap items cannot move it
 }
 
 func (p *pg) load() uint64 { return max(p.bytes, minLoad) }
 
-// holds reports whether a mapping of the PG has an OSD for position at. Only shards are tied to their position.
+// holds reports whether a mapping of the PG has OSD id at the given position. Only shards are tied to a position; a
+// replica matches anywhere in the mapping.
 func (p *pg) holds(mapping []osdmap.OSDID, at int, id osdmap.OSDID) bool {
 	if p.pool.CanShift() {
 		return slices.Contains(mapping, id)
@@ -77,7 +78,7 @@ func (p *pg) holds(mapping []osdmap.OSDID, at int, id osdmap.OSDID) bool {
 	return at < len(mapping) && mapping[at] == id
 }
 
-// missing returns the number of replicas of the PG's current mapping that another mapping does not have.
+// missing returns how many replicas in the PG's current mapping are absent from the other mapping.
 func (p *pg) missing(other []osdmap.OSDID) uint64 {
 	n := uint64(0)
 	for at, id := range p.osds {
@@ -140,7 +141,7 @@ func (c *cluster) osd(id osdmap.OSDID) *osd {
 	return &c.osds[id]
 }
 
-// pg returns a PG that exists.
+// pg returns the PG with the given id, which must exist.
 func (c *cluster) pg(id osdmap.PGID) *pg {
 	at := slices.IndexFunc(c.pools, func(p *pool) bool { return p.ID == id.Pool })
 	return &c.pools[at].pgs[id.Seed]
@@ -168,14 +169,14 @@ func (c *cluster) account(p *pg, sign int64) {
 	}
 }
 
-// remap gives a PG another mapping.
+// remap changes a PG's mapping.
 func (c *cluster) remap(p *pg, mapping []osdmap.OSDID) {
 	c.account(p, -1)
 	p.osds = slices.Clone(mapping)
 	c.account(p, +1)
 }
 
-// fillAt returns the fill that the OSD would have with a load.
+// fillAt returns the fill that the OSD would have with the given load.
 func (o *osd) fillAt(load uint64) uint64 { return mulDiv(load, uint64(crush.One), o.weight) }
 
 // excess returns the load above the OSD's limit.
@@ -192,7 +193,7 @@ func (c *cluster) hasRoom(o *osd, p *pg) bool {
 	return ratio == 0 || disk.Used+o.incoming+p.bytes < mulDiv(disk.Size, uint64(ratio), uint64(osdmap.Whole))
 }
 
-// mulDiv returns a×b/c without intermediate overflow. It saturates, also if c is 0.
+// mulDiv returns a×b/c without intermediate overflow. The result saturates if it is too large or c is 0.
 func mulDiv(a, b, c uint64) uint64 {
 	hi, lo := bits.Mul64(a, b)
 	if hi >= c {
@@ -202,5 +203,5 @@ func mulDiv(a, b, c uint64) uint64 {
 	return q
 }
 
-// above returns by how much a exceeds b.
+// above returns the amount by which a exceeds b, or 0.
 func above(a, b uint64) uint64 { return a - min(a, b) }

@@ -12,8 +12,8 @@
 // An OSD's load is the size of the PGs that the map assigns to it, whether or not their data has arrived. Each PG
 // counts as at least 1 MiB, so without sizes PGs are balanced by number. An OSD that is down but in keeps its PGs.
 //
-// Its fill is its load divided by its weight, which is CRUSH weight × reweight. Weight sets only steer CRUSH, and do
-// not count.
+// An OSD's fill is its load divided by its weight, which is CRUSH weight × reweight. Weight sets only influence CRUSH's
+// choices and are not part of this weight.
 //
 // A group is a set of OSDs that the rules allow to reach the same fill, typically one device class. An OSD's share is
 // the load that it would have at the mean fill of its group, and its limit is the share plus the tolerance.
@@ -21,8 +21,9 @@
 // # Guarantees
 //
 // Every move leaves its PG in a mapping that placement.Constraints allows, with at least as many failure domains as
-// before. A move of Optimize leaves its target emptier than its source was, so each prefix of a plan is an improvement,
-// and planning terminates. If no limit cuts a plan short, a second plan is empty.
+// before. Each move that Optimize makes leaves its target emptier than its source was, so each prefix of a plan is an
+// improvement, and planning terminates. Unless a limit cuts a plan short, planning again after applying it yields no
+// moves.
 //
 // PGs with a pg_upmap, which fixes the whole mapping, count towards the load but are not moved.
 package balance

@@ -45,7 +45,7 @@ type Report struct {
 
 // Group is a set of OSDs that should be equally full.
 type Group struct {
-	Name     string `json:"name"` // the buckets that rules take, such as "default~ssd"
+	Name     string `json:"name"` // the rules' root buckets, such as "default~ssd"
 	OSDs     int    `json:"osds"`
 	Load     uint64 `json:"load_bytes"`
 	Weight   uint64 `json:"-"` // the sum of CRUSH weight × reweight, in 16.16 fixed point

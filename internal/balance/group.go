@@ -11,7 +11,7 @@ import (
 	"zeph/pkg/placement"
 )
 
-// group is a set of OSDs that would be equally full if data could be divided freely within the roots that rules take.
+// group is a set of OSDs that would be equally full if data could be divided freely within each rule's root buckets.
 type group struct {
 	osds   big.Int // bit set
 	roots  []*root // the roots whose data belongs on these OSDs
@@ -19,7 +19,7 @@ type group struct {
 	weight uint64
 }
 
-// root is a bucket that rules take.
+// root is a bucket that a CRUSH rule's take step starts from.
 type root struct {
 	id   crush.ItemID
 	osds big.Int // bit set of the OSDs below it that have weight
@@ -40,9 +40,9 @@ func (g *group) name(m *crush.Map) string {
 
 // setShares divides the OSDs into groups, and gives each its share and limit.
 //
-// Roots may overlap: most clusters with a rule for each device class also have a small pool on all devices. One mean
-// over all connected OSDs would then be out of reach for both classes. Instead, the root whose data fills its OSDs the
-// most becomes a group, and the remaining roots are left with the remaining OSDs.
+// Roots may overlap: most clusters with a rule for each device class also have a small pool on all devices. Neither
+// class could then reach a single mean fill computed over all connected OSDs. Instead, the root whose data fills its
+// OSDs the most becomes a group, and the process repeats with the remaining roots and OSDs.
 func (c *cluster) setShares(tolerance osdmap.Ratio) {
 	var taken big.Int
 	for roots := c.roots(); len(roots) > 0; {
@@ -69,7 +69,8 @@ func (c *cluster) setShares(tolerance osdmap.Ratio) {
 	}
 }
 
-// groupOf returns the group that consists of r's OSDs that are not taken, with the data that has nowhere else to go.
+// groupOf returns a group of the OSDs in r that no group has taken yet. Its load is the data of all roots that have no
+// other OSDs left.
 func (c *cluster) groupOf(r *root, roots []*root, taken *big.Int) *group {
 	g := new(group)
 	g.osds.AndNot(&r.osds, taken)
@@ -86,7 +87,7 @@ func (c *cluster) groupOf(r *root, roots []*root, taken *big.Int) *group {
 	return g
 }
 
-// addGroup adds a group, merged with the earlier groups that are emptier and can take some of its data.
+// addGroup adds a group, merging it with any earlier groups that are emptier and can take some of its data.
 func (c *cluster) addGroup(g *group) {
 	for {
 		at := slices.IndexFunc(c.groups, func(old *group) bool {
@@ -142,7 +143,7 @@ func (c *cluster) rootOf(p *pool, t *placement.Take) *root {
 	return r
 }
 
-// below returns the OSDs that a take can choose, and the sum of their weights.
+// below returns the OSDs that a rule's take step can choose, and the sum of their weights.
 func (c *cluster) below(t *placement.Take) (osds []*osd, weight uint64) {
 	for i := range c.osds {
 		if o := &c.osds[i]; o.weight > 0 && t.Weight(o.id) > 0 {

@@ -8,10 +8,11 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// Hold plans upmaps that map each remapped PG to the OSDs that have its data, as far as its rule allows. After a change
-// of the hierarchy this cancels the backfill that CRUSH asks for, and Optimize then moves only what an even fill needs.
+// Hold plans upmaps that map each remapped PG back to the OSDs that have its data, as far as its rule allows. After a
+// change to the hierarchy, this cancels the backfill that CRUSH would cause, so that Optimize can then move only the
+// data needed for an even fill.
 //
-// The data is taken to be on the acting set. Options.MaxBytes and Options.Primaries do not apply.
+// The data is assumed to be on the acting set. Options.MaxBytes and Options.Primaries do not apply.
 func Hold(in Input, opt Options) *Plan {
 	opt.MaxBytes = 0
 	pl := newPlanner(in, opt)
@@ -28,14 +29,14 @@ func Hold(in Input, opt Options) *Plan {
 	return pl.finish()
 }
 
-// way is a way to spare one backfill: an OSD that has the data returns to a position.
+// way is an option for avoiding one backfill, by putting an OSD that has the data back at a position in the mapping.
 type way struct {
 	at int
 	to osdmap.OSDID
 }
 
-// returns lists the ways to bring a mapping closer to the PG's data, whether or not they are legal. Those that put an
-// OSD below the right root come first.
+// returns lists the ways to bring a mapping closer to where the PG's data is, whether or not they are legal. Ways whose
+// OSD is under the correct root for its position come first.
 func (c *cluster) returns(p *pg, mapping []osdmap.OSDID) []way {
 	var ways, foreign []way
 	for at, id := range mapping {
@@ -55,7 +56,7 @@ func (c *cluster) returns(p *pg, mapping []osdmap.OSDID) []way {
 	return append(ways, foreign...)
 }
 
-// taken returns a mapping after as many of the ways as do not conflict.
+// taken returns the mapping that results from applying the ways in order, skipping any that conflict.
 func (p *pg) taken(mapping []osdmap.OSDID, ways ...way) []osdmap.OSDID {
 	next := slices.Clone(mapping)
 	for _, w := range ways {
@@ -67,8 +68,9 @@ func (p *pg) taken(mapping []osdmap.OSDID, ways ...way) []osdmap.OSDID {
 	return next
 }
 
-// closer returns a permitted mapping that is closer to the PG's data, or nil. Some replicas can only return together,
-// for example to another rack, so it tries all of them, then all but one position, then each alone.
+// closer returns a permitted mapping that is closer to where the PG's data is, or nil. Some replicas can only move back
+// together, for example to another rack, so closer first tries all ways at once, then all except those for one
+// position, and finally each way alone.
 func (c *cluster) closer(p *pg, mapping []osdmap.OSDID) []osdmap.OSDID {
 	ways := c.returns(p, mapping)
 	tries := [][]way{ways}

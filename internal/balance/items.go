@@ -9,8 +9,8 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// applyItems applies upmap items as the mapper does. It returns the result, the items that had an effect, and the
-// reason why the first of the others had none.
+// applyItems applies upmap items in the same way as the mapper. It returns the resulting mapping, the items that took
+// effect, and an error explaining why the first ignored item was ignored.
 func applyItems(m *osdmap.Map, base []osdmap.OSDID, items []osdmap.UpmapItem) (
 	mapping []osdmap.OSDID, used []osdmap.UpmapItem, unused error,
 ) {
@@ -33,9 +33,9 @@ func applyItems(m *osdmap.Map, base []osdmap.OSDID, items []osdmap.UpmapItem) (
 	return mapping, used, unused
 }
 
-// itemsFor returns the upmap items that turn raw into want. Every source is in raw, because Ceph's monitors drop other
-// items. An item has no effect while its target is in the mapping, so their order matters, and two OSDs cannot trade
-// places; in that case ok is false.
+// itemsFor returns the upmap items that turn the raw mapping into want. Every item's source is in raw, because Ceph's
+// monitors drop items with any other source. An item has no effect while its target is already in the mapping, so the
+// order of the items matters, and two OSDs cannot swap positions. If want requires a swap, ok is false.
 func itemsFor(raw, want []osdmap.OSDID) (items []osdmap.UpmapItem, ok bool) {
 	now := slices.Clone(raw)
 	for progress := true; progress; {
@@ -49,13 +49,13 @@ func itemsFor(raw, want []osdmap.OSDID) (items []osdmap.UpmapItem, ok bool) {
 	}
 	for i, it := range items {
 		if slices.ContainsFunc(items[:i], func(old osdmap.UpmapItem) bool { return old.From == it.From }) {
-			return nil, false // CRUSH chose an OSD twice, and a map accepts it as a source only once
+			return nil, false // CRUSH chose an OSD twice, but a map accepts it as a source only once
 		}
 	}
 	return items, slices.Equal(now, want)
 }
 
-// moved returns the PG's mapping with another OSD at one position. The result is valid until the next call.
+// moved returns the PG's mapping with the OSD at one position replaced. The result is valid until the next call.
 func (c *cluster) moved(p *pg, at int, to osdmap.OSDID) []osdmap.OSDID {
 	c.scratch = append(c.scratch[:0], p.osds...)
 	c.scratch[at] = to
@@ -63,7 +63,7 @@ func (c *cluster) moved(p *pg, at int, to osdmap.OSDID) []osdmap.OSDID {
 	return c.scratch
 }
 
-// settle puts each replica that CRUSH chose back at its own position, where it needs no upmap item.
+// settle moves each OSD that CRUSH chose back to its original position, where it needs no upmap item.
 func (p *pg) settle(mapping []osdmap.OSDID) {
 	if !p.pool.CanShift() {
 		return
@@ -75,7 +75,7 @@ func (p *pg) settle(mapping []osdmap.OSDID) {
 	}
 }
 
-// permits reports whether upmap items can give the PG a mapping, and whether the rule allows it.
+// permits reports whether a mapping can be expressed with upmap items and is allowed by the PG's rule.
 func (c *cluster) permits(p *pg, mapping []osdmap.OSDID) bool {
 	r := p.pool.rule
 	if !r.allows(mapping) {
@@ -100,7 +100,7 @@ func (c *cluster) objection(p *pg, mapping []osdmap.OSDID) error {
 	return errors.New("upmap items cannot make two shards trade places")
 }
 
-// withPrimary returns a mapping as a pg_upmap_primaries entry reorders it.
+// withPrimary returns the mapping as reordered by a pg_upmap_primaries entry.
 func withPrimary(mapping []osdmap.OSDID, primary osdmap.OSDID) []osdmap.OSDID {
 	mapping = slices.Clone(mapping)
 	if at := slices.Index(mapping, primary); at > 0 {

@@ -7,7 +7,7 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// obstacle says why an OSD above its limit has no move.
+// obstacle explains why no PG can be moved off an OSD that is above its limit.
 func (s *search) obstacle(from *osd) string {
 	if s.osdmap.IsDown(from.id) {
 		return "it is down"

@@ -12,8 +12,8 @@ import (
 // Optimize plans moves until no OSD is above its limit, no move helps any more, or the options stop it. Each move takes
 // one replica from the fullest OSD that can still be relieved.
 //
-// The greedy search can narrowly miss its goal where PGs are few and large. Planning is cheap there, so Optimize then
-// repeats the search with other tie-breaks, and returns the best plan.
+// The greedy search can narrowly miss its goal when PGs are few and large. Planning is cheap in that case, so Optimize
+// repeats the search with different tie-breaks and returns the best plan.
 func Optimize(in Input, opt Options) *Plan {
 	best := NewSearch(in, opt).Run(math.MaxInt)
 	replicas := 0
@@ -39,19 +39,19 @@ func (p *Plan) miss(opt Options) (most Deviation) {
 
 func (p *Plan) waste() uint64 { return p.Bytes - p.Least }
 
-// nearMiss reports whether a complete plan stays just above the tolerance, or reaches it with over a tenth more data
-// than necessary.
+// nearMiss reports whether a complete plan ends just above the tolerance, or meets the tolerance but moves over 10 %
+// more data than necessary.
 func (p *Plan) nearMiss(opt Options) bool {
 	miss := p.miss(opt)
 	return len(p.Moves) > 0 && !p.cutShort() && miss <= Deviation(opt.tolerance()) && (miss > 0 || p.waste() > p.Least/10)
 }
 
-// Search computes the first plan of Optimize in portions, for callers that must stay responsive.
+// Search runs Optimize's first search incrementally, for callers that must stay responsive.
 type Search struct {
 	search
-	stuck     []bool // by OSD: it has been found without a move in this pass
-	progress  bool   // this pass has made a move, so the stuck OSDs may have one again
-	explained int    // the number of OSDs, from the fullest, that have been checked for an obstacle
+	stuck     []bool // by OSD: no move was found for it in this pass
+	progress  bool   // this pass has made a move, so stuck OSDs are worth retrying
+	explained int    // number of OSDs checked for an obstacle so far, fullest first
 }
 
 // NewSearch starts a search. It reads in.Bytes only during the call.
@@ -68,13 +68,13 @@ func newSearch(in Input, opt Options, variant uint32) *Search {
 			s.allowance += o.excess() / allowanceDivisor
 		}
 	}
-	s.allowance *= uint64(1 - variant%2) // every other variant puts bytes before the spread of pools
+	s.allowance *= uint64(1 - variant%2) // odd variants minimize bytes moved instead of spreading pools
 	slices.SortFunc(s.byFill, compareFill)
 	return s
 }
 
-// Run continues the search, and returns the plan once it is complete. It returns nil instead when it has examined
-// about effort pairs of a PG and a target.
+// Run continues the search and returns the plan once it is complete. effort is the approximate number of (PG, target
+// OSD) pairs that it may examine; if the search needs more, Run returns nil.
 func (s *Search) Run(effort int) *Plan {
 	for !s.opt.KeepData && !s.plan.cutShort() && s.explained < len(s.byFill) {
 		if effort <= 0 {
@@ -90,8 +90,8 @@ func (s *Search) Run(effort int) *Plan {
 	return plan
 }
 
-// step relieves the fullest OSD that may have a move, or, once none has, explains why one stays above its limit. It
-// returns the number of PGs that it has examined.
+// step tries to move a PG off the fullest OSD that is not stuck. Once all OSDs are stuck, each step instead records why
+// one of them stays above its limit. It returns the number of PGs examined.
 func (s *Search) step() int {
 	for _, from := range slices.Backward(s.byFill) {
 		if from.excess() == 0 || s.stuck[from.id] || s.osdmap.IsDown(from.id) {
@@ -119,22 +119,27 @@ func (s *Search) step() int {
 }
 
 const (
-	// maxVariants limits the repeated searches, and variantBudget the replicas that they cover together.
+	// maxVariants limits the number of repeated searches, and variantBudget limits the total number of replicas across
+	// those searches.
 	maxVariants   = 32
 	variantBudget = 16384
 
-	// maxSurplus is how far from its share an OSD's number of PGs of one pool should be at most. Balancing by bytes
-	// alone can strip an OSD of a small pool, and that pool's requests then concentrate on the other OSDs.
+	// maxSurplus is the most by which an OSD's PG count in any one pool should deviate from its share. Balancing by
+	// bytes alone can move all PGs of a small pool off an OSD, which concentrates that pool's requests on the other
+	// OSDs.
 	maxSurplus = 2 * pgUnit
 
-	// allowanceDivisor limits the extra data that a plan moves for maxSurplus to this fraction of the initial excess.
+	// allowanceDivisor limits the extra data that a plan moves to respect maxSurplus. The limit is the initial excess
+	// divided by this number.
 	allowanceDivisor = 20
 
-	// overheadDivisor gives each move a fixed cost of this fraction of its source's share, because it adds an upmap and
-	// makes a PG peer. Without it, many tiny PGs would always beat one that is slightly too large.
+	// overheadDivisor sets the fixed cost of a move, which is the source OSD's share divided by this number. The cost
+	// reflects that each move adds an upmap and forces a PG to peer. Without it, many tiny PGs would always beat one
+	// that is slightly too large.
 	overheadDivisor = 8192
 
-	// negligibleDivisor excludes an OSD's smallest PGs if together they are less than this fraction of its excess.
+	// negligibleDivisor excludes an OSD's smallest PGs from a plan if their total size is less than the OSD's excess
+	// divided by this number.
 	negligibleDivisor = 8
 )
 
@@ -143,7 +148,7 @@ type search struct {
 	*planner
 	variant   uint32 // selects the tie-breaks; see rank
 	byFill    []*osd // the OSDs with weight, emptiest first
-	allowance uint64 // bytes that may still be wasted to keep pools spread
+	allowance uint64 // extra bytes that may still be moved to keep pools spread out
 }
 
 func compareFill(a, b *osd) int { return cmp.Or(cmp.Compare(a.fill, b.fill), cmp.Compare(a.id, b.id)) }
@@ -167,7 +172,8 @@ func (s *search) take(from *osd, c candidate) bool {
 	return true
 }
 
-// candidate is a possible move of a PG from a given OSD. The zero value is no move, and is worse than any other.
+// candidate is a possible move of a PG from a given OSD. The zero value means no move and ranks below every other
+// candidate.
 type candidate struct {
 	pg     *pg
 	to     *osd
@@ -178,7 +184,7 @@ type candidate struct {
 	undoes bool   // the target is CRUSH's choice
 }
 
-// perfect is the yield of a move that wastes nothing and is worth its overhead.
+// perfect is the yield of a move that wastes nothing and is large enough to justify its overhead.
 const perfect = 1 << 30
 
 func (c *candidate) betterThan(other *candidate) bool {
@@ -197,8 +203,8 @@ func count(b bool) int {
 	return 0
 }
 
-// rank orders moves that are equally good. The first search prefers larger PGs, which need fewer upmaps. Later ones
-// blur the sizes, and the last ones ignore them.
+// rank breaks ties between equally good moves. The first search prefers larger PGs, which need fewer upmaps. Later
+// searches add noise to the sizes, and the last ones ignore size entirely.
 func (s *search) rank(p *pg) uint64 {
 	if s.variant <= 1 {
 		return p.load()
@@ -224,12 +230,12 @@ func (s *search) newCandidate(p *pg, from, to *osd) candidate {
 	return c
 }
 
-// bestMove returns the best move from an OSD. It prefers one that keeps the pool spread, as long as the allowance pays
-// for the difference.
+// bestMove returns the best move off an OSD. It prefers a move that keeps the pool evenly spread, as long as the
+// allowance covers the extra bytes.
 func (s *search) bestMove(from *osd) candidate {
 	var best, spread candidate
 	for _, p := range s.worthMoving(from) {
-		// try considers one target, and reports whether the fuller ones cannot be better.
+		// try evaluates one target, and reports whether fuller targets can be skipped because they cannot be better.
 		try := func(to *osd) bool {
 			if to == nil || !s.improves(p, from, to) {
 				return false
@@ -269,8 +275,8 @@ func (s *search) bestMove(from *osd) candidate {
 	return best
 }
 
-// worthMoving returns the PGs that a plan may take from an OSD, largest first. It omits those that are too small to
-// matter even together, such as the PGs of empty pools.
+// worthMoving returns the PGs that a plan may take from an OSD, largest first. It omits PGs that are too small to
+// matter even in total, such as the PGs of empty pools.
 func (s *search) worthMoving(from *osd) []*pg {
 	pgs := slices.DeleteFunc(slices.Clone(from.pgs), func(p *pg) bool { return !p.movable() })
 	slices.SortFunc(pgs, func(a, b *pg) int { return cmp.Or(cmp.Compare(b.load(), a.load()), a.id.Compare(b.id)) })
@@ -286,7 +292,7 @@ func (s *search) worthMoving(from *osd) []*pg {
 	return pgs[:keep]
 }
 
-// improves reports whether a target would stay emptier than the source is now.
+// improves reports whether the target, after receiving the PG, would still be emptier than the source is now.
 func (s *search) improves(p *pg, from, to *osd) bool {
 	return to.group != nil && to.fillAt(to.load+p.load()) < from.fill && s.osdmap.IsUp(to.id)
 }
@@ -317,5 +323,5 @@ func (s *search) least() uint64 {
 	if least >= moved {
 		return s.plan.Bytes
 	}
-	return mulDiv(s.plan.Bytes, least, moved) // from load to bytes, which differ for PGs below minLoad
+	return mulDiv(s.plan.Bytes, least, moved) // convert load to bytes; they differ for PGs below minLoad
 }

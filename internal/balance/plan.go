@@ -12,7 +12,7 @@ import (
 // DefaultTolerance is how far above its share an OSD may stay: 1 %.
 const DefaultTolerance = osdmap.Whole / 100
 
-// Options restricts a plan. The zero value plans until no move is left.
+// Options restricts a plan. With the zero value, planning continues until no move is left.
 type Options struct {
 	Tolerance osdmap.Ratio // 0 means DefaultTolerance
 	MaxMoves  int          // 0 means no limit
@@ -23,8 +23,8 @@ type Options struct {
 	AtLeastOne bool
 
 	SkipPools []osdmap.PoolID // their PGs count towards the load, but are not moved
-	Primaries bool            // also balance the primaries, which needs clients that know pg_upmap_primaries
-	KeepData  bool            // relieve no OSD, which leaves only the primaries to balance
+	Primaries bool            // also balance primaries; clients must support pg_upmap_primaries
+	KeepData  bool            // move no data, so that only primaries can be balanced
 	ForCeph   bool            // plan only upmaps that Ceph's monitors keep; their check is stricter for some rules
 }
 
@@ -38,14 +38,14 @@ type Plan struct {
 
 	Before, After *Report
 
-	Replicas int    // replicas that end on another OSD than the map had for them
-	Bytes    uint64 // their size
+	Replicas int    // number of replicas that the plan assigns to a different OSD
+	Bytes    uint64 // total size of those replicas
 
-	// Least is a lower bound on Bytes for any plan with this result: the bytes that lay above the final fill at the
-	// start. It is 0 for Hold.
+	// Least is a lower bound on Bytes for any plan with the same result. It is the number of bytes by which OSDs
+	// initially exceeded their final fill, and is 0 for Hold.
 	Least uint64
 
-	// BackfillBefore and BackfillAfter are the bytes that are not yet on the OSDs to which they are mapped.
+	// BackfillBefore and BackfillAfter are the bytes waiting to be backfilled, before and after the plan is applied.
 	BackfillBefore, BackfillAfter uint64
 }
 
@@ -59,7 +59,7 @@ type Move struct {
 	Reason  string
 }
 
-// Kind is the table of the osdmap that a Move changes.
+// Kind identifies the osdmap table that a Move changes.
 type Kind int
 
 const (
@@ -68,7 +68,7 @@ const (
 	SetPrimary              // pg_upmap_primaries
 )
 
-// Command returns the command line of Ceph that makes the move.
+// Command returns the Ceph command line that performs the move.
 func (m *Move) Command() string {
 	switch {
 	case m.Kind == RemoveUpmap:
@@ -83,7 +83,7 @@ func (m *Move) Command() string {
 	return "ceph osd pg-upmap-items " + m.Entry()
 }
 
-// AddTo adds moves to a change of the map for which they were planned.
+// AddTo adds moves to an osdmap.Change. The change must apply to the map for which the moves were planned.
 func AddTo(c *osdmap.Change, moves []Move) {
 	for _, m := range moves {
 		switch m.Kind {
@@ -107,7 +107,7 @@ const (
 	ByteLimit Stop = "byte_limit" // the next move would exceed Options.MaxBytes
 )
 
-// cutShort reports whether the plan has hit a limit of its options.
+// cutShort reports whether the plan stopped at one of the limits in its Options.
 func (p *Plan) cutShort() bool { return p.Stop == MoveLimit || p.Stop == ByteLimit }
 
 // Obstacle is an OSD that stays above its limit, a PG that Hold cannot keep in place, or a pool with uneven primaries.
@@ -129,8 +129,8 @@ func newPlanner(in Input, opt Options) *planner {
 	return pl
 }
 
-// add appends a move that gives a PG a mapping, and returns it. If a limit forbids the move, add stops the plan and
-// returns nil.
+// add appends a move that assigns a new mapping to a PG, and returns the move. If a limit forbids the move, add stops
+// the plan and returns nil.
 func (pl *planner) add(m Move, mapping []osdmap.OSDID) *Move {
 	p := pl.pg(m.PG)
 	next := *p
@@ -154,7 +154,7 @@ func (pl *planner) add(m Move, mapping []osdmap.OSDID) *Move {
 	return &pl.plan.Moves[len(pl.plan.Moves)-1]
 }
 
-// setItems adds the move that gives a PG a mapping which permits has accepted.
+// setItems adds the move that assigns a new mapping to a PG. The mapping must have passed cluster.permits.
 func (pl *planner) setItems(p *pg, mapping []osdmap.OSDID) *Move {
 	items, _ := itemsFor(p.raw, mapping)
 	return pl.add(Move{PG: p.id, Kind: SetItems, Items: items}, mapping)
@@ -183,7 +183,7 @@ func (c *cluster) backfill() uint64 {
 	return sum
 }
 
-// sizeOf describes the size of a PG for a reason.
+// sizeOf formats the size of a PG for use in a reason string.
 func (c *cluster) sizeOf(p *pg) string {
 	if c.in.Bytes == nil {
 		return p.id.String()

@@ -9,7 +9,8 @@ import (
 	"zeph/pkg/placement"
 )
 
-// balancePrimaries brings every OSD within one primary of its share, in each replicated pool. This moves no data.
+// balancePrimaries brings each OSD's number of primaries within one of its share, in each replicated pool. This moves
+// no data.
 func (pl *planner) balancePrimaries() {
 	for _, p := range pl.pools {
 		if !p.CanShift() || p.skipped || pl.plan.cutShort() {
@@ -28,11 +29,11 @@ func (pl *planner) balancePrimaries() {
 	}
 }
 
-// primaryUnit is one primary in fixed point. Every number up to 16 divides it, so shares are exact.
+// primaryUnit represents one primary in fixed point. It is divisible by every number up to 16, so shares are exact.
 const primaryUnit = 720720
 
 // election assigns the primaries of one pool. Each PG adds equally to the shares of the OSDs that can be its primary,
-// so an assignment within one of every share always exists.
+// so there is always an assignment in which every OSD is within one primary of its share.
 type election struct {
 	seats []seat    // by PG
 	led   [][]*seat // by OSD: the PGs whose primary it is
@@ -63,13 +64,14 @@ func (c *cluster) newElection(p *pool) *election {
 		}
 		s.holder, e.led[s.was] = s.was, append(e.led[s.was], s)
 		for _, id := range g.osds {
-			// A rule with several takes reserves the primary role for the first, which often has the faster devices.
+			// A rule with several take steps reserves the primary role for the first step, which often has the faster
+			// devices.
 			if c.primaryOf(g, id) == id && p.rule.allows(withPrimary(g.osds, id)) {
 				s.eligible = append(s.eligible, id)
 			}
 		}
 		if !slices.Contains(s.eligible, s.was) {
-			s.eligible = []osdmap.OSDID{s.was} // an operator's choice, or a mapping that breaks the rule
+			s.eligible = []osdmap.OSDID{s.was} // keep an operator's choice, or a mapping that breaks the rule
 		}
 		for _, id := range s.eligible {
 			e.share[id] += primaryUnit / int64(len(s.eligible))
@@ -96,11 +98,12 @@ func (c *cluster) primaryOf(p *pg, entry osdmap.OSDID) osdmap.OSDID {
 	return primary
 }
 
-// shift passes primary roles from OSDs that give to OSDs that take, as long as a chain of PGs connects two such OSDs.
+// shift transfers primary roles from donors (OSDs that satisfy gives) to takers (OSDs that satisfy takes), for as long
+// as a chain of PGs connects a donor to a taker.
 func (e *election) shift(gives, takes func(osdmap.OSDID) bool) {
 	via := make([]*seat, len(e.led)) // by OSD: the PG through which the search has reached it
 	for start := range osdmap.OSDID(len(e.led)) {
-		// After a failed search, via keeps its marks: nothing that it reached leads to a taker.
+		// After a failed search, the marks in via are kept, because no OSD that the search reached leads to a taker.
 		for via[start] == nil && gives(start) {
 			reached, end := e.search(start, via, takes)
 			if end == osdmap.NoOSD {
@@ -119,8 +122,8 @@ func (e *election) shift(gives, takes func(osdmap.OSDID) bool) {
 	}
 }
 
-// search finds a shortest chain from start to a taker, and among direct neighbors the taker furthest below its share.
-// It returns the OSDs that it has marked in via, and the taker or NoOSD.
+// search finds a shortest chain of PGs from start to a taker. Among direct neighbors, it prefers the taker that is
+// furthest below its share. It returns the OSDs that it marked in via, and the taker or NoOSD.
 func (e *election) search(start osdmap.OSDID, via []*seat, takes func(osdmap.OSDID) bool) ([]osdmap.OSDID, osdmap.OSDID) {
 	reached, end := []osdmap.OSDID{start}, osdmap.NoOSD
 	via[start] = new(seat)

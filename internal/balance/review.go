@@ -9,8 +9,9 @@ import (
 )
 
 // Review returns the moves that remove every upmap which breaks its pool's rule or has no effect. An upmap that was
-// legal when it was set can become illegal with any change of weights, hierarchy or rule. Unlike Ceph, Review keeps a
-// PG's other items if removing one is enough. Its cost depends on the number of upmaps, not of PGs.
+// legal when it was set can become illegal after any change to the weights, the hierarchy or the rule. Unlike Ceph,
+// Review keeps a PG's other items if removing one is enough. Review's cost depends on the number of upmaps, not on the
+// number of PGs.
 func Review(t *placement.Table) []Move {
 	var moves []Move
 	for _, f := range review(t, false) {
@@ -39,7 +40,7 @@ func CountUpmaps(m *osdmap.Map) (items, primaries int) {
 	return items, primaries
 }
 
-// fix is a move of Review, with the mapping that the PG has after all of its fixes.
+// fix is a move that Review proposes, together with the PG's mapping after all fixes for that PG.
 type fix struct {
 	Move
 	mapping []osdmap.OSDID
@@ -113,7 +114,7 @@ func checkWhole(r *rule, p *osdmap.Pool, raw, whole []osdmap.OSDID) error {
 	return r.check(whole)
 }
 
-// legalItems returns the items to keep. If these are not all, it also returns the reason.
+// legalItems returns the items to keep. If it drops any, it also returns the reason.
 func legalItems(m *osdmap.Map, r *rule, base []osdmap.OSDID, items []osdmap.UpmapItem) ([]osdmap.UpmapItem, error) {
 	mapping, used, unused := applyItems(m, base, items)
 	if len(used) == 0 {
@@ -135,12 +136,12 @@ func legalItems(m *osdmap.Map, r *rule, base []osdmap.OSDID, items []osdmap.Upma
 	return nil, illegal
 }
 
-// repair starts a plan with the fixes of Review that change a mapping. The monitors would otherwise make them later,
-// and spoil the plan's result.
+// repair starts a plan with the Review fixes that change a mapping. Otherwise the monitors would apply those fixes
+// later and spoil the plan's result.
 func (pl *planner) repair() {
 	for _, f := range review(pl.in.Table, pl.opt.ForCeph) {
 		p := pl.pg(f.PG)
-		_, whole := pl.osdmap.Upmap(f.PG) // removing it can activate items that it has masked
+		_, whole := pl.osdmap.Upmap(f.PG) // removing a pg_upmap can activate items that it masked
 		if p.pool.skipped || f.Kind == SetPrimary || slices.Equal(f.mapping, p.start) && !whole {
 			continue
 		}

@@ -17,14 +17,15 @@ type rule struct {
 }
 
 // cephStep is a choose step as Ceph's monitors check it. They apply each step to the whole mapping rather than to the
-// positions below one bucket, so with nested steps or several takes they drop upmaps that the rule permits.
+// positions below one bucket, so for a rule with nested steps or several take steps they drop upmaps that the rule
+// permits.
 type cephStep struct {
 	leaf    bool
 	n       int
 	buckets map[osdmap.OSDID]crush.ItemID // each OSD's bucket of the step's type
 }
 
-// rules shares a rule among the pools with the same CRUSH rule and size.
+// rules lets pools with the same CRUSH rule and size share one rule value.
 type rules struct {
 	osdmap  *osdmap.Map
 	forCeph bool
@@ -102,7 +103,7 @@ func (s *cephStep) allows(mapping []osdmap.OSDID) bool {
 	return s.leaf || len(used) <= s.n
 }
 
-// cephKeeps reports whether Ceph's monitors keep an upmap whose result the rule permits.
+// cephKeeps reports whether Ceph's monitors would keep an upmap that produces this mapping, which the rule must permit.
 func (r *rule) cephKeeps(mapping []osdmap.OSDID) bool {
 	if slices.Contains(mapping, osdmap.NoOSD) {
 		return false

@@ -17,7 +17,7 @@ import (
 	"zeph/pkg/status"
 )
 
-// maxPGsPerOSD is far above any useful target, and keeps the cost of advice quick to compute.
+// maxPGsPerOSD is far above any useful target, and keeps Advice.Cost fast to compute.
 const maxPGsPerOSD = 1000
 
 // AutoscaleStatus returns "zeph pool autoscale-status".
@@ -51,7 +51,7 @@ func AutoscaleStatus(a *app.App) *cobra.Command {
 	return f.add(cmd)
 }
 
-// number returns a numeric setting of the monitors, or 0 if it has its default.
+// number returns a numeric monitor setting, or 0 if the setting has not been overridden.
 func (s *snapshot) number(name string) uint32 {
 	n, _ := strconv.ParseUint(s.setting(name), 10, 32)
 	return uint32(n)
@@ -64,7 +64,7 @@ type adviceResult struct {
 
 type poolAdvice struct {
 	balance.Advice
-	MoveBytes uint64 `json:"move_bytes"`                  // what growing to the ideal pg_num moves
+	MoveBytes uint64 `json:"move_bytes"`                  // bytes moved by growing to the ideal pg_num
 	Mode      string `json:"pg_autoscale_mode,omitempty"` // empty for dumps
 }
 

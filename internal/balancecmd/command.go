@@ -1,5 +1,5 @@
-// Package balancecmd has the commands that package balance computes: "zeph balancer", "zeph osd upmap" and
-// "zeph pool autoscale-status". Those that only read work on a running cluster, and on the dumps of Zeph or Ceph.
+// Package balancecmd implements the commands that are built on package balance: "zeph balancer", "zeph osd upmap" and
+// "zeph pool autoscale-status". The read-only commands work on a running cluster and on dumps from Zeph or Ceph.
 package balancecmd
 
 import (
@@ -21,7 +21,7 @@ func Command(a *app.App) *cobra.Command {
 	)
 }
 
-// compute runs a computation that has no side effects. If the context ends first, it is abandoned.
+// compute runs a computation that has no side effects, and abandons it if the context is done first.
 func compute[T any](ctx context.Context, f func() T) (T, error) {
 	done := make(chan T, 1)
 	go func() { done <- f() }()

@@ -45,7 +45,7 @@ type evalResult struct {
 
 type groupGain struct {
 	balance.Group
-	Balanced  balance.Deviation `json:"balanced_deviation_percent"` // of the fullest OSD after the plan
+	Balanced  balance.Deviation `json:"balanced_deviation_percent"` // the fullest OSD after the plan
 	GainBytes uint64            `json:"gain_bytes"`
 }
 
@@ -64,8 +64,8 @@ func evaluate(s *snapshot, plan *balance.Plan) *evalResult {
 	return r
 }
 
-// capacity returns the raw size of a group. Unless all its OSDs have reported theirs, it follows the convention that a
-// weight of 1 is 1 TiB.
+// capacity returns the raw size of a group. Unless every OSD in the group has reported its size, it assumes the
+// convention that a weight of 1 is 1 TiB.
 func capacity(s *snapshot, r *balance.Report, g *balance.Group) float64 {
 	sum := 0.0
 	for _, o := range r.OSDs {

@@ -18,10 +18,11 @@ import (
 	"zeph/pkg/status"
 )
 
-// movesPerEpoch keeps a command, and the change of the map that it makes, far below the size limit of a message.
+// movesPerEpoch keeps a command and the resulting map change well below the message size limit.
 const movesPerEpoch = 4096
 
-// checkExecute rejects --execute together with flags that make the plan one for another cluster than the running one.
+// checkExecute rejects --execute in combination with flags that make the plan apply to something other than the running
+// cluster.
 func checkExecute(cmd *cobra.Command) error {
 	for _, name := range []string{"osdmap", "crush", "mark-up-in"} {
 		if cmd.Flags().Changed(name) {

@@ -36,16 +36,16 @@ func (f *inputFlags) add(cmd *cobra.Command) *cobra.Command {
 type snapshot struct {
 	balance.Input
 	epoch      osdmap.Epoch
-	unknown    []string         // names of the pools whose size is unknown, although others are known
+	unknown    []string         // pools of unknown size, when the sizes of other pools are known
 	averaged   bool             // see pgsizes.Sizes
-	ceph       bool             // it is from a dump of Ceph
-	settings   []status.Setting // those that were set; empty for dumps
+	ceph       bool             // the snapshot comes from a Ceph dump
+	settings   []status.Setting // overridden settings; empty for dumps
 	balancer   *status.Balancer // nil for dumps, and if the monitors have no balancer
 	pools      []status.Pool    // nil for dumps
 	incomplete bool             // some OSDs have not reported their PGs yet
 }
 
-// source is the part of every JSON result that says what it is based on.
+// source is the part of every JSON result that describes the input it was computed from.
 type source struct {
 	Epoch        osdmap.Epoch `json:"epoch"`
 	BytesKnown   bool         `json:"bytes_known"`
@@ -88,7 +88,7 @@ func (f *inputFlags) read(a *app.App, cmd *cobra.Command) (*snapshot, error) {
 	return s, err
 }
 
-// fetch asks a running cluster for its map, its settings, the usage of its OSDs, and the sizes that no flag gives.
+// fetch queries a running cluster for its map, its settings, OSD usage, and any sizes that were not given by flags.
 func (f *inputFlags) fetch(ctx context.Context, a *app.App, c app.Commander, s *snapshot) (m *osdmap.Map, sizes pgsizes.Sizes, err error) {
 	if m, err = c.Map(ctx); err == nil {
 		m, err = f.maps.Assume(m)
@@ -128,7 +128,7 @@ func (f *inputFlags) fetch(ctx context.Context, a *app.App, c app.Commander, s *
 	return m, sizes, err
 }
 
-// setting returns the value that was set for the monitors, or "".
+// setting returns the value of a monitor setting, or "" if it has not been overridden.
 func (s *snapshot) setting(name string) string {
 	for _, who := range []string{"mon", "global"} {
 		for _, set := range s.settings {

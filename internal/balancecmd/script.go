@@ -22,11 +22,11 @@ type planResult struct {
 	executed osdmap.Epoch // the epoch in which the plan was applied, or 0
 }
 
-// shownObstacles limits the obstacles in a script. JSON has all.
+// shownObstacles is the maximum number of obstacles listed in a script. JSON output lists them all.
 const shownObstacles = 10
 
 func (r *planResult) WriteText(w *bufio.Writer) {
-	// Names come from the map, and a line break in one must not end the comment.
+	// Names come from the map, so a line break in a name must not be able to end the comment.
 	comment := func(format string, args ...any) {
 		fmt.Fprintf(w, "# %s\n", render.OneLine(fmt.Sprintf(format, args...)))
 	}

@@ -51,9 +51,9 @@ func Of(m *osdmap.Map, compiled []byte) *Map {
 	return cl
 }
 
-// osdmaptool can neither set upmaps and affinities nor read JSON. It reads Ceph's binary osdmap, so this file writes
-// the parts of one that placement needs. Ceph decodes every older version of a struct, and uses defaults for missing
-// fields, so this writes old versions with few fields:
+// osdmaptool can neither set upmaps and affinities nor read JSON. It reads Ceph's binary osdmap, so this file encodes
+// the parts of that format that placement needs. Ceph decodes every older version of a struct and uses defaults for
+// missing fields, so the encoder writes old versions, which have few fields:
 //
 //	osdmap  = version 8, since 7, length; client part; osd part; crc32c of all before
 //	client  = version 5, since 1, length; fsid, epoch, times, pools, names, pool_max, flags,
@@ -61,7 +61,7 @@ func Of(m *osdmap.Map, compiled []byte) *Map {
 //	          crush; erasure code profiles; pg_upmap, pg_upmap_items
 //	osd     = version 3, since 1, length; what is known about OSDs, here all zero; ratios
 //
-// Integers are little-endian. Lists and maps are a 32-bit count and their entries.
+// Integers are little-endian. Lists and maps are encoded as a 32-bit count followed by the entries.
 type encoder struct {
 	buf []byte
 }
@@ -76,7 +76,7 @@ func (e *encoder) bytes(b []byte) {
 	e.buf = append(e.buf, b...)
 }
 
-// versioned writes a struct with its version, the oldest version whose readers understand it, and its length.
+// versioned writes a struct, preceded by its version, the oldest compatible version and its length.
 func (e *encoder) versioned(version, since uint8, body func()) {
 	e.u8(version)
 	e.u8(since)

@@ -13,7 +13,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Check returns the error for a peer that lacks a required feature, or nil. Daemon features do not concern clients.
+// Check returns an error if a peer is missing a required feature. Daemon features do not apply to clients.
 //
 // The code is Denied because every release treats it as final. Release 0.1 does not know NoAccess, and would retry
 // until its timeout.
@@ -32,7 +32,7 @@ func Check(peer wire.Entity, lacks, required osdmap.Features) *wire.Error {
 // Memory is how long a client is remembered after its last request.
 const Memory = time.Hour
 
-// Limits that keep a report small, whatever clients call themselves.
+// Limits that keep a report small, regardless of the names that clients send.
 const (
 	maxClients  = 16
 	maxSoftware = 64 // characters
@@ -50,7 +50,8 @@ type client struct {
 	at       time.Duration
 }
 
-// Note records the sender of a message if it is such a client, and reports whether it was not known before.
+// Note records the sender of a message if it is a client that is missing a client feature, and reports whether the
+// client is new.
 func (c *Clients) Note(m *core.Received, now time.Duration) bool {
 	if m.Lacks.Client() == 0 || m.From.Entity.Kind() != wire.Client {
 		return false
@@ -67,7 +68,7 @@ func (c *Clients) Note(m *core.Received, now time.Duration) bool {
 	return isNew
 }
 
-// Report returns the clients that were seen within Memory.
+// Report returns the clients that were seen recently; see Memory.
 func (c *Clients) Report(now time.Duration) []wire.OldClient {
 	var list []wire.OldClient
 	for _, s := range c.seen {

@@ -8,7 +8,7 @@ import (
 	"strconv"
 )
 
-// Ballast is the path of a directory whose files only occupy space, to be given back when the disk is full.
+// Ballast is the path of a directory of filler files, which reserve space that can be released when the disk is full.
 type Ballast string
 
 // BallastOf returns the ballast of a daemon's data directory.
@@ -16,12 +16,12 @@ func BallastOf(data string) Ballast { return Ballast(filepath.Join(data, "ballas
 
 const (
 	ballastFiles = 8
-	ballastStep  = 2 << 20   // size of each file in bytes; one is removed when less than this is free
-	ballastAbove = 128 << 20 // files are added only while more than this is free
+	ballastStep  = 2 << 20   // size of each file in bytes; a file is removed when free space drops below this
+	ballastAbove = 128 << 20 // files are only added while free space exceeds this
 )
 
-// Adjust removes or adds at most one file, given the free space of the disk in bytes. Giving the space back in steps
-// leaves some for later if the process that has filled the disk takes the first.
+// Adjust removes or adds at most one file, given the disk's free space in bytes. Space is released in steps so that
+// some remains in reserve if the process that filled the disk consumes the first step too.
 func (b Ballast) Adjust(free uint64) error {
 	if free >= ballastStep && free <= ballastAbove {
 		return nil
@@ -43,7 +43,7 @@ func (b Ballast) add(name string) error {
 		return err
 	}
 	data := make([]byte, ballastStep)
-	_, _ = rand.Read(data) // never fails; a file system that compresses would not store zeros
+	_, _ = rand.Read(data) // never fails; random data, because a compressing file system would not store zeros
 	if err := Overwrite(name, data, 0o600); err != nil {
 		return errors.Join(err, os.Remove(name))
 	}

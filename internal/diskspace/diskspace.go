@@ -1,7 +1,8 @@
 // Package diskspace provides what daemons need to keep working on a disk that another process has filled.
 //
 // On most file systems, allocated space can be overwritten on a full disk, so daemons preallocate what they need. A
-// copy-on-write file system needs free space for every write. There, a Ballast holds space that a daemon can give back.
+// copy-on-write file system needs free space for every write. On such a file system, a Ballast reserves space that a
+// daemon can release.
 package diskspace
 
 import (
@@ -15,15 +16,15 @@ import (
 // IsFull reports whether an error means that the disk is full or that a quota is exceeded.
 func IsFull(err error) bool { return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) }
 
-// Caused is like IsFull, but also recognizes errors that only quote their cause, as bbolt's and those of failed syncs
-// do. It does not imply that the failed operation can be repeated.
+// Caused is like IsFull, but also recognizes errors that only include their cause as text, such as errors from bbolt
+// and from failed syncs. A true result does not imply that the failed operation can be retried.
 func Caused(err error) bool {
 	return err != nil && (strings.Contains(err.Error(), syscall.ENOSPC.Error()) ||
 		strings.Contains(err.Error(), syscall.EDQUOT.Error()))
 }
 
-// IsRejectedCommit reports whether a full disk has rejected a bbolt commit, which has then rolled back and can be
-// repeated. It is false for a failed sync, after which the content of the disk is unknown.
+// IsRejectedCommit reports whether a bbolt commit failed because the disk was full, in which case it was rolled back
+// and can be retried. It is false for a failed sync, after which the contents of the disk are unknown.
 func IsRejectedCommit(err error) bool {
 	var op *fs.PathError
 	if errors.As(err, &op) {

@@ -9,16 +9,17 @@ import (
 	"time"
 )
 
-// Load describes the operations to run.
+// Load describes the workload that a Driver runs.
 type Load struct {
 	// Workers is the number of operations in flight.
 	Workers int
-	// Op is one operation. Workers are numbered from 0, and n counts the operations of all of them from 0.
+	// Op runs one operation. worker is the worker's index, and n is a sequence number shared by all workers. Both start
+	// at 0.
 	Op func(ctx context.Context, worker, n int) error
-	// Interval returns the minimum time between the starts of a worker's operations, and before its first. If it is
-	// nil, workers do not pause.
+	// Interval returns the minimum time between the starts of a worker's operations. It also delays each worker's first
+	// operation. If Interval is nil, workers do not pause.
 	Interval func() time.Duration
-	// Trace keeps the time of every successful operation, for Between.
+	// Trace records the time of every successful operation, which Driver.Between requires.
 	Trace bool
 }
 
@@ -101,7 +102,8 @@ func (d *Driver) Lap() *Result {
 	return lap.finish(now)
 }
 
-// Stop lets the operations in flight finish and returns the last lap, which includes them. It may be called again.
+// Stop lets the operations in flight finish and returns the last lap, which includes them. It is safe to call more than
+// once.
 func (d *Driver) Stop() *Result {
 	d.stop()
 	d.workers.Wait()
@@ -121,7 +123,8 @@ func (d *Driver) Between(from, to time.Time) *Result {
 	return r.finish(to)
 }
 
-// Each calls do for 0 to n-1, with at most workers calls in flight. It stops at the first error and returns it.
+// Each calls do for each index in [0, n), with a concurrency limit of workers. It stops at the first error and returns
+// it.
 func Each(ctx context.Context, workers, n int, do func(ctx context.Context, i int) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)

@@ -55,8 +55,8 @@ func zephPGSize(pg map[string]mapfile.Value) (size mapfile.Value, key string) {
 	return pg["bytes"], "bytes"
 }
 
-// objects returns the objects in the list with a key, or nil if the text has no such list. The lists that it is used
-// for are optional, and differ between releases of Ceph.
+// objects returns the JSON objects in the list under the given key, or nil if there is no such list. The lists that
+// callers ask for are optional and differ between Ceph releases.
 func objects(text []byte, key string) []map[string]mapfile.Value {
 	outer, found, _ := mapfile.Find(text, key)
 	if !found {

@@ -25,7 +25,7 @@ import (
 type Sizes struct {
 	Of         placement.Bytes // size of one replica or shard of a PG; nil if unknown
 	Unknown    []string        // names of pools of unknown size, which count as empty
-	Averaged   bool            // the sizes of some PGs are derived from a report's sizes of pools
+	Averaged   bool            // some PG sizes are derived from the pool sizes in a report
 	Incomplete bool            // some OSDs have not reported to the leader yet
 
 	Disks map[osdmap.OSDID]balance.Disk // the OSDs whose usage is in a dump
@@ -47,8 +47,8 @@ func (f *Flags) Add(cmd *cobra.Command) {
 }
 
 // Read returns the sizes that the flags describe. If osdmapFile is not nil, it is the file that the map was read from,
-// and supplies what the flags leave open: "ceph osd dump" has erasure code profiles, and "ceph report" also has the
-// sizes of pools.
+// and supplies values that the flags do not give: "ceph osd dump" has erasure code profiles, and "ceph report" also has
+// the sizes of pools.
 func (f *Flags) Read(a *app.App, m *osdmap.Map, osdmapFile []byte) (Sizes, error) {
 	givenPools, err := perPool(m, "--bytes", f.pools, units.ParseSize)
 	if err != nil {
@@ -70,7 +70,7 @@ func (f *Flags) Read(a *app.App, m *osdmap.Map, osdmapFile []byte) (Sizes, error
 			return Sizes{}, err
 		}
 	} else {
-		byPG, _ = parsePGDump(text) // only the reports of old releases include it
+		byPG, _ = parsePGDump(text) // only reports from old releases include a PG dump
 		maps.DeleteFunc(byPG, func(pg osdmap.PGID, _ uint64) bool { _, given := givenPools[pg.Pool]; return given })
 	}
 	if len(byPG)+len(byPool) == 0 {
@@ -81,7 +81,7 @@ func (f *Flags) Read(a *app.App, m *osdmap.Map, osdmapFile []byte) (Sizes, error
 	return s, nil
 }
 
-// combine returns the sizes of replicas and shards, given the sizes of PGs or else of their pools.
+// combine returns the sizes of replicas and shards. It uses PG sizes where they are known, and pool sizes otherwise.
 func combine(m *osdmap.Map, byPG map[osdmap.PGID]uint64, byPool, shards map[osdmap.PoolID]uint64) Sizes {
 	var unknown []string
 	for pool := range m.Pools() {
@@ -141,7 +141,7 @@ func perPool(m *osdmap.Map, flag string, values []string, parse func(string) (ui
 	return all, nil
 }
 
-// readPGDump returns the sizes of PGs in a file, and its text.
+// readPGDump reads a PG dump file and returns the PG sizes along with the file's text.
 func readPGDump(a *app.App, path string) (byPG map[osdmap.PGID]uint64, text []byte, err error) {
 	src, err := mapinput.ReadFile(a, path)
 	if err != nil {

@@ -24,7 +24,7 @@ func Put(name, file string) error {
 	return nil
 }
 
-// link hard-links from to file, or copies it if they are on different file systems.
+// link creates file as a hard link to the source, or as a copy if the two are on different file systems.
 func link(from, file string) error {
 	if os.Link(from, file) == nil {
 		return nil

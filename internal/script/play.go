@@ -48,8 +48,8 @@ func (r Result) marked() []string {
 	return lines
 }
 
-// Play plays each script in testdata/*.txt in a subtest named after the file. The subtest calls begin for a new
-// machine, and begin may call t.Parallel or t.Chdir.
+// Play plays each script in testdata/*.txt in a subtest named after the file. Each subtest calls begin to get a new
+// machine; begin may call t.Parallel or t.Chdir.
 func Play(t *testing.T, begin func(t *testing.T) Machine) {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join("testdata", "*.txt"))
@@ -74,7 +74,7 @@ func PlayFile(t *testing.T, file string, m Machine) {
 }
 
 // play plays the script at path, using name in failure messages. It reports only the first difference, because later
-// ones mostly follow from it. With update, it writes the results into the file instead.
+// ones mostly follow from it. If update is true, it writes the results into the file instead.
 func play(t testing.TB, name, path string, m Machine, update bool) {
 	t.Helper()
 	text, err := os.ReadFile(path)

@@ -32,8 +32,8 @@ type Step struct {
 // Parse parses a script. Lines end with LF or CRLF, and the final newline is optional. Errors start with the name and
 // line number.
 //
-// Parse rejects what would silently test nothing: a mark without its space, a result without its command, and a script
-// without commands.
+// Parse rejects input that would silently test nothing: a mark with no space after it, a result with no command, and a
+// script with no commands.
 func Parse(name, text string) (*Script, error) {
 	var steps []Step
 	var prose []string
@@ -78,7 +78,7 @@ func (s *Script) String() string {
 	return strings.Join(append(lines, s.end...), "\n") + "\n"
 }
 
-// marked returns a line of a script. The mark of an empty line stands alone, because editors remove a space after it.
+// marked formats a script line. For empty text it returns just the mark, because editors strip trailing spaces.
 func marked(mark, text string) string {
 	if text == "" {
 		return mark

@@ -8,11 +8,11 @@ import (
 	"time"
 )
 
-// Isolated is the variable that marks an environment that is already isolated. Some tests start their own binary again
-// as a daemon, and pass it settings that must survive.
+// Isolated is the environment variable that marks an environment as already isolated. Some tests re-execute their own
+// binary as a daemon and pass it settings that must not be cleared.
 const Isolated = "ZEPH_TEST_ISOLATED"
 
-// setting matches the variables that change what Zeph, or a client under test, does or prints.
+// setting matches the environment variables that affect the behavior or output of Zeph or of a client under test.
 var setting = regexp.MustCompile(`^((ZEPH|CEPH|AWS|MINIO|RCLONE|COMPOSE|LC)_.*|LANGUAGE|NOTIFY_SOCKET|GOMEMLIMIT)$`)
 
 // forTests matches the variables that are meant for tests.
@@ -33,7 +33,7 @@ func init() {
 			os.Unsetenv(name)
 		}
 	}
-	const nowhere = "/proc/none" // lists no lab, and not even root can create it
+	const nowhere = "/proc/none" // contains no labs, and not even root can create it
 	for name, value := range map[string]string{
 		Isolated: "yes", "TZ": "UTC", "LANG": "C.UTF-8", "XDG_RUNTIME_DIR": nowhere, "XDG_STATE_HOME": nowhere,
 	} {

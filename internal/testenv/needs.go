@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// ShortReason starts the message of each test that -short skips, so that a summary can leave these out.
+// ShortReason starts the message of each test that -short skips, so that a summary can omit those tests.
 const ShortReason = "not with -short: "
 
 // Long skips the test under -short. The reason says what makes it long, such as "compiles the simulator".
@@ -18,7 +18,7 @@ func Long(t testing.TB, reason string) {
 	}
 }
 
-// Needs skips the test under -short, and if missing is not nil. In CI a missing prerequisite is a failure.
+// Needs skips the test under -short or if missing is not nil. In CI, a missing prerequisite fails the test instead.
 func Needs(t testing.TB, missing error) {
 	t.Helper()
 	Long(t, "needs more than Go")
@@ -30,7 +30,7 @@ func Needs(t testing.TB, missing error) {
 	}
 }
 
-// Program returns the path of a program that the test [Needs]. It comes from the named Debian package.
+// Program returns the path of a program that the test [Needs]. debian names the package that provides the program.
 func Program(t testing.TB, name, debian string) string {
 	t.Helper()
 	path, err := exec.LookPath(name)
@@ -41,8 +41,8 @@ func Program(t testing.TB, name, debian string) string {
 	return path
 }
 
-// Python returns the path of a Python that can import the modules, which are separated by commas and come from the
-// named Debian packages. The test [Needs] them.
+// Python returns the path of a Python interpreter that can import the comma-separated modules, which the test [Needs].
+// debian names the packages that provide them.
 func Python(t testing.TB, modules, debian string) string {
 	t.Helper()
 	Long(t, "needs Python")
@@ -55,7 +55,7 @@ func Python(t testing.TB, modules, debian string) string {
 	return ""
 }
 
-// Size returns how often a test repeats something: quick under -short, and full otherwise.
+// Size selects an iteration count for a test. It returns the quick count under -short and the full count otherwise.
 func Size(quick, full int) int {
 	if testing.Short() {
 		return quick

@@ -19,10 +19,10 @@ import (
 // MaxSize is the size in bytes of the largest file that Parse accepts.
 const MaxSize = 1 << 20
 
-// maxNodes limits a document after its aliases are expanded, which can make it grow exponentially.
+// maxNodes limits the size of a document after alias expansion, which can grow exponentially.
 const maxNodes = 100_000
 
-// maxDepth limits the nesting of brackets, for which the parser needs quadratic time.
+// maxDepth limits the nesting depth of brackets, because parse time is quadratic in the depth.
 const maxDepth = 100
 
 // Error is an error at a position in a file.

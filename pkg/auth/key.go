@@ -68,7 +68,7 @@ func (k Key) String() string { return "key with the public half " + k.public.Str
 // ClusterKey is the secret that all of a cluster's monitors hold: an Ed25519 key that signs tickets. The zero
 // ClusterKey means no key.
 type ClusterKey struct {
-	private *ed25519.PrivateKey // see Key
+	private *ed25519.PrivateKey // a pointer, for the same reason as in Key
 }
 
 // NewClusterKey returns a random key.

@@ -77,7 +77,7 @@ func ReadKeyring(path string) (*Keyring, error) {
 	return k, nil
 }
 
-// ParseKeyring parses the text of a keyring file, in the encodings that editors and shells write.
+// ParseKeyring parses the text of a keyring file, accepting the text encodings that editors and shells produce.
 func ParseKeyring(text []byte) (*Keyring, error) {
 	if len(text) > maxKeyring {
 		return nil, fmt.Errorf("not a keyring: larger than %d KiB", maxKeyring>>10)
@@ -181,7 +181,7 @@ func (e *Entry) set(name, value string) (err error) {
 	return nil
 }
 
-// unquote removes the quotes around a valueand unescapes its content.
+// unquote removes the quotes around a value and unescapes its content.
 func unquote(v string) string {
 	if len(v) < 2 || v[0] != '"' || v[len(v)-1] != '"' {
 		return v

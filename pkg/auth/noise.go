@@ -9,15 +9,15 @@ import (
 	"zeph/pkg/wire"
 )
 
-// The session handshake is Noise_IX_25519_AESGCM_SHA256. Its two messages are the bulk parts of the hello and the
-// welcome.
+// The session handshake is Noise_IX_25519_AESGCM_SHA256. Its two messages are the bulk parts of the hello and welcome
+// frames.
 //
 //	initiator Greet  ── hello, message 1 ──▶  Meet     responder
 //	          Finish ◀── welcome, message 2 ──  Answer
 //	                 ── confirm, sealed ──▶
 //
 // Message 1 can be replayed, so it proves nothing. The responder only trusts the initiator's key once it has received a
-// frame that decrypts with the session keys, which is the confirm.
+// frame that decrypts with the session keys; the confirm frame serves this purpose.
 var suite = noise.NewCipherSuite(noise.DH25519, noise.CipherAESGCM, noise.HashSHA256)
 
 // Lengths of the two messages in bytes, without their payloads.

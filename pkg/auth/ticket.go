@@ -11,7 +11,8 @@ import (
 // MaxTicket is the maximum length of a ticket in bytes.
 const MaxTicket = 2560
 
-// purpose prefixes the signed bytes of every ticket, so that no other signature by the cluster key can pass for one.
+// purpose prefixes the signed bytes of every ticket, so that no other signature by the cluster key can pass for a
+// ticket.
 const purpose = "zeph ticket"
 
 // Sign returns a ticket: the claims in CBOR, followed by the signature.

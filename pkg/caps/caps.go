@@ -146,7 +146,8 @@ func (c *Caps) AllowsPool(p Perm, pool string) bool {
 	return c.AllowsOSD(p, &Scope{Pool: pool, Namespaces: true, Everything: true})
 }
 
-// PrefersPool reports whether some grant names pool and no grant gives the same access to other.
+// PrefersPool reports whether some grant is specific to the named pool, and no grant gives the same access to the other
+// pool.
 func (c *Caps) PrefersPool(pool, other string) bool {
 	return slices.ContainsFunc(c.grants, func(g grant) bool {
 		return g.pool != nil && *g.pool == pool && !slices.ContainsFunc(c.grants, func(h grant) bool {
@@ -156,7 +157,7 @@ func (c *Caps) PrefersPool(pool, other string) bool {
 	})
 }
 
-// WithPool returns the caps with every grant that names pool duplicated for other.
+// WithPool returns a copy of the caps in which every grant for the named pool is duplicated for the other pool.
 func (c *Caps) WithPool(pool, other string) *Caps {
 	all := slices.Clone(c.grants)
 	for _, g := range c.grants {

@@ -59,7 +59,7 @@ const spaces = " \t\r\n"
 
 func isControl(r rune) bool { return r < ' ' && !strings.ContainsRune(spaces, r) || r == 0x7f }
 
-// isSpecial reports whether a word must be quoted to contain r.
+// isSpecial reports whether a word that contains r must be quoted.
 func isSpecial(r rune) bool { return strings.ContainsRune(spaces+`=,;"'`, r) }
 
 // split divides the text into words and signs.

@@ -3,7 +3,7 @@ package consensus
 import "zeph/pkg/core"
 
 // sharedBarrier batches all waiting requests into one barrier (protocol 14.3). A request never joins a barrier that is
-// already in flight, because that barrier does not cover commands acknowledged after it was committed.
+// already in flight, because that barrier does not cover commands that were acknowledged after the barrier committed.
 type sharedBarrier struct {
 	waiting  []core.Token // requests for the next barrier
 	underWay bool

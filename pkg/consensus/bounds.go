@@ -25,7 +25,7 @@ func (b *bounds) extend(index uint64) bool {
 	return true
 }
 
-// remove removes the entries from lowest to highest. The range must include the first or the last entry.
+// remove removes the entries in [lowest, highest]. The range must include the log's first or last entry.
 func (b *bounds) remove(lowest, highest uint64) {
 	switch {
 	case lowest <= b.first && highest >= b.last:

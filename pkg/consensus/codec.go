@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Kinds of requests, as sent in LogCall.Kind. Numbers are only ever added.
+// Kinds of requests, as sent in LogCall.Kind. New kinds may be added, but existing numbers never change.
 const (
 	kindAppend     = 1
 	kindVote       = 2

@@ -34,7 +34,8 @@ type Config struct {
 	SnapshotAfter uint64        // number of entries between snapshots; default 2048
 	Keep          uint64        // entries retained after a snapshot, for lagging members; default 2048
 	SnapshotEvery time.Duration // how often to check SnapshotAfter; default 10s
-	// Maximum proposals in flight, beyond which they are rejected; default and upper limit: Keep/4.
+	// Pending is the maximum number of proposals in flight; further proposals are rejected. Keep/4 is both the default
+	// and the upper limit.
 	Pending int
 	NoSync  bool // skip fsync, for tests
 }
@@ -45,7 +46,8 @@ const MaxCommand = 8 << 20
 func (c *Config) setDefaults() {
 	c.Heartbeat = cmp.Or(c.Heartbeat, 500*time.Millisecond)
 	c.Election = cmp.Or(c.Election, time.Second)
-	c.Lease = min(cmp.Or(c.Lease, 500*time.Millisecond), c.Heartbeat) // raft does not accept a longer one
+	// Raft rejects a lease longer than the heartbeat timeout.
+	c.Lease = min(cmp.Or(c.Lease, 500*time.Millisecond), c.Heartbeat)
 	c.HangAfter = cmp.Or(c.HangAfter, 500*time.Millisecond)
 	c.ExitAfter = cmp.Or(c.ExitAfter, 5*time.Second)
 
@@ -101,7 +103,7 @@ func (c *Config) raft() *raft.Config {
 //
 // With the defaults, a heartbeat is sent every 200 ms. After 500 ms of silence a follower starts an election and a
 // leader without a majority steps down. TCP retransmits a lost packet after 200 ms, so one lost packet causes 400 ms of
-// silence, which both tolerate.
+// silence, which is within both timeouts.
 func (c *Config) timeouts() timeouts {
 	return timeouts{beat: 2 * min(c.Heartbeat, c.Lease) / 5, heartbeat: c.Lease, vote: c.Election, append: 2 * c.Election, part: 5 * c.Election, install: 30 * c.Election}
 }

@@ -7,8 +7,9 @@ import (
 	"zeph/pkg/core"
 )
 
-// ErrExcluded stops a member that no longer belongs to the log because another member was recovered without it. It must
-// not restart from its directory, because several such members could form a quorum and become a second cluster.
+// ErrExcluded stops a member that no longer belongs to the log because another member was recovered without it. The
+// excluded member must not restart from its directory, because several excluded members could form a quorum and become
+// a second cluster.
 var ErrExcluded = errors.New("another monitor was recovered without this one")
 
 // exclude makes Run return ErrExcluded. answer is the error that another member sent.
@@ -19,8 +20,8 @@ func (n *Node) exclude(answer error) {
 	}
 }
 
-// excludes reports whether the state bans a member permanently. Such a member may be leading other excluded members in
-// a higher term, and by following it this member would lose everything committed since the recovery.
+// excludes reports whether the state bans a member permanently. A banned member may be leading other banned members in
+// a higher term, and following it would lose everything committed since the recovery.
 func (f *fsm) excludes(member string) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()

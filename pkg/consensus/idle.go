@@ -8,15 +8,16 @@ import (
 
 // Even when there is nothing to append, raft wants to send each follower thirteen heartbeats and as many appends per
 // second, so that followers quickly learn which entries are committed. The transport cuts this to five messages per
-// second. It holds back an append that contains nothing new until there is news, and sends the held append's content in
-// place of heartbeats:
+// second. It holds back an append that contains nothing new until there is something new to send ("news"), and sends
+// the held append's content in place of heartbeats:
 //
 //	raft ──▶ append ──▶ nothing new ──▶ news ──▶ return to raft, which sends the news
 //	                      ▲      └────▶ the follower may have changed ──▶ send it
 //	                      │ content
 //	raft ──▶ heartbeat ──▶ wait until it is due ──▶ send it
 
-// confirmed is what a follower has confirmed in its reply to an append. The zero value means nothing.
+// confirmed is the log position that a follower has confirmed in its reply to an append. The zero value means that
+// nothing is confirmed.
 type confirmed struct{ term, previous, previousTerm, commit uint64 }
 
 func confirmedBy(r *raft.AppendEntriesRequest) confirmed {
@@ -30,8 +31,8 @@ func (t *transport) confirm(id raft.ServerID, r *raft.AppendEntriesRequest) {
 	t.contact(id).confirmed = confirmedBy(r)
 }
 
-// doubt forces the next append to a follower to really be sent. It is called when a follower fails to reply or no
-// longer follows this member.
+// doubt forces the next append to a follower to be sent rather than held. It is called when the follower fails to reply
+// or no longer follows this member.
 func (t *transport) doubt(id raft.ServerID) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -112,7 +113,7 @@ func (t *transport) heartbeat(id raft.ServerID, addr raft.ServerAddress, args *r
 	switch {
 	case held == nil:
 	case held.Term != args.Term || !t.leads(args.Term) || !t.member(id):
-		t.doubt(id) // releases the append; raft only stops these heartbeats after that
+		t.doubt(id) // raft only stops these heartbeats once the held append is released
 	default:
 		err := t.request(id, addr, held, resp, t.times.heartbeat)
 		if err == nil && resp.Success {
@@ -130,8 +131,8 @@ func (t *transport) heartbeat(id raft.ServerID, addr raft.ServerAddress, args *r
 	return err
 }
 
-// awaitBeat waits until the next heartbeat to a follower is due, at most times.beat after it last accepted one.
-// Heartbeats to all followers are aligned, so that the process wakes only once for all of them.
+// awaitBeat waits until the next heartbeat to a follower is due, which is at most times.beat after the follower last
+// accepted one. Heartbeats to all followers are aligned, so that the process wakes only once for all of them.
 func (t *transport) awaitBeat(id raft.ServerID) {
 	t.mu.Lock()
 	followed := t.contact(id).followed

@@ -25,7 +25,7 @@ func lockFolder(dir string) (*os.File, error) {
 }
 
 // unlock releases the directory lock immediately. Closing the file is not enough, because a freshly forked child
-// process also has it open and would keep the lock.
+// process also has the file open and would keep the lock.
 func unlock(file *os.File) error {
 	return errors.Join(syscall.Flock(int(file.Fd()), syscall.LOCK_UN), file.Close())
 }

@@ -53,7 +53,7 @@ func (l *raftLog) Accept(_ string, level hclog.Level, msg string, args ...any) {
 	l.to.Log(context.Background(), to, "raft: "+msg, args...)
 }
 
-// noteWarning reports whether no similar warning was logged recently, and if so records this one.
+// noteWarning records a warning and returns true, unless a similar warning was logged recently.
 func (l *raftLog) noteWarning(msg string, args []any) bool {
 	for i := 0; i+1 < len(args); i += 2 {
 		if args[i] == "peer" || args[i] == "server-id" || args[i] == "target" {

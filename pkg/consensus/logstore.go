@@ -23,16 +23,17 @@ import (
 // The bounds are written with every change to the log, and the keys in self always exist, so a missing key is always
 // detected.
 //
-// A failed write never returns, because raft would panic or draw the wrong conclusion about the entry. The store treats
-// it like a hung write, and the process exits (ErrDisk). A write that fails because the disk is full is retried
-// instead; see space.go.
+// A failed write never returns to its caller, because raft would panic or draw the wrong conclusion about the entry.
+// The store treats it like a hung write, and the process exits (ErrDisk). A write that fails because the disk is full
+// is retried instead; see space.go.
 type logStore struct {
 	db         *bbolt.DB
 	writeTimer *writeTimer
 	failed     func(error) // called once, when the disk fails
 	once       sync.Once
 
-	// Not a mutex, because the tests' virtual clock does not advance while a goroutine is blocked on one.
+	// This lock is a channel rather than a mutex, because the tests' virtual clock does not advance while a goroutine
+	// is blocked on a mutex.
 	writing     chan struct{} // holds an element during a write
 	beforeWrite func()        // for tests: called before each write
 	staged      atomic.Uint64 // commit index for the next write
@@ -52,8 +53,8 @@ type logStore struct {
 // snapshotEnd is the last entry that the newest snapshot contains.
 type snapshotEnd struct{ index, term uint64 }
 
-// placeholder is the type of an entry that has only an index and a term. Raft has no such type: it can compare the
-// entry with others, but can neither apply nor send it.
+// placeholder is the type of an entry that has only an index and a term. Raft does not define this type, so it can
+// compare such an entry with others, but can neither apply nor send it.
 const placeholder raft.LogType = 0xff
 
 var (
@@ -97,9 +98,9 @@ func (s *logStore) StageCommitIndex(index uint64) error {
 // GetLog reads an entry. For some entries that are not in the log it returns a placeholder, because raft (v1.8.0) only
 // looks for them in the log:
 //
-//   - The last entry of the newest snapshot. Without it, a member whose log starts with uncommitted entries would
-//     reject all other entries forever. A leader gets no placeholder, because it would try to send it to a new member;
-//     it only sends the snapshot if the entry is missing.
+//   - The last entry of the newest snapshot. Without this placeholder, a member whose log starts with uncommitted
+//     entries would reject all other entries forever. A leader gets no placeholder, because raft would try to send the
+//     placeholder to a new member; raft only sends the snapshot if the entry is missing.
 //   - Entries that were removed when a snapshot replaced the log. Raft still refers to them and would reject the
 //     entries that follow the snapshot. The placeholder has term 0, which no real entry has, so raft removes it and
 //     continues.

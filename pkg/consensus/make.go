@@ -12,31 +12,31 @@ import (
 	"zeph/pkg/core"
 )
 
-// Make creates the directory of a new member. first lists the log's initial members. They all get the same list, so
-// they agree on the first entry without exchanging messages. first is nil for a member that will be added to an
-// existing log. Make rejects a directory that already has a log.
+// Make creates the directory of a new member. first lists the log's initial members. Every initial member is given the
+// same list, so they agree on the first entry without exchanging messages. first is nil for a member that will be added
+// to an existing log. Make rejects a directory that already has a log.
 //
-// The caller guarantees that no member of first ever had another directory, in which it might have voted.
+// The caller guarantees that no member listed in first has ever had another directory in which it might have voted.
 func Make(dir, name, store string, first []core.Member) error {
 	return makeFolder(dir, MemberID(name, store), first, true)
 }
 
 // MakeUnverified is like Make, for a caller that does not know whether the member previously had another directory.
-// When the member runs, it queries the other members of first. It starts voting once all of them are new too, or once
-// one of them recognizes this directory as a founder's. Otherwise Run returns ErrEmptied.
+// When the member runs, it queries the other initial members. It starts voting once all of them report that they are
+// new too, or once one of them recognizes this directory as belonging to a founder. Otherwise Run returns ErrEmptied.
 func MakeUnverified(dir, name, store string, first []core.Member) error {
 	return makeFolderAs(dir, MemberID(name, store), first, unverifiedFolder{folder: newFolderID()}, true)
 }
 
 // MakeVouched is like MakeUnverified, for an operator who asserts that the log is new. The member starts voting once a
-// majority of first is known to be new, so one unreachable member does not keep a new cluster from starting. A member
-// whose directory was lost still detects that.
+// majority of the initial members is known to be new, so one unreachable member does not keep a new cluster from
+// starting. A member whose directory was lost still detects the loss.
 func MakeVouched(dir, name, store string, first []core.Member) error {
 	return makeFolderAs(dir, MemberID(name, store), first, unverifiedFolder{newFolderID(), true}, true)
 }
 
 // Renew converts the directory of a member that has never voted into the directory of a new member, to be added to the
-// log. It does nothing if that has already been done.
+// log. It does nothing if the directory has already been converted.
 func Renew(dir, name, old, store string) error {
 	lock, err := lockFolder(dir)
 	if err != nil {
@@ -76,8 +76,8 @@ func makeFolder(dir, id string, first []core.Member, sync bool) error {
 	return makeFolderAs(dir, id, first, unverifiedFolder{}, sync)
 }
 
-// unverifiedFolder is what a new directory stores for its member's first run. With the zero value, the member may vote
-// immediately.
+// unverifiedFolder is the information that a new directory stores for its member's first startup. The zero value lets
+// the member vote immediately.
 type unverifiedFolder struct {
 	folder  folderID
 	vouched bool // see MakeVouched

@@ -11,8 +11,8 @@ import (
 	"zeph/pkg/core"
 )
 
-// changeTimeout is how long a change waits for the previous one. joinTimeout is how long it waits for a new member to
-// reply.
+// changeTimeout is how long a membership change waits for the previous change. joinTimeout is how long a change waits
+// for a new member to reply.
 const (
 	changeTimeout = 5 * time.Second
 	joinTimeout   = 5 * time.Second
@@ -95,7 +95,7 @@ func (n *Node) add(id raft.ServerID, addr raft.ServerAddress, voter bool) core.P
 		if n.raft.State() != raft.Leader {
 			return refused(ErrNotLeader)
 		}
-		if string(id) != n.cfg.id() || string(addr) != n.cfg.Addr { // no need to ask itself
+		if string(id) != n.cfg.id() || string(addr) != n.cfg.Addr { // this member need not identify itself
 			if err := n.transport.identify(id, addr); err != nil {
 				return refused(err)
 			}
@@ -107,7 +107,7 @@ func (n *Node) add(id raft.ServerID, addr raft.ServerAddress, voter bool) core.P
 			// the Caller finds a member by its id.
 			return core.Proposed{Outcome: core.Committed}
 		}
-		return changeResult(n.raft.AddVoter(id, addr, 0, changeTimeout)) // this updates its address
+		return changeResult(n.raft.AddVoter(id, addr, 0, changeTimeout)) // updates the voter's address
 	}
 	p := changeResult(n.raft.AddNonvoter(id, addr, 0, changeTimeout))
 	if p.Outcome != core.Committed || !voter {

@@ -16,7 +16,7 @@ import (
 )
 
 // ErrEmptied means that the log already exists although this member's directory is new, so its previous directory has
-// been lost along with the votes that it cast. Run returns this error. The monitor can rejoin the log as a different
+// been lost along with the record of its votes. Run returns this error. The monitor can rejoin the log as a different
 // member (see Renew).
 var ErrEmptied = errors.New("the cluster already exists, and this directory is new")
 
@@ -63,8 +63,8 @@ type originAnswer struct {
 	err    error
 }
 
-// askFounders queries the other members of the initial configuration until it knows whether the log is new. It returns
-// the directory ids of the founders that it found. vouched is true for directories created by MakeVouched.
+// askFounders queries the other members of the initial configuration until it can tell whether the log is new. It
+// returns the directory ids of the founders that it found. vouched is true for directories created by MakeVouched.
 func (n *Node) askFounders(ctx context.Context, c raft.Configuration, own folderID, vouched bool) ([]folderID, error) {
 	ctx, stop := context.WithCancel(ctx)
 	var asking sync.WaitGroup
@@ -123,7 +123,8 @@ type inquiry struct {
 	majorityIsEnough bool // an operator vouches that the log is new, and the others have had time to reply
 }
 
-// isNew reports whether enough other members have replied that they are new too, and none that it may have voted.
+// isNew reports whether enough other members have replied that they are new too, and no member has replied that it may
+// have voted.
 func (q *inquiry) isNew() bool {
 	n := len(q.withStatus(statusNew))
 	return n == q.size-1 || q.majorityIsEnough && 1+n > q.size/2 && len(q.withStatus(statusMember)) == 0
@@ -151,7 +152,7 @@ func (q *inquiry) verdict() ([]folderID, error) {
 			}
 		}
 		return founders, nil
-	// Everyone has replied, which is required because a silent member might know this one as a founder.
+	// All other members must have replied, because a silent one might still recognize this member as a founder.
 	case exists && len(q.others) == q.size-1:
 		return nil, fmt.Errorf("%w (%s)", ErrEmptied, q.summary())
 	}
@@ -203,7 +204,8 @@ type originRequest struct {
 
 func (a *originRequest) GetRPCHeader() raft.RPCHeader { return a.RPCHeader }
 
-// originOf requests a member's origin. The monitor with that name replies, even if it has become a different member.
+// originOf requests a member's origin. The reply comes from the monitor with the member's name, even if that monitor
+// now has a different member id.
 func (t *transport) originOf(id raft.ServerID, addr raft.ServerAddress) (origin, error) {
 	ctx, cancel := context.WithTimeout(t.done, askTimeout)
 	defer cancel()

@@ -33,7 +33,7 @@ type Node struct {
 	ready    chan struct{} // closed once raft is running
 	stopping chan struct{} // closed when Run must return
 	failed   chan error    // a disk error
-	excluded chan error    // a reply from a member that has excluded this one
+	excluded chan error    // the reply in which another member excluded this one
 	closed   sync.Once
 
 	proposals chan proposal
@@ -111,7 +111,7 @@ func (n *Node) isLeader() bool {
 	}
 }
 
-// applied returns the index up to which raft has applied entries, or a snapshot.
+// applied returns the index up to which raft has applied entries or restored a snapshot.
 func (n *Node) applied() uint64 {
 	select {
 	case <-n.ready:
@@ -226,8 +226,8 @@ func (n *Node) observe() {
 }
 
 // supervise announces leaders and checks the disk until Run has to return. Its timer only runs while there are writes,
-// because every tick would wake an idle process. Raft persists a new term before using it, so the tick after a write
-// picks it up.
+// because every tick would wake an idle process. Raft persists a new term before using it, so the tick after that write
+// notices the new term.
 func (n *Node) supervise(ctx context.Context) error {
 	every := min(readEvery, n.cfg.HangAfter/4)
 	tick := time.NewTimer(every)
@@ -328,7 +328,7 @@ func (n *Node) Snapshot() error {
 const stopTimeout = 5 * time.Second
 
 // stop stops raft and all goroutines. Pending proposals must complete first, because raft forgets them when it shuts
-// down. With the transport closed, raft steps down by itself, which completes them.
+// down. With the transport closed, raft steps down by itself, which completes the proposals.
 func (n *Node) stop(err error, working *sync.WaitGroup) error {
 	n.transport.close()
 	idle := n.refuseNew()

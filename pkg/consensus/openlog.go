@@ -33,10 +33,10 @@ const (
 	allocSize = 1 << 20  // bytes by which the file grows
 )
 
-// openLog opens the log store in a locked directory. It first reads every key-value pair and writes them all to a new
-// file, which replaces the old one, because bbolt trusts the pages of a file that it writes to and they have no
-// checksums. The returned store is therefore intact, and a corrupt file is an error. On a nearly full disk, it verifies
-// all pages in place instead.
+// openLog opens the log store in a locked directory. bbolt pages have no checksums, and bbolt trusts the pages of any
+// file that it writes to. openLog therefore first reads every key-value pair and copies it to a new file, which
+// replaces the old one. The returned store is intact, and a corrupt file is an error. On a nearly full disk, openLog
+// verifies all pages in place instead.
 //
 // failed is called once if the disk fails later.
 func openLog(dir, member string, sync bool, failed func(error)) (*logStore, error) {
@@ -75,9 +75,9 @@ func makeLog(dir, member string) error {
 	return errors.Join(err, db.Close())
 }
 
-// openNew opens a freshly written file, or creates one. It has bbolt persist its freelist even though the next start
-// does not use it. Without the freelist, bbolt rescans the whole file after a failed write, in a goroutine where an
-// unreadable page would crash the process.
+// openNew opens a freshly written file, or creates one. It makes bbolt persist the freelist, even though the next
+// startup does not use the freelist. Without the freelist, bbolt rescans the whole file after a failed write, in a
+// goroutine where an unreadable page would crash the process.
 func openNew(name string, sync bool) (*bbolt.DB, error) {
 	db, err := boltmeta.Open(name, 0o600, bbolt.Options{Timeout: time.Second, InitialMmapSize: mapSize,
 		FreelistType: bbolt.FreelistMapType, NoSync: !sync})
@@ -118,8 +118,8 @@ func makeBuckets(tx *bbolt.Tx, member string) error {
 		self.Put(keyMember, sealRow(bucketSelf, keyMember, []byte(member))))
 }
 
-// copyMargin is the free space in bytes that a copy of the log must leave. With less, the copy might not get the
-// preallocated space that the old file has.
+// copyMargin is the free space in bytes that must remain after copying the log. With less, the copy might not get as
+// much preallocated space as the old file has.
 const copyMargin = 4 * logReserve
 
 // rewrite verifies a log store, and replaces it with a fresh copy if the disk has room for one.

@@ -81,7 +81,7 @@ const maxFounders = 50
 func (o *origin) founds(b folderID) bool { return slices.Contains(o.founders, b) }
 
 // origin returns this directory's origin. The stored record is only valid while the log is still as it was created; a
-// directory that has been recovered since has a log of its own.
+// directory that has since been through a recovery has a log of its own.
 func (n *Node) origin() (origin, error) {
 	b, err := n.store.Get(keyOrigin)
 	if err != nil {
@@ -106,7 +106,7 @@ func (n *Node) origin() (origin, error) {
 	case len(snaps) > 0 || last > 1 || last == 1 && term > 1:
 		o = origin{status: statusMember}
 	case last == 1:
-		o.status = statusNew // with no directory id, it comes from Make or an earlier release and does not ask
+		o.status = statusNew // directories from Make or an earlier release have no id and query nobody
 	default:
 		o = origin{}
 	}

@@ -11,7 +11,7 @@ import (
 )
 
 // MemberID returns a monitor's id in the log, which consists of its name and its store (protocol 14.6). A monitor that
-// has lost its store is a different member, because its forgotten vote could elect two leaders in one term.
+// has lost its store is a different member, because forgetting its vote could lead to two leaders in one term.
 func MemberID(name, store string) string { return name + "/" + store }
 
 // nameOf returns the monitor's name in an id.

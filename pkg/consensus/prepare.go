@@ -10,14 +10,14 @@ import (
 	"zeph/pkg/core"
 )
 
-// maxReplay is the most entries that raft can replay at startup. It sends them through a channel of 128 batches to a
-// goroutine that has not started yet, so it would block forever on more entries than fit.
+// maxReplay is the maximum number of entries that raft can replay at startup. Raft sends them through a channel that
+// holds 128 batches to a goroutine that has not started yet, so it would block forever if they did not all fit.
 const maxReplay = 4096
 
 // prepare makes a directory safe for raft to start from. It handles states that a crash or corruption may have left and
-// that raft does not check. It also replays committed entries into a snapshot where raft would get them wrong: with
-// RestoreCommittedLogs, NewRaft (v1.8.0) overlooks configurations among the entries that it replays, and a member that
-// does not know its peers never starts an election again.
+// that raft does not check. It also replays committed entries into a snapshot in the cases where raft would replay them
+// incorrectly: with RestoreCommittedLogs, NewRaft (v1.8.0) overlooks configurations among the entries that it replays,
+// and a member that does not know its peers never starts an election again.
 func prepare(s *logStore, snaps *snapshots, machine core.Machine) error {
 	newest, err := newestIntact(snaps)
 	if err != nil {
@@ -58,8 +58,8 @@ func newestIntact(snaps *snapshots) (*raft.SnapshotMeta, error) {
 	return nil, fmt.Errorf("%w: every snapshot is corrupt", ErrDamaged)
 }
 
-// staleEntries reports whether the entries have been superseded by a snapshot from another member. They remain if the
-// process exited after receiving the snapshot but before removing them.
+// staleEntries reports whether the log's entries have been superseded by a snapshot from another member. Such entries
+// are left behind if the process exited after receiving the snapshot but before removing them.
 func staleEntries(s *logStore, b bounds, newest *raft.SnapshotMeta) (bool, error) {
 	if b.last == 0 || newest.Index == 0 {
 		return false, nil
@@ -114,8 +114,8 @@ func replay(s *logStore, snaps *snapshots, machine core.Machine, newest *raft.Sn
 	}})
 }
 
-// lastConfiguration returns the last committed configuration with its index, and whether it is
-// among the entries.
+// lastConfiguration returns the last committed configuration and its index. found is true if the configuration comes
+// from a log entry rather than from the snapshot.
 func lastConfiguration(s *logStore, newest *raft.SnapshotMeta, commit uint64) (c raft.Configuration, index uint64, found bool, err error) {
 	c, index = newest.Configuration, newest.ConfigurationIndex
 	var e raft.Log

@@ -14,7 +14,7 @@ import (
 type proposal struct {
 	command []byte
 	barrier bool
-	end     func(core.Proposed) // called with the result; fills in the Token itself
+	end     func(core.Proposed) // called with the result, and responsible for setting its Token
 }
 
 // Errors for rejected proposals.
@@ -65,8 +65,8 @@ func (n *Node) start(p proposal) {
 
 func refused(err error) core.Proposed { return core.Proposed{Outcome: core.Refused, Err: err} }
 
-// accept admits one more proposal or change, or returns an error. The caller must call release when it completes. n.mu
-// must be held.
+// accept admits one more proposal or membership change, or returns an error. The caller must call release when the
+// proposal or change completes. n.mu must be held.
 func (n *Node) accept() error {
 	switch {
 	case n.ended:

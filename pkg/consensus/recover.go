@@ -22,13 +22,13 @@ type Recovery struct {
 	Was, Is     []core.Member // members before and after
 }
 
-// Recover rewrites the membership of the log in a directory, whose member must not be running. It is for when so many
-// members are permanently lost that there can never be a majority again. Every entry in the directory is treated as
-// committed, whether or not it was, and anything that only the lost members had is gone. Recover only one directory,
-// the most recent one, with its own member as the only voter. Then add the others back with new stores.
+// Recover rewrites the membership of the log in a directory, whose member must not be running. Use it when so many
+// members are permanently lost that a majority can never form again. Every entry in the directory is treated as
+// committed, even if it never was, and anything that only the lost members had is gone. Recover only the most
+// up-to-date directory, with its own member as the only voter. Then add the other members back with new stores.
 //
-// If edit is not nil, it is called before anything is written, with the findings so far and the log's final state, and
-// returns the state to continue with.
+// If edit is not nil, it is called before anything is written. It receives the findings so far and the log's final
+// state, and returns the state to continue with.
 func Recover(dir, name, store string, machine core.Machine, members []core.Member, edit func(*Recovery, core.State) (core.State, error)) (*Recovery, error) {
 	id := MemberID(name, store)
 	if err := checkFirst(id, members); err != nil || len(members) == 0 {

@@ -146,8 +146,8 @@ func (t *transport) addPart(from string, size int64, call *wire.LogCall, part []
 	return file, nil
 }
 
-// incomingFor returns the snapshot that a part belongs to. Only one can be in transit at a time, so a new one replaces
-// it.
+// incomingFor returns the snapshot that a part belongs to. Only one snapshot can be in transit at a time, so a new
+// snapshot replaces the previous one.
 func (t *transport) incomingFor(from string, call *wire.LogCall) (*incomingSnapshot, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

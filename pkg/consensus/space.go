@@ -11,8 +11,9 @@ import (
 	"zeph/pkg/boltmeta"
 )
 
-// Monitors often share a disk with each other or with OSDs, and clients need a quorum even to delete. So the log
-// preallocates space for a few thousand entries. When that is used up, writes wait for space (protocol 14.5).
+// Monitors often share a disk with each other or with OSDs, and clients need a quorum even to delete. The log therefore
+// preallocates space for a few thousand entries. When the reserve is used up, writes wait for free space (protocol
+// 14.5).
 const (
 	logReserve = 4 << 20 // bytes past the log's last page
 	spacePause = 200 * time.Millisecond

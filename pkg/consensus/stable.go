@@ -9,7 +9,7 @@ import (
 )
 
 // stable holds the values that raft stores by key, sorted by key. It is written as a single value, in which each key is
-// followed by its value, both as bytes.
+// followed by its value and both are length-prefixed byte strings.
 type stable []setting
 
 type setting struct {

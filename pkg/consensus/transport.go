@@ -17,8 +17,8 @@ import (
 
 // Caller sends a call to another member and returns its reply. ctx has a deadline. The bulk part of a reply is at most
 // wire.MaxLogAnswer bytes. A member is identified by its ID, and the Caller may know a newer endpoint than Addr.
-// Without an ID, the call goes to the monitor with that name at Addr. It is called from many goroutines, with a few
-// concurrent calls per member.
+// Without an ID, the call goes to the monitor with that name at Addr. A Caller is invoked from many goroutines, with a
+// few concurrent calls per member.
 type Caller func(ctx context.Context, to core.Member, class wire.Class, call *wire.LogCall, bulk []byte) (*wire.LogReply, []byte, error)
 
 const (
@@ -53,7 +53,7 @@ type transport struct {
 	excluded func(error)              // called when another member excludes this one
 
 	times   timeouts
-	started time.Time // heartbeats are due at multiples of times.beat after it
+	started time.Time // heartbeats are due at multiples of times.beat after this time
 	dir     string    // directory for incoming snapshots
 
 	rpc  chan raft.RPC   // requests for raft
@@ -121,7 +121,8 @@ func (t *transport) EncodePeer(id raft.ServerID, addr raft.ServerAddress) []byte
 func (t *transport) DecodePeer(b []byte) raft.ServerAddress { return decodePeer(b) }
 
 // SetHeartbeatHandler ignores the handler. A heartbeat that bypassed raft's loop would change the state and term
-// underneath it, so a candidate could count a late vote for a past term and become leader in another member's term.
+// without the loop's knowledge, so a candidate could count a late vote for a past term and become leader in another
+// member's term.
 func (t *transport) SetHeartbeatHandler(func(raft.RPC)) {}
 
 // RequestVote asks a member for its vote.
@@ -194,8 +195,8 @@ func (t *transport) append(id raft.ServerID, addr raft.ServerAddress, args *raft
 }
 
 // holdError delays an append's error until the member replies to any call, such as a heartbeat. Raft backs off after
-// each error, for up to ten seconds, so a member that has come back would get no entries for that long even if it is
-// needed for a majority. holdError returns immediately if the member has been removed.
+// each error, for up to ten seconds, so a member that has just come back could otherwise get no entries for that long,
+// even if it is needed for a majority. holdError returns immediately if the member has been removed.
 func (t *transport) holdError(id raft.ServerID, term uint64) {
 	t.mu.Lock()
 	heard := t.contact(id).nextAnswer

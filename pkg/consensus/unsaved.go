@@ -7,7 +7,8 @@ import (
 )
 
 // unsavedSnapshot is a snapshot that prepare needs for startup but keeps in memory because the disk is full. This is
-// safe because the log still has all of its entries, and raft only removes entries after it has saved another snapshot.
+// safe because the log still has all of the snapshot's entries, and raft only removes entries after it has saved
+// another snapshot.
 type unsavedSnapshot struct {
 	bytes.Buffer
 	meta  raft.SnapshotMeta

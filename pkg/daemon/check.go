@@ -71,7 +71,7 @@ func (c *Common) check(ctx context.Context, endpoint string, most time.Duration)
 }
 
 // Ask sends a request to the daemon that is using the data directory, on the endpoint with the given name, and parses
-// the response into reply. It returns the entity that responded and the bulk part of the response.
+// the response into reply. It returns the responding entity and the response's bulk payload.
 func (c *Common) Ask(ctx context.Context, endpoint string, typ wire.Type, body, reply any) (wire.Entity, []byte, error) {
 	addrs, err := c.announced()
 	if err != nil {

@@ -142,7 +142,8 @@ func (c *Common) listen(names []string) (map[string]string, error) {
 	return listen, errors.Join(errs...)
 }
 
-// Endpoints returns the endpoints to listen on, by name. It calls otherwise for names that have no --listen flag.
+// Endpoints returns the endpoints to listen on, by name. For a name that has no --listen flag, the otherwise callback
+// supplies the endpoint.
 func (c *Common) Endpoints(names []string, otherwise func(name string) string) map[string]string {
 	listen, _ := c.listen(names) // Complete has already reported any errors
 	for _, name := range names {
@@ -204,8 +205,8 @@ func (c *Common) Logger(w io.Writer) *slog.Logger {
 	return slog.New(h)
 }
 
-// Announce writes the daemon's endpoints and process id to files in the data directory. If the disk is too full for
-// that, Serve writes them later.
+// Announce writes the daemon's endpoints and process id to files in the data directory. If the disk is full, Serve
+// writes the files later.
 func (c *Common) Announce(addrs []osdmap.Addr) error {
 	where := make(map[string]string)
 	for _, a := range addrs {

@@ -13,7 +13,7 @@
 //	addrs.json  its endpoints by name: {"public.control": "tcp://127.0.0.1:41007", …}
 //
 // On SIGTERM or SIGINT the daemon stops serving and leaves the cluster gracefully, which takes at most 5 s. With
-// --stop-wait it first keeps running until the cluster can do without it. A second signal makes it exit immediately.
+// --stop-wait it first keeps running until the cluster no longer needs it. A second signal makes it exit immediately.
 // The exit code is 0 after a requested shutdown, 1 after a failure, and 2 if the command line is invalid.
 //
 // The files:

@@ -36,8 +36,8 @@ func (c *Common) Hold(files ...string) error {
 	return nil
 }
 
-// Serve runs a core until ctx is done or something fails. If CheckFolder returns ErrFolderGone in the meantime, the
-// core is stopped, and Serve returns that error.
+// Serve runs a core until ctx is done or something fails. If CheckFolder returns ErrFolderGone while the core is
+// running, Serve stops the core and returns that error.
 func (c *Common) Serve(ctx context.Context, w *world.World, machine core.Core) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	var watch sync.WaitGroup
@@ -62,9 +62,9 @@ func (c *Common) watchFolder(ctx context.Context) error {
 	return nil
 }
 
-// sleepUntilNext sleeps until the clock reaches the next multiple of every, and returns false if ctx is done first. The
-// alignment lets the process wake only once for all of its periodic work, since waking up costs more than the work
-// itself.
+// sleepUntilNext sleeps until the clock reaches the next multiple of the given interval, and returns false if ctx is
+// done first. The alignment lets the process wake only once for all of its periodic work, since waking up costs more
+// than the work itself.
 func sleepUntilNext(ctx context.Context, every time.Duration) bool {
 	now := time.Now()
 	timer := time.NewTimer(now.Truncate(every).Add(every).Sub(now))
@@ -84,7 +84,7 @@ func (c *Common) CheckFolder() error {
 		path := filepath.Join(c.Data, was.Name())
 		now, err := os.Stat(path)
 		gone := errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR)
-		// Other errors may be temporary. If they are not, the store runs into them too and stops the daemon.
+		// Other errors may be temporary. If they persist, the store hits them too and stops the daemon.
 		if gone || err == nil && !os.SameFile(was, now) {
 			return fmt.Errorf("%s: %w", path, ErrFolderGone)
 		}

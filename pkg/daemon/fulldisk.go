@@ -19,15 +19,15 @@ import (
 )
 
 const (
-	ballastEvery = 500 * time.Millisecond // how often the ballast is adjusted; writes may wait that long for it
+	ballastEvery = 500 * time.Millisecond // ballast adjustment interval; writes may wait this long for space
 	restartPause = time.Second
-	fullBelow    = 1 << 20  // free bytes below which the log calls the disk full
-	freeAbove    = 32 << 20 // free bytes above which the log reports free space again
+	fullBelow    = 1 << 20  // the disk is logged as full when free bytes drop below this
+	freeAbove    = 32 << 20 // the disk is logged as having space again when free bytes exceed this
 )
 
 // Supervise calls run, which opens the data directory and serves. If run fails because the disk is full, Supervise
-// calls it again, so that the daemon resumes by itself, unless the error is one of final. Meanwhile it logs when the
-// disk fills, and manages the ballast on a copy-on-write file system.
+// calls it again so that the daemon resumes by itself, unless the error matches one of the errors in final. Supervise
+// also logs when the disk fills up, and manages the ballast on a copy-on-write file system.
 func (c *Common) Supervise(ctx context.Context, log *slog.Logger, run func() error, final ...error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	var watch sync.WaitGroup
@@ -51,7 +51,7 @@ func (c *Common) Supervise(ctx context.Context, log *slog.Logger, run func() err
 	}
 }
 
-// isForLackOfSpace reports whether a daemon has stopped because of a full disk, and can open its directory again.
+// isForLackOfSpace reports whether a daemon stopped because its disk was full and may reopen its directory.
 func isForLackOfSpace(err error, final []error) bool {
 	if errors.Is(err, ErrFolderGone) || slices.ContainsFunc(final, func(f error) bool { return errors.Is(err, f) }) {
 		return false
@@ -113,8 +113,8 @@ func (c *Common) writeAnnouncements() error {
 	return nil
 }
 
-// reusable returns an endpoint for one more listener. Listening on an inherited socket closes its descriptor, so a
-// duplicate is kept for the next restart.
+// reusable returns an endpoint that a new listener can use. Listening on an inherited socket closes its descriptor, so
+// a duplicate is kept for the next restart.
 func (c *Common) reusable(endpoint string) string {
 	number, inherited := strings.CutPrefix(endpoint, Inherited)
 	fd, err := strconv.Atoi(number)
@@ -126,7 +126,7 @@ func (c *Common) reusable(endpoint string) string {
 	}
 	spare, err := dup(fd)
 	if err != nil {
-		return endpoint // listening reports the cause
+		return endpoint // the attempt to listen will report any problem
 	}
 	if c.spareSockets == nil {
 		c.spareSockets = make(map[string]int)

@@ -124,8 +124,7 @@ func OneOf(cmd *cobra.Command, args []string) error {
 	return Usage(fmt.Errorf("expected one of the commands %s", strings.Join(names, ", ")))
 }
 
-// release is the version of a build that has no version from git. The Dockerfile sets it through
-// the linker.
+// release is the version to report when the build has no version from git. The Dockerfile sets it through the linker.
 var release string
 
 // Version returns the version of this binary.

@@ -19,7 +19,7 @@ const memoryShare = 80
 
 const (
 	memoryEvery = 5 * time.Second // how often the cgroup's limit is read, because it may change
-	findEvery   = 12              // number of such reads between cgroup lookups, which are much more expensive
+	findEvery   = 12              // number of limit reads between cgroup lookups, which are much more expensive
 )
 
 // keepWithinMemory keeps the Go runtime's memory limit in line with the process's cgroup until ctx is done. GOMEMLIMIT

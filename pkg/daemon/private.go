@@ -11,8 +11,8 @@ import (
 // otherUsers are the permission bits of users who are neither a file's owner nor in its group.
 const otherUsers fs.FileMode = 0o007
 
-// MakePrivate denies other users access to the data directory and everything in it if the daemon has a key, because
-// reading the files would bypass authentication. That also covers files from older releases. The group keeps its
+// MakePrivate denies other users access to the data directory and its contents if the daemon has a key, because reading
+// the files directly would bypass authentication. This includes files written by older releases. The group keeps its
 // access, for backups.
 func (c *Common) MakePrivate(log *slog.Logger) {
 	if _, err := os.Stat(c.KeyringPath()); err != nil {

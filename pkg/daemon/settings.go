@@ -83,8 +83,8 @@ func fill(flags *pflag.FlagSet, origin string, find func(name string) ([]string,
 // daemons share.
 var sharedVariables = regexp.MustCompile(`^ZEPH_(S3_.*|TEST_.*|KEYRING|WIRE_LOG|AUTH|(PUBLIC|CLUSTER)_(NETWORK|ADDR))$`)
 
-// warnOfVariables logs the ZEPH_ variables that no command of this binary reads. They are probably misspelled, but not
-// an error, because an environment is shared with other software.
+// warnOfVariables logs the ZEPH_ variables that no command of this binary reads. They are probably misspelled, but they
+// are not treated as errors, because the environment is shared with other software.
 func warnOfVariables(cmd *cobra.Command, environ []string) {
 	format := cmd.Flags().Lookup("log-format")
 	if format == nil {

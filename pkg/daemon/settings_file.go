@@ -17,7 +17,7 @@ import (
 // Words is the annotation for a flag whose value consists of several words, which a --config file may give as a list.
 const Words = "words"
 
-// notInFile are the flags that have no effect in a --config file.
+// notInFile lists the flags that have no effect in a --config file.
 var notInFile = []string{"config", "help", "version"}
 
 // fromFile sets flags from a YAML file. The keys are the names of the flags, where _ may stand for -, as in ceph.conf.

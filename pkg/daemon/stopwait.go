@@ -23,8 +23,8 @@ type shutdown struct {
 
 type shutdownKey struct{}
 
-// withShutdown returns a context that is canceled once signalled is done and the function set by BeforeEnd has
-// returned.
+// withShutdown returns a context that is canceled once the signalled context is done and the function set by BeforeEnd
+// has returned.
 func withShutdown(signalled context.Context) (context.Context, context.CancelFunc) {
 	e := &shutdown{}
 	ctx, end := context.WithCancel(context.WithValue(context.WithoutCancel(signalled), shutdownKey{}, e))

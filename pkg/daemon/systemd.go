@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// startLimit is how long systemctl start waits for a daemon. After that the daemon counts as started, although it may
-// still wait for monitors on hosts that the operator starts next.
+// startLimit is how long systemctl start waits for a daemon. After this time the daemon counts as started, although it
+// may still be waiting for monitors on hosts that the operator has yet to start.
 const startLimit = 10 * time.Second
 
 // ReportStart returns a function that tells systemd that the daemon is serving. The function is called automatically

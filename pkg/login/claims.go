@@ -44,7 +44,8 @@ func parseClaims(payload []byte) (claims, error) {
 		}
 		texts := textsOf(value)
 		if len(texts) == 0 && strings.HasSuffix(name, "_verified") {
-			// Rules tolerate a missing flag, so one that is null or malformed must not disappear.
+			// Rules tolerate a missing _verified flag, so a null or malformed flag must become false rather than be
+			// dropped.
 			texts = []string{"false"}
 		}
 		if len(texts) > 0 {

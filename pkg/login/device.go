@@ -17,15 +17,15 @@ import (
 	"zeph/pkg/wire"
 )
 
-// scopes are requested in a device login, if the issuer supports them.
+// scopes lists the OAuth scopes that a device login requests, if the issuer supports them.
 var scopes = []string{oidc.ScopeOpenID, oidc.ScopeProfile, oidc.ScopeEmail, "groups"}
 
 // Polling follows RFC 8628, section 3.5.
 const (
 	pollTime    = 5 * time.Second // default interval, and how much slow_down adds to it
-	maxInterval = time.Hour       // bounds the values that issuers and clients send
+	maxInterval = time.Hour       // upper bound on the intervals that issuers and clients send
 	maxBackoff  = time.Minute     // failures do not stretch the interval beyond this
-	maxFailures = 8               // consecutive failed polls after which the login fails: several minutes
+	maxFailures = 8               // consecutive failed polls before the login fails; takes several minutes
 )
 
 // deviceLogin is the state of a device login. Monitors do not store it: the client sends it back with each poll, so any
@@ -47,7 +47,7 @@ func (d deviceLogin) reply(delay time.Duration) *wire.TicketReply {
 	return &wire.TicketReply{Device: state.Encode(), Every: wire.Millis(every.Milliseconds())}
 }
 
-// parseDevice parses the state in a reply. The state from a monitor of release 0.2 has no interval or failure count.
+// parseDevice parses the state in a reply. State from a monitor running release 0.2 has no interval or failure count.
 func parseDevice(text string) (deviceLogin, error) {
 	v, err := url.ParseQuery(text)
 	interval, badInterval := time.ParseDuration(cmp.Or(v.Get("every"), pollTime.String()))
@@ -129,7 +129,7 @@ func (d deviceLogin) next(err error) (*wire.TicketReply, error) {
 	var delay time.Duration
 	if busy, ok := errors.AsType[*busyError](err); ok {
 		if delay = busy.wait; busy.code == http.StatusTooManyRequests {
-			code = "slow_down" // some issuers send that error with this status
+			code = "slow_down" // some issuers send slow_down with HTTP status 429
 		}
 	}
 	switch {

@@ -9,6 +9,6 @@
 // claims to decide who may log in.
 //
 // Issuers are contacted over HTTPS, within the limits that transport sets. Their keys are cached for a minute, so
-// requests with bad tokens put no load on them. Nothing else depends on an issuer, so if one is down, only new logins
-// fail.
+// requests with bad tokens put no load on the issuers. Nothing else depends on an issuer, so if one is down, only new
+// logins fail.
 package login

@@ -165,7 +165,7 @@ func read(token string) (claims, error) {
 	return parseClaims(text)
 }
 
-// find returns the trust that covers a token.
+// find returns the Trust that matches a token's issuer and audience.
 func (c *Checker) find(all claims, trusted []Trust) (Trust, error) {
 	issuer, audience := all.one("iss"), all.get("aud")
 	acceptable := len(audience) == 1 || c.anyParty && all.one("azp") != ""
@@ -183,7 +183,7 @@ func (c *Checker) find(all claims, trusted []Trust) (Trust, error) {
 	return Trust{}, fmt.Errorf("it was issued for %.200q, which is not the trusted audience", strings.Join(audience, ", "))
 }
 
-// validate checks what the library does not.
+// validate performs the token checks that the OIDC library omits.
 func (c *Checker) validate(all claims, from Trust) error {
 	issued, ok := all.seconds("iat")
 	end, ok2 := all.seconds("exp")

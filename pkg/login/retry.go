@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// retryTime is the total time for which a request waits for a busy issuer. It leaves room for the last attempt within
-// the time that a monitor allows for a login.
+// retryTime is the total time for which a request waits for a busy issuer. It leaves time for the last attempt to
+// finish within the monitor's login timeout.
 const retryTime = 6 * time.Second
 
 // busyError is an issuer's response that asks the caller to try again later.
@@ -40,7 +40,7 @@ func busyErrorOf(resp *http.Response, now time.Time) *busyError {
 	return &busyError{resp.StatusCode, max(wait, time.Second)}
 }
 
-// seconds converts a number that an issuer sent, without overflow.
+// seconds converts a number of seconds from an issuer to a Duration without overflowing.
 func seconds(n int64) time.Duration {
 	return time.Duration(min(max(n, 0), int64(maxInterval/time.Second))) * time.Second
 }

@@ -34,7 +34,7 @@ var (
 	clusterUsed  = gauge("zeph_cluster_used_bytes", "Used space of all OSDs.")
 )
 
-// cluster sends the metrics of the whole cluster.
+// cluster emits the cluster-wide metrics.
 func (out output) cluster(s *status.Status) {
 	out.set(healthStatus, float64(slices.Index([]string{status.OK, status.Warn, status.Err, status.Unknown}, s.Health.Status)))
 	for i := range s.Health.Checks {
@@ -77,7 +77,7 @@ var pgWords = []string{
 	"backfill_toofull", "scrubbing", "deep", "repair", "inconsistent",
 }
 
-// pgs sends the number of PGs by pool and word.
+// pgs emits the number of PGs by pool and PG state word.
 func (out output) pgs(l *status.PGList) {
 	type poolState struct{ pool, state string }
 	counts := map[poolState]int{} // few entries, even with many PGs
@@ -105,7 +105,7 @@ func (out output) pgs(l *status.PGList) {
 	}
 }
 
-// space sends how much is stored, and how much more can be.
+// space emits the metrics for used and available space.
 func (out output) space(d *status.DF) {
 	out.set(clusterBytes, float64(d.SizeBytes))
 	out.set(clusterUsed, float64(d.UsedBytes))

@@ -17,7 +17,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 )
 
-// Handler returns a handler that responds to each request with whatever state returns at that moment. The response has
+// Handler returns a handler that calls state on each request and responds with the resulting metrics. The response has
 // status 200 even if no monitor replied, in which case zeph_up is 0.
 func Handler(state func(context.Context) State) http.Handler {
 	opts := promhttp.HandlerOpts{
@@ -99,7 +99,7 @@ var (
 // output receives the values of metrics.
 type output chan<- prometheus.Metric
 
-// set sends the value of a metric for the given label values.
+// set emits the value of a metric with the given label values.
 func (out output) set(m metric, value float64, labels ...string) {
 	for i, l := range labels {
 		labels[i] = strings.ToValidUTF8(l, "\uFFFD")

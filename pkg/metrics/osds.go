@@ -31,7 +31,7 @@ var (
 		[]string{daemon}, nil)
 )
 
-// osds sends what the monitors report about each OSD.
+// osds emits the metrics that the monitors report about each OSD.
 func (out output) osds(l *status.OSDDF) {
 	for i := range l.OSDs {
 		o := &l.OSDs[i]
@@ -59,7 +59,7 @@ type osdStats struct {
 	Served  *served `json:"served"`
 }
 
-// served is what an OSD has done for clients, with a histogram of the durations of their operations.
+// served holds the client operations that an OSD has served, with a histogram of their durations.
 type served struct {
 	Read    uint64   `json:"read_bytes"`
 	Written uint64   `json:"written_bytes"`
@@ -68,7 +68,7 @@ type served struct {
 	SumUS   uint64   `json:"ops_sum_us"`
 }
 
-// osdStats sends what an OSD has reported about itself.
+// osdStats emits the metrics that an OSD has reported about itself.
 func (out output) osdStats(id osdmap.OSDID, answer json.RawMessage) {
 	var s osdStats
 	name := id.String()

@@ -15,12 +15,12 @@ type State struct {
 
 	Version string // version of the binary that serves the metrics, such as v1.2.0
 
-	Status *status.Status  // status
-	Tree   *status.OSDTree // osd tree; no metric needs it, but the web UI does
-	Use    *status.OSDDF   // osd df
-	PGs    *status.PGList  // pg ls
-	Space  *status.DF      // df
-	Mons   *status.MonList // mon ls
+	Status *status.Status  // reply to "status"
+	Tree   *status.OSDTree // reply to "osd tree"; no metric needs it, but the web UI does
+	Use    *status.OSDDF   // reply to "osd df"
+	PGs    *status.PGList  // reply to "pg ls"
+	Space  *status.DF      // reply to "df"
+	Mons   *status.MonList // reply to "mon ls"
 
-	OSDs map[osdmap.OSDID]json.RawMessage // osd stats, for the OSDs that replied
+	OSDs map[osdmap.OSDID]json.RawMessage // replies to "osd stats", from the OSDs that responded
 }

@@ -29,7 +29,7 @@ func (s *State) admit(a *asker, typ wire.Type, body any) *wire.Error {
 	var what string
 	switch body := body.(type) {
 	case *wire.TicketAsk:
-		return nil // any peer with a key may request one; see ticket
+		return nil // any peer with a key may request a ticket; see ticket
 	case *wire.Command:
 		need, what = commandNeeds(body), body.Name
 	case *wire.GetMaps, *wire.CutOff:
@@ -118,8 +118,8 @@ func profileAllows(c *caps.Caps, what string, need caps.Perm) bool {
 }
 
 // isMonitor reports whether a request comes from another monitor. Once an auth database exists, the sender must
-// authenticate with the cluster key. A monitor that has the key requires this even while its state is still empty,
-// because an unauthenticated peer could otherwise replicate an arbitrary state to it.
+// authenticate with the cluster key. A monitor that has the cluster key requires authentication even while its state is
+// still empty, because an unauthenticated peer could otherwise replicate an arbitrary state to it.
 func (c *Core) isMonitor(a *asker) bool {
 	if a.entity.Kind() != wire.Mon {
 		return false
@@ -131,7 +131,7 @@ func (c *Core) wantsProvenMons() bool {
 	return c.st.auth != nil || c.cfg.Auth != nil && c.st.version == 0
 }
 
-// demand tells the runtime which peers must authenticate, if that has changed.
+// demand emits a core.Demand, which tells the runtime which peers must authenticate, whenever that requirement changes.
 func (c *Core) demand() {
 	if c.cfg.Auth == nil || c.st.version == 0 {
 		return // the cluster's auth settings are not known yet

@@ -17,7 +17,7 @@ import (
 // each tick, so auditing never delays a command.
 type audit struct {
 	refusals  refusals               // rate-limits lines about rejected requests
-	uses      map[clientUse]useCount // client activity since usesSince
+	uses      map[clientUse]useCount // client activity counted since usesSince
 	usesSince time.Duration
 	lines     []wire.LogLine // pending cluster log lines
 	used      []string       // entities whose last-used time must be updated
@@ -64,7 +64,7 @@ func (a *audit) sumUp(now time.Duration) {
 	clear(a.uses)
 }
 
-// noteBeacon records what an OSD reports about its clients: rejected requests, and activity per pool.
+// noteBeacon records the client information in an OSD's beacon: rejected requests and per-pool activity.
 func (a *audit) noteBeacon(st *State, now core.Time, b *wire.Beacon) {
 	if st.auth == nil {
 		return

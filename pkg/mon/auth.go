@@ -18,7 +18,7 @@ type Auth struct {
 	Cluster string                    // public half of the cluster key, as written to client keyrings
 	ID      []byte                    // first 8 bytes of the public key, which monitors compare
 	Sign    func(*wire.Claims) []byte // issues a ticket; must be deterministic
-	First   []AuthEntity              // initial entities of a new auth database
+	First   []AuthEntity              // initial entities for a new auth database
 
 	// Derive returns a secret that depends only on the cluster key and the purpose. If it is nil, pools have no keys.
 	Derive func(purpose string) []byte
@@ -43,8 +43,9 @@ type authDB struct {
 
 // authEntity is an entity's record in the auth database.
 type authEntity struct {
-	Name    string           `cbor:"1,keyasint"`
-	Secret  string           `cbor:"2,keyasint,omitempty"` // full key as text; empty if only the entity holds it
+	Name string `cbor:"1,keyasint"`
+	// The full key as text; empty if the monitors do not store it.
+	Secret  string           `cbor:"2,keyasint,omitempty"`
 	Public  wire.PublicKey   `cbor:"3,keyasint,omitzero"`  // zero for a login-only entity
 	Mon     string           `cbor:"4,keyasint,omitempty"` // caps
 	OSD     string           `cbor:"5,keyasint,omitempty"` // caps
@@ -58,7 +59,7 @@ type authEntity struct {
 	mon, osd *caps.Caps // parsed from Mon and OSD
 }
 
-// authRule describes who may log in as an entity: the holder of a token that has all of the rule's claims.
+// authRule is a login rule: anyone whose token has all of the rule's claims may log in as the entity.
 type authRule struct {
 	Claims []wire.Setting `cbor:"1,keyasint"` // sorted by name
 	TTL    uint32         `cbor:"2,keyasint"` // maximum duration of a login, in seconds
@@ -76,7 +77,7 @@ type authEdit struct {
 	Time     uint32       `cbor:"1,keyasint,omitzero"` // new ticket time; 0 leaves it unchanged
 	Entities []entityEdit `cbor:"2,keyasint,omitempty"`
 	Used     []entityUse  `cbor:"3,keyasint,omitempty"`
-	PoolKeys []poolKey    `cbor:"4,keyasint,omitempty"` // keys to record; set only if all monitors support this
+	PoolKeys []poolKey    `cbor:"4,keyasint,omitempty"` // pool keys to record; set only if all monitors support them
 }
 
 // entityEdit replaces or removes the record of an entity.
@@ -180,7 +181,7 @@ func (db *authDB) parse() *authDB {
 	return db
 }
 
-// changedSince returns the entities that changed after the given version, whose older tickets may be invalid.
+// changedSince returns the entities that changed after the given version. Their older tickets may be invalid.
 func (db *authDB) changedSince(version uint64) []wire.AuthChanged {
 	var list []wire.AuthChanged
 	for _, c := range db.Changed {

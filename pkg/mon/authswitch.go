@@ -49,8 +49,8 @@ func (c *Core) monsWithoutKey() []string {
 	return names
 }
 
-// checkKeyring stops a monitor that has no keys if the cluster has an auth database, because it could neither
-// authenticate nor sign tickets.
+// checkKeyring stops this monitor if the cluster has an auth database but the monitor has no keys, because it could
+// neither authenticate nor sign tickets.
 func (c *Core) checkKeyring() {
 	if c.st.auth != nil && c.cfg.Auth == nil && !c.stopping {
 		c.stopping = true

@@ -40,7 +40,7 @@ func (s *State) autoscaleModes() map[osdmap.PoolID]string {
 	return modes
 }
 
-// withAutoscaleModes adds the modes to descriptions of pools.
+// withAutoscaleModes adds each pool's autoscale mode to its description.
 func (s *State) withAutoscaleModes(pools []status.Pool) *status.Pools {
 	for i := range pools {
 		pools[i].Autoscale = s.setFor(autoscaleKey, targetOf(pools[i].ID))
@@ -48,7 +48,8 @@ func (s *State) withAutoscaleModes(pools []status.Pool) *status.Pools {
 	return &status.Pools{Pools: pools}
 }
 
-// setAutoscaleMode sets a pool's mode. Turning it on opts into splitting now, while an operator is there to confirm.
+// setAutoscaleMode sets a pool's autoscale mode. Turning it on opts the cluster into PG splitting immediately, while an
+// operator is present to confirm.
 func setAutoscaleMode(v *view, d *draft, p *osdmap.Pool, mode string, a args) (outcome, error) {
 	o := outcome{text: fmt.Sprintf("pool %s has %s %s", p.Name, autoscaleKey, mode)}
 	switch mode {
@@ -75,7 +76,7 @@ func setAutoscaleMode(v *view, d *draft, p *osdmap.Pool, mode string, a args) (o
 // autoscaler is the intent that raises the pg_num of the pools whose mode is on (protocol 22.5).
 type autoscaler struct {
 	next    time.Duration
-	blocked map[osdmap.PoolID]bool // pools that cannot grow, which has been logged
+	blocked map[osdmap.PoolID]bool // pools that cannot grow and have already been logged as such
 }
 
 func (l *leader) autoscale(v *soft.View) {
@@ -90,7 +91,7 @@ func (*autoscaler) cancel(*leader, *wire.Error)           {} // a later tick tri
 
 func (s *autoscaler) plan(l *leader, d *draft) verdict {
 	if d.changed || len(d.config) > 0 {
-		return later // the view says nothing about the draft
+		return later // the view does not reflect the draft's changes
 	}
 	v := l.view()
 	if !v.IsClean() {
@@ -115,7 +116,7 @@ func (s *autoscaler) plan(l *leader, d *draft) verdict {
 	return planned
 }
 
-// growTowards gives a pool the largest target of at most ideal that an operator could set, too.
+// growTowards raises a pool's pg_num target as close to ideal as the checks on an operator's command allow.
 func growTowards(d *draft, p *osdmap.Pool, ideal uint32) (err error) {
 	for n := ideal; n > p.TargetPGNum(); n /= 2 {
 		grown := *p

@@ -10,7 +10,7 @@ import (
 	"zeph/pkg/status"
 )
 
-// Formats of backups. They have the same fields, but older releases reject the second one.
+// Backup formats. Both have the same fields, but older releases reject the second.
 const (
 	backupFormat         = 1
 	backupFormatFeatures = 2 // the state requires features

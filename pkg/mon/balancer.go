@@ -14,16 +14,16 @@ import (
 )
 
 const (
-	// planEffort limits the work on a plan in one tick, in pairs of a PG and a target that are tried. It keeps a tick
-	// within tens of milliseconds; the plan for a large cluster takes several ticks instead.
+	// planEffort limits how many (PG, target OSD) pairs the balancer tries in one tick. It keeps a tick within tens of
+	// milliseconds, so planning for a large cluster is spread over several ticks.
 	planEffort = 200_000
 
-	// longestRest is how long the balancer accepts that it cannot relieve an OSD before it tries again.
+	// longestRest is the longest time that the balancer waits before it retries an OSD that it could not relieve.
 	longestRest = 10 * time.Minute
 )
 
 // balancer is the leader's automatic balancer (protocol 22.4). It works in rounds: it takes a snapshot of the cluster,
-// searches for a few moves, and proposes them if the snapshot still holds.
+// searches for a few moves, and proposes them if the snapshot is still valid.
 //
 //	resting ──an OSD exceeds twice the tolerance──▶ working ──a round finds no move──▶ resting
 type balancer struct {
@@ -36,16 +36,16 @@ type balancer struct {
 	plannedAt     osdmap.UnixMilli // when the last round started
 }
 
-// rest records where the last search ended. Without it, an OSD that cannot get within the tolerance would make the
-// balancer trade PGs of almost equal size whenever one of them grows.
+// rest records the deviations at the end of the last search. Without it, an OSD that cannot be brought within the
+// tolerance would make the balancer swap PGs of almost equal size whenever one of them grows.
 type rest struct {
 	deviations map[osdmap.OSDID]balance.Deviation
 	obstacle   string
-	epoch      osdmap.Epoch // the record is known to hold up to this map
+	epoch      osdmap.Epoch // newest epoch for which this record is known to be valid
 	until      time.Duration
 }
 
-// balance does one tick's work of the balancer.
+// balance runs the balancer for one tick.
 func (l *leader) balance(v *soft.View) {
 	b := &l.balancer
 	if !l.c.st.balancerIsOn() {
@@ -102,8 +102,9 @@ func (b *balancer) wait(why string, until time.Duration) {
 
 func waitsForData(bytes uint64) string { return "for " + units.SizeText(bytes) + " to move" }
 
-// endsWith reports whether an OSD is full enough to start balancing. That takes one tolerance more than balancing has
-// achieved or aims for, so that pools which grow evenly do not keep the balancer busy.
+// endsWith reports whether any OSD is full enough for balancing to resume. The OSD's deviation must be more than one
+// tolerance above both the goal and the last search's result, so that pools which grow evenly do not keep the balancer
+// busy.
 func (r *rest) endsWith(report *balance.Report, tolerance balance.Deviation) bool {
 	for _, o := range report.OSDs {
 		if o.Deviation > max(r.deviations[o.ID], tolerance)+tolerance {
@@ -129,8 +130,8 @@ type balanceRound struct {
 	search *balance.Search
 	result *balance.Plan // nil until the search has finished
 	opt    balance.Options
-	epoch  osdmap.Epoch // of the map that the search started from
-	moving uint64       // bytes that were waiting to move then
+	epoch  osdmap.Epoch // epoch of the map that the search started from
+	moving uint64       // bytes that were waiting to move when the round started
 }
 
 func (*balanceRound) absorb(*leader, intent) bool     { return false }

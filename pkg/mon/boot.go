@@ -86,8 +86,8 @@ func (l *leader) boot(a asker, ask *wire.Boot) {
 	l.enqueue(b, urgent)
 }
 
-// noteBootWaits records why a running OSD is not yet asking to be marked up. If it is waiting for its previous
-// incarnation to be marked down, noteBootWaits may do so.
+// noteBootWaits records why a running OSD is not yet asking to be marked up. If the OSD is waiting for its previous
+// incarnation to be marked down, noteBootWaits may mark that incarnation down.
 //
 // This happens when a store is moved to another host. If all OSDs are moved at once, nothing reports the previous
 // incarnations, and there are too many of them to be marked down for missing beacons (see soft.View.WhySilentStayUp).
@@ -113,7 +113,7 @@ func (l *leader) noteBootWaits(a asker, ask *wire.Boot) {
 // record of the last incarnation in the map (protocol 1.3).
 func (b *boot) check(d *draft, o *osdmap.OSD, exists bool) *wire.Error {
 	if err := compat.Check(b.entity, b.lacks, d.requires()); err != nil {
-		return err // the cluster has opted in while the request waited
+		return err // the cluster opted into a feature while the request was queued
 	}
 	id, ask := b.ask.OSD, b.ask
 	switch {

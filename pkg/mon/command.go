@@ -23,7 +23,7 @@ type command struct {
 	change func(v *view, d *draft, a args) (outcome, error)
 	member func(ms *membership, a asker, args args)
 
-	// answered, if set, is called with the result of a successful query so that the leader can record it.
+	// answered, if set, is called with the result of a successful query so that the leader can record the result.
 	answered func(l *leader, a args, answer any)
 
 	secret bool // the reply describes an entity and must include its key
@@ -33,7 +33,7 @@ type command struct {
 // queryFunc runs a read-only command and returns a value from package status.
 type queryFunc func(v *view, a args) (any, error)
 
-// answerWith returns a query without arguments that calls answer.
+// answerWith wraps answer as a query that takes no arguments.
 func answerWith[T any](answer func(*soft.View) T) queryFunc {
 	return func(v *view, _ args) (any, error) { return answer(v.View), nil }
 }
@@ -121,7 +121,7 @@ func (a args) fraction(name string) (crush.Weight, error) {
 	return w, err
 }
 
-// osds returns the OSDs in the arguments id and ids, such as 3 or osd.3.
+// osds parses the OSDs in the "id" and "ids" arguments, each written as 3 or osd.3.
 func (a args) osds() ([]osdmap.OSDID, error) {
 	words := strings.FieldsFunc(a.text("id")+" "+a.text("ids"), func(r rune) bool { return r == ' ' || r == ',' })
 	if len(words) == 0 {
@@ -139,7 +139,7 @@ func (a args) osds() ([]osdmap.OSDID, error) {
 	return slices.Compact(ids), nil
 }
 
-// existingOSDs returns the OSDs in the arguments id and ids. It fails if one of them is not in the map.
+// existingOSDs returns the OSDs in the "id" and "ids" arguments. It fails if any of them is not in the map.
 func (a args) existingOSDs(m *osdmap.Map) ([]osdmap.OSDID, error) {
 	ids, err := a.osds()
 	for _, id := range ids {
@@ -337,7 +337,7 @@ func (w *change) plan(l *leader, d *draft) verdict {
 		clean := before.empty()
 		*d = before
 		if !clean {
-			return later // it may succeed without the draft's other changes
+			return later // the command may succeed in a draft without other changes
 		}
 		for _, a := range w.askers {
 			l.refuse(a, commandError(w.cmd, err))

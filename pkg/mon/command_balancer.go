@@ -10,15 +10,15 @@ import (
 	"zeph/pkg/status"
 )
 
-// The balancer's switches are replicated as settings for balancerTarget, which is not a daemon. Monitors of older
-// releases preserve them, and "config set" cannot bypass the checks of these commands.
+// The balancer's on/off state and mode are replicated as settings for the pseudo-daemon balancerTarget. Monitors of
+// older releases preserve them, and "config set" cannot bypass the checks in the balancer commands.
 const (
 	balancerTarget = "balancer"
 	balancerOn     = "balancer_active"
 	balancerMode   = "balancer_mode"
 )
 
-// The modes have Ceph's names.
+// Balancer modes, named as in Ceph.
 const (
 	modeUpmap     = "upmap"
 	modeUpmapRead = "upmap-read" // also balances the primaries

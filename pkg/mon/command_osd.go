@@ -29,7 +29,7 @@ var osdCommands = map[string]command{
 	"osd safe-to-destroy":  {args: "id ids", query: answerAboutOSDs(query.SafeToDestroy)},
 }
 
-// answerAboutOSDs returns a query that calls answer with the OSDs in the arguments.
+// answerAboutOSDs returns a query that calls answer with the OSDs named in the command's arguments.
 func answerAboutOSDs[T any](answer func(*soft.View, []osdmap.OSDID) T) queryFunc {
 	return func(v *view, a args) (any, error) {
 		ids, err := a.existingOSDs(v.Map)
@@ -40,8 +40,8 @@ func answerAboutOSDs[T any](answer func(*soft.View, []osdmap.OSDID) T) queryFunc
 	}
 }
 
-// eachOSD calls change for each OSD in the arguments. change returns what it did, or "" if the OSD is already in the
-// desired state.
+// eachOSD calls change for each OSD named in the command's arguments. change returns what it did, or "" if the OSD is
+// already in the desired state.
 func eachOSD(d *draft, a args, already string, change func(id osdmap.OSDID, o *osdmap.OSD) (string, error)) (outcome, error) {
 	ids, err := a.existingOSDs(d.m)
 	if err != nil {
@@ -244,7 +244,8 @@ func (d *draft) purge(id osdmap.OSDID) error {
 	return err
 }
 
-// osdNew creates an OSD with the given id, or with the lowest free one. Its first boot determines its store.
+// osdNew creates an OSD with the given id, or with the lowest free one. The OSD is bound to a store when it first
+// boots.
 func osdNew(_ *view, d *draft, a args) (outcome, error) {
 	if text := a.text("store"); text != "" {
 		store, err := osdmap.ParseUUID(text)
@@ -286,7 +287,7 @@ func osdNew(_ *view, d *draft, a args) (outcome, error) {
 	return outcome{text: fmt.Sprintf("%v was created", id), value: &status.OSDNew{ID: id}}, err
 }
 
-// osdWithStore returns the OSD that has booted with a store.
+// osdWithStore returns the OSD that has booted with the given store.
 func osdWithStore(m *osdmap.Map, store osdmap.UUID) (osdmap.OSDID, bool) {
 	for id := range osdmap.OSDID(m.MaxOSD()) {
 		if o, ok := m.OSD(id); ok && o.Store == store && !store.IsZero() && !o.Destroyed {

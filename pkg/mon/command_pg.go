@@ -31,7 +31,7 @@ func pgList(v *view, a args) (any, error) {
 	return query.PGList(v.View, query.PGFilter{Pool: a.text("pool"), OSDs: only, States: a.text("state")}), nil
 }
 
-// pgMap returns where an object is stored, for clients that cannot compute it.
+// pgMap returns the location of an object, for clients that cannot compute placement themselves.
 func pgMap(v *view, a args) (any, error) {
 	m := v.Map
 	name, err := a.required("pool")

@@ -237,7 +237,8 @@ func poolSet(v *view, d *draft, a args) (outcome, error) {
 	return outcome{text: text}.withPool(d, p)
 }
 
-// setPool sets one property of a pool. confirmed allows a lease that is too long for the heartbeat grace.
+// setPool sets one property of a pool. If confirmed is true, it accepts a read lease that is too long for the heartbeat
+// grace period.
 func setPool(d *draft, p *osdmap.Pool, key, value string, confirmed bool) error {
 	number := func() (uint32, error) {
 		n, err := strconv.ParseUint(value, 10, 32)

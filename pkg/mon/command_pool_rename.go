@@ -43,7 +43,7 @@ func poolRename(_ *view, d *draft, a args) (outcome, error) {
 	return o, d.editPool(p)
 }
 
-// entitiesFor returns the entities whose caps allow something on a pool called name that they do not allow on a pool
+// entitiesFor returns the entities whose caps grant access to a pool called name that they would not have to a pool
 // called other.
 func (s *State) entitiesFor(name, other string) []string {
 	if s.auth == nil {

@@ -14,11 +14,11 @@ import (
 	"zeph/pkg/units"
 )
 
-// osdUpmap sets and removes the upmaps of any number of PGs in one epoch, or rejects them all (protocol 22.1).
+// osdUpmap sets and removes the upmaps of any number of PGs in one epoch, or rejects the whole command (protocol 22.1).
 //
 // The arguments "items" and "primaries" list entries separated by semicolons. An entry is a PG, followed by pairs of
-// OSDs or by its primary, as in "1.a 3 5; 1.b". A PG alone removes its entry. If "epoch" is given, the entries are a
-// plan that was computed from that map.
+// OSDs or by its primary, as in "1.a 3 5; 1.b". A PG with no OSDs after it removes that PG's upmap. If "epoch" is
+// given, the entries are a plan that was computed from the map of that epoch.
 func osdUpmap(v *view, d *draft, a args) (outcome, error) {
 	items, err1 := parseUpmaps(a.text("items"), balance.SetItems)
 	primaries, err2 := parseUpmaps(a.text("primaries"), balance.SetPrimary)
@@ -35,7 +35,7 @@ func osdUpmap(v *view, d *draft, a args) (outcome, error) {
 			return outcome{}, fmt.Errorf("%w; compute it again", err)
 		}
 		if outdatesPlans(d.c) {
-			return outcome{}, errors.New("the map is about to change") // so the command waits for the next draft
+			return outcome{}, errors.New("the map is about to change") // makes the command wait for the next draft
 		}
 	}
 	for _, m := range moves {
@@ -80,7 +80,8 @@ func parseUpmaps(text string, kind balance.Kind) ([]balance.Move, error) {
 	return moves, nil
 }
 
-// setUpmaps checks moves and adds them to the draft. It returns the result of view.require for the primaries.
+// setUpmaps validates moves and adds them to the draft. Setting a primary opts the cluster into a feature, in which
+// case optIn is the reply clause from view.require.
 func (v *view) setUpmaps(d *draft, items, primaries []balance.Move, a args) (optIn string, _ error) {
 	t := d.tableFrom(v.Mappings.Table)
 	check := balance.NewChecker(t)
@@ -112,7 +113,8 @@ func (v *view) setUpmaps(d *draft, items, primaries []balance.Move, a args) (opt
 	return optIn, d.addMoves(primaries)
 }
 
-// checkPrimary checks a move that sets a primary. If that OSD is first anyway, it turns the move into a removal.
+// checkPrimary validates a move that sets a primary. If the OSD already comes first in the mapping, the move is turned
+// into a removal of the entry.
 func checkPrimary(t *placement.Table, m *balance.Move) error {
 	mapping, _ := t.PG(m.PG)
 	osds := t.Mapper().Upmapped(m.PG, mapping.Raw)
@@ -126,7 +128,7 @@ func checkPrimary(t *placement.Table, m *balance.Move) error {
 	return nil
 }
 
-// addMoves adds the moves that change something to the draft.
+// addMoves adds moves to the draft, skipping any that would change nothing.
 func (d *draft) addMoves(moves []balance.Move) error {
 	moves = slices.DeleteFunc(slices.Clone(moves), func(m balance.Move) bool {
 		if m.Kind == balance.SetPrimary {

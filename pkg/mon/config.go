@@ -24,7 +24,7 @@ type Config struct {
 	Auth    *Auth       // nil if this monitor has no keys
 	Archive bool        // emit Archive effects
 	Logins  bool        // emit CheckLogin effects; if false, logins are rejected
-	Joins   bool        // new data directory in an existing cluster: replace any monitor of this name
+	Joins   bool        // the data directory is new but the cluster exists: replace any monitor of this name
 }
 
 // Validate checks the configuration and returns all errors found.
@@ -93,7 +93,7 @@ func destOf(m *Mon) core.Dest {
 	return d
 }
 
-// self returns this monitor as its cluster file describes it, with the store that it serves.
+// self returns this monitor's entry from its cluster file, with the id of the store that it runs on.
 func (c *Config) self() Mon {
 	me := Mon{Name: c.Name}
 	if i := slices.IndexFunc(c.Mons, func(m Mon) bool { return m.Name == c.Name }); i >= 0 {

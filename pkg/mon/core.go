@@ -31,7 +31,7 @@ type Core struct {
 	nextLine    uint64        // next cluster log line to publish
 	members     []core.Member // members of the replicated log
 	mapServer   mapsync.Server
-	oldServer   mapsync.Server // for clients that cannot decode the newest map
+	oldServer   mapsync.Server // serves maps to clients that cannot decode the newest one
 	served      compat.Clients
 	demanded    *core.Demand // last Demand emitted, or nil
 	nextRecord  uint64       // number of the next record to archive
@@ -240,7 +240,7 @@ func (c *Core) publishLines(old *State) {
 }
 
 // leading handles a change of leader or term. If this monitor is re-elected in a new term, it starts with a fresh
-// leader value, because soft state is only valid for one term.
+// leader struct, because soft state is only valid for one term.
 func (c *Core) leading(ev core.Leading) {
 	changed := ev.Leader != c.leader
 	c.term, c.leader = ev.Term, ev.Leader
@@ -273,7 +273,7 @@ func (c *Core) propose(e *entry, then func(core.Proposed)) {
 	c.emit(core.Propose{Token: t, Command: e.encode()})
 }
 
-// barrier asks the replicated log for a barrier, and calls then with its outcome.
+// barrier requests a barrier from the replicated log and passes the outcome to the then callback.
 func (c *Core) barrier(then func(core.Proposed)) {
 	t := c.newToken()
 	c.proposals[t.N] = then

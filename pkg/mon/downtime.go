@@ -12,8 +12,8 @@ import (
 // where the previous one stopped. It uses this monitor's monotonic clock and is unaffected by later wall clock jumps.
 type downTimes map[osdmap.OSDID]soft.DownTime
 
-// update syncs the times with the map in st, the successor of old. fromDisk indicates that st may predate this
-// monitor's startup.
+// update brings the down times in line with the map in st, which is the state that follows old. fromDisk indicates that
+// st may predate this monitor's startup.
 func (t downTimes) update(old, st *State, now core.Time, fromDisk bool) {
 	if st.m == nil || st.m == old.m && !fromDisk {
 		return
@@ -32,9 +32,9 @@ func (t downTimes) update(old, st *State, now core.Time, fromDisk bool) {
 	}
 }
 
-// downSince returns the DownTime of an OSD that was marked down in epoch e. The log provides the times of that epoch
-// and of the last entry; the time since then has to come from the wall clock. A leader writes an entry at least once
-// per ticketPeriod, so a longer gap means that there was no leader.
+// downSince returns the DownTime of an OSD that was marked down in epoch e. The log records when that epoch and the
+// last entry were written, but the time since the last entry has to come from the wall clock. A leader writes an entry
+// at least once per ticketPeriod, so a longer gap means that there was no leader.
 func downSince(st *State, now core.Time, e osdmap.Epoch, fromDisk bool) soft.DownTime {
 	d := soft.DownTime{Epoch: e, Since: now.Mono, Counted: now.Mono}
 	if e == 0 { // it has never been up
@@ -60,8 +60,8 @@ func millisBetween(a, b osdmap.UnixMilli) time.Duration {
 	return time.Duration(max(b-a, 0)) * time.Millisecond
 }
 
-// suspendedAfter is the gap between events beyond which this monitor or its machine must have been suspended, since it
-// ticks every second.
+// suspendedAfter is the longest normal gap between events. The monitor ticks every second, so a longer gap means that
+// the process or its machine was suspended.
 const suspendedAfter = 2 * time.Second
 
 // skip excludes the elapsed time from the countdown to marking OSDs out.

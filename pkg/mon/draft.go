@@ -44,8 +44,8 @@ func (d *draft) empty() bool {
 	return !d.changed && d.create == nil && len(d.config)+len(d.mons)+len(d.lines)+len(d.answers) == 0 && d.trim == 0 && d.auth == nil
 }
 
-// edit edits the draft's Change. If the result would not be a valid map, edit returns the error and the draft stays as
-// it was.
+// edit modifies the draft's osdmap.Change. If the result would not be a valid map, it returns the error and leaves the
+// draft unchanged.
 func (d *draft) edit(change func(c *osdmap.Change)) error {
 	c := cloneChange(d.c)
 	change(c)
@@ -77,8 +77,8 @@ func (d *draft) editPool(p osdmap.Pool) error {
 // touches reports whether the draft changes an OSD.
 func (d *draft) touches(id osdmap.OSDID) bool { _, ok := d.c.OSDs[id]; return ok }
 
-// authEdit replaces the draft's auth edit with a copy and returns it, so that modifying it does not affect earlier
-// copies of the draft.
+// authEdit replaces the draft's auth edit with a copy and returns the copy, which the caller may modify without
+// affecting earlier copies of the draft.
 func (d *draft) authEdit() *authEdit {
 	next := new(authEdit)
 	if d.auth != nil {

@@ -18,7 +18,7 @@ import (
 type enrolment struct {
 	c *Core
 
-	done        bool          // the entry is correct, or this monitor must not change it
+	done        bool          // this monitor's entry is correct, or it must not be changed
 	asking      bool          // a command is in flight
 	notBefore   time.Duration // when the next command may be sent
 	nextMon     int           // index of the monitor to ask; advances after a failure
@@ -35,10 +35,10 @@ type enrolment struct {
 type Enrolled struct{}
 
 const (
-	leaderWait = 3 * time.Second  // wait for an election before asking other monitors
+	leaderWait = 3 * time.Second  // time to wait for an election before asking other monitors
 	askPause   = 3 * time.Second  // delay after a rejected command
-	joinWait   = 10 * time.Second // wait for an election, and for the leader to notice a dead monitor
-	moveWait   = 30 * time.Second // wait for monitors that moved to update their entries
+	joinWait   = 10 * time.Second // time for an election and for the leader to notice a dead monitor
+	moveWait   = 30 * time.Second // time for monitors that have moved to update their entries
 )
 
 // ownMember returns this monitor as a member of the replicated log, or the zero Member if it is not one.
@@ -51,8 +51,8 @@ func (e *enrolment) ownMember() core.Member {
 }
 
 // monmapMayBeOld reports whether the replicated monitor list may be older than the cluster file, because monitors have
-// moved and not yet updated their entries. Such a list is not handed out, since it would overwrite the addresses that
-// the peer just used to reach this monitor.
+// moved and not yet updated their entries. Such a list is not sent to peers, since it would overwrite the addresses
+// that a peer just used to reach this monitor.
 func (e *enrolment) monmapMayBeOld() bool {
 	if e.c.cfg.Store.IsZero() || e.c.now.After(e.since+moveWait) {
 		return false
@@ -76,7 +76,7 @@ func (e *enrolment) compareMons(old *State) {
 	}
 }
 
-// tick checks once a second whether the list has the right entry for this monitor.
+// tick checks once a second whether this monitor's entry in the monitor list is correct.
 func (e *enrolment) tick() {
 	if e.c.cfg.Store.IsZero() || e.done || e.asking || e.c.now.Mono < e.notBefore {
 		return
@@ -138,7 +138,7 @@ func (e *enrolment) joinWithList(me Mon, list []byte) {
 // replace removes the previous monitor of this name, whose data directory has been lost.
 func (e *enrolment) replace(me Mon, old status.Mon) {
 	if old.Heard && (old.Seconds < 0 || !e.c.now.After(e.since+joinWait)) {
-		return // the leader does not know yet whether it is running
+		return // the leader does not know yet whether the old monitor is running
 	}
 	if old.Heard {
 		e.warnOnce("another monitor with this name is running in the cluster; stop it, or rename this one", errors.New("store "+old.Store+" is responding"))
@@ -156,7 +156,7 @@ func atAddrs(listed status.Mon, me Mon) bool {
 }
 
 // askAny sends a command to one of the other monitors, which forwards it to the leader. After a failure the next
-// command goes to another monitor. On success, then is called with the JSON reply.
+// command goes to another monitor. On success, the JSON reply is passed to the then callback.
 func (e *enrolment) askAny(cmd *wire.Command, then func([]byte)) {
 	others := slices.DeleteFunc(slices.Clone(e.c.mons()), func(m Mon) bool { return m.Name == e.c.cfg.Name })
 	if len(others) == 0 {

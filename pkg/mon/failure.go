@@ -46,8 +46,8 @@ type reportCheck struct {
 }
 
 // findUnreachable confirms the OSDs that have been reported from enough failure domains. A confirmed OSD cannot report
-// others, so each confirmation lowers the number of reporters required for the rest. This lets the last of three hosts
-// report the other two.
+// others, so each confirmation lowers the number of reporters required for the remaining OSDs. In a cluster of three
+// hosts, this lets the last surviving host get the other two marked down.
 //
 // If two OSDs report each other, the one with more reports against it is confirmed first, which voids its own reports.
 // That singles out an OSD whose own link is broken: it reports all the others, and they all report it. Ties go to the
@@ -181,9 +181,9 @@ func (w *markDown) plan(l *leader, d *draft) verdict {
 	case !soft.IsUp(l.c.st.m, w.osd, w.gid) || d.m.Has(osdmap.FlagNoDown):
 		return done
 	case d.touches(w.osd) && !o.Up:
-		return done // the draft marks it down already
+		return done // the draft already marks the OSD down
 	case d.touches(w.osd):
-		return later // the draft records its up_thru: never both in one epoch
+		return later // the draft records the OSD's up_thru, which must not share an epoch with marking it down
 	}
 	if err := d.editOSD(w.osd, func(c *osdmap.OSDChange) { c.Down = true }); err != nil {
 		return later

@@ -16,9 +16,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// A command that stores something which older releases would drop or misread first calls view.require (protocol 20).
-// Client features are recorded in the map. Daemon features are recorded as settings for featureTarget, which is not a
-// daemon: OSDs keep all settings, so the record survives a recovery from OSDs.
+// Before a command stores something that older releases would drop or misread, it calls view.require (protocol 20).
+// Client features are recorded in the map. Daemon features are recorded as settings for the pseudo-daemon
+// featureTarget; OSDs keep all settings, so the record survives a recovery from OSDs.
 
 const featureTarget = "features"
 
@@ -40,16 +40,16 @@ func required(m *osdmap.Map, config []configEdit) osdmap.Features {
 	}
 	for _, e := range config {
 		if e.Who == featureTarget {
-			bit, _ := strconv.ParseUint(e.Value, 16, 64) // not the name, which a later release may have added
+			bit, _ := strconv.ParseUint(e.Value, 16, 64) // use the bit, because this release may not know the name
 			all |= osdmap.Features(bit)
 		}
 	}
 	return all
 }
 
-// require opts the cluster into one feature, unless it uses it already. It fails if a daemon does not support the
-// feature, or if that would exclude a recent client and the command has no confirmation (the argument "yes"). The
-// result is a clause for the command's reply, or "" if nothing has changed.
+// require opts the cluster into one feature, unless the feature is already in use. It fails if a daemon does not
+// support the feature, or if opting in would lock out a recent client and the command was not confirmed with the "yes"
+// argument. It returns a clause for the command's reply, or "" if nothing changed.
 func (v *view) require(d *draft, f osdmap.Features, a args) (string, error) {
 	if d.requires()&f != 0 {
 		return "", nil
@@ -83,7 +83,7 @@ func (v *view) require(d *draft, f osdmap.Features, a args) (string, error) {
 }
 
 // checkMonitors returns an error if a monitor is known not to support a feature. Unlike require, it records nothing and
-// ignores OSDs. It suits state that older monitors preserve, but would not look after while they lead.
+// ignores OSDs. Use it for state that older monitors preserve but would not maintain while they lead.
 func (v *view) checkMonitors(f osdmap.Features) error {
 	var old []string
 	for _, p := range v.Daemons(v.Map)[:len(v.Monmap)] {
@@ -101,8 +101,8 @@ func (v *view) oldClients() []soft.Peer {
 	return v.OldClients(v.served.Report(v.Now.Mono), compat.Memory)
 }
 
-// checkDaemons returns an error unless all daemons are known to support a feature. The error is Busy if their reports
-// are merely not due yet, so that the client retries.
+// checkDaemons returns an error unless all daemons are known to support a feature. If the missing reports are simply
+// not due yet, the error is Busy so that the client retries.
 func checkDaemons(daemons []soft.Peer, f osdmap.Features) error {
 	var old, unknown []string
 	overdue := false
@@ -168,9 +168,9 @@ func enableFeature(v *view, d *draft, a args) (outcome, error) {
 	return outcome{text: text}, err
 }
 
-// rejectOld rejects a request if its sender lacks a feature that the cluster requires, and reports whether it did. That
-// needs no barrier, because features are never removed. Requests for maps and tickets pass, because older releases
-// would repeat them silently instead of showing the error: see getMaps.
+// rejectOld rejects a request whose sender is missing a feature that the cluster requires, and reports whether it did.
+// No barrier is needed, because features are never removed. Requests for maps and tickets are let through, because
+// older releases would silently retry them instead of showing the error; see getMaps.
 func (c *Core) rejectOld(a asker, body any) bool {
 	switch body.(type) {
 	case *wire.GetMaps, *wire.TicketAsk:
@@ -186,15 +186,15 @@ func (c *Core) rejectOld(a asker, body any) bool {
 	return err != nil
 }
 
-// noteOldClient remembers the sender of a request if it is a client that a feature would exclude. The leader hears of a
-// new one at once, in case an operator is about to opt in.
+// noteOldClient remembers the sender of a request if it is a client that opting into a feature would lock out. A newly
+// seen client is reported to the leader immediately, in case an operator is about to opt in.
 func (c *Core) noteOldClient(a asker, m *core.Received) {
 	if m.Lacks != 0 && c.st.admit(&a, m.Type, m.Body) == nil && c.served.Note(m, c.now.Mono) {
 		c.reportToLeader()
 	}
 }
 
-// checkFeatures stops this monitor if its state requires a feature of a later release.
+// checkFeatures stops this monitor if its state requires a feature that only a later release supports.
 func (c *Core) checkFeatures() {
 	if unknown := c.st.Requires() &^ osdmap.SupportedFeatures(); unknown != 0 && !c.stopping {
 		c.stopping = true

@@ -88,8 +88,8 @@ func wrongFullness(v *soft.View) *fullness {
 	return f
 }
 
-// addPool adds a pool to the change if its flag does not match its quota usage, and returns a description for the log.
-// It returns "" if the flag is correct.
+// addPool adds a pool to the change if its full flag does not match its quota usage, and returns a description for the
+// log. It returns "" if the flag is already correct.
 func (f *fullness) addPool(v *soft.View, pool osdmap.Pool) string {
 	q, has := pool.Quota, pool.Flags&osdmap.PoolFullQuota != 0
 	if q == (osdmap.Quota{}) && !has {

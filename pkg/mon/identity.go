@@ -8,10 +8,10 @@ import (
 // Authentication methods.
 const (
 	proofNone    = "none"        // the sender has no key, so it can claim any name
-	proofKey     = "key"         // it has the entity's key
+	proofKey     = "key"         // the sender has the entity's key
 	proofLogin   = "login"       // a person or role is logged in as the entity
-	proofCluster = "cluster key" // it is a monitor, or a tool with a monitor's keyring
-	proofUnknown = "unknown key" // it has a key, but not the entity's
+	proofCluster = "cluster key" // the sender is a monitor, or a tool with a monitor's keyring
+	proofUnknown = "unknown key" // the sender has a key, but not the entity's
 )
 
 // identity is the authenticated identity of a request's sender. Its caps come from the state, not from a ticket.

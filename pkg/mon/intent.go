@@ -53,7 +53,7 @@ func (l *leader) enqueue(in intent, u urgency) {
 	first := len(l.queue) == 0
 	l.queue = append(l.queue, in)
 	if !l.ready || l.inflight != nil {
-		return // it will be part of the next draft
+		return // the intent will be part of the next draft
 	}
 	if first && u == urgent {
 		l.continueSent = true
@@ -143,7 +143,7 @@ func (c *Core) proposed(l *leader, d *draft, p core.Proposed) {
 			then(r.Epoch)
 		}
 	case p.Outcome == core.Committed && r.Stale && holds, p.Outcome == core.Refused && holds:
-		l.queue = append(d.intents, l.queue...) // nothing happened: plan again
+		l.queue = append(d.intents, l.queue...) // the entry was not applied, so plan its intents again
 		if p.Outcome == core.Refused {
 			c.timer(leaderKey{l.term, "again"}, 50*time.Millisecond)
 			return

@@ -22,7 +22,8 @@ const (
 	joinLimit = 2 * time.Second        // maximum time that a boot waits
 )
 
-// note records that an OSD is joining. It returns when another OSD last did, or 0 if none has within joinLimit.
+// note records that an OSD is joining. It returns the time at which another OSD last joined, or 0 if none has within
+// joinLimit.
 func (j *joins) note(id osdmap.OSDID, now time.Duration) (other time.Duration) {
 	if j.arrived == nil {
 		j.arrived = make(map[osdmap.OSDID]time.Duration)
@@ -38,7 +39,7 @@ func (j *joins) note(id osdmap.OSDID, now time.Duration) (other time.Duration) {
 	return other
 }
 
-// due returns when the waiting boots are proposed, if no further OSD arrives.
+// due returns the time at which the waiting boots will be proposed if no further OSD arrives.
 func (j *joins) due() time.Duration {
 	at := j.since
 	for _, arrived := range j.arrived {
@@ -47,7 +48,8 @@ func (j *joins) due() time.Duration {
 	return min(at+joinQuiet, j.since+joinLimit)
 }
 
-// join proposes the boot of an OSD that no PG is waiting for. If other OSDs are joining, it waits for their boots.
+// join proposes the boot of an OSD that no PG is waiting for. If other OSDs are joining, the boot is held so that it
+// can be batched with theirs.
 func (l *leader) join(b *boot) {
 	j := &l.joins
 	if j.note(b.ask.OSD, l.c.now.Mono) == 0 {
@@ -80,8 +82,9 @@ func (l *leader) joined() {
 	j.waiting = nil
 }
 
-// canWait reports whether an OSD's boot can be delayed to batch it with others. It cannot if a PG may need the OSD: on
-// a first boot that means a PG below min_size, and otherwise any PG below its pool's size.
+// canWait reports whether an OSD's boot can be delayed to batch it with others, which is the case unless a PG may need
+// the OSD. On a first boot, only a PG below min_size counts as needing it; on later boots, any PG below its pool's size
+// does.
 func canWait(v *soft.View, id osdmap.OSDID) bool {
 	m := v.Map
 	o, exists := m.OSD(id)

@@ -48,7 +48,7 @@ type leader struct {
 
 	watchedSecond time.Duration // time of the last health comparison, in whole seconds
 	nextPeriod    time.Duration // when the next period of ticket time starts
-	silentStayUp  string        // why silent OSDs are being left up, if they are
+	silentStayUp  string        // why silent OSDs are being left up; empty if none are
 }
 
 func newLeader(c *Core, term uint64) *leader {
@@ -58,8 +58,8 @@ func newLeader(c *Core, term uint64) *leader {
 	return l
 }
 
-// prepare waits until the state contains all entries of earlier terms, and then starts the leader. The log may announce
-// the leadership before that (protocol 17).
+// prepare waits until the state contains all entries of earlier terms, and then starts the leader. The replicated log
+// may announce leadership before those entries are applied (protocol 17).
 func (l *leader) prepare() {
 	if l.ready {
 		return

@@ -11,13 +11,13 @@ type list[T any] struct {
 
 const chunkLen = 64
 
-// listFrom returns an empty list. Its first element will have the number start.
+// listFrom returns an empty list whose first element will have sequence number start.
 func listFrom[T any](start uint64) list[T] { return list[T]{start: start} }
 
-// end returns the number that the next element will have.
+// end returns the sequence number that the next element will get.
 func (l list[T]) end() uint64 { return l.start + uint64(l.n) }
 
-// appended returns the list with one more element.
+// appended returns a new list with v added at the end.
 func (l list[T]) appended(v T) list[T] {
 	chunks := append(make([][]T, 0, len(l.chunks)+1), l.chunks...)
 	if last := len(chunks) - 1; last >= 0 && len(chunks[last]) < chunkLen {
@@ -71,7 +71,7 @@ func (l list[T]) slice() []T {
 	return s
 }
 
-// listOf returns a list of the elements. The first one has the number start.
+// listOf returns a list of the given elements, numbered from start.
 func listOf[T any](start uint64, elements []T) list[T] {
 	l := list[T]{start: start, n: len(elements)}
 	for len(elements) > 0 {

@@ -35,11 +35,11 @@ const (
 	maxPerson = 256 // maximum length of a person's or role's name, in bytes
 )
 
-// isLogin reports whether a ticket request is part of a login, rather than relying on the entity's key.
+// isLogin reports whether a ticket request is part of a login, as opposed to being authenticated by the entity's key.
 func isLogin(ask *wire.TicketAsk) bool { return ask.Token != "" || ask.Begin || ask.Device != "" }
 
-// login logs a person or role in as an entity. The leader has the token verified itself, because a follower may not
-// know the latest rules. Verification happens outside the core, so a slow issuer blocks nothing else.
+// login logs a person or role in as an entity. The token is verified on the leader, because a follower may not know the
+// latest rules. Verification happens outside the core, so a slow issuer blocks nothing else.
 func (l *leader) login(a asker, ask *wire.TicketAsk) {
 	st := l.c.st
 	switch {
@@ -107,7 +107,7 @@ func (in *login) plan(l *leader, d *draft) verdict {
 			person, in.entity, why))
 		return done
 	}
-	// The current period of ticket time may end at any moment, so it does not count.
+	// The current period of ticket time may end at any moment, so it does not count toward the ttl.
 	until := db.Time + min(1+uint32(time.Duration(ttl)*time.Second/ticketPeriod), ticketLife)
 	claims := &wire.Claims{Entity: in.name(), Key: in.who.Key, OSD: e.osd.String(), Version: db.Version, Until: until, Login: person}
 	l.audit.noteUsed(l.c.st.auth, l.c.now.Wall, in.name())
@@ -143,7 +143,7 @@ func personIn(claims []wire.Claim) string {
 	return escaped(name, maxPerson)
 }
 
-// escaped escapes the unprintable characters in text and truncates it to fit in most bytes.
+// escaped escapes the unprintable characters in text and truncates the result to the byte limit given by most.
 func escaped(text string, most int) string {
 	const cut = "…"
 	var b strings.Builder

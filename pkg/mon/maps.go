@@ -23,27 +23,27 @@ func (c *Core) getMaps(a asker, ask *wire.GetMaps) {
 	c.reply(a, r, part)
 }
 
-// mapsFor returns the reply to a request for maps. A sender that cannot decode the newest map gets just enough to send
-// a request whose rejection it shows to its user, because it would retry a rejected GetMaps indefinitely
-// (protocol 20.4).
+// mapsFor returns the reply to a request for maps. A sender that cannot decode the newest map would retry a rejected
+// GetMaps indefinitely. It therefore gets just enough of a map to move on to another request, whose rejection it does
+// show to its user (protocol 20.4).
 func (c *Core) mapsFor(a asker, ask *wire.GetMaps) (*wire.GetMapsReply, []byte, *wire.Error) {
 	st := c.st
 	rejection := compat.Check(a.entity, a.lacks, st.m.Requires())
 	switch {
 	case rejection == nil:
 		return c.mapServer.Answer(keptMaps{st}, ask)
-	case a.entity.Kind() == wire.Client: // it finds the current primaries, which reject its operations
+	case a.entity.Kind() == wire.Client: // lets the client find the primaries, which reject its operations
 		return c.oldServer.Answer(plainMaps{st, st.Epoch()}, ask)
-	case !ask.Whole && ask.After > 0: // an OSD concludes that it is up to date, and its Boot is rejected
+	case !ask.Whole && ask.After > 0: // the OSD concludes that it is up to date, and its Boot is rejected
 		return &wire.GetMapsReply{Oldest: min(st.Oldest(), ask.After), Newest: ask.After}, nil, nil
-	case st.base.Requires() == 0 && ask.Epoch <= st.base.Epoch(): // a new OSD stores it, so it must be genuine
+	case st.base.Requires() == 0 && ask.Epoch <= st.base.Epoch(): // a new OSD stores this map, so it must be real
 		return new(mapsync.Server).Answer(plainMaps{st, st.base.Epoch()}, ask)
 	}
 	return nil, nil, wire.NoAccess.Errorf("%s", rejection.Text) // release 0.2 logs this code
 }
 
-// plainMaps is a mapsync.Source of the maps up to an epoch, without the fields of features. It claims that all changes
-// were trimmed, so that the receiver fetches whole maps.
+// plainMaps is a mapsync.Source that serves the maps up to an epoch with the fields of optional features removed. It
+// claims that all changes were trimmed, so that the receiver fetches full maps.
 type plainMaps struct {
 	st     *State
 	newest osdmap.Epoch

@@ -168,8 +168,8 @@ func (ms *membership) transfer(a asker, args args) {
 }
 
 // change updates the replicated log's membership and then, in a second entry, the monitor list in the state. A retry
-// that arrives in the meantime gets the same reply. For a later retry, the first step is a no-op and the second is
-// completed.
+// that arrives in the meantime gets the same reply. A later retry skips the first step if it is already done, and
+// completes the second.
 func (ms *membership) change(a asker, cmd *wire.Command, action core.MemberAction, m core.Member, edit monEdit, text string) {
 	ms.changes[a.key] = []asker{a}
 	ms.c.changeMembers(action, m, func(p core.Proposed) {
@@ -191,7 +191,8 @@ func (ms *membership) change(a asker, cmd *wire.Command, action core.MemberActio
 	})
 }
 
-// join attaches a retry to the membership change in progress for the same request, and reports whether there is one.
+// join attaches a retried request to the membership change that is already in progress for it, and reports whether
+// there is such a change.
 func (ms *membership) join(a asker) bool {
 	askers, under := ms.changes[a.key]
 	if under {

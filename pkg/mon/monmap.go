@@ -25,8 +25,8 @@ func (s *State) Members() []string {
 	return all
 }
 
-// monmap returns the monitor list for a peer that already has the given version. The result is empty if that version is
-// current, or if the list in the state may be out of date.
+// monmap returns the monitor list for a peer whose current version is has. The result is empty if the peer is up to
+// date, or if the list in the state may be stale.
 func (c *Core) monmap(has uint64) wire.Monmap {
 	if c.enrolment.monmapMayBeOld() {
 		return wire.Monmap{}
@@ -34,7 +34,7 @@ func (c *Core) monmap(has uint64) wire.Monmap {
 	return c.st.monmap(has)
 }
 
-// monmap returns the monitor list, or an empty one if the peer's version, has, is current.
+// monmap returns the monitor list, or an empty list if has (the peer's version) is already current.
 func (s *State) monmap(has uint64) wire.Monmap {
 	if has >= s.monsVersion || len(s.mons) == 0 {
 		return wire.Monmap{}

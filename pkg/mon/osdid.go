@@ -8,8 +8,8 @@ import (
 	"zeph/pkg/osdmap"
 )
 
-// This file builds the errors for an OSD id that is taken. The usual cause is a copied command line, so they must never
-// advise discarding the data or the key of an OSD that is up.
+// This file builds the errors for an OSD id that is taken. The usual cause is a copied command line, so the messages
+// must never advise discarding the data or the key of an OSD that is up.
 
 // runsAt returns where an OSD is up: its position in the CRUSH map and its public address.
 func (d *draft) runsAt(id osdmap.OSDID) string {
@@ -21,7 +21,7 @@ func (d *draft) runsAt(id osdmap.OSDID) string {
 	return fmt.Sprintf("%v is already up at %s", id, strings.Join(where, " "))
 }
 
-// adviseFreeID names the lowest id that has neither an OSD nor a key.
+// adviseFreeID returns advice that suggests the lowest id with neither an OSD nor a key.
 func (d *draft) adviseFreeID() string {
 	free := osdmap.OSDID(0)
 	for d.m.Exists(free) || d.st.auth != nil && d.st.auth.entity(free.String()) != nil {
@@ -30,5 +30,5 @@ func (d *draft) adviseFreeID() string {
 	return fmt.Sprintf("the next free id is %d: to add an OSD, start it with --id %[1]d and an empty data directory", int32(free))
 }
 
-// idInUse explains why another store cannot have the id of an OSD that is up.
+// idInUse explains why another store cannot take the id of an OSD that is up.
 func (d *draft) idInUse(id osdmap.OSDID) string { return d.runsAt(id) + "; " + d.adviseFreeID() }

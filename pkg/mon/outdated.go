@@ -8,7 +8,7 @@ import (
 )
 
 // noteOutdated records that an OSD has a newer map than the log has ever committed. Call it only after a barrier;
-// before that, this monitor may simply not have applied the entry with that map yet.
+// without one, this monitor may simply not have applied the entry with that map yet.
 func (l *leader) noteOutdated(id osdmap.OSDID, epoch osdmap.Epoch) {
 	if !l.view().IsOutdated() {
 		l.c.log(core.Error, "the monitors have an old state", "epoch", l.c.st.Epoch(), "osd", id, "has", epoch)

@@ -35,7 +35,7 @@ func (p *pgTemp) absorb(l *leader, other intent) bool {
 
 func (p *pgTemp) cancel(l *leader, err *wire.Error) { l.c.fail(p.asker, err) }
 
-// plan adds the requested changes that are valid. The OSD gets an error only if none are.
+// plan adds the valid changes in the request to the draft. The OSD gets an error only if none of them is valid.
 func (p *pgTemp) plan(l *leader, d *draft) verdict {
 	if !soft.IsUp(l.c.st.m, p.ask.OSD, p.ask.GID) {
 		p.cancel(l, wire.Overtaken.Errorf("%v: incarnation %v is not up in epoch %d", p.ask.OSD, p.ask.GID, d.st.Epoch()))

@@ -31,8 +31,8 @@ type poolKey struct {
 // followWait is how long a new leader waits for the first message from each monitor before it reports one as missing.
 const followWait = 3 * time.Second
 
-// poolKeys returns the keys of a pool to a client with a gateway's caps. It withholds a pool's first key until every
-// monitor could hand it out, unless the client needs it to decrypt existing secrets (force).
+// poolKeys returns the keys of a pool to a client that has a gateway's caps. A pool's first key is withheld until every
+// monitor is able to serve it, unless the client sets force because it needs the key to decrypt existing secrets.
 func poolKeys(v *view, a args) (any, error) {
 	st := v.st
 	if st.auth == nil || v.auth == nil || v.auth.Derive == nil {
@@ -54,7 +54,8 @@ func poolKeys(v *view, a args) (any, error) {
 	r := &status.PoolKeys{Pool: pool.ID, Name: name, Keys: [][]byte{current}}
 	recorded := false
 	for _, k := range st.auth.PoolKeys {
-		// A pool that replaces a removed one of the same name may have been restored from a copy of it.
+		// Also return the keys of a removed pool with the same name, because this pool may have been restored from a
+		// copy of that one.
 		if _, exists := st.m.Pool(k.Pool); k.Pool != pool.ID && (exists || k.Name != name) {
 			continue
 		}
@@ -69,8 +70,8 @@ func poolKeys(v *view, a args) (any, error) {
 	return r, v.checkPoolKeyMons()
 }
 
-// isGateway reports whether caps permit reading and writing the default namespace of a pool, where a gateway stores
-// its secrets. Whoever may write there can already create access keys.
+// isGateway reports whether caps permit reading and writing the default namespace of a pool, where a gateway stores its
+// secrets. Anyone who can write to that namespace can already create access keys.
 func isGateway(c *caps.Caps, pool string) bool {
 	all := &caps.Scope{Pool: pool, Everything: true}
 	return c.AllowsOSD(caps.Read, all) && c.AllowsOSD(caps.Write, all)
@@ -119,7 +120,7 @@ func (r *recordPoolKey) plan(_ *leader, d *draft) verdict {
 	return planned
 }
 
-// withPoolKey returns a copy of keys that includes k, and in which all keys of its pool have the pool's current name.
+// withPoolKey returns a copy of keys with k added. All keys of k's pool are updated to the pool's current name.
 func withPoolKey(keys []poolKey, k poolKey) []poolKey {
 	keys = slices.DeleteFunc(slices.Clone(keys), func(old poolKey) bool { return bytes.Equal(old.Key, k.Key) })
 	for i := range keys {

@@ -18,14 +18,14 @@ func leaseDuration(p *osdmap.Pool) time.Duration {
 	return time.Duration(p.LeaseMS()) * time.Millisecond
 }
 
-// longestLease returns the longest read lease that suits a heartbeat grace. Such a lease has expired by the time its
-// holder is marked down, so the next primary does not have to wait (protocol 6.7). A longer lease is safe but slows
-// down failover.
+// longestLease returns the longest read lease that fits within a heartbeat grace period. Such a lease has expired by
+// the time its holder is marked down, so the next primary does not have to wait (protocol 6.7). A longer lease is safe
+// but slows down failover.
 func longestLease(grace time.Duration) time.Duration {
 	return max(osdmap.MinReadLeaseMS*time.Millisecond, grace*2/5)
 }
 
-// shortestGrace returns the shortest grace of all OSDs, after the changes in the draft.
+// shortestGrace returns the shortest heartbeat grace period of any OSD, with the draft's changes applied.
 func (d *draft) shortestGrace() time.Duration {
 	st := *d.st
 	st.config = st.editConfig(d.config)
@@ -38,8 +38,8 @@ func (d *draft) shortestGrace() time.Duration {
 	return least
 }
 
-// defaultLease returns the lease of a new pool: 0 for the default, or a shorter one if the default is too long for the
-// grace.
+// defaultLease returns the read lease for a new pool: 0, which selects the default, or a shorter lease if the default
+// is too long for the heartbeat grace period.
 func (d *draft) defaultLease() uint32 {
 	if most := uint32(longestLease(d.shortestGrace()) / time.Millisecond); most < osdmap.DefaultReadLeaseMS {
 		return most
@@ -47,8 +47,8 @@ func (d *draft) defaultLease() uint32 {
 	return 0
 }
 
-// setLease sets a pool's lease to an operator-supplied value, where 0 means the default. confirmed allows a lease that
-// is too long for the grace.
+// setLease sets a pool's lease to an operator-supplied value, where 0 means the default. If confirmed is true, it
+// accepts a lease that is too long for the heartbeat grace period.
 func (d *draft) setLease(p *osdmap.Pool, value string, confirmed bool) error {
 	long, err := parseDuration(value)
 	if err != nil {
@@ -69,7 +69,7 @@ func (d *draft) setLease(p *osdmap.Pool, value string, confirmed bool) error {
 	return nil
 }
 
-// checkGrace rejects a change to the grace that would make a pool's lease too long.
+// checkGrace rejects a change to the heartbeat grace period that would make a pool's lease too long.
 func (d *draft) checkGrace(edit configEdit) error {
 	if edit.Name != graceSetting || d.m == nil {
 		return nil

@@ -111,8 +111,8 @@ func (r *Rebuilt) takeMonmap(m *wire.Monmap) {
 	}
 }
 
-// historyOf decodes the maps that an OSD keeps. If one of them cannot be read, it returns those before it, and an
-// error.
+// historyOf decodes the maps that an OSD has stored. If a map is unreadable, it returns the maps that precede it along
+// with an error.
 func historyOf(k *wire.Kept) (h osdHistory, err error) {
 	if len(k.Base) == 0 {
 		if k.Newest == 0 {
@@ -180,8 +180,8 @@ func sameMap(a, b *osdmap.Map) bool {
 	return errX == nil && errY == nil && bytes.Equal(x, y)
 }
 
-// findMissing lists the OSDs without a source. They may have seen newer maps than the newest one that was found, and
-// written data under them.
+// findMissing lists the OSDs for which no source was given. These OSDs may have seen newer maps than any that were
+// found, and may have written data in those epochs.
 func (r *Rebuilt) findMissing(sources []Source) {
 	for id, o := range r.maps.newest.OSDs() {
 		given := slices.ContainsFunc(sources, func(s Source) bool { return s.Kept != nil && s.Kept.OSD == id && s.Kept.Store == o.Store })

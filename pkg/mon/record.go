@@ -32,7 +32,7 @@ type Record struct {
 	JSON []byte
 }
 
-// Line returns the record as a line of an archive: its head in hexadecimal, a space, its JSON.
+// Line formats the record as an archive line: the head in hexadecimal, a space, and the JSON.
 func (r *Record) Line() []byte {
 	return append(append(hex.AppendEncode(nil, r.Head), ' '), append(r.JSON, '\n')...)
 }
@@ -48,8 +48,8 @@ func ParseRecord(line []byte) (Record, error) {
 	return Record{Seq: l.Seq, Time: l.TimeMS, Head: head, JSON: record}, nil
 }
 
-// Follows reports whether the record continues a chain whose last head is before. A cluster's first record follows the
-// empty head.
+// Follows reports whether the record continues a hash chain, given the chain's last head in before. A cluster's first
+// record follows the empty head.
 func (r *Record) Follows(before []byte) bool { return bytes.Equal(r.Head, chainHead(before, r.JSON)) }
 
 // recordOf encodes the record for l, whose number and time must be set. before is the preceding line.
@@ -67,7 +67,7 @@ func (s *State) lastLine() *wire.LogLine {
 	return &l
 }
 
-// describe returns a line of the cluster log with all fields of its record, if it has one.
+// describe returns a cluster log line, including all fields of its hash chain record if it has one.
 func (s *State) describe(l *wire.LogLine) (*status.LogLine, error) {
 	r := describeLine(l)
 	if record, ok := s.records.at(l.Seq); ok {

@@ -11,7 +11,7 @@ import (
 
 // refusals rate-limits log lines about rejected requests. In each period, an authenticated sender gets a few lines per
 // reason. All senders without a known key share one allowance, because they can make up names and keys. A final line
-// counts the suppressed requests, and if there were any the next period is longer, so that a client that retries
+// counts the suppressed requests, and any suppression makes the next period longer, so that a client that retries
 // forever cannot flood the log.
 type refusals map[string]*refusal
 

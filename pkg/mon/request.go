@@ -178,8 +178,8 @@ func (c *Core) forward(a asker, typ wire.Type, body any) {
 	c.passOn(to, a, typ, body, expect, func(ev core.Answered) { c.passBack(a, typ, ev) })
 }
 
-// passOn forwards a request to another monitor and calls then with the reply. expect is the maximum size of the reply's
-// bulk payload.
+// passOn forwards a request to another monitor and passes the reply to the then callback. expect is the maximum size of
+// the reply's bulk payload.
 func (c *Core) passOn(to core.Dest, a asker, typ wire.Type, body any, expect int, then func(core.Answered)) {
 	f := &wire.Forward{Type: typ, Body: wire.AppendBody(nil, body), Entity: a.entity.String(), GID: a.key.GID, ID: a.key.Request}
 	f.Features = osdmap.SupportedFeatures() &^ a.lacks
@@ -189,7 +189,7 @@ func (c *Core) passOn(to core.Dest, a asker, typ wire.Type, body any, expect int
 	c.call(core.Call{Send: core.Send{To: to, Class: wire.Control, Type: wire.TypeForward, Body: f}, Expect: expect, Timeout: forwardTimeout}, then)
 }
 
-// call sends a request to another monitor, and calls then with the reply.
+// call sends a request to another monitor and passes the reply to the then callback.
 func (c *Core) call(call core.Call, then func(core.Answered)) {
 	call.Token, call.Epoch = c.newToken(), c.st.Epoch()
 	c.calls[call.Token.N] = then
@@ -230,8 +230,8 @@ func (c *Core) monitor(e wire.Entity) (core.Dest, bool) {
 	return core.Dest{}, false
 }
 
-// mons lists the monitors. It takes them from the state, or from the cluster file if the state has none, and adds
-// members of the log that are missing there.
+// mons lists the monitors in the state, or in the cluster file if the state has none, plus any members of the
+// replicated log that are missing from that list.
 func (c *Core) mons() []Mon {
 	known := c.st.mons
 	if len(known) == 0 {
@@ -257,7 +257,7 @@ func hasMon(mons []Mon, name string) bool {
 // reportToLeader tells the leader that this monitor is alive and which other monitors it can reach.
 func (c *Core) reportToLeader() {
 	to, ok := c.monitor(c.leader)
-	// A joining monitor stays silent, or the lost monitor that it replaces would appear to be alive.
+	// A joining monitor does not report, because the lost monitor that it replaces would then appear to be alive.
 	if !ok || c.leader == c.entity || c.cfg.Joins && !c.enrolment.ownMember().Voter {
 		return
 	}

@@ -42,7 +42,7 @@ func setPGTarget(p *osdmap.Pool, key string, n uint32) error {
 	return nil
 }
 
-// resizingPools returns the pools that have not reached their targets, the one with the oldest step first.
+// resizingPools returns the pools that have not reached their PG count targets, least recently advanced first.
 func resizingPools(m *osdmap.Map) []osdmap.Pool {
 	var pools []osdmap.Pool
 	for p := range m.Pools() {
@@ -54,8 +54,8 @@ func resizingPools(m *osdmap.Map) []osdmap.Pool {
 	return pools
 }
 
-// resize takes one step of one pool towards its targets (protocol 14.19). Pools take turns, because they share the
-// limits of a step.
+// resize is an intent that advances one pool by one step towards its pg_num and pgp_num targets (protocol 14.19). Pools
+// take turns, because the per-step limits are shared among them.
 type resize struct{}
 
 func (*resize) absorb(_ *leader, other intent) bool { _, same := other.(*resize); return same }
@@ -63,7 +63,7 @@ func (*resize) cancel(*leader, *wire.Error)         {} // the next tick tries ag
 
 func (*resize) plan(l *leader, d *draft) verdict {
 	if d.changed {
-		return later // the reports say nothing about the draft's map
+		return later // the PG reports do not reflect the draft's map
 	}
 	v := l.view()
 	for _, pool := range resizingPools(v.Map) {
@@ -93,7 +93,8 @@ func (*resize) plan(l *leader, d *draft) verdict {
 	return done
 }
 
-// dropMovedUpmaps removes the upmaps of the PGs whose CRUSH input changes, because they correct the old mapping.
+// dropMovedUpmaps removes the upmaps of the PGs whose CRUSH input changes, because those upmaps were corrections to the
+// old mapping.
 func dropMovedUpmaps(c *osdmap.Change, m *osdmap.Map, before, after *osdmap.Pool) {
 	moves := func(pg osdmap.PGID) bool {
 		return pg.Pool == before.ID && placement.Seed(before, pg) != placement.Seed(after, pg)

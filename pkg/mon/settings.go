@@ -92,7 +92,7 @@ func settingNamed(name string) (Setting, bool) {
 }
 
 // canonical validates a value and returns it in the form that daemons read: durations with a unit, other numbers
-// without.
+// without a unit.
 func (s *Setting) canonical(value string) (string, error) {
 	var n uint64
 	var err error
@@ -195,7 +195,8 @@ var defaults = func() map[string]string {
 // global is the target that means all daemons.
 const global = "global"
 
-// duration returns a setting of type Duration, for one of the given daemons or kinds, or for the monitors.
+// duration returns the value of a Duration setting. It is looked up for the given daemons or daemon kinds first, and
+// then for the monitors.
 func (s *State) duration(name string, who ...string) time.Duration {
 	d, _ := parseDuration(s.value(name, append(who, "mon")...)) // checked when it was set
 	return d
@@ -243,7 +244,8 @@ func (s *State) allSettings() wire.AllSettings {
 	return all
 }
 
-// setFor returns the value set for the first of the given daemons or kinds that has one, or "" if none does.
+// setFor returns the first value that is set for any of the given daemons or daemon kinds, in order, or "" if there is
+// none.
 func (s *State) setFor(setting string, who ...string) string {
 	for _, w := range who {
 		if i, ok := slices.BinarySearchFunc(s.config, configEdit{Who: w, Name: setting}, compareConfig); ok {

@@ -42,7 +42,7 @@ func (s *State) Map() *osdmap.Map { return s.m }
 // Version returns the number of entries that changed the state.
 func (s *State) Version() uint64 { return s.version }
 
-// Oldest returns the oldest epoch whose change is kept. It follows the oldest full map.
+// Oldest returns the oldest epoch whose change is kept, which is the epoch after the oldest full map.
 func (s *State) Oldest() osdmap.Epoch { return osdmap.Epoch(s.changes.start) }
 
 // Epoch returns the epoch of the newest map, or 0 if there is none.
@@ -56,7 +56,8 @@ func (s *State) Epoch() osdmap.Epoch {
 // Change returns the change that led to an epoch, if it is kept.
 func (s *State) Change(e osdmap.Epoch) ([]byte, bool) { return s.changes.at(uint64(e)) }
 
-// MapAt returns the map of an epoch, if it is kept. It computes the map from the oldest one.
+// MapAt returns the map of an epoch that has not been trimmed. It computes the map by applying changes to the oldest
+// full map.
 func (s *State) MapAt(e osdmap.Epoch) (*osdmap.Map, bool) {
 	switch {
 	case s.m == nil || e < s.base.Epoch() || e > s.m.Epoch():
@@ -87,12 +88,12 @@ func (s *State) madeAt(e osdmap.Epoch) osdmap.UnixMilli {
 	}
 	c, err := osdmap.DecodeChange(b)
 	if err != nil {
-		panic("mon: State: " + err.Error()) // it was applied before
+		panic("mon: State: " + err.Error()) // this change has been applied successfully before
 	}
 	return c.Modified
 }
 
-// next returns the map after m. Its change must be kept.
+// next returns the map that follows m. The change that produces it must not have been trimmed.
 func (s *State) next(m *osdmap.Map) *osdmap.Map {
 	b, ok := s.Change(m.Epoch() + 1)
 	if !ok {
@@ -100,7 +101,7 @@ func (s *State) next(m *osdmap.Map) *osdmap.Map {
 	}
 	c, err := osdmap.DecodeChange(b)
 	if err != nil {
-		panic("mon: State: " + err.Error()) // it was applied before
+		panic("mon: State: " + err.Error()) // this change has been applied successfully before
 	}
 	next, err := m.Apply(c)
 	if err != nil {

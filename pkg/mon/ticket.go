@@ -65,7 +65,7 @@ func (l *leader) countTicketTime() {
 	}
 }
 
-// authNews returns the auth updates for an OSD that knows version has of the auth database.
+// authNews returns the auth updates for an OSD. has is the version of the auth database that the OSD already knows.
 func (s *State) authNews(has uint64) wire.AuthNews {
 	if s.auth == nil {
 		return wire.AuthNews{}

@@ -14,15 +14,16 @@ func (r *authRule) covers(token []wire.Claim) bool {
 	return !slices.ContainsFunc(r.Claims, missing)
 }
 
-// objection returns why the rule rejects a token that it covers, or "" if it admits the token.
+// objection returns the reason why the rule rejects a token even though the token has all of the rule's claims, or ""
+// if the rule admits the token.
 func (r *authRule) objection(token []wire.Claim) string {
 	for _, c := range r.Claims {
 		if flag := unverified(token, c.Name); flag != "" {
 			return fmt.Sprintf("the issuer has not verified its %s (%s is not true)", c.Name, flag)
 		}
 	}
-	// Another program could replay a token that was issued to it or is also meant for it, so the rule must name the
-	// party.
+	// Another application could replay a token that was issued to it or that lists it as an audience, so the rule must
+	// name the authorized party.
 	party, audience := valuesOf(token, "azp"), valuesOf(token, "aud")
 	if r.claim("azp") == "" && (len(audience) > 1 || len(party) > 0 && !slices.Equal(party, audience)) {
 		return "its token was issued to another program or for several audiences, so the rule must include azp=" +
@@ -45,7 +46,7 @@ func unverified(token []wire.Claim, name string) string {
 	return ""
 }
 
-// selects reports whether the rule has a claim that tells the users of an issuer apart.
+// selects reports whether the rule has a claim that distinguishes between an issuer's users.
 func (r *authRule) selects() bool {
 	return slices.ContainsFunc(r.Claims, func(c wire.Setting) bool {
 		common := c.Name == "iss" || c.Name == "aud" || c.Name == "azp" || c.Name == "xms_edov"
@@ -53,7 +54,8 @@ func (r *authRule) selects() bool {
 	})
 }
 
-// loginTTL returns the longest duration in seconds for which a rule admits a token. If none does, it returns 0 and why.
+// loginTTL returns the longest login duration, in seconds, that any rule grants to a token. If no rule admits the
+// token, it returns 0 and the reason.
 func (e *authEntity) loginTTL(token []wire.Claim) (ttl uint32, why string) {
 	why = "no rule matches its claims"
 	if e == nil {

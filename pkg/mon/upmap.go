@@ -10,12 +10,12 @@ import (
 	"zeph/pkg/placement"
 )
 
-// removalsLogged limits the cluster log lines about the upmaps that one epoch removes.
+// removalsLogged is the maximum number of cluster log lines about upmap removals in one epoch.
 const removalsLogged = 8
 
 // removeBadUpmaps removes the upmaps that break their rule or have no effect in the draft's map, so that no epoch
-// contains one (protocol 22.2). A new leader also reviews the map that it inherits, because monitors of older releases
-// do not.
+// contains an invalid upmap (protocol 22.2). A new leader also reviews the map that it inherits, because monitors of
+// older releases do not remove such upmaps.
 func (l *leader) removeBadUpmaps(d *draft) {
 	if d.m == nil || !balance.HasUpmaps(d.m) || l.upmapsReviewed && !remaps(d.c) {
 		return
@@ -38,7 +38,7 @@ func (l *leader) removeBadUpmaps(d *draft) {
 	}
 }
 
-// tableFrom returns the mappings of the draft's map. It reuses what it can of another table.
+// tableFrom returns the PG mappings for the draft's map, reusing as much of t as possible.
 func (d *draft) tableFrom(t *placement.Table) *placement.Table {
 	if t.Map() == d.m {
 		return t
@@ -50,7 +50,7 @@ func (d *draft) tableFrom(t *placement.Table) *placement.Table {
 	return t
 }
 
-// remaps reports whether a change can assign a PG to other OSDs, whether those are up or down.
+// remaps reports whether a change can assign a PG to different OSDs, regardless of which OSDs are up or down.
 func remaps(c *osdmap.Change) bool {
 	for _, o := range c.OSDs {
 		if o.Weight != nil || o.AutoOut || o.Remove || o.Destroy {
@@ -70,7 +70,8 @@ func outdatesPlans(c *osdmap.Change) bool {
 	return remaps(c)
 }
 
-// checkPlanEpoch returns an error unless a plan that was computed from an epoch still fits the newest map (22.3).
+// checkPlanEpoch returns an error unless a balancer plan computed at the given epoch is still valid for the newest map
+// (22.3).
 func (s *State) checkPlanEpoch(epoch osdmap.Epoch) error {
 	if epoch > s.Epoch() {
 		return fmt.Errorf("the plan is for epoch %d, but the newest is %d", epoch, s.Epoch())
@@ -87,7 +88,7 @@ func (s *State) checkPlanEpoch(epoch osdmap.Epoch) error {
 	return nil
 }
 
-// describeMove says what a move sets, such as "pg 1.a has the upmap osd.3 → osd.5".
+// describeMove describes the effect of a move, such as "pg 1.a has the upmap osd.3 → osd.5".
 func describeMove(m *balance.Move) string {
 	var words []string
 	for _, it := range m.Items {

@@ -42,7 +42,7 @@ func (u *upThru) plan(l *leader, d *draft) verdict {
 		u.cancel(l, wire.Busy.Errorf("%v asks for up_thru %d, but the newest epoch here is %d", u.osd, u.want, d.st.Epoch()))
 		return done
 	case d.c.OSDs[u.osd].Down:
-		return later // too late if the OSD goes down in the same epoch
+		return later // up_thru must not be recorded in the epoch that marks the OSD down
 	}
 	if err := d.editOSD(u.osd, func(c *osdmap.OSDChange) { c.UpThru = max(c.UpThru, u.want) }); err != nil {
 		return later

@@ -18,7 +18,7 @@ type view struct {
 	health func() status.Health // runs the checks, omitting what the sender may not see
 
 	auth        *Auth           // this monitor's keys; nil if it has none
-	poolKeyMons map[string]bool // see leader
+	poolKeyMons map[string]bool // see leader.poolKeyMons
 	served      *compat.Clients // clients of older releases that this monitor has served
 	balancer    *balancer
 }
@@ -45,8 +45,8 @@ func (l *leader) newView() soft.View {
 	}
 }
 
-// treeOf returns the tree of a draft's CRUSH map. The draft caches it, because many intents may follow one that changed
-// the map.
+// treeOf returns the tree of a draft's CRUSH map. The draft caches the tree, because many more intents may need it
+// after one intent has changed the map.
 func (l *leader) treeOf(d *draft) *soft.Tree {
 	if d.tree == nil {
 		d.tree = l.view().Tree
@@ -118,7 +118,7 @@ func updateMappings(p *soft.Mappings, st *State) {
 	}
 	for m = p.Table.Map(); m.Epoch() < st.Epoch(); {
 		if m.Epoch()+1 == st.Epoch() {
-			m = st.m // reuse it instead of recomputing it
+			m = st.m // reuse the state's map instead of recomputing it
 		} else {
 			m = st.next(m)
 		}

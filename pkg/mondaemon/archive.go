@@ -31,7 +31,7 @@ type archive struct {
 
 const (
 	maxWaiting  = 10_000          // maximum records buffered while the disk is full
-	archiveTail = 2 << 20         // bytes read at startup, which cover more records than a state keeps
+	archiveTail = 2 << 20         // bytes read at startup; covers more records than the monitor state keeps
 	archiveSync = 1 * time.Second // interval between syncs
 )
 
@@ -160,8 +160,8 @@ func (a *archive) write(month string, records []mon.Record) error {
 	return nil
 }
 
-// wholeLines returns the offset after a file's last complete line. Anything after it is left over from an interrupted
-// write.
+// wholeLines returns the offset after a file's last complete line. Any bytes beyond that offset are left over from an
+// interrupted write.
 func wholeLines(f *os.File) (int64, error) {
 	tail, from, err := readTail(f)
 	return from + int64(bytes.LastIndexByte(tail, '\n')+1), err

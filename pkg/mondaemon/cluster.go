@@ -44,7 +44,7 @@ Clients without a key are still served. With --auth cephx, all clients and daemo
 			if _, err := os.Lstat(k.Cluster); err == nil && !k.Keep {
 				return fmt.Errorf("cluster file %s: %w", k.Cluster, fs.ErrExist)
 			}
-			// Write the keys first, so that a cluster file without keys was never meant to have any.
+			// Write the keys first, so that a cluster file without keys always means that no keys were requested.
 			if keys || k.auth == strict {
 				if err := k.write(cmd.OutOrStdout()); err != nil {
 					return err
@@ -120,7 +120,7 @@ func endpoint(host string, port int) string {
 	return "tcp://" + net.JoinHostPort(host, strconv.Itoa(port))
 }
 
-// create writes the file if it does not exist. made is false if keep is set and the file exists.
+// create writes the file if it does not exist. If the file already exists and keep is set, made is false.
 func create(file string, text []byte, keep bool) (made bool, err error) {
 	err = durable.Create(file, text, 0o644)
 	if errors.Is(err, fs.ErrExist) && keep {

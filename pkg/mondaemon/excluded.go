@@ -30,7 +30,7 @@ func (s *settings) checkExcluded() error {
 }
 
 // noteExcluded writes the "excluded" file if the monitor exited because another one was recovered without it. It
-// returns the monitor's error, with advice added in that case.
+// returns err, with advice appended if the monitor was excluded.
 func (s *settings) noteExcluded(err error) error {
 	if !errors.Is(err, consensus.ErrExcluded) {
 		return err

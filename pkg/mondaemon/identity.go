@@ -31,18 +31,19 @@ type identity struct {
 	fsid     osdmap.UUID
 	name     string
 	store    osdmap.UUID
-	replaces osdmap.UUID // the store in the cluster file; zero if the file names this store or none
+	replaces osdmap.UUID // store id in the cluster file; zero if the file names this store or no store
 	joins    bool        // the monitor has yet to become a member
 
-	requires osdmap.Features // features that the cluster uses, as far as this monitor has applied them
+	requires osdmap.Features // features required by the state that this monitor has applied
 }
 
 const (
 	identityName = "monitor"
 	format       = "1"
 
-	// formatFeatures replaces format once the cluster requires a feature, and adds the line "requires HEX". Older
-	// releases would misread the log, so they must not open it. They quote this line in their error.
+	// formatFeatures replaces the usual format value once the cluster requires a feature; the file then also gets a
+	// "requires HEX" line. Older releases would misread the log, so they must not open it. They quote the format line
+	// in their error message.
 	formatFeatures = "2 (needs a newer zeph-mon)"
 )
 
@@ -158,7 +159,7 @@ func (s *settings) renew() (identity, error) {
 type identityFile struct {
 	dir string
 	mu  sync.Mutex
-	id  identity // as in the file
+	id  identity // matches the contents of the file
 }
 
 // update applies an edit, and writes the file if that changes the identity.

@@ -17,7 +17,8 @@ import (
 	"zeph/pkg/world"
 )
 
-// keys holds a monitor's keys for its core and for its world. Both are nil if it has no keyring.
+// keys holds a monitor's keys, in the forms that its core and its world.World need. Both are nil if the monitor has no
+// keyring.
 type keys struct {
 	core     *mon.Auth
 	world    *world.Auth
@@ -40,8 +41,8 @@ func (s *settings) keys() (k keys, err error) {
 	return k, nil
 }
 
-// takeKeyring copies the monitors' keyring into the data directory, unless it already has one. Without that keyring,
-// the monitor has no keys.
+// takeKeyring copies the monitors' keyring into the data directory, unless the directory already has one. Without that
+// keyring, the monitor has no keys.
 func (s *settings) takeKeyring() error {
 	if _, err := os.Lstat(s.KeyringPath()); err == nil {
 		return nil

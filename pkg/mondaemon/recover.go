@@ -170,8 +170,8 @@ func (r *recovery) othersStopped(ctx context.Context, cluster *world.Cluster) er
 	return errors.Join(errs...)
 }
 
-// readBackup reads the state in the backup. The monitor must not have a directory, because that could hold a newer
-// state.
+// readBackup reads the state in the backup. The monitor must not have a data directory, because the directory could
+// hold a newer state.
 func (r *recovery) readBackup(cluster *world.Cluster) (*mon.State, error) {
 	if _, err := os.Stat(filepath.Join(r.Data, identityName)); err == nil {
 		return nil, fmt.Errorf("directory %s exists, and may have a newer state than the backup: recover it without --backup, or move it away", r.Data)
@@ -183,7 +183,7 @@ func (r *recovery) readBackup(cluster *world.Cluster) (*mon.State, error) {
 	return mon.ReadBackup(text, cluster.FSID)
 }
 
-// readOSDs reads what the OSDs store about the cluster. An unreadable OSD is reported, and the others are used.
+// readOSDs reads what the OSDs store about the cluster. Unreadable OSDs are reported and skipped.
 func (r *recovery) readOSDs(ctx context.Context, cluster *world.Cluster, paths []string) (*mon.Rebuilt, error) {
 	var sources []mon.Source
 	for _, path := range paths {
@@ -237,7 +237,7 @@ func others(found *consensus.Recovery, cluster *world.Cluster, plan *mon.Recover
 }
 
 // removedName is a file in a recovered monitor's directory that lists the former members, one name/store per line.
-// Tools that start monitors read it to find out which ones must not run.
+// Tools that start monitors read it to find out which monitors must not run.
 const removedName = "removed"
 
 // noteRemoved adds ids to the "removed" file. It runs before the recovery takes effect.

@@ -16,7 +16,7 @@ type report struct {
 	Mon  string `json:"mon"`
 	FSID string `json:"fsid"`
 
-	// The OSDs given on the command line, and what each one had.
+	// The OSDs given on the command line, and what was found on each.
 	OSDs     []mon.Found    `json:"osds,omitempty"`
 	Missing  []osdmap.OSDID `json:"missing_osds,omitempty"`   // OSDs in the map that were not read
 	Found    osdmap.Epoch   `json:"found_epoch,omitempty"`    // epoch of the newest map that was found
@@ -34,7 +34,7 @@ type report struct {
 	log  *consensus.Recovery
 }
 
-// rebuilt adds what was read from OSDs.
+// rebuilt adds the information read from OSDs to the report.
 func (r *report) rebuilt(o *mon.Rebuilt) {
 	r.osds, r.OSDs, r.Missing, r.Found = true, o.Found, o.Missing, o.Epoch
 	for p := range o.Map().Pools() {
@@ -45,7 +45,7 @@ func (r *report) rebuilt(o *mon.Rebuilt) {
 	}
 }
 
-// recovered adds the state that the monitor continues with.
+// recovered adds the recovered state to the report.
 func (r *report) recovered(s *mon.State, without []string) {
 	r.Recovered, r.Epoch, r.Without = true, s.Epoch(), without
 }

@@ -168,7 +168,7 @@ func (s *settings) world(m *world.ClusterMon, cluster *world.Cluster, file *iden
 			deliver := func(ev core.Event) {
 				if a, ok := ev.(core.Applied); ok {
 					err := file.update(func(id *identity) { id.requires |= a.State.(*mon.State).Requires() })
-					if err != nil { // the next entry tries again
+					if err != nil { // retried when the next entry is applied
 						ways.Logger.Warn("cannot record the features that the cluster requires", "err", err)
 					}
 				}

@@ -15,7 +15,7 @@ type AuthEntity struct {
 	LastUsed int64             `json:"last_used,omitempty"` // in milliseconds since 1970, to the hour; 0 if never
 }
 
-// AuthRule describes who may log in as an entity: the holder of a token that has all of the rule's claims.
+// AuthRule is a login rule: anyone whose token has all of the rule's claims may log in as the entity.
 type AuthRule struct {
 	Claims map[string]string `json:"claims"`
 	TTL    int64             `json:"ttl"` // maximum duration of a login, in seconds

@@ -6,13 +6,13 @@ import "zeph/pkg/osdmap"
 type Balancer struct {
 	Active    bool    `json:"active"`
 	Mode      string  `json:"mode"`            // upmap or upmap-read
-	Tolerance Decimal `json:"tolerance_share"` // how far above its share an OSD may stay
+	Tolerance Decimal `json:"tolerance_share"` // how far above its share an OSD may remain
 
 	State     string           `json:"state"`                // one of the constants below
-	Reason    string           `json:"reason,omitempty"`     // what it has just done, waits for, or why it rests
+	Reason    string           `json:"reason,omitempty"`     // its last action, what it waits for, or why it is resting
 	PlannedMS osdmap.UnixMilli `json:"planned_ms,omitempty"` // when this leader last looked for moves
 
-	Upmaps         int `json:"upmaps"`          // PGs with an upmap, whoever has set it
+	Upmaps         int `json:"upmaps"`          // PGs with an upmap, no matter who set it
 	UpmapPrimaries int `json:"upmap_primaries"` // PGs with an entry in pg_upmap_primaries
 }
 
@@ -26,5 +26,5 @@ const (
 
 // Upmapped is the reply to osd upmap.
 type Upmapped struct {
-	Epoch osdmap.Epoch `json:"epoch"` // a map that has the upmaps
+	Epoch osdmap.Epoch `json:"epoch"` // epoch of a map that includes the upmaps
 }

@@ -66,16 +66,16 @@ type LogLine struct {
 	Seq     uint64           `json:"seq"`
 	TimeMS  osdmap.UnixMilli `json:"time_ms"`
 	Level   string           `json:"level"`   // info, warn, error
-	Channel string           `json:"channel"` // cluster, or audit: a command that changed something
+	Channel string           `json:"channel"` // cluster, or audit for a command that changed something
 	Who     string           `json:"who"`
 	Login   string           `json:"login,omitempty"` // the person or role that was logged in as Who
 	Proof   string           `json:"proof,omitempty"` // how Who authenticated: key, login, cluster key or none
 	Text    string           `json:"text"`
 	Epoch   osdmap.Epoch     `json:"epoch,omitempty"`
-	Head    string           `json:"head,omitempty"` // hex SHA-256 of the previous head and this line without Head
+	Head    string           `json:"head,omitempty"` // hex SHA-256 of the previous head and this line, excluding Head
 
-	// The head and time of the preceding line. They are zero in a chain's first line, and in lines that release 0.2
-	// wrote.
+	// The head and time of the preceding line. They are zero in a chain's first line, and in lines written by release
+	// 0.2.
 	Prev       string           `json:"prev,omitempty"`
 	PrevTimeMS osdmap.UnixMilli `json:"prev_time_ms,omitempty"`
 }

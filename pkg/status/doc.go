@@ -13,5 +13,6 @@
 //
 // JSON names are in snake case and end in their unit: _bytes, _seconds, _ms (milliseconds since 1970), _per_second.
 // Shares and weights are decimals. Lists are never null and have a stable order. A number that is not known yet is
-// absent, which Known or Waiting indicates. Later releases may add names, but never remove one or change its meaning.
+// absent, and the Known or Waiting field says so. Later releases may add names, but never remove one or change its
+// meaning.
 package status

@@ -47,8 +47,8 @@ type OSD struct {
 	AutoOut   bool              `json:"auto_out"`
 	Location  []string          `json:"location"` // type=name, innermost first
 	Addrs     map[string]string `json:"addrs"`
-	// CommitUS is the lower quartile of its recent commit latencies, in microseconds. It is 0 if unknown, and always 0
-	// in osd dump.
+	// CommitUS is the lower quartile of the OSD's recent commit latencies, in microseconds. It is 0 if unknown, and
+	// always 0 in osd dump.
 	CommitUS int64  `json:"commit_us,omitempty"`
 	Software string `json:"software,omitempty"` // name and version of the running binary; only in osd ls
 }
@@ -75,8 +75,8 @@ type OSDUse struct {
 	Up          bool         `json:"up"`
 	Known       bool         `json:"known"` // it has reported to this leader
 
-	// Deviation is how far the size of its PGs is from its share by weight: 0.2 is a fifth too much. It is nil if no
-	// pool can use the OSD, and until all OSDs have reported.
+	// Deviation is how far the total size of the OSD's PGs is from its share by weight: 0.2 means 20 % above its share.
+	// It is nil if no pool can use the OSD, or if some OSDs have not reported yet.
 	Deviation *Decimal `json:"deviation_share,omitempty"`
 }
 
@@ -119,16 +119,16 @@ type Heartbeats struct {
 	Known bool           `json:"known"`
 }
 
-// Heartbeat is the state of the pings from one OSD to another, as the first one reported it.
+// Heartbeat is the state of the pings from one OSD to another, as reported by the sender.
 type Heartbeat struct {
 	OSD         osdmap.OSDID `json:"osd"`  // the OSD that sends the pings
 	Peer        osdmap.OSDID `json:"peer"` // the OSD that replies
 	Heard       bool         `json:"heard"`
 	RoundTripUS uint32       `json:"round_trip_us"`      // smoothed, in microseconds
 	LastUS      uint32       `json:"last_round_trip_us"` // latest round-trip time, in microseconds
-	// Time since the last reply or, if not Heard, since the failure.
+	// Time since the last reply or, if Heard is false, since the failure.
 	AgeMS  int64  `json:"age_ms"`
-	Reason string `json:"reason,omitempty"` // if not Heard: silent, connection refused or no progress
+	Reason string `json:"reason,omitempty"` // if Heard is false: silent, connection refused or no progress
 }
 
 // MonHeartbeat is the state of the pings from one monitor to another.

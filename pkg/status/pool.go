@@ -52,8 +52,8 @@ type Pool struct {
 	Created     osdmap.Epoch  `json:"created_epoch"`
 	Changed     osdmap.Epoch  `json:"changed_epoch"`
 
-	PGNumTarget  uint32 `json:"pg_num_target,omitempty"`     // 0: pg_num has reached its target
-	PGPNumTarget uint32 `json:"pgp_num_target,omitempty"`    // 0: pgp_num has reached its target
+	PGNumTarget  uint32 `json:"pg_num_target,omitempty"`     // 0 if pg_num has reached its target
+	PGPNumTarget uint32 `json:"pgp_num_target,omitempty"`    // 0 if pgp_num has reached its target
 	Autoscale    string `json:"pg_autoscale_mode,omitempty"` // warn or on; empty for off
 }
 

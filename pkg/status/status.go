@@ -50,7 +50,7 @@ type OSDCounts struct {
 	NoPlace bool `json:"no_place,omitempty"`
 }
 
-// Going is an OSD that is down, and the time until it is marked out automatically.
+// Going describes an OSD that is down, including the time until it is marked out automatically.
 type Going struct {
 	OSD        osdmap.OSDID `json:"osd"`
 	Host       string       `json:"host,omitempty"`

@@ -10,7 +10,7 @@ import (
 type Frame struct {
 	TimeMS  int64   `json:"time_ms"` // wall clock; in the simulator, time since the clients started
 	Verdict Verdict `json:"verdict"`
-	// The cluster was not polled since the previous frame, so that period is unknown.
+	// Gap is set if the cluster was not polled since the previous frame, so nothing is known about that period.
 	Gap bool `json:"gap,omitempty"`
 
 	// Replies from the leading monitor; nil while there is no leader.
@@ -19,10 +19,10 @@ type Frame struct {
 	PGs    *status.PGList  `json:"pgs,omitempty"`
 	Use    *status.OSDDF   `json:"use,omitempty"`
 
-	// PGs holds only those that changed since the previous frame.
+	// Partial is set if the PGs field holds only the PGs that changed since the previous frame.
 	Partial bool `json:"partial,omitempty"`
-	// Home maps each PG to the OSDs that it would have if every OSD that is in were up. Nil means unchanged since the
-	// previous frame.
+	// Home maps each PG to the OSDs that it would have if all OSDs that are marked in were also up. Nil means unchanged
+	// since the previous frame.
 	Home map[string][]osdmap.OSDID `json:"home,omitempty"`
 
 	// Log holds the lines since the previous frame. The channel "step" records actions that were taken on the cluster.

@@ -62,17 +62,17 @@ func (d *Daemon) trouble(all int) string {
 	return ""
 }
 
-// truth is what a frame shows beyond the monitors' replies.
+// truth holds what a frame reveals beyond the monitors' replies.
 type truth struct {
 	*Frame
-	unnoticed map[osdmap.OSDID]string // what is wrong with each OSD that the map shows as up but is not working
+	unnoticed map[osdmap.OSDID]string // the fault of each OSD that is not working although the map shows it as up
 }
 
 // maxParts is the maximum number of different problems that a headline names.
 const maxParts = 2
 
-// headline names the OSDs whose problems the map does not show. known is the headline for those that it shows as down,
-// or empty.
+// headline returns a headline that names the OSDs whose faults the map does not show. known is the headline for the
+// OSDs that the map shows as down, and may be empty.
 func (t *truth) headline(known string) string {
 	byTrouble := make(map[string][]string)
 	for _, d := range t.Daemons {
@@ -97,7 +97,7 @@ func (t *truth) headline(known string) string {
 	return strings.Join(parts, ", ")
 }
 
-// next returns what happens to OSDs whose problems the map does not show.
+// next describes what will happen to the OSDs whose faults the map does not show.
 func (t *truth) next() Answer {
 	switch {
 	case len(t.unnoticed) >= t.Status.OSDs.Up:
@@ -130,7 +130,7 @@ func (t *truth) tooFewWork() int {
 	return n
 }
 
-// addFaults changes the headline of a cluster that the monitors consider healthy if it has a fault that is not causing
+// addFaults amends the headline if the monitors consider the cluster healthy but it has a fault that is not causing
 // harm yet.
 func (t *truth) addFaults(v *Verdict) {
 	for i := range t.Daemons {
@@ -154,7 +154,8 @@ func (t *truth) addFaults(v *Verdict) {
 	}
 }
 
-// listOf formats a list of names. If there are too many, it returns their count followed by the noun many.
+// listOf formats a list of names. If there are too many, it returns their count followed by the plural noun given in
+// many.
 func listOf(names []string, many string) string {
 	if len(names) > maxNamed {
 		return fmt.Sprintf("%d %s", len(names), many)
@@ -189,7 +190,7 @@ func (t *truth) withoutLeader() Verdict {
 	return v
 }
 
-// data corrects the answer about the data: replicas on failed OSDs count as missing.
+// data adjusts the answer to "is the data safe?" by counting replicas on failed OSDs as missing.
 func (t *truth) data(a Answer) Answer {
 	lacking, last, gone := 0, t.Status.PGs.LastCopy, 0
 	for i := range t.PGs.PGs {
@@ -238,7 +239,7 @@ func (t *truth) longestWait() string {
 	return fmt.Sprintf("for %s, such as %s: %s", units.SecondsText(c.WaitsMS/1000), c.Name, c.Op)
 }
 
-// clients corrects the answer about clients.
+// clients adjusts the answer to "are clients served?" using what the frame shows beyond the monitors' replies.
 func (t *truth) clients(a Answer) Answer {
 	waiting := 0
 	for i := range t.PGs.PGs {
@@ -248,7 +249,7 @@ func (t *truth) clients(a Answer) Answer {
 	}
 	longest := t.longestWait()
 	switch {
-	// A pause explains the rest.
+	// A pause flag already explains why clients are waiting.
 	case slices.Contains(t.Status.Flags, "pauserd") || slices.Contains(t.Status.Flags, "pausewr"):
 	case waiting > 0:
 		return Answer{Level: Bad, Text: "Blocked in " + pgsText(waiting, &t.Status.PGs), Detail: longest}

@@ -1,4 +1,4 @@
-// Package view summarizes what the state of a cluster means, for someone who looks at it for five seconds.
+// Package view summarizes the state of a cluster so that it can be understood at a glance.
 package view
 
 import (
@@ -11,7 +11,7 @@ import (
 	"zeph/pkg/units"
 )
 
-// Verdict is a headline, and the answers to the three questions that follow it.
+// Verdict is a headline plus the answers to three follow-up questions.
 type Verdict struct {
 	Level    Level  `json:"level"`
 	Headline string `json:"headline"`
@@ -27,7 +27,7 @@ type Answer struct {
 	Level   Level  `json:"level"`
 	Text    string `json:"text"`
 	Detail  string `json:"detail,omitempty"`
-	Seconds int64  `json:"seconds,omitempty"` // until what Text announces; 0 if unknown or not applicable
+	Seconds int64  `json:"seconds,omitempty"` // time until the event in Text; 0 if unknown or not applicable
 }
 
 // Level is the severity of a statement.
@@ -52,7 +52,7 @@ func NoLeader(why string) Verdict {
 	}
 }
 
-// Judge returns the verdict about the leader's status.
+// Judge returns the verdict for the status that the leading monitor reported.
 func Judge(s *status.Status) Verdict {
 	v := headline(s)
 	v.Data, v.Clients, v.Next = dataOf(s), clientsOf(s), nextOf(s)
@@ -63,7 +63,8 @@ func Judge(s *status.Status) Verdict {
 	return v
 }
 
-// matchAnswers replaces a good headline if an answer is bad, because health checks lag slightly behind PG states.
+// matchAnswers replaces a headline that reports good health if one of the answers is bad. This can happen because
+// health checks lag slightly behind PG states.
 func (v *Verdict) matchAnswers() {
 	switch {
 	case v.Level != Good:
@@ -74,7 +75,7 @@ func (v *Verdict) matchAnswers() {
 	}
 }
 
-// headline returns what matters most.
+// headline returns a headline for the most important fact about the cluster.
 func headline(s *status.Status) Verdict {
 	down, checks := missing(s), checksOf(s)
 	if isMuted(s, "OSD_DOWN") {
@@ -153,7 +154,8 @@ func subject(one, many string, names []string) string {
 	return strings.TrimSpace(many+" "+strings.Join(names[:last], ", ")) + " and " + names[last] + " are"
 }
 
-// sinceText describes how long OSDs have been down, and why. withHost adds the host of a single one.
+// sinceText describes how long OSDs have been down, and why. If withHost is true and only one OSD is down, it also
+// names the host.
 func sinceText(down []status.Going, withHost bool) string {
 	if len(down) == 0 {
 		return ""
@@ -265,7 +267,7 @@ func nextOf(s *status.Status) Answer {
 	if len(s.Resizing) > 0 && len(down) == 0 && s.PGs.Degraded == 0 && len(checksOf(s)) == 0 {
 		return nextStep(&s.Resizing[0])
 	}
-	// A down OSD's data counts as left to copy, although nothing is copied until the OSD is out.
+	// A down OSD's data counts as waiting to be copied, although nothing is copied until the OSD is out.
 	if a, ok := recovery(s); ok && (len(down) == 0 || pgsWith(&s.PGs, "recovering", "backfilling") > 0) {
 		return a
 	}
@@ -285,7 +287,7 @@ func nextOf(s *status.Status) Answer {
 	for i := range checks {
 		next := checks[i].Next
 		if len(next) > 1 && strings.HasPrefix(next[0], "zeph ") {
-			next = next[1:] // the first one only inspects the problem
+			next = next[1:] // the first suggested step only inspects the problem
 		}
 		if len(next) > 0 {
 			return Answer{Level: Warn, Text: "Needs your action", Detail: next[0]}
@@ -358,7 +360,7 @@ func recovery(s *status.Status) (Answer, bool) {
 	return a, true
 }
 
-// checksOf returns the health checks that are not muted, and that the PG states, which may be newer, do not contradict.
+// checksOf returns the health checks that are neither muted nor contradicted by the PG states, which may be newer.
 func checksOf(s *status.Status) []status.Check {
 	var all []status.Check
 	for _, c := range s.Health.Checks {

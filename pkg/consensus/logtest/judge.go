@@ -224,5 +224,5 @@ func (j *Judge) committed(m int, a *request, p core.Proposed) {
 // Lag returns how many of the known commands a member has not applied yet.
 func (j *Judge) Lag(m int) int { return len(j.order) - int(j.members[m].count) }
 
-// Commands returns how many commands the order is known to have.
+// Commands returns the number of commands known to be in the global order.
 func (j *Judge) Commands() int { return len(j.order) }

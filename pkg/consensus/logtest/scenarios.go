@@ -10,7 +10,7 @@ import (
 type Scenario struct {
 	Name    string
 	Members int
-	Well    bool // only for logs that never fail without a fault
+	Well    bool // applies only to logs that never fail unless a fault is injected
 	play    func(*Play)
 }
 
@@ -133,7 +133,7 @@ func leaderPaused(p *Play) {
 		p.c.Pause(l)
 		p.commit(5, p.others(l)...)
 		p.c.Heal(l)
-		p.barrier(l) // the checker checks that it covers what the others have committed
+		p.barrier(l) // the checker verifies that the barrier covers what the others committed
 		p.propose(l)
 		p.wait(2 * time.Second)
 	}
@@ -206,7 +206,7 @@ func backBySnapshot(p *Play) {
 }
 
 // longAway checks that a member that was down for minutes receives new entries immediately. Another member stops soon
-// after it returns, so it is needed for the majority.
+// afterwards, so the returning member is needed for a majority.
 func longAway(p *Play) {
 	p.commit(3)
 	l := p.leader()
@@ -254,7 +254,7 @@ func transfer(p *Play) {
 // id returns the id of a member. Every implementation of Cluster must use these ids.
 func (p *Play) id(m int) string { return MemberName(m) + "/" + MemberName(m) }
 
-// MemberName returns the name of a member. The id is the name, a slash, and the name again.
+// MemberName returns the name of a member. A member's id has the form NAME/NAME.
 func MemberName(m int) string { return string(rune('a' + m)) }
 
 // Soak returns a scenario of random faults that lasts for a given duration.

@@ -11,7 +11,8 @@ import (
 	"zeph/pkg/units"
 )
 
-// A disk counts as slow if a commit takes at least slowCommit, and slowTimes as long as the median of the others.
+// A disk counts as slow if its commit latency is at least slowCommit and at least slowTimes times the median of the
+// other disks.
 const (
 	slowCommit = 100 * time.Millisecond
 	slowTimes  = 4

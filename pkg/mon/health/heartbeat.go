@@ -37,7 +37,8 @@ func checkHeartbeat(v *soft.View) *status.Check {
 	return c
 }
 
-// fullPackets is advice for finding a link that drops full-size packets, which is the size of OSD and monitor pings.
+// fullPackets is advice for finding a link that drops full-size packets. OSD and monitor pings use packets of that
+// size.
 const fullPackets = "do full-size packets get through (ping -M do -s 1472 HOST)? Is a firewall blocking a port?"
 
 // checkSlowPings finds OSDs that respond to pings slowly.
@@ -101,7 +102,7 @@ func describeLost(v *soft.View, list []soft.LostHeartbeat) []string {
 	return words
 }
 
-// receivedSince reports whether OSD id has had a reply from other since the given time.
+// receivedSince reports whether OSD id has received a ping reply from the other OSD since the given time.
 func receivedSince(v *soft.View, id, other osdmap.OSDID, since time.Duration) bool {
 	s := v.OSDs[id]
 	if s == nil {

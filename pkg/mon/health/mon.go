@@ -118,7 +118,7 @@ func checkOutdated(v *soft.View) *status.Check {
 		Code: "MON_OLD_STATE", Severity: status.Err, Summary: v.OutdatedSummary(),
 		Why: "their data directories were restored from a backup, or the monitors with the newest state were lost; until the state is recovered, the map is frozen and OSDs cannot boot",
 		Next: []string{
-			"zeph log", // its last line shows when the state was current
+			"zeph log", // the last log line shows when the state was last current
 			"stop all monitors; the OSDs can keep running",
 			"recover the state of one monitor from the OSDs, as described in docs/operate/recover.md: zeph-mon recover --from-osds",
 		},

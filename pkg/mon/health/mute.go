@@ -60,7 +60,7 @@ type EndedMute struct {
 	Why string
 }
 
-// forgiveness is how long a muted problem must stay cleared before its mute is removed. This keeps an intermittent
+// forgiveness is how long a muted problem must stay absent before its mute is removed. This keeps an intermittent
 // problem muted, and gives a new leader time to rediscover it.
 const forgiveness = 10 * time.Second
 

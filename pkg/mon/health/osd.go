@@ -179,7 +179,7 @@ func checkClockDrift(v *soft.View) *status.Check {
 	}
 	var d details
 	pairs := make(map[osdmap.OSDID]int)
-	suspect := osdmap.NoOSD // the OSD in most pairs
+	suspect := osdmap.NoOSD // the OSD that appears in the most drifting pairs
 	for _, id := range v.SortedOSDs() {
 		for _, other := range v.OSDs[id].Beacon.Drifts {
 			if other.Parts <= promisedDrift && other.Parts >= -promisedDrift || !v.OSDs[id].Up || !v.OSD(other.OSD).Up {

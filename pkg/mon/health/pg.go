@@ -187,7 +187,7 @@ func checkDegraded(v *soft.View, pgs []pgWithState) *status.Check {
 }
 
 // whyDegraded explains the impact of missing replicas. last is the number of PGs with only one replica left, and
-// stopped the number below min_size.
+// stopped is the number of PGs below min_size.
 func whyDegraded(last, stopped int) string {
 	switch {
 	case last > 0:

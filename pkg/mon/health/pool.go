@@ -22,7 +22,7 @@ func shortPoolText(c *soft.ShortPool) string {
 	return text
 }
 
-// fewerCopies returns the command that reduces the pool's size to the number of OSDs that its rule finds.
+// fewerCopies returns the command that reduces the pool's size to the number of OSDs that its CRUSH rule can find.
 func fewerCopies(c *soft.ShortPool) string {
 	return fmt.Sprintf("zeph pool set %s size %d", shellWord(c.Pool.Name), max(1, c.Found))
 }
@@ -80,7 +80,7 @@ func checkRedundancy(v *soft.View) *status.Check {
 	return c
 }
 
-// checkUnmapped finds PGs that are mapped to too few OSDs even though every OSD that is in is up, because the OSDs that
+// checkUnmapped finds PGs that are mapped to too few OSDs even though no OSD is both down and in, because the OSDs that
 // could hold the other replicas are out. Such an OSD keeps its replicas for as long as it runs. (Ceph merely shows
 // these PGs as remapped indefinitely.)
 func checkUnmapped(v *soft.View) *status.Check {
@@ -94,7 +94,7 @@ func checkUnmapped(v *soft.View) *status.Check {
 			continue
 		}
 		if o.Weight > 0 {
-			return nil // that OSD is still part of the mapping: see OSD_DOWN
+			return nil // a down OSD that is still in stays in the mapping: see OSD_DOWN
 		}
 		out = append(out, id)
 	}

@@ -24,7 +24,7 @@ type slowOp struct {
 // maxSlowOps is the maximum number of operations listed per OSD.
 const maxSlowOps = 3
 
-// checkSlowOps finds slow operations. It names the objects of the pools for which mayName returns true.
+// checkSlowOps finds slow operations. Object names are included only for pools that mayName accepts.
 func checkSlowOps(v *soft.View, mayName func(pool string) bool) *status.Check {
 	var ids []osdmap.OSDID // OSDs with slow operations
 	var named []slowOp
@@ -90,7 +90,7 @@ func printable(s string) string {
 }
 
 // mostAwaited returns the OSD that the most operations are waiting for. An operation that is not waiting for another
-// OSD counts against its own.
+// OSD counts against the OSD that is executing it.
 func mostAwaited(ops []slowOp) osdmap.OSDID {
 	waiting, most := make(map[osdmap.OSDID]int), ops[0].osd
 	for i := range ops {

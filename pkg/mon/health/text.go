@@ -37,7 +37,7 @@ func (d *details) add(format string, args ...any) {
 	}
 }
 
-// list returns the lines. The last one says how many are left out.
+// list returns the detail lines. If any were omitted, the last line says how many.
 func (d *details) list() []string {
 	if more := d.all - len(d.lines); more > 0 {
 		return append(d.lines, fmt.Sprintf("and %d more", more))

@@ -21,8 +21,8 @@ type Watch struct {
 	mutedGone map[string]time.Duration // when each muted problem cleared, by code
 }
 
-// Compare compares h with the health passed to the previous call, once all OSDs have reported. It returns cluster log
-// lines and the mutes to remove. Call it once a second.
+// Compare compares h with the health from the previous call, provided that all OSDs have reported. It returns cluster
+// log lines and the mutes to remove. Call it once a second.
 func (w *Watch) Compare(v *soft.View, h status.Health, mutes []Mute) ([]wire.LogLine, []EndedMute) {
 	if len(h.Waiting) > 0 {
 		return nil, nil

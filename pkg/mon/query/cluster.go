@@ -25,7 +25,7 @@ func Status(v *soft.View, h status.Health, auth string) *status.Status {
 	return s
 }
 
-// DF returns how much space is used and free. A pool's free space is limited by the OSD that would be full first.
+// DF returns how much space is used and free. A pool's free space is limited by the OSD that would fill up first.
 func DF(v *soft.View) *status.DF {
 	d := v.Data()
 	r := &status.DF{

@@ -16,8 +16,8 @@ import (
 // PGFilter selects PGs. An empty field selects all.
 type PGFilter struct {
 	Pool   string
-	OSDs   []osdmap.OSDID // one of them must be up or acting
-	States string         // words separated by commas; the state must contain one of them
+	OSDs   []osdmap.OSDID // selects PGs with one of these OSDs in their up or acting set
+	States string         // comma-separated words; selects PGs whose state contains one of them
 }
 
 // PGList returns the PGs that a filter selects, with their statistics.

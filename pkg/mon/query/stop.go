@@ -40,7 +40,8 @@ func OkToStop(v *soft.View, ids []osdmap.OSDID) *status.OkToStop {
 	return r
 }
 
-// riskToStop returns why a PG might stop serving with only live replicas left, or "" if it would keep serving.
+// riskToStop returns the reason why a PG might stop serving, or "" if it would keep serving. live is the number of
+// replicas that would remain.
 func riskToStop(v *soft.View, pool *osdmap.Pool, pg osdmap.PGID, live int) string {
 	state := v.PGState(pg)
 	switch {
@@ -54,8 +55,8 @@ func riskToStop(v *soft.View, pool *osdmap.Pool, pg osdmap.PGID, live int) strin
 	return ""
 }
 
-// SafeToDestroy reports whether the data on the given OSDs is no longer needed. That requires that no PG is mapped to
-// them, that no unclean PG might need their data, and that the ones that are up hold no replicas.
+// SafeToDestroy reports whether the data on the given OSDs is no longer needed. This is the case if no PG is mapped to
+// these OSDs, no unclean PG might need their data, and those that are up hold no replicas.
 func SafeToDestroy(v *soft.View, ids []osdmap.OSDID) *status.SafeToDestroy {
 	r := &status.SafeToDestroy{OSDs: ids, Bad: []status.PGRisk{}, Unknown: v.WhyUnknown()}
 	down := false
@@ -66,7 +67,7 @@ func SafeToDestroy(v *soft.View, ids []osdmap.OSDID) *status.SafeToDestroy {
 			r.Bad = append(r.Bad, status.PGRisk{PG: "-", Why: fmt.Sprintf("%v still holds replicas of %s", id, units.CountText(int(s.Beacon.Copies), "PG"))})
 		}
 		if o, _ := v.Map.OSD(id); o.GID == 0 {
-			down = down && len(ids) > 1 // it never had any data
+			down = down && len(ids) > 1 // an OSD that was never up has no data
 		}
 	}
 	for pool := range v.Map.Pools() {
@@ -97,12 +98,12 @@ func MonOkToStop(v *soft.View, name string) *status.MonOkToStop {
 	return &status.MonOkToStop{OK: why == "", Mon: name, Why: why}
 }
 
-// stopTurnLifetime is how long one monitor's turn to stop blocks the others. By then the leader has noticed that it
-// stopped.
+// stopTurnLifetime is how long one monitor's turn to stop blocks the other monitors. It is long enough for the leader
+// to notice that the monitor has stopped.
 const stopTurnLifetime = 2 * soft.ContactLifetime
 
-// whyNeeded returns why a monitor should not stop now, or "" if it can: all the others are responding and none of them
-// is about to stop.
+// whyNeeded returns the reason why a monitor should not stop now. It returns "" if all other monitors are responding
+// and none of them is about to stop.
 func whyNeeded(v *soft.View, name string) string {
 	if t := v.StopTurn; t.Name != "" && t.Name != name && !v.Now.After(t.At+stopTurnLifetime) {
 		return fmt.Sprintf("mon.%s is about to stop", t.Name)

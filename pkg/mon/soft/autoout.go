@@ -20,8 +20,8 @@ type DownTime struct {
 	Counted time.Duration
 }
 
-// UntilOut returns the time left until an OSD is marked out automatically, or the reason why it will not be. held is
-// "out" if the OSD is already out.
+// UntilOut returns the time left until an OSD is marked out automatically. If the OSD will not be marked out, held
+// gives the reason, which is "out" if the OSD is already out.
 func (v *View) UntilOut(id osdmap.OSDID) (left time.Duration, held string) {
 	m := v.Map
 	o, _ := m.OSD(id)
@@ -45,7 +45,7 @@ func (v *View) UntilOut(id osdmap.OSDID) (left time.Duration, held string) {
 const settleTime = 10 * time.Second
 
 // OutLimit describes the limit that keeps an OSD from being marked out automatically, or returns "" if there is none.
-// before is the number of OSDs that will be marked out ahead of it.
+// before is the number of OSDs that will be marked out before this one.
 func (v *View) OutLimit(m *osdmap.Map, id osdmap.OSDID, before uint64) string {
 	all, automatic := uint64(0), before+1 // automatic includes this OSD
 	for _, o := range m.OSDs() {
@@ -71,8 +71,8 @@ func (v *View) OutLimit(m *osdmap.Map, id osdmap.OSDID, before uint64) string {
 	return fmt.Sprintf("all OSDs in %s %s are down (mon_osd_down_out_subtree_limit)", kind, t.m.ItemName(bucket))
 }
 
-// foreseeLimits updates the down OSDs that a limit will keep in once their countdown expires. It returns the ones that
-// will be marked out, earliest first.
+// foreseeLimits annotates the down OSDs that an auto-out limit will keep in when their countdown expires. It returns
+// the OSDs that will be marked out, earliest first.
 func (v *View) foreseeLimits(down []status.Going) (out []osdmap.OSDID) {
 	var due []*status.Going
 	for i := range down {

@@ -17,7 +17,7 @@ const (
 )
 
 // BalanceInput returns the cluster as the balancer sees it. An OSD's load follows from the map and the sizes of the
-// PGs, so it includes data that has yet to arrive. The disks only limit what an OSD may receive.
+// PGs, so it includes data that has yet to arrive. Disk usage only limits how much data an OSD may receive.
 func (v *View) BalanceInput() balance.Input {
 	in := balance.Input{Table: v.Mappings.Table, Disks: make(map[osdmap.OSDID]balance.Disk)}
 	for id, o := range v.OSDs {
@@ -34,7 +34,8 @@ func (v *View) BalanceInput() balance.Input {
 	return in
 }
 
-// WhyNotRebalance returns the end of a sentence that says what the balancer waits for, or "" if it may move data.
+// WhyNotRebalance returns a phrase that says what the balancer is waiting for, worded to follow "waits". It returns ""
+// if the balancer may move data.
 func (v *View) WhyNotRebalance() string {
 	for _, f := range []osdmap.Flags{osdmap.FlagNoRebalance, osdmap.FlagNoBackfill, osdmap.FlagNoRecover} {
 		if v.Map.Has(f) {
@@ -69,7 +70,7 @@ func (v *View) countPGs(counts func(osdmap.PGID) bool) int {
 	return n
 }
 
-// TooFewPGs returns the advice for the pools in an autoscale mode that have at most a quarter of their ideal pg_num.
+// TooFewPGs returns advice for each pool that has the given autoscale mode and at most a quarter of its ideal pg_num.
 func (v *View) TooFewPGs(mode string) []balance.Advice {
 	for _, m := range v.Autoscale {
 		if m == mode {

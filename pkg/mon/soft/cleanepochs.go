@@ -10,7 +10,8 @@ type cleanEpochs struct {
 	lowerBound osdmap.Epoch // no PG has a lower epoch
 }
 
-// replace counts the new status of a PG instead of the old one. old is nil for a new PG, and next for a removed one.
+// replace updates the counts when a PG's status changes from old to next. old is nil for a new PG, and next is nil for
+// a removed PG.
 func (c *cleanEpochs) replace(old, next *PG) {
 	if c.count == nil {
 		c.count = make(map[osdmap.Epoch]int)
@@ -29,7 +30,7 @@ func (c *cleanEpochs) replace(old, next *PG) {
 	}
 }
 
-// raise raises the lower bound to the lowest epoch of a PG, but not above the newest epoch of the map.
+// raise advances the lower bound to the lowest last_epoch_clean of any PG, but not beyond the newest map epoch.
 func (c *cleanEpochs) raise(newest osdmap.Epoch) {
 	for c.lowerBound < newest && c.count[c.lowerBound] == 0 {
 		c.lowerBound++

@@ -61,7 +61,7 @@ func (v *View) OSDCounts() status.OSDCounts {
 		r.Down = append(r.Down, g)
 	}
 	out := v.foreseeLimits(r.Down)
-	if len(out) == 0 { // assume that an operator marks them out
+	if len(out) == 0 { // none will be marked out automatically, so assume that an operator does it
 		for _, g := range r.Down {
 			if g.In {
 				out = append(out, g.OSD)

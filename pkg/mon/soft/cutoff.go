@@ -9,9 +9,9 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Clients report OSDs that they cannot reach, although the map shows them as up. Other OSDs do not notice this, because
-// they use other ports, and perhaps another network. Clients are not trusted: their reports mark no OSD down, the
-// addresses shown are those in the map, and the number of stored reports is limited.
+// Clients report OSDs that they cannot reach, although the map shows them as up. OSDs do not notice such failures
+// themselves, because they use different ports and possibly a different network. Clients are not trusted: their reports
+// never mark an OSD down, the addresses shown come from the map, and the number of stored reports is limited.
 
 // CutOff is a client's report that it cannot reach an OSD.
 type CutOff struct {
@@ -23,14 +23,14 @@ type CutOff struct {
 }
 
 const (
-	cutOffFor  = 12 * time.Second // report lifetime; clients repeat every 5 s, so it survives lost ones
+	cutOffFor  = 12 * time.Second // report lifetime; clients repeat every 5 s, so a lost report is tolerated
 	maxCutOffs = 1000             // maximum number of stored reports; more are ignored
 )
 
 // CutOff stores a client's report.
 func (s *State) CutOff(m *osdmap.Map, now core.Time, by wire.GID, r *wire.CutOff) {
 	if !IsUp(m, r.OSD, r.GID) {
-		return // the client's map is stale, as the epoch in the reply will tell it
+		return // the client's map is stale; the epoch in the reply tells it so
 	}
 	s.CutOffs = slices.DeleteFunc(s.CutOffs, func(o CutOff) bool { return o.IsVoid(m, now) })
 	report := CutOff{By: by, OSD: r.OSD, GID: r.GID, Since: now.Mono - time.Duration(r.For)*time.Millisecond, At: now.Mono}

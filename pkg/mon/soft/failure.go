@@ -14,9 +14,9 @@ type Report struct {
 	From       osdmap.OSDID // the OSD that sent the report
 	GID        wire.GID     // the sender's incarnation
 	Reason     wire.Reason
-	Class      wire.Class    // the class that is blocked, if Reason is wire.Blocked
+	Class      wire.Class    // the traffic class that is blocked, if Reason is wire.Blocked
 	Since      time.Duration // when the other OSD became unreachable
-	RepeatedAt time.Duration // when it last arrived
+	RepeatedAt time.Duration // when the report last arrived
 }
 
 // Failure stores a failure report, or removes a withdrawn one. It reports whether it stored a report.

@@ -41,7 +41,8 @@ func (s *OSD) FindHeartbeat(id osdmap.OSDID) (int, bool) {
 	return slices.BinarySearchFunc(s.Heartbeats, id, func(h Heartbeat, id osdmap.OSDID) int { return cmp.Compare(h.OSD, id) })
 }
 
-// AgeAt returns the time since the peer's last reported reply. This is an upper bound, since it may have replied since.
+// AgeAt returns the time since the peer's last reported reply. This is an upper bound, because the peer may have
+// replied again after the report.
 func (h *Heartbeat) AgeAt(now time.Duration) time.Duration {
 	return time.Duration(h.Age)*time.Millisecond + now - h.ReportedAt
 }
@@ -50,7 +51,7 @@ func (h *Heartbeat) AgeAt(now time.Duration) time.Duration {
 type LostHeartbeat struct {
 	OSD, Peer osdmap.OSDID
 	Reason    wire.Reason
-	Class     wire.Class // the class that is blocked, if Reason is wire.Blocked
+	Class     wire.Class // the traffic class that is blocked, if Reason is wire.Blocked
 	Since     time.Duration
 }
 

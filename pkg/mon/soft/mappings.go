@@ -10,12 +10,12 @@ type Mappings struct {
 	Table *placement.Table // for the newest map examined; nil before the first
 
 	firstEpoch    osdmap.Epoch                 // the first map that was examined
-	intervalStart map[osdmap.PGID]osdmap.Epoch // a value of firstEpoch means that epoch or earlier
+	intervalStart map[osdmap.PGID]osdmap.Epoch // an entry equal to firstEpoch means that epoch or earlier
 
 	shortages shortages // cached for the map in Table
 }
 
-// Reset starts over from m, treating every interval as starting in its epoch.
+// Reset starts over from m, treating every PG's interval as starting in m's epoch.
 func (p *Mappings) Reset(m *osdmap.Map) {
 	t, err := placement.NewTable(m)
 	if err != nil {

@@ -6,7 +6,7 @@ import "time"
 type meter struct {
 	slots [meterSlots]uint64
 	last  int64 // second to which the newest slot belongs
-	since int64 // first active second after an idle period
+	since int64 // first second with activity after an idle period
 }
 
 const (
@@ -36,14 +36,15 @@ func (m *meter) advance(now time.Duration) {
 	m.last = max(m.last, second)
 }
 
-// isCredible reports whether the rate is stable enough for an ETA. It is not during the first seconds, because PGs
-// start to recover one after another.
+// isCredible reports whether the rate is stable enough for an ETA. The rate is unstable for the first few seconds,
+// because PGs start to recover one after another.
 func (m meter) isCredible(now time.Duration) bool {
 	m.advance(now) // m is a copy, so the caller's meter is unchanged
 	return m.last-m.since >= meterCredible && m.rate(now, meterCredible) > 0
 }
 
-// rate returns the average over the last span complete seconds, or since activity started if that is more recent.
+// rate returns the average rate over the most recent complete seconds. The window is span seconds long, or shorter if
+// the activity started more recently.
 func (m meter) rate(now time.Duration, span int64) uint64 {
 	m.advance(now)
 	span = min(span, max(m.last-m.since, 1))
@@ -54,7 +55,7 @@ func (m meter) rate(now time.Duration, span int64) uint64 {
 	return sum / uint64(span)
 }
 
-// average measures a rate over all seconds in which something moved. Pauses do not count.
+// average measures a rate over the seconds in which data was moving, excluding pauses.
 type average struct {
 	amount  uint64
 	seconds int64
@@ -63,7 +64,7 @@ type average struct {
 
 const (
 	averagePause = 3   // longest gap, in seconds, that is not a pause; OSDs report about once a second
-	averageSpan  = 600 // after this many seconds, older amounts count half
+	averageSpan  = 600 // after this many seconds, older amounts get half the weight
 
 	averageLeast = 16 << 10 // smaller amounts are ignored, because tiny recoveries are not limited by throughput
 )

@@ -17,7 +17,7 @@ type Mon struct {
 	Heartbeats  []wire.HeardMon
 	Software    string // binary name and version; empty for old releases
 
-	Lacks      osdmap.Features // features of the leader that it does not support
+	Lacks      osdmap.Features // features that the leader supports and this monitor does not
 	OldClients []wire.OldClient
 }
 

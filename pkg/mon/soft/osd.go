@@ -20,20 +20,20 @@ type OSD struct {
 	Reports    []*Report     // failure reports about this OSD, sorted by reporter
 	Heartbeats []Heartbeat   // its pings to its peers, sorted by peer
 
-	Lacks osdmap.Features // features of the leader that it does not support, as of its last beacon
+	Lacks osdmap.Features // features that the leader supports and this OSD does not, as of its last beacon
 
 	Up          bool            // as in the newest map
 	UpAt        time.Duration   // when it came up, as far as this leader knows
 	WhyDown     string          // why it went down
-	WhyNotOut   string          // why it will not be marked out automatically, if so
+	WhyNotOut   string          // why it will not be marked out automatically; empty otherwise
 	BootWaits   string          // why it is running but not asking to be marked up
 	BootWaitsAt time.Duration   // when it last sent BootWaits
 	Reason      wire.Reason     // why it was reported; 0 if it shut down or was marked down by hand
 	Flaps       []time.Duration // times at which it came up after being wrongly marked down
 }
 
-// OSD returns the status of an OSD. Every OSD in the newest map has one. For any other OSD, the result is empty, and
-// changes to it are lost.
+// OSD returns the status of an OSD. Every OSD in the newest map has one. For any other id, the result is an empty
+// status, and changes to it are discarded.
 func (f *Facts) OSD(id osdmap.OSDID) *OSD {
 	if s := f.OSDs[id]; s != nil {
 		return s
@@ -66,7 +66,7 @@ func (s *State) updateOSDs(m *osdmap.Map, now core.Time) {
 
 // runChanged handles an OSD that went up or down. It drops what was known about the previous incarnation.
 func (s *OSD) runChanged(o *osdmap.OSD, now core.Time) {
-	if o.Up && (s.Reason == wire.Silent || s.Reason == wire.NoProgress) { // a refused connection proves that it was down
+	if o.Up && (s.Reason == wire.Silent || s.Reason == wire.NoProgress) { // refused connections prove it was down
 		s.Flaps = slices.DeleteFunc(s.Flaps, func(at time.Duration) bool { return now.After(at + flapWindow) })
 		s.Flaps = append(s.Flaps, now.Mono)
 	}
@@ -77,7 +77,7 @@ func (s *OSD) runChanged(o *osdmap.OSD, now core.Time) {
 	s.GID, s.Up, s.Reports, s.Heartbeats = wire.GID(o.GID), o.Up, nil, nil
 }
 
-// BootWaitReason returns why the OSD does not ask to be marked up, or "" if it has not sent a reason recently.
+// BootWaitReason returns the reason why the OSD is not asking to be marked up, or "" if it has not sent one recently.
 func (s *OSD) BootWaitReason(now time.Duration) string {
 	if s.BootWaits == "" || now-s.BootWaitsAt > 2*ContactLifetime {
 		return ""
@@ -85,13 +85,14 @@ func (s *OSD) BootWaitReason(now time.Duration) string {
 	return s.BootWaits
 }
 
-// LastContact returns when the last beacon arrived, but not before the OSD came up or this leader started.
+// LastContact returns when the OSD's last beacon arrived, when the OSD came up or when this leader started, whichever
+// is latest.
 func (v *View) LastContact(s *OSD) time.Duration {
 	return max(s.BeaconAt, s.UpAt, v.Since)
 }
 
-// ContactLifetime is how long after its last message an OSD counts as able to report others, and a monitor as
-// responding.
+// ContactLifetime is how long a daemon counts as in contact after its last message. During that time, an OSD is
+// considered able to report others, and a monitor is considered to be responding.
 const ContactLifetime = 3 * time.Second
 
 // flapWindow is how long a flap counts. An OSD flaps when it comes up after it was wrongly marked down.

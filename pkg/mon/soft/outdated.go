@@ -19,7 +19,8 @@ type Outdated struct {
 	At    time.Duration // when the OSD last reported that epoch; 0 if never
 }
 
-// outdatedLifetime is how long an OSD's report of a newer map counts. A running OSD repeats it every second or two.
+// outdatedLifetime is how long an OSD's report of a newer map stays valid. A running OSD repeats the report every
+// second or two.
 const outdatedLifetime = 10 * time.Second
 
 // IsOutdated reports whether a running OSD has a newer map than the monitors.

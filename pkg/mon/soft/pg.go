@@ -16,7 +16,9 @@ type PG struct {
 	GID     wire.GID      // the primary's incarnation
 	Since   time.Duration // when it entered its current state
 
-	splitAt osdmap.Epoch // if set, the counts are estimates, and reports from before this epoch are of the whole parent
+	// If nonzero, splitAt means that the counts are estimates made at a split, and that reports from before this epoch
+	// describe the whole parent PG.
+	splitAt osdmap.Epoch
 }
 
 // storePG stores a PG's statistics, ignoring late reports from an earlier interval.
@@ -42,7 +44,7 @@ func (s *State) storePG(h History, now time.Duration, b *wire.Beacon, n *wire.PG
 }
 
 // keepCounts carries over the last known object counts while the new primary does not know them. The primary may even
-// be an empty OSD until it has recovered the objects or a pg_temp lets other OSDs serve.
+// be an empty OSD, either until it has recovered the objects or until a pg_temp lets other OSDs serve the PG.
 func (p *PG) keepCounts(old *wire.PGStat) {
 	serves := status.HasState(p.State, "active") || status.HasState(p.State, "peered")
 	if p.Uncounted || !serves {
@@ -97,7 +99,7 @@ func (v *View) PGState(pg osdmap.PGID) string {
 	return p.State
 }
 
-// IsLastCopy reports whether only one OSD of a PG is left.
+// IsLastCopy reports whether a PG is down to a single OSD.
 func IsLastCopy(pool *osdmap.Pool, mapping *placement.Mapping) bool {
 	return pool.Size > 1 && len(mapping.Acting) == 1
 }

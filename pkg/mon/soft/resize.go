@@ -13,20 +13,20 @@ import (
 	"zeph/pkg/units"
 )
 
-// Step is the next step of a pool towards its targets (protocol 14.19). It changes either pg_num or pgp_num. If Waits
-// is set, it changes neither.
+// Step is the next step in resizing a pool (protocol 14.19). It changes either pg_num or pgp_num, or neither if Waits
+// is set.
 type Step struct {
 	PGNum, PGPNum uint32
-	Waits         string // the end of a sentence, such as "for 3 PGs to become active"
+	Waits         string // what the resize is waiting for, such as "for 3 PGs to become active"
 	Unblock       string // the command that ends the wait, if an operator caused it
 }
 
-// maxSplitWork limits the splitWork of one step on any OSD, because all its writes wait meanwhile. A unit takes about a
-// microsecond.
+// maxSplitWork limits the splitWork that one step may cause on any OSD, because all writes on that OSD wait during a
+// split. One unit of work takes about a microsecond.
 const maxSplitWork = 60_000
 
-// splitWork estimates the cost of splitting a replica. The store counts every object, and writes the child's half of
-// the recent results, each of which takes about four times as long.
+// splitWork estimates the cost of splitting a replica. The store counts every object and writes the child's half of the
+// recent request results. Writing a result takes about four times as long as counting an object.
 func splitWork(objects, writes uint64) uint64 {
 	const maxResults = 10_000 // protocol 9.1
 	return objects + 2*min(writes, maxResults)
@@ -76,9 +76,9 @@ func (v *View) isActive(pg osdmap.PGID) bool {
 
 // nextPGNum returns how far pg_num can rise in one step: at most to the next power of two, so that no PG splits twice.
 //
-// Children start on their parents' OSDs, so the step stops when one of those reaches mon_max_pg_per_osd, and continues
-// after pgp_num has spread them. If pgp_num has caught up already, the limit gives way a little. The command has
-// checked the average, and CRUSH always leaves some OSDs above that.
+// Child PGs start on their parents' OSDs, so the step stops when one of those OSDs reaches mon_max_pg_per_osd.
+// Splitting resumes once raising pgp_num has spread the children out. If pgp_num has already caught up, the limit is
+// relaxed slightly, because the command only checked the average and CRUSH always leaves some OSDs above the average.
 func (v *View) nextPGNum(pool *osdmap.Pool, caughtUp bool) uint32 {
 	goal := min(pool.TargetPGNum(), 1<<bits.Len32(pool.PGNum))
 	if goal == pool.PGNum {
@@ -119,8 +119,8 @@ func holders(m *placement.Mapping) []osdmap.OSDID {
 	return slices.DeleteFunc(slices.Compact(all), func(id osdmap.OSDID) bool { return id == osdmap.NoOSD })
 }
 
-// MoveBudget returns how many bytes have yet to be copied in the whole cluster, and how many may be:
-// target_max_misplaced_ratio of all replicas.
+// MoveBudget returns the number of bytes waiting to be copied in the whole cluster, and the budget for that number,
+// which is target_max_misplaced_ratio times the size of all replicas.
 func (v *View) MoveBudget() (moving, budget uint64) {
 	var all uint64
 	for pool := range v.Map.Pools() {
@@ -133,7 +133,7 @@ func (v *View) MoveBudget() (moving, budget uint64) {
 			all += p.Bytes * uint64(pool.Size)
 			holding := mapping.Acting
 			if !v.isActive(pg) {
-				holding = p.Acting // it may have been remapped since its last report, and have no pg_temp yet
+				holding = p.Acting // the PG may have been remapped since its last report and have no pg_temp yet
 			}
 			moving += max(p.ToRecover, p.Bytes*v.newcomers(mapping.Up, holding))
 		}
@@ -155,7 +155,7 @@ func (v *View) newcomers(want, have []osdmap.OSDID) uint64 {
 }
 
 // nextPGPNum returns how far pgp_num can move towards goal while the bytes to be copied stay within the budget. If
-// nothing is being copied, it moves at least one PG, however large.
+// nothing is being copied, it moves at least one PG, regardless of size.
 func (v *View) nextPGPNum(pool *osdmap.Pool, goal uint32, moving, budget uint64) uint32 {
 	trial := *pool
 	var scratch placement.Scratch
@@ -167,7 +167,7 @@ func (v *View) nextPGPNum(pool *osdmap.Pool, goal uint32, moving, budget uint64)
 		} else {
 			trial.PGPNum--
 		}
-		// The PG at the boundary gets another CRUSH input, together with all PGs that were split off from it.
+		// The PG at the boundary gets a different CRUSH input, as do all PGs that were split from it.
 		first := min(reached, trial.PGPNum)
 		for seed := first; seed < pool.PGNum; seed += 1 << bits.Len32(first) {
 			pg := osdmap.PGID{Pool: pool.ID, Seed: seed}
@@ -202,7 +202,7 @@ func (v *View) Resizes() []status.Resize {
 	return list
 }
 
-// noteResizes records the steps that pools have taken since the last map.
+// noteResizes records which pools have advanced their resize since the previous map.
 func (s *State) noteResizes(m *osdmap.Map, now time.Duration) {
 	maps.DeleteFunc(s.resizedAt, func(id osdmap.PoolID, _ time.Duration) bool {
 		p, _ := m.Pool(id)
@@ -220,8 +220,8 @@ func (s *State) noteResizes(m *osdmap.Map, now time.Duration) {
 	}
 }
 
-// splitPGs divides the statistics of each PG that has split among its parts, until their primaries report. Otherwise a
-// pool's size would be wrong for a moment, and could exceed its quota.
+// splitPGs divides the statistics of each PG that has split between the parent and its children, as an estimate until
+// their primaries report. Otherwise the pool's usage would briefly be wrong and could exceed its quota.
 func (s *State) splitPGs(was, pool *osdmap.Pool, earliest osdmap.Epoch) {
 	parts := make(map[osdmap.PGID][]uint32)
 	for seed := was.PGNum; seed < pool.PGNum; seed++ {

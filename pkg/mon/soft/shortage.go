@@ -35,9 +35,10 @@ func FindShortPool(m *osdmap.Map, pool *osdmap.Pool) (ShortPool, bool) {
 	return c, c.Found > 0 && c.Found < int(pool.Size)
 }
 
-// shortages caches results for one map. They require running CRUSH, so each is computed on first use.
+// shortages caches replica shortages for one map. Finding them requires running CRUSH, so each result is computed on
+// first use.
 type shortages struct {
-	hasPools bool // pools is valid
+	hasPools bool // the pools field is valid
 	pools    []ShortPool
 
 	hasNoPlace bool // noPlace is valid for the OSDs in out
@@ -78,7 +79,7 @@ func (p *Mappings) hasNoPlaceWithout(out []osdmap.OSDID) bool {
 	return known.noPlace
 }
 
-// findNoPlace reports whether there are undersized PGs, none of which would gain an OSD if the given OSDs were marked
+// findNoPlace reports whether some PGs are undersized and none of them would gain an OSD if the given OSDs were marked
 // out.
 func findNoPlace(now *placement.Table, out []osdmap.OSDID) bool {
 	m := now.Map()

@@ -8,7 +8,7 @@ import (
 	"zeph/pkg/wire"
 )
 
-// Facts is what one leader has received in its term. State changes it, and View reads it.
+// Facts holds everything that a leader has learned during its term. State updates it, and View reads it.
 type Facts struct {
 	Term  uint64
 	Since time.Duration // when the leader started, or last resumed after a pause
@@ -21,7 +21,7 @@ type Facts struct {
 	StopTurn StopTurn
 
 	traffic   *traffic
-	resizedAt map[osdmap.PoolID]time.Duration // when a resizing pool got its targets or took its last step
+	resizedAt map[osdmap.PoolID]time.Duration // when each pool's resize was requested or most recently advanced
 }
 
 // State is the soft state of a leader. Its methods store what daemons and clients report.
@@ -50,7 +50,7 @@ func (s *State) Update(m *osdmap.Map, now core.Time) {
 }
 
 // Resume extends the deadlines of all OSDs and monitors after the leader has stalled, because their beacons and
-// withdrawals may still be waiting in its inbox.
+// withdrawn failure reports may still be queued in the leader's inbox.
 func (s *State) Resume(now time.Duration) {
 	s.Since = now
 	for _, o := range s.OSDs {

@@ -18,11 +18,11 @@ type View struct {
 	Now  core.Time
 	Self Self
 
-	Map           *osdmap.Map // the newest one; nil before the cluster is created
+	Map           *osdmap.Map // the newest map; nil before the cluster is created
 	Mappings      *Mappings
 	Tree          *Tree // index of Map's CRUSH hierarchy
 	Settings      Settings
-	Autoscale     map[osdmap.PoolID]string // pg_autoscale_mode of the pools for which it is not off
+	Autoscale     map[osdmap.PoolID]string // pg_autoscale_mode of each pool, omitting pools where it is off
 	History       History
 	Monmap        []wire.MonInfo
 	MonmapVersion uint64

@@ -29,7 +29,7 @@ type Cluster struct {
 
 	// The reports that the daemons send. Deleting a daemon's entry silences it.
 	Beacons map[osdmap.OSDID]*wire.Beacon
-	PGs     []wire.PGStat           // by seed; the acting primary reports it
+	PGs     []wire.PGStat           // indexed by seed; each is reported by its acting primary
 	Follows map[string]*wire.Follow // Clock is the difference from the leader's clock
 
 	mappings soft.Mappings
@@ -99,7 +99,7 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-// Edit makes the next epoch. It panics if the change does not fit the map.
+// Edit applies a change as the next epoch. It panics if the change is not valid for the map.
 func (c *Cluster) Edit(edit func(*osdmap.Change)) {
 	ch := c.Map.Next(c.Now.Wall)
 	edit(ch)
@@ -149,7 +149,7 @@ func (c *Cluster) Out(ids ...osdmap.OSDID) {
 	})
 }
 
-// Pass lets all daemons report, and then advances the clock by d.
+// Pass has all daemons send their reports, and then advances the clock by d.
 func (c *Cluster) Pass(d time.Duration) {
 	c.report()
 	c.Now.Mono += d
@@ -178,7 +178,7 @@ func (c *Cluster) report() {
 	}
 }
 
-// View lets all daemons report, and returns the view after that.
+// View has all daemons send their reports, and returns the resulting view.
 func (c *Cluster) View() *soft.View {
 	c.report()
 	v := &soft.View{
